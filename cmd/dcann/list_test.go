@@ -44,7 +44,7 @@ func TestStrandAcceptListUsesCurrentStrand(t *testing.T) {
 		}))
 		defer behind.Close()
 
-		p.expectResult(cli.ExitOK, ann+"  accepted "+digest,
+		p.expectResult(cli.ExitOK, ann+"  accepted "+digest+"  new",
 			"strand", "accept", "--registry", behind.URL, "--key", p.file("Vault sign"), "--id", "shop", p.writeFile("list.txt", ann))
 	})
 }

@@ -67,7 +67,7 @@ func TestAcceptResolveAndWatchCSVList(t *testing.T) {
 		_ = json.NewEncoder(w).Encode(wire.ProblemOf(registry.Errorf(registry.Quota, "too many requests")))
 	})
 	p.expectResult(cli.ExitRefused,
-		fmt.Sprintf("%s  accepted %s\n  invalid: there is no identifier: the cell is empty (line 4)\n%s  accepted %s",
+		fmt.Sprintf("%s  accepted %s  owner\n  invalid: there is no identifier: the cell is empty (line 4)\n%s  accepted %s  grant",
 			ann, annStrand, bob, bobStrand), append(accept, "--provider", vault, list)...)
 
 	// Resolving the list appends columns to each row. In an expected output, TIME stands for any timestamp.

@@ -17,8 +17,10 @@ type Answer struct {
 	Record  any           `json:"record,omitempty"` // a *wire.Record or a *resolver.Result
 	Problem *wire.Problem `json:"problem,omitzero"`
 
-	Strand registry.Digest `json:"strand,omitzero"` // that a statement is about
-	Op     registry.OpID   `json:"op,omitzero"`     // the name of that statement
+	Strand    registry.Digest `json:"strand,omitzero"`    // that a statement is about
+	Op        registry.OpID   `json:"op,omitzero"`        // the name of that statement
+	Path      string          `json:"path,omitzero"`      // of the strand, if it is known
+	Unchanged bool            `json:"unchanged,omitzero"` // the statement was in force already
 
 	Shown *wire.Record // nil if there is no record
 }

@@ -30,8 +30,10 @@ type Job struct {
 	Outcome string                // what has happened to an item that has a result, such as "resolved"
 	Lookup  bool                  // the job only reads, so an item that is rate-limited may get its answer at another try
 	Columns []string              // that -o csv adds between the status and the detail
-	Cells   func(Answer) []string // the status, the cells of columns, and the detail
+	Cells   func(Answer) []string // the status, the cells of Columns, the detail, and the cells of LastColumns
 	Lines   func(Answer) []string // for people
+
+	LastColumns []string // follow the detail, so that the columns of earlier releases keep their positions
 }
 
 // listing answers a list of any length in batches, in the order of its lines.
@@ -114,7 +116,8 @@ func (r *listing) begin(out string) error {
 	if r.session.Output != "csv" {
 		return nil
 	}
-	r.csv = table.NewWriter(r.out, separator, header, slices.Concat([]string{"dcann_status"}, r.Columns, []string{"dcann_detail"}))
+	added := slices.Concat([]string{"dcann_status"}, r.Columns, []string{"dcann_detail"}, r.LastColumns)
+	r.csv = table.NewWriter(r.out, separator, header, added)
 	if r.answered > 0 {
 		return nil
 	}
@@ -232,7 +235,7 @@ func (r *listing) print(it Item, found Answer) error {
 		return PrintJSONLine(r.out, found)
 	case r.csv != nil && refusal != nil:
 		return r.csv.Write(it.Cells, slices.Concat([]string{string(refusal.Kind)}, make([]string, len(r.Columns)),
-			[]string{cli.Visible(refusal.Detail)}))
+			[]string{cli.Visible(refusal.Detail)}, make([]string, len(r.LastColumns))))
 	case r.csv != nil:
 		cells := r.Cells(found)
 		for i := range cells {

@@ -1,8 +1,8 @@
 package orgcmd
 
 import (
-	"cmp"
 	"context"
+	"io"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -11,65 +11,38 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/lists"
 	"github.com/dcann/dcann/cmd/dcann/internal/signing"
 	"github.com/dcann/dcann/cmd/dcann/internal/strands"
-	"github.com/dcann/dcann/internal/plumbing/input"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-// findStrand finds a strand of the record in force by its id: a public one in the verified history, a granted
-// one in the wallet directory. The holder signed the digests in the record, and each disclosure is compared
-// with them. So a registry cannot pass off one strand as another. With a digest, the result holds only the
-// digest.
-func findStrand(s *cli.Session, history *registry.Replay, w strands.Which) (registry.Disclosure, error) {
-	if w.Digest != "" {
-		digest, err := registry.ParseDigest(w.Digest)
-		return registry.Disclosure{Digest: digest}, cli.ConfigError(err)
-	}
-
-	passport := history.Lineage().ID
-	kept, err := s.Wallet.Strands(passport)
-	if err != nil {
-		return registry.Disclosure{}, err
-	}
-
-	var names []string
-	for _, d := range append(history.Held(), kept...) {
-		switch {
-		case !slices.Contains(history.InForce().Strands, d.Digest):
-		case d.Strand.ID == w.ID:
-			return d, nil
-		case !slices.Contains(names, d.Strand.ID):
-			names = append(names, d.Strand.ID)
-		}
-	}
-	return registry.Disclosure{}, registry.Errorf(registry.NotFound, "passport %s shows no strand %s%s", passport, w.ID,
-		cmp.Or(input.DidYouMean(w.ID, names), ": if the strand is not public, give its digest with --strand"))
-}
-
 // NewStrandAcceptCommand returns dcann strand accept.
 func NewStrandAcceptCommand(s *cli.Session) *cobra.Command {
 	return acceptanceCommand(s, &cobra.Command{
-		Use:   "accept --key FILE [--id NAME | --strand DIGEST] [--provider DID] (DID… | LIST | -)",
+		Use:   "accept --key FILE [--id NAME | --strand STRAND] [--path PATH] [--provider DID] (DID… | LIST | -)",
 		Short: "confirm that you host a strand, as its provider",
 		Long: `Signs, with a key that the provider's record lists, that the provider holds this strand.
 From then on, the strand resolves to the provider's endpoint. dcann gate does this by itself.
+
+The holder writes the strand's path, and could name another customer's folder. So give the path
+that you gave out, with --path, or for a list with --path-column. The command then refuses a strand
+with another path, or with an unknown one. The path of a private strand is in its disclosure.
 
 If the passport lives in another country than the provider, --registry may be that of either.
 The statement goes to the passport's, with the proof of the provider's record.
 
 ` + acceptListHelp,
-		Example: `  dcann strand accept --key vault.pem --id purchases did:dcann:xz:b…
-  dcann strand accept --key vault.pem --kid sign-1 --provider did:dcann:xz:b… --strand lJ8… did:dcann:xz:b…
-  dcann strand accept --key vault.pem --provider did:dcann:xz:b… customers.csv -o csv --out accepted.csv`,
+		Example: `  dcann strand accept --key vault.pem --id purchases --path s/8f3c did:dcann:xz:b…
+  dcann strand accept --key vault.pem --strand WyJ… --path s/8f3c did:dcann:xz:b…
+  dcann strand accept --key vault.pem --path-column folder customers.csv -o csv --out accepted.csv`,
 	}, true)
 }
 
 // NewStrandWithdrawCommand returns dcann strand withdraw.
 func NewStrandWithdrawCommand(s *cli.Session) *cobra.Command {
 	return acceptanceCommand(s, &cobra.Command{
-		Use:   "withdraw --key FILE [--id NAME | --strand DIGEST] [--provider DID] (DID… | LIST | -)",
+		Use:   "withdraw --key FILE [--id NAME | --strand STRAND] [--provider DID] (DID… | LIST | -)",
 		Short: "declare that you no longer host a strand, as its provider",
 		Long: `Takes an acceptance back: the strand leads nowhere until it is accepted again.
 
@@ -87,6 +60,10 @@ type acceptOptions struct {
 	strands.Which
 	keyFile, kid, provider, strandColumn string
 	accepted                             bool // false for withdraw
+
+	// Each flag counts even if it is empty, so that an unset variable in a script does not turn the check off.
+	path, pathColumn       string
+	hasPath, hasPathColumn bool
 }
 
 func (o *acceptOptions) word() string {
@@ -103,13 +80,20 @@ func acceptanceCommand(s *cli.Session, c *cobra.Command, accepted bool) *cobra.C
 	f.StringVar(&opts.kid, "kid", "", "id of that key in the provider's record (default: found there)")
 	f.StringVar(&opts.provider, "provider", "", "identifier of the provider (default: the one the strand names)")
 	opts.Which.Add(f)
+	f.Lookup("strand").Usage = "disclosure or digest of the strand, instead of --id"
 	opts.list.Add(f)
 	f.StringVar(&opts.strandColumn, "strand-column", "", "`name`, number or letter of the column with the strands (default: found)")
+	if accepted {
+		f.StringVar(&opts.path, "path", "", "the path that you gave the holder; a strand with another is refused")
+		f.StringVar(&opts.pathColumn, "path-column", "", "`name`, number or letter of the column with the paths that you gave out")
+	}
 
 	c.Args = cli.AtLeast("DID")
 	c.Annotations = map[string]string{cli.PrintsCSV: "yes"}
 	c.RunE = func(c *cobra.Command, args []string) error {
 		opts.args = args
+		opts.hasPath = f.Changed("path") || opts.path != ""
+		opts.hasPathColumn = f.Changed("path-column") || opts.pathColumn != ""
 		return runAccept(c.Context(), opts)
 	}
 	cli.Required(c, "key")
@@ -122,7 +106,11 @@ func runAccept(ctx context.Context, opts *acceptOptions) error {
 		return acceptMany(ctx, opts)
 	}
 
-	if err := opts.Check(); err != nil {
+	if opts.hasPathColumn {
+		return cli.Usagef("--path-column needs a list file: for a single passport, give --path")
+	}
+	ref, err := opts.strandRef()
+	if err != nil {
 		return err
 	}
 	passport, err := cli.ParseID(opts.args[0])
@@ -134,8 +122,13 @@ func runAccept(ctx context.Context, opts *acceptOptions) error {
 		return err
 	}
 
-	sign := func(ctx context.Context, at signing.Context) (wallet.Letter, error) {
-		return opts.sign(ctx, at, passport)
+	strand := ref.Disclosure
+	sign := func(ctx context.Context, at signing.Context) (_ wallet.Letter, err error) {
+		strand, err = opts.checkedStrand(ctx, at.Client, passport, ref)
+		if err != nil {
+			return wallet.Letter{}, err
+		}
+		return opts.sign(ctx, at, passport, strand)
 	}
 	sent, result, err := signing.Write(ctx, s,
 		signing.Submission{Key: key, About: passport, Sign: sign, Submit: new(acceptanceSender).submit})
@@ -144,34 +137,72 @@ func runAccept(ctx context.Context, opts *acceptOptions) error {
 	}
 
 	s.Say("the provider has %s strand %s of passport %s", opts.word(), sent.Strand, passport)
-	return signing.ShowResult(s, result, string(result.Op))
+	return s.Show(acceptResult{result, strand.Strand.Path}, func(w io.Writer) { _ = cli.PrintLine(w, "%s", result.Op) })
+}
+
+// acceptResult is the result for a single passport.
+type acceptResult struct {
+	client.Result
+	Path string `json:"path,omitzero"` // of the strand, if it is known
+}
+
+// strandRef reads --id or --strand.
+func (o *acceptOptions) strandRef() (strandRef, error) {
+	if err := o.Check(); err != nil {
+		return strandRef{}, err
+	}
+	if o.ID != "" {
+		return strandRef{name: o.ID}, nil
+	}
+	ref, err := parseStrandRef(o.Digest)
+	if err == nil && ref.Text == "" && o.provider == "" {
+		return ref, cli.Usagef("--strand needs --provider: a strand's digest does not name its provider")
+	}
+	return ref, cli.ConfigError(err)
+}
+
+// checkedStrand finds the strand of a single passport, compares its path with --path, and shows it.
+func (o *acceptOptions) checkedStrand(ctx context.Context, c *client.Client, passport registry.ID, ref strandRef) (registry.Disclosure, error) {
+	history, err := replayAnywhere(ctx, c, passport)
+	if err != nil {
+		return registry.Disclosure{}, err
+	}
+	strand, err := findStrand(o.session, history, ref)
+	if err != nil {
+		return registry.Disclosure{}, err
+	}
+
+	if o.hasPath {
+		if err := checkPath(strand, o.path); err != nil {
+			return registry.Disclosure{}, err
+		}
+	}
+	if strand.Text != "" {
+		o.session.Say("strand %s has the path %s", strand.Strand.ID, strand.Strand.Path)
+	} else if o.accepted {
+		o.session.Say("WARNING: the strand's path is unknown, and may be another customer's: %s", askForDisclosure)
+	}
+	return strand, nil
 }
 
 // sign signs the acceptance for the provider that the flags name, or else for the provider that the strand
 // names.
-func (o *acceptOptions) sign(ctx context.Context, at signing.Context, passport registry.ID) (wallet.Letter, error) {
-	history, err := replayAnywhere(ctx, at.Client, passport)
-	if err != nil {
-		return wallet.Letter{}, err
-	}
-	strand, err := findStrand(o.session, history, o.Which)
-	if err != nil {
-		return wallet.Letter{}, err
-	}
-
+func (o *acceptOptions) sign(ctx context.Context, at signing.Context, passport registry.ID, strand registry.Disclosure) (wallet.Letter, error) {
+	var err error
 	provider := strand.Strand.Provider
 	if o.provider != "" {
 		if provider, err = cli.ParseID(o.provider); err != nil {
 			return wallet.Letter{}, err
 		}
 	}
-	if provider == "" {
-		return wallet.Letter{}, cli.Usagef("--strand needs --provider: a strand's digest does not name its provider")
-	}
 
 	kid := o.kid
 	if kid == "" {
-		if kid, err = keyIDOf(ctx, at.Client, provider, at.Key.Public().Multikey()); err != nil {
+		history, err := replayAnywhere(ctx, at.Client, provider)
+		if err != nil {
+			return wallet.Letter{}, err
+		}
+		if kid, err = keyIDOf(history, at.Key.Public().Multikey()); err != nil {
 			return wallet.Letter{}, err
 		}
 	}
@@ -187,11 +218,8 @@ func signAcceptance(c registry.AcceptanceContent, key jws.PrivateKey, kid string
 }
 
 // keyIDOf returns the id under which an organisation lists a key.
-func keyIDOf(ctx context.Context, c *client.Client, organisation registry.ID, key jws.Multikey) (string, error) {
-	history, err := replayAnywhere(ctx, c, organisation)
-	if err != nil {
-		return "", err
-	}
+func keyIDOf(history *registry.Replay, key jws.Multikey) (string, error) {
+	organisation := history.Lineage().ID
 	r := history.InForce()
 	at := slices.IndexFunc(r.Keys, func(k registry.Key) bool { return k.Key == key })
 	if at < 0 {

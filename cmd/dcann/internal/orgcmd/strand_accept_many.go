@@ -3,32 +3,30 @@ package orgcmd
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"net/http"
-	"sync"
+	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/lists"
-	"github.com/dcann/dcann/cmd/dcann/internal/strands"
 	"github.com/dcann/dcann/internal/plumbing/table"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/jws"
-	"github.com/dcann/dcann/registry/proof"
-	"github.com/dcann/dcann/registry/wallet"
 	"github.com/dcann/dcann/registry/wire"
 )
 
-const acceptListHelp = `Name a public strand by --id, and any strand by --strand and --provider.
+const acceptListHelp = `Name a public strand by --id. Name any strand by --strand, with the disclosure that
+dcann strand add has printed, or with its digest and --provider.
 
 ` + lists.Help + `
 
-The strand of a row is that of --id, or else the digest or name in a column of the list; digests
-need --provider. Each row is answered as by dcann resolve, also with -o csv and --out, and one
-that is refused stops no other. For a list, nothing is kept beside the key: typing it again only
-repeats its statements.`
+The strand of a row is that of --id, or else the disclosure, digest or name in a column of the list;
+digests need --provider. Each row is answered as by dcann resolve, also with -o csv and --out, and
+one that is refused stops no other. For a list, nothing is kept beside the key, and it is safe to
+run the command again. It skips a row if this key's same statement is in force. It cannot tell that
+for a private strand that is given by its digest.`
 
 const (
 	acceptingAtOnce = 64                              // statements of a list that are under way
@@ -41,33 +39,58 @@ type accepting struct {
 	session   *cli.Session
 	opts      *acceptOptions
 	provider  registry.ID // empty: the one that each strand names
-	column    int         // that names the strands; -1 if --id does
 	key       jws.PrivateKey
 	client    *client.Client
 	sender    acceptanceSender
+	published publishedStrands
 	histories chan struct{} // has a value for each history that is being fetched
-	keyIDs    sync.Map      // by provider
+
+	column     int // that names the strands; -1 if --id does
+	pathColumn int // -1 without --path-column
+
+	loadingProvider chan struct{} // the lock of providers, which is held while one is fetched
+	providers       map[registry.ID]*registry.Replay
+
+	unchanged, unknownPaths atomic.Int64 // rows
+}
+
+// checkListFlags refuses the flags that do not fit a list.
+func (o *acceptOptions) checkListFlags() error {
+	single := len(o.args) == 1 && !lists.IsList(o.args[0])
+	switch {
+	case o.Digest != "" || o.ID != "" && o.strandColumn != "":
+		return cli.Usagef("for a list of passports, name the strands either by --id or by --strand-column, not both; " +
+			"--strand works only with a single passport")
+	case o.hasPath && !single:
+		return cli.Usagef("--path works only with a single passport: for a list, name the column of the paths with --path-column")
+	case o.hasPathColumn && o.pathColumn == "":
+		return cli.Usagef("--path-column is empty: name the column with the paths that you gave out")
+	}
+	return nil
 }
 
 func acceptMany(ctx context.Context, opts *acceptOptions) error {
 	session := opts.session
-	column := opts.strandColumn
-	if opts.Digest != "" || opts.ID != "" && column != "" {
-		return cli.Usagef("for a list of passports, name the strands either by --id or by --strand-column, not both; " +
-			"--strand works only with a single passport")
+	if err := opts.checkListFlags(); err != nil {
+		return err
 	}
-
 	key, err := session.Keyring().Key(opts.keyFile)
 	if err != nil {
 		return err
 	}
-	s := &accepting{session: session, opts: opts, column: -1, key: key.PrivateKey, histories: make(chan struct{}, historiesAtOnce)}
+
+	s := &accepting{session: session, opts: opts, column: -1, pathColumn: -1, key: key.PrivateKey,
+		published: publishedStrands{session: session}, providers: map[registry.ID]*registry.Replay{},
+		histories: make(chan struct{}, historiesAtOnce), loadingProvider: make(chan struct{}, 1)}
 	l, err := lists.Open(session, opts.args, opts.list)
 	if err != nil {
 		return err
 	}
 	defer l.Close()
-	if err := s.findColumn(l, column); err != nil {
+	if err := s.findStrandColumn(l); err != nil {
+		return err
+	}
+	if err := s.findPathColumn(l); err != nil {
 		return err
 	}
 
@@ -84,22 +107,40 @@ func acceptMany(ctx context.Context, opts *acceptOptions) error {
 		}
 	}
 
-	return lists.Run(ctx, session, l, opts.list.Out, lists.Job{
+	defer s.summarise()
+	return lists.Run(ctx, session, l, opts.list.Out, s.job())
+}
+
+func (s *accepting) job() lists.Job {
+	word := s.opts.word()
+	return lists.Job{
 		Answer: func(ctx context.Context, items []lists.Item, report func(lists.Answer) error) error {
 			return lists.InOrder(ctx, items, acceptingAtOnce, s.answer, report)
 		},
-		Task: fmt.Sprintf("%q %q %d", opts.ID, s.provider, s.column), Outcome: opts.word(),
-		Columns: []string{"dcann_strand", "dcann_statement"},
+		Task:        fmt.Sprintf("%q %q %d %q %d", s.opts.ID, s.provider, s.column, s.opts.path, s.pathColumn),
+		Outcome:     word,
+		Columns:     []string{"dcann_strand", "dcann_statement"},
+		LastColumns: []string{"dcann_path"},
 		Cells: func(found lists.Answer) []string {
-			return []string{opts.word(), string(found.Strand), string(found.Op), ""}
+			return []string{word, string(found.Strand), string(found.Op), "", found.Path}
 		},
 		Lines: func(found lists.Answer) []string {
-			return []string{fmt.Sprintf("%s  %s %s", found.ID, opts.word(), found.Strand)}
+			return []string{fmt.Sprintf("%s  %s %s  %s", found.ID, word, found.Strand, cmp.Or(found.Path, "(path unknown)"))}
 		},
-	})
+	}
 }
 
-func (s *accepting) findColumn(l *lists.Reader, told string) (err error) {
+func (s *accepting) summarise() {
+	if n := s.unchanged.Load(); n > 0 {
+		s.session.Say("rows that were %s already, and needed no new statement: %d", s.opts.word(), n)
+	}
+	if n := s.unknownPaths.Load(); n > 0 && s.opts.accepted {
+		s.session.Say("WARNING: strands that were accepted with an unknown path, which may be another customer's: %d. "+
+			"For each, %s", n, askForDisclosure)
+	}
+}
+
+func (s *accepting) findStrandColumn(l *lists.Reader) (err error) {
 	if s.opts.ID != "" {
 		return nil
 	}
@@ -110,9 +151,28 @@ func (s *accepting) findColumn(l *lists.Reader, told string) (err error) {
 		return nil
 	}
 
-	if s.column, err = l.Table.Find(table.Strands(told)); err != nil {
-		return cli.Usagef("%s: %v", l.Name, err)
+	digests := table.Strands(s.opts.strandColumn)
+	disclosures := digests
+	disclosures.Names = []string{"disclosure"}
+	disclosures.Holds = func(cell string) bool {
+		ref, _ := parseStrandRef(cell)
+		return ref.Text != ""
 	}
+
+	// A list may have both. Only disclosures show all paths.
+	wanted := []table.Column{digests, disclosures}
+	if s.opts.hasPathColumn {
+		slices.Reverse(wanted)
+	}
+	for _, column := range wanted {
+		if s.column, err = l.Table.Find(column); err != nil {
+			return cli.Usagef("%s: %v", l.Name, err)
+		}
+		if s.column >= 0 {
+			break
+		}
+	}
+
 	if s.column < 0 {
 		return cli.Usagef("%s has no column with strands: name the column with --strand-column, "+
 			"or use --id to name the same strand for all rows", l.Name)
@@ -121,131 +181,19 @@ func (s *accepting) findColumn(l *lists.Reader, told string) (err error) {
 	return nil
 }
 
-var errNoProvider = cli.Usagef("the strand is given by its digest, which does not say who its provider is: add --provider")
-
-// answer makes the statement for one item. Its error ends the list: a refusal is an answer.
-func (s *accepting) answer(ctx context.Context, it lists.Item) (lists.Answer, error) {
-	sent, err := s.sendWithRetry(ctx, it, true)
-	if errors.Is(err, registry.NotFound) || errors.Is(err, registry.Conflict) {
-		// The strand may have changed since the last seal, or a second row for it has overtaken this one.
-		sent, err = s.sendWithRetry(ctx, it, false)
+func (s *accepting) findPathColumn(l *lists.Reader) (err error) {
+	if !s.opts.hasPathColumn {
+		return nil
+	}
+	if l.Table == nil || len(l.Args) > 0 {
+		return cli.Usagef("--path-column needs a single list file")
+	}
+	if l.Table.Empty() {
+		return nil
 	}
 
-	_, unknown := errors.AsType[wallet.Unanswered](err)
-	switch {
-	case err == nil:
-		return lists.Answer{ID: it.Text, Status: http.StatusOK, Strand: sent.Strand, Op: sent.Op}, nil
-	case errors.Is(err, registry.Quota):
-		return lists.Answer{}, registry.Errorf(registry.Unavailable, "%v", err)
-	case unknown, ctx.Err() != nil, errors.Is(err, errNoProvider), cli.ExitCode(err) == cli.ExitUnavailable:
-		return lists.Answer{}, err
-	case cli.ExitCode(err) == cli.ExitUsage: // the strand is with a provider that does not list the key
-		err = registry.Errorf(registry.Forbidden, "%v", err)
+	if s.pathColumn, err = l.Table.Find(table.Column{What: "paths", Flag: "--path-column", Told: s.opts.pathColumn}); err != nil {
+		return cli.Usagef("%s: %v", l.Name, err)
 	}
-	return lists.RefusedLine(it.Text, err), nil
-}
-
-// sendWithRetry is send, but retries while a node limits the requests.
-func (s *accepting) sendWithRetry(ctx context.Context, it lists.Item, published bool) (wallet.Letter, error) {
-	for end := time.Now().Add(longestQuota); ; {
-		sent, err := s.send(ctx, it, published)
-		limited, _ := errors.AsType[*registry.Error](err)
-		if limited == nil || limited.Kind != registry.Quota || time.Now().After(end) {
-			return sent, err
-		}
-		select {
-		case <-time.After(min(max(limited.RetryAfter, time.Second), longestQuota)):
-		case <-ctx.Done():
-			return sent, ctx.Err()
-		}
-	}
-}
-
-// send signs and sends the statement for an item. With published, its strand may be that of the last seal.
-func (s *accepting) send(ctx context.Context, it lists.Item, published bool) (wallet.Letter, error) {
-	content := registry.AcceptanceContent{Sub: it.ID, Accepted: &s.opts.accepted}
-	var err error
-	if content.Strand, content.Iss, err = s.strandOf(ctx, it, published); err != nil {
-		return wallet.Letter{}, err
-	}
-	kid, err := s.keyID(ctx, content.Iss)
-	if err != nil {
-		return wallet.Letter{}, err
-	}
-
-	sign := func(_ context.Context, iat time.Time) (wallet.Letter, error) {
-		content.Iat = iat.Unix()
-		return signAcceptance(content, s.key, kid)
-	}
-	sent, _, err := (&wallet.Wallet{Now: s.session.Now}).Send(ctx, s.client, wallet.Submission{Sign: sign, Submit: s.sender.submit})
-	return sent, err
-}
-
-// strandOf returns the digest and the provider of an item's strand.
-func (s *accepting) strandOf(ctx context.Context, it lists.Item, published bool) (registry.Digest, registry.ID, error) {
-	name := cmp.Or(s.opts.ID, table.Value(it.Cell(s.column)))
-	digest, err := registry.ParseDigest(name)
-	switch isDigest := err == nil && s.column >= 0; {
-	case name == "":
-		return "", "", registry.Errorf(registry.Invalid, "this row names no strand: the cell is empty")
-	case isDigest && s.provider == "":
-		return "", "", errNoProvider
-	case isDigest:
-		return digest, s.provider, nil
-	}
-
-	if published {
-		found, err := publishedStrand(ctx, s.client, it.ID, name)
-		if err == nil || errors.Is(err, registry.Quota) {
-			return found.Digest, cmp.Or(s.provider, found.Strand.Provider), err
-		}
-	}
-
-	s.histories <- struct{}{}
-	history, err := replayAnywhere(ctx, s.client, it.ID)
-	<-s.histories
-	if err != nil {
-		return "", "", err
-	}
-	if status := history.Lineage().Status; status != registry.Active {
-		return "", "", registry.Errorf(registry.Gone, "%s is %s", it.ID, status)
-	}
-	found, err := findStrand(s.session, history, strands.Which{ID: name})
-	return found.Digest, cmp.Or(s.provider, found.Strand.Provider), err
-}
-
-// publishedStrand finds a public strand in the bundle of a passport, which a busy node gives much faster than a history.
-// The bundle need not be verified: the digest is that of a disclosure with this name, and an acceptance counts only if
-// the holder has signed the digest.
-func publishedStrand(ctx context.Context, c *client.Client, id registry.ID, name string) (registry.Disclosure, error) {
-	b, _, err := c.Bundle(ctx, id, proof.Query{}, false)
-	if next := c.Follow(err); next != nil {
-		return publishedStrand(ctx, next, id, name)
-	}
-	if err != nil {
-		return registry.Disclosure{}, err
-	}
-	for _, placed := range b.Strands {
-		if d, err := registry.ParseDisclosure(placed.Disclosure); err == nil && d.Strand.ID == name {
-			return d, nil
-		}
-	}
-	return registry.Disclosure{}, registry.NotFound
-}
-
-// keyID returns the id under which a provider lists the key.
-func (s *accepting) keyID(ctx context.Context, provider registry.ID) (string, error) {
-	if s.opts.kid != "" {
-		return s.opts.kid, nil
-	}
-	s.histories <- struct{}{}
-	defer func() { <-s.histories }()
-	if known, ok := s.keyIDs.Load(provider); ok {
-		return known.(string), nil
-	}
-	kid, err := keyIDOf(ctx, s.client, provider, s.key.Public().Multikey())
-	if err == nil {
-		s.keyIDs.Store(provider, kid)
-	}
-	return kid, err
+	return nil
 }

@@ -31,7 +31,8 @@ func newUpdateCommand(s *cli.Session) *cobra.Command {
 		Long: `Changes the details that the flags name, and keeps the rest.
 
 --endpoint replaces all endpoints, at once for all strands of the provider. To add one, also
-name those that stay. The command warns of each endpoint that goes.
+name those that stay. The command warns of each endpoint that goes. The first endpoint is the
+gate's URL. To move a gate, name the new URL first and keep the old one: it serves both for a day.
 
 --role replaces all roles. A change of name, LEI, jurisdiction, roles or domain makes the
 organisation pending until it is accredited again. --use replaces all uses. A new or changed
@@ -92,6 +93,10 @@ func runUpdate(ctx context.Context, opts *updateOptions) error {
 		if was := history.InForce(); was != nil && was.Domain != r.Domain {
 			id = history.Lineage().ID
 			domain = r.Domain
+		}
+		if opts.flags.Changed("endpoint") && len(r.Endpoints) > 0 && r.Endpoints[0].Protocol != registry.ProtocolHTTP {
+			s.Say("WARNING: wallets and companies look for a gate only at the first endpoint, and %s has the protocol %s: "+
+				"if you run a gate, name its URL first", r.Endpoints[0].URL, r.Endpoints[0].Protocol)
 		}
 		for _, keyID := range keyChange.ReusedIDs(history.Operations()) {
 			s.Say(signkeys.ReusedID, keyID)

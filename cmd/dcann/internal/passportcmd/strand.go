@@ -49,7 +49,8 @@ func newStrandAddCommand(s *cli.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "add --key FILE --id NAME --provider DID --path PATH DID",
 		Short: "add a strand to a passport; prints its digest",
-		Long: `Adds a strand to a passport, and prints its digest, by which the provider accepts it.
+		Long: `Adds a strand to a passport, and prints its digest. Standard error has the strand's disclosure,
+from which the provider checks the path and accepts the strand.
 The usual command is dcann vault add, which also gets a place and the provider's acceptance.
 
 The record lists the digest among decoys, which hide the number of strands. A granted strand is
@@ -90,8 +91,8 @@ func runStrandAdd(ctx context.Context, opts *strandAddOptions) error {
 		return err
 	}
 	added := op.Disclosures[0]
-	s.Say("strand added; now the provider must accept it: dcann strand accept --key FILE --provider %s --strand=%s %s",
-		opts.strand.Provider, added.Digest, opts.change.Record)
+	s.Say("strand added; now the provider must accept it. Send this disclosure only to the provider: %s", added.Text)
+	s.Say("the provider runs: dcann strand accept --key FILE --strand DISCLOSURE --path PATH %s", opts.change.Record)
 	v := strandResult{result, added.Digest, added.Text}
 	return s.Show(v, func(w io.Writer) { _ = cli.PrintLine(w, "%s", v.Digest) })
 }
