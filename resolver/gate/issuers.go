@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver"
 )
 
 // This file decides under which URL, or issuer, the gate answers a request. Clients take the first endpoint of the provider's
@@ -142,7 +143,8 @@ func (s *issuerSet) forAudience(ctx context.Context, audience string) string {
 // are a second apart, and waiting requests share one.
 func (s *issuerSet) recheck(ctx context.Context, cause string) {
 	pv := s.provider
-	if pv.parties.lastFailure(pv.id.Country()) != nil { // provider.watch notices when the registry is back
+	failure := pv.parties.lastFailure(pv.id.Country())
+	if failure != nil && failure.Kind == resolver.Unreachable { // provider.watch notices when the registry is back
 		return
 	}
 
