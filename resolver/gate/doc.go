@@ -56,8 +56,8 @@
 //	access.go                           accessChecker: gathers the facts for grant.Check
 //	bearer.go                           the token format
 //	receipts.go                         receiptLog: signs and lists receipts
-//	provider.go                         provider: the provider's record and key
 //	issuers.go                          issuerSet: the gate's URL, and its former one after a move
+//	provider.go provider_url.go         provider: the provider's record and key
 //	parties.go parties_failures.go parties_restore.go    partyResolver: proved records of holders and grantees
 //	guard.go rollback.go catch_up.go clean_stop.go    rollbackGuard: writes the journal, and detects and repairs a rollback
 //	grant_ending.go                     applies a revocation or replacement to the rows

@@ -3,7 +3,6 @@ package gate
 import (
 	"context"
 	"net/http"
-	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -19,36 +18,9 @@ import (
 // No other listed endpoint is an issuer. It may be somebody else's server, which could replay the assertions that it receives.
 
 const (
-	formerIssuerLife     = 24 * time.Hour // as long as a resolver serves a cached record during an outage
 	issuerRecheckEvery   = time.Second
 	issuerRecheckTimeout = 5 * time.Second
 )
-
-// issuer is a URL below which the gate answers.
-type issuer struct {
-	url  string
-	host string // canonical
-	base string // the path, with a slash at its end
-}
-
-// parseIssuer splits an endpoint, whose form the registry has checked.
-func parseIssuer(endpoint string) issuer {
-	u, err := url.Parse(endpoint)
-	if err != nil {
-		return issuer{url: endpoint, base: "/"}
-	}
-	return issuer{url: endpoint, host: canonicalHost(u.Host), base: u.Path}
-}
-
-func canonicalHost(host string) string { return strings.TrimSuffix(strings.ToLower(host), ":443") }
-
-// covers reports whether a path is below the issuer, or is that of its metadata.
-func (i issuer) covers(path string) bool {
-	if rest, isMetadata := strings.CutPrefix(path, vault.WellKnown); isMetadata {
-		return strings.TrimSuffix(rest, "/")+"/" == i.base
-	}
-	return strings.HasPrefix(path, i.base)
-}
 
 // issuerSet chooses among the provider's issuers. Call its methods only once the identity is known.
 type issuerSet struct {
