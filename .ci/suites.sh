@@ -198,6 +198,11 @@ whole_countries() {
   isolated go run ./scripts/countries -d 2m -seed "$seed"
 }
 
+# The servers have their default deadlines, of which the distance takes most. They need little processor time, and must get it
+# before the suites beside them. Nor may they wait for those suites' writes to the disk.
+short_distance() { in_memory suite distance -exec 'nice -n -15' -run '^TestDistance$' -short; }
+whole_distance() { in_memory suite distance -exec 'nice -n -15'; }
+
 whole_lies() {
   suite lies
   scripts/lies.sh
@@ -230,6 +235,7 @@ small_benchmarks() {
   scripts/bench.sh --cluster -n 2000 -s 500 -l 1 "${tiny[@]}" 2>&1 | tail -n 25
   scripts/bench.sh --table -n 1000 -s 100 -l 1 "${tiny[@]}" 2>&1 | tail -n 12
   scripts/bench.sh --table -n 1000 -s 100 "${tiny[@]}" changes replay 2>&1 | tail -n 8
+  scripts/bench.sh --table -s 100 -w 2 -c "$kept/dcann" "${tiny[@]}" distance 2>&1 | tail -n 15
   scripts/bench.sh --size -n 1000 -s 100 "${tiny[@]}" 2>&1 | tail -n 8
   scripts/bench.sh --traffic -n 1000 -s 100 -c "$kept/dcann" "${tiny[@]}" 2>&1 | tail -n 14
   DCANN=$kept/dcann scripts/coalition.sh 4 80

@@ -187,7 +187,7 @@ tools_of() {
       need_stores
       need_modules internal/testkit/storagetest/solid
       ;;
-    chaos | countries) need_networks ;;
+    chaos | countries | distance) need_networks ;;
     mutants)
       need_networks
       need_stores
@@ -195,6 +195,7 @@ tools_of() {
     programs)
       [ "$form" = whole ] || return 0
       need wrk=wrk etcd=etcd-server age=age /usr/bin/time=time
+      need_networks
       need_node
       need_nginx
       need_conda minio "minio-server=$minio_version"

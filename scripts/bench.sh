@@ -1,14 +1,15 @@
 #!/usr/bin/env bash
 # Measures a registry, and prints a table that compares each figure with its target (DESIGN 15).
 #
-#   scripts/bench.sh [MODE] [-n PASSPORTS] [-s PASSPORTS] [-d SECONDS] [-r ROUNDS] [-l KILLS] [-m MIB] [-b BINARY] [-c BINARY] [-k DIR | -u DIR] [ROW…]
+#   scripts/bench.sh [MODE] [-n PASSPORTS] [-s PASSPORTS] [-d SECONDS] [-r ROUNDS] [-l KILLS] [-m MIB] [-w SECONDS] [-b BINARY] [-c BINARY] [-k DIR | -u DIR] [ROW…]
 #
 #   no mode    measure one node
 #   --cluster  measure three nodes on this machine
 #   --log      measure what log and map add to writes on one node and on three, and how fast proofs are served
 #   --table    measure the first table of docs/performance.md, each row against a peer or a limit. ROW is
 #              resolves, creates, gate, batch, restart or failover; the default is all of them. The rows changes and replay,
-#              about files of changes, run only when named
+#              about files of changes, run only when named. So do distance and follow, which need root. For some of their
+#              parts, write distance:lookups,contact,batch,audit,loopback or follow:changes,cache without the others
 #   --size     measure the costs of sustained load at each power of ten from -s to -n passports, and draw DIR/size.svg
 #   --traffic  measure single writes and erasure. ROW is writes, growth, erasure, latency or compare; the default is
 #              all of them, but compare only with -c
@@ -24,8 +25,9 @@
 #   -l  with --cluster and --table: how often the leader is killed (default 5)
 #   -m  with --size: the node's memory limit in MiB, which needs root; 0: none. The default is a fifth of its state, but
 #       at least 512; below a million passports it is 2048
+#   -w  in the row follow: seconds for which nobody asks the resolver (default 600)
 #   -b  measure this dcann, instead of building one
-#   -c  with --traffic: the other dcann of the row compare
+#   -c  the other dcann of the row compare of --traffic, and of the row distance, whose default is the last release
 #   -k  keep everything in DIR, to be used again
 #   -u  use DIR, which an earlier run kept: its registries are not filled again
 #
@@ -40,7 +42,7 @@ set -euo pipefail
 
 usage() { sed -n '2,/^set/{/^set/d;s/^# \{0,1\}//;p}' "$0"; exit 2; }
 
-kind=one n=1000000 small='' duration=10 rounds=5 kills=5 keep='' reuse='' given='' other='' memory_limit=''
+kind=one n=1000000 small='' duration=10 rounds=5 kills=5 idle=600 keep='' reuse='' given='' other='' memory_limit=''
 case ${1:-} in
   --cluster) kind=three; shift ;;
   --log) kind=log; shift ;;
@@ -49,7 +51,7 @@ case ${1:-} in
   --traffic) kind=traffic duration=960; shift ;;
   --profile) kind=profile; shift ;;
 esac
-while getopts 'n:s:d:r:l:m:b:c:k:u:h' option; do
+while getopts 'n:s:d:r:l:m:w:b:c:k:u:h' option; do
   case $option in
     n) n=$OPTARG ;;
     s) small=$OPTARG ;;
@@ -57,6 +59,7 @@ while getopts 'n:s:d:r:l:m:b:c:k:u:h' option; do
     r) rounds=$OPTARG ;;
     l) kills=$OPTARG ;;
     m) memory_limit=$OPTARG ;;
+    w) idle=${OPTARG%s} ;;
     b) given=$(realpath -e "$OPTARG") ;;
     c) other=$(realpath -e "$OPTARG") ;;
     k) keep=$OPTARG ;;

@@ -124,10 +124,26 @@ measure_failover() {
   rm -rf "$base/cluster" "$base/etcd"
 }
 
+# from_afar PARTS: runs these parts of scripts/bench/distance, which have commas between
+from_afar() {
+  local parts
+  IFS=, read -ra parts <<<"$1"
+  build ./scripts/bench/distance
+  (cd "$repository" && "$bin/distance" -dcann "$bin/dcann" -other "$other" -n "$small" -rounds "$rounds" \
+    -duration "${duration}s" -idle "${idle}s" "${parts[@]}") | tee "$base/report" >&2
+  mapfile -t -O "${#rows[@]}" rows <"$base/report"
+}
+
+measure_distance() { from_afar "${1:-lookups,contact,batch,audit,loopback}"; }
+measure_follow() { from_afar "${1:-changes,cache}"; }
+
 [ $# -gt 0 ] || set -- resolves creates gate batch restart failover
-for wanted; do declare -F "measure_$wanted" >/dev/null || usage; done
+for wanted; do
+  [[ $wanted =~ ^(distance|follow): ]] || declare -F "measure_$wanted" >/dev/null || usage
+done
 for wanted; do
   say "$wanted"
-  "measure_$wanted"
+  IFS=: read -r chosen_row chosen_parts <<<"$wanted"
+  "measure_$chosen_row" "$chosen_parts"
 done
 table 'the main figures'

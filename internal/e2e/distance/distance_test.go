@@ -1,0 +1,137 @@
+//go:build e2e && linux
+
+package distance
+
+import (
+	"errors"
+	"flag"
+	"fmt"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/internal/e2e"
+	"github.com/dcann/dcann/internal/e2e/released"
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/proc"
+)
+
+// earlierRelease is the last release whose nodes send no consistency proof with a bundle.
+const earlierRelease released.Release = "f70fe3ca647bcded8e3603621353a115618f6632"
+
+var earlier = flag.String("earlier", "", "the dcann of the release "+earlierRelease.String()+" (default: built from the history)")
+
+func TestMain(m *testing.M) { e2e.Main(m) }
+
+// TestDistance has all users do their jobs in each scene. With -short, each country has one node, the load is lighter, and
+// the board adds no witness.
+func TestDistance(t *testing.T) {
+	t.Parallel()
+	config := Config{RegistryProgram: program(t), UserProgram: program(t), RoundTrip: RoundTrip, Nodes: 3}
+	load := wholeLoad
+	if testing.Short() {
+		config.Nodes = 1
+		load = lightLoad
+	}
+
+	play(t, config, load, func(r *run) {
+		r.checkDistance()
+		r.setUp(r.addResolver, r.addCommand, r.addWalletHost, r.addGateAndConnector)
+
+		r.firstContact()
+		r.steadyLoad()
+		r.coldBatch()
+		r.quietMinute()
+		r.restart()
+		if !testing.Short() {
+			r.newWitness()
+		}
+	})
+}
+
+// Without the consistency proof in the answer, the resolver needs tiles.
+func TestResolverWithEarlierNodes(t *testing.T) {
+	t.Parallel()
+	config := Config{RegistryProgram: earlierProgram(t), UserProgram: program(t), RoundTrip: RoundTrip, Nodes: 1}
+	play(t, config, lightLoad, func(r *run) {
+		r.setUp(r.addResolver, r.addCommand)
+
+		r.firstContact()
+		r.steadyLoad()
+		r.coldBatch()
+		r.quietMinute()
+		r.restart()
+	})
+}
+
+// That release's resolver fails at a busy country on another continent, whatever the nodes do. So it runs on the same one.
+func TestEarlierResolver(t *testing.T) {
+	t.Parallel()
+	config := Config{RegistryProgram: program(t), UserProgram: earlierProgram(t), RoundTrip: 20 * time.Millisecond, Nodes: 1}
+	play(t, config, lightLoad, func(r *run) {
+		r.setUp(r.addResolver, r.addCommand)
+
+		r.firstContact()
+		r.steadyLoad()
+		r.coldBatch()
+		r.restart()
+	})
+}
+
+// play runs scenes in a world whose countries take writes all the time.
+func play(t *testing.T, config Config, load load, scenes func(*run)) {
+	testkit.NeedRoot(t)
+	config.Users = []string{"company", "laptop", "wallet", "vault", "shop", "holder", "xd"}
+
+	err := Run(t.Context(), config, func(w *World) {
+		for _, c := range w.Countries {
+			stop := c.KeepBusy(WriteRate)
+			defer stop()
+		}
+		scenes(newRun(t, w, load))
+		if t.Failed() {
+			w.Must(errors.New("requests have failed"))
+		}
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// checkDistance tests the harness: a first request takes a round trip each for TCP, TLS and HTTP.
+func (r *run) checkDistance() {
+	began := time.Now()
+	_, err := r.Site("laptop").Get(r.Countries[0].URL() + "/livez")
+	r.Must(err)
+	if took := time.Since(began); took < 3*RoundTrip {
+		r.Must(fmt.Errorf("a request on a new connection took %v: expected three round trips of %v", took, RoundTrip))
+	}
+}
+
+// program returns the dcann of the variable DCANN, or else that of this tree.
+func program(t *testing.T) string {
+	if path := os.Getenv("DCANN"); path != "" {
+		return absolute(t, path)
+	}
+	return proc.Binary(t)
+}
+
+func earlierProgram(t *testing.T) string {
+	if *earlier != "" {
+		return absolute(t, *earlier)
+	}
+	path, err := earlierRelease.Binary(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	return path
+}
+
+func absolute(t *testing.T, path string) string {
+	path, err := filepath.Abs(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return path
+}

@@ -1,0 +1,80 @@
+//go:build e2e && linux
+
+package distance
+
+import (
+	"sync/atomic"
+	"time"
+)
+
+func once(_ job, send func()) { send() }
+
+// repeatUntil sends one request after another, and at least one.
+func (r *run) repeatUntil(over func() bool, send func()) {
+	const pause = 2 * time.Second
+	send()
+	for !over() {
+		r.Sleep(pause)
+		send()
+	}
+}
+
+func (r *run) firstContact() { r.scene("first contact", briefRetries, once) }
+
+func (r *run) steadyLoad() {
+	end := time.Now().Add(r.load.duration)
+	r.scene("steady load", noRetries, func(j job, send func()) {
+		if j.perSecond > 0 {
+			r.AtRate(j.perSecond, j.perSecond*int(r.load.duration.Seconds()), func(int) { send() })
+		} else {
+			r.repeatUntil(func() bool { return time.Now().After(end) }, send)
+		}
+	})
+}
+
+func (r *run) quietMinute() {
+	r.Sleep(QuietTime)
+	r.scene("after a quiet minute", noRetries, once)
+}
+
+func (r *run) restart() {
+	r.Parallel(len(r.userServers), func(i int) {
+		server := r.userServers[i]
+		server.Stop()
+		server.start()
+		server.awaitReady()
+	})
+	r.scene("after a restart", noRetries, once)
+}
+
+// newWitness has the users go on while the board adds a witness. Each server fetches the new zone in its own time.
+func (r *run) newWitness() {
+	var over atomic.Bool
+	r.work.Go(func() {
+		defer over.Store(true)
+		r.admitWitness()
+	})
+	r.scene("while a witness is added", briefRetries, func(_ job, send func()) { r.repeatUntil(over.Load, send) })
+	r.scene("with the new witness", briefRetries, once)
+}
+
+// admitWitness has the board admit a fourth country with its witness. As soon as the others get its cosignatures, the
+// witness of xb stops. From then on, the checkpoints of xa and xc have a quorum only for users who have the new zone.
+func (r *run) admitWitness() {
+	newcomer := r.newCountry("xd", 1)
+	newcomer.startNodes()
+
+	board := r.Site("board")
+	board.Run("zone propose --dir zone --country xd.json --reason admitted --decision 2 --out 2.json")
+	board.Run("zone sign --dir zone --zone-root zone/1.root.json --key member.pem 2.json")
+	board.Run("zone publish --dir zone --key online.pem 2.json")
+	newcomer.Site.startCosigner("witness").awaitReady()
+
+	for _, c := range r.Countries {
+		c.awaitCosigner(newcomer.Site)
+	}
+	r.Countries[1].witness.Stop()
+	for _, c := range r.Countries {
+		c.NewPeople(1, c.Vault) // waits for a checkpoint without that witness
+	}
+}

@@ -1,0 +1,162 @@
+//go:build linux
+
+package distance
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"os/exec"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+
+	"github.com/dcann/dcann/internal/testkit/proc"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// dcann returns a command of the site's program. The words of line have no spaces.
+func (s *Site) dcann(line string) *exec.Cmd {
+	w := s.world
+	program := w.config.RegistryProgram
+	if slices.Contains(w.config.Users, s.name) {
+		program = w.config.UserProgram
+	}
+
+	cmd := s.command(append([]string{program}, strings.Fields(line)...)...)
+	cmd.Env = []string{
+		"PATH=" + os.Getenv("PATH"),
+		"SSL_CERT_FILE=" + w.path("tls-cert.pem"),
+		"SSL_CERT_DIR=" + w.path("no-other-authorities"),
+		"DCANN_WALLET=" + w.path(s.name+".wallet"),
+	}
+	return cmd
+}
+
+// Try runs a command of dcann at the site, and returns its output.
+func (s *Site) Try(format string, args ...any) (string, error) {
+	line := fmt.Sprintf(format, args...)
+	result, err := proc.Exec(s.world.ctx, s.dcann(line))
+	if err == nil && result.Code != 0 {
+		err = fmt.Errorf("dcann %.80s: exit code %d: %s", line, result.Code, strings.TrimSpace(result.Stderr))
+	}
+	return strings.TrimSpace(result.Stdout), err
+}
+
+// Run is Try for a command that must succeed.
+func (s *Site) Run(format string, args ...any) string {
+	out, err := s.Try(format, args...)
+	s.world.Must(err)
+	return out
+}
+
+// Get asks from the site, and returns the body of an answer with the status 200.
+func (s *Site) Get(url string) ([]byte, error) { return bodyOf(s.Client.Get(url)) }
+
+func bodyOf(res *http.Response, err error) ([]byte, error) {
+	if err != nil {
+		return nil, err
+	}
+	defer res.Body.Close()
+
+	body, err := io.ReadAll(res.Body)
+	if err == nil && res.StatusCode != http.StatusOK {
+		return nil, fmt.Errorf("%s: %s: %.600s", res.Request.URL.Path, res.Status, body)
+	}
+	return body, err
+}
+
+// A Server is a process of dcann at a site.
+type Server struct {
+	Site *Site
+	URL  string // the base of /readyz and its other paths, for programs at the same site
+
+	name    string
+	line    string
+	process *proc.Process // nil before its first start
+}
+
+// serve starts a server, and does not wait for it.
+func (s *Site) serve(name, url, format string, args ...any) *Server {
+	server := &Server{Site: s, URL: url, name: name, line: fmt.Sprintf(format, args...)}
+	s.world.mu.Lock()
+	s.world.servers = append(s.world.servers, server)
+	s.world.mu.Unlock()
+
+	server.start()
+	return server
+}
+
+func (s *Server) start() {
+	w := s.Site.world
+	log, err := os.OpenFile(w.path(s.name+".log"), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600)
+	w.Must(err)
+	defer log.Close()
+
+	cmd := s.Site.dcann(s.line)
+	cmd.Stderr = log
+	s.process, err = proc.Launch(cmd)
+	w.Must(err)
+}
+
+func (s *Server) awaitReady() {
+	w := s.Site.world
+	w.Await(s.name, func() error {
+		select {
+		case <-s.process.Done():
+			w.Must(fmt.Errorf("%s has ended by itself", s.name))
+		default:
+		}
+		_, err := s.Site.Get(s.URL + wire.PathReady)
+		return err
+	})
+}
+
+// Stop ends the server in good order.
+func (s *Server) Stop() {
+	defer s.kill()
+	if code := s.process.Stop(syscall.SIGTERM); code != 0 {
+		s.Site.world.Must(fmt.Errorf("%s has the exit code %d after SIGTERM: expected 0", s.name, code))
+	}
+}
+
+func (s *Server) kill() {
+	if s.process != nil {
+		s.process.Close()
+	}
+}
+
+// Pid returns the ID of the server's process.
+func (s *Server) Pid() int { return s.process.Pid() }
+
+// metric returns the sum of all samples whose lines have all of these texts, and whether there is one.
+func (s *Server) metric(texts ...string) (sum float64, found bool) {
+	page, err := s.Site.Get(s.URL + wire.PathMetrics)
+	s.Site.world.Must(err)
+
+	for line := range strings.Lines(string(page)) {
+		lacks := func(text string) bool { return !strings.Contains(line, text) }
+		if strings.HasPrefix(line, "#") || slices.ContainsFunc(texts, lacks) {
+			continue
+		}
+
+		words := strings.Fields(line)
+		value, err := strconv.ParseFloat(words[len(words)-1], 64)
+		s.Site.world.Must(err)
+		sum += value
+		found = true
+	}
+	return sum, found
+}
+
+// lastLines returns the end of the server's log. In CI, the file is gone with the machine.
+func (s *Server) lastLines() (text string) {
+	log, _ := os.ReadFile(s.Site.world.path(s.name + ".log"))
+	lines := slices.Collect(strings.Lines(string(log)))
+	for _, line := range lines[max(0, len(lines)-3):] {
+		text += s.name + ": " + line
+	}
+	return text
+}

@@ -1,0 +1,153 @@
+//go:build linux
+
+package main
+
+import (
+	"fmt"
+	"log"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/dcann/dcann/internal/e2e/distance"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wire"
+	"github.com/dcann/dcann/scripts/bench/internal/measure"
+)
+
+const lookupRate = 70 // a second
+
+// uncachedLookups compares a resolver's lookups with those that go straight to the node, from the same site.
+func (b *bench) uncachedLookups() {
+	perRound := int(lookupRate * b.duration.Seconds())
+	ids := b.country.Fill(b.rounds*perRound, b.rounds*perRound)
+	resolver := b.company.StartResolver("")
+	b.connect(resolver)
+	stop := b.country.KeepBusy(distance.WriteRate)
+	defer stop()
+
+	var failed atomic.Int64
+	verify := func(id registry.ID) {
+		if err := lookUp(resolver, id); err != nil && failed.Add(1) == 1 {
+			log.Println("    the first failure:", err)
+		}
+	}
+	askNode := func(id registry.ID) {
+		_, err := b.company.Get(b.country.URL() + wire.RecordPath(id))
+		b.Must(err)
+	}
+	b.timeEach(ids[:perRound], askNode) // opens the reference's connections
+
+	var verified, unverified, ratios []float64
+	for round := range slices.Chunk(ids, perRound) {
+		ours := b.timeEach(round, verify)
+		reference := b.timeEach(round, askNode)
+		verified = append(verified, ours...)
+		unverified = append(unverified, reference...)
+		ratios = append(ratios, measure.Median(ours)/measure.Median(reference))
+	}
+
+	report(fmt.Sprintf("%d uncached lookups a second: failures; median against an unverified lookup", lookupRate), "none; ≤ 1.3",
+		fmt.Sprintf("%d of %d; %.2f", failed.Load(), len(ids), measure.Median(ratios)),
+		fmt.Sprintf("%.0f ms against %.0f ms; p99 %.0f ms", measure.Median(verified), measure.Median(unverified), p99(verified)))
+}
+
+// timeEach asks for each passport at lookupRate, and returns the milliseconds of each.
+func (b *bench) timeEach(ids []registry.ID, ask func(registry.ID)) []float64 {
+	times := make([]float64, len(ids))
+	b.AtRate(lookupRate, len(ids), func(i int) {
+		times[i] = 1000 * seconds(func() { ask(ids[i]) })
+	})
+	return times
+}
+
+func p99(values []float64) float64 { return slices.Sorted(slices.Values(values))[len(values)*99/100] }
+
+// lookUp returns an error unless the resolver gives a whole answer.
+func lookUp(resolver *distance.Server, id registry.ID) error {
+	record, err := resolver.Lookup(id)
+	if err != nil {
+		return err
+	}
+	return distance.CheckWhole(record)
+}
+
+// firstLookups times a new resolver's first lookup, and its next one after a quiet minute. Each round has its own resolver.
+// The rounds overlap, so that they share the minute.
+func (b *bench) firstLookups() {
+	const stagger = 3 * time.Second
+	ids := b.country.Fill(b.batchSize()+2*b.rounds, 2*b.rounds)
+	stop := b.country.KeepBusy(distance.WriteRate)
+	defer stop()
+
+	start := make([]float64, b.rounds)
+	first := make([]float64, b.rounds)
+	quiet := make([]float64, b.rounds)
+	var firstFailed, quietFailed atomic.Int64
+	b.Parallel(b.rounds, func(i int) {
+		b.Sleep(time.Duration(i) * stagger)
+		var resolver *distance.Server
+		start[i] = seconds(func() { resolver = b.company.StartResolver("") })
+		first[i] = b.untilAnswered(resolver, ids[2*i], &firstFailed)
+
+		b.Sleep(distance.QuietTime)
+		quiet[i] = b.untilAnswered(resolver, ids[2*i+1], &quietFailed)
+	})
+
+	report("first contact", "≤ 3 s", fmt.Sprintf("%.2f s", measure.Median(first)),
+		fmt.Sprintf("at most %.2f s; %d tries failed; before it, %.1f s to start and fetch the root zone",
+			slices.Max(first), firstFailed.Load(), measure.Median(start)))
+	report("the first lookup after a quiet minute", "≤ 5 round trips",
+		fmt.Sprintf("%.1f", measure.Median(quiet)/distance.RoundTrip.Seconds()),
+		fmt.Sprintf("%.2f s, at most %.2f s; %d tries failed", measure.Median(quiet), slices.Max(quiet), quietFailed.Load()))
+}
+
+// untilAnswered repeats a lookup until it succeeds. It counts the failures, and returns the seconds.
+func (b *bench) untilAnswered(resolver *distance.Server, id registry.ID, failed *atomic.Int64) float64 {
+	return seconds(func() {
+		b.Await("an answer", func() error {
+			err := lookUp(resolver, id)
+			if err != nil {
+				failed.Add(1)
+			}
+			return err
+		})
+	})
+}
+
+func (s settings) batchSize() int { return min(s.passports, 1000) }
+
+// coldBatches compares a batch at a busy registry with the same batch at an idle one. Each batch has a new resolver.
+func (b *bench) coldBatches() {
+	ids := b.country.Fill(b.batchSize(), b.batchSize())
+	resolvers := make([]*distance.Server, 2*b.rounds)
+	b.Parallel(len(resolvers), func(i int) { resolvers[i] = b.company.StartResolver("") })
+
+	fewest := len(ids)
+	timeBatch := func(resolver *distance.Server) float64 {
+		b.connect(resolver)
+		var failures []error
+		took := seconds(func() { failures = resolver.Batch(ids) })
+		if len(failures) > 0 {
+			log.Println("    the first failure:", failures[0])
+		}
+		fewest = min(fewest, len(ids)-len(failures))
+		resolver.Stop()
+		return took
+	}
+
+	var idle, busy, ratios []float64
+	for i := range b.rounds {
+		b.country.AwaitPublication()
+		idle = append(idle, timeBatch(resolvers[2*i]))
+
+		stop := b.country.KeepBusy(distance.WriteRate)
+		busy = append(busy, timeBatch(resolvers[2*i+1]))
+		stop()
+		ratios = append(ratios, busy[i]/idle[i])
+	}
+
+	report(fmt.Sprintf("a cold batch of %d: endpoints in the worst round; time against an idle registry", len(ids)), "all; ≤ 1.25",
+		fmt.Sprintf("%d; %.2f", fewest, measure.Median(ratios)),
+		fmt.Sprintf("%.1f s against %.1f s", measure.Median(busy), measure.Median(idle)))
+}

@@ -1,0 +1,116 @@
+//go:build linux
+
+package main
+
+import (
+	"context"
+	"fmt"
+	"sync/atomic"
+	"time"
+
+	"github.com/dcann/dcann/internal/e2e/distance"
+	"github.com/dcann/dcann/internal/e2e/released"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wire"
+	"github.com/dcann/dcann/scripts/bench/internal/measure"
+)
+
+// costs has one value for each round.
+type costs struct {
+	micros []float64 // processor time for each passport
+	memory []float64 // the resolver's peak, in MiB
+}
+
+// contender is the world of one program.
+type contender struct {
+	*bench
+	ids           []registry.ID
+	batch, cached costs
+}
+
+// compareOnLoopback has two programs take turns. Each runs its own idle registry, and a resolver at the node's site.
+func compareOnLoopback(ctx context.Context, s settings) (err error) {
+	if s.other == "" {
+		if s.other, err = released.Last().Binary(ctx); err != nil {
+			return err
+		}
+	}
+
+	return s.inWorld(ctx, s.program, 0, func(ours *bench) {
+		ours.Must(s.inWorld(ctx, s.other, 0, func(theirs *bench) { compare(newContender(ours), newContender(theirs)) }))
+	})
+}
+
+func newContender(b *bench) *contender {
+	return &contender{bench: b, ids: b.country.Fill(b.batchSize(), b.batchSize())}
+}
+
+func compare(ours, theirs *contender) {
+	for range ours.rounds {
+		ours.round()
+		theirs.round()
+	}
+	reportCosts("cached lookups", ours.cached, theirs.cached)
+	reportCosts(fmt.Sprintf("a cold batch of %d", len(ours.ids)), ours.batch, theirs.batch)
+}
+
+func (c *contender) round() {
+	resolver := c.country.Site.StartResolver("")
+	c.connect(resolver)
+
+	c.addCosts(&c.batch, resolver, func() int {
+		if failures := resolver.Batch(c.ids); len(failures) > 0 {
+			c.Must(failures[0])
+		}
+		return len(c.ids)
+	})
+
+	for _, id := range c.ids { // a second lookup brings an answer from the disk into memory
+		c.Must(lookUp(resolver, id))
+	}
+	c.addCosts(&c.cached, resolver, func() int { return c.cachedLookups(resolver) })
+	resolver.Stop()
+}
+
+// addCosts measures work, which returns how many passports it has looked up. The node's processor time counts too.
+func (c *contender) addCosts(to *costs, resolver *distance.Server, work func() int) {
+	node := c.country.Nodes[0]
+	before := c.processorSeconds(resolver, node)
+	count := work()
+	used := c.processorSeconds(resolver, node) - before
+
+	to.micros = append(to.micros, 1e6*used/float64(count))
+	to.memory = append(to.memory, c.peakMiB(resolver))
+}
+
+// cachedLookups asks as fast as the resolver answers, and returns how often.
+func (c *contender) cachedLookups(resolver *distance.Server) int {
+	const connections = 32
+	end := time.Now().Add(c.duration)
+
+	var count atomic.Int64
+	c.Parallel(connections, func(int) {
+		for time.Now().Before(end) {
+			id := c.ids[int(count.Add(1))%len(c.ids)]
+			_, err := resolver.Site.Get(resolver.URL + wire.RecordPath(id))
+			c.Must(err)
+		}
+	})
+	return int(count.Load())
+}
+
+func reportCosts(what string, ours, theirs costs) {
+	report(what+" on loopback, against the other dcann: processor time; memory", "≤ 1.1; ≤ 1.1",
+		fmt.Sprintf("%.2f; %.2f", medianRatio(ours.micros, theirs.micros), medianRatio(ours.memory, theirs.memory)),
+		fmt.Sprintf("%.0f µs against %.0f µs for each passport; %.0f MiB against %.0f MiB",
+			measure.Median(ours.micros), measure.Median(theirs.micros), measure.Median(ours.memory), measure.Median(theirs.memory)))
+}
+
+// medianRatio returns the median of the rounds' ratios.
+func medianRatio(ours, theirs []float64) float64 {
+	ratios := make([]float64, len(ours))
+	for i := range ratios {
+		ratios[i] = ours[i] / theirs[i]
+	}
+	return measure.Median(ratios)
+}
