@@ -106,16 +106,20 @@ func NewWithBackoff(ctx context.Context, s *cli.Session, backoff bool) (p *Prove
 	return p, nil
 }
 
-// sealWait is how long dcann resolve waits for the newest changes to be published.
-const sealWait = 3 * time.Second
+// sealWait returns how long a command waits for the newest changes to be published. In a busy country with distant witnesses,
+// that takes several seconds. A node gives up after wire.MaxWait. A short --timeout shortens the wait.
+func (p *Prover) sealWait(nodes int) time.Duration {
+	minority := time.Duration(nodes / 2) // so many nodes may be silent
+	atLeast := 3*time.Second + minority*silence.Patience
+	return max(atLeast, min(cmp.Or(p.session.Timeout, wire.MaxWait), wire.MaxWait))
+}
 
 // awaitSeal waits for the next checkpoint of a country, so that a change made a moment ago is found. It returns false
 // on a timeout.
 func (p *Prover) awaitSeal(ctx context.Context, country registry.Country) bool {
 	wait, _ := p.Waited.LoadOrStore(country, sync.OnceValue(func() bool {
 		home, _ := p.trust.Registry(ctx, country)
-		minority := time.Duration(len(home.Nodes) / 2) // so many nodes may be silent
-		ctx, cancel := context.WithTimeout(ctx, sealWait+minority*silence.Patience)
+		ctx, cancel := context.WithTimeout(ctx, p.sealWait(len(home.Nodes)))
 		defer cancel()
 
 		transport, _ := p.session.Network().Transport()

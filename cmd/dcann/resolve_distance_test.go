@@ -1,0 +1,47 @@
+package main
+
+import (
+	"net/http"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// A busy registry whose witnesses are far away always needs some seconds to publish its newest changes.
+func TestResolveWaitsForSlowPublication(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		address, _ := devNode(t)
+		p := newPerson(t, address, "owner")
+		p.mustRun("prove", p.mustRun("passport", "create", "--rotation", p.file("owner")))
+		trust := p.writeFile("trust.txt", p.mustRun("trust")+"\n")
+		nobody := string(registry.NewID("xz", registry.OpIDOf([32]byte{})))
+
+		for _, tc := range []struct {
+			publication time.Duration
+			timeout     string
+			code        int
+			message     string
+		}{
+			{6 * time.Second, "30s", cli.ExitRefused, "not-found"},
+			{6 * time.Second, "4s", cli.ExitUnavailable, "late in publishing"},
+			{time.Minute, "30s", cli.ExitUnavailable, "late in publishing"},
+		} {
+			slow := newServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+				if r.URL.Query().Has(wire.ParamSealed) {
+					select {
+					case <-time.After(tc.publication):
+					case <-r.Context().Done():
+						return
+					}
+				}
+				p.registryProxy.Config.Handler.ServeHTTP(w, r)
+			}))
+
+			p.expectResult(tc.code, tc.message, "resolve", "--trust", trust, "--registry", slow.URL, "--timeout", tc.timeout, nobody)
+			slow.Close()
+		}
+	})
+}
