@@ -235,7 +235,7 @@ small_benchmarks() {
   scripts/bench.sh --cluster -n 2000 -s 500 -l 1 "${tiny[@]}" 2>&1 | tail -n 25
   scripts/bench.sh --table -n 1000 -s 100 -l 1 "${tiny[@]}" 2>&1 | tail -n 12
   scripts/bench.sh --table -n 1000 -s 100 "${tiny[@]}" changes replay 2>&1 | tail -n 8
-  scripts/bench.sh --table -s 100 -w 2 -c "$kept/dcann" "${tiny[@]}" distance 2>&1 | tail -n 15
+  scripts/bench.sh --table -s 100 -w 2 -c "$kept/dcann" "${tiny[@]}" distance follow 2>&1 | tail -n 20
   scripts/bench.sh --size -n 1000 -s 100 "${tiny[@]}" 2>&1 | tail -n 8
   scripts/bench.sh --traffic -n 1000 -s 100 -c "$kept/dcann" "${tiny[@]}" 2>&1 | tail -n 14
   DCANN=$kept/dcann scripts/coalition.sh 4 80

@@ -81,6 +81,7 @@ func chaos(n *network, length time.Duration, seed uint64) {
 		a.all(a.settle, a.openMarket)
 		customers = a.newCustomers(a.people[settled-3 : settled+3])
 	})
+	a.compareResolvers()
 	fmt.Printf("four countries, %d passports, a gate with %d customers, %s of events, -seed %d\n",
 		population+len(a.leavers)+1, len(customers), length, seed)
 
@@ -89,7 +90,7 @@ func chaos(n *network, length time.Duration, seed uint64) {
 		parts = append(parts, func() { a.live(p, i >= settled) })
 	}
 	for _, p := range slices.Concat(a.people, a.leavers) {
-		parts = append(parts, func() { a.watch(p) })
+		parts = append(parts, func() { a.watch(a.resolver, p) }, func() { a.watch(a.follower, p) })
 	}
 	a.all(append(parts, func() { a.serve(customers) })...)
 	n.atOnce(population, func(i int) {
@@ -98,12 +99,13 @@ func chaos(n *network, length time.Duration, seed uint64) {
 		n.shows(p.id, p.endpoint(), string(p.signed[len(p.signed)-1].Name), fmt.Sprintf(`"origin":"%s.example/`, p.home.code))
 	})
 	a.shows(traveller.id, string(traveller.signed[len(traveller.signed)-1].Name))
+	a.compareResolvers() // no fault has ended the following for good
 	a.report()
 }
 
 func (n *network) all(parts ...func()) { n.atOnce(len(parts), func(i int) { parts[i]() }) }
 
-// found starts all registries, their cosigners and the resolver.
+// found starts all registries, their cosigners and the resolvers.
 func (a *attack) found() {
 	a.env = []string{"DCANN_ZONE_REFRESH=" + zoneRefresh.String()}
 	flags := map[*country]string{a.liar.of: a.liar.endpoints()}
@@ -112,8 +114,10 @@ func (a *attack) found() {
 	}
 	auditor := a.cosigner("audit", "auditor")
 	a.cosigners = slices.Clone(a.processes[len(a.processes)-4:])
-	a.begin(func(c *country) string { return flags[c] }, "--need-witnesses 2 --need-auditors 1 --auditor "+auditor,
-		"--node-timeout 3s --deadline 20s --refresh "+refresh.String()) // a slow machine is no outage
+
+	limits := "--node-timeout 3s --deadline 20s --refresh " + refresh.String() // a slow machine is no outage
+	a.follower = a.addResolver("follower", limits+" --follow xa,xb,xc,xd")
+	a.begin(func(c *country) string { return flags[c] }, "--need-witnesses 2 --need-auditors 1 --auditor "+auditor, limits)
 	a.must(os.WriteFile(a.path("liar.txt"), []byte(a.dcann("zone trust %s"+follow, a.liar.of.code)), 0o600))
 }
 
@@ -139,7 +143,9 @@ func (a *attack) report() {
 	if a.unexcused > 0 {
 		a.must(fmt.Errorf("%d refusals have no excuse", a.unexcused))
 	}
-	for _, what := range []string{"moves", "answers: stale, and marked", "reads", "reads refused after their revocation"} {
+	required := []string{"moves", "resolver: stale answers, all marked", "follower: stale answers, all marked", "reads",
+		"reads refused after their revocation"}
+	for _, what := range required {
 		if a.counts[what] == 0 {
 			a.must(fmt.Errorf("the run has shown too little: no %s", what))
 		}
@@ -206,20 +212,24 @@ func (a *attack) travel(p *person) {
 	}
 }
 
-// watch asks the resolver for one passport that it has proved, and judges each answer and each refusal.
-func (a *attack) watch(p *person) {
+// watch asks a resolver for one passport that it has proved, and judges each answer and each refusal.
+func (a *attack) watch(resolver *process, p *person) {
+	who := resolver.name + ": "
+	follows := resolver == a.follower
+
 	var last, whole answer // the last one, and the last with the strand's endpoint
 	for ; !a.over.Load(); a.sleep(rand.N(400 * time.Millisecond)) {
 		got := answer{asked: time.Now()}
-		res, body, err := get(a.resolver.url() + wire.RecordPath(p.id))
+		res, body, err := get(resolver.url() + wire.RecordPath(p.id))
 		is := situation{a.excuses.all(), p.history(), got.asked}
 		if err != nil {
-			a.refusal("the resolver does not answer", is.excusesSilence(), got.asked, err)
+			a.refusal(who+"no answer", is.excusesSilence(), got.asked, err)
 			continue
 		}
 		if res.StatusCode != http.StatusOK {
 			e := wire.ReadProblem(res.StatusCode, res.Header, body, got.asked)
-			a.refusal("a passport is refused as "+string(e.Kind), is.excusesRefusal(e, last.asOf()), got.asked,
+			excused := is.excusesRefusal(e, last.asOf()) || follows && is.excusesFollower(e, last)
+			a.refusal(who+"a passport is refused as "+string(e.Kind), excused, got.asked,
 				fmt.Sprintf("%s, last proved by %s: %s", p.id, last.country(), e.Detail))
 			continue
 		}
@@ -231,9 +241,9 @@ func (a *attack) watch(p *person) {
 		a.mu.Unlock()
 		err = errors.Join(got.judge(is.history, p.endpoint(), last.record.Seq, cutOff), is.judgeCountry(got.country()))
 		if err != nil {
-			a.must(fmt.Errorf("WRONG ANSWER at %s: %w: %s", got.asked.Format(time.TimeOnly), err, body))
+			a.must(fmt.Errorf("WRONG ANSWER of the %s at %s: %w: %s", resolver.name, got.asked.Format(time.TimeOnly), err, body))
 		}
-		a.count(map[bool]string{false: "answers: fresh", true: "answers: stale, and marked"}[got.stale])
+		a.count(who + map[bool]string{false: "fresh answers", true: "stale answers, all marked"}[got.stale])
 
 		last = got
 		if got.record.Strands[0].Endpoint != nil {
@@ -241,7 +251,7 @@ func (a *attack) watch(p *person) {
 			continue
 		}
 		s := got.record.Strands[0]
-		a.refusal("a strand is withheld as "+string(s.Withheld), is.excusesWithholding(got, whole), got.asked,
+		a.refusal(who+"a strand is withheld as "+string(s.Withheld), is.excusesWithholding(got, whole), got.asked,
 			fmt.Sprintf("%s in %s, provider in %s", p.id, got.country(), s.Provider.Country()))
 	}
 }

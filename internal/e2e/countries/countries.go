@@ -2,8 +2,10 @@
 // measures it. scripts/countries is its command.
 //
 // In the chaos run, three countries of three nodes each witness each other. People change their passports and
-// move them, while cables are cut, processes are killed, and one country lies. Each answer of the resolver is
-// held against what the people have signed. Routine things happen too: cosigners stop, keys rotate, policies
+// move them, while cables are cut, processes are killed, and one country lies. Each answer of two resolvers, one of which
+// follows the logs, is held against what the people have signed.
+//
+// Routine things happen too: cosigners stop, keys rotate, policies
 // change, a country is restored, and a fourth one leaves. A company reads at a gate under grants that come and go.
 package countries
 

@@ -28,11 +28,11 @@ func (a *attack) events(dice *rand.Rand) {
 	all := map[string]func(){
 		"a node is killed":               func() { a.killed(4*time.Second, nil, some(3).nodes[dice.IntN(3)]) },
 		"a country is killed":            func() { c := some(3); a.killed(8*time.Second, c, c.nodes...) },
-		"the resolver is killed":         func() { a.restartResolver(func() { a.sleep(time.Second) }) },
+		"the resolver is killed":         func() { a.restartResolvers(func() { a.sleep(time.Second) }) },
 		"a cosigner is killed":           func() { a.killed(3*time.Second, nil, a.cosigners[dice.IntN(4)]) },
-		"a node is cut from its country": func() { c := some(3); a.cut(nil, c.nodes[dice.IntN(3)], c.nodes) },
+		"a node is cut from its country": func() { c := some(3); a.cut(nil, c.nodes, c.nodes[dice.IntN(3)]) },
 		// not the liar, which is no node
-		"a country is cut from the resolver": func() { c := some(2); a.cut(c, a.resolver, c.nodes) },
+		"a country is cut from the resolver": func() { c := some(2); a.cut(c, c.nodes, a.resolvers()...) },
 		"a hidden change, refused":           func() { a.lie(hideChange, func() {}) },
 		"a fork, proved by evidence":         func() { a.lie(a.fork(a.liar), a.checkEvidence) },
 
@@ -89,11 +89,13 @@ func (a *attack) killed(d time.Duration, whole *country, victims ...*process) {
 	}
 }
 
-func (a *attack) cut(whole *country, one *process, others []*process) {
+func (a *attack) cut(whole *country, others []*process, victims ...*process) {
 	both := func(do func(from, to int) error) {
-		for _, other := range others {
-			if other != one {
-				a.must(errors.Join(do(one.place, other.place), do(other.place, one.place)))
+		for _, one := range victims {
+			for _, other := range others {
+				if other != one {
+					a.must(errors.Join(do(one.place, other.place), do(other.place, one.place)))
+				}
 			}
 		}
 	}
@@ -111,35 +113,45 @@ func (a *attack) lie(lie func(*proof.Bundle), caught func()) {
 	a.shows(a.liar.of.vault.id, wire.ProblemBase+string(registry.Unverifiable))
 	caught()
 	a.liar.lie.Store(nil)
-	if len(a.evidence()) > 0 {
-		a.restartResolver(func() { a.must(os.RemoveAll(a.path("resolver/evidence"))) })
+	if len(a.evidence(a.resolver)) > 0 {
+		a.restartResolvers(func() {
+			for _, resolver := range a.resolvers() {
+				a.must(os.RemoveAll(a.path(resolver.name + "/evidence")))
+			}
+		})
 		a.restartGate(func() { a.must(os.RemoveAll(a.path("gate/resolver/evidence"))) })
 	}
 }
 
-// restartResolver kills the resolver, calls meanwhile, and returns when it answers again.
-func (a *attack) restartResolver(meanwhile func()) {
+// restartResolvers kills the resolvers, calls meanwhile, and returns when they answer again.
+func (a *attack) restartResolvers(meanwhile func()) {
 	defer a.excuses.begin(excuse{cause: resolverDown})()
-	a.resolver.kill()
+	for _, resolver := range a.resolvers() {
+		resolver.kill()
+	}
 	meanwhile()
-	a.start(a.resolver)
-	a.answers(a.resolver.url() + "/livez")
+	for _, resolver := range a.resolvers() {
+		a.start(resolver)
+		a.answers(resolver.url() + "/livez")
+	}
 }
 
-func (a *attack) evidence() []string {
-	return rogue.Must(fs.Glob(os.DirFS(a.dir), "resolver/evidence/"+strings.Repeat("[0-9a-f]", 64)))
+func (a *attack) evidence(resolver *process) []string {
+	return rogue.Must(fs.Glob(os.DirFS(a.dir), resolver.name+"/evidence/"+strings.Repeat("[0-9a-f]", 64)))
 }
 
 func (a *attack) checkEvidence() {
-	a.until("evidence of the fork", func() error {
-		a.shows(a.liar.of.vault.id)
-		if len(a.evidence()) == 0 {
-			return fs.ErrNotExist
+	for _, resolver := range a.resolvers() {
+		a.until("evidence of the fork at the "+resolver.name, func() error {
+			a.shows(a.liar.of.vault.id)
+			if len(a.evidence(resolver)) == 0 {
+				return fs.ErrNotExist
+			}
+			return nil
+		})
+		for _, file := range a.evidence(resolver) { // evidence against another country would fail here
+			a.dcann("evidence --trust liar.txt %s", file)
 		}
-		return nil
-	})
-	for _, file := range a.evidence() { // evidence against another country would fail here
-		a.dcann("evidence --trust liar.txt %s", file)
 	}
 }
 

@@ -125,6 +125,14 @@ func (s situation) excusesRefusal(e *registry.Error, proved time.Time) bool {
 	return false
 }
 
+// excusesFollower has the one further excuse of a resolver that follows. last is its last answer. Once the log has shown a change,
+// that answer no longer stands in during an outage.
+func (s situation) excusesFollower(e *registry.Error, last answer) bool {
+	inOutage := e.Kind == registry.Unavailable || e.Kind == registry.Stale
+	changed := last.record.Seq < s.history[len(s.history)-1].Seq
+	return inOutage && changed
+}
+
 // excusesWithholding judges an answer whose strand has no endpoint. whole is the last answer with it.
 func (s situation) excusesWithholding(got, whole answer) bool {
 	strand := got.record.Strands[0]

@@ -238,3 +238,25 @@ func TestExcuseExpiresAfterFaultEnds(t *testing.T) {
 		t.Errorf("excused while it lasts: %t; a minute later: %t, want true and false", during.excusesSilence(), later().excusesSilence())
 	}
 }
+
+func TestFollowerIsExcusedOnlyForChangedPassportInOutage(t *testing.T) {
+	t.Parallel()
+	state := situationWith()
+	state.history[1].Seq = 1
+
+	tests := map[string]struct {
+		kind  registry.Kind
+		shown uint64 // the seq of the last answer
+		want  bool
+	}{
+		"an outage after a change":   {registry.Unavailable, 0, true},
+		"an outage without a change": {registry.Unavailable, 1, false},
+		"a change, taken for a lie":  {registry.Unverifiable, 0, false},
+	}
+	for name, tc := range tests {
+		last := answer{record: wire.Record{Seq: tc.shown}}
+		if got := state.excusesFollower(&registry.Error{Kind: tc.kind}, last); got != tc.want {
+			t.Errorf("%s: got %t, want %t", name, got, tc.want)
+		}
+	}
+}

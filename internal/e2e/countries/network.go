@@ -39,6 +39,7 @@ type network struct {
 	processes []*process
 	countries []*country
 	resolver  *process
+	follower  *process // a second resolver; nil in the benchmarks
 	env       []string // of all processes
 	decisions int      // of the board, after the first
 }
@@ -61,7 +62,7 @@ type process struct {
 func (p *process) url() string { return "http://" + p.address }
 
 const (
-	places = 15 // enough for ten nodes, four cosigners and the resolver
+	places = 16 // enough for ten nodes, four cosigners and two resolvers
 	onHost = -1 // the place of a process that shares the network of this program
 )
 
@@ -245,11 +246,16 @@ func (n *network) begin(entry func(*country) string, zone, resolver string) {
 	n.dcann("zone sign --key ben.pem first.json")
 	n.dcann("zone publish --dir zone --key online.pem first.json")
 
-	n.resolver = n.add("resolver", "resolver --data resolver --min-free 32MiB --misses-per-second=-1 %s --listen", resolver)
+	n.resolver = n.addResolver("resolver", resolver)
 	for _, p := range n.processes {
 		n.start(p)
 	}
 	n.atOnce(len(n.countries), func(i int) { n.countries[i].vault = n.newVault(n.countries[i]) })
+}
+
+// addResolver adds a resolver with further flags. Its directory has its name.
+func (n *network) addResolver(name, flags string) *process {
+	return n.add(name, "resolver --data %s --min-free 32MiB --misses-per-second=-1 %s --listen", name, flags)
 }
 
 // decide has the board change the zone. The arguments are flags of dcann zone propose.
@@ -278,13 +284,15 @@ func read(res *http.Response, err error) (*http.Response, []byte, error) {
 	return res, body, err
 }
 
-// shows waits until the resolver's answer for a record has all of these texts.
+// shows waits until each resolver's answer for a record has all of these texts.
 func (n *network) shows(id registry.ID, texts ...string) {
-	n.until(fmt.Sprintf("the resolver shows %s with %q", id, texts), func() error {
-		_, body, err := get(n.resolver.url() + wire.RecordPath(id) + "?consistency=linearizable")
-		if slices.ContainsFunc(texts, func(text string) bool { return !bytes.Contains(body, []byte(text)) }) {
-			return cmp.Or(err, errors.New(string(body)))
-		}
-		return nil
-	})
+	for _, resolver := range n.resolvers() {
+		n.until(fmt.Sprintf("the %s shows %s with %q", resolver.name, id, texts), func() error {
+			_, body, err := get(resolver.url() + wire.RecordPath(id) + "?consistency=linearizable")
+			if slices.ContainsFunc(texts, func(text string) bool { return !bytes.Contains(body, []byte(text)) }) {
+				return cmp.Or(err, errors.New(string(body)))
+			}
+			return nil
+		})
+	}
 }

@@ -37,13 +37,14 @@ func TestDistance(t *testing.T) {
 
 	play(t, config, load, func(r *run) {
 		r.checkDistance()
-		r.setUp(r.addResolver, r.addCommand, r.addWalletHost, r.addGateAndConnector)
+		r.setUp(r.addResolver, r.addFollower, r.addCommand, r.addWalletHost, r.addGateAndConnector)
 
 		r.firstContact()
 		r.steadyLoad()
 		r.coldBatch()
 		r.quietMinute()
 		r.restart()
+		r.cachedChanges()
 		if !testing.Short() {
 			r.newWitness()
 		}
@@ -55,13 +56,14 @@ func TestResolverWithEarlierNodes(t *testing.T) {
 	t.Parallel()
 	config := Config{RegistryProgram: earlierProgram(t), UserProgram: program(t), RoundTrip: RoundTrip, Nodes: 1}
 	play(t, config, lightLoad, func(r *run) {
-		r.setUp(r.addResolver, r.addCommand)
+		r.setUp(r.addResolver, r.addFollower, r.addCommand)
 
 		r.firstContact()
 		r.steadyLoad()
 		r.coldBatch()
 		r.quietMinute()
 		r.restart()
+		r.cachedChanges()
 	})
 }
 

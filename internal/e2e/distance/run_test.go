@@ -47,6 +47,7 @@ type run struct {
 	people [][]*Person // by country
 
 	resolver *Server
+	follower *Server // nil if the test has none
 
 	usersMu     sync.Mutex
 	jobs        []job

@@ -33,8 +33,10 @@ func (r *run) steadyLoad() {
 }
 
 func (r *run) quietMinute() {
+	began := time.Now()
 	r.Sleep(QuietTime)
 	r.scene("after a quiet minute", noRetries, once)
+	r.unchangedAnswers(began)
 }
 
 func (r *run) restart() {

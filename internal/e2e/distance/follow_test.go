@@ -1,0 +1,73 @@
+//go:build e2e && linux
+
+package distance
+
+import (
+	"flag"
+	"time"
+)
+
+var follow = flag.Bool("follow", true, "also run a resolver that follows the countries; releases before 0.15.0 cannot")
+
+// addFollower adds a resolver that follows all countries. It has the same jobs as the plain one.
+func (r *run) addFollower() {
+	if !*follow {
+		return
+	}
+	r.follower = r.Site("company").StartResolver("--follow xa,xb,xc")
+	r.addServer(r.follower)
+	r.addForStrangers("the follower looks up", r.load.lookups, r.follower.Shows)
+}
+
+// cachedChanges removes a key and suspends a provider. The follower must show both while the plain resolver still gives its
+// cached answers. Those were fetched first, so expiry cannot explain the difference.
+func (r *run) cachedChanges() {
+	if r.follower == nil {
+		return
+	}
+	c := r.Countries[2]
+	provider := c.NewProvider("doomed")
+	person := c.NewPeople(1, provider)[0]
+	unchanged := *person
+
+	r.follower.AwaitFollowing(c)
+	r.Must(r.resolver.Shows(person))
+	r.Must(r.follower.Shows(person))
+
+	person.RemoveKey()
+	r.Await("the removed key at the follower", func() error { return r.follower.Shows(person) })
+	c.SetStatus(provider.ID, "suspended")
+	r.Await("the suspension at the follower", func() error { return r.follower.ShowsSuspension(person) })
+
+	if err := r.resolver.Shows(&unchanged); err != nil {
+		r.t.Errorf("the follower has shown the changes no earlier than the plain resolver: %v", err)
+	}
+}
+
+// unchangedAnswers looks up a person whom both resolvers have last seen before the quiet minute. Only the plain resolver may
+// ask the registry, and both answers must be recent. No other server has reason to ask xc for a record.
+func (r *run) unchangedAnswers(quietSince time.Time) {
+	if r.follower == nil {
+		return
+	}
+	c := r.Countries[2]
+	person := r.people[2][0]
+
+	requestsOf := func(resolver *Server) int {
+		before := c.BundleRequests()
+		record, err := resolver.Lookup(person.ID)
+		r.Must(err)
+		r.Must(person.Check(record))
+		if asOf := record.Proof.AsOf.Millis().Time(); asOf.Before(quietSince) {
+			r.t.Errorf("%s answers as of %v: expected a time after %v", resolver.name, asOf, quietSince)
+		}
+		return c.BundleRequests() - before
+	}
+
+	if got := requestsOf(r.follower); got != 0 {
+		r.t.Errorf("the follower has made %d requests for an unchanged passport: expected none", got)
+	}
+	if requestsOf(r.resolver) == 0 {
+		r.t.Error("the plain resolver has not fetched an answer that was over a minute old")
+	}
+}
