@@ -200,8 +200,13 @@ whole_countries() {
 
 # The servers have their default deadlines, of which the distance takes most. They need little processor time, and must get it
 # before the suites beside them. Nor may they wait for those suites' writes to the disk.
-short_distance() { in_memory suite distance -exec 'nice -n -15' -run '^TestDistance$' -short; }
-whole_distance() { in_memory suite distance -exec 'nice -n -15'; }
+short_distance() { in_memory suite distance -exec 'nice -n -20' -run '^TestDistance$' -short; }
+
+# At this size the benchmark's figures mean nothing.
+whole_distance() {
+  in_memory suite distance -exec 'nice -n -20'
+  nice -n -20 scripts/bench.sh --table -s 100 -w 2 -d 1 -r 1 distance follow
+}
 
 whole_lies() {
   suite lies
@@ -235,7 +240,6 @@ small_benchmarks() {
   scripts/bench.sh --cluster -n 2000 -s 500 -l 1 "${tiny[@]}" 2>&1 | tail -n 25
   scripts/bench.sh --table -n 1000 -s 100 -l 1 "${tiny[@]}" 2>&1 | tail -n 12
   scripts/bench.sh --table -n 1000 -s 100 "${tiny[@]}" changes replay 2>&1 | tail -n 8
-  scripts/bench.sh --table -s 100 -w 2 -c "$kept/dcann" "${tiny[@]}" distance follow 2>&1 | tail -n 20
   scripts/bench.sh --size -n 1000 -s 100 "${tiny[@]}" 2>&1 | tail -n 8
   scripts/bench.sh --traffic -n 1000 -s 100 -c "$kept/dcann" "${tiny[@]}" 2>&1 | tail -n 14
   DCANN=$kept/dcann scripts/coalition.sh 4 80

@@ -187,7 +187,11 @@ tools_of() {
       need_stores
       need_modules internal/testkit/storagetest/solid
       ;;
-    chaos | countries | distance) need_networks ;;
+    chaos | countries) need_networks ;;
+    distance)
+      need_networks
+      [ "$form" = short ] || need wrk=wrk
+      ;;
     mutants)
       need_networks
       need_stores
@@ -195,7 +199,6 @@ tools_of() {
     programs)
       [ "$form" = whole ] || return 0
       need wrk=wrk etcd=etcd-server age=age /usr/bin/time=time
-      need_networks
       need_node
       need_nginx
       need_conda minio "minio-server=$minio_version"

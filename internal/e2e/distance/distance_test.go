@@ -24,8 +24,8 @@ var earlier = flag.String("earlier", "", "the dcann of the release "+earlierRele
 
 func TestMain(m *testing.M) { e2e.Main(m) }
 
-// TestDistance has all users do their jobs in each scene. With -short, each country has one node, the load is lighter, and
-// the board adds no witness.
+// TestDistance has all users do their jobs in each scene. With -short, each country has one node, the load is lighter, the
+// holder signs in only once, and the board adds no witness.
 func TestDistance(t *testing.T) {
 	t.Parallel()
 	config := Config{RegistryProgram: program(t), UserProgram: program(t), RoundTrip: RoundTrip, Nodes: 3}

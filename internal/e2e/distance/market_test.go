@@ -9,6 +9,7 @@ import (
 	"net/url"
 	"regexp"
 	"strings"
+	"testing"
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
@@ -36,10 +37,16 @@ func (r *run) addGateAndConnector() {
 	r.mustAsHolder("vault add purchases --allow-private --class %s --provider %s", dataClass, provider.ID)
 	r.mustAsHolder("vault put purchases --allow-private receipt.txt")
 
+	signedIn := false
 	r.addRepeated("the connector signs in and reads", func() error {
+		if signedIn && testing.Short() { // the holder's wallet waits for several checkpoints in each login
+			return r.readReceipt(customer)
+		}
+
 		if err := r.signIn(); err != nil {
 			return fmt.Errorf("sign in: %w", err)
 		}
+		signedIn = true
 		return r.readReceipt(customer)
 	})
 }

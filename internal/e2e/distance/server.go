@@ -25,7 +25,8 @@ func (s *Site) dcann(line string) *exec.Cmd {
 		program = w.config.UserProgram
 	}
 
-	cmd := s.command(append([]string{program}, strings.Fields(line)...)...)
+	// This program carries all packets, so it must get a processor before those that it starts.
+	cmd := s.command(append([]string{"nice", "-n", "5", program}, strings.Fields(line)...)...)
 	cmd.Env = []string{
 		"PATH=" + os.Getenv("PATH"),
 		"SSL_CERT_FILE=" + w.path("tls-cert.pem"),

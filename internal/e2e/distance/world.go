@@ -20,8 +20,6 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
-
-	"github.com/dcann/dcann/internal/testkit"
 )
 
 const (
@@ -95,7 +93,8 @@ func Run(ctx context.Context, config Config, play func(*World)) (err error) {
 	w.router.running.Wait()
 
 	if w.ctx.Err() != nil {
-		return fmt.Errorf("%w\n\nThe ends of the logs in %s:\n%s", context.Cause(w.ctx), w.dir, logs)
+		load, _ := os.ReadFile("/proc/loadavg") // on an overloaded machine, the servers miss their deadlines
+		return fmt.Errorf("%w\n\nThe machine's load: %sThe ends of the logs in %s:\n%s", context.Cause(w.ctx), load, w.dir, logs)
 	}
 	return os.RemoveAll(w.dir)
 }
@@ -170,10 +169,15 @@ func (w *World) Sleep(d time.Duration) {
 	w.Must(nil)
 }
 
-// Await repeats try until it succeeds.
+// Await repeats try until it succeeds. Everything here takes round trips, so faster polling would only cost processor time.
 func (w *World) Await(what string, try func() error) {
-	if err := testkit.Poll(w.ctx, 3*time.Minute, try); err != nil {
-		w.Must(fmt.Errorf("wait for %s: %w", what, err))
+	const pause = 100 * time.Millisecond
+	end := time.Now().Add(3 * time.Minute)
+	for err := try(); err != nil; err = try() {
+		if time.Now().After(end) {
+			w.Must(fmt.Errorf("wait for %s: %w", what, err))
+		}
+		w.Sleep(pause)
 	}
 }
 
