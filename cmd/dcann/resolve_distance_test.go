@@ -2,6 +2,7 @@ package main
 
 import (
 	"net/http"
+	"strings"
 	"testing"
 	"time"
 
@@ -40,7 +41,11 @@ func TestResolveWaitsForSlowPublication(t *testing.T) {
 				p.registryProxy.Config.Handler.ServeHTTP(w, r)
 			}))
 
-			p.expectResult(tc.code, tc.message, "resolve", "--trust", trust, "--registry", slow.URL, "--timeout", tc.timeout, nobody)
+			code, _, stderr := p.run(t.Context(), "resolve", "--trust", trust, "--registry", slow.URL, "--timeout", tc.timeout, nobody)
+			if code != tc.code || !strings.Contains(stderr, tc.message) {
+				t.Errorf("a publication after %v, with --timeout %s: got exit code %d and %q, want %d and %q",
+					tc.publication, tc.timeout, code, stderr, tc.code, tc.message)
+			}
 			slow.Close()
 		}
 	})
