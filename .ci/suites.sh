@@ -43,6 +43,10 @@ in_memory() {
   "$@"
 }
 
+# with_priority suite ARGUMENT... is for tests whose servers have real deadlines, and mostly wait. They get a processor before
+# the suites beside them, and do not wait for those suites' writes to the disk.
+with_priority() { in_memory "$@" -exec 'nice -n -20'; }
+
 # The tests that need only Go.
 
 short_unit() { whole_unit; }
@@ -198,13 +202,11 @@ whole_countries() {
   isolated go run ./scripts/countries -d 2m -seed "$seed"
 }
 
-# The servers have their default deadlines, of which the distance takes most. They need little processor time, and must get it
-# before the suites beside them. Nor may they wait for those suites' writes to the disk.
-short_distance() { in_memory suite distance -exec 'nice -n -20' -run '^TestDistance$' -short; }
+short_distance() { with_priority suite distance -run '^TestDistance$' -short; }
 
 # At this size the benchmark's figures mean nothing.
 whole_distance() {
-  in_memory suite distance -exec 'nice -n -20'
+  with_priority suite distance
   nice -n -20 scripts/bench.sh --table -s 100 -w 2 -d 1 -r 1 distance follow
 }
 

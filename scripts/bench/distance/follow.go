@@ -61,6 +61,10 @@ type company struct {
 	list      string // the file with the customers
 }
 
+func (c company) tryRound() (changes string, _ error) {
+	return c.resolver.Site.Try("watch --unverified --until-now -o json --registry %s %s", c.resolver.URL, c.list)
+}
+
 // followedCache fills the caches of three resolvers, leaves them alone, and then asks again. Two of them follow the country.
 func (b *bench) followedCache() {
 	changing := b.country.NewPeople(max(1, b.passports/1000), b.country.Vault)
@@ -95,14 +99,18 @@ func (b *bench) fillCaches(companies ...company) {
 			fmt.Fprintln(&list, id)
 		}
 		b.WriteFile(c.list, list.String())
-		b.watch(c)
+		b.Await("a whole first round", func() error {
+			_, err := c.tryRound()
+			return err
+		})
 	}
 }
 
 // watch runs one round. It returns the number of changed customers, and the traffic between resolver and registry.
 func (b *bench) watch(c company) (changed int, megabytes float64) {
 	before := b.megabytes(c)
-	out := c.resolver.Site.Run("watch --unverified --until-now -o json --registry %s %s", c.resolver.URL, c.list)
+	out, err := c.tryRound()
+	b.Must(err)
 	return strings.Count(out, `"changes"`), b.megabytes(c) - before
 }
 
