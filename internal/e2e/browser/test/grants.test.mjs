@@ -122,7 +122,6 @@ test('she says no, then yes; the shop reads; she sees it, renews and revokes; th
   await waitForText(phone, /^Could read/)
   await checkScreen(phone.page, 'permissions-revoked')
   await pressByKeyboard(phone, /^Corner Shop Could read/)
-  await phone.page.locator('a[href^="#/permissions/"]').first().click()
   await waitForText(phone, /^They could read/)
   assert.doesNotMatch(await phone.page.locator('main').innerText(), /may read|add later/i)
 

@@ -13,7 +13,7 @@ import { card, facts, notice, page, section } from '../ui/parts.js'
 import { navigate, redraw } from '../ui/router.js'
 import { terms } from '../ui/terms.js'
 import { date, dateTime, t } from '../ui/text.js'
-import { days, expiryText, folderAt, granteeName, linkName, listOf, statusBadge } from '../ui/words.js'
+import { days, endDate, expiryText, folderAt, granteeName, linkName, listOf, statusBadge } from '../ui/words.js'
 import { revokeGrant } from './company.js'
 import { owedCard } from './owed-card.js'
 import { unreadableSection } from './unreadable.js'
@@ -56,7 +56,7 @@ export default async function permissionScreen({ session, host, params: [name], 
     ),
     await identityLinkSections(session, grant),
     owedCard(session, chain, signal),
-    terms(content, { company, classes, ended, howLong: expiryText(grant) }),
+    terms(content, { company, classes, ended, howLong: t('grant.until', { date: endDate(grant) }) }),
   )
 }
 

@@ -245,7 +245,13 @@ export function reviewed(grant, data) {
  * When a grant ends, or has ended.
  * @param {VerifiedGrant} grant
  */
-export function expiryText({ content, end, ended }) {
+export const expiryText = (grant) => t(grant.ended ? 'grant.ended' : 'grant.until', { date: endDate(grant) })
+
+/**
+ * The day on which a grant has ended, or will expire.
+ * @param {VerifiedGrant} grant
+ */
+export function endDate({ content, end, ended }) {
   const seconds = ended && end?.iat ? Math.min(end.iat, content.exp) : content.exp
-  return t(ended ? 'grant.ended' : 'grant.until', { date: date(seconds * 1000) })
+  return date(seconds * 1000)
 }
