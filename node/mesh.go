@@ -87,6 +87,7 @@ func openMesh(n *Node) (*peer.Mesh, error) {
 
 // peerConfig returns the settings of the peer port. Only nodes that the cluster knows may connect. While this node is
 // opening its data (n.current is nil), it knows no members yet, so every node with a valid certificate may connect.
+// A connection alone gives no access: the cluster checks the sender of each call, and of each read from a Raft stream.
 func (n *Node) peerConfig() peer.Config {
 	c := n.config
 	return peer.Config{
@@ -115,6 +116,7 @@ type meshLinks struct {
 	served       chan struct{} // closed when server has ended
 	runningCalls service.Handlers
 	raft         *raftLayer
+	acceptsRaft  func(from string) bool
 }
 
 // peerName is the context key for the authenticated name of the calling node.
@@ -125,8 +127,9 @@ func (m *mesh) Connect(address func(string) (string, bool), answer calls.Answer)
 	mux := http.NewServeMux()
 	l := &meshLinks{
 		mesh: m, address: address, served: make(chan struct{}),
-		control: &http.Client{Transport: m.peer.RoundTripper(address)},
-		writes:  &http.Client{Transport: m.peer.RoundTripper(address)},
+		acceptsRaft: func(string) bool { return true },
+		control:     &http.Client{Transport: m.peer.RoundTripper(address)},
+		writes:      &http.Client{Transport: m.peer.RoundTripper(address)},
 		server: &http.Server{
 			Handler: mux, ReadHeaderTimeout: callHeaderTimeout, IdleTimeout: callIdleTimeout, MaxHeaderBytes: callMaxHeaderBytes,
 			ErrorLog: slog.NewLogLogger(m.log.Handler(), slog.LevelDebug),
@@ -175,9 +178,12 @@ func answerCall(w http.ResponseWriter, r *http.Request, answer calls.Answer) {
 	_, _ = w.Write(reply)
 }
 
+// GuardRaft implements calls.RaftGuard.
+func (l *meshLinks) GuardRaft(accepts func(from string) bool) { l.acceptsRaft = accepts }
+
 // Transport implements calls.Links.
 func (l *meshLinks) Transport() (raft.Transport, error) {
-	l.raft = &raftLayer{StreamLayer: l.mesh.peer.Raft(), accepted: make(map[*acceptedConn]struct{})}
+	l.raft = &raftLayer{StreamLayer: l.mesh.peer.Raft(), accepts: l.acceptsRaft, accepted: make(map[*acceptedConn]struct{})}
 	return raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
 		ServerAddressProvider: l, Stream: l.raft, MaxPool: raftPool, MaxRPCsInFlight: cluster.MaxRPCsInFlight,
 		Timeout: raftTimeout, Logger: cluster.RaftLogger(l.mesh.log), MsgpackUseNewTimeFormat: true,
@@ -253,6 +259,7 @@ func (l *meshLinks) Interrupt() {
 // raftLayer wraps Raft's stream layer. It tracks the accepted connections, so that interrupt can end them.
 type raftLayer struct {
 	raft.StreamLayer
+	accepts func(from string) bool
 
 	mu       sync.Mutex
 	accepted map[*acceptedConn]struct{}
@@ -262,6 +269,7 @@ type raftLayer struct {
 type acceptedConn struct {
 	net.Conn
 	layer *raftLayer
+	from  string // the name in the other node's certificate
 }
 
 // Accept implements net.Listener.
@@ -270,7 +278,7 @@ func (l *raftLayer) Accept() (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &acceptedConn{conn, l}
+	c := &acceptedConn{Conn: conn, layer: l, from: peer.NameOf(conn)}
 
 	// Any of these connections may bring a snapshot. After an error, such a transfer only survives a shorter outage.
 	_ = peer.SetUserTimeout(conn, calls.MaxSnapshotPause)
@@ -279,6 +287,15 @@ func (l *raftLayer) Accept() (net.Conn, error) {
 	defer l.mu.Unlock()
 	l.accepted[c] = struct{}{}
 	return c, nil
+}
+
+// Read implements net.Conn. It checks the sender after the read, which may have begun while the sender was still a member.
+func (c *acceptedConn) Read(p []byte) (int, error) {
+	n, err := c.Conn.Read(p)
+	if n > 0 && !c.layer.accepts(c.from) {
+		return 0, io.EOF // Raft closes the connection, and logs nothing
+	}
+	return n, err
 }
 
 // Close implements net.Conn.

@@ -189,6 +189,37 @@ func TestRaftSendsOneMessageAtATime(t *testing.T) {
 	}
 }
 
+// The guard gets the name from the certificate, and is asked again on a connection that is open already.
+func TestRaftStreamEndsWhenItsSenderIsRefused(t *testing.T) {
+	t.Parallel()
+	a, b := connect(t, func(context.Context, string, string, []byte) ([]byte, error) { return nil, nil })
+	var removed atomic.Bool
+	b.(calls.RaftGuard).GuardRaft(func(from string) bool { return from == "a" && !removed.Load() })
+
+	open := func(links calls.Links) raft.Transport {
+		trans, err := links.Transport()
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { _ = trans.(io.Closer).Close() })
+		return trans
+	}
+	sender := open(a)
+	open(b).SetHeartbeatHandler(func(rpc raft.RPC) { rpc.Respond(&raft.AppendEntriesResponse{Success: true}, nil) })
+	heartbeat := &raft.AppendEntriesRequest{RPCHeader: raft.RPCHeader{ID: []byte("c"), Addr: []byte("c")}, Term: 1}
+
+	if err := sender.AppendEntries("b", "", heartbeat, new(raft.AppendEntriesResponse)); err != nil {
+		t.Fatalf("heartbeat of a member: %v", err)
+	}
+
+	removed.Store(true)
+	for _, connection := range []string{"the open", "a new"} {
+		if err := sender.AppendEntries("b", "", heartbeat, new(raft.AppendEntriesResponse)); err == nil {
+			t.Errorf("the heartbeat of a removed node was answered on %s connection", connection)
+		}
+	}
+}
+
 // systemd restarts a node that ends as unavailable, and never one whose configuration is invalid.
 func TestStartIsUnavailableIfRenewalStaysHalfDone(t *testing.T) {
 	t.Parallel()

@@ -25,6 +25,10 @@ type Others struct {
 	learned learnedPeers    // peers that this node has heard of from other nodes
 	phase   atomic.Pointer[phase]
 	outages outages
+
+	// For trust.go.
+	reported reportedVoters
+	caughtUp atomic.Bool // this node has caught up with a leader since it opened its data
 }
 
 // phase holds what differs before and after Raft starts: the handler of incoming calls, and the source of the
@@ -40,21 +44,30 @@ func (o *Others) Enter(members func() raft.Configuration, answer calls.Answer) {
 	o.phase.Store(&phase{members, answer})
 }
 
-// Knows reports whether the named node belongs to this registry, as far as this node can tell.
+// Knows reports whether this node has heard of the named node. That may be a removed one: see Trusts.
 func (o *Others) Knows(name string) bool {
-	configured := slices.ContainsFunc(o.cfg.Nodes, func(p calls.Peer) bool { return p.Name == name })
-	if configured || IsMember(o.members(), name) {
+	if o.isConfigured(name) || IsMember(o.members(), name) {
 		return true
 	}
 	_, ok := o.learned.addressOf(name)
 	return ok
 }
 
+// isConfigured reports whether the settings list the named node.
+func (o *Others) isConfigured(name string) bool {
+	return slices.ContainsFunc(o.cfg.Nodes, func(p calls.Peer) bool { return p.Name == name })
+}
+
 // Told returns the peers that this node has learned of from other nodes (see learnedPeers).
 func (o *Others) Told() []calls.Peer { return o.learned.all() }
 
-// ForgetTold clears the peers that Told returns.
-func (o *Others) ForgetTold() { o.learned.clear() }
+// ForgetTold clears the peers that Told returns. Call it when this node has caught up with a leader: from then on, its own
+// configuration says who is a member.
+func (o *Others) ForgetTold() {
+	o.caughtUp.Store(true)
+	o.learned.clear()
+	o.reported.clear()
+}
 
 // connect opens the links to the peers and starts serving their calls.
 func (o *Others) connect() (err error) {
@@ -137,7 +150,7 @@ func (o *Others) voters() (voters []calls.Peer) {
 
 // learnedPeers holds the addresses of peers that this node's settings and Raft configuration may lack. A new node, for
 // example, may not know the current leader. It learns of a peer when another node names that peer, or when the peer calls
-// it before Raft has started. The list is cleared once this node follows a leader that its own configuration lists.
+// it before Raft has started. The list is cleared once this node has caught up with a leader.
 type learnedPeers struct {
 	mu        sync.Mutex
 	addresses map[string]string // node name -> address

@@ -52,9 +52,18 @@ func (greet Greeting) askForVoters(ctx context.Context, p calls.Peer) Answer {
 	return answer
 }
 
-// AskKnown sends a hello to all KnownPeers, and to the voters that their replies name.
+// AskKnown sends a hello to all nodes that this node Believes, and to the voters that their replies name.
 func (o *Others) AskKnown(ctx context.Context, greet Greeting) []Answer {
-	return o.pollNodes(ctx, o.KnownPeers(), greet.askForVoters)
+	peers := slices.Concat(o.KnownPeers(), o.Told())
+	peers = slices.DeleteFunc(peers, func(p calls.Peer) bool { return !o.Believes(p.Name) })
+
+	return o.pollNodes(ctx, peers, func(ctx context.Context, p calls.Peer) Answer {
+		answer := greet(ctx, p)
+		if answer.Hello.Begun && o.isCurrent(answer.Hello.Changed) { // a node that is behind may name removed voters
+			answer.others = answer.Hello.Voters
+		}
+		return answer
+	})
 }
 
 // pollNodes calls ask for all peers in parallel, and then for the further nodes that their answers name. When every
@@ -82,6 +91,9 @@ func (o *Others) pollNodes(ctx context.Context, peers []calls.Peer, ask func(con
 	for pending := askAll(peers); pending > 0; pending-- {
 		answer := <-answers
 		replies = append(replies, answer)
+		if answer.Hello.Begun {
+			o.reported.add(answer.others, answer.Hello.Changed)
+		}
 		if answer.admitted {
 			return replies
 		}

@@ -60,6 +60,13 @@ const MaxSnapshotPause = 90 * time.Second
 // Interrupter is implemented by Links that can abort the Raft messages that are being received. The senders then retry.
 type Interrupter interface{ Interrupt() }
 
+// RaftGuard is implemented by Links that know which node is at the other end of each of Raft's connections.
+type RaftGuard interface {
+	// GuardRaft must be called before Transport. Whenever bytes arrive on a connection that another node has opened, the Links
+	// call accepts with that node's authenticated name. If it returns false, they drop the bytes and end the connection.
+	GuardRaft(accepts func(from string) bool)
+}
+
 // ErrNotSent is wrapped by an error of Links.Call if the request never reached the other node, so that a retry is safe.
 var ErrNotSent = errors.New("not sent")
 

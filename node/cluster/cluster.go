@@ -159,7 +159,8 @@ func (c *Cluster) TransferLeadership(ctx context.Context, to string) error {
 	return c.changer.TransferLeadership(ctx, to)
 }
 
-// Knows reports whether the named node belongs to this registry, as far as this node can tell. Only such nodes may connect.
+// Knows reports whether this node has heard of the named node. Only such nodes may connect. A removed founder still may,
+// so that it learns of its removal, but its Raft messages and all calls except hello are refused.
 func (c *Cluster) Knows(name string) bool { return c.others.Knows(name) }
 
 // Check compares the states of all members at one index (DESIGN 8). Equal hashes mean that the members have written the same

@@ -19,7 +19,7 @@ import (
 func (c *Cluster) dispatch(ctx context.Context, from, method string, request []byte) ([]byte, error) {
 	// Only members may call most methods. The error's kind is Unavailable and not Forbidden: a removed node may pass it on to
 	// a client whose write it forwarded, and that client should retry at another node.
-	if !openToNonMembers(method) && !begin.IsMember(c.raft.Members(), from) {
+	if !c.mayCall(from, method) {
 		return calls.Reply(calls.None{}, calls.ErrCallerNotMember)
 	}
 
@@ -57,7 +57,7 @@ func (c *Cluster) dispatch(ctx context.Context, from, method string, request []b
 		})
 	case calls.MethodMembership:
 		return calls.Respond(ctx, request, func(ctx context.Context, r membership.Request) (calls.None, error) {
-			return calls.None{}, c.changer.Handle(ctx, r)
+			return calls.None{}, c.changer.Handle(ctx, from, r)
 		})
 
 	// Snapshots.
@@ -80,13 +80,13 @@ func (c *Cluster) dispatch(ctx context.Context, from, method string, request []b
 	return nil, calls.UnknownMethod(method)
 }
 
-// openToNonMembers reports whether a node that is not in this node's configuration may call the method. These are the calls
-// with which a node finds the cluster (hello), asks to take part without data (admit), and asks for this node's term (confirm).
-// A node that is offered a snapshot may have no configuration yet.
-func openToNonMembers(method string) bool {
+// mayCall reports whether the named node may call the method.
+func (c *Cluster) mayCall(from, method string) bool {
 	switch method {
-	case calls.MethodHello, calls.MethodAdmit, calls.MethodConfirm, calls.MethodOffer:
-		return true
+	case calls.MethodHello, calls.MethodAdmit:
+		return true // with these a node finds the cluster, and learns that an operator has to join it
+	case calls.MethodConfirm, calls.MethodOffer:
+		return c.others.Trusts(from) // from a leader, which this node's configuration may not name yet
 	}
-	return false
+	return begin.IsMember(c.raft.Members(), from)
 }

@@ -39,11 +39,25 @@ func (l *memListener) Addr() net.Addr { return memAddr(l.name) }
 func (l *memListener) Accept() (net.Conn, error) {
 	select {
 	case c := <-l.accept:
-		return c, nil
+		return guardedConn{c.(*memConn), l.acceptsRaft}, nil
 	case <-l.down:
 	case <-l.ended:
 	}
 	return nil, net.ErrClosed
+}
+
+// guardedConn is an accepted connection that ends when its sender is refused, as in package node.
+type guardedConn struct {
+	*memConn
+	accepts func(from string) bool
+}
+
+func (c guardedConn) Read(p []byte) (int, error) {
+	n, err := c.memConn.Read(p)
+	if n > 0 && c.accepts != nil && !c.accepts(c.in.from) {
+		return 0, io.EOF
+	}
+	return n, err
 }
 
 // Dial implements raft.StreamLayer.

@@ -242,7 +242,12 @@ type memLinks struct {
 	accept    chan net.Conn
 	down      chan struct{} // closed when the node is off the network
 	answering sync.WaitGroup
+
+	acceptsRaft func(from string) bool // nil if a test's wrapper hides GuardRaft
 }
+
+// GuardRaft implements calls.RaftGuard.
+func (l *memLinks) GuardRaft(accepts func(from string) bool) { l.acceptsRaft = accepts }
 
 // disconnect takes the node off the network. The caller holds mu.
 func (l *memLinks) disconnect() {

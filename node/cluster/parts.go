@@ -26,14 +26,13 @@ import (
 )
 
 // newCluster builds a node on its opened data. It starts neither Raft nor any goroutine.
-func newCluster(cfg *Config, life *lifecycle.Lifetime, ready begin.Ready, watch *clock.Watch, base *transport.Base) *Cluster {
+func newCluster(cfg *Config, life *lifecycle.Lifetime, ready begin.Ready, watch *clock.Watch) *Cluster {
 	c := &Cluster{
 		failure:       failure{life},
 		cfg:           cfg,
 		life:          life,
 		participation: lifecycle.NewParticipation(),
 		raft:          lifecycle.NewRaft(),
-		transport:     base,
 		data:          ready.Data,
 		others:        ready.Others,
 		reports:       new(report.Table),
@@ -438,7 +437,7 @@ func (c *Cluster) newFilter() (*transport.Filter, error) {
 		formerMembers = c.newFormerMembers(recovery)
 	}
 
-	return transport.NewFilter(c.transport.Transport, transport.FilterConfig{
+	return transport.NewFilter(transport.FilterConfig{
 		Name:            c.cfg.Name,
 		ElectionTimeout: c.cfg.HeartbeatTimeout,
 		OnChange:        c.cfg.OnChange,
@@ -451,6 +450,7 @@ func (c *Cluster) newFilter() (*transport.Filter, error) {
 		Candidacy:       c.candidacy,
 		Replication:     c.replication,
 		FormerMembers:   formerMembers,
+		Trusts:          c.others.Trusts,
 		OfferSnapshot:   c.offerSnapshot,
 		BeginTransfer:   c.retention.BeginTransfer,
 	}), nil
@@ -506,6 +506,7 @@ func (c *Cluster) newDiscovery() *membership.Discovery {
 		Life:     c.life,
 		Raft:     c.raft,
 		HasBegun: c.data.HasBegun,
+		CaughtUp: func() bool { return c.freshness.checkBounded() == nil },
 		Others:   c.others,
 		Reports:  c.reports,
 		Self:     c.self,

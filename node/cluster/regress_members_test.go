@@ -229,6 +229,8 @@ func TestCallsFromRemovedNodeAreRefused(t *testing.T) {
 			{calls.MethodOverview, calls.None{}},
 			{calls.MethodCheck, maintenance.CheckRequest{}},
 			{calls.MethodHash, maintenance.HashRequest{Index: leader.AppliedIndex()}},
+			{calls.MethodConfirm, calls.None{}},
+			{calls.MethodOffer, offerRequest{}},
 			{calls.MethodAdmit, calls.None{}},
 		} {
 			if err := leader.callAs(timeoutContext(t), gone, tt.method, tt.request); err == nil ||
@@ -237,11 +239,8 @@ func TestCallsFromRemovedNodeAreRefused(t *testing.T) {
 			}
 		}
 
-		// These two calls are open to nodes that are not members.
-		for _, method := range []string{calls.MethodHello, calls.MethodConfirm} {
-			if err := leader.callAs(timeoutContext(t), gone, method, calls.None{}); err != nil {
-				t.Errorf("%s by a removed node: got %v, want nil", method, err)
-			}
+		if err := leader.callAs(timeoutContext(t), gone, calls.MethodHello, calls.None{}); err != nil {
+			t.Errorf("hello by a removed node: got %v, want nil", err)
 		}
 
 		if begin.IsMember(leader.members(), gone) {

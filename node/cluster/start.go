@@ -123,15 +123,16 @@ func Open(ctx context.Context, cfg Config, st *state.Store, stateDir *fsm.Dir, l
 
 // startNode starts Raft and the background loops.
 func startNode(cfg *Config, life *lifecycle.Lifetime, ready begin.Ready, watch *clock.Watch, logger hclog.Logger) (*Cluster, error) {
-	base, err := openTransport(cfg.Name, ready.Others)
-	if err != nil {
-		return nil, err
-	}
-	c := newCluster(cfg, life, ready, watch, base)
+	c := newCluster(cfg, life, ready, watch)
 	filter, err := c.newFilter()
 	if err != nil {
 		return nil, err
 	}
+	c.transport, err = openTransport(cfg.Name, ready.Others, filter.AcceptsSender)
+	if err != nil {
+		return nil, err
+	}
+	filter.Transport = c.transport.Transport
 
 	logStore := c.data.Log.Guard(storageHooks{c})
 	stableStore := c.data.Log.Stable(life.Closing())
@@ -161,11 +162,11 @@ func startNode(cfg *Config, life *lifecycle.Lifetime, ready begin.Ready, watch *
 	return c, nil
 }
 
-func openTransport(name string, others *begin.Others) (*transport.Base, error) {
+func openTransport(name string, others *begin.Others, accepts func(from string) bool) (*transport.Base, error) {
 	if others.Alone() {
 		return transport.Loopback(name), nil
 	}
-	return transport.Network(others.Links)
+	return transport.Network(others.Links, accepts)
 }
 
 // startLocalLoops starts the goroutines that every node runs.

@@ -31,7 +31,7 @@ func TestReadyMeansCaughtUp(t *testing.T) {
 		log := newLog(t, disk)
 		cfg := &Config{Disk: quickDisk{}, LogStall: 20 * time.Millisecond, Clock: steadyClock{}}
 		ready := begin.Ready{Data: &begin.Data{State: st, Log: log}, Others: new(begin.Others)}
-		c := newCluster(cfg, lifecycle.New(), ready, nil, nil)
+		c := newCluster(cfg, lifecycle.New(), ready, nil)
 		c.clocks.Epoch = began
 		if c.clocks.Watch, err = clock.NewWatch(t.TempDir(), "n1", steadyClock{}, func() registry.Millis { return 0 }); err != nil {
 			t.Fatal(err)

@@ -43,7 +43,11 @@ func (lazySnapshot) Persist(sink raft.SnapshotSink) error { return sink.Close() 
 func (lazySnapshot) Release()                             {}
 
 // acceptFormerMembers lets Raft receive the messages of members that a recovery left behind.
-func acceptFormerMembers(w *wiring) { w.trans.(*transport.Filter).FormerMembers = nil }
+func acceptFormerMembers(w *wiring) {
+	filter := w.trans.(*transport.Filter)
+	filter.FormerMembers = nil
+	filter.Trusts = func(string) bool { return true }
+}
 
 // withoutRPCFilter connects Raft to the network without any filter.
 func withoutRPCFilter(w *wiring) {

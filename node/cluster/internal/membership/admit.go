@@ -26,6 +26,9 @@ func (c *Changer) Admit(ctx context.Context, name string, process uint64) (begin
 	if term == nil {
 		return begin.AdmitReply{}, calls.ErrNoLeader
 	}
+	if !begin.IsMember(c.Raft.Members(), name) { // before the lock, so that a removed node cannot hold up changes
+		return begin.AdmitReply{}, notMemberError(name)
+	}
 	if err := c.lock(ctx); err != nil {
 		return begin.AdmitReply{}, err
 	}
@@ -71,8 +74,7 @@ func (c *Changer) checkNotRunning(ctx context.Context, name string, process uint
 func (c *Changer) demote(ctx context.Context, name string) error {
 	members := c.Raft.Members()
 	if !begin.IsMember(members, name) {
-		return registry.Errorf(registry.Forbidden, "node %s is not a member of this cluster: "+
-			"run dcann cluster join --config FILE %s=HOST:PORT on a member", name, name)
+		return notMemberError(name)
 	}
 
 	if slices.Contains(begin.VotersAmong(members), name) {
@@ -86,6 +88,11 @@ func (c *Changer) demote(ctx context.Context, name string) error {
 		return calls.Unavailable("that node %s does not vote is not certain yet: a majority must know of it", name)
 	}
 	return nil
+}
+
+func notMemberError(name string) error {
+	return registry.Errorf(registry.Forbidden, "node %s is not a member of this cluster: "+
+		"run dcann cluster join --config FILE %s=HOST:PORT on a member", name, name)
 }
 
 // admitReply builds the reply for an admitted member.

@@ -38,6 +38,19 @@ type Request struct {
 	Seen uint64 `cbor:"5,keyasint,omitempty"`
 }
 
+// describe returns what the request asks for, for the log. Its fields are not validated yet, so they are cut.
+func (r Request) describe() string {
+	switch {
+	case r.Change == ChangeJoin:
+		return fmt.Sprintf("join node %.63s at %.260s", r.Name, r.Address)
+	case r.Change == ChangeTransfer && r.Name == "":
+		return "transfer leadership to the healthiest voter"
+	case r.Change == ChangeTransfer:
+		return fmt.Sprintf("transfer leadership to node %.63s", r.Name)
+	}
+	return fmt.Sprintf("%.20s node %.63s", r.Change, r.Name)
+}
+
 // Changer changes the members of the cluster. Any node accepts a change and sends it to the leader, which carries out one
 // change at a time. It is safe for concurrent use.
 type Changer struct {
@@ -90,7 +103,7 @@ func (c *Changer) SendOnce(ctx context.Context, request Request) error {
 	case "":
 		return calls.ErrNoLeader
 	case c.Name:
-		return c.Handle(ctx, request)
+		return c.Handle(ctx, c.Name, request)
 	}
 
 	err := c.Others.Call(ctx, leader, calls.MethodMembership, request, nil)
@@ -100,8 +113,8 @@ func (c *Changer) SendOnce(ctx context.Context, request Request) error {
 	return err
 }
 
-// Handle carries out a request on the leader.
-func (c *Changer) Handle(ctx context.Context, request Request) error {
+// Handle carries out a request on the leader, and logs which node it is from.
+func (c *Changer) Handle(ctx context.Context, from string, request Request) error {
 	if c.Leader.Leading() == nil {
 		return c.Leader.Explain(calls.ErrNoLeader)
 	}
@@ -120,6 +133,8 @@ func (c *Changer) Handle(ctx context.Context, request Request) error {
 	if _, latest := c.Data.CommittedMembers(); request.Seen != 0 && request.Seen < latest {
 		return calls.ErrNoLeader
 	}
+
+	c.OnChange(fmt.Sprintf("node %s asks to %s", from, request.describe()))
 
 	switch request.Change {
 	case ChangeJoin:

@@ -36,6 +36,7 @@ type Discovery struct {
 	Life     *lifecycle.Lifetime
 	Raft     Raft
 	HasBegun func() (bool, error) // reports whether this node's cluster has ever run
+	CaughtUp func() bool          // reports whether this node has applied what a leader had committed a moment ago
 	Others   KnownNodes
 	Reports  *report.Table
 	Self     *Self
@@ -58,7 +59,10 @@ func (d *Discovery) FindLeader() {
 			d.checkRemoved(ctx)
 			pause = min(2*pause, maxFindLeaderBackoff)
 		case begin.IsMember(d.Raft.Members(), leader):
-			d.Others.ForgetTold() // this node's own configuration names the leader, so the learned names are not needed
+			// A node that is catching up passes through old configurations, and the next one may lack the leader.
+			if d.CaughtUp() {
+				d.Others.ForgetTold()
+			}
 			pause = d.ElectionTimeout
 		}
 	}

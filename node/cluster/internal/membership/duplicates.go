@@ -14,6 +14,7 @@ import (
 type Greeter interface {
 	Hello(ctx context.Context, peer calls.Peer, begun bool) begin.Answer
 	Introduce(from string) (begin.HelloReply, error)
+	Believes(name string) bool
 }
 
 // Duplicates detects two processes that run under one node name, for example after a machine was cloned. Together they would
@@ -95,7 +96,9 @@ func (d *Duplicates) Hello(ctx context.Context, peer calls.Peer) begin.Answer {
 	}
 
 	answer := d.Others.Hello(ctx, peer, begun)
-	d.FailIfDuplicate(answer.Err)
+	if d.Others.Believes(peer.Name) { // removed founders get hellos too
+		d.FailIfDuplicate(answer.Err)
+	}
 	return answer
 }
 

@@ -25,8 +25,12 @@ func Loopback(name string) *Base {
 	return &Base{Transport: own, sendToSelf: sendToSelf}
 }
 
-// Network returns the transport that reaches the other nodes over links.
-func Network(links calls.Links) (*Base, error) {
+// Network returns the transport that reaches the other nodes over links. It receives only from the nodes that accepts allows.
+func Network(links calls.Links, accepts func(from string) bool) (*Base, error) {
+	if guard, ok := links.(calls.RaftGuard); ok {
+		guard.GuardRaft(accepts)
+	}
+
 	network, err := links.Transport()
 	if err != nil {
 		return nil, err

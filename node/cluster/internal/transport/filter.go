@@ -1,6 +1,7 @@
 package transport
 
 import (
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -28,6 +29,7 @@ type FilterConfig struct {
 	Replication   *Replication
 	FormerMembers *FormerMembers // nil if no recovery left a member behind
 
+	Trusts        func(name string) bool                       // reports whether a node is a member
 	OfferSnapshot func(name string, size int64) error          // returns an error if the member has no room for a snapshot
 	BeginTransfer func(name string, index uint64) (end func()) // keeps the entries that follow a snapshot for its receiver
 }
@@ -41,11 +43,12 @@ type Filter struct {
 
 	accepted  chan raft.RPC // read by Raft's main loop
 	receiving atomic.Bool   // that loop is reading a snapshot
+	refused   sync.Map      // the names of the senders whose refusal was logged
 }
 
-// NewFilter wraps a transport. No message reaches Raft until Run is called.
-func NewFilter(unfiltered raft.Transport, cfg FilterConfig) *Filter {
-	return &Filter{Transport: unfiltered, FilterConfig: cfg, accepted: make(chan raft.RPC)}
+// NewFilter returns a filter whose Transport the caller must set. No message reaches Raft until Run is called.
+func NewFilter(cfg FilterConfig) *Filter {
+	return &Filter{FilterConfig: cfg, accepted: make(chan raft.RPC)}
 }
 
 // Consumer implements raft.Transport.

@@ -1,0 +1,172 @@
+package cluster
+
+import (
+	"context"
+	"io"
+	"math"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/node/begin"
+	"github.com/dcann/dcann/node/calls"
+)
+
+// replaceByStub stops a node, and connects to the network under its name and address.
+func (f *fleet) replaceByStub(name string, answer calls.Answer) calls.Links {
+	f.t.Helper()
+	f.server(name).halt()
+
+	address := func(name string) (string, bool) { return addressOf(name), true }
+	links, err := f.net.of(name, addressOf(name)).Connect(address, answer)
+	if err != nil {
+		f.t.Fatal(err)
+	}
+	f.t.Cleanup(func() { _ = links.Close() })
+	return links
+}
+
+// Former bug: the others followed a removed founder, because their settings still listed it.
+func TestRemovedNodeCannotLead(t *testing.T) {
+	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
+		f := startCluster(t, 3, func(_ string, c *Config) {
+			if guardOff {
+				rewire(c, acceptFormerMembers)
+			}
+		})
+		f.makeLeader("n1").mustRemove(t, "n3")
+		f.mustHavePassports("n2", f.createPassports("n1", 1)...)
+
+		links := f.replaceByStub("n3", func(context.Context, string, string, []byte) ([]byte, error) { return nil, io.EOF })
+		stub, err := links.Transport()
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer stub.(io.Closer).Close()
+
+		// The name in the message does not count.
+		for to, claimed := range map[string]string{"n1": "n3", "n2": "n1"} {
+			header := raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(claimed), Addr: []byte(claimed)}
+			heartbeat := &raft.AppendEntriesRequest{RPCHeader: header, Term: 1000}
+			var reply raft.AppendEntriesResponse
+			err := stub.AppendEntries(raft.ServerID(to), "", heartbeat, &reply)
+			if reply.Success != guardOff {
+				t.Errorf("heartbeat to %s in the name of %s: accepted = %t (%v), want %t", to, claimed, reply.Success, err, guardOff)
+			}
+		}
+	})
+}
+
+// A removed founder still gets hellos. Its answers must neither stop a member, nor make the founder a member again.
+func TestAnswersOfRemovedFounderAreIgnored(t *testing.T) {
+	for name, refusal := range map[string]error{"it names itself as a voter": nil, "it calls the member a duplicate": calls.ErrTwin} {
+		runInBubble(t, name, func(t *testing.T) {
+			f := startCluster(t, 3, nil)
+			n1 := f.makeLeader("n1")
+			n1.mustRemove(t, "n3")
+			testkit.Eventually(t, "n1 has caught up", func() bool { return !n1.others.Believes("n3") })
+
+			var hellos atomic.Int64
+			f.server("n2").halt() // without a leader, n1 asks for voters
+			f.replaceByStub("n3", func(context.Context, string, string, []byte) ([]byte, error) {
+				hellos.Add(1)
+				return calls.Reply(begin.HelloReply{Begun: true, Voters: f.founders, Changed: math.MaxUint64}, refusal)
+			})
+			time.Sleep(15 * time.Second) // virtual time, for several rounds of FindLeader
+
+			if hellos.Load() == 0 {
+				t.Fatal("precondition not met: n3 got no hello")
+			}
+			if err := n1.Err(); err != nil || n1.others.Trusts("n3") {
+				t.Errorf("n1 has the error %v, and trusts n3: %t; want neither", err, n1.others.Trusts("n3"))
+			}
+		})
+	}
+}
+
+// A member that has missed a removal still names the removed voter.
+func TestStaleMemberDoesNotBringRemovedNodeBack(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		f := startCluster(t, 4, nil)
+		n1 := f.makeLeader("n1")
+		f.mustHavePassports("n4", f.createPassports("n1", 1)...)
+		f.net.holdRaft("n1", "n4")
+		n1.mustRemove(t, "n3")
+
+		n1.others.AskKnown(t.Context(), n1.duplicates.Hello)
+		if n1.others.Trusts("n3") {
+			t.Error("n1 trusts the removed n3")
+		}
+	})
+}
+
+func TestPartitionedNodeFollowsFounderThatRejoinedMeanwhile(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		f := startCluster(t, 4, nil)
+		n1 := f.makeLeader("n1")
+		n1.mustRemove(t, "n3")
+		testkit.Eventually(t, "n4 knows of the removal", func() bool {
+			n4 := f.server("n4").node()
+			return n4 != nil && !n4.others.Believes("n3")
+		})
+
+		f.net.refuse("n4")
+		n1.mustJoin(t, calls.Peer{Name: "n3", Address: addressOf("n3")}, false)
+		testkit.Eventually(t, "n3 leads", func() bool {
+			return n1.TransferLeadership(timeoutContext(t), "n3") == nil && n1.leader() == "n3"
+		})
+		all := f.createPassports("n3", 1)
+
+		f.net.holdRaft("n1", "n4") // the former leader would tell n4 of the join
+		f.net.setAdmits(f.admits)
+		f.mustHavePassports("n4", all...)
+	})
+}
+
+// All voters were replaced while a replica was down. Only its new settings lead it to the cluster.
+func TestRestartedNodeFollowsLeaderThatOnlyItsSettingsName(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		f := startCluster(t, 1, nil)
+		replica := f.add("r1", true)
+		replica.start()
+		f.leader().mustJoin(t, calls.Peer{Name: "r1", Address: addressOf("r1")}, true)
+		f.mustHavePassports("r1", f.createPassports("n1", 1)...)
+		replica.halt()
+
+		n2 := calls.Peer{Name: "n2", Address: addressOf("n2")}
+		f.add("n2", false).start()
+		f.leader().mustJoin(t, n2, false)
+		f.makeLeader("n2").mustRemove(t, "n1")
+		f.server("n1").halt()
+		all := f.createPassports("n2", 1)
+
+		f.founders = []calls.Peer{n2}
+		replica.start()
+		f.mustHavePassports("r1", all...)
+	})
+}
+
+func TestLeaderLogsWhichNodeAskedForChange(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		var log operatorMessages
+		f := startCluster(t, 3, func(_ string, c *Config) { c.OnChange = log.add })
+		f.waitAllUp()
+		f.makeLeader("n1")
+
+		n2 := f.server("n2").node()
+		n2.mustRemove(t, "n3")
+		n2.mustJoin(t, calls.Peer{Name: "n3", Address: addressOf("n3")}, false)
+		if err := n2.TransferLeadership(timeoutContext(t), "n1"); err != nil {
+			t.Fatal(err)
+		}
+
+		for _, change := range []string{"remove node n3", "join node n3 at n3:7500", "transfer leadership to node n1"} {
+			if log.count("node n2 asks to "+change) == 0 {
+				t.Errorf("no node has logged that n2 asks to %s", change)
+			}
+		}
+	})
+}
