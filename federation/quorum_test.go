@@ -8,6 +8,7 @@ import (
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/federation/board"
 	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/registry/jws"
 )
 
 // The base zone has three countries and needs two witnesses and one auditor, so it has none to spare.
@@ -37,6 +38,13 @@ func TestMembersAreWarnedOfAQuorumThatCannotBeMet(t *testing.T) {
 			fx.must(p.SetStatus("ee", fx.period(federation.Left)))
 			fx.must(p.SetStatus("de", fx.period(federation.Left)))
 		}, []string{"fr cannot meet the quorum of 2 countries, since no country witnesses it"}},
+		"a further accreditation key": {func(p proposal) {
+			fr := p.Countries.Find("fr")
+			fr.Accreditation = append(slices.Clone(fr.Accreditation), testkit.Key().Public().Multikey())
+		}, nil},
+		"a replaced accreditation key": {func(p proposal) {
+			p.Countries.Find("fr").Accreditation = []jws.Multikey{testkit.Key().Public().Multikey()}
+		}, []string{"fr loses the accreditation key " + string(base.Find("fr").Accreditation[0])}},
 		"a witness's new key": {func(p proposal) { p.Countries.Find("fr").Cosigner = newCosigner("fr.example/witness", testkit.Key()) },
 			[]string{"de cannot meet the quorum until a new witness", "ee cannot"}},
 		"another auditor in place of the first": {func(p proposal) {

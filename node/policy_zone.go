@@ -51,6 +51,9 @@ func (n *Node) checkNextPolicy(ctx context.Context, s *session, next *registry.P
 			return nil
 		}
 
+		if err := checkWithdrawn(zone.Find(next.Country), next, current); err != nil {
+			return registry.Errorf(registry.Forbidden, "the policy was not applied: %v", err)
+		}
 		if err := checkAdmitted(zone.Find(next.Country), next, origin); err != nil {
 			return registry.Errorf(registry.Forbidden,
 				"the policy was not applied, "+
@@ -69,6 +72,24 @@ func (n *Node) checkNextPolicy(ctx context.Context, s *session, next *registry.P
 	defer cancel()
 	_ = n.zone.Refresh(ctx) // the periodic refresh logs a failure
 	return check()
+}
+
+// checkWithdrawn checks that p keeps no accreditation key of the policy in force that c, the country's entry in the root zone,
+// lacks. The board has usually removed such a key, perhaps after a theft, so the advice must not be to add it again.
+func checkWithdrawn(c *federation.Country, p, inForce *registry.Policy) error {
+	var withdrawn []string
+	for _, key := range p.Accreditation {
+		if slices.Contains(inForce.Accreditation, key) && !slices.Contains(c.Accreditation, key) {
+			withdrawn = append(withdrawn, string(key))
+		}
+	}
+	if withdrawn == nil {
+		return nil
+	}
+
+	return fmt.Errorf("policy %d has keys that the root zone lacks: submit a policy without the accreditation key %s "+
+		"(dcann policy next --accreditation). The board should list a key only if it was left out by mistake, never a stolen one",
+		p.Version, strings.Join(withdrawn, " and "))
 }
 
 // checkAdmitted checks that c, the country's entry in the root zone, lists the keys of policy p. The error says what to

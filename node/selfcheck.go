@@ -87,7 +87,12 @@ func (n *Node) checkProof(s *session) error {
 				"ask the board to add %s to the logs of country %s",
 				published.Key, policy.Country)
 		}
-		if err := checkAdmitted(n.zone.Zone().Find(policy.Country), policy, published.Origin); err != nil {
+
+		entry := n.zone.Zone().Find(policy.Country)
+		if err := checkWithdrawn(entry, policy, policy); err != nil {
+			return err
+		}
+		if err := checkAdmitted(entry, policy, published.Origin); err != nil {
 			return err
 		}
 	} else if !trust.Names(published.Origin) { // the file lists only witnesses, and no key of this log to verify with

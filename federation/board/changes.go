@@ -50,6 +50,7 @@ func (p *Proposal) Changes(base *federation.Zone) []string {
 	}
 
 	lines = append(lines, quorumWarnings(p.Countries, base)...)
+	lines = append(lines, accreditationWarnings(p.Countries, base)...)
 	_, isValid := p.drafts(base) // by the key of each member who has signed
 	for _, key := range slices.Sorted(maps.Keys(isValid)) {
 		if !isValid[key] {
@@ -58,6 +59,40 @@ func (p *Proposal) Changes(base *federation.Zone) []string {
 		}
 	}
 	return lines
+}
+
+// accreditationWarnings has a line for each accreditation key that leaves the zone. Clients refuse a country whose policy lists
+// such a key, and a board that signs offline cannot see the policy.
+func accreditationWarnings(cs federation.Countries, base *federation.Zone) (s textLines) {
+	if base == nil {
+		return nil
+	}
+
+	for _, c := range cs.Countries {
+		before := base.Find(c.Code)
+		if before == nil || !c.Serves() || changesOperator(before, &c) {
+			continue
+		}
+		for _, key := range before.Accreditation {
+			if !slices.Contains(c.Accreditation, key) {
+				s.add("WARNING: %s loses the accreditation key %s: while its policy lists that key, none of its passports will resolve. "+
+					"Before you sign, have its operator withdraw the key, and check accreditationKeys at the registry's "+
+					"/.well-known/dcann-registry", c.Code, key)
+			}
+		}
+	}
+	return s
+}
+
+// changesOperator reports whether a country gets a successor, who can replace the policy only after the zone has changed.
+func changesOperator(before, after *federation.Country) bool {
+	for _, l := range after.Logs {
+		same := func(old federation.Log) bool { return old.Key == l.Key && old.Successor == l.Successor }
+		if l.Successor != "" && !slices.ContainsFunc(before.Logs, same) {
+			return true
+		}
+	}
+	return false
 }
 
 // textLines collects formatted lines of output.

@@ -24,7 +24,7 @@ func NewOrgCommand(s *cli.Session) *cobra.Command {
 		`An organisation registers itself with dcann org create. It is pending until the registry's
 operator has checked its identity, with dcann org accredit or on the page of dcann org desk.`,
 		newShowCommand(s), newListCommand(s), recordcmd.NewHistoryCommand(s, "org"), recordcmd.NewCheckCommand(s, "org"),
-		newQueueCommand(s), newDeskCommand(s), newRecheckCommand(s))
+		newQueueCommand(s), newDeskCommand(s), newRecheckCommand(s), newSignedByCommand(s))
 	group.AddCommand(cli.Writing(newCreateCommand(s), newUpdateCommand(s), newAccreditCommand(s), newStatusCommand(s), deactivate,
 		recordcmd.NewRepairCommand(s, "org"))...)
 	return group
