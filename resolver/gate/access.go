@@ -172,7 +172,7 @@ func (ac *accessChecker) recordRead(ctx context.Context, a *grantedAccess) error
 	}
 
 	receipt := grant.ReceiptContent{Event: grant.EventRead, Path: a.facts.Path}
-	signed, err := ac.receipts.next(a.name, &a.row, receipt, ac.now()).Sign(ac.provider.signer())
+	signed, err := ac.receipts.presign(a.name, &a.row, receipt)
 	if err != nil {
 		return err
 	}

@@ -30,8 +30,8 @@ type fileBackend interface {
 	hasExactName(ctx context.Context, at target) (bool, error)
 	// write answers a holder's PUT or DELETE of a file. body is nil for a DELETE.
 	write(w http.ResponseWriter, r *http.Request, at target, body *upload) error
-	// add stores a new file, and keeps it only if commit succeeds. commit runs in a transaction under the holder's lock.
-	add(ctx context.Context, at target, body *upload, commit func(*txn) error) error
+	// add stores a new file, and keeps it only if its completion succeeds.
+	add(ctx context.Context, at target, body *upload, done *completion) error
 	// remove removes a file permanently, including its versions in the trash.
 	remove(ctx context.Context, at target) error
 	// clearPlace is called after the place at path was deleted.
@@ -113,4 +113,10 @@ func errorForStatus(status int) error {
 		return fmt.Errorf("%w: the server behind the gate answered %d", vault.UpstreamFailed, status)
 	}
 	return grant.Errorf(reason, "the vault's storage refused the request for this file: %s", http.StatusText(status))
+}
+
+// completion is the caller's part in backend.add.
+type completion struct {
+	prepare func()           // runs when the whole content has arrived, outside any transaction
+	commit  func(*txn) error // then runs in a transaction under the holder's lock
 }

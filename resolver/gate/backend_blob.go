@@ -227,19 +227,18 @@ func listsTag(h http.Header, name string, tags ...string) bool {
 	return false
 }
 
-func (s *blobBackend) add(ctx context.Context, at target, body *upload, commit func(*txn) error) error {
+func (s *blobBackend) add(ctx context.Context, at target, body *upload, done *completion) error {
 	isNew := func(old *file) error { return preconditions(http.Header{"If-None-Match": {"*"}}, old) }
-	_, err := s.put(ctx, at, body, nil, isNew, commit)
+	_, err := s.put(ctx, at, body, nil, isNew, done)
 	return err
 }
 
 // put stores the blob, and then the row that refers to it. Until the row exists the blob is scheduled for deletion, so a
 // crash leaves nothing behind.
 //
-// given is the modification time that the holder set, or nil. check is the precondition. commit, unless nil, runs in the
-// transaction that writes the row.
+// given is the modification time that the holder set, or nil. check is the precondition. done may be nil.
 func (s *blobBackend) put(ctx context.Context, at target, body *upload, given *int64, check func(old *file) error,
-	commit func(*txn) error) (file, error) {
+	done *completion) (file, error) {
 	f := file{Type: body.mediaType, Size: max(body.declaredSize, 0), Given: given}
 	began := s.now()
 
@@ -267,6 +266,10 @@ func (s *blobBackend) put(ctx context.Context, at target, body *upload, given *i
 		return f, err
 	}
 
+	if done != nil {
+		done.prepare()
+	}
+
 	// After the upload: check again, because other requests may have changed the file or the quota, and write the row.
 	f.Size = body.size
 	f.Modified = s.now().Unix()
@@ -281,8 +284,8 @@ func (s *blobBackend) put(ctx context.Context, at target, body *upload, given *i
 
 		t.delete(cleanupJob)
 		s.trash.replace(t, at, &f, usage{Files: 1, Bytes: f.Size})
-		if commit != nil {
-			return commit(t)
+		if done != nil {
+			return done.commit(t)
 		}
 		return nil
 	})

@@ -258,14 +258,15 @@ func (a deadlineLifter) Read(b []byte) (int, error) {
 	return n, err
 }
 
-func (p upstreamBackend) add(ctx context.Context, at target, body *upload, commit func(*txn) error) error {
+func (p upstreamBackend) add(ctx context.Context, at target, body *upload, done *completion) error {
 	if _, _, err := p.put(ctx, at, body, conditions(http.Header{"If-None-Match": {"*"}})); err != nil {
 		return err
 	}
 
+	done.prepare()
 	err := p.store.update(ctx, at.holder, func(t *txn) error {
 		t.markChange(at)
-		return commit(t)
+		return done.commit(t)
 	})
 	if _, refused := errors.AsType[*grant.Error](err); refused { // a file without a receipt must not stay
 		_ = p.delete(context.WithoutCancel(ctx), at, nil)

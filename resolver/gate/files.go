@@ -2,11 +2,13 @@ package gate
 
 import (
 	"context"
+	"errors"
 	"strings"
 	"time"
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/vault"
 )
 
@@ -59,22 +61,7 @@ func (fs *fileSet) append(ctx context.Context, a *grantedAccess, name string, bo
 		return at, "", err
 	}
 
-	err := fs.backend.add(ctx, at, body, func(t *txn) (err error) {
-		if err := t.writable(at); err != nil {
-			return err
-		}
-		if err := fs.access.recheck(t, a); err != nil {
-			return err
-		}
-
-		a.row.Appended.add(1, usage{Files: 1, Bytes: body.size})
-		if a.row.Appended.Files > limits.AppendFiles || a.row.Appended.Bytes > limits.AppendBytes {
-			return usedUp
-		}
-
-		receipt, err = fs.access.record(t, a, grant.ReceiptContent{Event: grant.EventAppended, File: at.name, S256: body.digest()})
-		return err
-	})
+	receipt, err := fs.addWithReceipt(ctx, a, at, body, usedUp)
 	err = body.result(err)
 
 	// The grantee must not learn how much the holder stores, or the names of the holder's other files.
@@ -86,6 +73,43 @@ func (fs *fileSet) append(ctx context.Context, a *grantedAccess, name string, bo
 			"and the holder must rename or delete it")
 	}
 	return at, receipt, err
+}
+
+// addWithReceipt stores an appended file together with its receipt, or neither. usedUp is the error for a grant at its limit.
+func (fs *fileSet) addWithReceipt(ctx context.Context, a *grantedAccess, at target, body *upload, usedUp error) (receipt string, _ error) {
+	content := grant.ReceiptContent{Event: grant.EventAppended, Path: a.facts.Path, File: at.name}
+	var presigned *grant.Receipt
+	var signErr error
+	prepare := func() {
+		content.S256 = body.digest()
+		presigned, signErr = fs.access.receipts.presign(a.name, &a.row, content)
+	}
+
+	commit := func(t *txn) error {
+		if err := t.writable(at); err != nil {
+			return err
+		}
+		if err := fs.access.recheck(t, a); err != nil {
+			return err
+		}
+
+		a.row.Appended.add(1, usage{Files: 1, Bytes: body.size})
+		if a.row.Appended.Files > fs.limits.AppendFiles || a.row.Appended.Bytes > fs.limits.AppendBytes {
+			return usedUp
+		}
+
+		if signErr == nil {
+			t.presigned = presigned
+			receipt, signErr = fs.access.record(t, a, content)
+		}
+		if errors.Is(signErr, jws.ErrExternalSigner) {
+			return errCannotSign // a refusal, so that the backend removes the file
+		}
+		return signErr
+	}
+
+	err := fs.backend.add(ctx, at, body, &completion{prepare, commit})
+	return receipt, err
 }
 
 // remove permanently removes the file at a route, in any holder's place.

@@ -49,6 +49,7 @@ func (gs *grantSet) deposit(ctx context.Context, from limit.Source, holder *part
 	}
 
 	var grantee *party
+	var presigned *grant.Receipt
 	if !known {
 		row.Deposit, grantee, err = gs.checkDeposit(ctx, from, holder, g)
 		if err != nil {
@@ -57,9 +58,14 @@ func (gs *grantSet) deposit(ctx context.Context, from limit.Source, holder *part
 		if err := gs.format.admit(ctx, g.Permission); err != nil {
 			return "", false, err
 		}
+		presigned, err = gs.receipts.presign(g.Name, &row, grant.ReceiptContent{Event: grant.EventGranted})
+		if err != nil {
+			return "", false, err
+		}
 	}
 
 	err = gs.store.update(ctx, holder.id, func(t *txn) (err error) {
+		t.presigned = presigned
 		known = t.get(prefixGrant+string(g.Name), &row) // a concurrent request may have stored it
 		if known {
 			receipt, err = gs.confirm(t, g, row)

@@ -24,7 +24,7 @@ const (
 	jobExpire     jobKind = "expire"  // free the quota of an expired grant: its name
 	jobCopyEnding jobKind = "copy"    // append an ended grant to the journal; only earlier releases schedule this: its name
 	jobJournal    jobKind = "journal" // append an entry to the journal: its text
-	jobReceipt    jobKind = "receipt" // sign the last receipt of a grant that a replay has ended: its name
+	jobReceipt    jobKind = "receipt" // sign the last receipt of a grant that has ended without one: its name
 
 	// Erasure. Only earlier releases schedule the last two.
 	jobErase   jobKind = "erase"   // finish the erase of a customer: the passport

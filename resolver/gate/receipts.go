@@ -8,6 +8,7 @@ import (
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
 )
 
 // receiptLog signs receipts. A receipt is the provider's signed statement of one event under a grant, such as a read or the
@@ -33,7 +34,7 @@ func (rl *receiptLog) add(t *txn, name grant.Name, row *grantRow, c grant.Receip
 	// The caller may have signed a receipt before it took the lock. Use that one if it is still the next in the chain.
 	receipt := t.presigned
 	c = rl.next(name, row, c, now)
-	if receipt == nil || receipt.ReceiptContent != c {
+	if !canStandFor(receipt, c) {
 		var err error
 		if receipt, err = c.Sign(rl.provider.signer()); err != nil {
 			return "", err
@@ -60,6 +61,30 @@ func (rl *receiptLog) add(t *txn, name grant.Name, row *grantRow, c grant.Receip
 	}
 	return text, nil
 }
+
+// presign signs what will probably be the next receipt of a grant, for txn.presigned. Callers use it before their transaction,
+// because a slow hardware module would otherwise hold up the writes of all customers.
+func (rl *receiptLog) presign(name grant.Name, row *grantRow, c grant.ReceiptContent) (*grant.Receipt, error) {
+	return rl.next(name, row, c, rl.now()).Sign(rl.provider.signer())
+}
+
+// maxPresignedAge is how much older than its transaction a receipt may be, in seconds.
+const maxPresignedAge = 10
+
+// canStandFor reports whether a presigned receipt, which may be nil, differs from c only by the time that signing took.
+func canStandFor(presigned *grant.Receipt, c grant.ReceiptContent) bool {
+	if presigned == nil {
+		return false
+	}
+
+	age := c.Iat - presigned.Iat
+	c.Iat = presigned.Iat
+	return age >= 0 && age <= maxPresignedAge && presigned.ReceiptContent == c
+}
+
+// errCannotSign is the answer while the provider's hardware module is down.
+var errCannotSign = &grant.Error{Reason: vault.Unavailable, Detail: "the vault cannot sign receipts now; try again later",
+	RetryAfter: 5 * time.Second}
 
 // addRestoredReceipt adds a receipt with the event "restored", if the store was restored since the grant's last receipt.
 func (rl *receiptLog) addRestoredReceipt(t *txn, name grant.Name, row *grantRow) error {

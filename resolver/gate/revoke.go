@@ -93,27 +93,11 @@ func (gs *grantSet) endFor(ctx context.Context, actor registry.ID, ending grantE
 		}
 	}
 
-	staleReceipt := signed.Ended // empty, or the receipt to sign again
 	wasInForce := !row.ended()
-	err = gs.store.update(ctx, row.Content.Iss, func(t *txn) (err error) {
-		t.get(prefixGrantTexts+key, &signed)
-		endedMeanwhile := signed.Ended != "" && signed.Ended != staleReceipt
-		if endedMeanwhile || !t.get(prefixGrant+key, &row) {
-			return nil
-		}
-
-		if !row.ended() {
-			t.recordEntry(row.Content.Iss, gs.now(), journalEntry{ending: ending})
-			t.applyEnding(ending, &row)
-		}
-
-		t.actor = actor
-		d := row.Deposit
-		signed.Ended, err = gs.receipts.add(t, ending.Grant, &row,
-			grant.ReceiptContent{Event: grant.Event(d.Stopped), Provider: d.Provider, Successor: d.Successor})
-		t.put(prefixGrantTexts+key, signed)
-		return err
-	})
+	receipt, err = gs.storeEnding(ctx, actor, ending, row, signed.Ended)
+	if errors.Is(err, errEndedUnsigned) {
+		return "", err
+	}
 
 	// A revocation must take effect even if the store fails, so fall back to the journal alone.
 	if err != nil && wasInForce && gs.guard.addPending(ending) {
@@ -125,7 +109,62 @@ func (gs *grantSet) endFor(ctx context.Context, actor registry.ID, ending grantE
 		return "", grant.Errorf(reason, "the vault has recorded that the grant has ended, but cannot store the receipt now: "+
 			"try again later")
 	}
+	return receipt, err
+}
+
+// errEndedUnsigned says that a grant has ended at all gates, and that only its receipt is missing.
+var errEndedUnsigned = grant.Errorf(vault.Unavailable, "the vault has recorded that the grant has ended, but cannot sign the receipt now: "+
+	"try again later")
+
+// storeEnding ends a grant in the store, and returns its last receipt. row is the grant as last read. staleReceipt is empty, or
+// the receipt to sign again. If the signer is down, the grant ends all the same, and a job signs the receipt later.
+func (gs *grantSet) storeEnding(ctx context.Context, actor registry.ID, ending grantEnding, row grantRow, staleReceipt string) (string, error) {
+	final := row.Deposit
+	if !row.ended() {
+		final = ending.applyTo(final)
+	}
+	presigned, signErr := gs.receipts.presign(ending.Grant, &row, endingReceipt(final))
+
+	var signed grantTexts
+	key := string(ending.Grant)
+	err := gs.store.update(ctx, row.Content.Iss, func(t *txn) error {
+		t.get(prefixGrantTexts+key, &signed)
+		endedMeanwhile := signed.Ended != "" && signed.Ended != staleReceipt
+		if endedMeanwhile || !t.get(prefixGrant+key, &row) {
+			return nil
+		}
+
+		endsNow := !row.ended()
+		if endsNow {
+			t.recordEntry(row.Content.Iss, gs.now(), journalEntry{ending: ending})
+			t.applyEnding(ending, &row)
+			t.put(prefixGrant+key, row)
+		}
+
+		if signErr == nil {
+			t.actor = actor
+			t.presigned = presigned
+			signed.Ended, signErr = gs.receipts.add(t, ending.Grant, &row, endingReceipt(row.Deposit))
+		}
+		switch {
+		case signErr == nil:
+			t.put(prefixGrantTexts+key, signed)
+		case endsNow:
+			t.schedule(gs.now(), jobReceipt, key)
+		}
+		return nil
+	})
+
+	if err == nil && signErr != nil {
+		gs.log.Error("a grant has ended, but its receipt cannot be signed yet", "error", signErr)
+		return "", errEndedUnsigned
+	}
 	return signed.Ended, err
+}
+
+// endingReceipt returns the last receipt of a grant that has ended in the state d.
+func endingReceipt(d grant.Deposit) grant.ReceiptContent {
+	return grant.ReceiptContent{Event: grant.Event(d.Stopped), Provider: d.Provider, Successor: d.Successor}
 }
 
 // needsResigning reports whether a receipt should be signed again, as after the provider has replaced its key. That is so if
@@ -169,6 +208,9 @@ func (gs *grantSet) revokeAll(ctx context.Context, holder registry.ID, path stri
 			return nil
 		}
 		_, err := gs.end(ctx, grantEnding{Grant: grant.Name(name)})
+		if errors.Is(err, errEndedUnsigned) {
+			return nil // the other grants must end too
+		}
 		return err
 	})
 }

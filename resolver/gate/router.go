@@ -11,6 +11,7 @@ import (
 	"github.com/dcann/dcann/internal/plumbing/limit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
@@ -174,6 +175,8 @@ func (rt *router) clientError(c *call, err error) *grant.Error {
 
 	rt.log.Error("a request failed", "route", c.route, "error", err)
 	switch {
+	case errors.Is(err, jws.ErrExternalSigner):
+		return errCannotSign
 	case errors.Is(err, storage.ErrFull):
 		return errFull
 	case errors.Is(err, storage.ErrReadOnly):
