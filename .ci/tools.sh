@@ -8,6 +8,7 @@ node_version=22.22.3
 seaweedfs_version=4.18
 minio_version=2025.01.20.14.49.07
 kubernetes_version=1.34.3
+openssh_version=10.5p1
 coredns_version=1.8.4
 compose_version=5.5.1
 oauth2_proxy_version=7.15.1
@@ -96,6 +97,13 @@ need_stores() {
   need_conda weed "seaweedfs=$seaweedfs_version"
 }
 
+# A hardware module in software, and an OpenSSH that can use its Ed25519 keys.
+need_softhsm() {
+  need softhsm2-util=softhsm2 pkcs11-tool=opensc
+  need_conda ssh-agent "openssh=$openssh_version"
+  need_conda ssh-add "openssh=$openssh_version"
+}
+
 # Podman with Docker Compose, and the parts of a Kubernetes.
 need_engines() {
   local command
@@ -138,6 +146,7 @@ tools_of() {
       need_modules internal/e2e/recipes
       need_python
       [ "$form" = short ] || need rclone=rclone age=age rsync=rsync
+      [ "$form" = short ] || need_softhsm
       ;;
     recipes)
       need_modules internal/e2e/recipes
@@ -154,6 +163,7 @@ tools_of() {
     runbook)
       [ "$form" = whole ] || return 0
       need haproxy=haproxy
+      need_softhsm
       need_networks
       ;;
     deploy) need promtool=prometheus ;;

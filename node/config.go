@@ -74,6 +74,7 @@ type Config struct {
 
 	// Replica makes this node a read replica, which answers reads and never votes. A node that already votes
 	// refuses to start with this setting: first remove the node from the registry and empty Data.
+	// Guard a replica like a voter: it has all the data, and can ask for changes of membership and leadership.
 	Replica bool
 
 	// RemoveDeadAfter is how long a member may be silent before it is removed from the registry. It is

@@ -109,7 +109,6 @@ func (c *Cluster) buildHealth() {
 	c.signer = &publish.Signer{
 		Notary:         c.cfg.Notary,
 		Replica:        c.cfg.Replica,
-		Standalone:     c.others.Alone(),
 		StallTimeout:   c.cfg.LogStall,
 		State:          c.data.State,
 		RecentlyPolled: contacts.RecentlyPolled,

@@ -137,6 +137,7 @@ var procedures = map[string]func(*testing.T){
 	"A wrong clock":                              procedureClock,
 	"Registry time that is ahead":                nil, // with the wrong clock
 	"Changing the policy":                        procedurePolicy,
+	"Withdrawing an accreditation key":           nil, // with the policy
 	"Changing the checkpoint key":                procedureCheckpointKey,
 	"Renewing a node's certificate":              procedureCertificate,
 	"A new authority":                            nil, // with the certificate

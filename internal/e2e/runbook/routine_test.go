@@ -139,16 +139,25 @@ func procedurePolicy(t *testing.T) {
 	d.await("n2 goes by the next policy", func() bool { return strings.Contains(g.do(showPolicy), newKey) })
 	g.end()
 
-	// The settings of n3 still name the first policy. It comes back with the next one. An operator who has
-	// lost the first key can also go on.
+	// The settings of n3 still name the first policy. It comes back with the next one.
 	d.stop("D/n3/node.yaml")
 	d.start("D/n3/node.yaml")
 	d.awaitHealthy("D/n1", 3)
-	d.mustRun("mv D/accreditation.pem lost.pem")
-	d.mustRun("dcann policy next --registry http://127.0.0.1:7403 --key D/accreditation-2.pem --accreditation D/accreditation-2.pem --out xa-3.jwt")
-	d.mustRun("dcann cluster policy --config D/n3/node.yaml xa-3.jwt")
+
+	// The first key is stolen, and accredits a false bank.
+	const accredit = "dcann --registry http://127.0.0.1:7401 org status --accreditation-key D/accreditation.pem --status active $(cat bank)"
+	d.mustRun("dcann key new --out bank.pem")
+	d.mustRun("dcann --registry http://127.0.0.1:7401 org create --rotation bank.pem --name 'False Bank' --role recipient > bank")
+	d.mustRun(accredit)
+
+	withdrawal := d.section("Withdrawing an accreditation key").with("n1", "n3", ":7401", ":7403")
+	if out := withdrawal.runThrough("dcann org signed-by"); !strings.Contains(out, "False Bank") {
+		t.Errorf("the list of the stolen key's statuses lacks the false bank:\n%s", out)
+	}
+	withdrawal.end()
+	d.expectRefusal(accredit+" --reason again", "accreditation key")
 	d.await("n2 goes by the third policy", func() bool { return strings.Contains(g.do(showPolicy), `"version":3`) })
-	d.expectRefusal("dcann policy next --registry http://127.0.0.1:7402 --key lost.pem --per-hour 20 --out xa-4.jwt", newKey)
+	d.expectRefusal("dcann policy next --registry http://127.0.0.1:7402 --key D/accreditation.pem --per-hour 20 --out xa-4.jwt", newKey)
 	d.expectRecords(w.end(), "7401", "7402", "7403")
 }
 

@@ -2,7 +2,7 @@
 // passphrase. No error quotes a key or a passphrase.
 //
 // It reads PKCS#8, SEC1 and SubjectPublicKeyInfo as PEM or DER, the private and public keys of OpenSSH, JWK, and a
-// Multikey. Any of them may be inside an age file with a passphrase.
+// Multikey. Any of them may be inside an age file with a passphrase. A file may also name a key in an ssh-agent (agent.go).
 package keyfile
 
 import (
@@ -28,6 +28,7 @@ const MaxBytes = 64 << 10
 type Key struct {
 	Public  jws.PublicKey
 	Private *jws.PrivateKey // nil if the file has only the public key
+	Agent   *AgentKey       // set if the file names a key in an ssh-agent; Private then waits for CommandTimeout
 }
 
 // ErrSealed is the error of Parse for a key that needs a passphrase: see Unseal.
@@ -52,6 +53,10 @@ func Parse(file []byte) (Key, error) {
 	switch {
 	case len(text) == 0:
 		return Key{}, errors.New("the file is empty: expected a key")
+	case bytes.HasPrefix(text, []byte(agentKeyword)):
+		return parseAgentKey(string(text))
+	case bytes.Contains(text, []byte("\n"+agentKeyword+" ")):
+		return Key{}, errors.New("the line with ssh-agent must be the first of the file")
 	case text[0] == '{':
 		return parseJWK(text)
 	case bytes.Contains(text, []byte("-----BEGIN ")):
@@ -156,7 +161,7 @@ func fromPrivate(key any) (Key, error) {
 	if err != nil {
 		return Key{}, err
 	}
-	return Key{private.Public(), &private}, nil
+	return Key{Public: private.Public(), Private: &private}, nil
 }
 
 func fromPublic(key any) (Key, error) {

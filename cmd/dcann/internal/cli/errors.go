@@ -6,6 +6,7 @@ import (
 	"syscall"
 
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/vault"
 )
 
@@ -23,11 +24,16 @@ type UsageError struct{ cause error }
 func (e UsageError) Error() string { return e.cause.Error() }
 func (e UsageError) Unwrap() error { return e.cause }
 
-// Usage makes err a usage error.
-func Usage(err error) error { return UsageError{err} }
+// Usage makes err a usage error, unless it is the outage of a key's signer.
+func Usage(err error) error {
+	if errors.Is(err, jws.ErrExternalSigner) {
+		return err
+	}
+	return UsageError{err}
+}
 
 // Usagef returns a usage error with this text.
-func Usagef(format string, args ...any) error { return UsageError{fmt.Errorf(format, args...)} }
+func Usagef(format string, args ...any) error { return Usage(fmt.Errorf(format, args...)) }
 
 // limitedLookup is the error of a lookup that a rate limit has refused.
 type limitedLookup struct{ cause error }

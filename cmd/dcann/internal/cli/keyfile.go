@@ -15,7 +15,7 @@ type KeyFile struct {
 	Path   string
 	Plain  []byte // the file without its seal; nil until it is unsealed
 	Sealed bool
-	saved  []byte
+	Saved  []byte // the file as it is on disk
 }
 
 // PeekKey reads a key file, and asks for no passphrase. Like ssh, it refuses a private key without a seal to which
@@ -32,21 +32,21 @@ func PeekKey(path string) (KeyFile, error) {
 	}
 
 	k := KeyFile{Path: path}
-	if k.saved, err = ReadLimited(f, path, keyfile.MaxBytes); err != nil {
+	if k.Saved, err = ReadLimited(f, path, keyfile.MaxBytes); err != nil {
 		return KeyFile{}, fmt.Errorf("key file: %w", err)
 	}
 
-	k.Key, err = keyfile.Parse(k.saved)
+	k.Key, err = keyfile.Parse(k.Saved)
 	switch {
 	case errors.Is(err, keyfile.ErrSealed):
 		k.Sealed = true
 	case err != nil:
 		return KeyFile{}, fmt.Errorf("key file %s: %w", path, err)
-	case k.Private != nil && info.Mode().IsRegular() && othersHaveAccess(info):
+	case k.Private != nil && k.Agent == nil && info.Mode().IsRegular() && othersHaveAccess(info):
 		return KeyFile{}, fmt.Errorf("key file %s has mode %04o: others can read it; expected 0600 (chmod 600 %[1]s)",
 			path, info.Mode().Perm())
 	default:
-		k.Plain = k.saved
+		k.Plain = k.Saved
 	}
 	return k, nil
 }
@@ -66,13 +66,13 @@ func (ring *Keyring) Unsealed(k KeyFile) (KeyFile, error) {
 		return k, nil
 	}
 
-	opened, known := ring.unsealed[string(k.saved)]
+	opened, known := ring.unsealed[string(k.Saved)]
 	if !known {
-		opened.plain, opened.err = ring.Unseal(k.Path, k.saved)
+		opened.plain, opened.err = ring.Unseal(k.Path, k.Saved)
 		if ring.unsealed == nil {
 			ring.unsealed = map[string]unsealing{}
 		}
-		ring.unsealed[string(k.saved)] = opened
+		ring.unsealed[string(k.Saved)] = opened
 	}
 
 	err := opened.err
@@ -100,6 +100,16 @@ func (ring *Keyring) ReadKey(path string) (jws.PrivateKey, error) {
 		return jws.PrivateKey{}, err
 	case k.Private == nil:
 		return jws.PrivateKey{}, fmt.Errorf("key file %s has only a public key: signing needs the private key", path)
+	case k.Agent != nil && ring.unattended:
+		key := k.Agent.Signer(keyfile.ServerTimeout)
+		ring.agentKeys = append(ring.agentKeys, key)
+		return key, nil
 	}
 	return *k.Private, nil
 }
+
+// SetUnattended is for servers. The keys that are read afterwards wait only briefly for an ssh-agent.
+func (ring *Keyring) SetUnattended() { ring.unattended = true }
+
+// AgentKeys returns the keys in an ssh-agent that were read since SetUnattended.
+func (ring *Keyring) AgentKeys() []jws.PrivateKey { return ring.agentKeys }

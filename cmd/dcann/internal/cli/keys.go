@@ -16,6 +16,9 @@ type Keyring struct {
 	session    *Session
 	passphrase string               // the one that was given, or typed last
 	unsealed   map[string]unsealing // by the content of the file
+
+	unattended bool
+	agentKeys  []jws.PrivateKey
 }
 
 // Signer is a private key and the name of its file. Pass it on instead of reading the file again, because the

@@ -95,9 +95,10 @@ func (r *role) Open(ctx context.Context, env *server.Env) (*server.Parts, error)
 	env.Metrics.MustRegister(damagedGauge(g), &backlogCollector{gate: g}, followwatch.Metrics(g.FollowLag))
 	return &server.Parts{
 		Public: m.withOpenAPI(g), Admin: adminHandler(g, env.OpenLastBackup()), ProbesAt: m.reserved, Ready: m.ready, Alive: m.stuck,
-		OutlivesCache: true, // holders can still revoke
-		Run:           server.Runs(func(ctx context.Context) { process.Every(ctx, readyEvery, func() { m.look(ctx, g, env.Log) }) }),
-		Describe:      func(ready *server.Readiness) { ready.Issuer = g.Issuer() },
-		Close:         func() error { return errors.Join(g.Close(), stores.close()) },
+		OutlivesCache:  true, // holders can still revoke
+		OutlivesSigner: true,
+		Run:            server.Runs(func(ctx context.Context) { process.Every(ctx, readyEvery, func() { m.look(ctx, g, env.Log) }) }),
+		Describe:       func(ready *server.Readiness) { ready.Issuer = g.Issuer() },
+		Close:          func() error { return errors.Join(g.Close(), stores.close()) },
 	}, nil
 }

@@ -97,7 +97,7 @@ func openToRewrite(s *cli.Session, names []string) (keys []cli.KeyFile, sealed b
 		if err != nil {
 			return nil, false, err
 		}
-		if k.Private == nil {
+		if k.Private == nil || k.Agent != nil {
 			return nil, false, fmt.Errorf("%s has only a public key, which needs no passphrase", file)
 		}
 

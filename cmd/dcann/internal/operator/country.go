@@ -40,6 +40,7 @@ To join a zone that exists, see dcann cluster init.`,
 // countryInit holds the flags of dcann country init.
 type countryInit struct {
 	dir, code, domain, operator, contact string
+	checkpointKey                        string
 	members, nodes                       []string
 
 	servers []countryServer // what nodes says
@@ -83,6 +84,7 @@ A country such as xa makes the zone that of a test network. It needs no network.
 	f.StringVar(&i.contact, "contact", "", "how the operator is reached")
 	f.StringArrayVar(&i.members, "member", nil, "a member of the board, with the key of dcann zone key: `NAME=KEY`; at least three")
 	f.StringArrayVar(&i.nodes, "node", nil, "a server with a node, `NAME[=ADDRESS[,HTTP]]`; once for each")
+	f.StringVar(&i.checkpointKey, "checkpoint-key", "", checkpointKeyHelp)
 	cli.Required(c, "dir", "country", "domain", "operator", "contact", "member")
 	return c
 }
@@ -115,7 +117,7 @@ func (i *countryInit) run(s *cli.Session) error {
 	warnOfLoopback(s, plan)
 	d := newClusterDir(layout{Dir: dir, Founders: founders(plan), LogHost: "registry." + i.domain})
 	entry := federation.Country{Code: code, Operator: i.operator, Contact: i.contact}
-	err = d.found(s, string(code), "", func(p *registry.Policy) error {
+	err = d.found(s, string(code), "", i.checkpointKey, func(p *registry.Policy) error {
 		entry.Accreditation = p.Accreditation
 		return nil
 	})

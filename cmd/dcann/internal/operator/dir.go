@@ -35,7 +35,7 @@ type clusterDir struct {
 	layout
 	policy        []byte // signed, ends with a line feed
 	accreditation []byte // PEM; nil if the policy was signed elsewhere
-	checkpointKey []byte // PEM
+	checkpointKey []byte // the content of its key file
 	authority     *peer.Authority
 	trusted       []byte // PEM: the certificates of all authorities that the nodes trust
 	extras        extras
@@ -253,15 +253,17 @@ func (d *clusterDir) agree(members []member) error {
 }
 
 // takeCheckpointKey reads the checkpoint key and the log's host of the first member that has them.
-func (d *clusterDir) takeCheckpointKey(members []member) (err error) {
+func (d *clusterDir) takeCheckpointKey(members []member) error {
 	i := slices.IndexFunc(members, func(m member) bool { return m.config.CheckpointKey != "" })
 	if i < 0 {
 		return nil
 	}
 	d.LogHost = members[i].config.LogHost
-	if d.checkpointKey, err = wallet.ReadSecret(members[i].config.CheckpointKey); err != nil {
+	key, err := cli.PeekKey(members[i].config.CheckpointKey)
+	if err != nil {
 		return cli.Usagef("%s: checkpoint-key: %w", members[i].file, err)
 	}
+	d.checkpointKey = key.Saved
 	return nil
 }
 

@@ -30,8 +30,8 @@ The last two are for no node: keep them where only the operator is.
 A node is NAME=ADDRESS,HTTP: its name for ever, the HOST:PORT where the other nodes reach
 it, and the HOST:PORT of its public address. Three nodes go on when one fails, five when two
 do. A replica has everything and answers reads, and never votes; it is joined once the
-others run. Nodes on different hosts can all have 0.0.0.0:443 for HTTP. If ADDRESS has a
-DNS name, the node listens for the others on all interfaces, at that port.
+others run. Guard it like a voter. Nodes on different hosts can all have 0.0.0.0:443 for HTTP.
+If ADDRESS has a DNS name, the node listens for the others on all interfaces, at that port.
 
 The files of --tls-cert, --tls-key, --zone-root and --witnesses are copied into each node's
 directory. --set writes any other setting. So for a certificate that is renewed on each
@@ -45,7 +45,7 @@ none of this, only the same node.yaml.`
 // clusterInit holds the flags of dcann cluster init.
 type clusterInit struct {
 	dir, country, policyFile string
-	logHost                  string
+	logHost, checkpointKey   string
 	nodes, replicas          []string
 	add, addReplicas         []string
 	parts                    policyFlags
@@ -111,6 +111,7 @@ func (i *clusterInit) flags(f *pflag.FlagSet) {
 	f.StringVar(&i.policyFile, "policy", "", "signed first policy (dcann policy new), instead of a new one with a new accreditation key")
 	f.StringVar(&i.logHost, "log-host", node.TrialLogHost,
 		"the operator's host name, with which the name of the log begins; without it, only a test country signs its log")
+	f.StringVar(&i.checkpointKey, "checkpoint-key", "", checkpointKeyHelp)
 	i.parts.add(f)
 	i.extra.add(f)
 }
@@ -119,7 +120,7 @@ func (i *clusterInit) adds() bool { return len(i.add)+len(i.addReplicas) > 0 }
 
 // check refuses flags that contradict or repeat each other.
 func (i *clusterInit) check(f *pflag.FlagSet) error {
-	for _, name := range append([]string{"node", "replica", "country", "policy", "log-host"}, i.parts.names()...) {
+	for _, name := range append([]string{"node", "replica", "country", "policy", "log-host", "checkpoint-key"}, i.parts.names()...) {
 		if i.adds() && f.Changed(name) {
 			return cli.Usagef("--%s cannot be used with --add or --add-replica, since the registry already exists", name)
 		}
@@ -144,7 +145,7 @@ func (i *clusterInit) foundDir(a *cli.Session, f *pflag.FlagSet, plan []plannedN
 			n, n/2-1, n-1)
 	}
 
-	err := d.found(a, i.country, i.policyFile, func(p *registry.Policy) error {
+	err := d.found(a, i.country, i.policyFile, i.checkpointKey, func(p *registry.Policy) error {
 		more, _, err := a.Keyring().Rotation(i.parts.accreditation)
 		if err != nil {
 			return err
@@ -157,6 +158,10 @@ func (i *clusterInit) foundDir(a *cli.Session, f *pflag.FlagSet, plan []plannedN
 	}
 
 	if !d.Country.UserAssigned() && !f.Changed("log-host") {
+		if i.checkpointKey != "" {
+			return cli.Usagef("--checkpoint-key needs --log-host: give your host name, such as registry.example")
+		}
+
 		// Clients pin the log's name for good, so a real registry must not sign under the default.
 		d.LogHost = ""
 		a.Say("warning: without --log-host, the registry of country %s signs no checkpoints and cannot prove its answers. "+
@@ -198,7 +203,7 @@ func founders(plan []plannedNode) []calls.Peer {
 // found creates the keys and the first policy of a new cluster directory. The policy is that of
 // policyFile if there is one. Otherwise change applies the flags to the default policy, and a new
 // accreditation key signs it.
-func (d *clusterDir) found(a *cli.Session, country, policyFile string, change func(*registry.Policy) error) (err error) {
+func (d *clusterDir) found(a *cli.Session, country, policyFile, checkpointKey string, change func(*registry.Policy) error) (err error) {
 	if policyFile != "" {
 		err = d.readPolicy(policyFile)
 	} else {
@@ -209,11 +214,7 @@ func (d *clusterDir) found(a *cli.Session, country, policyFile string, change fu
 	}
 	d.policy = append(d.policy, '\n')
 
-	key, err := jws.GenerateKey(jws.Ed25519)
-	if err != nil {
-		return err
-	}
-	if d.checkpointKey, err = key.PEM(); err != nil {
+	if d.checkpointKey, err = firstCheckpointKey(a, checkpointKey); err != nil {
 		return err
 	}
 
@@ -222,6 +223,33 @@ func (d *clusterDir) found(a *cli.Session, country, policyFile string, change fu
 	}
 	d.trusted, _, err = d.authority.PEM()
 	return err
+}
+
+const checkpointKeyHelp = "key `file` that each voter gets to sign the log, such as one that names a key in an ssh-agent (default: a new key)"
+
+// firstCheckpointKey returns the content of the named key file or, if name is empty, of a new one.
+func firstCheckpointKey(a *cli.Session, name string) ([]byte, error) {
+	if name == "" {
+		key, err := jws.GenerateKey(jws.Ed25519)
+		if err != nil {
+			return nil, err
+		}
+		return key.PEM()
+	}
+
+	file, _ := a.Keyring().KeyPath(name)
+	key, err := cli.PeekKey(file)
+	switch {
+	case err != nil:
+		return nil, cli.Usagef("--checkpoint-key: %w", err)
+	case key.Sealed:
+		return nil, cli.Usagef("--checkpoint-key: %s has a passphrase: give the key without one, and seal the voters' copies afterwards", file)
+	case key.Private == nil:
+		return nil, cli.Usagef("--checkpoint-key: %s has only a public key: signing needs the private key, or a line with ssh-agent", file)
+	case key.Public.Algorithm() != jws.Ed25519:
+		return nil, cli.Usagef("--checkpoint-key: %s is a P-256 key: a log needs Ed25519", file)
+	}
+	return key.Saved, nil
 }
 
 // readPolicy takes the first policy and the country from a file.

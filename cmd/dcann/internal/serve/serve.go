@@ -154,6 +154,7 @@ Several nodes are one registry: dcann cluster init writes what each needs into a
 
 // readCheckpointKey reads the key in place of the node, which takes only PKCS#8 without a seal.
 func readCheckpointKey(a *cli.Session, c *node.Config) (err error) {
+	a.Keyring().SetUnattended()
 	if c.CheckpointKey != "" {
 		if c.CheckpointSigner, err = a.Keyring().ReadKey(c.CheckpointKey); err != nil {
 			return cli.Usagef("checkpoint-key: %w", err)

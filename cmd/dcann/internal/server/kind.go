@@ -100,6 +100,8 @@ type Parts struct {
 	Ready func() (warnings []string, notReady error)
 	// OutlivesCache is set if the server is still needed while its resolver's cache is damaged. That is only a warning then.
 	OutlivesCache bool
+	// OutlivesSigner is the same for the time in which its key's ssh-agent does not sign.
+	OutlivesSigner bool
 	// Alive returns an error if the server hangs: see Kind.Watchdog.
 	Alive func() error
 	// Describe adds to the ready file, and to the log line "ready".

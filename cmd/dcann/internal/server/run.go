@@ -41,6 +41,7 @@ type frame struct {
 	manager *process.Notifier // nil without Kind.Watchdog, or outside systemd
 
 	networkWarnings func() []string
+	signers         signerProbe
 
 	ready     Readiness
 	announced bool // whether the ready file was written
@@ -119,6 +120,7 @@ func (f *frame) awaitStop(ctx, parent context.Context) {
 
 // load does what can fail before anything is written.
 func (f *frame) load() (err error) {
+	f.Session.Keyring().SetUnattended()
 	if err := f.Role.Load(f.Settings); err != nil {
 		return err
 	}
@@ -137,6 +139,7 @@ func (f *frame) load() (err error) {
 
 // start starts all that runs until ctx is done.
 func (f *frame) start(ctx context.Context, work *group) error {
+	f.startSignerProbe(ctx, work)
 	if f.Service.HTTP != "" {
 		f.ready.HTTP = f.Listener.URL()
 		f.monitor(cmp.Or(f.parts.OwnProbes, f.Metrics))
@@ -166,6 +169,21 @@ func (f *frame) start(ctx context.Context, work *group) error {
 	return nil
 }
 
+// startSignerProbe makes the first probe at once, so that a server without its agent is never reported as healthy.
+func (f *frame) startSignerProbe(ctx context.Context, work *group) {
+	f.signers.keys = f.Session.Keyring().AgentKeys()
+	f.signers.log = f.Log
+	if len(f.signers.keys) == 0 {
+		return
+	}
+
+	f.signers.probe()
+	work.Go(func() error {
+		f.signers.run(ctx)
+		return nil
+	})
+}
+
 func (f *frame) health() (warnings []string, notReady error) {
 	if f.Drain.Begun() {
 		return nil, service.ErrStopping
@@ -176,6 +194,13 @@ func (f *frame) health() (warnings []string, notReady error) {
 	}
 	warnings = slices.Concat(warnings, f.networkWarnings()) // a copy, since the role may share its slice
 	warnings = append(warnings, f.Listener.Certificate().Warnings()...)
+
+	signErr := f.signers.err()
+	if signErr != nil && f.parts.OutlivesSigner {
+		warnings = append(warnings, signErr.Error())
+	} else if signErr != nil {
+		notReady = signErr
+	}
 	if f.Registries == nil {
 		return warnings, notReady
 	}

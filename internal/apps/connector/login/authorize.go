@@ -2,6 +2,7 @@ package login
 
 import (
 	"context"
+	"errors"
 	"net/http"
 	"net/url"
 	"regexp"
@@ -15,6 +16,7 @@ import (
 
 	"github.com/dcann/dcann/internal/apps/connector/customers"
 	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/resolver"
 )
 
@@ -189,6 +191,9 @@ func (p *Provider) request(ctx context.Context, l *login, state string) (*grant.
 	ask.Nonce = l.ID
 
 	request, err := p.config.Company.Request(ctx, ask, max(l.expires().Sub(p.now()), time.Second))
+	if errors.Is(err, jws.ErrExternalSigner) {
+		return nil, err // an outage, and not the application's fault
+	}
 	if err == nil {
 		err = p.checkEpoch(ctx, false)
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/dcann/dcann/internal/apps/connector/customers"
 	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/jws"
 )
 
 // turnBack ends a login with an error at the application's redirect URI.
@@ -46,6 +47,9 @@ func (p *Provider) failure(ctx context.Context, err error) {
 func outage(err error) string {
 	if reason := grant.ReasonOf(err); reason != "" {
 		return string(reason) + ": a registry or her vault does not answer now, so try again later"
+	}
+	if errors.Is(err, jws.ErrExternalSigner) {
+		return "the connector cannot sign now, so try again later"
 	}
 	return "the connector has failed: see its log"
 }

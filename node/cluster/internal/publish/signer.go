@@ -32,7 +32,6 @@ var errNoKey = errors.New("this node has no checkpoint-key: " +
 type Signer struct {
 	Notary       *notary.Notary // nil if this node has no checkpoint key
 	Replica      bool
-	Standalone   bool
 	StallTimeout time.Duration // how long signing may be slow before that is a fault
 	State        *state.Store
 
@@ -97,7 +96,7 @@ func (s *Signer) probe(isLeader bool) {
 		return
 	}
 	s.settingsCheckedAt = time.Now()
-	if s.Standalone || s.checkSettings() != nil {
+	if s.checkSettings() != nil {
 		return
 	}
 
