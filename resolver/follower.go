@@ -73,12 +73,14 @@ func (w *follower) run(ctx context.Context) {
 	var failing bool
 	var pause period // of the backfill
 
-	for {
+	for first := true; ; first = false {
 		failure := w.poll(ctx)
 		if ctx.Err() != nil {
 			return
 		}
-		if w.options.OnFetch != nil && (failure != nil || failing) {
+
+		// The first poll is not reported: a new server may still be fetching its root zone.
+		if w.options.OnFetch != nil && !first && (failure != nil || failing) {
 			w.options.OnFetch(w.country, failure)
 		}
 		failing = failure != nil
