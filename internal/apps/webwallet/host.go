@@ -15,6 +15,7 @@ import (
 	"github.com/dcann/dcann/internal/protocols/offers"
 	"github.com/dcann/dcann/node/resolving"
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -46,7 +47,9 @@ func New(name string, resolver *resolving.Server) (*Host, error) {
 
 	h := &Host{name: name, resolver: resolver, files: map[string]*File{}, client: map[string]*File{}}
 	h.attestors.list = h.scanAttestors
+	h.attestors.prove = h.prover((*grant.Party).ActiveAttestor)
 	h.providers.list = h.scanProviders
+	h.providers.prove = h.prover((*grant.Party).ActiveProvider)
 	h.publishOffers(offers.List{V: 1})
 
 	for _, f := range files {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/node/resolving"
+	"github.com/dcann/dcann/registry"
 )
 
 func TestSlowListIsScannedInBackground(t *testing.T) {
@@ -25,6 +26,9 @@ func TestSlowListIsScannedInBackground(t *testing.T) {
 				return nil, ctx.Err()
 			}
 		}}
+		lists.prove = func(_ context.Context, _ resolving.Country, id registry.ID) (provider, bool) {
+			return provider{ID: id}, id != "suspended later"
+		}
 		defer lists.close()
 
 		// endScan ends the running scan after a minute, and reports whether there was one.
@@ -49,16 +53,16 @@ func TestSlowListIsScannedInBackground(t *testing.T) {
 
 		expect("first visitor", 0, false, listWait)
 		expect("second visitor", 0, false, 0)
-		endScan(nil, provider{ID: "a"}, provider{ID: "b"})
-		expect("after the scan", 2, true, 0)
+		endScan(nil, provider{ID: "a"}, provider{ID: "b"}, provider{ID: "suspended later"})
+		expect("after the scan", 3, true, 0)
 		if endScan(nil) {
 			t.Fatal("a long scan was repeated at once")
 		}
 
 		time.Sleep(10 * time.Minute)
-		expect("during the next scan", 2, true, 0)
+		expect("during the next scan", 3, true, 0)
 		endScan(errors.New("the node has gone"), provider{ID: "b"}, provider{ID: "c"})
-		expect("after a failure", 3, false, 0)
+		expect("after a failure", 3, false, 0) // only a fills a gap
 
 		time.Sleep(time.Minute)
 		expect("during the retry", 3, false, 0)
@@ -66,6 +70,6 @@ func TestSlowListIsScannedInBackground(t *testing.T) {
 		expect("after the retry", 1, true, 0)
 
 		time.Sleep(listOutdated)
-		expect("after a quiet night", 1, false, 0)
+		expect("after a quiet night", 0, false, listWait)
 	})
 }

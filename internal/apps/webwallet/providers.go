@@ -10,6 +10,7 @@ import (
 
 	"github.com/dcann/dcann/node/resolving"
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/resolver"
 )
 
@@ -24,17 +25,33 @@ type provider struct {
 	Suggested bool `json:"suggested,omitzero"` // by the host's settings
 }
 
-// providersOf returns what the page needs of a country's proved records.
+// providerOf returns what the page needs of a proved record.
+func providerOf(c resolving.Country, r *resolver.Result) provider {
+	record := r.Content()
+	entry := provider{ID: r.ID, Name: record.Name, Country: c.Code, Domain: record.Domain}
+	if len(record.Endpoints) > 0 {
+		entry.Endpoint = record.Endpoints[0].URL
+	}
+	return entry
+}
+
 func providersOf(c resolving.Country, found []*resolver.Result) (all []provider) {
 	for _, r := range found {
-		record := r.Content()
-		one := provider{ID: r.ID, Name: record.Name, Country: c.Code, Domain: record.Domain}
-		if len(record.Endpoints) > 0 {
-			one.Endpoint = record.Endpoints[0].URL
-		}
-		all = append(all, one)
+		all = append(all, providerOf(c, r))
 	}
 	return all
+}
+
+// prover returns providerLists.prove for a list of the organisations that are active in one role.
+func (h *Host) prover(active func(*grant.Party) bool) func(context.Context, resolving.Country, registry.ID) (provider, bool) {
+	return func(ctx context.Context, c resolving.Country, id registry.ID) (provider, bool) {
+		r, err := h.resolver.Prove(ctx, id)
+		party := resolver.Party(r, err)
+		if !active(&party) {
+			return provider{}, false
+		}
+		return providerOf(c, r), true
+	}
 }
 
 func (h *Host) scanProviders(ctx context.Context, c resolving.Country) ([]provider, error) {
