@@ -74,6 +74,11 @@ func (p *player) submit(now registry.Millis, c Proposal, known *Result, err erro
 	return results[0][0], results[0][0].Err
 }
 
+func (p *player) isRevoked(id registry.ID) bool {
+	v, err := p.s.Record(id)
+	return err == nil && v.Organisation != nil && v.Organisation.Standing == registry.OrgRevoked
+}
+
 // step parses, checks and submits the text of one step.
 func (p *player) step(st historyStep) (Result, error) {
 	switch {
@@ -83,6 +88,10 @@ func (p *player) step(st historyStep) (Result, error) {
 			return Result{}, err
 		}
 		c, known, err := p.s.Check(op, st.Time)
+		if st.Error == "" && errors.Is(err, registry.Forbidden) && p.isRevoked(op.ID) {
+			// A leader before 0.15.0 lets a revoked organisation rename itself. This release must reach the same state.
+			return p.submit(st.Time, Proposal{Command{Type: CommandFor(op), Bytes: op.Bytes()}}, nil, nil)
+		}
 		return p.submit(st.Time, c, known, err)
 	case st.Status != "":
 		s, err := registry.ParseStatus([]byte(st.Status))
