@@ -14,8 +14,11 @@ type FormerEndpoint struct {
 }
 
 // formerEndpoint derives Result.FormerEndpoint from a history. Operations that were undone do not count.
+//
+// An endpoint that gives way to one of another protocol has not moved. It may be somebody else's WebDAV server, in front of which
+// the provider has listed a gate, and that server could replay the assertions that it still receives.
 func formerEndpoint(operations []registry.Accepted) (former FormerEndpoint) {
-	var first string
+	var first registry.Endpoint
 	for _, o := range operations {
 		if o.Undone {
 			continue
@@ -23,15 +26,20 @@ func formerEndpoint(operations []registry.Accepted) (former FormerEndpoint) {
 
 		record := o.Operation.Record
 		if record == nil || len(record.Endpoints) == 0 {
-			first = ""
+			first = registry.Endpoint{}
 			former = FormerEndpoint{}
 			continue
 		}
 
-		if record.Endpoints[0].URL != first {
-			former = FormerEndpoint{URL: first, Replaced: wire.Time(o.Time)}
-			first = record.Endpoints[0].URL
+		next := record.Endpoints[0]
+		if next.URL != first.URL {
+			former = FormerEndpoint{}
+			if next.Protocol == first.Protocol {
+				former = FormerEndpoint{URL: first.URL, Replaced: wire.Time(o.Time)}
+			}
 		}
+		first = next
+
 		if !slices.ContainsFunc(record.Endpoints, func(e registry.Endpoint) bool { return e.URL == former.URL }) {
 			former = FormerEndpoint{}
 		}

@@ -45,8 +45,8 @@ type Result struct {
 	// LastEndpoints are those of a deactivated organisation. The customers of a provider need them to leave.
 	LastEndpoints []registry.Endpoint `json:"lastEndpoints,omitempty"`
 
-	// FormerEndpoint is the previous first endpoint of an organisation, if its record has listed it ever since. Clients with a
-	// cached record still go there, so a gate serves it for a while.
+	// FormerEndpoint is the previous first endpoint of an organisation, if one of the same protocol has replaced it, and the
+	// record has listed it ever since. Clients with a cached record still go there, so a gate serves it for a while.
 	FormerEndpoint FormerEndpoint `json:"formerEndpoint,omitzero"`
 
 	// Version is set if a Query has asked for an earlier one. Status, Record and Strands are then as of
