@@ -64,6 +64,16 @@ func TestStoreRules(t *testing.T) {
 	}
 }
 
+func TestWrongFilesAreRefusedOnSharedStore(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		w := gatetest.InBubble(t)
+		checkWrongFilesRefused(storeSceneIn(w, func(c *gate.Config) {
+			w.Stores(c)
+			c.Rows = struct{ storage.Rows }{c.Rows} // hides storage.Exclusive
+		}))
+	})
+}
+
 // noRows, noFiles and noStores tell configWith which stores to replace by empty ones.
 func noRows(c *gate.Config)  { c.Rows = nil }
 func noFiles(c *gate.Config) { c.Blobs, c.Upstream = nil, nil }
@@ -169,6 +179,8 @@ func checkWrongFilesRefused(s storeScene) {
 	right := s.vault.Config
 	other := s.vault.Config
 	ctx := s.Context()
+	s.noError(s.vault.Gate.Upgrade(ctx)) // a gate on a shared store warns until then
+
 	noFiles(&other)
 	if right.Blobs != nil {
 		other.Upstream = must(upstream.New(s.vault.URL, upstream.Options{Transport: s.Transport})) // it gets no request
