@@ -68,8 +68,8 @@ func runSignedBy(ctx context.Context, s *cli.Session, keyName string) error {
 		return err
 	}
 
-	if !search.inPolicy {
-		return registry.Errorf(registry.NotFound, "%s has never been an accreditation key of this registry: check the key and --registry", key)
+	if !search.knowsKey() {
+		return registry.Errorf(registry.NotFound, "no policy or status in this registry's journal has the key %s: check the key and --registry", key)
 	}
 	s.Say("the key %s has signed %s", key, render.Counted(len(search.found), "status", "statuses"))
 	return s.Show(map[string]any{"key": key, "statuses": search.found}, func(w io.Writer) { printStatuses(w, search.found) })
@@ -84,6 +84,10 @@ type statusSearch struct {
 	found    []*signedStatus
 	inPolicy bool // a policy has listed the key
 }
+
+// knowsKey reports whether the journal shows the key as an accreditation key. An upgraded registry's journal lacks the policies
+// that ended before its log began, but has their statuses.
+func (q *statusSearch) knowsKey() bool { return q.inPolicy || len(q.found) > 0 }
 
 func (q *statusSearch) add(e wire.Event) (err error) {
 	switch {
