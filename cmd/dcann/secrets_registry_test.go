@@ -88,6 +88,24 @@ func leakAccreditationKey(t *testing.T) leak {
 	}
 }
 
+func leakDeskLink(t *testing.T) leak {
+	a := newApplicants(t)
+	address := freeAddress(t)
+	old, stop := startDesk(t, a.registryProxy.URL, a.file("desk"), address)
+
+	var next string
+	return leak{
+		useOld: func() error { return getWithToken(old+"queue.csv", "") },
+		remedy: func() {
+			stop()
+			rogue.Must(0, os.Remove(a.file("desk/link.txt")))
+			next, _ = startDesk(t, a.registryProxy.URL, a.file("desk"), address)
+		},
+		refusal: "403.*token is missing or wrong",
+		useNew:  func() error { return getWithToken(next+"queue.csv", "") },
+	}
+}
+
 func leakCheckpointKey(t *testing.T) leak {
 	o := newSoleOperator(t)
 	old := o.logKey("log.pem")

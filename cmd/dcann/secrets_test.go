@@ -45,6 +45,7 @@ var secrets = map[string]struct {
 	"the age key of backups":   {start: leakBackupKey},
 
 	"an accreditation key":                          {start: leakAccreditationKey},
+	"the link of the clerk's page":                  {start: leakDeskLink},
 	"the checkpoint key":                            {start: leakCheckpointKey},
 	"the key of a node, or of the nodes' authority": {start: leakNodeKey, realTime: true},
 	"a node's admin token":                          {start: leakAdminToken},
