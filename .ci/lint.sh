@@ -24,7 +24,8 @@ whole_lint() {
   lint_go
   files '*.go' | xargs go run ./internal/repocheck/hiddenstmt
   go -C scripts/release build -o "$work/typecheck" ./typecheck
-  "$work/typecheck" ./cmd/dcann windows/amd64 windows/arm64 darwin/amd64 darwin/arm64 linux/arm64
+  "$work/typecheck" ./cmd/dcann windows/amd64 windows/arm64 darwin/amd64 linux/arm64
+  "$work/typecheck" -tests ./... darwin/arm64 # the README's two commands on a Mac
 }
 
 # eslint and Prettier see every new file. tsc sees those that are no tests; what is in scripts/interop and internal/e2e is tests.

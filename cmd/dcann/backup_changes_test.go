@@ -19,6 +19,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/backups"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/plumbing/lastbackup"
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node"
 )
 
@@ -30,11 +31,7 @@ type backedUpNode struct {
 }
 
 func newBackedUpNode(t *testing.T) *backedUpNode {
-	sockets, err := os.MkdirTemp("", "dcann-") // the path of a socket must be short
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { os.RemoveAll(sockets) })
+	sockets := testkit.SocketDir(t)
 
 	admin := "unix:" + sockets + "/node"
 	address, accreditation := devNode(t, func(c *node.Config) { c.Admin = admin })

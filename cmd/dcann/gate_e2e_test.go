@@ -21,6 +21,7 @@ import (
 	"golang.org/x/net/webdav"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/faultproxy"
 	"github.com/dcann/dcann/internal/testkit/proc"
 	"github.com/dcann/dcann/internal/testkit/storagetest"
@@ -68,9 +69,7 @@ func TestGateUnderAServiceManager(t *testing.T) {
 	t.Parallel()
 	f := newGateFixture(t, "")
 
-	dir, err := os.MkdirTemp("", "dcann-notify-") // the path of a socket must be short
-	f.check(err)
-	defer os.RemoveAll(dir)
+	dir := testkit.SocketDir(t)
 	manager, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: filepath.Join(dir, "s")})
 	f.check(err)
 	defer manager.Close()

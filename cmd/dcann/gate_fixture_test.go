@@ -64,9 +64,7 @@ func newGateFixture(t *testing.T, data string) *gateFixture {
 	f.alice = registry.ID(f.mustRun("--proof-wait", waitTimeout.String(), "passport", "create", "--rotation", f.file("alice.pem"),
 		"--grant-key", f.file("grant.pem"), "--auth-key", f.file("auth.pem")))
 
-	short, err := os.MkdirTemp("", "dcann-") // the path of a socket must be short
-	f.check(err)
-	t.Cleanup(func() { os.RemoveAll(short) })
+	short := testkit.SocketDir(t)
 	if data == "" {
 		data = f.file("data")
 	}

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/testkit"
 )
 
 // addHolder creates a holder with "shoes" in purchases/2026.json.
@@ -22,9 +23,7 @@ func TestVaultPutFailsIfNamedFileIsUnreadable(t *testing.T) {
 		p.expectExit(cli.ExitOK, "stored purchases/a", put...)
 
 		// Replace the second file with a socket. The first must still be stored.
-		dir, err := os.MkdirTemp("", "") // the path of a socket must be short
-		d.check(err)
-		defer os.RemoveAll(dir)
+		dir := testkit.SocketDir(t)
 		put[4] = filepath.Join(dir, "b")
 		socket, err := net.Listen("unix", put[4]) // not even root can open it as a file
 		d.check(err)

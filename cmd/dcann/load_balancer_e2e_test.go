@@ -70,11 +70,7 @@ func (s serverCase) startWithLongDelay(t *testing.T) (p *proc.Process, ready ser
 	if err := os.Mkdir(s.dir, 0o700); err != nil {
 		t.Fatal(err)
 	}
-	data, err := os.MkdirTemp("", "data") // short enough for a socket
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = os.RemoveAll(data) })
+	data := testkit.SocketDir(t)
 
 	file := s.file("server.yaml")
 	writeText(t, file, strings.Replace(s.settings, "admin: off\n", "", 1)+"\ndata: "+data+

@@ -13,17 +13,14 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
 // TestNodeNotifiesServiceManager starts a node as systemd does, and checks the messages that it sends.
 func TestNodeNotifiesServiceManager(t *testing.T) {
 	t.Parallel()
-	dir, err := os.MkdirTemp("", "dcann-notify-") // the path of a socket must be short
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { os.RemoveAll(dir) })
+	dir := testkit.SocketDir(t)
 	address := &net.UnixAddr{Name: filepath.Join(dir, "notify"), Net: "unixgram"}
 	manager, err := net.ListenUnixgram(address.Net, address)
 	if err != nil {

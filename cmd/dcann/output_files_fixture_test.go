@@ -103,9 +103,7 @@ func (f *writerFixture) replacedGrant() string {
 
 // startServers starts a node, a gate and a connector with sockets for their operators.
 func (f *writerFixture) startServers() {
-	sockets, err := os.MkdirTemp("", "dcann-") // the path of a socket must be short
-	f.check(err)
-	f.t.Cleanup(func() { os.RemoveAll(sockets) })
+	sockets := testkit.SocketDir(f.t)
 	f.vars["sockets"] = sockets
 	f.vars["secret"] = f.alice.file("c/app.secret")
 	f.vars["api"] = freeAddress(f.t)

@@ -11,7 +11,6 @@ import (
 	"net/http/cookiejar"
 	"net/http/httputil"
 	"net/url"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
@@ -55,11 +54,7 @@ type frontend func(p *faultproxy.Proxy, gate http.Handler) (address string)
 
 // newProxyFixture starts the gates. program, if not empty, is another dcann to run them with. front may be nil.
 func newProxyFixture(t *testing.T, program string, front frontend) *proxyFixture {
-	sockets, err := os.MkdirTemp("", "dcann-") // the path of a socket must be short
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { os.RemoveAll(sockets) })
+	sockets := testkit.SocketDir(t)
 
 	f := &proxyFixture{deployment: newDeployment(t), sockets: sockets}
 	f.trust = f.tempFile(f.orgAdmin.mustRun("trust") + "\n")

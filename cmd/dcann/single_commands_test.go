@@ -224,8 +224,7 @@ func TestMistypedQuestions(t *testing.T) {
 
 // runAgainstCoalition runs a command at an operator's socket that gives this answer.
 func runAgainstCoalition(t *testing.T, command string, answer any) commandResult {
-	dir := rogue.Must(os.MkdirTemp("", "dcann-")) // the path of a socket must be short
-	defer os.RemoveAll(dir)
+	dir := testkit.SocketDir(t)
 	admin := "unix:" + filepath.Join(dir, "s")
 	s := &httptest.Server{Listener: rogue.Must(service.ListenAdmin(admin)),
 		Config: &http.Server{Handler: server.Answer(func(*http.Request) (any, error) { return answer, nil })}}

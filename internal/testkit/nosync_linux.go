@@ -3,10 +3,7 @@
 package testkit
 
 import (
-	"os"
 	"runtime"
-	"slices"
-	"strings"
 	"testing"
 	"unsafe"
 
@@ -18,10 +15,6 @@ func init() {
 	if testing.Testing() && !benchmarking() {
 		_ = skipSyncs() // without seccomp the tests just take longer
 	}
-}
-
-func benchmarking() bool {
-	return slices.ContainsFunc(os.Args, func(arg string) bool { return strings.Contains(arg, "-test.bench") })
 }
 
 // skipSyncs makes fsync and fdatasync succeed at once, in this process and its children.

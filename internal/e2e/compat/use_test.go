@@ -86,11 +86,7 @@ type scriptRunner struct {
 }
 
 func newScriptRunner(t *testing.T, program string, seen facts) *scriptRunner {
-	dir, err := os.MkdirTemp("", "compat") // the paths of t.TempDir are too long for a socket
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { os.RemoveAll(dir) })
+	dir := testkit.SocketDir(t)
 	return &scriptRunner{t: t, program: program, dir: dir, variables: map[string]string{}, seen: seen}
 }
 

@@ -44,9 +44,7 @@ type company struct{ name, id string }
 const class = "PurchasesAndSpendingHabit"
 
 func newRun(t *testing.T, program, bucket string) *run {
-	dir, err := os.MkdirTemp("", "custody") // the path of t.TempDir is too long for a gate's socket
-	storagetest.Must(t, err)
-	t.Cleanup(func() { storagetest.Must(t, os.RemoveAll(dir)) })
+	dir := testkit.SocketDir(t)
 	r := &run{t: t, program: program, dir: dir, s3: bucket, random: rand.New(rand.NewPCG(*seed, 0)), tally: map[string]int{}}
 	r.env = []string{
 		"HOME=" + dir,

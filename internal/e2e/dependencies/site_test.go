@@ -30,9 +30,7 @@ type site struct {
 }
 
 func newSite(t *testing.T) *site {
-	dir, err := os.MkdirTemp("", "dependencies") // the path of t.TempDir is too long for a socket
-	storagetest.Must(t, err)
-	t.Cleanup(func() { storagetest.Must(t, os.RemoveAll(dir)) })
+	dir := testkit.SocketDir(t)
 	return &site{t: t, dir: dir, env: []string{"DCANN_WALLET=" + filepath.Join(dir, "wallet"), "NO_PROXY=*", "no_proxy=*"}}
 }
 

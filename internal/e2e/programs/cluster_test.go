@@ -46,11 +46,7 @@ func runCluster(t *testing.T, dir string, port int) clusterRun {
 // the next run.
 func TestClusterScript(t *testing.T) {
 	t.Parallel()
-	dir, err := os.MkdirTemp("", "dcann-cluster-") // a short path: it holds sockets
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { os.RemoveAll(dir) })
+	dir := testkit.SocketDir(t)
 
 	dcann := filepath.Join(dir, "bin", "dcann")
 	e2e.Run(t, "", nil, "go", "build", "-o", dcann, "./cmd/dcann") // so the script's own build has nothing to do

@@ -43,15 +43,7 @@ func contextBeforeDeadline(t *testing.T) context.Context {
 // startFleet starts the founding members, each with a disk of its own.
 func startFleet(ctx context.Context, t *testing.T, env ...string) *fleet.Fleet {
 	t.Helper()
-	dir, err := os.MkdirTemp("", "dcann-fleet.") // a short path: it holds sockets
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if err := os.RemoveAll(dir); err != nil {
-			t.Error(err)
-		}
-	})
+	dir := testkit.SocketDir(t)
 
 	f, err := fleet.New(ctx, fleet.Config{Binary: proc.Binary(t), Dir: dir, Disks: true, Env: env, Log: slog.New(slog.DiscardHandler)})
 	if err != nil {

@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/plumbing/owner"
+	"github.com/dcann/dcann/internal/testkit"
 )
 
 // operatorsHandler stands for an admin API. The query parameter act selects its outcome.
@@ -95,11 +96,7 @@ func TestCallsAreLogged(t *testing.T) {
 
 func TestCallLogNamesTheCaller(t *testing.T) {
 	t.Parallel()
-	short, err := os.MkdirTemp("", "dcann-") // the path of a socket must be short
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer os.RemoveAll(short)
+	short := testkit.SocketDir(t)
 
 	for _, address := range []string{"unix:" + filepath.Join(short, "s"), "127.0.0.1:0"} {
 		l, err := ListenAdmin(address)

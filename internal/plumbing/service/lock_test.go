@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -90,11 +91,7 @@ func expectSharedDirRefused(t *testing.T, dir string, mode os.FileMode) {
 // users may not.
 func TestListenAdminRejectsWorldWritableDirectory(t *testing.T) {
 	t.Parallel()
-	dir, err := os.MkdirTemp("", "dcann") // the path of a socket is short
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { os.RemoveAll(dir) })
+	dir := testkit.SocketDir(t)
 
 	if err := os.Chmod(dir, 0o777); err != nil {
 		t.Fatal(err)
@@ -117,11 +114,7 @@ func TestListenAdminRejectsWorldWritableDirectory(t *testing.T) {
 // socket whose process has ended is replaced.
 func TestListenAdminReplacesOnlyStaleSocket(t *testing.T) {
 	t.Parallel()
-	dir, err := os.MkdirTemp("", "dcann") // the path of a socket is short
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { os.RemoveAll(dir) })
+	dir := testkit.SocketDir(t)
 
 	address := "unix:" + dir + "/s"
 	first, err := ListenAdmin(address)

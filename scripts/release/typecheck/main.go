@@ -1,10 +1,11 @@
 // Command typecheck checks the types of packages and of all that they import, for other systems. go vet would
 // compile everything for each system, which takes many times as long.
 //
-//	typecheck PATTERN SYSTEM/PROCESSOR...
+//	typecheck [-tests] PATTERN SYSTEM/PROCESSOR...
 package main
 
 import (
+	"flag"
 	"fmt"
 	"log"
 	"os"
@@ -15,23 +16,27 @@ import (
 
 func main() {
 	log.SetFlags(0)
-	if len(os.Args) < 3 {
-		log.Fatal("usage: typecheck PATTERN SYSTEM/PROCESSOR...")
+	tests := flag.Bool("tests", false, "also check the packages' tests")
+	flag.Parse()
+	if flag.NArg() < 2 {
+		log.Fatal("usage: typecheck [-tests] PATTERN SYSTEM/PROCESSOR...")
 	}
+	pattern := flag.Arg(0)
 
-	for _, target := range os.Args[2:] {
+	for _, target := range flag.Args()[1:] {
 		system, arch, _ := strings.Cut(target, "/")
 		loaded, err := packages.Load(&packages.Config{
-			Mode: packages.NeedImports | packages.NeedDeps | packages.NeedTypes | packages.NeedTypesSizes | packages.NeedModule,
-			Env:  append(os.Environ(), "GOOS="+system, "GOARCH="+arch, "CGO_ENABLED=0"),
-		}, os.Args[1])
+			Mode:  packages.NeedImports | packages.NeedDeps | packages.NeedTypes | packages.NeedTypesSizes | packages.NeedModule,
+			Env:   append(os.Environ(), "GOOS="+system, "GOARCH="+arch, "CGO_ENABLED=0"),
+			Tests: *tests,
+		}, pattern)
 		switch {
 		case err != nil:
 			log.Fatalf("%s: %v", target, err)
 		case len(loaded) == 0:
-			log.Fatalf("%s: no package is %s", target, os.Args[1])
+			log.Fatalf("%s: no package is %s", target, pattern)
 		case packages.PrintErrors(loaded) > 0:
-			log.Fatalf("%s does not build for %s", os.Args[1], target)
+			log.Fatalf("%s does not build for %s", pattern, target)
 		}
 		fmt.Println(target, "ok")
 	}

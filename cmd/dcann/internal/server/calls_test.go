@@ -5,22 +5,18 @@ import (
 	"errors"
 	"log/slog"
 	"net/http"
-	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
 
 	"github.com/dcann/dcann/internal/plumbing/service"
+	"github.com/dcann/dcann/internal/testkit"
 )
 
 // Each call to the operator's socket is logged with its outcome, but without its query, which may name a person.
 func TestOperatorsCallsAreLogged(t *testing.T) {
-	dir, err := os.MkdirTemp("", "dcann-") // the path of a socket must be short
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer os.RemoveAll(dir)
+	dir := testkit.SocketDir(t)
 	operator := &Operator{name: "attestor", socket: filepath.Join(dir, "s")}
 	l, err := service.ListenAdmin("unix:" + operator.socket)
 	if err != nil {

@@ -8,7 +8,6 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -53,9 +52,7 @@ func TestSlowStartupExtendsTimeoutAndServesProbes(t *testing.T) {
 		}
 	}
 
-	dir, err := os.MkdirTemp("", "dcann-") // the path of a socket must be short
-	check(err)
-	defer os.RemoveAll(dir)
+	dir := testkit.SocketDir(t)
 	manager, err := net.ListenPacket("unixgram", filepath.Join(dir, "notify"))
 	check(err)
 	defer manager.Close()

@@ -8,21 +8,15 @@ import (
 	"path/filepath"
 	"slices"
 	"testing"
+
+	"github.com/dcann/dcann/internal/testkit"
 )
 
 // TestRollBackRestoresSavedData: RollBack restores the data as KeepData found them. The socket of a killed process does not
 // get in the way.
 func TestRollBackRestoresSavedData(t *testing.T) {
 	t.Parallel()
-	dir, err := os.MkdirTemp("", "dcann-data.") // a short path: it holds a socket
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if err := os.RemoveAll(dir); err != nil {
-			t.Error(err)
-		}
-	})
+	dir := testkit.SocketDir(t)
 
 	n := &Node{fleet: &Fleet{}, Name: "n1", dir: dir}
 	write := func(name, text string) {

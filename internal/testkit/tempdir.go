@@ -1,0 +1,59 @@
+package testkit
+
+import (
+	"cmp"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// A socket's path has at most 103 bytes, and servers keep a socket in their data directory. The temporary directory of
+// macOS alone has 57 bytes. So tests use shortTempRoot in place of a temporary directory that is longer than maxTempRoot.
+const (
+	maxTempRoot   = 23
+	shortTempRoot = "/tmp"
+)
+
+// t.TempDir and testscript follow GOTMPDIR. The product follows TMPDIR, and so still meets the machine's own directory.
+// A benchmark stays on the disk that its user has chosen.
+func init() {
+	if testing.Testing() && !benchmarking() && isLong(tempRoot()) && isWritable(shortTempRoot) {
+		os.Setenv("GOTMPDIR", shortTempRoot)
+	}
+}
+
+// SocketDir returns a new directory whose path is short enough for sockets in it, and removes it when t ends. The path of
+// t.TempDir grows with the name of the test.
+func SocketDir(t testing.TB) string {
+	t.Helper()
+	dir, err := os.MkdirTemp(tempRoot(), "dcann-")
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	t.Cleanup(func() {
+		if err := os.RemoveAll(dir); err != nil {
+			t.Error(err)
+		}
+	})
+	return dir
+}
+
+func tempRoot() string { return cmp.Or(os.Getenv("GOTMPDIR"), os.TempDir()) }
+
+// isLong also measures the path behind symbolic links, because testscript resolves them.
+func isLong(dir string) bool {
+	resolved, _ := filepath.EvalSymlinks(dir) // t.TempDir reports a missing directory
+	return max(len(dir), len(resolved)) > maxTempRoot
+}
+
+func isWritable(dir string) bool {
+	probe, err := os.MkdirTemp(dir, "dcann-")
+	return err == nil && os.Remove(probe) == nil
+}
+
+func benchmarking() bool {
+	return slices.ContainsFunc(os.Args, func(arg string) bool { return strings.Contains(arg, "-test.bench") })
+}
