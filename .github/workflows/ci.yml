@@ -26,6 +26,8 @@ jobs:
     container:
       image: golang:1.26-bookworm
       options: --privileged --init
+      volumes:
+        - /tmp # the container's own files are on overlayfs, where the container engines of the tests cannot keep their layers
     defaults:
       run:
         shell: bash
@@ -48,3 +50,21 @@ jobs:
         run: |
           read -ra suites <<<"$SUITES"
           .ci/run "${suites[@]}"
+
+  macos:
+    runs-on: macos-15
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+
+      - uses: actions/setup-go@v6
+        with:
+          go-version-file: go.mod
+
+      - name: Run the README's demo
+        run: CGO_ENABLED=0 go run ./cmd/dcann demo --once
+
+      - name: Run the README's tests
+        run: CGO_ENABLED=0 go test ./...

@@ -111,9 +111,9 @@ func (r reservation) release() {
 }
 
 func canListen(address string) error {
-	// A child that is forked meanwhile would keep the listener open until its exec. On other systems, net.Listen
+	// A child that is forked meanwhile would keep the listener open until its exec. On macOS, net.Listen
 	// takes this lock itself.
-	if runtime.GOOS == "linux" {
+	if runtime.GOOS != "darwin" {
 		syscall.ForkLock.RLock()
 		defer syscall.ForkLock.RUnlock()
 	}

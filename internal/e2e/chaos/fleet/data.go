@@ -10,8 +10,6 @@ import (
 	"sync"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
@@ -70,7 +68,7 @@ func syncDisk(dir string) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(unix.Syncfs(int(f.Fd())), f.Close())
+	return errors.Join(syncFileSystem(f), f.Close())
 }
 
 // ExitUsage is dcann's exit status if it refuses its settings, or the data that they name.

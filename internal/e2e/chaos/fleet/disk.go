@@ -63,7 +63,7 @@ func (d *disk) attach() error {
 		if _, err := run("mount", "-o", "loop", d.image, d.mount); err != nil {
 			return err
 		}
-		f, err := unix.Open(d.mount, unix.O_TMPFILE|unix.O_RDWR|unix.O_CLOEXEC, 0o600)
+		f, err := openUnnamed(d.mount)
 		switch {
 		case err == nil:
 			return unix.Close(f)
@@ -183,10 +183,10 @@ func (d *disk) fill(left int64) error {
 	}
 	defer f.Close()
 
-	size := int64(st.Bavail)*st.Bsize - left
+	size := int64(st.Bavail)*int64(st.Bsize) - left
 	// Not every free block can hold data: the file's own metadata take some.
 	for ; size > 0; size -= 1 << 20 {
-		err := unix.Fallocate(int(f.Fd()), 0, 0, size)
+		err := allocate(f, size)
 		if err == nil || !errors.Is(err, unix.ENOSPC) {
 			return err
 		}

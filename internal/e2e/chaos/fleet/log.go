@@ -6,8 +6,6 @@ import (
 	"io"
 	"os"
 	"time"
-
-	"golang.org/x/sys/unix"
 )
 
 // logPipeSize is the size of the pipe for a node's log, in bytes. It holds only a few lines.
@@ -32,7 +30,7 @@ func (n *Node) pipeLog() (*os.File, error) {
 	if err != nil {
 		return nil, errors.Join(err, file.Close())
 	}
-	if _, err := unix.FcntlInt(w.Fd(), unix.F_SETPIPE_SZ, logPipeSize); err != nil {
+	if err := setPipeSize(w, logPipeSize); err != nil {
 		return nil, errors.Join(err, r.Close(), w.Close(), file.Close())
 	}
 

@@ -35,13 +35,13 @@ func (n *Node) StarveOfDescriptors(starve bool) error {
 	}
 
 	var limit unix.Rlimit
-	err := unix.Prlimit(n.process.Pid(), unix.RLIMIT_NOFILE, nil, &limit)
+	err := descriptorLimit(n.process.Pid(), nil, &limit)
 	if err == nil {
 		limit.Cur = limit.Max
 		if starve {
 			limit.Cur = 0
 		}
-		err = unix.Prlimit(n.process.Pid(), unix.RLIMIT_NOFILE, &limit, nil)
+		err = descriptorLimit(n.process.Pid(), &limit, nil)
 	}
 	if errors.Is(err, unix.ESRCH) { // it has just ended
 		return nil
