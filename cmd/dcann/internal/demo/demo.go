@@ -16,6 +16,7 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 
@@ -205,7 +206,7 @@ func (d *demo) runFull(ctx context.Context, http string) error {
 		return nil
 	}
 	s.farewell()
-	uses.servers.fleet.nodes = append(uses.servers.fleet.nodes, nodes.nodes...) // so that the end of any node is reported
+	uses.servers.fleet.nodes = slices.Concat(uses.servers.fleet.nodes, nodes.nodes, []*process{s.second}) // so that all are watched
 	return uses.handOver(ctx, filepath.Join(d.data, envFile))
 }
 

@@ -74,15 +74,19 @@ func (d *demo) openFleet(ctx context.Context, http string) (*fleet, error) {
 
 // init writes the directory of a new cluster.
 func (c *fleet) init(ctx context.Context) error {
-	free, err := freeAddresses(6)
+	free, err := freeAddresses(3 * addressesOfNode)
 	if err != nil {
 		return err
 	}
-	args := []string{"cluster", "init", "--dir", c.dir, "--country", string(node.DefaultDevCountry)}
+	args := []string{"cluster", "init", "--dir", c.dir, "--country", string(node.DefaultDevCountry), withoutSocket}
 	for i := range 3 {
 		args = append(args, "--node", fmt.Sprintf("n%d=%s,%s", i+1, free[2*i], free[2*i+1]))
 	}
-	return c.dcann(ctx, io.Discard, args...)
+
+	if err := c.dcann(ctx, io.Discard, args...); err != nil {
+		return err
+	}
+	return setOperatorAddresses(c.dir, free[6:])
 }
 
 // ask runs a command that asks a node, and decodes its answer. The command may answer and fail: dcann cluster
@@ -90,9 +94,6 @@ func (c *fleet) init(ctx context.Context) error {
 func (c *fleet) ask(ctx context.Context, n *process, limit time.Duration, answer any, args ...string) error {
 	var out bytes.Buffer
 	args = append(args, "--config", n.config, "--timeout", limit.String(), "--output", "json")
-	if n.operator != "" {
-		args = append(args, "--admin", n.operator)
-	}
 	if err := c.dcann(ctx, &out, args...); out.Len() == 0 {
 		return err
 	}
@@ -146,11 +147,17 @@ func (c *fleet) stop() {
 	work.Wait()
 }
 
-// watch lets the registry run until ctx is done, and reports each node that ends.
+// watch lets the registry run until ctx is done, also across a sleep of the machine, and reports each node that ends.
 func (c *fleet) watch(ctx context.Context) error {
+	var work sync.WaitGroup
+	defer work.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+
 	ended := make(chan *process)
 	for _, n := range c.nodes {
-		go func() {
+		work.Go(func() { c.confirmClock(ctx, n) })
+		work.Go(func() {
 			select {
 			case <-n.ended:
 			case <-ctx.Done():
@@ -160,7 +167,7 @@ func (c *fleet) watch(ctx context.Context) error {
 			case ended <- n:
 			case <-ctx.Done():
 			}
-		}()
+		})
 	}
 
 	for range c.nodes {

@@ -43,7 +43,7 @@ func (s *story) quietly(ctx context.Context, commands ...[]string) error {
 // found makes the second country and the keys of the board. It returns the command that proposes the first
 // zone.
 func (s *story) found(ctx context.Context) ([]string, error) {
-	free, err := freeAddresses(2)
+	free, err := freeAddresses(addressesOfNode)
 	if err != nil {
 		return nil, err
 	}
@@ -56,7 +56,7 @@ func (s *story) found(ctx context.Context) ([]string, error) {
 
 	commands := [][]string{
 		{"cluster", "init", "--dir", s.inNetwork(abroad), "--country", abroad, "--log-host", abroad + ".localhost",
-			"--recovery-window", "2s", "--node", "n1=" + free[0] + "," + free[1]},
+			"--recovery-window", "2s", "--node", "n1=" + free[0] + "," + free[1], "--set", "admin=" + free[2]},
 		{"zone", "key", "--out", s.inNetwork("online.pem")},
 	}
 	propose := []string{"init", "--test", "--threshold", "2", "--online-key", s.inNetwork("online.pem")}

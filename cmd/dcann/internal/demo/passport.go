@@ -119,7 +119,7 @@ func (s *passportScenes) companyResolves(ctx context.Context) error {
 // leaderIsKilled starts the node again only after the other two have made and proved her change.
 func (s *passportScenes) leaderIsKilled(ctx context.Context) error {
 	cluster := *s.servers.fleet
-	cluster.nodes = slices.DeleteFunc(slices.Clone(cluster.nodes), func(n *process) bool { return n.operator == "" })
+	cluster.nodes = slices.DeleteFunc(slices.Clone(cluster.nodes), func(n *process) bool { return strings.HasPrefix(n.name, abroad) })
 	killed, err := cluster.leader(ctx)
 	if err != nil {
 		return err

@@ -30,8 +30,6 @@ type process struct {
 	env    []string
 	args   []string // further ones
 
-	operator string // address for operators; empty: the one in config
-
 	url, admin string // set once it answers
 	cmd        *exec.Cmd
 	ended      chan struct{} // closed when the process has ended

@@ -95,8 +95,8 @@ const addressesOfNode = 3
 // initCountry writes the settings of a country's nodes, and its entry for the zone. The first node answers clients at
 // listen. It sets the variable code to the URLs of all nodes.
 func (s *servers) initCountry(ctx context.Context, code, listen string, free []string) error {
-	found := fmt.Sprintf("cluster init --dir $dir/%s --country %[1]s --log-host %[1]s.localhost", code)
-	var urls []string
+	found := fmt.Sprintf("cluster init --dir $dir/%s --country %[1]s --log-host %[1]s.localhost %s", code, withoutSocket)
+	var urls, operators []string
 	for at := range slices.Chunk(free, addressesOfNode) {
 		name := fmt.Sprintf("n%d", len(urls)+1)
 		if len(urls) > 0 {
@@ -104,19 +104,25 @@ func (s *servers) initCountry(ctx context.Context, code, listen string, free []s
 		}
 		found += fmt.Sprintf(" --node %s=%s,%s", name, at[0], at[1])
 		urls = append(urls, urlOf(listen))
+		operators = append(operators, at[2])
 
-		n := s.newProcess(code+"-"+name, "--http", listen)
+		n := s.newFollower(code+"-"+name, "--http", listen)
 		n.config = s.sh.path(code, name, nodeFile)
-		if len(free) > addressesOfNode { // the story asks who leads, and the path of the data may be too long for a socket
+		if len(free) > addressesOfNode { // the story asks who leads
 			n.name = name
-			n.operator = at[2]
-			n.args = append(n.args, "--admin", at[2])
 		}
 		s.fleet.nodes = append(s.fleet.nodes, n)
 	}
 
+	if err := s.sh.runAll(ctx, found); err != nil {
+		return err
+	}
+	if err := setOperatorAddresses(s.sh.path(code), operators); err != nil {
+		return err
+	}
+
 	s.sh.vars[code] = strings.Join(urls, ",")
-	return s.sh.runAll(ctx, found, fmt.Sprintf(
+	return s.sh.runAll(ctx, fmt.Sprintf(
 		"zone entry --cluster $dir/%s --operator Registry-%[1]s --contact ops@example.org --endpoint %s > $dir/%[1]s.json",
 		code, strings.Join(urls, " --endpoint ")))
 }
@@ -141,10 +147,15 @@ func (s *servers) foundZone(ctx context.Context) error {
 		"zone publish --dir $zone --key $dir/online.pem $dir/first.json")
 }
 
-// newProcess describes a server that follows the zone.
+// newProcess describes a server that follows the zone, and has no operator's socket.
 func (s *servers) newProcess(name string, args ...string) *process {
+	return s.newFollower(name, slices.Concat(args, []string{"--admin", "off"})...)
+}
+
+// newFollower describes a server that follows the zone.
+func (s *servers) newFollower(name string, args ...string) *process {
 	return &process{name: name, ready: s.sh.path(name + ".ready"), log: s.sh.path(name + ".log"), env: s.env,
-		args: slices.Concat(args, []string{"--admin", "off", "--zone", s.sh.vars["zone"], "--zone-root", s.sh.vars["root"]})}
+		args: slices.Concat(args, []string{"--zone", s.sh.vars["zone"], "--zone-root", s.sh.vars["root"]})}
 }
 
 // register makes and accredits an organisation, and sets the variable id to its identifier. It returns when others can
