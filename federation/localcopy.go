@@ -8,10 +8,10 @@ import (
 	"fmt"
 	"io/fs"
 	"math"
-	"os"
 	"path/filepath"
 	"slices"
 
+	"github.com/dcann/dcann/internal/plumbing/hostfs"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -84,7 +84,7 @@ func (f *Follower) load() error {
 	if _, err := Read(ctx, d, roots[0].Name); errors.Is(err, fs.ErrNotExist) {
 		// The directory lacks the pinned root, so any zone in it was verified against a different one. Remove the timestamp,
 		// which marks the directory as holding no zone. The next refresh then fetches everything.
-		_ = os.Remove(filepath.Join(string(d), TimestampFile))
+		_ = hostfs.Remove(filepath.Join(string(d), TimestampFile))
 		return nil
 	}
 	if _, err := Read(ctx, d, TimestampFile); errors.Is(err, fs.ErrNotExist) {

@@ -15,6 +15,7 @@ import (
 	"github.com/gofrs/flock"
 	"github.com/rogpeppe/go-internal/lockedfile"
 
+	"github.com/dcann/dcann/internal/plumbing/hostfs"
 	"github.com/dcann/dcann/internal/plumbing/owner"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/durable"
@@ -89,7 +90,7 @@ func (d Dir) Open(_ context.Context, name string) (io.ReadCloser, error) {
 	if !fileName.MatchString(name) {
 		return nil, fs.ErrNotExist
 	}
-	return os.Open(filepath.Join(string(d), name))
+	return hostfs.Open(filepath.Join(string(d), name))
 }
 
 // Lock takes the directory's file lock, and blocks while another process holds it. It creates a missing directory with

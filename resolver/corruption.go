@@ -7,9 +7,9 @@ import (
 	"fmt"
 	"hash/crc32"
 	"io/fs"
-	"os"
 	"path/filepath"
 
+	"github.com/dcann/dcann/internal/plumbing/hostfs"
 	"github.com/dcann/dcann/registry/audit"
 	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
@@ -89,7 +89,7 @@ func (s countryStore) checkLog(k Key) error {
 
 // each calls do for each key in a namespace, and stops at the first error. It does not descend into subdirectories.
 func (d Dir) each(s Shelf, do func(Key) error) error {
-	files, err := os.ReadDir(filepath.Join(string(d), string(s)))
+	files, err := hostfs.ReadDir(filepath.Join(string(d), string(s)))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return errorf(CacheFailed, "the resolver's cache: %v", err)
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/lockedfile"
 
+	"github.com/dcann/dcann/internal/plumbing/hostfs"
 	"github.com/dcann/dcann/registry/durable"
 )
 
@@ -29,7 +30,7 @@ func (d Dir) Path(s Shelf, k Key) string {
 
 // Get implements Cache.
 func (d Dir) Get(s Shelf, k Key) ([]byte, error) {
-	value, err := os.ReadFile(d.Path(s, k))
+	value, err := hostfs.ReadFile(d.Path(s, k))
 	if errors.Is(err, fs.ErrNotExist) {
 		err = nil
 	}
@@ -63,13 +64,13 @@ func (d Dir) Update(s Shelf, k Key, change func([]byte) []byte) error {
 	case bytes.Equal(value, old):
 		return nil
 	case value == nil:
-		return os.Remove(path)
+		return hostfs.Remove(path)
 	case s == Answers: // no fsync: a reader detects an answer that a power cut has damaged, and fetches it again
 		next := filepath.Join(dir, nextFile)
 		if err := os.WriteFile(next, value, 0o600); err != nil {
 			return err
 		}
-		return os.Rename(next, path)
+		return hostfs.Rename(next, path)
 	default:
 		return durable.WriteFile(path, value, 0o600)
 	}
@@ -91,10 +92,10 @@ func sweep(dir string) {
 		return
 	}
 
-	files, _ := os.ReadDir(dir)
+	files, _ := hostfs.ReadDir(dir)
 	for _, f := range files {
 		if f.Name() != lockFile && old(f.Name()) {
-			_ = os.Remove(filepath.Join(dir, f.Name())) // the next sweep tries again
+			_ = hostfs.Remove(filepath.Join(dir, f.Name())) // the next sweep tries again
 		}
 	}
 }

@@ -1,9 +1,11 @@
 package main
 
 import (
+	"io/fs"
 	"net"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
@@ -59,5 +61,56 @@ func TestFolderDownloadFollowsNoSymlink(t *testing.T) {
 				t.Errorf("%s has %q: expected %q", name, got, want)
 			}
 		}
+	})
+}
+
+// A link inside the directory gives one file two names, as a file system does that ignores case.
+func TestFolderDownloadOverwritesNoFileWithAnother(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		d := newDeployment(t)
+		p, _ := d.addHolder(d.addVault("Vault"))
+		p.upload("purchases/one/a", "one")
+		p.upload("purchases/two/a", "two")
+		d.check(os.MkdirAll(p.file("out/one"), 0o700))
+		d.check(os.Symlink("one", p.file("out/two")))
+
+		code, _, stderr := p.run(t.Context(), "vault", "get", "purchases", "--out", p.file("out"))
+		other := map[string]string{"one": "two", "two": "one"}[textOf(p.file("out/one/a"))]
+		want := "cannot write " + p.file("out/"+other+"/a") + ": on this file system the name collides"
+		if code != cli.ExitRefused || !strings.Contains(stderr, want) {
+			t.Errorf("got exit code %d and %q, want %d and %q", code, stderr, cli.ExitRefused, want)
+		}
+
+		p.expectExit(cli.ExitRefused, "cannot write "+p.file("missing/a"), "vault", "get", "purchases/one/a", "--out", p.file("missing/a"))
+	})
+}
+
+// A wallet that a Mac has copied to a USB stick has a file ._NAME beside each of its own.
+func TestWalletIgnoresMetadataFiles(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		d := newDeployment(t)
+		p, _ := d.addHolder(d.addVault("Vault"))
+		d.approve(p)
+
+		before := map[string]string{}
+		for _, line := range []string{"grant list", "passport list", "strand list", "key list", "vault get purchases/2026.json"} {
+			before[line] = p.mustRun(strings.Fields(line)...)
+		}
+
+		d.check(fs.WalkDir(os.DirFS(p.dir), ".", func(name string, entry fs.DirEntry, err error) error {
+			if err == nil {
+				for _, added := range []string{"._" + entry.Name(), ".DS_Store", "Thumbs.db"} {
+					p.writeFile(filepath.Join(filepath.Dir(name), added), "\x00\x05\x16\x07")
+				}
+			}
+			return err
+		}))
+
+		for line, want := range before {
+			if got := p.mustRun(strings.Fields(line)...); got != want {
+				t.Errorf("dcann %s: got %q, want %q", line, got, want)
+			}
+		}
+		d.approve(p)
 	})
 }

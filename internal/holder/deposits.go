@@ -5,12 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/dcann/dcann/internal/holder/walletfile"
+	"github.com/dcann/dcann/internal/plumbing/hostfs"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 )
@@ -40,7 +40,7 @@ func (ds *deposits) path(name string) string {
 // told forgets the note of a grant, which may be nil.
 func (ds *deposits) told(g *Grant) {
 	if g != nil {
-		_ = os.Remove(ds.path(string(g.Name) + ".json")) // most grants have none
+		_ = hostfs.Remove(ds.path(string(g.Name) + ".json")) // most grants have none
 	}
 }
 
@@ -62,7 +62,7 @@ func sameAnswer(a, b *grant.Content) bool {
 
 // unanswered returns the noted grants for the question of c that their gates have, or may still get.
 func (ds *deposits) unanswered(ctx context.Context, c *grant.Content) (list []*Grant, _ error) {
-	entries, err := os.ReadDir(ds.path(""))
+	entries, err := hostfs.ReadDir(ds.path(""))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -15,6 +14,7 @@ import (
 
 	"github.com/dcann/dcann/internal/holder/lifecycle"
 	"github.com/dcann/dcann/internal/holder/walletfile"
+	"github.com/dcann/dcann/internal/plumbing/hostfs"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 )
@@ -100,7 +100,7 @@ func (st *grantStore) open() error {
 		return nil
 	}
 
-	entries, err := os.ReadDir(walletfile.Path(st.device.Wallet.Dir, "grants"))
+	entries, err := hostfs.ReadDir(walletfile.Path(st.device.Wallet.Dir, "grants"))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}

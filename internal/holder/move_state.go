@@ -4,11 +4,11 @@ import (
 	"context"
 	"errors"
 	"io/fs"
-	"os"
 	"slices"
 
 	"github.com/dcann/dcann/internal/holder/walletfile"
 	"github.com/dcann/dcann/internal/plumbing/fact"
+	"github.com/dcann/dcann/internal/plumbing/hostfs"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/vault"
 )
@@ -255,7 +255,7 @@ func readMoveFile(dev *Device, name string) (note moveFile, err error) {
 }
 
 func removeMoveFile(dev *Device, name string) error {
-	if err := os.Remove(moveFilePath(dev, name)); !errors.Is(err, fs.ErrNotExist) {
+	if err := hostfs.Remove(moveFilePath(dev, name)); !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	return nil

@@ -4,9 +4,9 @@ import (
 	"context"
 	"errors"
 	"io/fs"
-	"os"
 
 	"github.com/dcann/dcann/internal/holder/walletfile"
+	"github.com/dcann/dcann/internal/plumbing/hostfs"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/vault"
 )
@@ -35,7 +35,7 @@ func (tr *Trash) restoreOnce(ctx context.Context, s registry.Strand, here folder
 			return nil, err
 		}
 		if done {
-			return []Deleted{note.Version}, os.Remove(path)
+			return []Deleted{note.Version}, hostfs.Remove(path)
 		}
 	}
 
@@ -58,7 +58,7 @@ func (tr *Trash) restoreOnce(ctx context.Context, s registry.Strand, here folder
 	if err != nil {
 		return back, err
 	}
-	return back, os.Remove(path)
+	return back, hostfs.Remove(path)
 }
 
 // holds reports whether the file has the noted version now.

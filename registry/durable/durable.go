@@ -21,6 +21,8 @@ import (
 	"path/filepath"
 	"runtime"
 	"syscall"
+
+	"github.com/dcann/dcann/internal/plumbing/hostfs"
 )
 
 // WriteFile replaces a file. Readers see the old content or the new. The caller must hold a lock on the
@@ -54,10 +56,10 @@ func WriteVia(tmp, path string, content io.Reader, mode fs.FileMode) error {
 	err = errors.Join(err, closeErr)
 
 	if err == nil {
-		err = os.Rename(tmp, path)
+		err = hostfs.Rename(tmp, path)
 	}
 	if err != nil {
-		return errors.Join(fmt.Errorf("write %s: %w", path, err), os.Remove(tmp))
+		return errors.Join(fmt.Errorf("write %s: %w", path, err), hostfs.Remove(tmp))
 	}
 	return SyncDir(filepath.Dir(path))
 }
@@ -65,7 +67,7 @@ func WriteVia(tmp, path string, content io.Reader, mode fs.FileMode) error {
 // createAnew removes a file or a link that is in the way. The file may be another user's, and the link may lead anywhere.
 func createAnew(path string, mode fs.FileMode) (*os.File, error) {
 	if info, err := os.Lstat(path); err == nil && info.Mode().Type()&^fs.ModeSymlink == 0 {
-		_ = os.Remove(path) // OpenFile refuses a link that stays, or that comes back
+		_ = hostfs.Remove(path) // OpenFile refuses a link that stays, or that comes back
 	}
 	return os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC|noFollow, mode)
 }
@@ -83,7 +85,7 @@ func Create(path string, content []byte, mode fs.FileMode) error {
 		err = SyncDir(filepath.Dir(path))
 	}
 	if err != nil {
-		return errors.Join(err, os.Remove(path))
+		return errors.Join(err, hostfs.Remove(path))
 	}
 	return nil
 }
@@ -97,7 +99,7 @@ func fill(f *os.File, content io.Reader) error {
 
 // Rename gives a file or directory another name. Its content must have been synced.
 func Rename(from, to string) error {
-	if err := os.Rename(from, to); err != nil {
+	if err := hostfs.Rename(from, to); err != nil {
 		return err
 	}
 	return SyncDir(filepath.Dir(to))
@@ -129,7 +131,7 @@ func SyncDir(dir string) error {
 	if runtime.GOOS == "windows" {
 		return nil
 	}
-	d, err := os.Open(dir)
+	d, err := hostfs.Open(dir)
 	if err == nil {
 		err = errors.Join(d.Sync(), d.Close())
 	}

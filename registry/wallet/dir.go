@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"regexp"
 	"runtime"
@@ -14,6 +13,7 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
+	"github.com/dcann/dcann/internal/plumbing/hostfs"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/durable"
 	"github.com/dcann/dcann/registry/jws"
@@ -96,7 +96,7 @@ func (d Dir) Keys() ([]string, error) {
 	if d == "" {
 		return nil, nil
 	}
-	entries, err := os.ReadDir(filepath.Join(string(d), "keys"))
+	entries, err := hostfs.ReadDir(filepath.Join(string(d), "keys"))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
@@ -143,13 +143,18 @@ func (d Dir) Strands(passport registry.ID) ([]registry.Disclosure, error) {
 	if d == "" {
 		return nil, nil
 	}
-	files, err := filepath.Glob(filepath.Join(d.strands(passport), "*.json"))
-	if err != nil {
+	entries, err := hostfs.ReadDir(d.strands(passport))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
 
 	var list []registry.Disclosure
-	for _, path := range files {
+	for _, entry := range entries {
+		if filepath.Ext(entry.Name()) != ".json" {
+			continue
+		}
+
+		path := filepath.Join(d.strands(passport), entry.Name())
 		text, err := ReadSecret(path)
 		if err != nil {
 			return nil, err

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"os"
 
+	"github.com/dcann/dcann/internal/plumbing/hostfs"
 	"github.com/dcann/dcann/registry/durable"
 	"github.com/dcann/dcann/registry/jws"
 )
@@ -30,7 +30,7 @@ func ReadKey(path string) (jws.PrivateKey, error) {
 // ReadSecret reads a small secret file. Like ssh, it refuses a file to which other users have access: they
 // could have copied the key in it. The error is fs.ErrNotExist if the file is missing.
 func ReadSecret(path string) ([]byte, error) {
-	f, err := os.Open(path)
+	f, err := hostfs.Open(path)
 	if err != nil {
 		return nil, fmt.Errorf("key file: %w", err)
 	}

@@ -3,12 +3,12 @@ package wallet
 import (
 	"fmt"
 	"maps"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/dcann/dcann/internal/plumbing/fact"
+	"github.com/dcann/dcann/internal/plumbing/hostfs"
 	"github.com/dcann/dcann/internal/protocols/repair"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/durable"
@@ -126,7 +126,7 @@ func (d Dir) setAside(id registry.ID, epoch uint64) error {
 	}
 
 	for _, file := range []string{trust, bundle} {
-		text, err := os.ReadFile(file)
+		text, err := hostfs.ReadFile(file)
 		if err != nil {
 			return err
 		}
@@ -144,7 +144,7 @@ func (d Dir) lostProofs() string { return filepath.Join(string(d), "proofs", "lo
 func (d Dir) LostOperations(id registry.ID, present []registry.Accepted) (lost []registry.Accepted) {
 	current, _ := d.ProofFiles(id)
 	files := []string{current}
-	aside, _ := os.ReadDir(d.lostProofs()) // mostly there is no such directory
+	aside, _ := hostfs.ReadDir(d.lostProofs()) // mostly there is no such directory
 	for _, f := range aside {
 		if strings.HasSuffix(f.Name(), filepath.Base(current)) {
 			files = append(files, filepath.Join(d.lostProofs(), f.Name()))
@@ -156,7 +156,7 @@ func (d Dir) LostOperations(id registry.ID, present []registry.Accepted) (lost [
 		seen[o.Operation.Message().Compact()] = true
 	}
 	for _, file := range files {
-		pages, _ := os.ReadFile(file)
+		pages, _ := hostfs.ReadFile(file)
 		b, err := proof.ParsePages(pages)
 		if err != nil || b.Record == nil {
 			continue

@@ -9,6 +9,7 @@ import (
 	"reflect"
 	"slices"
 
+	"github.com/dcann/dcann/internal/plumbing/hostfs"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/durable"
 	"github.com/dcann/dcann/registry/merkle"
@@ -69,16 +70,16 @@ func (d Dir) note(op *registry.Operation, own registry.Act) error {
 // process may write meanwhile. The error's kind is Invalid for a damaged proof.
 func (d Dir) Kept(id registry.ID) (Kept, error) {
 	k := Kept{Since: make(map[registry.OpID]registry.Act)}
-	notes, _ := os.ReadDir(d.since(id)) // mostly there is no such directory
+	notes, _ := hostfs.ReadDir(d.since(id)) // mostly there is no such directory
 	for _, note := range notes {
 		op, wrong := registry.ParseOpID(note.Name())
-		if act, err := os.ReadFile(filepath.Join(d.since(id), note.Name())); wrong == nil && err == nil {
+		if act, err := hostfs.ReadFile(filepath.Join(d.since(id), note.Name())); wrong == nil && err == nil {
 			k.Since[op] = registry.Act(act)
 		}
 	}
 
 	path, _ := d.ProofFiles(id)
-	pages, err := os.ReadFile(path)
+	pages, err := hostfs.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return k, nil
 	}

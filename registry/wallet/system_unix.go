@@ -6,6 +6,8 @@ import (
 	"errors"
 	"os"
 	"syscall"
+
+	"github.com/dcann/dcann/internal/plumbing/hostfs"
 )
 
 // hasModes is true where the mode of a file says who can read it.
@@ -22,6 +24,6 @@ func tryLock(f *os.File) (locked bool, err error) {
 
 // removeLocked deletes and closes a locked file. Nobody gets the lock while the file has its content.
 func removeLocked(f *os.File) error {
-	err := os.Remove(f.Name())
+	err := hostfs.Remove(f.Name())
 	return errors.Join(err, f.Close())
 }

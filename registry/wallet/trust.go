@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"os"
 	"slices"
 	"strings"
 
+	"github.com/dcann/dcann/internal/plumbing/hostfs"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/proof"
@@ -28,7 +28,7 @@ var ErrNoTrust = errors.New("there is no trust file")
 // ReadTrust reads a trust file. The error is fs.ErrNotExist if there is none.
 func ReadTrust(path string) (Trusted, error) {
 	t := Trusted{From: path}
-	f, err := os.Open(path)
+	f, err := hostfs.Open(path)
 	if err != nil {
 		return t, err
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/dcann/dcann/internal/holder"
 	"github.com/dcann/dcann/internal/holder/walletfile"
 	"github.com/dcann/dcann/internal/plumbing/fact"
+	"github.com/dcann/dcann/internal/plumbing/hostfs"
 	"github.com/dcann/dcann/internal/plumbing/newer"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/durable"
@@ -59,6 +60,8 @@ func Export(dir wallet.Dir) (archive []byte, files int, err error) {
 			return err
 		case name == "resolver" && e.IsDir():
 			return fs.SkipDir
+		case hostfs.IsMetadata(e):
+			return nil
 		case e.IsDir() || name == archiveMark || strings.HasPrefix(e.Name(), ".new-"):
 			return nil
 		}
@@ -99,7 +102,7 @@ var errTooLarge = invalid("the wallet is too large: expected at most %d files, o
 
 // CheckEmpty refuses a wallet directory that has anything in it.
 func CheckEmpty(dir wallet.Dir) error {
-	entries, err := os.ReadDir(string(dir))
+	entries, err := hostfs.ReadDir(string(dir))
 	switch {
 	case len(entries) > 0:
 		return fact.DirectoryTaken.Of(invalid("the wallet directory %s is not empty, and an import never overwrites files", dir))
@@ -149,7 +152,7 @@ func Import(dir wallet.Dir, archive []byte) (files int, err error) {
 		return 0, err
 	}
 
-	if err := os.Remove(target); err != nil && !errors.Is(err, fs.ErrNotExist) { // fails unless it is still empty
+	if err := hostfs.RemoveEmptyDir(target); err != nil && !errors.Is(err, fs.ErrNotExist) { // fails unless it is still empty
 		return 0, fact.DirectoryTaken.Of(err)
 	}
 	return files, durable.Rename(staged, target)

@@ -14,6 +14,7 @@ import (
 
 	"github.com/go-json-experiment/json"
 
+	"github.com/dcann/dcann/internal/plumbing/hostfs"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
@@ -55,7 +56,7 @@ func Open(path string) (*Reader, error) {
 			"%s is a folder or a special file: expected the ZIP file of an exported copy", path)
 	}
 
-	file, err := os.Open(path)
+	file, err := hostfs.Open(path)
 	if err != nil {
 		return nil, err
 	}

@@ -17,6 +17,7 @@ import (
 
 	"github.com/go-json-experiment/json"
 
+	"github.com/dcann/dcann/internal/plumbing/hostfs"
 	"github.com/dcann/dcann/internal/plumbing/outfile"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
@@ -153,6 +154,6 @@ func (w *Writer) Close() {
 	w.file.Discard()
 	if w.spool != nil {
 		w.spool.Close()
-		os.Remove(w.spool.Name())
+		hostfs.Remove(w.spool.Name())
 	}
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/dcann/dcann/internal/holder"
 	"github.com/dcann/dcann/internal/holder/walletfile"
+	"github.com/dcann/dcann/internal/plumbing/hostfs"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/wallet"
@@ -105,7 +106,7 @@ func List(dir wallet.Dir) (list []*Passport, damage error) {
 }
 
 func jsonFiles(dir wallet.Dir, folder string) (paths []string) {
-	entries, _ := os.ReadDir(walletfile.Path(dir, folder)) // a new wallet has no such folder
+	entries, _ := hostfs.ReadDir(walletfile.Path(dir, folder)) // a new wallet has no such folder
 	for _, e := range entries {
 		if strings.HasSuffix(e.Name(), ".json") {
 			paths = append(paths, walletfile.Path(dir, folder, e.Name()))
@@ -115,7 +116,7 @@ func jsonFiles(dir wallet.Dir, folder string) (paths []string) {
 }
 
 func (all byID) readProof(path string) error {
-	pages, err := os.ReadFile(path)
+	pages, err := hostfs.ReadFile(path)
 	if err != nil {
 		return err
 	}

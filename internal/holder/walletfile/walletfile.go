@@ -2,12 +2,12 @@
 package walletfile
 
 import (
-	"os"
 	"path/filepath"
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
+	"github.com/dcann/dcann/internal/plumbing/hostfs"
 	"github.com/dcann/dcann/internal/plumbing/newer"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/durable"
@@ -19,7 +19,7 @@ const Version = 1
 
 // Read decodes a file of the wallet directory. The error is fs.ErrNotExist if there is none.
 func Read(path string, into any) error {
-	text, err := os.ReadFile(path)
+	text, err := hostfs.ReadFile(path)
 	if err != nil {
 		return err
 	}
@@ -34,7 +34,7 @@ func Read(path string, into any) error {
 
 // Stream is Read for a file that may be large: it does not hold the text in memory. version points to the member v of into.
 func Stream(path string, into any, version *int) error {
-	f, err := os.Open(path)
+	f, err := hostfs.Open(path)
 	if err != nil {
 		return err
 	}

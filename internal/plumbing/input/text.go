@@ -4,7 +4,8 @@ import (
 	"bytes"
 	"fmt"
 	"io"
-	"os"
+
+	"github.com/dcann/dcann/internal/plumbing/hostfs"
 )
 
 // largeFile is the size in bytes above which a file's size on disk counts against a limit. A smaller file is read
@@ -13,7 +14,7 @@ const largeFile = 16 << 20
 
 // ReadFile is ReadAll for a file. The error is fs.ErrNotExist if there is none.
 func ReadFile(path string, limit int) ([]byte, error) {
-	f, err := os.Open(path)
+	f, err := hostfs.Open(path)
 	if err != nil {
 		return nil, err
 	}

@@ -15,6 +15,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dcann/dcann/internal/plumbing/hostfs"
 	"github.com/dcann/dcann/registry/durable"
 )
 
@@ -75,7 +76,7 @@ func (d *Draft) Write(p []byte) (n int, _ error) {
 // Discard removes the draft. It does nothing after a successful Commit.
 func (d *Draft) Discard() {
 	d.file.Close()
-	os.Remove(d.file.Name())
+	hostfs.Remove(d.file.Name())
 }
 
 // Commit syncs, closes and checks the draft, and gives it its name. With Keep or SetAside, it returns the name with the time.
@@ -119,45 +120,13 @@ func Save(target string, content io.Reader, existing Existing) error {
 	return err
 }
 
-// NameError says that a directory does not take a file of some name. It may take others.
-type NameError struct{ error }
-
-func (e NameError) Unwrap() error { return e.error }
-
-// SaveIn is Save with Replace, for one of many downloads below a directory that no link may leave. It waits for the disk
-// only if it replaces a file: the source still has a new one, and after a power failure a repeat finds what differs.
-func SaveIn(root *os.Root, name string, content io.Reader) error {
-	temporary := beside(name)
-	file, err := root.OpenFile(temporary, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
-	if err != nil {
-		return NameError{err}
-	}
-
-	d := Adopt(file, name)
-	_, unread := io.Copy(d, content)
-	var unsynced error
-	if _, err := root.Lstat(name); !errors.Is(err, fs.ErrNotExist) {
-		unsynced = file.Sync()
-	}
-
-	if _, err := d.finish(Streamed(unread, Replace), unsynced); err != nil {
-		_ = root.Remove(temporary)
-		return err
-	}
-	if err := root.Rename(temporary, name); err != nil {
-		_ = root.Remove(temporary)
-		return NameError{err}
-	}
-	return nil
-}
-
 // RenameToNew fails with fs.ErrExist if the name is taken. A hard link makes that atomic, where the file system has them.
 func RenameToNew(from, to string) error {
 	if os.Link(from, to) == nil {
 		if err := durable.SyncDir(filepath.Dir(to)); err != nil {
 			return err
 		}
-		return os.Remove(from)
+		return hostfs.Remove(from)
 	}
 	if _, err := os.Lstat(to); err == nil {
 		return &fs.PathError{Op: "write", Path: to, Err: fs.ErrExist}

@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 
+	"github.com/dcann/dcann/internal/plumbing/hostfs"
 	"github.com/dcann/dcann/internal/plumbing/input"
 )
 
@@ -18,7 +19,7 @@ var errEmpty = errors.New("empty: expected a certificate or key in PEM")
 
 // Read reads a file of at most MaxBytes, however it was saved, and returns it as PEM.
 func Read(path string) ([]byte, error) {
-	f, err := os.Open(path)
+	f, err := hostfs.Open(path)
 	if err != nil {
 		return nil, err
 	}
@@ -44,7 +45,7 @@ func readCapped(f *os.File) ([]byte, error) {
 // readKey reads a private key, and refuses a file that everybody can access. It checks the mode of the open
 // file, since the path may lead to another one by now.
 func readKey(path string) ([]byte, error) {
-	f, err := os.Open(path)
+	f, err := hostfs.Open(path)
 	if err != nil {
 		return nil, err
 	}

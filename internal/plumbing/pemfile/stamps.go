@@ -10,6 +10,8 @@ import (
 	"io/fs"
 	"os"
 	"slices"
+
+	"github.com/dcann/dcann/internal/plumbing/hostfs"
 )
 
 // Stamps remembers the contents of some files, to tell when one changes. Modification times would miss a file
@@ -43,7 +45,7 @@ func stampOf(path string) (stamp, error) {
 		return stamp{}, err
 	}
 
-	f, err := os.Open(path)
+	f, err := hostfs.Open(path)
 	if err != nil {
 		return stamp{}, err
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/gofrs/flock"
 
+	"github.com/dcann/dcann/internal/plumbing/hostfs"
 	"github.com/dcann/dcann/internal/plumbing/newer"
 	"github.com/dcann/dcann/internal/plumbing/outfile"
 	"github.com/dcann/dcann/registry/durable"
@@ -87,7 +88,7 @@ func lockSuffix() string {
 func (o *Output) unlock() error {
 	err := o.lock.Close()
 	if o.lock.Path() != o.path+".partial" {
-		_ = os.Remove(o.lock.Path()) // fails if the next run has it open
+		_ = hostfs.Remove(o.lock.Path()) // fails if the next run has it open
 	}
 	return err
 }
@@ -99,7 +100,7 @@ func (o *Output) resume(task string, next func() (Row, error)) error {
 	}
 
 	o.resetSum(task)
-	text, err := os.ReadFile(o.path + ".resume")
+	text, err := hostfs.ReadFile(o.path + ".resume")
 	if err == nil && size > 0 {
 		o.Discarded, err = o.skip(text, size, next)
 		if err != nil {
@@ -112,7 +113,7 @@ func (o *Output) resume(task string, next func() (Row, error)) error {
 
 	if o.Rows == 0 {
 		o.resetSum(task)
-		if err := os.Remove(o.path + ".resume"); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		if err := hostfs.Remove(o.path + ".resume"); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
 	}
@@ -200,10 +201,10 @@ func (o *Output) Close(whole bool) (err error) {
 		if _, err := outfile.Adopt(o.file, o.path).Commit(outfile.Streamed(nil, outfile.Replace)); err != nil || o.Rows == 0 {
 			return err
 		}
-		return os.Remove(o.path + ".resume")
+		return hostfs.Remove(o.path + ".resume")
 	}
 	if err := o.file.Close(); err != nil || o.Rows > 0 {
 		return err
 	}
-	return os.Remove(o.file.Name())
+	return hostfs.Remove(o.file.Name())
 }

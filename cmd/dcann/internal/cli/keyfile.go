@@ -3,8 +3,8 @@ package cli
 import (
 	"errors"
 	"fmt"
-	"os"
 
+	"github.com/dcann/dcann/internal/plumbing/hostfs"
 	"github.com/dcann/dcann/internal/plumbing/keyfile"
 	"github.com/dcann/dcann/registry/jws"
 )
@@ -21,7 +21,7 @@ type KeyFile struct {
 // PeekKey reads a key file, and asks for no passphrase. Like ssh, it refuses a private key without a seal to which
 // other users have access. The error is fs.ErrNotExist if there is no file.
 func PeekKey(path string) (KeyFile, error) {
-	f, err := os.Open(path)
+	f, err := hostfs.Open(path)
 	if err != nil {
 		return KeyFile{}, fmt.Errorf("key file: %w", err)
 	}

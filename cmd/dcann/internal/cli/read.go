@@ -3,8 +3,8 @@ package cli
 import (
 	"fmt"
 	"io"
-	"os"
 
+	"github.com/dcann/dcann/internal/plumbing/hostfs"
 	"github.com/dcann/dcann/internal/plumbing/input"
 )
 
@@ -29,7 +29,7 @@ func usage(text []byte, err error) ([]byte, error) {
 
 // ReadWritten decodes a JSON file that a person has written, and that is not signed yet. Its errors are usage errors.
 func (s *Session) ReadWritten(path string, limit int, v any) error {
-	f, err := os.Open(path)
+	f, err := hostfs.Open(path)
 	if err != nil {
 		return Usage(err)
 	}
@@ -52,7 +52,7 @@ func (s *Session) ReadWritten(path string, limit int, v any) error {
 
 // ReadAtMost reads a file whose exact bytes count. Its errors are usage errors.
 func ReadAtMost(path string, limit int) ([]byte, error) {
-	f, err := os.Open(path)
+	f, err := hostfs.Open(path)
 	if err != nil {
 		return nil, Usage(err)
 	}

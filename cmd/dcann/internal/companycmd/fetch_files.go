@@ -8,7 +8,6 @@ import (
 	"mime"
 	"net/http"
 	"net/url"
-	"os"
 	"path/filepath"
 	"strings"
 	"time"
@@ -16,6 +15,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/plumbing/hostfs"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver/company"
@@ -200,7 +200,7 @@ dcann fetch records gives a signed line once.`,
 func runFetchAppend(ctx context.Context, opts *fetchAppendOptions) error {
 	u := vault.Upload{Body: opts.session.Stdin, Size: -1, Type: cmp.Or(opts.mediaType, mime.TypeByExtension(filepath.Ext(opts.file)))}
 	if opts.file != "-" {
-		file, err := os.Open(opts.file)
+		file, err := hostfs.Open(opts.file)
 		if err != nil {
 			return cli.Usage(err)
 		}

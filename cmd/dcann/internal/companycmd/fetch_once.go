@@ -8,12 +8,12 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"os"
 	"strings"
 	"time"
 
 	"github.com/go-json-experiment/json"
 
+	"github.com/dcann/dcann/internal/plumbing/hostfs"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/durable"
 	"github.com/dcann/dcann/registry/grant"
@@ -44,7 +44,7 @@ func appendOnce(ctx context.Context, opts *fetchAppendOptions, c *company.Compan
 	}
 	if found {
 		opts.session.Say("an earlier command has added this file already")
-		_ = os.Remove(path) // the file is added all the same
+		_ = hostfs.Remove(path) // the file is added all the same
 		return r, nil
 	}
 
@@ -61,13 +61,13 @@ func appendOnce(ctx context.Context, opts *fetchAppendOptions, c *company.Compan
 	if err != nil && !vault.Refused(err) {
 		return nil, fmt.Errorf("%w. The file may have been added: %s", err, advice)
 	}
-	_ = os.Remove(path) // there may be none
+	_ = hostfs.Remove(path) // there may be none
 	return r, err
 }
 
 // settleAppend looks for the receipt of the append that is noted at path, if one is.
 func settleAppend(ctx context.Context, c *company.Company, path string, digest registry.Digest) (_ *grant.Receipt, found bool, _ error) {
-	text, err := os.ReadFile(path)
+	text, err := hostfs.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, false, nil
 	}

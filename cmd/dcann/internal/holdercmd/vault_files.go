@@ -31,6 +31,7 @@ type transfer struct {
 	fileView
 	size  int64      // at its source; -1 for a stream
 	there vault.Item // what the vault lists under its name, if anything
+	below string     // for a download, its path below --out, with slashes
 	named bool       // the command line names the file, not only its folder
 	done  bool
 	fault error // why it was left out

@@ -2,7 +2,6 @@ package holdercmd
 
 import (
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
@@ -18,6 +17,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/holder"
+	"github.com/dcann/dcann/internal/plumbing/hostfs"
 	"github.com/dcann/dcann/internal/plumbing/outfile"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
@@ -40,7 +40,8 @@ company may have written the file. With --out, the file there is whole, or stays
 For a strand, or a folder of it that ends in a slash, --out is the directory that gets its
 files. Those that are there with the same content are skipped, others with their names are
 replaced, and none is deleted. No link is followed out of that directory. A file that cannot be
-fetched is named, the others are fetched, and the exit code is 1.
+fetched or written is named, the others are fetched, and the exit code is 1. A file is never replaced
+by one with a different name, such as a.pdf by A.pdf on a disk that ignores case.
 
 If the connection breaks, or stands still for a minute or --timeout, the download continues where
 it stopped. It tries that for 15 seconds, or a longer --retry. If the file has changed meanwhile,
@@ -91,19 +92,34 @@ func runVaultGet(ctx context.Context, opts *vaultGetOptions, p *holder.Passport)
 	if opts.out == "" {
 		return opts.session.PrintContent(file.Body)
 	}
-	if info, err := os.Stat(opts.out); err == nil && info.IsDir() {
-		opts.out = filepath.Join(opts.out, path.Base(name))
-	} else if err == nil && !info.Mode().IsRegular() {
-		return cli.Usagef("--out %s is not a regular file: omit --out and redirect the output", opts.out)
-	}
-
-	progress := opts.session.Progress(name)
-	err = outfile.Save(opts.out, progress.Reader(file.Body, file.ContentLength), outfile.Replace)
-	progress.End()
+	target, existing, err := targetOf(opts.out, path.Base(name))
 	if err != nil {
 		return err
 	}
-	return opts.session.Did(fileView{Strand: strand, Name: name, File: opts.out}, "wrote %s", opts.out)
+
+	progress := opts.session.Progress(name)
+	err = outfile.Save(target, progress.Reader(file.Body, file.ContentLength), existing)
+	progress.End()
+	if err != nil {
+		return cannotWrite(target, err)
+	}
+	return opts.session.Did(fileView{Strand: strand, Name: name, File: target}, "wrote %s", target)
+}
+
+// targetOf returns the path for a single download, and whether a file there may be replaced. out is a file or a directory.
+func targetOf(out, name string) (string, outfile.Existing, error) {
+	info, err := os.Stat(out)
+	switch {
+	case err != nil || info.Mode().IsRegular():
+		return out, outfile.Replace, nil
+	case !info.IsDir():
+		return "", outfile.Refuse, cli.Usagef("--out %s is not a regular file: omit --out and redirect the output", out)
+	case !hostfs.ValidName(name):
+		return "", outfile.Refuse, fmt.Errorf("cannot write %s: %w", name, errNameInvalid)
+	}
+
+	existing := replaceable(os.DirFS(out), name)
+	return filepath.Join(out, name), existing[name], nil
 }
 
 // downloads is the batch of dcann vault get.
@@ -111,7 +127,9 @@ type downloads struct {
 	batch
 	vault *vault.Session
 	place string
-	out   *os.Root // others choose the names, so no link may lead out of it
+	out   outfile.Folder // others choose the names, so no link may lead out of it
+
+	existing map[string]outfile.Existing // by transfer.below
 }
 
 func (d *downloads) getFolder(ctx context.Context, strand, folder, out string) error {
@@ -125,12 +143,12 @@ func (d *downloads) getFolder(ctx context.Context, strand, folder, out string) e
 	for _, item := range items {
 		if strings.HasPrefix(norm.NFC.String(item.Name), folder) {
 			below := strings.SplitN(item.Name, "/", depth+1)[depth]
-			if !filepath.IsLocal(below) {
-				d.leaveOut(strand+"/"+item.Name, errors.New("the file name is not valid on this machine"))
+			if !hostfs.ValidName(below) {
+				d.leaveOut(strand+"/"+item.Name, errNameInvalid)
 				continue
 			}
 			view := fileView{Strand: strand, Name: item.Name, File: filepath.Join(out, below)}
-			d.files = append(d.files, &transfer{fileView: view, size: item.Size, there: item})
+			d.files = append(d.files, &transfer{fileView: view, size: item.Size, there: item, below: below})
 		}
 	}
 	if folder != "" && len(d.files)+d.left+omitted == 0 {
@@ -140,14 +158,12 @@ func (d *downloads) getFolder(ctx context.Context, strand, folder, out string) e
 	if err := os.MkdirAll(out, 0o700); err != nil {
 		return cli.Usagef("--out: %w", err)
 	}
-	if d.out, err = os.OpenRoot(out); err != nil {
+	if d.out.Root, err = os.OpenRoot(out); err != nil {
 		return cli.Usagef("--out: %w", err)
 	}
 	defer d.out.Close()
-	if err := d.dropClashes(out); err != nil {
-		return err
-	}
 
+	d.plan()
 	if err := d.run(ctx, d.get); err != nil {
 		return err
 	}
@@ -160,45 +176,39 @@ func (d *downloads) getFolder(ctx context.Context, strand, folder, out string) e
 	return err
 }
 
-// dropClashes leaves out each file that would overwrite another, because the disk takes their names for the same. The
-// disks of macOS and Windows ignore case, and that of macOS also Unicode normalisation.
-func (d *downloads) dropClashes(out string) error {
-	probe := filepath.Join(out, ".new-"+rand.Text())
-	if err := os.WriteFile(probe+"a\u00e9", nil, 0o600); err != nil {
-		return err
+// plan decides which files may be replaced. It leaves out each download whose name leads to the file of another download.
+func (d *downloads) plan() {
+	var names []string
+	for _, t := range d.files {
+		names = append(names, t.below)
 	}
-	defer os.Remove(probe + "a\u00e9")
-	_, otherCase := os.Stat(probe + "A\u00e9")
-	_, otherForm := os.Stat(probe + "ae\u0301")
+	d.existing = replaceable(d.out.FS(), names...)
 
-	first := map[string]string{}
+	var claimed []fs.FileInfo
+	misspelled := map[*transfer]fs.FileInfo{}
+	for _, t := range d.files {
+		info, err := d.out.Lstat(t.below)
+		switch {
+		case err != nil: // get reports it, unless the file is just new
+		case d.existing[t.below] == outfile.Replace:
+			claimed = append(claimed, info)
+		default:
+			misspelled[t] = info
+		}
+	}
+
 	d.files = slices.DeleteFunc(d.files, func(t *transfer) bool {
-		key := t.File
-		if otherCase == nil {
-			key = strings.ToLower(key)
+		info, found := misspelled[t]
+		collides := found && slices.ContainsFunc(claimed, func(other fs.FileInfo) bool { return os.SameFile(info, other) })
+		if collides {
+			d.leaveOut(t.Strand+"/"+t.Name, errNameCollides)
 		}
-		if otherForm == nil {
-			key = norm.NFC.String(key)
-		}
-		other, clash := first[key]
-		if clash {
-			d.leaveOut(t.Strand+"/"+t.Name, fmt.Errorf("on this file system the name collides with %s: "+
-				"download this file separately, and give it another name with --out",
-				other))
-		} else {
-			first[key] = t.Name
-		}
-		return clash
+		return collides
 	})
-	return nil
 }
 
 func (d *downloads) get(ctx context.Context, t *transfer) error {
-	name, err := filepath.Rel(d.out.Name(), t.File)
-	if err != nil {
-		return fileError{err}
-	}
-
+	name := filepath.FromSlash(t.below)
 	old, absent := d.out.Lstat(name)
 	if absent == nil && !old.Mode().IsRegular() {
 		return fileError{fmt.Errorf("%s is not a regular file", t.File)}
@@ -216,16 +226,16 @@ func (d *downloads) get(ctx context.Context, t *transfer) error {
 	}
 
 	if err := d.out.MkdirAll(filepath.Dir(name), 0o700); err != nil {
-		return fileError{err}
+		return fileError{cannotWrite(t.File, err)}
 	}
 	file, err := d.vault.Get(ctx, d.place, t.Name)
 	if err != nil {
 		return err
 	}
 	defer file.Body.Close()
-	err = outfile.SaveIn(d.out, name, io.TeeReader(file.Body, &d.batch))
+	err = d.out.Save(name, io.TeeReader(file.Body, &d.batch), d.existing[t.below])
 	if _, ok := errors.AsType[outfile.NameError](err); ok {
-		return fileError{err}
+		return fileError{cannotWrite(t.File, err)}
 	}
 	return err
 }

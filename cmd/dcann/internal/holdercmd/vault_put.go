@@ -17,6 +17,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/holder"
+	"github.com/dcann/dcann/internal/plumbing/hostfs"
 	"github.com/dcann/dcann/registry/vault"
 )
 
@@ -50,7 +51,7 @@ A vault that limits requests is waited for just as long, or for --retry.`,
 		Args: cli.AtLeast("STRAND[/NAME]", "FILE"),
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.to = args[0]
-			opts.files = args[1:]
+			opts.files = hostfs.ExpandWildcards(args[1:])
 			return withPassport(c.Context(), opts, runVaultPut)
 		},
 	}

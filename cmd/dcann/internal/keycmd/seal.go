@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/plumbing/hostfs"
 	"github.com/dcann/dcann/internal/plumbing/keyfile"
 	"github.com/dcann/dcann/registry/durable"
 )
@@ -33,7 +34,7 @@ Nobody can open the key without the passphrase. Older copies of the file stay as
   dcann key seal --passphrase-file old.txt --new-passphrase-file new.txt sign.pem`,
 		Args: cli.AtLeast("KEY"),
 		RunE: func(_ *cobra.Command, args []string) error {
-			opts.keys = args
+			opts.keys = hostfs.ExpandWildcards(args)
 			return runSeal(opts)
 		},
 	}
@@ -65,7 +66,7 @@ func newUnsealCommand(s *cli.Session) *cobra.Command {
 		Long:    `Replaces each sealed key file by the file that was sealed, with mode 0600.`,
 		Example: `  dcann key unseal alice.pem`,
 		Args:    cli.AtLeast("KEY"),
-		RunE:    func(_ *cobra.Command, args []string) error { return runUnseal(s, args) },
+		RunE:    func(_ *cobra.Command, args []string) error { return runUnseal(s, hostfs.ExpandWildcards(args)) },
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/lists"
 	"github.com/dcann/dcann/cmd/dcann/internal/signing"
+	"github.com/dcann/dcann/internal/plumbing/hostfs"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/wallet"
@@ -82,7 +83,9 @@ dcann org queue, it refuses an application that has changed since. The exit code
   dcann org queue -o csv > queue.csv
   dcann org accredit --unsigned decisions.json queue.csv`,
 		Args: cli.AtLeast("DID"),
-		RunE: func(c *cobra.Command, args []string) error { return runAccredit(c.Context(), opts, args) },
+		RunE: func(c *cobra.Command, args []string) error {
+			return runAccredit(c.Context(), opts, hostfs.ExpandWildcards(args))
+		},
 	}
 	f := c.Flags()
 	opts.add(f)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/render"
+	"github.com/dcann/dcann/internal/plumbing/hostfs"
 	"github.com/dcann/dcann/internal/plumbing/input"
 	"github.com/dcann/dcann/registry/shape"
 )
@@ -50,7 +51,9 @@ must lie. For any other FILE, and for - as standard input, give --shape.`,
 	}
 	named := c.Flags().String("shape", "", "the `shape` of the records, such as purchase (default: from the path)")
 	cli.Choices(c, "shape", cli.ShapeNames()...)
-	c.RunE = func(_ *cobra.Command, files []string) error { return runCheck(s, *named, files) }
+	c.RunE = func(_ *cobra.Command, files []string) error {
+		return runCheck(s, *named, hostfs.ExpandWildcards(files))
+	}
 	return c
 }
 

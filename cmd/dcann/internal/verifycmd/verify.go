@@ -10,6 +10,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/proving"
 	"github.com/dcann/dcann/cmd/dcann/internal/render"
+	"github.com/dcann/dcann/internal/plumbing/hostfs"
 	"github.com/dcann/dcann/internal/plumbing/input"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/merkle"
@@ -48,7 +49,7 @@ The exit code is 0 if all bundles are good, and 1 if one is refused.`,
 	c.Flags().StringVar(&opts.at, "at", "now", "the time at which the bundle must be fresh: now, or seal for its own time")
 	cli.Choices(c, "at", "now", "seal")
 	c.RunE = func(_ *cobra.Command, files []string) error {
-		opts.files = files
+		opts.files = hostfs.ExpandWildcards(files)
 		return runVerify(opts)
 	}
 	return c

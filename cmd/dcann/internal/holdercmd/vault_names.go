@@ -1,0 +1,81 @@
+package holdercmd
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path"
+
+	"golang.org/x/text/unicode/norm"
+
+	"github.com/dcann/dcann/internal/plumbing/outfile"
+)
+
+// A file system may treat different names as equal: by case, by Unicode normalisation, or as a long and a short name. Each has
+// rules of its own, so dcann vault get does not imitate them. It replaces a file only if the directory lists that file under the
+// download's name. If any other name turns out to be taken, two files collide.
+
+const renameHint = "download this file separately, and give it another name with --out"
+
+var (
+	errNameCollides = errors.New("on this file system the name collides with that of another file: " + renameHint)
+	errNameInvalid  = errors.New("the file name is not valid on this machine: " + renameHint)
+)
+
+// replaceable returns Replace for each name that dir lists. For any other name, the map gives Refuse.
+func replaceable(dir fs.FS, names ...string) map[string]outfile.Existing {
+	existing := map[string]outfile.Existing{}
+	for _, name := range names {
+		existing[name] = outfile.Refuse
+	}
+
+	listed := listing{dir: dir, read: map[string]bool{}, paths: map[string]bool{}}
+	for _, name := range names {
+		decomposed := norm.NFD.String(name) // some disks of macOS store every name in this form
+		_, claimed := existing[decomposed]
+		if listed.has(name) || (!claimed && listed.has(decomposed)) {
+			existing[name] = outfile.Replace
+		}
+	}
+	return existing
+}
+
+// listing has the paths below a directory, spelled as the file system lists them. It reads each folder at most once.
+type listing struct {
+	dir   fs.FS
+	read  map[string]bool // folders
+	paths map[string]bool
+}
+
+func (l listing) has(name string) bool {
+	folder := path.Dir(name)
+	if folder != "." && !l.has(folder) {
+		return false
+	}
+
+	if !l.read[folder] {
+		entries, _ := fs.ReadDir(l.dir, folder) // nothing is replaced in a folder that cannot be listed
+		for _, entry := range entries {
+			l.paths[path.Join(folder, entry.Name())] = true
+		}
+		l.read[folder] = true
+	}
+	return l.paths[name]
+}
+
+// cannotWrite names a download's file in an error of the disk, which may name only a temporary file. Other errors stay as they are.
+func cannotWrite(file string, err error) error {
+	if pathErr, ok := errors.AsType[*fs.PathError](err); ok {
+		err = pathErr.Err
+	} else if linkErr, ok := errors.AsType[*os.LinkError](err); ok {
+		err = linkErr.Err
+	} else if !errors.Is(err, fs.ErrExist) {
+		return err
+	}
+
+	if errors.Is(err, fs.ErrExist) {
+		err = errNameCollides
+	}
+	return fmt.Errorf("cannot write %s: %w", file, err)
+}

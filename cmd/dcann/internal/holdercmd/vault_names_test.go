@@ -1,0 +1,35 @@
+package holdercmd
+
+import (
+	"io/fs"
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+	"testing/fstest"
+
+	"github.com/dcann/dcann/internal/plumbing/outfile"
+)
+
+// caseless opens its files, whose names are in lower case, under any spelling.
+type caseless struct{ files fs.FS }
+
+func (c caseless) Open(name string) (fs.File, error) { return c.files.Open(strings.ToLower(name)) }
+
+func TestDownloadReplacesOnlyFileOfSameSpelling(t *testing.T) {
+	disk := caseless{fstest.MapFS{"scans/a.pdf": {}, "cafe\u0301": {}, "the\u0301": {}}}
+	want := map[string]outfile.Existing{
+		"scans/a.pdf": outfile.Replace,
+		"scans/A.pdf": outfile.Refuse,
+		"Scans/a.pdf": outfile.Refuse,
+		"new/a.pdf":   outfile.Refuse,
+		"caf\u00e9":   outfile.Replace, // the disk has decomposed the name
+		"th\u00e9":    outfile.Refuse,  // the vault has both forms
+		"the\u0301":   outfile.Replace,
+	}
+
+	got := replaceable(disk, slices.Collect(maps.Keys(want))...)
+	if !maps.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}

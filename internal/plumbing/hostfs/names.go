@@ -1,0 +1,76 @@
+package hostfs
+
+import (
+	"os"
+	"path/filepath"
+	"runtime"
+	"strings"
+)
+
+// ValidName reports whether this system can store a file below a directory under exactly this name, which may have slashes.
+func ValidName(name string) bool {
+	if runtime.GOOS == "windows" && !validOnWindows(name) {
+		return false
+	}
+	return filepath.IsLocal(name) // on Windows, this also refuses devices such as NUL
+}
+
+// validOnWindows refuses the characters that Windows reserves, and the final dots and spaces that it would drop.
+func validOnWindows(name string) bool {
+	for part := range strings.SplitSeq(name, "/") {
+		if strings.ContainsAny(part, `<>:"|?*\`) || strings.TrimRight(part, ". ") != part {
+			return false
+		}
+	}
+	return true
+}
+
+// ExpandWildcards replaces each argument that has * or ? with the files that match. It does so only on Windows, whose shells
+// leave that to the program. An argument without a match stays, so that the command reports it.
+func ExpandWildcards(args []string) []string {
+	if runtime.GOOS != "windows" {
+		return args
+	}
+
+	var expanded []string
+	for _, arg := range args {
+		files := glob(arg)
+		if len(files) == 0 {
+			files = []string{arg}
+		}
+		expanded = append(expanded, files...)
+	}
+	return expanded
+}
+
+// glob returns the paths that match a pattern. Unlike filepath.Glob, it ignores case and takes brackets literally, as Windows does.
+func glob(pattern string) (paths []string) {
+	belowVolume := pattern[len(filepath.VolumeName(pattern)):] // a volume may begin with \\?\
+	if !strings.ContainsAny(belowVolume, "*?") {
+		if _, err := os.Lstat(pattern); err != nil {
+			return nil
+		}
+		return []string{pattern}
+	}
+
+	pattern = filepath.Clean(pattern)
+	for _, dir := range glob(filepath.Dir(pattern)) {
+		entries, _ := ReadDir(dir) // as in a shell, what cannot be listed has no match
+		for _, entry := range entries {
+			if matches(filepath.Base(pattern), entry.Name()) {
+				paths = append(paths, filepath.Join(dir, entry.Name()))
+			}
+		}
+	}
+	return paths
+}
+
+// matches compares one name with a pattern. As in a Unix shell, a wildcard matches no leading dot.
+func matches(pattern, name string) bool {
+	if strings.HasPrefix(name, ".") && !strings.HasPrefix(pattern, ".") {
+		return false
+	}
+	pattern = strings.ReplaceAll(pattern, "[", "[[]")
+	matched, err := filepath.Match(strings.ToUpper(pattern), strings.ToUpper(name))
+	return err == nil && matched
+}

@@ -1,0 +1,73 @@
+// Package hostfs hides the ways in which files on Windows and macOS differ from files on Linux: they are briefly locked by
+// their readers, the system adds files of its own, and some names are not allowed. Code that runs on a user's own computer
+// calls it in place of package os. It needs only the standard library.
+package hostfs
+
+import (
+	"errors"
+	"math/rand/v2"
+	"os"
+	"runtime"
+	"syscall"
+	"time"
+)
+
+const (
+	retryTimeout = 2 * time.Second
+	maxPause     = 20 * time.Millisecond
+)
+
+// The errors with which Windows refuses a file that is in use.
+const (
+	errAccessDenied     = syscall.Errno(5)
+	errSharingViolation = syscall.Errno(32)
+)
+
+// Retry repeats an operation for up to two seconds while its file is in use. Windows neither replaces nor removes a file that
+// another goroutine, process or virus scanner has open, and opens no file that is being replaced. Other systems get one try.
+func Retry(operation func() error) error {
+	if runtime.GOOS != "windows" {
+		return operation()
+	}
+	return retryWhileInUse(operation)
+}
+
+func retryWhileInUse(operation func() error) error {
+	deadline := time.Now().Add(retryTimeout)
+	for {
+		err := operation()
+		inUse := errors.Is(err, errAccessDenied) || errors.Is(err, errSharingViolation)
+		if !inUse || time.Now().After(deadline) {
+			return err
+		}
+		time.Sleep(rand.N(maxPause))
+	}
+}
+
+// Open is os.Open with Retry.
+func Open(path string) (file *os.File, err error) {
+	err = Retry(func() error {
+		file, err = os.Open(path)
+		return err
+	})
+	return file, err
+}
+
+// ReadFile is os.ReadFile with Retry.
+func ReadFile(path string) (content []byte, err error) {
+	err = Retry(func() error {
+		content, err = os.ReadFile(path)
+		return err
+	})
+	return content, err
+}
+
+// Rename is os.Rename with Retry.
+func Rename(from, to string) error {
+	return Retry(func() error { return os.Rename(from, to) })
+}
+
+// Remove is os.Remove with Retry.
+func Remove(path string) error {
+	return Retry(func() error { return os.Remove(path) })
+}
