@@ -170,6 +170,12 @@ whole_containers_all() { suite containers -all; }
 
 whole_dependencies() { suite dependencies; }
 
+whole_platforms() { suite platforms; }
+whole_macos() { scenes platforms TestMacOS{FirstTier,Demo,DemoTakesWritesAfterSleep}; }
+whole_windows() { scenes platforms TestWindows TestWindowsCheckout; }
+whole_webkit() { scenes platforms TestWebKit; }
+whole_arm64() { scenes platforms TestArm64; }
+
 whole_memory() { suite memory; }
 
 short_logins() { scenes logins TestOtherPeoplesLibrariesSignIn/express-openid-connect; }

@@ -145,8 +145,8 @@ tools_of() {
     manual)
       need_modules internal/e2e/recipes
       need_python
-      [ "$form" = short ] || need rclone=rclone age=age rsync=rsync
       [ "$form" = short ] || need_softhsm
+      [ "$form" = short ] || need rclone=rclone age=age rsync=rsync zsh=zsh shasum=perl
       ;;
     recipes)
       need_modules internal/e2e/recipes
@@ -197,11 +197,22 @@ tools_of() {
       need_stores
       need_modules internal/testkit/storagetest/solid
       ;;
-    chaos | countries) need_networks ;;
     distance)
       need_networks
       [ "$form" = short ] || need wrk=wrk
       ;;
+    chaos | countries | macos) need_networks ;;
+    platforms)
+      tools_of windows
+      tools_of webkit
+      tools_of arm64
+      ;;
+    windows) need ip=iproute2 /usr/lib/wine/wine64=wine,wine64 x86_64-w64-mingw32-ld=binutils-mingw-w64-x86-64 ;;
+    webkit)
+      need ip=iproute2 WebKitWebDriver=webkit2gtk-driver,fonts-dejavu-core xvfb-run=xvfb xauth=xauth
+      need_node
+      ;;
+    arm64) need ip=iproute2 qemu-aarch64=qemu-user ;;
     mutants)
       need_networks
       need_stores

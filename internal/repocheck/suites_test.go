@@ -19,7 +19,7 @@ var (
 	fullPlan  = regexp.MustCompile(`(?s)\nfull_plan=\((.*?)\n\)`)
 	checkPlan = regexp.MustCompile(`(?s)\ncheck_plan=\((.*?)\n\)`)
 	onRequest = regexp.MustCompile(`\non_request=\((.*)\)`)
-	suiteName = regexp.MustCompile(`[a-z][a-z-]*`)
+	suiteName = regexp.MustCompile(`[a-z][a-z0-9-]*`)
 	comment   = regexp.MustCompile(`#.*`)
 )
 
@@ -47,7 +47,7 @@ func TestSuitesAreListed(t *testing.T) {
 	}{
 		"the functions whole_NAME":   {functions, `(?m)^whole_(\w+)\(\)`, all},
 		"the functions short_NAME":   {functions, `(?m)^short_(\w+)\(\)`, planned(t, checkPlan)},
-		"the table in .ci/README.md": {table, "(?m)^\\| `([a-z-]+)` \\|", all},
+		"the table in .ci/README.md": {table, "(?m)^\\| `([a-z0-9-]+)` \\|", all},
 	}
 
 	for what, tc := range tests {

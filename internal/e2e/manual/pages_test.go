@@ -32,7 +32,12 @@ var (
 // in order, in one shell, from the top of the repository, with the real binary. Only the addresses differ, so
 // that the test does not meet a registry that already runs here. Each line of a sample must be printed by the
 // commands above it, in the same order. README.md in this directory says how to write a page.
-func TestPages(t *testing.T) {
+func TestPages(t *testing.T) { typePages(t, bash) }
+
+// TestGuidesInZsh is TestPages in the shell of macOS.
+func TestGuidesInZsh(t *testing.T) { typePages(t, zsh) }
+
+func typePages(t *testing.T, run shell) {
 	t.Parallel()
 	typed := 0
 	for _, page := range e2e.Pages(t) {
@@ -45,7 +50,7 @@ func TestPages(t *testing.T) {
 				if strings.Contains(text, "dcann coalition publish") {
 					testkit.AvoidMonthEnd(e2e.Timeout) // a coalition publishes by itself then
 				}
-				typePage(t, text)
+				typePage(t, run, text)
 			})
 		}
 	}
@@ -60,7 +65,7 @@ func TestTrialPage(t *testing.T) {
 	t.Parallel()
 	page := e2e.Run(t, "", nil, proc.Binary(t), "help", "trial")
 	lines := regexp.MustCompile(`(?m)^  .*\n`).FindAllString(page, -1)
-	typePage(t, "```sh\ncd \"$(mktemp -d)\"\n"+strings.Join(lines, "")+"```\n\n```text\n{\"shoes\":38}\n```\n")
+	typePage(t, bash, "```sh\ncd \"$(mktemp -d)\"\n"+strings.Join(lines, "")+"```\n\n```text\n{\"shoes\":38}\n```\n")
 }
 
 // TestReadmeLookup runs the curl command that the demo prints last, and compares it and its answer with the README.
@@ -84,11 +89,11 @@ echo
 	sample := strings.ReplaceAll(shown[1], "\n ", "") // the answer is one line
 	sample = strings.ReplaceAll(sample, "127.0.0.1:…", "127.0.0.1:1")
 	sample = strings.ReplaceAll(sample, "localhost:…", "localhost:1")
-	typePage(t, "```sh\n"+commands+"```\n\n```text\n"+sample+"```\n")
+	typePage(t, bash, "```sh\n"+commands+"```\n\n```text\n"+sample+"```\n")
 }
 
 // typePage runs a page's shell blocks in one shell, and compares the output of each with the sample below it.
-func typePage(t *testing.T, text string) {
+func typePage(t *testing.T, run shell, text string) {
 	t.Helper()
 	// The reader saves a source file where the page shows it.
 	text = sourceBlock.ReplaceAllString(text, "```sh\ncat > $2 <<'END-OF-FILE'\n${1}END-OF-FILE\n```")
@@ -96,7 +101,6 @@ func typePage(t *testing.T, text string) {
 
 	// Join the blocks into one script, which prints a marker after each so that the output can be split again.
 	var commands strings.Builder
-	commands.WriteString("exec 2>&1\nset -euo pipefail\ntrap 'kill $(jobs -p) 2>/dev/null || true; wait || true' EXIT\n")
 	if strings.Contains(text, "run `npm install jose`") {
 		commands.WriteString(`cd "$(mktemp -d)"; ln -s "$OLDPWD/internal/e2e/recipes/node_modules" .` + "\n")
 	}
@@ -107,14 +111,14 @@ func typePage(t *testing.T, text string) {
 	}
 
 	installed := t.TempDir() // go install must not replace the program that other tests are running
-	printed := e2e.Run(t, "", []string{
+	printed := run(t, []string{
 		"PATH=" + installed + ":" + filepath.Dir(proc.Binary(t)) + ":" + os.Getenv("PATH"),
 		"GOBIN=" + installed,
 		"TMPDIR=" + t.TempDir(),
 		"XDG_DATA_HOME=" + t.TempDir(),
 		"DCANN_PROOF_WAIT=2m",
 		"DCANN_REGISTRY=",
-	}, "bash", "-c", strings.ReplaceAll(withFreeAddresses(t, commands.String()), " ~/", " "+t.TempDir()+"/"))
+	}, strings.ReplaceAll(withFreeAddresses(t, commands.String()), " ~/", " "+t.TempDir()+"/"))
 
 	for i, output := range strings.SplitN(printed, endOfBlock+"\n", len(blocks)) {
 		checkSample(t, blocks[i][2], output, printed)

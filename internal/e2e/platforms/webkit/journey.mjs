@@ -1,0 +1,82 @@
+// The wallet's main journey in WebKit, against the demo that TestWebKit has started.
+import assert from 'node:assert/strict'
+import { execFileSync } from 'node:child_process'
+import { readdirSync, rmSync } from 'node:fs'
+import { until } from '../../browser/lib/testbed.mjs'
+import { startWebKit } from './browser.mjs'
+
+/** @typedef {import('../../browser/lib/webdriver.mjs').WebDriver} WebDriver */
+
+const { DEMO_SHOP, DEMO_WALLET, DEMO_EXPLORER, DEMO_ORDERS } = process.env
+
+/** @param {WebDriver} browser */
+async function connectAndBuy(browser) {
+  await browser.goto(DEMO_SHOP)
+  await browser.press('Connect your passport')
+  await browser.press('Yes, with a new passport')
+  await browser.press('Use your passkey')
+  await browser.press('Buy Coffee beans')
+  await browser.says('You have spent €14.50')
+}
+
+/** @param {WebDriver} browser */
+async function importOrders(browser) {
+  await browser.goto(DEMO_WALLET)
+  await browser.press('Open my passport')
+  await browser.press('Not now')
+  await browser.press('Import an export')
+  await browser.chooseFile(DEMO_ORDERS)
+  await browser.press('Read the files')
+  await browser.press('Import 72')
+  await browser.says('records are imported')
+}
+
+/** @param {WebDriver} browser */
+async function downloadCopy(browser) {
+  await browser.press('My data')
+  await browser.press('Download everything')
+
+  const content = await until('a whole ZIP file', () => {
+    const copy = readdirSync('.').find((name) => name.endsWith('.zip'))
+    if (!copy) return undefined
+
+    const unpacked = execFileSync('unzip', ['-p', copy], { encoding: 'utf8', stdio: 'pipe' })
+    rmSync(copy)
+    return unpacked
+  })
+  assert.match(content, /Coffee beans/)
+}
+
+/** @param {WebDriver} browser */
+async function revoke(browser) {
+  await browser.press('Who looked')
+  await browser.says('Corner Shop added a file')
+  await browser.press('Permissions')
+  await browser.press('Take')
+  await browser.says('Taken back')
+
+  await browser.goto(DEMO_SHOP)
+  await browser.says('You have taken your permission back')
+}
+
+// WebKitGTK's own cryptography refuses about one Ed25519 key in 200. Only after such a refusal does the journey begin again.
+const maxAttempts = 3
+
+for (let attempt = 1; ; attempt++) {
+  const { browser, reports, stop } = await startWebKit()
+  try {
+    await connectAndBuy(browser)
+    await importOrders(browser)
+    await downloadCopy(browser)
+    await revoke(browser)
+    await browser.goto(DEMO_EXPLORER)
+    await browser.says('Registry-xy')
+    assert.deepEqual(reports.error, [])
+    break
+  } catch (error) {
+    console.log(`attempt ${attempt} has failed:`, reports)
+    if (reports.ed25519.length === 0 || attempt === maxAttempts) throw error
+  } finally {
+    await stop()
+  }
+}
