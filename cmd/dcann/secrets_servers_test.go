@@ -22,6 +22,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/apps/connector/webhooks"
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
 )
@@ -101,8 +102,7 @@ type delivery struct {
 const connectorCallback = "http://localhost:3000/callback"
 
 func startConnector(t *testing.T) *runningConnector {
-	short := rogue.Must(os.MkdirTemp("", "dcann-")) // the path of a socket must be short
-	t.Cleanup(func() { os.RemoveAll(short) })
+	short := testkit.SocketDir(t)
 
 	address := freeAddress(t)
 	c := &runningConnector{deployment: newDeployment(t), api: freeAddress(t), deliveries: make(chan delivery, 10),
