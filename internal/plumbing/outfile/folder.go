@@ -39,11 +39,11 @@ func (f *Folder) Save(name string, content io.Reader, existing Existing) error {
 	}
 
 	if _, err := d.finish(Streamed(unread, existing), unsynced); err != nil {
-		_ = f.Remove(temporary)
+		d.Discard()
 		return err
 	}
 	if err := hostfs.Retry(func() error { return f.takeName(temporary, name, existing) }); err != nil {
-		_ = f.Remove(temporary)
+		d.Discard()
 		return NameError{err}
 	}
 	return nil
