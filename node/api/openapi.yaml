@@ -313,7 +313,7 @@ paths:
         required: true
         description: A compact JWS of type dcann-ask+jwt by a rotation key in force, at most 8 KiB
         content:
-          application/jwt: {schema: {$ref: "#/components/schemas/SignedAsk"}}
+          application/jwt: {schema: {type: string, format: binary, if: {}, then: {$ref: "#/components/schemas/SignedAsk"}}}
       responses:
         "200":
           description: The record
@@ -802,7 +802,7 @@ paths:
         required: true
         description: "An SD-JWT (RFC 9901), `<JWS>~<disclosure>~…~`, at most 32 KiB"
         content:
-          application/sd-jwt: {schema: {$ref: "#/components/schemas/SignedOperation"}}
+          application/sd-jwt: {schema: {type: string, format: binary, if: {}, then: {$ref: "#/components/schemas/SignedOperation"}}}
       responses:
         "200": {$ref: "#/components/responses/KnownBefore"}
         "201": {$ref: "#/components/responses/Accepted"}
@@ -834,7 +834,7 @@ paths:
         required: true
         description: At most 64 MiB, a line at most 33 KiB; the schema is that of a line
         content:
-          application/x-ndjson: {schema: {$ref: "#/components/schemas/SignedOperation"}}
+          application/x-ndjson: {schema: {type: string, format: binary, if: {}, then: {$ref: "#/components/schemas/SignedOperation"}}}
       responses:
         "200":
           description: One line of JSON for each operation; the schema is that of a line
@@ -1015,7 +1015,7 @@ paths:
         required: true
         description: A compact JWS of type dcann-status+jwt by an accreditation key, at most 8 KiB
         content:
-          application/jwt: {schema: {$ref: "#/components/schemas/SignedStatus"}}
+          application/jwt: {schema: {type: string, format: binary, if: {}, then: {$ref: "#/components/schemas/SignedStatus"}}}
       responses:
         "200": {$ref: "#/components/responses/KnownBefore"}
         "201": {$ref: "#/components/responses/Accepted"}
@@ -1048,7 +1048,7 @@ paths:
         required: true
         description: A compact JWS of type dcann-acceptance+jwt by a sign key of the provider, at most 8 KiB
         content:
-          application/jwt: {schema: {$ref: "#/components/schemas/SignedAcceptance"}}
+          application/jwt: {schema: {type: string, format: binary, if: {}, then: {$ref: "#/components/schemas/SignedAcceptance"}}}
           application/json: {schema: {$ref: "#/components/schemas/Attached"}}
       responses:
         "200": {$ref: "#/components/responses/KnownBefore"}
@@ -1869,6 +1869,7 @@ components:
   # Generators make types from these schemas, so an answer is one plain object that lists all its members. Rules about
   # which members go together stand under `if` and `then`, which validators apply and generators skip. `if: {}` always
   # holds. Write `{}` and `{not: {}}` for the schemas `true` and `false`, which generators cannot read.
+  # A signed text in a request has `format: binary`, or NSwag would send it as JSON, in quotes.
   schemas:
     Country:
       type: string
@@ -2180,7 +2181,6 @@ components:
     Days: {type: string, description: 1 to 36500 days, pattern: "^P[1-9][0-9]{0,4}D$"}
     SignedOperation:
       type: string
-      format: binary # or a generated client may send the text as JSON, in quotes
       description: |
         An SD-JWT, `<JWS>~<disclosure>~…~`. Decoded it is an array of the header, the payload and the disclosures.
         The payload has at most 8 KiB. `registry/FORMAT.md` of the source says how it is made, byte by byte
@@ -2304,7 +2304,6 @@ components:
       items: {type: string, pattern: "^[a-z0-9-]{1,32}$"}
     SignedStatus:
       type: string
-      format: binary
       description: A compact JWS. Decoded it is an array of the header and the payload
       maxLength: 8192
       pattern: "^[A-Za-z0-9_-]+\\.[A-Za-z0-9_-]+\\.[A-Za-z0-9_-]{86}$"
@@ -2356,7 +2355,6 @@ components:
         iat: {$ref: "#/components/schemas/UnixTime"}
     SignedAcceptance:
       type: string
-      format: binary
       description: A compact JWS. Decoded it is an array of the header and the payload
       maxLength: 8192
       pattern: "^[A-Za-z0-9_-]+\\.[A-Za-z0-9_-]+\\.[A-Za-z0-9_-]{86}$"
@@ -2422,7 +2420,6 @@ components:
         - country-unverifiable
     SignedAsk:
       type: string
-      format: binary
       description: A compact JWS. Decoded it is an array of the header and the payload
       maxLength: 8192
       pattern: "^[A-Za-z0-9_-]+\\.[A-Za-z0-9_-]+\\.[A-Za-z0-9_-]{86}$"
@@ -2516,7 +2513,7 @@ components:
               closed: {$ref: "#/components/schemas/Time", description: Of a transfer after which the passport has moved}
               arrived: {$ref: "#/components/schemas/Time"}
               arrival: {type: string, description: "The holder's statement, a compact JWS"}
-              operation: {type: string, if: {}, then: {$ref: "#/components/schemas/SignedOperation"}}
+              operation: {$ref: "#/components/schemas/SignedOperation"}
         next: {$ref: "#/components/schemas/Count"}
     OrganisationPage:
       type: object

@@ -134,9 +134,7 @@ func (g *generator) collectKnownValues() {
 // signed returns a random signed text. It may be good, have a payload made from the schema, or contain an
 // error.
 func (g *generator) signed(rng *rand.Rand, s *jsonschema.Schema) string {
-	for s.Ref != nil {
-		s = s.Ref
-	}
+	s = s.Then.Ref
 	header := s.ContentSchema.PrefixItems[0]
 	payload := s.ContentSchema.PrefixItems[1]
 	typ := (*header.Properties["typ"].Const).(string)

@@ -31,27 +31,32 @@ type fixture struct {
 
 func newFixture(t *testing.T) *fixture {
 	t.Helper()
-	page := e2e.ReadFile(t, "docs/resolving.md")
+	s := newProject(t)
+	s.install(t)
+	s.typeCommands(t, e2e.ReadFile(t, "docs/resolving.md"))
+	return s
+}
 
+// newProject returns a project without our client, and starts no server. Others' packages are linked into the directory above
+// it, where npm leaves them alone and Node.js finds them.
+func newProject(t *testing.T) *fixture {
+	t.Helper()
 	s := &fixture{dir: filepath.Join(t.TempDir(), "project")}
 	check(t, os.CopyFS(s.dir, os.DirFS(suite+"/testdata")))
 	check(t, os.CopyFS(s.dir, os.DirFS("docs/recipes")))
 
-	s.install(t)
-	s.typeCommands(t, page)
-	return s
-}
-
-// install gives the project the client's tarball. The other packages are linked into the directory above it, where npm leaves
-// them alone and Node.js finds them.
-func (s *fixture) install(t *testing.T) {
-	t.Helper()
 	libraries, err := filepath.Abs(suite + "/node_modules")
 	check(t, err)
 	if _, err := os.Stat(filepath.Join(libraries, ".package-lock.json")); err != nil {
 		npm(t, suite, "ci", "--ignore-scripts")
 	}
 	check(t, os.Symlink(libraries, filepath.Join(s.dir, "..", "node_modules")))
+	return s
+}
+
+// install gives the project the client's tarball.
+func (s *fixture) install(t *testing.T) {
+	t.Helper()
 
 	// Packing writes into the package's directory, so it gets a copy.
 	source := t.TempDir()
@@ -67,7 +72,7 @@ func (s *fixture) install(t *testing.T) {
 	npm(t, s.dir, append([]string{"install"}, tarballs...)...)
 
 	s.compilers = map[string]string{
-		"TypeScript 5": filepath.Join(libraries, ".bin", "tsc"),
+		"TypeScript 5": filepath.Join(s.dir, "..", "node_modules", ".bin", "tsc"),
 		"TypeScript 7": filepath.Join(client, "node_modules", ".bin", "tsc"),
 	}
 }
@@ -80,7 +85,12 @@ func (s *fixture) typeCommands(t *testing.T, page string) {
 	for _, block := range e2e.ShellBlock.FindAllStringSubmatch(page, -1) {
 		typed.WriteString(block[1])
 	}
-	commands := strings.ReplaceAll(typed.String(), resolverAddress, testkit.Address(t))
+	s.startShell(t, strings.ReplaceAll(typed.String(), resolverAddress, testkit.Address(t)))
+}
+
+// startShell runs lines of commands, and keeps their variables. The servers that they start run until the test ends.
+func (s *fixture) startShell(t *testing.T, commands string) {
+	t.Helper()
 
 	// bash -a exports every variable. The shell saves them to a file, and then waits, which keeps its servers running.
 	saved := filepath.Join(s.dir, "variables.json")

@@ -22,6 +22,20 @@ import (
 // programBlock finds a program whose first line is its name.
 var programBlock = regexp.MustCompile("(?ms)^```(?:js|python|go)\n((?://|#) ([\\w.-]+)\n.*?)^```$")
 
+func testPagesShowRecipes(t *testing.T) {
+	for _, page := range []string{"docs/resolving.md", "docs/endpoints.md"} {
+		programs := programBlock.FindAllStringSubmatch(e2e.ReadFile(t, page), -1)
+		if len(programs) == 0 {
+			t.Errorf("%s shows no program", page)
+		}
+		for _, shown := range programs {
+			if shown[1] != e2e.ReadFile(t, "docs/recipes/"+shown[2]) {
+				t.Errorf("%s shows another program than docs/recipes/%s", page, shown[2])
+			}
+		}
+	}
+}
+
 // token is a case of testdata/tokens.mjs.
 type token struct {
 	Name     string
@@ -58,11 +72,6 @@ func (r recipe) cmd(text, passport string) *exec.Cmd {
 
 // testGrants runs each program of docs/recipes on each token, and with clock skew and a changed key.
 func (s *fixture) testGrants(t *testing.T) {
-	shown := programBlock.FindStringSubmatch(e2e.ReadFile(t, "docs/resolving.md"))
-	if shown[1] != e2e.ReadFile(t, "docs/recipes/"+shown[2]) {
-		t.Errorf("docs/resolving.md shows another program than docs/recipes/%s", shown[2])
-	}
-
 	var tokens []token
 	check(t, json.Unmarshal([]byte(s.shell(t, `node tokens.mjs "$DCANN_REGISTRY" "$shop" "$vault"`)), &tokens))
 

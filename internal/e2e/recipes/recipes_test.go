@@ -22,6 +22,7 @@ func TestRecipes(t *testing.T) {
 	t.Parallel()
 	s := newFixture(t)
 	tests := map[string]func(*testing.T){
+		"pages":            testPagesShowRecipes,
 		"grants":           s.testGrants,
 		"earlier recipes":  s.testEarlierRecipes,
 		"did-resolver":     s.testDIDResolver,

@@ -34,6 +34,7 @@ var envVariables = [][2]string{
 	{"export CONNECTOR_SECRET", "$secret"}, {"export CONNECTOR_WEBHOOK_SECRET", "$webhook_secret"},
 	{"export RESOLVER", "$resolver"}, {"shop_key", "$dir/shop-sign.pem"}, {"grant", "$grant"}, {"expired_grant", "$expired_grant"},
 	{"customer", "$customer"}, {"customer_wallet", "$dir/customer"}, {"customer_sheet", "$dir/customer-sheet.txt"},
+	{"shop_p256_key", "$dir/shop-p256.pem"},
 }
 
 // writeEnv writes the reader's settings.

@@ -252,7 +252,13 @@ func serveOn(listener net.Listener, h http.Handler) (stop func()) {
 }
 
 func (s *servers) openShop(ctx context.Context, domain string) (_ *shop.Shop, closeShop func(), _ error) {
+	// The second sign key is for the reader's own code, since many JWT libraries cannot sign with Ed25519.
+	if err := s.sh.runAll(ctx, "key new --alg ES256 --out $dir/shop-p256.pem"); err != nil {
+		return nil, nil, err
+	}
+
 	flags := fmt.Sprintf("--role recipient --domain %s --use %s:%s", domain, shop.Purpose, shop.Class)
+	flags += " --sign-key $dir/shop-p256.pem"
 	flags += " --use " + shop.NumberPurpose + ":" + shop.NumberClass
 	if err := s.register(ctx, "shop", shop.Name, home, flags); err != nil {
 		return nil, nil, err

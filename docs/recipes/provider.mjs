@@ -1,0 +1,98 @@
+// provider.mjs
+import { createHash, createPrivateKey, createPublicKey } from 'node:crypto'
+import { readFileSync } from 'node:fs'
+import { SignJWT } from 'jose'
+
+const [command, keyFile, ...args] = process.argv.slice(2)
+const now = () => Math.floor(Date.now() / 1000)
+const endpointsAt = (url) => [{ protocol: 'urn:ietf:rfc:9110', url }]
+const signKey = (id, file) => ({ id, key: multikey(file), use: ['sign'] })
+
+// A public P-256 key: "z", and base58 of the bytes 80 24 and the compressed point.
+function multikey(file) {
+  const digits = '123456789ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz'
+  const { x, y } = createPublicKey(readFileSync(file)).export({ format: 'jwk' })
+  const parity = Buffer.from(y, 'base64url')[31] % 2
+  const bytes = Buffer.from([0x80, 0x24, 2 + parity, ...Buffer.from(x, 'base64url')])
+
+  let text = ''
+  for (let n = BigInt(`0x${bytes.toString('hex')}`); n > 0n; n /= 58n) text = digits[n % 58n] + text
+  return `z${text}`
+}
+
+async function call(path, init) {
+  const answer = await fetch(process.env.DCANN_REGISTRY + path, init)
+  if (!answer.ok) throw new Error(`${answer.status}: ${await answer.text()}`)
+  return answer
+}
+
+function sign(typ, kid, claims) {
+  const key = createPrivateKey(readFileSync(keyFile))
+  return new SignJWT({ v: 1, ...claims }).setProtectedHeader({ alg: 'ES256', kid, typ }).sign(key)
+}
+
+async function post(path, type, body) {
+  const answer = await call(path, { method: 'POST', headers: { 'content-type': type }, body })
+  return answer.json()
+}
+
+async function submit(operation) {
+  const jwt = await sign('dcann-op+sd-jwt', multikey(keyFile), operation)
+  return post('/v1/operations', 'application/sd-jwt', `${jwt}~`)
+}
+
+async function register(url, publicKeyFile) {
+  const answer = await call('/.well-known/dcann-registry')
+  const { country } = await answer.json()
+  const record = {
+    kind: 'organisation',
+    name: 'Vault One',
+    jurisdiction: 'fr',
+    roles: ['provider'],
+    endpoints: endpointsAt(url),
+    rotation: [multikey(keyFile)],
+    keys: [signKey('sign-1', publicKeyFile)],
+  }
+  const { id } = await submit({ act: 'create', country, seq: 0, iat: now(), record })
+  console.log(id)
+}
+
+async function accept(kid, passport, disclosure, path) {
+  const [provider] = kid.split('#')
+  const [, strand] = JSON.parse(Buffer.from(disclosure, 'base64url'))
+  if (strand.provider !== provider || strand.path !== path) throw new Error('the strand names another folder')
+
+  const digest = createHash('sha256').update(disclosure).digest('base64url')
+  const claims = { iss: provider, sub: passport, strand: digest, accepted: true, iat: now() }
+  await post('/v1/acceptances', 'application/jwt', await sign('dcann-acceptance+jwt', kid, claims))
+}
+
+// Signs the record as edit leaves it. The time is the registry's, which refuses a retirement in its future.
+async function update(id, edit) {
+  const answer = await call(`/v1/records/${id}?consistency=linearizable`)
+  const iat = Date.parse(answer.headers.get('date')) / 1000
+  const { head, seq, record } = await answer.json()
+  edit(record, iat)
+  await submit({ act: 'update', id, prev: head, seq: seq + 1, iat, record })
+}
+
+function move(id, url) {
+  return update(id, (record) => {
+    record.endpoints = endpointsAt(url)
+  })
+}
+
+function addKey(id, keyId, publicKeyFile) {
+  return update(id, (record) => record.keys.push(signKey(keyId, publicKeyFile)))
+}
+
+function retireKey(id, keyId) {
+  return update(id, (record, iat) => {
+    const key = record.keys.find((listed) => listed.id === keyId)
+    if (!key) throw new Error(`the record has no key ${keyId}`)
+    key.retired = iat
+  })
+}
+
+const commands = { register, accept, move, 'add-key': addKey, 'retire-key': retireKey }
+await commands[command](...args)

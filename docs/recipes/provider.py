@@ -1,0 +1,114 @@
+# provider.py
+import hashlib
+import json
+import os
+import sys
+import time
+from email.utils import parsedate_to_datetime
+from pathlib import Path
+
+import jwt
+import requests
+from cryptography.hazmat.primitives import serialization
+from jwt.utils import base64url_decode, base64url_encode
+
+command, key_file, *args = sys.argv[1:]
+private_key = serialization.load_pem_private_key(Path(key_file).read_bytes(), password=None)
+
+
+def multikey(public_key):
+    """A public P-256 key: "z", and base58 of the bytes 80 24 and the compressed point."""
+    digits = "123456789ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz"
+    point = public_key.public_bytes(serialization.Encoding.X962, serialization.PublicFormat.CompressedPoint)
+    number = int.from_bytes(b"\x80\x24" + point, "big")
+
+    text = ""
+    while number:
+        number, digit = divmod(number, 58)
+        text = digits[digit] + text
+    return "z" + text
+
+
+def endpoints_at(url):
+    return [{"protocol": "urn:ietf:rfc:9110", "url": url}]
+
+
+def sign_key(key_id, file):
+    public_key = serialization.load_pem_public_key(Path(file).read_bytes())
+    return {"id": key_id, "key": multikey(public_key), "use": ["sign"]}
+
+
+def call(method, path, **options):
+    answer = requests.request(method, os.environ["DCANN_REGISTRY"] + path, timeout=60, **options)
+    if not answer.ok:
+        sys.exit(f"{answer.status_code}: {answer.text}")
+    return answer
+
+
+def sign(typ, kid, claims):
+    return jwt.encode({"v": 1, **claims}, private_key, algorithm="ES256", headers={"kid": kid, "typ": typ})
+
+
+def post(path, media_type, body):
+    return call("POST", path, headers={"Content-Type": media_type}, data=body).json()
+
+
+def submit(**operation):
+    token = sign("dcann-op+sd-jwt", multikey(private_key.public_key()), operation)
+    return post("/v1/operations", "application/sd-jwt", token + "~")
+
+
+def register(url, public_key_file):
+    country = call("GET", "/.well-known/dcann-registry").json()["country"]
+    record = {
+        "kind": "organisation",
+        "name": "Vault One",
+        "jurisdiction": "fr",
+        "roles": ["provider"],
+        "endpoints": endpoints_at(url),
+        "rotation": [multikey(private_key.public_key())],
+        "keys": [sign_key("sign-1", public_key_file)],
+    }
+    print(submit(act="create", country=country, seq=0, iat=int(time.time()), record=record)["id"])
+
+
+def accept(kid, passport, disclosure, path):
+    provider = kid.split("#")[0]
+    _, strand = json.loads(base64url_decode(disclosure))
+    if strand["provider"] != provider or strand["path"] != path:
+        sys.exit("the strand names another folder")
+
+    digest = base64url_encode(hashlib.sha256(disclosure.encode()).digest()).decode()
+    claims = {"iss": provider, "sub": passport, "strand": digest, "accepted": True, "iat": int(time.time())}
+    post("/v1/acceptances", "application/jwt", sign("dcann-acceptance+jwt", kid, claims))
+
+
+def update(provider, edit):
+    """Signs the record as edit leaves it. The time is the registry's, which refuses a retirement in its future."""
+    answer = call("GET", f"/v1/records/{provider}?consistency=linearizable")
+    iat = int(parsedate_to_datetime(answer.headers["Date"]).timestamp())
+    last = answer.json()
+    edit(last["record"], iat)
+    submit(act="update", id=provider, prev=last["head"], seq=last["seq"] + 1, iat=iat, record=last["record"])
+
+
+def move(provider, url):
+    update(provider, lambda record, _: record.update(endpoints=endpoints_at(url)))
+
+
+def add_key(provider, key_id, public_key_file):
+    update(provider, lambda record, _: record["keys"].append(sign_key(key_id, public_key_file)))
+
+
+def retire_key(provider, key_id):
+    def retire(record, iat):
+        keys = {key["id"]: key for key in record["keys"]}
+        if key_id not in keys:
+            sys.exit(f"the record has no key {key_id}")
+        keys[key_id]["retired"] = iat
+
+    update(provider, retire)
+
+
+commands = {"register": register, "accept": accept, "move": move, "add-key": add_key, "retire-key": retire_key}
+commands[command](*args)
