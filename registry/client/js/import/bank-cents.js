@@ -16,9 +16,21 @@ const inThousandths = /^(BHD|IQD|JOD|KWD|LYD|OMR|TND)$/
 /** Currencies whose minor unit is worth so little that whole amounts are usual. */
 const usuallyWhole = /^(ALL|AMD|COP|HUF|IDR|IQD|IRR|KHR|KZT|LAK|LBP|MMK|MNT|PKR|TWD|TZS|UZS)$/
 
+/** A heading such as "Dollars and cents" or "Euro/Cent" is that of ordinary amounts. */
+const namesBothUnits = /\b(and|und|et|och|og|dollars|euros|pounds|francs|franken|kron[eo]r)\b|руб|[&/]/i
+
+/** @param {Entry} entry */
+const hasDecimals = ({ written }) => /[.,]\d\d?(\D|$)/.test(written)
+
 /**
- * Marks the entries of a table as cents if its heading says so, or the holder. Otherwise it warns of a table without
- * any decimals. A balance proves nothing here, since it has the same unit.
+ * A spreadsheet may write 1250 as 1250.00.
+ * @param {Entry} entry
+ */
+const isWhole = (entry) => !hasDecimals(entry) || /[.,]00?(\D|$)/.test(entry.written)
+
+/**
+ * Marks the entries of a table as cents if their heading says so, or the holder. A balance proves nothing here, since
+ * it has the same unit.
  * @param {Entry[]} entries
  * @param {Table} table
  * @param {{columns: Columns, currency?: string}} reading the currency is that of the entries that name none
@@ -26,26 +38,53 @@ const usuallyWhole = /^(ALL|AMD|COP|HUF|IDR|IQD|IRR|KHR|KZT|LAK|LBP|MMK|MNT|PKR|
  */
 export function markCents(entries, { header, bank }, { columns, currency = '' }, tally) {
   const readable = entries.filter(({ amount }) => amount)
-  if (bank || readable.length === 0 || readable.some(({ written }) => /[.,]\d\d?(\D|$)/.test(written))) return
+  if (bank || readable.length === 0) return
 
-  const column = columns.amount ?? columns.debit ?? columns.credit ?? 0
-  const id = `unit:${column + 1}`
-  let inCents = columnNames.cents.test(plainName(header[column]))
+  const amountColumn = columns.amount ?? columns.debit ?? columns.credit ?? 0
+  const payments = readable.filter(({ column }) => column === undefined)
+  const tableInCents =
+    isNamedCents(header[amountColumn], payments) || askCents(`unit:${amountColumn + 1}`, readable, currency, tally)
+  for (const entry of payments) entry.inCents = tableInCents
+
+  // Fees and converted amounts have columns of their own, which may have another unit.
+  for (const column of new Set(readable.flatMap((entry) => entry.column ?? []))) {
+    const group = readable.filter((entry) => entry.column === column)
+    const inCents = isNamedCents(header[column], group) || (tableInCents && !group.some(hasDecimals))
+    for (const entry of group) entry.inCents = inCents
+  }
+}
+
+/**
+ * Whether a heading names cents, and the amounts below it agree.
+ * @param {string} heading
+ * @param {Entry[]} entries
+ */
+function isNamedCents(heading, entries) {
+  return columnNames.cents.test(plainName(heading)) && !namesBothUnits.test(heading) && most(entries, isWhole)
+}
+
+/**
+ * Warns of a table without any decimals, and returns whether the holder calls its amounts cents.
+ * @param {string} id of the doubt
+ * @param {Entry[]} entries
+ * @param {string} currency of the entries that name none
+ * @param {Tally} tally
+ */
+function askCents(id, entries, currency, tally) {
+  if (entries.some(hasDecimals)) return false
 
   /** @param {Entry} entry */
   const mayBeCents = (entry) => {
     const code = readCurrency(entry.currency || currency) ?? ''
-    return /^[-+]?\d{3,}-?$/.test(entry.written) && !withoutMinorUnit.test(code) && !usuallyWhole.test(code)
+    const isBareNumber = /^[-+−–(]?\d{3,}[-)]? ?(CR|DR)?$/i.test(entry.written)
+    return isBareNumber && !withoutMinorUnit.test(code) && !usuallyWhole.test(code)
   }
+  if (!most(entries, mayBeCents) && !tally.allAnswers.settled?.[id]) return false
 
-  if (!inCents && (most(readable, mayBeCents) || tally.allAnswers.settled?.[id])) {
-    // A doubt hides long numbers, which may be those of accounts.
-    const { row, written: text } = readable.find(({ written }) => written.length < 6) ?? readable[0]
-    const answer = tally.addDoubt({ id, kind: 'unit', row, text, choices: ['whole', 'cents'], optional: true }, 'whole')
-    inCents = answer === 'cents'
-  }
-
-  for (const entry of readable) entry.inCents = inCents
+  // A doubt hides long numbers, which may be those of accounts.
+  const { row, written: text } = entries.find(({ written }) => written.length < 6) ?? entries[0]
+  const answer = tally.addDoubt({ id, kind: 'unit', row, text, choices: ['whole', 'cents'], optional: true }, 'whole')
+  return answer === 'cents'
 }
 
 /**
@@ -54,11 +93,12 @@ export function markCents(entries, { header, bank }, { columns, currency = '' },
  * @param {string} currency
  */
 export function fromCents(value, currency) {
-  if (withoutMinorUnit.test(currency) || value.includes('.')) return value
+  if (withoutMinorUnit.test(currency)) return value
 
   const decimals = inThousandths.test(currency) ? 3 : 2
-  const digits = value.padStart(decimals + 1, '0')
+  const [cents, partOfCent = ''] = value.split('.')
+  const digits = cents.padStart(decimals + 1, '0')
   const whole = digits.slice(0, -decimals)
-  const fraction = digits.slice(-decimals).replace(/0+$/, '')
+  const fraction = (digits.slice(-decimals) + partOfCent).replace(/0+$/, '')
   return fraction ? `${whole}.${fraction}` : whole
 }

@@ -65,8 +65,23 @@ export function findConversion({ header, bank }, { rows, isAmountDecided }, read
       choices: ['converted', 'original'],
       optional: true,
     }
-    return { column, currency, isLikely: isSuggested && !isAmountDecided && !reading.matchesTotals, doubt }
+    const losesSign = foreignRows.some((row) => hasOnlySign(row, columns, column))
+    const isLikely = isSuggested && !losesSign && !isAmountDecided && !reading.matchesTotals
+    return { column, currency, isLikely, doubt }
   }
+}
+
+/**
+ * Whether only this column says that money leaves. Taking its digits alone would turn a purchase into income.
+ * @param {Row} row
+ * @param {Columns} columns
+ * @param {number} column
+ */
+function hasOnlySign(row, columns, column) {
+  if (columns.amount === undefined || columns.direction !== undefined) return false
+
+  const { amount } = amountOf(row, columns, {})
+  return !amount?.sign && !amount?.direction && splitAmount(cellOf(row, column))?.sign === '-'
 }
 
 /**
@@ -148,5 +163,6 @@ export function convertEntry(entry, row, { column, currency }) {
   const shopCurrency = readCurrency(entry.currency ?? '') ?? amount?.currency ?? currency
   if (!amount || !second || !isNonZero(written) || shopCurrency === currency) return entry
 
-  return { ...entry, written, amount: { ...amount, digits: second.digits, currency }, currency, confirmed: false }
+  const converted = { ...amount, digits: second.digits, currency }
+  return { ...entry, written, column, amount: converted, currency, confirmed: false }
 }

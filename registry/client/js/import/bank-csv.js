@@ -428,6 +428,7 @@ function feeOf(payment, written, { header, key = header }, { fee = 0 }) {
   return {
     ...payment,
     written,
+    column: fee,
     amount: splitAmount(written),
     currency: payment.currency || payment.amount?.currency,
     payee: '',

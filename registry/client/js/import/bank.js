@@ -21,6 +21,7 @@ import { withoutNumbers } from './words.js'
  * @property {string} [valueDate]
  * @property {string} written the amount as the file writes it
  * @property {Amount} [amount] if it can be read
+ * @property {number} [column] that has the amount, if this is a fee or a converted amount
  * @property {boolean} [inCents] the amount counts the currency's minor unit
  * @property {string} [currency]
  * @property {string} [shopCurrency] of a purchase whose amount is in the account's

@@ -104,6 +104,38 @@ test('amounts without decimals get a warning, unless that is usual in their curr
   assert.equal((await readWithChoice(lines, 'cents')).amounts, '-5.10 -18.00 0.07')
 })
 
+/** A table with one payment for each of these ends of a row. */
+const tableOf = (headings, ...ends) => [
+  `Date,Text,${headings}`,
+  ...ends.map((end, i) => `2026-03-0${i + 2},Shop ${i},${end}`),
+]
+
+test('a heading that names both units does not divide round amounts', async () => {
+  for (const heading of ['Amount (dollars and cents)', 'Amount in pounds & pence', 'Betrag Euro/Cent']) {
+    await assertImport(tableOf(heading, '-70', '-20'), '-70.00 -20.00', '')
+  }
+})
+
+test('named cents stay cents beside some decimals', async () => {
+  await assertImport(tableOf('Amount (cents)', '-510.0', '-1800.00'), '-5.10 -18.00', '')
+  await assertImport(tableOf('Amount (cents)', '-510', '-1800', '-70', '-2.5'), '-5.10 -18.00 -0.70 -0.025', '')
+
+  const withFees = tableOf('Amount (cents),Fee', '-510,-0.30', '-1800,-1.00')
+  assert.equal((await readWithChoice(withFees, 'fee')).amounts, '-5.10 -18.00 -0.30 -1.00')
+})
+
+test('amounts without decimals get their warning however the sign is written', async () => {
+  for (const amount of ['(510)', '−510', '510-', '510 DR']) {
+    await assertImport(tableOf('Amount', amount), '-510.00', 'unit=whole')
+  }
+})
+
+test("she is asked if only the account's amount has the sign", async () => {
+  const lines = tableOf('Amount,Currency,Amount in EUR', '5.10,EUR,-5.10', '20.00,USD,-18.00', '9.00,USD,8.00')
+  assert.equal((await read(lines)).warnings, 'column=ignore')
+  assert.equal((await readWithChoice(lines, 'amount')).amounts, '-5.10 -18.00 8.00')
+})
+
 const abroad = ['Date,Text,Amount,Local amount', '2026-03-02,Tea,-5.10 EUR,5.10', '2026-03-03,Inn,-20.00 USD,18.00']
 
 test("a purchase abroad takes the account's amount from a second column", async () => {
