@@ -175,7 +175,7 @@ type Config struct {
 
 	// CreationsByNetwork raises or lowers the limit on new records for some networks, as a list of NETWORK=NUMBER.
 	// All addresses of a network share that number per hour, in place of CreationsPerHour. The longest matching prefix counts.
-	// A negative number means no limit, and 0 is refused. Default: none.
+	// For no limit, write never, or a negative number. 0 is refused. Default: none.
 	CreationsByNetwork []api.NetworkLimit
 
 	// Withhold takes organisations out of searches and the explorer, as a list of DID=REFERENCE. The reference names

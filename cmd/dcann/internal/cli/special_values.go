@@ -46,7 +46,8 @@ func annotate(f *pflag.Flag, key string, values ...string) {
 	f.Annotations[key] = values
 }
 
-func isNever(typed string) bool {
+// IsNever reports whether a value is one of the words that switch a setting off.
+func IsNever(typed string) bool {
 	return slices.Contains([]string{"never", "off", "none"}, strings.ToLower(input.Trim(typed)))
 }
 

@@ -28,7 +28,7 @@ func Set(f *pflag.Flag, typed string) error {
 
 func set(f *pflag.Flag, value pflag.Value, typed string) error {
 	delete(f.Annotations, warningAnnotation)
-	if off := f.Annotations[neverAnnotation]; off != nil && isNever(typed) {
+	if off := f.Annotations[neverAnnotation]; off != nil && IsNever(typed) {
 		return value.Set(off[0])
 	}
 

@@ -36,6 +36,10 @@ func parseNetworkLimits(values []string) (limits []api.NetworkLimit, _ error) {
 	hasNumber := func(piece string) bool { return strings.Contains(piece, "=") }
 	for _, entry := range splitEntries(values, hasNumber) {
 		key, value, _ := strings.Cut(entry, "=")
+		if cli.IsNever(value) {
+			value = "-1"
+		}
+
 		network, networkErr := process.ParseNetwork(key)
 		perHour, numberErr := strconv.Atoi(input.Whole(value))
 		if networkErr != nil || numberErr != nil {

@@ -20,6 +20,7 @@ func TestNetworkLimitsAndWithholdAsTyped(t *testing.T) {
 		{networks, " 192.0.2.9/24 = 50,000, 2001:DB8::1=-1,", "[192.0.2.0/24=50000 2001:db8::1/128=-1]"},
 		{networks, "192.0.2.0/24", "such as 192.0.2.0/24=50000"},
 		{networks, "192.0.2.0/24=5,198.51.100.0/24", "such as 192.0.2.0/24=50000"},
+		{networks, "192.0.2.0/24= Never", "[192.0.2.0/24=-1]"},
 		{networks, "192.0.2.0/24=0", "at least 1"},
 		{networks, "192.0.2.0/24=1,192.0.2.1/24=2", "twice"},
 		{networks, "::ffff:192.0.2.0/120=1", "expected a network"},
