@@ -8,9 +8,13 @@ import (
 	"github.com/dcann/dcann/internal/plumbing/hostfs"
 )
 
-// largeFile is the size in bytes above which a file's size on disk counts against a limit. A smaller file is read
-// first, because its text may be shorter in UTF-8.
-const largeFile = 16 << 20
+const (
+	// largeFile is the size in bytes above which a file can be refused unread. Reading a smaller one may find a better reason.
+	largeFile = 16 << 20
+
+	// maxSavedPerByte is how many bytes of a file can give one byte of text: CR LF in UTF-16 gives LF.
+	maxSavedPerByte = 4
+)
 
 // ReadFile is ReadAll for a file. The error is fs.ErrNotExist if there is none.
 func ReadFile(path string, limit int) ([]byte, error) {
@@ -20,7 +24,7 @@ func ReadFile(path string, limit int) ([]byte, error) {
 	}
 	defer f.Close()
 
-	if info, err := f.Stat(); err == nil && info.Size() > int64(max(limit, largeFile)) {
+	if info, err := f.Stat(); err == nil && info.Size() > max(maxSavedPerByte*int64(limit), largeFile) {
 		return nil, tooLong(path, limit)
 	}
 	return NewReader(f).ReadAll(path, limit)

@@ -15,6 +15,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/signing"
 	"github.com/dcann/dcann/internal/holder"
+	"github.com/dcann/dcann/internal/holder/inventory"
 	"github.com/dcann/dcann/internal/holder/passports"
 	"github.com/dcann/dcann/internal/plumbing/skew"
 	"github.com/dcann/dcann/registry"
@@ -32,8 +33,7 @@ func NewSubmitCommand(s *cli.Session) *cobra.Command {
 It is safe to send the same file again: a registry takes an operation only once.
 
 Of a file of decisions, it sends each approval whose organisation has not changed since it was
-read. It prints the outcome of each, and the exit code is 1 if one is refused. A file may have
-up to 64 MiB.`,
+read. It prints the outcome of each, and the exit code is 1 if one is refused.`,
 		Example: `  dcann submit signed.txt`,
 		Args:    cli.Exactly("FILE"),
 		RunE:    func(c *cobra.Command, args []string) error { return runSubmit(c.Context(), s, args[0]) },
@@ -59,16 +59,16 @@ func parseSigned(file string, text []byte) (*registry.Operation, error) {
 	return op, nil
 }
 
-// maxSubmitted is the longest file that submit takes, in bytes. Only a file with many thousands of decisions comes near it.
-const maxSubmitted = 64 << 20
-
 func runSubmit(ctx context.Context, s *cli.Session, file string) error {
 	var text []byte
 	var err error
 	if file != "-" {
-		text, err = cli.ReadText(file, maxSubmitted)
+		if err := checkSubmittedSize(file); err != nil {
+			return cli.Usage(err)
+		}
+		text, err = cli.ReadText(file, inventory.MaxUnsigned)
 	} else {
-		text, err = s.ReadStdin(ctx, "the operation", maxSubmitted)
+		text, err = s.ReadStdin(ctx, "the operation", inventory.MaxUnsigned)
 	}
 	if err != nil {
 		return err
