@@ -26,15 +26,16 @@ var (
 // replaceable returns Replace for each name that dir lists. For any other name, the map gives Refuse.
 func replaceable(dir fs.FS, names ...string) map[string]outfile.Existing {
 	existing := map[string]outfile.Existing{}
+	spellings := map[string]int{} // by the decomposed name
 	for _, name := range names {
 		existing[name] = outfile.Refuse
+		spellings[norm.NFD.String(name)]++
 	}
 
 	listed := listing{dir: dir, read: map[string]bool{}, paths: map[string]bool{}}
 	for _, name := range names {
 		decomposed := norm.NFD.String(name) // some disks of macOS store every name in this form
-		_, claimed := existing[decomposed]
-		if listed.has(name) || (!claimed && listed.has(decomposed)) {
+		if listed.has(name) || (spellings[decomposed] == 1 && listed.has(decomposed)) {
 			existing[name] = outfile.Replace
 		}
 	}

@@ -17,7 +17,7 @@ type caseless struct{ files fs.FS }
 func (c caseless) Open(name string) (fs.File, error) { return c.files.Open(strings.ToLower(name)) }
 
 func TestDownloadReplacesOnlyFileOfSameSpelling(t *testing.T) {
-	disk := caseless{fstest.MapFS{"scans/a.pdf": {}, "cafe\u0301": {}, "the\u0301": {}}}
+	disk := caseless{fstest.MapFS{"scans/a.pdf": {}, "cafe\u0301": {}, "the\u0301": {}, "e\u0301te\u0301": {}}}
 	want := map[string]outfile.Existing{
 		"scans/a.pdf": outfile.Replace,
 		"scans/A.pdf": outfile.Refuse,
@@ -26,6 +26,9 @@ func TestDownloadReplacesOnlyFileOfSameSpelling(t *testing.T) {
 		"caf\u00e9":   outfile.Replace, // the disk has decomposed the name
 		"th\u00e9":    outfile.Refuse,  // the vault has both forms
 		"the\u0301":   outfile.Replace,
+
+		"\u00e9t\u00e9":  outfile.Refuse, // the file may be that of either form
+		"\u00e9te\u0301": outfile.Refuse,
 	}
 
 	got := replaceable(disk, slices.Collect(maps.Keys(want))...)
