@@ -5,7 +5,7 @@ import { SignJWT } from 'jose'
 
 const [command, keyFile, ...args] = process.argv.slice(2)
 const now = () => Math.floor(Date.now() / 1000)
-const endpointsAt = (url) => [{ protocol: 'urn:ietf:rfc:9110', url }]
+const endpointAt = (url) => ({ protocol: 'urn:ietf:rfc:9110', url })
 const signKey = (id, file) => ({ id, key: multikey(file), use: ['sign'] })
 
 // A public P-256 key: "z", and base58 of the bytes 80 24 and the compressed point.
@@ -49,7 +49,7 @@ async function register(url, publicKeyFile) {
     name: 'Vault One',
     jurisdiction: 'fr',
     roles: ['provider'],
-    endpoints: endpointsAt(url),
+    endpoints: [endpointAt(url)],
     rotation: [multikey(keyFile)],
     keys: [signKey('sign-1', publicKeyFile)],
   }
@@ -76,9 +76,9 @@ async function update(id, edit) {
   await submit({ act: 'update', id, prev: head, seq: seq + 1, iat, record })
 }
 
-function move(id, url) {
+function move(id, ...urls) {
   return update(id, (record) => {
-    record.endpoints = endpointsAt(url)
+    record.endpoints = urls.map(endpointAt)
   })
 }
 

@@ -29,8 +29,8 @@ def multikey(public_key):
     return "z" + text
 
 
-def endpoints_at(url):
-    return [{"protocol": "urn:ietf:rfc:9110", "url": url}]
+def endpoints_at(*urls):
+    return [{"protocol": "urn:ietf:rfc:9110", "url": url} for url in urls]
 
 
 def sign_key(key_id, file):
@@ -92,8 +92,8 @@ def update(provider, edit):
     submit(act="update", id=provider, prev=last["head"], seq=last["seq"] + 1, iat=iat, record=last["record"])
 
 
-def move(provider, url):
-    update(provider, lambda record, _: record.update(endpoints=endpoints_at(url)))
+def move(provider, *urls):
+    update(provider, lambda record, _: record.update(endpoints=endpoints_at(*urls)))
 
 
 def add_key(provider, key_id, public_key_file):

@@ -53,10 +53,15 @@ func (s *fixture) doProvidersJob(t *testing.T) {
 	}
 
 	s.acceptAll(t, "sign-1", passport, strands[:8])
-	s.shell(t, `$program move rotation.pem "$vault" https://new.vault.example/
+	s.shell(t, `$program move rotation.pem "$vault" https://new.vault.example/ https://vault.example/
 		$program add-key rotation.pem "$vault" sign-2 sign-2.pub
 		$program retire-key rotation.pem "$vault" sign-1`)
 	s.acceptAll(t, "sign-2", passport, strands[8:])
+
+	record := s.shell(t, `curl -sf "$DCANN_REGISTRY/v1/records/$vault"`)
+	if !strings.Contains(record, `"https://vault.example/"`) {
+		t.Errorf("the record no longer lists the old URL, so a gate would refuse it: %s", record)
+	}
 
 	keys := s.shell(t, `curl -sf "$DCANN_REGISTRY/v1/records/$vault/jwks"`)
 	if strings.Contains(keys, "#sign-1") || !strings.Contains(keys, "#sign-2") {
