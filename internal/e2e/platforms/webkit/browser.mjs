@@ -38,6 +38,7 @@ export async function startWebKit() {
     reports[searchParams.get('kind')].push(searchParams.get('what'))
     outgoing.end()
   })
+  proxy.keepAliveTimeout = 0 // closing an idle connection could race with the browser's next upload
   await once(proxy.listen(0, '127.0.0.1'), 'listening')
 
   const [port] = await freePorts(1)
