@@ -79,7 +79,7 @@ type Config struct {
 
 	// RemoveDeadAfter is how long a member may be silent before it is removed from the registry. It is
 	// removed only if at least three voters remain. Default 10 min, at least 30 s.
-	// To keep silent members, write never, or a negative value. 0 means the default.
+	// To keep silent members, write never, or -1s. 0 means the default.
 	RemoveDeadAfter time.Duration
 
 	// ElectionTimeout is how long a node waits for its leader before it stands for election. If the nodes are

@@ -116,9 +116,8 @@ func (c *answerCache) recent(s countryStore, id registry.ID, home Registry, ttl 
 
 	// In a followed country, the log can end the answer early, or extend it.
 	news := c.fetcher.newsOf(a, s.stamp)
-	joinable := false
 	if news.state != nil && !news.state.doubt && news.state.home.basis() == home.basis() {
-		joinable = c.extend(a, news)
+		c.extend(a, news)
 	}
 	good := a.goodFor(ttl, c.options.MaxAge)
 	if !good.has(c.options.Now()) {
@@ -126,7 +125,7 @@ func (c *answerCache) recent(s countryStore, id registry.ID, home Registry, ttl 
 	}
 
 	recordChanged, providerChanged := s.changesOf(a, news)
-	if recordChanged || providerChanged && !joinable {
+	if recordChanged || providerChanged && a.Extensible == nil {
 		return nil
 	}
 	a.rejoin = providerChanged
@@ -177,7 +176,7 @@ func (c *answerCache) staleFallback(s countryStore, id registry.ID, home Registr
 		return nil
 	}
 	news := c.fetcher.newsOf(a, nil)
-	joinable := c.extend(a, news) // so that its age counts from the last poll
+	c.extend(a, news) // so that its age counts from the last poll
 	if !c.usableAsFallback(a, log, home) {
 		return nil
 	}
@@ -191,7 +190,7 @@ func (c *answerCache) staleFallback(s countryStore, id registry.ID, home Registr
 		return nil
 	}
 
-	a.rejoin = providerChanged && joinable
+	a.rejoin = providerChanged && a.Extensible != nil && log.Origin == a.Proof.Origin
 	for i := range a.Strands {
 		if providerChanged && a.Strands[i].Provider.Country() == s.country {
 			withhold(&a.Strands[i], registry.CountryUnreachable)

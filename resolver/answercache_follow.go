@@ -72,17 +72,17 @@ func (f *fetcher) newsOf(a *answer, stamp *Stamp) news {
 
 func (n news) changed() bool { return n.own == follow.Changed || n.providers == follow.Changed }
 
-// extend moves a cached answer forward to the follower's last poll, if the log allows that. It reports whether a changed provider
-// may be joined to the answer. The caller checks whether the trust of that poll still holds.
-func (c *answerCache) extend(a *answer, n news) (joinable bool) {
+// extend moves a cached answer forward to the follower's last poll, if the log allows that. The caller checks whether the
+// trust of that poll still holds.
+func (c *answerCache) extend(a *answer, n news) {
 	if n.state == nil || a.Extensible == nil || n.state.polled.Sub(a.fetched) >= a.followedLife() {
-		return false
+		return
 	}
 	home := n.state.home
 	sameSigners := bytes.Equal(a.fingerprint, fingerprintOf(a.ID, home.Signers))
 	sameZone := a.Extensible.Zone == home.basis().zone.Targets.Version
 	if !sameSigners || !sameZone {
-		return false
+		return
 	}
 
 	if n.own == follow.Unread {
@@ -90,7 +90,7 @@ func (c *answerCache) extend(a *answer, n news) (joinable bool) {
 	}
 	providersKnown := n.providers == follow.Unchanged || n.providers == follow.Changed
 	if n.own != follow.Unchanged || !providersKnown {
-		return true
+		return
 	}
 
 	a.Proof = n.state.proof
@@ -100,7 +100,6 @@ func (c *answerCache) extend(a *answer, n news) (joinable bool) {
 	if a.FinalAt < a.Proof.AsOf { // it ends without a leaf
 		a.FinalAt = 0
 	}
-	return true
 }
 
 // followedLife returns for how long after its fetch polls extend a cached answer: between 18 hours and nearly a day. It differs from

@@ -105,7 +105,7 @@ func (w *follower) run(ctx context.Context) {
 func (w *follower) poll(ctx context.Context) *Error {
 	home, err := w.trust.Registry(ctx, w.country)
 	if err != nil {
-		return classify(err)
+		return errorf(classify(err).Kind, "cannot follow country %s: %v", w.country, err)
 	}
 
 	began := w.options.Now()

@@ -116,6 +116,9 @@ func TestChangedProviderIsFetchedWithoutItsCustomers(t *testing.T) {
 		time.Sleep(2 * DefaultRefresh)
 		d.wantEndpoint("https://new.example/s/8f3c/")
 		d.wantProofOf(last, true)
+
+		d.restart()
+		d.wantEndpoint("https://new.example/s/8f3c/")
 	})
 }
 

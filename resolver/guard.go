@@ -16,7 +16,7 @@ import (
 // has a limit on concurrent fetches, and a circuit breaker. Failures of single records are backed off separately.
 
 const (
-	fetchesAtOnce = 32   // for one country
+	fetchesAtOnce = 64   // for one country; at 300 ms, that is 210 lookups a second
 	fetchesQueued = 1024 // for one country, running or waiting
 
 	breakAfter  = 3      // fetches in a row that reach no node
