@@ -20,7 +20,7 @@ func TestArm64(t *testing.T) {
 	arm := newTerminal(t, dir, testkit.Tool(t, "qemu-aarch64"), crossCompile(t, "dcann", "GOARCH=arm64"))
 	arm.vars = amd.vars
 
-	found := "cluster init --dir D --country xa --log-host registry.example --set election-timeout=3s" // emulation is slow
+	found := "cluster init --dir D --country xa --log-host registry.example --set election-timeout=2s" // emulation is slow
 	for _, name := range []string{"n1", "n2", "n3"} {
 		address := testkit.Address(t)
 		found += fmt.Sprintf(" --node %s=%s,%s", name, testkit.Address(t), address)
