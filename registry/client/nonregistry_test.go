@@ -59,6 +59,12 @@ func everyCall(t *testing.T) map[string]func(*Client) error {
 		"SubmitBatch":    func(c *Client) error { return c.SubmitBatch(ctx, slices.Values([][]byte{op}), ignore) },
 		"SubmitWith":     func(c *Client) error { return errorOf(c.SubmitWith(ctx, wire.PathArrivals, "a.b.c", []byte("{}"))) },
 		"Tiles":          func(c *Client) error { return errorOf(c.Tiles(ctx, newer).Tile(merkle.Tile{})) },
+		"OrganisationPages": func(c *Client) (err error) {
+			for _, failure := range c.OrganisationPages(ctx, wire.OrganisationQuery{}) {
+				err = failure
+			}
+			return err
+		},
 		"Operations": func(c *Client) (err error) {
 			for _, failure := range c.Operations(ctx, someID) {
 				err = failure
