@@ -82,7 +82,7 @@ func (s serverCase) startWithLongDelay(t *testing.T) (p *proc.Process, ready ser
 	cmd := exec.Command("dcann", append(strings.Fields(s.command), "--config", file)...)
 	cmd.Env = []string{}
 	p = proc.Start(t, cmd)
-	err = p.Await(t.Context(), func() error {
+	err := p.Await(t.Context(), func() error {
 		if err := readJSON(s.file("ready.json"), &ready); err != nil {
 			return err
 		}
