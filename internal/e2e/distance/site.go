@@ -65,9 +65,14 @@ func (s *Site) open(config *tls.Config) error {
 	}
 
 	// The long queue keeps a burst from being dropped while this program waits for a processor.
+	steps := fmt.Sprintf("link set lo up\naddress add %s/24 dev %s\nlink set %[2]s txqueuelen %d up\n", s.address, linkName, packetsInFlight)
+
+	// A namespace inherits the machine's congestion control, which decides how soon a quiet connection carries a sudden load.
+	// The route fixes Linux's default, so that all machines test the same line. docs/lookups.md says what happens with BBR.
+	steps += fmt.Sprintf("route replace %s dev %s congctl cubic\n", netip.PrefixFrom(s.address, 24).Masked(), linkName)
+
 	configure := s.command("ip", "-batch", "-")
-	configure.Stdin = strings.NewReader(fmt.Sprintf("link set lo up\naddress add %s/24 dev %s\nlink set %[2]s txqueuelen %d up\n",
-		s.address, linkName, packetsInFlight))
+	configure.Stdin = strings.NewReader(steps)
 	_, err = proc.Check(s.world.ctx, configure)
 	return err
 }
