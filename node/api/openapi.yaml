@@ -469,7 +469,7 @@ paths:
           content:
             application/x-ndjson:
               schema:
-                oneOf:
+                anyOf:
                   - $ref: "#/components/schemas/Bundle"
                   - $ref: "#/components/schemas/BundlePart"
         "400": {$ref: "#/components/responses/Invalid"}
