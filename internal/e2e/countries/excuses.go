@@ -31,6 +31,8 @@ type excuse struct {
 	passport    registry.ID
 	country     registry.Country
 	from, until time.Time // until is zero while it lasts
+
+	lifted bool // the board is ending the suspension, so a resolver may refuse or answer
 }
 
 // excuses is safe for concurrent use.
@@ -154,7 +156,7 @@ func (s situation) excusesWithholding(got, whole answer) bool {
 // judgeCountry refuses an answer from a country that is suspended or has left.
 func (s situation) judgeCountry(c registry.Country) error {
 	for _, e := range s.excuses {
-		stillSuspended := e.cause == suspended && e.country == c && e.until.IsZero()
+		stillSuspended := e.cause == suspended && e.country == c && e.until.IsZero() && !e.lifted
 		if stillSuspended && s.asked.Sub(e.from) > repeated {
 			return fmt.Errorf("country %s is suspended, or has left", c)
 		}

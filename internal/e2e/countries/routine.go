@@ -181,9 +181,11 @@ func (a *attack) leave(c *country) {
 	a.decide("--status %s=suspended", c.code)
 	a.shows(stays.id, refused)
 
+	endLifting := a.excuses.begin(excuse{cause: suspended, country: c.code, lifted: true})
+	end()
 	a.decide("--status %s=leaving", c.code)
 	a.shows(stays.id, stays.endpoint())
-	end()
+	endLifting()
 	a.nodesFollow() // or they refuse the moves
 	a.atOnce(len(movers), func(i int) { a.relocate(movers[i], a.countries[0]) })
 
