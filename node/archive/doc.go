@@ -17,6 +17,7 @@
 //   - 4 bytes: the length of the header, at most 8 MiB.
 //   - The header: a Header as canonical JSON. All members are present in the order of the struct, except that asOf and
 //     published may be omitted. There is no whitespace, configuration is in base64, and times are in UTC.
+//     A stale archive of unknown age has the asOf 1970-01-01T00:00:00Z.
 //   - 32 bytes: SHA-256 of the header.
 //   - For each file that the header lists: its bytes, as many as the header says, then 32 bytes, their
 //     SHA-256. The files are in the order of their names, compared as bytes, and no name occurs twice.

@@ -57,7 +57,7 @@ type Header struct {
 
 	// AsOf says how recent the archive is. It is nil if the node confirmed that its state was up to date. Otherwise the
 	// archive holds every write that was acknowledged before AsOf (UTC), and may lack later ones. A pointer to the zero
-	// time means that the age is not known.
+	// time means that the age is not known: see unknownAge.
 	AsOf *time.Time `json:"asOf,omitzero"`
 
 	// Published is the last signed checkpoint (name, size and root hash) of the registry's transparency log. It is empty
@@ -66,6 +66,10 @@ type Header struct {
 
 	Files []File `json:"files"` // in the order of their names; set by New
 }
+
+// unknownAge stands for a zero Header.AsOf in the JSON. The zero time itself would be omitted, as if the archive were current,
+// and earlier releases refuse a header that spells it out.
+var unknownAge = time.Unix(0, 0).UTC()
 
 // File is one file of the archive.
 type File struct {
@@ -157,6 +161,9 @@ func (h *Header) json() ([]byte, error) {
 	canonical.Created = h.Created.UTC().Round(0)
 	if h.AsOf != nil {
 		asOf := h.AsOf.UTC().Round(0)
+		if asOf.IsZero() {
+			asOf = unknownAge
+		}
 		canonical.AsOf = &asOf
 	}
 	text, err := json.Marshal(&canonical)
@@ -210,6 +217,10 @@ func decodeHeader(text, sum []byte) (Header, error) {
 	}
 	if err != nil {
 		return Header{}, &DamagedError{Offset: int64(prefixLen), Detail: fmt.Sprintf("the header: %v", err)}
+	}
+
+	if h.AsOf != nil && h.AsOf.Equal(unknownAge) {
+		h.AsOf = new(time.Time)
 	}
 	return h, nil
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"reflect"
 	"testing"
+	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
@@ -36,5 +37,27 @@ func TestVerify(t *testing.T) {
 
 	if _, err := Verify(bytes.NewReader(append(whole, 0))); err == nil {
 		t.Error("archive with a trailing byte: got nil, want an error")
+	}
+}
+
+func TestArchiveOfUnknownAgeStaysStale(t *testing.T) {
+	t.Parallel()
+	fs := vfs.NewMem()
+	writeFiles(t, fs, "from", sampleFiles())
+	header := testHeader()
+	header.AsOf = new(time.Time)
+	src, err := New(fs, "from", header)
+	must(t, err)
+	var stream bytes.Buffer
+	_, err = src.WriteTo(&stream)
+	must(t, err)
+
+	if want := `"asOf":"1970-01-01T00:00:00Z"`; !bytes.Contains(stream.Bytes(), []byte(want)) {
+		t.Errorf("the header lacks %s, which earlier releases can read", want)
+	}
+	got, err := Verify(&stream)
+	must(t, err)
+	if got.AsOf == nil || !got.AsOf.IsZero() {
+		t.Errorf("AsOf is %v, want the zero time", got.AsOf)
 	}
 }

@@ -159,6 +159,10 @@ func (o *admin) backup(ctx context.Context, w io.Writer, stale bool) (h archive.
 	case err != nil:
 		return h, history, registry.Errorf(registry.Unavailable, "the backup of the node at %s failed: %v", o.address.where, err)
 	}
+
+	if stale {
+		o.warnOfLaterEntries(ctx, h)
+	}
 	return h, lastbackup.HistoryOf(res.Header), nil
 }
 

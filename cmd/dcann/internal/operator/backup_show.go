@@ -71,7 +71,8 @@ func showBackup(ctx context.Context, a *cli.Session, in *bufio.Reader, size int6
 		Country  string     `json:"country"`
 		Node     string     `json:"node"`
 		Created  time.Time  `json:"created"`
-		AsOf     *time.Time `json:"asOf,omitzero"` // only of a stale backup
+		AsOf     *time.Time `json:"asOf,omitzero"` // only of a stale backup whose age is known
+		Stale    bool       `json:"stale,omitzero"`
 		Version  string     `json:"version"`
 		Level    uint32     `json:"level"`
 		Position uint64     `json:"position"`
@@ -79,7 +80,7 @@ func showBackup(ctx context.Context, a *cli.Session, in *bufio.Reader, size int6
 		Origin   string     `json:"origin,omitzero"`
 		LogSize  int64      `json:"logSize,omitzero"`
 	}{
-		Kind: "registry", Country: h.Country, Node: h.Node, Created: h.Created, AsOf: h.AsOf,
+		Kind: "registry", Country: h.Country, Node: h.Node, Created: h.Created, AsOf: h.AsOf, Stale: h.AsOf != nil,
 		Version: h.Version, Level: h.Level, Position: h.Position, Bytes: sizeOf(h),
 	}
 
