@@ -8,15 +8,19 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/dcann/dcann/node/boltlog"
 	"github.com/dcann/dcann/node/cluster"
 	"github.com/dcann/dcann/node/files"
 	"github.com/dcann/dcann/node/fsm"
 )
 
-// checkData reports whether the data directory holds a registry. It refuses an interrupted restore, and a state
+// checkData reports whether the data directory holds a registry. It refuses an interrupted reset or restore, and a state
 // whose Raft log is missing. With a new log, the node would lose the entries that the state had not flushed, and
 // it could vote twice in one term. The error's kind is Invalid.
 func checkData(data string) (exists bool, err error) {
+	if err := checkResetFinished(data); err != nil {
+		return false, err
+	}
 	if cluster.RestoreInterrupted(data) {
 		return false, invalid("a restore into %s did not finish: run dcann restore again", data)
 	}
@@ -39,7 +43,7 @@ func checkData(data string) (exists bool, err error) {
 		return false, err
 	case hasState:
 		return false, invalid("%s holds a state database, but its Raft log, %s, is missing: put it back, "+
-			"or restore both from one backup, or wipe both to start again", data, filepath.Join(data, raftDir))
+			"or %s", data, filepath.Join(data, raftDir), boltlog.ResetAdvice)
 	}
 	return false, nil
 }

@@ -46,6 +46,14 @@ func (n *Node) foundingMarkers() (markers foundingMarkers) {
 	return markers
 }
 
+// resetMarkerFile is a further marker, which Reset leaves in the data directory. A node in a container has no other.
+const resetMarkerFile = "founded"
+
+// signsOfFounding returns the existing markers, including that of a reset. Each of them forbids a founding.
+func (n *Node) signsOfFounding() foundingMarkers {
+	return append(n.foundingMarkers(), filepath.Join(n.config.Data, resetMarkerFile)).existing()
+}
+
 // existing returns the markers that exist on disk.
 func (m foundingMarkers) existing() foundingMarkers {
 	return slices.DeleteFunc(slices.Clone(m), func(path string) bool {

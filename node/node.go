@@ -57,6 +57,7 @@ type Node struct {
 
 	foundingRequests atomic.Int32 // calls of dcann cluster found that are under way
 	markerMissing    atomic.Bool  // the founding marker could not be written
+	hasOldData       atomic.Bool  // a reset has kept data aside, and they are not deleted yet
 
 	lastBackup  *lastbackup.Record
 	lastChanges *lastbackup.Record
@@ -101,6 +102,7 @@ func Open(ctx context.Context, config Config, version string, log *slog.Logger) 
 
 	n.lastBackup = lastbackup.Open(config.Data)
 	n.lastChanges = lastbackup.OpenChanges(config.Data)
+	n.lookForOldData()
 	if err := n.open(ctx); err != nil {
 		return nil, errors.Join(err, n.Close())
 	}
@@ -150,9 +152,9 @@ func (n *Node) open(ctx context.Context) (err error) {
 		return err
 	}
 
-	// A marker file outside the data directory shows that this registry has run before. A single node without data would
+	// A marker file shows that this registry has run before. A single node without data would
 	// found it a second time, so refuse to start. A node of a cluster waits for the other members instead.
-	if markers := n.foundingMarkers().existing(); len(markers) > 0 && !hasData && !n.config.clustered() {
+	if markers := n.signsOfFounding(); len(markers) > 0 && !hasData && !n.config.clustered() {
 		return invalid("%s holds no data, but this registry was founded before: %s", data, markers.advice())
 	}
 

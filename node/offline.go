@@ -1,24 +1,27 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"log/slog"
 	"slices"
+	"strings"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/dcann/dcann/internal/plumbing/service"
 	"github.com/dcann/dcann/node/archive"
+	"github.com/dcann/dcann/node/begin"
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/cluster"
 	"github.com/dcann/dcann/node/fsm"
 	"github.com/dcann/dcann/node/peer"
 )
 
-// This file has the two operations on a stopped node's data directory: Restore and Recover.
+// This file has two operations on a stopped node's data directory: Restore and Recover. reset.go has the third.
 
 // Restore creates the data of a new node from a backup archive, as GET /backup of the admin API returns it. The
 // node must have no data yet. A truncated or altered archive is refused as a whole.
@@ -74,6 +77,61 @@ func RestoreWith(ctx context.Context, config Config, r io.Reader, o RestoreOptio
 // majority. Unless force is set, Recover first polls the other members to confirm the loss. cluster.Recover
 // describes which writes can be lost.
 func Recover(ctx context.Context, config Config, force bool) (cluster.Recovery, error) {
+	return lockAndRecover(ctx, config, RecoverOptions{Force: force})
+}
+
+// RecoverOptions are the optional parts of a recovery.
+type RecoverOptions = begin.RecoverOptions
+
+// Survivor says how far the data of a node reach that is about to be recovered.
+type Survivor = begin.Survivor
+
+// RecoverWith is Recover with more options. It also refuses settings with which a read replica could not go on as the only
+// voter, with an error of kind Invalid. If the state names no country yet, o.Check gets the country of the settings.
+func RecoverWith(ctx context.Context, config Config, o RecoverOptions) (cluster.Recovery, error) {
+	check := o.Check
+	o.Check = func(s Survivor) error {
+		if err := config.checkCanLead(s); err != nil {
+			return err
+		}
+		if check == nil {
+			return nil
+		}
+
+		s.Country = cmp.Or(s.Country, config.Country)
+		if _, policy, err := readPolicy(config.Policy); err == nil {
+			s.Country = cmp.Or(s.Country, policy.Country)
+		}
+		return check(s)
+	}
+	return lockAndRecover(ctx, config, o)
+}
+
+// checkCanLead names all settings that must change before the survivor can start as a voter, and give proofs.
+func (c Config) checkCanLead(s Survivor) error {
+	var changes []string
+	if c.Replica {
+		changes = append(changes, "delete the setting 'replica'")
+	}
+	if !s.Voter { // a voter has run with its settings, while those of a replica are edited for the recovery
+		if s.SignedLog && !c.signs() {
+			changes = append(changes, "set 'checkpoint-key' and 'log-host' as the voters had them, or the registry gives no proofs "+
+				"(if that key is lost, make another with dcann key new)")
+		}
+		for _, problem := range c.CheckFiles() {
+			changes = append(changes, "correct this: "+problem.Error())
+		}
+	}
+
+	if len(changes) == 0 {
+		return nil
+	}
+	return invalid("node %s cannot be the only voter with its present settings, so nothing was changed: %s. "+
+		"Also copy 'witnesses', 'zone' and 'zone-root' if the voters had them. Then repeat this command",
+		c.Name, strings.Join(changes, "; and "))
+}
+
+func lockAndRecover(ctx context.Context, config Config, o RecoverOptions) (cluster.Recovery, error) {
 	config, release, err := lockOffline(config)
 	if err != nil {
 		return cluster.Recovery{}, err
@@ -87,20 +145,20 @@ func Recover(ctx context.Context, config Config, force bool) (cluster.Recovery, 
 			"name the data directory of a node that has run", config.Data), release())
 	}
 
-	done, err := recoverOffline(ctx, config, force)
+	done, err := recoverOffline(ctx, config, o)
 	return done, errors.Join(err, release())
 }
 
-// recoverOffline runs cluster.Recover. Unless force is set, it first sets up mutual TLS (a mesh), over which
+// recoverOffline runs cluster.Recover. Unless o.Force is set, it first sets up mutual TLS (a mesh), over which
 // cluster.Recover polls the other members.
-func recoverOffline(ctx context.Context, config Config, force bool) (done cluster.Recovery, err error) {
+func recoverOffline(ctx context.Context, config Config, o RecoverOptions) (done cluster.Recovery, err error) {
 	stateDir, err := fsm.OpenDir(vfs.Default, config.Data)
 	if err != nil {
 		return done, err
 	}
 
 	var network calls.Network
-	if config.clustered() && !force {
+	if config.clustered() && !o.Force {
 		m, err := peer.Open(peer.Config{
 			Name: config.Name, Listen: offlineListen, Cert: config.NodeCert, Key: config.NodeKey, CA: config.NodeCA,
 			Admit: func(string) bool { return false },
@@ -112,7 +170,7 @@ func recoverOffline(ctx context.Context, config Config, force bool) (done cluste
 		network = &mesh{peer: m, log: slog.New(slog.DiscardHandler)}
 	}
 
-	return cluster.Recover(ctx, config.cluster(network), stateDir, force)
+	return cluster.RecoverWith(ctx, config.cluster(network), stateDir, o)
 }
 
 // offlineListen is the listen address of an offline command, which calls other nodes but accepts no calls.
@@ -129,6 +187,9 @@ func lockOffline(config Config) (Config, func() error, error) {
 	lock, err := service.LockDir(config.Data, slog.Default())
 	if err != nil {
 		return config, nil, fmt.Errorf("cannot lock the data directory; the node must be stopped: %w", err)
+	}
+	if err := checkResetFinished(config.Data); err != nil {
+		return config, nil, errors.Join(err, lock.Release())
 	}
 	if err := checkSpace(config.Data, startFree); err != nil {
 		return config, nil, errors.Join(err, lock.Release())

@@ -25,6 +25,7 @@ var essentialSettings = []string{"checkpoint-key", "log-host", "witnesses", "zon
 func (n *Node) profile() calls.Profile {
 	p := calls.Profile{Listed: n.config.Nodes, Settings: n.sharedSettings(), Warnings: n.listenerWarnings()}
 	p.Warnings = append(p.Warnings, n.markerWarnings()...)
+	p.Warnings = append(p.Warnings, n.oldDataWarnings()...)
 	if n.mesh != nil {
 		p.Certificate = new(wire.NodeCertificate(n.mesh.Certificate()))
 	}

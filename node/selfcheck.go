@@ -197,6 +197,7 @@ func (n *Node) listenerWarnings() []string {
 // publicWarnings returns all warnings of /readyz, without the details for the operator.
 func (n *Node) publicWarnings(s *session) []string {
 	all := append(n.listenerWarnings(), n.markerWarnings()...)
+	all = append(all, n.oldDataWarnings()...)
 	for _, warning := range n.warnings(s) {
 		all = append(all, cause.Public(warning))
 	}

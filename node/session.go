@@ -139,10 +139,10 @@ func (n *Node) clusterConfig() cluster.Config {
 		c.Zone = n.zone.followed
 	}
 
-	// A marker file outside the data directory shows that this registry has run before. A node without data then waits for
+	// A marker file shows that this registry has run before. A node without data then waits for
 	// a member, and founds no second registry. Its log line says what to do if no member is left.
 	log := n.log
-	if markers := n.foundingMarkers().existing(); len(markers) > 0 {
+	if markers := n.signsOfFounding(); len(markers) > 0 {
 		c.Founded = true
 		log = log.With("if_no_member_is_left", markers.advice())
 	}

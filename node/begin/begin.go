@@ -168,7 +168,7 @@ func (b *startup) checkReplicaHasNoVote() error {
 	return registry.Errorf(registry.Invalid,
 		"node %s is a voter according to its data, but its settings say replica. To keep it a voter, "+
 			"delete the setting 'replica'. Otherwise remove the node (dcann cluster remove --config FILE %s), "+
-			"empty its data directory, start it and join it as a replica (dcann cluster join --config FILE --replica)",
+			"empty it (dcann cluster reset), start it and join it as a replica (dcann cluster join --config FILE --replica)",
 		b.cfg.Name, b.cfg.Name)
 }
 

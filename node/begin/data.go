@@ -178,7 +178,7 @@ func notFound(err error) bool { return errors.Is(err, boltlog.ErrNoValue) }
 
 // wipeAdvice ends the error message about a damaged record in the stable store. It tells the operator how to replace
 // the node's data.
-const wipeAdvice = boltlog.Wipe
+const wipeAdvice = boltlog.ResetAdvice
 
 // scrubbedFile is a file beside the Raft log that holds the value of Scrubbed.
 const scrubbedFile = "scrubbed"

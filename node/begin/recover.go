@@ -21,6 +21,21 @@ type Recovery struct {
 // Recover makes this stopped node the only member of its cluster, by appending a new configuration to its Raft log.
 // Unless force is set, it first checks that the majority is lost. It implements cluster.Recover, which validates cfg.
 func Recover(ctx context.Context, cfg Config, stateDir *fsm.Dir, force bool) (Recovery, error) {
+	return RecoverWith(ctx, cfg, stateDir, RecoverOptions{Force: force})
+}
+
+// RecoverOptions are the optional parts of a recovery.
+type RecoverOptions struct {
+	// Force skips the poll of the other nodes, which confirms that the majority is lost.
+	Force bool
+
+	// Check, if not nil, is called after all other checks and before anything is changed, also with Force. If it returns an
+	// error, the recovery ends with that error.
+	Check func(Survivor) error
+}
+
+// RecoverWith is Recover with more options.
+func RecoverWith(ctx context.Context, cfg Config, stateDir *fsm.Dir, o RecoverOptions) (Recovery, error) {
 	st, err := stateDir.Open(state.Options{})
 	if err != nil {
 		return Recovery{}, err
@@ -34,24 +49,56 @@ func Recover(ctx context.Context, cfg Config, stateDir *fsm.Dir, force bool) (Re
 	}
 	defer func() { _ = d.Log.Close() }()
 
-	if empty, err := d.empty(); err != nil || empty {
-		return Recovery{}, errors.Join(err, fmt.Errorf("there is no cluster data in %s", cfg.Dir))
-	}
-	if err := d.alignLogWithSnapshot(); err != nil {
+	if err := d.checkRecoverable(); err != nil {
 		return Recovery{}, err
 	}
-	if members := d.Members(); len(members.Servers) > 0 && !IsMember(members, cfg.Name) {
-		return Recovery{}, fmt.Errorf("node %s was removed from its registry, so its old data cannot be used: "+
-			"empty its data directory and join it again", cfg.Name)
-	}
-	if err := d.checkLogMatchesState(); err != nil {
-		return Recovery{}, err
-	}
-	if !force {
+	if !o.Force {
 		const noProcess = 0 // only a running node identifies its process to the peers
 		if err := newStartup(ctx, cfg, d, noProcess).checkMajorityLost(ctx); err != nil {
 			return Recovery{}, err
 		}
+	}
+	if o.Check != nil {
+		survivor, err := d.survivor()
+		if err != nil {
+			return Recovery{}, err
+		}
+		if err := o.Check(survivor); err != nil {
+			return Recovery{}, err
+		}
+	}
+	return d.becomeOnlyMember(cfg)
+}
+
+// checkRecoverable refuses data on which the node would not start.
+func (d *Data) checkRecoverable() error {
+	if empty, err := d.empty(); err != nil || empty {
+		return errors.Join(err, fmt.Errorf("there is no cluster data in %s", d.dir))
+	}
+	if err := CheckFit(d.dir, d.StateDir); err != nil {
+		return err
+	}
+	if err := d.alignLogWithSnapshot(); err != nil {
+		return err
+	}
+
+	// After a crash, the state can be from before the node joined. Only its log then shows that it is a member.
+	newest, err := d.newestConfiguration()
+	if err != nil {
+		return err
+	}
+	if d.RemovedByOwnState() && !IsMember(newest, d.node) {
+		return fmt.Errorf("node %s was removed from its registry, so its old data cannot be used: "+
+			"empty it (dcann cluster reset --config FILE) and join it again", d.node)
+	}
+	return d.checkLogMatchesState()
+}
+
+// becomeOnlyMember writes the recovery.
+func (d *Data) becomeOnlyMember(cfg Config) (Recovery, error) {
+	members, err := d.newestConfiguration()
+	if err != nil {
+		return Recovery{}, err
 	}
 
 	address := cfg.Address
@@ -66,7 +113,7 @@ func Recover(ctx context.Context, cfg Config, stateDir *fsm.Dir, force bool) (Re
 
 	var r Recovery
 	r.Last, _ = d.LogEnd()
-	for _, s := range d.Members().Servers {
+	for _, s := range members.Servers {
 		if s.ID != raft.ServerID(cfg.Name) {
 			r.Without = append(r.Without, string(s.ID))
 		}

@@ -76,6 +76,6 @@ func (b *startup) checkMajorityLost(ctx context.Context) (err error) {
 		"the majority is not lost: %s answered and have data; %s. "+
 			"Recovering node %s alone would create a second registry of the same country. Nothing was changed. "+
 			"Start node %s normally, so that it rejoins the cluster. If that fails, "+
-			"remove it (dcann cluster remove --config FILE %s) and empty its data directory",
+			"remove it (dcann cluster remove --config FILE %s) and empty it (dcann cluster reset --config FILE)",
 		strings.Join(withData, ", "), what, b.cfg.Name, b.cfg.Name, b.cfg.Name)
 }

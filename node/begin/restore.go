@@ -31,9 +31,9 @@ func Restore(ctx context.Context, cfg Config, dir string, r io.Reader, members [
 // RestoreWith is Restore with more options.
 func RestoreWith(ctx context.Context, cfg Config, dir string, r io.Reader, members []calls.Peer,
 	o fsm.RestoreOptions) (archive.Header, error) {
-	if onlyWaited(cfg, dir) {
+	if OnlyWaited(cfg, dir) {
 		// The empty files count as an interrupted restore from here on, so a crash cannot leave half of them.
-		if err := files.Replace(filepath.Join(dir, restoringFile), nil, 0o600); err != nil {
+		if err := files.Replace(filepath.Join(dir, RestoringFile), nil, 0o600); err != nil {
 			return archive.Header{}, err
 		}
 	}
@@ -44,7 +44,7 @@ func RestoreWith(ctx context.Context, cfg Config, dir string, r io.Reader, membe
 	// The node must have neither a log nor a state.
 	if _, err := os.Stat(filepath.Join(cfg.Dir, raftlog.FileName)); err == nil {
 		return archive.Header{}, fmt.Errorf("cannot restore into %s, because it holds a Raft log: expected no data there, "+
-			"so move it away first", cfg.Dir)
+			"so empty the node first (dcann cluster reset --config FILE)", cfg.Dir)
 	}
 	stateDir, err := fsm.OpenDir(vfs.Default, dir)
 	if err != nil {
@@ -52,11 +52,11 @@ func RestoreWith(ctx context.Context, cfg Config, dir string, r io.Reader, membe
 	}
 	if hasState, err := stateDir.Holds(); err != nil || hasState {
 		return archive.Header{}, errors.Join(err, fmt.Errorf("the directory %s holds a state database: "+
-			"expected no data in the directory to restore into; move it away first",
+			"expected no data in the directory to restore into; empty the node first (dcann cluster reset --config FILE)",
 			dir))
 	}
 
-	if err := files.Replace(filepath.Join(dir, restoringFile), nil, 0o600); err != nil {
+	if err := files.Replace(filepath.Join(dir, RestoringFile), nil, 0o600); err != nil {
 		return archive.Header{}, err
 	}
 	configuration := raft.EncodeConfiguration(configurationOf(members))
@@ -68,18 +68,18 @@ func RestoreWith(ctx context.Context, cfg Config, dir string, r io.Reader, membe
 		err = confirmClock(cfg)
 	}
 
-	// After a failure that installed nothing, the directory is still clean, so restoringFile is removed as on success.
+	// After a failure that installed nothing, the directory is still clean, so RestoringFile is removed as on success.
 	if installed && err != nil {
-		return h, err // restoringFile stays, so the next restore removes the incomplete data
+		return h, err // RestoringFile stays, so the next restore removes the incomplete data
 	}
 
-	err = errors.Join(err, os.Remove(filepath.Join(dir, restoringFile)))
+	err = errors.Join(err, os.Remove(filepath.Join(dir, RestoringFile)))
 	return h, errors.Join(err, files.SyncDir(vfs.Default, dir))
 }
 
-// onlyWaited reports whether dir has the empty log and state of a node that has run, but was never a member of a cluster.
+// OnlyWaited reports whether dir has the empty log and state of a node that has run, but was never a member of a cluster.
 // It is false if anything cannot be read.
-func onlyWaited(cfg Config, dir string) bool {
+func OnlyWaited(cfg Config, dir string) bool {
 	path := filepath.Join(cfg.Dir, raftlog.FileName)
 	if _, err := os.Stat(path); err != nil {
 		return false
@@ -111,13 +111,13 @@ func onlyWaited(cfg Config, dir string) bool {
 	return applied == 0
 }
 
-// restoringFile exists while a restore is under way. If it exists at start, the restore failed or was
+// RestoringFile exists while a restore is under way. If it exists at start, the restore failed or was
 // interrupted, and the data beside it are incomplete.
-const restoringFile = "restoring"
+const RestoringFile = "restoring"
 
 // RestoreInterrupted reports whether a restore into dir was begun and did not complete.
 func RestoreInterrupted(dir string) bool {
-	_, err := os.Stat(filepath.Join(dir, restoringFile))
+	_, err := os.Stat(filepath.Join(dir, RestoringFile))
 	return err == nil
 }
 

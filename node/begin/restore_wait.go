@@ -78,7 +78,7 @@ func (b *startup) checkPeersRestored(ctx context.Context,
 		case remote != nil && remote.With == nil && !fromSameBackup(remote): // waiting too, but with another backup
 			return nil, "", registry.Errorf(registry.Invalid,
 				"nodes %s and %s were restored from different backups, which end at entries %d and %d: "+
-					"restore the same backup on every founding node, the newest, each time into an empty data directory",
+					"restore the same backup on every founding node, the newest, each time after dcann cluster reset",
 				b.cfg.Name, name, local.Index, remote.Index)
 		case !fromSameBackup(remote) || remote.With != nil: // never restored, or started without this node
 			return nil, "", errRestoredAlone(name, b.cfg.Name)
@@ -98,7 +98,7 @@ func errRestoredAlone(other, name string) error {
 	return registry.Errorf(registry.Invalid,
 		"node %s is running, and was not restored from the same backup as node %s: "+
 			"writes that %s acknowledged since that backup are missing here. To repair one member of a running registry, "+
-			"empty its data directory and start it. To restore a whole registry, "+
+			"empty its data directory (dcann cluster reset --config FILE) and start it. To restore a whole registry, "+
 			"stop all of its nodes and restore the same backup on each",
 		other, name, name)
 }

@@ -97,7 +97,14 @@ func recoverDamage(path string, err *error) func() {
 	}
 }
 
-// Wipe tells an operator how to replace unusable data. Error messages about such data end with it.
+// ResetAdvice tells an operator how to replace unusable data. Error messages about such data end with it.
+const ResetAdvice = "empty the stopped node (dcann cluster reset --config FILE) and start it, " +
+	"and the others give it their data; " +
+	"a node that is alone first restores a backup (dcann restore --config FILE ARCHIVE)"
+
+// Wipe is the advice of earlier releases.
+//
+// Deprecated: Use ResetAdvice.
 const Wipe = "move the whole data directory away and start the node with an empty one, and the others give it their data; " +
 	"a node that is alone restores a backup (dcann restore --config FILE ARCHIVE)"
 
@@ -109,7 +116,7 @@ type DamageError struct {
 
 // Error implements error.
 func (e *DamageError) Error() string {
-	return fmt.Sprintf("the Raft log %s is damaged: %v: %s", e.path, e.err, Wipe)
+	return fmt.Sprintf("the Raft log %s is damaged: %v: %s", e.path, e.err, ResetAdvice)
 }
 
 // Unwrap returns the cause.

@@ -73,7 +73,7 @@ func TestDamagedLog(t *testing.T) {
 			if err == nil {
 				t.Fatalf("Open succeeded (Close: %v), want an error", db.Close())
 			}
-			if !strings.Contains(err.Error(), "is damaged") || !strings.Contains(err.Error(), Wipe) {
+			if !strings.Contains(err.Error(), "is damaged") || !strings.Contains(err.Error(), ResetAdvice) {
 				t.Errorf("got %v, want an error that says that it is damaged, and what to do", err)
 			}
 		})

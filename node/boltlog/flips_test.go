@@ -140,7 +140,7 @@ func (c *corruptor) setByte(at int, to byte) {
 	case err == nil && !reflect.DeepEqual(got, c.want):
 		c.t.Errorf("%s: the damage is undetected, and the log reads as entries %d to %d with the values %.40q",
 			what, got.First, got.Last, got.Values)
-	case err != nil && (!IsDamage(err) || !strings.Contains(err.Error(), Wipe)):
+	case err != nil && (!IsDamage(err) || !strings.Contains(err.Error(), ResetAdvice)):
 		c.t.Errorf("%s: got %v, want an error that says that the log is damaged, and what to do", what, err)
 	case err != nil:
 		c.detected++

@@ -40,6 +40,10 @@ func (c *Cluster) Backup(ctx context.Context, stale bool) (*fsm.Checkpoint, erro
 	}
 
 	if err := c.checkHasData(); err != nil {
+		if hasEntries, _ := c.data.HasBegun(); stale && hasEntries {
+			return nil, calls.Unavailable("this node has no data yet in its state, but its Raft log has entries: " +
+				"wait until it is ready or, if the majority is lost, keep them with dcann cluster recover")
+		}
 		return nil, err
 	}
 	return fsm.OpenCheckpointContext(ctx, c.data.State, c.data.StateDir, header, c.verifyBackup)
@@ -93,7 +97,7 @@ func (c *Cluster) verifyBackup(ctx context.Context, snapshot *state.Store) error
 	}
 	if err != nil {
 		return fmt.Errorf("no backup was made, since the state of node %s is damaged or could not be read: %w: %s",
-			c.cfg.Name, err, fsm.IfDamaged)
+			c.cfg.Name, err, fsm.DamageAdvice)
 	}
 	return nil
 }

@@ -257,7 +257,7 @@ func TestFollowerWithCorruptStateFileExits(t *testing.T) {
 		n := s.node()
 		n.readDamage(t, func(op *registry.Operation) { f.write(leader.cfg.Name, op) })
 		testkit.Eventually(t, s.name+" exits", func() bool { return n.Err() != nil })
-		if err := n.Err().Error(); !strings.Contains(err, ".sst is damaged") || !strings.Contains(err, boltlog.Wipe) {
+		if err := n.Err().Error(); !strings.Contains(err, ".sst is damaged") || !strings.Contains(err, boltlog.ResetAdvice) {
 			t.Errorf("the follower exited with %q, want the damaged file and the advice to wipe", err)
 		}
 		_, op := newPassport()
@@ -339,7 +339,7 @@ func TestNodeWithCorruptLogEntryDoesNotStart(t *testing.T) {
 			t.Fatalf("the node started and serves %+v, %v, want it to refuse to start", v, err)
 		}
 		if !boltlog.IsDamage(err) || !strings.Contains(err.Error(), path) || !strings.Contains(err.Error(), "entry ") ||
-			!strings.Contains(err.Error(), boltlog.Wipe) {
+			!strings.Contains(err.Error(), boltlog.ResetAdvice) {
 			t.Errorf("open: got %v, want the file, the entry and what to do", err)
 		}
 	})

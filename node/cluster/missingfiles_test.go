@@ -54,7 +54,7 @@ func TestNodeExitsWhenItsFilesAreDeleted(t *testing.T) {
 				t.Fatal("the node still runs 90s after its files were deleted")
 			}
 			if err := c.Err(); !errors.Is(err, registry.Invalid) || !strings.Contains(err.Error(), path) ||
-				!strings.Contains(err.Error(), boltlog.Wipe) {
+				!strings.Contains(err.Error(), boltlog.ResetAdvice) {
 				t.Errorf("the node exited with %v, want Invalid with the missing path and the advice to wipe", err)
 			}
 			if c.Ready() == nil {
@@ -110,7 +110,8 @@ func TestMissingStateFileErrorSaysWhatToDo(t *testing.T) {
 				t.Errorf("damaged %s: Open succeeded (Close: %v), want an error", tt.files, st.Close())
 				continue
 			}
-			if text := err.Error(); !strings.Contains(text, dir) || !strings.HasSuffix(text, boltlog.Wipe) || strings.ContainsAny(text, "\n<") {
+			if text := err.Error(); !strings.Contains(text, dir) || !strings.HasSuffix(text, boltlog.ResetAdvice) ||
+				strings.ContainsAny(text, "\n<") {
 				t.Errorf("%s: got %s, want one line that ends with what to do", tt.files, text)
 			}
 		}

@@ -25,10 +25,15 @@ type Recovery = begin.Recovery
 // Conflict: a majority of the voters, this node included, is reachable and has data; or another node says that there is a
 // leader, or that this node is not a member.
 func Recover(ctx context.Context, cfg Config, stateDir *fsm.Dir, force bool) (Recovery, error) {
+	return RecoverWith(ctx, cfg, stateDir, begin.RecoverOptions{Force: force})
+}
+
+// RecoverWith is Recover with more options.
+func RecoverWith(ctx context.Context, cfg Config, stateDir *fsm.Dir, o begin.RecoverOptions) (Recovery, error) {
 	if err := cfg.Validate(); err != nil {
 		return Recovery{}, err
 	}
-	return begin.Recover(ctx, cfg.withDefaults().beginConfig(), stateDir, force)
+	return begin.RecoverWith(ctx, cfg.withDefaults().beginConfig(), stateDir, o)
 }
 
 // Restore creates the data of a node from an archive that Backup wrote: the state as it was, and a Raft log that continues it
@@ -61,3 +66,8 @@ func RestoreWith(
 
 // RestoreInterrupted reports whether a restore into dir was begun and did not complete.
 func RestoreInterrupted(dir string) bool { return begin.RestoreInterrupted(dir) }
+
+// OnlyWaited reports whether dir has just the empty log and state of a node that was never a member of a cluster.
+func OnlyWaited(cfg Config, dir string) bool {
+	return begin.OnlyWaited(cfg.withDefaults().beginConfig(), dir)
+}

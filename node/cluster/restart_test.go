@@ -358,7 +358,7 @@ func TestMismatchedLogAndStateAreRefused(t *testing.T) {
 				_ = again.close()
 				t.Fatalf("the node started, want an error with %q", tt.want)
 			}
-			if !strings.Contains(err.Error(), tt.want) || !strings.Contains(err.Error(), boltlog.Wipe) {
+			if !strings.Contains(err.Error(), tt.want) || !strings.Contains(err.Error(), boltlog.ResetAdvice) {
 				t.Errorf("refused with %q, want it to say %q and what to do", err, tt.want)
 			}
 		})

@@ -133,6 +133,6 @@ func (d *Dir) VerifyCopy(ctx context.Context, st *state.Store) error {
 		if err == nil || ctx.Err() != nil {
 			return err
 		}
-		return fmt.Errorf("%w: %s", err, IfDamaged)
+		return fmt.Errorf("%w: %s", err, DamageAdvice)
 	})
 }

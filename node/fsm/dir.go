@@ -31,8 +31,14 @@ type Dir struct {
 	tracked *snapshotSet
 }
 
-// IfDamaged is the advice for an error that may be caused by a corrupt or missing file.
-const IfDamaged = "if a file is missing or damaged, " + boltlog.Wipe
+// DamageAdvice is the advice for an error that may be caused by a corrupt or missing file.
+const DamageAdvice = "if a file is missing or damaged, " + boltlog.ResetAdvice
+
+// IfDamaged is the advice of earlier releases.
+//
+// Deprecated: Use DamageAdvice.
+const IfDamaged = "if a file is missing or damaged, move the whole data directory away and start the node with an empty one, " +
+	"and the others give it their data; a node that is alone restores a backup (dcann restore --config FILE ARCHIVE)"
 
 // The names in a Dir, and the limits of the pointer file.
 const (
@@ -47,6 +53,9 @@ const (
 // ownName matches every name that a Dir creates. Nothing else may be removed: an operator may keep a key or a backup
 // with a similar name in the same directory.
 var ownName = regexp.MustCompile(`^(state|state\.current(\.tmp)?|state(-[0-9]+){3}(\.partial)?|checkpoint(-[0-9]+){2})$`)
+
+// Owns reports whether a Dir has created the file or directory of this name.
+func Owns(name string) bool { return ownName.MatchString(name) }
 
 // OpenDir finds the active state in dir, and removes the leftovers of all other states. Only one process at a time may
 // use dir.
@@ -70,10 +79,10 @@ func OpenDir(fs vfs.FS, dir string) (*Dir, error) {
 		validName := strings.HasPrefix(d.current, statePrefix) && !strings.ContainsAny(d.current, `/\`)
 		if !parsed || !validName {
 			return nil, fmt.Errorf("%s has the invalid content %q: expected the name of a state directory, "+
-				"its Raft index and term: %s", fs.PathJoin(dir, pointerFile), text, boltlog.Wipe)
+				"its Raft index and term: %s", fs.PathJoin(dir, pointerFile), text, boltlog.ResetAdvice)
 		}
 		if _, err := fs.Stat(d.Path()); err != nil {
-			return nil, fmt.Errorf("the current state database is missing: %w: put it back, or %s", err, boltlog.Wipe)
+			return nil, fmt.Errorf("the current state database is missing: %w: put it back, or %s", err, boltlog.ResetAdvice)
 		}
 	}
 
@@ -101,7 +110,7 @@ func (d *Dir) checkNoPointerNeeded() error {
 		if ownName.MatchString(name) && strings.HasPrefix(name, statePrefix) && !strings.HasSuffix(name, partial) {
 			return fmt.Errorf("%s holds the state database %s, but the file %s is missing. "+
 				"That file says which database is in use: put it back, or %s",
-				d.dir, name, pointerFile, boltlog.Wipe)
+				d.dir, name, pointerFile, boltlog.ResetAdvice)
 		}
 	}
 	return nil
@@ -136,7 +145,7 @@ func (d *Dir) Open(o state.Options) (*state.Store, error) {
 	if err == nil || fromNewerRelease { // a newer release's state is not damaged
 		return st, err
 	}
-	return nil, fmt.Errorf("%w: %s", err, IfDamaged)
+	return nil, fmt.Errorf("%w: %s", err, DamageAdvice)
 }
 
 // Path returns the directory of the active state.

@@ -75,7 +75,7 @@ func (s *Snapshots) List() ([]*raft.SnapshotMeta, error) {
 
 	configuration, configurationIndex := s.st.Configuration()
 	if len(configuration) == 0 {
-		return nil, fmt.Errorf("the state at index %d holds no Raft configuration: %s", index, boltlog.Wipe)
+		return nil, fmt.Errorf("the state at index %d holds no Raft configuration: %s", index, boltlog.ResetAdvice)
 	}
 	id := fmt.Sprintf("%d-%d", term, index)
 	const size = 0 // the synthetic snapshot has no data

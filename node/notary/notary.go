@@ -95,7 +95,7 @@ func (n *Notary) SignAmong(c proof.Checkpoint, log Log, members uint64) (string,
 	if err != nil {
 		return "", fmt.Errorf("the checkpoint was not signed, "+
 			"because the check against this node's record of earlier signatures, %s, failed: %w. "+
-			"Empty this node's data directory, so that it copies the state from the others. If it is the only node, "+
+			"Empty this node with dcann cluster reset, so that it copies the state from the others. If it is the only node, "+
 			"recover with dcann backup and dcann restore, which begin a new log", n.Guard, err)
 	}
 

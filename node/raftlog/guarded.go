@@ -150,7 +150,7 @@ func (g *Guarded) checkNotCommitted(from uint64) error {
 
 	err := fmt.Errorf("a leader tried to overwrite entry %d, but this node has applied the entries up to %d: "+
 		"the two have different histories of this registry, so one has lost acknowledged writes. On the node that is wrong, %s",
-		from, applied, boltlog.Wipe)
+		from, applied, boltlog.ResetAdvice)
 	g.stopNode(err, err)
 	return err
 }

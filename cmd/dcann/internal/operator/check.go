@@ -16,9 +16,10 @@ import (
 func newClusterCheckCommand(a *cli.Session) *cobra.Command {
 	var flags nodeFlags
 	var full bool
+	var without string
 	c := &cobra.Command{
-		Use:   "check --config FILE",
-		Short: "check that all nodes have the same state",
+		Use:   "check --config FILE [--full | --without NAME]",
+		Short: "check that all nodes have the same state, or that one can be stopped",
 		Long: `Compares the running hash over everything that the nodes have applied, at one index. Nodes
 that applied the same have the same hash; the exit code is 1 if one differs or does not
 answer. --full also reads the Raft log and every row of every node, and compares the rows with
@@ -26,19 +27,34 @@ the hash: it takes as long as reading the disk does, and finds what was damaged 
 wrong with a node, and what to do, stands beside it.
 
 While registry time is ahead of the clock, because one was wrong once, it also lists what
-was written since.`,
+was written since.
+
+--without NAME compares no hashes, and says whether that node can be stopped now. It can if the
+other voters are a healthy majority, and have reported to the leader since the command began.
+The command waits for that as long as --retry says, and then exits with 3. It exits with 1 at
+once if NAME is no member, or if the cluster is too small to spare it. Run it before each stop
+of a rolling upgrade, once the previous node has restarted.`,
 		Example: `  dcann cluster check --config D/n1/node.yaml
-  dcann cluster check --config D/n1/node.yaml --full -o json`,
+  dcann cluster check --config D/n1/node.yaml --full -o json
+  dcann cluster check --config D/n1/node.yaml --without n2 --retry 2m`,
 		Args: cli.Exactly(),
 	}
 
 	flags.add(c)
 	c.Flags().BoolVar(&full, "full", false, "read every row of every node, too")
+	c.Flags().StringVar(&without, "without", "", "only check that the node with this `name` can be stopped now")
 
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		address, err := flags.address(a, c)
 		if err != nil {
 			return err
+		}
+
+		if c.Flags().Changed("without") {
+			if full {
+				return cli.Usagef("--without reads no rows: give either --without or --full")
+			}
+			return runCheckWithout(c.Context(), dial(a, address, a.Timeout), strings.TrimSpace(without))
 		}
 
 		var r checked

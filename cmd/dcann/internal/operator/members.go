@@ -106,7 +106,7 @@ func newClusterRemoveCommand(a *cli.Session) *cobra.Command {
 		Short: "remove a node from the cluster permanently",
 		Long: `Takes a member out of the cluster, whether it runs or is lost. The others go on without it:
 what counts as a majority becomes less. Stop the node before or after. To come back, it is
-joined again with an empty data directory.
+emptied with dcann cluster reset, and joined again.
 
 A node that is only stopped for a while need not be removed. One that stays away is removed
 by itself after --remove-dead-after (dcann serve) if three that vote stay.`,

@@ -27,8 +27,12 @@ comes back later must not be started again with its old data.
   1. Ask each node that is left how far it is: the column last of dcann cluster status. The
      highest term is furthest, and among equal terms the highest entry. Then stop them all.
   2. Recover on the one that is furthest, and start it: it leads alone.
-  3. Give each other node an empty data directory, start it, and dcann cluster join it.
+  3. Empty each other node with dcann cluster reset, start it, and dcann cluster join it.
   4. The log has a new origin now: give witnesses and users the new log line of the trust file.
+
+The survivor may be a read replica. It becomes a voter, so first delete its setting replica, and
+give it the voters' checkpoint-key and log-host; until then the command refuses. Also copy their
+settings witnesses, zone and zone-root. The node keeps every entry of its Raft log.
 
 Do it on one node only: two that are recovered are two registries. So the command first asks
 the other nodes that this one knows, for a few seconds. It changes nothing when a majority of
@@ -49,7 +53,7 @@ this node instead. --force does not ask.`,
 			return err
 		}
 
-		done, err := node.Recover(c.Context(), config, force)
+		done, err := node.RecoverWith(c.Context(), config, node.RecoverOptions{Force: force})
 		if errors.Is(err, registry.Conflict) {
 			return fmt.Errorf("%w; add --force to continue anyway", err)
 		}
@@ -62,7 +66,8 @@ this node instead. --force does not ask.`,
 			without = "without " + strings.Join(done.Without, ", ")
 		}
 		a.Say("node %s is now the only member of the cluster (%s), from Raft log index %d. Start it, "+
-			"then join other nodes to it with empty data directories",
+			"then empty the other nodes (dcann cluster reset --config FILE) and join them to it. "+
+			"If the voters have changed, end with dcann cluster update-config",
 			config.Name, without, done.Last)
 		a.Say("the registry will sign its log under a new origin (log name). Print its new trust file with dcann trust, " +
 			"and send it to the registry's witnesses, its users and the board of its root zone")

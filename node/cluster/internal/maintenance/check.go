@@ -78,8 +78,8 @@ func (c *Comparer) HandleCheck(ctx context.Context, request CheckRequest) (wire.
 	for i := range result.Nodes {
 		node := &result.Nodes[i]
 		if node.Problem == "" && node.Hash != reference {
-			node.Problem = fmt.Sprintf("its state differs from that of %s: keep a copy of its data directory to find out why, "+
-				"empty it, and start the node again (without a majority besides it, take it out first: "+
+			node.Problem = fmt.Sprintf("its state differs from that of %s: stop it, empty it with dcann cluster reset, "+
+				"which keeps its data aside, and start it again (without a majority besides it, take it out first: "+
 				"dcann cluster remove --config FILE %s)", referenceOwner, node.Name)
 		}
 		if node.Problem != "" {

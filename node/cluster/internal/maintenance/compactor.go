@@ -137,7 +137,7 @@ func (c *Compactor) verifyLog(ctx context.Context) error {
 	if err := c.truncateThrough(damaged); err != nil {
 		return fmt.Errorf("entry %d of the Raft log is damaged and cannot be cut off (by truncating the log): %w: "+
 			"check again in a minute; if that does not help, %s",
-			damaged, err, boltlog.Wipe)
+			damaged, err, boltlog.ResetAdvice)
 	}
 	return fmt.Errorf("entry %d of the Raft log was damaged: the node has cut it off the log with all earlier entries, "+
 		"since its state already includes the entry. Nothing is lost, and later checks will not report this damage. "+

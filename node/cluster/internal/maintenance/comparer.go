@@ -111,7 +111,7 @@ func (c *Comparer) logDifference(name string, index uint64, byMajority bool) {
 	}
 	c.OnChange(fmt.Sprintf("the states of nodes %s and %s differ as of entry %d, and no majority of the voters agrees on one: "+
 		"dcann cluster check --config FILE --full finds rows that are damaged; "+
-		"stop the node that is wrong, empty its data directory, and start it again", c.Name, name, index))
+		"stop the node that is wrong, empty it (dcann cluster reset --config FILE), and start it again", c.Name, name, index))
 }
 
 // stopMember tells a member that its state is wrong. If the call fails, the next comparison repeats it.
@@ -131,7 +131,7 @@ func (c *Comparer) HandleDiffers(from string, request DiffersRequest) {
 		return
 	}
 	c.Quarantine.Fail(fmt.Errorf("the state of node %s differs from that of the majority as of entry %d: %s",
-		c.Name, request.Index, state.IfRootDiffers))
+		c.Name, request.Index, state.IfRootDiffers+". To empty it, run dcann cluster reset --config FILE"))
 }
 
 // Differs reports whether the member's state differed in its last periodic comparison.

@@ -34,6 +34,6 @@ func (q *Quarantine) FailIfDamaged() bool {
 	if damage == nil || begin.SoleVoter(q.Raft.Members(), q.Name) {
 		return false
 	}
-	q.Fail(fmt.Errorf("%w: %s", damage, boltlog.Wipe))
+	q.Fail(fmt.Errorf("%w: %s", damage, boltlog.ResetAdvice))
 	return true
 }

@@ -126,5 +126,5 @@ func (r *Routine) checkFilesExist() error {
 	return registry.Errorf(registry.Invalid,
 		"%s is gone, although node %s was using it: was a disk unmounted, "+
 			"or a directory removed? Put the data back before you start the node again; if they are lost, %s",
-		path, r.Name, boltlog.Wipe)
+		path, r.Name, boltlog.ResetAdvice)
 }

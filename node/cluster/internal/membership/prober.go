@@ -56,7 +56,7 @@ func (p *Prober) Probe(ctx context.Context, request Request) error {
 			name, request.Address, err)
 	case hello.Begun && p.isFormerMember(name):
 		return registry.Errorf(registry.Invalid, "node %s was left out when the cluster was recovered, "+
-			"and still has its old data: stop it, empty its data directory, start it and join it", name)
+			"and still has its old data: stop it, empty it (dcann cluster reset --config FILE), start it and join it", name)
 	case hello.MaxLevel < p.Level():
 		return registry.Errorf(registry.Conflict, "node %s runs version %s, which supports levels up to %d, "+
 			"and this registry is at level %d (its cluster version): "+

@@ -102,7 +102,7 @@ func (s *StartupCheck) markRolledBack(answer begin.Answer) error {
 			"the data of node %s are an older copy: node %s saw this node reach Raft entry %d, "+
 				"but this copy ends before that entry. Put the newer data back. If that is impossible, "+
 				"accept the loss with dcann cluster recover --config FILE, "+
-				"then start the other nodes with empty data directories",
+				"then empty the other nodes (dcann cluster reset --config FILE) and start them",
 			s.Name, answer.Peer.Name, answer.Hello.Reached.Index)
 	}
 

@@ -143,7 +143,8 @@ func (r *RootCheck) confirm(ctx context.Context, checkpoint proof.Checkpoint) er
 		}
 		r.Quarantine(fmt.Errorf("the log of node %s has the root hash %s at size %d, but a majority of the voters has %s, "+
 			"so nothing was signed: %s",
-			r.Name, checkpoint.Root, checkpoint.Size, merkle.Hash(reply.Root), state.IfRootDiffers))
+			r.Name, checkpoint.Root, checkpoint.Size, merkle.Hash(reply.Root),
+			state.IfRootDiffers+". To empty it, run dcann cluster reset --config FILE"))
 		return lifecycle.ErrStopped
 	}
 

@@ -139,7 +139,7 @@ func (f *FormerMembers) splitBrainAdvice() string {
 	return fmt.Sprintf("the registry has two sides now, and one must go. "+
 		"dcann watch --registry URL --until-now --after %d lists, asked of a node of each side, what only that side has. "+
 		"If one side has written nothing since they parted, it goes; if both have, the one with less, and its holders sign again. "+
-		"Stop the nodes of that side, empty their data directories, start them, and join them to the other",
+		"Stop the nodes of that side, empty them (dcann cluster reset --config FILE), start them, and join them to the other",
 		f.Recovery.Position)
 }
 

@@ -30,7 +30,7 @@ func TestFormerMemberWarningIsLoggedOnce(t *testing.T) {
 		"one must go",
 		"--until-now --after 7 lists",
 		"if both have",
-		"empty their data directories, start them, and join them",
+		"empty them (dcann cluster reset --config FILE), start them, and join them",
 	} {
 		if !strings.Contains(messages[0], part) {
 			t.Errorf("got %q, want it to say %q", messages[0], part)

@@ -1,0 +1,36 @@
+package node
+
+import (
+	"errors"
+	"testing"
+)
+
+func TestRecoverChangesNothingIfCheckRefuses(t *testing.T) {
+	t.Parallel()
+	n := runNode(t, nil)
+	status := n.current.Load().cluster.Status()
+	n.stop()
+	n.wait(t)
+	if err := n.Close(); err != nil {
+		t.Fatal(err)
+	}
+
+	var seen Survivor
+	refusal := errors.New("the backups reach further")
+	refuse := func(s Survivor) error {
+		seen = s
+		return refusal
+	}
+	if _, err := RecoverWith(t.Context(), n.config, RecoverOptions{Force: true, Check: refuse}); !errors.Is(err, refusal) {
+		t.Fatalf("got %v, want the error of the check", err)
+	}
+	if seen.Index < status.LogLast || seen.Term != status.Term || seen.Country != DefaultDevCountry || len(seen.Incarnations) != 1 {
+		t.Errorf("the check got %+v, want at least index %d, term %d, the country and one incarnation",
+			seen, status.LogLast, status.Term)
+	}
+
+	done, err := RecoverWith(t.Context(), n.config, RecoverOptions{})
+	if err != nil || done.Last != seen.Index {
+		t.Errorf("after the refusal, the log ends at %d (%v), want %d", done.Last, err, seen.Index)
+	}
+}

@@ -1,0 +1,203 @@
+package node
+
+// This file empties a stopped node. Its data move into a subdirectory, because the data directory may be a mount point.
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/dcann/dcann/internal/plumbing/service"
+	"github.com/dcann/dcann/node/begin"
+	"github.com/dcann/dcann/node/cluster"
+	"github.com/dcann/dcann/node/files"
+	"github.com/dcann/dcann/node/fsm"
+)
+
+const (
+	// resettingDir collects the data during a reset. While it exists, the files beside it are incomplete.
+	resettingDir = "resetting"
+
+	// oldDataLayout is the time layout of the name that resettingDir gets at the end.
+	oldDataLayout = "old-data-20060102T150405Z"
+
+	// deletingSuffix marks old data that are partly deleted, and must not be put back.
+	deletingSuffix = ".deleting"
+)
+
+var oldDataName = regexp.MustCompile(`^old-data-[0-9]{8}T[0-9]{6}Z(\.deleting)?$`)
+
+// Reset empties a stopped node, so that it can join its registry or be restored. It moves the Raft log and the state into a
+// new subdirectory of Config.Data, and returns the path of that. The path is empty if the node had no data. Keys and other
+// files stay. A node that had data never founds a registry again.
+//
+// After a crash, nothing uses the directory until Reset is repeated. The error's kind is Unavailable if the node runs.
+func Reset(config Config) (oldData string, err error) {
+	config, err = config.complete()
+	if err != nil {
+		return "", err
+	}
+	if _, err := os.Stat(config.Data); errors.Is(err, fs.ErrNotExist) {
+		return "", nil // if root created the directory, the node could not write to it
+	}
+
+	// Unlike lockOffline, this needs no free space: a full disk is one reason to empty a node.
+	lock, err := service.LockDir(config.Data, slog.Default())
+	if err != nil {
+		return "", fmt.Errorf("cannot lock the data directory; the node must be stopped: %w", err)
+	}
+
+	oldData, err = resetLocked(config)
+	return oldData, errors.Join(err, lock.Release())
+}
+
+func resetLocked(config Config) (oldData string, err error) {
+	data := config.Data
+	resumed := checkResetFinished(data) != nil
+	onlyWaited := !resumed && cluster.OnlyWaited(config.cluster(nil), data)
+
+	names, err := namesIn(data, movesAtReset)
+	if err != nil {
+		return "", err
+	}
+	if len(names) == 0 && !resumed {
+		return "", nil
+	}
+
+	if !onlyWaited {
+		marker := foundingMarkers{filepath.Join(data, resetMarkerFile)}
+		if err := marker.write(); err != nil {
+			return "", fmt.Errorf("cannot write the founding marker, so nothing was moved: %w", err)
+		}
+	}
+
+	oldData, err = moveAside(data, names)
+	if err != nil {
+		return "", fmt.Errorf("the reset did not finish, and has deleted nothing: %w: correct that, and repeat the command", err)
+	}
+	if onlyWaited { // an empty log and state are not worth a warning
+		return "", deleteOldData(oldData)
+	}
+	return oldData, nil
+}
+
+// movesAtReset reports whether a name in the data directory is the Raft log, a state, or a record about them.
+func movesAtReset(name string) bool {
+	switch name {
+	case raftDir, begin.RestoringFile, "last-backup", "last-backup.history", "last-changes":
+		return true
+	}
+	return fsm.Owns(name)
+}
+
+// moveAside durably moves the named entries of data into a new subdirectory, and returns its path.
+func moveAside(data string, names []string) (string, error) {
+	staging := filepath.Join(data, resettingDir)
+	if err := files.MakeDir(vfs.Default, staging); err != nil {
+		return "", err
+	}
+	for _, name := range names {
+		if err := files.Rename(filepath.Join(data, name), filepath.Join(staging, name)); err != nil {
+			return "", err
+		}
+	}
+	if err := files.SyncDir(vfs.Default, data); err != nil {
+		return "", err
+	}
+
+	for at := time.Now().UTC(); ; at = at.Add(time.Second) { // an earlier reset may have this second's name
+		path := filepath.Join(data, at.Format(oldDataLayout))
+		if _, err := os.Lstat(path); err != nil {
+			return path, files.Rename(staging, path)
+		}
+	}
+}
+
+// checkResetFinished returns an error of kind Invalid if a reset of the directory was interrupted.
+func checkResetFinished(data string) error {
+	if _, err := os.Lstat(filepath.Join(data, resettingDir)); err == nil {
+		return invalid("a reset of %s did not finish: run dcann cluster reset again, without --purge", data)
+	}
+	return nil
+}
+
+// PurgeOldData deletes the subdirectories that Reset has made, and returns their paths. It touches nothing else, so the node
+// may be running.
+func PurgeOldData(config Config) (deleted []string, err error) {
+	config, err = config.complete()
+	if err != nil {
+		return nil, err
+	}
+	names, err := namesIn(config.Data, oldDataName.MatchString)
+	if err != nil {
+		return nil, err
+	}
+
+	for _, name := range names {
+		path := filepath.Join(config.Data, name)
+		if err := deleteOldData(path); err != nil {
+			return deleted, fmt.Errorf("cannot delete the old data: %w", err)
+		}
+		deleted = append(deleted, path)
+	}
+	return deleted, checkResetFinished(config.Data)
+}
+
+func deleteOldData(path string) error {
+	if !strings.HasSuffix(path, deletingSuffix) {
+		if err := files.Rename(path, path+deletingSuffix); err != nil {
+			return err
+		}
+		path += deletingSuffix
+	}
+
+	if err := os.RemoveAll(path); err != nil {
+		return err
+	}
+	return files.SyncDir(vfs.Default, filepath.Dir(path))
+}
+
+// namesIn returns the matching names in dir. A missing directory has none.
+func namesIn(dir string, matches func(name string) bool) (names []string, err error) {
+	entries, err := os.ReadDir(dir)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+
+	for _, entry := range entries {
+		if matches(entry.Name()) {
+			names = append(names, entry.Name())
+		}
+	}
+	return names, err
+}
+
+const oldDataWarning = "this node keeps old data from before a reset, which erasures do not reach: " +
+	"once the registry works, delete them with dcann cluster reset --purge"
+
+// lookForOldData updates n.hasOldData.
+func (n *Node) lookForOldData() {
+	if names, err := namesIn(n.config.Data, oldDataName.MatchString); err == nil {
+		n.hasOldData.Store(len(names) > 0)
+	}
+}
+
+// oldDataWarnings returns a warning until the old data are deleted. None can appear while the node runs, so a node without
+// them does not read its disk here.
+func (n *Node) oldDataWarnings() []string {
+	if n.hasOldData.Load() {
+		n.lookForOldData()
+	}
+	if !n.hasOldData.Load() {
+		return nil
+	}
+	return []string{oldDataWarning}
+}
