@@ -195,6 +195,7 @@ tools_of() {
       need systemd-analyze=systemd pgbouncer=pgbouncer /usr/share/doc/php-fpm=php-fpm /usr/share/php/Sabre/DAV=php-sabre-dav
       need_networks
       need_stores
+      need_conda minio "minio-server=$minio_version"
       need_modules internal/testkit/storagetest/solid
       ;;
     distance)

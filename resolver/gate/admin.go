@@ -89,7 +89,7 @@ func (g *Gate) Upgrade(ctx context.Context) error { return g.secrets.upgrade(ctx
 // on the store refuse earlier tokens, and clients must get new ones. A shared store needs Upgrade first.
 func (g *Gate) RotateSecret(ctx context.Context) error { return g.secrets.rotate(ctx) }
 
-// Promote says that this gate's store, which Restore has filled, replaces the original for good. Until then, the gate's jobs
+// Promote says that this gate's store, a restored or copied one, replaces the original for good. Until then, the gate's jobs
 // delete nothing at an upstream or in a storage.Marker, such as a bucket, and Ready warns. One call serves all gates on the
 // store. It is idempotent, and can take half a minute. The error is ErrBucketInUse if the original still runs.
 func (g *Gate) Promote(ctx context.Context) error { return g.ownership.promote(ctx) }
@@ -142,10 +142,13 @@ func (g *Gate) Backup(ctx context.Context, w io.Writer, withFiles bool) error {
 	// Include the latest traffic counts if possible. A backup must work even if the store is full.
 	_ = g.meter.save(ctx)
 
+	// A backup must also work if the journal's disk has failed. A restore then goes by the last heartbeat.
+	journalSize, _ := g.guard.journal.size()
+
 	// 0 would say that the store has no customer data, so unknownTime (1) is the minimum.
 	lastWrite := max(g.guard.stamps.lastWrite.Load(), unknownTime)
 	header := backupHeader{Format: storeRow.Format, Provider: g.config.Provider, Time: g.now().Unix(),
 		Files: withFiles && g.config.Blobs != nil, ReadOnly: g.config.ReadOnly,
-		Written: lastWrite}
+		Written: lastWrite, Journal: g.guard.journal.id, JournalSize: journalSize}
 	return writeBackup(ctx, w, g.damages, header)
 }

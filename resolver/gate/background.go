@@ -12,6 +12,7 @@ import (
 func (g *Gate) startBackground(ctx context.Context) {
 	g.startMaintenance(ctx)
 	g.stopped.Go(func() { g.ownership.keepMarking(ctx) })
+	g.stopped.Go(func() { g.ownership.keepPruning(ctx) })
 	g.startNews(ctx)
 	if g.config.Upstream != nil {
 		// Learn some folders of the storage server behind the gate, so that a loss of its disk is noticed.

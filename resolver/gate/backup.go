@@ -38,6 +38,11 @@ type backupHeader struct {
 	Files    bool  // the backup includes the blobs
 	ReadOnly bool  `cbor:",omitempty"` // the gate was read-only
 	Written  int64 `cbor:",omitempty"` // the last write of customer data, in Unix microseconds; 0 in older backups
+
+	// The journal of the gate that made the backup, and its size then. Older backups have neither. The rows have the sizes
+	// of all journals, but only as of each gate's last heartbeat.
+	Journal     string `cbor:",omitempty"`
+	JournalSize int64  `cbor:",omitempty"`
 }
 
 // writeBackup writes a snapshot of the rows. If h.Files is set, it then writes the blobs that these rows refer to.

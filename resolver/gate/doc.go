@@ -24,7 +24,7 @@
 //	handlers.go token.go                handlers: parse and reply, for the routes below dcann/
 //	data.go transfer.go                 dataHandlers: the same, for files and folders
 //	call.go                             call: one request and its response
-//	backup.go restore.go restore_blobs.go restore_journals.go    the backup format
+//	backup.go restore.go restore_blobs.go restore_journals.go restore_report.go    the backup format
 //	sweep.go                            maintenance: runs scheduled jobs
 //	scrub.go scrub_schedule.go          scrub: checks all files
 //	places.go places_admin.go           placeSet: places and their disclosures
@@ -36,7 +36,7 @@
 //	backend.go backend_blob.go backend_upstream.go unicode_names.go shapes.go    fileBackend: where the files are
 //	revisions.go                        numbers the versions that the gate writes to an upstream
 //	orphans.go                          orphanSet: blobs and folders that no row refers to
-//	ownership.go                        ownership: keeps a restored copy from deleting the original's files
+//	ownership.go bucket_mark.go         ownership: keeps a copy from deleting the original's files
 //	upstream_check.go origin.go         upstreamFolders: detects a wrong upstream; nameOrigin: traces a blob to its customer
 //	damage.go                           damageTracker: checks of blobs, and the list of damaged files
 //	upload.go monitor.go                uploads: limits and checks during a transfer
@@ -60,6 +60,7 @@
 //	provider.go provider_url.go         provider: the provider's record and key
 //	parties.go parties_failures.go parties_restore.go    partyResolver: proved records of holders and grantees
 //	guard.go rollback.go catch_up.go clean_stop.go    rollbackGuard: writes the journal, and detects and repairs a rollback
+//	owners.go                           the list of the gates whose jobs may delete files
 //	grant_ending.go                     applies a revocation or replacement to the rows
 //	subscriptions.go                    marks a file change for the grants that cover the file
 //	journal.go journal_entry.go journal_position.go stamps.go marker.go    the journal; stamps: what the gate has seen committed

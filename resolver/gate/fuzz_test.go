@@ -24,7 +24,7 @@ func FuzzBearer(f *testing.F) {
 	secret := []byte("secret")
 	row := gateRow{Tokens: []tokenSecret{{Key: secret}}}
 	g := &Gate{store: newStore(rows), now: func() time.Time { return time.Unix(1, 0) }}
-	guard := &rollbackGuard{stamps: &stamps{storeID: row.id()}}
+	guard := &rollbackGuard{journal: new(journal), stamps: &stamps{storeID: row.id()}}
 	g.secrets = &tokenSecrets{store: g.store, guard: guard, provider: new(provider), now: g.now, exclusive: true}
 	err = g.store.update(f.Context(), keyGate, func(t *txn) error {
 		t.put(keyGate, row)
@@ -75,7 +75,7 @@ func FuzzRestore(f *testing.F) {
 	g := &Gate{meter: &meter{now: time.Now}, store: newStore(open()), now: func() time.Time { return time.Unix(1, 0) }}
 	to := open()
 	g.damages = &damageTracker{store: g.store}
-	g.guard = &rollbackGuard{stamps: &stamps{storeID: gateRow{}.id()}}
+	g.guard = &rollbackGuard{journal: new(journal), stamps: &stamps{storeID: gateRow{}.id()}}
 	var backup bytes.Buffer
 	err := g.store.update(f.Context(), "", func(t *txn) error {
 		t.put(prefixGrant+"a", grantRow{})

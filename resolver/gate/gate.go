@@ -143,7 +143,7 @@ func (g *Gate) assemble() {
 	grants := &grantSet{format: g.format, store: s, guard: g.guard, parties: g.parties, provider: g.provider, receipts: receipts,
 		now: now, log: c.Log, limits: c.Limits}
 
-	g.ownership = &ownership{store: s, storeID: g.guard.stamps.storeID, blobs: c.Blobs, provider: c.Provider, readOnly: c.ReadOnly,
+	g.ownership = &ownership{store: s, stamps: g.guard.stamps, blobs: c.Blobs, provider: c.Provider, readOnly: c.ReadOnly,
 		takesOver: !c.AcceptLoss.IsZero()}
 	trash := &trash{store: s, now: now, byInvitation: c.Invitations}
 	uploads := &uploads{limits: c.Limits, hasRoom: c.HasRoom}

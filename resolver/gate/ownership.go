@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"sync"
 	"time"
 
@@ -12,7 +11,7 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
-// This file keeps a restored copy of a gate from acting as the original (DESIGN.md, "Copies"). The two have different
+// This file keeps a copy of a gate from acting as the original (DESIGN.md, "Copies"). The two have different
 // stores, but may have the same bucket or upstream. A file that is garbage in one store can be live in the other.
 
 const (
@@ -24,68 +23,30 @@ const (
 // ErrBucketInUse says that a running gate with another store uses the bucket.
 var ErrBucketInUse = errors.New("a running gate with another database uses this bucket")
 
-var errUnpromoted = errors.New("this gate was restored from a backup, and its jobs delete nothing in the bucket or the upstream: " +
+var errNeedsPromotion = errors.New("its jobs delete nothing in the bucket or the upstream: " +
 	`if it replaces the original gate for good, run "dcann gate promote"`)
 
-// copyRow says that a store was filled from a backup, and is not yet promoted.
+// The reasons why a gate needs a promotion.
+var (
+	errUnpromoted = fmt.Errorf("this gate was restored from a backup, and %w", errNeedsPromotion)
+	errBehindMark = fmt.Errorf("this gate's database lacks writes of the last gate that used the bucket, so %w", errNeedsPromotion)
+	errNotOwner   = fmt.Errorf("this gate has a new journal, and none of the database's earlier gates has seen it. "+
+		"It may run on a copy of the database, so %w", errNeedsPromotion)
+)
+
+// copyRow says that a store is a copy, as after a restore, and is not yet promoted.
 type copyRow struct {
 	// Heir is the id of the journal with which the store was migrated. The start of a gate with that journal
 	// promotes the store.
 	Heir string `cbor:",omitempty"`
-}
 
-// mark is what running gates write into their bucket. It has no time: a reader only looks whether it changes.
-type mark struct {
-	store    string // gateRow.id; empty if the bucket has no mark
-	nonce    string
-	readOnly bool
-}
-
-// readMark returns the mark of a provider's gates.
-func readMark(ctx context.Context, bucket storage.Marker, provider registry.ID) (mark, error) {
-	text, err := bucket.ReadMark(ctx, Alias(provider))
-	if err != nil && !errors.Is(err, storage.ErrNotFound) {
-		return mark{}, err
-	}
-
-	fields := strings.Fields(text)
-	if len(fields) < 3 {
-		return mark{}, nil
-	}
-	return mark{store: fields[0], nonce: fields[1], readOnly: fields[2] == "true"}, nil
-}
-
-// watchMark returns ErrBucketInUse if a gate renews its mark within markWatch. It returns nil as soon as it sees a mark for
-// which harmless is true.
-func watchMark(ctx context.Context, blobs storage.Blobs, provider registry.ID, harmless func(mark) bool) error {
-	bucket, ok := blobs.(storage.Marker)
-	if !ok {
-		return nil
-	}
-	first, err := readMark(ctx, bucket, provider)
-	if err != nil || first.store == "" || harmless(first) {
-		return err
-	}
-
-	for range markWatch / time.Second {
-		if !sleep(ctx, time.Second) {
-			return ctx.Err()
-		}
-		latest, err := readMark(ctx, bucket, provider)
-		if err != nil || harmless(latest) {
-			return err
-		}
-		if latest != first {
-			return ErrBucketInUse
-		}
-	}
-	return nil
+	Behind bool `cbor:",omitempty"` // demoteIfBehind has written the row, and not a restore
 }
 
 // ownership decides whether the gate's jobs may delete files, and renews the gate's mark.
 type ownership struct {
 	store     store
-	storeID   string
+	stamps    *stamps       // has the ids of the store and the journal
 	blobs     storage.Blobs // nil with an upstream
 	provider  registry.ID
 	readOnly  bool
@@ -103,10 +64,7 @@ func (o *ownership) hold(ctx context.Context) error {
 		return err
 	}
 
-	o.mu.Lock()
-	marked := o.marked
-	o.mu.Unlock()
-	if bucket, ok := o.blobs.(storage.Marker); ok && !marked { // it may have been replaced while it was stopped
+	if bucket, ok := o.blobs.(storage.Marker); ok && !o.hasMarked() { // it may have been replaced while it was stopped
 		if err := o.lookForRival(ctx, bucket); err != nil {
 			return err
 		}
@@ -120,12 +78,8 @@ func (o *ownership) knownHold(ctx context.Context) error {
 		return nil
 	}
 
-	isCopy, err := o.store.read(ctx, keyCopy, new(rawValue))
-	if err != nil {
+	if err := o.requireOriginal(ctx); err != nil {
 		return err
-	}
-	if isCopy {
-		return errUnpromoted
 	}
 
 	o.mu.Lock()
@@ -136,13 +90,32 @@ func (o *ownership) knownHold(ctx context.Context) error {
 	return nil
 }
 
+// requireOriginal returns an error if the store is a copy, may be one, or cannot be read.
+func (o *ownership) requireOriginal(ctx context.Context) error {
+	return o.store.view(ctx, func(t *txn) error {
+		var row copyRow
+		isCopy := t.get(keyCopy, &row)
+		switch {
+		case isCopy && row.Behind:
+			return errBehindMark
+		case isCopy:
+			return errUnpromoted
+		case !t.isOwner(o.stamps.storeID, o.stamps.journal):
+			return errNotOwner
+		}
+		return nil
+	})
+}
+
 // promote makes a copy the original.
 func (o *ownership) promote(ctx context.Context) error {
-	if isCopy, err := o.store.read(ctx, keyCopy, new(rawValue)); !isCopy {
+	if err := o.requireOriginal(ctx); !errors.Is(err, errNeedsPromotion) {
 		return err
 	}
 
-	err := watchMark(ctx, o.blobs, o.provider, func(m mark) bool { return m.store == o.storeID })
+	// A copied database has the original's id, so the id in the mark proves nothing. But if the mark's writer runs on this
+	// store, it makes this gate an owner.
+	err := watchMark(ctx, o.blobs, o.provider, func(mark) bool { return o.requireOriginal(ctx) == nil })
 	if errors.Is(err, ErrBucketInUse) {
 		return fmt.Errorf("%w: stop that gate for good before you promote this one", err)
 	} else if err != nil {
@@ -154,14 +127,36 @@ func (o *ownership) promote(ctx context.Context) error {
 			return err
 		}
 	}
-	return o.store.update(ctx, keyGate, func(t *txn) error { t.delete(keyCopy); return nil })
+	return o.store.update(ctx, keyGate, func(t *txn) error {
+		t.promote(o.stamps.storeID, o.stamps.journal)
+		return nil
+	})
+}
+
+func (t *txn) promote(storeID, journal string) {
+	t.delete(keyCopy)
+	t.addOwners(storeID, journal)
+}
+
+// demoteIfBehind makes the store a copy if an owner starts on it, and it lacks the commit that the bucket's mark names. That
+// finds a database which was copied together with a journal. It must precede the gate's first heartbeat, which raises a stamp.
+func (t *txn) demoteIfBehind(storeID, journal string, m mark) {
+	if m.store != storeID || !t.isOwner(storeID, journal) {
+		return
+	}
+
+	var stamp int64
+	t.get(stampKey(m.journal, guardSlot), &stamp)
+	if stamp < m.stamp {
+		t.put(keyCopy, copyRow{Behind: true})
+	}
 }
 
 // inherit promotes a migrated store if the gate has the journal of the migration.
-func (t *txn) inherit(journal string) {
+func (t *txn) inherit(storeID, journal string) {
 	var row copyRow
 	if t.get(keyCopy, &row) && row.Heir == journal {
-		t.delete(keyCopy)
+		t.promote(storeID, journal)
 	}
 }
 
@@ -172,13 +167,17 @@ func (o *ownership) keepMarking(ctx context.Context) {
 		return
 	}
 
-	isCopy := true
+	isOriginal := false
 	for {
-		if isCopy { // an original does not ask again, so it also marks while its database is down
-			found, err := o.store.read(ctx, keyCopy, new(rawValue))
-			isCopy = found || err != nil
+		// Without an answer the last one holds, so an original also marks while its database is down.
+		limited, cancel := context.WithTimeout(ctx, markInterval/2)
+		err := o.requireOriginal(limited)
+		cancel()
+		if err == nil || errors.Is(err, errNeedsPromotion) {
+			isOriginal = err == nil
 		}
-		if !isCopy {
+
+		if isOriginal {
 			o.renew(ctx, bucket)
 		}
 		if !sleep(ctx, markInterval) {
@@ -205,18 +204,23 @@ func (o *ownership) renew(ctx context.Context, bucket storage.Marker) {
 }
 
 func (o *ownership) writeMark(ctx context.Context, bucket storage.Marker) error {
-	return bucket.WriteMark(ctx, Alias(o.provider), fmt.Sprintln(o.storeID, randomName(), o.readOnly))
+	seen, _ := o.stamps.snapshot()
+	text := fmt.Sprintln(o.stamps.storeID, randomName(), o.readOnly, o.stamps.journal, seen[guardSlot])
+	return bucket.WriteMark(ctx, Alias(o.provider), text)
+}
+
+func (o *ownership) hasMarked() bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.marked
 }
 
 // lookForRival notes if the mark is that of another store.
 func (o *ownership) lookForRival(ctx context.Context, bucket storage.Marker) error {
-	o.mu.Lock()
-	marked := o.marked
-	o.mu.Unlock()
-
+	marked := o.hasMarked()
 	found, err := readMark(ctx, bucket, o.provider)
 	predecessor := !marked && (found.readOnly || o.takesOver) // after a migration, or an accepted loss
-	if found.store == "" || found.store == o.storeID || predecessor {
+	if found.store == "" || found.store == o.stamps.storeID || predecessor {
 		return err
 	}
 

@@ -34,7 +34,8 @@ type Restored struct {
 	// Replayed is the number of other journal entries that were applied: deletions, removals, blocks, and their reversals.
 	Replayed int `json:"replayed"`
 
-	// Paused is the number of grants that are paused until their holders confirm them, because a journal was missing.
+	// Paused is the number of grants that are paused until their holders confirm them, because a journal was missing,
+	// too short, or only a copy. Journals says which.
 	Paused int `json:"paused"`
 
 	// Damaged is the number of files that were damaged or missing when the backup was made.
@@ -45,12 +46,14 @@ type Restored struct {
 
 	// Customers is the number of customers in the backup.
 	Customers int `json:"customers"`
+
+	journals *[]RestoredJournal // a pointer keeps Restored comparable
 }
 
 // Restore fills an empty store from a backup. No gate may use the store meanwhile. blobs may be nil if the backup has no
 // files. revocations are the journals of all gates that ran since the backup. If the backup names a journal that is not
-// among them, all grants are paused until their holders confirm them. Accesses since the backup are forgotten, so they no
-// longer count against a grant's frequency.
+// among them, or that is shorter than it was at the backup, all grants are paused until their holders confirm them.
+// Accesses since the backup are forgotten, so they no longer count against a grant's frequency.
 //
 // If a gate has used the bucket, Restore first watches it for half a minute, and returns ErrBucketInUse if that gate still
 // runs. Call Gate.Promote once the restored gate replaces the original.
@@ -68,12 +71,21 @@ type RestoreOptions struct {
 
 	// Rehearsal is for scratch stores, on which no gate will start. The restore then reads each file back, and checks it.
 	Rehearsal bool
+
+	// JournalCopies are replayed like Journals, but may lack the last entries. If the restore has only a copy of a journal,
+	// or a copy that is longer than the file in Journals, it pauses all grants as for a missing journal.
+	JournalCopies []io.Reader
+
+	// AcceptCopies prevents that pause, so a grant that was revoked after a copy was made works again. A copy that is
+	// shorter than its journal was at the backup still counts as missing.
+	AcceptCopies bool
 }
 
 // RestoreWith is Restore with options.
 func RestoreWith(ctx context.Context, backup io.Reader, to storage.Rows, blobs storage.Blobs, o RestoreOptions) (Restored, error) {
-	r := &restore{store: newStore(to), blobs: blobs, backup: frames.NewReader(backup), tempDir: o.TempDir, rehearsal: o.Rehearsal}
-	return r.run(ctx, o.Journals)
+	r := &restore{store: newStore(to), blobs: blobs, backup: frames.NewReader(backup), tempDir: o.TempDir, rehearsal: o.Rehearsal,
+		acceptCopies: o.AcceptCopies}
+	return r.run(ctx, o.Journals, o.JournalCopies)
 }
 
 // Migrate is like Restore, for a single gate that moves to other stores. The gate must have been read-only since before the
@@ -84,7 +96,7 @@ func RestoreWith(ctx context.Context, backup io.Reader, to storage.Rows, blobs s
 // since the backup, New rejects the new store. MigrateJournal detects that before it restores.
 func Migrate(ctx context.Context, backup io.Reader, to storage.Rows, blobs storage.Blobs, journal io.Reader) (Restored, error) {
 	r := &restore{store: newStore(to), blobs: blobs, backup: frames.NewReader(backup), migrating: true}
-	return r.run(ctx, []io.Reader{journal})
+	return r.run(ctx, []io.Reader{journal}, nil)
 }
 
 // MigrateJournal is like Migrate, but takes the journal's path. It also rejects a backup that is older than the gate's last
@@ -108,11 +120,11 @@ func MigrateJournal(ctx context.Context, backup io.Reader, to storage.Rows, blob
 	}
 
 	r := &restore{store: newStore(to), blobs: blobs, backup: frames.NewReader(backup), migrating: true, lastWrite: marker.lastWrite}
-	return r.run(ctx, []io.Reader{journal})
+	return r.run(ctx, []io.Reader{journal}, nil)
 }
 
-func (r *restore) run(ctx context.Context, revocations []io.Reader) (Restored, error) {
-	journals, err := readHeaders(revocations)
+func (r *restore) run(ctx context.Context, live, copies []io.Reader) (Restored, error) {
+	journals, err := readHeaders(live, copies)
 	if err != nil {
 		return Restored{}, err
 	}
@@ -164,6 +176,10 @@ type restore struct {
 
 	backup *frames.Reader
 
+	acceptCopies  bool
+	backupJournal string           // the id of the journal whose gate made the backup; empty if unknown
+	journalSizes  map[string]int64 // at the time of the backup, by id
+
 	digests *digestList   // nil unless the blobs go to a bucket
 	erasing []registry.ID // the customers whose erase was under way during the backup
 	damaged string        // the blob in the last damage mark that was read
@@ -213,6 +229,8 @@ func (r *restore) begin(ctx context.Context) error {
 	}
 
 	r.format = h.Format
+	r.backupJournal = h.Journal
+	r.journalSizes = map[string]int64{h.Journal: h.JournalSize}
 	r.result = Restored{Provider: h.Provider, Time: time.Unix(h.Time, 0).UTC(), Files: h.Files}
 	if h.Files && r.blobs == nil {
 		return errors.New("the backup has files, but this gate has no file store of its own: restore it into a directory or a bucket")
@@ -274,6 +292,7 @@ func (r *restore) copyRows(ctx context.Context) error {
 func (r *restore) copyRow(ctx context.Context, key string, value []byte) error {
 	switch {
 	case strings.HasPrefix(key, prefixJournalOffset), strings.HasPrefix(key, prefixReplayed):
+		r.noteJournalSize(key, value)
 		return nil // only this restore's replay says how far each journal is applied
 	case key == keyGate || cbor.Wellformed(value) != nil:
 		return frames.ErrDamaged

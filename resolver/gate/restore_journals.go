@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"slices"
 	"strings"
@@ -15,19 +16,26 @@ import (
 // journalInput is a journal that a restore replays.
 type journalInput struct {
 	id    string
-	lines io.Reader // after the header
+	state JournalState // JournalLive or JournalCopy
+	lines io.Reader    // after the header
 	read  *positionReader
 }
 
-func readHeaders(files []io.Reader) (journals []journalInput, _ error) {
-	for _, f := range files {
+// readHeaders returns the live journals, followed by the copies.
+func readHeaders(live, copies []io.Reader) (journals []journalInput, _ error) {
+	for i, f := range slices.Concat(live, copies) {
 		read := &positionReader{journal: f}
 		lines := bufio.NewReader(read)
 		id, err := readJournalHeader(lines)
 		if err != nil {
 			return nil, err
 		}
-		journals = append(journals, journalInput{id, lines, read})
+
+		state := JournalLive
+		if i >= len(live) {
+			state = JournalCopy
+		}
+		journals = append(journals, journalInput{id, state, lines, read})
 	}
 	return journals, nil
 }
@@ -56,6 +64,9 @@ func (r *restore) replay(ctx context.Context, journals []journalInput) error {
 		}
 	}
 
+	if err := r.reportJournals(ctx, longestByID(journals)); err != nil {
+		return err
+	}
 	return r.store.update(ctx, keyGate, func(t *txn) error {
 		r.recordReplay(t, journals)
 		return nil
@@ -69,7 +80,7 @@ func (r *restore) recordReplay(t *txn, journals []journalInput) {
 	if !r.migrating {
 		past.addLostSpan(r.result.Time.Unix(), r.now()+1)
 	}
-	for _, j := range journals {
+	for _, j := range longestByID(journals) {
 		delete(past.Waiting, j.id) // nobody needs to wait for this journal's replay any more
 		t.put(prefixReplayed+j.id, j.read.position())
 	}
@@ -86,20 +97,24 @@ func (r *restore) recordReplay(t *txn, journals []journalInput) {
 // now returns the time of the restore, which is never before the backup.
 func (r *restore) now() int64 { return max(time.Now().Unix(), r.result.Time.Unix()) }
 
-// pauseIfJournalMissing checks that journals has every one that was in use at the time of the backup, as the gates' heartbeat
-// rows show. A missing journal may have revocations and undeletes. So in that case all live grants are paused until their
-// holders confirm them, and purges of the trash are put off.
+// pauseIfJournalMissing checks that the restore had the whole of each journal that it needed. The missing entries may be
+// revocations and undeletes. So otherwise all live grants are paused until their holders confirm them, and purges of the
+// trash are put off.
 func (r *restore) pauseIfJournalMissing(ctx context.Context, journals []journalInput) error {
 	complete := len(journals) > 0
-	err := each(ctx, r.store, prefixHeartbeat, func(id string, heartbeat int64) error {
-		inUse := r.result.Time.Sub(time.Unix(heartbeat, 0)) <= journalInUse
-		if inUse && !slices.ContainsFunc(journals, func(j journalInput) bool { return j.id == id }) {
+	for _, j := range r.result.Journals() {
+		if r.migrating && j.State == JournalShort {
+			return fmt.Errorf("the revocation journal has %d bytes, but had %d at the backup: "+
+				"point the setting 'revocations' to the journal of the old, read-only gate", j.Size, j.SizeAtBackup)
+		}
+
+		accepted := j.State == JournalCopy && r.acceptCopies
+		if j.State != JournalLive && !accepted {
 			complete = false
 		}
+	}
+	if complete {
 		return nil
-	})
-	if err != nil || complete {
-		return err
 	}
 
 	if r.migrating {

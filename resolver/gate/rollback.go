@@ -143,6 +143,9 @@ func (gd *rollbackGuard) verify(ctx context.Context) error {
 			t.get(prefixJournalOffset+gd.journal.id, &offset)
 			stopped = t.stoppedGates()
 			gd.stamps.recordHasCustomers(t)
+			if t.mustAddOwners(gd.stamps.storeID, gd.journal.id) {
+				gd.dirty.Store(true) // so that a new gate need not wait for heartbeatInterval
+			}
 			return nil
 		})
 		if err != nil {
@@ -314,6 +317,7 @@ func (gd *rollbackGuard) heartbeat(ctx context.Context, afterReplay func(*rollba
 		for _, key := range journaledKeys {
 			t.delete(key)
 		}
+		t.updateOwners(gd.stamps.storeID, gd.journal.id)
 		t.put(prefixHeartbeat+gd.journal.id, now.Unix())
 		if hasAllEntries {
 			t.put(prefixJournalOffset+gd.journal.id, size)

@@ -46,6 +46,7 @@ const (
 	keyIdentity  = "!identity"  // identity
 	keyLoss      = "!loss"      // the latest Config.AcceptLoss
 	keyMonth     = "!month"     // the last month for which the meter's pass ran
+	keyOwners    = "!owners"    // ownersRow
 	keyScrub     = "!scrub"     // scrubRow
 	keyRollbacks = "!rollbacks" // rollbacks
 	keyStopped   = "!stopped"   // map[id of a journal]cleanStop

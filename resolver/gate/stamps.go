@@ -40,6 +40,9 @@ type stamps struct {
 	restored int64   // the time of the last restore or rollback that the gate knows of
 }
 
+// guardSlot is the slot of the rollbackGuard's own updates, such as heartbeats.
+const guardSlot = 0
+
 // resume continues from the stamps of the gate's last run.
 func (s *stamps) resume(last []int64) {
 	s.seen = last
@@ -139,6 +142,10 @@ func (s *stamps) releaseSlot(slot int) {
 
 func (s *stamps) prefix() string { return prefixJournalOffset + s.journal + "/" }
 
+func stampKey(journal string, slot int) string {
+	return prefixJournalOffset + journal + "/" + strconv.Itoa(slot)
+}
+
 // storeIsBehind reports whether a stamp in the store is lower than in seen. The caller must take seen from snapshot before t
 // begins. Otherwise seen could include a commit that t cannot see yet, which would look like a rollback.
 func (s *stamps) storeIsBehind(t *txn, seen []int64) bool {
@@ -178,7 +185,7 @@ func (s *stamps) update(ctx context.Context, slot int, fn func(*stampedTx) error
 	seen := s.seen[slot]
 	s.mu.Unlock()
 
-	key := s.prefix() + strconv.Itoa(slot)
+	key := stampKey(s.journal, slot)
 	stamp := int64(0)
 	err := s.store.Update(ctx, func(storeTx storage.Tx) error {
 		return (&txn{reader: storeTx, tx: storeTx}).run(func(t *txn) error {

@@ -25,7 +25,13 @@ func claimStore(ctx context.Context, s store, c Config, journal string, marker m
 		return storeRow, last, err
 	}
 
-	err := s.update(ctx, keyGate, func(t *txn) error {
+	// Read the mark before the store, or a running gate could put a stamp into it that the transaction does not see.
+	lastMark, err := markAtStartup(ctx, c)
+	if err != nil {
+		return storeRow, last, err
+	}
+
+	err = s.update(ctx, keyGate, func(t *txn) error {
 		storeRow = gateRow{Format: formatFirst, Provider: c.Provider}
 		t.get(keyGate, &storeRow)
 		if err := checkStoreRow(storeRow, c, marker); err != nil {
@@ -35,16 +41,33 @@ func claimStore(ctx context.Context, s store, c Config, journal string, marker m
 		if storeRow.Secret == nil {
 			storeRow.Secret = newSecret()
 			t.put(keyGate, storeRow)
+			t.addOwners(storeRow.id(), journal) // in a restored store, keyCopy still holds back all gates
 		}
 		if c.AcceptLoss.Unix() > t.acceptedLoss() {
 			t.put(keyLoss, c.AcceptLoss.Unix())
 		}
 
-		t.inherit(journal)
+		t.inherit(storeRow.id(), journal)
+		t.demoteIfBehind(storeRow.id(), journal, lastMark)
 		t.get(keyIdentity, &last)
 		return nil
 	})
 	return storeRow, last, err
+}
+
+// markAtStartup returns the mark in the gate's bucket, if there is one. Like checkFiles, it fails only if the bucket is down.
+// After any other failure the gate starts, and Ready warns.
+func markAtStartup(ctx context.Context, c Config) (mark, error) {
+	bucket, ok := c.Blobs.(storage.Marker)
+	if !ok {
+		return mark{}, nil
+	}
+
+	found, err := readMark(ctx, bucket, c.Provider)
+	if errors.Is(err, storage.ErrUnavailable) {
+		return mark{}, err
+	}
+	return found, nil
 }
 
 // checkStoreRow compares the store's gate row with the configuration, and with the marker file of the gate's last run.

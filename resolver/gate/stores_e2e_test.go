@@ -79,6 +79,20 @@ func TestTwoGatesOnPostgresAndABucket(t *testing.T) {
 		running.Go(func() { t.Run(name, test) })
 	}
 
+	running.Go(func() {
+		t.Run("pg_dump", func(t *testing.T) {
+			url := database(t)
+			s := storeSceneIn(gatetest.New(t), func(c *gate.Config) { connect(t, c, url) })
+			checkDumpLosesNoFile(s, func() gate.Config {
+				drill := database(t)
+				storagetest.CopyDatabase(t, url, drill)
+				c := s.withNewJournal(s.vault.Config)
+				connect(t, &c, drill)
+				return c
+			})
+		})
+	})
+
 	t.Run("move", func(t *testing.T) {
 		rows := must(postgres.Open(t.Context(), database(t)))
 		t.Cleanup(func() { rows.Close() })

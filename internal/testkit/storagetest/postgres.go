@@ -31,6 +31,14 @@ func Postgres(t testing.TB) (database func(testing.TB) string) {
 	}
 }
 
+// CopyDatabase fills an empty database from another, with pg_dump and psql. Both are given by their URLs.
+func CopyDatabase(t testing.TB, from, to string) {
+	t.Helper()
+	client := newServer(t) // never started
+	client.run(t, "pg_dump", "--no-sync", "--file", "dump", from)
+	client.run(t, "psql", "--no-psqlrc", "--set", "ON_ERROR_STOP=1", "--file", "dump", to)
+}
+
 // Server is a PostgreSQL server on loopback.
 type Server struct {
 	programs, dir, port string

@@ -15,6 +15,7 @@ func newPromoteCommand(a *cli.Session) *cobra.Command {
 		Short: "confirm that a restored gate replaces the original",
 		Long: `A restored gate serves, but it cannot tell a dead original from a stopped one. So its jobs delete
 nothing in the bucket or the upstream until you promote it. Never start the original afterwards.
+The same holds for a gate on a copy of the database, and after all gates have got new journals.
 
 The command watches the bucket for half a minute, and refuses if the original still runs. Run it at
 one of the gates that share --store. It can be repeated.`,

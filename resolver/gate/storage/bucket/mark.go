@@ -12,6 +12,7 @@ import (
 const (
 	markPrefix = "dcann-gate-mark-" // no blob has such a name
 	maxMark    = 1 << 10
+	maxPruned  = 100 // versions in one call of PruneMark
 )
 
 // ReadMark implements storage.Marker.
@@ -30,4 +31,34 @@ func (s *Store) ReadMark(ctx context.Context, owner string) (string, error) {
 // WriteMark implements storage.Marker.
 func (s *Store) WriteMark(ctx context.Context, owner, text string) error {
 	return s.put(ctx, markPrefix+owner, strings.NewReader(text))
+}
+
+// PruneMark removes up to 100 old versions of a mark from a bucket with versioning, and stops at the first failure. It needs
+// the permissions ListBucketVersions and DeleteObjectVersion. Several gates may call it while they renew the mark.
+func (s *Store) PruneMark(ctx context.Context, owner string) (removed int, _ error) {
+	name := markPrefix + owner
+	key := path.Join(s.prefix, name)
+	options := minio.ListObjectsOptions{Prefix: key, WithVersions: true, MaxKeys: maxPruned + 1}
+
+	for version := range s.client.ListObjectsIter(ctx, s.bucket, options) {
+		if version.Err != nil {
+			return removed, wrapError("list the versions of", name, version.Err)
+		}
+
+		// While versioning is off or suspended, the id "null" passes to each new mark.
+		hasOwnID := version.VersionID != "" && version.VersionID != "null"
+		if version.Key != key || version.IsLatest || !hasOwnID {
+			continue
+		}
+
+		err := s.client.RemoveObject(ctx, s.bucket, key, minio.RemoveObjectOptions{VersionID: version.VersionID})
+		if err != nil {
+			return removed, wrapError("delete a version of", name, err)
+		}
+		removed++
+		if removed == maxPruned {
+			break
+		}
+	}
+	return removed, ctx.Err()
 }

@@ -1,0 +1,62 @@
+package gate
+
+import "slices"
+
+// A database that was copied with its own tools, such as pg_dump, has the same rows as the original. But other gates run on
+// it. So the store lists its owners: the gates whose jobs may delete files. A gate is known by the id of its journal.
+//
+// An owner adds each gate whose heartbeat it finds in the store. No owner runs on a copy, so nobody adds the copy's gates.
+
+// ownersRow lists the owners of a store.
+type ownersRow struct {
+	Store    string // gateRow.id. A restore changes that id, which voids the list in the backup
+	Journals []string
+}
+
+// owners returns the store's owners, and whether that list is stored. Until it is, as after an upgrade, the owners are the
+// gates that have run on the store.
+func (t *txn) owners(storeID string) (journals []string, stored bool) {
+	var row ownersRow
+	if t.get(keyOwners, &row) && row.Store == storeID {
+		return row.Journals, true
+	}
+	return t.knownJournals(), false
+}
+
+// knownJournals returns the ids of all journals whose gates have written a heartbeat, sorted.
+func (t *txn) knownJournals() (ids []string) {
+	const noLimit = 1 << 30
+	for _, heartbeat := range scan[rawValue](t, prefixHeartbeat, "", noLimit) {
+		ids = append(ids, heartbeat.key)
+	}
+	return ids
+}
+
+// isOwner reports whether the gate with this journal is an owner. The first gate on a store always is.
+func (t *txn) isOwner(storeID, journal string) bool {
+	owners, _ := t.owners(storeID)
+	return len(owners) == 0 || slices.Contains(owners, journal)
+}
+
+// addOwners makes owners of the gate with this journal, and of all gates that have run on the store.
+func (t *txn) addOwners(storeID, journal string) {
+	all := append(t.knownJournals(), journal)
+	slices.Sort(all)
+	t.put(keyOwners, ownersRow{Store: storeID, Journals: slices.Compact(all)})
+}
+
+// mustAddOwners reports whether the gate with this journal is an owner, and the stored list is out of date.
+func (t *txn) mustAddOwners(storeID, journal string) bool {
+	owners, stored := t.owners(storeID)
+	upToDate := stored && slices.Equal(owners, t.knownJournals())
+	return !upToDate && t.isOwner(storeID, journal)
+}
+
+// updateOwners must precede each heartbeat. In a store without a list, the heartbeat would make any gate an owner.
+func (t *txn) updateOwners(storeID, journal string) {
+	if t.mustAddOwners(storeID, journal) {
+		t.addOwners(storeID, journal)
+	} else if owners, stored := t.owners(storeID); !stored {
+		t.put(keyOwners, ownersRow{Store: storeID, Journals: owners})
+	}
+}
