@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"reflect"
 	"slices"
 	"time"
 
@@ -115,10 +116,13 @@ func (vs *Vaults) checkFree(want registry.Strand) error {
 	return nil
 }
 
+// same compares all fields of two strands. The order of classes and tags does not count.
 func same(a, b registry.Strand) bool {
-	samePlace := a.ID == b.ID && a.Provider == b.Provider && a.Path == b.Path
-	sameLabels := slices.Equal(unique(a.Class), unique(b.Class)) && slices.Equal(unique(a.Tags), unique(b.Tags))
-	return samePlace && sameLabels && a.Visibility == b.Visibility
+	for _, s := range []*registry.Strand{&a, &b} {
+		s.Class = unique(s.Class)
+		s.Tags = unique(s.Tags)
+	}
+	return reflect.DeepEqual(a, b)
 }
 
 // Edit changes the classes, tags or visibility of a strand. Its grants go on, if they have all its classes. edit gets the
