@@ -1,6 +1,6 @@
 // The registry is restored from a backup, and loses changes of a passport.
 import assert from 'node:assert/strict'
-import { readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fetchJSON } from '../lib/http.mjs'
 import { checkScreen, dcann, newPhone, test, testbed, until } from '../lib/index.mjs'
@@ -18,38 +18,9 @@ import {
   waitForScreen,
   waitForSignIn,
 } from './steps-passport.mjs'
+import { backUp, restore } from './steps-restore.mjs'
 
 /** @import { Phone } from '../lib/phone.mjs' */
-
-const config = '--config xz/n1/node.yaml'
-
-/** Restarts the node with its operator's socket, and makes a backup. */
-async function backUp() {
-  await testbed.xz.stop()
-  testbed.xz.command.splice(testbed.xz.command.indexOf('--admin'), 2)
-  await testbed.xz.start()
-  await until('the backup', () => dcann(`backup ${config} --to xz.backup`).then(() => true))
-}
-
-/** Restores the backup, and has the board list the new log. */
-async function restore() {
-  await testbed.xz.stop()
-  rmSync(join(testbed.dir, 'xz', 'n1', 'data'), { recursive: true })
-  await dcann(`restore ${config} xz.backup`)
-  await testbed.xz.start()
-
-  const file = join(testbed.dir, 'xz.json')
-  const [, key] = await until('the new log', async () => /^log (\S+)/m.exec(await dcann('trust')))
-  writeFileSync(file, JSON.stringify({ ...JSON.parse(readFileSync(file, 'utf8')), logs: [{ key }] }))
-  await dcann('zone propose --dir zone --country xz.json --decision 2 --reason restore --out second.json')
-  for (const member of ['a', 'b']) {
-    await dcann(`zone sign --dir zone --zone-root zone/1.root.json --key ${member}.pem second.json`)
-  }
-
-  await dcann('zone publish --dir zone --key online.pem second.json')
-  await testbed.xz.stop() // it reads the zone at its start
-  await testbed.xz.start()
-}
 
 /**
  * Returns a passport as the wallet's host reports it.
@@ -87,7 +58,7 @@ test('she repairs her passport after a restore, and the stolen key stays out', a
 
   const secondSheet = await createPassport(secondPhone)
   await secondPhone.page.goto('about:blank')
-  await backUp()
+  await backUp('xz')
 
   // The backup lacks the removal of the holder's stolen laptop, and a folder. Of a second passport, it lacks a device
   // and its folder.
@@ -110,7 +81,7 @@ test('she repairs her passport after a restore, and the stolen key stays out', a
     addFolder(unlistedDevice, 'Notes', { vault: 'Vault One' }),
     answerDialog(unlistedDevice, 'Yes, that is all'),
   ])
-  await restore()
+  await restore('xz')
 
   // The phone has seen the lost changes, and offers the repair. The tablet has not, and cannot repair.
   await until('the host to miss the changes', async () => (await passportAtHost(sheet.id)).lost)

@@ -98,8 +98,21 @@ export function firstUnseen({ changes }, { names = [], seq }, deviceKey) {
  */
 function lostFinalOperation(passport, stored) {
   if (stored.status === 'deactivated' && passport.status === 'active') return 'deactivate'
-  if (stored.to && !passport.to && stored.to !== passport.country) return 'transfer'
+  if (lostDestination(passport, stored)) return 'transfer'
   return undefined
+}
+
+/**
+ * The destination of a move that the registry has lost, if any. The move may have been finished or only begun.
+ * @type {(passport: Passport, stored?: Passport) => string | undefined}
+ */
+export function lostDestination(passport, stored) {
+  if (!stored || passport.to) return undefined
+
+  const transfers = passport.changes.filter((change) => change.to && !change.undone)
+  const visited = [passport.id.split(':')[2], ...transfers.map((change) => change.to)]
+  if (!visited.includes(stored.country)) return stored.country
+  return stored.to === passport.country ? undefined : stored.to
 }
 
 /**

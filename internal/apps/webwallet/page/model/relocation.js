@@ -49,6 +49,16 @@ export function moveToEnd(session) {
 }
 
 /**
+ * Sends the arrival to the new country, and its proof to the old one.
+ * @param {Session} session
+ * @param {{ from: string, to: string }} move
+ */
+export function arrive({ host, id, device, strands }, move) {
+  const finish = () => finishMove(device.rotation, { id, ...move, disclosures: strands }, host.registry)
+  return host.withEachNode(finish, isOutage)
+}
+
+/**
  * Brings a closed passport to its new country.
  * @param {Session} session
  * @param {{ from: string, to: string }} move
@@ -56,9 +66,7 @@ export function moveToEnd(session) {
 export const endMove = (session, move) =>
   session.exclusive(taskName, async () => {
     session.steps.begin(taskName, move)
-    const { host, id, device, strands } = session
-    const finish = () => finishMove(device.rotation, { id, ...move, disclosures: strands }, host.registry)
-    await host.withEachNode(finish, isOutage)
+    await arrive(session, move)
     session.steps.end(taskName)
 
     await session.operate(async () => undefined) // signs nothing, but waits until gates can see the move

@@ -2,9 +2,10 @@
 //
 // A strand is one of the holder's data folders. Rotation keys may sign changes to the passport.
 import { deactivate, recover, transfer, undoable, update } from '../../../../../registry/client/js/index.js'
-import { sameRecord } from './loss.js'
+import { lostDestination, sameRecord } from './loss.js'
 import { send } from './passport.js'
 import { Problem } from './problem.js'
+import { arrive } from './relocation.js'
 import { setStrands } from './vaults.js'
 
 /** @import { Loss } from './loss.js' */
@@ -35,9 +36,9 @@ function firstUnwanted(session, { stored, from, resumed }) {
  * @param {Loss} loss
  */
 export function canRepair(session, loss) {
-  const { record, status, to } = session.passport
+  const { record, status, to, closed } = session.passport
   const deviceKey = session.device.rotation.multikey
-  const mayUpdate = record.rotation.includes(deviceKey) && status === 'active' && !to
+  const mayUpdate = record.rotation.includes(deviceKey) && status === 'active' && (!to || closed)
   return loss.wanted.rotation.includes(deviceKey) && (mayUpdate || firstUnwanted(session, loss) !== undefined)
 }
 
@@ -47,6 +48,13 @@ export function canRepair(session, loss) {
  * @param {string} reviewedHead the head of the history that the holder has looked at
  */
 export async function repair(session, reviewedHead) {
+  // The new country has lost the passport's arrival, which must come before the later changes.
+  const { closed, country, to } = session.passport
+  if (closed && to) {
+    await arrive(session, { from: country, to })
+    await session.refresh()
+  }
+
   // The strands that the registry's record lacks are sent with the repair.
   const digestsAtRegistry = session.passport.record.strands.map((entry) => entry['...'])
   const disclosures = session.strands.filter((disclosure) => !digestsAtRegistry.includes(disclosure.digest))
@@ -69,7 +77,7 @@ export async function repair(session, reviewedHead) {
     if (needsBoth) await send(host, passport.country, restoreOperation)
     const head = needsBoth ? restoreOperation : passport
     if (loss.end === 'deactivate') return deactivate(key, head, when)
-    return transfer(key, head, loss.stored?.to ?? '', loss.wanted, when)
+    return transfer(key, head, lostDestination(passport, loss.stored) ?? '', loss.wanted, when)
   }
 
   await session.operate(sign, { repairs: true })

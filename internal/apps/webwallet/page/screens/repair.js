@@ -5,6 +5,7 @@
 // - backup, wanted: the passport's record as it was restored, and as the repair will sign it
 // - end: a lost operation that must be signed after that record
 // - resumed: the holder has signed another change since the restore
+import { lostDestination } from '../model/loss.js'
 import { gatherEvidence } from '../model/recent.js'
 import { canRepair, repair } from '../model/repair.js'
 import { actions, button, isBusy, link } from '../ui/actions.js'
@@ -45,7 +46,7 @@ export default async function repairScreen({ session, host, signal }) {
     seq: -1,
     signer: '',
     act: loss.end ?? 'update',
-    to: loss.stored?.to,
+    to: lostDestination(passport, loss.stored),
     base: loss.resumed ? passport.record : loss.backup,
     record: loss.wanted,
   }
