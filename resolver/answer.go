@@ -36,6 +36,9 @@ type answer struct {
 	Keys     []uint32                            `json:"keys,omitempty"`     // hashes of the keys that were trusted at the fetch
 	Due      []dueCount                          `json:"due,omitempty"`      // counts to store after the answer; for crash recovery
 
+	// ClosedIn has, for each former country, the restore epoch of the log that closed the passport.
+	ClosedIn map[registry.Country]uint64 `json:"closedIn,omitempty"`
+
 	Extensible *extensible `json:"follow,omitzero"` // nil if a followed log must not prolong its life
 
 	country     registry.Country // the country that gave the answer

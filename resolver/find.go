@@ -201,14 +201,28 @@ func (r *Resolver) inTransitError(donors []*answer, last *answer) error {
 			last.ID, last.country, last.To)}}
 }
 
+// closingEpochs returns answer.ClosedIn for a verified history. The last closing of each country counts.
+func closingEpochs(h *proof.History) map[registry.Country]uint64 {
+	epochs := map[registry.Country]uint64{}
+	for _, closing := range h.Closings {
+		donor := (&proof.Bundle{Log: closing.Log}).Country()
+		epochs[donor] = closing.Seal.Epoch
+	}
+	return epochs
+}
+
 // continues checks that a's history extends the history that each donor had when the passport left it.
 func (a *answer) continues(donors []*answer) error {
 	for _, d := range donors {
 		_, restoreEpoch := proof.SplitOrigin(d.Proof.Origin)
 		carried := a.Openings[d.country] // the donor's part of the history, according to the new country
 		closed := d.Openings[d.country]  // the same part, according to the donor
+		closingEpoch, known := a.ClosedIn[d.country]
 		switch {
 		case carried == closed:
+		case known && closingEpoch < restoreEpoch:
+			// The donor was restored after it had closed the passport, and the holder has repeated the lost move. The donor's
+			// history may now have any length. Its earlier log has signed the one that the new country continues.
 		case carried.Count == closed.Count && restoreEpoch > 0:
 			// The donor was restored from a backup that had the move, but not the closing entry. It wrote that entry again,
 			// so only the hash differs.

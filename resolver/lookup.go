@@ -142,6 +142,9 @@ func (l *lookup) answerOf(id registry.ID, b *proof.Bundle, a *proof.Answer, vers
 		found.fetched = l.prefetchedGroup.fetched
 	}
 	found.Proof = l.proofOf(a)
+	if len(found.Openings) > 0 && b != nil {
+		found.ClosedIn = closingEpochs(b.Record)
+	}
 	if found.Status == registry.Moved {
 		found.To = b.Record.To
 		found.Openings = map[registry.Country]merkle.Opening{l.country: a.Record(id).Opening}

@@ -40,6 +40,8 @@ type mover struct {
 // state: the two registries say which step is next. The error's kind is Unavailable while the transfer can
 // still be undone; call Move again then. Make sure before that the recipient takes passports.
 //
+// Move also repeats a finished move that either registry has lost in a restore.
+//
 // Granted strands travel also if another device keeps them: the donor shows them to the holder of move.Key.
 func (w *Wallet) Move(ctx context.Context, move Move) (none client.Result, err error) {
 	m := mover{Wallet: w, Move: move}
@@ -83,6 +85,9 @@ func (m *mover) leave(ctx context.Context) error {
 		if e, ok := errors.AsType[*registry.Error](err); ok && e.Kind == registry.Misdirected && e.Country == m.To {
 			m.say("2/4: the passport is closed in its old country")
 			return nil
+		}
+		if lost, ok := errors.AsType[lostMove](err); ok && lost.to == m.To {
+			err = nil
 		}
 		if err != nil {
 			return err
@@ -155,6 +160,9 @@ func (m *mover) keepArrival(ctx context.Context) error {
 		return nil
 	}
 	t, err := m.prove(ctx, m.Recipient, m.ID, m.Donor, m.Recipient)
+	if errors.Is(err, fact.Emigrated) { // the move was repeated after the passport had moved on
+		return nil
+	}
 	if err != nil {
 		return err
 	}

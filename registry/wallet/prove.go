@@ -150,7 +150,15 @@ func (w *Wallet) fetchProof(ctx context.Context, c *client.Client, id registry.I
 // review compares a verified proof with the kept one, and sets its News.
 func (w *Wallet) review(ctx context.Context, c *client.Client, id registry.ID, t Proved) (_ Proved, err error) {
 	if to := t.Bundle.Record.To; to != "" {
-		return t, fact.Emigrated.Of(registry.Errorf(registry.Misdirected, "%s has moved to country %s: ask its registry", id, to))
+		return t, fact.Emigrated.Of(&registry.Error{Kind: registry.Misdirected, Country: to,
+			Detail: fmt.Sprintf("%s has moved to country %s: ask its registry", id, to)})
+	}
+	if err := t.checkLostMove(c); err != nil {
+		return t, err
+	}
+	if _, left := leftBeforeRestore(t.Bundle, t.Kept.Proof); left { // the kept proof is from a country that had lost the move
+		t.News = News{Operations: t.Kept.unknownIn(t.Answer.Record(id).History())}
+		return t, nil
 	}
 
 	t.News, err = t.Kept.Review(t.Bundle, t.Answer.Record(id))
@@ -206,6 +214,8 @@ func (w *Wallet) History(ctx context.Context, c *client.Client, id registry.ID) 
 	switch {
 	case errors.Is(err, fact.ProofUntrusted): // as after a restore, with the old trust file
 		return history, errors.Join(lacking, err)
+	case errors.Is(err, fact.TransferLost), errors.Is(err, fact.Emigrated):
+		return history, err
 	case t.Loss == nil:
 		return history, w.withEvidence(id, lacking)
 	case t.Loss.needs.Owner != "" || len(t.Loss.Unsaved) > 0:
@@ -232,6 +242,13 @@ func (w *Wallet) keepProof(ctx context.Context, c *client.Client, l Letter) {
 	}
 
 	op, err := registry.ParseOperation([]byte(l.Object))
+	if err == nil {
+		err = w.checkHome(ctx, c, op.ID)
+	}
+	if errors.Is(err, fact.TransferLost) || errors.Is(err, fact.Emigrated) { // the kept history does not get this operation
+		return
+	}
+
 	if err == nil {
 		err = w.Dir.NoteMade(op)
 	}

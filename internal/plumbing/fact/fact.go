@@ -34,6 +34,7 @@ const (
 	LostForGood      Fact = "lost-for-good"     // the same; the wallet cannot sign the loss again
 	RepairKey        Fact = "repair-key"
 	Emigrated        Fact = "emigrated"
+	TransferLost     Fact = "transfer-lost"    // URL of the old registry, new country, passport
 	TransferUndone   Fact = "transfer-undone"  // passport
 	TransferPending  Fact = "transfer-pending" // country
 

@@ -34,6 +34,7 @@ var hints = map[fact.Fact]string{
 	fact.LostForGood:      ". To go on with what the registry has now: dcann %s check --accept %s",
 	fact.RepairKey:        ": type the command again with that --key. With a recovery sheet, type dcann wallet recover first",
 	fact.Emigrated:        ", or go on with dcann passport move",
+	fact.TransferLost:     ". Type: dcann passport move --registry %s --to %s %s (with key files, add --key FILE)",
 	fact.TransferUndone:   ": see dcann passport history %s",
 	fact.TransferPending:  ": go on with --to %s, or see dcann passport recover --help",
 

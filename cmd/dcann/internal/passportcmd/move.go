@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -14,6 +15,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/recordcmd"
 	"github.com/dcann/dcann/cmd/dcann/internal/signing"
 	"github.com/dcann/dcann/internal/holder"
+	"github.com/dcann/dcann/internal/plumbing/fact"
 	"github.com/dcann/dcann/internal/plumbing/input"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
@@ -45,7 +47,11 @@ registry that it leaves. There are four steps:
   4. It shows the old registry that the passport has arrived. That one purges it 30 days later.
 
 Type the same command again at any time: it goes on with the next step. While step 1 lasts, the
-exit code is 3. A passport can move four times.`,
+exit code is 3. A passport can move four times.
+
+If either registry has lost a finished move in a restore, type the same command again. If it was
+the old one, --key must be a key that the passport had at the time of the backup. The passport
+in the new country keeps all later changes, and the repetition does not count as a move.`,
 		Example: `  dcann passport move --key alice.pem --to de did:dcann:fr:b…
   dcann passport move --key alice.pem --to de --wait 73h did:dcann:fr:b…`,
 	}
@@ -85,7 +91,7 @@ func runMove(ctx context.Context, opts *moveOptions) (err error) {
 		return err
 	}
 	m.Key = key.PrivateKey
-	m.Transfer = func(ctx context.Context) error { return transfer(ctx, &opts.change, m.To) }
+	m.Transfer = func(ctx context.Context) error { return transfer(ctx, &opts.change, m) }
 
 	if m.Donor, err = s.Network().ClientThatReads(wire.Linearizable); err != nil {
 		return err
@@ -112,6 +118,9 @@ func runMove(ctx context.Context, opts *moveOptions) (err error) {
 		return err
 	}
 	home := m.Recipient.Base()
+	if current, err := m.Recipient.Home(ctx, m.ID); err == nil { // a repeated move need not be the last one
+		home = current.Base()
+	}
 	if o, err := holder.ReadOwner(s.Wallet); err == nil && o.Passport == m.ID {
 		o.Registry = home
 		if err := o.Write(s.Wallet); err != nil {
@@ -166,10 +175,45 @@ func checkRecipient(ctx context.Context, recipient *client.Client, to registry.C
 }
 
 // transfer submits step 1. It closes the outbox, because the later steps may take days.
-func transfer(ctx context.Context, change *signing.Change, to registry.Country) error {
-	_, _, err := change.Submit(ctx, func(_ context.Context, _ signing.Context, history *registry.Replay) (*wallet.Draft, error) {
-		return wallet.Transfer(history, to), signing.Expect(history, registry.Passport)
+func transfer(ctx context.Context, change *signing.Change, m wallet.Move) error {
+	_, _, err := change.Submit(ctx, func(ctx context.Context, at signing.Context, history *registry.Replay) (*wallet.Draft, error) {
+		d := wallet.Transfer(history, m.To)
+		if at.MoveLost {
+			change.Session.Say("the registry has lost this move in a restore: signing the transfer again")
+			return d, updateRestored(ctx, change.Session, m, d.Record)
+		}
+		return d, signing.Expect(history, registry.Passport)
 	})
 	signing.CloseOutbox(change.Session, err == nil)
 	return err
+}
+
+// updateRestored gives the record of a repeated transfer the keys that the passport has today, and drops the strands that it no
+// longer has. The old country shows that record until the transfer is final. It learns nothing of newer strands.
+func updateRestored(ctx context.Context, s *cli.Session, m wallet.Move, restored *registry.Record) error {
+	home, err := m.Recipient.Home(ctx, m.ID)
+	if err != nil {
+		return err
+	}
+	proved, err := signing.Wallet(s).Prove(ctx, home, m.ID)
+	newest := proved.Bundle
+	if errors.Is(err, fact.TransferLost) { // the new country has lost a move too
+		newest = proved.Kept.Proof
+	} else if err != nil {
+		return err
+	}
+
+	for _, entry := range slices.Backward(newest.Record.Entries) {
+		op, err := registry.ReplayOperation([]byte(entry.JWS + "~"))
+		if err != nil || op.Record == nil { // an arrival, or a deactivation
+			continue
+		}
+
+		removed := func(d registry.Digest) bool { return !slices.Contains(op.Record.Strands, d) }
+		restored.Rotation = op.Record.Rotation
+		restored.Keys = op.Record.Keys
+		restored.Strands = slices.DeleteFunc(restored.Strands, removed)
+		break
+	}
+	return nil
 }

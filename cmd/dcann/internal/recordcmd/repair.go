@@ -35,6 +35,9 @@ If the lost change replaced your only key, run the command with the old key, the
 	}
 	s.Zone.Add(c.Flags())
 	own := of == "passport"
+	if own {
+		c.Long += "\nIf a finished move to another country is lost, repeat it with dcann passport move."
+	}
 	return BindChange(c, &change, Form{OwnDID: own, OwnKey: own}, func(ctx context.Context) error { return runRepair(ctx, &change) })
 }
 

@@ -2,10 +2,12 @@ package signing
 
 import (
 	"context"
+	"errors"
 	"reflect"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/holder/inventory"
+	"github.com/dcann/dcann/internal/plumbing/fact"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/jws"
@@ -77,14 +79,21 @@ func (c *Change) Submit(ctx context.Context, next Next) (wallet.Letter, client.R
 	}
 
 	sign := func(ctx context.Context, at Context) (wallet.Letter, error) {
-		history, err := Wallet(c.Session).History(ctx, at.Client, id)
-		if err != nil {
-			return wallet.Letter{}, err
+		history, refusal := Wallet(c.Session).History(ctx, at.Client, id)
+		at.MoveLost = errors.Is(refusal, fact.TransferLost)
+		if refusal != nil && !at.MoveLost {
+			return wallet.Letter{}, refusal
 		}
+
 		at.Inventory = Inventory(ctx, c.Session, at.Client, history)
 		d, err := next(ctx, at, history)
 		if err != nil {
 			return wallet.Letter{}, err
+		}
+
+		// In the old country, the holder only repeats the move, or first undoes what a thief has signed there.
+		if at.MoveLost && d.Act != registry.Transfer && d.Act != registry.Recover {
+			return wallet.Letter{}, refusal
 		}
 
 		l, err := at.Sign(d) // before the preview, so that a malformed draft fails without a prompt

@@ -38,6 +38,7 @@ type Context struct {
 	IssuedAt int64 // the time that the object must carry, in Unix seconds
 
 	Inventory *inventory.Inventory // of the record that is changed; only a Change sets it
+	MoveLost  bool                 // the passport lives abroad, and this registry has lost its move; only a Change sets it
 }
 
 // Sign signs a draft with the key and the time of at.
