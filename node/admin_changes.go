@@ -20,7 +20,7 @@ func (n *Node) adminChanges(mux *http.ServeMux) {
 	})
 }
 
-// changes streams a file of changes. If that fails halfway, it aborts the connection.
+// changes streams a change file. If that fails halfway, it aborts the connection.
 func (n *Node) changes(s *session, w http.ResponseWriter, r *http.Request) {
 	after, afterErr := numberParam(r, "after")
 	term, termErr := numberParam(r, "term")

@@ -8,7 +8,7 @@
 #   --log      measure what log and map add to writes on one node and on three, and how fast proofs are served
 #   --table    measure the first table of docs/performance.md, each row against a peer or a limit. ROW is
 #              resolves, creates, gate, batch, restart or failover; the default is all of them. The rows changes and replay,
-#              about files of changes, run only when named. So do distance and follow, which need root. For some of their
+#              about change files, run only when named. So do distance and follow, which need root. For some of their
 #              parts, write distance:lookups,contact,batch,audit,loopback or follow:changes,cache without the others
 #   --size     measure the costs of sustained load at each power of ten from -s to -n passports, and draw DIR/size.svg
 #   --traffic  measure single writes and erasure. ROW is writes, growth, erasure, latency or compare; the default is

@@ -109,7 +109,7 @@ func (n *backedUpNode) forged(path string, content []byte) string {
 }
 
 // Each kept backup, with the changes after it, must restore to the same state. The test makes three rounds of an encrypted
-// full backup and a file of changes, with --keep 2.
+// full backup and a change file, with --keep 2.
 func TestEncryptedChangesReplayFromEachKeptBackup(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		n := newBackedUpNode(t)
@@ -136,7 +136,7 @@ func TestEncryptedChangesReplayFromEachKeptBackup(t *testing.T) {
 			t.Errorf("the node has recorded the time %.0f: expected %d", last, time.Now().Unix())
 		}
 
-		// Both remaining backups must reach the state hash of the last file of changes.
+		// Both remaining backups must reach the state hash of the last change file.
 		hash := n.stateHash("backup", "show", "--identity", n.writeFile("identity", identity.String()), changeFiles[2])
 		for _, fullBackup := range fullBackups[1:] {
 			var output strings.Builder
@@ -168,7 +168,7 @@ func TestRestoreOfBrokenChangesAdvisesLastGoodTime(t *testing.T) {
 
 		want := n.stateHash("backup", "show", first)
 
-		// Each expected error text maps to files of changes in which only the first is usable.
+		// Each expected error text maps to change files in which only the first is usable.
 		for cause, files := range map[string][]string{
 			"have a gap":               {first, third},
 			"damaged":                  {first, cut},
@@ -199,7 +199,7 @@ func TestRestoreOfBrokenChangesAdvisesLastGoodTime(t *testing.T) {
 	})
 }
 
-// restore --until may stop in the middle of a file of changes, and must give the state that the node had at that time.
+// restore --until may stop in the middle of a change file, and must give the state that the node had at that time.
 func TestRestoreUntilStopsWithinAFile(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		n := newBackedUpNode(t)
@@ -228,8 +228,8 @@ func TestRestoreUntilStopsWithinAFile(t *testing.T) {
 			"take an earlier backup":      {"--changes", n.backups, "--until", "1999-01-01 12:00 UTC", fullBackup},
 			"a time and its zone":         {"--changes", n.backups, "--until", "2026-07-01 14:30", fullBackup},
 			"only with --changes":         {"--until", "2026-07-01T14:30:00Z", fullBackup},
-			"there is no file of changes": {"--changes", t.TempDir(), fullBackup},
-			"this is a file of changes":   {file},
+			"there is no change file": {"--changes", t.TempDir(), fullBackup},
+			"this is a change file":   {file},
 		} {
 			code, _, output := n.run(t.Context(), n.restoreArgs(args...)...)
 			if code == cli.ExitOK || !strings.Contains(output, want) {

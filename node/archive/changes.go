@@ -18,9 +18,9 @@ import (
 	"github.com/dcann/dcann/registry/state"
 )
 
-// This file writes and reads a file of changes: a range of applied Raft entries. The package comment has the format.
+// This file writes and reads a change file: a range of applied Raft entries. The package comment has the format.
 
-// ChangesPrefix begins a file of changes of any version.
+// ChangesPrefix begins a change file of any version.
 const ChangesPrefix = "dcann changes "
 
 const (
@@ -30,7 +30,7 @@ const (
 	maxBlock = 4 * state.MaxBatchBytes
 )
 
-// ChangesHeader describes a file of changes.
+// ChangesHeader describes a change file.
 type ChangesHeader struct {
 	Country string `json:"country"`
 	Node    string `json:"node"`    // name of the node that made it
@@ -56,7 +56,7 @@ type entryPrefix struct {
 	Configuration bool
 }
 
-// WriteChanges writes a file of changes. The entries must ascend, and end at h.Index. After an error, the output lacks its
+// WriteChanges writes a change file. The entries must ascend, and end at h.Index. After an error, the output lacks its
 // checksum, so no reader accepts it.
 func WriteChanges(w io.Writer, h ChangesHeader, entries iter.Seq2[state.Entry, error]) error {
 	text, err := json.Marshal(h)
@@ -96,10 +96,10 @@ func writeBlock(w io.Writer, data []byte) error {
 	return err
 }
 
-// ReadChanges reads a file of changes to its end, and verifies it. It calls visit, unless nil, with each entry, which visit
+// ReadChanges reads a change file to its end, and verifies it. It calls visit, unless nil, with each entry, which visit
 // may keep. The checksum comes last, so a caller that cannot undo its work reads the file twice.
 //
-// The error is a *DamagedError if the stream is not a whole file of changes. Otherwise it is that of r or of visit.
+// The error is a *DamagedError if the stream is not a whole change file. Otherwise it is that of r or of visit.
 func ReadChanges(r io.Reader, visit func(state.Entry) error) (ChangesHeader, error) {
 	in := &changesReader{r: bufio.NewReader(r), sum: sha256.New()}
 	h, err := in.header()
@@ -141,7 +141,7 @@ func (in *changesReader) header() (h ChangesHeader, _ error) {
 	if string(start) != changesMagic {
 		var version int
 		_, _ = fmt.Sscanf(string(start), ChangesPrefix+"%d", &version) // 0 for any other text
-		if err := newer.Check("the file of changes", version, 1); err != nil {
+		if err := newer.Check("the change file", version, 1); err != nil {
 			return h, intactError{&DamagedError{Detail: err.Error()}}
 		}
 		return h, &DamagedError{Detail: fmt.Sprintf("it begins with %q: expected %q", start, changesMagic)}

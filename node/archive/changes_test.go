@@ -30,7 +30,7 @@ func encodeChanges(t testing.TB, entries ...state.Entry) []byte {
 	return file.Bytes()
 }
 
-// A file of changes holds Raft entries. Its byte layout is fixed, and it reads back unchanged.
+// A change file holds Raft entries. Its byte layout is fixed, and it reads back unchanged.
 func TestChangesRoundTrip(t *testing.T) {
 	file := encodeChanges(t, sampleEntries...)
 

@@ -40,9 +40,9 @@
 //	0x0141  c9 3b 60 ac 9c 24 2a 0c b7 75 6e a5 34 2e f6 fa  SHA-256 of all above
 //	0x0151  14 c6 09 13 74 65 19 e1 d7 77 a0 fb de 9a f1 91
 //
-// # Files of changes
+// # Change files
 //
-// A file of changes has the Raft entries that a node has applied in a range of indexes. A backup and the files that follow
+// A change file has the Raft entries that a node has applied in a range of indexes. A backup and the files that follow
 // it give the registry's later state. A block is a length of 4 bytes, and as many bytes.
 //
 //   - 16 bytes: "dcann changes 1" and a line feed.

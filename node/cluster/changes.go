@@ -17,7 +17,7 @@ import (
 	"github.com/dcann/dcann/registry/state"
 )
 
-// WriteChanges writes the applied Raft entries after the index after to w, as a file of changes (node/archive). term is
+// WriteChanges writes the applied Raft entries after the index after to w, as a change file (node/archive). term is
 // the term at that index, or 0 if the caller does not know it. If after is 0, the file has no entries, and only says how far
 // this node is.
 //

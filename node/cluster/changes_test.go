@@ -58,7 +58,7 @@ func replayFrom(t *testing.T, n *node, st *state.Store) archive.ChangesHeader {
 	return h
 }
 
-// A backup plus successive files of changes reproduces the registry's state, even if the files come from different
+// A backup plus successive change files reproduces the registry's state, even if the files come from different
 // nodes, and the leader and the members change in between.
 func TestChangesReplayAcrossLeadersAndMembers(t *testing.T) {
 	inBubble(t, func(t *testing.T) {

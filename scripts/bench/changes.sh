@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2154,SC2034 # it shares its variables with bench.sh
-# The rows of bench.sh --table about files of changes. Read by table.sh.
+# The rows of bench.sh --table about change files. Read by table.sh.
 
 back_up() {
   "$bin/dcann" backup --admin "unix:$data/admin.sock" --timeout 1h --min-free 0 --recipients-file "$base/recipient" "$@" 2>"$base/said" ||
@@ -28,7 +28,7 @@ creates() {
 # A clock tick is too coarse for one file.
 node_millis() { awk '{sum += $1} END {print sum / 1e6}' "/proc/$node_pid"/task/*/schedstat; }
 
-# file_cost: writes the same file of changes ROUNDS times. Prints the milliseconds of processor time that the node and the
+# file_cost: writes the same change file ROUNDS times. Prints the milliseconds of processor time that the node and the
 # command use for it, and its bytes.
 file_cost() {
   local TIMEFORMAT='%3U %3S' before all=()

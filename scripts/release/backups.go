@@ -90,7 +90,7 @@ ReadWritePaths=@DIR@
 `
 
 const changesTimer = `# To switch it on: systemctl enable --now dcann-changes.timer. An upgrade replaces this file.
-# Also switch on dcann-backup.timer: the files of changes expire only with the backups.
+# Also switch on dcann-backup.timer: the change files expire only with the backups.
 [Unit]
 Description=DCANN, backup of the registry's changes each minute
 

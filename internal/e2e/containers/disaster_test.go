@@ -56,7 +56,7 @@ func takeDown(o *operator) {
 }
 
 func loseAllAndRestore(o *operator) {
-	// No full backup has these passports. The name of a file of changes ends in its last index and term.
+	// No full backup has these passports. The name of a change file ends in its last index and term.
 	o.createPassports(10)
 	o.shell(`commit=$(on node-0 cluster status -o json | jq .commit)
 		until ls /srv/backups/country/*.changes.age | awk -F- -v commit=$commit '$(NF-1) >= commit' | grep .; do sleep 1; done`)

@@ -22,7 +22,7 @@ const (
 	identityFile = "backup-key.txt"
 )
 
-// archive is the encrypted backups and files of changes that the operator keeps off the nodes' disks.
+// archive is the encrypted backups and change files that the operator keeps off the nodes' disks.
 type archive struct {
 	*operator
 	recipient  string

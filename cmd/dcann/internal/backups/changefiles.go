@@ -13,17 +13,17 @@ import (
 	"github.com/dcann/dcann/internal/plumbing/lastbackup"
 )
 
-// This file names, lists and expires a registry's files of changes. A name has all that a later run needs, because the server
+// This file names, lists and expires a registry's change files. A name has all that a later run needs, because the server
 // cannot decrypt the file. Raft indexes order the files, so no clock decides what follows what.
 
-// Range says which Raft entries a file of changes has.
+// Range says which Raft entries a change file has.
 type Range struct {
 	After uint64 // the index before its first entry
 	Last  uint64 // the index of its last entry, or After if it has none
 	Term  uint64 // at Last
 }
 
-// ChangeFile is a file of changes, as its name describes it.
+// ChangeFile is a change file, as its name describes it.
 type ChangeFile struct {
 	Range
 	Path    string
@@ -38,7 +38,7 @@ var changesName = regexp.MustCompile(`^changes-(.+)-(\d{8}T\d{6}Z)-(` + lastback
 
 const rangeLayout = "%d-%d-%d"
 
-// changesPath returns the path of a new file of changes.
+// changesPath returns the path of a new change file.
 func (s series) changesPath(now time.Time, history string, r Range, encrypted bool) string {
 	name := fmt.Sprintf("changes-%s-%s-%s-"+rangeLayout+".changes", s.name, now.UTC().Format(timeLayout), history, r.After, r.Last, r.Term)
 	if encrypted {
@@ -47,12 +47,12 @@ func (s series) changesPath(now time.Time, history string, r Range, encrypted bo
 	return filepath.Join(s.dir, name)
 }
 
-// ListChanges returns the files of changes in some directories, in the order of their ranges.
+// ListChanges returns the change files in some directories, in the order of their ranges.
 func ListChanges(dirs ...string) (files []ChangeFile, _ error) {
 	for _, dir := range dirs {
 		entries, err := os.ReadDir(dir)
 		if err != nil {
-			return nil, fmt.Errorf("cannot list the files of changes: %w", err)
+			return nil, fmt.Errorf("cannot list the change files: %w", err)
 		}
 
 		for _, entry := range entries {
@@ -83,21 +83,21 @@ func parseChangesName(dir, name string) (ChangeFile, bool) {
 	return f, err == nil
 }
 
-// chain is the backups and the files of changes that one node has made of one history.
+// chain is the backups and the change files that one node has made of one history.
 type chain struct {
 	series  series
 	bases   []base // in the order of their indexes
 	changes []ChangeFile
 }
 
-// base is a backup that files of changes can follow.
+// base is a backup that change files can follow.
 type base struct {
 	index uint64
 	extra bool
 }
 
 func readChain(dir, name, history string) (c chain, err error) {
-	// The files of changes are listed first. A backup is stored before them, so none is seen without its backup.
+	// The change files are listed first. A backup is stored before them, so none is seen without its backup.
 	all, err := ListChanges(dir)
 	if err != nil {
 		return c, err
@@ -118,7 +118,7 @@ func readChain(dir, name, history string) (c chain, err error) {
 	return c, nil
 }
 
-// end returns the range of the file of changes that reaches furthest, or the zero Range.
+// end returns the range of the change file that reaches furthest, or the zero Range.
 func (c chain) end() (end Range) {
 	for _, f := range c.changes {
 		if f.Last >= end.Last {
@@ -128,8 +128,8 @@ func (c chain) end() (end Range) {
 	return end
 }
 
-// starts returns the ranges that the next file can follow, the best first. The last file of changes comes before a later backup,
-// so that the older backups lead to the present too. Without any backup, files of changes are of no use.
+// starts returns the ranges that the next file can follow, the best first. The last change file comes before a later backup,
+// so that the older backups lead to the present too. Without any backup, change files are of no use.
 func (c chain) starts() (starts []Range) {
 	if len(c.bases) == 0 {
 		return nil
@@ -160,7 +160,7 @@ func (c chain) extras() (count int) {
 	return count
 }
 
-// expired returns the paths of the files of changes that end before the oldest backup.
+// expired returns the paths of the change files that end before the oldest backup.
 func (c chain) expired() (paths []string) {
 	for _, f := range c.changes {
 		if len(c.bases) > 0 && f.Last < c.bases[0].index {

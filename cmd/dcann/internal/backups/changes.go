@@ -34,7 +34,7 @@ type SavedChanges struct {
 func (o *Output) InDir() bool { return o.dir != "" }
 
 // SaveChanges writes the changes since the node's last file in --dir. If there is no backup that they could follow, it makes an
-// extra one first. It removes no backup, and no file of changes.
+// extra one first. It removes no backup, and no change file.
 func (o *Output) SaveChanges(ctx context.Context, s *cli.Session, from ChangeSource) (saved SavedChanges, _ error) {
 	j, err := o.newJob(s, from.Full)
 	if err != nil {
@@ -130,7 +130,7 @@ func (j job) storeChanges(ctx context.Context, c chain, from ChangeSource, previ
 	return f, nil
 }
 
-// expireChanges removes the files of changes whose backups have expired. They hold data that people have since erased.
+// expireChanges removes the change files whose backups have expired. They hold data that people have since erased.
 func (j job) expireChanges(ctx context.Context, newest Result) error {
 	if j.keep == 0 || newest.Point == "" {
 		return nil
@@ -149,7 +149,7 @@ func (j job) expireChanges(ctx context.Context, newest Result) error {
 	}
 
 	if len(paths) > 0 {
-		j.session.Say("removed the files of changes from before the oldest backup: %d", len(paths))
+		j.session.Say("removed the change files from before the oldest backup: %d", len(paths))
 	}
 	return nil
 }

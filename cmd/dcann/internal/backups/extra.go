@@ -10,7 +10,7 @@ import (
 	"github.com/dcann/dcann/node/files"
 )
 
-// This file makes the full backup with which the files of changes begin anew after a gap.
+// This file makes the full backup with which the change files begin anew after a gap.
 
 // maxExtras limits the extra backups between two regular ones. They prune nothing, so a node whose log is always too short
 // would fill the disk with them.

@@ -46,7 +46,7 @@ func TestExtraBackupMayOutlastTheRaftLog(t *testing.T) {
 			t.Fatalf("on a full disk: got %v: expected a refusal before the backup", err)
 		}
 
-		// The last file of changes has the entries after index 301, up to 331 (1 + 330 seconds), in term 0.
+		// The last change file has the entries after index 301, up to 331 (1 + 330 seconds), in term 0.
 		output.minFree = 0
 		saved, err := output.SaveChanges(t.Context(), session, from)
 		if err != nil || saved.Backup == "" || !strings.HasSuffix(saved.File, "-301-331-0.changes") {

@@ -111,7 +111,7 @@ func (j job) saveInDir(ctx context.Context) error {
 	}
 
 	if err := j.expireChanges(ctx, result); err != nil {
-		return fmt.Errorf("the backup %s is good, but older files of changes cannot be removed: %w", newest.path, err)
+		return fmt.Errorf("the backup %s is good, but older change files cannot be removed: %w", newest.path, err)
 	}
 
 	return j.session.Show(map[string]any{"file": newest.path, "removed": removed}, func(w io.Writer) {

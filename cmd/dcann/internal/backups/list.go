@@ -19,7 +19,7 @@ type Listed struct {
 	Path string    `json:"file"`
 }
 
-// List returns the backups and the journals in dir, and the last file of changes of each node and history. The oldest is first.
+// List returns the backups and the journals in dir, and the last change file of each node and history. The oldest is first.
 func List(dir string) ([]Listed, error) {
 	all := []Listed{}
 

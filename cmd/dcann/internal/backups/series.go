@@ -22,7 +22,7 @@ const (
 	Empty   Condition = ".empty"   // no customers: the server is new, or has lost its disk
 	Stale   Condition = ".stale"   // it may lack acknowledged writes
 	Damaged Condition = ".damaged" // it lacks the content of some files
-	Extra   Condition = ".extra"   // it was made out of turn, to fill a gap between files of changes
+	Extra   Condition = ".extra"   // it was made out of turn, to fill a gap between change files
 )
 
 // complete reports whether a backup has all that its server should have given.

@@ -110,7 +110,7 @@ func (o *admin) changes(ctx context.Context, w io.Writer, previous backups.Range
 	return h, nil
 }
 
-// showChanges is dcann backup show for a file of changes.
+// showChanges is dcann backup show for a change file.
 func showChanges(a *cli.Session, in io.Reader) error {
 	h, err := archive.ReadChanges(in, nil)
 	if err != nil {

@@ -15,7 +15,7 @@ func newBackupListCommand(a *cli.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "list [--newest] DIR",
 		Short: "list the backups in a directory",
-		Long: `Lists the backups that --dir has written, each node's last file of changes, and the copies of a
+		Long: `Lists the backups that --dir has written, each node's last change file, and the copies of a
 gate's journal, the oldest first. It reads only their names: dcann backup show verifies a file.
 
 --newest prints only the path of the newest backup that is not stale, damaged, empty or dated in the

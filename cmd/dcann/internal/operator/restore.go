@@ -65,7 +65,7 @@ joined.`,
 	o.rehearsal.AddTo(c)
 	f := c.Flags()
 	f.StringVar(&o.config, "config", "", "file that the node will be started with (dcann serve --config)")
-	f.StringArrayVar(&o.changes, "changes", nil, "replay the files of changes in this `directory`; can be repeated")
+	f.StringArrayVar(&o.changes, "changes", nil, "replay the change files in this `directory`; can be repeated")
 	until := f.String("until", "", "with --changes: stop at this `time`, such as 2026-07-01T14:30:00Z")
 
 	c.RunE = func(c *cobra.Command, args []string) error {
@@ -145,7 +145,7 @@ func (o *restoreOptions) restore(ctx context.Context, a *cli.Session, config nod
 		return done, cli.Usagef("--changes: %w", err)
 	}
 	if len(o.changes) > 0 && len(files) == 0 {
-		return done, cli.Usagef("--changes: there is no file of changes in %s: name the directory that has them, "+
+		return done, cli.Usagef("--changes: there is no change file in %s: name the directory that has them, "+
 			"or leave the flag out to restore only the backup", strings.Join(o.changes, " or "))
 	}
 
@@ -179,13 +179,13 @@ func (o *restoreOptions) replay(ctx context.Context, a *cli.Session, st *state.S
 		return replay.Result{Reached: wire.Time(st.LastTime())}, nil
 	}
 
-	p := a.Progress("files of changes")
+	p := a.Progress("change files")
 	defer p.End()
 	read := func(path string, use func(io.Reader) error) error { return o.input.ReadMore(ctx, path, use) }
 	return replay.Run(ctx, st, h, replay.Plan{Files: files, Until: o.until, Read: read, Progress: p.Count})
 }
 
-// warnOfLaterChanges warns if a restore without --changes passes over files of changes beside its backup.
+// warnOfLaterChanges warns if a restore without --changes passes over change files beside its backup.
 func warnOfLaterChanges(a *cli.Session, st *state.Store, dir string) {
 	files, _ := backups.ListChanges(dir) // the restore needs no right to list the directory
 	history := replay.HistoryOf(fmt.Sprintf("%x", st.Incarnations().Present().Name))
@@ -208,7 +208,7 @@ func (o *restoreOptions) sayReach(a *cli.Session, done restored) {
 
 	reach := fmt.Sprintf("reached %s, index %d, state hash %s", done.Reached, done.state.Index, done.state.StateHash)
 	if len(o.changes) > 0 {
-		reach = fmt.Sprintf("files of changes replayed: %d; %s", done.Files, reach)
+		reach = fmt.Sprintf("change files replayed: %d; %s", done.Files, reach)
 	}
 	a.Say("%s", reach)
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// This file verifies and applies one file of changes.
+// This file verifies and applies one change file.
 
 const (
 	// groupBytes is about how many bytes of entries are applied together.

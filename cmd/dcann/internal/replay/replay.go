@@ -1,4 +1,4 @@
-// Package replay applies a registry's files of changes to the state of a restored backup. Applying is deterministic, so this
+// Package replay applies a registry's change files to the state of a restored backup. Applying is deterministic, so this
 // gives the state that the registry had, and each file has the hash that shows it.
 //
 // Package backups names the files, and node/archive has their format. Start with Run.
@@ -65,7 +65,7 @@ func Run(ctx context.Context, st *state.Store, backup archive.Header, plan Plan)
 	}
 
 	if !plan.Until.IsZero() {
-		r.warn("the files of changes end before --until")
+		r.warn("the change files end before --until")
 	}
 	if r.last.Stale {
 		r.warn("node %s was cut off when it made the last file: other nodes may have later changes", r.last.Node)
@@ -164,7 +164,7 @@ func (r *replayer) checkComplete(own, foreign []backups.ChangeFile) error {
 
 	for _, f := range own {
 		if f.After > r.applied() {
-			return fmt.Errorf("the files of changes have a gap: none has the Raft entries %d to %d, before %s: "+
+			return fmt.Errorf("the change files have a gap: none has the Raft entries %d to %d, before %s: "+
 				"take a later backup, or add another node's directory with --changes", r.applied()+1, f.After, f.Path)
 		}
 	}
@@ -174,7 +174,7 @@ func (r *replayer) checkComplete(own, foreign []backups.ChangeFile) error {
 			"move the files with %s in their names away, or take a backup from among them if they are the ones that you want", foreign[0].Path, foreign[0].History)
 	}
 	if len(own) == 0 {
-		return errors.New("no file of changes is of this backup's registry: check the directory of --changes")
+		return errors.New("no change file is of this backup's registry: check the directory of --changes")
 	}
 	return nil
 }

@@ -25,7 +25,7 @@ type logScrub struct {
 	backups map[fsm.SnapshotInfo]time.Time // when the snapshot of each recent backup was last seen
 }
 
-// minAge returns the age from which entries may go. The first file of changes after a backup begins at its snapshot, and is made
+// minAge returns the age from which entries may go. The first change file after a backup begins at its snapshot, and is made
 // when the backup is complete. So the duration of a recent backup does not count.
 func (s *Scrubber) minAge(last *logScrub) time.Duration {
 	for _, snapshot := range s.StateDir.Snapshots() {
