@@ -6,24 +6,17 @@
 package bucket
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
-	"net/url"
-	"os"
 	"path"
 	"strings"
-	"time"
 
 	"github.com/minio/minio-go/v7"
-	"github.com/minio/minio-go/v7/pkg/credentials"
 
-	"github.com/dcann/dcann/internal/plumbing/cause"
-	"github.com/dcann/dcann/internal/plumbing/outbound"
+	"github.com/dcann/dcann/internal/plumbing/s3"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
@@ -45,11 +38,7 @@ type Options struct {
 
 // Store is a storage.Blobs.
 type Store struct {
-	client         minio.Core
-	transport      *http.Transport
-	failover       http.RoundTripper // wraps transport
-	credentials    *credentials.Credentials
-	region         string // empty if the client finds it
+	client         *s3.Client
 	bucket, prefix string
 	tempDir        string
 	memory         chan []byte // the free buffers for parts; a nil one is not yet allocated
@@ -66,22 +55,20 @@ func newStore(bucket, prefix, tempDir string) *Store {
 // Open checks that the bucket of location, s3://bucket or s3://bucket/prefix, exists. The credentials must allow
 // ListBucket, GetObject, PutObject, DeleteObject and AbortMultipartUpload.
 func Open(ctx context.Context, location string, o Options) (*Store, error) {
-	u, err := url.Parse(strings.TrimSpace(location))
-	valid := err == nil && u.Scheme == "s3" && isPlainURL(u)
-	if !valid || u.Port() != "" {
-		return nil, storage.SettingError("write the bucket as s3://BUCKET or s3://BUCKET/PREFIX, " +
-			"without credentials, server or parameters")
+	bucket, prefix, err := s3.ParseLocation(location)
+	if err != nil {
+		return nil, err
 	}
 
-	s := newStore(u.Host, path.Clean("/" + u.Path)[1:], o.TempDir)
+	s := newStore(bucket, prefix, o.TempDir)
 	if err := s.connect(o); err != nil {
 		return nil, fmt.Errorf("cannot open bucket %s: %w", s.bucket, err)
 	}
 
 	// Without the permission GetBucketLocation, the client assumes us-east-1. The refusal names the right region.
 	err = s.exists(ctx)
-	if region := s.otherRegion(err); region != "" && s.region == "" {
-		outbound.CloseIdle(s.failover)
+	if region := s.client.OtherRegion(err); region != "" && s.client.Region == "" {
+		s.client.CloseIdle()
 		o.Region = region
 		if err := s.connect(o); err != nil {
 			return nil, fmt.Errorf("cannot open bucket %s: %w", s.bucket, err)
@@ -96,66 +83,11 @@ func Open(ctx context.Context, location string, o Options) (*Store, error) {
 	return s, nil
 }
 
-// isPlainURL reports whether u has only a host and a path. An @ in the path counts as credentials: if the secret in
-// KEY:SECRET@HOST contains a slash, the URL parser takes everything from that slash on for the path.
-func isPlainURL(u *url.URL) bool {
-	hasCredentials := u.User != nil || strings.Contains(u.Path, "@")
-	hasExtras := u.RawQuery != "" || u.Fragment != ""
-	return u.Host != "" && !hasCredentials && !hasExtras
-}
-
 // connect creates the S3 client.
-func (s *Store) connect(o Options) error {
-	address := cmp.Or(o.Endpoint, os.Getenv("AWS_ENDPOINT_URL_S3"), os.Getenv("AWS_ENDPOINT_URL"), "https://s3.amazonaws.com")
-	endpoint, err := url.Parse(strings.TrimSpace(address))
-	isHTTP := err == nil && (endpoint.Scheme == "https" || endpoint.Scheme == "http")
-	if !isHTTP || !isPlainURL(endpoint) || len(endpoint.Path) > 1 {
-		return storage.SettingError("write its endpoint as https://HOST or http://HOST:PORT, without credentials or a path")
-	}
-
-	s.credentials = credentials.NewChainCredentials(credentialSources(o))
-	if err := s.checkCredentials(); err != nil {
-		return err
-	}
-
-	secure := endpoint.Scheme == "https"
-	// S3 speaks HTTP/1.1. Compression is off, because an object must arrive exactly as it was stored.
-	s.transport = outbound.New(nil)
-	s.transport.ForceAttemptHTTP2 = false
-	s.transport.DisableCompression = true
-	s.transport.MaxIdleConnsPerHost = 256
-	s.transport.ResponseHeaderTimeout = time.Minute
-	s.failover = outbound.Failover(s.transport)
-
-	s.region = cmp.Or(o.Region, os.Getenv("AWS_REGION"), os.Getenv("AWS_DEFAULT_REGION"))
-	s.client.Client, err = minio.New(endpoint.Host, &minio.Options{
-		Creds: s.credentials, Secure: secure, Transport: s.failover, MaxRetries: 4, Region: s.region,
-	})
+func (s *Store) connect(o Options) (err error) {
+	s.client, err = s3.Connect(s3.Options{Endpoint: o.Endpoint, Region: o.Region, InstanceCredentials: o.InstanceCredentials,
+		Setting: "bucket", Owner: "the gate"})
 	return err
-}
-
-// checkCredentials returns an error if no source has keys now. The client then sends anonymous requests.
-func (s *Store) checkCredentials() error {
-	if found, err := s.credentials.GetWithContext(nil); err == nil && found.AccessKeyID != "" {
-		return nil
-	}
-
-	if os.Getenv("AWS_SHARED_CREDENTIALS_FILE") == "" {
-		return errors.New("there are no credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY")
-	}
-
-	// The chain of sources discards their errors. The parser's own text may quote a key.
-	_, err := new(credentials.FileAWSCredentials).RetrieveWithCredContext(nil)
-	return fmt.Errorf("there are no credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, "+
-		"or check AWS_SHARED_CREDENTIALS_FILE: %s", cmp.Or(cause.Of(err), "it has no keys for the profile"))
-}
-
-func credentialSources(o Options) []credentials.Provider {
-	list := []credentials.Provider{&credentials.EnvAWS{}, &credentials.FileAWSCredentials{}}
-	if o.InstanceCredentials {
-		list = append(list, &credentials.IAM{})
-	}
-	return list
 }
 
 // Open begins to fetch the blob. Reading it from the start takes no further request.
@@ -222,7 +154,7 @@ func (s *Store) ListFrom(ctx context.Context, position string, fn func(name, pos
 
 // Close closes the idle connections.
 func (s *Store) Close() error {
-	outbound.CloseIdle(s.failover)
+	s.client.CloseIdle()
 	return nil
 }
 
@@ -231,13 +163,12 @@ func wrapError(doing, name string, err error) error {
 	if err == nil {
 		return nil
 	}
-	_, unanswered := errors.AsType[net.Error](err)
 	switch refusal := minio.ToErrorResponse(err); {
 	case refusal.Code == minio.NoSuchKey:
 		err = storage.ErrNotFound
 	case refusal.StatusCode == http.StatusInsufficientStorage, strings.HasSuffix(refusal.Code, "QuotaExceeded"):
 		err = fmt.Errorf("%w: %w", storage.ErrFull, err)
-	case unanswered, refusal.StatusCode >= 500, refusal.StatusCode == http.StatusTooManyRequests:
+	case s3.IsUnavailable(err):
 		err = fmt.Errorf("%w: %w", storage.ErrUnavailable, err)
 	}
 	return fmt.Errorf("%s blob %s: %w", doing, name, err)

@@ -11,8 +11,6 @@ import (
 
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/lifecycle"
-
-	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
 // Check implements storage.Checker. It warns if the bucket keeps deleted objects forever. It needs the permission
@@ -77,41 +75,17 @@ func (s *Store) exists(ctx context.Context) error {
 	return err
 }
 
-// otherRegion returns the bucket's region if err says that the request was for another one. Otherwise it returns "".
-func (s *Store) otherRegion(err error) string {
-	refusal := minio.ToErrorResponse(err)
-	misdirected := refusal.StatusCode == http.StatusMovedPermanently || refusal.StatusCode == http.StatusBadRequest
-	if !misdirected || refusal.Region == s.region {
-		return ""
-	}
-	return refusal.Region
-}
-
 // explain finds the cause of an error of exists.
 func (s *Store) explain(ctx context.Context, err error) error {
 	// The answer to HEAD has no body, so a wrong key, a wrong clock and a missing permission look alike. A listing tells them apart.
 	status := minio.ToErrorResponse(err).StatusCode
-	region := s.otherRegion(err)
+	detailed := err
 	if status == http.StatusBadRequest || status == http.StatusForbidden {
 		options := minio.ListObjectsOptions{Prefix: strings.TrimPrefix(s.prefix+"/", "/"), MaxKeys: 1}
 		for first := range s.client.ListObjectsIter(ctx, s.bucket, options) {
-			err = cmp.Or(first.Err, err)
+			detailed = cmp.Or(first.Err, err)
 			break
 		}
 	}
-
-	switch minio.ToErrorResponse(err).Code {
-	case "RequestTimeTooSkewed":
-		return fmt.Errorf("this machine's clock differs from that of the bucket's server: %w", err)
-	case "InvalidAccessKeyId", "SignatureDoesNotMatch", "ExpiredToken", "InvalidToken":
-		return fmt.Errorf("the gate's keys are wrong or have expired: %w", err)
-	}
-
-	if named := cmp.Or(region, s.otherRegion(err)); named != "" {
-		return storage.SettingError(fmt.Sprintf("the bucket is in the region %.40q: set bucket-region to that", named))
-	}
-	if status == http.StatusMovedPermanently {
-		return storage.SettingError("the bucket is at another endpoint: set bucket-endpoint to that of its region")
-	}
-	return cmp.Or(s.checkCredentials(), err)
+	return s.client.Explain(err, detailed)
 }

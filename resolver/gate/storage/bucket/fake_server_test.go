@@ -35,8 +35,8 @@ func newFakeGoogleStore(t *testing.T, h http.HandlerFunc) *Store {
 	server := memnet.Serve(t, h)
 	s := newStore("vault", "files", t.TempDir())
 	must(t, s.connect(Options{Endpoint: "http://storage.googleapis.com", Region: "auto"}))
-	s.transport.Proxy = nil
-	s.transport.DialContext = func(ctx context.Context, _, _ string) (net.Conn, error) {
+	s.client.Transport.Proxy = nil
+	s.client.Transport.DialContext = func(ctx context.Context, _, _ string) (net.Conn, error) {
 		return memnet.Dial(ctx, "tcp", server.Listener.Addr().String())
 	}
 	return s

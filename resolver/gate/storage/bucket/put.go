@@ -11,10 +11,8 @@ import (
 	"os"
 	"path"
 	"syscall"
-	"time"
 
-	"github.com/minio/minio-go/v7"
-
+	"github.com/dcann/dcann/internal/plumbing/s3"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
@@ -63,50 +61,33 @@ func (s *Store) put(ctx context.Context, name string, r io.Reader) (err error) {
 		return fmt.Errorf("cannot write blob %s: %w", name, err)
 	}
 	if first.Size() == partSize {
-		return s.putParts(ctx, name, first, func() (part, error) { return b.fill(r) })
+		return s.putParts(ctx, name, first, func() (s3.Part, error) { return b.fill(r) })
 	}
 
-	_, err = s.client.PutObject(ctx, s.bucket, path.Join(s.prefix, name), first, first.Size(), first.md5, "",
-		minio.PutObjectOptions{DisableContentSha256: true})
-	return wrapError("write", name, err)
+	return wrapError("write", name, s.client.Put(ctx, s.bucket, path.Join(s.prefix, name), first))
 }
 
 // putParts makes a multipart upload of p, and of each part that next returns, until one is empty.
-func (s *Store) putParts(ctx context.Context, name string, p part, next func() (part, error)) (err error) {
-	key := path.Join(s.prefix, name)
-	id, err := s.client.NewMultipartUpload(ctx, s.bucket, key, minio.PutObjectOptions{})
+func (s *Store) putParts(ctx context.Context, name string, p s3.Part, next func() (s3.Part, error)) (err error) {
+	upload, err := s.client.BeginUpload(ctx, s.bucket, path.Join(s.prefix, name))
 	if err != nil {
 		return wrapError("write", name, err)
 	}
 	defer func() {
-		if err != nil { // also if the client has disconnected
-			ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second)
-			defer cancel()
-			_ = s.client.AbortMultipartUpload(ctx, s.bucket, key, id) // if this fails, the bucket's lifecycle rule removes the parts
+		if err != nil {
+			upload.Abort(ctx)
 		}
 	}()
 
-	var sent []minio.CompletePart
-	for p.Size() > 0 {
-		stored, err := s.client.PutObjectPart(ctx, s.bucket, key, id, len(sent)+1, p, p.Size(),
-			minio.PutObjectPartOptions{Md5Base64: p.md5, DisableContentSha256: true})
-		if err != nil {
+	for number := 1; p.Size() > 0; number++ {
+		if err := upload.Send(ctx, number, p); err != nil {
 			return wrapError("write", name, err)
 		}
-		sent = append(sent, minio.CompletePart{PartNumber: len(sent) + 1, ETag: stored.ETag})
 		if p, err = next(); err != nil {
 			return fmt.Errorf("cannot write blob %s: %w", name, err)
 		}
 	}
-
-	_, err = s.client.CompleteMultipartUpload(ctx, s.bucket, key, id, sent, minio.PutObjectOptions{})
-	return wrapError("write", name, err)
-}
-
-// part is one part of an upload. It can be read again for a retry, until its buffer is refilled.
-type part struct {
-	*io.SectionReader
-	md5 string // in base64
+	return wrapError("write", name, upload.Complete(ctx))
 }
 
 // buffer holds one part at a time: in file if that is set, and otherwise in memory.
@@ -147,8 +128,8 @@ func (s *Store) returnBuffer(b *buffer, sent bool) {
 	}
 }
 
-// fill reads the next part, which is short or empty at the end of r.
-func (b *buffer) fill(r io.Reader) (part, error) {
+// fill reads the next part, which is short or empty at the end of r. It can be read again until the next call.
+func (b *buffer) fill(r io.Reader) (s3.Part, error) {
 	sum := md5.New()
 	memory := bytes.NewBuffer(b.memory)
 	to := io.Writer(memory)
@@ -161,7 +142,7 @@ func (b *buffer) fill(r io.Reader) (part, error) {
 	if b.file != nil {
 		from = b.file
 	}
-	return part{io.NewSectionReader(from, 0, size), base64.StdEncoding.EncodeToString(sum.Sum(nil))}, markFull(err)
+	return s3.Part{SectionReader: io.NewSectionReader(from, 0, size), MD5: base64.StdEncoding.EncodeToString(sum.Sum(nil))}, markFull(err)
 }
 
 func markFull(err error) error {

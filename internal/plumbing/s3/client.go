@@ -1,0 +1,140 @@
+// Package s3 is what a gate's files and all backups share of an S3 bucket: its address, credentials, connections, the causes
+// of refusals, and multipart uploads.
+//
+// Start with Connect.
+package s3
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"os"
+	"path"
+	"strings"
+	"time"
+
+	"github.com/minio/minio-go/v7"
+	"github.com/minio/minio-go/v7/pkg/credentials"
+
+	"github.com/dcann/dcann/internal/plumbing/cause"
+	"github.com/dcann/dcann/internal/plumbing/outbound"
+	"github.com/dcann/dcann/resolver/gate/storage"
+)
+
+// Options say how to reach a server. The variables of AWS's tools stand in for empty fields.
+type Options struct {
+	Endpoint            string
+	Region              string
+	CredentialsFile     string // in the format of ~/.aws/credentials; no other source is tried then
+	InstanceCredentials bool   // as a last resort, ask the cloud's metadata service
+
+	// Messages name the settings Setting-region, Setting-endpoint and Setting-credentials, and the keys of Owner.
+	Setting, Owner string
+}
+
+// Client is the client of one server, with connections of its own. It is safe for concurrent use.
+type Client struct {
+	minio.Core
+	Transport *http.Transport
+	Region    string // empty if the client finds it
+
+	options     Options
+	failover    http.RoundTripper // wraps Transport
+	credentials *credentials.Credentials
+}
+
+// ParseLocation splits s3://BUCKET/PREFIX. The prefix may be empty, and has no slash at either end.
+func ParseLocation(location string) (bucket, prefix string, _ error) {
+	u, err := url.Parse(strings.TrimSpace(location))
+	valid := err == nil && u.Scheme == "s3" && isPlainURL(u)
+	if !valid || u.Port() != "" {
+		return "", "", storage.SettingError("write the bucket as s3://BUCKET or s3://BUCKET/PREFIX, " +
+			"without credentials, server or parameters")
+	}
+	return u.Host, path.Clean("/" + u.Path)[1:], nil
+}
+
+// ParseEndpoint checks the URL of a server.
+func ParseEndpoint(address string) (*url.URL, error) {
+	endpoint, err := url.Parse(strings.TrimSpace(address))
+	isHTTP := err == nil && (endpoint.Scheme == "https" || endpoint.Scheme == "http")
+	if !isHTTP || !isPlainURL(endpoint) || len(endpoint.Path) > 1 {
+		return nil, storage.SettingError("write its endpoint as https://HOST or http://HOST:PORT, without credentials or a path")
+	}
+	return endpoint, nil
+}
+
+// isPlainURL reports whether u has only a host and a path. An @ in the path counts as credentials: if the secret in
+// KEY:SECRET@HOST contains a slash, the URL parser takes everything from that slash on for the path.
+func isPlainURL(u *url.URL) bool {
+	hasCredentials := u.User != nil || strings.Contains(u.Path, "@")
+	hasExtras := u.RawQuery != "" || u.Fragment != ""
+	return u.Host != "" && !hasCredentials && !hasExtras
+}
+
+// Connect finds the credentials, and returns a client. It sends no request to the server.
+func Connect(o Options) (*Client, error) {
+	address := cmp.Or(o.Endpoint, os.Getenv("AWS_ENDPOINT_URL_S3"), os.Getenv("AWS_ENDPOINT_URL"), "https://s3.amazonaws.com")
+	endpoint, err := ParseEndpoint(address)
+	if err != nil {
+		return nil, err
+	}
+
+	c := &Client{options: o, credentials: credentials.NewChainCredentials(credentialSources(o))}
+	if err := c.checkCredentials(); err != nil {
+		return nil, err
+	}
+
+	// S3 speaks HTTP/1.1. Compression is off, because an object must arrive exactly as it was stored.
+	c.Transport = outbound.New(nil)
+	c.Transport.ForceAttemptHTTP2 = false
+	c.Transport.DisableCompression = true
+	c.Transport.MaxIdleConnsPerHost = 256
+	c.Transport.ResponseHeaderTimeout = time.Minute
+	c.failover = outbound.Failover(c.Transport)
+
+	c.Region = cmp.Or(o.Region, os.Getenv("AWS_REGION"), os.Getenv("AWS_DEFAULT_REGION"))
+	c.Core.Client, err = minio.New(endpoint.Host, &minio.Options{
+		Creds: c.credentials, Secure: endpoint.Scheme == "https", Transport: c.failover, MaxRetries: 4, Region: c.Region,
+	})
+	return c, err
+}
+
+// CloseIdle closes the idle connections.
+func (c *Client) CloseIdle() { outbound.CloseIdle(c.failover) }
+
+// checkCredentials returns an error if no source has keys now. The client then sends anonymous requests.
+func (c *Client) checkCredentials() error {
+	if found, err := c.credentials.GetWithContext(nil); err == nil && found.AccessKeyID != "" {
+		return nil
+	}
+
+	file := &credentials.FileAWSCredentials{Filename: c.options.CredentialsFile}
+	if file.Filename == "" && os.Getenv("AWS_SHARED_CREDENTIALS_FILE") == "" {
+		return errors.New("there are no credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY")
+	}
+
+	// The chain of sources discards their errors. The parser's own text may quote a key.
+	_, err := file.RetrieveWithCredContext(nil)
+	reason := cmp.Or(cause.Of(err), "it has no keys for the profile")
+	if file.Filename != "" {
+		return fmt.Errorf("%s-credentials %s: %s: expected a file in UTF-8 that this user can read, with the lines [default], "+
+			"aws_access_key_id = … and aws_secret_access_key = …", c.options.Setting, file.Filename, reason)
+	}
+	return fmt.Errorf("there are no credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, "+
+		"or check AWS_SHARED_CREDENTIALS_FILE: %s", reason)
+}
+
+func credentialSources(o Options) []credentials.Provider {
+	if o.CredentialsFile != "" {
+		return []credentials.Provider{&credentials.FileAWSCredentials{Filename: o.CredentialsFile}}
+	}
+
+	list := []credentials.Provider{&credentials.EnvAWS{}, &credentials.FileAWSCredentials{}}
+	if o.InstanceCredentials {
+		list = append(list, &credentials.IAM{})
+	}
+	return list
+}

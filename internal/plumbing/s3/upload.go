@@ -1,0 +1,72 @@
+package s3
+
+import (
+	"context"
+	"io"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/minio/minio-go/v7"
+)
+
+// MaxParts is how many parts S3 allows an object.
+const MaxParts = 10_000
+
+// Part is the body of one request. It has a length and a checksum, and no streaming signature, so every server takes it.
+type Part struct {
+	*io.SectionReader
+	MD5 string // in base64
+}
+
+// Put stores an object with one request.
+func (c *Client) Put(ctx context.Context, bucket, key string, p Part) error {
+	_, err := c.PutObject(ctx, bucket, key, p, p.Size(), p.MD5, "", minio.PutObjectOptions{DisableContentSha256: true})
+	return err
+}
+
+// Upload is a multipart upload. Its object does not exist before Complete.
+type Upload struct {
+	client          *Client
+	bucket, key, id string
+
+	mu   sync.Mutex
+	sent []minio.CompletePart
+}
+
+// BeginUpload begins a multipart upload. The caller calls Complete or Abort.
+func (c *Client) BeginUpload(ctx context.Context, bucket, key string) (*Upload, error) {
+	id, err := c.NewMultipartUpload(ctx, bucket, key, minio.PutObjectOptions{})
+	if err != nil {
+		return nil, err
+	}
+	return &Upload{client: c, bucket: bucket, key: key, id: id}, nil
+}
+
+// Send uploads the part with this number, counted from 1. Several parts may be sent at once.
+func (u *Upload) Send(ctx context.Context, number int, p Part) error {
+	stored, err := u.client.PutObjectPart(ctx, u.bucket, u.key, u.id, number, p, p.Size(),
+		minio.PutObjectPartOptions{Md5Base64: p.MD5, DisableContentSha256: true})
+	if err != nil {
+		return err
+	}
+
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	u.sent = append(u.sent, minio.CompletePart{PartNumber: number, ETag: stored.ETag})
+	return nil
+}
+
+// Complete joins the parts, once every Send has returned.
+func (u *Upload) Complete(ctx context.Context) error {
+	slices.SortFunc(u.sent, func(a, b minio.CompletePart) int { return a.PartNumber - b.PartNumber })
+	_, err := u.client.CompleteMultipartUpload(ctx, u.bucket, u.key, u.id, u.sent, minio.PutObjectOptions{})
+	return err
+}
+
+// Abort removes the parts, even if ctx is done. If that fails, they are left to the bucket's lifecycle rule.
+func (u *Upload) Abort(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second)
+	defer cancel()
+	_ = u.client.AbortMultipartUpload(ctx, u.bucket, u.key, u.id)
+}
