@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"io"
 	"net/http"
+	"regexp"
 	"strconv"
 	"time"
 
@@ -18,6 +19,38 @@ func (n *Node) adminChanges(mux *http.ServeMux) {
 	mux.HandleFunc("POST "+wire.PathChanges+lastbackup.ReportPath, func(w http.ResponseWriter, r *http.Request) {
 		n.respond(w, r, nil, n.lastChanges.Set(time.Now()))
 	})
+
+	mux.HandleFunc("GET "+wire.PathBackup+lastbackup.ManifestPath, n.listBackupFiles)
+	mux.HandleFunc("POST "+wire.PathBackup+lastbackup.ManifestPath, func(w http.ResponseWriter, r *http.Request) {
+		n.respond(w, r, nil, n.addBackupFile(r))
+	})
+}
+
+func (n *Node) listBackupFiles(w http.ResponseWriter, r *http.Request) {
+	text, err := n.backupFiles.Text()
+	if err != nil {
+		n.respond(w, r, nil, err)
+		return
+	}
+
+	w.Header().Set("Content-Type", "text/plain")
+	_, _ = w.Write(text) // the caller notices a broken connection
+}
+
+var backupFileName = regexp.MustCompile(`^[\w.-]{1,255}$`)
+
+func (n *Node) addBackupFile(r *http.Request) error {
+	name := r.URL.Query().Get("name")
+	if !backupFileName.MatchString(name) {
+		return invalid("the parameter 'name' is %.30q: expected the name of a backup or a change file", name)
+	}
+	size, err := numberParam(r, "size")
+	if err != nil {
+		return err
+	}
+
+	service.NoteCall(r, "file", name)
+	return n.backupFiles.Add(name, size)
 }
 
 // changes streams a change file. If that fails halfway, it aborts the connection.

@@ -61,6 +61,7 @@ type Node struct {
 
 	lastBackup  *lastbackup.Record
 	lastChanges *lastbackup.Record
+	backupFiles *lastbackup.Manifest
 
 	descriptors   descriptors          // the process's limit of open files
 	connections   *service.Connections // the TCP listener under public
@@ -103,6 +104,7 @@ func Open(ctx context.Context, config Config, version string, log *slog.Logger) 
 	n.lastBackup = lastbackup.Open(config.Data)
 	n.lastChanges = lastbackup.OpenChanges(config.Data)
 	n.lookForOldData()
+	n.backupFiles = lastbackup.OpenManifest(config.Data)
 	if err := n.open(ctx); err != nil {
 		return nil, errors.Join(err, n.Close())
 	}

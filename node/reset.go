@@ -92,7 +92,7 @@ func resetLocked(config Config) (oldData string, err error) {
 // movesAtReset reports whether a name in the data directory is the Raft log, a state, or a record about them.
 func movesAtReset(name string) bool {
 	switch name {
-	case raftDir, begin.RestoringFile, "last-backup", "last-backup.history", "last-changes":
+	case raftDir, begin.RestoringFile, "last-backup", "last-backup.history", "last-changes", "backup-files":
 		return true
 	}
 	return fsm.Owns(name)

@@ -172,7 +172,6 @@ func TestRestoreOfBrokenChangesAdvisesLastGoodTime(t *testing.T) {
 		for cause, files := range map[string][]string{
 			"have a gap":               {first, third},
 			"damaged":                  {first, cut},
-			"after a later restore":    {first, foreign},
 			"it is of another":         {first, n.forged(second, n.read(foreign)), third},
 			"it was renamed":           {first, n.forged(second, n.read(third))},
 			"not continue this backup": {first, n.forged(second, append(body, sum[:]...)), third},
@@ -225,9 +224,9 @@ func TestRestoreUntilStopsWithinAFile(t *testing.T) {
 
 		// Each expected error text maps to the wrong arguments that cause it.
 		for want, args := range map[string][]string{
-			"take an earlier backup":      {"--changes", n.backups, "--until", "1999-01-01 12:00 UTC", fullBackup},
-			"a time and its zone":         {"--changes", n.backups, "--until", "2026-07-01 14:30", fullBackup},
-			"only with --changes":         {"--until", "2026-07-01T14:30:00Z", fullBackup},
+			"take an earlier backup":  {"--changes", n.backups, "--until", "1999-01-01 12:00 UTC", fullBackup},
+			"a time and its zone":     {"--changes", n.backups, "--until", "2026-07-01 14:30", fullBackup},
+			"only with --changes":     {"--until", "2026-07-01T14:30:00Z", fullBackup},
 			"there is no change file": {"--changes", t.TempDir(), fullBackup},
 			"this is a change file":   {file},
 		} {

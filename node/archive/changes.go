@@ -127,6 +127,12 @@ func ReadChanges(r io.Reader, visit func(state.Entry) error) (ChangesHeader, err
 	return h, in.end()
 }
 
+// ReadChangesHeader reads the beginning of a change file. The header is not verified, since the checksum comes last.
+func ReadChangesHeader(r io.Reader) (ChangesHeader, error) {
+	in := &changesReader{r: bufio.NewReader(r), sum: sha256.New()}
+	return in.header()
+}
+
 type changesReader struct {
 	r      *bufio.Reader
 	sum    hash.Hash // of all bytes so far

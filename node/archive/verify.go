@@ -12,6 +12,33 @@ func Verify(r io.Reader) (Header, error) {
 	return Receive(discardFS{vfs.NewMem()}, r, "/archive", Limits{}, nil)
 }
 
+// ReadHeader reads the beginning of an archive, and verifies only its header. The errors are those of Verify.
+func ReadHeader(r io.Reader) (Header, error) {
+	prefix, err := readPart(r, 0, prefixLen)
+	if err != nil {
+		return Header{}, err
+	}
+	length, err := decodePrefix(prefix)
+	if err != nil {
+		return Header{}, err
+	}
+
+	rest, err := readPart(r, int64(prefixLen), length+sumLen)
+	if err != nil {
+		return Header{}, err
+	}
+	return decodeHeader(rest[:length], rest[length:])
+}
+
+// readPart reads length bytes, which stand at offset in their stream.
+func readPart(r io.Reader, offset int64, length int) ([]byte, error) {
+	data, err := io.ReadAll(io.LimitReader(r, int64(length)))
+	if err == nil && len(data) < length {
+		err = truncated(offset, "", int64(len(data)), int64(length))
+	}
+	return data, err
+}
+
 // discardFS is a file system that discards what is written to its files.
 type discardFS struct{ vfs.FS }
 

@@ -94,7 +94,7 @@ func (c *Cluster) checkLogContinues(ctx context.Context, h archive.ChangesHeader
 	}
 	if h.After > h.Index {
 		return registry.Errorf(registry.Conflict, "the backups reach Raft entry %d, but the registry ends at %d: "+
-			"it was put back to older files, and has lost writes. Restore it with dcann restore --changes", h.After, h.Index)
+			"it was put back to older files, and has lost writes. Stop it, and restore it with dcann restore", h.After, h.Index)
 	}
 
 	var previous raft.Log

@@ -18,6 +18,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/internal/plumbing/lastbackup"
 )
 
@@ -36,12 +37,15 @@ func save(stdout io.Writer, from Source, flags ...string) error {
 
 func saveWith(ctx context.Context, s *cli.Session, from Source, flags ...string) error {
 	var output Output
-	c := &cobra.Command{RunE: func(*cobra.Command, []string) error { return output.Save(ctx, s, from) }}
+	c := new(cobra.Command)
 	output.AddTo(c)
 	if err := c.ParseFlags(flags); err != nil {
 		return err
 	}
-	return c.RunE(c, nil)
+	if err := output.Configure(process.BackupSettings{}); err != nil {
+		return err
+	}
+	return output.Save(ctx, s, from)
 }
 
 var ownHistory = lastbackup.NewHistory("own", time.Time{})
@@ -168,6 +172,9 @@ func TestInvalidFlagsFailBeforeContactingServer(t *testing.T) {
 		"needs --to or --dir":     {},
 		"give one of them":        {"--to", "-", "--dir", t.TempDir()},
 		"only with --dir":         {"--to", "-", "--keep", "3"},
+		"must be encrypted":       {"--dir", "s3://backups"},
+		"without credentials":     {"--dir", "s3://key:" + secret + "@backups"},
+		"give a bucket as --dir":  {"--to", "s3://backups/file"},
 		"--keep is -1":            {"--dir", t.TempDir(), "--keep", "-1"},
 		"a directory that exists": {"--dir", filepath.Join(t.TempDir(), "unmounted")},
 		"--recipient: no recipi":  {"--to", "-", "--recipient", ""},

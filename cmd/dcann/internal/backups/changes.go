@@ -6,22 +6,25 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"os"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/plumbing/lastbackup"
 	"github.com/dcann/dcann/registry"
 )
 
 // ChangeSource is a running node of a registry.
 type ChangeSource struct {
-	Series  string // as in its backups' Result
-	History string // the ID of its present history
-	Head    Range  // how far it is now
-	Full    Source // runs beside Copy
+	Series   string // as in its backups' Result
+	Timeline string // the ID of its present lastbackup.History
+	Head     Range  // how far it is now
+	Full     Source // runs beside Copy
 
-	// Copy writes the changes that follow a range to w, and verifies them on the way. The error's kind is NotFound if the node
-	// no longer has them.
-	Copy func(w io.Writer, previous Range) (Range, error)
+	// Copy writes the changes that follow a range to w, and verifies them on the way. It sets r to their range before it writes.
+	// The error's kind is NotFound if the node no longer has them.
+	Copy func(w io.Writer, previous Range, r *Range) error
+
+	// Manifest returns what Full.Record has recorded, or nil for a node of an earlier release.
+	Manifest func() (lastbackup.Sizes, error)
 }
 
 // SavedChanges names the files that SaveChanges has written.
@@ -30,27 +33,28 @@ type SavedChanges struct {
 	Backup string `json:"backup,omitzero"` // the extra backup, if one was needed
 }
 
-// InDir reports whether the backup goes to --dir.
+// InDir reports whether the backup gets a dated name, in a directory or a bucket.
 func (o *Output) InDir() bool { return o.dir != "" }
 
-// SaveChanges writes the changes since the node's last file in --dir. If there is no backup that they could follow, it makes an
-// extra one first. It removes no backup, and no change file.
+// SaveChanges writes the changes since the node's last file at the destination. If there is no backup that they could follow, it
+// makes an extra one first. It removes no backup, and no change file.
 func (o *Output) SaveChanges(ctx context.Context, s *cli.Session, from ChangeSource) (saved SavedChanges, _ error) {
 	j, err := o.newJob(s, from.Full)
 	if err != nil {
 		return saved, err
 	}
-	c, err := j.readChain(ctx, from.Series, from.History)
+	defer j.store.close()
+
+	c, err := j.readChain(ctx, from)
 	if err != nil {
 		return saved, err
 	}
-
 	saved.File, err = j.extend(ctx, c, from)
 	if !errors.Is(err, registry.NotFound) {
 		return saved, err
 	}
 
-	if refusal := j.disk.do(ctx, func() error { return j.checkExtra(c) }); refusal != nil {
+	if refusal := j.checkExtra(ctx, c, from.Timeline); refusal != nil {
 		return saved, fmt.Errorf("%v, and %w", err, refusal)
 	}
 	s.Say("%v: making a full backup", err)
@@ -59,7 +63,7 @@ func (o *Output) SaveChanges(ctx context.Context, s *cli.Session, from ChangeSou
 		return saved, err
 	}
 
-	c, err = j.readChain(ctx, from.Series, from.History)
+	c, err = j.readChain(ctx, from)
 	if err != nil {
 		return saved, err
 	}
@@ -70,86 +74,77 @@ func (o *Output) SaveChanges(ctx context.Context, s *cli.Session, from ChangeSou
 	return saved, nil
 }
 
-func (j job) readChain(ctx context.Context, series, history string) (chain, error) {
-	var c chain
-	err := j.disk.do(ctx, func() (err error) {
-		c, err = readChain(j.dir, series, history)
-		if err != nil {
-			return cli.Usagef("--dir: %w: expected a directory that exists, and that this user can read", err)
-		}
-		return nil
-	})
-	if err != nil {
-		return chain{}, err
-	}
-	return c, nil
-}
-
 // extend adds a file to a chain, and returns its path. The error's kind is NotFound if the node cannot continue the chain.
-func (j job) extend(ctx context.Context, c chain, from ChangeSource) (_ string, err error) {
-	var stored ChangeFile
+func (j job) extend(ctx context.Context, c chain, from ChangeSource) (path string, err error) {
+	if err := j.checkChain(c, from); err != nil {
+		return "", err
+	}
+
 	err = registry.Errorf(registry.NotFound, "%s has no backup of this node that changes can follow", j.dir)
 	for _, previous := range c.starts() {
-		stored, err = j.storeChanges(ctx, c, from, previous)
+		path, _, err = j.putChanges(ctx, c, from, previous)
 		if !errors.Is(err, registry.NotFound) {
 			break
 		}
 	}
-	return stored.Path, err
+	return path, err
+}
+
+// checkChain refuses a chain that a restore could not follow to the node's present state.
+func (j job) checkChain(c chain, from ChangeSource) error {
+	if f := c.lastUnknown(); f.Last > c.lastBase().Index {
+		// A full backup helps only once it is past that file. Until then the node says whether it lags, or has lost writes.
+		if f.Last > from.Head.Last {
+			if err := from.Copy(io.Discard, f.Range, new(Range)); err != nil {
+				return err
+			}
+		}
+		return registry.Errorf(registry.NotFound, "the node has no record of %s, so it was upgraded, emptied or rolled back since",
+			f.Path())
+	}
+
+	reach := c.reach()
+	for _, f := range c.truncated {
+		const problem = "%s is truncated or altered: it has %d bytes, which is not the size that was written"
+		if f.isBackup && f.Last > c.lastBase().Index {
+			return registry.Errorf(registry.NotFound, problem, f.Path(), f.Size)
+		}
+		if f.Last > reach.Last {
+			j.session.Say("WARNING: "+problem+". Its changes are backed up again", f.Path(), f.Size)
+		}
+	}
+	return nil
 }
 
 var errNothingNew = errors.New("these changes are stored already")
 
-// storeChanges writes no file if nothing has changed since the last one. But it does write an empty file after a backup, so that
-// the restore of an older backup sees the gap.
-func (j job) storeChanges(ctx context.Context, c chain, from ChangeSource, previous Range) (ChangeFile, error) {
+// putChanges writes no file if nothing has changed since the last one, and then returns no path. But it does write an empty
+// file after a backup, so that the restore of an older backup sees the gap.
+func (j job) putChanges(ctx context.Context, c chain, from ChangeSource, previous Range) (path string, r Range, _ error) {
 	began := j.session.Now()
 
-	var f ChangeFile
-	j.source.Copy = func(w io.Writer) (Result, error) {
-		r, err := from.Copy(w, previous)
-		if err == nil && r.After == r.Last && r.Last == c.end().Last {
-			err = errNothingNew
-		}
-		f = ChangeFile{Range: r, Path: c.series.changesPath(began, from.History, r, j.encrypted())}
-		return Result{}, err
-	}
-
-	_, err := j.store(ctx, j.dir, "changes", func(Result) (string, error) {
-		if _, err := os.Lstat(f.Path); err == nil { // another run was faster
-			return "", errNothingNew
-		}
-		return f.Path, nil
-	})
-	if errors.Is(err, errNothingNew) {
-		return ChangeFile{}, nil
-	}
-	if err != nil {
-		return ChangeFile{}, err
-	}
-	return f, nil
-}
-
-// expireChanges removes the change files whose backups have expired. They hold data that people have since erased.
-func (j job) expireChanges(ctx context.Context, newest Result) error {
-	if j.keep == 0 || newest.Point == "" {
-		return nil
-	}
-	c, err := j.readChain(ctx, newest.Series, newest.History.ID)
-	if err != nil {
-		return err
-	}
-
-	paths := c.expired()
-	for _, path := range paths {
-		err := j.disk.do(ctx, func() error { return os.Remove(path) })
-		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+	name, err := j.put(ctx, newFile{
+		kind: "changes",
+		copy: func(w io.Writer) error {
+			err := from.Copy(w, previous, &r)
+			if err == nil && r.After == r.Last && r.Last == c.end().Last {
+				return errNothingNew
+			}
 			return err
-		}
-	}
+		},
+		name: func() (string, error) { return c.nextName(began, from.Timeline, r, j.encrypted()), nil },
+		prepare: func(name string, size int64) error {
+			j.record(name, size)
+			return nil
+		},
+	})
 
-	if len(paths) > 0 {
-		j.session.Say("removed the change files from before the oldest backup: %d", len(paths))
+	anotherRunWasFaster := errors.Is(err, fs.ErrExist)
+	if anotherRunWasFaster || errors.Is(err, errNothingNew) {
+		return "", r, nil
 	}
-	return nil
+	if err != nil {
+		return "", r, err
+	}
+	return j.store.path(name), r, nil
 }

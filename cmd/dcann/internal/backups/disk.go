@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"sync/atomic"
 	"time"
 )
 
@@ -16,10 +17,10 @@ const (
 )
 
 // disk runs the I/O of a backup with a time limit. A call on a dead share or a full pipe cannot be cancelled, so each runs in a
-// goroutine of its own, which is abandoned if it hangs. All later calls then fail. A disk is not safe for concurrent use.
+// goroutine of its own, which is abandoned if it hangs. All later calls then fail.
 type disk struct {
 	name string // for messages
-	hung error
+	hung atomic.Pointer[error]
 }
 
 // do runs call. After an error, the caller must not touch what call may still write.
@@ -28,8 +29,8 @@ func (d *disk) do(ctx context.Context, call func() error) error {
 }
 
 func (d *disk) doWithin(ctx context.Context, limit time.Duration, call func() error) error {
-	if d.hung != nil {
-		return d.hung
+	if hung := d.hung.Load(); hung != nil {
+		return *hung
 	}
 
 	done := make(chan error, 1)
@@ -47,8 +48,9 @@ func (d *disk) doWithin(ctx context.Context, limit time.Duration, call func() er
 			limit = cancelGrace
 			timer.Reset(limit)
 		case <-timer.C:
-			d.hung = fmt.Errorf("%s has not responded for %s: check the disk, share or program behind it", d.name, limit)
-			return d.hung
+			hung := fmt.Errorf("%s has not responded for %s: check the disk, share or program behind it", d.name, limit)
+			d.hung.Store(&hung)
+			return hung
 		}
 	}
 }
@@ -63,8 +65,8 @@ func syncLimit(size int64) time.Duration {
 func (d *disk) writer(ctx context.Context, w io.Writer) io.Writer {
 	var buffer []byte // an abandoned write must not keep the caller's bytes
 	return writerFunc(func(p []byte) (int, error) {
-		if d.hung != nil {
-			return 0, d.hung
+		if hung := d.hung.Load(); hung != nil {
+			return 0, *hung
 		}
 
 		buffer = append(buffer[:0], p...)

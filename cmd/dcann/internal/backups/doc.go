@@ -1,5 +1,6 @@
 // Package backups is what the backup and restore commands of the registry, the gate and the connector share: their flags,
-// dated names, retention, encryption with age, and rehearsals. It knows no backup's format: each command verifies its own.
+// dated names, directories and buckets, retention, encryption with age, the choice of files for a restore, and rehearsals. It
+// knows no backup's format: each command verifies its own.
 //
-// Start with Output.Save in output.go, and Input.Open in input.go.
+// Start with Output.Save in output.go, and Catalog.Choose in plan.go. All I/O at a destination passes through store.go.
 package backups

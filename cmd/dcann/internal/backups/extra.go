@@ -3,11 +3,9 @@ package backups
 import (
 	"context"
 	"fmt"
-	"os"
 	"time"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/node/files"
 )
 
 // This file makes the full backup with which the change files begin anew after a gap.
@@ -17,8 +15,8 @@ import (
 const maxExtras = 3
 
 // checkExtra refuses an extra backup that would be one too many, or take the room of the next regular one. Only that one prunes.
-func (j job) checkExtra(c chain) error {
-	if c.extras() >= maxExtras {
+func (j job) checkExtra(ctx context.Context, c chain, timeline string) error {
+	if c.extras(timeline) >= maxExtras {
 		return fmt.Errorf("%d extra backups were made since the last regular one, so no further one is made: "+
 			"no changes are backed up until you make a backup without --changes. A node drops its entries at POST /scrub, "+
 			"so back up the changes just before that. It also drops them after scrub-every, which is at most a third of erase-within, "+
@@ -27,12 +25,9 @@ func (j job) checkExtra(c chain) error {
 
 	var largest int64
 	for _, f := range c.series.files {
-		if info, err := os.Stat(f.path); err == nil {
-			largest = max(largest, info.Size())
-		}
+		largest = max(largest, f.Size)
 	}
-	free, err := files.Free(j.dir)
-	if err == nil && free < j.minFree+2*uint64(largest) { // some network file systems do not know their space
+	if !j.store.hasRoom(ctx, 2*largest) {
 		return fmt.Errorf("the disk of %s lacks the room for an extra backup and the next regular one, %s each above --min-free: "+
 			"free some space, or make a backup without --changes", j.dir, cli.ByteCount(largest))
 	}
@@ -42,12 +37,10 @@ func (j job) checkExtra(c chain) error {
 // restartChain makes an extra backup, and returns its path. It stores the changes each minute meanwhile, because a large backup
 // can take longer than the node keeps them.
 func (j job) restartChain(ctx context.Context, c chain, from ChangeSource) (path string, err error) {
-	full := j
-	full.disk = &disk{name: j.disk.name}
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		path, err = full.saveExtra(ctx)
+		path, err = j.saveExtra(ctx)
 	}()
 
 	ticker := time.NewTicker(time.Minute)
@@ -61,27 +54,19 @@ func (j job) restartChain(ctx context.Context, c chain, from ChangeSource) (path
 		}
 
 		// The next try makes up for a failure, and the caller's try after the backup reports it.
-		if stored, err := j.storeChanges(ctx, c, from, previous); err == nil && stored.Path != "" {
-			previous = stored.Range
+		if _, stored, err := j.putChanges(ctx, c, from, previous); err == nil {
+			previous = stored
 		}
 	}
 }
 
 // saveExtra makes a full backup that displaces no other, and returns its path.
 func (j job) saveExtra(ctx context.Context) (string, error) {
-	began := j.session.Now()
-
-	var path string
-	result, err := j.store(ctx, j.dir, "backup", func(result Result) (string, error) {
-		earlier, err := readSeries(j.dir, result.Series)
-		result.Condition = Extra
-		path = earlier.next(began, result, j.encrypted()).path
-		return path, err
-	})
+	saved, err := j.putDated(ctx, Extra)
 	if err != nil {
 		return "", err
 	}
 
-	j.session.Say("%s", result.Summary)
-	return path, nil
+	j.session.Say("%s", saved.result.Summary)
+	return saved.Path(), nil
 }

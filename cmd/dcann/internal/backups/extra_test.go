@@ -19,20 +19,22 @@ func TestExtraBackupMayOutlastTheRaftLog(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		began := time.Now()
 		history := lastbackup.NewHistory("store", began)
-		from := ChangeSource{Series: "registry", History: history.ID, Head: Range{Last: 1}}
+		from := ChangeSource{Series: "registry", Timeline: history.ID, Head: Range{Last: 1}}
 		from.Full.Copy = func(w io.Writer) (Result, error) {
 			time.Sleep(330 * time.Second)
 			_, err := io.WriteString(w, "backup")
-			return Result{Series: from.Series, History: history, Point: "1"}, err
+			return Result{Series: from.Series, History: history, Index: 1}, err
 		}
 
-		from.Copy = func(w io.Writer, previous Range) (Range, error) {
+		from.Manifest = func() (lastbackup.Sizes, error) { return nil, nil }
+		from.Copy = func(w io.Writer, previous Range, r *Range) error {
 			last := 1 + uint64(time.Since(began)/time.Second)
 			if last > previous.Last+100 {
-				return Range{}, registry.NotFound
+				return registry.NotFound
 			}
+			*r = Range{After: previous.Last, Last: last}
 			_, err := io.WriteString(w, "changes")
-			return Range{After: previous.Last, Last: last}, err
+			return err
 		}
 
 		session := new(cli.Session)

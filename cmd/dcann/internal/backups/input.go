@@ -1,26 +1,27 @@
 package backups
 
 import (
-	"bufio"
 	"context"
-	"errors"
-	"fmt"
 	"io"
-	"io/fs"
 	"os"
+	"path"
+	"path/filepath"
 	"slices"
+	"strings"
 
 	"filippo.io/age"
-	"filippo.io/age/armor"
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/process"
 )
 
 // Input has the flags of a command that reads a backup.
 type Input struct {
+	Settings process.BackupSettings // for files in a bucket
+
 	identityFiles []string
-	keys          []age.Identity // as Open has read them
+	keys          []age.Identity // of those files, once they are read
 }
 
 // AddTo gives a command the flags.
@@ -29,161 +30,124 @@ func (in *Input) AddTo(c *cobra.Command) {
 		"`file` with the age key that opens an encrypted backup, or - for standard input; can be repeated")
 }
 
-// Reader reads a backup, and decrypts it if it is encrypted.
-type Reader struct {
-	Size int64 // of the file, in bytes; 0 if unknown
-
-	file      *os.File       // nil for standard input
-	pipe      *io.PipeReader // the bytes as they are saved
-	plain     io.Reader
-	encrypted bool
-	failure   error // of a read
-}
-
-// Open opens the backup at path, or standard input for "-". It reads the header of an encrypted backup, so a wrong identity
-// fails before a restore has written anything. Reads fail once ctx is done. The caller calls Close.
-func (in *Input) Open(ctx context.Context, s *cli.Session, path string) (*Reader, error) {
-	if path == "-" && slices.Contains(in.identityFiles, "-") {
+// Open opens the backup at a path or in a bucket, or standard input for "-". It reads the header of an encrypted backup, so a
+// wrong identity fails before a restore has written anything. Reads fail once ctx is done. The caller calls Close.
+func (in *Input) Open(ctx context.Context, s *cli.Session, location string) (*Reader, error) {
+	switch {
+	case location == "-" && slices.Contains(in.identityFiles, "-"):
 		return nil, cli.Usagef("the backup and --identity cannot both come from standard input: name a file for one of them")
+	case location == "-":
+		return in.openBackup(ctx, s, io.NopCloser(s.Stdin), 0)
+	case process.IsURL(location):
+		f, err := in.findObject(ctx, s, location)
+		if err != nil {
+			return nil, err
+		}
+		return in.OpenFile(ctx, s, f)
 	}
 
-	identities, err := in.identities(s)
+	file, err := os.Open(location)
+	if err != nil {
+		return nil, cli.Usage(err)
+	}
+	var size int64
+	if info, err := file.Stat(); err == nil {
+		size = info.Size()
+	}
+	return in.openBackup(ctx, s, file, size)
+}
+
+// Parent returns the directory or bucket of a file.
+func Parent(location string) string {
+	if process.IsURL(location) {
+		return strings.TrimSuffix(location, path.Base(location))
+	}
+	return filepath.Dir(location)
+}
+
+func (in *Input) findObject(ctx context.Context, s *cli.Session, location string) (File, error) {
+	from, err := openBucket(s, in.Settings, Parent(location))
+	if err != nil {
+		return File{}, err
+	}
+
+	name := path.Base(location)
+	files, err := from.listOriginals(ctx, name)
+	if err != nil {
+		return File{}, err
+	}
+	if len(files) == 0 || files[0].Name != name {
+		return File{}, cli.Usagef("%s has no such file: dcann backup list shows what it has", from.path(""))
+	}
+	return files[0], nil
+}
+
+// OpenFile is Open for a file of a Catalog.
+func (in *Input) OpenFile(ctx context.Context, s *cli.Session, f File) (*Reader, error) {
+	saved, err := f.open(ctx)
+	if err != nil {
+		return nil, unreadableError{err}
+	}
+	return in.openBackup(ctx, s, saved, f.Size)
+}
+
+func (in *Input) openBackup(ctx context.Context, s *cli.Session, saved io.ReadCloser, size int64) (*Reader, error) {
+	if err := in.ReadKeys(s); err != nil {
+		_ = saved.Close()
+		return nil, err
+	}
+	r, err := in.newReader(ctx, saved, size)
 	if err != nil {
 		return nil, err
 	}
-	in.keys = identities
 
-	r := new(Reader)
-	saved := s.Stdin
-	if path != "-" {
-		r.file, err = os.Open(path)
-		if err != nil {
-			return nil, cli.Usage(err)
-		}
-		if info, err := r.file.Stat(); err == nil {
-			r.Size = info.Size()
-		}
-		saved = r.file
-	}
-
-	r.pipe = interruptible(ctx, saved)
-	if err := r.begin(identities); err != nil {
-		r.Close()
-		return nil, err
-	}
-
-	if len(identities) > 0 && !r.encrypted {
+	if len(in.keys) > 0 && !r.encrypted {
 		s.Say("WARNING: this file is not encrypted, so the key of --identity was not tried")
 	}
 	return r, nil
 }
 
-// ReadMore calls use with the content of a further file, after Open. It does not ask for a key or a passphrase again.
-func (in *Input) ReadMore(ctx context.Context, path string, use func(io.Reader) error) error {
-	file, err := os.Open(path)
+// Read calls use with the content of a file, after Open or ReadKeys.
+func (in *Input) Read(ctx context.Context, f File, use func(io.Reader) error) error {
+	saved, err := f.open(ctx)
+	if err != nil {
+		return unreadableError{err}
+	}
+	r, err := in.newReader(ctx, saved, f.Size)
 	if err != nil {
 		return err
 	}
 
-	r := &Reader{file: file, pipe: interruptible(ctx, file)}
 	defer r.Close()
-	if err := r.begin(in.keys); err != nil {
-		return err
-	}
 	return r.Cause(use(r))
 }
 
-func (in *Input) identities(s *cli.Session) (all []age.Identity, _ error) {
-	for _, path := range in.identityFiles {
-		if isSecretKey(path) {
-			return nil, cli.Usagef("--identity is a secret key: expected the name of a file that has the key")
-		}
-
-		identities, err := readIdentities(s, path)
-		if err != nil {
-			return nil, cli.Usagef("--identity %s: %w", path, err)
-		}
-		all = append(all, identities...)
-	}
-	return all, nil
-}
-
-// begin finds out whether the backup is encrypted, and sets r.plain.
-func (r *Reader) begin(identities []age.Identity) error {
-	buffered := bufio.NewReader(r.pipe)
-	start, _ := buffered.Peek(2 * len(armor.Header)) // the pipe repeats its error at the next read
-
-	r.encrypted = isEncrypted(start)
-	if !r.encrypted {
-		r.plain = buffered
+// ReadKeys reads the files of --identity. It asks for a key or a passphrase only once.
+func (in *Input) ReadKeys(s *cli.Session) error {
+	if len(in.keys) > 0 {
 		return nil
 	}
-	if len(identities) == 0 {
-		return cli.Usagef("the backup is encrypted: give the file with its age key as --identity")
-	}
 
-	var ciphertext io.Reader = buffered
-	if isArmored(start) {
-		ciphertext = armor.NewReader(buffered)
-	}
+	for _, name := range in.identityFiles {
+		if process.IsAgeSecret(name) {
+			return cli.Usagef("--identity is a secret key: expected the name of a file that has the key")
+		}
 
-	plain, err := age.Decrypt(ciphertext, identities...)
-	if _, wrong := errors.AsType[*age.NoIdentityMatchError](err); wrong {
-		return errors.New("the key of --identity does not open this backup: give the key of a recipient that it was encrypted to")
+		identities, err := readIdentities(s, name)
+		if err != nil {
+			return cli.Usagef("--identity %s: %w", name, err)
+		}
+		in.keys = append(in.keys, identities...)
 	}
-	if err != nil {
-		return r.describe(err)
-	}
-
-	r.plain = plain
 	return nil
 }
 
-func (r *Reader) Read(p []byte) (int, error) {
-	n, err := r.plain.Read(p)
-	if err != nil && err != io.EOF {
-		r.failure = r.describe(err)
-		return n, r.failure
+// newReader closes saved if it fails.
+func (in *Input) newReader(ctx context.Context, saved io.ReadCloser, size int64) (*Reader, error) {
+	r := &Reader{Size: size, saved: saved, pipe: interruptible(ctx, saved)}
+	if err := r.begin(in.keys); err != nil {
+		r.Close()
+		return nil, err
 	}
-	return n, err
-}
-
-// describe tells damage from a failure to read.
-func (r *Reader) describe(err error) error {
-	_, ofFile := errors.AsType[*fs.PathError](err)
-	if !r.encrypted || ofFile || errors.Is(err, context.Canceled) {
-		return fmt.Errorf("cannot read the backup: %w", err)
-	}
-	return fmt.Errorf("the encrypted backup is damaged or cut off: use another copy (%v)", err)
-}
-
-// Cause returns the failed read behind a parser's error, or else that error. A parser that gets no bytes would say that the
-// file is no backup at all.
-func (r *Reader) Cause(err error) error {
-	if err != nil && r.failure != nil {
-		return r.failure
-	}
-	return err
-}
-
-// Close closes the file.
-func (r *Reader) Close() {
-	_ = r.pipe.Close()
-	if r.file != nil {
-		_ = r.file.Close()
-	}
-}
-
-// interruptible returns a reader of r that ends when ctx is done, even while a read of r blocks. The
-// goroutine that reads r then remains until that read returns.
-func interruptible(ctx context.Context, r io.Reader) *io.PipeReader {
-	out, in := io.Pipe()
-	stop := context.AfterFunc(ctx, func() { in.CloseWithError(ctx.Err()) })
-
-	go func() {
-		defer stop()
-		_, err := io.Copy(in, r)
-		in.CloseWithError(err)
-	}()
-	return out
+	return r, nil
 }

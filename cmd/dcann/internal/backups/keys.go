@@ -2,15 +2,13 @@ package backups
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
-	"io"
-	"strings"
 
 	"filippo.io/age"
 	"filippo.io/age/armor"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/internal/plumbing/input"
 )
 
@@ -28,24 +26,28 @@ func isEncrypted(start []byte) bool {
 	return bytes.HasPrefix(start, []byte(ageIntro)) || isArmored(start)
 }
 
-// readRecipients returns the keys of --recipient and --recipients-file. A value or a file without a key is an error, so
-// that a mistake never gives a plain backup.
-func readRecipients(values, paths []string) (all []age.Recipient, _ error) {
-	for _, value := range values {
-		recipients, err := parseRecipients(value)
+// readRecipients returns the keys of the settings and of the flags. Neither replaces the other: the operator may restore with any.
+func (o *Output) readRecipients() ([]age.Recipient, error) {
+	all, err := o.settings.ParseRecipients()
+	if err != nil {
+		return nil, err
+	}
+
+	for _, value := range o.recipients {
+		recipients, err := process.ParseRecipients(value)
 		if err != nil {
 			return nil, fmt.Errorf("--recipient: %w", err)
 		}
 		all = append(all, recipients...)
 	}
 
-	for _, path := range paths {
+	for _, path := range o.recipientsFiles {
 		text, err := input.ReadFile(path, maxKeyFile)
 		if err != nil {
 			return nil, fmt.Errorf("--recipients-file: %w", err)
 		}
 
-		recipients, err := parseRecipients(string(text))
+		recipients, err := process.ParseRecipients(string(text))
 		if err != nil {
 			return nil, fmt.Errorf("--recipients-file %s: %w", path, err)
 		}
@@ -53,20 +55,6 @@ func readRecipients(values, paths []string) (all []age.Recipient, _ error) {
 	}
 	return all, nil
 }
-
-func parseRecipients(text string) ([]age.Recipient, error) {
-	if isSecretKey(text) {
-		return nil, errors.New("this is a secret key, which must stay off the server: give its public key, which age-keygen -y prints")
-	}
-
-	recipients, err := age.ParseRecipients(trimLines(text))
-	if err != nil {
-		return nil, fmt.Errorf("%w: expected a public key of age-keygen, which begins with age1", err)
-	}
-	return recipients, nil
-}
-
-func isSecretKey(text string) bool { return strings.Contains(strings.ToUpper(text), "AGE-SECRET-KEY-") }
 
 // readIdentities reads a file of age-keygen, or standard input for "-". The file may be encrypted with a passphrase.
 func readIdentities(s *cli.Session, path string) ([]age.Identity, error) {
@@ -89,18 +77,9 @@ func readIdentities(s *cli.Session, path string) ([]age.Identity, error) {
 		return nil, err
 	}
 
-	identities, err := age.ParseIdentities(trimLines(string(text)))
+	identities, err := age.ParseIdentities(process.TrimLines(string(text)))
 	if err != nil {
 		return nil, fmt.Errorf("%w: expected a file of age-keygen, with a line that begins with AGE-SECRET-KEY-", err)
 	}
 	return identities, nil
-}
-
-// trimLines removes the blanks that pasting leaves around each line.
-func trimLines(text string) io.Reader {
-	var trimmed bytes.Buffer
-	for line := range strings.Lines(text) {
-		trimmed.WriteString(input.Trim(line) + "\n")
-	}
-	return &trimmed
 }

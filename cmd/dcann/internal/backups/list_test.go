@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/process"
 )
 
 // Newest picks the latest backup that lacks no data and is not dated after today, 5 January 2026. A file's name has the
@@ -24,6 +25,7 @@ func TestNewestPicksLastGoodBackup(t *testing.T) {
 		{name: "later, of another node", other: "registry-xa-n1-20260103T000000Z-aaaaaaaaaaaa-9.backup.age", wantOther: true},
 		{name: "extra", other: "registry-xa-n2-20260103T000000Z-aaaaaaaaaaaa-9.extra.backup", wantOther: true},
 		{name: "stale", other: "registry-xa-n2-20260103T000000Z-aaaaaaaaaaaa.stale.backup"},
+		{name: "later, but behind", other: "registry-xa-n1-20260103T000000Z-aaaaaaaaaaaa-4.backup"},
 		{name: "in the future", other: "registry-xa-n2-20300101T000000Z-aaaaaaaaaaaa-9.backup"},
 		{name: "new history", other: "registry-xa-n2-20260103T000000Z-bbbbbbbbbbbb-3.backup", wantOther: true, wantWarning: base},
 		{name: "other country", other: "registry-xb-n2-20260103T000000Z-bbbbbbbbbbbb-3.backup", wantError: "backups of both"},
@@ -41,7 +43,10 @@ func TestNewestPicksLastGoodBackup(t *testing.T) {
 
 			var warnings strings.Builder
 			now := func() time.Time { return time.Date(2026, 1, 5, 0, 0, 0, 0, time.UTC) }
-			got, err := Newest(&cli.Session{Stderr: &warnings, Now: now}, dir)
+			session := &cli.Session{Stderr: &warnings, Now: now}
+			catalog, err := ReadCatalog(t.Context(), session, process.BackupSettings{}, dir)
+			check(t, err)
+			got, err := catalog.Newest(session, "")
 
 			unexpected := test.wantWarning == "" && warnings.Len() > 0
 			if unexpected || !strings.Contains(warnings.String(), test.wantWarning) {

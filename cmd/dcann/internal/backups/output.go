@@ -1,6 +1,7 @@
 package backups
 
 import (
+	"cmp"
 	"context"
 	"io"
 
@@ -9,6 +10,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/internal/plumbing/lastbackup"
+	"github.com/dcann/dcann/internal/plumbing/s3"
 )
 
 // Source is a running server.
@@ -16,8 +18,16 @@ type Source struct {
 	// Copy writes a backup to w, and verifies it on the way. It returns no error only if the backup is whole.
 	Copy func(w io.Writer) (Result, error)
 
+	// Expected returns what is known of the result once Copy has begun to write. Only the summary and the condition may change.
+	Expected func() Result
+
 	// Report tells the server that a good backup is stored.
 	Report func() error
+
+	// Only a registry's node has these. Record adds a file to its lastbackup.Manifest, and is safe for concurrent use. Members
+	// returns the series of all nodes of its cluster.
+	Record  func(name string, size int64) error
+	Members func() ([]string, error)
 }
 
 // Result describes a whole backup.
@@ -25,13 +35,15 @@ type Result struct {
 	Summary   string             // one line for the operator
 	Series    string             // begins the dated name, and says whose backup this is; retention stays within one series
 	History   lastbackup.History // of the store; retention stays within one history too
-	Point     string             // optional: how far the history had come; it is part of the name
+	Index     uint64             // optional: a registry's last Raft entry; it is part of the name
 	Condition Condition
 }
 
 // Output has the flags that say where a backup goes.
 type Output struct {
-	to, dir                     string
+	command                     *cobra.Command
+	settings                    process.BackupSettings
+	to, dir, defaultDir         string
 	keep                        int
 	minFree                     uint64
 	recipients, recipientsFiles []string
@@ -43,48 +55,55 @@ const defaultMinFree = 512 << 20
 
 const outputHelp = `
 
-The backup is verified while it is written, and its file gets its name only when it is whole and
-on disk. With --to -, the exit code says whether it is whole.
+The backup goes to the setting backup-dir, which is a directory or s3://BUCKET/PREFIX; --dir names
+another. It gets a dated name, which the command prints. It is verified while it is written, and
+appears only when it is whole and stored. With --to -, the exit code says whether it is whole.
 
---dir chooses a dated name, and prints it. After a good backup, --keep removes older backups of
-the same store from that directory, and never those from before a restore or a lost disk. With
---recipient, only encrypted bytes are written, and this machine needs no key that opens them. The
-packages have a timer: see the manual's backups.md.
+After a good backup, --keep removes older backups of the same timeline, and never those from before
+a restore or a lost disk. The backup is encrypted to all keys of the setting backup-recipients and
+of --recipient, so this machine needs no key that opens it. A bucket takes only encrypted backups.
+The packages have a timer: see the manual's backups.md.
 
 --every is for containers, which have no timer. The command then runs until it is stopped, and
-retries a failed backup. After a start, the interval counts from the newest backup in --dir.`
+retries a failed backup. After a start, the interval counts from the newest backup.`
 
-// AddTo gives a command the flags and their help. The command must have its RunE, before which the flags are then checked.
+// AddTo gives a command the flags and their help. The command calls Configure before all other methods.
 func (o *Output) AddTo(c *cobra.Command) {
+	o.command = c
 	c.Long += outputHelp
 	o.minFree = defaultMinFree
 
 	f := c.Flags()
 	f.StringVar(&o.to, "to", "", "new file to write, or - for standard output")
-	f.StringVar(&o.dir, "dir", "", "existing directory to write to, under a dated name")
-	f.IntVar(&o.keep, "keep", 0, "with --dir: how many good backups to keep; 0 keeps all")
-	f.Var(process.Size[uint64]{Bytes: &o.minFree}, "min-free", "with --dir: fail rather than leave less free disk than this")
-	f.DurationVar(&o.every, "every", 0, "with --dir: keep running, and make a backup at this `interval`, such as 24h")
+	f.StringVar(&o.dir, "dir", "", "existing directory or s3://BUCKET/PREFIX to write to, in place of the setting backup-dir")
+	f.StringVar(&o.defaultDir, "default-dir", "", "`directory` to write to if neither --dir nor the setting backup-dir names one")
+	f.IntVar(&o.keep, "keep", 0, "how many good backups to keep; 0 keeps all")
+	f.Var(process.Size[uint64]{Bytes: &o.minFree}, "min-free", "in a directory: fail rather than leave less free disk than this")
+	f.DurationVar(&o.every, "every", 0, "keep running, and make a backup at this `interval`, such as 24h")
 	f.StringArrayVar(&o.recipients, "recipient", nil, "encrypt to this age public `key` (age1…); can be repeated")
 	f.StringArrayVar(&o.recipientsFiles, "recipients-file", nil, "encrypt to the age public keys in this `file`; can be repeated")
-
-	run := c.RunE
-	c.RunE = func(c *cobra.Command, args []string) error {
-		if err := o.check(c); err != nil {
-			return err
-		}
-		return run(c, args)
-	}
 }
 
-func (o *Output) check(c *cobra.Command) error {
+// Configure completes the flags with the server's settings, and checks them.
+func (o *Output) Configure(settings process.BackupSettings) error {
+	c := o.command
+	o.settings = settings
+	if !c.Flags().Changed("to") && !c.Flags().Changed("dir") {
+		o.dir = cmp.Or(settings.Dir, o.defaultDir)
+	}
+	if _, _, err := s3.ParseLocation(o.dir); err != nil && process.IsURL(o.dir) { // no message may repeat it: it can have a key
+		return cli.Usagef("the place of the backups is neither a directory nor a bucket: %w", err)
+	}
+
 	needsDir := c.Flags().Changed("keep") || c.Flags().Changed("min-free")
 
 	switch {
 	case o.to == "" && o.dir == "":
-		return cli.Usagef("%s needs --to or --dir: see %[1]s --help", c.CommandPath())
+		return cli.Usagef("%s needs --to or --dir, or the setting backup-dir: see %[1]s --help", c.CommandPath())
 	case o.to != "" && o.dir != "":
 		return cli.Usagef("--to and --dir both say where the backup goes: give one of them")
+	case process.IsURL(o.to):
+		return cli.Usagef("--to names a local file: give a bucket as --dir, or in the setting backup-dir")
 	case needsDir && o.dir == "":
 		return cli.Usagef("--keep and --min-free work only with --dir: give it in place of --to")
 	case o.keep < 0:
@@ -99,6 +118,7 @@ func (o *Output) Save(ctx context.Context, s *cli.Session, from Source) error {
 	if err != nil {
 		return err
 	}
+	defer j.store.close()
 
 	switch o.to {
 	case "":

@@ -26,9 +26,10 @@ const abandonedAfter = 12 * time.Hour
 
 // partialFile is an unfinished backup.
 type partialFile struct {
-	file  *os.File
-	scope string
-	size  int64
+	file   *os.File
+	scope  string
+	size   int64
+	synced bool
 }
 
 // createPartial creates and locks a file with mode 0600. The caller calls discard.
@@ -71,22 +72,14 @@ func (f *partialFile) Write(p []byte) (int, error) {
 	return n, err
 }
 
-// commit syncs a verified backup, and gives it the path that name returns. If that is taken meanwhile, it asks for another.
-func (f *partialFile) commit(name func() (string, error)) error {
-	path, err := name()
-	if err != nil {
-		return err
+// commit syncs a verified backup, and gives it a path. If that is taken, the error is fs.ErrExist, and another can be tried.
+func (f *partialFile) commit(path string) error {
+	if f.synced {
+		return outfile.RenameToNew(f.file.Name(), path)
 	}
 
-	_, err = outfile.Adopt(f.file, path).Commit(outfile.Streamed(nil, outfile.Refuse))
-	for errors.Is(err, fs.ErrExist) {
-		next, nameErr := name()
-		if nameErr != nil || next == path {
-			return errors.Join(err, nameErr)
-		}
-		path = next
-		err = outfile.RenameToNew(f.file.Name(), path)
-	}
+	_, err := outfile.Adopt(f.file, path).Commit(outfile.Streamed(nil, outfile.Refuse))
+	f.synced = errors.Is(err, fs.ErrExist)
 	return err
 }
 

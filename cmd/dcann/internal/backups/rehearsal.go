@@ -34,8 +34,8 @@ type Findings struct {
 const rehearsalHelp = `
 
 --rehearse DIR tests a backup, and is safe beside the running server. It restores into DIR alone,
-checks the copy, and says what it has found and how long that took. It calls no server, and writes
-to nothing that the settings name. The copy is not encrypted: remove it afterwards.`
+checks the copy, and says what it has found and how long that took. It only reads the backups, and
+writes to nothing that the settings name. The copy is not encrypted: remove it afterwards.`
 
 // AddTo gives a command the flag and its help.
 func (r *Rehearsal) AddTo(c *cobra.Command) {

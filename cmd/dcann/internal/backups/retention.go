@@ -3,7 +3,6 @@ package backups
 import (
 	"fmt"
 	"maps"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -11,17 +10,17 @@ import (
 	"github.com/dcann/dcann/internal/plumbing/lastbackup"
 )
 
-// This file decides which backups a new one displaces. It does no I/O. A legacy file is one whose name has no history.
+// This file decides which backups a new one displaces. It does no I/O. A legacy file is one whose name has no timeline.
 
-// split separates the backups of one history from all others. Both lists have the oldest first.
-func (s series) split(h lastbackup.History) (own, others []datedFile) {
+// split separates the backups of one timeline from all others. Both lists have the oldest first.
+func (s series) split(h lastbackup.History) (own, others []Backup) {
 	if h.ID == "" {
 		return nil, s.files
 	}
 
 	inherited := s.inherited(h)
 	for _, f := range s.files {
-		if f.history == h.ID || inherited[f.path] {
+		if f.Timeline == h.ID || inherited[f.Path()] {
 			own = append(own, f)
 		} else {
 			others = append(others, f)
@@ -30,7 +29,7 @@ func (s series) split(h lastbackup.History) (own, others []datedFile) {
 	return own, others
 }
 
-// inherited returns the paths of the legacy files that a history can show to be its own: the one that its server has recorded,
+// inherited returns the paths of the legacy files that a timeline can show to be its own: the one that its server has recorded,
 // and those before it, back to the store's beginning or to a sign of a lost disk.
 func (s series) inherited(h lastbackup.History) map[string]bool {
 	if h.Legacy.IsZero() {
@@ -38,9 +37,9 @@ func (s series) inherited(h lastbackup.History) map[string]bool {
 	}
 
 	const bumped = 5 * time.Second // series.next can date a file after its report
-	var legacy []datedFile
+	var legacy []Backup
 	for _, f := range s.files {
-		if f.history == "" && !f.time.Before(h.Began) && !f.time.After(h.Legacy.Add(bumped)) {
+		if f.Timeline == "" && !f.Time.Before(h.Began) && !f.Time.After(h.Legacy.Add(bumped)) {
 			legacy = append(legacy, f)
 		}
 	}
@@ -51,50 +50,50 @@ func (s series) inherited(h lastbackup.History) map[string]bool {
 	paths := map[string]bool{}
 	for i, f := range slices.Backward(legacy) {
 		// The first empty backup after a loss stays too. Without it, the next run would not see the loss.
-		if f.condition == Empty && i > 0 && legacy[i-1].condition != Empty {
+		if f.Condition == Empty && i > 0 && legacy[i-1].Condition != Empty {
 			break
 		}
-		paths[f.path] = true
+		paths[f.Path()] = true
 	}
 	return paths
 }
 
 // finishedAt reports whether f can be the backup that was reported at t.
-func (f datedFile) finishedAt(t time.Time) bool {
+func (f Backup) finishedAt(t time.Time) bool {
 	const tolerance = 10 * time.Minute // for the sync after the last write, and for a file server's clock
-	return t.Sub(f.time).Abs() <= tolerance || t.Sub(f.modified).Abs() <= tolerance
+	return t.Sub(f.Time).Abs() <= tolerance || t.Sub(f.Modified).Abs() <= tolerance
 }
 
-// expired returns the backups of a history that can go once newest is stored: all that are older than the last keep good ones.
+// expired returns the backups of a timeline that can go once newest is stored: all that are older than the last keep good ones.
 // An empty backup displaces only empty ones, and one with another mark displaces nothing.
 //
 // Files that are dated after newest stay, and do not count. So a clock that was wrong never costs the latest backup.
-func expired(own []datedFile, newest datedFile, keep int) (paths []string) {
-	if keep == 0 || !newest.condition.complete() {
+func expired(own []Backup, newest Backup, keep int) (older []Backup) {
+	if keep == 0 || !newest.Condition.complete() {
 		return nil
 	}
 
 	kept := 1
 	for _, f := range slices.Backward(own) {
-		protected := newest.condition == Empty && f.condition != Empty
-		if protected || f.time.After(newest.time) {
+		protected := newest.Condition == Empty && f.Condition != Empty
+		if protected || f.Time.After(newest.Time) {
 			continue
 		}
 
 		if kept == keep {
-			paths = append(paths, f.path)
-		} else if f.condition == newest.condition {
+			older = append(older, f)
+		} else if f.Condition == newest.Condition {
 			kept++
 		}
 	}
 
-	slices.Reverse(paths) // the recorded legacy file goes last, because it vouches for the others
-	return paths
+	slices.Reverse(older) // the recorded legacy file goes last, because it vouches for the others
+	return older
 }
 
-// historyWarnings names the backups that --keep leaves alone, and the commands that remove them. After an empty backup it
+// timelineWarnings names the backups that --keep leaves alone, and the commands that remove them. After an empty backup it
 // names no command, because the others may be the only ones with data.
-func (s series) historyWarnings(newest Result, others []datedFile) (warnings []string) {
+func (s series) timelineWarnings(newest Result, others []Backup) (warnings []string) {
 	if newest.History.ID == "" {
 		return []string{"--keep has removed nothing, because the server did not say which store this backup is of. " +
 			"If it still runs an earlier release, restart it. Otherwise see its log"}
@@ -102,18 +101,22 @@ func (s series) historyWarnings(newest Result, others []datedFile) (warnings []s
 
 	paths := map[string][]string{}
 	for _, f := range others {
-		paths[f.history] = append(paths[f.history], shellQuote(f.path))
+		paths[f.Timeline] = append(paths[f.Timeline], shellQuote(f.Path()))
 	}
 
 	for _, id := range slices.Sorted(maps.Keys(paths)) {
-		whose := "of another store (history " + id + ")"
-		files := shellQuote(filepath.Clean(s.dir)) + "/*" + s.name + "-*Z-" + id + "*"
+		whose := "of another store (timeline " + id + ")"
+		files := shellQuote(s.store.path("")) + "/*" + s.name + "-*Z-" + id + "*"
 		if id == "" {
 			whose = "of an earlier release that may be another store's"
 			files = strings.Join(paths[id], " ")
 		}
 
-		advice := "If this server has lost its data, restore from them. Once you no longer need them: rm -- " + files
+		removal := "rm -- "
+		if _, remote := s.store.(*bucket); remote {
+			removal = "delete the objects "
+		}
+		advice := "If this server has lost its data, restore from them. Once you no longer need them: " + removal + files
 		if newest.Condition == Empty {
 			advice = "Keep them, because this backup is empty. If this server had customers, restore the newest good one of " + files
 		}
@@ -125,9 +128,9 @@ func (s series) historyWarnings(newest Result, others []datedFile) (warnings []s
 // clockWarnings names the backups that are dated in the future.
 func (s series) clockWarnings(now time.Time) (warnings []string) {
 	for _, f := range s.files {
-		if lastbackup.InFuture(f.time, now) {
+		if lastbackup.InFuture(f.Time, now) {
 			warnings = append(warnings, fmt.Sprintf("%s is dated in the future, so it does not expire, and is not the newest backup. "+
-				"Check the clock, which says %s. If that is right, remove the file", f.path, now.UTC().Format(time.RFC3339)))
+				"Check the clock, which says %s. If that is right, remove the file", f.Path(), now.UTC().Format(time.RFC3339)))
 		}
 	}
 	return warnings

@@ -25,8 +25,8 @@ type schedule struct {
 	incrementalEvery time.Duration
 	incrementalFlag  string
 
-	// SeriesSuffix tells this server's backups from others in --dir, before the server has answered. It may be empty.
-	SeriesSuffix string
+	// These tell this server's backups from others at the destination, before the server has answered. They may be empty.
+	SeriesPrefix, SeriesSuffix string
 
 	stored bool // the present run has stored its backup, even if it fails
 }
@@ -85,20 +85,17 @@ func (o *Output) Run(ctx context.Context, s *cli.Session, backUp, incremental fu
 
 // lastRegular returns the time of this server's newest backup in --dir that was not made out of turn, or the zero time.
 func (o *Output) lastRegular(ctx context.Context, s *cli.Session) time.Time {
-	var files []datedFile
-	destination := disk{name: o.dir}
-	err := destination.do(ctx, func() (err error) {
-		files, err = readBackups(o.dir)
-		return err
-	})
+	destination, err := openStore(s, o.settings, o.dir, 0)
 	if err != nil {
 		return time.Time{} // the first backup reports it
 	}
+	defer destination.close()
 
-	for _, f := range slices.Backward(files) {
-		own := strings.HasSuffix(f.series, o.SeriesSuffix)
-		if own && f.condition != Extra && !lastbackup.InFuture(f.time, s.Now()) {
-			return f.time
+	files, _ := destination.list(ctx, o.SeriesPrefix, "") // likewise
+	for _, b := range slices.Backward(parseBackups(files)) {
+		own := strings.HasSuffix(b.Series, o.SeriesSuffix)
+		if own && b.Condition != Extra && !lastbackup.InFuture(b.Time, s.Now()) {
+			return b.Time
 		}
 	}
 	return time.Time{}

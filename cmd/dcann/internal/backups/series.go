@@ -1,11 +1,12 @@
 package backups
 
 import (
-	"fmt"
-	"os"
-	"path/filepath"
+	"context"
+	"path"
 	"regexp"
 	"slices"
+	"strconv"
+	"strings"
 	"time"
 
 	"github.com/dcann/dcann/internal/plumbing/lastbackup"
@@ -34,92 +35,104 @@ func SeriesOf(kind string, organisation registry.ID) string {
 	return kind + "-" + string(organisation[max(0, len(organisation)-length):])
 }
 
+// HeaderSeries is a header of the response with the backup of an organisation's server. It has Result.Series, for Source.Expected.
+const HeaderSeries = "Dcann-Backup-Series"
+
 const timeLayout = "20060102T150405Z"
 
 var (
-	// datedName matches the series, the time, the history, the point and the condition. Earlier releases do not match a name
-	// with a history, so they never remove such a file.
+	// datedName matches the series, the time, the timeline, the index and the condition. Earlier releases do not match a name
+	// with a timeline, so they never remove such a file.
 	datedName = regexp.MustCompile(`^(.+)-(\d{8}T\d{6}Z)(?:-(` + lastbackup.IDPattern + `))?(?:-(\d+))?` +
 		`(|\.empty|\.stale|\.damaged|\.extra)\.backup(?:\.age)?$`)
 	unsafeInName = regexp.MustCompile(`[^\w.-]`)
 )
 
-// series is the backups of one server in one directory.
+func safeName(series string) string { return unsafeInName.ReplaceAllString(series, "_") }
+
+// series is the backups of one server in one store.
 type series struct {
-	dir, name string
-	files     []datedFile // the oldest first
+	store store
+	name  string
+	files []Backup // the oldest first
 }
 
-type datedFile struct {
-	path      string
-	series    string
-	time      time.Time // when the backup began
-	modified  time.Time // read only if history is empty
-	history   string    // empty if an earlier release has made the backup
-	point     string
-	condition Condition
+// Backup is a full backup, as its name describes it.
+type Backup struct {
+	File
+	Series    string
+	Time      time.Time // when the backup began
+	Timeline  string    // empty if an earlier release has made the backup
+	Index     uint64    // of a registry's last Raft entry; 0 for other servers, and for a stale backup
+	Condition Condition
+
+	hasCompanion bool // the condition is not in its own name, but ends that of a second file
 }
 
-// readSeries lists the backups of one series in dir.
-func readSeries(dir, name string) (series, error) {
-	s := series{dir: dir, name: unsafeInName.ReplaceAllString(name, "_")}
+// readSeries lists the backups of one series.
+func readSeries(ctx context.Context, from store, name string) (series, error) {
+	s := series{store: from, name: safeName(name)}
 
-	all, err := readBackups(dir)
-	s.files = slices.DeleteFunc(all, func(f datedFile) bool { return f.series != s.name })
+	files, err := from.list(ctx, s.name+"-", "")
+	s.files = slices.DeleteFunc(parseBackups(files), func(b Backup) bool { return b.Series != s.name })
 	return s, err
 }
 
-// readBackups lists the regular files in dir that have exactly a dated name, the oldest first.
-func readBackups(dir string) (files []datedFile, _ error) {
-	entries, err := os.ReadDir(dir)
-	if err != nil {
-		return nil, fmt.Errorf("cannot list the earlier backups: %w", err)
+// parseBackups returns the regular files that have exactly a dated name, the oldest first.
+func parseBackups(files []File) (backups []Backup) {
+	companions := map[string]Condition{}
+	for _, f := range files {
+		if mark := Condition(path.Ext(f.Name)); mark == Damaged || mark == Empty {
+			companions[strings.TrimSuffix(f.Name, string(mark))] = mark
+		}
 	}
 
-	for _, entry := range entries {
-		parts := datedName.FindStringSubmatch(entry.Name())
-		if parts == nil || !entry.Type().IsRegular() {
+	for _, f := range files {
+		parts := datedName.FindStringSubmatch(f.Name)
+		if parts == nil || f.special {
 			continue
 		}
-
 		made, err := time.Parse(timeLayout, parts[2])
 		if err != nil {
 			continue
 		}
 
-		f := datedFile{path: filepath.Join(dir, entry.Name()), series: parts[1], time: made, history: parts[3], point: parts[4],
-			condition: Condition(parts[5])}
-		if f.history == "" {
-			if info, err := entry.Info(); err == nil {
-				f.modified = info.ModTime()
-			}
+		b := Backup{File: f, Series: parts[1], Time: made, Timeline: parts[3], Condition: Condition(parts[5])}
+		if index, err := strconv.ParseUint(parts[4], 10, 64); err == nil {
+			b.Index = index
 		}
-		files = append(files, f)
+		if mark, ok := companions[f.Name]; ok {
+			b.Condition = mark
+			b.hasCompanion = true
+		}
+		backups = append(backups, b)
 	}
 
-	slices.SortStableFunc(files, func(a, b datedFile) int { return a.time.Compare(b.time) })
-	return files, nil
+	slices.SortStableFunc(backups, func(a, b Backup) int { return a.Time.Compare(b.Time) })
+	return backups
 }
 
 // next names a new backup. If another has the same second, it takes the next free one.
-func (s series) next(now time.Time, result Result, encrypted bool) datedFile {
+func (s series) next(now time.Time, result Result, encrypted bool) Backup {
 	made := now.UTC().Truncate(time.Second)
-	for _, f := range s.files {
-		if f.time.Equal(made) {
+	for _, b := range s.files {
+		if b.Time.Equal(made) {
 			made = made.Add(time.Second)
 		}
 	}
 
 	name := s.name + "-" + made.Format(timeLayout)
-	for _, part := range []string{result.History.ID, result.Point} {
-		if part != "" {
-			name += "-" + part
-		}
+	if result.History.ID != "" {
+		name += "-" + result.History.ID
+	}
+	if result.Index > 0 {
+		name += "-" + strconv.FormatUint(result.Index, 10)
 	}
 	name += string(result.Condition) + ".backup"
 	if encrypted {
 		name += ".age"
 	}
-	return datedFile{path: filepath.Join(s.dir, name), time: made, history: result.History.ID, point: result.Point,
-		condition: result.Condition}
+
+	return Backup{File: File{Name: name, store: s.store}, Series: s.name, Time: made, Timeline: result.History.ID,
+		Index: result.Index, Condition: result.Condition}
 }

@@ -70,18 +70,21 @@ func TestOnlyAbandonedFilesAreRemoved(t *testing.T) {
 
 func TestCommitTakesAnotherNameAfterCollision(t *testing.T) {
 	taken := fileWith(t, "theirs")
-	f, err := createPartial(filepath.Dir(taken), "backup")
-	check(t, err)
-	defer f.discard()
-	fmt.Fprint(f, "ours")
+	j := job{store: newDirectory(new(cli.Session), filepath.Dir(taken), 0)}
 
 	// The callback first proposes the name that is taken, and then a free one.
-	next := taken
-	check(t, f.commit(func() (string, error) {
-		path := next
+	next := filepath.Base(taken)
+	name := func() (string, error) {
+		name := next
 		next += "2"
-		return path, nil
-	}))
+		return name, nil
+	}
+	_, err := j.put(t.Context(), newFile{kind: "backup", name: name, copy: func(w io.Writer) error {
+		_, err := fmt.Fprint(w, "ours")
+		return err
+	}})
+	check(t, err)
+
 	for path, want := range map[string]string{taken: "theirs", taken + "2": "ours"} {
 		if got, err := os.ReadFile(path); string(got) != want {
 			t.Errorf("%s has %q, %v: expected %q", path, got, err, want)
@@ -110,15 +113,15 @@ func TestHungReaderEndsBackup(t *testing.T) {
 func TestHungDirectoryEndsBackup(t *testing.T) {
 	testkit.Virtual(t, func(t *testing.T) {
 		output := Output{dir: t.TempDir()}
-		j, err := output.newJob(new(cli.Session), sourceOf([]byte("rows"), Good, nil))
+		j, err := output.newJob(&cli.Session{Now: time.Now}, sourceOf([]byte("rows"), Good, nil))
 		check(t, err)
 
-		// The callback that names the file hangs, as it would on a dead network share.
-		list := func(Result) (string, error) {
+		// One call hangs, as it would on a dead network share.
+		_ = j.store.(*directory).disk.do(t.Context(), func() error {
 			<-t.Context().Done()
-			return "", os.ErrDeadlineExceeded
-		}
-		if _, err := j.store(t.Context(), j.dir, "backup", list); !strings.Contains(fmt.Sprint(err), j.dir+" has not responded") {
+			return os.ErrDeadlineExceeded
+		})
+		if err := j.saveInDir(t.Context()); !strings.Contains(fmt.Sprint(err), j.dir+" has not responded") {
 			t.Errorf("got %v: expected that the directory has not responded", err)
 		}
 	})

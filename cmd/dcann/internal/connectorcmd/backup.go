@@ -37,6 +37,7 @@ func serveBackup(c connector.Config, last *lastbackup.Record) http.HandlerFunc {
 			c.Log.Warn("the backup will displace no older one", "error", err)
 		}
 		last.Announce(w.Header(), history)
+		w.Header().Set(backups.HeaderSeries, backups.SeriesOf("connector", c.Signer.ID))
 
 		// A failure leaves the last frame out, which the command notices.
 		service.NoteFailure(r, connector.WriteBackup(r.Context(), service.LimitStall(w, backupStallLimit), c.Rows, c.Signer.ID))
@@ -51,19 +52,26 @@ func serveBackupDone(last *lastbackup.Record) http.HandlerFunc {
 func newBackupCommand(a *cli.Session) *cobra.Command {
 	var output backups.Output
 	c := Kind.Operating(a, &cobra.Command{
-		Use:   "backup (--to FILE | --dir DIR)",
-		Short: "back up a running connector to a file",
+		Use:   "backup --config FILE [--dir DIR | --to FILE]",
+		Short: "back up a running connector to a directory, a bucket or a file",
 		Long: `Copies customers, permissions and events as of one moment, while the connector goes on.
 
 Keep it secret: it names your customers' passports, and has the keys of ID tokens. It has none of
 their data, and neither your sign key nor your settings.`,
 		Example: `  dcann connector backup --config connector.yaml --to connector-2026-07-01.backup
-  dcann connector backup --config connector.yaml --dir /var/backups/dcann-connector --keep 7 --recipient age1…`,
+  dcann connector backup --config connector.yaml --keep 7`,
 		Args: cli.Exactly(),
 	}, func(ctx context.Context, o *server.Operator, _ []string) error {
+		if err := output.Configure(o.Backups); err != nil {
+			return err
+		}
+		output.SeriesPrefix = "connector-"
+
+		var expected backups.Result
 		source := backups.Source{
-			Copy:   func(w io.Writer) (backups.Result, error) { return copyBackup(ctx, o, w) },
-			Report: func() error { return o.Call(ctx, pathBackupDone, new(struct{})) },
+			Copy:     func(w io.Writer) (backups.Result, error) { return copyBackup(ctx, o, w, &expected) },
+			Expected: func() backups.Result { return expected },
+			Report:   func() error { return o.Call(ctx, pathBackupDone, new(struct{})) },
 		}
 		return output.Run(ctx, a, func() error { return output.Save(ctx, a, source) }, nil)
 	})
@@ -72,14 +80,15 @@ their data, and neither your sign key nor your settings.`,
 	return c
 }
 
-// copyBackup writes the connector's backup to w. It returns no error only if the backup is whole.
-func copyBackup(ctx context.Context, o *server.Operator, w io.Writer) (backups.Result, error) {
+// copyBackup writes the connector's backup to w. It returns no error only if the backup is whole. It sets expected first.
+func copyBackup(ctx context.Context, o *server.Operator, w io.Writer, expected *backups.Result) (backups.Result, error) {
 	answer, err := o.Stream(ctx, pathBackup)
 	if err != nil {
 		return backups.Result{}, err
 	}
 	defer answer.Body.Close()
 
+	*expected = backups.Result{Series: answer.Header.Get(backups.HeaderSeries), History: lastbackup.HistoryOf(answer.Header)}
 	copied := io.TeeReader(answer.Body, w)
 	got, invalid := connector.VerifyBackup(copied)
 	if _, err := io.Copy(io.Discard, copied); err != nil { // a broken connection repeats its error
@@ -90,7 +99,7 @@ func copyBackup(ctx context.Context, o *server.Operator, w io.Writer) (backups.R
 	}
 
 	result := backups.Result{Summary: describeBackup(got) + ", verified", Series: backups.SeriesOf("connector", got.Company),
-		History: lastbackup.HistoryOf(answer.Header)}
+		History: expected.History}
 	if got.Customers == 0 {
 		result.Condition = backups.Empty
 	}

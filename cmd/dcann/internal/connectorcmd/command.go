@@ -13,7 +13,7 @@ import (
 
 // Kind is the server.
 var Kind = server.Kind{Name: "connector", Organisation: "company", HTTP: "127.0.0.1:7480", Grace: 10 * time.Second,
-	Secrets: true, New: func() server.Role { return server.Proved(new(role)) }}
+	Secrets: true, Backups: true, New: func() server.Role { return server.Proved(new(role)) }}
 
 // NewCommand returns dcann connector.
 func NewCommand(a *cli.Session) *cobra.Command {

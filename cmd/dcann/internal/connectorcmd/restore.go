@@ -8,6 +8,7 @@ import (
 	"maps"
 	"net/url"
 	"slices"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -17,62 +18,97 @@ import (
 	"github.com/dcann/dcann/internal/apps/connector"
 	"github.com/dcann/dcann/internal/apps/connector/customers"
 	"github.com/dcann/dcann/internal/apps/connector/login"
+	"github.com/dcann/dcann/internal/plumbing/input"
 	"github.com/dcann/dcann/internal/plumbing/service"
+	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
+// restoreOptions are the flags of dcann connector restore.
+type restoreOptions struct {
+	settings  *server.Settings
+	input     backups.Input
+	choice    backups.Choice
+	rehearsal backups.Rehearsal
+}
+
 func newRestoreCommand(a *cli.Session) *cobra.Command {
 	c := &cobra.Command{
-		Use:   "restore BACKUP",
+		Use:   "restore --config FILE [--identity KEY] [SOURCE]",
 		Short: "restore a connector from a backup",
-		Long: `Puts what dcann connector backup wrote into a new directory, or into an empty database. BACKUP is a
-file, or - for standard input. No connector may run there meanwhile. After a failure, run the
-command again. An encrypted backup needs --identity.
+		Long: `Puts what dcann connector backup wrote into a new directory, or into an empty database. No connector
+may run there meanwhile. After a failure, run the command again.
 
 The connector then reads the vaults' news since the backup, so it misses no revocation, and sends
 those events again under new ids. A customer who came later is back with her next login. A customer
 whom you have forgotten since is back too: forget her again.`,
-		Example: `  dcann connector restore --config connector.yaml connector-2026-07-01.backup
+		Example: `  dcann connector restore --config connector.yaml --identity backup-key.txt
   dcann connector restore --rehearse scratch connector-2026-07-01.backup`,
-		Args: cli.Exactly("BACKUP"),
 	}
-	s := Kind.Share(a, c, "config", "data", "store")
 
-	var input backups.Input
-	input.AddTo(c)
-	var rehearsal backups.Rehearsal
-	rehearsal.AddTo(c)
-
-	c.RunE = func(c *cobra.Command, args []string) error {
-		if err := s.Configure(); err != nil {
-			return err
-		}
-		if s.Service.Data == "" && !rehearsal.Wanted() {
-			return cli.Usagef("--config or --data is required to locate the connector's data")
-		}
-
-		backup, err := input.Open(c.Context(), a, args[0])
-		if err != nil {
-			return err
-		}
-		defer backup.Close()
-
-		if rehearsal.Wanted() {
-			return rehearsal.Run(c.Context(), a, s.Service.Data, func(ctx context.Context, dir string) (backups.Findings, error) {
-				return rehearse(ctx, dir, backup)
-			})
-		}
-
-		done, err := restore(c.Context(), s, backup)
-		if err != nil {
-			return cli.ConfigError(backup.Cause(err))
-		}
-
-		a.Say("the restore brought back any customers that you removed after the backup was made: remove them again")
-		a.Say(`it also brought back the login keys of that time: if you have run "dcann connector rotate-keys" since, run it again`)
-		return a.Did(done, "restored the %s", describeBackup(done))
-	}
+	o := &restoreOptions{settings: Kind.Share(a, c, "config", "data", "store")}
+	o.input.AddTo(c)
+	o.choice.AddTo(c)
+	o.rehearsal.AddTo(c)
+	c.RunE = func(c *cobra.Command, args []string) error { return runRestore(c.Context(), a, o, args) }
 	return c
+}
+
+func runRestore(ctx context.Context, a *cli.Session, o *restoreOptions, args []string) error {
+	s := o.settings
+	if err := s.Configure(); err != nil {
+		return err
+	}
+	if s.Service.Data == "" && !o.rehearsal.Wanted() && !o.choice.PlanOnly {
+		return cli.Usagef("--config or --data is required to locate the connector's data")
+	}
+
+	o.input.Settings = s.Backups
+	if err := o.choice.Locate(s.Backups, args); err != nil {
+		return err
+	}
+	location, err := o.choose(ctx, a)
+	if err != nil || o.choice.PlanOnly {
+		return err
+	}
+
+	backup, err := o.input.Open(ctx, a, location)
+	if err != nil {
+		return err
+	}
+	defer backup.Close()
+
+	if o.rehearsal.Wanted() {
+		return o.rehearsal.Run(ctx, a, s.Service.Data, func(ctx context.Context, dir string) (backups.Findings, error) {
+			return rehearse(ctx, dir, backup)
+		})
+	}
+
+	done, err := restore(ctx, s, backup)
+	if err != nil {
+		return cli.ConfigError(backup.Cause(err))
+	}
+
+	a.Say("the restore brought back any customers that you removed after the backup was made: remove them again")
+	a.Say(`it also brought back the login keys of that time: if you have run "dcann connector rotate-keys" since, run it again`)
+	return a.Did(done, "restored the %s", describeBackup(done))
+}
+
+// choose returns the path or URL of the backup, and prints the plan unless the operator has named a file.
+func (o *restoreOptions) choose(ctx context.Context, a *cli.Session) (string, error) {
+	if o.choice.File != "" {
+		return o.choice.File, nil
+	}
+
+	company := registry.ID(input.Token(o.settings.Flags.Lookup(Kind.Organisation).Value.String()))
+	plan, catalog, err := o.choice.Plan(ctx, a, o.input.Settings, backups.SeriesOf("connector", company))
+	defer catalog.Close()
+	if err != nil {
+		return "", err
+	}
+
+	outline := plan.Outline(a, plan.Backups[0], time.Time{})
+	return outline.Backup, o.choice.Print(a, outline)
 }
 
 func restore(ctx context.Context, s *server.Settings, backup *backups.Reader) (none connector.Backup, err error) {

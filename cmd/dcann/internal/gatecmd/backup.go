@@ -42,6 +42,9 @@ deletions and blocks: a restore takes them from the gate's journal, the file of 
 		if err != nil {
 			return err
 		}
+		if err := output.Configure(s.Backups); err != nil {
+			return err
+		}
 
 		ctx := c.Context()
 		backUp := func() error { return runBackup(ctx, &operator{a, socket}, &output, *withoutFiles) }

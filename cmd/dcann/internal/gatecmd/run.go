@@ -18,7 +18,8 @@ import (
 
 // Kind is the server.
 var Kind = server.Kind{Name: "gate", Title: "DCANN gate", Organisation: "provider", HTTP: "127.0.0.1:7430",
-	Grace: 10 * time.Second, Watchdog: time.Minute, Secrets: true, Ballast: 16 << 20, New: func() server.Role { return new(role) }}
+	Grace: 10 * time.Second, Watchdog: time.Minute, Secrets: true, Backups: true, Ballast: 16 << 20,
+	New: func() server.Role { return new(role) }}
 
 // NewCommand returns dcann gate, with the provider's commands below it.
 func NewCommand(a *cli.Session) *cobra.Command {

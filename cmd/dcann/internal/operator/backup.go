@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"strconv"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -25,8 +24,8 @@ func NewBackupCommand(a *cli.Session, ofGate, ofConnector ShowBackup) *cobra.Com
 	var output backups.Output
 	var stale, changes bool
 	c := &cobra.Command{
-		Use:   "backup --config FILE (--to FILE | --dir DIR [--changes])",
-		Short: "back up a running registry to a file",
+		Use:   "backup --config FILE [--changes] [--dir DIR | --to FILE]",
+		Short: "back up a running registry to a directory, a bucket or a file",
 		Long: `Copies all that a running node has, as of one moment, into one file with checksums, while the
 node goes on. Any node can be asked; a read replica spares the others the reading. The node
 first reads all of its state, minutes for a large one, so that no damage gets into the backup.
@@ -35,21 +34,22 @@ A node refuses if it cannot confirm that it has every acknowledged write: the cl
 leader, or the node is cut off or no longer a member. Ask another node. If there is none, --stale
 takes what the node has, and says as of when that is.
 
---changes writes only what has changed since this node's last file in --dir, for dcann restore
---changes. Run it each minute. If the node no longer has those changes, or there is no backup to
-follow, it first makes a full one. It ignores --keep: its files expire with the full backups.
+--changes writes a change file: only what has changed since this node's last file. Run it each
+minute. It writes a missing or truncated file again. It first makes a full backup if there is none
+to follow, if the node no longer has the changes, or if the node may have been rolled back. It
+ignores --keep: change files expire with the full backups. So do the files of removed nodes.
 
 The file holds everything, also what people share with a few only: keep it as safe as a node.
 The accreditation key is not in it, nor are the certificates of the nodes.`,
 		Example: `  dcann backup --config D/r1/node.yaml --to xa-2026-07-01.backup
-  dcann backup --config /etc/dcann/node.yaml --dir /var/backups/dcann --keep 7 --recipient age1…
-  dcann backup --config /etc/dcann/node.yaml --dir /var/backups/dcann --changes --recipient age1…
+  dcann backup --config /etc/dcann/node.yaml --keep 7
+  dcann backup --config /etc/dcann/node.yaml --changes
   dcann restore --config E/n1/node.yaml xa-2026-07-01.backup`,
 		Args: cli.Exactly(),
 	}
 
 	from.add(c)
-	c.Flags().BoolVar(&changes, "changes", false, "with --dir: write only the changes since the last file there")
+	c.Flags().BoolVar(&changes, "changes", false, "write only the changes since this node's last file")
 	c.Flags().BoolVar(&stale, "stale", false, "also from a node that cannot confirm that it has all that was acknowledged")
 
 	c.RunE = func(c *cobra.Command, _ []string) error {
@@ -58,6 +58,15 @@ The accreditation key is not in it, nor are the certificates of the nodes.`,
 			return err
 		}
 
+		settings, err := from.backupSettings(a)
+		if err != nil {
+			return err
+		}
+		if err := output.Configure(settings); err != nil {
+			return err
+		}
+
+		output.SeriesPrefix = seriesPrefix("")
 		output.SeriesSuffix = address.name
 		ctx := c.Context()
 		backUp := func() error { return runBackup(ctx, dial(a, address, long(a, c)), &output, stale) }
@@ -79,15 +88,7 @@ The accreditation key is not in it, nor are the certificates of the nodes.`,
 
 func runBackup(ctx context.Context, op *admin, output *backups.Output, stale bool) error {
 	var h archive.Header
-	err := output.Save(ctx, op.app, backups.Source{
-		Copy: func(w io.Writer) (_ backups.Result, err error) {
-			var history lastbackup.History
-			h, history, err = op.backup(ctx, w, stale)
-			return backupResult(h, history), err
-		},
-		Report: func() error { return op.reportBackup(ctx) },
-	})
-	if err != nil {
+	if err := output.Save(ctx, op.app, op.backupSource(ctx, stale, &h)); err != nil {
 		return err
 	}
 
@@ -100,7 +101,7 @@ func backupResult(h archive.Header, history lastbackup.History) backups.Result {
 	if h.AsOf != nil {
 		result.Condition = backups.Stale
 	} else if history.ID != "" {
-		result.Point = strconv.FormatUint(h.Index, 10)
+		result.Index = h.Index
 	}
 	return result
 }
@@ -135,8 +136,8 @@ func warnOfStale(a *cli.Session, h archive.Header) {
 }
 
 // backup writes the node's archive to w. It returns no error only if the archive is whole. The kind of the
-// error is Unavailable if the connection broke off.
-func (o *admin) backup(ctx context.Context, w io.Writer, stale bool) (h archive.Header, history lastbackup.History, _ error) {
+// error is Unavailable if the connection broke off. It calls begun before it writes.
+func (o *admin) backup(ctx context.Context, w io.Writer, stale bool, begun func(archive.Header, lastbackup.History)) error {
 	path := wire.PathBackup
 	if stale {
 		path += "?stale=true"
@@ -144,26 +145,31 @@ func (o *admin) backup(ctx context.Context, w io.Writer, stale bool) (h archive.
 
 	res, err := o.ask(ctx, http.MethodGet, path, nil)
 	if err != nil {
-		return h, history, err
+		return err
 	}
 	defer res.Body.Close()
 
 	p := o.app.Progress("backup")
 	defer p.End()
 
-	h, err = archive.Verify(io.TeeReader(p.Reader(res.Body, res.ContentLength), w))
+	h, body, err := peekHeader(p.Reader(res.Body, res.ContentLength), archive.ReadHeader)
+	if err == nil {
+		begun(h, lastbackup.HistoryOf(res.Header))
+		_, err = archive.Verify(io.TeeReader(body, w))
+	}
+
 	var damaged *archive.DamagedError
 	switch {
 	case errors.As(err, &damaged):
-		return h, history, fmt.Errorf("the backup of the node at %s failed: %w", o.address.where, err)
+		return fmt.Errorf("the backup of the node at %s failed: %w", o.address.where, err)
 	case err != nil:
-		return h, history, registry.Errorf(registry.Unavailable, "the backup of the node at %s failed: %v", o.address.where, err)
+		return registry.Errorf(registry.Unavailable, "the backup of the node at %s failed: %v", o.address.where, err)
 	}
 
 	if stale {
 		o.warnOfLaterEntries(ctx, h)
 	}
-	return h, lastbackup.HistoryOf(res.Header), nil
+	return nil
 }
 
 // reportBackup tells the node that its backup is verified and stored.

@@ -22,27 +22,24 @@ func runBackupChanges(ctx context.Context, op *admin, output *backups.Output, st
 	if !output.InDir() {
 		return cli.Usagef("--changes continues the files in a directory: give --dir in place of --to")
 	}
-	head, err := op.changes(ctx, io.Discard, backups.Range{})
+	head, err := op.changes(ctx, io.Discard, backups.Range{}, new(backups.Range))
 	if err != nil {
 		return err
 	}
 
-	second := dial(op.app, op.address, op.http.Timeout) // a client is not safe for concurrent use
 	var h archive.ChangesHeader
 	saved, err := output.SaveChanges(ctx, op.app, backups.ChangeSource{
-		Series:  seriesOf(head.Country, head.Node),
-		History: replay.HistoryOf(head.Incarnation),
-		Head:    backups.Range{Last: head.Index, Term: head.Term},
-		Full: backups.Source{Copy: func(w io.Writer) (backups.Result, error) {
-			full, history, err := second.backup(ctx, w, false)
-			return backupResult(full, history), err
-		}},
-		Copy: func(w io.Writer, previous backups.Range) (_ backups.Range, err error) {
-			h, err = op.changes(ctx, w, previous)
+		Series:   seriesOf(head.Country, head.Node),
+		Timeline: replay.TimelineOf(head.Incarnation),
+		Head:     backups.Range{Last: head.Index, Term: head.Term},
+		Full:     op.backupSource(ctx, false, new(archive.Header)),
+		Manifest: func() (lastbackup.Sizes, error) { return op.manifest(ctx) },
+		Copy: func(w io.Writer, previous backups.Range, r *backups.Range) (err error) {
+			h, err = op.changes(ctx, w, previous, r)
 			if err == nil && h.Incarnation != head.Incarnation {
 				err = registry.Errorf(registry.Unavailable, "the registry was restored meanwhile: run the command again")
 			}
-			return backups.Range{After: h.After, Last: h.Index, Term: h.Term}, err
+			return err
 		},
 	})
 	if err != nil {
@@ -91,8 +88,8 @@ func (o *admin) reportChanges(ctx context.Context, h archive.ChangesHeader, stal
 }
 
 // changes writes the node's changes that follow a range to w, and returns no error only if they are whole. With the zero Range,
-// it gets only a header.
-func (o *admin) changes(ctx context.Context, w io.Writer, previous backups.Range) (archive.ChangesHeader, error) {
+// it gets only a header. It sets r to their range before it writes.
+func (o *admin) changes(ctx context.Context, w io.Writer, previous backups.Range, r *backups.Range) (archive.ChangesHeader, error) {
 	res, err := o.ask(ctx, http.MethodGet, fmt.Sprintf("%s?after=%d&term=%d", wire.PathChanges, previous.Last, previous.Term), nil)
 	if errors.Is(err, registry.Unverifiable) { // the plain 404 of an older release
 		err = fmt.Errorf("the node at %s does not give its changes: if it still runs an earlier release, restart it", o.address.where)
@@ -102,7 +99,11 @@ func (o *admin) changes(ctx context.Context, w io.Writer, previous backups.Range
 	}
 	defer res.Body.Close()
 
-	h, err := archive.ReadChanges(io.TeeReader(res.Body, w), nil)
+	h, body, err := peekHeader(res.Body, archive.ReadChangesHeader)
+	if err == nil {
+		*r = backups.Range{After: h.After, Last: h.Index, Term: h.Term}
+		_, err = archive.ReadChanges(io.TeeReader(body, w), nil)
+	}
 	if err != nil {
 		return h, registry.Errorf(registry.Unavailable, "the changes of the node at %s did not arrive whole: %v: see its log",
 			o.address.where, err)

@@ -1,57 +1,105 @@
 package operator
 
 import (
+	"cmp"
+	"context"
 	"io"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/backups"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/process"
 )
 
-func newBackupListCommand(a *cli.Session) *cobra.Command {
-	var newest bool
-	c := &cobra.Command{
-		Use:   "list [--newest] DIR",
-		Short: "list the backups in a directory",
-		Long: `Lists the backups that --dir has written, each node's last change file, and the copies of a
-gate's journal, the oldest first. It reads only their names: dcann backup show verifies a file.
+type backupListOptions struct {
+	newest   bool
+	timeline string
+}
 
---newest prints only the path of the newest backup that is not stale, damaged, empty or dated in the
-future. It warns if there are also backups of another history, as from before a lost disk.`,
-		Example: `  dcann backup list /var/backups/dcann
-  dcann backup list --newest /var/backups/dcann`,
-		Args: cli.Exactly("DIR"),
+func newBackupListCommand(a *cli.Session) *cobra.Command {
+	var o backupListOptions
+	c := &cobra.Command{
+		Use:   "list [--config FILE] [DIR | BUCKET]",
+		Short: "list the backups in a directory or a bucket",
+		Long: `Lists the backups, each node's last change file, and the copies of a gate's journal, the oldest
+first. The default place is the setting backup-dir. The command reads only names: dcann backup
+show verifies a file. A file is "noncurrent" if a bucket has it only as an old version.
+
+--newest prints only the path of the latest backup that is not stale, damaged, empty or dated in
+the future. Like dcann restore, it refuses two timelines that ran side by side.`,
+		Example: `  dcann backup list --config /etc/dcann/node.yaml
+  dcann backup list /var/backups/dcann`,
+		Args: cli.AtMost("DIR"),
 	}
 
-	c.Flags().BoolVar(&newest, "newest", false, "print only the path of the newest good backup")
-	c.RunE = func(_ *cobra.Command, args []string) error {
-		if newest {
-			return showNewestBackup(a, args[0])
+	addAnyConfig(c)
+	c.Flags().BoolVar(&o.newest, "newest", false, "print only the path of the newest good backup")
+	c.Flags().StringVar(&o.timeline, "timeline", "", "only the files of the timeline with this `ID`")
+
+	c.RunE = func(c *cobra.Command, args []string) error {
+		settings, err := settingsToRead(a, c, args)
+		if err != nil {
+			return err
 		}
-		return listBackups(a, args[0])
+		if len(args) > 0 {
+			settings.Dir = args[0]
+		}
+		return runBackupList(c.Context(), a, o, settings)
 	}
 	return c
 }
 
-func showNewestBackup(a *cli.Session, dir string) error {
-	path, err := backups.Newest(a, dir)
+func addAnyConfig(c *cobra.Command) {
+	c.Flags().String("config", "", "settings `file` of the node, gate or connector, for its backup-dir and the keys of a bucket")
+}
+
+// settingsToRead returns the backup settings of a command with addAnyConfig. A path among its arguments needs none.
+func settingsToRead(a *cli.Session, c *cobra.Command, args []string) (process.BackupSettings, error) {
+	if len(args) > 0 && !process.IsURL(args[0]) {
+		return process.BackupSettings{}, nil
+	}
+
+	config := c.Flags().Lookup("config")
+	if err := a.FromEnv(config); err != nil {
+		return process.BackupSettings{}, err
+	}
+	return process.ReadBackupSettings(a, config.Value.String())
+}
+
+func runBackupList(ctx context.Context, a *cli.Session, o backupListOptions, settings process.BackupSettings) error {
+	if settings.Dir == "" {
+		return cli.Usagef("dcann backup list expects DIR or a bucket, or a --config with the setting backup-dir")
+	}
+	catalog, err := backups.ReadCatalog(ctx, a, settings, settings.Dir)
 	if err != nil {
 		return err
 	}
-	return a.Show(map[string]string{"file": path}, func(w io.Writer) { _ = cli.PrintLine(w, "%s", path) })
-}
+	defer catalog.Close()
 
-func listBackups(a *cli.Session, dir string) error {
-	files, err := backups.List(dir)
-	if err != nil {
-		return cli.Usage(err)
+	if o.newest {
+		path, err := catalog.Newest(a, o.timeline)
+		if err != nil {
+			return err
+		}
+		return a.Show(map[string]string{"file": path}, func(w io.Writer) { _ = cli.PrintLine(w, "%s", path) })
 	}
 
-	rows := [][]string{{"KIND", "TIME", "FILE"}}
-	for _, f := range files {
-		rows = append(rows, []string{f.Kind, f.Time.Format(time.RFC3339), f.Path})
+	files := []backups.Listed{}
+	rows := [][]string{{"KIND", "TIME", "FILE", "TIMELINE", "NOTE"}}
+	for _, f := range catalog.List() {
+		if o.timeline != "" && f.Timeline != o.timeline {
+			continue
+		}
+
+		note := strings.TrimPrefix(string(f.Mark), ".")
+		if f.Noncurrent {
+			note = strings.TrimSpace(note + " noncurrent")
+		}
+		files = append(files, f)
+		rows = append(rows, []string{f.Kind, f.Time.Format(time.RFC3339), f.Path, cmp.Or(f.Timeline, "-"), cmp.Or(note, "-")})
 	}
 	return a.Show(map[string]any{"files": files}, func(w io.Writer) { cli.PrintTable(w, rows) })
 }

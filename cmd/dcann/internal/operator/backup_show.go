@@ -26,11 +26,16 @@ func newBackupShowCommand(a *cli.Session, ofGate, ofConnector ShowBackup) *cobra
 		Short: "verify and describe a backup of a registry, a gate or a connector",
 		Long: `Reads the whole file, checks its checksums, and says whose backup it is and of when. It needs no
 node and writes nothing. The exit code is 1 if the backup is cut off or altered. FILE - reads
-standard input.`,
+standard input. FILE can also be in a bucket, as dcann backup list prints it.`,
 		Example: `  dcann backup show xa-2026-07-01.backup
   dcann backup show --identity backup-key.txt xa.backup.age`,
 		Args: cli.Exactly("FILE"),
-		RunE: func(c *cobra.Command, args []string) error {
+		RunE: func(c *cobra.Command, args []string) (err error) {
+			input.Settings, err = settingsToRead(a, c, args)
+			if err != nil {
+				return err
+			}
+
 			in, err := input.Open(c.Context(), a, args[0])
 			if err != nil {
 				return err
@@ -45,6 +50,7 @@ standard input.`,
 	}
 
 	input.AddTo(c)
+	addAnyConfig(c)
 	return c
 }
 

@@ -17,6 +17,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/cmd/dcann/internal/serve"
 	"github.com/dcann/dcann/internal/plumbing/outbound"
 	"github.com/dcann/dcann/internal/plumbing/silence"
@@ -29,7 +30,10 @@ import (
 const maxAnswer = 1 << 20
 
 // nodeFlags name the node whose operator's address a command calls.
-type nodeFlags struct{ file, admin string }
+type nodeFlags struct {
+	file, admin string
+	backups     *process.BackupSettings // nil unless address has read the file
+}
 
 func (o *nodeFlags) add(c *cobra.Command) {
 	f := c.Flags()
@@ -66,10 +70,11 @@ func (o *nodeFlags) address(a *cli.Session, c *cobra.Command) (at nodeAddress, e
 		return at, cli.Usagef("%s needs --config (the settings file that a node was started with) or --admin: see %s --help",
 			c.CommandPath(), c.CommandPath())
 	}
-	config, err := serve.ConfigOf(a, o.file)
+	config, backups, err := serve.SettingsOf(a, o.file)
 	if err != nil {
 		return at, err
 	}
+	o.backups = &backups
 
 	at.name = config.Name
 	at.token = filepath.Join(config.Data, node.AdminTokenFile)
@@ -83,6 +88,14 @@ func (o *nodeFlags) address(a *cli.Session, c *cobra.Command) (at nodeAddress, e
 		at.where = config.Admin
 	}
 	return at, nil
+}
+
+// backupSettings returns the node's settings for backups, after address.
+func (o *nodeFlags) backupSettings(a *cli.Session) (process.BackupSettings, error) {
+	if o.backups != nil {
+		return *o.backups, nil
+	}
+	return process.ReadBackupSettings(a, o.file)
 }
 
 // checkOperator refuses text that is not an operator's address.

@@ -1,11 +1,15 @@
 package operator
 
 import (
+	"context"
 	"errors"
+	"fmt"
 
 	"github.com/spf13/cobra"
 
+	"github.com/dcann/dcann/cmd/dcann/internal/backups"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -20,7 +24,8 @@ themselves. Start all founding members, and run this on one of them. It ends whe
 
 Run it once in a registry's life, and never from a script that deploys the nodes. After the loss
 of all data, use dcann restore: a second founding would sign, under the old name and key, that
-the existing passports do not exist.`,
+the existing passports do not exist. So if the setting backup-dir is set, the command first looks
+there. It refuses if it finds the files of any registry, or if it cannot look.`,
 		Example: `  dcann cluster found --config D/n1/node.yaml --retry 2m`,
 		Args:    cli.Exactly(),
 	}
@@ -29,6 +34,14 @@ the existing passports do not exist.`,
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		address, err := node.address(a, c)
 		if err != nil {
+			return err
+		}
+
+		settings, err := node.backupSettings(a)
+		if err != nil {
+			return err
+		}
+		if err := checkNoBackups(c.Context(), a, settings); err != nil {
 			return err
 		}
 
@@ -41,4 +54,25 @@ the existing passports do not exist.`,
 		return a.Did(map[string]bool{"founded": true}, "the registry is founded. Never run this command for it again")
 	}
 	return c
+}
+
+// checkNoBackups refuses unless the destination of the backups shows that no registry has existed.
+func checkNoBackups(ctx context.Context, a *cli.Session, settings process.BackupSettings) error {
+	if settings.Dir == "" {
+		return nil
+	}
+
+	catalog, err := backups.ReadCatalog(ctx, a, settings, settings.Dir)
+	if err != nil {
+		return fmt.Errorf("nothing was founded, because backup-dir may have the backups of a registry: %w", err)
+	}
+	defer catalog.Close()
+
+	timelines := catalog.Of(seriesPrefix("")).Timelines()
+	if len(timelines) == 0 {
+		return nil
+	}
+	return registry.Errorf(registry.Conflict, "nothing was founded, because %s has the backups of a registry: timeline %s. "+
+		"If its nodes have lost their data, run dcann restore. A different registry needs a backup-dir of its own",
+		catalog, timelines[len(timelines)-1])
 }

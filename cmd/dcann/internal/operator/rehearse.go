@@ -18,17 +18,9 @@ import (
 	"github.com/dcann/dcann/registry/state"
 )
 
-// rehearse restores the backup at path into a scratch directory, and checks its state. Of the real node's settings, if any,
+// rehearse restores a backup into a scratch directory, and checks its state. Of the real node's settings, if any,
 // the copy gets only the country.
-func rehearse(ctx context.Context, a *cli.Session, o *restoreOptions, path string) error {
-	var original node.Config
-	if o.config != "" {
-		var err error
-		if original, err = serve.ConfigOf(a, o.config); err != nil {
-			return err
-		}
-	}
-
+func rehearse(ctx context.Context, a *cli.Session, o *restoreOptions, original node.Config) error {
 	return o.rehearsal.Run(ctx, a, original.Data, func(ctx context.Context, dir string) (none backups.Findings, _ error) {
 		scratch, err := serve.ParseConfig(strings.NewReader("data: .\nadmin: off\n"), filepath.Join(dir, "node.yaml"))
 		if err != nil {
@@ -36,7 +28,7 @@ func rehearse(ctx context.Context, a *cli.Session, o *restoreOptions, path strin
 		}
 		scratch.Country = original.Country
 
-		done, err := o.restore(ctx, a, scratch, path)
+		done, err := o.restore(ctx, a, scratch)
 		if err != nil {
 			return none, err
 		}

@@ -5,8 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 
@@ -14,6 +12,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/backups"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/cmd/dcann/internal/replay"
 	"github.com/dcann/dcann/cmd/dcann/internal/serve"
 	"github.com/dcann/dcann/internal/plumbing/input"
@@ -22,12 +21,12 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/state"
-	"github.com/dcann/dcann/registry/wire"
 )
 
 type restoreOptions struct {
 	config    string
 	input     backups.Input
+	choice    backups.Choice
 	rehearsal backups.Rehearsal
 	changes   []string
 	until     time.Time
@@ -37,62 +36,78 @@ type restoreOptions struct {
 func NewRestoreCommand(a *cli.Session) *cobra.Command {
 	var o restoreOptions
 	c := &cobra.Command{
-		Use:   "restore --config FILE [--changes DIR [--until TIME]] ARCHIVE",
+		Use:   "restore --config FILE [--identity KEY] [--until TIME] [SOURCE]",
 		Short: "restore a node or a cluster from a backup",
-		Long: `Puts what dcann backup wrote into the empty data directory of a node that does not run. The
-archive is verified as it is read; one that is cut off or altered is refused whole, and leaves
-nothing behind. ARCHIVE - reads standard input. An encrypted backup needs --identity.
+		Long: `Restores a registry that has lost all its nodes' data. Stop every node, run this command on each
+voter, and start them. The data directory must be empty: dcann cluster reset empties it. If any
+node still has its data, see dcann cluster recover. The manual's disaster.md has all steps.
 
---changes then replays the files of dcann backup --changes, and checks the state's hash after
-each. Files of several nodes fill each other's gaps. A gap, or a cut or foreign file, fails the
-restore; the message names the last time that --until can reach. Without --changes, all that was
-acknowledged after the backup is lost.
+The command unpacks the best full backup, replays the change files of all nodes, and checks the
+state's hash after each. It then prints the recovery point: later writes are lost. A missing or
+damaged file fails the restore, unless other files have the same writes. A failed restore leaves
+nothing behind. If you name a single backup, only the change files of --changes are replayed.
 
-For a new cluster, after the old one was lost: dcann cluster init --policy, with the policy of
-the old one (or the old cluster's own node.yaml files, and new data directories), then restore
-the same files on each founding node, then start them. The manual's disaster.md has all steps.
-
-A node that is to be added to a running cluster needs no backup: it gets everything when it is
-joined.`,
-		Example: `  dcann restore --config D/n1/node.yaml xa-2026-07-01.backup
-  dcann restore --config D/n1/node.yaml --changes copies xa-2026-07-01.backup
-  dcann restore --config D/n1/node.yaml --changes copies --until 2026-07-01T14:30:00Z xa-2026-07-01.backup
-  dcann restore --rehearse scratch xa-2026-07-01.backup`,
-		Args: cli.Exactly("ARCHIVE"),
+A node that is added to a running cluster needs no backup: it gets everything when it is joined.`,
+		Example: `  dcann restore --config /etc/dcann/node.yaml --identity backup-key.txt
+  dcann restore --config /etc/dcann/node.yaml --identity backup-key.txt --until 2026-07-01T14:30:00Z
+  dcann restore --config /etc/dcann/node.yaml --plan
+  dcann restore --config D/n1/node.yaml xa-2026-07-01.backup
+  dcann restore --rehearse scratch --identity backup-key.txt copies`,
 	}
 
 	o.input.AddTo(c)
+	o.choice.AddTo(c)
 	o.rehearsal.AddTo(c)
 	f := c.Flags()
 	f.StringVar(&o.config, "config", "", "file that the node will be started with (dcann serve --config)")
-	f.StringArrayVar(&o.changes, "changes", nil, "replay the change files in this `directory`; can be repeated")
-	until := f.String("until", "", "with --changes: stop at this `time`, such as 2026-07-01T14:30:00Z")
+	f.StringArrayVar(&o.changes, "changes", nil, "also take the files in this `directory` or bucket; can be repeated")
+	f.String("until", "", "stop at this `time`, such as 2026-07-01T14:30:00Z")
 
 	c.RunE = func(c *cobra.Command, args []string) error {
-		if f.Changed("until") {
-			if err := o.setUntil(*until); err != nil {
-				return err
-			}
-		}
-
-		if err := a.FromEnv(f.Lookup("config")); err != nil {
+		config, err := o.complete(a, c, args)
+		switch {
+		case err != nil:
 			return err
+		case o.choice.PlanOnly:
+			return o.showPlan(c.Context(), a, config.Country)
+		case o.rehearsal.Wanted():
+			return rehearse(c.Context(), a, &o, config)
 		}
-		if o.rehearsal.Wanted() {
-			return rehearse(c.Context(), a, &o, args[0])
-		}
-		if !f.Changed("config") {
-			return cli.Usagef("%s needs --config: see %[1]s --help", c.CommandPath())
-		}
-		return runRestore(c.Context(), a, &o, args[0])
+		return runRestore(c.Context(), a, &o, config)
 	}
 	return c
 }
 
+// complete checks the flags, and returns the node's settings. They are zero for a plan or a rehearsal without --config.
+func (o *restoreOptions) complete(a *cli.Session, c *cobra.Command, args []string) (config node.Config, err error) {
+	f := c.Flags()
+	if err := a.FromEnv(f.Lookup("config")); err != nil {
+		return config, err
+	}
+
+	onlyReads := o.rehearsal.Wanted() || o.choice.PlanOnly
+	switch {
+	case onlyReads && o.config == "":
+		o.input.Settings, err = process.ReadBackupSettings(a, "")
+	case f.Changed("config"):
+		config, o.input.Settings, err = serve.SettingsOf(a, o.config)
+	default:
+		err = cli.Usagef("%s needs --config: see %[1]s --help", c.CommandPath())
+	}
+	if err != nil {
+		return config, err
+	}
+
+	if err := o.choice.Locate(o.input.Settings, args); err != nil || !f.Changed("until") {
+		return config, err
+	}
+	return config, o.setUntil(f.Lookup("until").Value.String())
+}
+
 // setUntil requires a time zone: a guess could lose hours of changes.
 func (o *restoreOptions) setUntil(typed string) error {
-	if len(o.changes) == 0 {
-		return cli.Usagef("--until works only with --changes")
+	if o.choice.File != "" && len(o.changes) == 0 {
+		return cli.Usagef("for a single backup, --until works only with --changes: name the directory in place of the backup")
 	}
 
 	text := strings.ToUpper(input.Token(typed))
@@ -106,12 +121,8 @@ func (o *restoreOptions) setUntil(typed string) error {
 	return cli.Usagef("--until is %q: expected a date, a time and its zone, such as 2026-07-01T14:30:00Z or 2026-07-01T16:30+02:00", typed)
 }
 
-func runRestore(ctx context.Context, a *cli.Session, o *restoreOptions, path string) error {
-	config, err := serve.ConfigOf(a, o.config)
-	if err != nil {
-		return err
-	}
-	done, err := o.restore(ctx, a, config, path)
+func runRestore(ctx context.Context, a *cli.Session, o *restoreOptions, config node.Config) error {
+	done, err := o.restore(ctx, a, config)
 	if err != nil {
 		return err
 	}
@@ -138,27 +149,22 @@ type restored struct {
 	state  archive.Header // after the replay
 }
 
-// restore puts the backup at path, and the changes that follow it, into the data directory of config.
-func (o *restoreOptions) restore(ctx context.Context, a *cli.Session, config node.Config, path string) (done restored, _ error) {
-	files, err := backups.ListChanges(o.changes...)
-	if err != nil {
-		return done, cli.Usagef("--changes: %w", err)
+// restore puts a backup, and the changes that follow it, into the data directory of config.
+func (o *restoreOptions) restore(ctx context.Context, a *cli.Session, config node.Config) (restored, error) {
+	if o.choice.File != "" {
+		return o.restoreNamed(ctx, a, config)
 	}
-	if len(o.changes) > 0 && len(files) == 0 {
-		return done, cli.Usagef("--changes: there is no change file in %s: name the directory that has them, "+
-			"or leave the flag out to restore only the backup", strings.Join(o.changes, " or "))
-	}
+	return o.restoreChosen(ctx, a, config)
+}
 
-	in, err := o.input.Open(ctx, a, path)
-	if err != nil {
-		return done, err
-	}
-	defer in.Close()
-
-	prepare := func(st *state.Store, h archive.Header) (err error) {
+// install unpacks a backup, and replays the files that changesFor returns for its state.
+func (o *restoreOptions) install(ctx context.Context, a *cli.Session, config node.Config, in *backups.Reader,
+	changesFor func(*state.Store, archive.Header) ([]backups.ChangeFile, error)) (done restored, err error) {
+	prepare := func(st *state.Store, h archive.Header) error {
 		done.backup = h
-		if len(files) == 0 && path != "-" {
-			warnOfLaterChanges(a, st, filepath.Dir(path))
+		files, err := changesFor(st, h)
+		if err != nil {
+			return err
 		}
 		done.Result, err = o.replay(ctx, a, st, h, files)
 		return err
@@ -175,26 +181,10 @@ func (o *restoreOptions) restore(ctx context.Context, a *cli.Session, config nod
 
 func (o *restoreOptions) replay(ctx context.Context, a *cli.Session, st *state.Store, h archive.Header,
 	files []backups.ChangeFile) (replay.Result, error) {
-	if len(files) == 0 {
-		return replay.Result{Reached: wire.Time(st.LastTime())}, nil
-	}
-
 	p := a.Progress("change files")
 	defer p.End()
-	read := func(path string, use func(io.Reader) error) error { return o.input.ReadMore(ctx, path, use) }
+	read := func(f backups.File, use func(io.Reader) error) error { return o.input.Read(ctx, f, use) }
 	return replay.Run(ctx, st, h, replay.Plan{Files: files, Until: o.until, Read: read, Progress: p.Count})
-}
-
-// warnOfLaterChanges warns if a restore without --changes passes over change files beside its backup.
-func warnOfLaterChanges(a *cli.Session, st *state.Store, dir string) {
-	files, _ := backups.ListChanges(dir) // the restore needs no right to list the directory
-	history := replay.HistoryOf(fmt.Sprintf("%x", st.Incarnations().Present().Name))
-	index, _ := st.Applied()
-
-	if slices.ContainsFunc(files, func(f backups.ChangeFile) bool { return f.History == history && f.Last > index }) {
-		a.Say("WARNING: %s has changes from after this backup, which this restore leaves out. "+
-			"To keep them, do not start the node, and restore again with --changes", dir)
-	}
 }
 
 // sayReach says up to when the restored state has the registry's writes.
@@ -206,8 +196,8 @@ func (o *restoreOptions) sayReach(a *cli.Session, done restored) {
 		a.Say("WARNING: %s", warning)
 	}
 
-	reach := fmt.Sprintf("reached %s, index %d, state hash %s", done.Reached, done.state.Index, done.state.StateHash)
-	if len(o.changes) > 0 {
+	reach := fmt.Sprintf("reached the recovery point %s, index %d, state hash %s", done.Reached, done.state.Index, done.state.StateHash)
+	if len(o.changes) > 0 || o.choice.File == "" {
 		reach = fmt.Sprintf("change files replayed: %d; %s", done.Files, reach)
 	}
 	a.Say("%s", reach)

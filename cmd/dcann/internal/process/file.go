@@ -19,15 +19,7 @@ import (
 // file of --config. An unknown name in the file is an error. An unknown DCANN_ variable is
 // only a warning, because other programs may use that prefix.
 func Configure(a *cli.Session, flags *pflag.FlagSet) error {
-	var err error
-	flags.VisitAll(func(f *pflag.Flag) {
-		if err == nil && f.Name != "help" {
-			err = a.FromEnv(f)
-		}
-		if err == nil {
-			err = checkGiven(f)
-		}
-	})
+	err := setFromEnv(a, flags)
 	if err != nil {
 		return err
 	}
@@ -41,6 +33,19 @@ func Configure(a *cli.Session, flags *pflag.FlagSet) error {
 	if f := flags.Lookup("passphrase-file"); f != nil && f.Value.String() != "" { // see AddPassphrase
 		a.PassphraseFile = f.Value.String()
 	}
+	return err
+}
+
+func setFromEnv(a *cli.Session, flags *pflag.FlagSet) error {
+	var err error
+	flags.VisitAll(func(f *pflag.Flag) {
+		if err == nil && f.Name != "help" {
+			err = a.FromEnv(f)
+		}
+		if err == nil {
+			err = checkGiven(f)
+		}
+	})
 	return err
 }
 
@@ -61,7 +66,10 @@ func SetFromYAML(flags *pflag.FlagSet, text io.Reader, path string) error {
 	if err != nil {
 		return err
 	}
+	return setAll(flags, values, path)
+}
 
+func setAll(flags *pflag.FlagSet, values map[string]setting, path string) error {
 	for _, name := range slices.Sorted(maps.Keys(values)) {
 		f := lookUp(flags, name)
 		value := values[name].text

@@ -19,6 +19,8 @@ const (
 	IsPath   = "dcann_path"
 	IsSocket = "dcann_socket"
 	IsKey    = "dcann_key"
+
+	isPathOrURL = "dcann_path_or_url"
 )
 
 // Mark annotates the flags with these names.
@@ -41,6 +43,10 @@ func setFrom(f *pflag.Flag, dir, value string) error {
 // mapPaths returns a flag's value with each path in it replaced.
 func mapPaths(f *pflag.Flag, value string, replace func(path string) string) string {
 	if _, ok := f.Annotations[IsPath]; ok {
+		return replace(value)
+	}
+
+	if _, ok := f.Annotations[isPathOrURL]; ok && !IsURL(value) {
 		return replace(value)
 	}
 

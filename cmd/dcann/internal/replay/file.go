@@ -29,7 +29,7 @@ func (r *replayer) verify(in io.Reader, f backups.ChangeFile) error {
 		return err
 	}
 
-	if HistoryOf(h.Incarnation) != f.History {
+	if TimelineOf(h.Incarnation) != f.Timeline {
 		return fmt.Errorf("it is of another registry, or of another restore: node %.40q of country %.8q made it", h.Node, h.Country)
 	}
 	if h.After != f.After || h.Index != f.Last {

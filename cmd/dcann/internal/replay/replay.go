@@ -6,7 +6,6 @@ package replay
 
 import (
 	"context"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"io"
@@ -14,7 +13,6 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/backups"
-	"github.com/dcann/dcann/internal/plumbing/lastbackup"
 	"github.com/dcann/dcann/node/archive"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/state"
@@ -23,11 +21,11 @@ import (
 
 // Plan says what to replay.
 type Plan struct {
-	Files []backups.ChangeFile // as backups.ListChanges returns them; those of several nodes may overlap
+	Files []backups.ChangeFile // as a backups.Catalog has them; those of several nodes may overlap
 	Until time.Time            // the replay stops before the first entry with a later time; zero means the end of the files
 
 	// Read calls use with the decrypted content of a file.
-	Read func(path string, use func(io.Reader) error) error
+	Read func(f backups.File, use func(io.Reader) error) error
 
 	// Progress is called with the number of files that are done, and their share of all.
 	Progress func(done int, share float64)
@@ -40,15 +38,19 @@ type Result struct {
 	Warnings []string
 }
 
+// ErrTooLate says that the backup itself is past Plan.Until.
+var ErrTooLate = errors.New("take an earlier backup")
+
 // Run applies the changes that follow a backup to its state. It needs memory for the files' names and a few entries. After an
 // error, which names the last time that can be reached, the state must be discarded.
 func Run(ctx context.Context, st *state.Store, backup archive.Header, plan Plan) (Result, error) {
 	r := &replayer{plan: plan, store: st, result: Result{Reached: wire.Time(st.LastTime())}}
 	if r.isTooLate(st.LastTime()) {
-		return r.result, fmt.Errorf("the backup has entries up to %s, which is after --until: take an earlier backup", r.result.Reached)
+		return r.result, fmt.Errorf("the backup has entries up to %s, which is after --until: %w", r.result.Reached, ErrTooLate)
 	}
 
 	own, foreign := sortOut(plan.Files, st.Incarnations(), backup.Created)
+	r.foreign = foreign
 	if err := r.applyAll(ctx, own); err != nil {
 		return r.result, err
 	}
@@ -60,8 +62,8 @@ func Run(ctx context.Context, st *state.Store, backup archive.Header, plan Plan)
 	if atUntil {
 		return r.result, nil
 	}
-	if err := r.checkComplete(own, foreign); err != nil {
-		return r.result, r.withReach(err)
+	if err := r.checkComplete(own); err != nil {
+		return r.result, err
 	}
 
 	if !plan.Until.IsZero() {
@@ -76,16 +78,12 @@ func Run(ctx context.Context, st *state.Store, backup archive.Header, plan Plan)
 	return r.result, nil
 }
 
-// sortOut returns the files of the backup's history, and those of unknown histories that are no older than the backup. It leaves
+// sortOut returns the files of the backup's timeline, and those of unknown timelines that are no older than the backup. It leaves
 // out the rest, which a directory keeps from before a restore.
 func sortOut(all []backups.ChangeFile, incarnations state.Incarnations, created time.Time) (own, foreign []backups.ChangeFile) {
-	var known []string
-	for _, i := range incarnations {
-		known = append(known, HistoryOf(hex.EncodeToString(i.Name[:])))
-	}
-
+	known := Lineage(incarnations)
 	for _, f := range all {
-		i := slices.Index(known, f.History)
+		i := slices.Index(known, f.Timeline)
 		switch {
 		case i >= 0 && i == len(known)-1:
 			own = append(own, f)
@@ -96,17 +94,12 @@ func sortOut(all []backups.ChangeFile, incarnations state.Incarnations, created 
 	return own, foreign
 }
 
-// HistoryOf returns the ID under which the files of an incarnation are named. See archive.ChangesHeader.Incarnation.
-func HistoryOf(incarnation string) string {
-	name, _ := hex.DecodeString(incarnation) // other text gives an ID that no registry has
-	return lastbackup.NewHistory(string(name), time.Time{}).ID
-}
-
 type replayer struct {
 	plan   Plan
 	store  *state.Store
 	result Result
 
+	foreign  []backups.ChangeFile  // see sortOut
 	last     archive.ChangesHeader // of the last applied file
 	stopped  bool                  // an entry after Plan.Until was met
 	unusable []unusableFile
@@ -120,7 +113,14 @@ type unusableFile struct {
 
 // applyAll applies the files up to the first gap, or up to Plan.Until.
 func (r *replayer) applyAll(ctx context.Context, files []backups.ChangeFile) error {
-	for i, f := range files {
+	files = slices.DeleteFunc(slices.Clone(files), func(f backups.ChangeFile) bool { return f.Last <= r.applied() })
+	var stored []backups.File
+	for _, f := range files {
+		stored = append(stored, f.File)
+	}
+
+	for i, fetched := range backups.Prefetch(ctx, stored) {
+		f := files[i]
 		if f.After > r.applied() || r.stopped {
 			break
 		}
@@ -129,57 +129,62 @@ func (r *replayer) applyAll(ctx context.Context, files []backups.ChangeFile) err
 		}
 
 		// An entry cannot be taken back, so the whole file is checked first.
-		err := r.plan.Read(f.Path, func(in io.Reader) error { return r.verify(in, f) })
+		err := r.plan.Read(fetched, func(in io.Reader) error { return r.verify(in, f) })
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
+		if errors.Is(err, registry.Unavailable) {
+			return r.advise(err)
+		}
 		if err != nil {
-			r.unusable = append(r.unusable, unusableFile{f.Last, fmt.Errorf("%s: %w", f.Path, err)})
+			r.unusable = append(r.unusable, unusableFile{f.Last, fmt.Errorf("%s: %w", f.Path(), err)})
 			continue
 		}
 
-		if err := r.plan.Read(f.Path, r.apply); err != nil {
-			return r.describeFailure(fmt.Errorf("%s: %w", f.Path, err))
+		if err := r.plan.Read(fetched, r.apply); err != nil {
+			return r.advise(fmt.Errorf("%s: %w", f.Path(), err))
 		}
 		r.plan.Progress(r.result.Files, float64(i+1)/float64(len(files)))
 	}
 	return nil
 }
 
-// describeFailure advises an earlier time only if the fault is the file's. A full disk is no reason to give up changes.
-func (r *replayer) describeFailure(err error) error {
-	if errors.Is(err, registry.Unavailable) {
-		return err
-	}
-	return r.withReach(err)
-}
-
 // checkComplete returns an error if the files show that the registry went on after the state.
-func (r *replayer) checkComplete(own, foreign []backups.ChangeFile) error {
-	for _, bad := range r.unusable {
-		if bad.last > r.applied() {
-			return bad.err
-		}
+func (r *replayer) checkComplete(own []backups.ChangeFile) error {
+	needed := slices.DeleteFunc(slices.Clone(r.unusable), func(bad unusableFile) bool { return bad.last <= r.applied() })
+	if i := slices.IndexFunc(needed, func(bad unusableFile) bool { return backups.IsUnreadable(bad.err) }); i >= 0 {
+		return r.advise(needed[i].err)
+	}
+	if len(needed) > 0 {
+		return r.advise(needed[0].err)
 	}
 
 	for _, f := range own {
 		if f.After > r.applied() {
-			return fmt.Errorf("the change files have a gap: none has the Raft entries %d to %d, before %s: "+
-				"take a later backup, or add another node's directory with --changes", r.applied()+1, f.After, f.Path)
+			return r.advise(fmt.Errorf("the change files have a gap: none has the Raft entries %d to %d, before %s: "+
+				"take a later backup if there is one, or add another node's directory with --changes", r.applied()+1, f.After, f.Path()))
 		}
 	}
 
-	if len(foreign) > 0 {
-		return fmt.Errorf("%s is of another registry, or from after a later restore or recovery: "+
-			"move the files with %s in their names away, or take a backup from among them if they are the ones that you want", foreign[0].Path, foreign[0].History)
+	if len(r.foreign) > 0 {
+		return r.advise(errors.New("this backup's timeline may be abandoned"))
 	}
-	if len(own) == 0 {
-		return errors.New("no change file is of this backup's registry: check the directory of --changes")
+	if len(own) == 0 && len(r.plan.Files) > 0 {
+		return errors.New("no change file is of this backup's registry: check the directory of --changes. Nothing was restored")
 	}
 	return nil
 }
 
-func (r *replayer) withReach(err error) error {
+// advise adds the way out to a failure. It offers to give up changes only if they are really gone: a full disk, a missing key or
+// a later timeline is no reason for that.
+func (r *replayer) advise(err error) error {
+	switch {
+	case errors.Is(err, registry.Unavailable) || backups.IsUnreadable(err):
+		return fmt.Errorf("%w. Nothing was restored, and nothing is lost: remove the cause, and run the command again", err)
+	case len(r.foreign) > 0:
+		return fmt.Errorf("%w. Nothing was restored. %s is of another registry, or from after a later restore or recovery. "+
+			"Name the directory in place of the backup, so that the command chooses", err, r.foreign[0].Path())
+	}
 	return fmt.Errorf("%w. Nothing was restored. To restore up to the last time that can be reached, and lose all later changes, "+
 		"add --until %s", err, r.result.Reached)
 }

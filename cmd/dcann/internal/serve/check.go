@@ -26,7 +26,8 @@ func Node() process.Kind {
 			if key != nil {
 				c.CheckpointKey = "" // or it is reported twice
 			}
-			return append(c.CheckFiles(), key, s.CheckLog(), process.CheckCertificate(c.TLSCert, c.TLSKey, a.Now()))
+			return append(c.CheckFiles(), key, s.CheckLog(), s.backups.Check(),
+				process.CheckCertificate(c.TLSCert, c.TLSKey, a.Now()))
 		}
 	}}
 }

@@ -14,11 +14,17 @@ import (
 
 // ConfigOf returns the configuration that dcann serve --config would use with this file and environment.
 func ConfigOf(a *cli.Session, file string) (node.Config, error) {
+	config, _, err := SettingsOf(a, file)
+	return config, err
+}
+
+// SettingsOf is ConfigOf for a command that also needs the node's backups.
+func SettingsOf(a *cli.Session, file string) (node.Config, process.BackupSettings, error) {
 	s, err := flagsFrom(func(flags *pflag.FlagSet) error {
 		_ = flags.Set("config", file) // any text is valid
 		return process.Configure(a, flags)
 	})
-	return s.config, err
+	return s.config, s.backups, err
 }
 
 // ReadConfig returns the configuration that a file alone describes, without flags or environment.

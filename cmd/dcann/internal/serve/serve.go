@@ -36,6 +36,7 @@ type serveFlags struct {
 	networks  []string
 	withhold  []string
 	readyFile string
+	backups   process.BackupSettings
 }
 
 func (s *serveFlags) add(f *pflag.FlagSet) {
@@ -79,6 +80,7 @@ func (s *serveFlags) add(f *pflag.FlagSet) {
 	f.BoolVar(&c.LimitLoopback, "limit-loopback", false, "apply these limits to this machine too")
 	f.StringArrayVar(&s.withhold, "withhold", nil, "`DID=REFERENCE`: take a suspended or revoked organisation out of searches, on this order; can be repeated")
 	s.addCluster(f)
+	s.backups.Add(f)
 	f.StringVar(&s.readyFile, "ready-file", "", "file that is there, with the node's addresses as JSON, while the node answers")
 
 	process.Mark(f, process.IsPath, "data", "policy", "checkpoint-key", "witnesses", "zone-root", "tls-cert", "tls-key", "node-cert", "node-key",

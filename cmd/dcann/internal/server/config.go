@@ -35,7 +35,7 @@ func (s *Settings) problems() []error {
 		_, key = s.org.signer(s.Session)
 		registries = s.org.registries.try(s.Session)
 	}
-	return []error{key, s.Role.Load(s), s.common.CheckLog(), registries,
+	return []error{key, s.Role.Load(s), s.common.CheckLog(), registries, s.Backups.Check(),
 		process.CheckCertificate(s.Service.TLSCert, s.Service.TLSKey, s.Session.Now())}
 }
 

@@ -50,6 +50,7 @@ type Kind struct {
 	LogAsOutput bool          // --output is the default of --log-format
 	Watchdog    time.Duration // if set, the server reports to systemd, which restarts it after so long without Parts.Alive
 	Secrets     bool          // its unit reads variables from a file beside the configuration
+	Backups     bool          // it has the settings of backups
 }
 
 // Role is the part of a server that is its own. Its methods are called in their order.

@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/internal/plumbing/outbound"
 	"github.com/dcann/dcann/internal/plumbing/service"
 	"github.com/dcann/dcann/internal/plumbing/silence"
@@ -21,6 +22,8 @@ import (
 
 // Operator calls a running server at its operator's socket.
 type Operator struct {
+	Backups process.BackupSettings // of the server
+
 	retry        time.Duration
 	timeout      time.Duration // how long the server may be silent
 	name, socket string
@@ -34,7 +37,7 @@ func (k Kind) Operating(a *cli.Session, c *cobra.Command, run func(context.Conte
 		if err != nil {
 			return err
 		}
-		return run(c.Context(), &Operator{a.Retry, a.Timeout, k.Name, socket}, args)
+		return run(c.Context(), &Operator{s.Backups, a.Retry, a.Timeout, k.Name, socket}, args)
 	}
 	return c
 }

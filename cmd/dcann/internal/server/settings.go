@@ -23,6 +23,8 @@ type Settings struct {
 	// Service has the data directory and the public address. Role.Check may clear HTTP: the server then does not listen.
 	Service service.Config
 
+	Backups process.BackupSettings // zero without Kind.Backups
+
 	kind      Kind
 	common    process.Flags
 	org       organisation // zero without Kind.Organisation
@@ -50,6 +52,9 @@ func (k Kind) newSettings(a *cli.Session) *Settings {
 	c.Public = !k.Quiet
 	if k.Organisation != "" {
 		s.org.add(s)
+	}
+	if k.Backups {
+		s.Backups.Add(f)
 	}
 	s.Role.Add(s)
 

@@ -1,0 +1,168 @@
+package backups
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/minio/minio-go/v7"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/process"
+	"github.com/dcann/dcann/internal/plumbing/s3"
+	"github.com/dcann/dcann/registry"
+)
+
+// bucket is a store in an S3 bucket. It never deletes a version, so it works under Object Lock.
+type bucket struct {
+	client  *s3.Client
+	name    string
+	prefix  string // empty, or with a closing slash
+	session *cli.Session
+}
+
+func openBucket(s *cli.Session, settings process.BackupSettings, location string) (*bucket, error) {
+	name, prefix, err := s3.ParseLocation(location)
+	if err != nil {
+		return nil, cli.Usagef("the place of the backups is neither a directory nor a bucket: %w", err)
+	}
+
+	b := &bucket{name: name, prefix: strings.TrimPrefix(prefix+"/", "/"), session: s}
+	b.client, err = settings.Connect()
+	if err != nil {
+		return nil, cli.Usagef("cannot open %s: %w. See the settings backup-endpoint and backup-credentials", b.path(""), err)
+	}
+	return b, nil
+}
+
+func (b *bucket) path(name string) string {
+	return strings.TrimSuffix("s3://"+b.name+"/"+b.prefix+name, "/")
+}
+
+func (b *bucket) hasRoom(context.Context, int64) bool { return true }
+func (b *bucket) close()                              { b.client.CloseIdle() }
+
+func (b *bucket) list(ctx context.Context, prefix, after string) ([]File, error) {
+	options := minio.ListObjectsOptions{Prefix: b.prefix + prefix}
+	if after != "" {
+		options.StartAfter = b.prefix + after
+	}
+
+	files, err := b.listWith(ctx, options)
+	return files, b.explain("ListBucket", "", err)
+}
+
+// listOriginals sees through what an intruder can do with the server's credentials: overwrite an object, or hide it behind a
+// delete marker.
+func (b *bucket) listOriginals(ctx context.Context, prefix string) ([]File, error) {
+	files, err := b.listWith(ctx, minio.ListObjectsOptions{Prefix: b.prefix + prefix, WithVersions: true})
+	status := minio.ToErrorResponse(err).StatusCode
+	if status/100 != 4 && status != http.StatusNotImplemented {
+		return files, b.explain("ListBucketVersions", "", err)
+	}
+
+	files, err = b.list(ctx, prefix, "")
+	if err == nil && status == http.StatusForbidden {
+		b.session.Say("WARNING: the credentials lack the permission s3:ListBucketVersions, so files in %s that were deleted or "+
+			"overwritten go unnoticed", b.path(""))
+	}
+	return files, err
+}
+
+// listWith returns the oldest listed version of each object. S3 lists the newest first.
+func (b *bucket) listWith(ctx context.Context, options minio.ListObjectsOptions) (files []File, err error) {
+	err = b.retry(ctx, stallLimit, func(ctx context.Context) error {
+		files = nil
+		for object := range b.client.ListObjectsIter(ctx, b.name, options) {
+			if object.Err != nil {
+				return object.Err
+			}
+			name := strings.TrimPrefix(object.Key, b.prefix)
+			if object.IsDeleteMarker || strings.Contains(name, "/") {
+				continue
+			}
+
+			f := File{Name: name, Size: object.Size, Modified: object.LastModified.UTC(), store: b}
+			if options.WithVersions && !object.IsLatest {
+				f.version = object.VersionID
+			}
+			if len(files) > 0 && files[len(files)-1].Name == name {
+				files = files[:len(files)-1]
+			}
+			files = append(files, f)
+		}
+		return ctx.Err() // a cancelled listing ends without an error of its own
+	})
+	return files, err
+}
+
+func (b *bucket) remove(ctx context.Context, name string) error {
+	err := b.retry(ctx, stallLimit, func(ctx context.Context) error {
+		return b.client.RemoveObject(ctx, b.name, b.prefix+name, minio.RemoveObjectOptions{})
+	})
+
+	switch minio.ToErrorResponse(err).Code {
+	case minio.NoSuchKey:
+		return nil
+	case minio.AccessDenied:
+		return fmt.Errorf("%w, or back up with --keep 0 and let the bucket expire old files", b.explain("DeleteObject", name, err))
+	}
+	return b.explain("DeleteObject", name, err)
+}
+
+// retry repeats a request while the server is unavailable, for as long as --retry says. Each try may take up to limit.
+func (b *bucket) retry(ctx context.Context, limit time.Duration, request func(context.Context) error) error {
+	deadline := time.Now().Add(b.session.Retry)
+	for {
+		limited, cancel := context.WithTimeout(ctx, limit)
+		err := request(limited)
+		cancel()
+		if !isTransient(err) || !pauseBefore(ctx, deadline) {
+			return err
+		}
+	}
+}
+
+// pauseBefore waits for the next try, and reports whether there is time for one.
+func pauseBefore(ctx context.Context, deadline time.Time) bool {
+	const pause = time.Second
+	if time.Until(deadline) < pause {
+		return false
+	}
+
+	select {
+	case <-ctx.Done():
+		return false
+	case <-time.After(pause):
+		return true
+	}
+}
+
+func isTransient(err error) bool {
+	if minio.ToErrorResponse(err).StatusCode == http.StatusNotImplemented {
+		return false
+	}
+	return s3.IsUnavailable(err) || errors.Is(err, io.ErrUnexpectedEOF)
+}
+
+// explain describes the failure of a request for a file. action is the name of the permission that the request needs.
+func (b *bucket) explain(action, name string, err error) error {
+	if err == nil || errors.Is(err, context.Canceled) {
+		return err
+	}
+
+	failed := fmt.Sprintf("%s of %s at %s failed", action, b.path(name), b.client.EndpointURL())
+	switch code := minio.ToErrorResponse(err).Code; {
+	case isTransient(err):
+		return registry.Errorf(registry.Unavailable, "%s: %v", failed, err)
+	case code == minio.AccessDenied:
+		return fmt.Errorf("%s: access is denied: give the credentials the permission s3:%s", failed, action)
+	case code == minio.NoSuchBucket:
+		return fmt.Errorf("%s: the bucket does not exist: check backup-dir and backup-endpoint, or create it", failed)
+	}
+	return fmt.Errorf("%s: %w", failed, b.client.Explain(err, err))
+}

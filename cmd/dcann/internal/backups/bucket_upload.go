@@ -1,0 +1,170 @@
+package backups
+
+import (
+	"bytes"
+	"context"
+	"crypto/md5"
+	"encoding/base64"
+	"errors"
+	"io"
+
+	"github.com/dcann/dcann/internal/plumbing/s3"
+)
+
+const (
+	firstPartSize = 8 << 20
+
+	// uploadWindow is how many bytes may be on their way, unless one part is larger. Several parts at once fill a long line.
+	uploadWindow = 48 << 20
+)
+
+// partSize doubles every 1,000 parts, so that 10,000 hold more than S3's 5 TiB. A part is about a thousandth of the bytes before it.
+func partSize(number int) int64 { return firstPartSize << ((number - 1) / 1000) }
+
+// upload is a draft in a bucket. A file within one part takes one request. A larger file is sent while it is written, and needs
+// no disk.
+type upload struct {
+	ctx       context.Context
+	cancel    context.CancelFunc
+	bucket    *bucket
+	earlyName func() (string, error)
+
+	name      string
+	multipart *s3.Upload // nil until the first part is full, and after the commit
+	number    int        // of the part in buffer
+	buffer    []byte
+	underWay  []sentPart // the oldest first
+}
+
+type sentPart struct {
+	buffer []byte
+	done   chan error
+}
+
+func (b *bucket) create(ctx context.Context, _ string, earlyName func() (string, error)) (draft, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	return &upload{ctx: ctx, cancel: cancel, bucket: b, earlyName: earlyName, number: 1}, nil
+}
+
+func (u *upload) Write(p []byte) (written int, _ error) {
+	for written < len(p) {
+		room := partSize(u.number) - int64(len(u.buffer))
+		if room == 0 {
+			if err := u.nextPart(); err != nil {
+				return written, err
+			}
+			continue
+		}
+
+		n := int(min(room, int64(len(p)-written)))
+		u.buffer = append(u.buffer, p[written:written+n]...)
+		written += n
+	}
+	return written, nil
+}
+
+// nextPart sends the full buffer, and waits until the window allows another.
+func (u *upload) nextPart() error {
+	if u.number == s3.MaxParts {
+		return errors.New("it is too large for one object of S3: back up to a directory")
+	}
+	if u.multipart == nil {
+		if err := u.begin(); err != nil {
+			return err
+		}
+	}
+
+	u.send()
+	u.number++
+	size := partSize(u.number)
+
+	free, err := u.await(max(1, int(uploadWindow/size)))
+	if int64(cap(free)) < size {
+		free = make([]byte, 0, size)
+	}
+	u.buffer = free[:0]
+	return err
+}
+
+func (u *upload) begin() (err error) {
+	u.name, err = u.earlyName()
+	if err != nil {
+		return err
+	}
+
+	b := u.bucket
+	return u.request(0, func(ctx context.Context) (err error) {
+		u.multipart, err = b.client.BeginUpload(ctx, b.name, b.prefix+u.name)
+		return err
+	})
+}
+
+// send uploads the buffer in the background.
+func (u *upload) send() {
+	number := u.number
+	part := sentPart{buffer: u.buffer, done: make(chan error, 1)}
+	u.underWay = append(u.underWay, part)
+
+	go func() {
+		part.done <- u.request(len(part.buffer), func(ctx context.Context) error {
+			return u.multipart.Send(ctx, number, partOf(part.buffer))
+		})
+	}()
+}
+
+// await waits until at most so many parts are under way. It returns the buffer of one that has arrived, or nil.
+func (u *upload) await(most int) (free []byte, _ error) {
+	for len(u.underWay) > most {
+		oldest := u.underWay[0]
+		u.underWay = u.underWay[1:]
+		if err := <-oldest.done; err != nil {
+			return nil, err
+		}
+		free = oldest.buffer
+	}
+	return free, nil
+}
+
+func (u *upload) commit(name string) error {
+	b := u.bucket
+	if u.multipart == nil {
+		u.name = name
+		return u.request(len(u.buffer), func(ctx context.Context) error {
+			return b.client.Put(ctx, b.name, b.prefix+name, partOf(u.buffer))
+		})
+	}
+
+	u.send()
+	if _, err := u.await(0); err != nil {
+		return err
+	}
+	if err := u.request(0, u.multipart.Complete); err != nil {
+		return err
+	}
+	u.multipart = nil
+	return nil
+}
+
+func (u *upload) discard() {
+	u.cancel()
+	for _, part := range u.underWay {
+		<-part.done
+	}
+	if u.multipart != nil {
+		u.multipart.Abort(u.ctx)
+	}
+}
+
+// request makes a request whose body has size bytes.
+func (u *upload) request(size int, do func(context.Context) error) error {
+	err := u.bucket.retry(u.ctx, syncLimit(int64(size)), do)
+	return u.bucket.explain("PutObject", u.name, err)
+}
+
+func partOf(data []byte) s3.Part {
+	sum := md5.Sum(data)
+	return s3.Part{
+		SectionReader: io.NewSectionReader(bytes.NewReader(data), 0, int64(len(data))),
+		MD5:           base64.StdEncoding.EncodeToString(sum[:]),
+	}
+}

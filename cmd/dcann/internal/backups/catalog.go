@@ -1,0 +1,142 @@
+package backups
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"os"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/process"
+)
+
+// Catalog is what some directories and buckets hold, as the names of their files describe it.
+type Catalog struct {
+	Backups []Backup     // the oldest first
+	Changes []ChangeFile // in the order of their ranges
+
+	files  []File // all, also those of other servers
+	stores []store
+}
+
+// IsDestination tells a directory or a bucket from a single file.
+func IsDestination(location string) bool {
+	if process.IsURL(location) {
+		name := path.Base(location)
+		return !strings.HasSuffix(name, ".age") && !datedName.MatchString(name) && !changesName.MatchString(name)
+	}
+
+	info, err := os.Stat(location)
+	return err == nil && info.IsDir()
+}
+
+// ReadCatalog lists directories and buckets. The caller calls Close once it has read the files.
+func ReadCatalog(ctx context.Context, s *cli.Session, settings process.BackupSettings, locations ...string) (c Catalog, err error) {
+	for _, location := range slices.Compact(slices.Sorted(slices.Values(locations))) {
+		from, err := openStore(s, settings, location, 0)
+		if err != nil {
+			c.Close()
+			return Catalog{}, err
+		}
+		c.stores = append(c.stores, from)
+
+		files, err := from.listOriginals(ctx, "")
+		if err != nil {
+			c.Close()
+			return Catalog{}, err
+		}
+		c.files = append(c.files, files...)
+	}
+
+	c.Backups = parseBackups(c.files)
+	c.Changes = parseChanges(c.files)
+	return c, nil
+}
+
+// Close closes the connections to buckets.
+func (c Catalog) Close() {
+	for _, s := range c.stores {
+		s.close()
+	}
+}
+
+// String names the directories and buckets.
+func (c Catalog) String() string {
+	var names []string
+	for _, s := range c.stores {
+		names = append(names, s.path(""))
+	}
+	return strings.Join(names, " and ")
+}
+
+// Of returns the part of the catalog whose series begin with prefix, such as "registry-" or "registry-fr-".
+func (c Catalog) Of(prefix string) Catalog {
+	c.Backups = slices.DeleteFunc(slices.Clone(c.Backups), func(b Backup) bool { return !strings.HasPrefix(b.Series, prefix) })
+	c.Changes = slices.DeleteFunc(slices.Clone(c.Changes), func(f ChangeFile) bool { return !strings.HasPrefix(f.series, prefix) })
+	return c
+}
+
+// Timeline is the life of a store from its bootstrap or restore on, as far as its files show it.
+type Timeline struct {
+	ID          string // of a lastbackup.History; empty for the files of releases that named none
+	Owner       string // such as registry-fr
+	First, Last time.Time
+	Files       int
+	Index, Term uint64 // the highest in a registry's files
+
+	hasData bool // not all of its backups are empty
+}
+
+func (t Timeline) String() string {
+	return fmt.Sprintf("%s (%s, from %s to %s, files: %d)", cmp.Or(t.ID, "without an ID"), t.Owner,
+		t.First.Format(time.RFC3339), t.Last.Format(time.RFC3339), t.Files)
+}
+
+// Timelines returns the timelines in the order of their last files.
+func (c Catalog) Timelines() (all []Timeline) {
+	add := func(id, series string, made time.Time) *Timeline {
+		owner := ownerOf(series)
+		i := slices.IndexFunc(all, func(t Timeline) bool { return t.ID == id && t.Owner == owner })
+		if i < 0 {
+			i = len(all)
+			all = append(all, Timeline{ID: id, Owner: owner, First: made})
+		}
+
+		t := &all[i]
+		t.Files++
+		if made.Before(t.First) {
+			t.First = made
+		}
+		if made.After(t.Last) {
+			t.Last = made
+		}
+		return t
+	}
+
+	for _, b := range c.Backups {
+		t := add(b.Timeline, b.Series, b.Time)
+		t.Index = max(t.Index, b.Index)
+		if b.Condition != Empty {
+			t.hasData = true
+		}
+	}
+	for _, f := range c.Changes {
+		t := add(f.Timeline, f.series, f.Time)
+		t.Index = max(t.Index, f.Last)
+		t.Term = max(t.Term, f.Term)
+		t.hasData = true
+	}
+
+	slices.SortStableFunc(all, func(a, b Timeline) int { return a.Last.Compare(b.Last) })
+	return all
+}
+
+// ownerOf names whose data a series has: the kind of server, and the country or organisation.
+func ownerOf(series string) string {
+	parts := strings.SplitN(series, "-", 3)
+	return strings.Join(parts[:min(2, len(parts))], "-")
+}

@@ -1,0 +1,149 @@
+package backups
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/process"
+	"github.com/dcann/dcann/internal/plumbing/input"
+)
+
+// Choice has the flags and the argument with which a restore command finds its files.
+type Choice struct {
+	Timeline string
+	PlanOnly bool
+
+	// Locate sets one of these.
+	File        string // the backup that the operator has named
+	Destination string // the directory or bucket to choose from
+}
+
+const choiceHelp = `
+
+SOURCE is a directory or s3://BUCKET/PREFIX. Its default is the setting backup-dir. The command
+chooses the files there, and prints its plan; --plan stops after that. If two timelines ran side
+by side, as after a drill, it refuses until --timeline names one. SOURCE can also be a single
+backup, or - for standard input. Encrypted files need --identity.`
+
+// AddTo gives a command the flags, the argument and their help.
+func (ch *Choice) AddTo(c *cobra.Command) {
+	c.Long += choiceHelp
+	c.Args = cli.AtMost("SOURCE")
+	c.Flags().StringVar(&ch.Timeline, "timeline", "", "restore the timeline with this `ID`, which dcann backup list shows")
+	c.Flags().BoolVar(&ch.PlanOnly, "plan", false, "only print which files would be restored, by their names")
+}
+
+// Locate reads the command's arguments. An empty argument is not the default, so that an unset variable restores nothing.
+func (ch *Choice) Locate(settings process.BackupSettings, args []string) error {
+	ch.Timeline = strings.ToLower(input.Token(ch.Timeline))
+
+	switch {
+	case len(args) == 0 && settings.Dir == "":
+		return cli.Usagef("the setting backup-dir is not set: name the directory or the bucket with the backups, or one backup")
+	case len(args) == 0:
+		ch.Destination = settings.Dir
+	case args[0] == "":
+		return cli.Usagef("SOURCE is empty: expected a directory, a bucket or a backup")
+	case IsDestination(args[0]):
+		ch.Destination = args[0]
+	case ch.PlanOnly:
+		return cli.Usagef("--plan chooses among files, but %s is no directory or bucket: dcann backup show describes one backup", args[0])
+	default:
+		ch.File = args[0]
+	}
+	return nil
+}
+
+// Outline is a plan as the operator sees it.
+type Outline struct {
+	Timeline      string    `json:"timeline"`
+	Backup        string    `json:"backup"`
+	ChangeFiles   int       `json:"changeFiles,omitzero"`
+	RecoveryPoint time.Time `json:"recoveryPoint"` // by the names of the files
+}
+
+// Outline describes the restore of one of the plan's backups. It warns of files that the bucket has only as old versions.
+func (p Plan) Outline(s *cli.Session, b Backup, until time.Time) Outline {
+	o := Outline{Timeline: p.Timeline.ID, Backup: b.Path(), RecoveryPoint: b.Time}
+	files := []File{b.File}
+
+	for _, f := range p.Following(b) {
+		files = append(files, f.File)
+		o.ChangeFiles++
+		if !until.IsZero() && f.Time.After(until) {
+			o.RecoveryPoint = until.UTC()
+			break
+		}
+		if f.Time.After(o.RecoveryPoint) {
+			o.RecoveryPoint = f.Time
+		}
+	}
+
+	warnOfOldVersions(s, files)
+	return o
+}
+
+func warnOfOldVersions(s *cli.Session, files []File) {
+	replaced := slices.DeleteFunc(slices.Clone(files), func(f File) bool { return f.version == "" })
+	if len(replaced) > 0 {
+		s.Say("WARNING: the restore reads the first versions of files that were later deleted or overwritten: %d, such as %s",
+			len(replaced), replaced[0].Path())
+	}
+}
+
+// Lines returns the text of the outline.
+func (o Outline) Lines() []string {
+	lines := []string{"timeline: " + cmp.Or(o.Timeline, "none is named"), "backup: " + o.Backup}
+	if o.ChangeFiles > 0 {
+		lines = append(lines, fmt.Sprint("change files: ", o.ChangeFiles))
+	}
+	return append(lines, "recovery point: about "+o.RecoveryPoint.Format(time.RFC3339))
+}
+
+// Print prints an outline: as the result of --plan, and otherwise as messages.
+func (ch *Choice) Print(s *cli.Session, outline interface{ Lines() []string }) error {
+	if ch.PlanOnly {
+		return s.Show(outline, func(w io.Writer) {
+			for _, line := range outline.Lines() {
+				_ = cli.PrintLine(w, "%s", line)
+			}
+		})
+	}
+
+	for _, line := range outline.Lines() {
+		s.Say("%s", line)
+	}
+	return nil
+}
+
+// Plan lists the destination, and chooses among the files whose series begin with prefix. It is for servers whose backups do not
+// say which timelines they continue, so it warns of earlier ones. The caller closes the catalog, also after an error.
+func (ch *Choice) Plan(ctx context.Context, s *cli.Session, settings process.BackupSettings, prefix string) (Plan, Catalog, error) {
+	catalog, err := ReadCatalog(ctx, s, settings, ch.Destination)
+	if err != nil {
+		return Plan{}, catalog, err
+	}
+
+	plan, err := catalog.Of(prefix).Choose(Target{Timeline: ch.Timeline, Now: s.Now()})
+	if len(plan.Earlier) > 0 && err == nil {
+		plan.warn("this is the latest timeline. If it is a drill's, or began on an empty disk, name an earlier one with --timeline: %s",
+			join(plan.Earlier))
+	}
+	plan.SayWarnings(s)
+	return plan, catalog, err
+}
+
+// SayWarnings prints the plan's warnings.
+func (p Plan) SayWarnings(s *cli.Session) {
+	for _, warning := range p.Warnings {
+		s.Say("WARNING: %s", warning)
+	}
+}

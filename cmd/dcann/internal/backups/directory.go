@@ -1,0 +1,127 @@
+package backups
+
+import (
+	"context"
+	"errors"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/node/files"
+)
+
+// directory is a store on a disk or a network share. It is never created, because its disk may not be mounted.
+type directory struct {
+	dir     string
+	minFree uint64
+	disk    *disk
+	session *cli.Session
+}
+
+func newDirectory(s *cli.Session, dir string, minFree uint64) *directory {
+	return &directory{dir: dir, minFree: minFree, disk: &disk{name: dir}, session: s}
+}
+
+func (d *directory) path(name string) string { return filepath.Join(d.dir, name) }
+func (d *directory) close()                  {}
+
+func (d *directory) list(ctx context.Context, prefix, after string) ([]File, error) {
+	var found []File
+	err := d.disk.do(ctx, func() error {
+		entries, err := os.ReadDir(d.dir)
+		if err != nil {
+			return cli.Usagef("cannot list the backups: %w: expected a directory that exists, and that this user can read", err)
+		}
+
+		for _, entry := range entries {
+			if entry.IsDir() || entry.Name() <= after || !strings.HasPrefix(entry.Name(), prefix) {
+				continue
+			}
+
+			f := File{Name: entry.Name(), store: d, special: !entry.Type().IsRegular()}
+			info, err := os.Stat(f.Path())
+			switch {
+			case err == nil:
+				f.Size = info.Size()
+				f.Modified = info.ModTime().UTC()
+			case f.special: // a broken link fails when it is opened
+			case errors.Is(err, fs.ErrNotExist):
+				continue
+			default:
+				return err
+			}
+			found = append(found, f)
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	return found, nil
+}
+
+func (d *directory) listOriginals(ctx context.Context, prefix string) ([]File, error) {
+	return d.list(ctx, prefix, "")
+}
+
+func (d *directory) open(_ context.Context, f File) (io.ReadCloser, error) { return os.Open(f.Path()) }
+
+func (d *directory) remove(ctx context.Context, name string) error {
+	err := d.disk.do(ctx, func() error { return os.Remove(d.path(name)) })
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	return err
+}
+
+func (d *directory) hasRoom(ctx context.Context, size int64) bool {
+	var free uint64
+	err := d.disk.do(ctx, func() (err error) {
+		free, err = files.Free(d.dir)
+		return err
+	})
+	return err != nil || free >= d.minFree+uint64(size)
+}
+
+// create also clears the directory of killed backups.
+func (d *directory) create(ctx context.Context, kind string, _ func() (string, error)) (draft, error) {
+	var file *partialFile
+	var removed []string
+	err := d.disk.do(ctx, func() (err error) {
+		file, err = createPartial(d.dir, kind)
+		if err != nil {
+			return cli.Usagef("cannot write the backup: %w: expected a directory that exists, and that this user can write to", err)
+		}
+
+		removed = file.removeAbandoned()
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+
+	for _, path := range removed {
+		d.session.Say("removed %s: it was left over from a killed backup", path)
+	}
+	guarded := &spaceGuard{next: file, dir: d.dir, minFree: d.minFree}
+	return &directoryDraft{Writer: d.disk.writer(ctx, guarded), ctx: ctx, directory: d, file: file}, nil
+}
+
+type directoryDraft struct {
+	io.Writer
+	ctx       context.Context
+	directory *directory
+	file      *partialFile
+}
+
+func (d *directoryDraft) commit(name string) error {
+	path := d.directory.path(name)
+	return d.directory.disk.doWithin(d.ctx, syncLimit(d.file.size), func() error { return d.file.commit(path) })
+}
+
+func (d *directoryDraft) discard() {
+	_ = d.directory.disk.do(d.ctx, d.file.discard) // a later backup removes what is left
+}

@@ -1,0 +1,157 @@
+package backups
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/plumbing/lastbackup"
+)
+
+// This file chooses the files of a restore by their names. It does no I/O.
+
+// Target says what the operator wants back.
+type Target struct {
+	Timeline string    // empty: the latest, if that is beyond doubt
+	Until    time.Time // zero: as much as there is
+	Now      time.Time
+}
+
+// Plan is the files of one timeline that lead to a Target.
+type Plan struct {
+	Timeline Timeline
+	Backups  []Backup     // the best first; never empty
+	Changes  []ChangeFile // all of the timeline
+
+	// Earlier are the timelines that were passed over because they ended before this one began. Their names do not show whether
+	// this one continues them. It is empty if the operator has named the timeline.
+	Earlier  []Timeline
+	Warnings []string
+}
+
+// Choose plans a restore. It refuses to guess between timelines that ran side by side.
+func (c Catalog) Choose(target Target) (p Plan, err error) {
+	all := c.Timelines()
+	switch {
+	case len(all) == 0:
+		return p, fmt.Errorf("%s has no backup of this server: dcann backup list shows what it has", c)
+	case target.Timeline != "":
+		err = p.takeTimeline(all, target.Timeline)
+	default:
+		err = p.chooseTimeline(all, target.Until)
+	}
+	if err != nil {
+		return p, err
+	}
+
+	p.Changes = slices.DeleteFunc(slices.Clone(c.Changes), func(f ChangeFile) bool { return f.Timeline != p.Timeline.ID })
+	err = p.chooseBackups(c.Backups, target)
+	return p, err
+}
+
+func (p *Plan) takeTimeline(all []Timeline, id string) error {
+	i := slices.IndexFunc(all, func(t Timeline) bool { return t.ID == id })
+	if i < 0 {
+		return cli.Usagef("--timeline is %.30q, which no file has. The timelines are %s", id, join(all))
+	}
+	p.Timeline = all[i]
+	return nil
+}
+
+func (p *Plan) chooseTimeline(all []Timeline, until time.Time) error {
+	for _, t := range all {
+		if t.Owner != all[0].Owner {
+			return Ambiguous(fmt.Sprintf("there are backups of both %s and %s", all[0].Owner, t.Owner), all)
+		}
+	}
+
+	anyHasData := slices.ContainsFunc(all, func(t Timeline) bool { return t.hasData })
+	var candidates []Timeline
+	beganLater := false
+	for _, t := range all {
+		switch {
+		case anyHasData && !t.hasData:
+			p.warn("the timeline %s is passed over, because its backups are empty", t)
+		case !until.IsZero() && t.First.After(until):
+			beganLater = true
+		default:
+			candidates = append(candidates, t)
+		}
+	}
+	if len(candidates) == 0 {
+		return fmt.Errorf("no backup is as old as --until. The timelines are %s", join(all))
+	}
+
+	p.Timeline = candidates[len(candidates)-1]
+	if beganLater && p.Timeline.Last.Before(until) {
+		return Ambiguous("--until lies after the last file of one timeline, and before the first file of the next", all)
+	}
+
+	for _, t := range candidates[:len(candidates)-1] {
+		switch {
+		case t.ID == "":
+			p.warn("the backups of an earlier release are passed over, because they name no timeline. The last is of %s",
+				t.Last.Format(time.RFC3339))
+		case t.Last.Before(p.Timeline.First) && p.Timeline.ID != "":
+			p.Earlier = append(p.Earlier, t)
+		default:
+			return Ambiguous(SideBySide, all)
+		}
+	}
+	return nil
+}
+
+// SideBySide is a reason for Ambiguous.
+const SideBySide = "two timelines ran side by side, as when a drill writes to production's backups"
+
+// Ambiguous returns the refusal to choose between timelines.
+func Ambiguous(reason string, timelines []Timeline) error {
+	return fmt.Errorf("%s. Name the one to restore with --timeline ID. The timelines are %s", reason, join(timelines))
+}
+
+func join(timelines []Timeline) string {
+	var texts []string
+	for _, t := range timelines {
+		texts = append(texts, t.String())
+	}
+	return strings.Join(texts, "; ")
+}
+
+// chooseBackups orders a registry's backups by their Raft indexes, so no clock decides. It orders others by their times.
+func (p *Plan) chooseBackups(all []Backup, target Target) error {
+	for _, b := range slices.Backward(all) {
+		own := b.Timeline == p.Timeline.ID && ownerOf(b.Series) == p.Timeline.Owner
+		tooLate := !target.Until.IsZero() && b.Time.After(target.Until)
+		switch {
+		case !own || tooLate:
+		case b.Index == 0 && lastbackup.InFuture(b.Time, target.Now):
+			p.warn("%s is passed over, because it is dated in the future: check this machine's clock", b.Path())
+		default:
+			p.Backups = append(p.Backups, b)
+		}
+	}
+	p.SortBackups()
+
+	if len(p.Backups) > 0 {
+		return nil
+	}
+	if target.Until.IsZero() {
+		return fmt.Errorf("the timeline %s has no full backup from before now: check the clock, and look for other copies", p.Timeline)
+	}
+	return fmt.Errorf("the timeline %s has no full backup from before --until: dcann backup list shows their times", p.Timeline)
+}
+
+// SortBackups puts the best backup first, also after the caller has found out the index of a stale one.
+func (p *Plan) SortBackups() {
+	slices.SortStableFunc(p.Backups, func(a, b Backup) int { return cmp.Compare(b.Index, a.Index) })
+}
+
+// Following returns the change files that add entries to a backup, up to the first gap.
+func (p Plan) Following(b Backup) []ChangeFile { return follow(b.Index, p.Changes) }
+
+func (p *Plan) warn(format string, args ...any) {
+	p.Warnings = append(p.Warnings, fmt.Sprintf(format, args...))
+}

@@ -1,0 +1,66 @@
+package backups
+
+import (
+	"context"
+	"io"
+	"iter"
+	"sync"
+)
+
+const (
+	prefetchFiles = 32
+	prefetchBytes = 64 << 20 // of all files ahead; a larger file is read when its turn comes
+)
+
+// Prefetch yields the files in their order, while it fetches the next ones into memory. A day has thousands of small files, and
+// each would otherwise cost a round trip to the bucket. A failed fetch is repeated when the file is read.
+func Prefetch(ctx context.Context, files []File) iter.Seq2[int, File] {
+	return func(yield func(int, File) bool) {
+		ctx, cancel := context.WithCancel(ctx)
+		var fetches sync.WaitGroup
+		defer fetches.Wait()
+		defer cancel()
+
+		var ahead []chan []byte
+		var aheadBytes int64
+		for i, f := range files {
+			for _, next := range files[i+len(ahead):] {
+				if len(ahead) == prefetchFiles || aheadBytes+next.Size > prefetchBytes {
+					break
+				}
+				content := make(chan []byte, 1)
+				ahead = append(ahead, content)
+				aheadBytes += next.Size
+				fetches.Go(func() { content <- fetch(ctx, next) })
+			}
+
+			if len(ahead) > 0 {
+				f.content = <-ahead[0]
+				ahead = ahead[1:]
+				aheadBytes -= f.Size
+			}
+			if !yield(i, f) {
+				return
+			}
+		}
+	}
+}
+
+// fetch returns the bytes of a file in a bucket, or nil.
+func fetch(ctx context.Context, f File) []byte {
+	if _, remote := f.store.(*bucket); !remote {
+		return nil
+	}
+
+	body, err := f.open(ctx)
+	if err != nil {
+		return nil
+	}
+	defer body.Close()
+
+	content := make([]byte, f.Size)
+	if _, err := io.ReadFull(body, content); err != nil {
+		return nil
+	}
+	return content
+}

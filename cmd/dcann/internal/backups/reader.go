@@ -1,0 +1,129 @@
+package backups
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+
+	"filippo.io/age"
+	"filippo.io/age/armor"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+)
+
+// Reader reads a backup, and decrypts it if it is encrypted.
+type Reader struct {
+	Size int64 // of the file, in bytes; 0 if unknown
+
+	saved     io.Closer
+	pipe      *io.PipeReader // the bytes as they are saved
+	plain     io.Reader
+	encrypted bool
+	failure   error // of a read
+}
+
+// ErrDamaged says that an encrypted file fails its authentication.
+var ErrDamaged = errors.New("the encrypted backup is damaged or cut off")
+
+// unreadableError is the failure to get at the content of a file, which may well be whole.
+type unreadableError struct{ error }
+
+func (e unreadableError) Unwrap() error { return e.error }
+
+// IsUnreadable reports whether a key, a permission, a disk or the network kept a file from being read. That is no reason to give
+// up its data.
+func IsUnreadable(err error) bool { return errors.As(err, new(unreadableError)) }
+
+// readSaved reads the bytes as they are saved. It keeps a failure, which age would call damage.
+func (r *Reader) readSaved(p []byte) (int, error) {
+	n, err := r.pipe.Read(p)
+	if err != nil && err != io.EOF {
+		r.failure = unreadableError{fmt.Errorf("cannot read the backup: %w", err)}
+	}
+	return n, err
+}
+
+type readerFunc func([]byte) (int, error)
+
+func (f readerFunc) Read(p []byte) (int, error) { return f(p) }
+
+// begin finds out whether the backup is encrypted, and sets r.plain.
+func (r *Reader) begin(identities []age.Identity) error {
+	buffered := bufio.NewReader(readerFunc(r.readSaved))
+	start, _ := buffered.Peek(2 * len(armor.Header)) // a shorter file is left to its parser
+	if r.failure != nil {
+		return r.failure
+	}
+
+	r.encrypted = isEncrypted(start)
+	if !r.encrypted {
+		r.plain = buffered
+		return nil
+	}
+	if len(identities) == 0 {
+		return unreadableError{cli.Usagef("the backup is encrypted: give the file with its age key as --identity")}
+	}
+
+	var ciphertext io.Reader = buffered
+	if isArmored(start) {
+		ciphertext = armor.NewReader(buffered)
+	}
+
+	plain, err := age.Decrypt(ciphertext, identities...)
+	if _, wrong := errors.AsType[*age.NoIdentityMatchError](err); wrong {
+		return unreadableError{errors.New("the key of --identity does not open this backup: " +
+			"give the key of a recipient that it was encrypted to")}
+	}
+	if err != nil {
+		return r.describe(err)
+	}
+
+	r.plain = plain
+	return nil
+}
+
+func (r *Reader) Read(p []byte) (int, error) {
+	n, err := r.plain.Read(p)
+	if err != nil && err != io.EOF {
+		r.failure = r.describe(err)
+		return n, r.failure
+	}
+	return n, err
+}
+
+// describe tells damage from a failure to read.
+func (r *Reader) describe(err error) error {
+	return cmp.Or(r.failure, fmt.Errorf("%w: use another copy (%v)", ErrDamaged, err))
+}
+
+// Cause returns the failed read behind a parser's error, or else that error. A parser that gets no bytes would say that the
+// file is no backup at all.
+func (r *Reader) Cause(err error) error {
+	if err != nil && r.failure != nil {
+		return r.failure
+	}
+	return err
+}
+
+// Close closes the file.
+func (r *Reader) Close() {
+	_ = r.pipe.Close()
+	_ = r.saved.Close()
+}
+
+// interruptible returns a reader of r that ends when ctx is done, even while a read of r blocks. The
+// goroutine that reads r then remains until that read returns.
+func interruptible(ctx context.Context, r io.Reader) *io.PipeReader {
+	out, in := io.Pipe()
+	stop := context.AfterFunc(ctx, func() { in.CloseWithError(ctx.Err()) })
+
+	go func() {
+		defer stop()
+		_, err := io.Copy(in, r)
+		in.CloseWithError(err)
+	}()
+	return out
+}

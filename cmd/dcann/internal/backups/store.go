@@ -1,0 +1,77 @@
+package backups
+
+import (
+	"bytes"
+	"context"
+	"io"
+	"time"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/process"
+)
+
+// store is a directory or a bucket with backups. A file appears whole or not at all. All methods are safe for concurrent use, and
+// fail rather than hang.
+type store interface {
+	// path returns the path or URL of a file, or that of the store for an empty name.
+	path(name string) string
+
+	// list returns the files whose names begin with prefix and sort behind after, in the order of their names.
+	list(ctx context.Context, prefix, after string) ([]File, error)
+
+	// listOriginals is list for a restore. It returns each file as it was first written, if the store keeps old versions.
+	listOriginals(ctx context.Context, prefix string) ([]File, error)
+
+	open(ctx context.Context, f File) (io.ReadCloser, error)
+
+	// create begins a file. A bucket must name a large file before its end, and then calls earlyName once, within a write.
+	// A directory begins the temporary name with kind.
+	create(ctx context.Context, kind string, earlyName func() (string, error)) (draft, error)
+
+	// remove does not fail for a file that is gone.
+	remove(ctx context.Context, name string) error
+
+	// hasRoom reports whether so many more bytes fit. It is true if the store does not know.
+	hasRoom(ctx context.Context, size int64) bool
+
+	close()
+}
+
+// draft is a file that is being written. Its writer calls discard, also after a commit.
+type draft interface {
+	io.Writer
+
+	// commit makes the file durable, under its early name if it has one. After fs.ErrExist, another name can be tried.
+	commit(name string) error
+	discard()
+}
+
+// File is a file in a directory or a bucket.
+type File struct {
+	Name     string
+	Size     int64 // in bytes
+	Modified time.Time
+
+	store   store
+	special bool   // it is a link or a pipe
+	version string // of an object that was later deleted or overwritten
+	content []byte // if it is prefetched
+}
+
+// Path returns the file's path or URL.
+func (f File) Path() string { return f.store.path(f.Name) }
+
+func (f File) open(ctx context.Context) (io.ReadCloser, error) {
+	if f.content != nil {
+		return io.NopCloser(bytes.NewReader(f.content)), nil
+	}
+	return f.store.open(ctx, f)
+}
+
+// openStore does no I/O at the location. In a directory, a write fails rather than leave less than minFree bytes.
+func openStore(s *cli.Session, settings process.BackupSettings, location string, minFree uint64) (store, error) {
+	if process.IsURL(location) {
+		return openBucket(s, settings, location)
+	}
+	return newDirectory(s, location, minFree), nil
+}

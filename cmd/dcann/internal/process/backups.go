@@ -1,0 +1,131 @@
+package process
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"strings"
+
+	"filippo.io/age"
+	"github.com/spf13/pflag"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/internal/plumbing/s3"
+)
+
+// BackupSettings say where the backups of a server go. Only its backup and restore commands use them, and the server does not.
+type BackupSettings struct {
+	Dir        string // a directory, or s3://BUCKET/PREFIX
+	Recipients []string
+	server     s3.Options
+}
+
+// Add adds the settings to a server's flags.
+func (b *BackupSettings) Add(f *pflag.FlagSet) {
+	f.StringVar(&b.Dir, "backup-dir", "", "where the backup and restore commands keep backups: a directory, or s3://BUCKET/PREFIX")
+	f.StringSliceVar(&b.Recipients, "backup-recipients", nil, "age public `keys` (age1…) to encrypt backups to; a bucket needs one")
+	f.StringVar(&b.server.Endpoint, "backup-endpoint", "", "`URL` of the backups' S3 server (default AWS_ENDPOINT_URL, or Amazon S3)")
+	f.StringVar(&b.server.Region, "backup-region", "", "region of the backups' bucket (default AWS_REGION, or what the server says)")
+	f.StringVar(&b.server.CredentialsFile, "backup-credentials", "",
+		"`file` like ~/.aws/credentials with the keys of the backups' bucket (default: the AWS_ variables)")
+	f.BoolVar(&b.server.InstanceCredentials, "backup-instance-role", false,
+		"without other keys for the backups' bucket, use the cloud role of this machine or pod")
+
+	Mark(f, IsPath, "backup-credentials")
+	Mark(f, isPathOrURL, "backup-dir")
+}
+
+// ReadBackupSettings reads these settings alone, from the environment and the file of any server. path may be empty.
+func ReadBackupSettings(a *cli.Session, path string) (b BackupSettings, err error) {
+	flags := pflag.NewFlagSet("", pflag.ContinueOnError)
+	b.Add(flags)
+	if err := setFromEnv(a, flags); err != nil || path == "" {
+		return b, err
+	}
+
+	file, err := os.Open(path)
+	if err != nil {
+		return b, cli.Usagef("--config: %w", err)
+	}
+	defer file.Close()
+
+	values, err := readConfig(file, path)
+	if err != nil {
+		return b, err
+	}
+	maps.DeleteFunc(values, func(name string, _ setting) bool { return !strings.HasPrefix(name, "backup") })
+
+	err = setAll(flags, values, path)
+	return b, err
+}
+
+// IsURL tells the address of a bucket, also a mistyped one, from a path.
+func IsURL(location string) bool {
+	return strings.Contains(location, "://") || strings.HasPrefix(strings.ToLower(location), "s3:")
+}
+
+// Connect returns a client of the bucket's server. It sends no request to that server.
+func (b BackupSettings) Connect() (*s3.Client, error) {
+	b.server.Setting = "backup"
+	b.server.Owner = "the bucket"
+	return s3.Connect(b.server)
+}
+
+// Check returns what is wrong with the settings and their file of credentials. It asks nobody.
+func (b BackupSettings) Check() error {
+	if _, err := b.ParseRecipients(); err != nil || !IsURL(b.Dir) {
+		return err
+	}
+
+	if _, _, err := s3.ParseLocation(b.Dir); err != nil {
+		return fmt.Errorf("backup-dir: %w", err)
+	}
+	if _, err := s3.ParseEndpoint(b.server.Endpoint); err != nil && b.server.Endpoint != "" {
+		return fmt.Errorf("backup-endpoint: %w", err)
+	}
+	if b.server.CredentialsFile == "" { // the backup job may have variables that this process lacks
+		return nil
+	}
+	_, err := b.Connect()
+	return err
+}
+
+// ParseRecipients returns the keys of backup-recipients.
+func (b BackupSettings) ParseRecipients() (all []age.Recipient, _ error) {
+	for _, value := range b.Recipients {
+		recipients, err := ParseRecipients(value)
+		if err != nil {
+			return nil, fmt.Errorf("backup-recipients: %w", err)
+		}
+		all = append(all, recipients...)
+	}
+	return all, nil
+}
+
+// ParseRecipients reads public keys of age, one in a line. A text without a key is an error, so that a mistake never gives a
+// plain backup.
+func ParseRecipients(text string) ([]age.Recipient, error) {
+	if IsAgeSecret(text) {
+		return nil, errors.New("this is a secret key, which must stay off the server: give its public key, which age-keygen -y prints")
+	}
+
+	recipients, err := age.ParseRecipients(TrimLines(text))
+	if err != nil {
+		return nil, fmt.Errorf("%w: expected a public key of age-keygen, which begins with age1", err)
+	}
+	return recipients, nil
+}
+
+// IsAgeSecret reports whether a text has a secret key of age, which no message may repeat.
+func IsAgeSecret(text string) bool { return strings.Contains(strings.ToUpper(text), "AGE-SECRET-KEY-") }
+
+// TrimLines removes the blanks that pasting leaves around each line.
+func TrimLines(text string) *strings.Reader {
+	var trimmed strings.Builder
+	for line := range strings.Lines(text) {
+		trimmed.WriteString(input.Trim(line) + "\n")
+	}
+	return strings.NewReader(trimmed.String())
+}

@@ -1,0 +1,57 @@
+package replay
+
+import (
+	"encoding/hex"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/backups"
+	"github.com/dcann/dcann/internal/plumbing/lastbackup"
+	"github.com/dcann/dcann/registry/state"
+)
+
+// This file relates the timelines of files to a state, whose incarnations are its own timeline and the ancestors of that.
+
+// TimelineOf returns the ID under which the files of an incarnation are named. See archive.ChangesHeader.Incarnation.
+func TimelineOf(incarnation string) string {
+	name, _ := hex.DecodeString(incarnation) // other text gives an ID that no registry has
+	return lastbackup.NewHistory(string(name), time.Time{}).ID
+}
+
+// PresentTimeline returns the ID of a state's own timeline.
+func PresentTimeline(incarnations state.Incarnations) string {
+	name := incarnations.Present().Name
+	return TimelineOf(hex.EncodeToString(name[:]))
+}
+
+// Lineage returns the IDs of a state's timelines. Its own is the last.
+func Lineage(incarnations state.Incarnations) (ids []string) {
+	for _, i := range incarnations {
+		ids = append(ids, TimelineOf(hex.EncodeToString(i.Name[:])))
+	}
+	return ids
+}
+
+// Doubt says why one of these timelines, and not the state's, may be production's. It returns "" if the state has succeeded
+// them all.
+func Doubt(incarnations state.Incarnations, timelines []backups.Timeline) string {
+	if len(incarnations) == 0 { // cluster version 1
+		return ""
+	}
+	lineage := Lineage(incarnations)
+	own := PresentTimeline(incarnations)
+
+	for _, t := range timelines {
+		i := slices.Index(lineage, t.ID)
+		switch {
+		case t.ID == "" || t.ID == own:
+		case i < 0:
+			return fmt.Sprintf("the timeline %s does not continue the timeline %s, as after a drill, a later restore or a second bootstrap",
+				own, t.ID)
+		case t.Last.After(time.UnixMilli(int64(incarnations[i+1].Number))):
+			return fmt.Sprintf("%s: %s went on after %s had branched off", backups.SideBySide, t.ID, lineage[i+1])
+		}
+	}
+	return ""
+}
