@@ -15,7 +15,7 @@ import (
 
 func newClusterRecoverCommand(a *cli.Session) *cobra.Command {
 	var file string
-	var force bool
+	var force, ignoreBackups bool
 	c := &cobra.Command{
 		Use:   "recover --config FILE",
 		Short: "recover from permanent loss of quorum",
@@ -37,7 +37,10 @@ settings witnesses, zone and zone-root. The node keeps every entry of its Raft l
 Do it on one node only: two that are recovered are two registries. So the command first asks
 the other nodes that this one knows, for a few seconds. It changes nothing when a majority of
 the voters, this node included, is there, or when one says that somebody leads. Then start
-this node instead. --force does not ask.`,
+this node instead. --force does not ask.
+
+The command also compares the node with the files in its backup-dir. It changes nothing if those
+have later writes, or cannot be listed: dcann restore may then lose less.`,
 		Example: `  dcann cluster recover --config D/n2/node.yaml
   dcann serve --config D/n2/node.yaml
   dcann cluster join --config D/n2/node.yaml n1=127.0.0.1:7501`,
@@ -46,14 +49,20 @@ this node instead. --force does not ask.`,
 
 	c.Flags().StringVar(&file, "config", "", "file that the node is started with (dcann serve --config)")
 	c.Flags().BoolVar(&force, "force", false, "without asking the others whether they are lost")
+	c.Flags().BoolVar(&ignoreBackups, "ignore-backups", false, "even if the backups have later writes, or cannot be listed")
 
 	c.RunE = func(c *cobra.Command, _ []string) error {
-		config, err := serve.ConfigOf(a, file)
+		config, settings, err := serve.SettingsOf(a, file)
 		if err != nil {
 			return err
 		}
 
-		done, err := node.RecoverWith(c.Context(), config, node.RecoverOptions{Force: force})
+		options := node.RecoverOptions{Force: force}
+		if !ignoreBackups {
+			options.Check = func(survivor node.Survivor) error { return compareWithBackups(c.Context(), a, settings, survivor) }
+		}
+
+		done, err := node.RecoverWith(c.Context(), config, options)
 		if errors.Is(err, registry.Conflict) {
 			return fmt.Errorf("%w; add --force to continue anyway", err)
 		}

@@ -150,11 +150,17 @@ type restored struct {
 }
 
 // restore puts a backup, and the changes that follow it, into the data directory of config.
-func (o *restoreOptions) restore(ctx context.Context, a *cli.Session, config node.Config) (restored, error) {
+func (o *restoreOptions) restore(ctx context.Context, a *cli.Session, config node.Config) (done restored, err error) {
 	if o.choice.File != "" {
-		return o.restoreNamed(ctx, a, config)
+		done, err = o.restoreNamed(ctx, a, config)
+	} else {
+		done, err = o.restoreChosen(ctx, a, config)
 	}
-	return o.restoreChosen(ctx, a, config)
+
+	if errors.Is(err, context.Canceled) {
+		return done, registry.Errorf(registry.Unavailable, "interrupted: nothing was restored, and %s is still empty", config.Data)
+	}
+	return done, err
 }
 
 // install unpacks a backup, and replays the files that changesFor returns for its state.
@@ -173,9 +179,6 @@ func (o *restoreOptions) install(ctx context.Context, a *cli.Session, config nod
 	p := a.Progress("restore")
 	done.state, err = node.RestoreWith(ctx, config, in, node.RestoreOptions{Progress: p.At, Prepare: prepare})
 	p.End()
-	if errors.Is(err, context.Canceled) {
-		return done, registry.Errorf(registry.Unavailable, "interrupted: nothing was restored, and %s is still empty", config.Data)
-	}
 	return done, cli.ConfigError(in.Cause(err))
 }
 

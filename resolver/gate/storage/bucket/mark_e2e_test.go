@@ -6,7 +6,6 @@ import (
 	"strconv"
 	"testing"
 
-	"github.com/minio/minio-go/v7/pkg/credentials"
 	"github.com/minio/minio-go/v7/pkg/lifecycle"
 
 	"github.com/dcann/dcann/internal/testkit/storagetest"
@@ -14,17 +13,7 @@ import (
 
 // openWithPolicy opens the bucket with temporary credentials of the test's MinIO server, limited by a policy's statements.
 func openWithPolicy(t *testing.T, endpoint, statements string) *Store {
-	role, err := credentials.NewSTSAssumeRole(endpoint, credentials.STSAssumeRoleOptions{
-		AccessKey: "gate", SecretKey: storagetest.Password,
-		Policy: `{"Version":"2012-10-17","Statement":[` + statements + `]}`,
-	})
-	must(t, err)
-	keys, err := role.GetWithContext(nil)
-	must(t, err)
-
-	t.Setenv("AWS_ACCESS_KEY_ID", keys.AccessKeyID)
-	t.Setenv("AWS_SECRET_ACCESS_KEY", keys.SecretAccessKey)
-	t.Setenv("AWS_SESSION_TOKEN", keys.SessionToken)
+	storagetest.LimitCredentials(t, endpoint, statements)
 	s, err := Open(t.Context(), "s3://vault/files", Options{Endpoint: endpoint, Region: "us-east-1"})
 	must(t, err)
 	t.Cleanup(func() { s.Close() })

@@ -1,0 +1,216 @@
+//go:build e2e
+
+package backups
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"testing/iotest"
+	"time"
+
+	"filippo.io/age"
+	"github.com/minio/minio-go/v7"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/process"
+	"github.com/dcann/dcann/internal/plumbing/lastbackup"
+	"github.com/dcann/dcann/internal/plumbing/s3"
+	"github.com/dcann/dcann/internal/testkit/storagetest"
+)
+
+// bucketFixture is a real S3 server behind a proxy, which counts requests and can cut downloads.
+type bucketFixture struct {
+	t        *testing.T
+	location string
+	identity *age.X25519Identity
+	session  *cli.Session
+	admin    *s3.Client
+
+	requests atomic.Int64
+	cutAfter atomic.Int64 // bytes of each response, unless 0
+}
+
+func newBucketFixture(t *testing.T, endpoint string) *bucketFixture {
+	f := &bucketFixture{t: t, location: "s3://vault/some/prefix", identity: newIdentity(t)}
+	f.session = &cli.Session{Stdout: io.Discard, Stderr: io.Discard, Now: time.Now}
+
+	target, err := url.Parse(endpoint)
+	check(t, err)
+	proxy := httputil.NewSingleHostReverseProxy(target)
+	proxy.ModifyResponse = func(res *http.Response) error {
+		f.requests.Add(1)
+		if limit := f.cutAfter.Load(); 0 < limit && limit < res.ContentLength {
+			res.Body = struct {
+				io.Reader
+				io.Closer
+			}{io.MultiReader(io.LimitReader(res.Body, limit), iotest.ErrReader(context.Canceled)), res.Body}
+		}
+		return nil
+	}
+	server := httptest.NewServer(proxy)
+	t.Cleanup(server.Close)
+	t.Setenv("AWS_ENDPOINT_URL_S3", server.URL)
+
+	f.admin, err = s3.Connect(s3.Options{Endpoint: endpoint})
+	check(t, err)
+	return f
+}
+
+func (f *bucketFixture) save(from Source, flags ...string) error {
+	from.Expected = func() Result { return Result{Series: "a", History: ownHistory} }
+	return saveWith(f.t.Context(), f.session, from, append(flags, "--dir", f.location, "--recipient", f.identity.Recipient().String())...)
+}
+
+func (f *bucketFixture) backups() []Backup {
+	catalog, err := ReadCatalog(f.t.Context(), f.session, process.BackupSettings{}, f.location)
+	check(f.t, err)
+	f.t.Cleanup(catalog.Close)
+	return catalog.Backups
+}
+
+func (f *bucketFixture) read(b Backup) ([]byte, error) {
+	in := Input{keys: []age.Identity{f.identity}}
+	r, err := in.Open(f.t.Context(), f.session, b.Path())
+	if err != nil {
+		return nil, err
+	}
+	defer r.Close()
+	return io.ReadAll(r)
+}
+
+func (f *bucketFixture) expectContent(b Backup, want []byte) {
+	f.t.Helper()
+	if got, err := f.read(b); err != nil || !bytes.Equal(got, want) {
+		f.t.Errorf("%s: got %d bytes, %v: expected the %d that were backed up", b.Name, len(got), err, len(want))
+	}
+}
+
+// The backup has more parts than the window, so buffers are used again.
+func TestLargeBackupInBucket(t *testing.T) {
+	content := make([]byte, uploadWindow+3*firstPartSize)
+	_, _ = rand.NewChaCha8([32]byte{}).Read(content)
+
+	for name, start := range map[string]func(testing.TB) string{"MinIO": storagetest.MinIO, "SeaweedFS": storagetest.S3} {
+		t.Run(name, func(t *testing.T) {
+			f := newBucketFixture(t, start(t))
+
+			// A backup that fails its check leaves neither an object nor parts.
+			failure := errors.New("the checksum is wrong")
+			if err := f.save(sourceOf(content[:2*firstPartSize], Good, failure)); !errors.Is(err, failure) {
+				t.Fatalf("got %v: expected the source's failure", err)
+			}
+			left, err := f.admin.ListMultipartUploads(t.Context(), "vault", "", "", "", "", 10)
+			if err != nil || len(left.Uploads) > 0 || len(f.backups()) > 0 {
+				t.Errorf("uploads %v, %v, backups %v: expected none", left.Uploads, err, f.backups())
+			}
+
+			// A mark that is known only at the end is kept, and a download survives broken connections.
+			check(t, f.save(sourceOf(content, Damaged, nil)))
+			stored := f.backups()
+			if len(stored) != 1 || stored[0].Condition != Damaged {
+				t.Fatalf("got %v: expected one damaged backup", stored)
+			}
+			f.cutAfter.Store(20 << 20)
+			f.expectContent(stored[0], content)
+
+			// The server hears of a backup only once the bucket has it. The mark expires with its backup.
+			atReport := 0
+			from := sourceOf([]byte("rows"), Good, nil)
+			from.Report = func() error {
+				atReport = len(f.backups())
+				return nil
+			}
+			check(t, f.save(from, "--keep", "1"))
+			files, err := stored[0].store.list(t.Context(), "", "")
+			if err != nil || len(files) != 1 || atReport != 2 {
+				t.Errorf("%d backups at the report, then %v, %v: expected 2, and then one object", atReport, files, err)
+			}
+		})
+	}
+}
+
+func TestLockedBucketOutlivesItsCredentials(t *testing.T) {
+	endpoint := storagetest.MinIO(t)
+	f := newBucketFixture(t, endpoint)
+	f.location = "s3://locked"
+	check(t, f.admin.MakeBucket(t.Context(), "locked", minio.MakeBucketOptions{ObjectLocking: true}))
+	check(t, f.admin.SetObjectLockConfig(t.Context(), "locked", new(minio.Compliance), new(uint(1)), new(minio.Days)))
+
+	allow := func(actions string) {
+		list := `"s3:` + strings.Join(strings.Fields(actions), `","s3:`) + `"`
+		storagetest.LimitCredentials(t, endpoint, `{"Effect":"Allow","Action":[`+list+`],"Resource":["arn:aws:s3:::*"]}`)
+	}
+	allow("ListBucket ListBucketVersions GetObject GetObjectVersion PutObject DeleteObject AbortMultipartUpload")
+
+	// One backup is hidden by a delete marker, and the other is overwritten.
+	contents := [][]byte{make([]byte, firstPartSize), []byte("second")}
+	for _, content := range contents {
+		check(t, f.save(sourceOf(content, Good, nil), "--keep", "1"))
+	}
+	check(t, f.admin.Put(t.Context(), "locked", f.backups()[1].Name, partOf([]byte("garbage"))))
+
+	stored := f.backups()
+	for i, content := range contents {
+		f.expectContent(stored[i], content)
+		if stored[i].version == "" {
+			t.Errorf("%s is current: expected an old version", stored[i].Name)
+		}
+	}
+
+	// These credentials can neither delete nor read.
+	allow("ListBucket PutObject")
+	check(t, f.save(sourceOf([]byte("third"), Good, nil)))
+	if err := f.save(sourceOf([]byte("fourth"), Good, nil), "--keep", "1"); !strings.Contains(fmt.Sprint(err), "--keep 0") {
+		t.Errorf("got %v: expected the advice --keep 0", err)
+	}
+	if _, err := f.read(stored[1]); !IsUnreadable(err) || !strings.Contains(err.Error(), "permission s3:GetObject") {
+		t.Errorf("got %v: expected the missing permission", err)
+	}
+}
+
+func TestChangeFileIsStoredDuringUpload(t *testing.T) {
+	f := newBucketFixture(t, storagetest.MinIO(t))
+	source := func(size int, meanwhile func()) Source {
+		from := sourceOf(nil, Good, nil)
+		from.Copy = func(w io.Writer) (Result, error) {
+			_, err := w.Write(make([]byte, size))
+			meanwhile()
+			return Result{Series: "a", History: ownHistory, Index: 1}, err
+		}
+		return from
+	}
+
+	node := ChangeSource{Series: "a", Timeline: ownHistory.ID, Manifest: func() (lastbackup.Sizes, error) { return nil, nil }}
+	node.Copy = func(w io.Writer, previous Range, r *Range) error {
+		*r = Range{After: previous.Last, Last: previous.Last + 1}
+		_, err := io.WriteString(w, "entry")
+		return err
+	}
+	output := Output{dir: f.location, recipients: []string{f.identity.Recipient().String()}}
+	saveChanges := func(wantRange string) {
+		saved, err := output.SaveChanges(t.Context(), f.session, node)
+		if err != nil || !strings.HasSuffix(saved.File, wantRange+"-0.changes.age") {
+			t.Errorf("got %+v, %v: expected a file with the entries %s", saved, err, wantRange)
+		}
+	}
+
+	check(t, f.save(source(1, func() {})))
+	check(t, f.save(source(2*firstPartSize, func() { saveChanges("1-2") })))
+
+	f.requests.Store(0)
+	saveChanges("2-3")
+	if got := f.requests.Load(); got > 4 {
+		t.Errorf("a change file took %d requests: expected the region, two listings and the upload", got)
+	}
+}

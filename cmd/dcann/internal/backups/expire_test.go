@@ -1,0 +1,54 @@
+package backups
+
+import (
+	"errors"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// Node n1 has a backup of 3 January, and makes another. Node n2 has files from before and after that day.
+func TestFilesOfRemovedNodeExpire(t *testing.T) {
+	mayExpire := map[string]bool{
+		"registry-xa-n1-20260103T000000Z-ID-30.backup":               false,
+		"registry-xa-n2-20260101T000000Z-ID-10.backup":               true,
+		"changes-registry-xa-n2-20260102T000000Z-ID-10-20-1.changes": true,
+		"changes-registry-xa-n2-20260104T000000Z-ID-20-40-1.changes": false,
+		"registry-xa-n2-20260104T000000Z-ID-40.backup":               false,
+		"registry-xa-n2-20260101T000000Z-0123456789ab-10.backup":     false,
+	}
+
+	for name, test := range map[string]struct {
+		keep, members string
+		failure       error
+		expires       bool
+	}{
+		"removed":               {keep: "2", members: "registry-xa-n1", expires: true},
+		"too few own backups":   {keep: "3", members: "registry-xa-n1"},
+		"still a member":        {keep: "2", members: "registry-xa-n1 registry-xa-n2"},
+		"this node was removed": {keep: "2", members: "registry-xa-n3"},
+		"members are unknown":   {keep: "2", failure: errors.New("no answer")},
+	} {
+		dir := t.TempDir()
+		pathOf := func(file string) string { return filepath.Join(dir, strings.Replace(file, "ID", ownHistory.ID, 1)) }
+		for file := range mayExpire {
+			check(t, os.WriteFile(pathOf(file), nil, 0o600))
+		}
+
+		from := sourceOf(nil, Good, nil)
+		from.Members = func() ([]string, error) { return strings.Fields(test.members), test.failure }
+		from.Copy = func(w io.Writer) (Result, error) {
+			_, err := io.WriteString(w, "rows")
+			return Result{Series: "registry-xa-n1", History: ownHistory, Index: 50}, err
+		}
+		check(t, save(io.Discard, from, "--dir", dir, "--keep", test.keep, "--min-free", "0"))
+
+		for file, old := range mayExpire {
+			if gone := !exists(pathOf(file)); gone != (old && test.expires) {
+				t.Errorf("%s: %s is gone: %t: expected the opposite", name, file, gone)
+			}
+		}
+	}
+}

@@ -1,0 +1,124 @@
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"filippo.io/age"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+)
+
+// expectRestoreOf checks that a restore, which chooses among all backups, gives the state at the end of a change file.
+func (n *backedUpNode) expectRestoreOf(changeFile string, flags ...string) {
+	n.t.Helper()
+	want := n.stateHash("backup", "show", changeFile)
+	if got := n.stateHash(n.restoreArgs(append(flags, n.backups)...)...); got != want {
+		n.t.Errorf("restore %s gives the hash %s: expected %s, of %s", flags, got, want, filepath.Base(changeFile))
+	}
+}
+
+// expectRefusalWithoutLoss checks that a restore fails for a cause, and does not advise giving up writes.
+func (n *backedUpNode) expectRefusalWithoutLoss(cause string, args ...string) {
+	n.t.Helper()
+	code, _, output := n.run(n.t.Context(), n.restoreArgs(args...)...)
+	if code == cli.ExitOK || !strings.Contains(output, cause) || strings.Contains(output, "add --until") {
+		n.t.Errorf("exit code %d, %s: expected a refusal with %q, and without --until", code, output, cause)
+	}
+}
+
+func TestRestoreChoosesBackupAndChanges(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		n := newBackedUpNode(t)
+		n.backup()
+		first := n.writeAndBackUpChanges().File
+		then := time.Now().Format(time.RFC3339Nano)
+		between := n.writeAndBackUpChanges().File
+		newest := n.backup()
+		last := n.writeAndBackUpChanges().File
+
+		if plan := n.mustRun("restore", "--plan", n.backups); !strings.Contains(plan, "backup: "+newest+"\nchange files: 1\n") {
+			t.Errorf("the plan is %q: expected %s and one change file", plan, newest)
+		}
+		n.expectRestoreOf(last)
+		n.expectRestoreOf(first, "--until", then)
+
+		// The older backup stands in for a damaged one, but only while its change files lead as far.
+		n.check(os.Truncate(newest, 2000))
+		n.expectRestoreOf(last)
+		n.check(os.Remove(between))
+		n.expectRefusalWithoutLoss("No other backup", n.backups)
+	})
+}
+
+// The name of a stale backup has no index, and its time says nothing about its data.
+func TestRestoreTakesStaleBackupOnlyIfItHasMore(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		n := newBackedUpNode(t)
+		var paths []string
+		for range 3 {
+			n.writeAndBackUpChanges()
+			paths = append(paths, n.backup())
+		}
+		stale := regexp.MustCompile(`-\d+\.backup$`).ReplaceAllString(paths[2], ".stale.backup")
+
+		for content, best := range map[string]string{paths[0]: paths[1], paths[2]: paths[2]} {
+			dir := n.dirWith(paths[1], n.forged(stale, n.read(content)))
+			if got, want := n.stateHash(n.restoreArgs(dir)...), n.stateHash(n.restoreArgs(best)...); got != want {
+				t.Errorf("with %s as the stale backup: got the hash %s: expected that of %s", content, got, best)
+			}
+		}
+	})
+}
+
+func TestRestoreAdvisesNoLossWhileDataExist(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		n := newBackedUpNode(t)
+		fullBackup := n.backup()
+		plain := n.writeAndBackUpChanges().File
+
+		var keys [2]*age.X25519Identity
+		for i := range keys {
+			var err error
+			keys[i], err = age.GenerateX25519Identity()
+			n.check(err)
+		}
+		n.flags = append(n.flags, "--recipient", keys[0].Recipient().String())
+		encrypted := n.writeAndBackUpChanges().File
+		n.expectRefusalWithoutLoss("is encrypted", n.backups)
+		n.expectRefusalWithoutLoss("does not open", "--identity", n.writeFile("other", keys[1].String()), n.backups)
+
+		// A broken link stands for a missing permission, which root would not notice.
+		n.check(os.Remove(encrypted))
+		n.check(os.Symlink("unmounted", encrypted))
+		n.expectRefusalWithoutLoss("no such file", n.backups)
+
+		// A second registry was bootstrapped after the first had ended.
+		second := newBackedUpNode(t).writeAndBackUpChanges()
+		n.backups = n.dirWith(fullBackup, plain, second.Backup, second.File)
+		n.expectRefusalWithoutLoss("may be abandoned", "--changes", n.backups, fullBackup)
+		n.expectRefusalWithoutLoss("does not continue the timeline", n.backups)
+
+		timeline := regexp.MustCompile(`Z-(\w{12})-`).FindStringSubmatch(plain)[1]
+		n.expectRestoreOf(plain, "--timeline", " "+strings.ToUpper(timeline))
+	})
+}
+
+func TestBackupReplacesTruncatedFiles(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		n := newBackedUpNode(t)
+		fullBackup := n.backup()
+
+		for _, size := range []int64{0, 100} {
+			n.check(os.Truncate(n.writeAndBackUpChanges().File, size))
+			n.expectRestoreOf(n.backup("--changes"))
+		}
+
+		n.check(os.Truncate(fullBackup, 100))
+		n.expectRestoreOf(n.writeAndBackUpChanges().File)
+	})
+}
