@@ -20,6 +20,8 @@ const (
 	Runbook = "docs/runbook.md"
 	// Disaster has further procedures, in the same form.
 	Disaster = "docs/disaster.md"
+	// Upgrading needs two releases. The suite runbook types the usual upgrade, and scripts/release/check.sh the rest.
+	Upgrading = "docs/upgrading.md"
 )
 
 // ShellBlock finds commands and, if a text block follows, the sample of their output.

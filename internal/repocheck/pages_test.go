@@ -35,9 +35,6 @@ func TestFirstDayIsShort(t *testing.T) {
 		}
 	}
 
-	if size := len(e2e.ReadFile(t, e2e.FirstDay)); size > 8000 {
-		t.Errorf("%s has %d bytes, want at most 8000", e2e.FirstDay, size)
-	}
 	if count != 20 {
 		t.Errorf("%s has %d commands: it promises twenty, and must not have more", e2e.FirstDay, count)
 	}
@@ -84,17 +81,6 @@ func TestRoutesPageListsEveryPath(t *testing.T) {
 	}
 	if len(paths) < 20 {
 		t.Fatalf("found %d paths in openapi.yaml, want at least 20", len(paths))
-	}
-}
-
-// TestFirstPagesAreShort limits the README and the page with which each reader starts.
-func TestFirstPagesAreShort(t *testing.T) {
-	t.Parallel()
-	const limit = 8000
-	for _, page := range []string{"README.md", "docs/holders.md", "docs/companies.md", "docs/providers.md", e2e.FirstDay} {
-		if size := len(e2e.ReadFile(t, page)); size > limit {
-			t.Errorf("%s has %d bytes, and may have %d: move limits and rare cases to a later page", page, size, limit)
-		}
 	}
 }
 

@@ -4,7 +4,8 @@
 # block HEADING [N] types the Nth block of commands under a heading of $page, and notes that in $typed.
 block() {
   local commands
-  commands=$(awk -v heading="## $1" -v wanted="${2:-1}" '/^## / { here = $0 == heading } /^```$/ { inside = 0 }
+  commands=$(awk -v heading="$1" -v wanted="${2:-1}" '/^## / { here = 0 }
+    sub(/^##+ /, "") && $0 == heading { here = 1 } /^```$/ { inside = 0 }
     inside { print } here && /^```sh$/ { inside = ++n == wanted }' "$page")
   [ -n "$commands" ]
   echo "-- $1"

@@ -288,7 +288,7 @@ upgraded() {
 rebooted() {
   all_work
   check_isolated
-  block 'From one user to several'
+  page=/root/docs/upgrading.md typed=/dev/null block 'From one user to several'
   install_from later
   systemctl restart "${running[@]}"
   all_work

@@ -37,13 +37,15 @@ func TestPages(t *testing.T) { typePages(t, bash) }
 // TestGuidesInZsh is TestPages in the shell of macOS.
 func TestGuidesInZsh(t *testing.T) { typePages(t, zsh) }
 
+// typedElsewhere are the pages that have a test or a suite of their own.
+var typedElsewhere = []string{e2e.Runbook, e2e.Disaster, e2e.Upgrading, e2e.Installing, e2e.Containers, e2e.FirstDay}
+
 func typePages(t *testing.T, run shell) {
 	t.Parallel()
 	typed := 0
 	for _, page := range e2e.Pages(t) {
 		text := e2e.ReadFile(t, page)
-		hasOwnSuite := slices.Contains([]string{e2e.Runbook, e2e.Disaster, e2e.Installing, e2e.Containers, e2e.FirstDay}, page)
-		if !hasOwnSuite && e2e.ShellBlock.MatchString(text) {
+		if !slices.Contains(typedElsewhere, page) && e2e.ShellBlock.MatchString(text) {
 			typed++
 			t.Run(strings.TrimSuffix(filepath.Base(page), ".md"), func(t *testing.T) {
 				t.Parallel()
