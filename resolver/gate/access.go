@@ -109,6 +109,9 @@ func pathContaining(route string) func([]string) string {
 	}
 }
 
+var errNoToken = grant.Errorf(vault.Unauthorised,
+	"expected the header Authorization: Bearer, with a token from %s", vault.PathToken)
+
 // maxOpenGrants limits the open grants (grants to anyone) of a strand. A request without a token tries each of them.
 const maxOpenGrants = 8
 

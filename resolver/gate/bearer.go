@@ -43,6 +43,3 @@ func mac(secret, text []byte) []byte {
 	h.Write(text)
 	return h.Sum(nil)
 }
-
-var errNoToken = grant.Errorf(vault.Unauthorised,
-	"expected the header Authorization: Bearer, with a token from %s", vault.PathToken)

@@ -17,7 +17,6 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/proof"
-	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver"
 	"github.com/dcann/dcann/resolver/gate/storage"
 	"github.com/dcann/dcann/resolver/gate/upstream"
@@ -147,18 +146,6 @@ const (
 	day       = 24 * time.Hour
 	maxOutage = 12 * time.Hour // well below KeepKeys, so that whatever can be read can be revoked
 )
-
-// readOnly is Config.ReadOnly.
-type readOnly bool
-
-// check returns the error for a write if the gate is read-only, and nil otherwise.
-func (r readOnly) check() error {
-	if !r {
-		return nil
-	}
-	return &grant.Error{Reason: vault.Unavailable, RetryAfter: time.Minute,
-		Detail: "the vault is read-only during maintenance: holders can only read and revoke. Try again later"}
-}
 
 // complete validates c, and fills in the defaults.
 func (c *Config) complete() error {

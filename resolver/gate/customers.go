@@ -18,45 +18,6 @@ import (
 // an existing storage server behind the gate. Blocks, purges and erases are also written to the journal, a file outside the
 // store, which is replayed if the store is restored from a backup or loses commits (a rollback).
 
-// Customer is the provider's view of a passport that has, or had, a place (a strand's folder) in this vault. With an
-// upstream, the gate does not know the sizes of files.
-type Customer struct {
-	Passport registry.ID `json:"passport"`
-	Alias    string      `json:"alias"` // stands for the passport in the log
-	Profile
-	Status string    `json:"status"` // active, left, blocked, removed or erasing
-	Since  time.Time `json:"since,omitzero"`
-	Away   []Absence `json:"away,omitzero"` // oldest first
-
-	// Unchecked is true if Each could not get a proof for the passport, so the customer may have left unnoticed.
-	Unchecked bool `json:"unchecked,omitzero"`
-
-	Places       int64 `json:"places"`
-	Grants       int64 `json:"grants"` // live or paused
-	Files        int64 `json:"files"`
-	Bytes        int64 `json:"bytes"`
-	DeletedBytes int64 `json:"deletedBytes"` // in the trash
-
-	Months []Usage `json:"months"` // oldest first; a month without traffic and without data is absent
-}
-
-// StatusIn returns the status for the bill of a month, such as 2026-07. A customer with the status active or left counts as
-// left if they were away for that whole month, and as active otherwise.
-func (c Customer) StatusIn(month string) string {
-	if c.Status != "active" && c.Status != "left" {
-		return c.Status
-	}
-
-	for _, away := range c.Away {
-		leftBefore := away.From.UTC().Format(monthLayout) < month
-		notBackYet := away.To.IsZero() || month < away.To.UTC().Format(monthLayout)
-		if leftBefore && notBackYet {
-			return "left"
-		}
-	}
-	return "active"
-}
-
 // Customers has a provider's operations on its customers. A rejected operation returns a *grant.Error with a reason of
 // package vault.
 type Customers struct {

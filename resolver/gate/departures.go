@@ -14,13 +14,6 @@ import (
 
 // This file tracks when customers have left the vault and come back, so that the provider does not bill the months between.
 
-// Absence is a period in which a customer had left: they had no place (a strand's folder) here, their passport listed none
-// of their places, or the passport was closed.
-type Absence struct {
-	From time.Time `json:"from"`
-	To   time.Time `json:"to,omitzero"` // zero while the customer is away
-}
-
 // maxAbsences is how many of a customer's latest absences the store keeps.
 const maxAbsences = 24
 
@@ -47,24 +40,6 @@ func (t *txn) markAwayIfNoPlaces(holder registry.ID, at time.Time) {
 	if t.account(holder).Live.Places == 0 {
 		t.setAway(holder, true, at)
 	}
-}
-
-// absences returns the periods in which a customer had left. An earlier release did not record when the last place was
-// deleted. In that case the absence begins with the customer's last month that has any usage.
-func (c customerRow) absences(a account, months []Usage) (all []Absence) {
-	for _, span := range c.Away {
-		all = append(all, Absence{timeOrZero(span[0]), timeOrZero(span[1])})
-	}
-	if a.Live.Places > 0 || c.away() {
-		return all
-	}
-
-	from := time.UnixMicro(c.Since).Unix()
-	if len(months) > 0 {
-		last, _ := time.Parse(monthLayout, months[len(months)-1].Month)
-		from = max(from, last.Unix())
-	}
-	return append(all, Absence{From: timeOrZero(from)})
 }
 
 // findDepartures looks up every customer with a place in the registry, and updates their absences. A holder can close the
@@ -103,19 +78,6 @@ func findDepartures(ctx context.Context, s store, ps *partyResolver) (unchecked 
 		return nil
 	})
 	return unchecked, errors.Join(err, lookups.Wait())
-}
-
-// findWithRetries asks a registry up to three times, because many lookups in a row can hit its rate limit.
-func (ps *partyResolver) findWithRetries(ctx context.Context, id registry.ID) *party {
-	for try := 1; ; try++ {
-		p := ps.find(ctx, id, bypassCache)
-		if !p.unreachable() || try == 3 {
-			return p
-		}
-		if !sleep(ctx, min(p.Unproved.RetryAfter, 3*time.Second)) {
-			return p
-		}
-	}
 }
 
 // updateAbsence records whether a customer's registry record still points to this vault, by listing the strand of one of

@@ -2,7 +2,6 @@ package gate
 
 import (
 	"context"
-	"strconv"
 	"strings"
 	"time"
 
@@ -19,12 +18,6 @@ import (
 // keepEndings is how long a company can still list its receipts after their holder was erased. The receipts contain no
 // passport, and the last one tells the company that the grant has ended.
 const keepEndings = 30 * day
-
-// alias returns the hash that stands in the journal for one period as a customer. A customer who joins again gets a new
-// alias, so a replay of the old erase does not affect them.
-func (c customerRow) alias(passport registry.ID) string {
-	return alias(string(passport), "since", strconv.FormatInt(c.Since, 10))
-}
 
 // erasure removes the rows that are filed under one customer. It uses only the store, and can be repeated after a failure.
 type erasure struct {

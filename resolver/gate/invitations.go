@@ -51,13 +51,6 @@ func hashOfCode(code string) string {
 // repeated after a restore. Its first 12 characters are the invitation's id.
 func invitationAlias(hash string) string { return alias(prefixInvitation, hash) }
 
-func timeOrZero(unix int64) time.Time {
-	if unix == 0 {
-		return time.Time{}
-	}
-	return time.Unix(unix, 0).UTC()
-}
-
 func (row invitationRow) toAPI(hash string, now time.Time) Invitation {
 	status := "open"
 	if row.By != "" {

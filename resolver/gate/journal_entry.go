@@ -87,12 +87,6 @@ func parseEntry(f []string) (journalEntry, error) {
 	return journalEntry{}, errNewerEntry
 }
 
-// alias returns the hash that stands for the place in the journal. It includes the creation time, so a later place at the
-// same path has another alias.
-func (p place) alias() string {
-	return alias(string(p.Holder), p.Path, strconv.FormatInt(p.Created, 10))
-}
-
 // newEntry returns an entry for the place's file with this name, or for the place itself if name is empty.
 func (p place) newEntry(kind entryKind, name string) journalEntry {
 	e := journalEntry{kind: kind, subject: p.alias()}
@@ -134,7 +128,3 @@ func (t *txn) queueEntry(now time.Time, e journalEntry) {
 	tx.entries = append(tx.entries, e.String())
 	tx.jobKeys = append(tx.jobKeys, key)
 }
-
-// storedCounter returns the account's counter at the time this version was stored. For a file of an earlier release, which
-// has no counter, it returns the modification time in microseconds.
-func (f file) storedCounter() int64 { return cmp.Or(f.Counter, time.Unix(f.Modified, 0).UnixMicro()) }

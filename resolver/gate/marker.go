@@ -136,9 +136,3 @@ func wrongStore(now time.Time, format string, args ...any) error {
 
 var errStoreReplaced = fmt.Errorf("%w: the store was emptied or replaced while the gate ran. "+
 	"Put the original store back or finish the restore, and then restart the gate", ErrWrongStore)
-
-// acceptedLoss returns the latest Config.AcceptLoss of any gate on this store, or 0.
-func (t *txn) acceptedLoss() (until int64) {
-	t.get(keyLoss, &until)
-	return until
-}

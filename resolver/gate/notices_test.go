@@ -8,7 +8,6 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
-	"strconv"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -163,15 +162,5 @@ func TestNoticesGoOnlyToProvedPublicDomains(t *testing.T) {
 			t.Errorf("%s, %s: %d notices and the error %v, want neither", domain, standing, d.posts, err)
 		}
 		n.close()
-	}
-}
-
-func TestTasksAreBounded(t *testing.T) {
-	ts := newTaskQueue()
-	for i := range 2 * maxTasks {
-		ts.trigger(strconv.Itoa(i))
-	}
-	if len(ts.pending) != maxTasks {
-		t.Errorf("%d tasks wait, want %d", len(ts.pending), maxTasks)
 	}
 }

@@ -293,6 +293,19 @@ func (ps *partyResolver) find(ctx context.Context, id registry.ID, fresh bool) *
 	return p
 }
 
+// findWithRetries asks a registry up to three times, because many lookups in a row can hit its rate limit.
+func (ps *partyResolver) findWithRetries(ctx context.Context, id registry.ID) *party {
+	for try := 1; ; try++ {
+		p := ps.find(ctx, id, bypassCache)
+		if !p.unreachable() || try == 3 {
+			return p
+		}
+		if !sleep(ctx, min(p.Unproved.RetryAfter, 3*time.Second)) {
+			return p
+		}
+	}
+}
+
 // absent returns the party for a proved absence. A record that has ended leaves a trace in its registry. So if a gate has proved
 // the record before, its absence means that the node lags or that the registry was restored, and not that it is gone.
 func (ps *partyResolver) absent(ctx context.Context, id registry.ID) *party {

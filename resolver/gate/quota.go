@@ -2,6 +2,7 @@ package gate
 
 import (
 	"cmp"
+	"strconv"
 	"strings"
 	"time"
 	"unicode"
@@ -52,6 +53,12 @@ type customerRow struct {
 
 // failClosed is called if the stored row is damaged. The customer then has the gate's default quota.
 func (c *customerRow) failClosed() { *c = customerRow{} }
+
+// alias returns the hash that stands in the journal for one period as a customer. A customer who joins again gets a new
+// alias, so a replay of the old erase does not affect them.
+func (c customerRow) alias(passport registry.ID) string {
+	return alias(string(passport), "since", strconv.FormatInt(c.Since, 10))
+}
 
 func (t *txn) customer(passport registry.ID) (c customerRow) {
 	t.get(prefixCustomer+string(passport), &c)
@@ -108,8 +115,6 @@ func (q quota) admit(t *txn, a account, growth usage) error {
 	refusal.RetryAfter = when.Sub(q.now)
 	return refusal
 }
-
-func (u usage) positive() bool { return max(u.Places, u.Files, u.Bytes) > 0 }
 
 // freedAt predicts when the periodic maintenance (Sweep) will have purged enough of a holder's trash to free the amount
 // over. Items are purged oldest first, so it adds up the oldest items until they reach that amount.

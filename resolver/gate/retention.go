@@ -173,20 +173,3 @@ func (g oldGrant) drop(t *txn, name string, now time.Time) {
 		t.delete(prefix + name)
 	}
 }
-
-// deleteAll deletes rows in the order of keys, pageSize in each transaction.
-func (s store) deleteAll(ctx context.Context, keys []string) error {
-	for batch := range slices.Chunk(keys, pageSize) {
-		const lock = prefixStripped // the rows belong to no single passport
-		err := s.update(ctx, lock, func(t *txn) error {
-			for _, key := range batch {
-				t.delete(key)
-			}
-			return nil
-		})
-		if err != nil {
-			return err
-		}
-	}
-	return nil
-}

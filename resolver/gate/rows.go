@@ -1,8 +1,10 @@
 package gate
 
 import (
+	"cmp"
 	"crypto/rand"
 	"fmt"
+	"strconv"
 	"strings"
 	"time"
 
@@ -101,38 +103,6 @@ type scrubRow struct {
 	Lease   lease
 }
 
-// gateRow describes the store as a whole.
-type gateRow struct {
-	Format    int
-	Provider  registry.ID
-	Secret    []byte // random, from the first start. In a shared store below formatSecrets, it is the HMAC key of tokens
-	Restored  int64  // the time of the last restore or rollback
-	Restoring bool   // a restore has begun and not finished
-	Rehearsal bool   `cbor:",omitempty"` // that restore is a rehearsal, which never finishes
-	Migrated  int64  `cbor:",omitempty"` // if Migrate filled the store: the last write that it has, as in markerFile.lastWrite
-
-	ID     string         `cbor:",omitempty"` // the store's id, once an upgrade has changed Secret
-	Tokens []tokenSecret  `cbor:",omitempty"` // the newest, and the one before
-	Thefts []jws.Multikey `cbor:",omitempty"` // the provider's stolen sign keys, as known before Tokens were made
-}
-
-// tokenSecret is an HMAC key of access tokens.
-type tokenSecret struct {
-	Key  []byte
-	Made int64
-}
-
-// id identifies the store. A restore gives it a new one.
-func (r gateRow) id() string {
-	if r.ID != "" {
-		return r.ID
-	}
-	return alias(string(r.Secret))
-}
-
-// unused reports whether neither a gate nor a restore has written to the store.
-func (r gateRow) unused() bool { return r.Secret == nil && r.Restored == 0 }
-
 func checkFormat(what string, found, newest int) error {
 	if found > newest {
 		return fmt.Errorf("%s has version %d, so it is from a newer release of dcann; this release reads up to %d",
@@ -190,6 +160,8 @@ func (u *usage) add(sign int64, o usage) {
 	u.Bytes += sign * o.Bytes
 }
 
+func (u usage) positive() bool { return max(u.Places, u.Files, u.Bytes) > 0 }
+
 // place is the folder of one strand of a holder.
 type place struct {
 	Holder   registry.ID
@@ -207,6 +179,12 @@ type place struct {
 }
 
 func (p place) belongsTo(holder registry.ID) bool { return p.Holder == holder && p.Deleted == "" }
+
+// alias returns the hash that stands for the place in the journal. It includes the creation time, so a later place at the
+// same path has another alias.
+func (p place) alias() string {
+	return alias(string(p.Holder), p.Path, strconv.FormatInt(p.Created, 10))
+}
 
 // inRecord returns the place's disclosed strand that the record contains, or nil.
 func (p *place) inRecord(record *registry.Record) *disclosedStrand {
@@ -255,6 +233,10 @@ type lostCounters struct{ Delete, Undelete int64 }
 
 // failClosed leaves a file that reads as damaged, with its content missing.
 func (f *file) failClosed() { *f = file{} }
+
+// storedCounter returns the account's counter at the time this version was stored. For a file of an earlier release, which
+// has no counter, it returns the modification time in microseconds.
+func (f file) storedCounter() int64 { return cmp.Or(f.Counter, time.Unix(f.Modified, 0).UnixMicro()) }
 
 // trashItem is a deleted file or place that its holder can still undelete.
 type trashItem struct {
@@ -337,6 +319,13 @@ type identity struct {
 // timeKey formats a time so that the strings sort in time order.
 func timeKey(t time.Time) string { return fmt.Sprintf("%014x", t.UnixMicro()) }
 
+func timeOrZero(unix int64) time.Time {
+	if unix == 0 {
+		return time.Time{}
+	}
+	return time.Unix(unix, 0).UTC()
+}
+
 // randomName returns 26 random characters of a-z and 2-7.
 func randomName() string { return strings.ToLower(rand.Text()) }
 
@@ -375,4 +364,10 @@ func (t *txn) allPlaces(holder registry.ID) (all place) {
 		}
 	}
 	return all
+}
+
+// acceptedLoss returns the latest Config.AcceptLoss of any gate on this store, or 0.
+func (t *txn) acceptedLoss() (until int64) {
+	t.get(keyLoss, &until)
+	return until
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"hash/maphash"
+	"slices"
 
 	"github.com/fxamacker/cbor/v2"
 
@@ -245,4 +246,21 @@ func (s store) hasRows(ctx context.Context, prefix string) (found bool, _ error)
 		return nil
 	})
 	return found, err
+}
+
+// deleteAll deletes rows in the order of keys, pageSize in each transaction.
+func (s store) deleteAll(ctx context.Context, keys []string) error {
+	for batch := range slices.Chunk(keys, pageSize) {
+		const lock = prefixStripped // the rows belong to no single passport
+		err := s.update(ctx, lock, func(t *txn) error {
+			for _, key := range batch {
+				t.delete(key)
+			}
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }

@@ -3,7 +3,6 @@ package gate
 import (
 	"context"
 	"crypto/hmac"
-	"crypto/rand"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -228,17 +227,3 @@ func (ts *tokenSecrets) warnings(ctx context.Context) []string {
 	}
 	return nil
 }
-
-// upgrade raises the row to formatSecrets, on which no earlier release starts. A gate of such a release that still runs would
-// go on accepting Secret. So Secret changes: that gate takes the store for another one, and stops serving.
-func (r *gateRow) upgrade() {
-	if r.Format >= formatSecrets {
-		return
-	}
-
-	r.Format = formatSecrets
-	r.ID = r.id()
-	r.Secret = newSecret()
-}
-
-func newSecret() []byte { return []byte(rand.Text() + rand.Text()) }

@@ -1,0 +1,71 @@
+package gate
+
+import (
+	"time"
+
+	"github.com/dcann/dcann/registry"
+)
+
+// Customer is the provider's view of a passport that has, or had, a place (a strand's folder) in this vault. With an
+// upstream, the gate does not know the sizes of files.
+type Customer struct {
+	Passport registry.ID `json:"passport"`
+	Alias    string      `json:"alias"` // stands for the passport in the log
+	Profile
+	Status string    `json:"status"` // active, left, blocked, removed or erasing
+	Since  time.Time `json:"since,omitzero"`
+	Away   []Absence `json:"away,omitzero"` // oldest first
+
+	// Unchecked is true if Each could not get a proof for the passport, so the customer may have left unnoticed.
+	Unchecked bool `json:"unchecked,omitzero"`
+
+	Places       int64 `json:"places"`
+	Grants       int64 `json:"grants"` // live or paused
+	Files        int64 `json:"files"`
+	Bytes        int64 `json:"bytes"`
+	DeletedBytes int64 `json:"deletedBytes"` // in the trash
+
+	Months []Usage `json:"months"` // oldest first; a month without traffic and without data is absent
+}
+
+// StatusIn returns the status for the bill of a month, such as 2026-07. A customer with the status active or left counts as
+// left if they were away for that whole month, and as active otherwise.
+func (c Customer) StatusIn(month string) string {
+	if c.Status != "active" && c.Status != "left" {
+		return c.Status
+	}
+
+	for _, away := range c.Away {
+		leftBefore := away.From.UTC().Format(monthLayout) < month
+		notBackYet := away.To.IsZero() || month < away.To.UTC().Format(monthLayout)
+		if leftBefore && notBackYet {
+			return "left"
+		}
+	}
+	return "active"
+}
+
+// Absence is a period in which a customer had left: they had no place (a strand's folder) here, their passport listed none
+// of their places, or the passport was closed.
+type Absence struct {
+	From time.Time `json:"from"`
+	To   time.Time `json:"to,omitzero"` // zero while the customer is away
+}
+
+// absences returns the periods in which a customer had left. An earlier release did not record when the last place was
+// deleted. In that case the absence begins with the customer's last month that has any usage.
+func (c customerRow) absences(a account, months []Usage) (all []Absence) {
+	for _, span := range c.Away {
+		all = append(all, Absence{timeOrZero(span[0]), timeOrZero(span[1])})
+	}
+	if a.Live.Places > 0 || c.away() {
+		return all
+	}
+
+	from := time.UnixMicro(c.Since).Unix()
+	if len(months) > 0 {
+		last, _ := time.Parse(monthLayout, months[len(months)-1].Month)
+		from = max(from, last.Unix())
+	}
+	return append(all, Absence{From: timeOrZero(from)})
+}

@@ -1,0 +1,20 @@
+package gate
+
+import (
+	"time"
+
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// readOnly is Config.ReadOnly.
+type readOnly bool
+
+// check returns the error for a write if the gate is read-only, and nil otherwise.
+func (r readOnly) check() error {
+	if !r {
+		return nil
+	}
+	return &grant.Error{Reason: vault.Unavailable, RetryAfter: time.Minute,
+		Detail: "the vault is read-only during maintenance: holders can only read and revoke. Try again later"}
+}
