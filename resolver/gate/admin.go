@@ -27,7 +27,7 @@ func (g *Gate) Customers() *Customers { return g.customers }
 
 // Places calls fn for each place, in the order of passports, and stops at the first error.
 func (g *Gate) Places(ctx context.Context, filter PlaceFilter, fn func(PlaceInfo) error) error {
-	return g.places.each(ctx, filter, fn)
+	return g.places.each(ctx, placeFilter(filter), func(p placeInfo) error { return fn(PlaceInfo(p)) })
 }
 
 // AddPlace gives a passport the place with this id at a path that the provider chooses, such as the path of an account in
@@ -44,7 +44,8 @@ func (g *Gate) MapPlace(ctx context.Context, passport registry.ID, id, folder st
 		return MappedPlace{}, err
 	}
 
-	p, err := g.places.addAt(ctx, passport, id, folder)
+	added, err := g.places.addAt(ctx, passport, id, folder)
+	p := MappedPlace{Path: added.Path, Folder: added.Folder}
 	if err != nil || g.config.Upstream == nil {
 		return p, err
 	}
@@ -102,7 +103,7 @@ func (g *Gate) Scrub(ctx context.Context) error {
 
 // DamagedFiles calls fn for each file that a read, a backup or the scrub has found damaged, and stops at the first error.
 func (g *Gate) DamagedFiles(ctx context.Context, fn func(DamagedFile) error) error {
-	return g.damages.each(ctx, func(_ fileVersion, f DamagedFile) error { return fn(f) })
+	return g.damages.each(ctx, func(_ fileVersion, f damagedFile) error { return fn(DamagedFile(f)) })
 }
 
 // DamagedCount returns the number of damaged files, which is up to a minute old. It does no I/O.
@@ -112,7 +113,13 @@ func (g *Gate) DamagedCount() int64 { return g.damages.count.Load() }
 // lists all blobs, and changes nothing. The error is errors.ErrUnsupported if Blobs is not a storage.Lister, or if the
 // upstream cannot list folders.
 func (g *Gate) Orphans(ctx context.Context, passport registry.ID) ([]Orphan, error) {
-	return g.orphans.of(ctx, passport)
+	found, err := g.orphans.of(ctx, passport)
+
+	var all []Orphan
+	for _, orphan := range found {
+		all = append(all, Orphan(orphan))
+	}
+	return all, err
 }
 
 // HasPlaces reports whether a gate's store has at least one place. It changes nothing.

@@ -251,7 +251,7 @@ func (s *blobBackend) put(ctx context.Context, at target, body *upload, given *i
 			return err
 		}
 		f.Blob = t.origin(s.provider, at.holder).newName()
-		cleanupJob = t.schedule(began.Add(day), jobDeleteBlob, f.Blob)
+		cleanupJob = t.schedule(began.Add(24*time.Hour), jobDeleteBlob, f.Blob)
 		errOverQuota = grant.Errorf(vault.Quota, "the file is larger than the %d bytes left in the passport's quota", room)
 		return body.limit(room, errOverQuota)
 	})
@@ -275,7 +275,7 @@ func (s *blobBackend) put(ctx context.Context, at target, body *upload, given *i
 	f.Modified = s.now().Unix()
 	f.SHA256 = body.hash.Sum(nil)
 	err = s.store.update(ctx, at.holder, func(t *txn) error {
-		if s.now().Sub(began) > day/2 { // the cleanup job deletes the blob after a day, so keep a margin
+		if s.now().Sub(began) > 12*time.Hour { // the cleanup job deletes the blob after a day, so keep a margin
 			return grant.Errorf(vault.Invalid, "the upload took more than twelve hours, and was not stored: send it again")
 		}
 		if _, err := s.admit(t, at, f, check); err != nil {

@@ -5,12 +5,16 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/vault"
 )
+
+// tokenLife is how long a token is valid.
+const tokenLife = 5 * time.Minute
 
 // bearer is the content of an access token. It states that the client has proved possession of the key. The token allows
 // nothing by itself: each request checks the grant and the key again.

@@ -24,7 +24,7 @@ type mark struct {
 
 // readMark returns the mark of a provider's gates.
 func readMark(ctx context.Context, bucket storage.Marker, provider registry.ID) (mark, error) {
-	text, err := bucket.ReadMark(ctx, Alias(provider))
+	text, err := bucket.ReadMark(ctx, passportAlias(provider))
 	if err != nil && !errors.Is(err, storage.ErrNotFound) {
 		return mark{}, err
 	}
@@ -42,7 +42,7 @@ func readMark(ctx context.Context, bucket storage.Marker, provider registry.ID) 
 	return m, nil
 }
 
-// watchMark returns ErrBucketInUse if a gate renews its mark within markWatch. It returns nil as soon as it sees a mark for
+// watchMark returns errBucketInUse if a gate renews its mark within markWatch. It returns nil as soon as it sees a mark for
 // which harmless is true.
 func watchMark(ctx context.Context, blobs storage.Blobs, provider registry.ID, harmless func(mark) bool) error {
 	bucket, ok := blobs.(storage.Marker)
@@ -63,7 +63,7 @@ func watchMark(ctx context.Context, blobs storage.Blobs, provider registry.ID, h
 			return err
 		}
 		if latest != first {
-			return ErrBucketInUse
+			return errBucketInUse
 		}
 	}
 	return nil
@@ -89,7 +89,7 @@ func (o *ownership) keepPruning(ctx context.Context) {
 		}
 
 		// A refusal is no fault. The bucket's own check warns if no lifecycle rule removes old versions.
-		removed, _ := bucket.PruneMark(ctx, Alias(o.provider))
+		removed, _ := bucket.PruneMark(ctx, passportAlias(o.provider))
 		if removed > 0 {
 			pause = markInterval
 		} else {

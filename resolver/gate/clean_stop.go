@@ -29,7 +29,9 @@ func (t *txn) recordStop(journal string, now time.Time, size int64, stopped bool
 		return
 	}
 
-	maps.DeleteFunc(all, func(id string, s cleanStop) bool { return id == journal || now.Sub(time.Unix(s.Time, 0)) > day })
+	maps.DeleteFunc(all, func(id string, s cleanStop) bool {
+		return id == journal || now.Sub(time.Unix(s.Time, 0)) > 24*time.Hour
+	})
 	if stopped {
 		all[journal] = cleanStop{now.Unix(), size}
 	}

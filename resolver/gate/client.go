@@ -21,6 +21,9 @@ import (
 // key, using a proof from the registry. The client's account, its row in the store that all gates of the provider share, has
 // the newest keys that any of these gates has seen proved, and the record's version (Seq).
 
+// keepKeys is how long the last proof of a client's keys lets it revoke and list, while its registry is unreachable.
+const keepKeys = 24 * time.Hour
+
 // caller is the sender of a request, before authentication.
 type caller struct {
 	authorization string // the Authorization header
@@ -39,7 +42,7 @@ type client struct {
 type freshness int
 
 const (
-	lastProof   freshness = iota // for revoking and listing: the last proved keys, up to KeepKeys (a day) old
+	lastProof   freshness = iota // for revoking and listing: the last proved keys, up to keepKeys (a day) old
 	recentProof                  // for a holder's own data: a proof of at most maxProofAge
 	newProof                     // for storing a strand's description or a grant: ask the registry now, if the rate limit allows
 )
@@ -132,13 +135,13 @@ func (tk *tokens) verify(ctx context.Context, from limit.Source, need freshness,
 	return who, nil
 }
 
-// lastKeys returns the newest keys that any gate of the provider has proved within KeepKeys. It falls back to the keys in
+// lastKeys returns the newest keys that any gate of the provider has proved within keepKeys. It falls back to the keys in
 // the account if this gate's own record is unproved or older.
 func lastKeys(p *party, a account, now time.Time) (grant.Party, error) {
-	keys := p.withMaxAge(KeepKeys, now)
+	keys := p.withMaxAge(keepKeys, now)
 	err := requireProved(keys)
 
-	storedIsRecent := now.Sub(time.Unix(a.Proved, 0)) <= KeepKeys
+	storedIsRecent := now.Sub(time.Unix(a.Proved, 0)) <= keepKeys
 	if storedIsRecent && (err != nil || p.olderThan(a)) {
 		if a.Keys == nil { // the record was deactivated or erased
 			return grant.Party{}, nil

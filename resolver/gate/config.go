@@ -16,7 +16,6 @@ import (
 	registryclient "github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/jws"
-	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/resolver"
 	"github.com/dcann/dcann/resolver/gate/storage"
 	"github.com/dcann/dcann/resolver/gate/upstream"
@@ -136,12 +135,10 @@ func DefaultLimits() Limits {
 const (
 	DefaultOutage     = time.Hour
 	DefaultScrubEvery = 7 * day
-	TokenLife         = 5 * time.Minute
-	KeepDeleted       = 4 * day // time in the trash; outlasts the three days that a holder has to recover a stolen passport
-	KeepKeys          = day     // while a registry is unreachable, how long its last proof lets a client revoke and list
 
-	// maxProofAge is the maximum age of a proof for creating anything, and for a holder's access to their own data.
-	maxProofAge = proof.MaxAge
+	TokenLife   = tokenLife   // 5 minutes
+	KeepDeleted = keepDeleted // 4 days in the trash; outlasts the three days that a holder has to recover a stolen passport
+	KeepKeys    = keepKeys    // 1 day: while a registry is unreachable, how long its last proof lets a client revoke and list
 
 	day       = 24 * time.Hour
 	maxOutage = 12 * time.Hour // well below KeepKeys, so that whatever can be read can be revoked

@@ -41,12 +41,20 @@ func (cs *Customers) Invite(ctx context.Context, valid time.Duration, profile Pr
 	if err := cs.readOnly.check(); err != nil {
 		return "", Invitation{}, err
 	}
-	return cs.invitations.add(ctx, valid, profile)
+
+	code, added, err := cs.invitations.add(ctx, valid, storedProfile(profile))
+	return code, invitationOf(added), err
 }
 
 // Invitations returns all invitations that are not cancelled, oldest first.
 func (cs *Customers) Invitations(ctx context.Context) ([]Invitation, error) {
-	return cs.invitations.list(ctx)
+	found, err := cs.invitations.list(ctx)
+
+	var all []Invitation
+	for _, i := range found {
+		all = append(all, invitationOf(i))
+	}
+	return all, err
 }
 
 // Cancel removes an open or expired invitation by its id.
@@ -100,7 +108,7 @@ func (cs *Customers) read(ctx context.Context, passport registry.ID) (c Customer
 			return errNoCustomer(passport)
 		}
 
-		c = Customer{Passport: passport, Alias: Alias(passport), Profile: row.Profile, Status: "active",
+		c = Customer{Passport: passport, Alias: Alias(passport), Profile: Profile(row.Profile), Status: "active",
 			Since: timeOrZero(time.UnixMicro(row.Since).Unix()), Places: a.Live.Places, Grants: a.Grants, Files: a.Live.Files,
 			Bytes: a.Live.Bytes, DeletedBytes: a.Held.Bytes - a.Live.Bytes}
 
@@ -115,9 +123,9 @@ func (cs *Customers) read(ctx context.Context, passport registry.ID) (c Customer
 			c.Status = "left"
 		}
 
-		for _, e := range scan[Usage](t, prefixUsage+string(passport)+"/", "", pageSize) {
+		for _, e := range scan[monthRow](t, prefixUsage+string(passport)+"/", "", pageSize) {
 			e.value.Month = strings.Clone(e.key)
-			c.Months = append(c.Months, e.value)
+			c.Months = append(c.Months, Usage(e.value))
 		}
 		c.Away = row.absences(a, c.Months)
 		return nil
@@ -129,7 +137,7 @@ func (cs *Customers) read(ctx context.Context, passport registry.ID) (c Customer
 func (cs *Customers) Change(ctx context.Context, passport registry.ID, edit func(*Profile)) error {
 	return cs.update(ctx, passport, func(t *txn, _ account) error {
 		row := t.customer(passport)
-		edit(&row.Profile)
+		edit((*Profile)(&row.Profile))
 		t.put(prefixCustomer+string(passport), row)
 		return cmp.Or(cs.readOnly.check(), row.Profile.check())
 	})

@@ -80,7 +80,7 @@ func (cs *Customers) erase(ctx context.Context, passport registry.ID, searchNow 
 // searchNow it reports whether there are any.
 func (cs *Customers) eraseUnknown(ctx context.Context, passport registry.ID, searchNow bool) (found bool, _ error) {
 	if searchNow {
-		orphans, err := cs.orphans.find(ctx, nameOrigin{provider: cs.provider.id, customer: Alias(passport)}.matches)
+		orphans, err := cs.orphans.find(ctx, nameOrigin{provider: cs.provider.id, customer: passportAlias(passport)}.matches)
 		if errors.Is(err, errors.ErrUnsupported) {
 			return false, nil
 		}
@@ -91,7 +91,7 @@ func (cs *Customers) eraseUnknown(ctx context.Context, passport registry.ID, sea
 	}
 
 	return found, cs.store.update(ctx, passport, func(t *txn) error {
-		t.queueErasure(prefixErasedFiles, waitingErasure{Customer: Alias(passport)}, cs.now())
+		t.queueErasure(prefixErasedFiles, waitingErasure{Customer: passportAlias(passport)}, cs.now())
 		return nil
 	})
 }

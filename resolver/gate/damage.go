@@ -24,15 +24,15 @@ import (
 // A file is a row in the store that refers to a blob, which has the content. A file is either live, in a place (the folder
 // of one strand of a holder's data), or deleted and still in the trash.
 
-// DamagedFile is a file whose content a gate has found missing or changed.
-type DamagedFile struct {
-	Passport registry.ID `json:"passport"`
-	Path     string      `json:"path"`             // of the place
-	Name     string      `json:"name"`             // of the file
-	Deleted  bool        `json:"deleted,omitzero"` // it is a version in the trash
-	Blob     string      `json:"blob"`             // its name in the directory of files or in the bucket
-	Why      string      `json:"why"`              // missing, unreadable, size or digest
-	Since    time.Time   `json:"since"`
+// damagedFile describes a damaged file. It converts to gate.DamagedFile.
+type damagedFile struct {
+	Passport registry.ID
+	Path     string // of the place
+	Name     string // of the file
+	Deleted  bool   // it is a version in the trash
+	Blob     string // its name in the directory of files or in the bucket
+	Why      string // missing, unreadable, size or digest
+	Since    time.Time
 }
 
 // damageKind is an error that says what is wrong with a blob.
@@ -219,7 +219,7 @@ func (d *damageTracker) unmark(ctx context.Context, key string) error {
 }
 
 // each calls fn for every damaged file. It deletes the marks of files that were replaced or removed.
-func (d *damageTracker) each(ctx context.Context, fn func(fileVersion, DamagedFile) error) error {
+func (d *damageTracker) each(ctx context.Context, fn func(fileVersion, damagedFile) error) error {
 	return each(ctx, d.store, prefixDamage, func(key string, m damageMark) error {
 		var v fileVersion
 		var holder registry.ID
@@ -235,14 +235,14 @@ func (d *damageTracker) each(ctx context.Context, fn func(fileVersion, DamagedFi
 		if !current {
 			return d.unmark(ctx, key)
 		}
-		return fn(v, DamagedFile{Passport: holder, Path: v.Path, Name: vault.ShownName(v.Name), Blob: m.Blob, Why: string(m.Why),
+		return fn(v, damagedFile{Passport: holder, Path: v.Path, Name: vault.ShownName(v.Name), Blob: m.Blob, Why: string(m.Why),
 			Deleted: strings.HasPrefix(key, prefixTrash), Since: time.Unix(m.Since, 0).UTC()})
 	})
 }
 
 func (d *damageTracker) recount(ctx context.Context) error {
 	var n int64
-	err := d.each(ctx, func(fileVersion, DamagedFile) error { n++; return nil })
+	err := d.each(ctx, func(fileVersion, damagedFile) error { n++; return nil })
 	if err == nil {
 		d.count.Store(n)
 	}

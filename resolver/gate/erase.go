@@ -17,7 +17,7 @@ import (
 
 // keepEndings is how long a company can still list its receipts after their holder was erased. The receipts contain no
 // passport, and the last one tells the company that the grant has ended.
-const keepEndings = 30 * day
+const keepEndings = 30 * 24 * time.Hour
 
 // erasure removes the rows that are filed under one customer. It uses only the store, and can be repeated after a failure.
 type erasure struct {
@@ -148,7 +148,7 @@ func (e erasure) stripGrant(t *txn, name grant.Name) {
 func (e erasure) dropAccount(t *txn) {
 	holderKey := string(e.holder)
 
-	waiting := waitingErasure{Customer: Alias(e.holder), Period: t.customer(e.holder).alias(e.holder), Replayed: e.replayed}
+	waiting := waitingErasure{Customer: passportAlias(e.holder), Period: t.customer(e.holder).alias(e.holder), Replayed: e.replayed}
 	t.queueErasure(prefixErasedRows, waiting, e.now())
 	t.queueErasure(prefixErasedFiles, waiting, e.now())
 

@@ -144,12 +144,12 @@ func (c *eraseCleanup) dropInvitations(ctx context.Context, batch erasureBatch, 
 	visit := func(ctx context.Context, page []keyValue[rawValue]) error {
 		for _, e := range page {
 			var row invitationRow
-			if decodeRow("", e.value, &row) != nil || erased[Alias(row.By)] == 0 {
+			if decodeRow("", e.value, &row) != nil || erased[passportAlias(row.By)] == 0 {
 				continue
 			}
 
 			err := c.store.update(ctx, row.By, func(t *txn) error {
-				rejoined := t.account(row.By).Customer && row.Redeemed > erased[Alias(row.By)]
+				rejoined := t.account(row.By).Customer && row.Redeemed > erased[passportAlias(row.By)]
 				if !rejoined {
 					t.dropInvitation(e.key, c.now())
 				}

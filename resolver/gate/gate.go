@@ -17,6 +17,13 @@ import (
 // deletions to a file of its own, the journal, and replays them if the store loses commits. The gate's identity (its URL,
 // called the issuer, and the id of its key) comes from the provider's record in the registry.
 
+// ErrWrongStore says that the store, the files directory, the bucket or the upstream lacks data that the gate had. See
+// Config.AcceptLoss.
+var ErrWrongStore = errWrongStore
+
+// ErrBucketInUse says that a running gate with another store uses the bucket.
+var ErrBucketInUse = errBucketInUse
+
 // Gate is the HTTP handler of a vault. It is safe for concurrent use.
 type Gate struct {
 	config Config

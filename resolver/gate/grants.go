@@ -153,7 +153,7 @@ func (gs *grantSet) add(t *txn, g *grant.Grant, d grant.Deposit, holder, grantee
 	name := string(g.Name)
 	a := t.account(holder.id)
 	l := gs.limits
-	if today := d.Time / int64(day/time.Second); a.Day != today { // days since 1970; a new day resets the daily count
+	if today := d.Time / int64(24*time.Hour/time.Second); a.Day != today { // days since 1970; a new day resets the daily count
 		a.Day = today
 		a.Deposits = 0
 	}

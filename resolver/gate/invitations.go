@@ -20,20 +20,20 @@ import (
 // An invitation has two rows, both keyed by the hash of its code. The row under prefixInvitation has the expiry time, and
 // exists only until the code is redeemed. The row under prefixInvitationInfo is an invitationRow, and stays afterwards.
 
-// Invitation is the provider's view of an invitation. The gate stores only a hash of its code.
-type Invitation struct {
-	ID string `json:"id"`
-	Profile
-	Status   string      `json:"status"` // open, expired or redeemed
-	Created  time.Time   `json:"created,omitzero"`
-	Until    time.Time   `json:"until"`
-	Passport registry.ID `json:"passport,omitzero"` // the customer that redeemed it
-	Redeemed time.Time   `json:"redeemed,omitzero"`
+// invitationInfo describes an invitation, without its code.
+type invitationInfo struct {
+	ID       string
+	Profile  storedProfile
+	Status   string // open, expired or redeemed
+	Created  time.Time
+	Until    time.Time
+	Passport registry.ID // the customer that redeemed it
+	Redeemed time.Time
 }
 
 // invitationRow holds an invitation's profile and its redemption. Invitations made by an earlier release lack this row.
 type invitationRow struct {
-	Profile                  Profile
+	Profile                  storedProfile
 	Created, Until, Redeemed int64
 	By                       registry.ID // the passport that redeemed it
 }
@@ -51,14 +51,14 @@ func hashOfCode(code string) string {
 // repeated after a restore. Its first 12 characters are the invitation's id.
 func invitationAlias(hash string) string { return alias(prefixInvitation, hash) }
 
-func (row invitationRow) toAPI(hash string, now time.Time) Invitation {
+func (row invitationRow) toAPI(hash string, now time.Time) invitationInfo {
 	status := "open"
 	if row.By != "" {
 		status = "redeemed"
 	} else if now.Unix() >= row.Until {
 		status = "expired"
 	}
-	return Invitation{ID: invitationAlias(hash)[:12], Profile: row.Profile, Status: status, Created: timeOrZero(row.Created),
+	return invitationInfo{ID: invitationAlias(hash)[:12], Profile: row.Profile, Status: status, Created: timeOrZero(row.Created),
 		Until: timeOrZero(row.Until), Passport: row.By, Redeemed: timeOrZero(row.Redeemed)}
 }
 
@@ -95,13 +95,13 @@ type invitationSet struct {
 	required bool // Config.Invitations
 }
 
-func (is *invitationSet) add(ctx context.Context, valid time.Duration, profile Profile) (code string, _ Invitation, _ error) {
+func (is *invitationSet) add(ctx context.Context, valid time.Duration, profile storedProfile) (code string, _ invitationInfo, _ error) {
 	if valid <= 0 {
-		return "", Invitation{}, grant.Errorf(vault.Invalid,
+		return "", invitationInfo{}, grant.Errorf(vault.Invalid,
 			"the invitation would be valid for %s: expected a positive duration, such as 48h", valid)
 	}
 	if err := profile.check(); err != nil {
-		return "", Invitation{}, err
+		return "", invitationInfo{}, err
 	}
 
 	code = randomName()
@@ -116,14 +116,14 @@ func (is *invitationSet) add(ctx context.Context, valid time.Duration, profile P
 }
 
 // list returns all invitations, oldest first.
-func (is *invitationSet) list(ctx context.Context) (list []Invitation, _ error) {
+func (is *invitationSet) list(ctx context.Context) (list []invitationInfo, _ error) {
 	all, err := allInvitations(ctx, is.store)
 	for hash, row := range all {
 		list = append(list, row.toAPI(hash, is.now()))
 	}
 
-	order := func(i Invitation) string { return fmt.Sprint(i.Created.Format(time.DateTime), i.ID) }
-	slices.SortFunc(list, func(a, b Invitation) int { return strings.Compare(order(a), order(b)) })
+	order := func(i invitationInfo) string { return fmt.Sprint(i.Created.Format(time.DateTime), i.ID) }
+	slices.SortFunc(list, func(a, b invitationInfo) int { return strings.Compare(order(a), order(b)) })
 	return list, err
 }
 

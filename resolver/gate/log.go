@@ -9,7 +9,7 @@ import (
 )
 
 // Alias returns the hash that stands for a passport in a gate's log and journal, which outlive an erased customer.
-func Alias(passport registry.ID) string { return alias(string(passport)) }
+func Alias(passport registry.ID) string { return passportAlias(passport) }
 
 // aliasHandler is a slog.Handler that replaces the identifiers in the attributes "error" and "row" by their aliases.
 type aliasHandler struct {

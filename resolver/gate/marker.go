@@ -125,14 +125,14 @@ func (f markerFile) missingFrom(storeRow gateRow) bool {
 	return neverRestored || writtenAfterRestore
 }
 
-// ErrWrongStore says that the store, the files directory, the bucket or the upstream lacks data that the gate had. See
+// errWrongStore says that the store, the files directory, the bucket or the upstream lacks data that the gate had. See
 // Config.AcceptLoss.
-var ErrWrongStore = errors.New("the gate's data is missing")
+var errWrongStore = errors.New("the gate's data is missing")
 
 func wrongStore(now time.Time, format string, args ...any) error {
-	return fmt.Errorf("%w: %s. To continue without that data, start the gate once with --accept-loss %s", ErrWrongStore,
+	return fmt.Errorf("%w: %s. To continue without that data, start the gate once with --accept-loss %s", errWrongStore,
 		fmt.Sprintf(format, args...), now.UTC().Format(time.RFC3339))
 }
 
 var errStoreReplaced = fmt.Errorf("%w: the store was emptied or replaced while the gate ran. "+
-	"Put the original store back or finish the restore, and then restart the gate", ErrWrongStore)
+	"Put the original store back or finish the restore, and then restart the gate", errWrongStore)

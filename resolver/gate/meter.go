@@ -12,8 +12,8 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
-// Usage is what a customer has used in a month, in bytes. Sent and Received count the contents of files and listings.
-type Usage struct {
+// monthRow is the stored form of gate.Usage. The JSON tags name the members of its CBOR map.
+type monthRow struct {
 	Month    string `json:"month" cbor:"-"` // such as 2026-07, in UTC
 	Peak     int64  `json:"peakBytes"`      // the most that the gate has stored for the customer, including the trash
 	Sent     int64  `json:"sentBytes"`      // to the customer, to companies, and under open grants
@@ -21,7 +21,7 @@ type Usage struct {
 }
 
 // failClosed is called when a row cannot be decoded, so that a damaged row bills nothing. The damage is logged.
-func (u *Usage) failClosed() { *u = Usage{} }
+func (u *monthRow) failClosed() { *u = monthRow{} }
 
 const monthLayout = "2006-01"
 
@@ -96,10 +96,10 @@ func (t *txn) addUsage(holder registry.ID, month string, more traffic) {
 		return
 	}
 
-	var u Usage
+	var u monthRow
 	key := prefixUsage + string(holder) + "/" + month
 	t.get(key, &u)
-	t.put(key, Usage{Peak: max(u.Peak, a.Held.Bytes), Sent: u.Sent + more.sent, Received: u.Received + more.received})
+	t.put(key, monthRow{Peak: max(u.Peak, a.Held.Bytes), Sent: u.Sent + more.sent, Received: u.Received + more.received})
 }
 
 // pass records each customer's stored bytes, once per month. Without it, a customer with no traffic would have no row for

@@ -25,6 +25,7 @@ const (
 	noticeGap            = 250 * time.Millisecond // minimum time between two notices to one company; the first is sent at once
 	noticeTimeout        = 10 * time.Second       // for one request
 	longestRetry         = 15 * time.Minute       // the longest pause between two attempts
+	noticeDay            = 24 * time.Hour         // how long a notice is retried, and how long a 404 counts
 	maxConcurrentNotices = 256                    // concurrent requests
 	maxSkipped           = 100_000                // addresses in skipUntil
 )
@@ -65,11 +66,11 @@ func (n *notifier) close() {
 // is more to tell. A signal restarts the day and cuts the backoff short, so a company that is back up learns of the next
 // revocation at once.
 func (n *notifier) deliver(ctx context.Context, company string, news <-chan struct{}) {
-	until := n.now().Add(day)
+	until := n.now().Add(noticeDay)
 	for pause := time.Second; ; pause = min(2*pause, longestRetry) {
 		select {
 		case <-news: // this attempt covers the news
-			until = n.now().Add(day)
+			until = n.now().Add(noticeDay)
 		default:
 		}
 
@@ -90,7 +91,7 @@ func (n *notifier) deliver(ctx context.Context, company string, news <-chan stru
 		}
 		select {
 		case <-news:
-			until = n.now().Add(day)
+			until = n.now().Add(noticeDay)
 		case <-time.After(pause - minPause):
 		case <-ctx.Done():
 			return
@@ -121,7 +122,7 @@ func (n *notifier) send(ctx context.Context, company registry.ID) (retryAfter ti
 	case err != nil:
 		return 0, err
 	case answer.StatusCode == http.StatusNotFound:
-		n.skipUntil.Set(address, n.now().Add(day))
+		n.skipUntil.Set(address, n.now().Add(noticeDay))
 	case answer.StatusCode/100 != 2:
 		return vault.RetryAfter(answer.Header), fmt.Errorf("the notice was not delivered: %s answered with HTTP status %d",
 			address, answer.StatusCode)

@@ -70,7 +70,7 @@ func TestNoticesAreBatchedAndRetried(t *testing.T) {
 			steps: []step{
 				{status: 202, news: 1, wait: instant, posts: 1},
 				{status: 202, news: 1000, wait: time.Second, posts: 1},
-				{status: 202, news: 0, wait: day, posts: 0},
+				{status: 202, news: 0, wait: noticeDay, posts: 0},
 			},
 		},
 		"retries end after a day": {
@@ -78,8 +78,8 @@ func TestNoticesAreBatchedAndRetried(t *testing.T) {
 				// The pause doubles from a second, so the attempts are at 0, 1, 3 and 7 seconds.
 				{status: 503, news: 1, wait: 8 * time.Second, posts: 4},
 				// Seven more follow until the pause reaches its limit of 15 minutes, and then 95 at that interval.
-				{status: 503, news: 0, wait: day + time.Hour, posts: 102},
-				{status: 503, news: 0, wait: day, posts: 0},
+				{status: 503, news: 0, wait: noticeDay + time.Hour, posts: 102},
+				{status: 503, news: 0, wait: noticeDay, posts: 0},
 			},
 		},
 		"a new event skips the backoff": {
@@ -87,7 +87,7 @@ func TestNoticesAreBatchedAndRetried(t *testing.T) {
 				// Eleven attempts take 17 minutes, and two more follow at intervals of 15.
 				{status: 503, news: 1, wait: time.Hour, posts: 13},
 				{status: 202, news: 1, wait: instant, posts: 1},
-				{status: 202, news: 0, wait: day, posts: 0},
+				{status: 202, news: 0, wait: noticeDay, posts: 0},
 			},
 		},
 		"404 pauses notices for a day": {
@@ -102,7 +102,7 @@ func TestNoticesAreBatchedAndRetried(t *testing.T) {
 			steps: []step{
 				{status: 429, news: 1, wait: instant, posts: 1},
 				{status: 202, news: 1, wait: 59 * time.Second, posts: 0},
-				{status: 202, news: 0, wait: day, posts: 1},
+				{status: 202, news: 0, wait: noticeDay, posts: 1},
 			},
 		},
 		"a redirect is not followed": {

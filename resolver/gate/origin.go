@@ -19,7 +19,7 @@ import (
 // two names of one customer look unrelated. The hash has no secret key, because a restore from a backup could lose the key.
 type nameOrigin struct {
 	provider registry.ID
-	customer string // a hash of the passport (Alias); empty matches any
+	customer string // a hash of the passport (passportAlias); empty matches any
 	period   string // a hash of the passport and the time of joining; empty matches any
 }
 
@@ -36,7 +36,7 @@ var nameEncoding = base32.NewEncoding("abcdefghijklmnopqrstuvwxyz234567")
 
 // origin returns the origin for a holder's new blobs and folders.
 func (t *txn) origin(provider, holder registry.ID) nameOrigin {
-	return nameOrigin{provider, Alias(holder), t.customer(holder).alias(holder)}
+	return nameOrigin{provider, passportAlias(holder), t.customer(holder).alias(holder)}
 }
 
 // newName returns a new random name with this origin. All fields of o must be set.

@@ -18,14 +18,13 @@ import (
 // or to places (customers' folders) at an upstream, a storage server behind the gate. The names of both contain hashes that
 // identify the customer: see nameOrigin.
 
-// Orphan is a blob, or a place's folder at an upstream, that no row refers to. If a restore or a failover takes the store
-// back in time, the files stored since then become orphans. So an orphan may be somebody's only copy.
-type Orphan struct {
-	Name string `json:"name"` // of the blob, or the path of the folder
+// orphanInfo is a blob or folder that no row refers to. It converts to gate.Orphan.
+type orphanInfo struct {
+	Name string // of the blob, or the path of the folder
 
 	// Traceable is true if a gate of this provider encoded the customer in the name. Erasing that customer then removes the
 	// orphan.
-	Traceable bool `json:"traceable"`
+	Traceable bool
 }
 
 // orphanSet finds and deletes orphans.
@@ -107,7 +106,7 @@ func (o *orphanSet) referenced(ctx context.Context) (func(name string) bool, err
 }
 
 // find returns the orphans among the names for which include returns true.
-func (o *orphanSet) find(ctx context.Context, include func(name string) bool) ([]Orphan, error) {
+func (o *orphanSet) find(ctx context.Context, include func(name string) bool) ([]orphanInfo, error) {
 	var names []string
 	err := o.list(ctx, "", func(name, _ string) error {
 		if include(path.Base(name)) {
@@ -123,7 +122,7 @@ func (o *orphanSet) find(ctx context.Context, include func(name string) bool) ([
 
 // among returns the orphans among listed names, sorted. It reads the rows after the listing: a row is written before its
 // blob or folder, so a new upload is never mistaken for an orphan.
-func (o *orphanSet) among(ctx context.Context, names []string) (found []Orphan, _ error) {
+func (o *orphanSet) among(ctx context.Context, names []string) (found []orphanInfo, _ error) {
 	if len(names) == 0 {
 		return nil, nil
 	}
@@ -137,15 +136,15 @@ func (o *orphanSet) among(ctx context.Context, names []string) (found []Orphan, 
 	}
 
 	for _, name := range slices.Sorted(maps.Values(unreferenced)) {
-		found = append(found, Orphan{name, nameOrigin{provider: o.provider}.matches(path.Base(name))})
+		found = append(found, orphanInfo{name, nameOrigin{provider: o.provider}.matches(path.Base(name))})
 	}
 	return found, nil
 }
 
 // of returns the orphans of a passport, or all orphans if passport is empty.
-func (o *orphanSet) of(ctx context.Context, passport registry.ID) ([]Orphan, error) {
+func (o *orphanSet) of(ctx context.Context, passport registry.ID) ([]orphanInfo, error) {
 	if passport != "" {
-		return o.find(ctx, nameOrigin{provider: o.provider, customer: Alias(passport)}.matches)
+		return o.find(ctx, nameOrigin{provider: o.provider, customer: passportAlias(passport)}.matches)
 	}
 
 	// Filter during the listing, to save memory. find checks the remaining names against the rows again.

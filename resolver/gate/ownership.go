@@ -20,8 +20,8 @@ const (
 	rivalMemory  = 5 * time.Minute  // how long the mark of another store stops deletions
 )
 
-// ErrBucketInUse says that a running gate with another store uses the bucket.
-var ErrBucketInUse = errors.New("a running gate with another database uses this bucket")
+// errBucketInUse says that a running gate with another store uses the bucket.
+var errBucketInUse = errors.New("a running gate with another database uses this bucket")
 
 var errNeedsPromotion = errors.New("its jobs delete nothing in the bucket or the upstream: " +
 	`if it replaces the original gate for good, run "dcann gate promote"`)
@@ -85,7 +85,7 @@ func (o *ownership) knownHold(ctx context.Context) error {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if time.Now().Before(o.rivalUntil) {
-		return fmt.Errorf("%w, so this gate deletes no files: stop one of the two", ErrBucketInUse)
+		return fmt.Errorf("%w, so this gate deletes no files: stop one of the two", errBucketInUse)
 	}
 	return nil
 }
@@ -116,7 +116,7 @@ func (o *ownership) promote(ctx context.Context) error {
 	// A copied database has the original's id, so the id in the mark proves nothing. But if the mark's writer runs on this
 	// store, it makes this gate an owner.
 	err := watchMark(ctx, o.blobs, o.provider, func(mark) bool { return o.requireOriginal(ctx) == nil })
-	if errors.Is(err, ErrBucketInUse) {
+	if errors.Is(err, errBucketInUse) {
 		return fmt.Errorf("%w: stop that gate for good before you promote this one", err)
 	} else if err != nil {
 		return err
@@ -206,7 +206,7 @@ func (o *ownership) renew(ctx context.Context, bucket storage.Marker) {
 func (o *ownership) writeMark(ctx context.Context, bucket storage.Marker) error {
 	seen, _ := o.stamps.snapshot()
 	text := fmt.Sprintln(o.stamps.storeID, randomName(), o.readOnly, o.stamps.journal, seen[guardSlot])
-	return bucket.WriteMark(ctx, Alias(o.provider), text)
+	return bucket.WriteMark(ctx, passportAlias(o.provider), text)
 }
 
 func (o *ownership) hasMarked() bool {

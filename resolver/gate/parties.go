@@ -24,6 +24,9 @@ import (
 // that gets it, and the provider that runs this gate. The gate needs their current keys and status for its access checks, so it
 // caches the records. It relies on a record only if the record is proved: the registry has sent a valid proof of it.
 
+// maxProofAge is the maximum age of a proof for creating anything, and for a holder's access to their own data.
+const maxProofAge = proof.MaxAge
+
 // party is the result of resolving a record, with what the gate needs from its proof. It is immutable.
 //
 // The embedded grant.Party is in one of four states:

@@ -68,7 +68,7 @@ func (ps *placeSet) create(ctx context.Context, holder *party, id string,
 		}
 		a.setProvedKeys(holder)
 
-		t.schedule(ps.now().Add(day), jobDropUnused, p.Path)
+		t.schedule(ps.now().Add(24*time.Hour), jobDropUnused, p.Path)
 		if err := ps.moves.applyRequest(t, &p, r); err != nil {
 			return err
 		}
@@ -146,7 +146,7 @@ func (ps *placeSet) disclose(ctx context.Context, holder *party, id string, d re
 // addDisclosure adds a disclosure to the place's earlier ones, and drops those that are no longer needed.
 //
 // A thief with the holder's key could replace the strand in the record, and the holder can undo that for some days by a
-// recovery. So an old disclosure is kept until the record has lacked its strand for KeepDeleted, and can no longer be
+// recovery. So an old disclosure is kept until the record has lacked its strand for keepDeleted, and can no longer be
 // undone.
 func (ps *placeSet) addDisclosure(t *txn, p *place, holder *party, strand grant.Strand, text string) error {
 	if !slices.ContainsFunc(p.Strands, func(s disclosedStrand) bool { return s.Digest == strand.Digest }) {
@@ -163,7 +163,7 @@ func (ps *placeSet) addDisclosure(t *txn, p *place, holder *party, strand grant.
 			p.Used = true
 		case s.Missing == 0 || s.Digest == strand.Digest: // start the waiting time
 			s.Missing = now.Unix()
-		case now.Sub(time.Unix(s.Missing, 0)) > KeepDeleted && holder.isFinal(now):
+		case now.Sub(time.Unix(s.Missing, 0)) > keepDeleted && holder.isFinal(now):
 			t.delete(prefixDisclosure + p.Path + " " + string(s.Digest))
 			continue
 		}

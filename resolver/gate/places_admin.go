@@ -18,27 +18,26 @@ import (
 // there. A folder such as anna@example.org is not a valid path, so its place gets a random path that is mapped to the
 // folder.
 
-// PlaceInfo is the provider's view of a place. With an upstream, Files and Bytes are 0.
-type PlaceInfo struct {
-	Passport registry.ID `json:"passport"`
-	ID       string      `json:"id"`
-	Path     string      `json:"path"`
-	Folder   string      `json:"folder,omitzero"` // at the upstream, if it differs from Path
-	Files    int64       `json:"files"`
-	Bytes    int64       `json:"bytes"`
-	Created  time.Time   `json:"created"`
-	Deleted  bool        `json:"deleted,omitzero"` // it is in the trash
-	Blocked  bool        `json:"blocked,omitzero"`
+// placeInfo describes a place. It converts to gate.PlaceInfo.
+type placeInfo struct {
+	Passport registry.ID
+	ID       string
+	Path     string
+	Folder   string // at the upstream, if it differs from Path
+	Files    int64
+	Bytes    int64
+	Created  time.Time
+	Deleted  bool // it is in the trash
+	Blocked  bool
 }
 
-// MappedPlace is a place that its provider has added.
-type MappedPlace struct {
+// mappedPlace is a place that its provider has added.
+type mappedPlace struct {
 	Path, Folder string
-	Warning      string // not empty if the upstream may lack the folder
 }
 
-// PlaceFilter selects places. The zero value selects all.
-type PlaceFilter struct {
+// placeFilter selects places. It converts from gate.PlaceFilter.
+type placeFilter struct {
 	Passport registry.ID
 
 	// Gone selects the places of passports that are proved to be deactivated or erased. The listing then resolves each
@@ -47,7 +46,7 @@ type PlaceFilter struct {
 }
 
 // each calls fn for each place that the filter selects, in the order of passports.
-func (ps *placeSet) each(ctx context.Context, filter PlaceFilter, fn func(PlaceInfo) error) error {
+func (ps *placeSet) each(ctx context.Context, filter placeFilter, fn func(placeInfo) error) error {
 	prefix := prefixHolderPlace
 	if filter.Passport != "" {
 		prefix += string(filter.Passport) + "/"
@@ -83,7 +82,7 @@ func (ps *placeSet) each(ctx context.Context, filter PlaceFilter, fn func(PlaceI
 			}
 		}
 
-		return fn(PlaceInfo{Passport: p.Holder, ID: p.ID, Path: p.Path, Folder: folder, Files: p.Usage.Files,
+		return fn(placeInfo{Passport: p.Holder, ID: p.ID, Path: p.Path, Folder: folder, Files: p.Usage.Files,
 			Bytes: p.Usage.Bytes, Created: time.Unix(p.Created, 0).UTC(), Deleted: p.Deleted != "", Blocked: a.Blocked})
 	})
 
@@ -95,19 +94,19 @@ func (ps *placeSet) each(ctx context.Context, filter PlaceFilter, fn func(PlaceI
 }
 
 // addAt gives a passport a place in a folder that the provider chooses. It is idempotent.
-func (ps *placeSet) addAt(ctx context.Context, passport registry.ID, id, folder string) (MappedPlace, error) {
+func (ps *placeSet) addAt(ctx context.Context, passport registry.ID, id, folder string) (mappedPlace, error) {
 	folder = strings.Trim(folder, "/")
 	if _, err := registry.ParseID(string(passport)); err != nil {
-		return MappedPlace{}, grant.Errorf(vault.Invalid, "passport: %v", err)
+		return mappedPlace{}, grant.Errorf(vault.Invalid, "passport: %v", err)
 	}
 	if err := cmp.Or(checkPlaceID(id), checkFolder(folder)); err != nil {
-		return MappedPlace{}, err
+		return mappedPlace{}, err
 	}
 
 	if !registry.ValidPath(folder) {
 		// Gates of earlier releases cannot map folders, so the store must have the format version that keeps them out.
 		if err := ps.grants.format.require(ctx, "take a folder with such a name"); err != nil {
-			return MappedPlace{}, err
+			return mappedPlace{}, err
 		}
 	}
 
@@ -137,7 +136,7 @@ func (ps *placeSet) addAt(ctx context.Context, passport registry.ID, id, folder 
 		}
 		return ps.add(t, t.account(passport), place{Holder: passport, ID: id, Path: path, Used: true})
 	})
-	return MappedPlace{Path: path, Folder: folder}, err
+	return mappedPlace{Path: path, Folder: folder}, err
 }
 
 func checkFolder(folder string) error {

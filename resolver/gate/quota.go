@@ -16,11 +16,14 @@ import (
 // This file has a customer's profile, and enforces the quota on places, files and bytes. A customer is a passport holder
 // with data in this vault, and a place is the folder of one of the holder's strands.
 //
-// Deleted and overwritten data stays in the trash for KeepDeleted, so that the holder can undelete it. An account therefore
+// Deleted and overwritten data stays in the trash for keepDeleted, so that the holder can undelete it. An account therefore
 // has two totals: Live without the trash, and Held with it.
 
-// Profile is what a provider has set for one customer. The gate shows Label and Plan only to the provider.
-type Profile struct {
+// keepDeleted is the time in the trash. It outlasts the three days that a holder has to recover a stolen passport.
+const keepDeleted = 4 * 24 * time.Hour
+
+// storedProfile is the stored form of gate.Profile. The JSON tags name the members of its CBOR map.
+type storedProfile struct {
 	Label string `json:"label,omitzero"` // such as the customer's name or number
 	Plan  string `json:"plan,omitzero"`  // the name of the customer's price plan
 
@@ -29,7 +32,7 @@ type Profile struct {
 	QuotaFiles int64 `json:"quotaFiles,omitzero"`
 }
 
-func (p Profile) check() error {
+func (p storedProfile) check() error {
 	for _, text := range []string{p.Label, p.Plan} {
 		if !utf8.ValidString(text) || utf8.RuneCountInString(text) > 200 || strings.ContainsFunc(text, unicode.IsControl) {
 			return grant.Errorf(vault.Invalid, "the customer's label or plan is invalid: expected one line of at most 200 characters")
@@ -45,7 +48,7 @@ func (p Profile) check() error {
 // customerRow has what the gate stores about a customer for the provider. These fields are not in the account's row, because
 // a gate of an earlier release would drop the fields that it does not know whenever it rewrites that row.
 type customerRow struct {
-	Profile Profile
+	Profile storedProfile
 	Since   int64 // when the customer joined, in microseconds; 0 if that was under an earlier release
 
 	Away [][2]int64 `cbor:",omitempty"` // absences as [from, to], oldest first; to is 0 while the customer is away
@@ -119,7 +122,7 @@ func (q quota) admit(t *txn, a account, growth usage) error {
 // freedAt predicts when the periodic maintenance (Sweep) will have purged enough of a holder's trash to free the amount
 // over. Items are purged oldest first, so it adds up the oldest items until they reach that amount.
 func (t *txn) freedAt(holder registry.ID, over usage, now time.Time) time.Time {
-	// An item is purged KeepDeleted after its deletion. After the store has lost writes, that wait starts anew for all
+	// An item is purged keepDeleted after its deletion. After the store has lost writes, that wait starts anew for all
 	// items.
 	waitStart := t.rollbacks().purgeHoldStart()
 	prefix := prefixTrash + string(holder) + "/"
@@ -142,7 +145,7 @@ func (t *txn) freedAt(holder registry.ID, over usage, now time.Time) time.Time {
 		}
 	}
 
-	purge := time.Unix(max(time.Unix(waitStart, 0).Add(KeepDeleted).Unix(), now.Unix()), 0)
+	purge := time.Unix(max(time.Unix(waitStart, 0).Add(keepDeleted).Unix(), now.Unix()), 0)
 	return purge.UTC().Truncate(time.Minute).Add(3 * time.Minute) // Sweep pauses for a minute between its rounds
 }
 

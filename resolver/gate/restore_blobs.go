@@ -80,7 +80,7 @@ func (r *restore) checkBlobs(ctx context.Context) error {
 
 	// The backup has marked each file that was really missing. Others were purged while it was made.
 	changed := 0
-	err := damages.each(ctx, func(_ fileVersion, f DamagedFile) error {
+	err := damages.each(ctx, func(_ fileVersion, f damagedFile) error {
 		if f.Why != string(damageMissing) {
 			changed++
 		}

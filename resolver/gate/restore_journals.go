@@ -16,7 +16,7 @@ import (
 // journalInput is a journal that a restore replays.
 type journalInput struct {
 	id    string
-	state JournalState // JournalLive or JournalCopy
+	state journalState // journalLive or journalCopy
 	lines io.Reader    // after the header
 	read  *positionReader
 }
@@ -31,9 +31,9 @@ func readHeaders(live, copies []io.Reader) (journals []journalInput, _ error) {
 			return nil, err
 		}
 
-		state := JournalLive
+		state := journalLive
 		if i >= len(live) {
-			state = JournalCopy
+			state = journalCopy
 		}
 		journals = append(journals, journalInput{id, state, lines, read})
 	}
@@ -102,14 +102,14 @@ func (r *restore) now() int64 { return max(time.Now().Unix(), r.result.Time.Unix
 // trash are put off.
 func (r *restore) pauseIfJournalMissing(ctx context.Context, journals []journalInput) error {
 	complete := len(journals) > 0
-	for _, j := range r.result.Journals() {
-		if r.migrating && j.State == JournalShort {
+	for _, j := range r.result.Journals {
+		if r.migrating && j.State == journalShort {
 			return fmt.Errorf("the revocation journal has %d bytes, but had %d at the backup: "+
 				"point the setting 'revocations' to the journal of the old, read-only gate", j.Size, j.SizeAtBackup)
 		}
 
-		accepted := j.State == JournalCopy && r.acceptCopies
-		if j.State != JournalLive && !accepted {
+		accepted := j.State == journalCopy && r.acceptCopies
+		if j.State != journalLive && !accepted {
 			complete = false
 		}
 	}

@@ -10,32 +10,23 @@ import (
 
 // This file compares the journals that a restore was given with what the backup knows of them.
 
-// JournalState says what a restore had of a journal.
-type JournalState string
+// journalState says what a restore had of a journal.
+type journalState string
 
-// The states of a journal. If a restore has several files of one journal, the longest decides.
+// The states of a journal, with the values of gate.JournalState.
 const (
-	JournalLive    JournalState = "live"    // the gate's own file
-	JournalCopy    JournalState = "copy"    // a copy, which may lack the last entries
-	JournalShort   JournalState = "short"   // less than the journal had at the backup; it counts as missing
-	JournalMissing JournalState = "missing" // nothing
+	journalLive    journalState = "live"    // the gate's own file
+	journalCopy    journalState = "copy"    // a copy, which may lack the last entries
+	journalShort   journalState = "short"   // less than the journal had at the backup; it counts as missing
+	journalMissing journalState = "missing" // nothing
 )
 
-// RestoredJournal describes a journal that a restore needed.
-type RestoredJournal struct {
-	ID           string       `json:"id"` // as in the journal's first line
-	State        JournalState `json:"state"`
-	Size         int64        `json:"size"`         // of the longest file, in bytes
-	SizeAtBackup int64        `json:"sizeAtBackup"` // 0 if the backup does not know it
-}
-
-// Journals returns the journals that were in use in the hour before the backup, and the given ones that have begun or grown
-// since. They are sorted by id.
-func (r Restored) Journals() []RestoredJournal {
-	if r.journals == nil {
-		return nil
-	}
-	return slices.Clone(*r.journals)
+// journalReport describes a journal that a restore needed.
+type journalReport struct {
+	ID           string // as in the journal's first line
+	State        journalState
+	Size         int64 // of the longest file, in bytes
+	SizeAtBackup int64 // 0 if the backup does not know it
 }
 
 // noteJournalSize notes the size in a backup's row under prefixJournalOffset or prefixReplayed. It skips damaged rows.
@@ -68,26 +59,26 @@ func longestByID(journals []journalInput) map[string]journalInput {
 	return longest
 }
 
-// reportJournals sets the result of Restored.Journals.
+// reportJournals sets restoreResult.Journals.
 func (r *restore) reportJournals(ctx context.Context, given map[string]journalInput) error {
 	needed, err := r.neededJournals(ctx, given)
 	if err != nil {
 		return err
 	}
 
-	var all []RestoredJournal
+	var all []journalReport
 	for _, id := range needed {
-		j := RestoredJournal{ID: id, State: JournalMissing, SizeAtBackup: r.journalSizes[id]}
+		j := journalReport{ID: id, State: journalMissing, SizeAtBackup: r.journalSizes[id]}
 		if input, found := given[id]; found {
 			j.State = input.state
 			j.Size = input.read.offset
 			if j.Size < j.SizeAtBackup {
-				j.State = JournalShort
+				j.State = journalShort
 			}
 		}
 		all = append(all, j)
 	}
-	r.result.journals = &all
+	r.result.Journals = all
 	return nil
 }
 

@@ -163,7 +163,7 @@ func (g oldGrant) drop(t *txn, name string, now time.Time) {
 		t.delete(prefixChangeCount + name)
 	}
 
-	if until := time.Unix(g.expires, 0).Add(day); now.Before(until) {
+	if until := time.Unix(g.expires, 0).Add(24 * time.Hour); now.Before(until) {
 		t.put(prefixStripped+name, until.Unix())
 		return
 	}

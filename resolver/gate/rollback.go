@@ -73,7 +73,7 @@ func (r rollbacks) waitingSince() (last int64) {
 
 // purgeHoldStart returns the time of the latest restore or rollback for which a journal was not replayed, or 0. That journal
 // may say that a holder has undeleted a file which the store still has in the trash. So nothing is purged from the trash for
-// KeepDeleted after that time.
+// keepDeleted after that time.
 func (r rollbacks) purgeHoldStart() int64 { return max(r.waitingSince(), r.Incomplete) }
 
 // lostSpansFor returns the recent spans in which a holder may have lost writes. ownPlaces are the folders of the holder's

@@ -69,7 +69,7 @@ const (
 	prefixChangeCount    = "n/"  // + name: changeRow
 	prefixOpenGrant      = "o/"  // + path + " " + name
 	prefixPlace          = "p/"  // + path: place
-	prefixUsage          = "q/"  // + passport + "/" + month: Usage
+	prefixUsage          = "q/"  // + passport + "/" + month: monthRow
 	prefixReceipt        = "r/"  // + identifier + "/" + time: the receipt; + identifier + "~": the last such time
 	prefixDisclosure     = "s/"  // + path + " " + digest: its text
 	prefixTrash          = "t/"  // + passport + "/" + id: trashItem

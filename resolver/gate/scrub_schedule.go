@@ -83,7 +83,7 @@ func (s *backgroundScrub) recheckDamaged(ctx context.Context) error {
 
 	s.rechecked = s.now()
 	buffer := make([]byte, chunkBytes)
-	return s.each(ctx, func(v fileVersion, _ DamagedFile) error { return s.checkFile(ctx, v, buffer) })
+	return s.each(ctx, func(v fileVersion, _ damagedFile) error { return s.checkFile(ctx, v, buffer) })
 }
 
 // mayRun reports whether a pass is due, or is under way and not at another gate. A pass that began in the future counts as old.

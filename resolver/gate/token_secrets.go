@@ -16,7 +16,7 @@ const (
 	// secretSigns is how long one secret signs new tokens.
 	secretSigns = time.Hour
 	// secretVerifies is how long a secret is accepted: until the last token that it has signed expires.
-	secretVerifies = secretSigns + TokenLife
+	secretVerifies = secretSigns + tokenLife
 	// secretsCached is how long a gate accepts a secret without reading the store again.
 	secretsCached = time.Second
 )

@@ -43,8 +43,8 @@ type tokenRequest struct {
 
 // issue authenticates the client, and returns its token.
 func (tk *tokens) issue(ctx context.Context, req tokenRequest) (answer vault.Token, err error) {
-	answer = vault.Token{TokenType: "Bearer", ExpiresIn: int64(TokenLife / time.Second)}
-	b := bearer{scope: req.scope, client: req.assertion.Client, expires: tk.now().Add(TokenLife).Unix()}
+	answer = vault.Token{TokenType: "Bearer", ExpiresIn: int64(tokenLife / time.Second)}
+	b := bearer{scope: req.scope, client: req.assertion.Client, expires: tk.now().Add(tokenLife).Unix()}
 
 	if name, ok := b.grant(); ok {
 		b.key, err = tk.forGrant(ctx, name, req, &answer)
@@ -149,7 +149,7 @@ func (tk *tokens) authenticate(ctx context.Context, from limit.Source, a *grant.
 			return "", err
 		}
 		key, err := a.Verify(keys.Record, use)
-		if unproved := requireProved(p.withMaxAge(KeepKeys, tk.now())); err != nil && unproved != nil && !p.missing {
+		if unproved := requireProved(p.withMaxAge(keepKeys, tk.now())); err != nil && unproved != nil && !p.missing {
 			return "", unproved
 		}
 		return key, err

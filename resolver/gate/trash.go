@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// trash keeps deleted places (the strands' folders), and deleted or overwritten files, for KeepDeleted. The holder can
+// trash keeps deleted places (the strands' folders), and deleted or overwritten files, for keepDeleted. The holder can
 // undelete them in that time. Then a scheduled job purges them.
 //
 // An account has two totals for its quota: Live without the trash, and Held with it.
@@ -33,7 +33,7 @@ func (tr *trash) keep(t *txn, p place, name string, f file) (id string) {
 	id = timeKey(now) + randomName()[:8]
 	key := string(p.Holder) + "/" + id
 	t.put(prefixTrash+key, trashItem{Place: p.ID, Path: p.Path, Name: name, File: f, Time: now.Unix()})
-	t.schedule(now.Add(KeepDeleted), jobPurge, key)
+	t.schedule(now.Add(keepDeleted), jobPurge, key)
 	return id
 }
 
@@ -122,7 +122,7 @@ func (tr *trash) list(ctx context.Context, holder registry.ID, after string) (va
 		for i, e := range scan[trashItem](t, prefixTrash+string(holder)+"/", after, pageSize) {
 			d := e.value
 			item := vault.Deleted{ID: e.key, Place: d.Place, Path: d.Path, Name: d.Name, Size: d.File.Size,
-				Deleted: time.Unix(d.Time, 0).UTC(), Until: time.Unix(max(d.Time, holdStart), 0).UTC().Add(KeepDeleted)}
+				Deleted: time.Unix(d.Time, 0).UTC(), Until: time.Unix(max(d.Time, holdStart), 0).UTC().Add(keepDeleted)}
 			if d.Name != "" {
 				item.SHA256 = hex.EncodeToString(d.File.SHA256)
 				item.Stored = time.Unix(d.File.Modified, 0).UTC()
@@ -207,7 +207,7 @@ func (tr *trash) purgeBatch(t *txn, holder registry.ID, key string, requested bo
 	if !t.get(prefixTrash+key, &d) {
 		return true, nil
 	}
-	holdEnds := time.Unix(t.rollbacks().purgeHoldStart(), 0).Add(KeepDeleted)
+	holdEnds := time.Unix(t.rollbacks().purgeHoldStart(), 0).Add(keepDeleted)
 	if tr.now().Before(holdEnds) {
 		return false, errPurgeOnHold
 	}

@@ -58,7 +58,7 @@ func (s store) knownFolders(ctx context.Context) (known []string, _ error) {
 	return known, err
 }
 
-// verify returns ErrWrongStore if the upstream has none of the known folders. Call it before a write, and before trusting
+// verify returns errWrongStore if the upstream has none of the known folders. Call it before a write, and before trusting
 // the upstream's answer that something does not exist.
 func (u upstreamFolders) verify(ctx context.Context) error {
 	for {
@@ -150,7 +150,7 @@ func (u upstreamFolders) Check(ctx context.Context) ([]string, error) {
 	}
 
 	err := u.verify(ctx)
-	if errors.Is(err, ErrWrongStore) {
+	if errors.Is(err, errWrongStore) {
 		return []string{lostFolders + `. If the folders are lost, see --accept-loss in "dcann gate --help"`}, nil
 	}
 	return nil, err
