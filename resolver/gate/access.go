@@ -155,6 +155,11 @@ func (ac *accessChecker) recheck(t *txn, a *grantedAccess) error {
 	return grant.Check(&a.row.Content, &a.facts)
 }
 
+// presign signs the receipt of an access before its transaction, for txn.presigned.
+func (ac *accessChecker) presign(a *grantedAccess, c grant.ReceiptContent) (*grant.Receipt, error) {
+	return ac.receipts.presign(a.name, &a.row, c)
+}
+
 // record counts a new access, and returns its receipt.
 func (ac *accessChecker) record(t *txn, a *grantedAccess, c grant.ReceiptContent) (string, error) {
 	accesses := a.facts.Accesses.Add(a.facts.Action, a.row.Content.Frequency, a.facts.Now)
@@ -175,7 +180,7 @@ func (ac *accessChecker) recordRead(ctx context.Context, a *grantedAccess) error
 	}
 
 	receipt := grant.ReceiptContent{Event: grant.EventRead, Path: a.facts.Path}
-	signed, err := ac.receipts.presign(a.name, &a.row, receipt)
+	signed, err := ac.presign(a, receipt)
 	if err != nil {
 		return err
 	}

@@ -71,7 +71,7 @@ func (g *Gate) RemovePlace(ctx context.Context, path string) error {
 // Block blocks or unblocks a customer. A blocked passport gets no new place, file or grant, and nobody reads
 // under its grants. It can still read and delete its data, and revoke.
 func (g *Gate) Block(ctx context.Context, passport registry.ID, blocked bool) error {
-	return g.customers.block(ctx, passport, blocked)
+	return setBlocked(ctx, g.store, g.now, passport, blocked)
 }
 
 // RemoveFile removes a file permanently, including its versions in the trash. route is the path of its place, "/" and its
@@ -107,7 +107,7 @@ func (g *Gate) DamagedFiles(ctx context.Context, fn func(DamagedFile) error) err
 }
 
 // DamagedCount returns the number of damaged files, which is up to a minute old. It does no I/O.
-func (g *Gate) DamagedCount() int64 { return g.damages.count.Load() }
+func (g *Gate) DamagedCount() int64 { return g.damages.Count() }
 
 // Orphans returns the blobs or upstream folders of a passport that no row refers to, or all of them if passport is empty. It
 // lists all blobs, and changes nothing. The error is errors.ErrUnsupported if Blobs is not a storage.Lister, or if the
@@ -142,7 +142,7 @@ func (g *Gate) Backup(ctx context.Context, w io.Writer, withFiles bool) error {
 	var storeRow gateRow
 	if _, err := g.store.read(ctx, keyGate, &storeRow); err != nil {
 		return err
-	} else if storeRow.id() != g.guard.stamps.storeID { // not the store that the gate started with
+	} else if storeRow.id() != g.guard.storeID() { // not the store that the gate started with
 		return errStoreReplaced
 	}
 
@@ -150,12 +150,12 @@ func (g *Gate) Backup(ctx context.Context, w io.Writer, withFiles bool) error {
 	_ = g.meter.save(ctx)
 
 	// A backup must also work if the journal's disk has failed. A restore then goes by the last heartbeat.
-	journalSize, _ := g.guard.journal.size()
+	journalSize, _ := g.journal.size()
 
 	// 0 would say that the store has no customer data, so unknownTime (1) is the minimum.
-	lastWrite := max(g.guard.stamps.lastWrite.Load(), unknownTime)
+	lastWrite := max(g.guard.lastWrite(), unknownTime)
 	header := backupHeader{Format: storeRow.Format, Provider: g.config.Provider, Time: g.now().Unix(),
 		Files: withFiles && g.config.Blobs != nil, ReadOnly: g.config.ReadOnly,
-		Written: lastWrite, Journal: g.guard.journal.id, JournalSize: journalSize}
+		Written: lastWrite, Journal: g.journal.ID(), JournalSize: journalSize}
 	return writeBackup(ctx, w, g.damages, header)
 }

@@ -2,74 +2,112 @@ package gate
 
 import (
 	"github.com/dcann/dcann/internal/plumbing/limit"
-	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
 // assemble builds the parts from the bottom up. Each part gets only parts that were built before it.
 func (g *Gate) assemble() {
+	g.assembleAccess()
+	g.assembleFiles()
+	g.assembleCustomers()
+	g.assembleRouter()
+}
+
+// assembleAccess builds the parts that decide who may do what.
+func (g *Gate) assembleAccess() {
 	c := g.config
 	s := g.store
 	now := g.now
-	g.parties = newParties(s, c)
-	g.provider = &provider{store: s, parties: g.parties, now: now, log: c.Log, id: c.Provider, key: c.Key, keyID: c.KeyID}
-	receipts := &receiptLog{store: s, provider: g.provider, now: now, guard: g.guard}
-	access := &accessChecker{store: s, guard: g.guard, parties: g.parties, provider: g.provider, receipts: receipts, now: now,
-		outage: c.Outage, readOnly: readOnly(c.ReadOnly)}
-	g.news = &newsFeed{store: s, guard: g.guard, access: access, now: now, log: c.Log}
 	_, exclusive := c.Rows.(storage.Exclusive)
-	g.secrets = &tokenSecrets{store: s, guard: g.guard, provider: g.provider, now: now, exclusive: exclusive}
-	tokens := &tokens{store: s, parties: g.parties, access: access, now: now, secrets: g.secrets, guard: g.guard}
-	g.format = &storeFormat{store: s, exclusive: exclusive}
-	grants := &grantSet{format: g.format, store: s, guard: g.guard, parties: g.parties, provider: g.provider, receipts: receipts,
-		now: now, log: c.Log, limits: c.Limits}
 
-	g.ownership = &ownership{store: s, stamps: g.guard.stamps, blobs: c.Blobs, provider: c.Provider, readOnly: c.ReadOnly,
+	g.format = &storeFormat{store: s, exclusive: exclusive}
+	g.parties = newParties(s, c.Trust, c.Resolver, c.Limits.LookupsPerSecond, c.Log)
+	g.provider = &provider{store: s, parties: g.parties, now: now, log: c.Log, id: c.Provider, key: c.Key, keyID: c.KeyID}
+
+	g.receipts = &receiptLog{store: s, provider: g.provider, now: now, guard: g.guard}
+	g.access = &accessChecker{store: s, guard: g.guard, parties: g.parties, provider: g.provider, receipts: g.receipts,
+		now: now, outage: c.Outage, readOnly: readOnly(c.ReadOnly)}
+	g.grants = &grantSet{format: g.format, store: s, guard: g.guard, parties: g.parties, provider: g.provider,
+		receipts: g.receipts, now: now, log: c.Log, limits: grantLimits{Grants: c.Limits.Grants, Deposits: c.Limits.Deposits}}
+	g.news = &newsFeed{store: s, guard: g.guard, access: g.access, now: now, log: c.Log}
+
+	g.secrets = &tokenSecrets{store: s, guard: g.guard, provider: g.provider, now: now, exclusive: exclusive}
+	g.tokens = &tokens{store: s, parties: g.parties, access: g.access, now: now, secrets: g.secrets, guard: g.guard}
+}
+
+// assembleFiles builds the parts that store, check and delete files.
+func (g *Gate) assembleFiles() {
+	c := g.config
+	s := g.store
+	now := g.now
+
+	g.ownership = &ownership{store: s, guard: g.guard, blobs: c.Blobs, provider: c.Provider, readOnly: c.ReadOnly,
 		takesOver: !c.AcceptLoss.IsZero()}
-	trash := &trash{store: s, now: now, byInvitation: c.Invitations}
-	uploads := &uploads{limits: c.Limits, hasRoom: c.HasRoom}
+	g.trash = &trash{store: s, now: now, byInvitation: c.Invitations}
 	g.damages = &damageTracker{store: s, blobs: c.Blobs, now: now, log: c.Log}
 	g.upstream = upstreamFolders{c.Upstream, s, now}
 	g.health.upstream = g.upstream
 	g.orphans = &orphanSet{store: s, blobs: c.Blobs, upstream: g.upstream, provider: c.Provider}
-	var backend fileBackend = &blobBackend{store: s, blobs: c.Blobs, damages: g.damages, trash: trash, now: now, limits: c.Limits,
-		provider: c.Provider}
+
+	g.backend = &blobBackend{store: s, blobs: c.Blobs, damages: g.damages, trash: g.trash, now: now,
+		limits: c.Limits.quota(), provider: c.Provider}
 	if c.Upstream != nil {
-		backend = upstreamBackend{g.upstream}
+		g.backend = upstreamBackend{g.upstream}
 	}
-	g.files = &fileSet{store: s, backend: backend, access: access, now: now, limits: c.Limits}
+	g.files = &fileSet{store: s, backend: g.backend, access: g.access, now: now,
+		limits: appendLimits{Files: c.Limits.AppendFiles, Bytes: c.Limits.AppendBytes}}
+}
+
+// assembleCustomers builds the parts that manage customers and their places, and the routine work on them.
+func (g *Gate) assembleCustomers() {
+	c := g.config
+	s := g.store
+	now := g.now
 
 	invitations := &invitationSet{store: s, now: now, required: c.Invitations}
-	g.meter = &meter{store: s, now: now, unsaved: map[registry.ID]traffic{}}
-	cleanup := &eraseCleanup{store: s, orphans: g.orphans, ownership: g.ownership, now: now, log: c.Log}
-	cleanup.wiper, _ = c.Rows.(storage.Wiper)
-	g.customers = &Customers{store: s, invitations: invitations, meter: g.meter, parties: g.parties, provider: g.provider,
-		grants: grants, trash: trash, backend: backend, orphans: g.orphans, now: now, readOnly: readOnly(c.ReadOnly),
-		cleanup: cleanup}
 	acceptor := &acceptor{provider: g.provider, trust: c.Trust, transport: c.Resolver.Transport, now: now, log: c.Log}
-	moves := &moveSet{store: s, limits: c.Limits, now: now, upstream: c.Upstream != nil}
-	g.places = &placeSet{store: s, parties: g.parties, provider: g.provider, grants: grants, trash: trash, backend: backend,
-		acceptor: acceptor, invitations: invitations, moves: moves, now: now, limits: c.Limits}
-	g.maintenance = &maintenance{store: s, blobs: c.Blobs, journal: g.guard.journal, provider: g.provider,
-		grants: grants, trash: trash, ownership: g.ownership,
-		places: g.places, customers: g.customers, meter: g.meter, cleanup: cleanup,
-		retention: &retention{store: s, now: now, keep: c.KeepGrants}, now: now}
-	g.customers.runJobs = g.maintenance.runJobs
-	g.reacceptor = &reacceptor{store: s, parties: g.parties, provider: g.provider, acceptor: acceptor, ownership: g.ownership}
+	g.reacceptor = &reacceptor{store: s, parties: g.parties, provider: g.provider, acceptor: acceptor,
+		ownership: g.ownership}
+	g.moves = &moveSet{store: s, limits: c.Limits.quota(), maxFileBytes: c.Limits.FileBytes, now: now,
+		upstream: c.Upstream != nil}
+	g.places = &placeSet{store: s, guard: g.guard, format: g.format, parties: g.parties, provider: g.provider,
+		grants: g.grants, trash: g.trash, backend: g.backend, acceptor: acceptor, invitations: invitations,
+		moves: g.moves, now: now, limits: c.Limits.quota()}
 
+	cleanup := &eraseCleanup{store: s, provider: c.Provider, orphans: g.orphans, ownership: g.ownership, now: now, log: c.Log}
+	cleanup.wiper, _ = c.Rows.(storage.Wiper)
+	eraser := &eraser{store: s, parties: g.parties, provider: g.provider, grants: g.grants, trash: g.trash,
+		backend: g.backend, orphans: g.orphans, cleanup: cleanup, now: now}
+
+	g.meter = newMeter(s, now)
+	g.customers = &Customers{store: s, invitations: invitations, meter: g.meter, parties: g.parties, trash: g.trash,
+		orphans: g.orphans, eraser: eraser, now: now, readOnly: readOnly(c.ReadOnly)}
+
+	g.maintenance = &maintenance{store: s, blobs: c.Blobs, ownership: g.ownership, journal: g.journal, provider: g.provider,
+		grants: g.grants, trash: g.trash, places: g.places, eraser: eraser, meter: g.meter, cleanup: cleanup,
+		retention: &retention{store: s, now: now, keep: c.KeepGrants}, now: now}
+	eraser.runJobs = g.maintenance.runJobs
+}
+
+func (g *Gate) assembleRouter() {
+	c := g.config
 	issuers := newIssuerSet(g.provider)
+	limiter := &uploads{maxFileBytes: c.Limits.FileBytes, hasRoom: c.HasRoom}
+
 	g.router = &router{
 		provider: g.provider,
 		issuers:  issuers,
-		handlers: &handlers{provider: g.provider, issuers: issuers, tokens: tokens, receipts: receipts, grants: grants, trash: trash,
-			news: g.news, places: g.places, now: now, features: g.features(), format: g.format, config: &g.config},
-		data:     &dataHandlers{access: access, tokens: tokens, uploads: uploads, backend: backend, files: g.files, moves: moves},
+		handlers: &handlers{provider: g.provider, issuers: issuers, tokens: g.tokens, receipts: g.receipts, grants: g.grants,
+			trash: g.trash, news: g.news, places: g.places, moves: g.moves, now: g.now, features: g.features(),
+			format: g.format, config: &g.config},
+		data: &dataHandlers{store: g.store, access: g.access, tokens: g.tokens, uploads: limiter, backend: g.backend,
+			files: g.files, moves: g.moves, upstream: c.Upstream != nil},
 		meter:    g.meter,
 		readOnly: readOnly(c.ReadOnly),
 		clients:  limit.Clients{Proxies: c.TrustedProxies, LoopbackToo: c.LimitLoopback},
 		requests: rates(c.Limits.RequestsPerSecond, requestBurstSeconds),
-		now:      now,
+		now:      g.now,
 		log:      c.Log,
 		onAnswer: c.OnAnswer,
 	}

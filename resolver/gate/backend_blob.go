@@ -28,7 +28,7 @@ type blobBackend struct {
 	damages  *damageTracker
 	trash    *trash
 	now      func() time.Time
-	limits   Limits
+	limits   quotaLimits
 	provider registry.ID
 }
 
@@ -271,9 +271,9 @@ func (s *blobBackend) put(ctx context.Context, at target, body *upload, given *i
 	}
 
 	// After the upload: check again, because other requests may have changed the file or the quota, and write the row.
-	f.Size = body.size
+	f.Size = body.received()
 	f.Modified = s.now().Unix()
-	f.SHA256 = body.hash.Sum(nil)
+	f.SHA256 = body.sum()
 	err = s.store.update(ctx, at.holder, func(t *txn) error {
 		if s.now().Sub(began) > 12*time.Hour { // the cleanup job deletes the blob after a day, so keep a margin
 			return grant.Errorf(vault.Invalid, "the upload took more than twelve hours, and was not stored: send it again")
@@ -307,9 +307,7 @@ func (s *blobBackend) explainFull(ctx context.Context, at target, body *upload) 
 		return q.admit(t, a, usage{Bytes: q.Bytes - a.Live.Bytes})
 	})
 	if errors.Is(err, vault.Quota) {
-		body.mu.Lock()
-		defer body.mu.Unlock()
-		body.err = err
+		body.fail(err)
 	}
 }
 

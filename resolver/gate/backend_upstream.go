@@ -7,7 +7,6 @@ import (
 	"io"
 	"net/http"
 	"strings"
-	"time"
 
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
@@ -241,7 +240,7 @@ func (p upstreamBackend) put(ctx context.Context, at target, body *upload,
 	f, created, err := p.vault.Put(ctx, remote.path+"/", remote.name, content)
 	if err == nil {
 		p.recordFolder(ctx, at, expectFolder)
-		p.store.recordRevision(context.WithoutCancel(ctx), at, replaced, f, body.hash.Sum(nil))
+		p.store.recordRevision(context.WithoutCancel(ctx), at, replaced, f, body.sum())
 	}
 	return f, created, wrapUpstreamError(err)
 }
@@ -253,7 +252,7 @@ type deadlineLifter struct{ *upload }
 func (a deadlineLifter) Read(b []byte) (int, error) {
 	n, err := a.upload.Read(b)
 	if err == io.EOF {
-		_ = a.connection.SetWriteDeadline(time.Time{}) // not every server supports deadlines
+		a.liftWriteDeadline()
 	}
 	return n, err
 }

@@ -20,7 +20,7 @@ func (g *Gate) startBackground(ctx context.Context) {
 	}
 
 	// Detect a store that has lost commits: save what this gate has committed, and compare the store with that.
-	g.stopped.Go(func() { g.guard.stamps.saveLoop(ctx) })
+	g.stopped.Go(func() { g.guard.keepSavingMarker(ctx) })
 	g.stopped.Go(func() {
 		g.every(ctx, time.Second, func(ctx context.Context) error {
 			_, _ = g.guard.check(ctx) // Ready reports a failure
@@ -39,7 +39,7 @@ func (g *Gate) startBackground(ctx context.Context) {
 	g.stopped.Go(func() { g.every(ctx, time.Minute, g.damages.recount) })
 	g.stopped.Go(func() {
 		if sleep(ctx, scrubDelay) {
-			g.every(ctx, time.Minute, newBackgroundScrub(g.damages, g.config.ScrubEvery, g.guard.journal.id).resume)
+			g.every(ctx, time.Minute, newBackgroundScrub(g.damages, g.config.ScrubEvery, g.journal.ID()).resume)
 		}
 	})
 }
@@ -53,10 +53,10 @@ func (g *Gate) startMaintenance(ctx context.Context) {
 	g.startPasses(ctx, g.reacceptor.passes())
 }
 
-func (g *Gate) startPasses(ctx context.Context, passes []pass) {
+func (g *Gate) startPasses(ctx context.Context, all []pass) {
 	polling := make(chan struct{}, 1)
-	for _, p := range passes {
-		runner := &passRunner{pass: p, store: g.store, journal: g.guard.journal.id, now: g.now, polling: polling}
+	for _, p := range all {
+		runner := &passRunner{pass: p, store: g.store, journal: g.journal.ID(), now: g.now, polling: polling}
 		g.stopped.Go(func() { g.every(ctx, p.poll, runner.resume) })
 	}
 }
@@ -69,7 +69,8 @@ func (g *Gate) startNews(ctx context.Context) {
 	if g.config.NoNotices {
 		return
 	}
-	n := newNotifier(g.config, func(ctx context.Context, company registry.ID) grant.Party {
+	options := notifierOptions{Provider: g.config.Provider, Transport: g.config.NoticeTransport, Now: g.now, Log: g.config.Log}
+	n := newNotifier(options, func(ctx context.Context, company registry.ID) grant.Party {
 		return g.parties.get(ctx, company).withMaxAge(g.config.Outage, g.now())
 	})
 	g.stopped.Go(func() {

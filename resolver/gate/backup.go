@@ -86,7 +86,7 @@ type listedFile struct {
 func backUpRows(ctx context.Context, s store, out *frames.Writer, names io.Writer, withFiles bool) error {
 	buffered := bufio.NewWriter(names)
 	list := cbor.NewEncoder(buffered)
-	return s.Snapshot(ctx, func(r storage.Reader) error {
+	return s.Rows.Snapshot(ctx, func(r storage.Reader) error {
 		var listErr error
 		err := r.Scan("", "", func(key string, value []byte) bool {
 			if omittedFromBackup(key, withFiles) {
@@ -99,7 +99,7 @@ func backUpRows(ctx context.Context, s store, out *frames.Writer, names io.Write
 
 			// Restore rejects malformed CBOR. Wrapped in a byte string, a damaged row is restored, and stays damaged.
 			if err := cbor.Wellformed(value); err != nil {
-				s.cache.logDamaged(key, err)
+				s.logDamaged(key, err)
 				value, _ = cbor.Marshal(value)
 			}
 
@@ -128,7 +128,7 @@ func backUpBlobs(ctx context.Context, d *damageTracker, out *frames.Writer, name
 	}
 
 	list := cbor.NewDecoder(names)
-	buffer := make([]byte, chunkBytes)
+	buffer := make([]byte, copyBufferSize)
 	for out.Err == nil {
 		var next listedFile
 		if err := list.Decode(&next); err == io.EOF {

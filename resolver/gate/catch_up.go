@@ -50,9 +50,9 @@ func (gd *rollbackGuard) catchUp(ctx context.Context, offset int64, awaited bool
 		err := gd.heartbeat(ctx, func(past *rollbacks) {
 			// Entries may be missing, so grants must stay paused. No gate has the id unreadable, so none removes it.
 			if damaged || truncated {
-				past.Waiting[unreadable] = past.Waiting[gd.journal.id]
+				past.Waiting[unreadable] = past.Waiting[gd.journal.ID()]
 			}
-			delete(past.Waiting, gd.journal.id)
+			delete(past.Waiting, gd.journal.ID())
 		})
 		if err != nil {
 			return err
@@ -71,7 +71,7 @@ func (gd *rollbackGuard) replayFrom(ctx context.Context, offset int64, rolledBac
 	stored := map[string]bool{}
 	err := s.view(ctx, func(t *txn) error {
 		var restored journalPosition
-		if offset == 0 && t.get(prefixReplayed+gd.journal.id, &restored) {
+		if offset == 0 && t.get(prefixReplayed+gd.journal.ID(), &restored) {
 			offset = gd.journal.resumeAt(restored)
 		}
 		if rolledBack {
@@ -80,7 +80,7 @@ func (gd *rollbackGuard) replayFrom(ctx context.Context, offset int64, rolledBac
 
 		// After a crash, the entries since the last heartbeat still have the jobs that were committed with their changes.
 		var heartbeat int64
-		t.get(prefixHeartbeat+gd.journal.id, &heartbeat)
+		t.get(prefixHeartbeat+gd.journal.ID(), &heartbeat)
 		last := time.Unix(heartbeat, 0)
 		for _, e := range scanBelow[rawValue](t, prefixJob, timeKey(last.Add(-time.Minute)), timeKey(last.Add(time.Minute)), 100*pageSize) {
 			if j := parseJob(e.key); j.kind == jobJournal {

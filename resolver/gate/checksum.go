@@ -28,8 +28,8 @@ type checksummed interface {
 }
 
 // failsClosed is implemented by the row types for which damage is not an error, so that one damaged row does not block other
-// work. failClosed turns the partly decoded value into one that allows nothing.
-type failsClosed interface{ failClosed() }
+// work. FailClosed turns the partly decoded value into one that allows nothing.
+type failsClosed interface{ FailClosed() }
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 

@@ -237,3 +237,8 @@ func (l *Limits) complete() error {
 	}
 	return nil
 }
+
+// quota returns the limits on what one customer stores.
+func (l Limits) quota() quotaLimits {
+	return quotaLimits{Places: l.Places, Files: l.Files, Bytes: l.Bytes}
+}

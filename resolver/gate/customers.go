@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 )
 
@@ -25,15 +24,11 @@ type Customers struct {
 	invitations *invitationSet
 	meter       *meter
 	parties     *partyResolver
-	provider    *provider
-	grants      *grantSet
 	trash       *trash
-	backend     fileBackend
 	orphans     *orphanSet
-	cleanup     *eraseCleanup
+	eraser      *eraser
 	now         func() time.Time
 	readOnly    readOnly
-	runJobs     func(context.Context) error
 }
 
 // Invite returns a code with which one passport becomes a customer with this profile. The code expires after valid.
@@ -62,14 +57,10 @@ func (cs *Customers) Cancel(ctx context.Context, id string) error {
 	return cs.invitations.cancel(ctx, id)
 }
 
-func errNoCustomer(passport registry.ID) error {
-	return grant.Errorf(vault.NotFound, "%.80s has never had a folder at this vault, or was erased", passport)
-}
-
 // Each calls fn for each customer in the order of passports, and stops at the first error. It first asks the registries
 // which customers have closed their passports or moved away. The traffic of other gates is up to a minute old.
 func (cs *Customers) Each(ctx context.Context, fn func(Customer) error) error {
-	unchecked, err := findDepartures(ctx, cs.store, cs.parties)
+	unchecked, err := findDepartures(ctx, cs.store, cs.parties, cs.now)
 	saveErr := cs.meter.save(ctx)
 	if err := errors.Join(err, saveErr); err != nil {
 		return err
@@ -135,43 +126,11 @@ func (cs *Customers) read(ctx context.Context, passport registry.ID) (c Customer
 
 // Change calls edit with a customer's profile, and stores the result. A quota below the current usage deletes nothing.
 func (cs *Customers) Change(ctx context.Context, passport registry.ID, edit func(*Profile)) error {
-	return cs.update(ctx, passport, func(t *txn, _ account) error {
+	return updateCustomer(ctx, cs.store, passport, func(t *txn, _ account) error {
 		row := t.customer(passport)
 		edit((*Profile)(&row.Profile))
 		t.put(prefixCustomer+string(passport), row)
 		return cmp.Or(cs.readOnly.check(), row.Profile.check())
-	})
-}
-
-// update runs fn in a transaction under the customer's lock. It fails if the passport is not a customer.
-func (cs *Customers) update(ctx context.Context, passport registry.ID, fn func(*txn, account) error) error {
-	return cs.store.update(ctx, passport, func(t *txn) error {
-		a := t.account(passport)
-		if !a.Customer {
-			return errNoCustomer(passport)
-		}
-		return fn(t, a)
-	})
-}
-
-// block blocks or unblocks a customer.
-func (cs *Customers) block(ctx context.Context, passport registry.ID, blocked bool) error {
-	return cs.update(ctx, passport, func(t *txn, a account) error {
-		if a.Erasing {
-			return grant.Errorf(vault.Conflict, "this customer is being erased, and cannot be blocked or unblocked")
-		}
-
-		kind := entryUnblock
-		if blocked {
-			kind = entryBlock
-		}
-		counter := t.recordEntry(passport, cs.now(), journalEntry{kind: kind, subject: alias(string(passport))})
-
-		a = t.account(passport) // recordEntry has changed it
-		a.Blocked = blocked
-		a.BlockAct = counter // the entry's sequence number, so that a replay skips older blocks and unblocks
-		t.putAccount(passport, a)
-		return nil
 	})
 }
 
@@ -186,19 +145,5 @@ func (cs *Customers) Purge(ctx context.Context, passport registry.ID) error {
 		return err
 	}
 
-	// Ids in the trash begin with the time of the deletion, so this comparison skips what is deleted from now on.
-	began := timeKey(cs.now().Add(time.Microsecond))
-	err := each(ctx, cs.store, prefixTrash+string(passport)+"/", func(id string, _ rawValue) error {
-		if id >= began {
-			return nil
-		}
-		const onRequest = true // as opposed to expiry
-		return cs.trash.purge(ctx, string(passport)+"/"+id, onRequest)
-	})
-	if errors.Is(err, errPurgeOnHold) {
-		return grant.Errorf(vault.Conflict, "the purge was stopped, "+
-			"because the gate's store was rolled back and may list files as deleted that the customer has restored. "+
-			"Replay the missing journal or wait four days; to make room now, raise the quota")
-	}
-	return err
+	return cs.trash.purgeAll(ctx, passport)
 }

@@ -86,7 +86,7 @@ func decodeVersion(key string, value []byte) (v fileVersion, ok bool) {
 		return v, false
 	}
 	if decodeRow(key, value, &v.File) != nil {
-		v.File.failClosed() // a file with a damaged row counts as one whose content is missing
+		v.File.FailClosed() // a file with a damaged row counts as one whose content is missing
 	}
 	return v, true
 }
@@ -164,6 +164,9 @@ func (f file) compare(size int64, sum []byte) error {
 	return nil
 }
 
+// copyBufferSize is the size of the buffer for damageTracker.copy.
+const copyBufferSize = 256 << 10
+
 // copy writes a whole blob to w, verifies it, and returns its SHA-256. The error may be a damageKind.
 func (d *damageTracker) copy(ctx context.Context, w io.Writer, f file, buffer []byte) ([]byte, error) {
 	content, err := d.openBlob(ctx, f)
@@ -239,6 +242,9 @@ func (d *damageTracker) each(ctx context.Context, fn func(fileVersion, damagedFi
 			Deleted: strings.HasPrefix(key, prefixTrash), Since: time.Unix(m.Since, 0).UTC()})
 	})
 }
+
+// Count returns the number of damaged files, without I/O.
+func (d *damageTracker) Count() int64 { return d.count.Load() }
 
 func (d *damageTracker) recount(ctx context.Context) error {
 	var n int64

@@ -15,12 +15,15 @@ import (
 // dataHandlers answer the HTTP requests for files and folders. A request comes from the holder (the data's owner), from a company
 // that has her permission (a grant), or from anyone if she has made an open grant, which lets everybody read.
 type dataHandlers struct {
+	store   store
 	access  *accessChecker
 	tokens  *tokens
 	uploads *uploads
 	backend fileBackend
 	files   *fileSet
 	moves   *moveSet
+
+	upstream bool // the files are at an upstream
 }
 
 // serve chooses the handler by the request's token and method. route is the URL's path, relative to the gate's base URL.
@@ -77,7 +80,7 @@ func (h *dataHandlers) ownData(c *call, route string, reading bool) error {
 
 	// A move to another vault freezes the place. The blob backend checks that when it commits. A write to an upstream is
 	// outside any transaction, so check now, and again before the response begins.
-	if !reading && h.moves.upstream {
+	if !reading && h.upstream {
 		if err := writable(); err != nil {
 			return err
 		}
@@ -87,8 +90,8 @@ func (h *dataHandlers) ownData(c *call, route string, reading bool) error {
 
 	switch method := c.r.Method; {
 	case reading:
-		if h.moves.upstream {
-			h.files.store.showRevision(c.r.Context(), at, c.w.Header())
+		if h.upstream {
+			h.store.showRevision(c.r.Context(), at, c.w.Header())
 		}
 		return w.result(h.backend.read(w, c.r, at))
 	case at.folder() || method == http.MethodPost:
@@ -129,7 +132,7 @@ func (h *dataHandlers) readDeleted(c *call, id string) error {
 
 	var d trashItem
 	blobs, hasTrash := h.backend.(*blobBackend) // an upstream has none
-	if _, err := h.files.store.read(ctx, prefixTrash+string(who.id)+"/"+id, &d); err != nil {
+	if _, err := h.store.read(ctx, prefixTrash+string(who.id)+"/"+id, &d); err != nil {
 		return err
 	}
 	if !hasTrash || d.Name == "" { // no such item, or a whole place

@@ -45,7 +45,7 @@ func (t *txn) markAwayIfNoPlaces(holder registry.ID, at time.Time) {
 // findDepartures looks up every customer with a place in the registry, and updates their absences. A holder can close the
 // passport or move a strand without telling this gate. It returns the set of passports that could not be proved, whose
 // customers are left unchanged.
-func findDepartures(ctx context.Context, s store, ps *partyResolver) (unchecked *sync.Map, _ error) {
+func findDepartures(ctx context.Context, s store, ps *partyResolver, now func() time.Time) (unchecked *sync.Map, _ error) {
 	var lookups errgroup.Group
 	var unreachable sync.Map // countries whose registry did not answer; their other customers are skipped
 	unchecked = new(sync.Map)
@@ -64,7 +64,7 @@ func findDepartures(ctx context.Context, s store, ps *partyResolver) (unchecked 
 		lookups.Go(func() error {
 			holder := ps.findWithRetries(ctx, id)
 			if holder.Record != nil || holder.closed {
-				return updateAbsence(ctx, s, holder, ps.now())
+				return updateAbsence(ctx, s, holder, now())
 			}
 
 			if holder.Unproved != nil {

@@ -31,6 +31,12 @@ type erasure struct {
 	replayed bool
 }
 
+// repeatErase removes the rows of a customer whose erase is known from a journal or a backup.
+func repeatErase(ctx context.Context, s store, now func() time.Time, passport registry.ID) error {
+	e := erasure{store: s, trash: &trash{store: s, now: now}, now: now, holder: passport, replayed: true}
+	return e.run(ctx)
+}
+
 // waitingErasure is an erased customer whose remains eraseCleanup must still search for.
 type waitingErasure struct {
 	Customer, Period string // as in nameOrigin; Period is empty if the store did not know her
@@ -40,8 +46,8 @@ type waitingErasure struct {
 	Run              string // the goal of the run that serves it
 }
 
-// failClosed leaves an erasure that matches nobody.
-func (w *waitingErasure) failClosed() { *w = waitingErasure{} }
+// FailClosed leaves an erasure that matches nobody.
+func (w *waitingErasure) FailClosed() { *w = waitingErasure{} }
 
 // queueErasure adds an erasure to the queue with this prefix.
 func (t *txn) queueErasure(queue string, w waitingErasure, now time.Time) {

@@ -20,6 +20,7 @@ import (
 //   - in the file storage: orphans.
 type eraseCleanup struct {
 	store     store
+	provider  registry.ID
 	orphans   *orphanSet
 	ownership *ownership
 	wiper     storage.Wiper // may be nil

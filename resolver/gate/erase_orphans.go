@@ -13,12 +13,12 @@ func (c *eraseCleanup) origins(ctx context.Context, batch erasureBatch) (originS
 	var storeRow gateRow
 	_, err := c.store.read(ctx, keyGate, &storeRow)
 
-	set := originSet{provider: c.orphans.provider, periods: map[string][]string{}}
+	set := newOriginSet(c.provider)
 	for _, w := range batch {
 		// The store may have lost that the customer has joined again. Her newer files are then orphans, and must stay.
 		lostWrites := w.Replayed || storeRow.Restored != w.Restored
 		switch {
-		case w.Customer == "", w.Replayed && c.orphans.blobs == nil: // a replay never contacts an upstream
+		case w.Customer == "", w.Replayed && c.orphans.atUpstream(): // a replay never contacts an upstream
 		case lostWrites && w.Period == "":
 			c.log.Warn("the store was restored during the search for a customer's orphans, so they stay: erase her again", "customer", w.Customer)
 		case lostWrites:
@@ -33,7 +33,7 @@ func (c *eraseCleanup) origins(ctx context.Context, batch erasureBatch) (originS
 // findOrphans lists the file storage, and notes the names that may be an erased customer's.
 func (c *eraseCleanup) findOrphans(ctx context.Context, batch erasureBatch, after string, step stepFunc) error {
 	erased, err := c.origins(ctx, batch)
-	if err != nil || len(erased.periods) == 0 {
+	if err != nil || erased.empty() {
 		return err
 	}
 
@@ -70,7 +70,7 @@ func (c *eraseCleanup) deleteOrphans(ctx context.Context, _ erasureBatch, _ stri
 	}
 
 	// The scan may have outlasted the lease. Finish anyway, or two gates could take turns at it for ever.
-	if c.orphans.blobs != nil && len(orphans) > 0 {
+	if !c.orphans.atUpstream() && len(orphans) > 0 {
 		if err := c.ownership.hold(ctx); err != nil {
 			return err
 		}

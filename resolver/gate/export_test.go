@@ -3,7 +3,6 @@ package gate
 import (
 	"context"
 	"crypto/sha256"
-	"errors"
 	"fmt"
 	"net/http"
 	"slices"
@@ -19,12 +18,12 @@ import (
 
 // bearer opens the token of a request.
 func (g *Gate) bearer(c *call) (bearer, error) {
-	return (&tokens{secrets: g.secrets, now: g.now}).open(c.r.Context(), c.caller().authorization)
+	return g.tokens.open(c.r.Context(), c.caller().authorization)
 }
 
 // ResumeScrub does what the scrub in the background does each minute.
 func (g *Gate) ResumeScrub(ctx context.Context) error {
-	return newBackgroundScrub(g.damages, g.config.ScrubEvery, g.guard.journal.id).resume(ctx)
+	return newBackgroundScrub(g.damages, g.config.ScrubEvery, g.journal.ID()).resume(ctx)
 }
 
 // StopBackground ends the gate's background work, and forgets how far its scrub has come. The gate goes on serving.
@@ -199,12 +198,12 @@ func (g *Gate) OrphanName(passport registry.ID) string {
 func (g *Gate) Crash() error {
 	g.stop()
 	g.stopped.Wait()
-	return errors.Join(g.guard.stamps.close(), g.guard.journal.close())
+	return g.guard.closeFiles()
 }
 
 // MarkErasing begins an erase, and leaves it unfinished.
 func (g *Gate) MarkErasing(ctx context.Context, passport registry.ID) error {
-	return g.customers.markErasing(ctx, passport)
+	return g.customers.eraser.markErasing(ctx, passport)
 }
 
 // SetHeldFiles makes an account claim a number of files.

@@ -22,8 +22,11 @@ type fileSet struct {
 	backend fileBackend
 	access  *accessChecker
 	now     func() time.Time
-	limits  Limits
+	limits  appendLimits
 }
+
+// appendLimits bound what a company may add under one grant.
+type appendLimits struct{ Files, Bytes int64 }
 
 // locate returns the file or folder that a route names in one of the holder's own places.
 func (fs *fileSet) locate(ctx context.Context, holder registry.ID, route string) (at target, _ error) {
@@ -44,11 +47,11 @@ func (fs *fileSet) locate(ctx context.Context, holder registry.ID, route string)
 func (fs *fileSet) append(ctx context.Context, a *grantedAccess, name string, body *upload) (at target, receipt string, _ error) {
 	limits := fs.limits
 	usedUp := grant.Errorf(vault.Quota, "a grant may add at most %d files with %d bytes in total",
-		limits.AppendFiles, limits.AppendBytes)
-	if a.row.Appended.Files >= limits.AppendFiles {
+		limits.Files, limits.Bytes)
+	if a.row.Appended.Files >= limits.Files {
 		return at, "", usedUp
 	}
-	if err := body.limit(limits.AppendBytes-a.row.Appended.Bytes, usedUp); err != nil {
+	if err := body.limit(limits.Bytes-a.row.Appended.Bytes, usedUp); err != nil {
 		return at, "", err
 	}
 	body.watch(fs.access.transferChecks(ctx, a)) // aborts the upload if the grant ends
@@ -82,7 +85,7 @@ func (fs *fileSet) addWithReceipt(ctx context.Context, a *grantedAccess, at targ
 	var signErr error
 	prepare := func() {
 		content.S256 = body.digest()
-		presigned, signErr = fs.access.receipts.presign(a.name, &a.row, content)
+		presigned, signErr = fs.access.presign(a, content)
 	}
 
 	commit := func(t *txn) error {
@@ -93,8 +96,8 @@ func (fs *fileSet) addWithReceipt(ctx context.Context, a *grantedAccess, at targ
 			return err
 		}
 
-		a.row.Appended.add(1, usage{Files: 1, Bytes: body.size})
-		if a.row.Appended.Files > fs.limits.AppendFiles || a.row.Appended.Bytes > fs.limits.AppendBytes {
+		a.row.Appended.add(1, usage{Files: 1, Bytes: body.received()})
+		if a.row.Appended.Files > fs.limits.Files || a.row.Appended.Bytes > fs.limits.Bytes {
 			return usedUp
 		}
 

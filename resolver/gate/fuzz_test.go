@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"path/filepath"
 	"testing"
-	"time"
 
 	"github.com/dcann/dcann/resolver/gate/storage/boltdb"
 )
@@ -13,21 +12,19 @@ import (
 // restore can be repeated.
 func FuzzRestore(f *testing.F) {
 	open := func() *boltdb.Store {
-		rows, err := boltdb.Open(filepath.Join(f.TempDir(), "rows"))
+		db, err := boltdb.Open(filepath.Join(f.TempDir(), "rows"))
 		if err != nil {
 			f.Fatal(err)
 		}
-		f.Cleanup(func() { rows.Close() })
-		return rows
+		f.Cleanup(func() { db.Close() })
+		return db
 	}
 
-	// Back up a minimal gate with one row.
-	g := &Gate{meter: &meter{now: time.Now}, store: newStore(open()), now: func() time.Time { return time.Unix(1, 0) }}
+	// Back up a minimal store with one row.
+	s := newStore(open())
 	to := open()
-	g.damages = &damageTracker{store: g.store}
-	g.guard = &rollbackGuard{journal: new(journal), stamps: &stamps{storeID: gateRow{}.id()}}
 	var backup bytes.Buffer
-	err := g.store.update(f.Context(), "", func(t *txn) error {
+	err := s.update(f.Context(), "", func(t *txn) error {
 		t.put(prefixGrant+"a", grantRow{})
 		return nil
 	})
@@ -35,7 +32,7 @@ func FuzzRestore(f *testing.F) {
 	if err != nil {
 		f.Fatal(err)
 	}
-	if err := g.Backup(f.Context(), &backup, false); err != nil {
+	if err := writeBackup(f.Context(), &backup, &damageTracker{store: s}, backupHeader{Time: 1}); err != nil {
 		f.Fatal(err)
 	}
 
@@ -44,7 +41,7 @@ func FuzzRestore(f *testing.F) {
 		if bytes.HasPrefix(text, backup.Bytes()) {
 			return
 		}
-		if _, err := Restore(t.Context(), bytes.NewReader(text), to, nil); err == nil {
+		if _, err := restoreBackup(t.Context(), bytes.NewReader(text), to, nil, restoreOptions{}); err == nil {
 			t.Errorf("Restore accepted %q, want an error", text)
 		}
 	})

@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// This file builds a Gate from its components, and starts and stops its background work.
+// This file opens and closes a Gate. assemble.go builds its components.
 //
 // A gate keeps its state in a store, which several gates of one provider may share. Each gate also appends revocations and
 // deletions to a file of its own, the journal, and replays them if the store loses commits. The gate's identity (its URL,
@@ -30,12 +30,20 @@ type Gate struct {
 	now    func() time.Time
 	store  store
 
+	journal     *journal // the guard owns it
 	guard       *rollbackGuard
 	ownership   *ownership
 	format      *storeFormat
 	parties     *partyResolver
 	provider    *provider
 	secrets     *tokenSecrets
+	tokens      *tokens
+	access      *accessChecker
+	receipts    *receiptLog
+	grants      *grantSet
+	trash       *trash
+	backend     fileBackend
+	moves       *moveSet
 	files       *fileSet
 	damages     *damageTracker
 	upstream    upstreamFolders
@@ -63,7 +71,7 @@ func New(ctx context.Context, c Config) (*Gate, error) {
 	}
 
 	g := &Gate{config: c, now: c.Resolver.Now, store: newStore(c.Rows)}
-	g.store.cache.log = c.Log
+	g.store.logTo(c.Log)
 	lastIdentity, err := g.openStore(ctx)
 	if err != nil {
 		return nil, err
@@ -76,7 +84,7 @@ func New(ctx context.Context, c Config) (*Gate, error) {
 	g.assemble()
 	// With the identity from its last run, the gate can serve before the registry answers.
 	if lastIdentity.Issuer != "" && lastIdentity.Key == c.Key.Public().Multikey() {
-		g.provider.self.Store(newProvedIdentity(lastIdentity, time.Time{}))
+		g.provider.resumeIdentity(lastIdentity)
 	}
 
 	ctx, g.stop = context.WithCancel(context.WithoutCancel(ctx))
@@ -100,9 +108,10 @@ func (g *Gate) openStore(ctx context.Context) (identity, error) {
 			"the gate may not notice a wrong or older store", "error", err)
 	}
 
-	storeRow, last, err := claimStore(ctx, g.store, c, j.id, marker)
+	storeRow, last, err := claimStore(ctx, g.store, c, j.ID(), marker)
 	if err == nil {
-		g.guard, err = newGuard(ctx, g.store, c, j, storeRow, marker)
+		options := guardOptions{Replay: g.replayJournal, Now: g.now, Log: c.Log, ReadOnly: c.ReadOnly}
+		g.guard, err = newGuard(ctx, g.store, options, j, storeRow, marker)
 	}
 	if err != nil {
 		return last, errors.Join(err, j.close())
@@ -110,12 +119,7 @@ func (g *Gate) openStore(ctx context.Context) (identity, error) {
 
 	// From here on, all use of the store goes through the guard, which writes the journal and detects lost commits.
 	g.store.Rows = g.guard
-	g.guard.replay = func(ctx context.Context, s store, lines io.Reader, stored map[string]bool) (int, error) {
-		r := newReplay(s, g.now, c.TempDir)
-		r.stored = stored
-		err := r.run(ctx, lines)
-		return r.endings + r.others, err // the number of changes
-	}
+	g.journal = j
 
 	// The gate starts even if this fails, as on a full store. It serves no company until the replay has succeeded.
 	if _, err := g.guard.check(ctx); err != nil {
@@ -127,6 +131,14 @@ func (g *Gate) openStore(ctx context.Context) (identity, error) {
 		return last, errors.Join(err, g.guard.close())
 	}
 	return last, nil
+}
+
+// replayJournal is the guard's replayFunc.
+func (g *Gate) replayJournal(ctx context.Context, s store, lines io.Reader, stored map[string]bool) (int, error) {
+	r := newReplay(s, g.now, g.config.TempDir)
+	r.stored = stored
+	err := r.run(ctx, lines)
+	return r.endings + r.others, err // the number of changes
 }
 
 // Close ends the background work. Call it after the last request has ended.
@@ -157,7 +169,7 @@ func (g *Gate) Issuer() string {
 }
 
 // FollowLag is resolver.Resolver.FollowLag, for the countries in Config.Resolver.Follow.
-func (g *Gate) FollowLag() map[registry.Country]time.Duration { return g.parties.resolver.FollowLag() }
+func (g *Gate) FollowLag() map[registry.Country]time.Duration { return g.parties.followLag() }
 
 // Ready returns an error if the gate cannot answer any request, or cannot store a revocation. Otherwise it returns a warning
 // for each thing that the gate cannot do now. With warnings holders can still revoke, so the gate should stay in service.
@@ -170,13 +182,13 @@ func (g *Gate) Ready(ctx context.Context) (warnings []string, _ error) {
 
 	p, err := g.provider.record(ctx)
 	if g.provider.identity() == nil {
-		return nil, g.provider.parties.withCause(g.provider.id, err)
+		return nil, g.parties.withCause(g.provider.id, err)
 	}
 	if err == nil && p.withMaxAge(maxProofAge, g.now()).Unproved != nil {
 		err = p.withMaxAge(maxProofAge, g.now()).Unproved
 	}
 	if err != nil {
-		warnings = append(warnings, g.provider.parties.withCause(g.provider.id, err).Error())
+		warnings = append(warnings, g.parties.withCause(g.provider.id, err).Error())
 	}
 
 	warnings = append(warnings, g.damages.warnings()...)

@@ -27,7 +27,13 @@ type grantSet struct {
 	receipts *receiptLog
 	now      func() time.Time
 	log      *slog.Logger
-	limits   Limits
+	limits   grantLimits
+}
+
+// grantLimits bound the grants of one passport.
+type grantLimits struct {
+	Grants   int64 // live ones
+	Deposits int64 // per day
 }
 
 // deposit stores a holder's grant, and returns its first receipt. known is true if the grant was stored already.
@@ -202,12 +208,12 @@ func (gs *grantSet) add(t *txn, g *grant.Grant, d grant.Deposit, holder, grantee
 	}
 
 	// Store the keys of both parties, so that they can revoke during an outage of the registry.
-	a.setProvedKeys(holder)
+	holder.copyKeysTo(&a)
 	t.putAccount(holder.id, a)
 	if grantee != nil {
 		t.lock(grantee.id)
 		granteeAccount := t.account(grantee.id)
-		granteeAccount.setProvedKeys(grantee)
+		grantee.copyKeysTo(&granteeAccount)
 		t.putAccount(grantee.id, granteeAccount)
 	}
 

@@ -30,7 +30,7 @@ type rollbackGuard struct {
 	journal   *journal
 	stamps    *stamps
 	reconnect storage.Reconnector // nil for a store in a file
-	replay    func(ctx context.Context, s store, lines io.Reader, stored map[string]bool) (changed int, _ error)
+	replay    replayFunc
 	now       func() time.Time
 	log       *slog.Logger
 	readOnly  bool
@@ -76,24 +76,36 @@ type restoreState struct {
 	paused int64
 }
 
+// replayFunc applies the lines of a journal to a store, except the entries whose texts are in stored.
+type replayFunc func(ctx context.Context, s store, lines io.Reader, stored map[string]bool) (changed int, _ error)
+
+// guardOptions are the settings of a rollbackGuard.
+type guardOptions struct {
+	Replay   replayFunc
+	Now      func() time.Time
+	Log      *slog.Logger
+	ReadOnly bool // Config.ReadOnly
+}
+
 // newGuard returns a guard that owns the journal j. last is the marker file, in which the gate's last run has saved its stamps.
 // That run may have been on another store.
-func newGuard(ctx context.Context, s store, c Config, j *journal, storeRow gateRow, last markerFile) (*rollbackGuard, error) {
+func newGuard(ctx context.Context, s store, c guardOptions, j *journal, storeRow gateRow, last markerFile) (*rollbackGuard, error) {
 	gd := &rollbackGuard{
 		Rows:    s.Rows,
 		journal: j,
-		stamps: &stamps{store: s, journal: j.id, now: c.Resolver.Now, changed: make(chan struct{}, 1), seen: []int64{0},
+		replay:  c.Replay,
+		stamps: &stamps{store: s, journal: j.ID(), now: c.Now, changed: make(chan struct{}, 1), seen: []int64{0},
 			storeID: storeRow.id(), restored: storeRow.Restored},
-		now:         c.Resolver.Now,
+		now:         c.Now,
 		log:         c.Log,
 		readOnly:    c.ReadOnly,
 		checkLock:   make(chan struct{}, 1),
-		needsReplay: j.file != nil,
+		needsReplay: j.enabled(),
 	}
-	gd.reconnect, _ = c.Rows.(storage.Reconnector)
+	gd.reconnect, _ = s.Rows.(storage.Reconnector)
 	gd.state.Store(&restoreState{restored: storeRow.Restored})
 	gd.invalidations.Store(1) // the store starts out unverified
-	if j.file == nil {
+	if !j.enabled() {
 		return gd, nil
 	}
 
@@ -117,12 +129,15 @@ func newGuard(ctx context.Context, s store, c Config, j *journal, storeRow gateR
 	}
 	gd.stamps.lastWrite.Store(last.lastWrite)
 
-	if err := gd.stamps.open(c.Revocations + markerSuffix); err != nil {
+	if err := gd.stamps.open(j.path() + markerSuffix); err != nil {
 		c.Log.Warn("the gate's marker file (*.seen) beside the revocation journal cannot be written: "+
 			"the next start may not notice a wrong or older store", "error", err)
 	}
 	return gd, nil
 }
+
+// keepSavingMarker keeps the marker file up to date until ctx is cancelled.
+func (gd *rollbackGuard) keepSavingMarker(ctx context.Context) { gd.stamps.saveLoop(ctx) }
 
 // close writes a last heartbeat, which records a clean stop and the journal's offset. The next start then has nothing to
 // replay.
@@ -133,6 +148,11 @@ func (gd *rollbackGuard) close() error {
 	_ = gd.withCheckLock(ctx, func() error { gd.closing = true; return nil })
 	gd.dirty.Store(true)
 	_, _ = gd.check(ctx)
+	return gd.closeFiles()
+}
+
+// closeFiles closes the marker file and the journal, without a last heartbeat.
+func (gd *rollbackGuard) closeFiles() error {
 	return errors.Join(gd.stamps.close(), gd.journal.close())
 }
 
@@ -209,7 +229,7 @@ func (gd *rollbackGuard) effectiveDeposit(name grant.Name, row *grantRow) grant.
 // addPending enforces an ending at this gate although the store failed to save it. It reports whether the ending was written
 // to the journal.
 func (gd *rollbackGuard) addPending(ending grantEnding) bool {
-	if gd.journal.file == nil {
+	if !gd.journal.enabled() {
 		return false
 	}
 
@@ -259,7 +279,7 @@ func (gd *rollbackGuard) updateOnce(ctx context.Context, fn func(storage.Tx) err
 	}
 
 	defer gd.dirty.Store(true)
-	if gd.journal.file == nil {
+	if !gd.journal.enabled() {
 		return gd.Rows.Update(ctx, ifVerified)
 	}
 
@@ -303,7 +323,7 @@ func (r internalRows) Update(ctx context.Context, fn func(storage.Tx) error) err
 
 func (gd *rollbackGuard) internalStore() store {
 	s := gd.stamps.store
-	if gd.journal.file != nil {
+	if gd.journal.enabled() {
 		s.Rows = internalRows{s.Rows, gd.stamps}
 	}
 	return s

@@ -30,6 +30,7 @@ type handlers struct {
 	grants   *grantSet
 	trash    *trash
 	places   *placeSet
+	moves    *moveSet
 	now      func() time.Time
 	features []vault.Feature
 	format   *storeFormat
@@ -101,7 +102,7 @@ func (h *handlers) moveStep(c *call, id string, request vault.PlaceRequest) erro
 		return err
 	}
 
-	p, err := h.places.moves.step(c.r.Context(), who.party, id, request)
+	p, err := h.moves.step(c.r.Context(), who.party, id, request)
 	if err != nil {
 		return err
 	}
@@ -229,7 +230,7 @@ func (h *handlers) deleteGrant(c *call, text string) error {
 	ending := grantEnding{Grant: name, Provider: registry.ID(q.Get("provider")), Successor: grant.Name(q.Get("successor"))}
 
 	replace := q.Has("provider") || q.Has("successor")
-	receipt, err := h.grants.revoke(c.r.Context(), who, ending, replace)
+	receipt, err := h.grants.revoke(c.r.Context(), who.id, who.holder, ending, replace)
 	if err != nil {
 		return err
 	}
@@ -329,7 +330,7 @@ func (h *handlers) undelete(c *call, id string) error {
 	if err != nil {
 		return err
 	}
-	if err := h.trash.undelete(c.r.Context(), who, id); err != nil {
+	if err := h.trash.undelete(c.r.Context(), who.id, who.account, id); err != nil {
 		return err
 	}
 	return c.writeStatus(http.StatusNoContent)

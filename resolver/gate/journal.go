@@ -76,6 +76,15 @@ func openJournal(path string, log *slog.Logger) (*journal, error) {
 	return &journal{file: f, lock: lock, id: id, writing: make(chan struct{}, 64)}, nil
 }
 
+// ID returns the random id in the journal's first line.
+func (j *journal) ID() string { return j.id }
+
+// enabled reports whether the gate has a journal.
+func (j *journal) enabled() bool { return j.file != nil }
+
+// path returns the path of a journal that is enabled.
+func (j *journal) path() string { return j.file.Name() }
+
 func readJournalHeader(r *bufio.Reader) (id string, _ error) {
 	var version int
 	line, _ := r.ReadSlice('\n')

@@ -115,16 +115,21 @@ func (t *txn) recordEntry(holder registry.ID, now time.Time, e journalEntry) int
 	return e.counter
 }
 
+// entryCollector is a storage.Tx whose owner appends entries to the journal after the commit.
+type entryCollector interface {
+	// Collect takes the text of an entry, and the key of the job that would append it after a crash.
+	Collect(entry, jobKey string)
+}
+
 // queueEntry queues an entry, which the update appends to the journal after the commit and before it returns. It does
-// nothing at a gate without a journal, where the transaction is not a *stampedTx.
+// nothing at a gate without a journal, where the transaction is not a entryCollector.
 func (t *txn) queueEntry(now time.Time, e journalEntry) {
-	tx, ok := t.tx.(*stampedTx)
+	tx, ok := t.underlying().(entryCollector)
 	if !ok {
 		return
 	}
 
 	// This scheduled job appends the entry after a crash, or if the journal cannot be written now.
 	key := t.schedule(now, jobJournal, e.String())
-	tx.entries = append(tx.entries, e.String())
-	tx.jobKeys = append(tx.jobKeys, key)
+	tx.Collect(e.String(), key)
 }

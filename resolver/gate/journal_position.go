@@ -24,6 +24,12 @@ type positionReader struct {
 	tail    []byte
 }
 
+// newPositionReader returns a reader of a journal, which must be at its first byte.
+func newPositionReader(journal io.Reader) *positionReader { return &positionReader{journal: journal} }
+
+// Offset returns the number of bytes read.
+func (r *positionReader) Offset() int64 { return r.offset }
+
 func (r *positionReader) Read(p []byte) (int, error) {
 	n, err := r.journal.Read(p)
 	r.offset += int64(n)

@@ -93,10 +93,10 @@ func (f markerFile) encode(journal string) []byte {
 // marker reads the journal's marker file. If there is none, any entry in the journal still shows that the gate had
 // customers.
 func (j *journal) marker() (markerFile, error) {
-	if j.file == nil {
+	if !j.enabled() {
 		return markerFile{}, nil
 	}
-	marker, err := readMarker(j.file.Name(), j.id)
+	marker, err := readMarker(j.path(), j.ID())
 	stopAtFirst := func(journalEntry) error { return errStopIteration }
 	if marker.store == "" && readEntries(j.after(0), stopAtFirst) == errStopIteration {
 		marker.lastWrite = unknownTime

@@ -20,8 +20,8 @@ type monthRow struct {
 	Received int64  `json:"receivedBytes"`  // from the customer and from companies
 }
 
-// failClosed is called when a row cannot be decoded, so that a damaged row bills nothing. The damage is logged.
-func (u *monthRow) failClosed() { *u = monthRow{} }
+// FailClosed is called when a row cannot be decoded, so that a damaged row bills nothing. The damage is logged.
+func (u *monthRow) FailClosed() { *u = monthRow{} }
 
 const monthLayout = "2006-01"
 
@@ -38,6 +38,11 @@ type meter struct {
 }
 
 type traffic struct{ sent, received int64 }
+
+// newMeter returns a meter that has counted nothing.
+func newMeter(s store, now func() time.Time) *meter {
+	return &meter{store: s, now: now, unsaved: map[registry.ID]traffic{}}
+}
 
 func (m *meter) add(holder registry.ID, sent, received int64) {
 	m.mu.Lock()
@@ -83,7 +88,7 @@ func (m *meter) saveBatch(ctx context.Context, month string, holders []registry.
 		for _, holder := range holders {
 			t.addUsage(holder, month, counts[holder])
 		}
-		reachedCommit = t.err == nil
+		reachedCommit = t.Err() == nil
 		return nil
 	})
 	return reachedCommit && !errors.Is(err, storage.ErrFull), err

@@ -30,6 +30,9 @@ func (w *transferMonitor) watch(ended, allowed func() error) {
 	*w = transferMonitor{checkEnded: ended, checkAllowed: allowed, lastCheck: now, lastFullCheck: now}
 }
 
+// transferred counts n more bytes.
+func (w *transferMonitor) transferred(n int64) { w.unchecked += n }
+
 // runDueChecks runs the checks that are due before more bytes are transferred. It calls renew with a new deadline for each
 // chunk.
 func (w *transferMonitor) runDueChecks(renew func(time.Time) error) error {

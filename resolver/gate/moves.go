@@ -19,10 +19,11 @@ import (
 // the destination (To), and freezes the old place, which then refuses writes. When the files are copied, it tells the new
 // vault that they have arrived. Cancel undoes To and the freeze.
 type moveSet struct {
-	store    store
-	limits   Limits
-	now      func() time.Time
-	upstream bool // the gate has an upstream, and so does not count files and bytes
+	store        store
+	limits       quotaLimits
+	maxFileBytes int64
+	now          func() time.Time
+	upstream     bool // the gate has an upstream, and so does not count files and bytes
 }
 
 // checkEnd validates the source or the destination of a move. member is the field's name, for the error.
@@ -95,9 +96,9 @@ func (ms *moveSet) applyRequest(t *txn, p *place, r vault.PlaceRequest) error {
 
 // checkRoom checks that a place can grow to the size of room. It reserves nothing.
 func (ms *moveSet) checkRoom(t *txn, p place, room vault.Room) error {
-	if room.Largest > ms.limits.FileBytes {
+	if room.Largest > ms.maxFileBytes {
 		return grant.Errorf(vault.TooLarge, "a file may have at most %d bytes here, but the move includes one of %d",
-			ms.limits.FileBytes, room.Largest)
+			ms.maxFileBytes, room.Largest)
 	}
 	if ms.upstream {
 		return nil

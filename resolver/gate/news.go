@@ -84,7 +84,7 @@ func (nf *newsFeed) addChanges(t *txn, name grant.Name, grantee registry.ID, n i
 	row = changeRow{Count: row.Count + n, Cursor: t.nextCursor(list, nf.now())}
 	t.put(prefixChangeCount+string(name), row)
 	t.put(list+"/"+row.Cursor, vault.Change{Grant: name, Count: row.Count})
-	t.toNotify = append(t.toNotify, grantee)
+	t.notify(grantee)
 }
 
 // newsCursor holds a grantee's positions in its receipts and in its changes, and the time of the store's last restore when
@@ -108,7 +108,7 @@ func (nf *newsFeed) list(ctx context.Context, grantee registry.ID, after newsCur
 	changed := prefixChangeList + string(grantee)
 	read := func(t *txn) error {
 		cursor := after
-		restored := strconv.FormatInt(nf.guard.state.Load().restored, 10)
+		restored := strconv.FormatInt(nf.guard.lastRestore(), 10)
 		var newest int64
 		t.get(changed+"~", &newest) // this row has the time of the list's last entry
 

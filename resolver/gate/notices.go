@@ -44,14 +44,23 @@ type notifier struct {
 	skipUntil     *otter.Cache[string, time.Time] // by address: no notices until this time, after a 404
 }
 
-func newNotifier(c Config, record func(context.Context, registry.ID) grant.Party) *notifier {
+// notifierOptions are the settings of a notifier.
+type notifierOptions struct {
+	Provider  registry.ID
+	Transport http.RoundTripper // Config.NoticeTransport
+	Now       func() time.Time
+	Log       *slog.Logger
+}
+
+// newNotifier returns a notifier that finds a company's domain with record. The caller must call Close.
+func newNotifier(c notifierOptions, record func(context.Context, registry.ID) grant.Party) *notifier {
 	return &notifier{
 		record:    record,
 		provider:  c.Provider,
-		now:       c.Resolver.Now,
+		now:       c.Now,
 		log:       c.Log,
-		public:    c.NoticeTransport,
-		local:     fetch.WithLocalhost(c.NoticeTransport),
+		public:    c.Transport,
+		local:     fetch.WithLocalhost(c.Transport),
 		sending:   make(chan struct{}, maxConcurrentNotices),
 		skipUntil: otter.Must(&otter.Options[string, time.Time]{MaximumSize: maxSkipped}),
 	}

@@ -18,7 +18,6 @@ import (
 	"github.com/dcann/dcann/federation/fetch"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
-	"github.com/dcann/dcann/resolver"
 )
 
 const frenchShop = "did:dcann:fr:shop"
@@ -26,11 +25,11 @@ const frenchShop = "did:dcann:fr:shop"
 // notifierFor returns a notifier for which every company has this domain and status. A notice is the POST with which a gate
 // tells a company to poll its change feed.
 func notifierFor(domain string, standing registry.OrgStatus, transport http.RoundTripper) *notifier {
-	c := Config{
-		Provider:        "did:dcann:fr:vault",
-		Resolver:        resolver.Options{Now: time.Now},
-		Log:             slog.New(slog.DiscardHandler),
-		NoticeTransport: transport,
+	c := notifierOptions{
+		Provider:  "did:dcann:fr:vault",
+		Now:       time.Now,
+		Log:       slog.New(slog.DiscardHandler),
+		Transport: transport,
 	}
 	return newNotifier(c, func(context.Context, registry.ID) grant.Party {
 		return grant.Party{Record: &registry.Record{Domain: domain}, Standing: standing}

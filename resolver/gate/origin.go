@@ -70,6 +70,14 @@ type originSet struct {
 	periods  map[string][]string // by customer
 }
 
+// newOriginSet returns an empty set.
+func newOriginSet(provider registry.ID) originSet {
+	return originSet{provider: provider, periods: map[string][]string{}}
+}
+
+// empty reports whether the set has no origin.
+func (s originSet) empty() bool { return len(s.periods) == 0 }
+
 func (s originSet) add(customer, period string) {
 	s.periods[customer] = append(s.periods[customer], period)
 }

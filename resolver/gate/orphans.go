@@ -35,6 +35,9 @@ type orphanSet struct {
 	provider registry.ID
 }
 
+// atUpstream reports whether the orphans are folders at an upstream, and not blobs.
+func (o *orphanSet) atUpstream() bool { return o.blobs == nil }
+
 // list calls fn for every blob, or every place's folder at the upstream. The error is errors.ErrUnsupported if the store
 // cannot list them. Positions are as in storage.ResumableLister.
 func (o *orphanSet) list(ctx context.Context, position string, fn func(name, position string) error) error {
@@ -82,7 +85,7 @@ func (o *orphanSet) eachReference(ctx context.Context, fn func(name string)) err
 	}
 
 	// Use one snapshot. A blob's name moves from a job's row to a file's row to the trash, so separate scans could miss it.
-	return o.store.Snapshot(ctx, func(r storage.Reader) error {
+	return o.store.Rows.Snapshot(ctx, func(r storage.Reader) error {
 		var errs []error
 		for _, prefix := range []string{prefixJob, prefixFile, prefixPlace, prefixTrash} {
 			errs = append(errs, r.Scan(prefix, "", add))

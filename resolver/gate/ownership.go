@@ -46,8 +46,8 @@ type copyRow struct {
 // ownership decides whether the gate's jobs may delete files, and renews the gate's mark.
 type ownership struct {
 	store     store
-	stamps    *stamps       // has the ids of the store and the journal
-	blobs     storage.Blobs // nil with an upstream
+	guard     *rollbackGuard // has the ids of the store and the journal
+	blobs     storage.Blobs  // nil with an upstream
 	provider  registry.ID
 	readOnly  bool
 	takesOver bool // the provider has accepted the loss of the store whose mark the bucket may have
@@ -100,7 +100,7 @@ func (o *ownership) requireOriginal(ctx context.Context) error {
 			return errBehindMark
 		case isCopy:
 			return errUnpromoted
-		case !t.isOwner(o.stamps.storeID, o.stamps.journal):
+		case !t.isOwner(o.guard.storeID(), o.guard.journalID()):
 			return errNotOwner
 		}
 		return nil
@@ -128,7 +128,7 @@ func (o *ownership) promote(ctx context.Context) error {
 		}
 	}
 	return o.store.update(ctx, keyGate, func(t *txn) error {
-		t.promote(o.stamps.storeID, o.stamps.journal)
+		t.promote(o.guard.storeID(), o.guard.journalID())
 		return nil
 	})
 }
@@ -145,9 +145,7 @@ func (t *txn) demoteIfBehind(storeID, journal string, m mark) {
 		return
 	}
 
-	var stamp int64
-	t.get(stampKey(m.journal, guardSlot), &stamp)
-	if stamp < m.stamp {
+	if storedStamp(t, m.journal) < m.stamp {
 		t.put(keyCopy, copyRow{Behind: true})
 	}
 }
@@ -204,8 +202,7 @@ func (o *ownership) renew(ctx context.Context, bucket storage.Marker) {
 }
 
 func (o *ownership) writeMark(ctx context.Context, bucket storage.Marker) error {
-	seen, _ := o.stamps.snapshot()
-	text := fmt.Sprintln(o.stamps.storeID, randomName(), o.readOnly, o.stamps.journal, seen[guardSlot])
+	text := fmt.Sprintln(o.guard.storeID(), randomName(), o.readOnly, o.guard.journalID(), o.guard.ownStamp())
 	return bucket.WriteMark(ctx, passportAlias(o.provider), text)
 }
 
@@ -220,7 +217,7 @@ func (o *ownership) lookForRival(ctx context.Context, bucket storage.Marker) err
 	marked := o.hasMarked()
 	found, err := readMark(ctx, bucket, o.provider)
 	predecessor := !marked && (found.readOnly || o.takesOver) // after a migration, or an accepted loss
-	if found.store == "" || found.store == o.stamps.storeID || predecessor {
+	if found.store == "" || found.store == o.guard.storeID() || predecessor {
 		return err
 	}
 

@@ -127,12 +127,9 @@ const erasedSeq = 1 << 62
 // parsedParties is the capacity of the cache of parsed records.
 const parsedParties = 20_000
 
-// The bursts of the two rate limits for each client address, as multiples of the limit per second. For example, with a limit of
-// 5 lookups a second, an address that has been idle may make 5 * 20 = 100 lookups at once.
-const (
-	requestBurstSeconds = 2  // for all requests to the gate
-	lookupBurstSeconds  = 20 // for the queries to a registry that a client causes
-)
+// lookupBurstSeconds is the burst of the queries to a registry that a client address causes, as a multiple of the limit per
+// second. For example, with a limit of 5 lookups a second, an address that has been idle may make 5 * 20 = 100 lookups at once.
+const lookupBurstSeconds = 20
 
 // The values for the argument fresh of partyResolver.find.
 const (
@@ -140,23 +137,24 @@ const (
 	bypassCache = true
 )
 
-func newParties(s store, c Config) *partyResolver {
+// newParties returns a resolver. lookupsPerSecond limits the queries that one client address causes. The caller must call Close.
+func newParties(s store, trust resolver.Trust, o resolver.Options, lookupsPerSecond float64, log *slog.Logger) *partyResolver {
 	ps := &partyResolver{store: s,
-		lookups:  rates(c.Limits.LookupsPerSecond, lookupBurstSeconds),
-		rechecks: rates(c.Limits.LookupsPerSecond, lookupBurstSeconds),
-		timeout:  cmp.Or(c.Resolver.Silence, c.Resolver.Timeout), now: c.Resolver.Now, log: c.Log,
+		lookups:  rates(lookupsPerSecond, lookupBurstSeconds),
+		rechecks: rates(lookupsPerSecond, lookupBurstSeconds),
+		timeout:  cmp.Or(o.Silence, o.Timeout), now: o.Now, log: log,
 		parsed: otter.Must(&otter.Options[registry.ID, *party]{MaximumSize: parsedParties}),
 		warned: otter.Must(&otter.Options[registry.Country, bool]{MaximumSize: 1000,
 			ExpiryCalculator: otter.ExpiryCreating[registry.Country, bool](time.Minute)})}
 
-	options := c.Resolver
+	options := o
 	options.OnFetch = func(country registry.Country, failure *resolver.Error) {
 		ps.recordFetch(country, failure)
-		if c.Resolver.OnFetch != nil {
-			c.Resolver.OnFetch(country, failure)
+		if o.OnFetch != nil {
+			o.OnFetch(country, failure)
 		}
 	}
-	ps.resolver = resolver.New(c.Trust, options)
+	ps.resolver = resolver.New(trust, options)
 	return ps
 }
 
@@ -339,7 +337,7 @@ func (ps *partyResolver) storeKeys(ctx context.Context, p *party) error {
 
 	return ps.store.update(ctx, p.id, func(t *txn) error {
 		if a := (account{}); t.get(prefixAccount+string(p.id), &a) { // otherwise it was erased meanwhile
-			a.setProvedKeys(p)
+			p.copyKeysTo(&a)
 			t.putAccount(p.id, a)
 		}
 		return nil
@@ -352,8 +350,18 @@ func (ps *partyResolver) forget(id registry.ID) error {
 	return ps.resolver.Forget(id)
 }
 
-// setProvedKeys copies the proved keys into the account, unless the account has a newer proof.
-func (a *account) setProvedKeys(p *party) {
+// followLag is resolver.Resolver.FollowLag.
+func (ps *partyResolver) followLag() map[registry.Country]time.Duration {
+	return ps.resolver.FollowLag()
+}
+
+// findWithProviders resolves a passport together with the providers of its strands.
+func (ps *partyResolver) findWithProviders(ctx context.Context, id registry.ID) (*resolver.Result, error) {
+	return ps.resolver.Find(ctx, string(id), resolver.Query{})
+}
+
+// copyKeysTo copies the proved keys into the account, unless the account has a newer proof.
+func (p *party) copyKeysTo(a *account) {
 	accountIsNewer := p.olderThan(*a) || p.seq == a.Seq && p.asOf.Unix() < a.Proved
 	if p.asOf.IsZero() || accountIsNewer {
 		return

@@ -45,8 +45,8 @@ type passRow struct {
 	Lease           lease
 }
 
-// failClosed makes the pass begin again if its row is damaged.
-func (r *passRow) failClosed() { *r = passRow{} }
+// FailClosed makes the pass begin again if its row is damaged.
+func (r *passRow) FailClosed() { *r = passRow{} }
 
 func (r passRow) running() bool { return r.Goal != "" && r.Finished == 0 }
 

@@ -37,11 +37,11 @@ func countingPass(visits *int) pass {
 func TestPassIsPacedAndResumes(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		rows, err := boltdb.Open(filepath.Join(t.TempDir(), "rows"))
+		db, err := boltdb.Open(filepath.Join(t.TempDir(), "rows"))
 		if err != nil {
 			t.Fatal(err)
 		}
-		defer rows.Close()
+		defer db.Close()
 
 		// The steps share one store. A pass visits ten pages a second, and one gate at a time holds its lease.
 		for _, c := range []struct {
@@ -63,7 +63,7 @@ func TestPassIsPacedAndResumes(t *testing.T) {
 			visits := 0
 			runner := &passRunner{
 				pass:    countingPass(&visits),
-				store:   newStore(rows),
+				store:   newStore(db),
 				journal: c.journal,
 				now:     time.Now,
 				polling: make(chan struct{}, 1),

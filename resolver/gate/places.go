@@ -20,6 +20,8 @@ const maxDisclosures = 64 // per place
 // then sends the registry an acceptance, which confirms that this vault stores the strand.
 type placeSet struct {
 	store       store
+	guard       *rollbackGuard
+	format      *storeFormat
 	parties     *partyResolver
 	provider    *provider
 	grants      *grantSet
@@ -29,7 +31,7 @@ type placeSet struct {
 	invitations *invitationSet
 	moves       *moveSet
 	now         func() time.Time
-	limits      Limits
+	limits      quotaLimits
 }
 
 func checkPlaceID(id string) error {
@@ -66,7 +68,7 @@ func (ps *placeSet) create(ctx context.Context, holder *party, id string,
 		if err := ps.invitations.admit(t, holder.id, a, r.Invitation); err != nil {
 			return err
 		}
-		a.setProvedKeys(holder)
+		holder.copyKeysTo(&a)
 
 		t.schedule(ps.now().Add(24*time.Hour), jobDropUnused, p.Path)
 		if err := ps.moves.applyRequest(t, &p, r); err != nil {
@@ -311,7 +313,7 @@ func (ps *placeSet) holdings(ctx context.Context, holder *party, after string) (
 		return nil
 	}
 
-	if err := ps.grants.guard.readVerified(ctx, func() error { return ps.store.view(ctx, list) }); err != nil {
+	if err := ps.guard.readVerified(ctx, func() error { return ps.store.view(ctx, list) }); err != nil {
 		return vault.Holder{}, err
 	}
 	ps.grants.resignEndings(ctx, all.Grants)

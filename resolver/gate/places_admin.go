@@ -105,7 +105,7 @@ func (ps *placeSet) addAt(ctx context.Context, passport registry.ID, id, folder 
 
 	if !registry.ValidPath(folder) {
 		// Gates of earlier releases cannot map folders, so the store must have the format version that keeps them out.
-		if err := ps.grants.format.require(ctx, "take a folder with such a name"); err != nil {
+		if err := ps.format.require(ctx, "take a folder with such a name"); err != nil {
 			return mappedPlace{}, err
 		}
 	}

@@ -48,6 +48,14 @@ func newProvedIdentity(stored identity, asOf time.Time) *provedIdentity {
 // identity returns the gate's issuer and key id. It is nil until the provider's record has been proved once.
 func (pv *provider) identity() *provedIdentity { return pv.self.Load() }
 
+// resumeIdentity sets the identity that the gate stored in its last run. Any proof replaces it.
+func (pv *provider) resumeIdentity(last identity) {
+	pv.self.Store(newProvedIdentity(last, time.Time{}))
+}
+
+// lastRecord returns the provider's record as it was last proved, or nil. It does not wait for a registry.
+func (pv *provider) lastRecord() *party { return pv.lastProved.Load() }
+
 // requireIdentity tries to prove the provider's record, and returns an error if the identity is still unknown.
 func (pv *provider) requireIdentity(ctx context.Context) error {
 	if _, err := pv.record(ctx); pv.identity() == nil {

@@ -54,8 +54,8 @@ type customerRow struct {
 	Away [][2]int64 `cbor:",omitempty"` // absences as [from, to], oldest first; to is 0 while the customer is away
 }
 
-// failClosed is called if the stored row is damaged. The customer then has the gate's default quota.
-func (c *customerRow) failClosed() { *c = customerRow{} }
+// FailClosed is called if the stored row is damaged. The customer then has the gate's default quota.
+func (c *customerRow) FailClosed() { *c = customerRow{} }
 
 // alias returns the hash that stands in the journal for one period as a customer. A customer who joins again gets a new
 // alias, so a replay of the old erase does not affect them.
@@ -68,14 +68,17 @@ func (t *txn) customer(passport registry.ID) (c customerRow) {
 	return c
 }
 
+// quotaLimits are the limits of a customer whose profile sets no others.
+type quotaLimits struct{ Places, Files, Bytes int64 }
+
 // quota has the limits of one customer.
 type quota struct {
-	Limits
+	quotaLimits
 	holder registry.ID
 	now    time.Time
 }
 
-func (t *txn) quota(l Limits, holder registry.ID, now time.Time) quota {
+func (t *txn) quota(l quotaLimits, holder registry.ID, now time.Time) quota {
 	profile := t.customer(holder).Profile
 	l.Bytes = cmp.Or(profile.QuotaBytes, l.Bytes)
 	l.Files = cmp.Or(profile.QuotaFiles, l.Files)

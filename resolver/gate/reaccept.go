@@ -11,7 +11,6 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/resolver"
 )
 
 // reacceptor accepts the vault's public strands again after the provider has reported a sign key as stolen. That report
@@ -127,7 +126,7 @@ func (r *reacceptor) accept(ctx context.Context, path string) error {
 
 	// A registry in another country does not know the provider's keys. Only a lookup in both countries shows what is void.
 	if holder.home != r.provider.id.Country() {
-		both, err := r.parties.resolver.Find(ctx, string(p.Holder), resolver.Query{})
+		both, err := r.parties.findWithProviders(ctx, p.Holder)
 		if err != nil {
 			return err
 		}

@@ -56,7 +56,7 @@ func (rl *receiptLog) add(t *txn, name grant.Name, row *grantRow, c grant.Receip
 		// A company gets no notice of its own actions.
 		byGrantee := t.actor == row.Content.Grantee.ID || c.Event == grant.EventRead || c.Event == grant.EventAppended
 		if !byGrantee {
-			t.toNotify = append(t.toNotify, row.Content.Grantee.ID)
+			t.notify(row.Content.Grantee.ID)
 		}
 	}
 	return text, nil
@@ -88,7 +88,7 @@ var errCannotSign = &grant.Error{Reason: vault.Unavailable, Detail: "the vault c
 
 // addRestoredReceipt adds a receipt with the event "restored", if the store was restored since the grant's last receipt.
 func (rl *receiptLog) addRestoredReceipt(t *txn, name grant.Name, row *grantRow) error {
-	restored := rl.guard.state.Load().restored
+	restored := rl.guard.lastRestore()
 	if row.Restored >= restored {
 		return nil
 	}
@@ -160,7 +160,7 @@ func (t *txn) receiptsBefore(id registry.ID, end int64, n int) (found []keyValue
 	first, _ := strconv.ParseInt(oldest[0].key, 16, 64)
 	end = min(end, last+1)
 
-	for span := time.Second.Microseconds(); end > first && len(found) < n && t.err == nil; {
+	for span := time.Second.Microseconds(); end > first && len(found) < n && t.Err() == nil; {
 		start := max(end-span, first)
 		batch := scanBelow[string](t, prefix, timeKey(time.UnixMicro(start-1)), timeKey(time.UnixMicro(end)), 2*n+1)
 		if len(batch) > 2*n {

@@ -30,6 +30,7 @@ import (
 type replay struct {
 	store   store
 	trash   *trash
+	now     func() time.Time
 	tempDir string
 	stored  map[string]bool // texts of entries that the store is known to have
 
@@ -37,7 +38,7 @@ type replay struct {
 }
 
 func newReplay(s store, now func() time.Time, tempDir string) *replay {
-	return &replay{store: s, trash: &trash{store: s, now: now}, tempDir: tempDir}
+	return &replay{store: s, trash: &trash{store: s, now: now}, now: now, tempDir: tempDir}
 }
 
 // run replays the lines of journals. If it returns a *lineError, a line was unreadable, and all other lines were replayed.
@@ -160,15 +161,14 @@ func (r *replay) erase(ctx context.Context, passport registry.ID, entry journalE
 	}
 
 	r.others++
-	e := erasure{store: r.store, trash: r.trash, now: r.trash.now, holder: passport, replayed: true}
-	return e.run(ctx)
+	return repeatErase(ctx, r.store, r.now, passport)
 }
 
 // cancel removes an invitation that was cancelled, or whose customer was erased. key is that of one of its rows.
 func (r *replay) cancel(ctx context.Context, key, hash string) error {
 	return r.store.update(ctx, prefixInvitation, func(t *txn) error {
 		if t.get(key, new(rawValue)) {
-			t.dropInvitation(hash, r.trash.now())
+			t.dropInvitation(hash, r.now())
 			r.others++
 		}
 		return nil

@@ -24,7 +24,7 @@ type journalInput struct {
 // readHeaders returns the live journals, followed by the copies.
 func readHeaders(live, copies []io.Reader) (journals []journalInput, _ error) {
 	for i, f := range slices.Concat(live, copies) {
-		read := &positionReader{journal: f}
+		read := newPositionReader(f)
 		lines := bufio.NewReader(read)
 		id, err := readJournalHeader(lines)
 		if err != nil {
@@ -57,8 +57,7 @@ func (r *restore) replay(ctx context.Context, journals []journalInput) error {
 	// A replay leaves an unfinished erase to the gate. That would be too late for the files in this backup.
 	if r.result.Files {
 		for _, passport := range r.erasing {
-			e := erasure{store: r.store, trash: all.trash, now: time.Now, holder: passport, replayed: true}
-			if err := e.run(ctx); err != nil {
+			if err := repeatErase(ctx, r.store, time.Now, passport); err != nil {
 				return err
 			}
 		}

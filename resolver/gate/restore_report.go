@@ -52,7 +52,7 @@ func (r *restore) noteJournalSize(key string, value []byte) {
 func longestByID(journals []journalInput) map[string]journalInput {
 	longest := map[string]journalInput{}
 	for _, j := range journals {
-		if other, found := longest[j.id]; !found || j.read.offset > other.read.offset {
+		if other, found := longest[j.id]; !found || j.read.Offset() > other.read.Offset() {
 			longest[j.id] = j
 		}
 	}
@@ -71,7 +71,7 @@ func (r *restore) reportJournals(ctx context.Context, given map[string]journalIn
 		j := journalReport{ID: id, State: journalMissing, SizeAtBackup: r.journalSizes[id]}
 		if input, found := given[id]; found {
 			j.State = input.state
-			j.Size = input.read.offset
+			j.Size = input.read.Offset()
 			if j.Size < j.SizeAtBackup {
 				j.State = journalShort
 			}
@@ -91,7 +91,7 @@ func (r *restore) neededJournals(ctx context.Context, given map[string]journalIn
 
 	needed := map[string]bool{}
 	for id, j := range given {
-		if _, awaited := past.Waiting[id]; awaited || j.read.offset > r.journalSizes[id] {
+		if _, awaited := past.Waiting[id]; awaited || j.read.Offset() > r.journalSizes[id] {
 			needed[id] = true
 		}
 	}

@@ -16,27 +16,28 @@ import (
 // grant that merely expires is only marked as expired.
 
 // revoke ends a grant at the request of its holder or its grantee, and returns the receipt. If replace is set, ending must
-// name a successor.
-func (gs *grantSet) revoke(ctx context.Context, who *client, ending grantEnding, replace bool) (receipt string, _ error) {
+// name a successor. asHolder says that the client has a holder's token.
+func (gs *grantSet) revoke(ctx context.Context, who registry.ID, asHolder bool, ending grantEnding,
+	replace bool) (receipt string, _ error) {
 	var row grantRow
 	if _, err := gs.store.read(ctx, prefixGrant+string(ending.Grant), &row); err != nil {
 		return "", err
 	}
-	if row.Content.Iss != who.id && row.Content.Grantee.ID != who.id {
-		return "", grant.Errorf(vault.NotFound, "this vault has no such grant issued by or to %s", who.id)
+	if row.Content.Iss != who && row.Content.Grantee.ID != who {
+		return "", grant.Errorf(vault.NotFound, "this vault has no such grant issued by or to %s", who)
 	}
 
 	if replace {
-		if err := gs.checkSuccessor(ctx, who, ending, &row); err != nil {
+		if err := gs.checkSuccessor(ctx, asHolder, ending, &row); err != nil {
 			return "", err
 		}
 	}
-	return gs.endFor(context.WithoutCancel(ctx), who.id, ending)
+	return gs.endFor(context.WithoutCancel(ctx), who, ending)
 }
 
 // checkSuccessor validates the grant that replaces old. A successor at another vault is left for the grantee to check.
-func (gs *grantSet) checkSuccessor(ctx context.Context, who *client, ending grantEnding, old *grantRow) error {
-	if !who.holder {
+func (gs *grantSet) checkSuccessor(ctx context.Context, asHolder bool, ending grantEnding, old *grantRow) error {
+	if !asHolder {
 		return grant.Errorf(vault.WrongScope, "only the holder can name a grant that replaces this one")
 	}
 	if _, err := registry.ParseID(string(ending.Provider)); err != nil {

@@ -140,10 +140,10 @@ func (gd *rollbackGuard) verify(ctx context.Context) error {
 			behind = gd.stamps.storeIsBehind(t, seen)
 			t.get(keyGate, &storeRow) // read before keyRollbacks, which is written together with it
 			t.get(keyRollbacks, &past)
-			t.get(prefixJournalOffset+gd.journal.id, &offset)
+			t.get(prefixJournalOffset+gd.journal.ID(), &offset)
 			stopped = t.stoppedGates()
 			gd.stamps.recordHasCustomers(t)
-			if t.mustAddOwners(gd.stamps.storeID, gd.journal.id) {
+			if t.mustAddOwners(gd.stamps.storeID, gd.journal.ID()) {
 				gd.dirty.Store(true) // so that a new gate need not wait for heartbeatInterval
 			}
 			return nil
@@ -153,7 +153,7 @@ func (gd *rollbackGuard) verify(ctx context.Context) error {
 		}
 
 		gd.replaced.Store(storeRow.id() != gd.stamps.storeID)
-		_, awaited := past.Waiting[gd.journal.id]
+		_, awaited := past.Waiting[gd.journal.ID()]
 		switch {
 		case gd.replaced.Load():
 			gd.invalidations.Add(1)
@@ -161,7 +161,7 @@ func (gd *rollbackGuard) verify(ctx context.Context) error {
 		case behind:
 			gd.invalidations.Add(1)
 			err = gd.recordRollback(ctx, seen, knownRestore)
-		case gd.needsReplay || awaited && gd.journal.file != nil: // at startup, or after a rollback
+		case gd.needsReplay || awaited && gd.journal.enabled(): // at startup, or after a rollback
 			gd.invalidations.Add(1)
 			err = gd.catchUp(ctx, offset, awaited)
 		default: // the store is up to date
@@ -219,7 +219,7 @@ func (gd *rollbackGuard) recordRollback(ctx context.Context, seen []int64, known
 			t.put(keyGate, storeRow)
 		}
 
-		past.Waiting[gd.journal.id] = storeRow.Restored
+		past.Waiting[gd.journal.ID()] = storeRow.Restored
 		t.put(keyRollbacks, past)
 		return nil
 	})
@@ -242,7 +242,7 @@ func (gd *rollbackGuard) awaitJournals(t *txn, past *rollbacks, restored int64) 
 	// heartbeat of this gate has survived, assume the oldest heartbeat of any gate.
 	const noLimit = 1 << 30
 	heartbeats := scan[int64](t, prefixHeartbeat, "", noLimit)
-	if !t.get(prefixHeartbeat+gd.journal.id, &lostSince) && len(heartbeats) > 0 {
+	if !t.get(prefixHeartbeat+gd.journal.ID(), &lostSince) && len(heartbeats) > 0 {
 		oldest := slices.MinFunc(heartbeats, func(a, b keyValue[int64]) int { return int(a.value - b.value) })
 		lostSince = oldest.value
 	}
@@ -303,7 +303,7 @@ func (gd *rollbackGuard) heartbeat(ctx context.Context, afterReplay func(*rollba
 			return errRolledBack
 		}
 
-		_, awaited := past.Waiting[gd.journal.id]
+		_, awaited := past.Waiting[gd.journal.ID()]
 		awaitsReplay := awaited && afterReplay == nil
 		hasAllEntries := !hasPending && !awaitsReplay
 		if afterReplay != nil {
@@ -312,15 +312,15 @@ func (gd *rollbackGuard) heartbeat(ctx context.Context, afterReplay func(*rollba
 		}
 
 		stoppedCleanly := gd.closing && hasAllEntries && gd.journal.lastError() == nil
-		t.recordStop(gd.journal.id, now, size, stoppedCleanly)
+		t.recordStop(gd.journal.ID(), now, size, stoppedCleanly)
 		// These rows are jobs that would append an entry after a crash. Their entries are in the journal by now.
 		for _, key := range journaledKeys {
 			t.delete(key)
 		}
-		t.updateOwners(gd.stamps.storeID, gd.journal.id)
-		t.put(prefixHeartbeat+gd.journal.id, now.Unix())
+		t.updateOwners(gd.stamps.storeID, gd.journal.ID())
+		t.put(prefixHeartbeat+gd.journal.ID(), now.Unix())
 		if hasAllEntries {
-			t.put(prefixJournalOffset+gd.journal.id, size)
+			t.put(prefixJournalOffset+gd.journal.ID(), size)
 		}
 		return nil
 	})

@@ -16,6 +16,9 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
+// requestBurstSeconds is the burst of requests from one client address, as a multiple of the limit per second.
+const requestBurstSeconds = 2
+
 // router passes each request to its handler, applies the rate limit, and turns a handler's error into an error response.
 type router struct {
 	provider *provider

@@ -26,7 +26,7 @@ import (
 // rollback, in which the store loses writes. A counter in each account orders the account's journal entries. The fields
 // named Act keep the counter of the last entry that has changed their row.
 //
-// Some row types have two methods for damaged data (checksum.go). failClosed turns a damaged row into one that allows
+// Some row types have two methods for damaged data (checksum.go). FailClosed turns a damaged row into one that allows
 // nothing. validUnchecked says whether a row without a checksum, as earlier releases wrote it, can be trusted.
 
 // The format versions of the store and its backups.
@@ -133,8 +133,8 @@ type account struct {
 
 func (account) validUnchecked([]byte) bool { return true }
 
-// failClosed blocks the customer until the provider unblocks them. The keys are fetched from the registry again.
-func (a *account) failClosed() {
+// FailClosed blocks the customer until the provider unblocks them. The keys are fetched from the registry again.
+func (a *account) FailClosed() {
 	a.Blocked = true
 	a.Customer = true
 	a.Keys = nil
@@ -231,8 +231,8 @@ type file struct {
 // lostCounters has the counters of the newest journal entries for versions of a file that the store has lost.
 type lostCounters struct{ Delete, Undelete int64 }
 
-// failClosed leaves a file that reads as damaged, with its content missing.
-func (f *file) failClosed() { *f = file{} }
+// FailClosed leaves a file that reads as damaged, with its content missing.
+func (f *file) FailClosed() { *f = file{} }
 
 // storedCounter returns the account's counter at the time this version was stored. For a file of an earlier release, which
 // has no counter, it returns the modification time in microseconds.
@@ -293,7 +293,7 @@ func (grantRow) validUnchecked(value []byte) bool {
 	return decodeRow("", value, &probe) == nil && probe.Deposit.Stopped != nil
 }
 
-func (r *grantRow) failClosed() { *r = grantRow{Deposit: grant.Deposit{Stopped: grant.Revoked}} }
+func (r *grantRow) FailClosed() { *r = grantRow{Deposit: grant.Deposit{Stopped: grant.Revoked}} }
 
 // isLive reports whether the grant counts against its holder's quota. A paused grant does.
 func (r *grantRow) isLive() bool { return r.Deposit.Stopped == "" || r.Deposit.Stopped == grant.Paused }

@@ -89,7 +89,7 @@ func (s *scrub) checkRows(ctx context.Context, prefix string, rows []keyValue[ra
 	if cap(s.buffers) != s.pace.workers {
 		s.buffers = make(chan []byte, s.pace.workers)
 		for range s.pace.workers {
-			s.buffers <- make([]byte, chunkBytes)
+			s.buffers <- make([]byte, copyBufferSize)
 		}
 	}
 
@@ -134,7 +134,7 @@ func (s *scrub) checkRow(ctx context.Context, key string, value, buffer []byte) 
 func addChecksum[V any](ctx context.Context, s *scrub, key string, value []byte, lock func(*V) registry.ID) error {
 	var row V
 	if err := decodeRow(key, value, &row); err != nil {
-		s.store.cache.logDamaged(key, err)
+		s.store.logDamaged(key, err)
 		return nil
 	}
 

@@ -82,7 +82,7 @@ func (s *backgroundScrub) recheckDamaged(ctx context.Context) error {
 	}
 
 	s.rechecked = s.now()
-	buffer := make([]byte, chunkBytes)
+	buffer := make([]byte, copyBufferSize)
 	return s.each(ctx, func(v fileVersion, _ damagedFile) error { return s.checkFile(ctx, v, buffer) })
 }
 

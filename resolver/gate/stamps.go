@@ -146,6 +146,12 @@ func stampKey(journal string, slot int) string {
 	return prefixJournalOffset + journal + "/" + strconv.Itoa(slot)
 }
 
+// storedStamp returns the stamp that the store has for the heartbeats of the gate with this journal.
+func storedStamp(t *txn, journal string) (stamp int64) {
+	t.get(stampKey(journal, guardSlot), &stamp)
+	return stamp
+}
+
 // storeIsBehind reports whether a stamp in the store is lower than in seen. The caller must take seen from snapshot before t
 // begins. Otherwise seen could include a commit that t cannot see yet, which would look like a rollback.
 func (s *stamps) storeIsBehind(t *txn, seen []int64) bool {
@@ -157,7 +163,7 @@ func (s *stamps) storeIsBehind(t *txn, seen []int64) bool {
 
 	for slot, stamp := range seen {
 		if stored[strconv.Itoa(slot)] < stamp {
-			return t.err == nil // a failed read proves nothing
+			return t.Err() == nil // a failed read proves nothing
 		}
 	}
 	return false
@@ -187,10 +193,10 @@ func (s *stamps) update(ctx context.Context, slot int, fn func(*stampedTx) error
 
 	key := stampKey(s.journal, slot)
 	stamp := int64(0)
-	err := s.store.Update(ctx, func(storeTx storage.Tx) error {
-		return (&txn{reader: storeTx, tx: storeTx}).run(func(t *txn) error {
+	err := s.store.Rows.Update(ctx, func(storeTx storage.Tx) error {
+		return inTx(storeTx, func(t *txn) error {
 			t.get(key, &stamp)
-			if t.err != nil || stamp < seen {
+			if t.Err() != nil || stamp < seen {
 				return errRolledBack
 			}
 
@@ -220,6 +226,13 @@ type stampedTx struct {
 	wroteCustomerData bool     // it has written a row under a prefix in customerData
 	entries           []string // to append to the journal after the commit
 	jobKeys           []string // the keys of the stored jobs that append the entries, should the gate crash before it does
+}
+
+var _ entryCollector = (*stampedTx)(nil)
+
+func (tx *stampedTx) Collect(entry, jobKey string) {
+	tx.entries = append(tx.entries, entry)
+	tx.jobKeys = append(tx.jobKeys, jobKey)
 }
 
 // customerData are the key prefixes of the rows whose loss a customer, a company or the provider would notice.

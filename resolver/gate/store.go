@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"hash/maphash"
+	"log/slog"
 	"slices"
 
 	"github.com/fxamacker/cbor/v2"
@@ -16,7 +17,7 @@ import (
 
 // store gives typed, transactional access to the key-value rows of a storage.Rows. rows.go has the schema.
 type store struct {
-	storage.Rows
+	Rows  storage.Rows
 	cache *rowCache
 
 	// After a commit, update starts background work in these queues. Either may be nil.
@@ -27,6 +28,12 @@ type store struct {
 func newStore(r storage.Rows) store {
 	return store{Rows: r, cache: &rowCache{seed: maphash.MakeSeed()}}
 }
+
+// logTo sets the log for damaged rows, for all copies of s. Call it before the store is used.
+func (s store) logTo(log *slog.Logger) { s.cache.log = log }
+
+// logDamaged logs a row that the caller has found damaged.
+func (s store) logDamaged(key string, err error) { s.cache.logDamaged(key, err) }
 
 // txn is one read-only view or one update. Its errors are sticky: after a storage failure its methods do nothing, and the
 // view or update returns that failure.
@@ -54,14 +61,26 @@ func (t *txn) run(fn func(*txn) error) error {
 	return err
 }
 
+// inTx runs fn within a transaction that the caller has begun. It has no cache, takes no lock and starts no background work.
+func inTx(tx storage.Tx, fn func(*txn) error) error { return (&txn{reader: tx, tx: tx}).run(fn) }
+
+// Err returns the storage failure that has ended the transaction, or nil.
+func (t *txn) Err() error { return t.err }
+
+// underlying returns the storage's transaction, or nil in a view.
+func (t *txn) underlying() storage.Tx { return t.tx }
+
+// notify asks for a notice to a company after the commit.
+func (t *txn) notify(company registry.ID) { t.toNotify = append(t.toNotify, company) }
+
 func (s store) view(ctx context.Context, fn func(*txn) error) error {
-	return s.View(ctx, func(r storage.Reader) error { return (&txn{reader: r, cache: s.cache}).run(fn) })
+	return s.Rows.View(ctx, func(r storage.Reader) error { return (&txn{reader: r, cache: s.cache}).run(fn) })
 }
 
 // update runs fn in a transaction under a named lock. The name is usually a passport.
 func (s store) update(ctx context.Context, lock registry.ID, fn func(*txn) error) error {
 	var t *txn
-	err := s.Update(ctx, func(tx storage.Tx) error {
+	err := s.Rows.Update(ctx, func(tx storage.Tx) error {
 		t = &txn{reader: tx, tx: tx, cache: s.cache}
 		t.lock(lock)
 		return t.run(fn)
@@ -111,13 +130,13 @@ func (t *txn) bytes(key string) ([]byte, bool) {
 	return value, err == nil
 }
 
-// decode decodes a row into v. A damaged row fails the transaction, unless v has a failClosed method. That method replaces v
+// decode decodes a row into v. A damaged row fails the transaction, unless v has a FailClosed method. That method replaces v
 // with a value that allows nothing, such as a revoked grant, and the transaction continues.
 func (t *txn) decode(key string, value []byte, v any) bool {
 	err := decodeRow(key, value, v)
 	if row, ok := v.(failsClosed); ok && err != nil {
 		t.cache.logDamaged(key, err)
-		row.failClosed()
+		row.FailClosed()
 	} else if err != nil && t.err == nil {
 		t.err = fmt.Errorf("a row of the store with the key prefix %.2s is damaged: %w", key, err)
 	}

@@ -26,7 +26,7 @@ type maintenance struct {
 	grants    *grantSet
 	trash     *trash
 	places    *placeSet
-	customers *Customers
+	eraser    *eraser
 	meter     *meter
 	cleanup   *eraseCleanup
 	retention *retention
@@ -170,7 +170,7 @@ func (m *maintenance) runJob(ctx context.Context, kind jobKind, subject string) 
 	case jobAccept: // confirm to the registry that this vault hosts a public strand
 		return m.places.acceptAt(ctx, subject)
 	case jobErase:
-		return m.customers.finishErase(ctx, registry.ID(subject))
+		return m.eraser.finishErase(ctx, registry.ID(subject))
 	case jobOrphans:
 		var w waitingErasure
 		w.Customer, w.Period, w.Replayed = strings.Cut(subject, " ")

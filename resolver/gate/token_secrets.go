@@ -52,14 +52,14 @@ func (ts *tokenSecrets) permanent() bool { return !ts.exclusive && !ts.upgraded.
 func (ts *tokenSecrets) load(ctx context.Context) (gateRow, error) {
 	var fresh cachedSecrets
 	err := ts.guard.readVerified(ctx, func() error {
-		fresh = cachedSecrets{read: time.Now(), state: ts.guard.state.Load()}
+		fresh = cachedSecrets{read: time.Now(), state: ts.guard.currentState()}
 		_, err := ts.store.read(ctx, keyGate, &fresh.row)
 		return err
 	})
 	if err != nil {
 		return gateRow{}, err
 	}
-	if fresh.row.id() != ts.guard.stamps.storeID {
+	if fresh.row.id() != ts.guard.storeID() {
 		return gateRow{}, errStoreReplaced
 	}
 
@@ -74,7 +74,7 @@ func (ts *tokenSecrets) load(ctx context.Context) (gateRow, error) {
 func (ts *tokenSecrets) change(ctx context.Context, edit func(*gateRow)) error {
 	return ts.store.update(ctx, keyGate, func(t *txn) error {
 		var row gateRow
-		if !t.get(keyGate, &row) || row.id() != ts.guard.stamps.storeID {
+		if !t.get(keyGate, &row) || row.id() != ts.guard.storeID() {
 			return errStoreReplaced
 		}
 
@@ -94,7 +94,7 @@ func (ts *tokenSecrets) change(ctx context.Context, edit func(*gateRow)) error {
 
 // newThefts returns the provider's sign keys that were reported as stolen after the row's secrets were made.
 func (ts *tokenSecrets) newThefts(row gateRow) (keys []jws.Multikey) {
-	own := ts.provider.lastProved.Load()
+	own := ts.provider.lastRecord()
 	if own == nil {
 		return nil
 	}
@@ -159,7 +159,7 @@ func (ts *tokenSecrets) verify(ctx context.Context, text, sum []byte) (bool, err
 	}
 
 	cached := ts.cached.Load()
-	recent := cached != nil && time.Since(cached.read) < secretsCached && cached.state == ts.guard.state.Load()
+	recent := cached != nil && time.Since(cached.read) < secretsCached && cached.state == ts.guard.currentState()
 	if recent && matches(cached.row) {
 		return true, nil
 	}

@@ -213,7 +213,7 @@ func (tk *tokens) spend(ctx context.Context, a *grant.Assertion) error {
 	key := prefixAssertion + jws.EncodeBase64(sum[:18])
 
 	return tk.store.update(ctx, registry.ID(key), func(t *txn) error {
-		if a.Issued.Unix() < tk.guard.state.Load().restored { // the store may have lost the record of its use
+		if a.Issued.Unix() < tk.guard.lastRestore() { // the store may have lost the record of its use
 			return grant.Errorf(vault.Unauthorised, "the client assertion was signed before the vault was restored: "+
 				"sign a new one; the time here is %s",
 				tk.now().UTC().Format(time.RFC3339))

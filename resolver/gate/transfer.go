@@ -75,7 +75,7 @@ func (t *transfer) Write(b []byte) (int, error) {
 	}
 
 	n, err := t.w.Write(b)
-	t.unchecked += int64(n)
+	t.transferred(int64(n))
 	t.sent += int64(n)
 	if err != nil {
 		t.err = errClientGone
@@ -94,7 +94,7 @@ func (t *transfer) ReadFrom(r io.Reader) (sent int64, _ error) {
 		n, err := io.CopyN(t.w, rest.R, min(rest.N, chunkBytes))
 		sent += n
 		rest.N -= n
-		t.unchecked += n
+		t.transferred(n)
 		t.sent += n
 
 		t.err = err

@@ -139,25 +139,25 @@ func (tr *trash) list(ctx context.Context, holder registry.ID, after string) (va
 }
 
 // undelete restores a file or a place from the trash. It ignores the quota, because a thief could have used that up.
-func (tr *trash) undelete(ctx context.Context, who *client, id string) error {
-	if who.account.Blocked {
+func (tr *trash) undelete(ctx context.Context, holder registry.ID, a account, id string) error {
+	if a.Blocked {
 		return errBlocked
 	}
-	if who.account.Removed && tr.byInvitation {
+	if a.Removed && tr.byInvitation {
 		return errRemoved
 	}
 
-	return tr.store.update(ctx, who.id, func(t *txn) error {
+	return tr.store.update(ctx, holder, func(t *txn) error {
 		var d trashItem
 		var p place
-		key := prefixTrash + string(who.id) + "/" + id
-		if !t.get(key, &d) || !t.get(prefixPlace+d.Path, &p) || p.Holder != who.id {
+		key := prefixTrash + string(holder) + "/" + id
+		if !t.get(key, &d) || !t.get(prefixPlace+d.Path, &p) || p.Holder != holder {
 			return grant.Errorf(vault.NotFound, "no deleted item has this id: it was restored already, or is over four days old")
 		}
 
 		t.delete(key)
 		if d.Name == "" {
-			p.Act = t.recordEntry(who.id, tr.now(), p.newEntry(entryUndelete, ""))
+			p.Act = t.recordEntry(holder, tr.now(), p.newEntry(entryUndelete, ""))
 			tr.undeletePlace(t, p)
 			return nil
 		}
@@ -165,14 +165,14 @@ func (tr *trash) undelete(ctx context.Context, who *client, id string) error {
 		if p.Frozen {
 			return errMoving
 		}
-		at := target{who.id, d.Path, d.Name}
+		at := target{holder, d.Path, d.Name}
 		if err := t.checkFolders(at); err != nil {
 			return err
 		}
 
 		entry := p.newEntry(entryUndelete, d.Name)
 		entry.version = d.File.Blob
-		d.File.Act = t.recordEntry(who.id, tr.now(), entry)
+		d.File.Act = t.recordEntry(holder, tr.now(), entry)
 		tr.replace(t, at, &d.File, usage{})
 		return nil
 	})
@@ -199,6 +199,25 @@ func (tr *trash) purge(ctx context.Context, key string, requested bool) error {
 			return err
 		}
 	}
+}
+
+// purgeAll purges what a customer has deleted so far, at the provider's request.
+func (tr *trash) purgeAll(ctx context.Context, passport registry.ID) error {
+	// Ids in the trash begin with the time of the deletion, so this comparison skips what is deleted from now on.
+	began := timeKey(tr.now().Add(time.Microsecond))
+	err := each(ctx, tr.store, prefixTrash+string(passport)+"/", func(id string, _ rawValue) error {
+		if id >= began {
+			return nil
+		}
+		const onRequest = true // as opposed to expiry
+		return tr.purge(ctx, string(passport)+"/"+id, onRequest)
+	})
+	if errors.Is(err, errPurgeOnHold) {
+		return grant.Errorf(vault.Conflict, "the purge was stopped, "+
+			"because the gate's store was rolled back and may list files as deleted that the customer has restored. "+
+			"Replay the missing journal or wait four days; to make room now, raise the quota")
+	}
+	return err
 }
 
 // purgeBatch is one transaction of purge. It reports whether the item is gone: a large place takes several.

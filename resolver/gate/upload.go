@@ -20,8 +20,8 @@ import (
 // uploads starts uploads, and limits how many one client runs at once. The limit is needed because an upload takes up disk
 // space before it counts against a quota.
 type uploads struct {
-	limits  Limits
-	hasRoom func() bool // reports whether the disk has enough free space
+	maxFileBytes int64
+	hasRoom      func() bool // reports whether the disk has enough free space
 
 	mu      sync.Mutex
 	running map[jws.Multikey]int // running uploads, by the client's key
@@ -90,7 +90,7 @@ func (us *uploads) begin(r *http.Request, connection *http.ResponseController, c
 		return nil, errFull
 	}
 
-	maxSize := us.limits.FileBytes
+	maxSize := us.maxFileBytes
 	// Start with maxSize + 1, so that the call of limit below lowers the maximum and sets its error.
 	u := &upload{mediaType: mediaType, declaredSize: r.ContentLength, body: r.Body, maxSize: maxSize + 1, hasRoom: us.hasRoom}
 	u.connection = connection
@@ -214,6 +214,21 @@ func (u *upload) received() int64 {
 	defer u.mu.Unlock()
 	return u.size
 }
+
+// fail replaces the upload's own error.
+func (u *upload) fail(err error) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	u.err = err
+}
+
+// liftWriteDeadline removes the deadline for the response.
+func (u *upload) liftWriteDeadline() {
+	_ = u.connection.SetWriteDeadline(time.Time{}) // not every server supports deadlines
+}
+
+// sum returns the SHA-256 of the content, once all of it is read.
+func (u *upload) sum() []byte { return u.hash.Sum(nil) }
 
 func (u *upload) digest() registry.Digest { return registry.DigestOf([32]byte(u.hash.Sum(nil))) }
 

@@ -1,0 +1,142 @@
+package gate
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// eraser erases customers at the provider's request, and finishes an erase that has failed.
+type eraser struct {
+	store    store
+	parties  *partyResolver
+	provider *provider
+	grants   *grantSet
+	trash    *trash
+	backend  fileBackend
+	orphans  *orphanSet
+	cleanup  *eraseCleanup
+	now      func() time.Time
+	runJobs  func(context.Context) error // runs the jobs that are due, which delete the customer's blobs
+}
+
+// eraseResult converts to gate.Erased, which explains its fields.
+type eraseResult struct {
+	Known     bool
+	Searching bool
+	Held      error
+}
+
+// erase erases a customer. Without searchNow, it leaves the search for the customer's remains to the background.
+func (er *eraser) erase(ctx context.Context, passport registry.ID, searchNow bool) (done eraseResult, _ error) {
+	err := er.markErasing(ctx, passport)
+	switch {
+	case err == nil:
+		done.Known = true
+		err = er.finishErase(ctx, passport)
+	case errors.Is(err, vault.NotFound):
+		done.Known, err = er.eraseUnknown(ctx, passport, searchNow)
+	}
+	if err != nil {
+		return done, err
+	}
+
+	// Blobs are deleted by jobs, which a copy holds back. At an upstream, the operator's request deletes directly.
+	if !er.orphans.atUpstream() {
+		done.Held = er.cleanup.ownership.hold(ctx)
+	}
+	done.Searching = !searchNow
+
+	failures := []error{er.parties.forget(passport)}
+	failures = append(failures, er.runJobs(ctx))
+	if searchNow && done.Held == nil {
+		failures = append(failures, er.cleanup.finish(ctx, prefixErasedFiles))
+	}
+	if searchNow {
+		failures = append(failures, er.cleanup.finish(ctx, prefixErasedRows))
+	}
+	return done, errors.Join(failures...)
+}
+
+// eraseUnknown queues the search for the orphans of a passport that the store does not know, as after a rollback. With
+// searchNow it reports whether there are any.
+func (er *eraser) eraseUnknown(ctx context.Context, passport registry.ID, searchNow bool) (found bool, _ error) {
+	if searchNow {
+		orphans, err := er.orphans.find(ctx, nameOrigin{provider: er.provider.id, customer: passportAlias(passport)}.matches)
+		if errors.Is(err, errors.ErrUnsupported) {
+			return false, nil
+		}
+		if len(orphans) == 0 {
+			return false, err
+		}
+		found = true
+	}
+
+	return found, er.store.update(ctx, passport, func(t *txn) error {
+		t.queueErasure(prefixErasedFiles, waitingErasure{Customer: passportAlias(passport)}, er.now())
+		return nil
+	})
+}
+
+// markErasing blocks a customer, and writes her erase to the journal.
+func (er *eraser) markErasing(ctx context.Context, passport registry.ID) error {
+	return updateCustomer(ctx, er.store, passport, func(t *txn, a account) error {
+		if a.Erasing {
+			return nil
+		}
+
+		now := er.now()
+
+		// The journal may have a block of this passport. Cancel it, or a replay would block the customer after they join
+		// again.
+		if a.BlockAct != 0 {
+			t.recordEntry(passport, now, journalEntry{kind: entryUnblock, subject: alias(string(passport))})
+		}
+		counter := t.recordEntry(passport, now, journalEntry{kind: entryErase, subject: t.customer(passport).alias(passport)})
+
+		a.Blocked = true
+		a.Erasing = true
+		a.Counter = counter
+		a.BlockAct = counter
+		t.putAccount(passport, a)
+		t.schedule(now.Add(10*time.Minute), jobErase, string(passport)) // resumes the erase after a failure
+		return nil
+	})
+}
+
+// finishErase removes the data of a customer whom Erase has marked as erasing. For any other passport it does nothing.
+func (er *eraser) finishErase(ctx context.Context, passport registry.ID) error {
+	var a account
+	var ownPlaces []place
+	err := er.store.view(ctx, func(t *txn) error {
+		a = t.account(passport)
+		ownPlaces = t.placesOf(passport)
+		return nil
+	})
+	if err != nil || !a.Erasing {
+		return err
+	}
+
+	if err := er.provider.requireIdentity(ctx); err != nil { // receipts need the id of the gate's key
+		return err
+	}
+	const anyPlace = ""
+	if err := er.grants.revokeAll(ctx, passport, anyPlace); err != nil {
+		return err
+	}
+
+	for _, p := range ownPlaces {
+		if err := er.backend.clearPlace(ctx, p.Path); err != nil {
+			return err
+		}
+	}
+
+	e := erasure{store: er.store, trash: er.trash, now: er.now, holder: passport}
+	if err := e.run(ctx); err != nil {
+		return err
+	}
+	return er.parties.forget(passport)
+}
