@@ -65,6 +65,8 @@ func (g *Gate) assembleCustomers() {
 	s := g.store
 	now := g.now
 
+	deleter := newDeleter(g.ownership.hold, c.Blobs, c.Upstream, g.backend)
+
 	invitations := &invitationSet{store: s, now: now, required: c.Invitations}
 	acceptor := &acceptor{provider: g.provider, trust: c.Trust, transport: c.Resolver.Transport, now: now, log: c.Log}
 	g.reacceptor = &reacceptor{store: s, parties: g.parties, provider: g.provider, acceptor: acceptor,
@@ -72,19 +74,19 @@ func (g *Gate) assembleCustomers() {
 	g.moves = &moveSet{store: s, limits: c.Limits.quota(), maxFileBytes: c.Limits.FileBytes, now: now,
 		upstream: c.Upstream != nil}
 	g.places = &placeSet{store: s, guard: g.guard, format: g.format, parties: g.parties, provider: g.provider,
-		grants: g.grants, trash: g.trash, backend: g.backend, acceptor: acceptor, invitations: invitations,
+		grants: g.grants, trash: g.trash, backend: g.backend, deleter: deleter, acceptor: acceptor, invitations: invitations,
 		moves: g.moves, now: now, limits: c.Limits.quota()}
 
-	cleanup := &eraseCleanup{store: s, provider: c.Provider, orphans: g.orphans, ownership: g.ownership, now: now, log: c.Log}
+	cleanup := &eraseCleanup{store: s, provider: c.Provider, orphans: g.orphans, deleter: deleter, now: now, log: c.Log}
 	cleanup.wiper, _ = c.Rows.(storage.Wiper)
 	eraser := &eraser{store: s, parties: g.parties, provider: g.provider, grants: g.grants, trash: g.trash,
-		backend: g.backend, orphans: g.orphans, cleanup: cleanup, now: now}
+		deleter: deleter, orphans: g.orphans, cleanup: cleanup, now: now}
 
 	g.meter = newMeter(s, now)
 	g.customers = &Customers{store: s, invitations: invitations, meter: g.meter, parties: g.parties, trash: g.trash,
 		orphans: g.orphans, eraser: eraser, now: now, readOnly: readOnly(c.ReadOnly)}
 
-	g.maintenance = &maintenance{store: s, blobs: c.Blobs, ownership: g.ownership, journal: g.journal, provider: g.provider,
+	g.maintenance = &maintenance{store: s, deleter: deleter, journal: g.journal, provider: g.provider,
 		grants: g.grants, trash: g.trash, places: g.places, eraser: eraser, meter: g.meter, cleanup: cleanup,
 		retention: &retention{store: s, now: now, keep: c.KeepGrants}, now: now}
 	eraser.runJobs = g.maintenance.runJobs

@@ -19,13 +19,13 @@ import (
 //   - in the store: invitations, leftover jobs, and the free pages of the store's file;
 //   - in the file storage: orphans.
 type eraseCleanup struct {
-	store     store
-	provider  registry.ID
-	orphans   *orphanSet
-	ownership *ownership
-	wiper     storage.Wiper // may be nil
-	now       func() time.Time
-	log       *slog.Logger
+	store    store
+	provider registry.ID
+	orphans  *orphanSet
+	deleter  *fileDeleter
+	wiper    storage.Wiper // may be nil
+	now      func() time.Time
+	log      *slog.Logger
 }
 
 // cleanupRest is the pause after a pass through a large store, in which further erasures gather.
@@ -45,9 +45,9 @@ func (c *eraseCleanup) stagesOf(queue string) []cleanupStage {
 }
 
 func (c *eraseCleanup) passes() []pass {
-	files := c.pass("erased-files", prefixErasedFiles)
-	files.hold = c.ownership.hold
-	return []pass{c.pass("erased-rows", prefixErasedRows), files}
+	inFiles := c.pass("erased-files", prefixErasedFiles)
+	inFiles.hold = c.deleter.hold
+	return []pass{c.pass("erased-rows", prefixErasedRows), inFiles}
 }
 
 // pass returns the pass for the queue with this prefix. Its goal is a random name, with which it first tags its erasures.
@@ -68,6 +68,13 @@ func (c *eraseCleanup) pass(name, queue string) pass {
 		return append([]stage{c.tag(queue, goal)}, c.bind(queue, load)...)
 	}
 	return p
+}
+
+// with returns a copy of c that uses another deleter.
+func (c *eraseCleanup) with(deleter *fileDeleter) *eraseCleanup {
+	other := *c
+	other.deleter = deleter
+	return &other
 }
 
 // finish serves all erasures in a queue now, at full speed.

@@ -18,7 +18,7 @@ func (c *eraseCleanup) origins(ctx context.Context, batch erasureBatch) (originS
 		// The store may have lost that the customer has joined again. Her newer files are then orphans, and must stay.
 		lostWrites := w.Replayed || storeRow.Restored != w.Restored
 		switch {
-		case w.Customer == "", w.Replayed && c.orphans.atUpstream(): // a replay never contacts an upstream
+		case w.Customer == "", w.Replayed && c.deleter.atUpstream(): // a replay never contacts an upstream
 		case lostWrites && w.Period == "":
 			c.log.Warn("the store was restored during the search for a customer's orphans, so they stay: erase her again", "customer", w.Customer)
 		case lostWrites:
@@ -70,13 +70,8 @@ func (c *eraseCleanup) deleteOrphans(ctx context.Context, _ erasureBatch, _ stri
 	}
 
 	// The scan may have outlasted the lease. Finish anyway, or two gates could take turns at it for ever.
-	if !c.orphans.atUpstream() && len(orphans) > 0 {
-		if err := c.ownership.hold(ctx); err != nil {
-			return err
-		}
-	}
 	for _, orphan := range orphans {
-		if err := c.orphans.delete(ctx, orphan.Name); err != nil {
+		if err := c.deleter.deleteOrphan(ctx, orphan.Name); err != nil {
 			return err
 		}
 	}

@@ -16,7 +16,7 @@ type eraser struct {
 	provider *provider
 	grants   *grantSet
 	trash    *trash
-	backend  fileBackend
+	deleter  *fileDeleter
 	orphans  *orphanSet
 	cleanup  *eraseCleanup
 	now      func() time.Time
@@ -32,11 +32,13 @@ type eraseResult struct {
 
 // erase erases a customer. Without searchNow, it leaves the search for the customer's remains to the background.
 func (er *eraser) erase(ctx context.Context, passport registry.ID, searchNow bool) (done eraseResult, _ error) {
+	deleter := er.deleter.onRequest()
+
 	err := er.markErasing(ctx, passport)
 	switch {
 	case err == nil:
 		done.Known = true
-		err = er.finishErase(ctx, passport)
+		err = er.finishErase(ctx, deleter, passport)
 	case errors.Is(err, vault.NotFound):
 		done.Known, err = er.eraseUnknown(ctx, passport, searchNow)
 	}
@@ -45,15 +47,13 @@ func (er *eraser) erase(ctx context.Context, passport registry.ID, searchNow boo
 	}
 
 	// Blobs are deleted by jobs, which a copy holds back. At an upstream, the operator's request deletes directly.
-	if !er.orphans.atUpstream() {
-		done.Held = er.cleanup.ownership.hold(ctx)
-	}
+	done.Held = deleter.hold(ctx)
 	done.Searching = !searchNow
 
 	failures := []error{er.parties.forget(passport)}
 	failures = append(failures, er.runJobs(ctx))
 	if searchNow && done.Held == nil {
-		failures = append(failures, er.cleanup.finish(ctx, prefixErasedFiles))
+		failures = append(failures, er.cleanup.with(deleter).finish(ctx, prefixErasedFiles))
 	}
 	if searchNow {
 		failures = append(failures, er.cleanup.finish(ctx, prefixErasedRows))
@@ -107,8 +107,13 @@ func (er *eraser) markErasing(ctx context.Context, passport registry.ID) error {
 	})
 }
 
+// resume is the job that finishes an erase after a failure.
+func (er *eraser) resume(ctx context.Context, passport registry.ID) error {
+	return er.finishErase(ctx, er.deleter, passport)
+}
+
 // finishErase removes the data of a customer whom Erase has marked as erasing. For any other passport it does nothing.
-func (er *eraser) finishErase(ctx context.Context, passport registry.ID) error {
+func (er *eraser) finishErase(ctx context.Context, deleter *fileDeleter, passport registry.ID) error {
 	var a account
 	var ownPlaces []place
 	err := er.store.view(ctx, func(t *txn) error {
@@ -129,7 +134,7 @@ func (er *eraser) finishErase(ctx context.Context, passport registry.ID) error {
 	}
 
 	for _, p := range ownPlaces {
-		if err := er.backend.clearPlace(ctx, p.Path); err != nil {
+		if err := deleter.deleteFolder(ctx, p.Path); err != nil {
 			return err
 		}
 	}

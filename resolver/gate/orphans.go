@@ -27,16 +27,13 @@ type orphanInfo struct {
 	Traceable bool
 }
 
-// orphanSet finds and deletes orphans.
+// orphanSet finds orphans.
 type orphanSet struct {
 	store    store
 	blobs    storage.Blobs // nil with an upstream
 	upstream upstreamFolders
 	provider registry.ID
 }
-
-// atUpstream reports whether the orphans are folders at an upstream, and not blobs.
-func (o *orphanSet) atUpstream() bool { return o.blobs == nil }
 
 // list calls fn for every blob, or every place's folder at the upstream. The error is errors.ErrUnsupported if the store
 // cannot list them. Positions are as in storage.ResumableLister.
@@ -156,13 +153,6 @@ func (o *orphanSet) of(ctx context.Context, passport registry.ID) ([]orphanInfo,
 		return nil, err
 	}
 	return o.find(ctx, func(name string) bool { return !referenced(name) })
-}
-
-func (o *orphanSet) delete(ctx context.Context, name string) error {
-	if o.blobs != nil {
-		return o.blobs.Delete(ctx, name)
-	}
-	return wrapUpstreamError(o.upstream.vault.RemoveAll(ctx, name))
 }
 
 // smallStore is the number of rows, and of blobs, below which a search of all of them takes no noticeable time.

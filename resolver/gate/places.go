@@ -26,7 +26,8 @@ type placeSet struct {
 	provider    *provider
 	grants      *grantSet
 	trash       *trash
-	backend     fileBackend
+	backend     fileBackend  // for requests
+	deleter     *fileDeleter // for jobs
 	acceptor    *acceptor
 	invitations *invitationSet
 	moves       *moveSet
@@ -257,7 +258,7 @@ func (ps *placeSet) dropUnused(ctx context.Context, path string) error {
 		return err
 	}
 
-	if empty, err := ps.backend.isEmpty(ctx, p); p.Used || !empty || err != nil {
+	if empty, err := ps.deleter.checkEmpty(ctx, p); p.Used || !empty || err != nil {
 		return err
 	}
 	if len(p.Strands) > 0 { // it may have become ready without the gate noticing

@@ -9,7 +9,6 @@ import (
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
-	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
 // maintenance does the gate's periodic clean-up.
@@ -19,8 +18,7 @@ import (
 // that must walk a whole store is a pass (pass.go), and runs apart from the jobs.
 type maintenance struct {
 	store     store
-	blobs     storage.Blobs // nil if another storage server has the files
-	ownership *ownership
+	deleter   *fileDeleter
 	journal   *journal
 	provider  *provider
 	grants    *grantSet
@@ -45,7 +43,7 @@ func (m *maintenance) sweep(ctx context.Context) error {
 
 	failures := []error{err}
 	failures = append(failures, m.runJobs(ctx))
-	if m.ownership.hold(ctx) == nil {
+	if m.deleter.hold(ctx) == nil {
 		failures = append(failures, m.cleanup.finish(ctx, prefixErasedFiles))
 	}
 	failures = append(failures, m.cleanup.finish(ctx, prefixErasedRows))
@@ -102,7 +100,7 @@ type sweepRun struct {
 // store. A job's own failure goes to run.failure.
 func (m *maintenance) runDueJobs(ctx context.Context, run *sweepRun) (ran int, _ error) {
 	notYetDue := timeKey(m.now().Add(time.Microsecond))
-	filesOnHold := m.ownership.hold(ctx) != nil // Ready says why
+	filesOnHold := m.deleter.hold(ctx) != nil // Ready says why
 	err := each(ctx, m.store, prefixJob, func(key string, _ rawValue) error {
 		j := parseJob(key)
 		if j.due >= notYetDue {
@@ -116,6 +114,10 @@ func (m *maintenance) runDueJobs(ctx context.Context, run *sweepRun) (ran int, _
 		}
 
 		jobErr := m.runJob(ctx, j.kind, j.subject)
+		if errors.Is(jobErr, errDeletionOnHold) {
+			filesOnHold = true
+			return nil
+		}
 		if errors.Is(jobErr, errPurgeOnHold) {
 			run.purgesOnHold = true
 			return nil
@@ -132,7 +134,7 @@ func (m *maintenance) runDueJobs(ctx context.Context, run *sweepRun) (ran int, _
 
 // deletesFiles reports whether a job can delete something in the bucket or at the upstream.
 func (m *maintenance) deletesFiles(kind jobKind) bool {
-	if m.blobs != nil {
+	if !m.deleter.atUpstream() {
 		return kind == jobDeleteBlob
 	}
 	return kind == jobErase || kind == jobDropUnused // which lists a folder, and so removes old scratch files
@@ -152,10 +154,7 @@ func (m *maintenance) finishJob(ctx context.Context, j job, jobErr error) error 
 func (m *maintenance) runJob(ctx context.Context, kind jobKind, subject string) error {
 	switch kind {
 	case jobDeleteBlob:
-		if m.blobs == nil || storage.CheckName(subject) != nil { // the subject came from a damaged row
-			return nil
-		}
-		return m.blobs.Delete(ctx, subject)
+		return m.deleter.deleteBlob(ctx, subject)
 	case jobJournal: // the subject is an entry that may be missing from the journal of revocations and deletions
 		return m.journal.append(subject)
 	case jobPurge:
@@ -170,7 +169,7 @@ func (m *maintenance) runJob(ctx context.Context, kind jobKind, subject string) 
 	case jobAccept: // confirm to the registry that this vault hosts a public strand
 		return m.places.acceptAt(ctx, subject)
 	case jobErase:
-		return m.eraser.finishErase(ctx, registry.ID(subject))
+		return m.eraser.resume(ctx, registry.ID(subject))
 	case jobOrphans:
 		var w waitingErasure
 		w.Customer, w.Period, w.Replayed = strings.Cut(subject, " ")
