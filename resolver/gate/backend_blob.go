@@ -32,10 +32,10 @@ type blobBackend struct {
 	provider registry.ID
 }
 
-func (f file) etag() string { return `"` + f.Blob + `"` }
+func etagOf(f file) string { return `"` + f.Blob + `"` }
 
-// time returns the time that listings show: the one that the holder gave, or else the time of the upload.
-func (f file) time() time.Time { return time.Unix(*cmp.Or(f.Given, &f.Modified), 0).UTC() }
+// listedTime returns the time that listings show: the one that the holder gave, or else the time of the upload.
+func listedTime(f file) time.Time { return time.Unix(*cmp.Or(f.Given, &f.Modified), 0).UTC() }
 
 // givenTime returns the modification time that a request sets for its file, or nil.
 func givenTime(h http.Header) (*int64, error) {
@@ -100,18 +100,18 @@ func (s *blobBackend) serve(w http.ResponseWriter, r *http.Request, at target, f
 		return err
 	}
 	defer blob.Close()
-	content, err := f.verifyForRead(blob)
+	content, err := verifyForRead(f, blob)
 	if err != nil {
 		return err
 	}
 
 	w.Header()["Content-Type"] = []string{f.Type}
-	w.Header()["Etag"] = []string{f.etag()}
+	w.Header()["Etag"] = []string{etagOf(f)}
 	if f.SHA256 != nil {
 		w.Header()[vault.HeaderDigest] = []string{vault.FormatDigest(f.SHA256)}
 	}
 	if f.Given != nil {
-		w.Header()[vault.HeaderModified] = []string{f.time().Format(time.RFC3339)}
+		w.Header()[vault.HeaderModified] = []string{listedTime(f).Format(time.RFC3339)}
 	}
 	http.ServeContent(w, r, "", time.Unix(f.Modified, 0), content)
 	return nil
@@ -142,7 +142,7 @@ func (s *blobBackend) list(ctx context.Context, at target, q listQuery) (l vault
 			}
 
 			for _, e := range batch {
-				item := vault.Item{Name: e.key, Size: e.value.Size, Modified: e.value.time(),
+				item := vault.Item{Name: e.key, Size: e.value.Size, Modified: listedTime(e.value),
 					SHA256: hex.EncodeToString(e.value.SHA256), Stored: time.Unix(e.value.Modified, 0).UTC()}
 
 				// Folders have no rows. A file such as "a/b" appears in the listing as the subfolder "a/".
@@ -192,7 +192,7 @@ func (s *blobBackend) write(w http.ResponseWriter, r *http.Request, at target, b
 	if err != nil {
 		return err
 	}
-	w.Header().Set("Etag", f.etag())
+	w.Header().Set("Etag", etagOf(f))
 	w.WriteHeader(status)
 	return nil
 }
@@ -202,7 +202,7 @@ func preconditions(h http.Header, old *file) error {
 	if changedSinceRead(h, old) {
 		return grant.Errorf(vault.Precondition, "the file has changed or is gone: read it again")
 	}
-	if old != nil && listsTag(h, "If-None-Match", "*", old.etag(), "W/"+old.etag()) {
+	if old != nil && listsTag(h, "If-None-Match", "*", etagOf(*old), "W/"+etagOf(*old)) {
 		return grant.Errorf(vault.Precondition, "the file exists")
 	}
 	return nil
@@ -211,7 +211,7 @@ func preconditions(h http.Header, old *file) error {
 // changedSinceRead reports whether If-Match fails or, without that header, If-Unmodified-Since.
 func changedSinceRead(h http.Header, old *file) bool {
 	if h.Get("If-Match") != "" {
-		return old == nil || !listsTag(h, "If-Match", "*", old.etag())
+		return old == nil || !listsTag(h, "If-Match", "*", etagOf(*old))
 	}
 	since, err := http.ParseTime(h.Get("If-Unmodified-Since"))
 	return err == nil && old != nil && old.Modified > since.Unix()
@@ -250,7 +250,7 @@ func (s *blobBackend) put(ctx context.Context, at target, body *upload, given *i
 		if err != nil {
 			return err
 		}
-		f.Blob = t.origin(s.provider, at.holder).newName()
+		f.Blob = originFor(t, s.provider, at.holder).newName()
 		cleanupJob = t.schedule(began.Add(24*time.Hour), jobDeleteBlob, f.Blob)
 		errOverQuota = grant.Errorf(vault.Quota, "the file is larger than the %d bytes left in the passport's quota", room)
 		return body.limit(room, errOverQuota)
@@ -317,7 +317,7 @@ func (s *blobBackend) quotaFor(t *txn, at target) (account, quota) {
 	if old := t.file(at); old != nil {
 		a.Live.add(-1, usage{Files: 1, Bytes: old.Size}) // subtracts
 	}
-	return a, t.quota(s.limits, at.holder, s.now())
+	return a, quotaOf(t, s.limits, at.holder, s.now())
 }
 
 // admit checks that f may become the file at a target. It returns the largest size that the quota allows.
@@ -379,7 +379,7 @@ func (s *blobBackend) remove(ctx context.Context, at target) error {
 		if !found || !t.get(prefixPlace+at.path, &p) {
 			return errNoFile
 		}
-		t.recordEntry(at.holder, s.now(), p.newEntry(entryRemove, at.name)) // journalled, so that a restore repeats the removal
+		recordEntry(t, at.holder, s.now(), newEntry(p, entryRemove, at.name)) // journalled, so that a restore repeats the removal
 		return nil
 	})
 }

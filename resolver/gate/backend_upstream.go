@@ -79,7 +79,7 @@ func (p upstreamBackend) delete(ctx context.Context, at target, check func(*upst
 
 	// The folder may be gone now: a server backed by a bucket drops a folder with its last file.
 	p.recordFolder(context.WithoutCancel(ctx), at, expectNoFolder)
-	p.store.dropRevision(context.WithoutCancel(ctx), at)
+	dropRevision(context.WithoutCancel(ctx), p.store, at)
 	return nil
 }
 
@@ -240,7 +240,7 @@ func (p upstreamBackend) put(ctx context.Context, at target, body *upload,
 	f, created, err := p.vault.Put(ctx, remote.path+"/", remote.name, content)
 	if err == nil {
 		p.recordFolder(ctx, at, expectFolder)
-		p.store.recordRevision(context.WithoutCancel(ctx), at, replaced, f, body.sum())
+		recordRevision(context.WithoutCancel(ctx), p.store, at, replaced, f, body.sum())
 	}
 	return f, created, wrapUpstreamError(err)
 }

@@ -22,7 +22,7 @@ type cleanStop struct {
 }
 
 // recordStop records whether the gate with this journal has stopped. It also drops records that are over a day old.
-func (t *txn) recordStop(journal string, now time.Time, size int64, stopped bool) {
+func recordStop(t *txn, journal string, now time.Time, size int64, stopped bool) {
 	all := map[string]cleanStop{}
 	t.get(keyStopped, &all)
 	if _, recorded := all[journal]; !recorded && !stopped {
@@ -39,7 +39,7 @@ func (t *txn) recordStop(journal string, now time.Time, size int64, stopped bool
 }
 
 // stoppedGates returns the sizes of the journals whose gates have shut down cleanly, by journal id.
-func (t *txn) stoppedGates() map[string]int64 {
+func stoppedGates(t *txn) map[string]int64 {
 	var all map[string]cleanStop
 	t.get(keyStopped, &all)
 

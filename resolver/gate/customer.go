@@ -35,7 +35,7 @@ func setBlocked(ctx context.Context, s store, now func() time.Time, passport reg
 		if blocked {
 			kind = entryBlock
 		}
-		counter := t.recordEntry(passport, now(), journalEntry{kind: kind, subject: alias(string(passport))})
+		counter := recordEntry(t, passport, now(), journalEntry{kind: kind, subject: alias(string(passport))})
 
 		a = t.account(passport) // recordEntry has changed it
 		a.Blocked = blocked

@@ -52,9 +52,9 @@ type Absence struct {
 	To   time.Time `json:"to,omitzero"` // zero while the customer is away
 }
 
-// absences returns the periods in which a customer had left. An earlier release did not record when the last place was
+// absencesOf returns the periods in which a customer had left. An earlier release did not record when the last place was
 // deleted. In that case the absence begins with the customer's last month that has any usage.
-func (c customerRow) absences(a account, months []Usage) (all []Absence) {
+func absencesOf(c customerRow, a account, months []Usage) (all []Absence) {
 	for _, span := range c.Away {
 		all = append(all, Absence{timeOrZero(span[0]), timeOrZero(span[1])})
 	}

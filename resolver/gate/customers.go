@@ -94,7 +94,7 @@ func (cs *Customers) Get(ctx context.Context, passport registry.ID) (Customer, e
 func (cs *Customers) read(ctx context.Context, passport registry.ID) (c Customer, _ error) {
 	err := cs.store.view(ctx, func(t *txn) error {
 		a := t.account(passport)
-		row := t.customer(passport)
+		row := readCustomer(t, passport)
 		if !a.Customer {
 			return errNoCustomer(passport)
 		}
@@ -118,7 +118,7 @@ func (cs *Customers) read(ctx context.Context, passport registry.ID) (c Customer
 			e.value.Month = strings.Clone(e.key)
 			c.Months = append(c.Months, Usage(e.value))
 		}
-		c.Away = row.absences(a, c.Months)
+		c.Away = absencesOf(row, a, c.Months)
 		return nil
 	})
 	return c, err
@@ -127,7 +127,7 @@ func (cs *Customers) read(ctx context.Context, passport registry.ID) (c Customer
 // Change calls edit with a customer's profile, and stores the result. A quota below the current usage deletes nothing.
 func (cs *Customers) Change(ctx context.Context, passport registry.ID, edit func(*Profile)) error {
 	return updateCustomer(ctx, cs.store, passport, func(t *txn, _ account) error {
-		row := t.customer(passport)
+		row := readCustomer(t, passport)
 		edit((*Profile)(&row.Profile))
 		t.put(prefixCustomer+string(passport), row)
 		return cmp.Or(cs.readOnly.check(), row.Profile.check())

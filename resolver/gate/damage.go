@@ -91,9 +91,9 @@ func decodeVersion(key string, value []byte) (v fileVersion, ok bool) {
 	return v, true
 }
 
-// version returns the file in the row with this key, and its holder. It reports false if the row is gone, or refers to
+// readVersion returns the file in the row with this key, and its holder. It reports false if the row is gone, or refers to
 // another blob.
-func (t *txn) version(key, blob string) (v fileVersion, holder registry.ID, ok bool) {
+func readVersion(t *txn, key, blob string) (v fileVersion, holder registry.ID, ok bool) {
 	value, found := t.bytes(key)
 	v, ok = decodeVersion(key, value)
 	if !found || !ok || v.File.Blob != blob {
@@ -137,7 +137,7 @@ func (d *damageTracker) openBlob(ctx context.Context, f file) (io.ReadSeekCloser
 
 // verifyForRead checks an open blob as far as a read can afford: a small file by its digest, a large one by its size. It
 // returns the content. The error may be a damageKind.
-func (f file) verifyForRead(content io.ReadSeeker) (io.ReadSeeker, error) {
+func verifyForRead(f file, content io.ReadSeeker) (io.ReadSeeker, error) {
 	if f.Size < 0 || f.Size > maxPreverifiedSize {
 		size, err := content.Seek(0, io.SeekEnd)
 		if err == nil && size != f.Size {
@@ -151,10 +151,10 @@ func (f file) verifyForRead(content io.ReadSeeker) (io.ReadSeeker, error) {
 		return nil, asDamage(err)
 	}
 	sum := sha256.Sum256(whole.Bytes())
-	return bytes.NewReader(whole.Bytes()), f.compare(int64(whole.Len()), sum[:])
+	return bytes.NewReader(whole.Bytes()), compareContent(f, int64(whole.Len()), sum[:])
 }
 
-func (f file) compare(size int64, sum []byte) error {
+func compareContent(f file, size int64, sum []byte) error {
 	switch {
 	case size != f.Size:
 		return damageSize
@@ -181,7 +181,7 @@ func (d *damageTracker) copy(ctx context.Context, w io.Writer, f file, buffer []
 	if err != nil {
 		return nil, asDamage(err)
 	}
-	return hash.Sum(nil), f.compare(size, hash.Sum(nil))
+	return hash.Sum(nil), compareContent(f, size, hash.Sum(nil))
 }
 
 type writerFunc func([]byte) (int, error)
@@ -194,7 +194,7 @@ func (d *damageTracker) markDamaged(ctx context.Context, key, blob string, why d
 	var v fileVersion
 	var oldMark damageMark
 	err := d.store.view(ctx, func(t *txn) error {
-		v, _, current = t.version(key, blob)
+		v, _, current = readVersion(t, key, blob)
 		t.get(prefixDamage+key, &oldMark)
 		return nil
 	})
@@ -228,7 +228,7 @@ func (d *damageTracker) each(ctx context.Context, fn func(fileVersion, damagedFi
 		var holder registry.ID
 		var current bool
 		err := d.store.view(ctx, func(t *txn) error {
-			v, holder, current = t.version(key, m.Blob)
+			v, holder, current = readVersion(t, key, m.Blob)
 			return nil
 		})
 		if err != nil {

@@ -91,7 +91,7 @@ func (h *dataHandlers) ownData(c *call, route string, reading bool) error {
 	switch method := c.r.Method; {
 	case reading:
 		if h.upstream {
-			h.store.showRevision(c.r.Context(), at, c.w.Header())
+			showRevision(c.r.Context(), h.store, at, c.w.Header())
 		}
 		return w.result(h.backend.read(w, c.r, at))
 	case at.folder() || method == http.MethodPost:

@@ -22,8 +22,8 @@ const maxAbsences = 24
 func (c customerRow) away() bool { return len(c.Away) > 0 && c.Away[len(c.Away)-1][1] == 0 }
 
 // setAway records that a customer left or came back at a time. It does nothing if the row says so already.
-func (t *txn) setAway(holder registry.ID, away bool, at time.Time) {
-	c := t.customer(holder)
+func setAway(t *txn, holder registry.ID, away bool, at time.Time) {
+	c := readCustomer(t, holder)
 	switch last := len(c.Away) - 1; {
 	case c.away() == away:
 		return
@@ -36,9 +36,9 @@ func (t *txn) setAway(holder registry.ID, away bool, at time.Time) {
 }
 
 // markAwayIfNoPlaces records that a customer has left, if they have no place any more.
-func (t *txn) markAwayIfNoPlaces(holder registry.ID, at time.Time) {
+func markAwayIfNoPlaces(t *txn, holder registry.ID, at time.Time) {
 	if t.account(holder).Live.Places == 0 {
-		t.setAway(holder, true, at)
+		setAway(t, holder, true, at)
 	}
 }
 
@@ -99,7 +99,7 @@ func updateAbsence(ctx context.Context, s store, holder *party, now time.Time) e
 		a := t.account(holder.id)
 
 		// Ignore a record that is older than the version (Seq) that a gate has already seen.
-		changed = a.Live.Places > 0 && !holder.olderThan(a) && away != t.customer(holder.id).away()
+		changed = a.Live.Places > 0 && !holder.olderThan(a) && away != readCustomer(t, holder.id).away()
 		return away, changed
 	}
 
@@ -115,7 +115,7 @@ func updateAbsence(ctx context.Context, s store, holder *party, now time.Time) e
 
 	return s.update(ctx, holder.id, func(t *txn) error {
 		if away, changed := evaluate(t); changed {
-			t.setAway(holder.id, away, at)
+			setAway(t, holder.id, away, at)
 		}
 		return nil
 	})

@@ -75,5 +75,5 @@
 // Each change to a passport's rows holds that passport's lock. A change that writes a receipt or a count then
 // takes the lock of one grantee, and an erase takes the meter's lock. No change takes these locks in the other order.
 //
-// A change that takes access away, or undoes such a change, calls txn.recordEntry, and replay.go must be able to repeat it.
+// A change that takes access away, or undoes such a change, calls recordEntry, and replay.go must be able to repeat it.
 package gate

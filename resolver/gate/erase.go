@@ -50,7 +50,7 @@ type waitingErasure struct {
 func (w *waitingErasure) FailClosed() { *w = waitingErasure{} }
 
 // queueErasure adds an erasure to the queue with this prefix.
-func (t *txn) queueErasure(queue string, w waitingErasure, now time.Time) {
+func queueErasure(t *txn, queue string, w waitingErasure, now time.Time) {
 	var storeRow gateRow
 	t.get(keyGate, &storeRow)
 	w.Time = now.Unix()
@@ -92,7 +92,7 @@ func (e erasure) dropBatch(t *txn) bool {
 		if !t.deleteBatch(prefixDamage + prefixFile + p.Path + "/") {
 			e.trash.dropPlace(t, p)
 		}
-		t.rewindScrub(prefixFile + p.Path + "/")
+		rewindScrub(t, prefixFile+p.Path+"/")
 		return true
 	}
 
@@ -104,7 +104,7 @@ func (e erasure) dropBatch(t *txn) bool {
 			return true
 		}
 	}
-	if t.isGrantee(e.holder) {
+	if isGrantee(t, e.holder) {
 		return false
 	}
 	return t.deleteBatch(prefixReceipt + holderKey)
@@ -112,7 +112,7 @@ func (e erasure) dropBatch(t *txn) bool {
 
 // isGrantee reports whether id is a company, whose receipts belong to grants that others gave to it. A provider can give a
 // company a place by mistake, and then erase that customer. The company's receipts must survive this.
-func (t *txn) isGrantee(id registry.ID) bool {
+func isGrantee(t *txn, id registry.ID) bool {
 	var text string
 	var row grantRow
 	first := scan[rawValue](t, prefixReceipt+string(id)+"/", "", 1)
@@ -134,7 +134,7 @@ func (e erasure) stripGrant(t *txn, name grant.Name) {
 	t.get(prefixGrantTexts+key, &signed)
 
 	if row.isLive() {
-		t.applyEnding(grantEnding{Grant: name}, &row)
+		applyEnding(t, grantEnding{Grant: name}, &row)
 		t.schedule(e.now(), jobReceipt, key) // signs the receipt of the revocation
 	}
 
@@ -154,26 +154,26 @@ func (e erasure) stripGrant(t *txn, name grant.Name) {
 func (e erasure) dropAccount(t *txn) {
 	holderKey := string(e.holder)
 
-	waiting := waitingErasure{Customer: passportAlias(e.holder), Period: t.customer(e.holder).alias(e.holder), Replayed: e.replayed}
-	t.queueErasure(prefixErasedRows, waiting, e.now())
-	t.queueErasure(prefixErasedFiles, waiting, e.now())
+	waiting := waitingErasure{Customer: passportAlias(e.holder), Period: readCustomer(t, e.holder).alias(e.holder), Replayed: e.replayed}
+	queueErasure(t, prefixErasedRows, waiting, e.now())
+	queueErasure(t, prefixErasedFiles, waiting, e.now())
 
 	t.lock(prefixUsage)
 	t.deleteBatch(prefixUsage + holderKey + "/")
-	if !t.isGrantee(e.holder) {
+	if !isGrantee(t, e.holder) {
 		t.delete(prefixReceipt + holderKey + "~") // the time of the last receipt
 	}
 	t.delete(prefixAccount + holderKey)
 	t.delete(prefixCustomer + holderKey)
 
-	t.rewindScrub(prefixAccount + holderKey)
-	t.rewindScrub(prefixTrash + holderKey)
+	rewindScrub(t, prefixAccount+holderKey)
+	rewindScrub(t, prefixTrash+holderKey)
 }
 
 // rewindScrub resets the saved position of the scrub, the background check of all files, if the position has this prefix.
 // The position is a row's key, and so could identify the erased customer. The scrub restarts at the first row of the same
 // type.
-func (t *txn) rewindScrub(prefix string) {
+func rewindScrub(t *txn, prefix string) {
 	if at := (scrubRow{}); t.get(keyScrub, &at) && strings.HasPrefix(at.After, prefix) {
 		at.After = prefix[:2] // the row type, such as "f/"
 		t.put(keyScrub, at)

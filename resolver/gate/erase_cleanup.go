@@ -159,7 +159,7 @@ func (c *eraseCleanup) dropInvitations(ctx context.Context, batch erasureBatch, 
 			err := c.store.update(ctx, row.By, func(t *txn) error {
 				rejoined := t.account(row.By).Customer && row.Redeemed > erased[passportAlias(row.By)]
 				if !rejoined {
-					t.dropInvitation(e.key, c.now())
+					dropInvitation(t, e.key, c.now())
 				}
 				return nil
 			})
@@ -179,7 +179,7 @@ func (c *eraseCleanup) dropJobs(ctx context.Context, batch erasureBatch, after s
 		var keys []string
 		err := c.store.view(ctx, func(t *txn) error {
 			for _, e := range page {
-				if t.isLeftOver(parseJob(e.key), erased) {
+				if isLeftOver(t, parseJob(e.key), erased) {
 					keys = append(keys, prefixJob+e.key)
 				}
 			}
@@ -194,7 +194,7 @@ func (c *eraseCleanup) dropJobs(ctx context.Context, batch erasureBatch, after s
 }
 
 // isLeftOver reports whether a job may name an erased customer, and has nothing left to do.
-func (t *txn) isLeftOver(j job, erased map[string]int64) bool {
+func isLeftOver(t *txn, j job, erased map[string]int64) bool {
 	switch j.kind {
 	case jobPurge:
 		passport, _, _ := strings.Cut(j.subject, "/")

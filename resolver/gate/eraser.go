@@ -76,7 +76,7 @@ func (er *eraser) eraseUnknown(ctx context.Context, passport registry.ID, search
 	}
 
 	return found, er.store.update(ctx, passport, func(t *txn) error {
-		t.queueErasure(prefixErasedFiles, waitingErasure{Customer: passportAlias(passport)}, er.now())
+		queueErasure(t, prefixErasedFiles, waitingErasure{Customer: passportAlias(passport)}, er.now())
 		return nil
 	})
 }
@@ -93,9 +93,9 @@ func (er *eraser) markErasing(ctx context.Context, passport registry.ID) error {
 		// The journal may have a block of this passport. Cancel it, or a replay would block the customer after they join
 		// again.
 		if a.BlockAct != 0 {
-			t.recordEntry(passport, now, journalEntry{kind: entryUnblock, subject: alias(string(passport))})
+			recordEntry(t, passport, now, journalEntry{kind: entryUnblock, subject: alias(string(passport))})
 		}
-		counter := t.recordEntry(passport, now, journalEntry{kind: entryErase, subject: t.customer(passport).alias(passport)})
+		counter := recordEntry(t, passport, now, journalEntry{kind: entryErase, subject: readCustomer(t, passport).alias(passport)})
 
 		a.Blocked = true
 		a.Erasing = true

@@ -147,7 +147,7 @@ func (g *Gate) AddCustomers(ctx context.Context, n, files int, blob func(name st
 		t.put(prefixPlace+p.Path, p)
 		t.put(prefixHolderPlace+string(p.Holder)+"/"+p.Path, p.ID)
 
-		origin := t.origin(g.config.Provider, p.Holder)
+		origin := originFor(t, g.config.Provider, p.Holder)
 		for i := range files {
 			f := file{Blob: origin.newName(), Modified: 1, SHA256: sha256.New().Sum(nil)}
 			t.put(fmt.Sprint(prefixFile, p.Path, "/", i), f)
@@ -173,7 +173,7 @@ func (g *Gate) AddCustomers(ctx context.Context, n, files int, blob func(name st
 
 // DeletionLine returns the journal's line for the deletion of a file by a customer of AddCustomers.
 func DeletionLine(customer int, name string) string {
-	e := placeOfCustomer(customer).newEntry(entryDelete, name)
+	e := newEntry(placeOfCustomer(customer), entryDelete, name)
 	e.version = randomName()
 	return lineOf(e)
 }

@@ -102,7 +102,7 @@ func (g *Gate) openStore(ctx context.Context) (identity, error) {
 	}
 
 	// The marker file says which store the gate used last. claimStore refuses another store that lacks data.
-	marker, err := j.marker()
+	marker, err := markerOf(j)
 	if err != nil {
 		c.Log.Warn("the gate's marker file (*.seen) beside the revocation journal cannot be read: "+
 			"the gate may not notice a wrong or older store", "error", err)

@@ -22,16 +22,16 @@ func (ending grantEnding) applyTo(d grant.Deposit) grant.Deposit {
 }
 
 // applyEnding marks a grant as revoked or replaced, unless it has ended already. The caller stores the row.
-func (t *txn) applyEnding(ending grantEnding, row *grantRow) {
+func applyEnding(t *txn, ending grantEnding, row *grantRow) {
 	if !row.ended() {
-		t.releaseGrant(ending.Grant, row)
+		releaseGrant(t, ending.Grant, row)
 		row.Deposit = ending.applyTo(row.Deposit)
 	}
 }
 
 // releaseGrant removes a grant that is about to end from its holder's quota, and from the indexes of open grants (which let
 // anyone read) and of grants that subscribe to file changes.
-func (t *txn) releaseGrant(name grant.Name, row *grantRow) {
+func releaseGrant(t *txn, name grant.Name, row *grantRow) {
 	if row.Content.Iss == "" || !row.isLive() {
 		return
 	}
@@ -66,7 +66,7 @@ func replayEnding(ctx context.Context, s store, ending grantEnding) (changed boo
 			return nil
 		}
 
-		t.applyEnding(ending, &row)
+		applyEnding(t, ending, &row)
 		t.put(key, row)
 		if known {
 			t.schedule(time.Unix(1, 0), jobReceipt, string(ending.Grant)) // due at once

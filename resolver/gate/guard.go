@@ -317,7 +317,7 @@ type internalRows struct {
 }
 
 func (r internalRows) Update(ctx context.Context, fn func(storage.Tx) error) error {
-	// txn.queueEntry adds journal entries only if it is given a *stampedTx. The wrapper hides that type.
+	// queueEntry adds journal entries only if it is given a *stampedTx. The wrapper hides that type.
 	return r.stamps.update(ctx, guardSlot, func(tx *stampedTx) error { return fn(struct{ storage.Tx }{tx}) })
 }
 

@@ -81,11 +81,11 @@ func allInvitations(ctx context.Context, s store) (map[string]invitationRow, err
 }
 
 // dropInvitation permanently invalidates a code, and deletes its profile.
-func (t *txn) dropInvitation(hash string, now time.Time) {
+func dropInvitation(t *txn, hash string, now time.Time) {
 	t.lock(registry.ID(prefixInvitation + hash))
 	t.delete(prefixInvitation + hash)
 	t.delete(prefixInvitationInfo + hash)
-	t.queueEntry(now, journalEntry{kind: entryCancel, subject: invitationAlias(hash)})
+	queueEntry(t, now, journalEntry{kind: entryCancel, subject: invitationAlias(hash)})
 }
 
 // invitationSet keeps the invitations, and admits new customers.
@@ -144,7 +144,7 @@ func (is *invitationSet) cancel(ctx context.Context, id string) error {
 				return grant.Errorf(vault.Conflict, "the customer %s has redeemed this invitation, so it cannot be withdrawn: "+
 					"block or erase that customer instead", row.By)
 			}
-			t.dropInvitation(hash, is.now())
+			dropInvitation(t, hash, is.now())
 			return nil
 		})
 	}
@@ -192,7 +192,7 @@ func (is *invitationSet) admit(t *txn, passport registry.ID, a account, code str
 	t.delete(prefixInvitation + hash)
 	t.put(prefixInvitationInfo+hash, row)
 
-	c := t.customer(passport)
+	c := readCustomer(t, passport)
 	c.Profile = row.Profile
 	t.put(prefixCustomer+string(passport), c)
 	return nil

@@ -88,7 +88,7 @@ func parseEntry(f []string) (journalEntry, error) {
 }
 
 // newEntry returns an entry for the place's file with this name, or for the place itself if name is empty.
-func (p place) newEntry(kind entryKind, name string) journalEntry {
+func newEntry(p place, kind entryKind, name string) journalEntry {
 	e := journalEntry{kind: kind, subject: p.alias()}
 	if name != "" {
 		e.name = alias(e.subject, name)
@@ -98,7 +98,7 @@ func (p place) newEntry(kind entryKind, name string) journalEntry {
 
 // nextCounter increments an account's counter and returns it. The counter is at least the time in microseconds, so it keeps
 // rising after a rollback of the store.
-func (t *txn) nextCounter(holder registry.ID, now time.Time) int64 {
+func nextCounter(t *txn, holder registry.ID, now time.Time) int64 {
 	a := t.account(holder)
 	a.Counter = max(a.Counter+1, now.UnixMicro())
 	t.putAccount(holder, a)
@@ -107,11 +107,11 @@ func (t *txn) nextCounter(holder registry.ID, now time.Time) int64 {
 
 // recordEntry queues an entry with the account's next counter, and returns that counter. The caller holds the account's
 // lock. recordEntry writes the account, so the caller must read it again before changing it.
-func (t *txn) recordEntry(holder registry.ID, now time.Time, e journalEntry) int64 {
+func recordEntry(t *txn, holder registry.ID, now time.Time, e journalEntry) int64 {
 	if e.kind != entryEndGrant {
-		e.counter = t.nextCounter(holder, now)
+		e.counter = nextCounter(t, holder, now)
 	}
-	t.queueEntry(now, e)
+	queueEntry(t, now, e)
 	return e.counter
 }
 
@@ -123,7 +123,7 @@ type entryCollector interface {
 
 // queueEntry queues an entry, which the update appends to the journal after the commit and before it returns. It does
 // nothing at a gate without a journal, where the transaction is not a entryCollector.
-func (t *txn) queueEntry(now time.Time, e journalEntry) {
+func queueEntry(t *txn, now time.Time, e journalEntry) {
 	tx, ok := t.underlying().(entryCollector)
 	if !ok {
 		return

@@ -90,9 +90,9 @@ func (f markerFile) encode(journal string) []byte {
 	return fmt.Appendf(nil, "%s %s\n%s %s\n", first, sum, written, checksum(sum+written))
 }
 
-// marker reads the journal's marker file. If there is none, any entry in the journal still shows that the gate had
+// markerOf reads the journal's marker file. If there is none, any entry in the journal still shows that the gate had
 // customers.
-func (j *journal) marker() (markerFile, error) {
+func markerOf(j *journal) (markerFile, error) {
 	if !j.enabled() {
 		return markerFile{}, nil
 	}

@@ -86,7 +86,7 @@ func (m *meter) saveBatch(ctx context.Context, month string, holders []registry.
 	reachedCommit := false
 	err := m.store.update(ctx, prefixUsage, func(t *txn) error {
 		for _, holder := range holders {
-			t.addUsage(holder, month, counts[holder])
+			addUsage(t, holder, month, counts[holder])
 		}
 		reachedCommit = t.Err() == nil
 		return nil
@@ -95,7 +95,7 @@ func (m *meter) saveBatch(ctx context.Context, month string, holders []registry.
 }
 
 // addUsage adds traffic to a month's row, and updates its peak of stored bytes. The caller holds the lock prefixUsage.
-func (t *txn) addUsage(holder registry.ID, month string, more traffic) {
+func addUsage(t *txn, holder registry.ID, month string, more traffic) {
 	a := t.account(holder)
 	if !a.Customer { // erased meanwhile
 		return

@@ -105,7 +105,7 @@ func (ms *moveSet) checkRoom(t *txn, p place, room vault.Room) error {
 	}
 
 	growth := usage{Files: room.Files - p.Usage.Files, Bytes: room.Bytes - p.Usage.Bytes}
-	err := t.quota(ms.limits, p.Holder, ms.now()).admit(t, t.account(p.Holder), growth)
+	err := quotaOf(t, ms.limits, p.Holder, ms.now()).admit(t, t.account(p.Holder), growth)
 	if refusal, ok := errors.AsType[*grant.Error](err); ok {
 		refusal.Detail = fmt.Sprintf("the move needs room for %d files with %d bytes: %v", room.Files, room.Bytes, err)
 	}
@@ -136,7 +136,7 @@ func (ms *moveSet) step(ctx context.Context, holder *party, id string, r vault.P
 		t.put(prefixPlace+p.Path, p)
 		return nil
 	})
-	return p.toAPI(holder.Party), err
+	return holderView(&p, holder.Party), err
 }
 
 // writable checks that a target's place exists and is not frozen.
@@ -144,8 +144,8 @@ func (ms *moveSet) writable(ctx context.Context, at target) error {
 	return ms.store.view(ctx, func(t *txn) error { return t.writable(at) })
 }
 
-// toAPI returns the holder's view of a place. The place is ready once the holder's registry record lists its strand.
-func (p *place) toAPI(holder grant.Party) vault.Place {
+// holderView returns the holder's view of a place. The place is ready once the holder's registry record lists its strand.
+func holderView(p *place, holder grant.Party) vault.Place {
 	state := vault.Waiting
 	if holder.Record == nil {
 		state = vault.Unknown

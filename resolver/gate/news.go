@@ -126,7 +126,7 @@ func (nf *newsFeed) list(ctx context.Context, grantee registry.ID, after newsCur
 		for _, e := range scan[string](t, receipts+"/", cursor.receipt, pageSize) {
 			n.Receipts = append(n.Receipts, vault.ReceiptLine{Cursor: e.key, Receipt: e.value})
 			cursor.receipt = e.key
-			if origin, ok := t.originOf(e.value); ok {
+			if origin, ok := originOf(t, e.value); ok {
 				n.Origins = append(n.Origins, origin)
 			}
 		}
@@ -151,7 +151,7 @@ const maxRenewals = 32
 // originOf helps a company to recognise a revoked grant that it knows only under an older name. A grant can replace an
 // earlier one, which can replace another. originOf follows this chain back from the grant that the receipt revokes. If the
 // chain leads to a grant that this vault does not have, as after a move from another vault, it returns that link.
-func (t *txn) originOf(receipt string) (_ vault.Origin, ok bool) {
+func originOf(t *txn, receipt string) (_ vault.Origin, ok bool) {
 	r, err := grant.ParseReceipt(receipt)
 	var row grantRow
 	if err != nil || r.Event != grant.EventRevoked || !t.get(prefixGrant+string(r.Grant), &row) {

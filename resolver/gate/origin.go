@@ -34,9 +34,9 @@ const (
 
 var nameEncoding = base32.NewEncoding("abcdefghijklmnopqrstuvwxyz234567")
 
-// origin returns the origin for a holder's new blobs and folders.
-func (t *txn) origin(provider, holder registry.ID) nameOrigin {
-	return nameOrigin{provider, passportAlias(holder), t.customer(holder).alias(holder)}
+// originFor returns the origin for a holder's new blobs and folders.
+func originFor(t *txn, provider, holder registry.ID) nameOrigin {
+	return nameOrigin{provider, passportAlias(holder), readCustomer(t, holder).alias(holder)}
 }
 
 // newName returns a new random name with this origin. All fields of o must be set.

@@ -13,18 +13,18 @@ type ownersRow struct {
 	Journals []string
 }
 
-// owners returns the store's owners, and whether that list is stored. Until it is, as after an upgrade, the owners are the
+// readOwners returns the store's owners, and whether that list is stored. Until it is, as after an upgrade, the owners are the
 // gates that have run on the store.
-func (t *txn) owners(storeID string) (journals []string, stored bool) {
+func readOwners(t *txn, storeID string) (journals []string, stored bool) {
 	var row ownersRow
 	if t.get(keyOwners, &row) && row.Store == storeID {
 		return row.Journals, true
 	}
-	return t.knownJournals(), false
+	return knownJournals(t), false
 }
 
 // knownJournals returns the ids of all journals whose gates have written a heartbeat, sorted.
-func (t *txn) knownJournals() (ids []string) {
+func knownJournals(t *txn) (ids []string) {
 	const noLimit = 1 << 30
 	for _, heartbeat := range scan[rawValue](t, prefixHeartbeat, "", noLimit) {
 		ids = append(ids, heartbeat.key)
@@ -33,30 +33,30 @@ func (t *txn) knownJournals() (ids []string) {
 }
 
 // isOwner reports whether the gate with this journal is an owner. The first gate on a store always is.
-func (t *txn) isOwner(storeID, journal string) bool {
-	owners, _ := t.owners(storeID)
+func isOwner(t *txn, storeID, journal string) bool {
+	owners, _ := readOwners(t, storeID)
 	return len(owners) == 0 || slices.Contains(owners, journal)
 }
 
 // addOwners makes owners of the gate with this journal, and of all gates that have run on the store.
-func (t *txn) addOwners(storeID, journal string) {
-	all := append(t.knownJournals(), journal)
+func addOwners(t *txn, storeID, journal string) {
+	all := append(knownJournals(t), journal)
 	slices.Sort(all)
 	t.put(keyOwners, ownersRow{Store: storeID, Journals: slices.Compact(all)})
 }
 
 // mustAddOwners reports whether the gate with this journal is an owner, and the stored list is out of date.
-func (t *txn) mustAddOwners(storeID, journal string) bool {
-	owners, stored := t.owners(storeID)
-	upToDate := stored && slices.Equal(owners, t.knownJournals())
-	return !upToDate && t.isOwner(storeID, journal)
+func mustAddOwners(t *txn, storeID, journal string) bool {
+	owners, stored := readOwners(t, storeID)
+	upToDate := stored && slices.Equal(owners, knownJournals(t))
+	return !upToDate && isOwner(t, storeID, journal)
 }
 
 // updateOwners must precede each heartbeat. In a store without a list, the heartbeat would make any gate an owner.
-func (t *txn) updateOwners(storeID, journal string) {
-	if t.mustAddOwners(storeID, journal) {
-		t.addOwners(storeID, journal)
-	} else if owners, stored := t.owners(storeID); !stored {
+func updateOwners(t *txn, storeID, journal string) {
+	if mustAddOwners(t, storeID, journal) {
+		addOwners(t, storeID, journal)
+	} else if owners, stored := readOwners(t, storeID); !stored {
 		t.put(keyOwners, ownersRow{Store: storeID, Journals: owners})
 	}
 }

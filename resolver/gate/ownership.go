@@ -100,7 +100,7 @@ func (o *ownership) requireOriginal(ctx context.Context) error {
 			return errBehindMark
 		case isCopy:
 			return errUnpromoted
-		case !t.isOwner(o.guard.storeID(), o.guard.journalID()):
+		case !isOwner(t, o.guard.storeID(), o.guard.journalID()):
 			return errNotOwner
 		}
 		return nil
@@ -128,20 +128,20 @@ func (o *ownership) promote(ctx context.Context) error {
 		}
 	}
 	return o.store.update(ctx, keyGate, func(t *txn) error {
-		t.promote(o.guard.storeID(), o.guard.journalID())
+		promoteStore(t, o.guard.storeID(), o.guard.journalID())
 		return nil
 	})
 }
 
-func (t *txn) promote(storeID, journal string) {
+func promoteStore(t *txn, storeID, journal string) {
 	t.delete(keyCopy)
-	t.addOwners(storeID, journal)
+	addOwners(t, storeID, journal)
 }
 
 // demoteIfBehind makes the store a copy if an owner starts on it, and it lacks the commit that the bucket's mark names. That
 // finds a database which was copied together with a journal. It must precede the gate's first heartbeat, which raises a stamp.
-func (t *txn) demoteIfBehind(storeID, journal string, m mark) {
-	if m.store != storeID || !t.isOwner(storeID, journal) {
+func demoteIfBehind(t *txn, storeID, journal string, m mark) {
+	if m.store != storeID || !isOwner(t, storeID, journal) {
 		return
 	}
 
@@ -151,10 +151,10 @@ func (t *txn) demoteIfBehind(storeID, journal string, m mark) {
 }
 
 // inherit promotes a migrated store if the gate has the journal of the migration.
-func (t *txn) inherit(storeID, journal string) {
+func inherit(t *txn, storeID, journal string) {
 	var row copyRow
 	if t.get(keyCopy, &row) && row.Heir == journal {
-		t.promote(storeID, journal)
+		promoteStore(t, storeID, journal)
 	}
 }
 

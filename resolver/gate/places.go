@@ -63,7 +63,7 @@ func (ps *placeSet) create(ctx context.Context, holder *party, id string,
 		// The folder will be on the storage server behind the gate. Encode the customer in its name, so that erasing the
 		// customer finds the folder even if the store loses this row.
 		if ps.moves.upstream {
-			p.Path = placePrefix + "/" + t.origin(ps.provider.id, holder.id).newName()
+			p.Path = placePrefix + "/" + originFor(t, ps.provider.id, holder.id).newName()
 		}
 		a := t.account(holder.id)
 		if err := ps.invitations.admit(t, holder.id, a, r.Invitation); err != nil {
@@ -77,7 +77,7 @@ func (ps *placeSet) create(ctx context.Context, holder *party, id string,
 		}
 		return ps.add(t, a, p)
 	})
-	return p.toAPI(holder.Party), created, err
+	return holderView(&p, holder.Party), created, err
 }
 
 // add stores a new place if the quota allows it, and makes its holder a customer. a is the holder's account.
@@ -93,15 +93,15 @@ func (ps *placeSet) add(t *txn, a account, p place) error {
 	if a.Erasing {
 		return errBlocked
 	}
-	if err := t.quota(ps.limits, p.Holder, now).admit(t, a, p.Usage); err != nil {
+	if err := quotaOf(t, ps.limits, p.Holder, now).admit(t, a, p.Usage); err != nil {
 		return err
 	}
 
-	if c := t.customer(p.Holder); !a.Customer {
+	if c := readCustomer(t, p.Holder); !a.Customer {
 		c.Since = now.UnixMicro()
 		t.put(prefixCustomer+string(p.Holder), c)
 	}
-	t.setAway(p.Holder, false, now)
+	setAway(t, p.Holder, false, now)
 
 	a.Customer = true
 	a.Removed = false
@@ -143,7 +143,7 @@ func (ps *placeSet) disclose(ctx context.Context, holder *party, id string, d re
 	if err == nil {
 		err = ps.acceptor.accept(ctx, holder, &p)
 	}
-	return p.toAPI(holder.Party), err
+	return holderView(&p, holder.Party), err
 }
 
 // addDisclosure adds a disclosure to the place's earlier ones, and drops those that are no longer needed.
@@ -236,14 +236,14 @@ func (ps *placeSet) tryRemove(ctx context.Context, p place, by string) (done boo
 		a := t.account(p.Holder)
 		done = a.Day == before.Day && a.Deposits == before.Deposits // the daily count of new grants is unchanged
 		if current, ok := t.placeOf(p.Holder, p.Path); ok && done {
-			entry := current.newEntry(entryDelete, "")
+			entry := newEntry(current, entryDelete, "")
 			entry.version = by // for a place, this field of the journal entry says who deleted it
-			current.Act = t.recordEntry(p.Holder, ps.now(), entry)
+			current.Act = recordEntry(t, p.Holder, ps.now(), entry)
 			ps.trash.deletePlace(t, current)
 		}
 
 		if by == byProvider {
-			t.markRemoved(p.Holder)
+			markRemoved(t, p.Holder)
 		}
 		return nil
 	})
@@ -276,9 +276,9 @@ func (ps *placeSet) dropUnused(ctx context.Context, path string) error {
 			return nil
 		}
 
-		if !t.hasDeleted(current) { // none of its files is in the trash
+		if !hasDeleted(t, current) { // none of its files is in the trash
 			ps.trash.dropPlace(t, current)
-			t.markAwayIfNoPlaces(p.Holder, ps.now())
+			markAwayIfNoPlaces(t, p.Holder, ps.now())
 		}
 		return nil
 	})
@@ -291,13 +291,13 @@ func (ps *placeSet) holdings(ctx context.Context, holder *party, after string) (
 		ownPlaces := t.placesOf(holder.id)
 
 		// Lost lists the time spans whose writes the store has lost, if they may concern this holder.
-		all = vault.Holder{Lost: t.rollbacks().lostSpansFor(ownPlaces, ps.now())}
+		all = vault.Holder{Lost: readRollbacks(t).lostSpansFor(ownPlaces, ps.now())}
 		for _, p := range ownPlaces {
 			if p.Deleted != "" {
 				continue
 			}
 
-			shown := p.toAPI(holder.Party)
+			shown := holderView(&p, holder.Party)
 
 			// Show the disclosure of the strand that is in the record, or else the newest disclosure.
 			s := p.inRecord(holder.Record)

@@ -125,7 +125,7 @@ func (ps *placeSet) addAt(ctx context.Context, passport registry.ID, id, folder 
 			return nil
 		}
 
-		if t.overlaps(prefixPlace, folder) || t.overlaps(prefixFolderPath, folder) {
+		if overlaps(t, prefixPlace, folder) || overlaps(t, prefixFolderPath, folder) {
 			return grant.Errorf(vault.Conflict, "the path %s overlaps with another strand's folder: choose another path", folder)
 		}
 
@@ -154,7 +154,7 @@ func checkFolder(folder string) error {
 }
 
 // overlaps reports whether there is a row under prefix for this folder, for one of its parents, or for a folder inside it.
-func (t *txn) overlaps(prefix, folder string) bool {
+func overlaps(t *txn, prefix, folder string) bool {
 	for above := range pathsIn(folder + "/") {
 		if t.get(prefix+above, new(rawValue)) {
 			return true

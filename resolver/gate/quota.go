@@ -63,7 +63,7 @@ func (c customerRow) alias(passport registry.ID) string {
 	return alias(string(passport), "since", strconv.FormatInt(c.Since, 10))
 }
 
-func (t *txn) customer(passport registry.ID) (c customerRow) {
+func readCustomer(t *txn, passport registry.ID) (c customerRow) {
 	t.get(prefixCustomer+string(passport), &c)
 	return c
 }
@@ -78,8 +78,8 @@ type quota struct {
 	now    time.Time
 }
 
-func (t *txn) quota(l quotaLimits, holder registry.ID, now time.Time) quota {
-	profile := t.customer(holder).Profile
+func quotaOf(t *txn, l quotaLimits, holder registry.ID, now time.Time) quota {
+	profile := readCustomer(t, holder).Profile
 	l.Bytes = cmp.Or(profile.QuotaBytes, l.Bytes)
 	l.Files = cmp.Or(profile.QuotaFiles, l.Files)
 	return quota{l, holder, now}
@@ -114,7 +114,7 @@ func (q quota) admit(t *txn, a account, growth usage) error {
 		return nil
 	}
 
-	when := t.freedAt(q.holder, over, q.now)
+	when := freedAt(t, q.holder, over, q.now)
 	refusal := grant.Errorf(vault.Quota, "the vault is full because it keeps deleted and overwritten versions of files for four "+
 		"days. There is room again from %s. To free the space sooner, ask the provider to purge those versions",
 		when.Format("2006-01-02 15:04 MST"))
@@ -124,10 +124,10 @@ func (q quota) admit(t *txn, a account, growth usage) error {
 
 // freedAt predicts when the periodic maintenance (Sweep) will have purged enough of a holder's trash to free the amount
 // over. Items are purged oldest first, so it adds up the oldest items until they reach that amount.
-func (t *txn) freedAt(holder registry.ID, over usage, now time.Time) time.Time {
+func freedAt(t *txn, holder registry.ID, over usage, now time.Time) time.Time {
 	// An item is purged keepDeleted after its deletion. After the store has lost writes, that wait starts anew for all
 	// items.
-	waitStart := t.rollbacks().purgeHoldStart()
+	waitStart := readRollbacks(t).purgeHoldStart()
 	prefix := prefixTrash + string(holder) + "/"
 	after := ""
 	for over.positive() {
@@ -154,7 +154,7 @@ func (t *txn) freedAt(holder registry.ID, over usage, now time.Time) time.Time {
 
 // addPlaceUsage adds liveChange to the usage of a place, and to its holder's Live total unless the place is in the trash. It
 // adds heldChange to the holder's Held total. It stores the place and the account.
-func (t *txn) addPlaceUsage(p place, liveChange, heldChange usage) {
+func addPlaceUsage(t *txn, p place, liveChange, heldChange usage) {
 	a := t.account(p.Holder)
 	p.Usage.add(1, liveChange)
 	a.Held.add(1, heldChange)

@@ -47,11 +47,11 @@ func (rl *receiptLog) add(t *txn, name grant.Name, row *grantRow, c grant.Receip
 	t.put(prefixGrant+string(name), row)
 
 	if row.Content.Iss != "" { // otherwise the holder was erased
-		t.listReceipt(row.Content.Iss, text, now)
+		listReceipt(t, row.Content.Iss, text, now)
 	}
 	if !row.Content.Open() { // an open grant is for everybody, so it has no grantee
 		t.lock(row.Content.Grantee.ID)
-		t.listReceipt(row.Content.Grantee.ID, text, now)
+		listReceipt(t, row.Content.Grantee.ID, text, now)
 
 		// A company gets no notice of its own actions.
 		byGrantee := t.actor == row.Content.Grantee.ID || c.Event == grant.EventRead || c.Event == grant.EventAppended
@@ -117,7 +117,7 @@ func (rl *receiptLog) next(name grant.Name, row *grantRow, c grant.ReceiptConten
 }
 
 // listReceipt appends a receipt to a party's list. The caller holds that party's lock.
-func (t *txn) listReceipt(id registry.ID, receipt string, now time.Time) {
+func listReceipt(t *txn, id registry.ID, receipt string, now time.Time) {
 	list := prefixReceipt + string(id)
 	t.put(list+"/"+t.nextCursor(list, now), receipt)
 }
@@ -134,7 +134,7 @@ type receiptQuery struct {
 func (rl *receiptLog) list(ctx context.Context, id registry.ID, q receiptQuery) (batch []keyValue[string], _ error) {
 	err := rl.store.view(ctx, func(t *txn) error {
 		if q.backwards {
-			batch = t.receiptsBefore(id, q.before, q.limit)
+			batch = receiptsBefore(t, id, q.before, q.limit)
 		} else {
 			batch = scan[string](t, prefixReceipt+string(id)+"/", q.after, q.limit)
 		}
@@ -150,7 +150,7 @@ const afterAllTimes = "ffffffffffffff"
 //
 // Stores can only scan forwards. So it scans one time window after another, going back in time, and adapts the window's size
 // to the density of receipts. Its cost grows with n and with the logarithm of the gaps, not with the length of the list.
-func (t *txn) receiptsBefore(id registry.ID, end int64, n int) (found []keyValue[string]) {
+func receiptsBefore(t *txn, id registry.ID, end int64, n int) (found []keyValue[string]) {
 	prefix := prefixReceipt + string(id) + "/"
 	var last int64 // the time of the newest receipt, which the row with the suffix "~" keeps
 	oldest := scan[rawValue](t, prefix, "", 1)

@@ -143,7 +143,7 @@ func (r *replay) erase(ctx context.Context, passport registry.ID, entry journalE
 	var mustErase bool
 	err := r.store.view(ctx, func(t *txn) error {
 		var a account
-		c := t.customer(passport)
+		c := readCustomer(t, passport)
 		if !t.get(prefixAccount+string(passport), &a) || a.Erasing || c.alias(passport) != entry.subject {
 			return nil
 		}
@@ -168,7 +168,7 @@ func (r *replay) erase(ctx context.Context, passport registry.ID, entry journalE
 func (r *replay) cancel(ctx context.Context, key, hash string) error {
 	return r.store.update(ctx, prefixInvitation, func(t *txn) error {
 		if t.get(key, new(rawValue)) {
-			t.dropInvitation(hash, r.now())
+			dropInvitation(t, hash, r.now())
 			r.others++
 		}
 		return nil
@@ -189,7 +189,7 @@ func (r *replay) place(ctx context.Context, p place, last journalEntry) error {
 		case last.kind == entryDelete && current.Deleted == "":
 			r.trash.deletePlace(t, current)
 			if last.version == byProvider { // the provider deleted the place, not its holder
-				t.markRemoved(current.Holder)
+				markRemoved(t, current.Holder)
 			}
 		case last.kind == entryUndelete && current.Deleted != "":
 			r.trash.undeletePlace(t, current)
@@ -244,7 +244,7 @@ func (r *replay) purgePlaceBatch(ctx context.Context, p place, purge journalEntr
 		done = r.trash.dropPlace(t, current)
 		if done {
 			t.delete(prefixTrash + string(p.Holder) + "/" + current.Deleted)
-			t.markAwayIfNoPlaces(p.Holder, time.UnixMicro(purge.counter))
+			markAwayIfNoPlaces(t, p.Holder, time.UnixMicro(purge.counter))
 		}
 		return nil
 	})

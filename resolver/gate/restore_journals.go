@@ -75,7 +75,7 @@ func (r *restore) replay(ctx context.Context, journals []journalInput) error {
 // recordReplay records how far the journals are applied, that all other writes since the backup are lost, and that the store
 // is a copy.
 func (r *restore) recordReplay(t *txn, journals []journalInput) {
-	past := t.rollbacks()
+	past := readRollbacks(t)
 	if !r.migrating {
 		past.addLostSpan(r.result.Time.Unix(), r.now()+1)
 	}
@@ -122,7 +122,7 @@ func (r *restore) pauseIfJournalMissing(ctx context.Context, journals []journalI
 	}
 
 	r.changes = append(r.changes, func(t *txn) {
-		past := t.rollbacks()
+		past := readRollbacks(t)
 		past.Incomplete = r.now()
 		t.put(keyRollbacks, past)
 	})

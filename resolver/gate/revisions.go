@@ -32,7 +32,7 @@ func revisionKey(at target) string { return prefixRevision + at.path + " " + ali
 //
 // The hash also covers the store's id and its record of lost writes. After a restore or a rollback, the lost writes may
 // already have used a series' next numbers, so every file must begin a new series.
-func (t *txn) validatorOf(f upstream.File) string {
+func validatorOf(t *txn, f upstream.File) string {
 	if f.ETag == "" && f.Modified.IsZero() {
 		return ""
 	}
@@ -47,7 +47,7 @@ func (t *txn) validatorOf(f upstream.File) string {
 
 // recordRevision records a write. It continues the series if the replaced file was the gate's last write, and otherwise
 // begins a new one.
-func (s store) recordRevision(ctx context.Context, at target, replaced, written upstream.File, sum []byte) {
+func recordRevision(ctx context.Context, s store, at target, replaced, written upstream.File, sum []byte) {
 	_ = s.update(ctx, at.holder, func(t *txn) error {
 		// Leave no row behind if the file's folder (its place) was deleted meanwhile, or its holder is being erased.
 		if _, live := t.placeOf(at.holder, at.path); !live || t.account(at.holder).Erasing {
@@ -56,21 +56,21 @@ func (s store) recordRevision(ctx context.Context, at target, replaced, written 
 
 		next := vault.Revision{Series: randomName(), Number: 1, SHA256: hex.EncodeToString(sum)}
 		var last revisionRow
-		if t.get(revisionKey(at), &last) && last.Validator != "" && last.Validator == t.validatorOf(replaced) {
+		if t.get(revisionKey(at), &last) && last.Validator != "" && last.Validator == validatorOf(t, replaced) {
 			next.Series = last.Revision.Series
 			next.Number = last.Revision.Number + 1
 		}
-		t.put(revisionKey(at), revisionRow{next, t.validatorOf(written)})
+		t.put(revisionKey(at), revisionRow{next, validatorOf(t, written)})
 		return nil
 	})
 }
 
-func (s store) dropRevision(ctx context.Context, at target) {
+func dropRevision(ctx context.Context, s store, at target) {
 	_ = s.update(ctx, at.holder, func(t *txn) error { t.delete(revisionKey(at)); return nil })
 }
 
 // showRevision sets the revision header of a response, if the file has a revision.
-func (s store) showRevision(ctx context.Context, at target, h http.Header) {
+func showRevision(ctx context.Context, s store, at target, h http.Header) {
 	var last revisionRow
 	if found, _ := s.read(ctx, revisionKey(at), &last); found {
 		h.Set(vault.HeaderRevision, last.Revision.String())

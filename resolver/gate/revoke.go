@@ -137,8 +137,8 @@ func (gs *grantSet) storeEnding(ctx context.Context, actor registry.ID, ending g
 
 		endsNow := !row.ended()
 		if endsNow {
-			t.recordEntry(row.Content.Iss, gs.now(), journalEntry{ending: ending})
-			t.applyEnding(ending, &row)
+			recordEntry(t, row.Content.Iss, gs.now(), journalEntry{ending: ending})
+			applyEnding(t, ending, &row)
 			t.put(prefixGrant+key, row)
 		}
 
@@ -221,7 +221,7 @@ func (gs *grantSet) expire(ctx context.Context, name grant.Name, holder registry
 	return gs.store.update(ctx, holder, func(t *txn) error {
 		var row grantRow
 		if t.get(prefixGrant+string(name), &row) && row.isLive() {
-			t.releaseGrant(name, &row)
+			releaseGrant(t, name, &row)
 			row.Deposit.Stopped = grant.Expired
 			t.put(prefixGrant+string(name), row)
 		}

@@ -58,7 +58,7 @@ func (r *rollbacks) addLostSpan(from, to int64) {
 	}
 }
 
-func (t *txn) rollbacks() (r rollbacks) {
+func readRollbacks(t *txn) (r rollbacks) {
 	t.get(keyRollbacks, &r)
 	return r
 }
@@ -141,9 +141,9 @@ func (gd *rollbackGuard) verify(ctx context.Context) error {
 			t.get(keyGate, &storeRow) // read before keyRollbacks, which is written together with it
 			t.get(keyRollbacks, &past)
 			t.get(prefixJournalOffset+gd.journal.ID(), &offset)
-			stopped = t.stoppedGates()
+			stopped = stoppedGates(t)
 			gd.stamps.recordHasCustomers(t)
-			if t.mustAddOwners(gd.stamps.storeID, gd.journal.ID()) {
+			if mustAddOwners(t, gd.stamps.storeID, gd.journal.ID()) {
 				gd.dirty.Store(true) // so that a new gate need not wait for heartbeatInterval
 			}
 			return nil
@@ -312,12 +312,12 @@ func (gd *rollbackGuard) heartbeat(ctx context.Context, afterReplay func(*rollba
 		}
 
 		stoppedCleanly := gd.closing && hasAllEntries && gd.journal.lastError() == nil
-		t.recordStop(gd.journal.ID(), now, size, stoppedCleanly)
+		recordStop(t, gd.journal.ID(), now, size, stoppedCleanly)
 		// These rows are jobs that would append an entry after a crash. Their entries are in the journal by now.
 		for _, key := range journaledKeys {
 			t.delete(key)
 		}
-		t.updateOwners(gd.stamps.storeID, gd.journal.ID())
+		updateOwners(t, gd.stamps.storeID, gd.journal.ID())
 		t.put(prefixHeartbeat+gd.journal.ID(), now.Unix())
 		if hasAllEntries {
 			t.put(prefixJournalOffset+gd.journal.ID(), size)

@@ -189,7 +189,7 @@ func (s *scrub) checkFile(ctx context.Context, v fileVersion, buffer []byte) err
 func (s *scrub) addDigest(ctx context.Context, v fileVersion, sum []byte) error {
 	var holder registry.ID
 	err := s.store.view(ctx, func(t *txn) error {
-		_, holder, _ = t.version(v.key, v.File.Blob)
+		_, holder, _ = readVersion(t, v.key, v.File.Blob)
 		return nil
 	})
 	if err != nil {
@@ -197,7 +197,7 @@ func (s *scrub) addDigest(ctx context.Context, v fileVersion, sum []byte) error 
 	}
 
 	return s.store.update(ctx, holder, func(t *txn) error {
-		latest, _, ok := t.version(v.key, v.File.Blob)
+		latest, _, ok := readVersion(t, v.key, v.File.Blob)
 		if !ok {
 			return nil
 		}

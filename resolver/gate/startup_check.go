@@ -41,14 +41,14 @@ func claimStore(ctx context.Context, s store, c Config, journal string, marker m
 		if storeRow.Secret == nil {
 			storeRow.Secret = newSecret()
 			t.put(keyGate, storeRow)
-			t.addOwners(storeRow.id(), journal) // in a restored store, keyCopy still holds back all gates
+			addOwners(t, storeRow.id(), journal) // in a restored store, keyCopy still holds back all gates
 		}
 		if c.AcceptLoss.Unix() > t.acceptedLoss() {
 			t.put(keyLoss, c.AcceptLoss.Unix())
 		}
 
-		t.inherit(storeRow.id(), journal)
-		t.demoteIfBehind(storeRow.id(), journal, lastMark)
+		inherit(t, storeRow.id(), journal)
+		demoteIfBehind(t, storeRow.id(), journal, lastMark)
 		t.get(keyIdentity, &last)
 		return nil
 	})
@@ -134,7 +134,7 @@ func checkNewStore(ctx context.Context, s store, c Config) error {
 // missing files count as damage, and do not stop the gate.
 func checkFiles(ctx context.Context, s store, c Config) error {
 	now := c.Resolver.Now()
-	if folders, err := s.knownFolders(ctx); err != nil {
+	if folders, err := knownFolders(ctx, s); err != nil {
 		return err
 	} else if len(folders) > 0 && c.Upstream == nil {
 		return wrongStore(now, "the customers' files are at an upstream, but the setting upstream is empty. Set it again")

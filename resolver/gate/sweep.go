@@ -207,7 +207,7 @@ func (m *maintenance) runGrantJob(ctx context.Context, kind jobKind, subject str
 // queueErasure hands the job of an earlier release over to eraseCleanup.
 func (m *maintenance) queueErasure(ctx context.Context, queue string, w waitingErasure) error {
 	return m.store.update(ctx, registry.ID(queue), func(t *txn) error {
-		t.queueErasure(queue, w, m.now())
+		queueErasure(t, queue, w, m.now())
 		return nil
 	})
 }

@@ -43,13 +43,13 @@ func (tr *trash) keep(t *txn, p place, name string, f file) (id string) {
 func (tr *trash) replace(t *txn, at target, f *file, heldChange usage) {
 	var counter int64
 	if p := (place{}); f == nil && t.get(prefixPlace+at.path, &p) {
-		entry := p.newEntry(entryDelete, at.name)
+		entry := newEntry(p, entryDelete, at.name)
 		if old := t.file(at); old != nil {
 			entry.version = old.Blob
 		}
-		counter = t.recordEntry(at.holder, tr.now(), entry)
+		counter = recordEntry(t, at.holder, tr.now(), entry)
 	} else if f != nil && f.Act == 0 { // a new version, not an undeleted one
-		f.Counter = t.nextCounter(at.holder, tr.now())
+		f.Counter = nextCounter(t, at.holder, tr.now())
 	}
 
 	tr.swap(t, at, f, heldChange, counter)
@@ -76,7 +76,7 @@ func (tr *trash) swap(t *txn, at target, f *file, heldChange usage, counter int6
 		change.add(1, usage{Files: 1, Bytes: f.Size})
 	}
 
-	t.addPlaceUsage(p, change, heldChange)
+	addPlaceUsage(t, p, change, heldChange)
 	t.markChange(at) // for the companies that subscribe to changes
 	return key
 }
@@ -89,11 +89,11 @@ func (tr *trash) deletePlace(t *txn, p place) {
 	p.Frozen = false // the deletion ends a move to another vault
 	t.putAccount(p.Holder, a)
 	t.put(prefixPlace+p.Path, p)
-	t.markAwayIfNoPlaces(p.Holder, time.UnixMicro(p.Act)) // a customer without places has left
+	markAwayIfNoPlaces(t, p.Holder, time.UnixMicro(p.Act)) // a customer without places has left
 }
 
 // markRemoved marks a customer without any place as removed. Such a customer needs a new invitation.
-func (t *txn) markRemoved(holder registry.ID) {
+func markRemoved(t *txn, holder registry.ID) {
 	if a := t.account(holder); a.Customer && a.Live.Places == 0 {
 		a.Removed = true
 		t.putAccount(holder, a)
@@ -111,14 +111,14 @@ func (tr *trash) undeletePlace(t *txn, p place) {
 	t.put(prefixPlace+p.Path, p)
 
 	const away = false // with a place, the holder is a customer again
-	t.setAway(p.Holder, away, time.UnixMicro(p.Act))
+	setAway(t, p.Holder, away, time.UnixMicro(p.Act))
 }
 
 // list returns a page of a holder's trash.
 func (tr *trash) list(ctx context.Context, holder registry.ID, after string) (vault.DeletedList, error) {
 	var l vault.DeletedList
 	err := tr.store.view(ctx, func(t *txn) error {
-		holdStart := t.rollbacks().purgeHoldStart() // after lost writes, each item's time in the trash starts anew
+		holdStart := readRollbacks(t).purgeHoldStart() // after lost writes, each item's time in the trash starts anew
 		for i, e := range scan[trashItem](t, prefixTrash+string(holder)+"/", after, pageSize) {
 			d := e.value
 			item := vault.Deleted{ID: e.key, Place: d.Place, Path: d.Path, Name: d.Name, Size: d.File.Size,
@@ -157,7 +157,7 @@ func (tr *trash) undelete(ctx context.Context, holder registry.ID, a account, id
 
 		t.delete(key)
 		if d.Name == "" {
-			p.Act = t.recordEntry(holder, tr.now(), p.newEntry(entryUndelete, ""))
+			p.Act = recordEntry(t, holder, tr.now(), newEntry(p, entryUndelete, ""))
 			tr.undeletePlace(t, p)
 			return nil
 		}
@@ -170,9 +170,9 @@ func (tr *trash) undelete(ctx context.Context, holder registry.ID, a account, id
 			return err
 		}
 
-		entry := p.newEntry(entryUndelete, d.Name)
+		entry := newEntry(p, entryUndelete, d.Name)
 		entry.version = d.File.Blob
-		d.File.Act = t.recordEntry(holder, tr.now(), entry)
+		d.File.Act = recordEntry(t, holder, tr.now(), entry)
 		tr.replace(t, at, &d.File, usage{})
 		return nil
 	})
@@ -226,7 +226,7 @@ func (tr *trash) purgeBatch(t *txn, holder registry.ID, key string, requested bo
 	if !t.get(prefixTrash+key, &d) {
 		return true, nil
 	}
-	holdEnds := time.Unix(t.rollbacks().purgeHoldStart(), 0).Add(keepDeleted)
+	holdEnds := time.Unix(readRollbacks(t).purgeHoldStart(), 0).Add(keepDeleted)
 	if tr.now().Before(holdEnds) {
 		return false, errPurgeOnHold
 	}
@@ -242,9 +242,9 @@ func (tr *trash) purgeBatch(t *txn, holder registry.ID, key string, requested bo
 	}
 
 	if ownsPlace && requested {
-		entry := p.newEntry(entryPurge, d.Name)
+		entry := newEntry(p, entryPurge, d.Name)
 		entry.version = d.File.Blob
-		t.recordEntry(holder, tr.now(), entry)
+		recordEntry(t, holder, tr.now(), entry)
 	}
 	t.delete(prefixTrash + key)
 	return true, nil
@@ -282,7 +282,7 @@ func (tr *trash) dropPlace(t *txn, p place) (done bool) {
 	}
 
 	change.add(-1, dropped)
-	t.addPlaceUsage(p, change, change)
+	addPlaceUsage(t, p, change, change)
 	if !done {
 		return false
 	}
@@ -302,7 +302,7 @@ func (tr *trash) dropPlace(t *txn, p place) (done bool) {
 }
 
 // hasDeleted reports whether the trash has a file of the place.
-func (t *txn) hasDeleted(p place) bool {
+func hasDeleted(t *txn, p place) bool {
 	for after := ""; ; {
 		batch := scan[trashItem](t, prefixTrash+string(p.Holder)+"/", after, pageSize)
 		for _, e := range batch {

@@ -32,7 +32,7 @@ const maxFolders = 16
 const maxFolderRows = 10 * pageSize
 
 // knownFolders returns up to maxFolders folders that the upstream should have.
-func (s store) knownFolders(ctx context.Context) (known []string, _ error) {
+func knownFolders(ctx context.Context, s store) (known []string, _ error) {
 	err := s.view(ctx, func(t *txn) error {
 		lossAcceptedUntil := t.acceptedLoss()
 		scanned := 0
@@ -62,7 +62,7 @@ func (s store) knownFolders(ctx context.Context) (known []string, _ error) {
 // the upstream's answer that something does not exist.
 func (u upstreamFolders) verify(ctx context.Context) error {
 	for {
-		known, err := u.store.knownFolders(ctx)
+		known, err := knownFolders(ctx, u.store)
 		if err != nil || len(known) == 0 {
 			return err
 		}
@@ -76,7 +76,7 @@ func (u upstreamFolders) verify(ctx context.Context) error {
 		}
 
 		// None was found. If the list has changed, a place was deleted during the check, so check again.
-		still, err := u.store.knownFolders(ctx)
+		still, err := knownFolders(ctx, u.store)
 		if err != nil {
 			return err
 		}
