@@ -6,6 +6,7 @@ import (
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/resolver/gate/internal/tasks"
 )
 
 // startBackground starts the goroutines that run until ctx is cancelled. Close waits for them.
@@ -38,7 +39,7 @@ func (g *Gate) startBackground(ctx context.Context) {
 	// Count the damaged files, and look for more: the scrub slowly reads and checks all files.
 	g.stopped.Go(func() { g.every(ctx, time.Minute, g.damages.recount) })
 	g.stopped.Go(func() {
-		if sleep(ctx, scrubDelay) {
+		if tasks.Sleep(ctx, scrubDelay) {
 			g.every(ctx, time.Minute, newBackgroundScrub(g.damages, g.config.ScrubEvery, g.journal.ID()).resume)
 		}
 	})
@@ -63,7 +64,7 @@ func (g *Gate) startPasses(ctx context.Context, all []pass) {
 
 // startNews starts the goroutines that count file changes for subscribers, and send notices to companies.
 func (g *Gate) startNews(ctx context.Context) {
-	g.stopped.Go(func() { g.store.countQueue.serve(ctx, g.news.countMarked) })
+	g.stopped.Go(func() { g.store.countQueue.Serve(ctx, g.news.countMarked) })
 	g.stopped.Go(func() { g.every(ctx, time.Minute, g.news.countAll) })
 
 	if g.config.NoNotices {
@@ -75,7 +76,7 @@ func (g *Gate) startNews(ctx context.Context) {
 	})
 	g.stopped.Go(func() {
 		defer n.close()
-		g.store.noticeQueue.serve(ctx, n.deliver)
+		g.store.noticeQueue.Serve(ctx, n.deliver)
 	})
 }
 
@@ -85,7 +86,7 @@ func (g *Gate) every(ctx context.Context, pause time.Duration, work func(context
 		if err := work(ctx); err != nil && ctx.Err() == nil {
 			g.config.Log.Error("background work of the gate failed", "error", err)
 		}
-		if !sleep(ctx, pause) {
+		if !tasks.Sleep(ctx, pause) {
 			return
 		}
 	}

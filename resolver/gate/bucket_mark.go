@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/resolver/gate/internal/tasks"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
@@ -55,7 +56,7 @@ func watchMark(ctx context.Context, blobs storage.Blobs, provider registry.ID, h
 	}
 
 	for range markWatch / time.Second {
-		if !sleep(ctx, time.Second) {
+		if !tasks.Sleep(ctx, time.Second) {
 			return ctx.Err()
 		}
 		latest, err := readMark(ctx, bucket, provider)
@@ -83,7 +84,7 @@ func (o *ownership) keepPruning(ctx context.Context) {
 	}
 
 	pause := markInterval
-	for sleep(ctx, pause) {
+	for tasks.Sleep(ctx, pause) {
 		if !o.hasMarked() { // a copy leaves the bucket alone
 			continue
 		}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/resolver/gate/internal/tasks"
 )
 
 // This file opens and closes a Gate. assemble.go builds its components.
@@ -77,9 +78,9 @@ func New(ctx context.Context, c Config) (*Gate, error) {
 		return nil, err
 	}
 
-	g.store.countQueue = newTaskQueue()
+	g.store.countQueue = tasks.NewQueue()
 	if !c.NoNotices {
-		g.store.noticeQueue = newTaskQueue()
+		g.store.noticeQueue = tasks.NewQueue()
 	}
 	g.assemble()
 	// With the identity from its last run, the gate can serve before the registry answers.

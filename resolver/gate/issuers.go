@@ -9,6 +9,7 @@ import (
 
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver"
+	"github.com/dcann/dcann/resolver/gate/internal/tasks"
 )
 
 // This file decides under which URL, or issuer, the gate answers a request. Clients take the first endpoint of the provider's
@@ -134,7 +135,7 @@ func (s *issuerSet) recheck(ctx context.Context, cause string) {
 	if sameCause || s.rechecked.After(arrived) {
 		return
 	}
-	if !sleep(ctx, time.Until(next)) {
+	if !tasks.Sleep(ctx, time.Until(next)) {
 		return
 	}
 

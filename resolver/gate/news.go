@@ -11,6 +11,7 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/tasks"
 )
 
 // newsFeed serves GET dcann/news, where a company polls for its new receipts and for file changes under its grants.
@@ -31,7 +32,7 @@ func (nf *newsFeed) countMarked(ctx context.Context, key string, _ <-chan struct
 	if err := nf.count(ctx, key); err != nil && ctx.Err() == nil {
 		nf.log.Error("a file change could not be recorded for its subscribers: the gate will retry", "error", err)
 	}
-	sleep(ctx, noticeGap) // coalesces the many writes of an import
+	tasks.Sleep(ctx, noticeGap) // coalesces the many writes of an import
 }
 
 // countAll counts the marked changes that a crash, an outage or a repair of the store has left behind.

@@ -19,6 +19,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/registry/wire"
+	"github.com/dcann/dcann/resolver/gate/internal/tasks"
 )
 
 const (
@@ -85,7 +86,7 @@ func (n *notifier) deliver(ctx context.Context, company string, news <-chan stru
 
 		retryAfter, err := n.send(ctx, registry.ID(company))
 		if err == nil {
-			sleep(ctx, noticeGap)
+			tasks.Sleep(ctx, noticeGap)
 			return
 		}
 		if n.now().After(until) {
@@ -95,7 +96,7 @@ func (n *notifier) deliver(ctx context.Context, company string, news <-chan stru
 
 		// Always wait as long as the company asked for. Only the rest of the backoff can be cut short.
 		minPause := min(max(retryAfter, time.Second), longestRetry)
-		if !sleep(ctx, minPause) {
+		if !tasks.Sleep(ctx, minPause) {
 			return
 		}
 		select {

@@ -18,6 +18,7 @@ import (
 	"github.com/dcann/dcann/federation/fetch"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/resolver/gate/internal/tasks"
 )
 
 const frenchShop = "did:dcann:fr:shop"
@@ -114,9 +115,9 @@ func TestNoticesAreBatchedAndRetried(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				d := &fakeDomain{header: http.Header{"Retry-After": {c.retryAfter}, "Location": {"/elsewhere"}}}
 				n := notifierFor("example.com", registry.OrgActive, d)
-				ts := newTaskQueue()
+				ts := tasks.NewQueue()
 				defer n.close()
-				go ts.serve(t.Context(), n.deliver)
+				go ts.Serve(t.Context(), n.deliver)
 
 				for i, s := range c.steps {
 					d.mu.Lock()
@@ -124,7 +125,7 @@ func TestNoticesAreBatchedAndRetried(t *testing.T) {
 					d.posts = 0
 					d.mu.Unlock()
 					for range s.news {
-						ts.trigger(frenchShop)
+						ts.Trigger(frenchShop)
 					}
 					time.Sleep(s.wait)
 					synctest.Wait()

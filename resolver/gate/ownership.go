@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/resolver/gate/internal/tasks"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
@@ -178,7 +179,7 @@ func (o *ownership) keepMarking(ctx context.Context) {
 		if isOriginal {
 			o.renew(ctx, bucket)
 		}
-		if !sleep(ctx, markInterval) {
+		if !tasks.Sleep(ctx, markInterval) {
 			return
 		}
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/wire"
 	"github.com/dcann/dcann/resolver"
+	"github.com/dcann/dcann/resolver/gate/internal/tasks"
 )
 
 // This file looks up the registry records of the parties to a grant: the person who grants access to her data, the company
@@ -301,7 +302,7 @@ func (ps *partyResolver) findWithRetries(ctx context.Context, id registry.ID) *p
 		if !p.unreachable() || try == 3 {
 			return p
 		}
-		if !sleep(ctx, min(p.Unproved.RetryAfter, 3*time.Second)) {
+		if !tasks.Sleep(ctx, min(p.Unproved.RetryAfter, 3*time.Second)) {
 			return p
 		}
 	}

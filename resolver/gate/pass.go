@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/resolver/gate/internal/tasks"
 )
 
 // pass is routine work that walks a whole store (DESIGN.md, "Routine work"). In the background it is paced, keeps its
@@ -179,7 +180,7 @@ func (r *passRunner) step(ctx context.Context, after string, items int) error {
 		}
 	}
 	if r.row.Items/pageSize > pagesBefore {
-		sleep(ctx, passPause)
+		tasks.Sleep(ctx, passPause)
 	}
 	return ctx.Err()
 }

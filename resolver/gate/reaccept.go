@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/resolver/gate/internal/tasks"
 )
 
 // reacceptor accepts the vault's public strands again after the provider has reported a sign key as stolen. That report
@@ -118,7 +119,7 @@ func (r *reacceptor) accept(ctx context.Context, path string) error {
 		return nil
 	}
 
-	sleep(ctx, reacceptPause)
+	tasks.Sleep(ctx, reacceptPause)
 	holder := *r.parties.find(ctx, p.Holder, bypassCache)
 	if err := requireProved(holder.Party); err != nil || holder.gone() {
 		return err

@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/resolver/gate/internal/tasks"
 )
 
 // scrubPage is the number of rows in a page, for each worker.
@@ -215,7 +216,7 @@ func (s *scrub) addDigest(ctx context.Context, v fileVersion, sum []byte) error 
 // pause waits for as long as the pace makes of d, a pause at the slowest pace. It returns ctx's error.
 func (s *scrub) pause(ctx context.Context, d time.Duration) error {
 	if s.pace.pauses > 0 {
-		sleep(ctx, time.Duration(float64(d)*s.pace.pauses))
+		tasks.Sleep(ctx, time.Duration(float64(d)*s.pace.pauses))
 	}
 	return ctx.Err()
 }

@@ -6,6 +6,8 @@ import (
 	"errors"
 	"math"
 	"time"
+
+	"github.com/dcann/dcann/resolver/gate/internal/tasks"
 )
 
 // This file decides when the background scrub runs, and how fast.
@@ -104,7 +106,7 @@ func (s *backgroundScrub) measure(ctx context.Context) (size usage, _ error) {
 				size.add(1, a.Held)
 			}
 		}
-		sleep(ctx, scrubPause)
+		tasks.Sleep(ctx, scrubPause)
 		return nil
 	})})
 	return size, err

@@ -12,6 +12,7 @@ import (
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/resolver/gate/internal/tasks"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
@@ -21,8 +22,8 @@ type store struct {
 	cache *rowCache
 
 	// After a commit, update starts background work in these queues. Either may be nil.
-	countQueue  *taskQueue // counts file changes for subscribed grants; keyed by a row's key under prefixUncounted
-	noticeQueue *taskQueue // tells companies that they have new receipts; keyed by company
+	countQueue  *tasks.Queue // counts file changes for subscribed grants; keyed by a row's key under prefixUncounted
+	noticeQueue *tasks.Queue // tells companies that they have new receipts; keyed by company
 }
 
 func newStore(r storage.Rows) store {
@@ -90,10 +91,10 @@ func (s store) update(ctx context.Context, lock registry.ID, fn func(*txn) error
 	}
 
 	for _, key := range t.toCount {
-		s.countQueue.trigger(key)
+		s.countQueue.Trigger(key)
 	}
 	for _, company := range t.toNotify {
-		s.noticeQueue.trigger(string(company))
+		s.noticeQueue.Trigger(string(company))
 	}
 	return nil
 }

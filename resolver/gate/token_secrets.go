@@ -10,6 +10,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/tasks"
 )
 
 const (
@@ -216,7 +217,7 @@ func (ts *tokenSecrets) upgrade(ctx context.Context) error {
 
 // awaitSecretCaches waits until every gate's cached copy of the row has expired.
 func awaitSecretCaches(ctx context.Context) error {
-	sleep(ctx, secretsCached)
+	tasks.Sleep(ctx, secretsCached)
 	return ctx.Err()
 }
 

@@ -1,4 +1,4 @@
-package gate
+package tasks
 
 import (
 	"context"
@@ -6,24 +6,24 @@ import (
 	"time"
 )
 
-// maxTasks limits the memory of a taskQueue. Further keys are dropped.
+// maxTasks limits the memory of a Queue. Further keys are dropped.
 const maxTasks = 10_000
 
-// taskQueue runs background tasks, with one goroutine per key. Triggers for a key that arrive during its run are coalesced
+// Queue runs background tasks, with one goroutine per key. Triggers for a key that arrive during its run are coalesced
 // into one further run.
-type taskQueue struct {
+type Queue struct {
 	added chan string // keys that have no goroutine yet
 
 	mu      sync.Mutex
 	pending map[string]chan struct{} // by key; a channel holds a value while another run is pending
 }
 
-func newTaskQueue() *taskQueue {
-	return &taskQueue{added: make(chan string, maxTasks), pending: map[string]chan struct{}{}}
+func NewQueue() *Queue {
+	return &Queue{added: make(chan string, maxTasks), pending: map[string]chan struct{}{}}
 }
 
-// trigger asks for a run that begins after this call. It never blocks. It does nothing if the queue is nil.
-func (q *taskQueue) trigger(key string) {
+// Trigger asks for a run that begins after this call. It never blocks. It does nothing if the queue is nil.
+func (q *Queue) Trigger(key string) {
 	if q == nil {
 		return
 	}
@@ -41,9 +41,9 @@ func (q *taskQueue) trigger(key string) {
 	}
 }
 
-// serve calls run for the triggered keys until ctx is cancelled. run may receive from again to handle a pending trigger
+// Serve calls run for the triggered keys until ctx is cancelled. run may receive from again to handle a pending trigger
 // itself, which saves the further run.
-func (q *taskQueue) serve(ctx context.Context, run func(ctx context.Context, key string, again <-chan struct{})) {
+func (q *Queue) Serve(ctx context.Context, run func(ctx context.Context, key string, again <-chan struct{})) {
 	var all sync.WaitGroup
 	defer all.Wait()
 
@@ -66,7 +66,7 @@ func (q *taskQueue) serve(ctx context.Context, run func(ctx context.Context, key
 }
 
 // begin returns a key's channel for its first run. That run covers all triggers so far, so begin empties the channel.
-func (q *taskQueue) begin(key string) <-chan struct{} {
+func (q *Queue) begin(key string) <-chan struct{} {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 
@@ -79,7 +79,7 @@ func (q *taskQueue) begin(key string) <-chan struct{} {
 }
 
 // runAgain reports whether a key was triggered during its run. If not, it forgets the key.
-func (q *taskQueue) runAgain(key string) bool {
+func (q *Queue) runAgain(key string) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 
@@ -92,8 +92,8 @@ func (q *taskQueue) runAgain(key string) bool {
 	}
 }
 
-// sleep waits for d. It returns false if ctx is cancelled first.
-func sleep(ctx context.Context, d time.Duration) bool {
+// Sleep waits for d. It returns false if ctx is cancelled first.
+func Sleep(ctx context.Context, d time.Duration) bool {
 	select {
 	case <-time.After(d):
 		return true

@@ -1,4 +1,4 @@
-package gate
+package tasks
 
 import (
 	"strconv"
@@ -6,9 +6,9 @@ import (
 )
 
 func TestTasksAreBounded(t *testing.T) {
-	ts := newTaskQueue()
+	ts := NewQueue()
 	for i := range 2 * maxTasks {
-		ts.trigger(strconv.Itoa(i))
+		ts.Trigger(strconv.Itoa(i))
 	}
 	if len(ts.pending) != maxTasks {
 		t.Errorf("%d tasks wait, want %d", len(ts.pending), maxTasks)
