@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/resolver/gate/internal/spool"
 )
 
 // matcher finds the rows that journal entries are about. An entry names its subject only by a hash, its alias, so the store
@@ -16,10 +17,10 @@ import (
 // Neither an old journal nor a large store fits into memory. So this is a partitioned hash join: entries and rows are
 // divided by alias, and matched part by part. The journal and the store are each read once.
 type matcher struct {
-	entries spool  // their texts
-	rows    spool  // alias + " " + key
-	named   []bool // by the hash of an alias: false if no entry has it; nil while there are no entries
-	erases  bool   // some entry erases a customer
+	entries spool.Spool // their texts
+	rows    spool.Spool // alias + " " + key
+	named   []bool      // by the hash of an alias: false if no entry has it; nil while there are no entries
+	erases  bool        // some entry erases a customer
 }
 
 const (
@@ -28,12 +29,12 @@ const (
 )
 
 func newMatcher(tempDir string) *matcher {
-	return &matcher{entries: spool{dir: tempDir}, rows: spool{dir: tempDir}}
+	return &matcher{entries: spool.Spool{Dir: tempDir}, rows: spool.Spool{Dir: tempDir}}
 }
 
 func (m *matcher) close() {
-	m.entries.close()
-	m.rows.close()
+	m.entries.Close()
+	m.rows.Close()
 }
 
 func (m *matcher) addEntry(e journalEntry) error {
@@ -46,7 +47,7 @@ func (m *matcher) addEntry(e journalEntry) error {
 
 	hash := crc32.ChecksumIEEE([]byte(e.subject))
 	m.named[hash%namedSlots] = true
-	return m.entries.add(hash%spoolParts, e.String())
+	return m.entries.Add(hash%spool.Parts, e.String())
 }
 
 func (m *matcher) addRow(subject, key string) error {
@@ -54,7 +55,7 @@ func (m *matcher) addRow(subject, key string) error {
 	if !m.named[hash%namedSlots] {
 		return nil
 	}
-	return m.rows.add(hash%spoolParts, subject+" "+key)
+	return m.rows.Add(hash%spool.Parts, subject+" "+key)
 }
 
 // addRows adds every account, customer, invitation and place of the store.
@@ -99,7 +100,7 @@ func (m *matcher) match(ctx context.Context, s store, apply func(key string, ent
 		return err
 	}
 
-	for part := range spoolParts {
+	for part := range spool.Parts {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
@@ -114,7 +115,7 @@ func (m *matcher) matchPart(part int, apply func(key string, entries []journalEn
 	batch := map[string][]journalEntry{} // by the subject's alias
 	flush := func() error {
 		defer clear(batch)
-		return m.rows.each(part, func(line string) error {
+		return m.rows.Each(part, func(line string) error {
 			subject, key, _ := strings.Cut(line, " ")
 			entries := batch[subject]
 			if entries == nil {
@@ -126,7 +127,7 @@ func (m *matcher) matchPart(part int, apply func(key string, entries []journalEn
 	}
 
 	count := 0
-	err := m.entries.each(part, func(line string) error {
+	err := m.entries.Each(part, func(line string) error {
 		e, err := parseEntry(strings.Fields(line))
 		if err != nil {
 			return err

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/plumbing/frames"
+	"github.com/dcann/dcann/resolver/gate/internal/spool"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
@@ -162,7 +163,7 @@ func (b *blobFrames) nextPart(ctx context.Context) error {
 
 // digestList has the digests of a backup's files, in the order of their rows. The backup has the blobs in the same order.
 type digestList struct {
-	lines spool // blob + " " + digest, all in the first part
+	lines spool.Spool // blob + " " + digest, all in the first part
 
 	pull func() (string, bool) // set by the first call of next
 	stop func()
@@ -174,7 +175,7 @@ func (l *digestList) add(key string, value []byte) error {
 	if !ok {
 		return nil
 	}
-	return l.lines.add(0, v.File.Blob+" "+hex.EncodeToString(v.File.SHA256))
+	return l.lines.Add(0, v.File.Blob+" "+hex.EncodeToString(v.File.SHA256))
 }
 
 // next skips to a blob, and returns its digest in hexadecimal, or "" if that is unknown.
@@ -191,7 +192,7 @@ func (l *digestList) next(blob string) string {
 }
 
 func (l *digestList) all(yield func(string) bool) {
-	_ = l.lines.each(0, func(line string) error { // after a failure, no blob is overwritten
+	_ = l.lines.Each(0, func(line string) error { // after a failure, no blob is overwritten
 		if !yield(line) {
 			return errStopIteration
 		}
@@ -203,5 +204,5 @@ func (l *digestList) close() {
 	if l.stop != nil {
 		l.stop()
 	}
-	l.lines.close()
+	l.lines.Close()
 }

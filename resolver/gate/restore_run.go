@@ -15,6 +15,7 @@ import (
 
 	"github.com/dcann/dcann/internal/plumbing/frames"
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/resolver/gate/internal/spool"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
@@ -91,7 +92,7 @@ func (r *restore) run(ctx context.Context, live, copies []io.Reader) (restoreRes
 		return restoreResult{}, err
 	}
 	if _, shared := r.blobs.(storage.Marker); shared && r.result.Files {
-		r.digests = &digestList{lines: spool{dir: r.tempDir}}
+		r.digests = &digestList{lines: spool.Spool{Dir: r.tempDir}}
 		defer r.digests.close()
 	}
 	if err := r.copyRows(ctx); err != nil {

@@ -1,4 +1,4 @@
-package gate
+package spool
 
 import (
 	"bytes"
@@ -7,20 +7,20 @@ import (
 )
 
 const (
-	spoolParts  = 256
+	Parts       = 256
 	spoolMemory = 8 << 20 // bytes
 )
 
-// spool collects lines of text in numbered parts, to be read back one part at a time. What exceeds spoolMemory goes to a
+// Spool collects lines of text in numbered parts, to be read back one part at a time. What exceeds spoolMemory goes to a
 // temporary file.
-type spool struct {
-	dir string // for the file; empty for the system's default
+type Spool struct {
+	Dir string // for the file; empty for the system's default
 
-	buffers  [spoolParts][]byte
+	buffers  [Parts][]byte
 	buffered int
 
 	file    *os.File
-	extents [spoolParts][]extent
+	extents [Parts][]extent
 	written int64
 }
 
@@ -30,8 +30,8 @@ type extent struct {
 	size   int
 }
 
-// add appends a line, which must not contain a newline, to a part.
-func (s *spool) add(part uint32, line string) error {
+// Add appends a line, which must not contain a newline, to a part.
+func (s *Spool) Add(part uint32, line string) error {
 	s.buffers[part] = append(s.buffers[part], line...)
 	s.buffers[part] = append(s.buffers[part], '\n')
 	s.buffered += len(line) + 1
@@ -46,9 +46,9 @@ func (s *spool) add(part uint32, line string) error {
 }
 
 // spill moves all buffers to the file.
-func (s *spool) spill() (err error) {
+func (s *Spool) spill() (err error) {
 	if s.file == nil {
-		if s.file, err = os.CreateTemp(s.dir, "dcann-gate-spool-"); err != nil {
+		if s.file, err = os.CreateTemp(s.Dir, "dcann-gate-spool-"); err != nil {
 			return err
 		}
 		_ = os.Remove(s.file.Name()) // so that a crash leaves nothing; on Windows, close removes it
@@ -66,8 +66,8 @@ func (s *spool) spill() (err error) {
 	return nil
 }
 
-// each calls fn for the lines of a part, in the order in which they were added.
-func (s *spool) each(part int, fn func(line string) error) error {
+// Each calls fn for the lines of a part, in the order in which they were added.
+func (s *Spool) Each(part int, fn func(line string) error) error {
 	for _, e := range s.extents[part] {
 		text := make([]byte, e.size)
 		if _, err := s.file.ReadAt(text, e.offset); err != nil {
@@ -89,7 +89,7 @@ func eachLine(text []byte, fn func(line string) error) error {
 	return nil
 }
 
-func (s *spool) close() {
+func (s *Spool) Close() {
 	if s.file != nil {
 		_ = s.file.Close() // its content is no longer needed
 		_ = os.Remove(s.file.Name())
