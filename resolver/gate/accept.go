@@ -16,6 +16,7 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver"
+	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
 // This file confirms to a registry that this vault stores a holder's strand (one part of the holder's data, listed in their
@@ -37,8 +38,8 @@ type acceptor struct {
 //
 // A strand that is not public gets no acceptance. The holder's record hides which provider has such a strand. An acceptance,
 // logged seconds after the holder added the strand to the record, would give the provider away.
-func (ar *acceptor) accept(ctx context.Context, holder *party, p *place) error {
-	listed := p.inRecord(holder.Record)
+func (ar *acceptor) accept(ctx context.Context, holder *party, p *rows.Place) error {
+	listed := p.InRecord(holder.Record)
 	if listed == nil || !listed.Public {
 		return nil
 	}

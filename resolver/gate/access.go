@@ -9,6 +9,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
 // This file checks requests against grants. In a grant, a holder allows a company (the grantee) to use some strands of their
@@ -18,20 +19,20 @@ import (
 // accessChecker decides what a grant allows at this moment. It gathers the facts for grant.Check, and records each access
 // with a receipt.
 type accessChecker struct {
-	store    store
+	store    rows.Store
 	guard    *rollbackGuard
 	parties  *partyResolver
 	provider *provider
 	receipts *receiptLog
 	now      func() time.Time
 	outage   time.Duration // Config.Outage
-	readOnly readOnly
+	readOnly rows.ReadOnly
 }
 
 // grantedAccess is a request that has passed grant.Check, with the row and the facts that the check used.
 type grantedAccess struct {
 	name  grant.Name
-	row   grantRow
+	row   rows.Grant
 	facts grant.Facts
 }
 
@@ -42,11 +43,11 @@ func (ac *accessChecker) authorize(ctx context.Context, name grant.Name, key jws
 	a := new(grantedAccess)
 	f := &a.facts
 	content := &a.row.Content
-	var holder account
+	var holder rows.Account
 
-	gather := func(t *txn) error {
+	gather := func(t *rows.Txn) error {
 		*a = grantedAccess{name: name, facts: grant.Facts{Now: ac.now(), Action: action, TokenKey: key}}
-		if !getCached(t, prefixGrant+string(name), &a.row) {
+		if !rows.GetCached(t, rows.PrefixGrant+string(name), &a.row) {
 			return grant.Errorf(vault.Unauthorised, "this vault has no such grant")
 		}
 
@@ -56,23 +57,23 @@ func (ac *accessChecker) authorize(ctx context.Context, name grant.Name, key jws
 			return err
 		}
 
-		getCached(t, prefixAccount+string(content.Iss), &holder)
+		rows.GetCached(t, rows.PrefixAccount+string(content.Iss), &holder)
 
 		// Collect the strands that the holder has disclosed to this vault. grant.Check requires the holder's record to list
 		// one of them.
-		switch p := (place{}); {
+		switch p := (rows.Place{}); {
 		case holder.Blocked: // no strands, so the check fails
 		case content.LinksAlone(): // the grant names no path, so a strand of any place will do
-			p = t.allPlaces(content.Iss)
-			f.Strands = p.strands()
-		case getCached(t, prefixPlace+f.Path, &p) && p.belongsTo(content.Iss):
-			f.Strands = p.strands()
+			p = t.AllPlaces(content.Iss)
+			f.Strands = p.GrantStrands()
+		case rows.GetCached(t, rows.PrefixPlace+f.Path, &p) && p.BelongsTo(content.Iss):
+			f.Strands = p.GrantStrands()
 		}
 
-		getCached(t, a.accessesKey(), &f.Accesses)
+		rows.GetCached(t, a.accessesKey(), &f.Accesses)
 		return nil
 	}
-	if err := ac.guard.readVerified(ctx, func() error { return ac.store.view(ctx, gather) }); err != nil {
+	if err := ac.guard.readVerified(ctx, func() error { return ac.store.View(ctx, gather) }); err != nil {
 		return nil, err
 	}
 
@@ -94,7 +95,7 @@ func (ac *accessChecker) authorize(ctx context.Context, name grant.Name, key jws
 
 // accessesKey returns the key of the row that counts the accesses to this strand under this grant.
 func (a *grantedAccess) accessesKey() string {
-	return prefixGrant + string(a.name) + "/" + a.facts.Path
+	return rows.PrefixGrant + string(a.name) + "/" + a.facts.Path
 }
 
 // pathContaining returns a choose function for authorize that picks the path in which route lies.
@@ -117,11 +118,11 @@ const maxOpenGrants = 8
 
 // authorizeOpen finds an open grant that allows reading the route without a token.
 func (ac *accessChecker) authorizeOpen(ctx context.Context, route string) (*grantedAccess, error) {
-	var open []keyValue[rawValue]
-	err := ac.store.view(ctx, func(t *txn) error {
-		for path := range pathsIn(route) {
+	var open []rows.KeyValue[rows.Raw]
+	err := ac.store.View(ctx, func(t *rows.Txn) error {
+		for path := range rows.PathsIn(route) {
 			if len(open) == 0 && registry.ValidPath(path) {
-				open = scan[rawValue](t, prefixOpenGrant+path+" ", "", maxOpenGrants)
+				open = rows.Scan[rows.Raw](t, rows.PrefixOpenGrant+path+" ", "", maxOpenGrants)
 			}
 		}
 		return nil
@@ -133,7 +134,7 @@ func (ac *accessChecker) authorizeOpen(ctx context.Context, route string) (*gran
 	refusal := error(errNoToken)
 	for _, e := range open {
 		const noTokenKey = ""
-		a, err := ac.authorize(ctx, grant.Name(e.key), noTokenKey, grant.Read, pathContaining(route))
+		a, err := ac.authorize(ctx, grant.Name(e.Key), noTokenKey, grant.Read, pathContaining(route))
 		if err == nil {
 			return a, nil
 		}
@@ -144,26 +145,26 @@ func (ac *accessChecker) authorizeOpen(ctx context.Context, route string) (*gran
 
 // recheck repeats the check inside a transaction, since other requests may have changed the rows. The caller has locked the
 // holder's passport, so no revocation or other access can come between this check and the receipt.
-func (ac *accessChecker) recheck(t *txn, a *grantedAccess) error {
-	a.row = grantRow{}
+func (ac *accessChecker) recheck(t *rows.Txn, a *grantedAccess) error {
+	a.row = rows.Grant{}
 	a.facts.Accesses = grant.Accesses{}
-	getCached(t, prefixGrant+string(a.name), &a.row)
-	t.get(a.accessesKey(), &a.facts.Accesses)
+	rows.GetCached(t, rows.PrefixGrant+string(a.name), &a.row)
+	t.Get(a.accessesKey(), &a.facts.Accesses)
 
 	a.facts.Now = ac.now()
 	a.facts.Deposit = ac.guard.effectiveDeposit(a.name, &a.row)
 	return grant.Check(&a.row.Content, &a.facts)
 }
 
-// presign signs the receipt of an access before its transaction, for txn.presigned.
+// presign signs the receipt of an access before its transaction, for rows.Txn.Presigned.
 func (ac *accessChecker) presign(a *grantedAccess, c grant.ReceiptContent) (*grant.Receipt, error) {
 	return ac.receipts.presign(a.name, &a.row, c)
 }
 
 // record counts a new access, and returns its receipt.
-func (ac *accessChecker) record(t *txn, a *grantedAccess, c grant.ReceiptContent) (string, error) {
+func (ac *accessChecker) record(t *rows.Txn, a *grantedAccess, c grant.ReceiptContent) (string, error) {
 	accesses := a.facts.Accesses.Add(a.facts.Action, a.row.Content.Frequency, a.facts.Now)
-	t.put(a.accessesKey(), accesses)
+	t.Put(a.accessesKey(), accesses)
 	c.Path = a.facts.Path
 	return ac.receipts.add(t, a.name, &a.row, c)
 }
@@ -175,7 +176,7 @@ func (ac *accessChecker) recordRead(ctx context.Context, a *grantedAccess) error
 	if a.facts.Accesses.Reading(ac.now()) {
 		return nil
 	}
-	if err := ac.readOnly.check(); err != nil { // the store is being copied, and the copy would lack the receipt
+	if err := ac.readOnly.Check(); err != nil { // the store is being copied, and the copy would lack the receipt
 		return err
 	}
 
@@ -185,11 +186,11 @@ func (ac *accessChecker) recordRead(ctx context.Context, a *grantedAccess) error
 		return err
 	}
 
-	return ac.store.update(ctx, a.row.Content.Iss, func(t *txn) error {
+	return ac.store.Update(ctx, a.row.Content.Iss, func(t *rows.Txn) error {
 		if err := ac.recheck(t, a); err != nil || a.facts.Accesses.Reading(a.facts.Now) {
 			return err
 		}
-		t.presigned = signed
+		t.Presigned = signed
 		_, err := ac.record(t, a, receipt)
 		return err
 	})
@@ -203,10 +204,10 @@ func (ac *accessChecker) transferChecks(ctx context.Context, a *grantedAccess) (
 	key := a.facts.TokenKey
 
 	ended = func() error {
-		var row grantRow
+		var row rows.Grant
 		return ac.guard.readVerified(ctx, func() error {
-			err := ac.store.view(ctx, func(t *txn) error {
-				getCached(t, prefixGrant+string(a.name), &row)
+			err := ac.store.View(ctx, func(t *rows.Txn) error {
+				rows.GetCached(t, rows.PrefixGrant+string(a.name), &row)
 				return nil
 			})
 			if err != nil {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
@@ -40,7 +41,7 @@ func (g *Gate) AddPlace(ctx context.Context, passport registry.ID, id, path stri
 // MapPlace is like AddPlace, and also returns the place. If folder is not a valid strand path, such as anna@example.org, the
 // place gets a random path that is mapped to that folder of the upstream.
 func (g *Gate) MapPlace(ctx context.Context, passport registry.ID, id, folder string) (MappedPlace, error) {
-	if err := readOnly(g.config.ReadOnly).check(); err != nil {
+	if err := rows.ReadOnly(g.config.ReadOnly).Check(); err != nil {
 		return MappedPlace{}, err
 	}
 
@@ -58,7 +59,7 @@ func (g *Gate) MapPlace(ctx context.Context, passport registry.ID, id, folder st
 	}
 
 	// Remember the folder, so that the gate notices if the upstream loses it.
-	g.upstream.recordFolder(ctx, target{holder: passport, path: p.Path}, expectFolder)
+	g.upstream.recordFolder(ctx, rows.Target{Holder: passport, Path: p.Path}, expectFolder)
 	return p, nil
 }
 
@@ -124,7 +125,7 @@ func (g *Gate) Orphans(ctx context.Context, passport registry.ID) ([]Orphan, err
 
 // HasPlaces reports whether a gate's store has at least one place. It changes nothing.
 func HasPlaces(ctx context.Context, r storage.Rows) (found bool, _ error) {
-	err := newStore(r).view(ctx, func(t *txn) error { found = t.hasPlaces(); return nil })
+	err := rows.NewStore(r).View(ctx, func(t *rows.Txn) error { found = t.HasPlaces(); return nil })
 	return found, err
 }
 
@@ -139,10 +140,10 @@ func (g *Gate) Backlog(ctx context.Context) (Backlog, error) { return readBacklo
 // gate has no upstream, it includes the content of all files. A backup contains personal data, but no secret of the gate. A
 // damaged file does not stop a backup: Restored.Damaged counts such files.
 func (g *Gate) Backup(ctx context.Context, w io.Writer, withFiles bool) error {
-	var storeRow gateRow
-	if _, err := g.store.read(ctx, keyGate, &storeRow); err != nil {
+	var storeRow rows.Gate
+	if _, err := g.store.Read(ctx, rows.KeyGate, &storeRow); err != nil {
 		return err
-	} else if storeRow.id() != g.guard.storeID() { // not the store that the gate started with
+	} else if storeRow.StoreID() != g.guard.storeID() { // not the store that the gate started with
 		return errStoreReplaced
 	}
 

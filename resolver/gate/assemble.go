@@ -3,6 +3,7 @@ package gate
 import (
 	"github.com/dcann/dcann/internal/plumbing/limit"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
@@ -21,13 +22,13 @@ func (g *Gate) assembleAccess() {
 	now := g.now
 	_, exclusive := c.Rows.(storage.Exclusive)
 
-	g.format = &storeFormat{store: s, exclusive: exclusive}
+	g.format = &rows.Format{Store: s, Exclusive: exclusive}
 	g.parties = newParties(s, c.Trust, c.Resolver, c.Limits.LookupsPerSecond, c.Log)
 	g.provider = &provider{store: s, parties: g.parties, now: now, log: c.Log, id: c.Provider, key: c.Key, keyID: c.KeyID}
 
 	g.receipts = &receiptLog{store: s, provider: g.provider, now: now, guard: g.guard}
 	g.access = &accessChecker{store: s, guard: g.guard, parties: g.parties, provider: g.provider, receipts: g.receipts,
-		now: now, outage: c.Outage, readOnly: readOnly(c.ReadOnly)}
+		now: now, outage: c.Outage, readOnly: rows.ReadOnly(c.ReadOnly)}
 	g.grants = &grantSet{format: g.format, store: s, guard: g.guard, parties: g.parties, provider: g.provider,
 		receipts: g.receipts, now: now, log: c.Log, limits: grantLimits{Grants: c.Limits.Grants, Deposits: c.Limits.Deposits}}
 	g.news = &newsFeed{store: s, guard: g.guard, access: g.access, now: now, log: c.Log}
@@ -84,7 +85,7 @@ func (g *Gate) assembleCustomers() {
 
 	g.meter = newMeter(s, now)
 	g.customers = &Customers{store: s, invitations: invitations, meter: g.meter, parties: g.parties, trash: g.trash,
-		orphans: g.orphans, eraser: eraser, now: now, readOnly: readOnly(c.ReadOnly)}
+		orphans: g.orphans, eraser: eraser, now: now, readOnly: rows.ReadOnly(c.ReadOnly)}
 
 	g.maintenance = &maintenance{store: s, deleter: deleter, journal: g.journal, provider: g.provider,
 		grants: g.grants, trash: g.trash, places: g.places, eraser: eraser, meter: g.meter, cleanup: cleanup,
@@ -106,7 +107,7 @@ func (g *Gate) assembleRouter() {
 		data: &dataHandlers{store: g.store, access: g.access, tokens: g.tokens, uploads: limiter, backend: g.backend,
 			files: g.files, moves: g.moves, upstream: c.Upstream != nil},
 		meter:    g.meter,
-		readOnly: readOnly(c.ReadOnly),
+		readOnly: rows.ReadOnly(c.ReadOnly),
 		clients:  limit.Clients{Proxies: c.TrustedProxies, LoopbackToo: c.LimitLoopback},
 		requests: rates(c.Limits.RequestsPerSecond, requestBurstSeconds),
 		now:      g.now,

@@ -13,6 +13,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/registry/wire"
+	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
 // fileBackend stores the files of all places (the folders of the holders' strands). There are two implementations: the
@@ -22,24 +23,24 @@ import (
 // stream to one. A target is a file or a folder within a place.
 type fileBackend interface {
 	// read answers a GET or HEAD.
-	read(w http.ResponseWriter, r *http.Request, at target) error
+	read(w http.ResponseWriter, r *http.Request, at rows.Target) error
 	// list returns a page of a folder's listing, in the gate's format.
-	list(ctx context.Context, at target, q listQuery) (vault.Listing, error)
+	list(ctx context.Context, at rows.Target, q listQuery) (vault.Listing, error)
 	// hasExactName reports false if reading the target could return a file or folder with another name, as at an upstream
 	// that ignores case. For a target that does not exist, either result is allowed.
-	hasExactName(ctx context.Context, at target) (bool, error)
+	hasExactName(ctx context.Context, at rows.Target) (bool, error)
 	// write answers a holder's PUT or DELETE of a file. body is nil for a DELETE.
-	write(w http.ResponseWriter, r *http.Request, at target, body *upload) error
+	write(w http.ResponseWriter, r *http.Request, at rows.Target, body *upload) error
 	// add stores a new file, and keeps it only if its completion succeeds.
-	add(ctx context.Context, at target, body *upload, done *completion) error
+	add(ctx context.Context, at rows.Target, body *upload, done *completion) error
 	// remove removes a file permanently, including its versions in the trash.
-	remove(ctx context.Context, at target) error
+	remove(ctx context.Context, at rows.Target) error
 	// clearPlace is called after the place at path was deleted.
 	clearPlace(ctx context.Context, path string) error
 	// has reports whether a file or a non-empty folder exists under exactly this name.
-	has(ctx context.Context, at target) (bool, error)
+	has(ctx context.Context, at rows.Target) (bool, error)
 	// isEmpty reports whether a place has no files.
-	isEmpty(ctx context.Context, p place) (bool, error)
+	isEmpty(ctx context.Context, p rows.Place) (bool, error)
 }
 
 // parseCursor returns the query parameter "after" of a paginated request.
@@ -74,7 +75,7 @@ func parseListQuery(r *http.Request) (q listQuery, err error) {
 }
 
 // answerListing answers a request for a folder with the gate's own listing.
-func answerListing(w http.ResponseWriter, r *http.Request, backend fileBackend, at target) error {
+func answerListing(w http.ResponseWriter, r *http.Request, backend fileBackend, at rows.Target) error {
 	q, err := parseListQuery(r)
 	if err != nil {
 		return err
@@ -117,6 +118,6 @@ func errorForStatus(status int) error {
 
 // completion is the caller's part in backend.add.
 type completion struct {
-	prepare func()           // runs when the whole content has arrived, outside any transaction
-	commit  func(*txn) error // then runs in a transaction under the holder's lock
+	prepare func()                // runs when the whole content has arrived, outside any transaction
+	commit  func(*rows.Txn) error // then runs in a transaction under the holder's lock
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
@@ -23,7 +24,7 @@ import (
 // blobBackend is the fileBackend of a gate that stores the files itself. A file is a row that refers to a blob. A blob is
 // immutable and has a random name (see origin.go), so no customer's file name ever reaches a disk or a bucket.
 type blobBackend struct {
-	store    store
+	store    rows.Store
 	blobs    storage.Blobs
 	damages  *damageTracker
 	trash    *trash
@@ -32,10 +33,10 @@ type blobBackend struct {
 	provider registry.ID
 }
 
-func etagOf(f file) string { return `"` + f.Blob + `"` }
+func etagOf(f rows.File) string { return `"` + f.Blob + `"` }
 
 // listedTime returns the time that listings show: the one that the holder gave, or else the time of the upload.
-func listedTime(f file) time.Time { return time.Unix(*cmp.Or(f.Given, &f.Modified), 0).UTC() }
+func listedTime(f rows.File) time.Time { return time.Unix(*cmp.Or(f.Given, &f.Modified), 0).UTC() }
 
 // givenTime returns the modification time that a request sets for its file, or nil.
 func givenTime(h http.Header) (*int64, error) {
@@ -53,15 +54,15 @@ func givenTime(h http.Header) (*int64, error) {
 	return new(given.Unix()), nil
 }
 
-func (s *blobBackend) read(w http.ResponseWriter, r *http.Request, at target) error {
-	if at.folder() {
+func (s *blobBackend) read(w http.ResponseWriter, r *http.Request, at rows.Target) error {
+	if at.Folder() {
 		return answerListing(w, r, s, at)
 	}
 
-	var f file
-	err := s.store.view(r.Context(), func(t *txn) error {
-		if !getCached(t, prefixFile+at.route(), &f) {
-			return errNoFile
+	var f rows.File
+	err := s.store.View(r.Context(), func(t *rows.Txn) error {
+		if !rows.GetCached(t, rows.PrefixFile+at.Route(), &f) {
+			return rows.ErrNoFile
 		}
 		return nil
 	})
@@ -74,20 +75,20 @@ func (s *blobBackend) read(w http.ResponseWriter, r *http.Request, at target) er
 	switch {
 	case !damaged:
 		return err
-	case !s.damages.markDamaged(r.Context(), prefixFile+at.route(), f.Blob, why): // replaced or removed meanwhile
-		return errNoFile
+	case !s.damages.markDamaged(r.Context(), rows.PrefixFile+at.Route(), f.Blob, why): // replaced or removed meanwhile
+		return rows.ErrNoFile
 	}
 	return grant.Errorf(vault.Damaged, "the file %q is damaged at the vault: %v. Its holder can store it again, "+
-		"or ask the provider for a copy from a backup", vault.ShownName(at.name), why)
+		"or ask the provider for a copy from a backup", vault.ShownName(at.Name), why)
 }
 
 // serve sends a file. If the error is a damageKind, it has not written to w.
-func (s *blobBackend) serve(w http.ResponseWriter, r *http.Request, at target, f file) error {
+func (s *blobBackend) serve(w http.ResponseWriter, r *http.Request, at rows.Target, f rows.File) error {
 	// Hashing a large file before each read would take too long. So rely on the mark that the scrub, the background check of
 	// all files, leaves on a damaged file.
 	if f.Size > maxPreverifiedSize {
 		var m damageMark
-		if _, err := s.store.read(r.Context(), prefixDamage+prefixFile+at.route(), &m); err != nil {
+		if _, err := s.store.Read(r.Context(), rows.PrefixDamage+rows.PrefixFile+at.Route(), &m); err != nil {
 			return err
 		}
 		if m.Blob == f.Blob && m.Why == damageDigest {
@@ -118,10 +119,10 @@ func (s *blobBackend) serve(w http.ResponseWriter, r *http.Request, at target, f
 }
 
 // list scans only the rows in the range of the query's prefix, so its cost does not grow with the folder.
-func (s *blobBackend) list(ctx context.Context, at target, q listQuery) (l vault.Listing, _ error) {
+func (s *blobBackend) list(ctx context.Context, at rows.Target, q listQuery) (l vault.Listing, _ error) {
 	after := q.after
 	end := ""
-	maxItems := cmp.Or(q.limit, pageSize)
+	maxItems := cmp.Or(q.limit, rows.PageSize)
 
 	// The scan excludes both bounds, and no name contains the byte 0xff. So for the prefix "ab", scan from "aa\xff" to
 	// "ab\xff".
@@ -130,26 +131,26 @@ func (s *blobBackend) list(ctx context.Context, at target, q listQuery) (l vault
 		end = q.prefix + "\xff"
 	}
 
-	err := s.store.view(ctx, func(t *txn) error {
-		anyMarked := len(scan[rawValue](t, prefixDamage+prefixFile+at.route(), "", 1)) > 0
+	err := s.store.View(ctx, func(t *rows.Txn) error {
+		anyMarked := len(rows.Scan[rows.Raw](t, rows.PrefixDamage+rows.PrefixFile+at.Route(), "", 1)) > 0
 		for len(l.Items) < maxItems {
 			if strings.HasSuffix(after, "/") {
 				after += "\xff" // skips the contents of that subfolder
 			}
-			batch := scanBelow[file](t, prefixFile+at.route(), after, end, min(64, maxItems-len(l.Items)))
+			batch := rows.ScanBelow[rows.File](t, rows.PrefixFile+at.Route(), after, end, min(64, maxItems-len(l.Items)))
 			if len(batch) == 0 {
 				return nil
 			}
 
 			for _, e := range batch {
-				item := vault.Item{Name: e.key, Size: e.value.Size, Modified: listedTime(e.value),
-					SHA256: hex.EncodeToString(e.value.SHA256), Stored: time.Unix(e.value.Modified, 0).UTC()}
+				item := vault.Item{Name: e.Key, Size: e.Value.Size, Modified: listedTime(e.Value),
+					SHA256: hex.EncodeToString(e.Value.SHA256), Stored: time.Unix(e.Value.Modified, 0).UTC()}
 
 				// Folders have no rows. A file such as "a/b" appears in the listing as the subfolder "a/".
-				if folder, _, nested := strings.Cut(e.key, "/"); nested {
+				if folder, _, nested := strings.Cut(e.Key, "/"); nested {
 					item = vault.Item{Name: folder + "/"}
-				} else if m := (damageMark{}); anyMarked && t.get(prefixDamage+prefixFile+at.route()+e.key, &m) {
-					item.Damaged = m.Blob == e.value.Blob
+				} else if m := (damageMark{}); anyMarked && t.Get(rows.PrefixDamage+rows.PrefixFile+at.Route()+e.Key, &m) {
+					item.Damaged = m.Blob == e.Value.Blob
 				}
 
 				if item.Name != after && q.matches(item.Name) {
@@ -164,11 +165,11 @@ func (s *blobBackend) list(ctx context.Context, at target, q listQuery) (l vault
 	return l, err
 }
 
-func (*blobBackend) hasExactName(context.Context, target) (bool, error) { return true, nil }
+func (*blobBackend) hasExactName(context.Context, rows.Target) (bool, error) { return true, nil }
 
-func (s *blobBackend) write(w http.ResponseWriter, r *http.Request, at target, body *upload) error {
+func (s *blobBackend) write(w http.ResponseWriter, r *http.Request, at rows.Target, body *upload) error {
 	status := http.StatusNoContent
-	check := func(old *file) error {
+	check := func(old *rows.File) error {
 		status = http.StatusNoContent
 		if old == nil {
 			status = http.StatusCreated
@@ -198,7 +199,7 @@ func (s *blobBackend) write(w http.ResponseWriter, r *http.Request, at target, b
 }
 
 // preconditions evaluates the conditions of a write by RFC 9110, section 13. old is nil if there is no such file.
-func preconditions(h http.Header, old *file) error {
+func preconditions(h http.Header, old *rows.File) error {
 	if changedSinceRead(h, old) {
 		return grant.Errorf(vault.Precondition, "the file has changed or is gone: read it again")
 	}
@@ -209,7 +210,7 @@ func preconditions(h http.Header, old *file) error {
 }
 
 // changedSinceRead reports whether If-Match fails or, without that header, If-Unmodified-Since.
-func changedSinceRead(h http.Header, old *file) bool {
+func changedSinceRead(h http.Header, old *rows.File) bool {
 	if h.Get("If-Match") != "" {
 		return old == nil || !listsTag(h, "If-Match", "*", etagOf(*old))
 	}
@@ -227,8 +228,8 @@ func listsTag(h http.Header, name string, tags ...string) bool {
 	return false
 }
 
-func (s *blobBackend) add(ctx context.Context, at target, body *upload, done *completion) error {
-	isNew := func(old *file) error { return preconditions(http.Header{"If-None-Match": {"*"}}, old) }
+func (s *blobBackend) add(ctx context.Context, at rows.Target, body *upload, done *completion) error {
+	isNew := func(old *rows.File) error { return preconditions(http.Header{"If-None-Match": {"*"}}, old) }
 	_, err := s.put(ctx, at, body, nil, isNew, done)
 	return err
 }
@@ -237,21 +238,21 @@ func (s *blobBackend) add(ctx context.Context, at target, body *upload, done *co
 // crash leaves nothing behind.
 //
 // given is the modification time that the holder set, or nil. check is the precondition. done may be nil.
-func (s *blobBackend) put(ctx context.Context, at target, body *upload, given *int64, check func(old *file) error,
-	done *completion) (file, error) {
-	f := file{Type: body.mediaType, Size: max(body.declaredSize, 0), Given: given}
+func (s *blobBackend) put(ctx context.Context, at rows.Target, body *upload, given *int64, check func(old *rows.File) error,
+	done *completion) (rows.File, error) {
+	f := rows.File{Type: body.mediaType, Size: max(body.declaredSize, 0), Given: given}
 	began := s.now()
 
 	// Before the upload: check it, name its blob, and limit its size to the room in the quota.
 	var cleanupJob string
 	var errOverQuota error
-	err := s.store.update(ctx, at.holder, func(t *txn) error {
+	err := s.store.Update(ctx, at.Holder, func(t *rows.Txn) error {
 		room, err := s.admit(t, at, f, check)
 		if err != nil {
 			return err
 		}
-		f.Blob = originFor(t, s.provider, at.holder).newName()
-		cleanupJob = t.schedule(began.Add(24*time.Hour), jobDeleteBlob, f.Blob)
+		f.Blob = originFor(t, s.provider, at.Holder).newName()
+		cleanupJob = t.Schedule(began.Add(24*time.Hour), rows.JobDeleteBlob, f.Blob)
 		errOverQuota = grant.Errorf(vault.Quota, "the file is larger than the %d bytes left in the passport's quota", room)
 		return body.limit(room, errOverQuota)
 	})
@@ -274,7 +275,7 @@ func (s *blobBackend) put(ctx context.Context, at target, body *upload, given *i
 	f.Size = body.received()
 	f.Modified = s.now().Unix()
 	f.SHA256 = body.sum()
-	err = s.store.update(ctx, at.holder, func(t *txn) error {
+	err = s.store.Update(ctx, at.Holder, func(t *rows.Txn) error {
 		if s.now().Sub(began) > 12*time.Hour { // the cleanup job deletes the blob after a day, so keep a margin
 			return grant.Errorf(vault.Invalid, "the upload took more than twelve hours, and was not stored: send it again")
 		}
@@ -282,8 +283,8 @@ func (s *blobBackend) put(ctx context.Context, at target, body *upload, given *i
 			return err
 		}
 
-		t.delete(cleanupJob)
-		s.trash.replace(t, at, &f, usage{Files: 1, Bytes: f.Size})
+		t.Delete(cleanupJob)
+		s.trash.replace(t, at, &f, rows.Usage{Files: 1, Bytes: f.Size})
 		if done != nil {
 			return done.commit(t)
 		}
@@ -301,10 +302,10 @@ func (s *blobBackend) put(ctx context.Context, at target, body *upload, given *i
 // explainFull improves the error of an upload of unknown size that has exceeded the quota. If the trash took the space, the
 // new error says when that space will be free. The upload's real size is unknown, so explainFull asks for the largest size
 // that the quota could allow.
-func (s *blobBackend) explainFull(ctx context.Context, at target, body *upload) {
-	err := s.store.view(ctx, func(t *txn) error {
+func (s *blobBackend) explainFull(ctx context.Context, at rows.Target, body *upload) {
+	err := s.store.View(ctx, func(t *rows.Txn) error {
 		a, q := s.quotaFor(t, at)
-		return q.admit(t, a, usage{Bytes: q.Bytes - a.Live.Bytes})
+		return q.admit(t, a, rows.Usage{Bytes: q.Bytes - a.Live.Bytes})
 	})
 	if errors.Is(err, vault.Quota) {
 		body.fail(err)
@@ -312,23 +313,23 @@ func (s *blobBackend) explainFull(ctx context.Context, at target, body *upload) 
 }
 
 // quotaFor returns the account of a target's holder, not counting the file at the target, and the holder's quota.
-func (s *blobBackend) quotaFor(t *txn, at target) (account, quota) {
-	a := t.account(at.holder)
-	if old := t.file(at); old != nil {
-		a.Live.add(-1, usage{Files: 1, Bytes: old.Size}) // subtracts
+func (s *blobBackend) quotaFor(t *rows.Txn, at rows.Target) (rows.Account, quota) {
+	a := t.Account(at.Holder)
+	if old := t.File(at); old != nil {
+		a.Live.Add(-1, rows.Usage{Files: 1, Bytes: old.Size}) // subtracts
 	}
-	return a, quotaOf(t, s.limits, at.holder, s.now())
+	return a, quotaOf(t, s.limits, at.Holder, s.now())
 }
 
 // admit checks that f may become the file at a target. It returns the largest size that the quota allows.
-func (s *blobBackend) admit(t *txn, at target, f file, check func(old *file) error) (room int64, _ error) {
-	if err := t.writable(at); err != nil {
+func (s *blobBackend) admit(t *rows.Txn, at rows.Target, f rows.File, check func(old *rows.File) error) (room int64, _ error) {
+	if err := t.Writable(at); err != nil {
 		return 0, err
 	}
-	if err := check(t.file(at)); err != nil {
+	if err := check(t.File(at)); err != nil {
 		return 0, err
 	}
-	if err := t.checkFolders(at); err != nil {
+	if err := t.CheckFolders(at); err != nil {
 		return 0, err
 	}
 
@@ -336,50 +337,50 @@ func (s *blobBackend) admit(t *txn, at target, f file, check func(old *file) err
 
 	// Live files may fill the quota once. Live files and the trash together (Held) may fill it twice.
 	room = max(0, min(q.Bytes-a.Live.Bytes, 2*q.Bytes-a.Held.Bytes))
-	return room, q.admit(t, a, usage{Files: 1, Bytes: f.Size})
+	return room, q.admit(t, a, rows.Usage{Files: 1, Bytes: f.Size})
 }
 
-func (s *blobBackend) delete(ctx context.Context, at target, check func(old *file) error) error {
-	return s.store.update(ctx, at.holder, func(t *txn) error {
-		old := t.file(at)
+func (s *blobBackend) delete(ctx context.Context, at rows.Target, check func(old *rows.File) error) error {
+	return s.store.Update(ctx, at.Holder, func(t *rows.Txn) error {
+		old := t.File(at)
 		if old == nil {
-			return errNoFile
+			return rows.ErrNoFile
 		}
-		if err := t.writable(at); err != nil {
+		if err := t.Writable(at); err != nil {
 			return err
 		}
 		if err := check(old); err != nil {
 			return err
 		}
 
-		s.trash.replace(t, at, nil, usage{}) // no new version, and no added usage
+		s.trash.replace(t, at, nil, rows.Usage{}) // no new version, and no added usage
 		return nil
 	})
 }
 
-func (s *blobBackend) remove(ctx context.Context, at target) error {
-	return s.store.update(ctx, at.holder, func(t *txn) error {
+func (s *blobBackend) remove(ctx context.Context, at rows.Target) error {
+	return s.store.Update(ctx, at.Holder, func(t *rows.Txn) error {
 		// Move the live version to the trash, and then drop all of the file's versions from there.
-		if t.file(at) != nil {
-			s.trash.replace(t, at, nil, usage{})
+		if t.File(at) != nil {
+			s.trash.replace(t, at, nil, rows.Usage{})
 		}
 
-		prefix := prefixTrash + string(at.holder) + "/"
+		prefix := rows.PrefixTrash + string(at.Holder) + "/"
 		found := false
 		const noLimit = 1 << 30
-		for _, e := range scan[trashItem](t, prefix, "", noLimit) {
-			if e.value.Path == at.path && e.value.Name == at.name {
-				t.delete(prefix + e.key)
-				s.trash.dropFile(t, at.holder, e.value.File)
+		for _, e := range rows.Scan[rows.TrashItem](t, prefix, "", noLimit) {
+			if e.Value.Path == at.Path && e.Value.Name == at.Name {
+				t.Delete(prefix + e.Key)
+				s.trash.dropFile(t, at.Holder, e.Value.File)
 				found = true
 			}
 		}
 
-		var p place
-		if !found || !t.get(prefixPlace+at.path, &p) {
-			return errNoFile
+		var p rows.Place
+		if !found || !t.Get(rows.PrefixPlace+at.Path, &p) {
+			return rows.ErrNoFile
 		}
-		recordEntry(t, at.holder, s.now(), newEntry(p, entryRemove, at.name)) // journalled, so that a restore repeats the removal
+		recordEntry(t, at.Holder, s.now(), newEntry(p, entryRemove, at.Name)) // journalled, so that a restore repeats the removal
 		return nil
 	})
 }
@@ -387,6 +388,6 @@ func (s *blobBackend) remove(ctx context.Context, at target) error {
 // clearPlace does nothing: the files stay until the place is purged from the trash.
 func (*blobBackend) clearPlace(context.Context, string) error { return nil }
 
-func (s *blobBackend) isEmpty(_ context.Context, p place) (bool, error) {
+func (s *blobBackend) isEmpty(_ context.Context, p rows.Place) (bool, error) {
 	return p.Usage.Files == 0, nil
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/registry/wire"
+	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/upstream"
 )
 
@@ -30,10 +31,10 @@ const (
 
 // toUpstream returns the target with the path that its place has at the upstream. The two paths differ only if the provider
 // has mapped the place to an existing folder, such as anna@example.org.
-func (p upstreamBackend) toUpstream(ctx context.Context, at target) (_ target, err error) {
-	if strings.HasPrefix(at.path, mappedPrefix) {
-		err = p.store.view(ctx, func(t *txn) error {
-			at.path = t.folder(at.path)
+func (p upstreamBackend) toUpstream(ctx context.Context, at rows.Target) (_ rows.Target, err error) {
+	if strings.HasPrefix(at.Path, rows.MappedPrefix) {
+		err = p.store.View(ctx, func(t *rows.Txn) error {
+			at.Path = t.Folder(at.Path)
 			return nil
 		})
 	}
@@ -41,13 +42,13 @@ func (p upstreamBackend) toUpstream(ctx context.Context, at target) (_ target, e
 }
 
 // listAll lists a folder. It trusts an empty listing only if the upstream has not lost its disk.
-func (p upstreamBackend) listAll(ctx context.Context, at target) ([]upstream.Item, error) {
+func (p upstreamBackend) listAll(ctx context.Context, at rows.Target) ([]upstream.Item, error) {
 	remote, err := p.toUpstream(ctx, at)
 	if err != nil {
 		return nil, err
 	}
 
-	items, err := p.vault.ListAll(ctx, remote.route())
+	items, err := p.vault.ListAll(ctx, remote.Route())
 	if err != nil {
 		return nil, wrapUpstreamError(err)
 	}
@@ -60,7 +61,7 @@ func (p upstreamBackend) listAll(ctx context.Context, at target) ([]upstream.Ite
 }
 
 // toUpstreamForWrite is like toUpstream, but first checks that the upstream has not lost its disk.
-func (p upstreamBackend) toUpstreamForWrite(ctx context.Context, at target) (target, error) {
+func (p upstreamBackend) toUpstreamForWrite(ctx context.Context, at rows.Target) (rows.Target, error) {
 	if err := p.verify(ctx); err != nil {
 		return at, err
 	}
@@ -68,12 +69,12 @@ func (p upstreamBackend) toUpstreamForWrite(ctx context.Context, at target) (tar
 }
 
 // delete deletes a file. check is the precondition, and may be nil.
-func (p upstreamBackend) delete(ctx context.Context, at target, check func(*upstream.File) error) error {
+func (p upstreamBackend) delete(ctx context.Context, at rows.Target, check func(*upstream.File) error) error {
 	remote, err := p.toUpstreamForWrite(ctx, at)
 	if err != nil {
 		return err
 	}
-	if err := p.vault.Delete(ctx, remote.path+"/", remote.name, check); err != nil {
+	if err := p.vault.Delete(ctx, remote.Path+"/", remote.Name, check); err != nil {
 		return wrapUpstreamError(err)
 	}
 
@@ -85,7 +86,7 @@ func (p upstreamBackend) delete(ctx context.Context, at target, check func(*upst
 
 // forward proxies a request to the upstream. The proxy panics with http.ErrAbortHandler if the transfer is interrupted, and
 // forward turns that panic into an error. A part of the response may have been sent by then.
-func (p upstreamBackend) forward(w http.ResponseWriter, r *http.Request, at target) (err error) {
+func (p upstreamBackend) forward(w http.ResponseWriter, r *http.Request, at rows.Target) (err error) {
 	defer func() {
 		if cause := recover(); cause == http.ErrAbortHandler {
 			err = wrapUpstreamError(errors.New("the transfer was interrupted"))
@@ -99,7 +100,7 @@ func (p upstreamBackend) forward(w http.ResponseWriter, r *http.Request, at targ
 	}
 
 	checked := &checkedAbsence{ResponseWriter: w, verify: func() error { return p.verify(r.Context()) }}
-	if err := p.vault.Forward(checked, r, at.route()); err != nil {
+	if err := p.vault.Forward(checked, r, at.Route()); err != nil {
 		return wrapUpstreamError(err)
 	}
 	return checked.err
@@ -124,16 +125,16 @@ func (c *checkedAbsence) WriteHeader(status int) {
 
 // read forwards a request for a file, or for a listing in one of the upstream's formats, such as Turtle. It answers other
 // requests for a listing in the gate's own format.
-func (p upstreamBackend) read(w http.ResponseWriter, r *http.Request, at target) error {
+func (p upstreamBackend) read(w http.ResponseWriter, r *http.Request, at rows.Target) error {
 	accept := r.Header.Get("Accept")
 	acceptsJSON := accept == "" || accept == "*/*" || strings.HasPrefix(accept, wire.TypeJSON)
-	if !at.folder() || !acceptsJSON {
+	if !at.Folder() || !acceptsJSON {
 		return p.forward(w, r, at)
 	}
 	return answerListing(w, r, p, at)
 }
 
-func (p upstreamBackend) list(ctx context.Context, at target, q listQuery) (l vault.Listing, _ error) {
+func (p upstreamBackend) list(ctx context.Context, at rows.Target, q listQuery) (l vault.Listing, _ error) {
 	items, err := p.listAll(ctx, at)
 	if err != nil {
 		return l, err
@@ -143,14 +144,14 @@ func (p upstreamBackend) list(ctx context.Context, at target, q listQuery) (l va
 		if !q.matches(item.Name) {
 			continue
 		}
-		if len(l.Items) == cmp.Or(q.limit, 10*pageSize) {
+		if len(l.Items) == cmp.Or(q.limit, 10*rows.PageSize) {
 			l.Next = l.Items[len(l.Items)-1].Name
 			break
 		}
 
 		// Omit, but count, the names that could not be requested through the gate.
-		validAtGate := vault.CheckStoredName(strings.TrimSuffix(at.name+item.Name, "/")) == nil
-		if !validAtGate || upstream.CheckPath(at.route()+item.Name) != nil {
+		validAtGate := vault.CheckStoredName(strings.TrimSuffix(at.Name+item.Name, "/")) == nil
+		if !validAtGate || upstream.CheckPath(at.Route()+item.Name) != nil {
 			l.Omitted++
 			continue
 		}
@@ -159,20 +160,20 @@ func (p upstreamBackend) list(ctx context.Context, at target, q listQuery) (l va
 	return l, nil
 }
 
-func (p upstreamBackend) hasExactName(ctx context.Context, at target) (bool, error) {
+func (p upstreamBackend) hasExactName(ctx context.Context, at rows.Target) (bool, error) {
 	at, err := p.toUpstream(ctx, at)
 	if err != nil {
 		return false, err
 	}
 
-	found, err := p.vault.Has(ctx, at.path+"/", at.name)
+	found, err := p.vault.Has(ctx, at.Path+"/", at.Name)
 	if err == nil && !found {
 		return false, p.verify(ctx)
 	}
 	return found, wrapUpstreamError(err)
 }
 
-func (p upstreamBackend) write(w http.ResponseWriter, r *http.Request, at target, body *upload) (err error) {
+func (p upstreamBackend) write(w http.ResponseWriter, r *http.Request, at rows.Target, body *upload) (err error) {
 	var f upstream.File
 	var created bool
 	if body == nil {
@@ -185,7 +186,7 @@ func (p upstreamBackend) write(w http.ResponseWriter, r *http.Request, at target
 	}
 
 	// Companies may have subscribed to changes of this file.
-	if err := p.store.markChange(r.Context(), at); err != nil {
+	if err := p.store.MarkChange(r.Context(), at); err != nil {
 		return err
 	}
 
@@ -217,12 +218,12 @@ func conditions(h http.Header) func(*upstream.File) error {
 			return preconditions(h, nil)
 		}
 		etag := strings.Trim(strings.TrimPrefix(old.ETag, "W/"), `"`)
-		return preconditions(h, &file{Blob: etag, Modified: old.Modified.Unix()})
+		return preconditions(h, &rows.File{Blob: etag, Modified: old.Modified.Unix()})
 	}
 }
 
 // put uploads a file to the upstream, and records its revision.
-func (p upstreamBackend) put(ctx context.Context, at target, body *upload,
+func (p upstreamBackend) put(ctx context.Context, at rows.Target, body *upload,
 	check func(*upstream.File) error) (_ upstream.File, created bool, _ error) {
 	remote, err := p.toUpstreamForWrite(ctx, at)
 	if err != nil {
@@ -237,7 +238,7 @@ func (p upstreamBackend) put(ctx context.Context, at target, body *upload,
 		Check:     check,
 		Replacing: func(old upstream.File) { replaced = old },
 	}
-	f, created, err := p.vault.Put(ctx, remote.path+"/", remote.name, content)
+	f, created, err := p.vault.Put(ctx, remote.Path+"/", remote.Name, content)
 	if err == nil {
 		p.recordFolder(ctx, at, expectFolder)
 		recordRevision(context.WithoutCancel(ctx), p.store, at, replaced, f, body.sum())
@@ -257,14 +258,14 @@ func (a deadlineLifter) Read(b []byte) (int, error) {
 	return n, err
 }
 
-func (p upstreamBackend) add(ctx context.Context, at target, body *upload, done *completion) error {
+func (p upstreamBackend) add(ctx context.Context, at rows.Target, body *upload, done *completion) error {
 	if _, _, err := p.put(ctx, at, body, conditions(http.Header{"If-None-Match": {"*"}})); err != nil {
 		return err
 	}
 
 	done.prepare()
-	err := p.store.update(ctx, at.holder, func(t *txn) error {
-		t.markChange(at)
+	err := p.store.Update(ctx, at.Holder, func(t *rows.Txn) error {
+		t.MarkChange(at)
 		return done.commit(t)
 	})
 	if _, refused := errors.AsType[*grant.Error](err); refused { // a file without a receipt must not stay
@@ -273,29 +274,29 @@ func (p upstreamBackend) add(ctx context.Context, at target, body *upload, done 
 	return err
 }
 
-func (p upstreamBackend) remove(ctx context.Context, at target) error {
+func (p upstreamBackend) remove(ctx context.Context, at rows.Target) error {
 	if err := p.delete(ctx, at, nil); err != nil {
 		return err
 	}
-	return p.store.markChange(ctx, at)
+	return p.store.MarkChange(ctx, at)
 }
 
 func (p upstreamBackend) clearPlace(ctx context.Context, path string) error {
-	at, err := p.toUpstreamForWrite(ctx, target{path: path})
+	at, err := p.toUpstreamForWrite(ctx, rows.Target{Path: path})
 	if err != nil {
 		return err
 	}
 
 	// Forget the folder first, so that verify does not take its absence for a lost disk.
-	err = p.store.deleteAll(ctx, []string{prefixFolderSeen + path})
+	err = p.store.DeleteAll(ctx, []string{rows.PrefixFolderSeen + path})
 	if err != nil {
 		return err
 	}
-	return wrapUpstreamError(p.vault.RemoveAll(ctx, at.route()))
+	return wrapUpstreamError(p.vault.RemoveAll(ctx, at.Route()))
 }
 
-func (p upstreamBackend) isEmpty(ctx context.Context, at place) (bool, error) {
-	items, err := p.listAll(ctx, target{holder: at.Holder, path: at.Path})
+func (p upstreamBackend) isEmpty(ctx context.Context, at rows.Place) (bool, error) {
+	items, err := p.listAll(ctx, rows.Target{Holder: at.Holder, Path: at.Path})
 	if errors.Is(err, errors.ErrUnsupported) { // an upstream that cannot list may still have files there
 		return false, nil
 	}

@@ -64,7 +64,7 @@ func (g *Gate) startPasses(ctx context.Context, all []pass) {
 
 // startNews starts the goroutines that count file changes for subscribers, and send notices to companies.
 func (g *Gate) startNews(ctx context.Context) {
-	g.stopped.Go(func() { g.store.countQueue.Serve(ctx, g.news.countMarked) })
+	g.stopped.Go(func() { g.store.CountQueue.Serve(ctx, g.news.countMarked) })
 	g.stopped.Go(func() { g.every(ctx, time.Minute, g.news.countAll) })
 
 	if g.config.NoNotices {
@@ -76,7 +76,7 @@ func (g *Gate) startNews(ctx context.Context) {
 	})
 	g.stopped.Go(func() {
 		defer n.close()
-		g.store.noticeQueue.Serve(ctx, n.deliver)
+		g.store.NoticeQueue.Serve(ctx, n.deliver)
 	})
 }
 

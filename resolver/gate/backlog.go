@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"time"
+
+	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
 // Backlog says how far the background work on a gate's store is.
@@ -23,10 +25,10 @@ type PassProgress struct {
 // lateErasure is how long an erasure may wait before the gate warns.
 const lateErasure = 7 * day
 
-func readBacklog(ctx context.Context, s store) (b Backlog, _ error) {
+func readBacklog(ctx context.Context, s rows.Store) (b Backlog, _ error) {
 	customers := map[string]bool{}
-	for _, queue := range []string{prefixErasedRows, prefixErasedFiles} {
-		err := each(ctx, s, queue, func(_ string, w waitingErasure) error {
+	for _, queue := range []string{rows.PrefixErasedRows, rows.PrefixErasedFiles} {
+		err := rows.Each(ctx, s, queue, func(_ string, w waitingErasure) error {
 			customers[w.Customer] = true
 			return nil
 		})
@@ -36,14 +38,14 @@ func readBacklog(ctx context.Context, s store) (b Backlog, _ error) {
 	}
 	b.Erasures = len(customers)
 
-	err := s.view(ctx, func(t *txn) error {
-		for _, e := range scan[passRow](t, prefixPass, "", pageSize) {
-			b.Passes = append(b.Passes, PassProgress{e.key, e.value.running(), timeOrZero(e.value.Began), e.value.Items})
+	err := s.View(ctx, func(t *rows.Txn) error {
+		for _, e := range rows.Scan[passRow](t, rows.PrefixPass, "", rows.PageSize) {
+			b.Passes = append(b.Passes, PassProgress{e.Key, e.Value.running(), rows.TimeOrZero(e.Value.Began), e.Value.Items})
 		}
 
-		var row scrubRow
-		if t.get(keyScrub, &row) {
-			b.Passes = append(b.Passes, PassProgress{"scrub", row.After != "", timeOrZero(row.Began), row.Checked})
+		var row rows.Scrub
+		if t.Get(rows.KeyScrub, &row) {
+			b.Passes = append(b.Passes, PassProgress{"scrub", row.After != "", rows.TimeOrZero(row.Began), row.Checked})
 		}
 		return nil
 	})
@@ -51,18 +53,18 @@ func readBacklog(ctx context.Context, s store) (b Backlog, _ error) {
 }
 
 // backlogWarnings returns the lines for Gate.Ready about work that is late.
-func backlogWarnings(ctx context.Context, s store, scrubEvery time.Duration, now time.Time) (all []string) {
-	_ = s.view(ctx, func(t *txn) error { // Ready has checked the store
-		for _, queue := range []string{prefixErasedRows, prefixErasedFiles} {
-			oldest := scan[waitingErasure](t, queue, "", 1)
-			if len(oldest) > 0 && now.Sub(time.Unix(oldest[0].value.Time, 0)) > lateErasure {
+func backlogWarnings(ctx context.Context, s rows.Store, scrubEvery time.Duration, now time.Time) (all []string) {
+	_ = s.View(ctx, func(t *rows.Txn) error { // Ready has checked the store
+		for _, queue := range []string{rows.PrefixErasedRows, rows.PrefixErasedFiles} {
+			oldest := rows.Scan[waitingErasure](t, queue, "", 1)
+			if len(oldest) > 0 && now.Sub(time.Unix(oldest[0].Value.Time, 0)) > lateErasure {
 				all = append(all, "the search for an erased customer's remains has not finished within a week: look for failures in the log")
 				break
 			}
 		}
 
-		var row scrubRow
-		t.get(keyScrub, &row)
+		var row rows.Scrub
+		t.Get(rows.KeyScrub, &row)
 		if row.After != "" && row.Began != 0 && now.Sub(time.Unix(row.Began, 0)) > scrubEvery {
 			all = append(all, fmt.Sprintf("the check of all files takes longer than scrub-files-every, %s: "+
 				"look for failures in the log, or raise that setting", scrubEvery))

@@ -14,6 +14,7 @@ import (
 
 	"github.com/dcann/dcann/internal/plumbing/frames"
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
@@ -78,12 +79,12 @@ func writeBackup(ctx context.Context, w io.Writer, d *damageTracker, h backupHea
 // listedFile is a file whose blob a backup has yet to copy.
 type listedFile struct {
 	Key  []byte
-	File file
+	File rows.File
 }
 
 // backUpRows writes the rows to out, and a listedFile for each blob to names. A backup with files omits the damage marks,
 // because backUpBlobs checks each file again.
-func backUpRows(ctx context.Context, s store, out *frames.Writer, names io.Writer, withFiles bool) error {
+func backUpRows(ctx context.Context, s rows.Store, out *frames.Writer, names io.Writer, withFiles bool) error {
 	buffered := bufio.NewWriter(names)
 	list := cbor.NewEncoder(buffered)
 	return s.Rows.Snapshot(ctx, func(r storage.Reader) error {
@@ -99,7 +100,7 @@ func backUpRows(ctx context.Context, s store, out *frames.Writer, names io.Write
 
 			// Restore rejects malformed CBOR. Wrapped in a byte string, a damaged row is restored, and stays damaged.
 			if err := cbor.Wellformed(value); err != nil {
-				s.logDamaged(key, err)
+				s.LogDamaged(key, err)
 				value, _ = cbor.Marshal(value)
 			}
 
@@ -114,10 +115,10 @@ func backUpRows(ctx context.Context, s store, out *frames.Writer, names io.Write
 // omittedFromBackup reports whether a row stays out of a backup: the row with the gate's secret, the position of the
 // background file check, the used sign-in assertions and, in a backup with files, the damage marks.
 func omittedFromBackup(key string, withFiles bool) bool {
-	if key == keyGate || key == keyScrub || strings.HasPrefix(key, prefixAssertion) {
+	if key == rows.KeyGate || key == rows.KeyScrub || strings.HasPrefix(key, rows.PrefixAssertion) {
 		return true
 	}
-	return withFiles && strings.HasPrefix(key, prefixDamage)
+	return withFiles && strings.HasPrefix(key, rows.PrefixDamage)
 }
 
 // backUpBlobs copies each blob in names. It copies what remains of a damaged blob, and writes a damage mark before the
@@ -154,7 +155,7 @@ func backUpBlobs(ctx context.Context, d *damageTracker, out *frames.Writer, name
 			stillExists := d.markDamaged(ctx, key, name, why)
 			if stillExists || why != damageMissing {
 				value, _ := cbor.Marshal(damageMark{name, why, d.now().Unix()}) // strings and numbers always encode
-				out.Frame(frameRow, prefixDamage+key, value)
+				out.Frame(frameRow, rows.PrefixDamage+key, value)
 			}
 		}
 

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/storage/boltdb"
 )
 
@@ -18,8 +19,8 @@ func FuzzBearer(f *testing.F) {
 	f.Cleanup(func() { db.Close() })
 
 	secret := []byte("secret")
-	row := gateRow{Tokens: []tokenSecret{{Key: secret}}}
-	s := newStore(db)
+	row := rows.Gate{Tokens: []rows.TokenSecret{{Key: secret}}}
+	s := rows.NewStore(db)
 	now := func() time.Time { return time.Unix(1, 0) }
 	guard, err := newGuard(f.Context(), s, guardOptions{Now: now}, new(journal), row, markerFile{})
 	if err != nil {
@@ -27,8 +28,8 @@ func FuzzBearer(f *testing.F) {
 	}
 
 	tk := &tokens{now: now, secrets: &tokenSecrets{store: s, guard: guard, provider: new(provider), now: now, exclusive: true}}
-	err = s.update(f.Context(), keyGate, func(t *txn) error {
-		t.put(keyGate, row)
+	err = s.Update(f.Context(), rows.KeyGate, func(t *rows.Txn) error {
+		t.Put(rows.KeyGate, row)
 		return nil
 	})
 	if err != nil {

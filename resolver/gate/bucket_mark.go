@@ -8,13 +8,14 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/internal/tasks"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
 // mark is what running gates write into their bucket. It has no time: a reader looks whether it changes.
 type mark struct {
-	store    string // gateRow.id; empty if the bucket has no mark
+	store    string // rows.Gate.StoreID; empty if the bucket has no mark
 	nonce    string
 	readOnly bool
 
@@ -25,7 +26,7 @@ type mark struct {
 
 // readMark returns the mark of a provider's gates.
 func readMark(ctx context.Context, bucket storage.Marker, provider registry.ID) (mark, error) {
-	text, err := bucket.ReadMark(ctx, passportAlias(provider))
+	text, err := bucket.ReadMark(ctx, rows.PassportAlias(provider))
 	if err != nil && !errors.Is(err, storage.ErrNotFound) {
 		return mark{}, err
 	}
@@ -90,7 +91,7 @@ func (o *ownership) keepPruning(ctx context.Context) {
 		}
 
 		// A refusal is no fault. The bucket's own check warns if no lifecycle rule removes old versions.
-		removed, _ := bucket.PruneMark(ctx, passportAlias(o.provider))
+		removed, _ := bucket.PruneMark(ctx, rows.PassportAlias(o.provider))
 		if removed > 0 {
 			pause = markInterval
 		} else {

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"time"
+
+	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
 // This file decides which part of its journal a gate replays, at its start and after a rollback.
@@ -69,9 +71,9 @@ func (gd *rollbackGuard) catchUp(ctx context.Context, offset int64, awaited bool
 func (gd *rollbackGuard) replayFrom(ctx context.Context, offset int64, rolledBack bool) (changed int, _ error) {
 	s := gd.internalStore()
 	stored := map[string]bool{}
-	err := s.view(ctx, func(t *txn) error {
+	err := s.View(ctx, func(t *rows.Txn) error {
 		var restored journalPosition
-		if offset == 0 && t.get(prefixReplayed+gd.journal.ID(), &restored) {
+		if offset == 0 && t.Get(rows.PrefixReplayed+gd.journal.ID(), &restored) {
 			offset = gd.journal.resumeAt(restored)
 		}
 		if rolledBack {
@@ -80,11 +82,11 @@ func (gd *rollbackGuard) replayFrom(ctx context.Context, offset int64, rolledBac
 
 		// After a crash, the entries since the last heartbeat still have the jobs that were committed with their changes.
 		var heartbeat int64
-		t.get(prefixHeartbeat+gd.journal.ID(), &heartbeat)
+		t.Get(rows.PrefixHeartbeat+gd.journal.ID(), &heartbeat)
 		last := time.Unix(heartbeat, 0)
-		for _, e := range scanBelow[rawValue](t, prefixJob, timeKey(last.Add(-time.Minute)), timeKey(last.Add(time.Minute)), 100*pageSize) {
-			if j := parseJob(e.key); j.kind == jobJournal {
-				stored[j.subject] = true
+		for _, e := range rows.ScanBelow[rows.Raw](t, rows.PrefixJob, rows.TimeKey(last.Add(-time.Minute)), rows.TimeKey(last.Add(time.Minute)), 100*rows.PageSize) {
+			if j := rows.ParseJob(e.Key); j.Kind == rows.JobJournal {
+				stored[j.Subject] = true
 			}
 		}
 		return nil

@@ -3,6 +3,8 @@ package gate
 import (
 	"maps"
 	"time"
+
+	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
 // Several gates can share one store. Each also writes its revocations to a file of its own, its journal. If the store loses
@@ -22,9 +24,9 @@ type cleanStop struct {
 }
 
 // recordStop records whether the gate with this journal has stopped. It also drops records that are over a day old.
-func recordStop(t *txn, journal string, now time.Time, size int64, stopped bool) {
+func recordStop(t *rows.Txn, journal string, now time.Time, size int64, stopped bool) {
 	all := map[string]cleanStop{}
-	t.get(keyStopped, &all)
+	t.Get(rows.KeyStopped, &all)
 	if _, recorded := all[journal]; !recorded && !stopped {
 		return
 	}
@@ -35,18 +37,18 @@ func recordStop(t *txn, journal string, now time.Time, size int64, stopped bool)
 	if stopped {
 		all[journal] = cleanStop{now.Unix(), size}
 	}
-	t.put(keyStopped, all)
+	t.Put(rows.KeyStopped, all)
 }
 
 // stoppedGates returns the sizes of the journals whose gates have shut down cleanly, by journal id.
-func stoppedGates(t *txn) map[string]int64 {
+func stoppedGates(t *rows.Txn) map[string]int64 {
 	var all map[string]cleanStop
-	t.get(keyStopped, &all)
+	t.Get(rows.KeyStopped, &all)
 
 	sizes := map[string]int64{}
 	for id, s := range all {
 		var heartbeat int64
-		t.get(prefixHeartbeat+id, &heartbeat)
+		t.Get(rows.PrefixHeartbeat+id, &heartbeat)
 
 		// A gate of an earlier release does not delete the record when it starts. Only its later heartbeat shows that it
 		// ran.
@@ -59,8 +61,8 @@ func stoppedGates(t *txn) map[string]int64 {
 
 // hasWholeJournal reports whether a rolled-back store has every entry of another gate's journal. That is so if the gate was
 // stopped at the last verification before the loss, and the store has its journal to the end. The caller holds checkLock.
-func (gd *rollbackGuard) hasWholeJournal(t *txn, journal string) bool {
+func (gd *rollbackGuard) hasWholeJournal(t *rows.Txn, journal string) bool {
 	size, stopped := gd.stopped[journal]
 	var offset int64
-	return stopped && t.get(prefixJournalOffset+journal, &offset) && offset >= size
+	return stopped && t.Get(rows.PrefixJournalOffset+journal, &offset) && offset >= size
 }

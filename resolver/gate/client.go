@@ -13,6 +13,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
 // This file authenticates the requests that carry an access token. tokens.go issues the tokens.
@@ -34,7 +35,7 @@ type caller struct {
 type client struct {
 	*party  // its registry record
 	token   bearer
-	account account
+	account rows.Account
 	holder  bool // false for a grantee
 }
 
@@ -99,7 +100,7 @@ func (tk *tokens) client(ctx context.Context, c caller, need freshness, scopes .
 // verify checks that the client's record still lists the key with which the token was obtained.
 func (tk *tokens) verify(ctx context.Context, from limit.Source, need freshness, b bearer) (who *client, err error) {
 	who = &client{token: b, holder: b.scope == vault.ScopeHolder}
-	if _, err := tk.store.read(ctx, prefixAccount+string(b.client), &who.account); err != nil {
+	if _, err := tk.store.Read(ctx, rows.PrefixAccount+string(b.client), &who.account); err != nil {
 		return nil, err
 	}
 
@@ -137,7 +138,7 @@ func (tk *tokens) verify(ctx context.Context, from limit.Source, need freshness,
 
 // lastKeys returns the newest keys that any gate of the provider has proved within keepKeys. It falls back to the keys in
 // the account if this gate's own record is unproved or older.
-func lastKeys(p *party, a account, now time.Time) (grant.Party, error) {
+func lastKeys(p *party, a rows.Account, now time.Time) (grant.Party, error) {
 	keys := p.withMaxAge(keepKeys, now)
 	err := requireProved(keys)
 

@@ -7,6 +7,7 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
 func errNoCustomer(passport registry.ID) error {
@@ -14,9 +15,9 @@ func errNoCustomer(passport registry.ID) error {
 }
 
 // updateCustomer runs fn in a transaction under the customer's lock. It fails if the passport is not a customer.
-func updateCustomer(ctx context.Context, s store, passport registry.ID, fn func(*txn, account) error) error {
-	return s.update(ctx, passport, func(t *txn) error {
-		a := t.account(passport)
+func updateCustomer(ctx context.Context, s rows.Store, passport registry.ID, fn func(*rows.Txn, rows.Account) error) error {
+	return s.Update(ctx, passport, func(t *rows.Txn) error {
+		a := t.Account(passport)
 		if !a.Customer {
 			return errNoCustomer(passport)
 		}
@@ -25,8 +26,8 @@ func updateCustomer(ctx context.Context, s store, passport registry.ID, fn func(
 }
 
 // setBlocked blocks or unblocks a customer.
-func setBlocked(ctx context.Context, s store, now func() time.Time, passport registry.ID, blocked bool) error {
-	return updateCustomer(ctx, s, passport, func(t *txn, a account) error {
+func setBlocked(ctx context.Context, s rows.Store, now func() time.Time, passport registry.ID, blocked bool) error {
+	return updateCustomer(ctx, s, passport, func(t *rows.Txn, a rows.Account) error {
 		if a.Erasing {
 			return grant.Errorf(vault.Conflict, "this customer is being erased, and cannot be blocked or unblocked")
 		}
@@ -35,12 +36,12 @@ func setBlocked(ctx context.Context, s store, now func() time.Time, passport reg
 		if blocked {
 			kind = entryBlock
 		}
-		counter := recordEntry(t, passport, now(), journalEntry{kind: kind, subject: alias(string(passport))})
+		counter := recordEntry(t, passport, now(), journalEntry{kind: kind, subject: rows.Alias(string(passport))})
 
-		a = t.account(passport) // recordEntry has changed it
+		a = t.Account(passport) // recordEntry has changed it
 		a.Blocked = blocked
 		a.BlockAct = counter // the entry's sequence number, so that a replay skips older blocks and unblocks
-		t.putAccount(passport, a)
+		t.PutAccount(passport, a)
 		return nil
 	})
 }

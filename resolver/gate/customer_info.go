@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
 // Customer is the provider's view of a passport that has, or had, a place (a strand's folder) in this vault. With an
@@ -54,9 +55,9 @@ type Absence struct {
 
 // absencesOf returns the periods in which a customer had left. An earlier release did not record when the last place was
 // deleted. In that case the absence begins with the customer's last month that has any usage.
-func absencesOf(c customerRow, a account, months []Usage) (all []Absence) {
+func absencesOf(c customerRow, a rows.Account, months []Usage) (all []Absence) {
 	for _, span := range c.Away {
-		all = append(all, Absence{timeOrZero(span[0]), timeOrZero(span[1])})
+		all = append(all, Absence{rows.TimeOrZero(span[0]), rows.TimeOrZero(span[1])})
 	}
 	if a.Live.Places > 0 || c.away() {
 		return all
@@ -67,7 +68,7 @@ func absencesOf(c customerRow, a account, months []Usage) (all []Absence) {
 		last, _ := time.Parse(monthLayout, months[len(months)-1].Month)
 		from = max(from, last.Unix())
 	}
-	return append(all, Absence{From: timeOrZero(from)})
+	return append(all, Absence{From: rows.TimeOrZero(from)})
 }
 
 // Profile is what a provider has set for one customer. The gate shows Label and Plan only to the provider.

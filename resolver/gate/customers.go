@@ -9,6 +9,7 @@ import (
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
 // This file has the provider's operations on customers: invite, list, change, block and purge.
@@ -20,7 +21,7 @@ import (
 // Customers has a provider's operations on its customers. A rejected operation returns a *grant.Error with a reason of
 // package vault.
 type Customers struct {
-	store       store
+	store       rows.Store
 	invitations *invitationSet
 	meter       *meter
 	parties     *partyResolver
@@ -28,12 +29,12 @@ type Customers struct {
 	orphans     *orphanSet
 	eraser      *eraser
 	now         func() time.Time
-	readOnly    readOnly
+	readOnly    rows.ReadOnly
 }
 
 // Invite returns a code with which one passport becomes a customer with this profile. The code expires after valid.
 func (cs *Customers) Invite(ctx context.Context, valid time.Duration, profile Profile) (code string, _ Invitation, _ error) {
-	if err := cs.readOnly.check(); err != nil {
+	if err := cs.readOnly.Check(); err != nil {
 		return "", Invitation{}, err
 	}
 
@@ -66,7 +67,7 @@ func (cs *Customers) Each(ctx context.Context, fn func(Customer) error) error {
 		return err
 	}
 
-	return each(ctx, cs.store, prefixAccount, func(id string, a account) error {
+	return rows.Each(ctx, cs.store, rows.PrefixAccount, func(id string, a rows.Account) error {
 		if !a.Customer {
 			return nil
 		}
@@ -92,15 +93,15 @@ func (cs *Customers) Get(ctx context.Context, passport registry.ID) (Customer, e
 }
 
 func (cs *Customers) read(ctx context.Context, passport registry.ID) (c Customer, _ error) {
-	err := cs.store.view(ctx, func(t *txn) error {
-		a := t.account(passport)
+	err := cs.store.View(ctx, func(t *rows.Txn) error {
+		a := t.Account(passport)
 		row := readCustomer(t, passport)
 		if !a.Customer {
 			return errNoCustomer(passport)
 		}
 
 		c = Customer{Passport: passport, Alias: Alias(passport), Profile: Profile(row.Profile), Status: "active",
-			Since: timeOrZero(time.UnixMicro(row.Since).Unix()), Places: a.Live.Places, Grants: a.Grants, Files: a.Live.Files,
+			Since: rows.TimeOrZero(time.UnixMicro(row.Since).Unix()), Places: a.Live.Places, Grants: a.Grants, Files: a.Live.Files,
 			Bytes: a.Live.Bytes, DeletedBytes: a.Held.Bytes - a.Live.Bytes}
 
 		switch {
@@ -114,9 +115,9 @@ func (cs *Customers) read(ctx context.Context, passport registry.ID) (c Customer
 			c.Status = "left"
 		}
 
-		for _, e := range scan[monthRow](t, prefixUsage+string(passport)+"/", "", pageSize) {
-			e.value.Month = strings.Clone(e.key)
-			c.Months = append(c.Months, Usage(e.value))
+		for _, e := range rows.Scan[monthRow](t, rows.PrefixUsage+string(passport)+"/", "", rows.PageSize) {
+			e.Value.Month = strings.Clone(e.Key)
+			c.Months = append(c.Months, Usage(e.Value))
 		}
 		c.Away = absencesOf(row, a, c.Months)
 		return nil
@@ -126,11 +127,11 @@ func (cs *Customers) read(ctx context.Context, passport registry.ID) (c Customer
 
 // Change calls edit with a customer's profile, and stores the result. A quota below the current usage deletes nothing.
 func (cs *Customers) Change(ctx context.Context, passport registry.ID, edit func(*Profile)) error {
-	return updateCustomer(ctx, cs.store, passport, func(t *txn, _ account) error {
+	return updateCustomer(ctx, cs.store, passport, func(t *rows.Txn, _ rows.Account) error {
 		row := readCustomer(t, passport)
 		edit((*Profile)(&row.Profile))
-		t.put(prefixCustomer+string(passport), row)
-		return cmp.Or(cs.readOnly.check(), row.Profile.check())
+		t.Put(rows.PrefixCustomer+string(passport), row)
+		return cmp.Or(cs.readOnly.Check(), row.Profile.check())
 	})
 }
 
@@ -138,7 +139,7 @@ func (cs *Customers) Change(ctx context.Context, passport registry.ID, edit func
 // HTTP route, because a thief with the customer's device could then destroy the data. A restore with the journal purges the
 // same versions again.
 func (cs *Customers) Purge(ctx context.Context, passport registry.ID) error {
-	if err := cs.readOnly.check(); err != nil {
+	if err := cs.readOnly.Check(); err != nil {
 		return err
 	}
 	if _, err := cs.read(ctx, passport); err != nil {

@@ -16,6 +16,7 @@ import (
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
@@ -72,20 +73,20 @@ type damageMark struct {
 // fileVersion is a live file, or a file in the trash. decodeVersion sets only File for a live one.
 type fileVersion struct {
 	key string // of its row
-	trashItem
+	rows.TrashItem
 }
 
 // decodeVersion decodes a row of a live or deleted file. It reports false for any other row.
 func decodeVersion(key string, value []byte) (v fileVersion, ok bool) {
 	v.key = key
-	if strings.HasPrefix(key, prefixTrash) {
-		return v, decodeRow(key, value, &v.trashItem) == nil && v.Name != "" // a deleted place has no Name
+	if strings.HasPrefix(key, rows.PrefixTrash) {
+		return v, rows.DecodeRow(key, value, &v.TrashItem) == nil && v.Name != "" // a deleted place has no Name
 	}
 
-	if !strings.HasPrefix(key, prefixFile) {
+	if !strings.HasPrefix(key, rows.PrefixFile) {
 		return v, false
 	}
-	if decodeRow(key, value, &v.File) != nil {
+	if rows.DecodeRow(key, value, &v.File) != nil {
 		v.File.FailClosed() // a file with a damaged row counts as one whose content is missing
 	}
 	return v, true
@@ -93,20 +94,20 @@ func decodeVersion(key string, value []byte) (v fileVersion, ok bool) {
 
 // readVersion returns the file in the row with this key, and its holder. It reports false if the row is gone, or refers to
 // another blob.
-func readVersion(t *txn, key, blob string) (v fileVersion, holder registry.ID, ok bool) {
-	value, found := t.bytes(key)
+func readVersion(t *rows.Txn, key, blob string) (v fileVersion, holder registry.ID, ok bool) {
+	value, found := t.Bytes(key)
 	v, ok = decodeVersion(key, value)
 	if !found || !ok || v.File.Blob != blob {
 		return v, "", false
 	}
 
 	// Find the place that has the file, by trying each prefix of the file's full path. The place's row names the holder.
-	route := strings.TrimPrefix(key, prefixFile)
+	route := strings.TrimPrefix(key, rows.PrefixFile)
 	if v.Name != "" {
 		route = v.Path + "/" + v.Name
 	}
-	for path := range pathsIn(route) {
-		if p := (place{}); t.get(prefixPlace+path, &p) {
+	for path := range rows.PathsIn(route) {
+		if p := (rows.Place{}); t.Get(rows.PrefixPlace+path, &p) {
 			v.Path = path
 			v.Name = route[len(path)+1:]
 			holder = p.Holder
@@ -117,7 +118,7 @@ func readVersion(t *txn, key, blob string) (v fileVersion, holder registry.ID, o
 
 // damageTracker checks blobs against their rows, and keeps the list of damaged files.
 type damageTracker struct {
-	store store
+	store rows.Store
 	blobs storage.Blobs
 	now   func() time.Time
 	log   *slog.Logger
@@ -127,7 +128,7 @@ type damageTracker struct {
 // maxPreverifiedSize is the size up to which a file's digest is verified before its first byte is sent.
 const maxPreverifiedSize = 256 << 10
 
-func (d *damageTracker) openBlob(ctx context.Context, f file) (io.ReadSeekCloser, error) {
+func (d *damageTracker) openBlob(ctx context.Context, f rows.File) (io.ReadSeekCloser, error) {
 	if storage.CheckName(f.Blob) != nil { // the row is damaged
 		return nil, damageMissing
 	}
@@ -137,7 +138,7 @@ func (d *damageTracker) openBlob(ctx context.Context, f file) (io.ReadSeekCloser
 
 // verifyForRead checks an open blob as far as a read can afford: a small file by its digest, a large one by its size. It
 // returns the content. The error may be a damageKind.
-func verifyForRead(f file, content io.ReadSeeker) (io.ReadSeeker, error) {
+func verifyForRead(f rows.File, content io.ReadSeeker) (io.ReadSeeker, error) {
 	if f.Size < 0 || f.Size > maxPreverifiedSize {
 		size, err := content.Seek(0, io.SeekEnd)
 		if err == nil && size != f.Size {
@@ -154,7 +155,7 @@ func verifyForRead(f file, content io.ReadSeeker) (io.ReadSeeker, error) {
 	return bytes.NewReader(whole.Bytes()), compareContent(f, int64(whole.Len()), sum[:])
 }
 
-func compareContent(f file, size int64, sum []byte) error {
+func compareContent(f rows.File, size int64, sum []byte) error {
 	switch {
 	case size != f.Size:
 		return damageSize
@@ -168,7 +169,7 @@ func compareContent(f file, size int64, sum []byte) error {
 const copyBufferSize = 256 << 10
 
 // copy writes a whole blob to w, verifies it, and returns its SHA-256. The error may be a damageKind.
-func (d *damageTracker) copy(ctx context.Context, w io.Writer, f file, buffer []byte) ([]byte, error) {
+func (d *damageTracker) copy(ctx context.Context, w io.Writer, f rows.File, buffer []byte) ([]byte, error) {
 	content, err := d.openBlob(ctx, f)
 	if err != nil {
 		return nil, err
@@ -193,9 +194,9 @@ func (f writerFunc) Write(b []byte) (int, error) { return f(b) }
 func (d *damageTracker) markDamaged(ctx context.Context, key, blob string, why damageKind) (current bool) {
 	var v fileVersion
 	var oldMark damageMark
-	err := d.store.view(ctx, func(t *txn) error {
+	err := d.store.View(ctx, func(t *rows.Txn) error {
 		v, _, current = readVersion(t, key, blob)
-		t.get(prefixDamage+key, &oldMark)
+		t.Get(rows.PrefixDamage+key, &oldMark)
 		return nil
 	})
 
@@ -205,8 +206,8 @@ func (d *damageTracker) markDamaged(ctx context.Context, key, blob string, why d
 	}
 
 	d.log.Error(`a file is damaged: "dcann gate file damaged" names it`, "place", v.Path, "blob", blob, "why", string(why))
-	err = d.store.update(ctx, registry.ID(prefixDamage), func(t *txn) error {
-		t.put(prefixDamage+key, damageMark{blob, why, d.now().Unix()})
+	err = d.store.Update(ctx, registry.ID(rows.PrefixDamage), func(t *rows.Txn) error {
+		t.Put(rows.PrefixDamage+key, damageMark{blob, why, d.now().Unix()})
 		return nil
 	})
 	if err != nil {
@@ -218,16 +219,16 @@ func (d *damageTracker) markDamaged(ctx context.Context, key, blob string, why d
 }
 
 func (d *damageTracker) unmark(ctx context.Context, key string) error {
-	return d.store.update(ctx, registry.ID(prefixDamage), func(t *txn) error { t.delete(prefixDamage + key); return nil })
+	return d.store.Update(ctx, registry.ID(rows.PrefixDamage), func(t *rows.Txn) error { t.Delete(rows.PrefixDamage + key); return nil })
 }
 
 // each calls fn for every damaged file. It deletes the marks of files that were replaced or removed.
 func (d *damageTracker) each(ctx context.Context, fn func(fileVersion, damagedFile) error) error {
-	return each(ctx, d.store, prefixDamage, func(key string, m damageMark) error {
+	return rows.Each(ctx, d.store, rows.PrefixDamage, func(key string, m damageMark) error {
 		var v fileVersion
 		var holder registry.ID
 		var current bool
-		err := d.store.view(ctx, func(t *txn) error {
+		err := d.store.View(ctx, func(t *rows.Txn) error {
 			v, holder, current = readVersion(t, key, m.Blob)
 			return nil
 		})
@@ -239,7 +240,7 @@ func (d *damageTracker) each(ctx context.Context, fn func(fileVersion, damagedFi
 			return d.unmark(ctx, key)
 		}
 		return fn(v, damagedFile{Passport: holder, Path: v.Path, Name: vault.ShownName(v.Name), Blob: m.Blob, Why: string(m.Why),
-			Deleted: strings.HasPrefix(key, prefixTrash), Since: time.Unix(m.Since, 0).UTC()})
+			Deleted: strings.HasPrefix(key, rows.PrefixTrash), Since: time.Unix(m.Since, 0).UTC()})
 	})
 }
 

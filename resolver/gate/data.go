@@ -7,6 +7,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
 // This file serves customers' files over HTTP. It decides who is asking and whether they may, and leaves the transfer to the
@@ -15,7 +16,7 @@ import (
 // dataHandlers answer the HTTP requests for files and folders. A request comes from the holder (the data's owner), from a company
 // that has her permission (a grant), or from anyone if she has made an open grant, which lets everybody read.
 type dataHandlers struct {
-	store   store
+	store   rows.Store
 	access  *accessChecker
 	tokens  *tokens
 	uploads *uploads
@@ -94,14 +95,14 @@ func (h *dataHandlers) ownData(c *call, route string, reading bool) error {
 			showRevision(c.r.Context(), h.store, at, c.w.Header())
 		}
 		return w.result(h.backend.read(w, c.r, at))
-	case at.folder() || method == http.MethodPost:
+	case at.Folder() || method == http.MethodPost:
 		c.w.Header().Set("Allow", "GET, HEAD")
 		return grant.Errorf(vault.WrongMethod, "a holder cannot use POST here, or write to a folder's URL: "+
 			"send PUT or DELETE to the URL of a file")
 	case method == http.MethodDelete:
 		return w.result(h.backend.write(w, c.r, at, nil)) // a write without a body deletes
 	case who.account.Blocked:
-		return errBlocked
+		return rows.ErrBlocked
 	}
 
 	body, err := h.uploads.begin(c.r, http.NewResponseController(c.w), who.token.key)
@@ -130,9 +131,9 @@ func (h *dataHandlers) readDeleted(c *call, id string) error {
 	}
 	c.holder = who.id
 
-	var d trashItem
+	var d rows.TrashItem
 	blobs, hasTrash := h.backend.(*blobBackend) // an upstream has none
-	if _, err := h.store.read(ctx, prefixTrash+string(who.id)+"/"+id, &d); err != nil {
+	if _, err := h.store.Read(ctx, rows.PrefixTrash+string(who.id)+"/"+id, &d); err != nil {
 		return err
 	}
 	if !hasTrash || d.Name == "" { // no such item, or a whole place
@@ -145,7 +146,7 @@ func (h *dataHandlers) readDeleted(c *call, id string) error {
 		_, err := h.tokens.verify(ctx, c.from, recentProof, who.token)
 		return err
 	})
-	err = blobs.serve(w, c.r, target{who.id, d.Path, d.Name}, d.File)
+	err = blobs.serve(w, c.r, rows.Target{Holder: who.id, Path: d.Path, Name: d.Name}, d.File)
 	if why, damaged := errors.AsType[damageKind](err); damaged {
 		err = grant.Errorf(vault.Damaged, "this version of %q is damaged at the vault: %v", vault.ShownName(d.Name), why)
 	}
@@ -177,7 +178,7 @@ func (h *dataHandlers) readOpen(c *call, route string) error {
 // read sends a file or a listing under a grant. begin runs before the first byte of a successful response.
 func (h *dataHandlers) read(c *call, a *grantedAccess, route string, begin func() error) error {
 	c.holder = a.row.Content.Iss
-	at, err := targetOf(a.row.Content.Iss, a.facts.Path, route)
+	at, err := rows.TargetOf(a.row.Content.Iss, a.facts.Path, route)
 	p := a.row.Content.Permission
 
 	// A grant with shapes covers only certain kinds of records, which readFiltered selects by their exact names.
@@ -229,6 +230,6 @@ func (h *dataHandlers) appendGranted(c *call, name grant.Name, key jws.Multikey,
 	if err != nil {
 		return err
 	}
-	c.w.Header().Set("Location", c.issuer.url+at.route())
-	return c.writeJSON(http.StatusCreated, vault.Receipted{Name: at.name, Receipt: receipt})
+	c.w.Header().Set("Location", c.issuer.url+at.Route())
+	return c.writeJSON(http.StatusCreated, vault.Receipted{Name: at.Name, Receipt: receipt})
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/storage"
 	"github.com/dcann/dcann/resolver/gate/upstream"
 )
@@ -76,7 +77,7 @@ func (d *fileDeleter) deleteFolder(ctx context.Context, path string) error {
 }
 
 // checkEmpty reports whether a place has no files. At an upstream that takes a listing, which deletes old scratch files.
-func (d *fileDeleter) checkEmpty(ctx context.Context, p place) (empty bool, _ error) {
+func (d *fileDeleter) checkEmpty(ctx context.Context, p rows.Place) (empty bool, _ error) {
 	if !d.atUpstream() {
 		return d.backend.isEmpty(ctx, p)
 	}

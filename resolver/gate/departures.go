@@ -10,6 +10,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
 // This file tracks when customers have left the vault and come back, so that the provider does not bill the months between.
@@ -22,7 +23,7 @@ const maxAbsences = 24
 func (c customerRow) away() bool { return len(c.Away) > 0 && c.Away[len(c.Away)-1][1] == 0 }
 
 // setAway records that a customer left or came back at a time. It does nothing if the row says so already.
-func setAway(t *txn, holder registry.ID, away bool, at time.Time) {
+func setAway(t *rows.Txn, holder registry.ID, away bool, at time.Time) {
 	c := readCustomer(t, holder)
 	switch last := len(c.Away) - 1; {
 	case c.away() == away:
@@ -32,12 +33,12 @@ func setAway(t *txn, holder registry.ID, away bool, at time.Time) {
 	default: // end the last absence, but not before its start
 		c.Away[last][1] = max(at.Unix(), c.Away[last][0])
 	}
-	t.put(prefixCustomer+string(holder), c)
+	t.Put(rows.PrefixCustomer+string(holder), c)
 }
 
 // markAwayIfNoPlaces records that a customer has left, if they have no place any more.
-func markAwayIfNoPlaces(t *txn, holder registry.ID, at time.Time) {
-	if t.account(holder).Live.Places == 0 {
+func markAwayIfNoPlaces(t *rows.Txn, holder registry.ID, at time.Time) {
+	if t.Account(holder).Live.Places == 0 {
 		setAway(t, holder, true, at)
 	}
 }
@@ -45,13 +46,13 @@ func markAwayIfNoPlaces(t *txn, holder registry.ID, at time.Time) {
 // findDepartures looks up every customer with a place in the registry, and updates their absences. A holder can close the
 // passport or move a strand without telling this gate. It returns the set of passports that could not be proved, whose
 // customers are left unchanged.
-func findDepartures(ctx context.Context, s store, ps *partyResolver, now func() time.Time) (unchecked *sync.Map, _ error) {
+func findDepartures(ctx context.Context, s rows.Store, ps *partyResolver, now func() time.Time) (unchecked *sync.Map, _ error) {
 	var lookups errgroup.Group
 	var unreachable sync.Map // countries whose registry did not answer; their other customers are skipped
 	unchecked = new(sync.Map)
 	lookups.SetLimit(16)
 
-	err := each(ctx, s, prefixAccount, func(key string, a account) error {
+	err := rows.Each(ctx, s, rows.PrefixAccount, func(key string, a rows.Account) error {
 		id := registry.ID(key)
 		if a.Live.Places == 0 || a.Erasing {
 			return nil
@@ -82,21 +83,21 @@ func findDepartures(ctx context.Context, s store, ps *partyResolver, now func() 
 
 // updateAbsence records whether a customer's registry record still points to this vault, by listing the strand of one of
 // their places. A change is dated to the record's last update.
-func updateAbsence(ctx context.Context, s store, holder *party, now time.Time) error {
+func updateAbsence(ctx context.Context, s rows.Store, holder *party, now time.Time) error {
 	at := holder.updated
 	if at.Unix() <= 0 { // an erased passport has no history
 		at = now
 	}
 
-	inUse := func(p place) bool {
+	inUse := func(p rows.Place) bool {
 		// A wallet creates the place first, and adds its strand to the record afterwards. In between, the place counts as in
 		// use.
 		awaitsStrand := len(p.Strands) == 0 || p.Created > at.Unix()
-		return p.Deleted == "" && (awaitsStrand || p.inRecord(holder.Record) != nil)
+		return p.Deleted == "" && (awaitsStrand || p.InRecord(holder.Record) != nil)
 	}
-	evaluate := func(t *txn) (away, changed bool) {
-		away = holder.closed || !slices.ContainsFunc(t.placesOf(holder.id), inUse)
-		a := t.account(holder.id)
+	evaluate := func(t *rows.Txn) (away, changed bool) {
+		away = holder.closed || !slices.ContainsFunc(t.PlacesOf(holder.id), inUse)
+		a := t.Account(holder.id)
 
 		// Ignore a record that is older than the version (Seq) that a gate has already seen.
 		changed = a.Live.Places > 0 && !holder.olderThan(a) && away != readCustomer(t, holder.id).away()
@@ -105,7 +106,7 @@ func updateAbsence(ctx context.Context, s store, holder *party, now time.Time) e
 
 	// Most customers have not changed, so look without a lock first.
 	var changed bool
-	err := s.view(ctx, func(t *txn) error {
+	err := s.View(ctx, func(t *rows.Txn) error {
 		_, changed = evaluate(t)
 		return nil
 	})
@@ -113,7 +114,7 @@ func updateAbsence(ctx context.Context, s store, holder *party, now time.Time) e
 		return ctx.Err() // one customer's damaged row must not stop the billing of the others
 	}
 
-	return s.update(ctx, holder.id, func(t *txn) error {
+	return s.Update(ctx, holder.id, func(t *rows.Txn) error {
 		if away, changed := evaluate(t); changed {
 			setAway(t, holder.id, away, at)
 		}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
@@ -19,7 +20,7 @@ import (
 //   - in the store: invitations, leftover jobs, and the free pages of the store's file;
 //   - in the file storage: orphans.
 type eraseCleanup struct {
-	store    store
+	store    rows.Store
 	provider registry.ID
 	orphans  *orphanSet
 	deleter  *fileDeleter
@@ -38,16 +39,16 @@ type erasureBatch map[string]waitingErasure
 type cleanupStage func(ctx context.Context, batch erasureBatch, after string, step stepFunc) error
 
 func (c *eraseCleanup) stagesOf(queue string) []cleanupStage {
-	if queue == prefixErasedRows {
+	if queue == rows.PrefixErasedRows {
 		return []cleanupStage{c.dropInvitations, c.dropJobs, c.wipe}
 	}
 	return []cleanupStage{c.findOrphans, c.deleteOrphans}
 }
 
 func (c *eraseCleanup) passes() []pass {
-	inFiles := c.pass("erased-files", prefixErasedFiles)
+	inFiles := c.pass("erased-files", rows.PrefixErasedFiles)
 	inFiles.hold = c.deleter.hold
-	return []pass{c.pass("erased-rows", prefixErasedRows), inFiles}
+	return []pass{c.pass("erased-rows", rows.PrefixErasedRows), inFiles}
 }
 
 // pass returns the pass for the queue with this prefix. Its goal is a random name, with which it first tags its erasures.
@@ -57,10 +58,10 @@ func (c *eraseCleanup) pass(name, queue string) pass {
 		if last.Items >= smallStore && c.now().Sub(time.Unix(last.Finished, 0)).Abs() < cleanupRest {
 			return "", nil
 		}
-		if waiting, err := c.store.hasRows(ctx, queue); !waiting {
+		if waiting, err := c.store.HasRows(ctx, queue); !waiting {
 			return "", err
 		}
-		return randomName(), nil
+		return rows.RandomName(), nil
 	}
 
 	p.stages = func(goal string) []stage {
@@ -101,13 +102,13 @@ func (c *eraseCleanup) bind(queue string, load func(context.Context) (erasureBat
 }
 
 func (c *eraseCleanup) tag(queue, goal string) stage {
-	return walk(c.store, queue, func(ctx context.Context, page []keyValue[rawValue]) error {
-		return c.store.update(ctx, registry.ID(queue), func(t *txn) error {
+	return walk(c.store, queue, func(ctx context.Context, page []rows.KeyValue[rows.Raw]) error {
+		return c.store.Update(ctx, registry.ID(queue), func(t *rows.Txn) error {
 			for _, e := range page {
 				var w waitingErasure
-				if t.get(queue+e.key, &w) {
+				if t.Get(queue+e.Key, &w) {
 					w.Run = goal
-					t.put(queue+e.key, w)
+					t.Put(queue+e.Key, w)
 				}
 			}
 			return nil
@@ -118,7 +119,7 @@ func (c *eraseCleanup) tag(queue, goal string) stage {
 // load returns the erasures in a queue that are tagged with goal, or all if goal is empty.
 func (c *eraseCleanup) load(ctx context.Context, queue, goal string) (erasureBatch, error) {
 	batch := erasureBatch{}
-	err := each(ctx, c.store, queue, func(key string, w waitingErasure) error {
+	err := rows.Each(ctx, c.store, queue, func(key string, w waitingErasure) error {
 		if goal == "" || w.Run == goal {
 			batch[queue+key] = w
 		}
@@ -128,7 +129,7 @@ func (c *eraseCleanup) load(ctx context.Context, queue, goal string) (erasureBat
 }
 
 func (c *eraseCleanup) dequeue(ctx context.Context, batch erasureBatch, _ string, _ stepFunc) error {
-	if err := c.store.deleteAll(ctx, slices.Collect(maps.Keys(batch))); err != nil {
+	if err := c.store.DeleteAll(ctx, slices.Collect(maps.Keys(batch))); err != nil {
 		return err
 	}
 	for key, w := range batch {
@@ -149,17 +150,17 @@ func (b erasureBatch) times() map[string]int64 {
 // dropInvitations removes the invitations that the customers had redeemed.
 func (c *eraseCleanup) dropInvitations(ctx context.Context, batch erasureBatch, after string, step stepFunc) error {
 	erased := batch.times()
-	visit := func(ctx context.Context, page []keyValue[rawValue]) error {
+	visit := func(ctx context.Context, page []rows.KeyValue[rows.Raw]) error {
 		for _, e := range page {
 			var row invitationRow
-			if decodeRow("", e.value, &row) != nil || erased[passportAlias(row.By)] == 0 {
+			if rows.DecodeRow("", e.Value, &row) != nil || erased[rows.PassportAlias(row.By)] == 0 {
 				continue
 			}
 
-			err := c.store.update(ctx, row.By, func(t *txn) error {
-				rejoined := t.account(row.By).Customer && row.Redeemed > erased[passportAlias(row.By)]
+			err := c.store.Update(ctx, row.By, func(t *rows.Txn) error {
+				rejoined := t.Account(row.By).Customer && row.Redeemed > erased[rows.PassportAlias(row.By)]
 				if !rejoined {
-					dropInvitation(t, e.key, c.now())
+					dropInvitation(t, e.Key, c.now())
 				}
 				return nil
 			})
@@ -169,18 +170,18 @@ func (c *eraseCleanup) dropInvitations(ctx context.Context, batch erasureBatch, 
 		}
 		return nil
 	}
-	return walk(c.store, prefixInvitationInfo, visit)(ctx, after, step)
+	return walk(c.store, rows.PrefixInvitationInfo, visit)(ctx, after, step)
 }
 
 // dropJobs removes the jobs that name an erased customer or her places. It keeps those of a customer who has joined again.
 func (c *eraseCleanup) dropJobs(ctx context.Context, batch erasureBatch, after string, step stepFunc) error {
 	erased := batch.times()
-	visit := func(ctx context.Context, page []keyValue[rawValue]) error {
+	visit := func(ctx context.Context, page []rows.KeyValue[rows.Raw]) error {
 		var keys []string
-		err := c.store.view(ctx, func(t *txn) error {
+		err := c.store.View(ctx, func(t *rows.Txn) error {
 			for _, e := range page {
-				if isLeftOver(t, parseJob(e.key), erased) {
-					keys = append(keys, prefixJob+e.key)
+				if isLeftOver(t, rows.ParseJob(e.Key), erased) {
+					keys = append(keys, rows.PrefixJob+e.Key)
 				}
 			}
 			return nil
@@ -188,21 +189,21 @@ func (c *eraseCleanup) dropJobs(ctx context.Context, batch erasureBatch, after s
 		if err != nil {
 			return err
 		}
-		return c.store.deleteAll(ctx, keys)
+		return c.store.DeleteAll(ctx, keys)
 	}
-	return walk(c.store, prefixJob, visit)(ctx, after, step)
+	return walk(c.store, rows.PrefixJob, visit)(ctx, after, step)
 }
 
 // isLeftOver reports whether a job may name an erased customer, and has nothing left to do.
-func isLeftOver(t *txn, j job, erased map[string]int64) bool {
-	switch j.kind {
-	case jobPurge:
-		passport, _, _ := strings.Cut(j.subject, "/")
-		return erased[alias(passport)] != 0 && !t.get(prefixTrash+j.subject, new(rawValue))
-	case jobErase:
-		return !t.account(registry.ID(j.subject)).Erasing
-	case jobDropUnused, jobAccept:
-		return !t.get(prefixPlace+j.subject, new(rawValue))
+func isLeftOver(t *rows.Txn, j rows.Job, erased map[string]int64) bool {
+	switch j.Kind {
+	case rows.JobPurge:
+		passport, _, _ := strings.Cut(j.Subject, "/")
+		return erased[rows.Alias(passport)] != 0 && !t.Get(rows.PrefixTrash+j.Subject, new(rows.Raw))
+	case rows.JobErase:
+		return !t.Account(registry.ID(j.Subject)).Erasing
+	case rows.JobDropUnused, rows.JobAccept:
+		return !t.Get(rows.PrefixPlace+j.Subject, new(rows.Raw))
 	}
 	return false
 }

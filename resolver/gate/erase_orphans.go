@@ -4,14 +4,16 @@ import (
 	"context"
 	"errors"
 	"path"
+
+	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
 // This file has the stages of eraseCleanup that search the file storage.
 
 // origins returns the origins of the names that a batch erases.
 func (c *eraseCleanup) origins(ctx context.Context, batch erasureBatch) (originSet, error) {
-	var storeRow gateRow
-	_, err := c.store.read(ctx, keyGate, &storeRow)
+	var storeRow rows.Gate
+	_, err := c.store.Read(ctx, rows.KeyGate, &storeRow)
 
 	set := newOriginSet(c.provider)
 	for _, w := range batch {
@@ -39,7 +41,7 @@ func (c *eraseCleanup) findOrphans(ctx context.Context, batch erasureBatch, afte
 
 	err = c.orphans.list(ctx, after, func(name, position string) error {
 		if erased.matches(path.Base(name)) {
-			err := c.store.update(ctx, prefixSuspect, func(t *txn) error { t.put(prefixSuspect+name, true); return nil })
+			err := c.store.Update(ctx, rows.PrefixSuspect, func(t *rows.Txn) error { t.Put(rows.PrefixSuspect+name, true); return nil })
 			if err != nil {
 				return err
 			}
@@ -55,9 +57,9 @@ func (c *eraseCleanup) findOrphans(ctx context.Context, batch erasureBatch, afte
 // deleteOrphans deletes the noted names that no row refers to. Another customer's name can match by chance.
 func (c *eraseCleanup) deleteOrphans(ctx context.Context, _ erasureBatch, _ string, _ stepFunc) error {
 	var names, keys []string
-	err := each(ctx, c.store, prefixSuspect, func(name string, _ rawValue) error {
+	err := rows.Each(ctx, c.store, rows.PrefixSuspect, func(name string, _ rows.Raw) error {
 		names = append(names, name)
-		keys = append(keys, prefixSuspect+name)
+		keys = append(keys, rows.PrefixSuspect+name)
 		return nil
 	})
 	if err != nil {
@@ -75,5 +77,5 @@ func (c *eraseCleanup) deleteOrphans(ctx context.Context, _ erasureBatch, _ stri
 			return err
 		}
 	}
-	return c.store.deleteAll(ctx, keys)
+	return c.store.DeleteAll(ctx, keys)
 }

@@ -7,11 +7,12 @@ import (
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
 // eraser erases customers at the provider's request, and finishes an erase that has failed.
 type eraser struct {
-	store    store
+	store    rows.Store
 	parties  *partyResolver
 	provider *provider
 	grants   *grantSet
@@ -53,10 +54,10 @@ func (er *eraser) erase(ctx context.Context, passport registry.ID, searchNow boo
 	failures := []error{er.parties.forget(passport)}
 	failures = append(failures, er.runJobs(ctx))
 	if searchNow && done.Held == nil {
-		failures = append(failures, er.cleanup.with(deleter).finish(ctx, prefixErasedFiles))
+		failures = append(failures, er.cleanup.with(deleter).finish(ctx, rows.PrefixErasedFiles))
 	}
 	if searchNow {
-		failures = append(failures, er.cleanup.finish(ctx, prefixErasedRows))
+		failures = append(failures, er.cleanup.finish(ctx, rows.PrefixErasedRows))
 	}
 	return done, errors.Join(failures...)
 }
@@ -65,7 +66,7 @@ func (er *eraser) erase(ctx context.Context, passport registry.ID, searchNow boo
 // searchNow it reports whether there are any.
 func (er *eraser) eraseUnknown(ctx context.Context, passport registry.ID, searchNow bool) (found bool, _ error) {
 	if searchNow {
-		orphans, err := er.orphans.find(ctx, nameOrigin{provider: er.provider.id, customer: passportAlias(passport)}.matches)
+		orphans, err := er.orphans.find(ctx, nameOrigin{provider: er.provider.id, customer: rows.PassportAlias(passport)}.matches)
 		if errors.Is(err, errors.ErrUnsupported) {
 			return false, nil
 		}
@@ -75,15 +76,15 @@ func (er *eraser) eraseUnknown(ctx context.Context, passport registry.ID, search
 		found = true
 	}
 
-	return found, er.store.update(ctx, passport, func(t *txn) error {
-		queueErasure(t, prefixErasedFiles, waitingErasure{Customer: passportAlias(passport)}, er.now())
+	return found, er.store.Update(ctx, passport, func(t *rows.Txn) error {
+		queueErasure(t, rows.PrefixErasedFiles, waitingErasure{Customer: rows.PassportAlias(passport)}, er.now())
 		return nil
 	})
 }
 
 // markErasing blocks a customer, and writes her erase to the journal.
 func (er *eraser) markErasing(ctx context.Context, passport registry.ID) error {
-	return updateCustomer(ctx, er.store, passport, func(t *txn, a account) error {
+	return updateCustomer(ctx, er.store, passport, func(t *rows.Txn, a rows.Account) error {
 		if a.Erasing {
 			return nil
 		}
@@ -93,7 +94,7 @@ func (er *eraser) markErasing(ctx context.Context, passport registry.ID) error {
 		// The journal may have a block of this passport. Cancel it, or a replay would block the customer after they join
 		// again.
 		if a.BlockAct != 0 {
-			recordEntry(t, passport, now, journalEntry{kind: entryUnblock, subject: alias(string(passport))})
+			recordEntry(t, passport, now, journalEntry{kind: entryUnblock, subject: rows.Alias(string(passport))})
 		}
 		counter := recordEntry(t, passport, now, journalEntry{kind: entryErase, subject: readCustomer(t, passport).alias(passport)})
 
@@ -101,8 +102,8 @@ func (er *eraser) markErasing(ctx context.Context, passport registry.ID) error {
 		a.Erasing = true
 		a.Counter = counter
 		a.BlockAct = counter
-		t.putAccount(passport, a)
-		t.schedule(now.Add(10*time.Minute), jobErase, string(passport)) // resumes the erase after a failure
+		t.PutAccount(passport, a)
+		t.Schedule(now.Add(10*time.Minute), rows.JobErase, string(passport)) // resumes the erase after a failure
 		return nil
 	})
 }
@@ -114,11 +115,11 @@ func (er *eraser) resume(ctx context.Context, passport registry.ID) error {
 
 // finishErase removes the data of a customer whom Erase has marked as erasing. For any other passport it does nothing.
 func (er *eraser) finishErase(ctx context.Context, deleter *fileDeleter, passport registry.ID) error {
-	var a account
-	var ownPlaces []place
-	err := er.store.view(ctx, func(t *txn) error {
-		a = t.account(passport)
-		ownPlaces = t.placesOf(passport)
+	var a rows.Account
+	var ownPlaces []rows.Place
+	err := er.store.View(ctx, func(t *rows.Txn) error {
+		a = t.Account(passport)
+		ownPlaces = t.PlacesOf(passport)
 		return nil
 	})
 	if err != nil || !a.Erasing {

@@ -12,6 +12,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
 // This file gives the tests in package gate_test access to the gate's internals.
@@ -30,32 +31,32 @@ func (g *Gate) ResumeScrub(ctx context.Context) error {
 func (g *Gate) StopBackground(ctx context.Context) error {
 	g.stop()
 	g.stopped.Wait()
-	return g.store.update(ctx, keyScrub, func(t *txn) error {
-		t.delete(keyScrub)
+	return g.store.Update(ctx, rows.KeyScrub, func(t *rows.Txn) error {
+		t.Delete(rows.KeyScrub)
 		return nil
 	})
 }
 
 // NoteFolder puts back the row that an earlier release leaves when it deletes a place.
 func (g *Gate) NoteFolder(ctx context.Context, path string) error {
-	return g.store.update(ctx, "", func(t *txn) error {
-		t.put(prefixFolderSeen+path, g.now().Unix())
+	return g.store.Update(ctx, "", func(t *rows.Txn) error {
+		t.Put(rows.PrefixFolderSeen+path, g.now().Unix())
 		return nil
 	})
 }
 
 // ReadsAsLive reports whether the gate would take these bytes for the row of a grant that is live or can be confirmed.
 func ReadsAsLive(key string, value []byte) bool {
-	var row grantRow
-	return new(txn).decode(key, value, &row) && row.isLive()
+	var row rows.Grant
+	return new(rows.Txn).Decode(key, value, &row) && row.IsLive()
 }
 
 // AddFiles gives a place n more files, with the content of its a.txt. They count for no quota.
 func (g *Gate) AddFiles(ctx context.Context, path string, n int, nameOf func(i int) string) error {
-	return g.store.update(ctx, "", func(t *txn) error {
-		f := t.file(target{path: path, name: "a.txt"})
+	return g.store.Update(ctx, "", func(t *rows.Txn) error {
+		f := t.File(rows.Target{Path: path, Name: "a.txt"})
 		for i := range n {
-			t.put(prefixFile+path+"/"+nameOf(i), f)
+			t.Put(rows.PrefixFile+path+"/"+nameOf(i), f)
 		}
 		return nil
 	})
@@ -89,24 +90,24 @@ func (g *Gate) CopyGrants(ctx context.Context, n, sample int, tokenOf func(i int
 	slices.SortFunc(order, func(a, b int) int { return slices.Compare([]byte(names[a]), []byte(names[b])) })
 	tokens = make([]string, sample)
 	for some := range slices.Chunk(order, 5000) {
-		err := g.store.update(ctx, "", func(t *txn) error {
+		err := g.store.Update(ctx, "", func(t *rows.Txn) error {
 			for _, i := range some {
 				b := originals[tokenOf(i)]
 
 				// Read the original's rows.
-				var row grantRow
-				var signed, accesses rawValue
+				var row rows.Grant
+				var signed, accesses rows.Raw
 				old, _ := b.grant()
-				t.get(prefixGrant+string(old), &row)
-				t.get(prefixGrantTexts+string(old), &signed)
-				t.get(prefixGrant+string(old)+"/"+row.Content.Paths[0], &accesses)
+				t.Get(rows.PrefixGrant+string(old), &row)
+				t.Get(rows.PrefixGrantTexts+string(old), &signed)
+				t.Get(rows.PrefixGrant+string(old)+"/"+row.Content.Paths[0], &accesses)
 
 				// Store them under the new name.
-				t.put(prefixGrant+names[i], row)
-				t.put(prefixGrantTexts+names[i], signed)
-				t.put(prefixGrant+names[i]+"/"+row.Content.Paths[0], accesses)
-				t.put(prefixHolderGrant+string(row.Content.Iss)+"/"+names[i], true)
-				t.schedule(time.Unix(row.Content.Exp, 0), jobExpire, names[i])
+				t.Put(rows.PrefixGrant+names[i], row)
+				t.Put(rows.PrefixGrantTexts+names[i], signed)
+				t.Put(rows.PrefixGrant+names[i]+"/"+row.Content.Paths[0], accesses)
+				t.Put(rows.PrefixHolderGrant+string(row.Content.Iss)+"/"+names[i], true)
+				t.Schedule(time.Unix(row.Content.Exp, 0), rows.JobExpire, names[i])
 
 				// Make a token for the copy.
 				b.scope = vault.ScopeOf(grant.Name(names[i]))
@@ -133,31 +134,31 @@ func CustomerID(i int) registry.ID {
 	return registry.ID("did:dcann:xz:" + jws.FormatName(sha256.Sum256(fmt.Append(nil, i))))
 }
 
-func placeOfCustomer(i int) place {
-	return place{Holder: CustomerID(i), ID: "p", Path: fmt.Sprintf("accounts/%07d", i), Created: 1, Used: true}
+func placeOfCustomer(i int) rows.Place {
+	return rows.Place{Holder: CustomerID(i), ID: "p", Path: fmt.Sprintf("accounts/%07d", i), Created: 1, Used: true}
 }
 
 // AddCustomers fills the store with n customers. Each has a place with so many empty files, named "0", "1" and so on. The
 // caller gets the name of each blob, and stores it if it needs to.
 func (g *Gate) AddCustomers(ctx context.Context, n, files int, blob func(name string)) error {
-	add := func(t *txn, p place) {
-		p.Usage = usage{Places: 1, Files: int64(files)}
-		t.putAccount(p.Holder, account{Customer: true, Live: p.Usage, Held: p.Usage})
-		t.put(prefixCustomer+string(p.Holder), customerRow{Since: 1})
-		t.put(prefixPlace+p.Path, p)
-		t.put(prefixHolderPlace+string(p.Holder)+"/"+p.Path, p.ID)
+	add := func(t *rows.Txn, p rows.Place) {
+		p.Usage = rows.Usage{Places: 1, Files: int64(files)}
+		t.PutAccount(p.Holder, rows.Account{Customer: true, Live: p.Usage, Held: p.Usage})
+		t.Put(rows.PrefixCustomer+string(p.Holder), customerRow{Since: 1})
+		t.Put(rows.PrefixPlace+p.Path, p)
+		t.Put(rows.PrefixHolderPlace+string(p.Holder)+"/"+p.Path, p.ID)
 
 		origin := originFor(t, g.config.Provider, p.Holder)
 		for i := range files {
-			f := file{Blob: origin.newName(), Modified: 1, SHA256: sha256.New().Sum(nil)}
-			t.put(fmt.Sprint(prefixFile, p.Path, "/", i), f)
+			f := rows.File{Blob: origin.newName(), Modified: 1, SHA256: sha256.New().Sum(nil)}
+			t.Put(fmt.Sprint(rows.PrefixFile, p.Path, "/", i), f)
 			blob(f.Blob)
 		}
 	}
 
 	batch := 10_000 / (files + 4) // customers per transaction: each has 4 rows besides its files
 	for first := 0; first < n; first += batch {
-		err := g.store.update(ctx, "", func(t *txn) error {
+		err := g.store.Update(ctx, "", func(t *rows.Txn) error {
 			for i := first; i < min(first+batch, n); i++ {
 				add(t, placeOfCustomer(i))
 			}
@@ -174,7 +175,7 @@ func (g *Gate) AddCustomers(ctx context.Context, n, files int, blob func(name st
 // DeletionLine returns the journal's line for the deletion of a file by a customer of AddCustomers.
 func DeletionLine(customer int, name string) string {
 	e := newEntry(placeOfCustomer(customer), entryDelete, name)
-	e.version = randomName()
+	e.version = rows.RandomName()
 	return lineOf(e)
 }
 
@@ -208,10 +209,10 @@ func (g *Gate) MarkErasing(ctx context.Context, passport registry.ID) error {
 
 // SetHeldFiles makes an account claim a number of files.
 func (g *Gate) SetHeldFiles(ctx context.Context, passport registry.ID, files int64) error {
-	return g.store.update(ctx, passport, func(t *txn) error {
-		a := t.account(passport)
+	return g.store.Update(ctx, passport, func(t *rows.Txn) error {
+		a := t.Account(passport)
 		a.Held.Files = files
-		t.putAccount(passport, a)
+		t.PutAccount(passport, a)
 		return nil
 	})
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
 // A holder's files lie in places, one folder for each strand of their data. A route is a place's path, a slash and a file's
@@ -18,7 +19,7 @@ import (
 // fileSet has the file operations that are the same for both backends: locating a file, appending one under a grant, and
 // removing one for the provider.
 type fileSet struct {
-	store   store
+	store   rows.Store
 	backend fileBackend
 	access  *accessChecker
 	now     func() time.Time
@@ -29,22 +30,22 @@ type fileSet struct {
 type appendLimits struct{ Files, Bytes int64 }
 
 // locate returns the file or folder that a route names in one of the holder's own places.
-func (fs *fileSet) locate(ctx context.Context, holder registry.ID, route string) (at target, _ error) {
-	err := fs.store.view(ctx, func(t *txn) (err error) {
-		for path := range pathsIn(route) {
-			if _, ok := t.placeOf(holder, path); ok {
-				at, err = targetOf(holder, path, route)
+func (fs *fileSet) locate(ctx context.Context, holder registry.ID, route string) (at rows.Target, _ error) {
+	err := fs.store.View(ctx, func(t *rows.Txn) (err error) {
+		for path := range rows.PathsIn(route) {
+			if _, ok := t.PlaceOf(holder, path); ok {
+				at, err = rows.TargetOf(holder, path, route)
 				return err
 			}
 		}
-		return errNotYours
+		return rows.ErrNotYours
 	})
 	return at, err
 }
 
 // append stores a grantee's upload as a new file, and generates the name if name is empty. The grant is checked again in the
 // same transaction that writes the receipt, under the holder's lock.
-func (fs *fileSet) append(ctx context.Context, a *grantedAccess, name string, body *upload) (at target, receipt string, _ error) {
+func (fs *fileSet) append(ctx context.Context, a *grantedAccess, name string, body *upload) (at rows.Target, receipt string, _ error) {
 	limits := fs.limits
 	usedUp := grant.Errorf(vault.Quota, "a grant may add at most %d files with %d bytes in total",
 		limits.Files, limits.Bytes)
@@ -57,10 +58,10 @@ func (fs *fileSet) append(ctx context.Context, a *grantedAccess, name string, bo
 	body.watch(fs.access.transferChecks(ctx, a)) // aborts the upload if the grant ends
 
 	if name == "" {
-		name = fs.now().UTC().Format("20060102T150405Z-") + randomName()[:10] + body.extension()
+		name = fs.now().UTC().Format("20060102T150405Z-") + rows.RandomName()[:10] + body.extension()
 	}
-	at = target{a.row.Content.Iss, a.facts.Path, name}
-	if err := fs.store.view(ctx, func(t *txn) error { return t.writable(at) }); err != nil {
+	at = rows.Target{Holder: a.row.Content.Iss, Path: a.facts.Path, Name: name}
+	if err := fs.store.View(ctx, func(t *rows.Txn) error { return t.Writable(at) }); err != nil {
 		return at, "", err
 	}
 
@@ -79,8 +80,8 @@ func (fs *fileSet) append(ctx context.Context, a *grantedAccess, name string, bo
 }
 
 // addWithReceipt stores an appended file together with its receipt, or neither. usedUp is the error for a grant at its limit.
-func (fs *fileSet) addWithReceipt(ctx context.Context, a *grantedAccess, at target, body *upload, usedUp error) (receipt string, _ error) {
-	content := grant.ReceiptContent{Event: grant.EventAppended, Path: a.facts.Path, File: at.name}
+func (fs *fileSet) addWithReceipt(ctx context.Context, a *grantedAccess, at rows.Target, body *upload, usedUp error) (receipt string, _ error) {
+	content := grant.ReceiptContent{Event: grant.EventAppended, Path: a.facts.Path, File: at.Name}
 	var presigned *grant.Receipt
 	var signErr error
 	prepare := func() {
@@ -88,21 +89,21 @@ func (fs *fileSet) addWithReceipt(ctx context.Context, a *grantedAccess, at targ
 		presigned, signErr = fs.access.presign(a, content)
 	}
 
-	commit := func(t *txn) error {
-		if err := t.writable(at); err != nil {
+	commit := func(t *rows.Txn) error {
+		if err := t.Writable(at); err != nil {
 			return err
 		}
 		if err := fs.access.recheck(t, a); err != nil {
 			return err
 		}
 
-		a.row.Appended.add(1, usage{Files: 1, Bytes: body.received()})
+		a.row.Appended.Add(1, rows.Usage{Files: 1, Bytes: body.received()})
 		if a.row.Appended.Files > fs.limits.Files || a.row.Appended.Bytes > fs.limits.Bytes {
 			return usedUp
 		}
 
 		if signErr == nil {
-			t.presigned = presigned
+			t.Presigned = presigned
 			receipt, signErr = fs.access.record(t, a, content)
 		}
 		if errors.Is(signErr, jws.ErrExternalSigner) {
@@ -117,13 +118,13 @@ func (fs *fileSet) addWithReceipt(ctx context.Context, a *grantedAccess, at targ
 
 // remove permanently removes the file at a route, in any holder's place.
 func (fs *fileSet) remove(ctx context.Context, route string) error {
-	var at target
+	var at rows.Target
 	route = strings.TrimPrefix(route, "/")
 
-	err := fs.store.view(ctx, func(t *txn) (err error) {
-		for path := range pathsIn(route) {
-			if p := (place{}); t.get(prefixPlace+path, &p) {
-				at, err = targetOf(p.Holder, path, route)
+	err := fs.store.View(ctx, func(t *rows.Txn) (err error) {
+		for path := range rows.PathsIn(route) {
+			if p := (rows.Place{}); t.Get(rows.PrefixPlace+path, &p) {
+				at, err = rows.TargetOf(p.Holder, path, route)
 				return err
 			}
 		}
@@ -132,7 +133,7 @@ func (fs *fileSet) remove(ctx context.Context, route string) error {
 	if err != nil {
 		return err
 	}
-	if at.folder() { // also true if no place was found
+	if at.Folder() { // also true if no place was found
 		return grant.Errorf(vault.NotFound, "%.120q is not a file in a strand's folder: expected the folder's path, "+
 			"a slash and a file name", route)
 	}

@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/storage/boltdb"
 )
 
@@ -21,11 +22,11 @@ func FuzzRestore(f *testing.F) {
 	}
 
 	// Back up a minimal store with one row.
-	s := newStore(open())
+	s := rows.NewStore(open())
 	to := open()
 	var backup bytes.Buffer
-	err := s.update(f.Context(), "", func(t *txn) error {
-		t.put(prefixGrant+"a", grantRow{})
+	err := s.Update(f.Context(), "", func(t *rows.Txn) error {
+		t.Put(rows.PrefixGrant+"a", rows.Grant{})
 		return nil
 	})
 

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/internal/tasks"
 )
 
@@ -29,12 +30,12 @@ var ErrBucketInUse = errBucketInUse
 type Gate struct {
 	config Config
 	now    func() time.Time
-	store  store
+	store  rows.Store
 
 	journal     *journal // the guard owns it
 	guard       *rollbackGuard
 	ownership   *ownership
-	format      *storeFormat
+	format      *rows.Format
 	parties     *partyResolver
 	provider    *provider
 	secrets     *tokenSecrets
@@ -71,16 +72,16 @@ func New(ctx context.Context, c Config) (*Gate, error) {
 		return nil, err
 	}
 
-	g := &Gate{config: c, now: c.Resolver.Now, store: newStore(c.Rows)}
-	g.store.logTo(c.Log)
+	g := &Gate{config: c, now: c.Resolver.Now, store: rows.NewStore(c.Rows)}
+	g.store.LogTo(c.Log)
 	lastIdentity, err := g.openStore(ctx)
 	if err != nil {
 		return nil, err
 	}
 
-	g.store.countQueue = tasks.NewQueue()
+	g.store.CountQueue = tasks.NewQueue()
 	if !c.NoNotices {
-		g.store.noticeQueue = tasks.NewQueue()
+		g.store.NoticeQueue = tasks.NewQueue()
 	}
 	g.assemble()
 	// With the identity from its last run, the gate can serve before the registry answers.
@@ -95,11 +96,11 @@ func New(ctx context.Context, c Config) (*Gate, error) {
 
 // openStore opens the journal, runs the startup checks of the stores, and replays the entries that the store lacks. It
 // returns the gate's last stored identity.
-func (g *Gate) openStore(ctx context.Context) (identity, error) {
+func (g *Gate) openStore(ctx context.Context) (rows.Identity, error) {
 	c := g.config
 	j, err := openJournal(c.Revocations, c.Log)
 	if err != nil {
-		return identity{}, err
+		return rows.Identity{}, err
 	}
 
 	// The marker file says which store the gate used last. claimStore refuses another store that lacks data.
@@ -135,7 +136,7 @@ func (g *Gate) openStore(ctx context.Context) (identity, error) {
 }
 
 // replayJournal is the guard's replayFunc.
-func (g *Gate) replayJournal(ctx context.Context, s store, lines io.Reader, stored map[string]bool) (int, error) {
+func (g *Gate) replayJournal(ctx context.Context, s rows.Store, lines io.Reader, stored map[string]bool) (int, error) {
 	r := newReplay(s, g.now, g.config.TempDir)
 	r.stored = stored
 	err := r.run(ctx, lines)

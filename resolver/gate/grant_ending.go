@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
 // This file applies the ending of a grant (a revocation or a replacement) to the store's rows. A request does that, and so
@@ -22,8 +23,8 @@ func (ending grantEnding) applyTo(d grant.Deposit) grant.Deposit {
 }
 
 // applyEnding marks a grant as revoked or replaced, unless it has ended already. The caller stores the row.
-func applyEnding(t *txn, ending grantEnding, row *grantRow) {
-	if !row.ended() {
+func applyEnding(t *rows.Txn, ending grantEnding, row *rows.Grant) {
+	if !row.Ended() {
 		releaseGrant(t, ending.Grant, row)
 		row.Deposit = ending.applyTo(row.Deposit)
 	}
@@ -31,45 +32,45 @@ func applyEnding(t *txn, ending grantEnding, row *grantRow) {
 
 // releaseGrant removes a grant that is about to end from its holder's quota, and from the indexes of open grants (which let
 // anyone read) and of grants that subscribe to file changes.
-func releaseGrant(t *txn, name grant.Name, row *grantRow) {
-	if row.Content.Iss == "" || !row.isLive() {
+func releaseGrant(t *rows.Txn, name grant.Name, row *rows.Grant) {
+	if row.Content.Iss == "" || !row.IsLive() {
 		return
 	}
 
-	a := t.account(row.Content.Iss)
+	a := t.Account(row.Content.Iss)
 	a.Grants--
-	t.putAccount(row.Content.Iss, a)
+	t.PutAccount(row.Content.Iss, a)
 
 	if row.Content.Allows(grant.Subscribe) {
-		t.unsubscribe(name, &row.Content)
+		t.Unsubscribe(name, &row.Content)
 	}
 	for _, path := range row.Content.Paths {
 		if row.Content.Open() {
-			t.delete(prefixOpenGrant + path + " " + string(name))
+			t.Delete(rows.PrefixOpenGrant + path + " " + string(name))
 		}
 	}
 }
 
 // replayEnding applies an ending from the journal, and schedules a job that signs its receipt. A grant that is not in the
 // store gets a row too, so that nobody can upload that grant again and revive it.
-func replayEnding(ctx context.Context, s store, ending grantEnding) (changed bool, _ error) {
-	var row grantRow
-	key := prefixGrant + string(ending.Grant)
-	if _, err := s.read(ctx, key, &row); err != nil || row.ended() {
+func replayEnding(ctx context.Context, s rows.Store, ending grantEnding) (changed bool, _ error) {
+	var row rows.Grant
+	key := rows.PrefixGrant + string(ending.Grant)
+	if _, err := s.Read(ctx, key, &row); err != nil || row.Ended() {
 		return false, err
 	}
 
-	err := s.update(ctx, row.Content.Iss, func(t *txn) error {
-		known := t.get(key, &row)
-		changed = !row.ended()
+	err := s.Update(ctx, row.Content.Iss, func(t *rows.Txn) error {
+		known := t.Get(key, &row)
+		changed = !row.Ended()
 		if !changed {
 			return nil
 		}
 
 		applyEnding(t, ending, &row)
-		t.put(key, row)
+		t.Put(key, row)
 		if known {
-			t.schedule(time.Unix(1, 0), jobReceipt, string(ending.Grant)) // due at once
+			t.Schedule(time.Unix(1, 0), rows.JobReceipt, string(ending.Grant)) // due at once
 		}
 		return nil
 	})

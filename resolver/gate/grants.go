@@ -10,6 +10,7 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
 // A grant is a holder's signed permission for a company, the grantee, or for anyone (an open grant). It covers strands of
@@ -19,8 +20,8 @@ import (
 // grantSet manages the grants. It accepts deposits (a holder uploads a signed grant), lists grants, and ends them
 // (revoke.go).
 type grantSet struct {
-	store    store
-	format   *storeFormat
+	store    rows.Store
+	format   *rows.Format
 	guard    *rollbackGuard
 	parties  *partyResolver
 	provider *provider
@@ -48,8 +49,8 @@ func (gs *grantSet) deposit(ctx context.Context, from limit.Source, holder *part
 			g.Aud, gs.provider.id)
 	}
 
-	var row grantRow
-	known, err = gs.store.read(ctx, prefixGrant+string(g.Name), &row)
+	var row rows.Grant
+	known, err = gs.store.Read(ctx, rows.PrefixGrant+string(g.Name), &row)
 	if err != nil {
 		return "", false, err
 	}
@@ -61,7 +62,7 @@ func (gs *grantSet) deposit(ctx context.Context, from limit.Source, holder *part
 		if err != nil {
 			return "", false, err
 		}
-		if err := gs.format.admit(ctx, g.Permission); err != nil {
+		if err := gs.format.Admit(ctx, g.Permission); err != nil {
 			return "", false, err
 		}
 		presigned, err = gs.receipts.presign(g.Name, &row, grant.ReceiptContent{Event: grant.EventGranted})
@@ -70,9 +71,9 @@ func (gs *grantSet) deposit(ctx context.Context, from limit.Source, holder *part
 		}
 	}
 
-	err = gs.store.update(ctx, holder.id, func(t *txn) (err error) {
-		t.presigned = presigned
-		known = t.get(prefixGrant+string(g.Name), &row) // a concurrent request may have stored it
+	err = gs.store.Update(ctx, holder.id, func(t *rows.Txn) (err error) {
+		t.Presigned = presigned
+		known = t.Get(rows.PrefixGrant+string(g.Name), &row) // a concurrent request may have stored it
 		if known {
 			receipt, err = gs.confirm(t, g, row)
 		} else {
@@ -116,7 +117,7 @@ func (gs *grantSet) checkDeposit(ctx context.Context, from limit.Source, holder 
 		}
 		for _, p := range all {
 			f.Path = p.Path
-			f.Strands = p.strands()
+			f.Strands = p.GrantStrands()
 			if err := grant.Check(&g.Content, &f); err != nil {
 				return err
 			}
@@ -132,18 +133,18 @@ func (gs *grantSet) checkDeposit(ctx context.Context, from limit.Source, holder 
 }
 
 // grantedPlaces returns the places that a grant covers. Each must be the holder's, and have a strand in the holder's record.
-func (gs *grantSet) grantedPlaces(ctx context.Context, holder *party, g *grant.Grant) (all []place, _ error) {
-	err := gs.store.view(ctx, func(t *txn) error {
+func (gs *grantSet) grantedPlaces(ctx context.Context, holder *party, g *grant.Grant) (all []rows.Place, _ error) {
+	err := gs.store.View(ctx, func(t *rows.Txn) error {
 		if g.LinksAlone() {
-			all = []place{t.allPlaces(holder.id)}
-			if all[0].inRecord(holder.Record) == nil {
+			all = []rows.Place{t.AllPlaces(holder.id)}
+			if all[0].InRecord(holder.Record) == nil {
 				return grant.Errorf(grant.NotYours, "this passport has no strand at this vault: send the grant to one of its vaults")
 			}
 		}
 
 		for _, path := range g.Paths {
-			p, ok := t.placeOf(holder.id, path)
-			if !ok || p.inRecord(holder.Record) == nil {
+			p, ok := t.PlaceOf(holder.id, path)
+			if !ok || p.InRecord(holder.Record) == nil {
 				return grant.Errorf(grant.NotYours,
 					`this vault has no folder at %s for a strand of this passport: add one with "dcann vault add"`, path)
 			}
@@ -155,9 +156,9 @@ func (gs *grantSet) grantedPlaces(ctx context.Context, holder *party, g *grant.G
 }
 
 // add stores a validated grant if the holder's quota allows it, and returns its first receipt.
-func (gs *grantSet) add(t *txn, g *grant.Grant, d grant.Deposit, holder, grantee *party) (string, error) {
+func (gs *grantSet) add(t *rows.Txn, g *grant.Grant, d grant.Deposit, holder, grantee *party) (string, error) {
 	name := string(g.Name)
-	a := t.account(holder.id)
+	a := t.Account(holder.id)
 	l := gs.limits
 	if today := d.Time / int64(24*time.Hour/time.Second); a.Day != today { // days since 1970; a new day resets the daily count
 		a.Day = today
@@ -168,10 +169,10 @@ func (gs *grantSet) add(t *txn, g *grant.Grant, d grant.Deposit, holder, grantee
 
 	switch {
 	case a.Blocked:
-		return "", errBlocked
-	case g.LinksAlone() && len(t.placesOf(holder.id)) == 0: // the holder was erased since checkDeposit
-		return "", errNotYours
-	case t.get(prefixGrantTexts+name, new(rawValue)):
+		return "", rows.ErrBlocked
+	case g.LinksAlone() && len(t.PlacesOf(holder.id)) == 0: // the holder was erased since checkDeposit
+		return "", rows.ErrNotYours
+	case t.Get(rows.PrefixGrantTexts+name, new(rows.Raw)):
 		// The grant's text is stored, but its state row is lost. That row may have recorded a revocation.
 		return "", grant.Errorf(grant.Revoked, "this vault has lost the state of the grant, "+
 			"and cannot tell whether it was revoked: issue a new grant")
@@ -183,70 +184,70 @@ func (gs *grantSet) add(t *txn, g *grant.Grant, d grant.Deposit, holder, grantee
 
 	// Update the places, and add the grant to the indexes.
 	for _, path := range g.Paths {
-		p, ok := t.placeOf(holder.id, path)
+		p, ok := t.PlaceOf(holder.id, path)
 		if !ok {
-			return "", errNotYours
+			return "", rows.ErrNotYours
 		}
 
 		// A place that was never used is removed automatically.
 		if !p.Used {
 			p.Used = true
-			t.put(prefixPlace+path, p)
+			t.Put(rows.PrefixPlace+path, p)
 		}
 
 		if !g.Open() {
 			continue
 		}
-		if len(scan[rawValue](t, prefixOpenGrant+path+" ", "", maxOpenGrants)) == maxOpenGrants {
+		if len(rows.Scan[rows.Raw](t, rows.PrefixOpenGrant+path+" ", "", maxOpenGrants)) == maxOpenGrants {
 			return "", grant.Errorf(vault.Quota, "a strand may have at most %d open grants (that let anyone read): "+
 				"revoke one", maxOpenGrants)
 		}
-		t.put(prefixOpenGrant+path+" "+name, true)
+		t.Put(rows.PrefixOpenGrant+path+" "+name, true)
 	}
 	if g.Allows(grant.Subscribe) {
-		t.subscribe(g.Name, &g.Content)
+		t.Subscribe(g.Name, &g.Content)
 	}
 
 	// Store the keys of both parties, so that they can revoke during an outage of the registry.
 	holder.copyKeysTo(&a)
-	t.putAccount(holder.id, a)
+	t.PutAccount(holder.id, a)
 	if grantee != nil {
-		t.lock(grantee.id)
-		granteeAccount := t.account(grantee.id)
+		t.Lock(grantee.id)
+		granteeAccount := t.Account(grantee.id)
 		grantee.copyKeysTo(&granteeAccount)
-		t.putAccount(grantee.id, granteeAccount)
+		t.PutAccount(grantee.id, granteeAccount)
 	}
 
-	t.put(prefixHolderGrant+string(holder.id)+"/"+name, true)
-	t.schedule(time.Unix(g.Exp, 0), jobExpire, name)
-	receipt, err := gs.receipts.add(t, g.Name, &grantRow{Content: g.Content, Deposit: d},
+	t.Put(rows.PrefixHolderGrant+string(holder.id)+"/"+name, true)
+	t.Schedule(time.Unix(g.Exp, 0), rows.JobExpire, name)
+	receipt, err := gs.receipts.add(t, g.Name, &rows.Grant{Content: g.Content, Deposit: d},
 		grant.ReceiptContent{Event: grant.EventGranted})
-	t.put(prefixGrantTexts+name, grantTexts{Grant: g.Text(), Granted: receipt})
+	t.Put(rows.PrefixGrantTexts+name, rows.GrantTexts{Grant: g.Text(), Granted: receipt})
 	return receipt, err
 }
 
 // replacesLive reports whether a grant replaces a live one. That is allowed even if the holder's quota of grants is full, up
 // to twice the quota, because the old grant can be ended only after the new one is stored.
-func (gs *grantSet) replacesLive(t *txn, g *grant.Grant, a account) bool {
+func (gs *grantSet) replacesLive(t *rows.Txn, g *grant.Grant, a rows.Account) bool {
 	if g.Replaces == "" || a.Grants > 2*gs.limits.Grants {
 		return false
 	}
 
-	var old grantRow
-	if !t.get(prefixGrant+string(g.Replaces), &old) {
+	var old rows.Grant
+	if !t.Get(rows.PrefixGrant+string(g.Replaces), &old) {
 		return false
 	}
-	return old.isLive() && g.Succeeds(g.Replaces, &old.Content) == nil
+	return old.IsLive() && g.Succeeds(g.Replaces, &old.Content) == nil
 }
 
 // confirm answers a repeated deposit with the first receipt.
 //
 // It also resumes a paused grant. Grants are paused when the store may have lost revocations: after a restore from a backup,
 // or after a rollback (a loss of commits). By depositing the grant again, the holder shows that it still stands.
-func (gs *grantSet) confirm(t *txn, g *grant.Grant, row grantRow) (string, error) {
+func (gs *grantSet) confirm(t *rows.Txn, g *grant.Grant, row rows.Grant) (string, error) {
 	if row.Deposit.Stopped == grant.Paused { // a restore records the pause in the row
 		row.Deposit.Stopped = ""
-		t.put(prefixGrant+string(g.Name), row)
+		t.Put(rows.PrefixGrant+string(g.Name), row)
 	}
 	if gs.guard.effectiveDeposit(g.Name, &row).Stopped == grant.Paused { // a rollback does not
 		if err := gs.receipts.addRestoredReceipt(t, g.Name, &row); err != nil {
@@ -254,8 +255,8 @@ func (gs *grantSet) confirm(t *txn, g *grant.Grant, row grantRow) (string, error
 		}
 	}
 
-	var signed grantTexts
-	t.get(prefixGrantTexts+string(g.Name), &signed)
+	var signed rows.GrantTexts
+	t.Get(rows.PrefixGrantTexts+string(g.Name), &signed)
 	f := grant.Facts{Now: gs.now(), Deposit: gs.guard.effectiveDeposit(g.Name, &row)}
 	if !g.LinksAlone() {
 		f.Path = g.Paths[0]
@@ -264,23 +265,23 @@ func (gs *grantSet) confirm(t *txn, g *grant.Grant, row grantRow) (string, error
 }
 
 // list returns a page of a holder's grants, and the cursor of the next one.
-func (gs *grantSet) list(t *txn, holder registry.ID, after string) (all []vault.Held, next string) {
+func (gs *grantSet) list(t *rows.Txn, holder registry.ID, after string) (all []vault.Held, next string) {
 	const maxItems = 500
-	for _, e := range scan[rawValue](t, prefixHolderGrant+string(holder)+"/", after, maxItems) {
-		var row grantRow
-		var signed grantTexts
-		t.get(prefixGrant+e.key, &row)
-		t.get(prefixGrantTexts+e.key, &signed)
+	for _, e := range rows.Scan[rows.Raw](t, rows.PrefixHolderGrant+string(holder)+"/", after, maxItems) {
+		var row rows.Grant
+		var signed rows.GrantTexts
+		t.Get(rows.PrefixGrant+e.Key, &row)
+		t.Get(rows.PrefixGrantTexts+e.Key, &signed)
 
-		d := gs.guard.effectiveDeposit(grant.Name(e.key), &row)
-		if row.isLive() && gs.now().Unix() >= row.Content.Exp {
+		d := gs.guard.effectiveDeposit(grant.Name(e.Key), &row)
+		if row.IsLive() && gs.now().Unix() >= row.Content.Exp {
 			d.Stopped = grant.Expired
 		}
 
-		all = append(all, vault.Held{Name: grant.Name(e.key), Grant: signed.Grant, Status: cmp.Or(string(d.Stopped), vault.Live),
+		all = append(all, vault.Held{Name: grant.Name(e.Key), Grant: signed.Grant, Status: cmp.Or(string(d.Stopped), vault.Live),
 			Provider: d.Provider, Successor: d.Successor, Receipt: signed.Ended})
 		if len(all) == maxItems {
-			next = e.key
+			next = e.Key
 		}
 	}
 	return all, next

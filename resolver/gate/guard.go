@@ -11,6 +11,7 @@ import (
 
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
@@ -71,13 +72,13 @@ type rollbackGuard struct {
 type restoreState struct {
 	restored int64 // the time of the last one; 0 if there was none
 
-	// A grant is paused if its grantRow.Restored is older than this time. A paused grant allows nothing, because the store may
+	// A grant is paused if its rows.Grant.Restored is older than this time. A paused grant allows nothing, because the store may
 	// have lost its revocation.
 	paused int64
 }
 
 // replayFunc applies the lines of a journal to a store, except the entries whose texts are in stored.
-type replayFunc func(ctx context.Context, s store, lines io.Reader, stored map[string]bool) (changed int, _ error)
+type replayFunc func(ctx context.Context, s rows.Store, lines io.Reader, stored map[string]bool) (changed int, _ error)
 
 // guardOptions are the settings of a rollbackGuard.
 type guardOptions struct {
@@ -89,13 +90,13 @@ type guardOptions struct {
 
 // newGuard returns a guard that owns the journal j. last is the marker file, in which the gate's last run has saved its stamps.
 // That run may have been on another store.
-func newGuard(ctx context.Context, s store, c guardOptions, j *journal, storeRow gateRow, last markerFile) (*rollbackGuard, error) {
+func newGuard(ctx context.Context, s rows.Store, c guardOptions, j *journal, storeRow rows.Gate, last markerFile) (*rollbackGuard, error) {
 	gd := &rollbackGuard{
 		Rows:    s.Rows,
 		journal: j,
 		replay:  c.Replay,
 		stamps: &stamps{store: s, journal: j.ID(), now: c.Now, changed: make(chan struct{}, 1), seen: []int64{0},
-			storeID: storeRow.id(), restored: storeRow.Restored},
+			storeID: storeRow.StoreID(), restored: storeRow.Restored},
 		now:         c.Now,
 		log:         c.Log,
 		readOnly:    c.ReadOnly,
@@ -110,13 +111,13 @@ func newGuard(ctx context.Context, s store, c guardOptions, j *journal, storeRow
 	}
 
 	var hasCustomers bool
-	if err := s.view(ctx, func(t *txn) error { hasCustomers = t.hasPlaces(); return nil }); err != nil {
+	if err := s.View(ctx, func(t *rows.Txn) error { hasCustomers = t.HasPlaces(); return nil }); err != nil {
 		return nil, err
 	}
 
 	// Decide whether the stamps of the last run apply to this store.
 	switch {
-	case last.store == storeRow.id(): // the same store as in the last run
+	case last.store == storeRow.StoreID(): // the same store as in the last run
 		gd.stamps.resume(last.stamps)
 		gd.stamps.restored = last.restored
 	case !hasCustomers: // another store, without customers
@@ -215,9 +216,9 @@ func (gd *rollbackGuard) readVerified(ctx context.Context, read func() error) er
 
 // effectiveDeposit returns the state of a grant, including what its row does not show: a pending ending, and the pause after
 // a rollback.
-func (gd *rollbackGuard) effectiveDeposit(name grant.Name, row *grantRow) grant.Deposit {
+func (gd *rollbackGuard) effectiveDeposit(name grant.Name, row *rows.Grant) grant.Deposit {
 	d := row.Deposit
-	if ending, ok := gd.pending.Load(name); ok && !row.ended() {
+	if ending, ok := gd.pending.Load(name); ok && !row.Ended() {
 		return ending.(grantEnding).applyTo(d)
 	}
 	if d.Stopped == "" && row.Restored < gd.state.Load().paused {
@@ -321,7 +322,7 @@ func (r internalRows) Update(ctx context.Context, fn func(storage.Tx) error) err
 	return r.stamps.update(ctx, guardSlot, func(tx *stampedTx) error { return fn(struct{ storage.Tx }{tx}) })
 }
 
-func (gd *rollbackGuard) internalStore() store {
+func (gd *rollbackGuard) internalStore() rows.Store {
 	s := gd.stamps.store
 	if gd.journal.enabled() {
 		s.Rows = internalRows{s.Rows, gd.stamps}

@@ -13,6 +13,7 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/registry/wire"
+	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
 // handlers answer the HTTP routes below dcann/. Each parses and authenticates its request, calls one component, and replies.
@@ -33,7 +34,7 @@ type handlers struct {
 	moves    *moveSet
 	now      func() time.Time
 	features []vault.Feature
-	format   *storeFormat
+	format   *rows.Format
 	config   *Config
 }
 
@@ -44,7 +45,7 @@ func (h *handlers) metadata(c *call) error {
 	}
 
 	features := h.features
-	if offered, _ := h.format.offersShapes(c.r.Context()); offered { // if the store is down, no deposit works anyway
+	if offered, _ := h.format.OffersShapes(c.r.Context()); offered { // if the store is down, no deposit works anyway
 		features = append(slices.Clip(features), vault.FeatureShapes, vault.FeatureSubscribe)
 	}
 	space := h.config.Limits.Bytes
@@ -256,7 +257,7 @@ func (h *handlers) listReceipts(c *call) error {
 
 	var lines []byte
 	for _, e := range batch {
-		line, err := encodeJSON(vault.ReceiptLine{Cursor: e.key, Receipt: e.value})
+		line, err := encodeJSON(vault.ReceiptLine{Cursor: e.Key, Receipt: e.Value})
 		if err != nil {
 			return err
 		}
@@ -272,9 +273,9 @@ func parseReceiptQuery(r *http.Request) (receiptQuery, error) {
 	}
 
 	query := r.URL.Query()
-	limit, err := strconv.Atoi(cmp.Or(query.Get("limit"), strconv.Itoa(pageSize)))
-	if err != nil || limit < 1 || limit > pageSize {
-		return receiptQuery{}, grant.Errorf(vault.Invalid, "the query parameter 'limit' is invalid: expected 1 to %d", pageSize)
+	limit, err := strconv.Atoi(cmp.Or(query.Get("limit"), strconv.Itoa(rows.PageSize)))
+	if err != nil || limit < 1 || limit > rows.PageSize {
+		return receiptQuery{}, grant.Errorf(vault.Invalid, "the query parameter 'limit' is invalid: expected 1 to %d", rows.PageSize)
 	}
 
 	// A cursor is a time in 14 hexadecimal digits, which are 56 bits. An empty "before" starts at the newest receipt.

@@ -12,13 +12,14 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
 // This file manages invitations: one-time codes with which a passport becomes a customer of the vault. An invitation carries
 // the Profile, such as the quota, that the new customer gets.
 //
-// An invitation has two rows, both keyed by the hash of its code. The row under prefixInvitation has the expiry time, and
-// exists only until the code is redeemed. The row under prefixInvitationInfo is an invitationRow, and stays afterwards.
+// An invitation has two rows, both keyed by the hash of its code. The row under rows.PrefixInvitation has the expiry time, and
+// exists only until the code is redeemed. The row under rows.PrefixInvitationInfo is an invitationRow, and stays afterwards.
 
 // invitationInfo describes an invitation, without its code.
 type invitationInfo struct {
@@ -49,7 +50,7 @@ func hashOfCode(code string) string {
 
 // invitationAlias returns the hash that stands for an invitation in the journal, the file from which cancellations are
 // repeated after a restore. Its first 12 characters are the invitation's id.
-func invitationAlias(hash string) string { return alias(prefixInvitation, hash) }
+func invitationAlias(hash string) string { return rows.Alias(rows.PrefixInvitation, hash) }
 
 func (row invitationRow) toAPI(hash string, now time.Time) invitationInfo {
 	status := "open"
@@ -58,14 +59,14 @@ func (row invitationRow) toAPI(hash string, now time.Time) invitationInfo {
 	} else if now.Unix() >= row.Until {
 		status = "expired"
 	}
-	return invitationInfo{ID: invitationAlias(hash)[:12], Profile: row.Profile, Status: status, Created: timeOrZero(row.Created),
-		Until: timeOrZero(row.Until), Passport: row.By, Redeemed: timeOrZero(row.Redeemed)}
+	return invitationInfo{ID: invitationAlias(hash)[:12], Profile: row.Profile, Status: status, Created: rows.TimeOrZero(row.Created),
+		Until: rows.TimeOrZero(row.Until), Passport: row.By, Redeemed: rows.TimeOrZero(row.Redeemed)}
 }
 
 // allInvitations returns the invitations by the hash of their code.
-func allInvitations(ctx context.Context, s store) (map[string]invitationRow, error) {
+func allInvitations(ctx context.Context, s rows.Store) (map[string]invitationRow, error) {
 	all := map[string]invitationRow{}
-	err := eachReadable(ctx, s, prefixInvitation, func(hash string, until int64) error {
+	err := rows.EachReadable(ctx, s, rows.PrefixInvitation, func(hash string, until int64) error {
 		all[hash] = invitationRow{Until: until}
 		return nil
 	})
@@ -73,7 +74,7 @@ func allInvitations(ctx context.Context, s store) (map[string]invitationRow, err
 		return nil, err
 	}
 
-	err = eachReadable(ctx, s, prefixInvitationInfo, func(hash string, row invitationRow) error {
+	err = rows.EachReadable(ctx, s, rows.PrefixInvitationInfo, func(hash string, row invitationRow) error {
 		all[hash] = row
 		return nil
 	})
@@ -81,16 +82,16 @@ func allInvitations(ctx context.Context, s store) (map[string]invitationRow, err
 }
 
 // dropInvitation permanently invalidates a code, and deletes its profile.
-func dropInvitation(t *txn, hash string, now time.Time) {
-	t.lock(registry.ID(prefixInvitation + hash))
-	t.delete(prefixInvitation + hash)
-	t.delete(prefixInvitationInfo + hash)
+func dropInvitation(t *rows.Txn, hash string, now time.Time) {
+	t.Lock(registry.ID(rows.PrefixInvitation + hash))
+	t.Delete(rows.PrefixInvitation + hash)
+	t.Delete(rows.PrefixInvitationInfo + hash)
 	queueEntry(t, now, journalEntry{kind: entryCancel, subject: invitationAlias(hash)})
 }
 
 // invitationSet keeps the invitations, and admits new customers.
 type invitationSet struct {
-	store    store
+	store    rows.Store
 	now      func() time.Time
 	required bool // Config.Invitations
 }
@@ -104,13 +105,13 @@ func (is *invitationSet) add(ctx context.Context, valid time.Duration, profile s
 		return "", invitationInfo{}, err
 	}
 
-	code = randomName()
+	code = rows.RandomName()
 	now := is.now()
 	hash := hashOfCode(code)
 	row := invitationRow{Profile: profile, Created: now.Unix(), Until: now.Add(valid).Unix()}
-	return code, row.toAPI(hash, now), is.store.update(ctx, prefixInvitation, func(t *txn) error {
-		t.put(prefixInvitation+hash, row.Until)
-		t.put(prefixInvitationInfo+hash, row)
+	return code, row.toAPI(hash, now), is.store.Update(ctx, rows.PrefixInvitation, func(t *rows.Txn) error {
+		t.Put(rows.PrefixInvitation+hash, row.Until)
+		t.Put(rows.PrefixInvitationInfo+hash, row)
 		return nil
 	})
 }
@@ -138,8 +139,8 @@ func (is *invitationSet) cancel(ctx context.Context, id string) error {
 		if !strings.EqualFold(row.toAPI(hash, is.now()).ID, strings.TrimSpace(id)) {
 			continue
 		}
-		return is.store.update(ctx, registry.ID(prefixInvitation+hash), func(t *txn) error {
-			t.get(prefixInvitationInfo+hash, &row)
+		return is.store.Update(ctx, registry.ID(rows.PrefixInvitation+hash), func(t *rows.Txn) error {
+			t.Get(rows.PrefixInvitationInfo+hash, &row)
 			if row.By != "" {
 				return grant.Errorf(vault.Conflict, "the customer %s has redeemed this invitation, so it cannot be withdrawn: "+
 					"block or erase that customer instead", row.By)
@@ -156,9 +157,9 @@ var errRemoved = grant.Errorf(vault.InvitationNeeded, "the provider has removed 
 // admit checks that a passport may get a new place (a folder in this vault). a is the passport's account. A new or removed
 // customer redeems the invitation code, and gets its profile. If the gate does not require invitations, it ignores an
 // invalid code.
-func (is *invitationSet) admit(t *txn, passport registry.ID, a account, code string) error {
+func (is *invitationSet) admit(t *rows.Txn, passport registry.ID, a rows.Account, code string) error {
 	if a.Blocked {
-		return errBlocked
+		return rows.ErrBlocked
 	}
 	if a.Customer && !a.Removed {
 		return nil
@@ -168,8 +169,8 @@ func (is *invitationSet) admit(t *txn, passport registry.ID, a account, code str
 	hash := hashOfCode(code)
 	now := is.now()
 	if code != "" {
-		t.lock(registry.ID(prefixInvitation + hash))
-		t.get(prefixInvitation+hash, &until)
+		t.Lock(registry.ID(rows.PrefixInvitation + hash))
+		t.Get(rows.PrefixInvitation+hash, &until)
 	}
 
 	switch {
@@ -186,14 +187,14 @@ func (is *invitationSet) admit(t *txn, passport registry.ID, a account, code str
 
 	// Redeem the code.
 	row := invitationRow{Until: until}
-	t.get(prefixInvitationInfo+hash, &row)
+	t.Get(rows.PrefixInvitationInfo+hash, &row)
 	row.By = passport
 	row.Redeemed = now.Unix()
-	t.delete(prefixInvitation + hash)
-	t.put(prefixInvitationInfo+hash, row)
+	t.Delete(rows.PrefixInvitation + hash)
+	t.Put(rows.PrefixInvitationInfo+hash, row)
 
 	c := readCustomer(t, passport)
 	c.Profile = row.Profile
-	t.put(prefixCustomer+string(passport), c)
+	t.Put(rows.PrefixCustomer+string(passport), c)
 	return nil
 }

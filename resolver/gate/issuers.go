@@ -9,6 +9,7 @@ import (
 
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver"
+	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/internal/tasks"
 )
 
@@ -91,7 +92,7 @@ func chooseIssuer(served []issuer, host, path string) issuer {
 
 // suggestsLongerBase reports whether a route has further segments before one of the gate's own, as in v2/dcann/token.
 func suggestsLongerBase(route string) bool {
-	const places = placePrefix + "/"
+	const places = rows.PlacePrefix + "/"
 	if strings.HasPrefix(route, vault.PathReserved) || strings.HasPrefix(route, places) {
 		return false
 	}

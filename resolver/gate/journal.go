@@ -18,6 +18,7 @@ import (
 
 	"github.com/dcann/dcann/internal/plumbing/owner"
 	"github.com/dcann/dcann/registry/durable"
+	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
 // journal is one gate's append-only file of revocations, deletions and blocks (see journalEntry). It is kept apart from the
@@ -46,7 +47,7 @@ func openJournal(path string, log *slog.Logger) (*journal, error) {
 	}
 
 	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
-		if err := durable.Create(path, fmt.Appendf(nil, journalHeader, formatFirst, randomName()), 0o600); err != nil {
+		if err := durable.Create(path, fmt.Appendf(nil, journalHeader, rows.FormatFirst, rows.RandomName()), 0o600); err != nil {
 			return nil, fmt.Errorf("cannot create the revocation journal: %w", err)
 		}
 	}
@@ -91,7 +92,7 @@ func readJournalHeader(r *bufio.Reader) (id string, _ error) {
 	if _, err := fmt.Sscanf(string(line), journalHeader, &version, &id); err != nil {
 		return "", errors.New("this is not a gate's file of revocations: check the path of the journal")
 	}
-	return id, checkFormat("the journal", version, formatFirst)
+	return id, rows.CheckFormat("the journal", version, rows.FormatFirst)
 }
 
 // append writes the texts of entries, and syncs the file. It waits for at most appendTimeout.

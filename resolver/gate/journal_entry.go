@@ -11,6 +11,7 @@ import (
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
 // This file defines the entries of the journal, and how a transaction adds one. The journal (journal.go) is a file outside
@@ -88,26 +89,26 @@ func parseEntry(f []string) (journalEntry, error) {
 }
 
 // newEntry returns an entry for the place's file with this name, or for the place itself if name is empty.
-func newEntry(p place, kind entryKind, name string) journalEntry {
-	e := journalEntry{kind: kind, subject: p.alias()}
+func newEntry(p rows.Place, kind entryKind, name string) journalEntry {
+	e := journalEntry{kind: kind, subject: p.Alias()}
 	if name != "" {
-		e.name = alias(e.subject, name)
+		e.name = rows.Alias(e.subject, name)
 	}
 	return e
 }
 
 // nextCounter increments an account's counter and returns it. The counter is at least the time in microseconds, so it keeps
 // rising after a rollback of the store.
-func nextCounter(t *txn, holder registry.ID, now time.Time) int64 {
-	a := t.account(holder)
+func nextCounter(t *rows.Txn, holder registry.ID, now time.Time) int64 {
+	a := t.Account(holder)
 	a.Counter = max(a.Counter+1, now.UnixMicro())
-	t.putAccount(holder, a)
+	t.PutAccount(holder, a)
 	return a.Counter
 }
 
 // recordEntry queues an entry with the account's next counter, and returns that counter. The caller holds the account's
 // lock. recordEntry writes the account, so the caller must read it again before changing it.
-func recordEntry(t *txn, holder registry.ID, now time.Time, e journalEntry) int64 {
+func recordEntry(t *rows.Txn, holder registry.ID, now time.Time, e journalEntry) int64 {
 	if e.kind != entryEndGrant {
 		e.counter = nextCounter(t, holder, now)
 	}
@@ -123,13 +124,13 @@ type entryCollector interface {
 
 // queueEntry queues an entry, which the update appends to the journal after the commit and before it returns. It does
 // nothing at a gate without a journal, where the transaction is not a entryCollector.
-func queueEntry(t *txn, now time.Time, e journalEntry) {
-	tx, ok := t.underlying().(entryCollector)
+func queueEntry(t *rows.Txn, now time.Time, e journalEntry) {
+	tx, ok := t.Underlying().(entryCollector)
 	if !ok {
 		return
 	}
 
 	// This scheduled job appends the entry after a crash, or if the journal cannot be written now.
-	key := t.schedule(now, jobJournal, e.String())
+	key := t.Schedule(now, rows.JobJournal, e.String())
 	tx.Collect(e.String(), key)
 }

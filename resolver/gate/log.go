@@ -6,10 +6,11 @@ import (
 	"regexp"
 
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
 // Alias returns the hash that stands for a passport in a gate's log and journal, which outlive an erased customer.
-func Alias(passport registry.ID) string { return passportAlias(passport) }
+func Alias(passport registry.ID) string { return rows.PassportAlias(passport) }
 
 // aliasHandler is a slog.Handler that replaces the identifiers in the attributes "error" and "row" by their aliases.
 type aliasHandler struct {
@@ -34,5 +35,5 @@ func (h aliasHandler) replace(id string) string {
 	if id == string(h.provider) {
 		return id
 	}
-	return alias(id)
+	return rows.Alias(id)
 }

@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
 // A gate must notice at startup if its store is the wrong one, or has lost commits (a rollback). The store cannot tell that
@@ -97,8 +99,8 @@ func markerOf(j *journal) (markerFile, error) {
 		return markerFile{}, nil
 	}
 	marker, err := readMarker(j.path(), j.ID())
-	stopAtFirst := func(journalEntry) error { return errStopIteration }
-	if marker.store == "" && readEntries(j.after(0), stopAtFirst) == errStopIteration {
+	stopAtFirst := func(journalEntry) error { return rows.ErrStopIteration }
+	if marker.store == "" && readEntries(j.after(0), stopAtFirst) == rows.ErrStopIteration {
 		marker.lastWrite = unknownTime
 	}
 	return marker, err
@@ -109,12 +111,12 @@ func markerOf(j *journal) (markerFile, error) {
 //
 // A store with another id than in the last run can still have the data: it may have been filled from the old one, by a migration
 // or by restoring a backup. It is accepted if that happened after the gate's last write.
-func (f markerFile) missingFrom(storeRow gateRow) bool {
+func (f markerFile) missingFrom(storeRow rows.Gate) bool {
 	switch {
-	case f.lastWrite == 0 || f.store == storeRow.id(): // nothing to lose, or the same store
+	case f.lastWrite == 0 || f.store == storeRow.StoreID(): // nothing to lose, or the same store
 		return false
 	case f.store == "": // no marker file, so only an empty store is known to be wrong
-		return storeRow.unused()
+		return storeRow.Unused()
 	case storeRow.Migrated != 0: // the time of the last write that the migration copied, in microseconds like lastWrite
 		return f.lastWrite > storeRow.Migrated
 	}

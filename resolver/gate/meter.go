@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
@@ -28,7 +29,7 @@ const monthLayout = "2006-01"
 // meter counts each customer's traffic for billing. It counts in memory, so that no read waits for a write. Each gate adds
 // its counts to the store once a minute, and when it closes.
 type meter struct {
-	store store
+	store rows.Store
 	now   func() time.Time
 
 	saving sync.Mutex // held by save
@@ -40,7 +41,7 @@ type meter struct {
 type traffic struct{ sent, received int64 }
 
 // newMeter returns a meter that has counted nothing.
-func newMeter(s store, now func() time.Time) *meter {
+func newMeter(s rows.Store, now func() time.Time) *meter {
 	return &meter{store: s, now: now, unsaved: map[registry.ID]traffic{}}
 }
 
@@ -84,7 +85,7 @@ func (m *meter) save(ctx context.Context) error {
 func (m *meter) saveBatch(ctx context.Context, month string, holders []registry.ID,
 	counts map[registry.ID]traffic) (mayBeStored bool, _ error) {
 	reachedCommit := false
-	err := m.store.update(ctx, prefixUsage, func(t *txn) error {
+	err := m.store.Update(ctx, rows.PrefixUsage, func(t *rows.Txn) error {
 		for _, holder := range holders {
 			addUsage(t, holder, month, counts[holder])
 		}
@@ -94,17 +95,17 @@ func (m *meter) saveBatch(ctx context.Context, month string, holders []registry.
 	return reachedCommit && !errors.Is(err, storage.ErrFull), err
 }
 
-// addUsage adds traffic to a month's row, and updates its peak of stored bytes. The caller holds the lock prefixUsage.
-func addUsage(t *txn, holder registry.ID, month string, more traffic) {
-	a := t.account(holder)
+// addUsage adds traffic to a month's row, and updates its peak of stored bytes. The caller holds the lock rows.PrefixUsage.
+func addUsage(t *rows.Txn, holder registry.ID, month string, more traffic) {
+	a := t.Account(holder)
 	if !a.Customer { // erased meanwhile
 		return
 	}
 
 	var u monthRow
-	key := prefixUsage + string(holder) + "/" + month
-	t.get(key, &u)
-	t.put(key, monthRow{Peak: max(u.Peak, a.Held.Bytes), Sent: u.Sent + more.sent, Received: u.Received + more.received})
+	key := rows.PrefixUsage + string(holder) + "/" + month
+	t.Get(key, &u)
+	t.Put(key, monthRow{Peak: max(u.Peak, a.Held.Bytes), Sent: u.Sent + more.sent, Received: u.Received + more.received})
 }
 
 // pass records each customer's stored bytes, once per month. Without it, a customer with no traffic would have no row for
@@ -118,24 +119,24 @@ func (m *meter) pass() pass {
 func (m *meter) newMonth(ctx context.Context) (string, error) {
 	var begun string
 	month := m.now().UTC().Format(monthLayout)
-	if _, err := m.store.read(ctx, keyMonth, &begun); err != nil || begun >= month {
+	if _, err := m.store.Read(ctx, rows.KeyMonth, &begun); err != nil || begun >= month {
 		return "", err
 	}
 	return month, nil
 }
 
 func (m *meter) stages(month string) []stage {
-	record := walk(m.store, prefixAccount, func(ctx context.Context, page []keyValue[rawValue]) error {
+	record := walk(m.store, rows.PrefixAccount, func(ctx context.Context, page []rows.KeyValue[rows.Raw]) error {
 		for _, e := range page {
-			var a account
-			if decodeRow(prefixAccount+e.key, e.value, &a) != nil || a.Held.Bytes > 0 { // live files and the trash
-				m.add(registry.ID(e.key), 0, 0) // no traffic, but save then writes the month's row with its peak
+			var a rows.Account
+			if rows.DecodeRow(rows.PrefixAccount+e.Key, e.Value, &a) != nil || a.Held.Bytes > 0 { // live files and the trash
+				m.add(registry.ID(e.Key), 0, 0) // no traffic, but save then writes the month's row with its peak
 			}
 		}
 		return m.save(ctx)
 	})
 	finish := func(ctx context.Context, _ string, _ stepFunc) error {
-		return m.store.update(ctx, prefixUsage, func(t *txn) error { t.put(keyMonth, month); return nil })
+		return m.store.Update(ctx, rows.PrefixUsage, func(t *rows.Txn) error { t.Put(rows.KeyMonth, month); return nil })
 	}
 	return []stage{record, finish}
 }

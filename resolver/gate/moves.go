@@ -9,6 +9,7 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
 // moveSet records the state of a strand's move between vaults (registry/FORMAT.md, "Moving a strand") in its place, the
@@ -19,7 +20,7 @@ import (
 // the destination (To), and freezes the old place, which then refuses writes. When the files are copied, it tells the new
 // vault that they have arrived. Cancel undoes To and the freeze.
 type moveSet struct {
-	store        store
+	store        rows.Store
 	limits       quotaLimits
 	maxFileBytes int64
 	now          func() time.Time
@@ -70,7 +71,7 @@ func checkMove(r vault.PlaceRequest) error {
 // applyRequest updates and stores a place that its holder has asked for. With r.From, the place becomes the destination of a
 // move, if the holder's quota has room. Any such request unfreezes the place, because earlier wallets have no other way to
 // cancel a move.
-func (ms *moveSet) applyRequest(t *txn, p *place, r vault.PlaceRequest) error {
+func (ms *moveSet) applyRequest(t *rows.Txn, p *rows.Place, r vault.PlaceRequest) error {
 	if r.From != (vault.End{}) {
 		if err := ms.checkRoom(t, *p, r.Room); err != nil {
 			return err
@@ -90,12 +91,12 @@ func (ms *moveSet) applyRequest(t *txn, p *place, r vault.PlaceRequest) error {
 	}
 
 	p.Frozen = false
-	t.put(prefixPlace+p.Path, p)
+	t.Put(rows.PrefixPlace+p.Path, p)
 	return nil
 }
 
 // checkRoom checks that a place can grow to the size of room. It reserves nothing.
-func (ms *moveSet) checkRoom(t *txn, p place, room vault.Room) error {
+func (ms *moveSet) checkRoom(t *rows.Txn, p rows.Place, room vault.Room) error {
 	if room.Largest > ms.maxFileBytes {
 		return grant.Errorf(vault.TooLarge, "a file may have at most %d bytes here, but the move includes one of %d",
 			ms.maxFileBytes, room.Largest)
@@ -104,8 +105,8 @@ func (ms *moveSet) checkRoom(t *txn, p place, room vault.Room) error {
 		return nil
 	}
 
-	growth := usage{Files: room.Files - p.Usage.Files, Bytes: room.Bytes - p.Usage.Bytes}
-	err := quotaOf(t, ms.limits, p.Holder, ms.now()).admit(t, t.account(p.Holder), growth)
+	growth := rows.Usage{Files: room.Files - p.Usage.Files, Bytes: room.Bytes - p.Usage.Bytes}
+	err := quotaOf(t, ms.limits, p.Holder, ms.now()).admit(t, t.Account(p.Holder), growth)
 	if refusal, ok := errors.AsType[*grant.Error](err); ok {
 		refusal.Detail = fmt.Sprintf("the move needs room for %d files with %d bytes: %v", room.Files, room.Bytes, err)
 	}
@@ -115,12 +116,12 @@ func (ms *moveSet) checkRoom(t *txn, p place, room vault.Room) error {
 // step applies one step of a move to an existing place. It holds the holder's lock, as every write does when it commits. So
 // no write is acknowledged after the place is frozen.
 func (ms *moveSet) step(ctx context.Context, holder *party, id string, r vault.PlaceRequest) (vault.Place, error) {
-	var p place
-	err := ms.store.update(ctx, holder.id, func(t *txn) error {
+	var p rows.Place
+	err := ms.store.Update(ctx, holder.id, func(t *rows.Txn) error {
 		var ok bool
-		p, ok = t.placeOf(holder.id, r.Path)
+		p, ok = t.PlaceOf(holder.id, r.Path)
 		if !ok || p.ID != id {
-			return errNotYours
+			return rows.ErrNotYours
 		}
 
 		switch {
@@ -133,23 +134,23 @@ func (ms *moveSet) step(ctx context.Context, holder *party, id string, r vault.P
 			p.To = &r.To
 			p.Frozen = r.Freeze
 		}
-		t.put(prefixPlace+p.Path, p)
+		t.Put(rows.PrefixPlace+p.Path, p)
 		return nil
 	})
 	return holderView(&p, holder.Party), err
 }
 
 // writable checks that a target's place exists and is not frozen.
-func (ms *moveSet) writable(ctx context.Context, at target) error {
-	return ms.store.view(ctx, func(t *txn) error { return t.writable(at) })
+func (ms *moveSet) writable(ctx context.Context, at rows.Target) error {
+	return ms.store.View(ctx, func(t *rows.Txn) error { return t.Writable(at) })
 }
 
 // holderView returns the holder's view of a place. The place is ready once the holder's registry record lists its strand.
-func holderView(p *place, holder grant.Party) vault.Place {
+func holderView(p *rows.Place, holder grant.Party) vault.Place {
 	state := vault.Waiting
 	if holder.Record == nil {
 		state = vault.Unknown
-	} else if p.inRecord(holder.Record) != nil {
+	} else if p.InRecord(holder.Record) != nil {
 		state = vault.Ready
 	}
 

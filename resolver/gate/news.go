@@ -11,23 +11,24 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/internal/tasks"
 )
 
 // newsFeed serves GET dcann/news, where a company polls for its new receipts and for file changes under its grants.
 //
 // A company learns only how many changes there were under a grant, and only while the grant is valid. Checking that may need
-// a registry, which a write must not wait for. So a write only marks the change, in a prefixUncounted row with the key
-// "<folder's path> <grant's name>" (subscriptions.go). count later checks the grant, and adds the marks to its count.
+// a registry, which a write must not wait for. So a write only marks the change, in a rows.PrefixUncounted row with the key
+// "<folder's path> <grant's name>" (rows/subscriptions.go). count later checks the grant, and adds the marks to its count.
 type newsFeed struct {
-	store  store
+	store  rows.Store
 	guard  *rollbackGuard
 	access *accessChecker
 	now    func() time.Time
 	log    *slog.Logger
 }
 
-// countMarked is the background task for one prefixUncounted row. After a failure the row stays, and countAll retries it.
+// countMarked is the background task for one rows.PrefixUncounted row. After a failure the row stays, and countAll retries it.
 func (nf *newsFeed) countMarked(ctx context.Context, key string, _ <-chan struct{}) {
 	if err := nf.count(ctx, key); err != nil && ctx.Err() == nil {
 		nf.log.Error("a file change could not be recorded for its subscribers: the gate will retry", "error", err)
@@ -37,7 +38,7 @@ func (nf *newsFeed) countMarked(ctx context.Context, key string, _ <-chan struct
 
 // countAll counts the marked changes that a crash, an outage or a repair of the store has left behind.
 func (nf *newsFeed) countAll(ctx context.Context) error {
-	return each(ctx, nf.store, prefixUncounted, func(key string, _ rawValue) error { return nf.count(ctx, key) })
+	return rows.Each(ctx, nf.store, rows.PrefixUncounted, func(key string, _ rows.Raw) error { return nf.count(ctx, key) })
 }
 
 // count adds the marked changes under key to the grant's count if the grant is valid, and drops them if it is not. It leaves
@@ -55,17 +56,17 @@ func (nf *newsFeed) count(ctx context.Context, key string) error {
 		return nil
 	}
 
-	var row grantRow
-	if _, err := nf.store.read(ctx, prefixGrant+name, &row); err != nil {
+	var row rows.Grant
+	if _, err := nf.store.Read(ctx, rows.PrefixGrant+name, &row); err != nil {
 		return err
 	}
-	return nf.store.update(ctx, row.Content.Iss, func(t *txn) error {
+	return nf.store.Update(ctx, row.Content.Iss, func(t *rows.Txn) error {
 		var n int64
-		if !t.get(prefixUncounted+key, &n) {
+		if !t.Get(rows.PrefixUncounted+key, &n) {
 			return nil
 		}
 
-		t.delete(prefixUncounted + key)
+		t.Delete(rows.PrefixUncounted + key)
 		if refusal == nil && nf.access.recheck(t, a) == nil {
 			nf.addChanges(t, a.name, row.Content.Grantee.ID, n)
 		}
@@ -74,18 +75,18 @@ func (nf *newsFeed) count(ctx context.Context, key string) error {
 }
 
 // addChanges adds n to a grant's count, and moves the grant to the end of its grantee's list of changes.
-func (nf *newsFeed) addChanges(t *txn, name grant.Name, grantee registry.ID, n int64) {
-	t.lock(grantee)
-	list := prefixChangeList + string(grantee)
-	var row changeRow
-	if t.get(prefixChangeCount+string(name), &row) {
-		t.delete(list + "/" + row.Cursor)
+func (nf *newsFeed) addChanges(t *rows.Txn, name grant.Name, grantee registry.ID, n int64) {
+	t.Lock(grantee)
+	list := rows.PrefixChangeList + string(grantee)
+	var row rows.ChangeCount
+	if t.Get(rows.PrefixChangeCount+string(name), &row) {
+		t.Delete(list + "/" + row.Cursor)
 	}
 
-	row = changeRow{Count: row.Count + n, Cursor: t.nextCursor(list, nf.now())}
-	t.put(prefixChangeCount+string(name), row)
-	t.put(list+"/"+row.Cursor, vault.Change{Grant: name, Count: row.Count})
-	t.notify(grantee)
+	row = rows.ChangeCount{Count: row.Count + n, Cursor: t.NextCursor(list, nf.now())}
+	t.Put(rows.PrefixChangeCount+string(name), row)
+	t.Put(list+"/"+row.Cursor, vault.Change{Grant: name, Count: row.Count})
+	t.Notify(grantee)
 }
 
 // newsCursor holds a grantee's positions in its receipts and in its changes, and the time of the store's last restore when
@@ -105,44 +106,44 @@ func parseNewsCursor(text string) (newsCursor, error) {
 
 // list returns the page of a grantee's news that follows a cursor.
 func (nf *newsFeed) list(ctx context.Context, grantee registry.ID, after newsCursor) (n vault.News, _ error) {
-	receipts := prefixReceipt + string(grantee)
-	changed := prefixChangeList + string(grantee)
-	read := func(t *txn) error {
+	receipts := rows.PrefixReceipt + string(grantee)
+	changed := rows.PrefixChangeList + string(grantee)
+	read := func(t *rows.Txn) error {
 		cursor := after
 		restored := strconv.FormatInt(nf.guard.lastRestore(), 10)
 		var newest int64
-		t.get(changed+"~", &newest) // this row has the time of the list's last entry
+		t.Get(changed+"~", &newest) // this row has the time of the list's last entry
 
 		// A cursor from before a restore, or one that points to rows which the store lacks, starts again from the beginning.
 		restoredSince := cursor.restored != "" && cursor.restored != restored
-		changeLost := cursor.change > timeKey(time.UnixMicro(newest))
+		changeLost := cursor.change > rows.TimeKey(time.UnixMicro(newest))
 		n = vault.News{Reset: restoredSince || changeLost}
 		if !n.Reset && cursor.receipt != "" {
-			n.Reset = !t.get(receipts+"/"+cursor.receipt, new(rawValue))
+			n.Reset = !t.Get(receipts+"/"+cursor.receipt, new(rows.Raw))
 		}
 		if n.Reset {
 			cursor = newsCursor{}
 		}
 
-		for _, e := range scan[string](t, receipts+"/", cursor.receipt, pageSize) {
-			n.Receipts = append(n.Receipts, vault.ReceiptLine{Cursor: e.key, Receipt: e.value})
-			cursor.receipt = e.key
-			if origin, ok := originOf(t, e.value); ok {
+		for _, e := range rows.Scan[string](t, receipts+"/", cursor.receipt, rows.PageSize) {
+			n.Receipts = append(n.Receipts, vault.ReceiptLine{Cursor: e.Key, Receipt: e.Value})
+			cursor.receipt = e.Key
+			if origin, ok := originOf(t, e.Value); ok {
 				n.Origins = append(n.Origins, origin)
 			}
 		}
 
-		for _, e := range scan[vault.Change](t, changed+"/", cursor.change, pageSize) {
-			n.Changed = append(n.Changed, e.value)
-			cursor.change = e.key
+		for _, e := range rows.Scan[vault.Change](t, changed+"/", cursor.change, rows.PageSize) {
+			n.Changed = append(n.Changed, e.Value)
+			cursor.change = e.Key
 		}
 
 		n.Next = cursor.receipt + "." + cursor.change + "." + restored
-		n.More = len(n.Receipts) == pageSize || len(n.Changed) == pageSize
+		n.More = len(n.Receipts) == rows.PageSize || len(n.Changed) == rows.PageSize
 		return nil
 	}
 
-	err := nf.guard.readVerified(ctx, func() error { return nf.store.view(ctx, read) })
+	err := nf.guard.readVerified(ctx, func() error { return nf.store.View(ctx, read) })
 	return n, err
 }
 
@@ -152,10 +153,10 @@ const maxRenewals = 32
 // originOf helps a company to recognise a revoked grant that it knows only under an older name. A grant can replace an
 // earlier one, which can replace another. originOf follows this chain back from the grant that the receipt revokes. If the
 // chain leads to a grant that this vault does not have, as after a move from another vault, it returns that link.
-func originOf(t *txn, receipt string) (_ vault.Origin, ok bool) {
+func originOf(t *rows.Txn, receipt string) (_ vault.Origin, ok bool) {
 	r, err := grant.ParseReceipt(receipt)
-	var row grantRow
-	if err != nil || r.Event != grant.EventRevoked || !t.get(prefixGrant+string(r.Grant), &row) {
+	var row rows.Grant
+	if err != nil || r.Event != grant.EventRevoked || !t.Get(rows.PrefixGrant+string(r.Grant), &row) {
 		return vault.Origin{}, false
 	}
 
@@ -164,8 +165,8 @@ func originOf(t *txn, receipt string) (_ vault.Origin, ok bool) {
 		if c.Iss == "" || c.Replaces == "" { // the holder was erased, or the chain began at this vault
 			break
 		}
-		row = grantRow{}
-		if !t.get(prefixGrant+string(c.Replaces), &row) {
+		row = rows.Grant{}
+		if !t.Get(rows.PrefixGrant+string(c.Replaces), &row) {
 			return vault.Origin{Grant: r.Grant, Holder: c.Iss, Replaces: c.Replaces, Iat: c.Iat}, true
 		}
 		if c.Succeeds(c.Replaces, &row.Content) != nil { // not a valid replacement

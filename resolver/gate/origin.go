@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
@@ -19,7 +20,7 @@ import (
 // two names of one customer look unrelated. The hash has no secret key, because a restore from a backup could lose the key.
 type nameOrigin struct {
 	provider registry.ID
-	customer string // a hash of the passport (passportAlias); empty matches any
+	customer string // a hash of the passport (rows.PassportAlias); empty matches any
 	period   string // a hash of the passport and the time of joining; empty matches any
 }
 
@@ -35,12 +36,12 @@ const (
 var nameEncoding = base32.NewEncoding("abcdefghijklmnopqrstuvwxyz234567")
 
 // originFor returns the origin for a holder's new blobs and folders.
-func originFor(t *txn, provider, holder registry.ID) nameOrigin {
-	return nameOrigin{provider, passportAlias(holder), readCustomer(t, holder).alias(holder)}
+func originFor(t *rows.Txn, provider, holder registry.ID) nameOrigin {
+	return nameOrigin{provider, rows.PassportAlias(holder), readCustomer(t, holder).alias(holder)}
 }
 
 // newName returns a new random name with this origin. All fields of o must be set.
-func (o nameOrigin) newName() string { return o.extend(randomName()[:randomChars]) }
+func (o nameOrigin) newName() string { return o.extend(rows.RandomName()[:randomChars]) }
 
 // matches reports whether a name has this origin.
 func (o nameOrigin) matches(name string) bool {

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
@@ -29,7 +30,7 @@ type orphanInfo struct {
 
 // orphanSet finds orphans.
 type orphanSet struct {
-	store    store
+	store    rows.Store
 	blobs    storage.Blobs // nil with an upstream
 	upstream upstreamFolders
 	provider registry.ID
@@ -50,17 +51,17 @@ func (o *orphanSet) list(ctx context.Context, position string, fn func(name, pos
 	if err := o.upstream.verify(ctx); err != nil {
 		return err
 	}
-	items, err := o.upstream.vault.List(ctx, placePrefix)
+	items, err := o.upstream.vault.List(ctx, rows.PlacePrefix)
 	if err != nil {
 		// The gate may have permissions only inside its customers' folders. It then cannot see their parent, or list it.
-		if visible, failure := o.upstream.vault.HasFolder(ctx, placePrefix); !visible && failure == nil {
+		if visible, failure := o.upstream.vault.HasFolder(ctx, rows.PlacePrefix); !visible && failure == nil {
 			return fmt.Errorf("%w: %w", errors.ErrUnsupported, err)
 		}
 	}
 
 	for _, item := range items {
 		if name, folder := strings.CutSuffix(item.Name, "/"); folder && storage.CheckName(name) == nil {
-			if err := fn(placePrefix+"/"+name, ""); err != nil {
+			if err := fn(rows.PlacePrefix+"/"+name, ""); err != nil {
 				return err
 			}
 		}
@@ -74,7 +75,7 @@ func (o *orphanSet) eachReference(ctx context.Context, fn func(name string)) err
 		name := path.Base(key) // a job's subject, such as the blob of a running upload
 		if v, ok := decodeVersion(key, value); ok {
 			name = v.File.Blob
-		} else if rest, ok := strings.CutPrefix(key, prefixPlace+placePrefix+"/"); ok {
+		} else if rest, ok := strings.CutPrefix(key, rows.PrefixPlace+rows.PlacePrefix+"/"); ok {
 			name, _, _ = strings.Cut(rest, "/")
 		}
 		fn(name)
@@ -84,7 +85,7 @@ func (o *orphanSet) eachReference(ctx context.Context, fn func(name string)) err
 	// Use one snapshot. A blob's name moves from a job's row to a file's row to the trash, so separate scans could miss it.
 	return o.store.Rows.Snapshot(ctx, func(r storage.Reader) error {
 		var errs []error
-		for _, prefix := range []string{prefixJob, prefixFile, prefixPlace, prefixTrash} {
+		for _, prefix := range []string{rows.PrefixJob, rows.PrefixFile, rows.PrefixPlace, rows.PrefixTrash} {
 			errs = append(errs, r.Scan(prefix, "", add))
 		}
 		return errors.Join(errs...)
@@ -144,7 +145,7 @@ func (o *orphanSet) among(ctx context.Context, names []string) (found []orphanIn
 // of returns the orphans of a passport, or all orphans if passport is empty.
 func (o *orphanSet) of(ctx context.Context, passport registry.ID) ([]orphanInfo, error) {
 	if passport != "" {
-		return o.find(ctx, nameOrigin{provider: o.provider, customer: passportAlias(passport)}.matches)
+		return o.find(ctx, nameOrigin{provider: o.provider, customer: rows.PassportAlias(passport)}.matches)
 	}
 
 	// Filter during the listing, to save memory. find checks the remaining names against the rows again.
@@ -156,7 +157,7 @@ func (o *orphanSet) of(ctx context.Context, passport registry.ID) ([]orphanInfo,
 }
 
 // smallStore is the number of rows, and of blobs, below which a search of all of them takes no noticeable time.
-const smallStore = 2 * pageSize
+const smallStore = 2 * rows.PageSize
 
 // isSmall reports whether the store and the file storage are both below smallStore.
 func (o *orphanSet) isSmall(ctx context.Context) (bool, error) {
@@ -164,15 +165,15 @@ func (o *orphanSet) isSmall(ctx context.Context) (bool, error) {
 	next := func() error {
 		count++
 		if count == smallStore {
-			return errStopIteration
+			return rows.ErrStopIteration
 		}
 		return nil
 	}
 
-	err := each(ctx, o.store, "", func(string, rawValue) error { return next() })
+	err := rows.Each(ctx, o.store, "", func(string, rows.Raw) error { return next() })
 	if lister, ok := o.blobs.(storage.Lister); ok && err == nil {
 		count = 0
 		err = lister.List(ctx, func(string) error { return next() })
 	}
-	return err == nil, ignoreStop(err)
+	return err == nil, rows.IgnoreStop(err)
 }

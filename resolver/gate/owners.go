@@ -1,6 +1,10 @@
 package gate
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/dcann/dcann/resolver/gate/internal/rows"
+)
 
 // A database that was copied with its own tools, such as pg_dump, has the same rows as the original. But other gates run on
 // it. So the store lists its owners: the gates whose jobs may delete files. A gate is known by the id of its journal.
@@ -9,54 +13,54 @@ import "slices"
 
 // ownersRow lists the owners of a store.
 type ownersRow struct {
-	Store    string // gateRow.id. A restore changes that id, which voids the list in the backup
+	Store    string // rows.Gate.StoreID. A restore changes that id, which voids the list in the backup
 	Journals []string
 }
 
 // readOwners returns the store's owners, and whether that list is stored. Until it is, as after an upgrade, the owners are the
 // gates that have run on the store.
-func readOwners(t *txn, storeID string) (journals []string, stored bool) {
+func readOwners(t *rows.Txn, storeID string) (journals []string, stored bool) {
 	var row ownersRow
-	if t.get(keyOwners, &row) && row.Store == storeID {
+	if t.Get(rows.KeyOwners, &row) && row.Store == storeID {
 		return row.Journals, true
 	}
 	return knownJournals(t), false
 }
 
 // knownJournals returns the ids of all journals whose gates have written a heartbeat, sorted.
-func knownJournals(t *txn) (ids []string) {
+func knownJournals(t *rows.Txn) (ids []string) {
 	const noLimit = 1 << 30
-	for _, heartbeat := range scan[rawValue](t, prefixHeartbeat, "", noLimit) {
-		ids = append(ids, heartbeat.key)
+	for _, heartbeat := range rows.Scan[rows.Raw](t, rows.PrefixHeartbeat, "", noLimit) {
+		ids = append(ids, heartbeat.Key)
 	}
 	return ids
 }
 
 // isOwner reports whether the gate with this journal is an owner. The first gate on a store always is.
-func isOwner(t *txn, storeID, journal string) bool {
+func isOwner(t *rows.Txn, storeID, journal string) bool {
 	owners, _ := readOwners(t, storeID)
 	return len(owners) == 0 || slices.Contains(owners, journal)
 }
 
 // addOwners makes owners of the gate with this journal, and of all gates that have run on the store.
-func addOwners(t *txn, storeID, journal string) {
+func addOwners(t *rows.Txn, storeID, journal string) {
 	all := append(knownJournals(t), journal)
 	slices.Sort(all)
-	t.put(keyOwners, ownersRow{Store: storeID, Journals: slices.Compact(all)})
+	t.Put(rows.KeyOwners, ownersRow{Store: storeID, Journals: slices.Compact(all)})
 }
 
 // mustAddOwners reports whether the gate with this journal is an owner, and the stored list is out of date.
-func mustAddOwners(t *txn, storeID, journal string) bool {
+func mustAddOwners(t *rows.Txn, storeID, journal string) bool {
 	owners, stored := readOwners(t, storeID)
 	upToDate := stored && slices.Equal(owners, knownJournals(t))
 	return !upToDate && isOwner(t, storeID, journal)
 }
 
 // updateOwners must precede each heartbeat. In a store without a list, the heartbeat would make any gate an owner.
-func updateOwners(t *txn, storeID, journal string) {
+func updateOwners(t *rows.Txn, storeID, journal string) {
 	if mustAddOwners(t, storeID, journal) {
 		addOwners(t, storeID, journal)
 	} else if owners, stored := readOwners(t, storeID); !stored {
-		t.put(keyOwners, ownersRow{Store: storeID, Journals: owners})
+		t.Put(rows.KeyOwners, ownersRow{Store: storeID, Journals: owners})
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/internal/tasks"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
@@ -46,7 +47,7 @@ type copyRow struct {
 
 // ownership decides whether the gate's jobs may delete files, and renews the gate's mark.
 type ownership struct {
-	store     store
+	store     rows.Store
 	guard     *rollbackGuard // has the ids of the store and the journal
 	blobs     storage.Blobs  // nil with an upstream
 	provider  registry.ID
@@ -93,9 +94,9 @@ func (o *ownership) knownHold(ctx context.Context) error {
 
 // requireOriginal returns an error if the store is a copy, may be one, or cannot be read.
 func (o *ownership) requireOriginal(ctx context.Context) error {
-	return o.store.view(ctx, func(t *txn) error {
+	return o.store.View(ctx, func(t *rows.Txn) error {
 		var row copyRow
-		isCopy := t.get(keyCopy, &row)
+		isCopy := t.Get(rows.KeyCopy, &row)
 		switch {
 		case isCopy && row.Behind:
 			return errBehindMark
@@ -128,33 +129,33 @@ func (o *ownership) promote(ctx context.Context) error {
 			return err
 		}
 	}
-	return o.store.update(ctx, keyGate, func(t *txn) error {
+	return o.store.Update(ctx, rows.KeyGate, func(t *rows.Txn) error {
 		promoteStore(t, o.guard.storeID(), o.guard.journalID())
 		return nil
 	})
 }
 
-func promoteStore(t *txn, storeID, journal string) {
-	t.delete(keyCopy)
+func promoteStore(t *rows.Txn, storeID, journal string) {
+	t.Delete(rows.KeyCopy)
 	addOwners(t, storeID, journal)
 }
 
 // demoteIfBehind makes the store a copy if an owner starts on it, and it lacks the commit that the bucket's mark names. That
 // finds a database which was copied together with a journal. It must precede the gate's first heartbeat, which raises a stamp.
-func demoteIfBehind(t *txn, storeID, journal string, m mark) {
+func demoteIfBehind(t *rows.Txn, storeID, journal string, m mark) {
 	if m.store != storeID || !isOwner(t, storeID, journal) {
 		return
 	}
 
 	if storedStamp(t, m.journal) < m.stamp {
-		t.put(keyCopy, copyRow{Behind: true})
+		t.Put(rows.KeyCopy, copyRow{Behind: true})
 	}
 }
 
 // inherit promotes a migrated store if the gate has the journal of the migration.
-func inherit(t *txn, storeID, journal string) {
+func inherit(t *rows.Txn, storeID, journal string) {
 	var row copyRow
-	if t.get(keyCopy, &row) && row.Heir == journal {
+	if t.Get(rows.KeyCopy, &row) && row.Heir == journal {
 		promoteStore(t, storeID, journal)
 	}
 }
@@ -203,8 +204,8 @@ func (o *ownership) renew(ctx context.Context, bucket storage.Marker) {
 }
 
 func (o *ownership) writeMark(ctx context.Context, bucket storage.Marker) error {
-	text := fmt.Sprintln(o.guard.storeID(), randomName(), o.readOnly, o.guard.journalID(), o.guard.ownStamp())
-	return bucket.WriteMark(ctx, passportAlias(o.provider), text)
+	text := fmt.Sprintln(o.guard.storeID(), rows.RandomName(), o.readOnly, o.guard.journalID(), o.guard.ownStamp())
+	return bucket.WriteMark(ctx, rows.PassportAlias(o.provider), text)
 }
 
 func (o *ownership) hasMarked() bool {

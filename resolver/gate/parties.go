@@ -18,6 +18,7 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/wire"
 	"github.com/dcann/dcann/resolver"
+	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/internal/tasks"
 )
 
@@ -112,7 +113,7 @@ type partyResolver struct {
 	resolver  *resolver.Resolver
 	parsed    *otter.Cache[registry.ID, *party]
 	refreshes singleflight.Group
-	store     store
+	store     rows.Store
 	lookups   *limit.Rates  // per client address
 	rechecks  *limit.Rates  // of missing records, for all clients together
 	timeout   time.Duration // after which the resolver gives up a silent node
@@ -139,7 +140,7 @@ const (
 )
 
 // newParties returns a resolver. lookupsPerSecond limits the queries that one client address causes. The caller must call Close.
-func newParties(s store, trust resolver.Trust, o resolver.Options, lookupsPerSecond float64, log *slog.Logger) *partyResolver {
+func newParties(s rows.Store, trust resolver.Trust, o resolver.Options, lookupsPerSecond float64, log *slog.Logger) *partyResolver {
 	ps := &partyResolver{store: s,
 		lookups:  rates(lookupsPerSecond, lookupBurstSeconds),
 		rechecks: rates(lookupsPerSecond, lookupBurstSeconds),
@@ -217,7 +218,7 @@ func (ps *partyResolver) getFresh(ctx context.Context, id registry.ID) *party {
 
 // getAtLeast is like get, but never returns a record that is older than its account, which has the newest
 // version that any gate of the provider has seen. An older one could still list a key that the owner has since removed.
-func (ps *partyResolver) getAtLeast(ctx context.Context, id registry.ID, a account) *party {
+func (ps *partyResolver) getAtLeast(ctx context.Context, id registry.ID, a rows.Account) *party {
 	p := ps.get(ctx, id)
 	behind := func() bool { return p.Unproved == nil && !p.Moving && p.olderThan(a) }
 	if !behind() {
@@ -311,8 +312,8 @@ func (ps *partyResolver) findWithRetries(ctx context.Context, id registry.ID) *p
 // absent returns the party for a proved absence. A record that has ended leaves a trace in its registry. So if a gate has proved
 // the record before, its absence means that the node lags or that the registry was restored, and not that it is gone.
 func (ps *partyResolver) absent(ctx context.Context, id registry.ID) *party {
-	var a account
-	_, err := ps.store.read(ctx, prefixAccount+string(id), &a)
+	var a rows.Account
+	_, err := ps.store.Read(ctx, rows.PrefixAccount+string(id), &a)
 	if err == nil && (a.Proved == 0 || a.Seq == erasedSeq) {
 		return &party{id: id}
 	}
@@ -328,18 +329,18 @@ func (ps *partyResolver) absent(ctx context.Context, id registry.ID) *party {
 // the provider's gates share. With these keys the owner can revoke a grant while the registry gives no proof, even after a
 // restart or at another gate.
 func (ps *partyResolver) storeKeys(ctx context.Context, p *party) error {
-	var a account
-	found, err := ps.store.read(ctx, prefixAccount+string(p.id), &a)
+	var a rows.Account
+	found, err := ps.store.Read(ctx, rows.PrefixAccount+string(p.id), &a)
 	// While the version stays the same, only the time of the proof changes. That is not worth a write for every lookup.
 	storedRecently := p.seq == a.Seq && bytes.Equal(p.mark, a.Mark) && p.asOf.Sub(time.Unix(a.Proved, 0)) < 10*time.Minute
 	if !found || p.olderThan(a) || storedRecently {
 		return err
 	}
 
-	return ps.store.update(ctx, p.id, func(t *txn) error {
-		if a := (account{}); t.get(prefixAccount+string(p.id), &a) { // otherwise it was erased meanwhile
+	return ps.store.Update(ctx, p.id, func(t *rows.Txn) error {
+		if a := (rows.Account{}); t.Get(rows.PrefixAccount+string(p.id), &a) { // otherwise it was erased meanwhile
 			p.copyKeysTo(&a)
-			t.putAccount(p.id, a)
+			t.PutAccount(p.id, a)
 		}
 		return nil
 	})
@@ -362,7 +363,7 @@ func (ps *partyResolver) findWithProviders(ctx context.Context, id registry.ID) 
 }
 
 // copyKeysTo copies the proved keys into the account, unless the account has a newer proof.
-func (p *party) copyKeysTo(a *account) {
+func (p *party) copyKeysTo(a *rows.Account) {
 	accountIsNewer := p.olderThan(*a) || p.seq == a.Seq && p.asOf.Unix() < a.Proved
 	if p.asOf.IsZero() || accountIsNewer {
 		return

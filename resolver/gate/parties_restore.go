@@ -9,6 +9,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/resolver"
+	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
 // This file compares a record with its account across a restore of the registry. Sequence numbers say nothing then: a thief can
@@ -30,8 +31,8 @@ func (ps *partyResolver) resolve(ctx context.Context, p *party, fresh bool) (*re
 	}
 
 	if _, epoch := proof.SplitOrigin(proved.Proof.Origin); epoch > 0 { // the registry was restored at some time
-		var a account
-		if _, err := ps.store.read(ctx, prefixAccount+string(p.id), &a); err != nil {
+		var a rows.Account
+		if _, err := ps.store.Read(ctx, rows.PrefixAccount+string(p.id), &a); err != nil {
 			return nil, err
 		}
 		if replaces(proved.Proof.Origin, a.Log) {
@@ -69,7 +70,7 @@ func replaces(later, earlier string) bool {
 }
 
 // olderThan reports whether the record may lack a change that the account has.
-func (p *party) olderThan(a account) bool {
+func (p *party) olderThan(a rows.Account) bool {
 	switch {
 	case replaces(p.log, a.Log):
 		return !bytes.Equal(p.since, a.Mark)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/internal/tasks"
 )
 
@@ -29,7 +30,7 @@ type stage func(ctx context.Context, after string, step stepFunc) error
 type stepFunc func(after string, items int) error
 
 const (
-	passPause = 100 * time.Millisecond // for each pageSize items
+	passPause = 100 * time.Millisecond // for each rows.PageSize items
 	passSave  = 10 * time.Second       // between two saves of the position
 
 	// positionChars is how much of a position is stored. It is too little to identify a passport, which may get erased.
@@ -43,7 +44,7 @@ type passRow struct {
 	Stage           int
 	After           string
 	Items           int64
-	Lease           lease
+	Lease           rows.Lease
 }
 
 // FailClosed makes the pass begin again if its row is damaged.
@@ -62,12 +63,12 @@ func runStages(ctx context.Context, stages []stage) error {
 }
 
 // walk returns a stage that calls visit for each page of the rows with a prefix.
-func walk(s store, prefix string, visit func(context.Context, []keyValue[rawValue]) error) stage {
+func walk(s rows.Store, prefix string, visit func(context.Context, []rows.KeyValue[rows.Raw]) error) stage {
 	return func(ctx context.Context, after string, step stepFunc) error {
 		for {
-			var page []keyValue[rawValue]
-			err := s.view(ctx, func(t *txn) error {
-				page = scan[rawValue](t, prefix, after, pageSize)
+			var page []rows.KeyValue[rows.Raw]
+			err := s.View(ctx, func(t *rows.Txn) error {
+				page = rows.Scan[rows.Raw](t, prefix, after, rows.PageSize)
 				return nil
 			})
 			if err != nil || len(page) == 0 {
@@ -77,8 +78,8 @@ func walk(s store, prefix string, visit func(context.Context, []keyValue[rawValu
 			if err := visit(ctx, page); err != nil {
 				return err
 			}
-			after = page[len(page)-1].key
-			if err := step(after, len(page)); err != nil || len(page) < pageSize {
+			after = page[len(page)-1].Key
+			if err := step(after, len(page)); err != nil || len(page) < rows.PageSize {
 				return err
 			}
 		}
@@ -88,7 +89,7 @@ func walk(s store, prefix string, visit func(context.Context, []keyValue[rawValu
 // passRunner runs one pass in the background. It is not safe for concurrent use.
 type passRunner struct {
 	pass
-	store   store
+	store   rows.Store
 	journal string // the id of this gate's journal
 	now     func() time.Time
 
@@ -119,7 +120,7 @@ func (r *passRunner) resume(ctx context.Context) error {
 	}
 
 	if claimed { // let a gate that does not have this fault take over
-		r.row.Lease = lease{}
+		r.row.Lease = rows.Lease{}
 		_ = r.write(ctx) // otherwise the lease expires
 		r.retryAt = time.Now().Add(2 * r.poll)
 	}
@@ -129,7 +130,7 @@ func (r *passRunner) resume(ctx context.Context) error {
 // claim takes the lease, if there is work that no other gate is doing.
 func (r *passRunner) claim(ctx context.Context) (bool, error) {
 	r.stored = passRow{}
-	if _, err := r.store.read(ctx, prefixPass+r.name, &r.stored); err != nil {
+	if _, err := r.store.Read(ctx, rows.PrefixPass+r.name, &r.stored); err != nil {
 		return false, err
 	}
 
@@ -141,7 +142,7 @@ func (r *passRunner) claim(ctx context.Context) (bool, error) {
 		}
 		r.row = passRow{Goal: goal, Began: r.now().Unix()}
 	}
-	if r.row.Lease.excludes(r.journal, r.now()) || r.onHold(ctx) {
+	if r.row.Lease.Excludes(r.journal, r.now()) || r.onHold(ctx) {
 		return false, nil
 	}
 
@@ -167,7 +168,7 @@ func (r *passRunner) run(ctx context.Context) error {
 }
 
 func (r *passRunner) step(ctx context.Context, after string, items int) error {
-	pagesBefore := r.row.Items / pageSize
+	pagesBefore := r.row.Items / rows.PageSize
 	r.row.After = after[:min(len(after), positionChars)]
 	r.row.Items += int64(items)
 
@@ -179,7 +180,7 @@ func (r *passRunner) step(ctx context.Context, after string, items int) error {
 			return err
 		}
 	}
-	if r.row.Items/pageSize > pagesBefore {
+	if r.row.Items/rows.PageSize > pagesBefore {
 		tasks.Sleep(ctx, passPause)
 	}
 	return ctx.Err()
@@ -187,19 +188,19 @@ func (r *passRunner) step(ctx context.Context, after string, items int) error {
 
 // save stores the row and renews the lease, unless another gate or a rollback has changed the row.
 func (r *passRunner) save(ctx context.Context) error {
-	r.row.Lease = lease{r.journal, r.now().Unix()}
+	r.row.Lease = rows.Lease{Journal: r.journal, Renewed: r.now().Unix()}
 	return r.write(ctx)
 }
 
 func (r *passRunner) write(ctx context.Context) error {
-	key := prefixPass + r.name
-	err := r.store.update(ctx, registry.ID(key), func(t *txn) error {
+	key := rows.PrefixPass + r.name
+	err := r.store.Update(ctx, registry.ID(key), func(t *rows.Txn) error {
 		var current passRow
-		t.get(key, &current)
+		t.Get(key, &current)
 		if current != r.stored {
 			return errPassYields
 		}
-		t.put(key, r.row)
+		t.Put(key, r.row)
 		return nil
 	})
 	r.stored = r.row

@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/storage/boltdb"
 )
 
@@ -17,7 +18,7 @@ func countingPass(visits *int) pass {
 		done, _ := strconv.Atoi(after)
 		for page := done + 1; page <= 1000; page++ {
 			*visits++
-			if err := step(strconv.Itoa(page), pageSize); err != nil {
+			if err := step(strconv.Itoa(page), rows.PageSize); err != nil {
 				return err
 			}
 		}
@@ -56,14 +57,14 @@ func TestPassIsPacedAndResumes(t *testing.T) {
 			{name: "another gate during the lease", journal: "b", pause: 0, life: time.Hour, least: 0, most: 0},
 			{name: "a restart", journal: "a", pause: 0, life: 35 * time.Second, least: 349, most: 351},
 			// 300 of the 1,000 pages are left, plus those that were visited after a position was last saved.
-			{name: "another gate after the lease", journal: "b", pause: leaseLife, life: time.Hour, least: 300, most: 410},
-			{name: "after the end", journal: "a", pause: leaseLife, life: time.Hour, least: 0, most: 0},
+			{name: "another gate after the lease", journal: "b", pause: rows.LeaseLife, life: time.Hour, least: 300, most: 410},
+			{name: "after the end", journal: "a", pause: rows.LeaseLife, life: time.Hour, least: 0, most: 0},
 		} {
 			time.Sleep(c.pause)
 			visits := 0
 			runner := &passRunner{
 				pass:    countingPass(&visits),
-				store:   newStore(db),
+				store:   rows.NewStore(db),
 				journal: c.journal,
 				now:     time.Now,
 				polling: make(chan struct{}, 1),

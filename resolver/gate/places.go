@@ -8,6 +8,7 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
 const maxDisclosures = 64 // per place
@@ -19,9 +20,9 @@ const maxDisclosures = 64 // per place
 // A wallet first creates the place, and then discloses the strand and adds it to the record. For a public strand the gate
 // then sends the registry an acceptance, which confirms that this vault stores the strand.
 type placeSet struct {
-	store       store
+	store       rows.Store
 	guard       *rollbackGuard
-	format      *storeFormat
+	format      *rows.Format
 	parties     *partyResolver
 	provider    *provider
 	grants      *grantSet
@@ -49,10 +50,10 @@ func (ps *placeSet) create(ctx context.Context, holder *party, id string,
 		return vault.Place{}, false, err
 	}
 
-	p := place{Holder: holder.id, ID: id, Path: placePrefix + "/" + randomName()}
+	p := rows.Place{Holder: holder.id, ID: id, Path: rows.PlacePrefix + "/" + rows.RandomName()}
 	created = true
-	err := ps.store.update(ctx, holder.id, func(t *txn) error {
-		for _, old := range t.placesOf(holder.id) {
+	err := ps.store.Update(ctx, holder.id, func(t *rows.Txn) error {
+		for _, old := range t.PlacesOf(holder.id) {
 			if old.ID == id && old.Deleted == "" {
 				p = old
 				created = false
@@ -63,15 +64,15 @@ func (ps *placeSet) create(ctx context.Context, holder *party, id string,
 		// The folder will be on the storage server behind the gate. Encode the customer in its name, so that erasing the
 		// customer finds the folder even if the store loses this row.
 		if ps.moves.upstream {
-			p.Path = placePrefix + "/" + originFor(t, ps.provider.id, holder.id).newName()
+			p.Path = rows.PlacePrefix + "/" + originFor(t, ps.provider.id, holder.id).newName()
 		}
-		a := t.account(holder.id)
+		a := t.Account(holder.id)
 		if err := ps.invitations.admit(t, holder.id, a, r.Invitation); err != nil {
 			return err
 		}
 		holder.copyKeysTo(&a)
 
-		t.schedule(ps.now().Add(24*time.Hour), jobDropUnused, p.Path)
+		t.Schedule(ps.now().Add(24*time.Hour), rows.JobDropUnused, p.Path)
 		if err := ps.moves.applyRequest(t, &p, r); err != nil {
 			return err
 		}
@@ -81,9 +82,9 @@ func (ps *placeSet) create(ctx context.Context, holder *party, id string,
 }
 
 // add stores a new place if the quota allows it, and makes its holder a customer. a is the holder's account.
-func (ps *placeSet) add(t *txn, a account, p place) error {
+func (ps *placeSet) add(t *rows.Txn, a rows.Account, p rows.Place) error {
 	now := ps.now()
-	p.Usage = usage{Places: 1}
+	p.Usage = rows.Usage{Places: 1}
 	p.Created = now.Unix()
 
 	// The account's counter numbers the holder's deletions, which are repeated from the journal after a restore. Act makes
@@ -91,7 +92,7 @@ func (ps *placeSet) add(t *txn, a account, p place) error {
 	p.Act = a.Counter
 
 	if a.Erasing {
-		return errBlocked
+		return rows.ErrBlocked
 	}
 	if err := quotaOf(t, ps.limits, p.Holder, now).admit(t, a, p.Usage); err != nil {
 		return err
@@ -99,18 +100,18 @@ func (ps *placeSet) add(t *txn, a account, p place) error {
 
 	if c := readCustomer(t, p.Holder); !a.Customer {
 		c.Since = now.UnixMicro()
-		t.put(prefixCustomer+string(p.Holder), c)
+		t.Put(rows.PrefixCustomer+string(p.Holder), c)
 	}
 	setAway(t, p.Holder, false, now)
 
 	a.Customer = true
 	a.Removed = false
-	a.Live.add(1, p.Usage)
-	a.Held.add(1, p.Usage) // Held is Live plus the trash
-	t.putAccount(p.Holder, a)
+	a.Live.Add(1, p.Usage)
+	a.Held.Add(1, p.Usage) // Held is Live plus the trash
+	t.PutAccount(p.Holder, a)
 
-	t.put(prefixPlace+p.Path, p)
-	t.put(prefixHolderPlace+string(p.Holder)+"/"+p.Path, p.ID)
+	t.Put(rows.PrefixPlace+p.Path, p)
+	t.Put(rows.PrefixHolderPlace+string(p.Holder)+"/"+p.Path, p.ID)
 	return nil
 }
 
@@ -118,24 +119,24 @@ func (ps *placeSet) add(t *txn, a account, p place) error {
 // form of text.
 func (ps *placeSet) disclose(ctx context.Context, holder *party, id string, d registry.Disclosure,
 	text string) (vault.Place, error) {
-	var p place
+	var p rows.Place
 	strand := grant.Strand{Digest: d.Digest, Public: d.Strand.Visibility == registry.Public, Class: d.Strand.Class}
-	err := ps.store.update(ctx, holder.id, func(t *txn) (err error) {
+	err := ps.store.Update(ctx, holder.id, func(t *rows.Txn) (err error) {
 		var ok bool
-		p, ok = t.placeOf(holder.id, d.Strand.Path)
+		p, ok = t.PlaceOf(holder.id, d.Strand.Path)
 		if !ok || p.ID != id {
-			return errNotYours
+			return rows.ErrNotYours
 		}
 
 		// A move to another vault freezes the place. Older wallets cannot cancel a move, so a disclosure unfreezes a place
 		// that the record still points to.
-		if p.inRecord(holder.Record) != nil || strand.In(holder.Record) {
+		if p.InRecord(holder.Record) != nil || strand.In(holder.Record) {
 			p.Frozen = false
 		}
 
 		// The strand cannot be accepted before the record has it, so try again later.
 		if strand.Public && !strand.In(holder.Record) {
-			t.schedule(ps.now().Add(time.Minute), jobAccept, p.Path)
+			t.Schedule(ps.now().Add(time.Minute), rows.JobAccept, p.Path)
 		}
 
 		return ps.addDisclosure(t, &p, holder, strand, text)
@@ -151,10 +152,10 @@ func (ps *placeSet) disclose(ctx context.Context, holder *party, id string, d re
 // A thief with the holder's key could replace the strand in the record, and the holder can undo that for some days by a
 // recovery. So an old disclosure is kept until the record has lacked its strand for keepDeleted, and can no longer be
 // undone.
-func (ps *placeSet) addDisclosure(t *txn, p *place, holder *party, strand grant.Strand, text string) error {
-	if !slices.ContainsFunc(p.Strands, func(s disclosedStrand) bool { return s.Digest == strand.Digest }) {
-		p.Strands = append(p.Strands, disclosedStrand{Strand: strand})
-		t.put(prefixDisclosure+p.Path+" "+string(strand.Digest), text)
+func (ps *placeSet) addDisclosure(t *rows.Txn, p *rows.Place, holder *party, strand grant.Strand, text string) error {
+	if !slices.ContainsFunc(p.Strands, func(s rows.DisclosedStrand) bool { return s.Digest == strand.Digest }) {
+		p.Strands = append(p.Strands, rows.DisclosedStrand{Strand: strand})
+		t.Put(rows.PrefixDisclosure+p.Path+" "+string(strand.Digest), text)
 	}
 
 	now := ps.now()
@@ -167,7 +168,7 @@ func (ps *placeSet) addDisclosure(t *txn, p *place, holder *party, strand grant.
 		case s.Missing == 0 || s.Digest == strand.Digest: // start the waiting time
 			s.Missing = now.Unix()
 		case now.Sub(time.Unix(s.Missing, 0)) > keepDeleted && holder.isFinal(now):
-			t.delete(prefixDisclosure + p.Path + " " + string(s.Digest))
+			t.Delete(rows.PrefixDisclosure + p.Path + " " + string(s.Digest))
 			continue
 		}
 		kept = append(kept, s)
@@ -179,14 +180,14 @@ func (ps *placeSet) addDisclosure(t *txn, p *place, holder *party, strand grant.
 			"the vault keeps at most %d versions of a strand's description. Try again in four days",
 			maxDisclosures)
 	}
-	t.put(prefixPlace+p.Path, p)
+	t.Put(rows.PrefixPlace+p.Path, p)
 	return nil
 }
 
 // acceptAt submits the acceptance for the place at a path, if the holder's record has its public strand by now.
 func (ps *placeSet) acceptAt(ctx context.Context, path string) error {
-	var p place
-	if found, err := ps.store.read(ctx, prefixPlace+path, &p); !found || p.Deleted != "" {
+	var p rows.Place
+	if found, err := ps.store.Read(ctx, rows.PrefixPlace+path, &p); !found || p.Deleted != "" {
 		return err
 	}
 	return ps.acceptor.accept(ctx, ps.parties.getFresh(ctx, p.Holder), &p)
@@ -195,8 +196,8 @@ func (ps *placeSet) acceptAt(ctx context.Context, path string) error {
 // delete deletes a holder's place. It also succeeds if the holder has no such place, and so reveals nothing about other
 // holders' places.
 func (ps *placeSet) delete(ctx context.Context, holder registry.ID, id, path string) error {
-	var p place
-	found, err := ps.store.read(ctx, prefixPlace+path, &p)
+	var p rows.Place
+	found, err := ps.store.Read(ctx, rows.PrefixPlace+path, &p)
 	if err != nil || !found {
 		return err
 	}
@@ -208,7 +209,7 @@ func (ps *placeSet) delete(ctx context.Context, holder registry.ID, id, path str
 }
 
 // remove revokes the grants of a place, and moves the place to the trash. by is byProvider, or empty if the holder asked.
-func (ps *placeSet) remove(ctx context.Context, p place, by string) error {
+func (ps *placeSet) remove(ctx context.Context, p rows.Place, by string) error {
 	for {
 		done, err := ps.tryRemove(ctx, p, by)
 		if err != nil {
@@ -222,9 +223,9 @@ func (ps *placeSet) remove(ctx context.Context, p place, by string) error {
 
 // tryRemove is one attempt of remove. It leaves the place and returns false if the holder uploaded a grant during the
 // attempt, because that grant may not have been revoked.
-func (ps *placeSet) tryRemove(ctx context.Context, p place, by string) (done bool, _ error) {
-	var before account
-	if _, err := ps.store.read(ctx, prefixAccount+string(p.Holder), &before); err != nil {
+func (ps *placeSet) tryRemove(ctx context.Context, p rows.Place, by string) (done bool, _ error) {
+	var before rows.Account
+	if _, err := ps.store.Read(ctx, rows.PrefixAccount+string(p.Holder), &before); err != nil {
 		return false, err
 	}
 
@@ -232,10 +233,10 @@ func (ps *placeSet) tryRemove(ctx context.Context, p place, by string) (done boo
 		return false, err
 	}
 
-	err := ps.store.update(ctx, p.Holder, func(t *txn) error {
-		a := t.account(p.Holder)
+	err := ps.store.Update(ctx, p.Holder, func(t *rows.Txn) error {
+		a := t.Account(p.Holder)
 		done = a.Day == before.Day && a.Deposits == before.Deposits // the daily count of new grants is unchanged
-		if current, ok := t.placeOf(p.Holder, p.Path); ok && done {
+		if current, ok := t.PlaceOf(p.Holder, p.Path); ok && done {
 			entry := newEntry(current, entryDelete, "")
 			entry.version = by // for a place, this field of the journal entry says who deleted it
 			current.Act = recordEntry(t, p.Holder, ps.now(), entry)
@@ -253,8 +254,8 @@ func (ps *placeSet) tryRemove(ctx context.Context, p place, by string) (done boo
 // dropUnused permanently removes the place at a path if it is empty, has never been ready, and is not the destination of a
 // move.
 func (ps *placeSet) dropUnused(ctx context.Context, path string) error {
-	var p place
-	if found, err := ps.store.read(ctx, prefixPlace+path, &p); !found || p.Deleted != "" {
+	var p rows.Place
+	if found, err := ps.store.Read(ctx, rows.PrefixPlace+path, &p); !found || p.Deleted != "" {
 		return err
 	}
 
@@ -263,13 +264,13 @@ func (ps *placeSet) dropUnused(ctx context.Context, path string) error {
 	}
 	if len(p.Strands) > 0 { // it may have become ready without the gate noticing
 		holder := ps.parties.get(ctx, p.Holder)
-		if err := requireProved(holder.withMaxAge(maxProofAge, ps.now())); err != nil || p.inRecord(holder.Record) != nil {
+		if err := requireProved(holder.withMaxAge(maxProofAge, ps.now())); err != nil || p.InRecord(holder.Record) != nil {
 			return err
 		}
 	}
 
-	return ps.store.update(ctx, p.Holder, func(t *txn) error {
-		current, ok := t.placeOf(p.Holder, p.Path)
+	return ps.store.Update(ctx, p.Holder, func(t *rows.Txn) error {
+		current, ok := t.PlaceOf(p.Holder, p.Path)
 		inUse := current.Used || current.From != nil || current.Usage.Files != 0
 		newDisclosure := len(current.Strands) != len(p.Strands)
 		if !ok || inUse || newDisclosure {
@@ -287,8 +288,8 @@ func (ps *placeSet) dropUnused(ctx context.Context, path string) error {
 // holdings returns a holder's places and a page of their grants, from one view of the store.
 func (ps *placeSet) holdings(ctx context.Context, holder *party, after string) (vault.Holder, error) {
 	var all vault.Holder
-	list := func(t *txn) error {
-		ownPlaces := t.placesOf(holder.id)
+	list := func(t *rows.Txn) error {
+		ownPlaces := t.PlacesOf(holder.id)
 
 		// Lost lists the time spans whose writes the store has lost, if they may concern this holder.
 		all = vault.Holder{Lost: readRollbacks(t).lostSpansFor(ownPlaces, ps.now())}
@@ -300,12 +301,12 @@ func (ps *placeSet) holdings(ctx context.Context, holder *party, after string) (
 			shown := holderView(&p, holder.Party)
 
 			// Show the disclosure of the strand that is in the record, or else the newest disclosure.
-			s := p.inRecord(holder.Record)
+			s := p.InRecord(holder.Record)
 			if s == nil && len(p.Strands) > 0 {
 				s = &p.Strands[len(p.Strands)-1]
 			}
 			if s != nil {
-				t.get(prefixDisclosure+p.Path+" "+string(s.Digest), &shown.Disclosure)
+				t.Get(rows.PrefixDisclosure+p.Path+" "+string(s.Digest), &shown.Disclosure)
 			}
 			all.Places = append(all.Places, shown)
 		}
@@ -314,7 +315,7 @@ func (ps *placeSet) holdings(ctx context.Context, holder *party, after string) (
 		return nil
 	}
 
-	if err := ps.guard.readVerified(ctx, func() error { return ps.store.view(ctx, list) }); err != nil {
+	if err := ps.guard.readVerified(ctx, func() error { return ps.store.View(ctx, list) }); err != nil {
 		return vault.Holder{}, err
 	}
 	ps.grants.resignEndings(ctx, all.Grants)

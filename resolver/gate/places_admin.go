@@ -9,6 +9,7 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/upstream"
 )
 
@@ -47,23 +48,23 @@ type placeFilter struct {
 
 // each calls fn for each place that the filter selects, in the order of passports.
 func (ps *placeSet) each(ctx context.Context, filter placeFilter, fn func(placeInfo) error) error {
-	prefix := prefixHolderPlace
+	prefix := rows.PrefixHolderPlace
 	if filter.Passport != "" {
 		prefix += string(filter.Passport) + "/"
 	}
 
 	var unproved error
-	err := each(ctx, ps.store, prefix, func(key string, _ rawValue) error {
-		// The row's full key is prefixHolderPlace + passport + "/" + path.
-		_, path, _ := strings.Cut((prefix + key)[len(prefixHolderPlace):], "/")
-		var p place
-		var a account
+	err := rows.Each(ctx, ps.store, prefix, func(key string, _ rows.Raw) error {
+		// The row's full key is rows.PrefixHolderPlace + passport + "/" + path.
+		_, path, _ := strings.Cut((prefix + key)[len(rows.PrefixHolderPlace):], "/")
+		var p rows.Place
+		var a rows.Account
 		var folder string
-		err := ps.store.view(ctx, func(t *txn) error {
-			if t.get(prefixPlace+path, &p) {
-				a = t.account(p.Holder)
+		err := ps.store.View(ctx, func(t *rows.Txn) error {
+			if t.Get(rows.PrefixPlace+path, &p) {
+				a = t.Account(p.Holder)
 			}
-			if mapped := t.folder(path); mapped != path {
+			if mapped := t.Folder(path); mapped != path {
 				folder = mapped
 			}
 			return nil
@@ -105,36 +106,36 @@ func (ps *placeSet) addAt(ctx context.Context, passport registry.ID, id, folder 
 
 	if !registry.ValidPath(folder) {
 		// Gates of earlier releases cannot map folders, so the store must have the format version that keeps them out.
-		if err := ps.format.require(ctx, "take a folder with such a name"); err != nil {
+		if err := ps.format.Require(ctx, "take a folder with such a name"); err != nil {
 			return mappedPlace{}, err
 		}
 	}
 
 	path := folder
-	err := ps.store.update(ctx, passport, func(t *txn) error {
-		t.lock(prefixPlace) // so that two passports cannot get overlapping folders at the same time
-		for _, p := range t.placesOf(passport) {
+	err := ps.store.Update(ctx, passport, func(t *rows.Txn) error {
+		t.Lock(rows.PrefixPlace) // so that two passports cannot get overlapping folders at the same time
+		for _, p := range t.PlacesOf(passport) {
 			if p.ID != id || p.Deleted != "" {
 				continue
 			}
-			if t.folder(p.Path) != folder {
+			if t.Folder(p.Path) != folder {
 				return grant.Errorf(vault.Conflict, "the passport already has a folder with the id %s, at the path %s: "+
-					"choose another id", id, t.folder(p.Path))
+					"choose another id", id, t.Folder(p.Path))
 			}
 			path = p.Path
 			return nil
 		}
 
-		if overlaps(t, prefixPlace, folder) || overlaps(t, prefixFolderPath, folder) {
+		if overlaps(t, rows.PrefixPlace, folder) || overlaps(t, rows.PrefixFolderPath, folder) {
 			return grant.Errorf(vault.Conflict, "the path %s overlaps with another strand's folder: choose another path", folder)
 		}
 
 		if !registry.ValidPath(folder) { // companies see the path, so it must not reveal the folder's name
-			path = mappedPrefix + randomName()
-			t.put(prefixFolder+path, folder)
-			t.put(prefixFolderPath+folder, path)
+			path = rows.MappedPrefix + rows.RandomName()
+			t.Put(rows.PrefixFolder+path, folder)
+			t.Put(rows.PrefixFolderPath+folder, path)
 		}
-		return ps.add(t, t.account(passport), place{Holder: passport, ID: id, Path: path, Used: true})
+		return ps.add(t, t.Account(passport), rows.Place{Holder: passport, ID: id, Path: path, Used: true})
 	})
 	return mappedPlace{Path: path, Folder: folder}, err
 }
@@ -147,31 +148,31 @@ func checkFolder(folder string) error {
 	switch {
 	case strings.Count(folder, "/") > 3 || !validName || !usable:
 		return grant.Errorf(vault.Invalid, "path %.80q: expected 1 to 4 folder names, such as accounts/4711", folder)
-	case folder == placePrefix || first+"/" == vault.PathReserved || first == ".well-known":
+	case folder == rows.PlacePrefix || first+"/" == vault.PathReserved || first == ".well-known":
 		return grant.Errorf(vault.Conflict, "the gate reserves the path %s: choose another", first)
 	}
 	return nil
 }
 
 // overlaps reports whether there is a row under prefix for this folder, for one of its parents, or for a folder inside it.
-func overlaps(t *txn, prefix, folder string) bool {
-	for above := range pathsIn(folder + "/") {
-		if t.get(prefix+above, new(rawValue)) {
+func overlaps(t *rows.Txn, prefix, folder string) bool {
+	for above := range rows.PathsIn(folder + "/") {
+		if t.Get(prefix+above, new(rows.Raw)) {
 			return true
 		}
 	}
-	return len(scan[rawValue](t, prefix+folder+"/", "", 1)) > 0
+	return len(rows.Scan[rows.Raw](t, prefix+folder+"/", "", 1)) > 0
 }
 
 // removeAt removes any holder's place, given its path or its folder at the upstream.
 func (ps *placeSet) removeAt(ctx context.Context, path string) error {
-	var p place
+	var p rows.Place
 	path = strings.Trim(path, "/")
-	if _, err := ps.store.read(ctx, prefixFolderPath+path, &path); err != nil { // replaces a mapped folder by its path
+	if _, err := ps.store.Read(ctx, rows.PrefixFolderPath+path, &path); err != nil { // replaces a mapped folder by its path
 		return err
 	}
 
-	found, err := ps.store.read(ctx, prefixPlace+path, &p)
+	found, err := ps.store.Read(ctx, rows.PrefixPlace+path, &p)
 	if err != nil {
 		return err
 	}

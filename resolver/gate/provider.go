@@ -10,13 +10,14 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
 // provider tracks the registry record of the organisation that runs the gate, and signs in its name. The record gives the
 // gate its identity: its URL (the OAuth issuer) and the id of its key. The record counts only if it is proved, that is, if the
 // registry has sent a valid proof of it. A provider is active once the registry has accredited it.
 type provider struct {
-	store   store
+	store   rows.Store
 	parties *partyResolver
 	now     func() time.Time
 	log     *slog.Logger
@@ -31,13 +32,13 @@ type provider struct {
 
 // provedIdentity is an identity with its parsed URLs. It is immutable.
 type provedIdentity struct {
-	identity
+	rows.Identity
 	issuers []issuer  // the present one, and then the former one if there is any
 	asOf    time.Time // of the proof that it comes from; zero if it comes from the store
 }
 
-func newProvedIdentity(stored identity, asOf time.Time) *provedIdentity {
-	self := &provedIdentity{identity: stored, issuers: []issuer{parseIssuer(stored.Issuer)}, asOf: asOf}
+func newProvedIdentity(stored rows.Identity, asOf time.Time) *provedIdentity {
+	self := &provedIdentity{Identity: stored, issuers: []issuer{parseIssuer(stored.Issuer)}, asOf: asOf}
 	self.Base = self.issuers[0].base
 	if stored.Former != "" {
 		self.issuers = append(self.issuers, parseIssuer(stored.Former))
@@ -49,7 +50,7 @@ func newProvedIdentity(stored identity, asOf time.Time) *provedIdentity {
 func (pv *provider) identity() *provedIdentity { return pv.self.Load() }
 
 // resumeIdentity sets the identity that the gate stored in its last run. Any proof replaces it.
-func (pv *provider) resumeIdentity(last identity) {
+func (pv *provider) resumeIdentity(last rows.Identity) {
 	pv.self.Store(newProvedIdentity(last, time.Time{}))
 }
 
@@ -120,7 +121,7 @@ func (pv *provider) updateIdentity(ctx context.Context, p *party) error {
 			p.id, key)
 	}
 
-	next := identity{Issuer: p.Record.Endpoints[0].URL, Key: key, KeyID: p.Record.Keys[keyIndex].ID}
+	next := rows.Identity{Issuer: p.Record.Endpoints[0].URL, Key: key, KeyID: p.Record.Keys[keyIndex].ID}
 	if p.former.URL != "" {
 		next.Former = p.former.URL
 		next.FormerUntil = p.former.Replaced.Millis().Add(formerIssuerLife)
@@ -129,8 +130,8 @@ func (pv *provider) updateIdentity(ctx context.Context, p *party) error {
 		return nil
 	}
 
-	err := pv.store.update(ctx, keyGate, func(t *txn) error {
-		t.put(keyIdentity, &pv.identity().identity)
+	err := pv.store.Update(ctx, rows.KeyGate, func(t *rows.Txn) error {
+		t.Put(rows.KeyIdentity, &pv.identity().Identity)
 		return nil
 	})
 	if err != nil {
@@ -140,12 +141,12 @@ func (pv *provider) updateIdentity(ctx context.Context, p *party) error {
 }
 
 // replaceIdentity reports whether it has changed the identity. It ignores an older proof, which a concurrent request may hold.
-func (pv *provider) replaceIdentity(next identity, asOf time.Time) bool {
+func (pv *provider) replaceIdentity(next rows.Identity, asOf time.Time) bool {
 	for {
 		old := pv.self.Load()
 		if old != nil {
 			next.Base = old.Base // follows from the issuer, so it takes no part in the comparison
-			if old.identity == next || asOf.Before(old.asOf) {
+			if old.Identity == next || asOf.Before(old.asOf) {
 				return false
 			}
 		}

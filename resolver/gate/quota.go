@@ -11,6 +11,7 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
 // This file has a customer's profile, and enforces the quota on places, files and bytes. A customer is a passport holder
@@ -60,11 +61,11 @@ func (c *customerRow) FailClosed() { *c = customerRow{} }
 // alias returns the hash that stands in the journal for one period as a customer. A customer who joins again gets a new
 // alias, so a replay of the old erase does not affect them.
 func (c customerRow) alias(passport registry.ID) string {
-	return alias(string(passport), "since", strconv.FormatInt(c.Since, 10))
+	return rows.Alias(string(passport), "since", strconv.FormatInt(c.Since, 10))
 }
 
-func readCustomer(t *txn, passport registry.ID) (c customerRow) {
-	t.get(prefixCustomer+string(passport), &c)
+func readCustomer(t *rows.Txn, passport registry.ID) (c customerRow) {
+	t.Get(rows.PrefixCustomer+string(passport), &c)
 	return c
 }
 
@@ -78,7 +79,7 @@ type quota struct {
 	now    time.Time
 }
 
-func quotaOf(t *txn, l quotaLimits, holder registry.ID, now time.Time) quota {
+func quotaOf(t *rows.Txn, l quotaLimits, holder registry.ID, now time.Time) quota {
 	profile := readCustomer(t, holder).Profile
 	l.Bytes = cmp.Or(profile.QuotaBytes, l.Bytes)
 	l.Files = cmp.Or(profile.QuotaFiles, l.Files)
@@ -87,8 +88,8 @@ func quotaOf(t *txn, l quotaLimits, holder registry.ID, now time.Time) quota {
 
 // admit checks that an account may grow by growth. Live data must stay within the limit, and live data plus trash within
 // twice the limit. If only the trash is in the way, the error and its RetryAfter say when it will have been purged.
-func (q quota) admit(t *txn, a account, growth usage) error {
-	var over usage // by how much live data plus trash would exceed twice the limit
+func (q quota) admit(t *rows.Txn, a rows.Account, growth rows.Usage) error {
+	var over rows.Usage // by how much live data plus trash would exceed twice the limit
 	limits := []struct {
 		what                     string
 		limit, live, held, added int64
@@ -110,7 +111,7 @@ func (q quota) admit(t *txn, a account, growth usage) error {
 		*l.excess = l.held + l.added - 2*l.limit
 	}
 
-	if !over.positive() {
+	if !over.Positive() {
 		return nil
 	}
 
@@ -124,26 +125,26 @@ func (q quota) admit(t *txn, a account, growth usage) error {
 
 // freedAt predicts when the periodic maintenance (Sweep) will have purged enough of a holder's trash to free the amount
 // over. Items are purged oldest first, so it adds up the oldest items until they reach that amount.
-func freedAt(t *txn, holder registry.ID, over usage, now time.Time) time.Time {
+func freedAt(t *rows.Txn, holder registry.ID, over rows.Usage, now time.Time) time.Time {
 	// An item is purged keepDeleted after its deletion. After the store has lost writes, that wait starts anew for all
 	// items.
 	waitStart := readRollbacks(t).purgeHoldStart()
-	prefix := prefixTrash + string(holder) + "/"
+	prefix := rows.PrefixTrash + string(holder) + "/"
 	after := ""
-	for over.positive() {
-		batch := scan[trashItem](t, prefix, after, pageSize)
+	for over.Positive() {
+		batch := rows.Scan[rows.TrashItem](t, prefix, after, rows.PageSize)
 		if len(batch) == 0 {
 			break
 		}
-		after = batch[len(batch)-1].key
+		after = batch[len(batch)-1].Key
 
-		for i := 0; i < len(batch) && over.positive(); i++ {
-			d := batch[i].value
-			p := place{Usage: usage{Files: 1, Bytes: d.File.Size}}
+		for i := 0; i < len(batch) && over.Positive(); i++ {
+			d := batch[i].Value
+			p := rows.Place{Usage: rows.Usage{Files: 1, Bytes: d.File.Size}}
 			if d.Name == "" { // a whole place
-				t.get(prefixPlace+d.Path, &p)
+				t.Get(rows.PrefixPlace+d.Path, &p)
 			}
-			over.add(-1, p.Usage)
+			over.Add(-1, p.Usage)
 			waitStart = max(waitStart, d.Time)
 		}
 	}
@@ -154,13 +155,13 @@ func freedAt(t *txn, holder registry.ID, over usage, now time.Time) time.Time {
 
 // addPlaceUsage adds liveChange to the usage of a place, and to its holder's Live total unless the place is in the trash. It
 // adds heldChange to the holder's Held total. It stores the place and the account.
-func addPlaceUsage(t *txn, p place, liveChange, heldChange usage) {
-	a := t.account(p.Holder)
-	p.Usage.add(1, liveChange)
-	a.Held.add(1, heldChange)
+func addPlaceUsage(t *rows.Txn, p rows.Place, liveChange, heldChange rows.Usage) {
+	a := t.Account(p.Holder)
+	p.Usage.Add(1, liveChange)
+	a.Held.Add(1, heldChange)
 	if p.Deleted == "" {
-		a.Live.add(1, liveChange)
+		a.Live.Add(1, liveChange)
 	}
-	t.put(prefixPlace+p.Path, p)
-	t.putAccount(p.Holder, a)
+	t.Put(rows.PrefixPlace+p.Path, p)
+	t.PutAccount(p.Holder, a)
 }

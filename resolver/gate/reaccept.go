@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/internal/tasks"
 )
 
@@ -18,9 +19,9 @@ import (
 // voids the key's acceptances, and lookups then show no endpoint for those strands.
 //
 // One pass visits all places. A place that fails, as when its holder's country is unreachable, gets a row under
-// prefixUnaccepted, and a second pass retries these.
+// rows.PrefixUnaccepted, and a second pass retries these.
 type reacceptor struct {
-	store     store
+	store     rows.Store
 	parties   *partyResolver
 	provider  *provider
 	acceptor  *acceptor
@@ -46,12 +47,12 @@ func theftsOf(ring registry.Keyring) string {
 	if thefts == nil {
 		return ""
 	}
-	return alias(thefts...)
+	return rows.Alias(thefts...)
 }
 
 func (r *reacceptor) passes() []pass {
 	all := pass{name: reacceptPass, poll: 5 * time.Second, hold: r.hold}
-	all.stages = func(string) []stage { return []stage{walk(r.store, prefixHolderPlace, r.visit)} }
+	all.stages = func(string) []stage { return []stage{walk(r.store, rows.PrefixHolderPlace, r.visit)} }
 	all.due = func(ctx context.Context, last passRow) (string, error) {
 		if thefts := theftsOf(r.parties.get(ctx, r.provider.id).keyring); thefts != last.Goal {
 			return thefts, nil
@@ -60,12 +61,12 @@ func (r *reacceptor) passes() []pass {
 	}
 
 	failed := pass{name: "failed-acceptances", poll: time.Minute, hold: r.hold}
-	failed.stages = func(string) []stage { return []stage{walk(r.store, prefixUnaccepted, r.visit)} }
+	failed.stages = func(string) []stage { return []stage{walk(r.store, rows.PrefixUnaccepted, r.visit)} }
 	failed.due = func(ctx context.Context, _ passRow) (string, error) {
-		if found, err := r.store.hasRows(ctx, prefixUnaccepted); !found {
+		if found, err := r.store.HasRows(ctx, rows.PrefixUnaccepted); !found {
 			return "", err
 		}
-		return randomName(), nil
+		return rows.RandomName(), nil
 	}
 	return []pass{all, failed}
 }
@@ -79,11 +80,11 @@ func (r *reacceptor) hold(ctx context.Context) error {
 }
 
 // visit handles a page of rows whose keys are passport + "/" + path.
-func (r *reacceptor) visit(ctx context.Context, page []keyValue[rawValue]) error {
+func (r *reacceptor) visit(ctx context.Context, page []rows.KeyValue[rows.Raw]) error {
 	var workers errgroup.Group
 	workers.SetLimit(reacceptWorkers)
 	for _, e := range page {
-		workers.Go(func() error { return r.visitPlace(ctx, e.key) })
+		workers.Go(func() error { return r.visitPlace(ctx, e.Key) })
 	}
 	return workers.Wait()
 }
@@ -91,7 +92,7 @@ func (r *reacceptor) visit(ctx context.Context, page []keyValue[rawValue]) error
 func (r *reacceptor) visitPlace(ctx context.Context, key string) error {
 	passport, path, _ := strings.Cut(key, "/")
 	failure := r.accept(ctx, path)
-	failedBefore, err := r.store.read(ctx, prefixUnaccepted+key, new(rawValue))
+	failedBefore, err := r.store.Read(ctx, rows.PrefixUnaccepted+key, new(rows.Raw))
 	if err != nil || failedBefore == (failure != nil) {
 		return err
 	}
@@ -99,11 +100,11 @@ func (r *reacceptor) visitPlace(ctx context.Context, key string) error {
 	if failure != nil {
 		r.acceptor.log.Warn("a public strand could not be accepted again: the gate will retry", "error", failure)
 	}
-	return r.store.update(ctx, registry.ID(passport), func(t *txn) error {
+	return r.store.Update(ctx, registry.ID(passport), func(t *rows.Txn) error {
 		if failure == nil {
-			t.delete(prefixUnaccepted + key)
-		} else if t.get(prefixHolderPlace+key, new(rawValue)) { // otherwise it was erased meanwhile
-			t.put(prefixUnaccepted+key, true)
+			t.Delete(rows.PrefixUnaccepted + key)
+		} else if t.Get(rows.PrefixHolderPlace+key, new(rows.Raw)) { // otherwise it was erased meanwhile
+			t.Put(rows.PrefixUnaccepted+key, true)
 		}
 		return nil
 	})
@@ -111,11 +112,11 @@ func (r *reacceptor) visitPlace(ctx context.Context, key string) error {
 
 // accept submits an acceptance for the place at a path, if it has a public strand without a valid one.
 func (r *reacceptor) accept(ctx context.Context, path string) error {
-	var p place
-	if found, err := r.store.read(ctx, prefixPlace+path, &p); !found || p.Deleted != "" {
+	var p rows.Place
+	if found, err := r.store.Read(ctx, rows.PrefixPlace+path, &p); !found || p.Deleted != "" {
 		return err
 	}
-	if !slices.ContainsFunc(p.Strands, func(s disclosedStrand) bool { return s.Public }) {
+	if !slices.ContainsFunc(p.Strands, func(s rows.DisclosedStrand) bool { return s.Public }) {
 		return nil
 	}
 
@@ -144,8 +145,8 @@ func (r *reacceptor) warnings(ctx context.Context, own *party) []string {
 	}
 
 	var row passRow
-	_, readErr := r.store.read(ctx, prefixPass+reacceptPass, &row)
-	failed, scanErr := r.store.hasRows(ctx, prefixUnaccepted)
+	_, readErr := r.store.Read(ctx, rows.PrefixPass+reacceptPass, &row)
+	failed, scanErr := r.store.HasRows(ctx, rows.PrefixUnaccepted)
 	const prefix = "a sign key was reported as stolen, and "
 	switch {
 	case errors.Join(readErr, scanErr) != nil || row.Goal != thefts || row.running():

@@ -9,6 +9,7 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
 // receiptLog signs receipts. A receipt is the provider's signed statement of one event under a grant, such as a read or the
@@ -17,7 +18,7 @@ import (
 // Each receipt goes into the lists of both parties: the holder who gave the grant, and the grantee, the company that got it.
 // In a list, a receipt's key is its cursor: a time in microseconds, in hexadecimal.
 type receiptLog struct {
-	store    store
+	store    rows.Store
 	provider *provider
 	now      func() time.Time
 	guard    *rollbackGuard
@@ -25,14 +26,14 @@ type receiptLog struct {
 
 // add signs the next receipt of a grant, adds it to the lists of holder and grantee, and stores the
 // grant's row. The caller holds the holder's lock, and add takes the grantee's.
-func (rl *receiptLog) add(t *txn, name grant.Name, row *grantRow, c grant.ReceiptContent) (string, error) {
+func (rl *receiptLog) add(t *rows.Txn, name grant.Name, row *rows.Grant, c grant.ReceiptContent) (string, error) {
 	if err := rl.addRestoredReceipt(t, name, row); err != nil {
 		return "", err
 	}
 
 	now := rl.now()
 	// The caller may have signed a receipt before it took the lock. Use that one if it is still the next in the chain.
-	receipt := t.presigned
+	receipt := t.Presigned
 	c = rl.next(name, row, c, now)
 	if !canStandFor(receipt, c) {
 		var err error
@@ -44,27 +45,27 @@ func (rl *receiptLog) add(t *txn, name grant.Name, row *grantRow, c grant.Receip
 	text := receipt.Text()
 	row.Seq++
 	row.Prev = receipt.Name
-	t.put(prefixGrant+string(name), row)
+	t.Put(rows.PrefixGrant+string(name), row)
 
 	if row.Content.Iss != "" { // otherwise the holder was erased
 		listReceipt(t, row.Content.Iss, text, now)
 	}
 	if !row.Content.Open() { // an open grant is for everybody, so it has no grantee
-		t.lock(row.Content.Grantee.ID)
+		t.Lock(row.Content.Grantee.ID)
 		listReceipt(t, row.Content.Grantee.ID, text, now)
 
 		// A company gets no notice of its own actions.
-		byGrantee := t.actor == row.Content.Grantee.ID || c.Event == grant.EventRead || c.Event == grant.EventAppended
+		byGrantee := t.Actor == row.Content.Grantee.ID || c.Event == grant.EventRead || c.Event == grant.EventAppended
 		if !byGrantee {
-			t.notify(row.Content.Grantee.ID)
+			t.Notify(row.Content.Grantee.ID)
 		}
 	}
 	return text, nil
 }
 
-// presign signs what will probably be the next receipt of a grant, for txn.presigned. Callers use it before their transaction,
+// presign signs what will probably be the next receipt of a grant, for rows.Txn.Presigned. Callers use it before their transaction,
 // because a slow hardware module would otherwise hold up the writes of all customers.
-func (rl *receiptLog) presign(name grant.Name, row *grantRow, c grant.ReceiptContent) (*grant.Receipt, error) {
+func (rl *receiptLog) presign(name grant.Name, row *rows.Grant, c grant.ReceiptContent) (*grant.Receipt, error) {
 	return rl.next(name, row, c, rl.now()).Sign(rl.provider.signer())
 }
 
@@ -87,7 +88,7 @@ var errCannotSign = &grant.Error{Reason: vault.Unavailable, Detail: "the vault c
 	RetryAfter: 5 * time.Second}
 
 // addRestoredReceipt adds a receipt with the event "restored", if the store was restored since the grant's last receipt.
-func (rl *receiptLog) addRestoredReceipt(t *txn, name grant.Name, row *grantRow) error {
+func (rl *receiptLog) addRestoredReceipt(t *rows.Txn, name grant.Name, row *rows.Grant) error {
 	restored := rl.guard.lastRestore()
 	if row.Restored >= restored {
 		return nil
@@ -106,7 +107,7 @@ func (rl *receiptLog) addRestoredReceipt(t *txn, name grant.Name, row *grantRow)
 }
 
 // next fills in the fields that make c the next receipt of a grant.
-func (rl *receiptLog) next(name grant.Name, row *grantRow, c grant.ReceiptContent, now time.Time) grant.ReceiptContent {
+func (rl *receiptLog) next(name grant.Name, row *rows.Grant, c grant.ReceiptContent, now time.Time) grant.ReceiptContent {
 	c.V = 1
 	c.Iss = rl.provider.id
 	c.Grant = name
@@ -117,9 +118,9 @@ func (rl *receiptLog) next(name grant.Name, row *grantRow, c grant.ReceiptConten
 }
 
 // listReceipt appends a receipt to a party's list. The caller holds that party's lock.
-func listReceipt(t *txn, id registry.ID, receipt string, now time.Time) {
-	list := prefixReceipt + string(id)
-	t.put(list+"/"+t.nextCursor(list, now), receipt)
+func listReceipt(t *rows.Txn, id registry.ID, receipt string, now time.Time) {
+	list := rows.PrefixReceipt + string(id)
+	t.Put(list+"/"+t.NextCursor(list, now), receipt)
 }
 
 // receiptQuery selects a page of a party's receipts.
@@ -131,38 +132,38 @@ type receiptQuery struct {
 }
 
 // list returns a page of a party's receipts. The keys are their cursors.
-func (rl *receiptLog) list(ctx context.Context, id registry.ID, q receiptQuery) (batch []keyValue[string], _ error) {
-	err := rl.store.view(ctx, func(t *txn) error {
+func (rl *receiptLog) list(ctx context.Context, id registry.ID, q receiptQuery) (batch []rows.KeyValue[string], _ error) {
+	err := rl.store.View(ctx, func(t *rows.Txn) error {
 		if q.backwards {
 			batch = receiptsBefore(t, id, q.before, q.limit)
 		} else {
-			batch = scan[string](t, prefixReceipt+string(id)+"/", q.after, q.limit)
+			batch = rows.Scan[string](t, rows.PrefixReceipt+string(id)+"/", q.after, q.limit)
 		}
 		return nil
 	})
 	return batch, err
 }
 
-// afterAllTimes is the greatest possible result of timeKey.
+// afterAllTimes is the greatest possible result of rows.TimeKey.
 const afterAllTimes = "ffffffffffffff"
 
 // receiptsBefore returns at most n receipts of a party from before the time end, in microseconds, newest first.
 //
 // Stores can only scan forwards. So it scans one time window after another, going back in time, and adapts the window's size
 // to the density of receipts. Its cost grows with n and with the logarithm of the gaps, not with the length of the list.
-func receiptsBefore(t *txn, id registry.ID, end int64, n int) (found []keyValue[string]) {
-	prefix := prefixReceipt + string(id) + "/"
+func receiptsBefore(t *rows.Txn, id registry.ID, end int64, n int) (found []rows.KeyValue[string]) {
+	prefix := rows.PrefixReceipt + string(id) + "/"
 	var last int64 // the time of the newest receipt, which the row with the suffix "~" keeps
-	oldest := scan[rawValue](t, prefix, "", 1)
-	if len(oldest) == 0 || !t.get(prefixReceipt+string(id)+"~", &last) {
+	oldest := rows.Scan[rows.Raw](t, prefix, "", 1)
+	if len(oldest) == 0 || !t.Get(rows.PrefixReceipt+string(id)+"~", &last) {
 		return nil
 	}
-	first, _ := strconv.ParseInt(oldest[0].key, 16, 64)
+	first, _ := strconv.ParseInt(oldest[0].Key, 16, 64)
 	end = min(end, last+1)
 
 	for span := time.Second.Microseconds(); end > first && len(found) < n && t.Err() == nil; {
 		start := max(end-span, first)
-		batch := scanBelow[string](t, prefix, timeKey(time.UnixMicro(start-1)), timeKey(time.UnixMicro(end)), 2*n+1)
+		batch := rows.ScanBelow[string](t, prefix, rows.TimeKey(time.UnixMicro(start-1)), rows.TimeKey(time.UnixMicro(end)), 2*n+1)
 		if len(batch) > 2*n {
 			// The scan stopped at its limit, and may have missed the window's newest receipts. Retry with a smaller
 			// window. The retries end, because one microsecond has at most one receipt.

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
 // This file repairs a store that has lost writes, as after a restore from a backup. The journal is a file outside the store,
@@ -28,7 +29,7 @@ import (
 // An ending, which revokes or replaces a grant, names its grant and is applied at once. Other entries name their subject (a
 // place, a customer or an invitation) only by a hash, its alias. A matcher finds their rows.
 type replay struct {
-	store   store
+	store   rows.Store
 	trash   *trash
 	now     func() time.Time
 	tempDir string
@@ -37,7 +38,7 @@ type replay struct {
 	endings, others int // how many endings, and how many other entries, have changed something
 }
 
-func newReplay(s store, now func() time.Time, tempDir string) *replay {
+func newReplay(s rows.Store, now func() time.Time, tempDir string) *replay {
 	return &replay{store: s, trash: &trash{store: s, now: now}, now: now, tempDir: tempDir}
 }
 
@@ -82,23 +83,23 @@ func (r *replay) read(ctx context.Context, m *matcher, e journalEntry) error {
 func (r *replay) apply(ctx context.Context, key string, entries []journalEntry) error {
 	kind, name, _ := strings.Cut(key, "/")
 	switch kind + "/" {
-	case prefixAccount:
+	case rows.PrefixAccount:
 		return r.block(ctx, registry.ID(name), entries[0])
-	case prefixCustomer:
+	case rows.PrefixCustomer:
 		return r.erase(ctx, registry.ID(name), entries[0])
-	case prefixInvitation, prefixInvitationInfo:
+	case rows.PrefixInvitation, rows.PrefixInvitationInfo:
 		return r.cancel(ctx, key, name)
 	}
 
-	var p place
-	if found, err := r.store.read(ctx, key, &p); !found || p.alias() != entries[0].subject {
+	var p rows.Place
+	if found, err := r.store.Read(ctx, key, &p); !found || p.Alias() != entries[0].subject {
 		return err
 	}
 	return r.placeAndFiles(ctx, p, entries)
 }
 
 // placeAndFiles applies the entries for a place, and then those for its files.
-func (r *replay) placeAndFiles(ctx context.Context, p place, all []journalEntry) error {
+func (r *replay) placeAndFiles(ctx context.Context, p rows.Place, all []journalEntry) error {
 	byName := map[string][]journalEntry{}
 	for _, a := range all {
 		byName[a.name] = append(byName[a.name], a)
@@ -124,13 +125,13 @@ func (r *replay) placeAndFiles(ctx context.Context, p place, all []journalEntry)
 
 // block applies a customer's newest block or unblock, unless the account has a newer one.
 func (r *replay) block(ctx context.Context, passport registry.ID, last journalEntry) error {
-	return r.store.update(ctx, passport, func(t *txn) error {
-		var a account
-		if t.get(prefixAccount+string(passport), &a) && a.BlockAct < last.counter {
+	return r.store.Update(ctx, passport, func(t *rows.Txn) error {
+		var a rows.Account
+		if t.Get(rows.PrefixAccount+string(passport), &a) && a.BlockAct < last.counter {
 			a.Blocked = last.kind == entryBlock
 			a.BlockAct = last.counter
 			a.Counter = max(a.Counter, last.counter)
-			t.putAccount(passport, a)
+			t.PutAccount(passport, a)
 			r.others++
 		}
 		return nil
@@ -141,10 +142,10 @@ func (r *replay) block(ctx context.Context, passport registry.ID, last journalEn
 // (Sweep) finishes that erase, and also deletes the files at an upstream.
 func (r *replay) erase(ctx context.Context, passport registry.ID, entry journalEntry) error {
 	var mustErase bool
-	err := r.store.view(ctx, func(t *txn) error {
-		var a account
+	err := r.store.View(ctx, func(t *rows.Txn) error {
+		var a rows.Account
 		c := readCustomer(t, passport)
-		if !t.get(prefixAccount+string(passport), &a) || a.Erasing || c.alias(passport) != entry.subject {
+		if !t.Get(rows.PrefixAccount+string(passport), &a) || a.Erasing || c.alias(passport) != entry.subject {
 			return nil
 		}
 
@@ -152,7 +153,7 @@ func (r *replay) erase(ctx context.Context, passport registry.ID, entry journalE
 		// customer's alias includes Since, the time of joining. But an earlier release leaves Since at 0. In that case,
 		// a place that is newer than the erase shows that the customer has returned.
 		erasedAt := entry.counter / 1e6 // in seconds, like Created
-		hasNewerPlace := slices.ContainsFunc(t.placesOf(passport), func(p place) bool { return p.Created > erasedAt })
+		hasNewerPlace := slices.ContainsFunc(t.PlacesOf(passport), func(p rows.Place) bool { return p.Created > erasedAt })
 		mustErase = c.Since != 0 || !hasNewerPlace
 		return nil
 	})
@@ -166,8 +167,8 @@ func (r *replay) erase(ctx context.Context, passport registry.ID, entry journalE
 
 // cancel removes an invitation that was cancelled, or whose customer was erased. key is that of one of its rows.
 func (r *replay) cancel(ctx context.Context, key, hash string) error {
-	return r.store.update(ctx, prefixInvitation, func(t *txn) error {
-		if t.get(key, new(rawValue)) {
+	return r.store.Update(ctx, rows.PrefixInvitation, func(t *rows.Txn) error {
+		if t.Get(key, new(rows.Raw)) {
 			dropInvitation(t, hash, r.now())
 			r.others++
 		}
@@ -176,14 +177,14 @@ func (r *replay) cancel(ctx context.Context, key, hash string) error {
 }
 
 // place applies a place's newest delete or undelete, unless the place has a newer one.
-func (r *replay) place(ctx context.Context, p place, last journalEntry) error {
-	return r.store.update(ctx, p.Holder, func(t *txn) error {
-		var current place
-		if !t.get(prefixPlace+p.Path, &current) || current.alias() != last.subject || current.Act >= last.counter {
+func (r *replay) place(ctx context.Context, p rows.Place, last journalEntry) error {
+	return r.store.Update(ctx, p.Holder, func(t *rows.Txn) error {
+		var current rows.Place
+		if !t.Get(rows.PrefixPlace+p.Path, &current) || current.Alias() != last.subject || current.Act >= last.counter {
 			return nil
 		}
 
-		t.delete(prefixFolderSeen + p.Path) // a deletion removed the upstream's folder, so do not expect it there
+		t.Delete(rows.PrefixFolderSeen + p.Path) // a deletion removed the upstream's folder, so do not expect it there
 		current.Act = last.counter
 		switch {
 		case last.kind == entryDelete && current.Deleted == "":
@@ -194,7 +195,7 @@ func (r *replay) place(ctx context.Context, p place, last journalEntry) error {
 		case last.kind == entryUndelete && current.Deleted != "":
 			r.trash.undeletePlace(t, current)
 		default:
-			t.put(prefixPlace+p.Path, current)
+			t.Put(rows.PrefixPlace+p.Path, current)
 		}
 
 		r.others++
@@ -204,16 +205,16 @@ func (r *replay) place(ctx context.Context, p place, last journalEntry) error {
 
 // purgePlace permanently removes a place, with its files in the trash. It removes the place last, so that the next replay
 // can finish an interrupted purge.
-func (r *replay) purgePlace(ctx context.Context, p place, purge journalEntry) error {
+func (r *replay) purgePlace(ctx context.Context, p rows.Place, purge journalEntry) error {
 	r.others++
-	prefix := prefixTrash + string(p.Holder) + "/"
-	err := eachReadable(ctx, r.store, prefix, func(id string, d trashItem) error {
+	prefix := rows.PrefixTrash + string(p.Holder) + "/"
+	err := rows.EachReadable(ctx, r.store, prefix, func(id string, d rows.TrashItem) error {
 		if d.Path != p.Path || d.Name == "" {
 			return nil
 		}
-		return r.store.update(ctx, p.Holder, func(t *txn) error {
-			if t.get(prefix+id, &d) {
-				t.delete(prefix + id)
+		return r.store.Update(ctx, p.Holder, func(t *rows.Txn) error {
+			if t.Get(prefix+id, &d) {
+				t.Delete(prefix + id)
 				r.trash.dropFile(t, p.Holder, d.File)
 			}
 			return nil
@@ -233,17 +234,17 @@ func (r *replay) purgePlace(ctx context.Context, p place, purge journalEntry) er
 }
 
 // purgePlaceBatch removes one batch of a place's files, and reports whether the place is gone.
-func (r *replay) purgePlaceBatch(ctx context.Context, p place, purge journalEntry) (done bool, _ error) {
-	err := r.store.update(ctx, p.Holder, func(t *txn) error {
-		var current place
-		if !t.get(prefixPlace+p.Path, &current) || current.alias() != purge.subject {
+func (r *replay) purgePlaceBatch(ctx context.Context, p rows.Place, purge journalEntry) (done bool, _ error) {
+	err := r.store.Update(ctx, p.Holder, func(t *rows.Txn) error {
+		var current rows.Place
+		if !t.Get(rows.PrefixPlace+p.Path, &current) || current.Alias() != purge.subject {
 			done = true
 			return nil
 		}
 
 		done = r.trash.dropPlace(t, current)
 		if done {
-			t.delete(prefixTrash + string(p.Holder) + "/" + current.Deleted)
+			t.Delete(rows.PrefixTrash + string(p.Holder) + "/" + current.Deleted)
 			markAwayIfNoPlaces(t, p.Holder, time.UnixMicro(purge.counter))
 		}
 		return nil
@@ -252,14 +253,14 @@ func (r *replay) purgePlaceBatch(ctx context.Context, p place, purge journalEntr
 }
 
 // files applies the entries for the files of a place. byName has them by the alias of the file's name.
-func (r *replay) files(ctx context.Context, p place, byName map[string][]journalEntry) error {
-	subject := p.alias()
-	prefix := prefixTrash + string(p.Holder) + "/"
+func (r *replay) files(ctx context.Context, p rows.Place, byName map[string][]journalEntry) error {
+	subject := p.Alias()
+	prefix := rows.PrefixTrash + string(p.Holder) + "/"
 
 	// Find the names behind the aliases, among the live files and in the trash.
 	found := map[string][]string{} // by name: the keys of its versions in the trash
-	err := each(ctx, r.store, prefixFile+p.Path+"/", func(name string, _ rawValue) error {
-		if byName[alias(subject, name)] != nil {
+	err := rows.Each(ctx, r.store, rows.PrefixFile+p.Path+"/", func(name string, _ rows.Raw) error {
+		if byName[rows.Alias(subject, name)] != nil {
 			found[strings.Clone(name)] = nil
 		}
 		return nil
@@ -267,8 +268,8 @@ func (r *replay) files(ctx context.Context, p place, byName map[string][]journal
 	if err != nil {
 		return err
 	}
-	err = eachReadable(ctx, r.store, prefix, func(id string, d trashItem) error {
-		if d.Path == p.Path && byName[alias(subject, d.Name)] != nil {
+	err = rows.EachReadable(ctx, r.store, prefix, func(id string, d rows.TrashItem) error {
+		if d.Path == p.Path && byName[rows.Alias(subject, d.Name)] != nil {
 			found[d.Name] = append(found[d.Name], prefix+id)
 		}
 		return nil
@@ -278,8 +279,8 @@ func (r *replay) files(ctx context.Context, p place, byName map[string][]journal
 	}
 
 	for name, versions := range found {
-		err := r.store.update(ctx, p.Holder, func(t *txn) error {
-			r.file(t, target{p.Holder, p.Path, name}, versions, byName[alias(subject, name)])
+		err := r.store.Update(ctx, p.Holder, func(t *rows.Txn) error {
+			r.file(t, rows.Target{Holder: p.Holder, Path: p.Path, Name: name}, versions, byName[rows.Alias(subject, name)])
 			return nil
 		})
 		if err != nil {
@@ -291,7 +292,7 @@ func (r *replay) files(ctx context.Context, p place, byName map[string][]journal
 
 // file applies the entries for one file name, which are sorted newest first. versions are the keys of its versions in the
 // trash.
-func (r *replay) file(t *txn, at target, versions []string, entries []journalEntry) {
+func (r *replay) file(t *rows.Txn, at rows.Target, versions []string, entries []journalEntry) {
 	if r.remove(t, at, versions, entries) {
 		r.others++
 	}
@@ -308,23 +309,23 @@ func (r *replay) file(t *txn, at target, versions []string, entries []journalEnt
 }
 
 // remove drops the versions of a file that an entry has removed or purged.
-func (r *replay) remove(t *txn, at target, versions []string, entries []journalEntry) (changed bool) {
-	gone := func(f file) bool {
+func (r *replay) remove(t *rows.Txn, at rows.Target, versions []string, entries []journalEntry) (changed bool) {
+	gone := func(f rows.File) bool {
 		return slices.ContainsFunc(entries, func(a journalEntry) bool {
-			removed := a.kind == entryRemove && f.storedCounter() < a.counter
+			removed := a.kind == entryRemove && f.StoredCounter() < a.counter
 			purged := a.kind == entryPurge && a.version == f.Blob
 			return removed || purged
 		})
 	}
 
-	if live := t.file(at); live != nil && gone(*live) {
-		key := r.trash.swap(t, at, nil, usage{}, 0) // move it to the trash, where the loop below drops it
+	if live := t.File(at); live != nil && gone(*live) {
+		key := r.trash.swap(t, at, nil, rows.Usage{}, 0) // move it to the trash, where the loop below drops it
 		versions = append(slices.Clip(versions), key)
 	}
 	for _, key := range versions {
-		if d := (trashItem{}); t.get(key, &d) && gone(d.File) {
-			t.delete(key)
-			r.trash.dropFile(t, at.holder, d.File)
+		if d := (rows.TrashItem{}); t.Get(key, &d) && gone(d.File) {
+			t.Delete(key)
+			r.trash.dropFile(t, at.Holder, d.File)
 			changed = true
 		}
 	}

@@ -3,6 +3,8 @@ package gate
 import (
 	"cmp"
 	"slices"
+
+	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
 // This file replays the deletes and undeletes of one file from the journal, into a store that has lost writes, as after a
@@ -19,37 +21,37 @@ import (
 //
 // The current version also substitutes for newer versions that the store has lost. For example, the store has only v1, while
 // the holder went on to write v2 and then deleted v2. The replay moves v1 to the trash instead of v2, and marks it with
-// trashItem.Instead. If a later entry undeletes v2, then v1 comes back.
+// rows.TrashItem.Instead. If a later entry undeletes v2, then v1 comes back.
 type fileHistory struct {
-	versions []*pastVersion // the live version, if there is one, comes first
-	lost     lostCounters   // the newest delete and undelete of versions that the store has lost
+	versions []*pastVersion    // the live version, if there is one, comes first
+	lost     rows.LostCounters // the newest delete and undelete of versions that the store has lost
 }
 
 type pastVersion struct {
 	key     string // the key in the trash; empty for the live version
-	row     trashItem
+	row     rows.TrashItem
 	wanted  bool // the holder has not deleted this very version
 	changed bool // the row must be written back
 }
 
 // counter returns the counter of the version's last store, delete or undelete.
-func (v *pastVersion) counter() int64 { return max(v.row.File.storedCounter(), v.row.File.Act) }
+func (v *pastVersion) counter() int64 { return max(v.row.File.StoredCounter(), v.row.File.Act) }
 
 // readHistory reads the live file at a target, and its versions in the trash under keys.
-func readHistory(t *txn, at target, keys []string) *fileHistory {
+func readHistory(t *rows.Txn, at rows.Target, keys []string) *fileHistory {
 	h := new(fileHistory)
-	if live := t.file(at); live != nil {
-		h.versions = append(h.versions, &pastVersion{row: trashItem{File: *live}, wanted: true})
+	if live := t.File(at); live != nil {
+		h.versions = append(h.versions, &pastVersion{row: rows.TrashItem{File: *live}, wanted: true})
 	}
 	for _, key := range keys {
-		if d := (trashItem{}); t.get(key, &d) {
+		if d := (rows.TrashItem{}); t.Get(key, &d) {
 			h.versions = append(h.versions, &pastVersion{key: key, row: d, wanted: d.Instead})
 		}
 	}
 
 	for _, v := range h.versions {
 		if l := v.row.File.Lost; l != nil {
-			h.lost = lostCounters{max(h.lost.Delete, l.Delete), max(h.lost.Undelete, l.Undelete)}
+			h.lost = rows.LostCounters{Delete: max(h.lost.Delete, l.Delete), Undelete: max(h.lost.Undelete, l.Undelete)}
 		}
 	}
 	return h
@@ -82,7 +84,7 @@ func (h *fileHistory) current() *pastVersion {
 }
 
 // store writes the versions back, and reports whether that has changed which version is live.
-func (h *fileHistory) store(t *txn, at target, tr *trash) (changed bool) {
+func (h *fileHistory) store(t *rows.Txn, at rows.Target, tr *trash) (changed bool) {
 	if len(h.versions) == 0 {
 		return false
 	}
@@ -97,10 +99,10 @@ func (h *fileHistory) store(t *txn, at target, tr *trash) (changed bool) {
 
 	for _, v := range h.versions {
 		if v.changed && v.key == "" {
-			t.put(prefixFile+at.route(), v.row.File)
+			t.Put(rows.PrefixFile+at.Route(), v.row.File)
 		} else if v.changed {
 			v.row.Instead = v.wanted
-			t.put(v.key, v.row)
+			t.Put(v.key, v.row)
 		}
 	}
 
@@ -109,16 +111,16 @@ func (h *fileHistory) store(t *txn, at target, tr *trash) (changed bool) {
 	lostDeleteIsNewest := h.lost.Delete > max(current.counter(), h.lost.Undelete)
 	live := current.wanted && !lostDeleteIsNewest
 	switch {
-	case live && current.key != "" && t.checkFolders(at) == nil: // bring the current version back from the trash
-		t.delete(current.key)
-		tr.swap(t, at, &current.row.File, usage{}, 0)
+	case live && current.key != "" && t.CheckFolders(at) == nil: // bring the current version back from the trash
+		t.Delete(current.key)
+		tr.swap(t, at, &current.row.File, rows.Usage{}, 0)
 		return true
 	case !live && h.versions[0].key == "": // move the live version to the trash
-		key := tr.swap(t, at, nil, usage{}, 0)
-		d := trashItem{}
-		if current.key == "" && current.wanted && t.get(key, &d) {
+		key := tr.swap(t, at, nil, rows.Usage{}, 0)
+		d := rows.TrashItem{}
+		if current.key == "" && current.wanted && t.Get(key, &d) {
 			d.Instead = true
-			t.put(key, d)
+			t.Put(key, d)
 		}
 		return true
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/internal/spool"
 )
 
@@ -59,40 +60,40 @@ func (m *matcher) addRow(subject, key string) error {
 }
 
 // addRows adds every account, customer, invitation and place of the store.
-func (m *matcher) addRows(ctx context.Context, s store) error {
-	err := each(ctx, s, prefixAccount, func(id string, _ rawValue) error {
-		if err := m.addRow(alias(id), prefixAccount+id); err != nil || !m.erases {
+func (m *matcher) addRows(ctx context.Context, s rows.Store) error {
+	err := rows.Each(ctx, s, rows.PrefixAccount, func(id string, _ rows.Raw) error {
+		if err := m.addRow(rows.Alias(id), rows.PrefixAccount+id); err != nil || !m.erases {
 			return err
 		}
 		// A customer who joined under an earlier release may have no row with the time of joining.
-		return m.addRow(customerRow{}.alias(registry.ID(id)), prefixCustomer+id)
+		return m.addRow(customerRow{}.alias(registry.ID(id)), rows.PrefixCustomer+id)
 	})
 	if err != nil {
 		return err
 	}
 
 	if m.erases {
-		err := eachReadable(ctx, s, prefixCustomer, func(id string, c customerRow) error {
-			return m.addRow(c.alias(registry.ID(id)), prefixCustomer+id)
+		err := rows.EachReadable(ctx, s, rows.PrefixCustomer, func(id string, c customerRow) error {
+			return m.addRow(c.alias(registry.ID(id)), rows.PrefixCustomer+id)
 		})
 		if err != nil {
 			return err
 		}
 	}
 
-	for _, prefix := range []string{prefixInvitation, prefixInvitationInfo} {
-		err := each(ctx, s, prefix, func(hash string, _ rawValue) error { return m.addRow(invitationAlias(hash), prefix+hash) })
+	for _, prefix := range []string{rows.PrefixInvitation, rows.PrefixInvitationInfo} {
+		err := rows.Each(ctx, s, prefix, func(hash string, _ rows.Raw) error { return m.addRow(invitationAlias(hash), prefix+hash) })
 		if err != nil {
 			return err
 		}
 	}
 
-	return eachReadable(ctx, s, prefixPlace, func(path string, p place) error { return m.addRow(p.alias(), prefixPlace+path) })
+	return rows.EachReadable(ctx, s, rows.PrefixPlace, func(path string, p rows.Place) error { return m.addRow(p.Alias(), rows.PrefixPlace+path) })
 }
 
 // match calls apply with the key of each row that has entries, and with those entries, newest first. A row's entries may
 // come in several calls, and the row may have changed since the scan.
-func (m *matcher) match(ctx context.Context, s store, apply func(key string, entries []journalEntry) error) error {
+func (m *matcher) match(ctx context.Context, s rows.Store, apply func(key string, entries []journalEntry) error) error {
 	if m.named == nil {
 		return nil
 	}

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/plumbing/frames"
+	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/internal/spool"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
@@ -21,9 +22,9 @@ import (
 // the replay has scheduled for deletion.
 func (r *restore) copyBlobs(ctx context.Context) error {
 	erased := map[string]bool{}
-	err := each(ctx, r.store, prefixJob, func(key string, _ rawValue) error {
-		if j := parseJob(key); j.kind == jobDeleteBlob {
-			erased[j.subject] = true
+	err := rows.Each(ctx, r.store, rows.PrefixJob, func(key string, _ rows.Raw) error {
+		if j := rows.ParseJob(key); j.Kind == rows.JobDeleteBlob {
+			erased[j.Subject] = true
 		}
 		return nil
 	})
@@ -48,9 +49,9 @@ func (r *restore) copyBlob(ctx context.Context, erased map[string]bool) error {
 	value := r.backup.Value
 
 	switch {
-	case r.backup.Kind == frameRow && strings.HasPrefix(key, prefixDamage):
+	case r.backup.Kind == frameRow && strings.HasPrefix(key, rows.PrefixDamage):
 		var m damageMark
-		if decodeRow(key, value, &m) == nil && erased[m.Blob] {
+		if rows.DecodeRow(key, value, &m) == nil && erased[m.Blob] {
 			return nil
 		}
 		return r.copyRow(ctx, key, value)
@@ -147,7 +148,7 @@ func (b *blobFrames) reader(ctx context.Context) io.Reader {
 // nextPart reads the blob's next frame, and the damage mark that may precede it.
 func (b *blobFrames) nextPart(ctx context.Context) error {
 	err := b.backup.Next()
-	if err == nil && b.backup.Kind == frameRow && strings.HasPrefix(b.backup.Key, prefixDamage) {
+	if err == nil && b.backup.Kind == frameRow && strings.HasPrefix(b.backup.Key, rows.PrefixDamage) {
 		if err := b.copyRow(ctx, b.backup.Key, b.backup.Value); err != nil {
 			return err
 		}
@@ -194,7 +195,7 @@ func (l *digestList) next(blob string) string {
 func (l *digestList) all(yield func(string) bool) {
 	_ = l.lines.Each(0, func(line string) error { // after a failure, no blob is overwritten
 		if !yield(line) {
-			return errStopIteration
+			return rows.ErrStopIteration
 		}
 		return nil
 	})

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
 // journalInput is a journal that a restore replays.
@@ -66,7 +67,7 @@ func (r *restore) replay(ctx context.Context, journals []journalInput) error {
 	if err := r.reportJournals(ctx, longestByID(journals)); err != nil {
 		return err
 	}
-	return r.store.update(ctx, keyGate, func(t *txn) error {
+	return r.store.Update(ctx, rows.KeyGate, func(t *rows.Txn) error {
 		r.recordReplay(t, journals)
 		return nil
 	})
@@ -74,23 +75,23 @@ func (r *restore) replay(ctx context.Context, journals []journalInput) error {
 
 // recordReplay records how far the journals are applied, that all other writes since the backup are lost, and that the store
 // is a copy.
-func (r *restore) recordReplay(t *txn, journals []journalInput) {
+func (r *restore) recordReplay(t *rows.Txn, journals []journalInput) {
 	past := readRollbacks(t)
 	if !r.migrating {
 		past.addLostSpan(r.result.Time.Unix(), r.now()+1)
 	}
 	for _, j := range longestByID(journals) {
 		delete(past.Waiting, j.id) // nobody needs to wait for this journal's replay any more
-		t.put(prefixReplayed+j.id, j.read.position())
+		t.Put(rows.PrefixReplayed+j.id, j.read.position())
 	}
-	t.put(keyRollbacks, past)
+	t.Put(rows.KeyRollbacks, past)
 
 	var row copyRow
-	wasCopy := t.get(keyCopy, new(rawValue))
+	wasCopy := t.Get(rows.KeyCopy, new(rows.Raw))
 	if r.migrating && !wasCopy && len(journals) == 1 {
 		row.Heir = journals[0].id
 	}
-	t.put(keyCopy, row)
+	t.Put(rows.KeyCopy, row)
 }
 
 // now returns the time of the restore, which is never before the backup.
@@ -121,23 +122,23 @@ func (r *restore) pauseIfJournalMissing(ctx context.Context, journals []journalI
 			"point the setting 'revocations' to the journal of the old, read-only gate")
 	}
 
-	r.changes = append(r.changes, func(t *txn) {
+	r.changes = append(r.changes, func(t *rows.Txn) {
 		past := readRollbacks(t)
 		past.Incomplete = r.now()
-		t.put(keyRollbacks, past)
+		t.Put(rows.KeyRollbacks, past)
 	})
 
-	return each(ctx, r.store, prefixGrant, func(key string, value rawValue) error {
-		var row grantRow
+	return rows.Each(ctx, r.store, rows.PrefixGrant, func(key string, value rows.Raw) error {
+		var row rows.Grant
 		if strings.Contains(key, "/") { // a row of a grant's accesses
 			return nil
 		}
-		if decodeRow(prefixGrant+key, value, &row) != nil || !row.isLive() { // a damaged row counts as revoked
+		if rows.DecodeRow(rows.PrefixGrant+key, value, &row) != nil || !row.IsLive() { // a damaged row counts as revoked
 			return nil
 		}
 
 		row.Deposit.Stopped = grant.Paused
 		r.result.Paused++
-		return r.change(ctx, func(t *txn) { t.put(prefixGrant+key, row) })
+		return r.change(ctx, func(t *rows.Txn) { t.Put(rows.PrefixGrant+key, row) })
 	})
 }

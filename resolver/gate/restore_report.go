@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
 // This file compares the journals that a restore was given with what the backup knows of them.
@@ -29,21 +31,21 @@ type journalReport struct {
 	SizeAtBackup int64 // 0 if the backup does not know it
 }
 
-// noteJournalSize notes the size in a backup's row under prefixJournalOffset or prefixReplayed. It skips damaged rows.
+// noteJournalSize notes the size in a backup's row under rows.PrefixJournalOffset or rows.PrefixReplayed. It skips damaged rows.
 func (r *restore) noteJournalSize(key string, value []byte) {
-	if id, ok := strings.CutPrefix(key, prefixJournalOffset); ok {
+	if id, ok := strings.CutPrefix(key, rows.PrefixJournalOffset); ok {
 		var offset int64
 		isStamp := strings.Contains(id, "/")
-		if !isStamp && decodeRow(key, value, &offset) == nil {
+		if !isStamp && rows.DecodeRow(key, value, &offset) == nil {
 			r.journalSizes[id] = max(r.journalSizes[id], offset)
 		}
 		return
 	}
 
 	// A journal whose gate has not run since an earlier restore has no offset. The rows of offsets sort before this one.
-	id := strings.TrimPrefix(key, prefixReplayed)
+	id := strings.TrimPrefix(key, rows.PrefixReplayed)
 	var replayed journalPosition
-	if r.journalSizes[id] == 0 && decodeRow(key, value, &replayed) == nil {
+	if r.journalSizes[id] == 0 && rows.DecodeRow(key, value, &replayed) == nil {
 		r.journalSizes[id] = replayed.Offset
 	}
 }
@@ -85,7 +87,7 @@ func (r *restore) reportJournals(ctx context.Context, given map[string]journalIn
 // neededJournals returns the sorted ids of the journals that may have entries which the backup lacks.
 func (r *restore) neededJournals(ctx context.Context, given map[string]journalInput) ([]string, error) {
 	var past rollbacks
-	if _, err := r.store.read(ctx, keyRollbacks, &past); err != nil {
+	if _, err := r.store.Read(ctx, rows.KeyRollbacks, &past); err != nil {
 		return nil, err
 	}
 
@@ -99,7 +101,7 @@ func (r *restore) neededJournals(ctx context.Context, given map[string]journalIn
 		needed[r.backupJournal] = true
 	}
 
-	err := each(ctx, r.store, prefixHeartbeat, func(id string, heartbeat int64) error {
+	err := rows.Each(ctx, r.store, rows.PrefixHeartbeat, func(id string, heartbeat int64) error {
 		if r.result.Time.Sub(time.Unix(heartbeat, 0)) <= journalInUse {
 			needed[id] = true
 		}

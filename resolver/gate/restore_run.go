@@ -15,6 +15,7 @@ import (
 
 	"github.com/dcann/dcann/internal/plumbing/frames"
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/internal/spool"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
@@ -48,14 +49,14 @@ type restoreOptions struct {
 
 // restoreBackup fills an empty store from a backup, as gate.Restore describes.
 func restoreBackup(ctx context.Context, backup io.Reader, to storage.Rows, blobs storage.Blobs, o restoreOptions) (restoreResult, error) {
-	r := &restore{store: newStore(to), blobs: blobs, backup: frames.NewReader(backup), tempDir: o.TempDir,
+	r := &restore{store: rows.NewStore(to), blobs: blobs, backup: frames.NewReader(backup), tempDir: o.TempDir,
 		rehearsal: o.Rehearsal, acceptCopies: o.AcceptCopies}
 	return r.run(ctx, o.Journals, o.JournalCopies)
 }
 
 // migrate fills an empty store from the backup of a read-only gate, as gate.Migrate describes.
 func migrate(ctx context.Context, backup io.Reader, to storage.Rows, blobs storage.Blobs, journal io.Reader) (restoreResult, error) {
-	r := &restore{store: newStore(to), blobs: blobs, backup: frames.NewReader(backup), migrating: true}
+	r := &restore{store: rows.NewStore(to), blobs: blobs, backup: frames.NewReader(backup), migrating: true}
 	return r.run(ctx, []io.Reader{journal}, nil)
 }
 
@@ -78,7 +79,7 @@ func migrateJournal(ctx context.Context, backup io.Reader, to storage.Rows, blob
 		return restoreResult{}, err
 	}
 
-	r := &restore{store: newStore(to), blobs: blobs, backup: frames.NewReader(backup), migrating: true, lastWrite: marker.lastWrite}
+	r := &restore{store: rows.NewStore(to), blobs: blobs, backup: frames.NewReader(backup), migrating: true, lastWrite: marker.lastWrite}
 	return r.run(ctx, []io.Reader{f}, nil)
 }
 
@@ -122,7 +123,7 @@ func (r *restore) run(ctx context.Context, live, copies []io.Reader) (restoreRes
 
 // restore is the state of one running restore or migration.
 type restore struct {
-	store  store
+	store  rows.Store
 	blobs  storage.Blobs
 	result restoreResult
 	format int // of the backup
@@ -139,16 +140,16 @@ type restore struct {
 	backupJournal string           // the id of the journal whose gate made the backup; empty if unknown
 	journalSizes  map[string]int64 // at the time of the backup, by id
 
-	digests *digestList   // nil unless the blobs go to a bucket
-	erasing []registry.ID // the customers whose erase was under way during the backup
-	damaged string        // the blob in the last damage mark that was read
-	changes []func(*txn)  // the batch that is not yet written
+	digests *digestList       // nil unless the blobs go to a bucket
+	erasing []registry.ID     // the customers whose erase was under way during the backup
+	damaged string            // the blob in the last damage mark that was read
+	changes []func(*rows.Txn) // the batch that is not yet written
 }
 
 // change adds a change to the batch, and writes the batch if it is full.
-func (r *restore) change(ctx context.Context, c func(*txn)) error {
+func (r *restore) change(ctx context.Context, c func(*rows.Txn)) error {
 	r.changes = append(r.changes, c)
-	if len(r.changes) < 10*pageSize {
+	if len(r.changes) < 10*rows.PageSize {
 		return nil
 	}
 	return r.flush(ctx)
@@ -157,7 +158,7 @@ func (r *restore) change(ctx context.Context, c func(*txn)) error {
 // flush writes the batch in one transaction.
 func (r *restore) flush(ctx context.Context) error {
 	defer func() { r.changes = nil }()
-	return r.store.update(ctx, keyGate, func(t *txn) error {
+	return r.store.Update(ctx, rows.KeyGate, func(t *rows.Txn) error {
 		for _, c := range r.changes {
 			c(t)
 		}
@@ -174,7 +175,7 @@ func (r *restore) begin(ctx context.Context) error {
 	if err := r.backup.Next(); err != nil || r.backup.Kind != frameHeader || cbor.Unmarshal(r.backup.Value, &h) != nil {
 		return frames.ErrDamaged
 	}
-	if err := checkFormat("the backup", h.Format, formatNewest); err != nil {
+	if err := rows.CheckFormat("the backup", h.Format, rows.FormatNewest); err != nil {
 		return err
 	}
 
@@ -195,8 +196,8 @@ func (r *restore) begin(ctx context.Context) error {
 		return errors.New("the backup has files, but this gate has no file store of its own: restore it into a directory or a bucket")
 	}
 
-	var storeRow gateRow
-	if found, err := r.store.read(ctx, keyGate, &storeRow); err != nil {
+	var storeRow rows.Gate
+	if found, err := r.store.Read(ctx, rows.KeyGate, &storeRow); err != nil {
 		return err
 	} else if found && !storeRow.Restoring {
 		return errors.New("cannot restore here, because a gate has used this store: " +
@@ -215,10 +216,10 @@ func (r *restore) begin(ctx context.Context) error {
 	if err := r.writeGateRow(ctx, stillRestoring); err != nil {
 		return err
 	}
-	return each(ctx, r.store, "", func(key string, _ rawValue) error {
-		return r.change(ctx, func(t *txn) {
-			if key != keyGate {
-				t.delete(key)
+	return rows.Each(ctx, r.store, "", func(key string, _ rows.Raw) error {
+		return r.change(ctx, func(t *rows.Txn) {
+			if key != rows.KeyGate {
+				t.Delete(key)
 			}
 		})
 	})
@@ -226,9 +227,9 @@ func (r *restore) begin(ctx context.Context) error {
 
 // writeGateRow writes the gate's row, and flushes the batch. No gate starts on the store while that row says restoring.
 func (r *restore) writeGateRow(ctx context.Context, restoring bool) error {
-	storeRow := gateRow{Format: r.format, Provider: r.result.Provider, Restored: time.Now().Unix(), Restoring: restoring,
+	storeRow := rows.Gate{Format: r.format, Provider: r.result.Provider, Restored: time.Now().Unix(), Restoring: restoring,
 		Rehearsal: r.rehearsal, Migrated: r.migrated}
-	r.changes = append(r.changes, func(t *txn) { t.put(keyGate, storeRow) })
+	r.changes = append(r.changes, func(t *rows.Txn) { t.Put(rows.KeyGate, storeRow) })
 	return r.flush(ctx)
 }
 
@@ -250,10 +251,10 @@ func (r *restore) copyRows(ctx context.Context) error {
 // copyRow restores one row.
 func (r *restore) copyRow(ctx context.Context, key string, value []byte) error {
 	switch {
-	case strings.HasPrefix(key, prefixJournalOffset), strings.HasPrefix(key, prefixReplayed):
+	case strings.HasPrefix(key, rows.PrefixJournalOffset), strings.HasPrefix(key, rows.PrefixReplayed):
 		r.noteJournalSize(key, value)
 		return nil // only this restore's replay says how far each journal is applied
-	case key == keyGate || cbor.Wellformed(value) != nil:
+	case key == rows.KeyGate || cbor.Wellformed(value) != nil:
 		return frames.ErrDamaged
 	case r.isUploadJob(key):
 		return nil
@@ -265,27 +266,27 @@ func (r *restore) copyRow(ctx context.Context, key string, value []byte) error {
 			return err
 		}
 	}
-	return r.change(ctx, func(t *txn) { t.put(key, rawValue(value)) })
+	return r.change(ctx, func(t *rows.Txn) { t.Put(key, rows.Raw(value)) })
 }
 
 // isUploadJob reports whether a row is the job that cleans up after an upload which was under way during the backup. That
 // upload has probably succeeded, and its blob may be the customer's only copy. Other deletions are due much sooner.
 func (r *restore) isUploadJob(key string) bool {
-	rest, isJob := strings.CutPrefix(key, prefixJob)
+	rest, isJob := strings.CutPrefix(key, rows.PrefixJob)
 	if !isJob || r.migrating {
 		return false
 	}
-	j := parseJob(rest)
-	return j.kind == jobDeleteBlob && j.due > timeKey(r.result.Time.Add(time.Hour))
+	j := rows.ParseJob(rest)
+	return j.Kind == rows.JobDeleteBlob && j.Due > rows.TimeKey(r.result.Time.Add(time.Hour))
 }
 
 // noteRow counts customers and damage, and notes unfinished erases.
 func (r *restore) noteRow(key string, value []byte) {
 	kind, name, _ := strings.Cut(key, "/")
 	switch kind + "/" {
-	case prefixAccount:
-		var a account
-		damaged := decodeRow(key, value, &a) != nil
+	case rows.PrefixAccount:
+		var a rows.Account
+		damaged := rows.DecodeRow(key, value, &a) != nil
 		if damaged || a.Customer {
 			r.result.Customers++
 		}
@@ -295,11 +296,11 @@ func (r *restore) noteRow(key string, value []byte) {
 		if !damaged && a.Erasing {
 			r.erasing = append(r.erasing, registry.ID(name))
 		}
-	case prefixGrant:
-		if r.rehearsal && !strings.Contains(name, "/") && decodeRow(key, value, new(grantRow)) != nil {
+	case rows.PrefixGrant:
+		if r.rehearsal && !strings.Contains(name, "/") && rows.DecodeRow(key, value, new(rows.Grant)) != nil {
 			r.result.DamagedRows++
 		}
-	case prefixDamage:
+	case rows.PrefixDamage:
 		var m damageMark
 		if cbor.Unmarshal(value, &m) == nil {
 			r.result.Damaged++

@@ -8,6 +8,7 @@ import (
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
 // retention removes old grants with their receipts: those of erased customers, and those that expired more than
@@ -16,10 +17,10 @@ import (
 // A grant's receipts form a chain. Clients treat a chain that lacks its beginning as the provider's fault, but accept one
 // that is missing entirely. So a chain is always deleted completely, starting from its newest receipt.
 //
-// When a customer is erased, each grant is stripped down to what prevents its reuse. A row under prefixStripped then says
+// When a customer is erased, each grant is stripped down to what prevents its reuse. A row under rows.PrefixStripped then says
 // when retention is to look at that grant again.
 type retention struct {
-	store store
+	store rows.Store
 	now   func() time.Time
 	keep  time.Duration // Config.KeepGrants
 }
@@ -35,44 +36,44 @@ type oldGrant struct {
 }
 
 func (rt *retention) stages() []stage {
-	stages := []stage{rt.dropOld(prefixStripped, rt.oldStripped)}
+	stages := []stage{rt.dropOld(rows.PrefixStripped, rt.oldStripped)}
 	if rt.keep != 0 {
-		stages = append(stages, rt.dropOld(prefixGrant, rt.longExpired))
+		stages = append(stages, rt.dropOld(rows.PrefixGrant, rt.longExpired))
 	}
 	return stages
 }
 
 // oldStripped returns the grant of an erased customer, and whether it is due.
-func (rt *retention) oldStripped(ctx context.Context, e keyValue[rawValue]) (row grantRow, old bool, _ error) {
+func (rt *retention) oldStripped(ctx context.Context, e rows.KeyValue[rows.Raw]) (row rows.Grant, old bool, _ error) {
 	var until int64
-	if decodeRow("", e.value, &until) != nil || until >= rt.now().Unix() {
+	if rows.DecodeRow("", e.Value, &until) != nil || until >= rt.now().Unix() {
 		return row, false, nil
 	}
-	_, err := rt.store.read(ctx, prefixGrant+e.key, &row)
+	_, err := rt.store.Read(ctx, rows.PrefixGrant+e.Key, &row)
 	return row, true, err
 }
 
 // longExpired returns the grant in a row, and whether it expired long ago.
-func (rt *retention) longExpired(_ context.Context, e keyValue[rawValue]) (row grantRow, old bool, _ error) {
-	if strings.Contains(e.key, "/") || decodeRow(prefixGrant+e.key, e.value, &row) != nil { // a row of accesses, or a damaged one
+func (rt *retention) longExpired(_ context.Context, e rows.KeyValue[rows.Raw]) (row rows.Grant, old bool, _ error) {
+	if strings.Contains(e.Key, "/") || rows.DecodeRow(rows.PrefixGrant+e.Key, e.Value, &row) != nil { // a row of accesses, or a damaged one
 		return row, false, nil
 	}
 	expiredFor := rt.now().Sub(time.Unix(row.Content.Exp, 0))
-	return row, row.Content.Iss != "" && !row.isLive() && expiredFor >= rt.keep, nil
+	return row, row.Content.Iss != "" && !row.IsLive() && expiredFor >= rt.keep, nil
 }
 
 // dropOld returns a stage that walks the rows with a prefix, and removes in batches the grants that examine finds old.
-func (rt *retention) dropOld(prefix string, examine func(context.Context, keyValue[rawValue]) (grantRow, bool, error)) stage {
+func (rt *retention) dropOld(prefix string, examine func(context.Context, rows.KeyValue[rows.Raw]) (rows.Grant, bool, error)) stage {
 	return func(ctx context.Context, done string, step stepFunc) error {
 		batch := map[grant.Name]oldGrant{}
-		collect := walk(rt.store, prefix, func(ctx context.Context, page []keyValue[rawValue]) error {
+		collect := walk(rt.store, prefix, func(ctx context.Context, page []rows.KeyValue[rows.Raw]) error {
 			for _, e := range page {
 				row, old, err := examine(ctx, e)
 				if err != nil {
 					return err
 				}
 				if old {
-					batch[grant.Name(e.key)] = oldGrant{row.Content.Iss, row.Content.Grantee.ID, row.Content.Exp}
+					batch[grant.Name(e.Key)] = oldGrant{row.Content.Iss, row.Content.Grantee.ID, row.Content.Exp}
 				}
 			}
 			return nil
@@ -108,9 +109,9 @@ func (rt *retention) drop(ctx context.Context, old map[grant.Name]oldGrant, pace
 	for name, g := range old {
 		parties[g.holder] = true
 		parties[g.grantee] = true
-		unlisted = append(unlisted, prefixHolderGrant+string(g.holder)+"/"+string(name))
+		unlisted = append(unlisted, rows.PrefixHolderGrant+string(g.holder)+"/"+string(name))
 	}
-	if err := rt.store.deleteAll(ctx, unlisted); err != nil {
+	if err := rt.store.DeleteAll(ctx, unlisted); err != nil {
 		return err
 	}
 
@@ -122,7 +123,7 @@ func (rt *retention) drop(ctx context.Context, old map[grant.Name]oldGrant, pace
 	}
 
 	for name, g := range old {
-		err := rt.store.update(ctx, g.holder, func(t *txn) error {
+		err := rt.store.Update(ctx, g.holder, func(t *rows.Txn) error {
 			g.drop(t, string(name), rt.now())
 			return nil
 		})
@@ -136,8 +137,8 @@ func (rt *retention) drop(ctx context.Context, old map[grant.Name]oldGrant, pace
 // dropReceipts deletes the receipts of the old grants from one party's list, newest first.
 func (rt *retention) dropReceipts(ctx context.Context, id registry.ID, old map[grant.Name]oldGrant, pace func() error) error {
 	var keys []string
-	list := prefixReceipt + string(id) + "/"
-	err := eachReadable(ctx, rt.store, list, func(cursor, text string) error {
+	list := rows.PrefixReceipt + string(id) + "/"
+	err := rows.EachReadable(ctx, rt.store, list, func(cursor, text string) error {
 		if r, err := grant.ParseReceipt(text); err == nil {
 			if _, ok := old[r.Grant]; ok {
 				keys = append(keys, list+cursor)
@@ -150,26 +151,26 @@ func (rt *retention) dropReceipts(ctx context.Context, id registry.ID, old map[g
 	}
 
 	slices.Reverse(keys)
-	return rt.store.deleteAll(ctx, keys)
+	return rt.store.DeleteAll(ctx, keys)
 }
 
 // drop deletes a grant's rows. Until a day after the grant's expiry it keeps the row with the grant's state, and only
 // schedules another visit. Without that row, somebody could upload the signed grant to the gate again, and undo its
 // revocation.
-func (g oldGrant) drop(t *txn, name string, now time.Time) {
+func (g oldGrant) drop(t *rows.Txn, name string, now time.Time) {
 	// Delete the count of file changes that a subscribed grantee was shown.
-	if c := (changeRow{}); t.get(prefixChangeCount+name, &c) {
-		t.delete(prefixChangeList + string(g.grantee) + "/" + c.Cursor)
-		t.delete(prefixChangeCount + name)
+	if c := (rows.ChangeCount{}); t.Get(rows.PrefixChangeCount+name, &c) {
+		t.Delete(rows.PrefixChangeList + string(g.grantee) + "/" + c.Cursor)
+		t.Delete(rows.PrefixChangeCount + name)
 	}
 
 	if until := time.Unix(g.expires, 0).Add(24 * time.Hour); now.Before(until) {
-		t.put(prefixStripped+name, until.Unix())
+		t.Put(rows.PrefixStripped+name, until.Unix())
 		return
 	}
 
-	t.deleteBatch(prefixGrant + name + "/")
-	for _, prefix := range []string{prefixGrant, prefixGrantTexts, prefixStripped} {
-		t.delete(prefix + name)
+	t.DeleteBatch(rows.PrefixGrant + name + "/")
+	for _, prefix := range []string{rows.PrefixGrant, rows.PrefixGrantTexts, rows.PrefixStripped} {
+		t.Delete(prefix + name)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/upstream"
 )
 
@@ -25,54 +26,56 @@ type revisionRow struct {
 	Validator string // see validatorOf
 }
 
-func revisionKey(at target) string { return prefixRevision + at.path + " " + alias(at.path, at.name) }
+func revisionKey(at rows.Target) string {
+	return rows.PrefixRevision + at.Path + " " + rows.Alias(at.Path, at.Name)
+}
 
 // validatorOf returns a hash that identifies the state of an upstream's file, and so changes when anybody writes the file.
 // It is empty if the upstream gives neither an ETag nor a modification time.
 //
 // The hash also covers the store's id and its record of lost writes. After a restore or a rollback, the lost writes may
 // already have used a series' next numbers, so every file must begin a new series.
-func validatorOf(t *txn, f upstream.File) string {
+func validatorOf(t *rows.Txn, f upstream.File) string {
 	if f.ETag == "" && f.Modified.IsZero() {
 		return ""
 	}
 
-	var storeRow gateRow
-	var lostWrites rawValue
-	t.get(keyGate, &storeRow)
-	t.get(keyRollbacks, &lostWrites)
+	var storeRow rows.Gate
+	var lostWrites rows.Raw
+	t.Get(rows.KeyGate, &storeRow)
+	t.Get(rows.KeyRollbacks, &lostWrites)
 	tag := strings.TrimPrefix(f.ETag, "W/") // Apache marks an ETag as weak for a second after the write
-	return alias(storeRow.id(), string(lostWrites), tag, strconv.FormatInt(f.Size, 10), strconv.FormatInt(f.Modified.Unix(), 10))
+	return rows.Alias(storeRow.StoreID(), string(lostWrites), tag, strconv.FormatInt(f.Size, 10), strconv.FormatInt(f.Modified.Unix(), 10))
 }
 
 // recordRevision records a write. It continues the series if the replaced file was the gate's last write, and otherwise
 // begins a new one.
-func recordRevision(ctx context.Context, s store, at target, replaced, written upstream.File, sum []byte) {
-	_ = s.update(ctx, at.holder, func(t *txn) error {
+func recordRevision(ctx context.Context, s rows.Store, at rows.Target, replaced, written upstream.File, sum []byte) {
+	_ = s.Update(ctx, at.Holder, func(t *rows.Txn) error {
 		// Leave no row behind if the file's folder (its place) was deleted meanwhile, or its holder is being erased.
-		if _, live := t.placeOf(at.holder, at.path); !live || t.account(at.holder).Erasing {
+		if _, live := t.PlaceOf(at.Holder, at.Path); !live || t.Account(at.Holder).Erasing {
 			return nil
 		}
 
-		next := vault.Revision{Series: randomName(), Number: 1, SHA256: hex.EncodeToString(sum)}
+		next := vault.Revision{Series: rows.RandomName(), Number: 1, SHA256: hex.EncodeToString(sum)}
 		var last revisionRow
-		if t.get(revisionKey(at), &last) && last.Validator != "" && last.Validator == validatorOf(t, replaced) {
+		if t.Get(revisionKey(at), &last) && last.Validator != "" && last.Validator == validatorOf(t, replaced) {
 			next.Series = last.Revision.Series
 			next.Number = last.Revision.Number + 1
 		}
-		t.put(revisionKey(at), revisionRow{next, validatorOf(t, written)})
+		t.Put(revisionKey(at), revisionRow{next, validatorOf(t, written)})
 		return nil
 	})
 }
 
-func dropRevision(ctx context.Context, s store, at target) {
-	_ = s.update(ctx, at.holder, func(t *txn) error { t.delete(revisionKey(at)); return nil })
+func dropRevision(ctx context.Context, s rows.Store, at rows.Target) {
+	_ = s.Update(ctx, at.Holder, func(t *rows.Txn) error { t.Delete(revisionKey(at)); return nil })
 }
 
 // showRevision sets the revision header of a response, if the file has a revision.
-func showRevision(ctx context.Context, s store, at target, h http.Header) {
+func showRevision(ctx context.Context, s rows.Store, at rows.Target, h http.Header) {
 	var last revisionRow
-	if found, _ := s.read(ctx, revisionKey(at), &last); found {
+	if found, _ := s.Read(ctx, revisionKey(at), &last); found {
 		h.Set(vault.HeaderRevision, last.Revision.String())
 	}
 }

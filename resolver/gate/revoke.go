@@ -8,6 +8,7 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
@@ -19,8 +20,8 @@ import (
 // name a successor. asHolder says that the client has a holder's token.
 func (gs *grantSet) revoke(ctx context.Context, who registry.ID, asHolder bool, ending grantEnding,
 	replace bool) (receipt string, _ error) {
-	var row grantRow
-	if _, err := gs.store.read(ctx, prefixGrant+string(ending.Grant), &row); err != nil {
+	var row rows.Grant
+	if _, err := gs.store.Read(ctx, rows.PrefixGrant+string(ending.Grant), &row); err != nil {
 		return "", err
 	}
 	if row.Content.Iss != who && row.Content.Grantee.ID != who {
@@ -36,7 +37,7 @@ func (gs *grantSet) revoke(ctx context.Context, who registry.ID, asHolder bool, 
 }
 
 // checkSuccessor validates the grant that replaces old. A successor at another vault is left for the grantee to check.
-func (gs *grantSet) checkSuccessor(ctx context.Context, asHolder bool, ending grantEnding, old *grantRow) error {
+func (gs *grantSet) checkSuccessor(ctx context.Context, asHolder bool, ending grantEnding, old *rows.Grant) error {
 	if !asHolder {
 		return grant.Errorf(vault.WrongScope, "only the holder can name a grant that replaces this one")
 	}
@@ -50,8 +51,8 @@ func (gs *grantSet) checkSuccessor(ctx context.Context, asHolder bool, ending gr
 	if ending.Provider != gs.provider.id {
 		return nil
 	}
-	var next grantRow
-	if _, err := gs.store.read(ctx, prefixGrant+string(ending.Successor), &next); err != nil {
+	var next rows.Grant
+	if _, err := gs.store.Read(ctx, rows.PrefixGrant+string(ending.Successor), &next); err != nil {
 		return err
 	}
 	if next.Content.Succeeds(ending.Grant, &old.Content) != nil {
@@ -70,16 +71,16 @@ func (gs *grantSet) end(ctx context.Context, ending grantEnding) (receipt string
 // endFor is like end. actor is the client that asked for the ending, or empty. If actor is the grantee, the gate sends the
 // grantee no notice of the ending.
 func (gs *grantSet) endFor(ctx context.Context, actor registry.ID, ending grantEnding) (receipt string, _ error) {
-	var row grantRow
-	var signed grantTexts
+	var row rows.Grant
+	var signed rows.GrantTexts
 	key := string(ending.Grant)
 	// Read the grant's state and its signed texts. The guard repeats the read if the store may have lost writes meanwhile.
 	err := gs.guard.readVerified(ctx, func() error {
-		row = grantRow{}
-		signed = grantTexts{}
-		return gs.store.view(ctx, func(t *txn) error {
-			t.get(prefixGrant+key, &row)
-			t.get(prefixGrantTexts+key, &signed)
+		row = rows.Grant{}
+		signed = rows.GrantTexts{}
+		return gs.store.View(ctx, func(t *rows.Txn) error {
+			t.Get(rows.PrefixGrant+key, &row)
+			t.Get(rows.PrefixGrantTexts+key, &signed)
 			return nil
 		})
 	})
@@ -94,7 +95,7 @@ func (gs *grantSet) endFor(ctx context.Context, actor registry.ID, ending grantE
 		}
 	}
 
-	wasInForce := !row.ended()
+	wasInForce := !row.Ended()
 	receipt, err = gs.storeEnding(ctx, actor, ending, row, signed.Ended)
 	if errors.Is(err, errEndedUnsigned) {
 		return "", err
@@ -119,39 +120,39 @@ var errEndedUnsigned = grant.Errorf(vault.Unavailable, "the vault has recorded t
 
 // storeEnding ends a grant in the store, and returns its last receipt. row is the grant as last read. staleReceipt is empty, or
 // the receipt to sign again. If the signer is down, the grant ends all the same, and a job signs the receipt later.
-func (gs *grantSet) storeEnding(ctx context.Context, actor registry.ID, ending grantEnding, row grantRow, staleReceipt string) (string, error) {
+func (gs *grantSet) storeEnding(ctx context.Context, actor registry.ID, ending grantEnding, row rows.Grant, staleReceipt string) (string, error) {
 	final := row.Deposit
-	if !row.ended() {
+	if !row.Ended() {
 		final = ending.applyTo(final)
 	}
 	presigned, signErr := gs.receipts.presign(ending.Grant, &row, endingReceipt(final))
 
-	var signed grantTexts
+	var signed rows.GrantTexts
 	key := string(ending.Grant)
-	err := gs.store.update(ctx, row.Content.Iss, func(t *txn) error {
-		t.get(prefixGrantTexts+key, &signed)
+	err := gs.store.Update(ctx, row.Content.Iss, func(t *rows.Txn) error {
+		t.Get(rows.PrefixGrantTexts+key, &signed)
 		endedMeanwhile := signed.Ended != "" && signed.Ended != staleReceipt
-		if endedMeanwhile || !t.get(prefixGrant+key, &row) {
+		if endedMeanwhile || !t.Get(rows.PrefixGrant+key, &row) {
 			return nil
 		}
 
-		endsNow := !row.ended()
+		endsNow := !row.Ended()
 		if endsNow {
 			recordEntry(t, row.Content.Iss, gs.now(), journalEntry{ending: ending})
 			applyEnding(t, ending, &row)
-			t.put(prefixGrant+key, row)
+			t.Put(rows.PrefixGrant+key, row)
 		}
 
 		if signErr == nil {
-			t.actor = actor
-			t.presigned = presigned
+			t.Actor = actor
+			t.Presigned = presigned
 			signed.Ended, signErr = gs.receipts.add(t, ending.Grant, &row, endingReceipt(row.Deposit))
 		}
 		switch {
 		case signErr == nil:
-			t.put(prefixGrantTexts+key, signed)
+			t.Put(rows.PrefixGrantTexts+key, signed)
 		case endsNow:
-			t.schedule(gs.now(), jobReceipt, key)
+			t.Schedule(gs.now(), rows.JobReceipt, key)
 		}
 		return nil
 	})
@@ -198,14 +199,14 @@ func (gs *grantSet) resignEndings(ctx context.Context, list []vault.Held) {
 
 // revokeAll revokes every live grant of a holder that covers the strand's folder at path. An empty path matches every grant.
 func (gs *grantSet) revokeAll(ctx context.Context, holder registry.ID, path string) error {
-	return each(ctx, gs.store, prefixHolderGrant+string(holder)+"/", func(name string, _ rawValue) error {
-		var row grantRow
-		if _, err := gs.store.read(ctx, prefixGrant+name, &row); err != nil {
+	return rows.Each(ctx, gs.store, rows.PrefixHolderGrant+string(holder)+"/", func(name string, _ rows.Raw) error {
+		var row rows.Grant
+		if _, err := gs.store.Read(ctx, rows.PrefixGrant+name, &row); err != nil {
 			return err
 		}
 
 		covers := path == "" || slices.Contains(row.Content.Paths, path)
-		if !row.isLive() || !covers {
+		if !row.IsLive() || !covers {
 			return nil
 		}
 		_, err := gs.end(ctx, grantEnding{Grant: grant.Name(name)})
@@ -218,12 +219,12 @@ func (gs *grantSet) revokeAll(ctx context.Context, holder registry.ID, path stri
 
 // expire marks a grant as expired, which frees its share of the holder's quota.
 func (gs *grantSet) expire(ctx context.Context, name grant.Name, holder registry.ID) error {
-	return gs.store.update(ctx, holder, func(t *txn) error {
-		var row grantRow
-		if t.get(prefixGrant+string(name), &row) && row.isLive() {
+	return gs.store.Update(ctx, holder, func(t *rows.Txn) error {
+		var row rows.Grant
+		if t.Get(rows.PrefixGrant+string(name), &row) && row.IsLive() {
 			releaseGrant(t, name, &row)
 			row.Deposit.Stopped = grant.Expired
-			t.put(prefixGrant+string(name), row)
+			t.Put(rows.PrefixGrant+string(name), row)
 		}
 		return nil
 	})

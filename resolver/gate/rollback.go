@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
 // This file detects a rollback of the store and repairs it (DESIGN.md, "Rollbacks"). A rollback is a loss of committed
@@ -58,8 +59,8 @@ func (r *rollbacks) addLostSpan(from, to int64) {
 	}
 }
 
-func readRollbacks(t *txn) (r rollbacks) {
-	t.get(keyRollbacks, &r)
+func readRollbacks(t *rows.Txn) (r rollbacks) {
+	t.Get(rows.KeyRollbacks, &r)
 	return r
 }
 
@@ -79,11 +80,11 @@ func (r rollbacks) purgeHoldStart() int64 { return max(r.waitingSince(), r.Incom
 // lostSpansFor returns the recent spans in which a holder may have lost writes. ownPlaces are the folders of the holder's
 // strands. A span does not concern a holder whose places are all newer. A holder without places gets all spans, since the
 // places themselves may have been lost.
-func (r rollbacks) lostSpansFor(ownPlaces []place, now time.Time) (all []vault.Span) {
+func (r rollbacks) lostSpansFor(ownPlaces []rows.Place, now time.Time) (all []vault.Span) {
 	for _, span := range r.Lost {
 		from := time.Unix(span[0], 0).UTC()
 		to := time.Unix(span[1], 0).UTC()
-		concerned := len(ownPlaces) == 0 || slices.ContainsFunc(ownPlaces, func(p place) bool { return p.Created <= span[1] })
+		concerned := len(ownPlaces) == 0 || slices.ContainsFunc(ownPlaces, func(p rows.Place) bool { return p.Created <= span[1] })
 		if concerned && now.Sub(to) <= showLost {
 			all = append(all, vault.Span{From: from, To: to})
 		}
@@ -131,16 +132,16 @@ func (gd *rollbackGuard) verify(ctx context.Context) error {
 		generation := gd.generation()
 		seen, knownRestore := gd.stamps.snapshot()
 
-		var storeRow gateRow
+		var storeRow rows.Gate
 		var past rollbacks
 		var offset int64 // up to which byte the store has this gate's journal
 		var behind bool
 		var stopped map[string]int64 // the gates that have shut down cleanly
-		err := gd.stamps.store.view(ctx, func(t *txn) error {
+		err := gd.stamps.store.View(ctx, func(t *rows.Txn) error {
 			behind = gd.stamps.storeIsBehind(t, seen)
-			t.get(keyGate, &storeRow) // read before keyRollbacks, which is written together with it
-			t.get(keyRollbacks, &past)
-			t.get(prefixJournalOffset+gd.journal.ID(), &offset)
+			t.Get(rows.KeyGate, &storeRow) // read before rows.KeyRollbacks, which is written together with it
+			t.Get(rows.KeyRollbacks, &past)
+			t.Get(rows.PrefixJournalOffset+gd.journal.ID(), &offset)
 			stopped = stoppedGates(t)
 			gd.stamps.recordHasCustomers(t)
 			if mustAddOwners(t, gd.stamps.storeID, gd.journal.ID()) {
@@ -152,7 +153,7 @@ func (gd *rollbackGuard) verify(ctx context.Context) error {
 			return err
 		}
 
-		gd.replaced.Store(storeRow.id() != gd.stamps.storeID)
+		gd.replaced.Store(storeRow.StoreID() != gd.stamps.storeID)
 		_, awaited := past.Waiting[gd.journal.ID()]
 		switch {
 		case gd.replaced.Load():
@@ -200,13 +201,13 @@ func (gd *rollbackGuard) adoptRestoreState(restored int64, past rollbacks) {
 // recordRollback records in the store that it was rolled back, and which journals must be replayed. seen are the stamps that
 // this gate remembers. knownRestore is the time of the last restore or rollback that this gate knows of.
 func (gd *rollbackGuard) recordRollback(ctx context.Context, seen []int64, knownRestore int64) error {
-	var storeRow gateRow
+	var storeRow rows.Gate
 	var from int64
 	var firstToNotice bool
-	err := gd.stamps.store.update(ctx, keyGate, func(t *txn) error {
+	err := gd.stamps.store.Update(ctx, rows.KeyGate, func(t *rows.Txn) error {
 		past := rollbacks{Waiting: map[string]int64{}}
-		t.get(keyRollbacks, &past)
-		if !t.get(keyGate, &storeRow) || storeRow.id() != gd.stamps.storeID {
+		t.Get(rows.KeyRollbacks, &past)
+		if !t.Get(rows.KeyGate, &storeRow) || storeRow.StoreID() != gd.stamps.storeID {
 			return errStoreReplaced
 		}
 
@@ -216,11 +217,11 @@ func (gd *rollbackGuard) recordRollback(ctx context.Context, seen []int64, known
 			from = gd.awaitJournals(t, &past, storeRow.Restored)
 			past.addLostSpan(from, storeRow.Restored+1)
 			storeRow.Tokens = nil // the lost writes may have ended these secrets
-			t.put(keyGate, storeRow)
+			t.Put(rows.KeyGate, storeRow)
 		}
 
 		past.Waiting[gd.journal.ID()] = storeRow.Restored
-		t.put(keyRollbacks, past)
+		t.Put(rows.KeyRollbacks, past)
 		return nil
 	})
 	if err != nil {
@@ -237,20 +238,20 @@ func (gd *rollbackGuard) recordRollback(ctx context.Context, seen []int64, known
 
 // awaitJournals adds to past.Waiting each journal that may have entries which the store has lost. It returns the time
 // at which the loss began, at the earliest.
-func (gd *rollbackGuard) awaitJournals(t *txn, past *rollbacks, restored int64) (lostSince int64) {
+func (gd *rollbackGuard) awaitJournals(t *rows.Txn, past *rollbacks, restored int64) (lostSince int64) {
 	// The store has this gate's writes up to its last surviving heartbeat, so the loss began after that time. If no
 	// heartbeat of this gate has survived, assume the oldest heartbeat of any gate.
 	const noLimit = 1 << 30
-	heartbeats := scan[int64](t, prefixHeartbeat, "", noLimit)
-	if !t.get(prefixHeartbeat+gd.journal.ID(), &lostSince) && len(heartbeats) > 0 {
-		oldest := slices.MinFunc(heartbeats, func(a, b keyValue[int64]) int { return int(a.value - b.value) })
-		lostSince = oldest.value
+	heartbeats := rows.Scan[int64](t, rows.PrefixHeartbeat, "", noLimit)
+	if !t.Get(rows.PrefixHeartbeat+gd.journal.ID(), &lostSince) && len(heartbeats) > 0 {
+		oldest := slices.MinFunc(heartbeats, func(a, b rows.KeyValue[int64]) int { return int(a.Value - b.Value) })
+		lostSince = oldest.Value
 	}
 
 	for _, h := range heartbeats {
-		inUse := lostSince-h.value <= int64(journalInUse/time.Second)
-		if inUse && !gd.hasWholeJournal(t, h.key) {
-			past.Waiting[h.key] = restored
+		inUse := lostSince-h.Value <= int64(journalInUse/time.Second)
+		if inUse && !gd.hasWholeJournal(t, h.Key) {
+			past.Waiting[h.Key] = restored
 		}
 	}
 	return lostSince
@@ -296,9 +297,9 @@ func (gd *rollbackGuard) heartbeat(ctx context.Context, afterReplay func(*rollba
 	hasPending := gd.hasPending()
 	seen, _ := gd.stamps.snapshot()
 
-	err = gd.internalStore().update(ctx, keyGate, func(t *txn) error {
+	err = gd.internalStore().Update(ctx, rows.KeyGate, func(t *rows.Txn) error {
 		past := rollbacks{Waiting: map[string]int64{}}
-		t.get(keyRollbacks, &past)
+		t.Get(rows.KeyRollbacks, &past)
 		if gd.stamps.storeIsBehind(t, seen) {
 			return errRolledBack
 		}
@@ -308,19 +309,19 @@ func (gd *rollbackGuard) heartbeat(ctx context.Context, afterReplay func(*rollba
 		hasAllEntries := !hasPending && !awaitsReplay
 		if afterReplay != nil {
 			afterReplay(&past)
-			t.put(keyRollbacks, past)
+			t.Put(rows.KeyRollbacks, past)
 		}
 
 		stoppedCleanly := gd.closing && hasAllEntries && gd.journal.lastError() == nil
 		recordStop(t, gd.journal.ID(), now, size, stoppedCleanly)
 		// These rows are jobs that would append an entry after a crash. Their entries are in the journal by now.
 		for _, key := range journaledKeys {
-			t.delete(key)
+			t.Delete(key)
 		}
 		updateOwners(t, gd.stamps.storeID, gd.journal.ID())
-		t.put(prefixHeartbeat+gd.journal.ID(), now.Unix())
+		t.Put(rows.PrefixHeartbeat+gd.journal.ID(), now.Unix())
 		if hasAllEntries {
-			t.put(prefixJournalOffset+gd.journal.ID(), size)
+			t.Put(rows.PrefixJournalOffset+gd.journal.ID(), size)
 		}
 		return nil
 	})

@@ -13,6 +13,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
@@ -26,7 +27,7 @@ type router struct {
 	handlers *handlers
 	data     *dataHandlers
 	meter    *meter
-	readOnly readOnly
+	readOnly rows.ReadOnly
 	clients  limit.Clients
 	requests *limit.Rates // per client address
 	now      func() time.Time
@@ -100,7 +101,7 @@ func (rt *router) route(c *call) error {
 	}
 	reading := c.r.Method == http.MethodGet || c.r.Method == http.MethodHead
 	if bool(rt.readOnly) && !reading && route != vault.PathToken {
-		return rt.readOnly.check()
+		return rt.readOnly.Check()
 	}
 
 	switch {

@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/internal/tasks"
 )
 
@@ -50,7 +51,7 @@ func (s *scrub) all(ctx context.Context) (failure error) {
 // page checks a batch of rows after a key. It returns the key of the last row checked, or "" if none was left. It stops at a
 // row whose check fails, and counts that row as done, so that one file cannot block the scrub.
 func (s *scrub) page(ctx context.Context, after string) (string, error) {
-	for _, prefix := range []string{prefixAccount, prefixFile, prefixGrant, prefixTrash} { // in the order of keys
+	for _, prefix := range []string{rows.PrefixAccount, rows.PrefixFile, rows.PrefixGrant, rows.PrefixTrash} { // in the order of keys
 		// Skip the prefixes that the pass has finished. Resume inside the prefix that it has reached, and begin later ones
 		// at their start.
 		from, within := strings.CutPrefix(after, prefix)
@@ -60,9 +61,9 @@ func (s *scrub) page(ctx context.Context, after string) (string, error) {
 			from = ""
 		}
 
-		var batch []keyValue[rawValue]
-		err := s.store.view(ctx, func(t *txn) error {
-			batch = scan[rawValue](t, prefix, from, scrubPage*s.pace.workers)
+		var batch []rows.KeyValue[rows.Raw]
+		err := s.store.View(ctx, func(t *rows.Txn) error {
+			batch = rows.Scan[rows.Raw](t, prefix, from, scrubPage*s.pace.workers)
 			return nil
 		})
 		if err != nil {
@@ -86,7 +87,7 @@ func (s *scrub) page(ctx context.Context, after string) (string, error) {
 }
 
 // checkRows lets the workers check rows until one check fails. It returns the key of the last row whose check has begun.
-func (s *scrub) checkRows(ctx context.Context, prefix string, rows []keyValue[rawValue]) (last string, _ error) {
+func (s *scrub) checkRows(ctx context.Context, prefix string, rows []rows.KeyValue[rows.Raw]) (last string, _ error) {
 	if cap(s.buffers) != s.pace.workers {
 		s.buffers = make(chan []byte, s.pace.workers)
 		for range s.pace.workers {
@@ -103,9 +104,9 @@ func (s *scrub) checkRows(ctx context.Context, prefix string, rows []keyValue[ra
 			break
 		}
 
-		last = prefix + e.key
+		last = prefix + e.Key
 		workers.Go(func() error {
-			err := s.checkRow(ctx, prefix+e.key, e.value, buffer)
+			err := s.checkRow(ctx, prefix+e.Key, e.Value, buffer)
 			if err != nil {
 				failed.Store(true)
 			}
@@ -121,11 +122,11 @@ func (s *scrub) checkRow(ctx context.Context, key string, value, buffer []byte) 
 		s.checked.Add(1)
 		return s.checkFile(ctx, v, buffer)
 	}
-	if id, ok := strings.CutPrefix(key, prefixAccount); ok {
-		return addChecksum(ctx, s, key, value, func(*account) registry.ID { return registry.ID(id) })
+	if id, ok := strings.CutPrefix(key, rows.PrefixAccount); ok {
+		return addChecksum(ctx, s, key, value, func(*rows.Account) registry.ID { return registry.ID(id) })
 	}
-	if name, ok := strings.CutPrefix(key, prefixGrant); ok && !strings.Contains(name, "/") { // a slash marks a row of accesses
-		return addChecksum(ctx, s, key, value, func(row *grantRow) registry.ID { return row.Content.Iss })
+	if name, ok := strings.CutPrefix(key, rows.PrefixGrant); ok && !strings.Contains(name, "/") { // a slash marks a row of accesses
+		return addChecksum(ctx, s, key, value, func(row *rows.Grant) registry.ID { return row.Content.Iss })
 	}
 	return nil
 }
@@ -134,18 +135,18 @@ func (s *scrub) checkRow(ctx context.Context, key string, value, buffer []byte) 
 // the row's lock.
 func addChecksum[V any](ctx context.Context, s *scrub, key string, value []byte, lock func(*V) registry.ID) error {
 	var row V
-	if err := decodeRow(key, value, &row); err != nil {
-		s.store.logDamaged(key, err)
+	if err := rows.DecodeRow(key, value, &row); err != nil {
+		s.store.LogDamaged(key, err)
 		return nil
 	}
 
-	if hasChecksum(value) {
+	if rows.HasChecksum(value) {
 		return nil
 	}
 
-	err := s.store.update(ctx, lock(&row), func(t *txn) error {
-		if current, _ := t.bytes(key); string(current) == string(value) {
-			t.put(key, &row)
+	err := s.store.Update(ctx, lock(&row), func(t *rows.Txn) error {
+		if current, _ := t.Bytes(key); string(current) == string(value) {
+			t.Put(key, &row)
 		}
 		return nil
 	})
@@ -180,7 +181,7 @@ func (s *scrub) checkFile(ctx context.Context, v fileVersion, buffer []byte) err
 	}
 
 	// The file is intact, so remove its damage mark if it has one.
-	if marked, err := s.store.read(ctx, prefixDamage+v.key, new(rawValue)); !marked {
+	if marked, err := s.store.Read(ctx, rows.PrefixDamage+v.key, new(rows.Raw)); !marked {
 		return err
 	}
 	return s.unmark(ctx, v.key)
@@ -189,7 +190,7 @@ func (s *scrub) checkFile(ctx context.Context, v fileVersion, buffer []byte) err
 // addDigest stores the SHA-256 of a file, unless the file was replaced meanwhile.
 func (s *scrub) addDigest(ctx context.Context, v fileVersion, sum []byte) error {
 	var holder registry.ID
-	err := s.store.view(ctx, func(t *txn) error {
+	err := s.store.View(ctx, func(t *rows.Txn) error {
 		_, holder, _ = readVersion(t, v.key, v.File.Blob)
 		return nil
 	})
@@ -197,17 +198,17 @@ func (s *scrub) addDigest(ctx context.Context, v fileVersion, sum []byte) error 
 		return err
 	}
 
-	return s.store.update(ctx, holder, func(t *txn) error {
+	return s.store.Update(ctx, holder, func(t *rows.Txn) error {
 		latest, _, ok := readVersion(t, v.key, v.File.Blob)
 		if !ok {
 			return nil
 		}
 
 		latest.File.SHA256 = sum
-		if strings.HasPrefix(v.key, prefixFile) {
-			t.put(v.key, latest.File)
+		if strings.HasPrefix(v.key, rows.PrefixFile) {
+			t.Put(v.key, latest.File)
 		} else {
-			t.put(v.key, latest.trashItem)
+			t.Put(v.key, latest.TrashItem)
 		}
 		return nil
 	})

@@ -7,6 +7,7 @@ import (
 	"math"
 	"time"
 
+	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/internal/tasks"
 )
 
@@ -31,7 +32,7 @@ type scrubPace struct {
 
 // paceFor returns the pace for a vault of this size. The pauses take up to a quarter of the period, and leave the rest for
 // the reading itself.
-func paceFor(size usage, period time.Duration) scrubPace {
+func paceFor(size rows.Usage, period time.Duration) scrubPace {
 	slowest := float64(size.Files)*scrubPause.Seconds() + float64(size.Bytes)/scrubRate
 	speedup := max(1, slowest/(period.Seconds()/4))
 	workers := min(math.Ceil(speedup), maxScrubWorkers)
@@ -48,7 +49,7 @@ type backgroundScrub struct {
 
 func newBackgroundScrub(d *damageTracker, period time.Duration, journal string) *backgroundScrub {
 	s := &backgroundScrub{scrub: newScrub(d), period: period, journal: journal, rechecked: d.now()}
-	s.pace = paceFor(usage{}, period)
+	s.pace = paceFor(rows.Usage{}, period)
 	return s
 }
 
@@ -60,8 +61,8 @@ func (s *backgroundScrub) resume(ctx context.Context) error {
 			return err
 		}
 
-		var row scrubRow
-		if _, err := s.store.read(ctx, keyScrub, &row); err != nil || !s.mayRun(row) {
+		var row rows.Scrub
+		if _, err := s.store.Read(ctx, rows.KeyScrub, &row); err != nil || !s.mayRun(row) {
 			return err
 		}
 		if row.After == "" || row.Began == 0 { // a new pass, or one that an earlier release has begun
@@ -69,7 +70,7 @@ func (s *backgroundScrub) resume(ctx context.Context) error {
 			if err != nil {
 				return err
 			}
-			row = scrubRow{After: row.After, Finished: row.Finished, Began: s.now().Unix(), Size: size}
+			row = rows.Scrub{After: row.After, Finished: row.Finished, Began: s.now().Unix(), Size: size}
 		}
 
 		if err := s.advance(ctx, row); err != nil {
@@ -89,21 +90,21 @@ func (s *backgroundScrub) recheckDamaged(ctx context.Context) error {
 }
 
 // mayRun reports whether a pass is due, or is under way and not at another gate. A pass that began in the future counts as old.
-func (s *backgroundScrub) mayRun(row scrubRow) bool {
+func (s *backgroundScrub) mayRun(row rows.Scrub) bool {
 	if row.After != "" {
-		return !row.Lease.excludes(s.journal, s.now())
+		return !row.Lease.Excludes(s.journal, s.now())
 	}
 	age := s.now().Sub(time.Unix(cmp.Or(row.Began, row.Finished), 0))
-	return age >= s.period || age < -leaseLife
+	return age >= s.period || age < -rows.LeaseLife
 }
 
 // measure adds up the files of all customers.
-func (s *backgroundScrub) measure(ctx context.Context) (size usage, _ error) {
-	err := runStages(ctx, []stage{walk(s.store, prefixAccount, func(ctx context.Context, page []keyValue[rawValue]) error {
+func (s *backgroundScrub) measure(ctx context.Context) (size rows.Usage, _ error) {
+	err := runStages(ctx, []stage{walk(s.store, rows.PrefixAccount, func(ctx context.Context, page []rows.KeyValue[rows.Raw]) error {
 		for _, e := range page {
-			var a account
-			if decodeRow(prefixAccount+e.key, e.value, &a) == nil {
-				size.add(1, a.Held)
+			var a rows.Account
+			if rows.DecodeRow(rows.PrefixAccount+e.Key, e.Value, &a) == nil {
+				size.Add(1, a.Held)
 			}
 		}
 		tasks.Sleep(ctx, scrubPause)
@@ -113,7 +114,7 @@ func (s *backgroundScrub) measure(ctx context.Context) (size usage, _ error) {
 }
 
 // advance checks one page, and saves the position.
-func (s *backgroundScrub) advance(ctx context.Context, row scrubRow) error {
+func (s *backgroundScrub) advance(ctx context.Context, row rows.Scrub) error {
 	s.pace = paceFor(row.Size, s.period)
 	next, failure := s.page(ctx, row.After)
 	if failure != nil && next == row.After {
@@ -122,19 +123,19 @@ func (s *backgroundScrub) advance(ctx context.Context, row scrubRow) error {
 
 	row.After = next
 	row.Checked += s.checked.Swap(0)
-	row.Lease = lease{s.journal, s.now().Unix()}
+	row.Lease = rows.Lease{Journal: s.journal, Renewed: s.now().Unix()}
 	if next == "" {
 		row.Finished = s.now().Unix()
 	}
-	err := s.store.update(ctx, keyScrub, func(t *txn) error {
-		var current scrubRow
-		if t.get(keyScrub, &current) && !s.mayRun(current) { // another gate was faster
+	err := s.store.Update(ctx, rows.KeyScrub, func(t *rows.Txn) error {
+		var current rows.Scrub
+		if t.Get(rows.KeyScrub, &current) && !s.mayRun(current) { // another gate was faster
 			return nil
 		}
 
 		// Never save the key of a row that was deleted meanwhile: it may identify an erased customer.
-		if next == "" || t.get(next, new(rawValue)) {
-			t.put(keyScrub, row)
+		if next == "" || t.Get(next, new(rows.Raw)) {
+			t.Put(rows.KeyScrub, row)
 		}
 		return nil
 	})

@@ -3,12 +3,14 @@ package gate
 import (
 	"testing"
 	"time"
+
+	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
 // However large the vault is, the scrub's pauses add up to at most a quarter of the time between two scrubs.
 func TestScrubPausesFitThePeriod(t *testing.T) {
 	const week = 7 * 24 * time.Hour
-	for _, size := range []usage{{}, {Files: 1e6, Bytes: 1 << 40}, {Files: 1e8}, {Files: 1e9, Bytes: 1 << 50}} {
+	for _, size := range []rows.Usage{{}, {Files: 1e6, Bytes: 1 << 40}, {Files: 1e8}, {Files: 1e9, Bytes: 1 << 50}} {
 		pace := paceFor(size, week)
 
 		// slowest is the total of the pauses at the default pace, in seconds. paceFor scales them, and adds workers.

@@ -10,6 +10,7 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
 // This file enforces grants that are limited to shapes and months. A shape is a type of record, such as "purchase". In a
@@ -19,11 +20,11 @@ import (
 
 // readFiltered answers a GET or HEAD under a permission with shapes. A file that the permission does not cover appears not
 // to exist. A listing is always in the gate's own format, because an upstream's listing cannot be filtered.
-func readFiltered(w http.ResponseWriter, r *http.Request, backend fileBackend, at target, p grant.Permission) error {
+func readFiltered(w http.ResponseWriter, r *http.Request, backend fileBackend, at rows.Target, p grant.Permission) error {
 	ctx := r.Context()
-	if !at.folder() {
-		if !p.Shows(at.name) {
-			return errNoFile
+	if !at.Folder() {
+		if !p.Shows(at.Name) {
+			return rows.ErrNoFile
 		}
 		// A storage server that ignores case could otherwise serve a file that p does not cover.
 		exact, err := backend.hasExactName(ctx, at)
@@ -31,7 +32,7 @@ func readFiltered(w http.ResponseWriter, r *http.Request, backend fileBackend, a
 			return err
 		}
 		if !exact {
-			return errNoFile
+			return rows.ErrNoFile
 		}
 		return backend.read(w, r, at)
 	}
@@ -42,7 +43,7 @@ func readFiltered(w http.ResponseWriter, r *http.Request, backend fileBackend, a
 	}
 
 	var l vault.Listing
-	if at.name == "" {
+	if at.Name == "" {
 		l, err = listShapes(ctx, backend, at, p, q)
 	} else {
 		l, err = listShapeFolder(ctx, backend, at, p, q)
@@ -54,8 +55,8 @@ func readFiltered(w http.ResponseWriter, r *http.Request, backend fileBackend, a
 }
 
 // listShapeFolder lists the files in a shape's folder that p covers.
-func listShapeFolder(ctx context.Context, backend fileBackend, at target, p grant.Permission, q listQuery) (vault.Listing, error) {
-	if !slices.Contains(p.Shapes, strings.TrimSuffix(at.name, "/")) {
+func listShapeFolder(ctx context.Context, backend fileBackend, at rows.Target, p grant.Permission, q listQuery) (vault.Listing, error) {
+	if !slices.Contains(p.Shapes, strings.TrimSuffix(at.Name, "/")) {
 		return vault.Listing{}, nil
 	}
 	if exact, err := backend.hasExactName(ctx, at); err != nil || !exact {
@@ -64,7 +65,7 @@ func listShapeFolder(ctx context.Context, backend fileBackend, at target, p gran
 
 	// Begin at the first month that p covers. That keeps current.ndjson, which sorts after all months.
 	q.after = max(q.after, p.Since)
-	q.filter = func(name string) bool { return p.Shows(at.name + name) }
+	q.filter = func(name string) bool { return p.Shows(at.Name + name) }
 	l, err := backend.list(ctx, at, q)
 	l.Omitted = 0 // the count would reveal files that p does not cover
 	return l, err
@@ -72,10 +73,10 @@ func listShapeFolder(ctx context.Context, backend fileBackend, at target, p gran
 
 // listShapes lists the top folder of a place. It includes a shape's folder only if p covers a file in it. Otherwise the
 // listing would reveal that there are records from earlier months.
-func listShapes(ctx context.Context, backend fileBackend, at target, p grant.Permission, q listQuery) (l vault.Listing, _ error) {
+func listShapes(ctx context.Context, backend fileBackend, at rows.Target, p grant.Permission, q listQuery) (l vault.Listing, _ error) {
 	for _, shape := range p.Shapes {
-		at.name = shape + "/"
-		if !q.matches(at.name) {
+		at.Name = shape + "/"
+		if !q.matches(at.Name) {
 			continue
 		}
 
@@ -84,7 +85,7 @@ func listShapes(ctx context.Context, backend fileBackend, at target, p grant.Per
 			return l, err
 		}
 		if len(first.Items) > 0 {
-			l.Items = append(l.Items, vault.Item{Name: at.name})
+			l.Items = append(l.Items, vault.Item{Name: at.Name})
 		}
 	}
 
@@ -97,7 +98,7 @@ func listShapes(ctx context.Context, backend fileBackend, at target, p grant.Per
 func recordsName(query url.Values, p grant.Permission) (string, error) {
 	shape := query.Get("shape")
 	month := query.Get("month")
-	name := shape + "/" + month + ".added-" + randomName() + ".ndjson"
+	name := shape + "/" + month + ".added-" + rows.RandomName() + ".ndjson"
 
 	switch {
 	case len(p.Shapes) == 0 && !query.Has("shape") && !query.Has("month"):

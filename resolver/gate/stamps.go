@@ -14,6 +14,7 @@ import (
 
 	"github.com/dcann/dcann/internal/plumbing/owner"
 	"github.com/dcann/dcann/registry/durable"
+	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
@@ -26,9 +27,9 @@ import (
 //
 // To remember the stamps across restarts, the gate saves them in the marker file, a small file beside the journal.
 type stamps struct {
-	store     store  // not wrapped by the rollbackGuard
-	journal   string // the journal's id
-	storeID   string // gateRow.id
+	store     rows.Store // not wrapped by the rollbackGuard
+	journal   string     // the journal's id
+	storeID   string     // rows.Gate.StoreID
 	now       func() time.Time
 	file      *os.File      // the marker file; nil if there is none
 	changed   chan struct{} // wakes saveLoop
@@ -77,8 +78,8 @@ func (s *stamps) recordWrite() {
 
 // recordHasCustomers makes lastWrite non-zero if the store has any customer's folder, even if only other gates have written
 // to it. The next start then refuses an empty store.
-func (s *stamps) recordHasCustomers(t *txn) {
-	if s.lastWrite.Load() == 0 && t.hasPlaces() {
+func (s *stamps) recordHasCustomers(t *rows.Txn) {
+	if s.lastWrite.Load() == 0 && t.HasPlaces() {
 		s.change(func() { s.lastWrite.CompareAndSwap(0, unknownTime) })
 	}
 }
@@ -140,25 +141,25 @@ func (s *stamps) releaseSlot(slot int) {
 	s.free = append(s.free, slot)
 }
 
-func (s *stamps) prefix() string { return prefixJournalOffset + s.journal + "/" }
+func (s *stamps) prefix() string { return rows.PrefixJournalOffset + s.journal + "/" }
 
 func stampKey(journal string, slot int) string {
-	return prefixJournalOffset + journal + "/" + strconv.Itoa(slot)
+	return rows.PrefixJournalOffset + journal + "/" + strconv.Itoa(slot)
 }
 
 // storedStamp returns the stamp that the store has for the heartbeats of the gate with this journal.
-func storedStamp(t *txn, journal string) (stamp int64) {
-	t.get(stampKey(journal, guardSlot), &stamp)
+func storedStamp(t *rows.Txn, journal string) (stamp int64) {
+	t.Get(stampKey(journal, guardSlot), &stamp)
 	return stamp
 }
 
 // storeIsBehind reports whether a stamp in the store is lower than in seen. The caller must take seen from snapshot before t
 // begins. Otherwise seen could include a commit that t cannot see yet, which would look like a rollback.
-func (s *stamps) storeIsBehind(t *txn, seen []int64) bool {
+func (s *stamps) storeIsBehind(t *rows.Txn, seen []int64) bool {
 	stored := map[string]int64{}
 	const noLimit = 1 << 30
-	for _, e := range scan[int64](t, s.prefix(), "", noLimit) {
-		stored[e.key] = e.value
+	for _, e := range rows.Scan[int64](t, s.prefix(), "", noLimit) {
+		stored[e.Key] = e.Value
 	}
 
 	for slot, stamp := range seen {
@@ -194,8 +195,8 @@ func (s *stamps) update(ctx context.Context, slot int, fn func(*stampedTx) error
 	key := stampKey(s.journal, slot)
 	stamp := int64(0)
 	err := s.store.Rows.Update(ctx, func(storeTx storage.Tx) error {
-		return inTx(storeTx, func(t *txn) error {
-			t.get(key, &stamp)
+		return rows.InTx(storeTx, func(t *rows.Txn) error {
+			t.Get(key, &stamp)
 			if t.Err() != nil || stamp < seen {
 				return errRolledBack
 			}
@@ -208,7 +209,7 @@ func (s *stamps) update(ctx context.Context, slot int, fn func(*stampedTx) error
 
 			// A stamp is at least the time, so that it does not repeat a value that a rollback has lost.
 			stamp = max(stamp+1, s.now().UnixMicro())
-			t.put(key, stamp)
+			t.Put(key, stamp)
 			return nil
 		})
 	})
@@ -236,7 +237,7 @@ func (tx *stampedTx) Collect(entry, jobKey string) {
 }
 
 // customerData are the key prefixes of the rows whose loss a customer, a company or the provider would notice.
-var customerData = []string{prefixFile, prefixPlace, prefixReceipt, prefixCustomer, prefixInvitation}
+var customerData = []string{rows.PrefixFile, rows.PrefixPlace, rows.PrefixReceipt, rows.PrefixCustomer, rows.PrefixInvitation}
 
 func (tx *stampedTx) Put(key string, value []byte) error {
 	if !tx.wroteCustomerData {

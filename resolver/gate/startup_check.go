@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
@@ -20,7 +21,7 @@ import (
 // claimStore checks that the store belongs to this gate, and initialises it if it is empty. It returns the row that
 // describes the store, and the gate's URL and key as last stored, which may be zero. It writes nothing to a store that it
 // rejects, so that a restore can still fill that store.
-func claimStore(ctx context.Context, s store, c Config, journal string, marker markerFile) (storeRow gateRow, last identity, _ error) {
+func claimStore(ctx context.Context, s rows.Store, c Config, journal string, marker markerFile) (storeRow rows.Gate, last rows.Identity, _ error) {
 	if err := checkNewStore(ctx, s, c); err != nil {
 		return storeRow, last, err
 	}
@@ -31,25 +32,25 @@ func claimStore(ctx context.Context, s store, c Config, journal string, marker m
 		return storeRow, last, err
 	}
 
-	err = s.update(ctx, keyGate, func(t *txn) error {
-		storeRow = gateRow{Format: formatFirst, Provider: c.Provider}
-		t.get(keyGate, &storeRow)
+	err = s.Update(ctx, rows.KeyGate, func(t *rows.Txn) error {
+		storeRow = rows.Gate{Format: rows.FormatFirst, Provider: c.Provider}
+		t.Get(rows.KeyGate, &storeRow)
 		if err := checkStoreRow(storeRow, c, marker); err != nil {
 			return err
 		}
 
 		if storeRow.Secret == nil {
-			storeRow.Secret = newSecret()
-			t.put(keyGate, storeRow)
-			addOwners(t, storeRow.id(), journal) // in a restored store, keyCopy still holds back all gates
+			storeRow.Secret = rows.NewSecret()
+			t.Put(rows.KeyGate, storeRow)
+			addOwners(t, storeRow.StoreID(), journal) // in a restored store, rows.KeyCopy still holds back all gates
 		}
-		if c.AcceptLoss.Unix() > t.acceptedLoss() {
-			t.put(keyLoss, c.AcceptLoss.Unix())
+		if c.AcceptLoss.Unix() > t.AcceptedLoss() {
+			t.Put(rows.KeyLoss, c.AcceptLoss.Unix())
 		}
 
-		inherit(t, storeRow.id(), journal)
-		demoteIfBehind(t, storeRow.id(), journal, lastMark)
-		t.get(keyIdentity, &last)
+		inherit(t, storeRow.StoreID(), journal)
+		demoteIfBehind(t, storeRow.StoreID(), journal, lastMark)
+		t.Get(rows.KeyIdentity, &last)
 		return nil
 	})
 	return storeRow, last, err
@@ -71,8 +72,8 @@ func markAtStartup(ctx context.Context, c Config) (mark, error) {
 }
 
 // checkStoreRow compares the store's gate row with the configuration, and with the marker file of the gate's last run.
-func checkStoreRow(storeRow gateRow, c Config, marker markerFile) error {
-	if err := checkFormat("the gate's store", storeRow.Format, formatNewest); err != nil {
+func checkStoreRow(storeRow rows.Gate, c Config, marker markerFile) error {
+	if err := rows.CheckFormat("the gate's store", storeRow.Format, rows.FormatNewest); err != nil {
 		return err
 	}
 
@@ -92,7 +93,7 @@ func checkStoreRow(storeRow gateRow, c Config, marker markerFile) error {
 		return nil
 	case firstStartAfterRestore: // the provider has chosen this backup
 		return nil
-	case storeRow.unused():
+	case storeRow.Unused():
 		return wrongStore(c.Resolver.Now(),
 			"the store is empty, but the gate with the journal %s had customers. "+findStore, c.Revocations)
 	}
@@ -107,8 +108,8 @@ const maxProbes = 100
 
 // checkNewStore rejects an empty store if the blob store has blobs of this provider. That detects a missing disk even if the
 // journal and its marker file were on the same disk.
-func checkNewStore(ctx context.Context, s store, c Config) error {
-	if used, err := s.read(ctx, keyGate, new(rawValue)); used || err != nil {
+func checkNewStore(ctx context.Context, s rows.Store, c Config) error {
+	if used, err := s.Read(ctx, rows.KeyGate, new(rows.Raw)); used || err != nil {
 		return err
 	}
 	lister, ok := c.Blobs.(storage.Lister)
@@ -117,14 +118,14 @@ func checkNewStore(ctx context.Context, s store, c Config) error {
 	}
 
 	probes := 0
-	return ignoreStop(lister.List(ctx, func(name string) error {
+	return rows.IgnoreStop(lister.List(ctx, func(name string) error {
 		if (nameOrigin{provider: c.Provider}).matches(name) { // a blob's name includes a hash of its provider
 			return wrongStore(c.Resolver.Now(),
 				"the store is empty, but the bucket or the files directory has this gate's files. "+findStore)
 		}
 		probes++
 		if probes == maxProbes {
-			return errStopIteration
+			return rows.ErrStopIteration
 		}
 		return nil
 	}))
@@ -132,7 +133,7 @@ func checkNewStore(ctx context.Context, s store, c Config) error {
 
 // checkFiles rejects a directory, bucket or upstream setting under which all of the store's files would be missing. A few
 // missing files count as damage, and do not stop the gate.
-func checkFiles(ctx context.Context, s store, c Config) error {
+func checkFiles(ctx context.Context, s rows.Store, c Config) error {
 	now := c.Resolver.Now()
 	if folders, err := knownFolders(ctx, s); err != nil {
 		return err
@@ -142,7 +143,7 @@ func checkFiles(ctx context.Context, s store, c Config) error {
 
 	// One blob that exists is enough: it clears the error and ends the sample.
 	var result error
-	err := sampleFiles(ctx, s, func(f file) error {
+	err := sampleFiles(ctx, s, func(f rows.File) error {
 		if c.Blobs == nil {
 			return wrongStore(now,
 				"the gate has files in its directory or bucket, and the setting upstream would hide them. Remove that setting")
@@ -161,7 +162,7 @@ func checkFiles(ctx context.Context, s store, c Config) error {
 		}
 
 		result = nil
-		return errStopIteration
+		return rows.ErrStopIteration
 	})
 	if err != nil {
 		return err
@@ -169,32 +170,32 @@ func checkFiles(ctx context.Context, s store, c Config) error {
 	return result
 }
 
-// sampleFiles calls fn for the first files in the store, and then for one file in every pageSize, so that the sample covers
+// sampleFiles calls fn for the first files in the store, and then for one file in every rows.PageSize, so that the sample covers
 // several customers. It skips files that are known to be damaged, or whose loss the provider has accepted.
-func sampleFiles(ctx context.Context, s store, fn func(file) error) error {
+func sampleFiles(ctx context.Context, s rows.Store, fn func(rows.File) error) error {
 	var lossAcceptedUntil int64
-	if _, err := s.read(ctx, keyLoss, &lossAcceptedUntil); err != nil {
+	if _, err := s.Read(ctx, rows.KeyLoss, &lossAcceptedUntil); err != nil {
 		return err
 	}
 
 	scanned := 0
 	probes := 0
-	return ignoreStop(eachReadable(ctx, s, prefixFile, func(route string, f file) error {
+	return rows.IgnoreStop(rows.EachReadable(ctx, s, rows.PrefixFile, func(route string, f rows.File) error {
 		scanned++
-		if scanned > maxProbes*pageSize { // after an accepted loss, all rows may be skipped
-			return errStopIteration
+		if scanned > maxProbes*rows.PageSize { // after an accepted loss, all rows may be skipped
+			return rows.ErrStopIteration
 		}
-		inSample := probes < maxProbes/2 || scanned%pageSize == 0
+		inSample := probes < maxProbes/2 || scanned%rows.PageSize == 0
 		if !inSample || f.Modified <= lossAcceptedUntil || storage.CheckName(f.Blob) != nil {
 			return nil
 		}
-		if damaged, err := s.read(ctx, prefixDamage+prefixFile+route, new(rawValue)); damaged || err != nil {
+		if damaged, err := s.Read(ctx, rows.PrefixDamage+rows.PrefixFile+route, new(rows.Raw)); damaged || err != nil {
 			return err
 		}
 
 		probes++
 		if probes > maxProbes {
-			return errStopIteration
+			return rows.ErrStopIteration
 		}
 		return fn(f)
 	}))

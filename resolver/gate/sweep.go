@@ -9,15 +9,16 @@ import (
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
 // maintenance does the gate's periodic clean-up.
 //
-// Most of the work is in jobs (jobs.go): rows that a transaction leaves behind for later work, such as deleting a blob or
+// Most of the work is in jobs (rows/jobs.go): rows that a transaction leaves behind for later work, such as deleting a blob or
 // purging a deleted file from the trash. A job has a due time, a kind, and a subject that names what to work on. Work
 // that must walk a whole store is a pass (pass.go), and runs apart from the jobs.
 type maintenance struct {
-	store     store
+	store     rows.Store
 	deleter   *fileDeleter
 	journal   *journal
 	provider  *provider
@@ -44,9 +45,9 @@ func (m *maintenance) sweep(ctx context.Context) error {
 	failures := []error{err}
 	failures = append(failures, m.runJobs(ctx))
 	if m.deleter.hold(ctx) == nil {
-		failures = append(failures, m.cleanup.finish(ctx, prefixErasedFiles))
+		failures = append(failures, m.cleanup.finish(ctx, rows.PrefixErasedFiles))
 	}
-	failures = append(failures, m.cleanup.finish(ctx, prefixErasedRows))
+	failures = append(failures, m.cleanup.finish(ctx, rows.PrefixErasedRows))
 	failures = append(failures, m.dropAssertions(ctx))
 	failures = append(failures, runStages(ctx, m.expiryStages()))
 	return errors.Join(failures...)
@@ -65,12 +66,12 @@ func (m *maintenance) passes() []pass {
 }
 
 func (m *maintenance) expiryStages() []stage {
-	return append([]stage{m.dropExpired(prefixInvitation)}, m.retention.stages()...)
+	return append([]stage{m.dropExpired(rows.PrefixInvitation)}, m.retention.stages()...)
 }
 
 // dropAssertions forgets the sign-ins that have expired. The store has only those of the last minutes.
 func (m *maintenance) dropAssertions(ctx context.Context) error {
-	return runStages(ctx, []stage{m.dropExpired(prefixAssertion)})
+	return runStages(ctx, []stage{m.dropExpired(rows.PrefixAssertion)})
 }
 
 // runJobs runs the jobs that are due. It continues after a failed job, and returns the last failure.
@@ -99,21 +100,21 @@ type sweepRun struct {
 // runDueJobs makes one pass over the jobs that are due now, and returns how many it ran. It returns only failures of the
 // store. A job's own failure goes to run.failure.
 func (m *maintenance) runDueJobs(ctx context.Context, run *sweepRun) (ran int, _ error) {
-	notYetDue := timeKey(m.now().Add(time.Microsecond))
+	notYetDue := rows.TimeKey(m.now().Add(time.Microsecond))
 	filesOnHold := m.deleter.hold(ctx) != nil // Ready says why
-	err := each(ctx, m.store, prefixJob, func(key string, _ rawValue) error {
-		j := parseJob(key)
-		if j.due >= notYetDue {
-			return errStopIteration // keys sort by time
+	err := rows.Each(ctx, m.store, rows.PrefixJob, func(key string, _ rows.Raw) error {
+		j := rows.ParseJob(key)
+		if j.Due >= notYetDue {
+			return rows.ErrStopIteration // keys sort by time
 		}
-		if j.kind == jobPurge && run.purgesOnHold {
+		if j.Kind == rows.JobPurge && run.purgesOnHold {
 			return nil
 		}
-		if filesOnHold && m.deletesFiles(j.kind) {
+		if filesOnHold && m.deletesFiles(j.Kind) {
 			return nil
 		}
 
-		jobErr := m.runJob(ctx, j.kind, j.subject)
+		jobErr := m.runJob(ctx, j.Kind, j.Subject)
 		if errors.Is(jobErr, errDeletionOnHold) {
 			filesOnHold = true
 			return nil
@@ -125,76 +126,76 @@ func (m *maintenance) runDueJobs(ctx context.Context, run *sweepRun) (ran int, _
 
 		ran++
 		if jobErr != nil {
-			run.failure = fmt.Errorf("%s: %w", j.kind, jobErr)
+			run.failure = fmt.Errorf("%s: %w", j.Kind, jobErr)
 		}
 		return m.finishJob(ctx, j, jobErr)
 	})
-	return ran, ignoreStop(err)
+	return ran, rows.IgnoreStop(err)
 }
 
 // deletesFiles reports whether a job can delete something in the bucket or at the upstream.
-func (m *maintenance) deletesFiles(kind jobKind) bool {
+func (m *maintenance) deletesFiles(kind rows.JobKind) bool {
 	if !m.deleter.atUpstream() {
-		return kind == jobDeleteBlob
+		return kind == rows.JobDeleteBlob
 	}
-	return kind == jobErase || kind == jobDropUnused // which lists a folder, and so removes old scratch files
+	return kind == rows.JobErase || kind == rows.JobDropUnused // which lists a folder, and so removes old scratch files
 }
 
 // finishJob deletes a job that has run, and schedules it again if it failed with jobErr.
-func (m *maintenance) finishJob(ctx context.Context, j job, jobErr error) error {
-	return m.store.update(ctx, registry.ID(prefixJob), func(t *txn) error {
-		t.delete(prefixJob + j.key)
+func (m *maintenance) finishJob(ctx context.Context, j rows.Job, jobErr error) error {
+	return m.store.Update(ctx, registry.ID(rows.PrefixJob), func(t *rows.Txn) error {
+		t.Delete(rows.PrefixJob + j.Key)
 		if jobErr != nil {
-			t.schedule(m.now().Add(retryJobAfter), j.kind, j.subject)
+			t.Schedule(m.now().Add(retryJobAfter), j.Kind, j.Subject)
 		}
 		return nil
 	})
 }
 
-func (m *maintenance) runJob(ctx context.Context, kind jobKind, subject string) error {
+func (m *maintenance) runJob(ctx context.Context, kind rows.JobKind, subject string) error {
 	switch kind {
-	case jobDeleteBlob:
+	case rows.JobDeleteBlob:
 		return m.deleter.deleteBlob(ctx, subject)
-	case jobJournal: // the subject is an entry that may be missing from the journal of revocations and deletions
+	case rows.JobJournal: // the subject is an entry that may be missing from the journal of revocations and deletions
 		return m.journal.append(subject)
-	case jobPurge:
+	case rows.JobPurge:
 		passport, _, _ := strings.Cut(subject, "/")
 		if err := m.meter.recordPeak(ctx, registry.ID(passport)); err != nil {
 			return err
 		}
 		const requested = false // the item has expired; nobody asked for the purge
 		return m.trash.purge(ctx, subject, requested)
-	case jobDropUnused: // remove a strand's folder that was created but never used
+	case rows.JobDropUnused: // remove a strand's folder that was created but never used
 		return m.places.dropUnused(ctx, subject)
-	case jobAccept: // confirm to the registry that this vault hosts a public strand
+	case rows.JobAccept: // confirm to the registry that this vault hosts a public strand
 		return m.places.acceptAt(ctx, subject)
-	case jobErase:
+	case rows.JobErase:
 		return m.eraser.resume(ctx, registry.ID(subject))
-	case jobOrphans:
+	case rows.JobOrphans:
 		var w waitingErasure
 		w.Customer, w.Period, w.Replayed = strings.Cut(subject, " ")
-		return m.queueErasure(ctx, prefixErasedFiles, w)
-	case jobWipe:
-		return m.queueErasure(ctx, prefixErasedRows, waitingErasure{})
+		return m.queueErasure(ctx, rows.PrefixErasedFiles, w)
+	case rows.JobWipe:
+		return m.queueErasure(ctx, rows.PrefixErasedRows, waitingErasure{})
 	}
 
 	return m.runGrantJob(ctx, kind, subject)
 }
 
 // runGrantJob runs a job whose subject is the name of a grant. It does nothing if the grant is gone.
-func (m *maintenance) runGrantJob(ctx context.Context, kind jobKind, subject string) error {
-	var row grantRow
-	if found, err := m.store.read(ctx, prefixGrant+subject, &row); !found {
+func (m *maintenance) runGrantJob(ctx context.Context, kind rows.JobKind, subject string) error {
+	var row rows.Grant
+	if found, err := m.store.Read(ctx, rows.PrefixGrant+subject, &row); !found {
 		return err
 	}
 
 	ending := grantEnding{grant.Name(subject), row.Deposit.Provider, row.Deposit.Successor}
 	switch kind {
-	case jobExpire:
+	case rows.JobExpire:
 		return m.grants.expire(ctx, ending.Grant, row.Content.Iss)
-	case jobCopyEnding: // write the grant's revocation or replacement to the journal
+	case rows.JobCopyEnding: // write the grant's revocation or replacement to the journal
 		return m.journal.append(journalEntry{ending: ending}.String())
-	case jobReceipt: // sign the final receipt of a grant that has ended without one
+	case rows.JobReceipt: // sign the final receipt of a grant that has ended without one
 		if err := m.provider.requireIdentity(ctx); err != nil {
 			return err
 		}
@@ -206,7 +207,7 @@ func (m *maintenance) runGrantJob(ctx context.Context, kind jobKind, subject str
 
 // queueErasure hands the job of an earlier release over to eraseCleanup.
 func (m *maintenance) queueErasure(ctx context.Context, queue string, w waitingErasure) error {
-	return m.store.update(ctx, registry.ID(queue), func(t *txn) error {
+	return m.store.Update(ctx, registry.ID(queue), func(t *rows.Txn) error {
 		queueErasure(t, queue, w, m.now())
 		return nil
 	})
@@ -214,15 +215,15 @@ func (m *maintenance) queueErasure(ctx context.Context, queue string, w waitingE
 
 // dropExpired returns a stage that deletes the rows with a prefix whose value is a time that has passed on every gate's clock.
 func (m *maintenance) dropExpired(prefix string) stage {
-	return walk(m.store, prefix, func(ctx context.Context, page []keyValue[rawValue]) error {
+	return walk(m.store, prefix, func(ctx context.Context, page []rows.KeyValue[rows.Raw]) error {
 		var keys []string
 		cutoff := m.now().Add(-grant.ClockSkew).Unix()
 		for _, e := range page {
 			var until int64
-			if decodeRow("", e.value, &until) == nil && until < cutoff {
-				keys = append(keys, prefix+e.key)
+			if rows.DecodeRow("", e.Value, &until) == nil && until < cutoff {
+				keys = append(keys, prefix+e.Key)
 			}
 		}
-		return m.store.deleteAll(ctx, keys)
+		return m.store.DeleteAll(ctx, keys)
 	})
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/internal/tasks"
 )
 
@@ -22,23 +23,23 @@ const (
 	secretsCached = time.Second
 )
 
-// tokenSecrets manages the HMAC keys of access tokens (DESIGN.md, "The token secret"). They are in the gateRow, which all
+// tokenSecrets manages the HMAC keys of access tokens (DESIGN.md, "The token secret"). They are in the rows.Gate, which all
 // gates of a store share, and which no release puts into a backup.
 //
 // A secret expires by its age, and the next request for a token makes a new one. To end a secret early, remove it from the row.
 type tokenSecrets struct {
-	store     store
+	store     rows.Store
 	guard     *rollbackGuard
 	provider  *provider
 	now       func() time.Time
 	exclusive bool // no gate of an earlier release can share the store
 
-	upgraded atomic.Bool // the gate has seen formatSecrets in the store. A rollback may have undone that there
+	upgraded atomic.Bool // the gate has seen rows.FormatSecrets in the store. A rollback may have undone that there
 	cached   atomic.Pointer[cachedSecrets]
 }
 
 type cachedSecrets struct {
-	row   gateRow
+	row   rows.Gate
 	read  time.Time     // when the read began
 	state *restoreState // the guard's at that time
 }
@@ -46,25 +47,25 @@ type cachedSecrets struct {
 var errPermanentSecret = grant.Errorf(vault.Invalid, "the gates of this database cannot replace their token secret yet, "+
 	`so any copy of the database opens all vaults: upgrade all gates, and then run "dcann gate upgrade"`)
 
-// permanent reports whether tokens still use gateRow.Secret, because gates of an earlier release may share the store.
+// permanent reports whether tokens still use rows.Gate.Secret, because gates of an earlier release may share the store.
 func (ts *tokenSecrets) permanent() bool { return !ts.exclusive && !ts.upgraded.Load() }
 
 // load reads the row from a store that is checked for a rollback, and caches it.
-func (ts *tokenSecrets) load(ctx context.Context) (gateRow, error) {
+func (ts *tokenSecrets) load(ctx context.Context) (rows.Gate, error) {
 	var fresh cachedSecrets
 	err := ts.guard.readVerified(ctx, func() error {
 		fresh = cachedSecrets{read: time.Now(), state: ts.guard.currentState()}
-		_, err := ts.store.read(ctx, keyGate, &fresh.row)
+		_, err := ts.store.Read(ctx, rows.KeyGate, &fresh.row)
 		return err
 	})
 	if err != nil {
-		return gateRow{}, err
+		return rows.Gate{}, err
 	}
-	if fresh.row.id() != ts.guard.storeID() {
-		return gateRow{}, errStoreReplaced
+	if fresh.row.StoreID() != ts.guard.storeID() {
+		return rows.Gate{}, errStoreReplaced
 	}
 
-	if fresh.row.Format >= formatSecrets {
+	if fresh.row.Format >= rows.FormatSecrets {
 		ts.upgraded.Store(true)
 	}
 	ts.cached.Store(&fresh)
@@ -72,10 +73,10 @@ func (ts *tokenSecrets) load(ctx context.Context) (gateRow, error) {
 }
 
 // change edits the stored row. It first applies what this gate knows and the row lacks: thefts, and a lost upgrade.
-func (ts *tokenSecrets) change(ctx context.Context, edit func(*gateRow)) error {
-	return ts.store.update(ctx, keyGate, func(t *txn) error {
-		var row gateRow
-		if !t.get(keyGate, &row) || row.id() != ts.guard.storeID() {
+func (ts *tokenSecrets) change(ctx context.Context, edit func(*rows.Gate)) error {
+	return ts.store.Update(ctx, rows.KeyGate, func(t *rows.Txn) error {
+		var row rows.Gate
+		if !t.Get(rows.KeyGate, &row) || row.StoreID() != ts.guard.storeID() {
 			return errStoreReplaced
 		}
 
@@ -84,17 +85,17 @@ func (ts *tokenSecrets) change(ctx context.Context, edit func(*gateRow)) error {
 			row.Tokens = nil
 		}
 		if ts.upgraded.Load() {
-			row.upgrade()
+			row.Upgrade()
 		}
 
 		edit(&row)
-		t.put(keyGate, row)
+		t.Put(rows.KeyGate, row)
 		return nil
 	})
 }
 
 // newThefts returns the provider's sign keys that were reported as stolen after the row's secrets were made.
-func (ts *tokenSecrets) newThefts(row gateRow) (keys []jws.Multikey) {
+func (ts *tokenSecrets) newThefts(row rows.Gate) (keys []jws.Multikey) {
 	own := ts.provider.lastRecord()
 	if own == nil {
 		return nil
@@ -109,9 +110,9 @@ func (ts *tokenSecrets) newThefts(row gateRow) (keys []jws.Multikey) {
 }
 
 // usable returns the row's secrets that are younger than maxAge, newest first.
-func (ts *tokenSecrets) usable(row gateRow, maxAge time.Duration) (secrets []tokenSecret) {
+func (ts *tokenSecrets) usable(row rows.Gate, maxAge time.Duration) (secrets []rows.TokenSecret) {
 	if ts.permanent() {
-		return []tokenSecret{{Key: row.Secret}}
+		return []rows.TokenSecret{{Key: row.Secret}}
 	}
 	if len(ts.newThefts(row)) > 0 {
 		return nil
@@ -137,24 +138,24 @@ func (ts *tokenSecrets) signing(ctx context.Context) (key []byte, _ error) {
 		return current[0].Key, nil
 	}
 
-	err = ts.change(ctx, func(row *gateRow) {
+	err = ts.change(ctx, func(row *rows.Gate) {
 		if current := ts.usable(*row, secretSigns); len(current) > 0 { // another request was quicker
 			key = current[0].Key
 			return
 		}
 
 		// The last secret stays even if it has expired here, because the clock of another gate may lag.
-		key = newSecret()
+		key = rows.NewSecret()
 		last := row.Tokens[:min(1, len(row.Tokens))]
-		row.Tokens = append([]tokenSecret{{Key: key, Made: ts.now().Unix()}}, last...)
+		row.Tokens = append([]rows.TokenSecret{{Key: key, Made: ts.now().Unix()}}, last...)
 	})
 	return key, err
 }
 
 // verify reports whether sum is the HMAC of text under a secret that is still valid.
 func (ts *tokenSecrets) verify(ctx context.Context, text, sum []byte) (bool, error) {
-	matches := func(row gateRow) bool {
-		return slices.ContainsFunc(ts.usable(row, secretVerifies), func(secret tokenSecret) bool {
+	matches := func(row rows.Gate) bool {
+		return slices.ContainsFunc(ts.usable(row, secretVerifies), func(secret rows.TokenSecret) bool {
 			return hmac.Equal(sum, mac(secret.Key, text))
 		})
 	}
@@ -180,11 +181,11 @@ func (ts *tokenSecrets) share(ctx context.Context) error {
 		return err
 	}
 
-	upgradeLost := ts.upgraded.Load() && row.Format < formatSecrets
+	upgradeLost := ts.upgraded.Load() && row.Format < rows.FormatSecrets
 	if !upgradeLost && len(ts.newThefts(row)) == 0 {
 		return nil
 	}
-	return ts.change(ctx, func(*gateRow) {})
+	return ts.change(ctx, func(*rows.Gate) {})
 }
 
 // rotate ends all secrets. When it returns, no gate of the store accepts them.
@@ -196,15 +197,15 @@ func (ts *tokenSecrets) rotate(ctx context.Context) error {
 		return errPermanentSecret
 	}
 
-	if err := ts.change(ctx, func(row *gateRow) { row.Tokens = nil }); err != nil {
+	if err := ts.change(ctx, func(row *rows.Gate) { row.Tokens = nil }); err != nil {
 		return err
 	}
 	return awaitSecretCaches(ctx)
 }
 
-// upgrade raises the store to formatSecrets. When it returns, no gate of this release accepts the permanent secret.
+// upgrade raises the store to rows.FormatSecrets. When it returns, no gate of this release accepts the permanent secret.
 func (ts *tokenSecrets) upgrade(ctx context.Context) error {
-	if err := ts.change(ctx, (*gateRow).upgrade); err != nil {
+	if err := ts.change(ctx, (*rows.Gate).Upgrade); err != nil {
 		return err
 	}
 	ts.upgraded.Store(true)

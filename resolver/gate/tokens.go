@@ -13,6 +13,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
 // tokens issues the gate's OAuth access tokens, and authenticates the requests that carry them.
@@ -20,7 +21,7 @@ import (
 // A client asks for a token with an assertion: a short-lived JWT, signed with one of the keys in the client's registry
 // record. The token's scope says in which role the client acts: as a holder, as a company, or under one grant.
 type tokens struct {
-	store   store
+	store   rows.Store
 	parties *partyResolver
 	access  *accessChecker
 	now     func() time.Time
@@ -65,11 +66,11 @@ func (tk *tokens) issue(ctx context.Context, req tokenRequest) (answer vault.Tok
 
 // forGrant authenticates the grantee of a grant, and adds to answer what the grant allows now.
 func (tk *tokens) forGrant(ctx context.Context, name grant.Name, req tokenRequest, answer *vault.Token) (jws.Multikey, error) {
-	var row grantRow
-	var signed grantTexts
-	err := tk.store.view(ctx, func(t *txn) error {
-		isGrantee := t.get(prefixGrant+string(name), &row) && row.Content.Grantee.ID == req.assertion.Client
-		if !isGrantee || !t.get(prefixGrantTexts+string(name), &signed) {
+	var row rows.Grant
+	var signed rows.GrantTexts
+	err := tk.store.View(ctx, func(t *rows.Txn) error {
+		isGrantee := t.Get(rows.PrefixGrant+string(name), &row) && row.Content.Grantee.ID == req.assertion.Client
+		if !isGrantee || !t.Get(rows.PrefixGrantTexts+string(name), &signed) {
 			return errNotGrantee
 		}
 		return nil
@@ -129,8 +130,8 @@ func (tk *tokens) forGrant(ctx context.Context, name grant.Name, req tokenReques
 // authenticate checks the signature of an assertion, and marks the assertion as used. It returns the key that signed it.
 func (tk *tokens) authenticate(ctx context.Context, from limit.Source, a *grant.Assertion,
 	scope vault.Scope) (jws.Multikey, error) {
-	var known account
-	found, err := tk.store.read(ctx, prefixAccount+string(a.Client), &known)
+	var known rows.Account
+	found, err := tk.store.Read(ctx, rows.PrefixAccount+string(a.Client), &known)
 	if err != nil {
 		return "", err
 	}
@@ -210,20 +211,20 @@ func notAuthenticated(err error, scope vault.Scope) error {
 // spend marks an assertion as used, so that no gate of the provider accepts it again.
 func (tk *tokens) spend(ctx context.Context, a *grant.Assertion) error {
 	sum := sha256.Sum256([]byte(string(a.Client) + a.Jti))
-	key := prefixAssertion + jws.EncodeBase64(sum[:18])
+	key := rows.PrefixAssertion + jws.EncodeBase64(sum[:18])
 
-	return tk.store.update(ctx, registry.ID(key), func(t *txn) error {
+	return tk.store.Update(ctx, registry.ID(key), func(t *rows.Txn) error {
 		if a.Issued.Unix() < tk.guard.lastRestore() { // the store may have lost the record of its use
 			return grant.Errorf(vault.Unauthorised, "the client assertion was signed before the vault was restored: "+
 				"sign a new one; the time here is %s",
 				tk.now().UTC().Format(time.RFC3339))
 		}
 
-		if t.get(key, new(int64)) {
+		if t.Get(key, new(int64)) {
 			return grant.Errorf(vault.Unauthorised,
 				"the client assertion was used before: make one with a new jti for each token")
 		}
-		t.put(key, a.Until.Unix())
+		t.Put(key, a.Until.Unix())
 		return nil
 	})
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
 // trash keeps deleted places (the strands' folders), and deleted or overwritten files, for keepDeleted. The holder can
@@ -21,35 +22,35 @@ import (
 // journal entry gets the next value of a counter in the holder's account, about the time in microseconds. The place or file
 // keeps that value in its field Act, so that a replay can tell whether an entry is newer than the row.
 type trash struct {
-	store store
+	store rows.Store
 	now   func() time.Time
 
 	byInvitation bool // a new customer needs an invitation from the provider
 }
 
 // keep puts a file of a place into the trash, or the place itself if name is empty. It returns the id for undelete.
-func (tr *trash) keep(t *txn, p place, name string, f file) (id string) {
+func (tr *trash) keep(t *rows.Txn, p rows.Place, name string, f rows.File) (id string) {
 	now := tr.now()
-	id = timeKey(now) + randomName()[:8]
+	id = rows.TimeKey(now) + rows.RandomName()[:8]
 	key := string(p.Holder) + "/" + id
-	t.put(prefixTrash+key, trashItem{Place: p.ID, Path: p.Path, Name: name, File: f, Time: now.Unix()})
-	t.schedule(now.Add(keepDeleted), jobPurge, key)
+	t.Put(rows.PrefixTrash+key, rows.TrashItem{Place: p.ID, Path: p.Path, Name: name, File: f, Time: now.Unix()})
+	t.Schedule(now.Add(keepDeleted), rows.JobPurge, key)
 	return id
 }
 
 // replace makes f the file at a target, or deletes that file if f is nil. The old version goes into the trash, and a
 // deletion into the journal. heldChange is added to the account's Held total: a new upload adds to it, while a move to or
 // from the trash does not.
-func (tr *trash) replace(t *txn, at target, f *file, heldChange usage) {
+func (tr *trash) replace(t *rows.Txn, at rows.Target, f *rows.File, heldChange rows.Usage) {
 	var counter int64
-	if p := (place{}); f == nil && t.get(prefixPlace+at.path, &p) {
-		entry := newEntry(p, entryDelete, at.name)
-		if old := t.file(at); old != nil {
+	if p := (rows.Place{}); f == nil && t.Get(rows.PrefixPlace+at.Path, &p) {
+		entry := newEntry(p, entryDelete, at.Name)
+		if old := t.File(at); old != nil {
 			entry.version = old.Blob
 		}
-		counter = recordEntry(t, at.holder, tr.now(), entry)
+		counter = recordEntry(t, at.Holder, tr.now(), entry)
 	} else if f != nil && f.Act == 0 { // a new version, not an undeleted one
-		f.Counter = nextCounter(t, at.holder, tr.now())
+		f.Counter = nextCounter(t, at.Holder, tr.now())
 	}
 
 	tr.swap(t, at, f, heldChange, counter)
@@ -57,58 +58,58 @@ func (tr *trash) replace(t *txn, at target, f *file, heldChange usage) {
 
 // swap is like replace, but adds no journal entry. counter is the deletion's counter, or 0. It returns the key of the old
 // version in the trash.
-func (tr *trash) swap(t *txn, at target, f *file, heldChange usage, counter int64) (key string) {
-	var p place
-	var change usage
-	t.get(prefixPlace+at.path, &p)
+func (tr *trash) swap(t *rows.Txn, at rows.Target, f *rows.File, heldChange rows.Usage, counter int64) (key string) {
+	var p rows.Place
+	var change rows.Usage
+	t.Get(rows.PrefixPlace+at.Path, &p)
 
-	if old := t.file(at); old != nil {
+	if old := t.File(at); old != nil {
 		old.Act = max(old.Act, counter)
-		id := tr.keep(t, p, at.name, *old)
-		key = prefixTrash + string(p.Holder) + "/" + id
-		change.add(-1, usage{Files: 1, Bytes: old.Size})
+		id := tr.keep(t, p, at.Name, *old)
+		key = rows.PrefixTrash + string(p.Holder) + "/" + id
+		change.Add(-1, rows.Usage{Files: 1, Bytes: old.Size})
 	}
 
 	if f == nil {
-		t.delete(prefixFile + at.route())
+		t.Delete(rows.PrefixFile + at.Route())
 	} else {
-		t.put(prefixFile+at.route(), f)
-		change.add(1, usage{Files: 1, Bytes: f.Size})
+		t.Put(rows.PrefixFile+at.Route(), f)
+		change.Add(1, rows.Usage{Files: 1, Bytes: f.Size})
 	}
 
 	addPlaceUsage(t, p, change, heldChange)
-	t.markChange(at) // for the companies that subscribe to changes
+	t.MarkChange(at) // for the companies that subscribe to changes
 	return key
 }
 
 // deletePlace moves a place into the trash, and stores its row.
-func (tr *trash) deletePlace(t *txn, p place) {
-	a := t.account(p.Holder)
-	a.Live.add(-1, p.Usage)
-	p.Deleted = tr.keep(t, p, "", file{Size: p.Usage.Bytes})
+func (tr *trash) deletePlace(t *rows.Txn, p rows.Place) {
+	a := t.Account(p.Holder)
+	a.Live.Add(-1, p.Usage)
+	p.Deleted = tr.keep(t, p, "", rows.File{Size: p.Usage.Bytes})
 	p.Frozen = false // the deletion ends a move to another vault
-	t.putAccount(p.Holder, a)
-	t.put(prefixPlace+p.Path, p)
+	t.PutAccount(p.Holder, a)
+	t.Put(rows.PrefixPlace+p.Path, p)
 	markAwayIfNoPlaces(t, p.Holder, time.UnixMicro(p.Act)) // a customer without places has left
 }
 
 // markRemoved marks a customer without any place as removed. Such a customer needs a new invitation.
-func markRemoved(t *txn, holder registry.ID) {
-	if a := t.account(holder); a.Customer && a.Live.Places == 0 {
+func markRemoved(t *rows.Txn, holder registry.ID) {
+	if a := t.Account(holder); a.Customer && a.Live.Places == 0 {
 		a.Removed = true
-		t.putAccount(holder, a)
+		t.PutAccount(holder, a)
 	}
 }
 
 // undeletePlace takes a place out of the trash, and stores its row.
-func (tr *trash) undeletePlace(t *txn, p place) {
-	t.delete(prefixTrash + string(p.Holder) + "/" + p.Deleted)
-	a := t.account(p.Holder)
-	a.Live.add(1, p.Usage)
+func (tr *trash) undeletePlace(t *rows.Txn, p rows.Place) {
+	t.Delete(rows.PrefixTrash + string(p.Holder) + "/" + p.Deleted)
+	a := t.Account(p.Holder)
+	a.Live.Add(1, p.Usage)
 	p.Deleted = ""
 	a.Removed = false
-	t.putAccount(p.Holder, a)
-	t.put(prefixPlace+p.Path, p)
+	t.PutAccount(p.Holder, a)
+	t.Put(rows.PrefixPlace+p.Path, p)
 
 	const away = false // with a place, the holder is a customer again
 	setAway(t, p.Holder, away, time.UnixMicro(p.Act))
@@ -117,11 +118,11 @@ func (tr *trash) undeletePlace(t *txn, p place) {
 // list returns a page of a holder's trash.
 func (tr *trash) list(ctx context.Context, holder registry.ID, after string) (vault.DeletedList, error) {
 	var l vault.DeletedList
-	err := tr.store.view(ctx, func(t *txn) error {
+	err := tr.store.View(ctx, func(t *rows.Txn) error {
 		holdStart := readRollbacks(t).purgeHoldStart() // after lost writes, each item's time in the trash starts anew
-		for i, e := range scan[trashItem](t, prefixTrash+string(holder)+"/", after, pageSize) {
-			d := e.value
-			item := vault.Deleted{ID: e.key, Place: d.Place, Path: d.Path, Name: d.Name, Size: d.File.Size,
+		for i, e := range rows.Scan[rows.TrashItem](t, rows.PrefixTrash+string(holder)+"/", after, rows.PageSize) {
+			d := e.Value
+			item := vault.Deleted{ID: e.Key, Place: d.Place, Path: d.Path, Name: d.Name, Size: d.File.Size,
 				Deleted: time.Unix(d.Time, 0).UTC(), Until: time.Unix(max(d.Time, holdStart), 0).UTC().Add(keepDeleted)}
 			if d.Name != "" {
 				item.SHA256 = hex.EncodeToString(d.File.SHA256)
@@ -129,8 +130,8 @@ func (tr *trash) list(ctx context.Context, holder registry.ID, after string) (va
 			}
 
 			l.Items = append(l.Items, item)
-			if i == pageSize-1 {
-				l.Next = e.key
+			if i == rows.PageSize-1 {
+				l.Next = e.Key
 			}
 		}
 		return nil
@@ -139,23 +140,23 @@ func (tr *trash) list(ctx context.Context, holder registry.ID, after string) (va
 }
 
 // undelete restores a file or a place from the trash. It ignores the quota, because a thief could have used that up.
-func (tr *trash) undelete(ctx context.Context, holder registry.ID, a account, id string) error {
+func (tr *trash) undelete(ctx context.Context, holder registry.ID, a rows.Account, id string) error {
 	if a.Blocked {
-		return errBlocked
+		return rows.ErrBlocked
 	}
 	if a.Removed && tr.byInvitation {
 		return errRemoved
 	}
 
-	return tr.store.update(ctx, holder, func(t *txn) error {
-		var d trashItem
-		var p place
-		key := prefixTrash + string(holder) + "/" + id
-		if !t.get(key, &d) || !t.get(prefixPlace+d.Path, &p) || p.Holder != holder {
+	return tr.store.Update(ctx, holder, func(t *rows.Txn) error {
+		var d rows.TrashItem
+		var p rows.Place
+		key := rows.PrefixTrash + string(holder) + "/" + id
+		if !t.Get(key, &d) || !t.Get(rows.PrefixPlace+d.Path, &p) || p.Holder != holder {
 			return grant.Errorf(vault.NotFound, "no deleted item has this id: it was restored already, or is over four days old")
 		}
 
-		t.delete(key)
+		t.Delete(key)
 		if d.Name == "" {
 			p.Act = recordEntry(t, holder, tr.now(), newEntry(p, entryUndelete, ""))
 			tr.undeletePlace(t, p)
@@ -163,17 +164,17 @@ func (tr *trash) undelete(ctx context.Context, holder registry.ID, a account, id
 		}
 
 		if p.Frozen {
-			return errMoving
+			return rows.ErrMoving
 		}
-		at := target{holder, d.Path, d.Name}
-		if err := t.checkFolders(at); err != nil {
+		at := rows.Target{Holder: holder, Path: d.Path, Name: d.Name}
+		if err := t.CheckFolders(at); err != nil {
 			return err
 		}
 
 		entry := newEntry(p, entryUndelete, d.Name)
 		entry.version = d.File.Blob
 		d.File.Act = recordEntry(t, holder, tr.now(), entry)
-		tr.replace(t, at, &d.File, usage{})
+		tr.replace(t, at, &d.File, rows.Usage{})
 		return nil
 	})
 }
@@ -191,7 +192,7 @@ func (tr *trash) purge(ctx context.Context, key string, requested bool) error {
 	holder := registry.ID(passport)
 	for {
 		var done bool
-		err := tr.store.update(ctx, holder, func(t *txn) (err error) {
+		err := tr.store.Update(ctx, holder, func(t *rows.Txn) (err error) {
 			done, err = tr.purgeBatch(t, holder, key, requested)
 			return err
 		})
@@ -204,8 +205,8 @@ func (tr *trash) purge(ctx context.Context, key string, requested bool) error {
 // purgeAll purges what a customer has deleted so far, at the provider's request.
 func (tr *trash) purgeAll(ctx context.Context, passport registry.ID) error {
 	// Ids in the trash begin with the time of the deletion, so this comparison skips what is deleted from now on.
-	began := timeKey(tr.now().Add(time.Microsecond))
-	err := each(ctx, tr.store, prefixTrash+string(passport)+"/", func(id string, _ rawValue) error {
+	began := rows.TimeKey(tr.now().Add(time.Microsecond))
+	err := rows.Each(ctx, tr.store, rows.PrefixTrash+string(passport)+"/", func(id string, _ rows.Raw) error {
 		if id >= began {
 			return nil
 		}
@@ -221,9 +222,9 @@ func (tr *trash) purgeAll(ctx context.Context, passport registry.ID) error {
 }
 
 // purgeBatch is one transaction of purge. It reports whether the item is gone: a large place takes several.
-func (tr *trash) purgeBatch(t *txn, holder registry.ID, key string, requested bool) (done bool, _ error) {
-	var d trashItem
-	if !t.get(prefixTrash+key, &d) {
+func (tr *trash) purgeBatch(t *rows.Txn, holder registry.ID, key string, requested bool) (done bool, _ error) {
+	var d rows.TrashItem
+	if !t.Get(rows.PrefixTrash+key, &d) {
 		return true, nil
 	}
 	holdEnds := time.Unix(readRollbacks(t).purgeHoldStart(), 0).Add(keepDeleted)
@@ -231,8 +232,8 @@ func (tr *trash) purgeBatch(t *txn, holder registry.ID, key string, requested bo
 		return false, errPurgeOnHold
 	}
 
-	var p place
-	ownsPlace := t.get(prefixPlace+d.Path, &p) && p.Holder == holder // an unfinished erase may have freed the path
+	var p rows.Place
+	ownsPlace := t.Get(rows.PrefixPlace+d.Path, &p) && p.Holder == holder // an unfinished erase may have freed the path
 	if d.Name != "" {
 		tr.dropFile(t, holder, d.File)
 	} else if ownsPlace {
@@ -246,72 +247,72 @@ func (tr *trash) purgeBatch(t *txn, holder registry.ID, key string, requested bo
 		entry.version = d.File.Blob
 		recordEntry(t, holder, tr.now(), entry)
 	}
-	t.delete(prefixTrash + key)
+	t.Delete(rows.PrefixTrash + key)
 	return true, nil
 }
 
 // dropFile frees the quota of a file whose row is deleted, and schedules the deletion of its blob.
-func (tr *trash) dropFile(t *txn, holder registry.ID, f file) {
-	a := t.account(holder)
-	a.Held.add(-1, usage{Files: 1, Bytes: f.Size})
-	t.putAccount(holder, a)
-	t.schedule(tr.now(), jobDeleteBlob, f.Blob)
+func (tr *trash) dropFile(t *rows.Txn, holder registry.ID, f rows.File) {
+	a := t.Account(holder)
+	a.Held.Add(-1, rows.Usage{Files: 1, Bytes: f.Size})
+	t.PutAccount(holder, a)
+	t.Schedule(tr.now(), rows.JobDeleteBlob, f.Blob)
 }
 
 // dropPlace permanently removes one batch of a place's files. With the last batch it removes the place too, and returns
 // true.
-func (tr *trash) dropPlace(t *txn, p place) (done bool) {
+func (tr *trash) dropPlace(t *rows.Txn, p rows.Place) (done bool) {
 	// First delete the rows that number the files' versions. If more are left, continue with the next batch.
-	revisionKeys := prefixRevision + p.Path + " "
-	found := t.deleteBatch(revisionKeys)
-	if found && len(scan[rawValue](t, revisionKeys, "", 1)) > 0 {
+	revisionKeys := rows.PrefixRevision + p.Path + " "
+	found := t.DeleteBatch(revisionKeys)
+	if found && len(rows.Scan[rows.Raw](t, revisionKeys, "", 1)) > 0 {
 		return false
 	}
 
-	batch := scan[file](t, prefixFile+p.Path+"/", "", pageSize)
-	var dropped, change usage
+	batch := rows.Scan[rows.File](t, rows.PrefixFile+p.Path+"/", "", rows.PageSize)
+	var dropped, change rows.Usage
 	for _, e := range batch {
-		t.delete(prefixFile + p.Path + "/" + e.key)
-		t.schedule(tr.now(), jobDeleteBlob, e.value.Blob)
-		dropped.add(1, usage{Files: 1, Bytes: e.value.Size})
+		t.Delete(rows.PrefixFile + p.Path + "/" + e.Key)
+		t.Schedule(tr.now(), rows.JobDeleteBlob, e.Value.Blob)
+		dropped.Add(1, rows.Usage{Files: 1, Bytes: e.Value.Size})
 	}
 
-	done = len(batch) < pageSize
+	done = len(batch) < rows.PageSize
 	if done {
 		dropped.Places = 1
 	}
 
-	change.add(-1, dropped)
+	change.Add(-1, dropped)
 	addPlaceUsage(t, p, change, change)
 	if !done {
 		return false
 	}
 
 	for _, s := range p.Strands {
-		t.delete(prefixDisclosure + p.Path + " " + string(s.Digest))
+		t.Delete(rows.PrefixDisclosure + p.Path + " " + string(s.Digest))
 	}
-	if folder := t.folder(p.Path); folder != p.Path {
-		t.delete(prefixFolder + p.Path)
-		t.delete(prefixFolderPath + folder)
+	if folder := t.Folder(p.Path); folder != p.Path {
+		t.Delete(rows.PrefixFolder + p.Path)
+		t.Delete(rows.PrefixFolderPath + folder)
 	}
-	t.delete(prefixHolderPlace + string(p.Holder) + "/" + p.Path)
-	t.delete(prefixUnaccepted + string(p.Holder) + "/" + p.Path)
-	t.delete(prefixFolderSeen + p.Path)
-	t.delete(prefixPlace + p.Path)
+	t.Delete(rows.PrefixHolderPlace + string(p.Holder) + "/" + p.Path)
+	t.Delete(rows.PrefixUnaccepted + string(p.Holder) + "/" + p.Path)
+	t.Delete(rows.PrefixFolderSeen + p.Path)
+	t.Delete(rows.PrefixPlace + p.Path)
 	return true
 }
 
 // hasDeleted reports whether the trash has a file of the place.
-func hasDeleted(t *txn, p place) bool {
+func hasDeleted(t *rows.Txn, p rows.Place) bool {
 	for after := ""; ; {
-		batch := scan[trashItem](t, prefixTrash+string(p.Holder)+"/", after, pageSize)
+		batch := rows.Scan[rows.TrashItem](t, rows.PrefixTrash+string(p.Holder)+"/", after, rows.PageSize)
 		for _, e := range batch {
-			after = e.key
-			if e.value.Path == p.Path {
+			after = e.Key
+			if e.Value.Path == p.Path {
 				return true
 			}
 		}
-		if len(batch) < pageSize {
+		if len(batch) < rows.PageSize {
 			return false
 		}
 	}

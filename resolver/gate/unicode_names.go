@@ -9,6 +9,7 @@ import (
 	"golang.org/x/text/unicode/norm"
 
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
 // This file finds files regardless of the Unicode normalisation of their names. A letter such as "é" has two encodings:
@@ -20,34 +21,34 @@ import (
 //
 // If there is no such file, the result is the name for creating it. Folders that exist keep their stored form. The other
 // segments stay as the client sent them, except that a segment which mixes both forms becomes NFC.
-func resolveUnicodeName(ctx context.Context, backend fileBackend, at target) (target, error) {
-	if norm.NFD.IsNormalString(at.name) && norm.NFC.IsNormalString(at.name) { // only one form, as for ASCII
+func resolveUnicodeName(ctx context.Context, backend fileBackend, at rows.Target) (rows.Target, error) {
+	if norm.NFD.IsNormalString(at.Name) && norm.NFC.IsNormalString(at.Name) { // only one form, as for ASCII
 		return at, nil
 	}
 	if found, err := backend.has(ctx, at); found || err != nil {
 		return at, err
 	}
 
-	name, _, err := resolveBelow(ctx, backend, target{at.holder, at.path, ""}, at.name)
+	name, _, err := resolveBelow(ctx, backend, rows.Target{Holder: at.Holder, Path: at.Path, Name: ""}, at.Name)
 	if vault.CheckName(strings.TrimSuffix(name, "/")) == nil { // the other form may be too long
-		at.name = name
+		at.Name = name
 	}
 	return at, err
 }
 
 // resolveBelow resolves the path rest inside an existing folder, one segment at a time. It returns the full name, and
 // whether that file or folder exists.
-func resolveBelow(ctx context.Context, backend fileBackend, folder target, rest string) (name string, found bool, _ error) {
+func resolveBelow(ctx context.Context, backend fileBackend, folder rows.Target, rest string) (name string, found bool, _ error) {
 	if rest == "" {
-		return folder.name, true, nil
+		return folder.Name, true, nil
 	}
 
 	first := strings.SplitAfterN(rest, "/", 2)[0]
 	forms := []string{first, norm.NFC.String(first), norm.NFD.String(first)}
 	for i, form := range forms {
-		at := target{folder.holder, folder.path, folder.name + form}
+		at := rows.Target{Holder: folder.Holder, Path: folder.Path, Name: folder.Name + form}
 		alreadyTried := slices.Index(forms, form) < i
-		if alreadyTried || vault.CheckName(strings.TrimSuffix(at.name, "/")) != nil {
+		if alreadyTried || vault.CheckName(strings.TrimSuffix(at.Name, "/")) != nil {
 			continue
 		}
 
@@ -69,7 +70,7 @@ func resolveBelow(ctx context.Context, backend fileBackend, folder target, rest 
 	}
 
 	if name == "" {
-		name = folder.name + normalizeMixed(rest)
+		name = folder.Name + normalizeMixed(rest)
 	}
 	return name, false, nil
 }
@@ -87,12 +88,12 @@ func normalizeMixed(name string) string {
 }
 
 // has implements fileBackend.
-func (s *blobBackend) has(ctx context.Context, at target) (found bool, _ error) {
-	err := s.store.view(ctx, func(t *txn) error {
-		if at.folder() {
-			found = len(scan[rawValue](t, prefixFile+at.route(), "", 1)) > 0
+func (s *blobBackend) has(ctx context.Context, at rows.Target) (found bool, _ error) {
+	err := s.store.View(ctx, func(t *rows.Txn) error {
+		if at.Folder() {
+			found = len(rows.Scan[rows.Raw](t, rows.PrefixFile+at.Route(), "", 1)) > 0
 		} else {
-			_, found = t.bytes(prefixFile + at.route())
+			_, found = t.Bytes(rows.PrefixFile + at.Route())
 		}
 		return nil
 	})
@@ -100,8 +101,8 @@ func (s *blobBackend) has(ctx context.Context, at target) (found bool, _ error) 
 }
 
 // has implements fileBackend.
-func (p upstreamBackend) has(ctx context.Context, at target) (bool, error) {
-	if at.folder() {
+func (p upstreamBackend) has(ctx context.Context, at rows.Target) (bool, error) {
+	if at.Folder() {
 		items, err := p.listAll(ctx, at)
 		return len(items) > 0, err
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/upstream"
 )
 
@@ -21,7 +22,7 @@ import (
 // folders seen before that time no longer count.
 type upstreamFolders struct {
 	vault *upstream.Vault
-	store store
+	store rows.Store
 	now   func() time.Time
 }
 
@@ -29,15 +30,15 @@ type upstreamFolders struct {
 const maxFolders = 16
 
 // maxFolderRows limits the rows that one check reads. After an accepted loss, none of them may count.
-const maxFolderRows = 10 * pageSize
+const maxFolderRows = 10 * rows.PageSize
 
 // knownFolders returns up to maxFolders folders that the upstream should have.
-func knownFolders(ctx context.Context, s store) (known []string, _ error) {
-	err := s.view(ctx, func(t *txn) error {
-		lossAcceptedUntil := t.acceptedLoss()
+func knownFolders(ctx context.Context, s rows.Store) (known []string, _ error) {
+	err := s.View(ctx, func(t *rows.Txn) error {
+		lossAcceptedUntil := t.AcceptedLoss()
 		scanned := 0
 		for after := ""; len(known) < maxFolders && scanned < maxFolderRows; {
-			next := scan[int64](t, prefixFolderSeen, after, maxFolders-len(known))
+			next := rows.Scan[int64](t, rows.PrefixFolderSeen, after, maxFolders-len(known))
 			if len(next) == 0 {
 				break
 			}
@@ -46,10 +47,10 @@ func knownFolders(ctx context.Context, s store) (known []string, _ error) {
 				// The row e says when the folder at the path e.key was seen. The folder is expected only if its place, the
 				// gate's row for a customer's folder, still exists. That must be checked, because an earlier release deletes
 				// a place and leaves e behind.
-				var p place
-				after = e.key
-				if e.value > lossAcceptedUntil && t.get(prefixPlace+e.key, &p) && p.Deleted == "" {
-					known = append(known, t.folder(e.key))
+				var p rows.Place
+				after = e.Key
+				if e.Value > lossAcceptedUntil && t.Get(rows.PrefixPlace+e.Key, &p) && p.Deleted == "" {
+					known = append(known, t.Folder(e.Key))
 				}
 			}
 		}
@@ -94,13 +95,13 @@ const lostFolders = "the upstream lacks the customers' folders. Mount its disk, 
 // It is called after ordinary requests, so it avoids asking the upstream each time. expected is the caller's guess whether the
 // folder exists: true after an upload, for example, and false after a deletion. The guess only decides whether to ask. What is
 // recorded is always the upstream's answer.
-func (u upstreamFolders) recordFolder(ctx context.Context, at target, expected bool) {
+func (u upstreamFolders) recordFolder(ctx context.Context, at rows.Target, expected bool) {
 	var known bool
 	var folder string
-	err := u.store.view(ctx, func(t *txn) error {
+	err := u.store.View(ctx, func(t *rows.Txn) error {
 		var seen int64
-		known = t.get(prefixFolderSeen+at.path, &seen) && seen > t.acceptedLoss()
-		folder = t.folder(at.path)
+		known = t.Get(rows.PrefixFolderSeen+at.Path, &seen) && seen > t.AcceptedLoss()
+		folder = t.Folder(at.Path)
 		return nil
 	})
 	if err != nil || known == expected {
@@ -112,15 +113,15 @@ func (u upstreamFolders) recordFolder(ctx context.Context, at target, expected b
 		return // the record is right after all, or the upstream gave no answer
 	}
 
-	_ = u.store.update(ctx, at.holder, func(t *txn) error {
+	_ = u.store.Update(ctx, at.Holder, func(t *rows.Txn) error {
 		// The place may have been deleted meanwhile, or its customer's data may be being erased. Then add no row for it.
-		_, live := t.placeOf(at.holder, at.path)
+		_, live := t.PlaceOf(at.Holder, at.Path)
 		if !found {
-			t.delete(prefixFolderSeen + at.path)
-		} else if live && !t.account(at.holder).Erasing {
+			t.Delete(rows.PrefixFolderSeen + at.Path)
+		} else if live && !t.Account(at.Holder).Erasing {
 			// Only a time after the accepted loss counts. The folder exists now, so it must count even if that time is still
 			// ahead of this gate's clock.
-			t.put(prefixFolderSeen+at.path, max(u.now().Unix(), t.acceptedLoss()+1))
+			t.Put(rows.PrefixFolderSeen+at.Path, max(u.now().Unix(), t.AcceptedLoss()+1))
 		}
 		return nil
 	})
@@ -128,15 +129,15 @@ func (u upstreamFolders) recordFolder(ctx context.Context, at target, expected b
 
 // recordFirstFolders records the folders of the first few places. It is for stores of earlier releases, which recorded none.
 func (u upstreamFolders) recordFirstFolders(ctx context.Context) {
-	var first []keyValue[place]
-	_ = u.store.view(ctx, func(t *txn) error { // a failure is ignored, as in recordFolder
-		first = scan[place](t, prefixPlace, "", maxFolders)
+	var first []rows.KeyValue[rows.Place]
+	_ = u.store.View(ctx, func(t *rows.Txn) error { // a failure is ignored, as in recordFolder
+		first = rows.Scan[rows.Place](t, rows.PrefixPlace, "", maxFolders)
 		return nil
 	})
 
 	for _, e := range first {
 		const expected = true
-		u.recordFolder(ctx, target{holder: e.value.Holder, path: e.value.Path}, expected)
+		u.recordFolder(ctx, rows.Target{Holder: e.Value.Holder, Path: e.Value.Path}, expected)
 	}
 }
 

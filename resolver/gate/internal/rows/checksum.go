@@ -1,4 +1,4 @@
-package gate
+package rows
 
 import (
 	"bytes"
@@ -37,7 +37,7 @@ func rowSum(key string, value []byte) uint32 {
 	return crc32.Update(crc32.Checksum([]byte(key), castagnoli), castagnoli, value)
 }
 
-func hasChecksum(value []byte) bool {
+func HasChecksum(value []byte) bool {
 	return len(value) > crc32.Size && bytes.HasSuffix(value[:len(value)-crc32.Size], []byte(checksumMember))
 }
 
@@ -53,9 +53,9 @@ func encodeRow(key string, v any) ([]byte, error) {
 	return binary.BigEndian.AppendUint32(value, rowSum(key, value)), nil
 }
 
-// decodeRow decodes a row into v. It returns an error if the row is damaged.
-func decodeRow(key string, value []byte, v any) error {
-	if raw, ok := v.(*rawValue); ok {
+// DecodeRow decodes a row into v. It returns an error if the row is damaged.
+func DecodeRow(key string, value []byte, v any) error {
+	if raw, ok := v.(*Raw); ok {
 		*raw = bytes.Clone(value)
 		return nil
 	}
@@ -65,7 +65,7 @@ func decodeRow(key string, value []byte, v any) error {
 	switch end := len(value) - crc32.Size; {
 	case !ok || err != nil:
 		return err
-	case !hasChecksum(value):
+	case !HasChecksum(value):
 		if !row.validUnchecked(value) {
 			return errors.New("the stored row has no checksum, and a required field is missing")
 		}

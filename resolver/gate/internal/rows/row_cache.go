@@ -1,4 +1,4 @@
-package gate
+package rows
 
 import (
 	"hash/maphash"
@@ -36,9 +36,9 @@ type cachedRow struct {
 	value any
 }
 
-// getCached is like txn.get, but uses the cache. The slices in v are shared, and must not be modified.
-func getCached[V any](t *txn, key string, v *V) bool {
-	value, ok := t.bytes(key)
+// GetCached is like Txn.Get, but uses the cache. The slices in v are shared, and must not be modified.
+func GetCached[V any](t *Txn, key string, v *V) bool {
+	value, ok := t.Bytes(key)
 	if !ok {
 		return false
 	}
@@ -52,7 +52,7 @@ func getCached[V any](t *txn, key string, v *V) bool {
 	}
 
 	decoded := new(V)
-	if !t.decode(key, value, decoded) {
+	if !t.Decode(key, value, decoded) {
 		return false
 	}
 	*v = *decoded

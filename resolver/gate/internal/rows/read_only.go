@@ -1,4 +1,4 @@
-package gate
+package rows
 
 import (
 	"time"
@@ -7,11 +7,11 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// readOnly is Config.ReadOnly.
-type readOnly bool
+// ReadOnly is gate.Config.ReadOnly.
+type ReadOnly bool
 
-// check returns the error for a write if the gate is read-only, and nil otherwise.
-func (r readOnly) check() error {
+// Check returns the error for a write if the gate is read-only, and nil otherwise.
+func (r ReadOnly) Check() error {
 	if !r {
 		return nil
 	}

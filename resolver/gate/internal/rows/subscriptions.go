@@ -1,0 +1,89 @@
+package rows
+
+import (
+	"context"
+	"time"
+
+	"github.com/dcann/dcann/registry/grant"
+)
+
+// A company whose grant has the action subscribe is told how often the files under that grant have changed. A change may be
+// counted only while the grant is valid, and checking that may need a request to a registry, which is too slow for a
+// transaction. So counting has two steps.
+//
+// This file is the first step: the transaction that changes a file marks each grant that covers the file, in a row under
+// PrefixUncounted. Afterwards newsFeed.count checks these grants in the background, and adds the marks to their counts.
+
+// ChangeCount is the number of file changes under a grant.
+type ChangeCount struct {
+	Count  int64
+	Cursor string // the key of its row in the grantee's list of changes
+}
+
+// Subscribe adds a grant with the action subscribe to the subscribers of each strand's folder that it covers.
+func (t *Txn) Subscribe(name grant.Name, c *grant.Content) {
+	for _, path := range c.Paths {
+		t.Put(prefixSubscriber+path+" "+string(name), true)
+	}
+}
+
+// Unsubscribe undoes Subscribe. Changes that were counted stay listed, because a company that polls late must still learn of
+// a change that came before the grant was replaced.
+func (t *Txn) Unsubscribe(name grant.Name, c *grant.Content) {
+	for _, path := range c.Paths {
+		t.Delete(prefixSubscriber + path + " " + string(name))
+		t.Delete(PrefixUncounted + path + " " + string(name))
+	}
+}
+
+// subscribersOf returns the keys, under prefixSubscriber, of the live grants that cover a file.
+func (t *Txn) subscribersOf(at Target) (keys []string) {
+	const noLimit = 1 << 30
+	for _, e := range Scan[Raw](t, prefixSubscriber+at.Path+" ", "", noLimit) {
+		var row Grant
+		if GetCached(t, PrefixGrant+e.Key, &row) && row.IsLive() && row.Content.Shows(at.Name) {
+			keys = append(keys, at.Path+" "+e.Key)
+		}
+	}
+	return keys
+}
+
+// MarkChange marks a file's write or deletion for each subscribed grant. The caller holds the holder's lock.
+func (t *Txn) MarkChange(at Target) {
+	for _, key := range t.subscribersOf(at) {
+		var n int64
+		t.Get(PrefixUncounted+key, &n)
+		t.Put(PrefixUncounted+key, n+1)
+		t.toCount = append(t.toCount, key)
+	}
+}
+
+// MarkChange calls Txn.MarkChange in its own transaction. It is for files at an upstream, a storage server behind the gate.
+// The file has already changed there, so the mark must be written even if ctx is cancelled.
+func (s Store) MarkChange(ctx context.Context, at Target) error {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Minute)
+	defer cancel()
+
+	var keys []string
+	err := s.View(ctx, func(t *Txn) error {
+		keys = t.subscribersOf(at)
+		return nil
+	})
+	if err != nil || keys == nil {
+		return err
+	}
+	return s.Update(ctx, at.Holder, func(t *Txn) error { t.MarkChange(at); return nil })
+}
+
+// NextCursor returns the key for the next item in a party's list of receipts or changes. list is the list's key prefix, and
+// the row list + "~" keeps the last cursor.
+//
+// The caller holds that party's lock, so cursors rise in commit order, and a client that resumes from a cursor skips
+// nothing. Cursors are times, so they keep rising after a restore.
+func (t *Txn) NextCursor(list string, now time.Time) string {
+	var last int64
+	t.Get(list+"~", &last)
+	last = max(last+1, now.UnixMicro())
+	t.Put(list+"~", last)
+	return TimeKey(time.UnixMicro(last))
+}
