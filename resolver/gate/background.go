@@ -6,6 +6,7 @@ import (
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/resolver/gate/internal/passes"
 	"github.com/dcann/dcann/resolver/gate/internal/tasks"
 )
 
@@ -54,11 +55,11 @@ func (g *Gate) startMaintenance(ctx context.Context) {
 	g.startPasses(ctx, g.reacceptor.passes())
 }
 
-func (g *Gate) startPasses(ctx context.Context, all []pass) {
+func (g *Gate) startPasses(ctx context.Context, all []passes.Pass) {
 	polling := make(chan struct{}, 1)
 	for _, p := range all {
-		runner := &passRunner{pass: p, store: g.store, journal: g.journal.ID(), now: g.now, polling: polling}
-		g.stopped.Go(func() { g.every(ctx, p.poll, runner.resume) })
+		runner := &passes.Runner{Pass: p, Store: g.store, Journal: g.journal.ID(), Now: g.now, Polling: polling}
+		g.stopped.Go(func() { g.every(ctx, p.Poll, runner.Resume) })
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/dcann/dcann/resolver/gate/internal/passes"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
@@ -39,8 +40,8 @@ func readBacklog(ctx context.Context, s rows.Store) (b Backlog, _ error) {
 	b.Erasures = len(customers)
 
 	err := s.View(ctx, func(t *rows.Txn) error {
-		for _, e := range rows.Scan[passRow](t, rows.PrefixPass, "", rows.PageSize) {
-			b.Passes = append(b.Passes, PassProgress{e.Key, e.Value.running(), rows.TimeOrZero(e.Value.Began), e.Value.Items})
+		for _, e := range rows.Scan[passes.Row](t, rows.PrefixPass, "", rows.PageSize) {
+			b.Passes = append(b.Passes, PassProgress{e.Key, e.Value.Running(), rows.TimeOrZero(e.Value.Began), e.Value.Items})
 		}
 
 		var row rows.Scrub

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/resolver/gate/internal/passes"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
@@ -36,7 +37,7 @@ const cleanupRest = time.Hour
 type erasureBatch map[string]waitingErasure
 
 // cleanupStage is a stage that works for a batch.
-type cleanupStage func(ctx context.Context, batch erasureBatch, after string, step stepFunc) error
+type cleanupStage func(ctx context.Context, batch erasureBatch, after string, step passes.StepFunc) error
 
 func (c *eraseCleanup) stagesOf(queue string) []cleanupStage {
 	if queue == rows.PrefixErasedRows {
@@ -45,16 +46,16 @@ func (c *eraseCleanup) stagesOf(queue string) []cleanupStage {
 	return []cleanupStage{c.findOrphans, c.deleteOrphans}
 }
 
-func (c *eraseCleanup) passes() []pass {
+func (c *eraseCleanup) passes() []passes.Pass {
 	inFiles := c.pass("erased-files", rows.PrefixErasedFiles)
-	inFiles.hold = c.deleter.hold
-	return []pass{c.pass("erased-rows", rows.PrefixErasedRows), inFiles}
+	inFiles.Hold = c.deleter.hold
+	return []passes.Pass{c.pass("erased-rows", rows.PrefixErasedRows), inFiles}
 }
 
 // pass returns the pass for the queue with this prefix. Its goal is a random name, with which it first tags its erasures.
-func (c *eraseCleanup) pass(name, queue string) pass {
-	p := pass{name: name, poll: time.Minute}
-	p.due = func(ctx context.Context, last passRow) (string, error) {
+func (c *eraseCleanup) pass(name, queue string) passes.Pass {
+	p := passes.Pass{Name: name, Poll: time.Minute}
+	p.Due = func(ctx context.Context, last passes.Row) (string, error) {
 		if last.Items >= smallStore && c.now().Sub(time.Unix(last.Finished, 0)).Abs() < cleanupRest {
 			return "", nil
 		}
@@ -64,9 +65,9 @@ func (c *eraseCleanup) pass(name, queue string) pass {
 		return rows.RandomName(), nil
 	}
 
-	p.stages = func(goal string) []stage {
+	p.Stages = func(goal string) []passes.Stage {
 		load := func(ctx context.Context) (erasureBatch, error) { return c.load(ctx, queue, goal) }
-		return append([]stage{c.tag(queue, goal)}, c.bind(queue, load)...)
+		return append([]passes.Stage{c.tag(queue, goal)}, c.bind(queue, load)...)
 	}
 	return p
 }
@@ -84,13 +85,13 @@ func (c *eraseCleanup) finish(ctx context.Context, queue string) error {
 	if err != nil {
 		return err
 	}
-	return runStages(ctx, c.bind(queue, func(context.Context) (erasureBatch, error) { return batch, nil }))
+	return passes.RunStages(ctx, c.bind(queue, func(context.Context) (erasureBatch, error) { return batch, nil }))
 }
 
 // bind returns the stages of a queue for the batch that load returns.
-func (c *eraseCleanup) bind(queue string, load func(context.Context) (erasureBatch, error)) (stages []stage) {
+func (c *eraseCleanup) bind(queue string, load func(context.Context) (erasureBatch, error)) (stages []passes.Stage) {
 	for _, run := range append(c.stagesOf(queue), c.dequeue) {
-		stages = append(stages, func(ctx context.Context, after string, step stepFunc) error {
+		stages = append(stages, func(ctx context.Context, after string, step passes.StepFunc) error {
 			batch, err := load(ctx)
 			if err != nil || len(batch) == 0 {
 				return err
@@ -101,8 +102,8 @@ func (c *eraseCleanup) bind(queue string, load func(context.Context) (erasureBat
 	return stages
 }
 
-func (c *eraseCleanup) tag(queue, goal string) stage {
-	return walk(c.store, queue, func(ctx context.Context, page []rows.KeyValue[rows.Raw]) error {
+func (c *eraseCleanup) tag(queue, goal string) passes.Stage {
+	return passes.Walk(c.store, queue, func(ctx context.Context, page []rows.KeyValue[rows.Raw]) error {
 		return c.store.Update(ctx, registry.ID(queue), func(t *rows.Txn) error {
 			for _, e := range page {
 				var w waitingErasure
@@ -128,7 +129,7 @@ func (c *eraseCleanup) load(ctx context.Context, queue, goal string) (erasureBat
 	return batch, err
 }
 
-func (c *eraseCleanup) dequeue(ctx context.Context, batch erasureBatch, _ string, _ stepFunc) error {
+func (c *eraseCleanup) dequeue(ctx context.Context, batch erasureBatch, _ string, _ passes.StepFunc) error {
 	if err := c.store.DeleteAll(ctx, slices.Collect(maps.Keys(batch))); err != nil {
 		return err
 	}
@@ -148,7 +149,7 @@ func (b erasureBatch) times() map[string]int64 {
 }
 
 // dropInvitations removes the invitations that the customers had redeemed.
-func (c *eraseCleanup) dropInvitations(ctx context.Context, batch erasureBatch, after string, step stepFunc) error {
+func (c *eraseCleanup) dropInvitations(ctx context.Context, batch erasureBatch, after string, step passes.StepFunc) error {
 	erased := batch.times()
 	visit := func(ctx context.Context, page []rows.KeyValue[rows.Raw]) error {
 		for _, e := range page {
@@ -170,11 +171,11 @@ func (c *eraseCleanup) dropInvitations(ctx context.Context, batch erasureBatch, 
 		}
 		return nil
 	}
-	return walk(c.store, rows.PrefixInvitationInfo, visit)(ctx, after, step)
+	return passes.Walk(c.store, rows.PrefixInvitationInfo, visit)(ctx, after, step)
 }
 
 // dropJobs removes the jobs that name an erased customer or her places. It keeps those of a customer who has joined again.
-func (c *eraseCleanup) dropJobs(ctx context.Context, batch erasureBatch, after string, step stepFunc) error {
+func (c *eraseCleanup) dropJobs(ctx context.Context, batch erasureBatch, after string, step passes.StepFunc) error {
 	erased := batch.times()
 	visit := func(ctx context.Context, page []rows.KeyValue[rows.Raw]) error {
 		var keys []string
@@ -191,7 +192,7 @@ func (c *eraseCleanup) dropJobs(ctx context.Context, batch erasureBatch, after s
 		}
 		return c.store.DeleteAll(ctx, keys)
 	}
-	return walk(c.store, rows.PrefixJob, visit)(ctx, after, step)
+	return passes.Walk(c.store, rows.PrefixJob, visit)(ctx, after, step)
 }
 
 // isLeftOver reports whether a job may name an erased customer, and has nothing left to do.
@@ -208,7 +209,7 @@ func isLeftOver(t *rows.Txn, j rows.Job, erased map[string]int64) bool {
 	return false
 }
 
-func (c *eraseCleanup) wipe(ctx context.Context, _ erasureBatch, _ string, _ stepFunc) error {
+func (c *eraseCleanup) wipe(ctx context.Context, _ erasureBatch, _ string, _ passes.StepFunc) error {
 	if c.wiper == nil {
 		return nil
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"path"
 
+	"github.com/dcann/dcann/resolver/gate/internal/passes"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
@@ -33,7 +34,7 @@ func (c *eraseCleanup) origins(ctx context.Context, batch erasureBatch) (originS
 }
 
 // findOrphans lists the file storage, and notes the names that may be an erased customer's.
-func (c *eraseCleanup) findOrphans(ctx context.Context, batch erasureBatch, after string, step stepFunc) error {
+func (c *eraseCleanup) findOrphans(ctx context.Context, batch erasureBatch, after string, step passes.StepFunc) error {
 	erased, err := c.origins(ctx, batch)
 	if err != nil || erased.empty() {
 		return err
@@ -55,7 +56,7 @@ func (c *eraseCleanup) findOrphans(ctx context.Context, batch erasureBatch, afte
 }
 
 // deleteOrphans deletes the noted names that no row refers to. Another customer's name can match by chance.
-func (c *eraseCleanup) deleteOrphans(ctx context.Context, _ erasureBatch, _ string, _ stepFunc) error {
+func (c *eraseCleanup) deleteOrphans(ctx context.Context, _ erasureBatch, _ string, _ passes.StepFunc) error {
 	var names, keys []string
 	err := rows.Each(ctx, c.store, rows.PrefixSuspect, func(name string, _ rows.Raw) error {
 		names = append(names, name)

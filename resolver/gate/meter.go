@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/resolver/gate/internal/passes"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
@@ -110,9 +111,9 @@ func addUsage(t *rows.Txn, holder registry.ID, month string, more traffic) {
 
 // pass records each customer's stored bytes, once per month. Without it, a customer with no traffic would have no row for
 // the month.
-func (m *meter) pass() pass {
-	due := func(ctx context.Context, _ passRow) (string, error) { return m.newMonth(ctx) }
-	return pass{name: "month", poll: time.Minute, due: due, stages: m.stages}
+func (m *meter) pass() passes.Pass {
+	due := func(ctx context.Context, _ passes.Row) (string, error) { return m.newMonth(ctx) }
+	return passes.Pass{Name: "month", Poll: time.Minute, Due: due, Stages: m.stages}
 }
 
 // newMonth returns the current month, or "" if its pass has finished.
@@ -125,8 +126,8 @@ func (m *meter) newMonth(ctx context.Context) (string, error) {
 	return month, nil
 }
 
-func (m *meter) stages(month string) []stage {
-	record := walk(m.store, rows.PrefixAccount, func(ctx context.Context, page []rows.KeyValue[rows.Raw]) error {
+func (m *meter) stages(month string) []passes.Stage {
+	record := passes.Walk(m.store, rows.PrefixAccount, func(ctx context.Context, page []rows.KeyValue[rows.Raw]) error {
 		for _, e := range page {
 			var a rows.Account
 			if rows.DecodeRow(rows.PrefixAccount+e.Key, e.Value, &a) != nil || a.Held.Bytes > 0 { // live files and the trash
@@ -135,10 +136,10 @@ func (m *meter) stages(month string) []stage {
 		}
 		return m.save(ctx)
 	})
-	finish := func(ctx context.Context, _ string, _ stepFunc) error {
+	finish := func(ctx context.Context, _ string, _ passes.StepFunc) error {
 		return m.store.Update(ctx, rows.PrefixUsage, func(t *rows.Txn) error { t.Put(rows.KeyMonth, month); return nil })
 	}
-	return []stage{record, finish}
+	return []passes.Stage{record, finish}
 }
 
 // recordPeak records a customer's stored bytes before a purge lowers them, if the month's pass may not have reached her yet.

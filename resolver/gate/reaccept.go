@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/resolver/gate/internal/passes"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/internal/tasks"
 )
@@ -50,25 +51,29 @@ func theftsOf(ring registry.Keyring) string {
 	return rows.Alias(thefts...)
 }
 
-func (r *reacceptor) passes() []pass {
-	all := pass{name: reacceptPass, poll: 5 * time.Second, hold: r.hold}
-	all.stages = func(string) []stage { return []stage{walk(r.store, rows.PrefixHolderPlace, r.visit)} }
-	all.due = func(ctx context.Context, last passRow) (string, error) {
+func (r *reacceptor) passes() []passes.Pass {
+	all := passes.Pass{Name: reacceptPass, Poll: 5 * time.Second, Hold: r.hold}
+	all.Stages = func(string) []passes.Stage {
+		return []passes.Stage{passes.Walk(r.store, rows.PrefixHolderPlace, r.visit)}
+	}
+	all.Due = func(ctx context.Context, last passes.Row) (string, error) {
 		if thefts := theftsOf(r.parties.get(ctx, r.provider.id).keyring); thefts != last.Goal {
 			return thefts, nil
 		}
 		return "", nil
 	}
 
-	failed := pass{name: "failed-acceptances", poll: time.Minute, hold: r.hold}
-	failed.stages = func(string) []stage { return []stage{walk(r.store, rows.PrefixUnaccepted, r.visit)} }
-	failed.due = func(ctx context.Context, _ passRow) (string, error) {
+	failed := passes.Pass{Name: "failed-acceptances", Poll: time.Minute, Hold: r.hold}
+	failed.Stages = func(string) []passes.Stage {
+		return []passes.Stage{passes.Walk(r.store, rows.PrefixUnaccepted, r.visit)}
+	}
+	failed.Due = func(ctx context.Context, _ passes.Row) (string, error) {
 		if found, err := r.store.HasRows(ctx, rows.PrefixUnaccepted); !found {
 			return "", err
 		}
 		return rows.RandomName(), nil
 	}
-	return []pass{all, failed}
+	return []passes.Pass{all, failed}
 }
 
 // hold returns why the gate may not sign acceptances, as while it still has the stolen key.
@@ -144,12 +149,12 @@ func (r *reacceptor) warnings(ctx context.Context, own *party) []string {
 		return nil
 	}
 
-	var row passRow
+	var row passes.Row
 	_, readErr := r.store.Read(ctx, rows.PrefixPass+reacceptPass, &row)
 	failed, scanErr := r.store.HasRows(ctx, rows.PrefixUnaccepted)
 	const prefix = "a sign key was reported as stolen, and "
 	switch {
-	case errors.Join(readErr, scanErr) != nil || row.Goal != thefts || row.running():
+	case errors.Join(readErr, scanErr) != nil || row.Goal != thefts || row.Running():
 		return []string{prefix + "the gate has not yet accepted all public strands again: lookups may show no endpoint for them"}
 	case failed:
 		return []string{prefix + "some public strands could not be accepted again: the gate retries every minute, and its log has the causes"}

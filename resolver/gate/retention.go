@@ -8,6 +8,7 @@ import (
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/resolver/gate/internal/passes"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
@@ -35,8 +36,8 @@ type oldGrant struct {
 	expires         int64
 }
 
-func (rt *retention) stages() []stage {
-	stages := []stage{rt.dropOld(rows.PrefixStripped, rt.oldStripped)}
+func (rt *retention) stages() []passes.Stage {
+	stages := []passes.Stage{rt.dropOld(rows.PrefixStripped, rt.oldStripped)}
 	if rt.keep != 0 {
 		stages = append(stages, rt.dropOld(rows.PrefixGrant, rt.longExpired))
 	}
@@ -63,10 +64,10 @@ func (rt *retention) longExpired(_ context.Context, e rows.KeyValue[rows.Raw]) (
 }
 
 // dropOld returns a stage that walks the rows with a prefix, and removes in batches the grants that examine finds old.
-func (rt *retention) dropOld(prefix string, examine func(context.Context, rows.KeyValue[rows.Raw]) (rows.Grant, bool, error)) stage {
-	return func(ctx context.Context, done string, step stepFunc) error {
+func (rt *retention) dropOld(prefix string, examine func(context.Context, rows.KeyValue[rows.Raw]) (rows.Grant, bool, error)) passes.Stage {
+	return func(ctx context.Context, done string, step passes.StepFunc) error {
 		batch := map[grant.Name]oldGrant{}
-		collect := walk(rt.store, prefix, func(ctx context.Context, page []rows.KeyValue[rows.Raw]) error {
+		collect := passes.Walk(rt.store, prefix, func(ctx context.Context, page []rows.KeyValue[rows.Raw]) error {
 			for _, e := range page {
 				row, old, err := examine(ctx, e)
 				if err != nil {

@@ -7,6 +7,7 @@ import (
 	"math"
 	"time"
 
+	"github.com/dcann/dcann/resolver/gate/internal/passes"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/internal/tasks"
 )
@@ -100,7 +101,7 @@ func (s *backgroundScrub) mayRun(row rows.Scrub) bool {
 
 // measure adds up the files of all customers.
 func (s *backgroundScrub) measure(ctx context.Context) (size rows.Usage, _ error) {
-	err := runStages(ctx, []stage{walk(s.store, rows.PrefixAccount, func(ctx context.Context, page []rows.KeyValue[rows.Raw]) error {
+	err := passes.RunStages(ctx, []passes.Stage{passes.Walk(s.store, rows.PrefixAccount, func(ctx context.Context, page []rows.KeyValue[rows.Raw]) error {
 		for _, e := range page {
 			var a rows.Account
 			if rows.DecodeRow(rows.PrefixAccount+e.Key, e.Value, &a) == nil {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/resolver/gate/internal/passes"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
@@ -16,7 +17,7 @@ import (
 //
 // Most of the work is in jobs (rows/jobs.go): rows that a transaction leaves behind for later work, such as deleting a blob or
 // purging a deleted file from the trash. A job has a due time, a kind, and a subject that names what to work on. Work
-// that must walk a whole store is a pass (pass.go), and runs apart from the jobs.
+// that must walk a whole store is a pass (passes/pass.go), and runs apart from the jobs.
 type maintenance struct {
 	store     rows.Store
 	deleter   *fileDeleter
@@ -39,7 +40,7 @@ const retryJobAfter = 10 * time.Minute
 func (m *maintenance) sweep(ctx context.Context) error {
 	month, err := m.meter.newMonth(ctx)
 	if month != "" {
-		err = runStages(ctx, m.meter.stages(month))
+		err = passes.RunStages(ctx, m.meter.stages(month))
 	}
 
 	failures := []error{err}
@@ -49,14 +50,14 @@ func (m *maintenance) sweep(ctx context.Context) error {
 	}
 	failures = append(failures, m.cleanup.finish(ctx, rows.PrefixErasedRows))
 	failures = append(failures, m.dropAssertions(ctx))
-	failures = append(failures, runStages(ctx, m.expiryStages()))
+	failures = append(failures, passes.RunStages(ctx, m.expiryStages()))
 	return errors.Join(failures...)
 }
 
 // passes returns the maintenance that walks a whole store.
-func (m *maintenance) passes() []pass {
-	expiry := pass{name: "expiry", poll: time.Minute, stages: func(string) []stage { return m.expiryStages() }}
-	expiry.due = func(_ context.Context, last passRow) (string, error) {
+func (m *maintenance) passes() []passes.Pass {
+	expiry := passes.Pass{Name: "expiry", Poll: time.Minute, Stages: func(string) []passes.Stage { return m.expiryStages() }}
+	expiry.Due = func(_ context.Context, last passes.Row) (string, error) {
 		if today := m.now().UTC().Format(time.DateOnly) + " " + m.retention.keep.String(); today != last.Goal {
 			return today, nil
 		}
@@ -65,13 +66,13 @@ func (m *maintenance) passes() []pass {
 	return append(m.cleanup.passes(), m.meter.pass(), expiry)
 }
 
-func (m *maintenance) expiryStages() []stage {
-	return append([]stage{m.dropExpired(rows.PrefixInvitation)}, m.retention.stages()...)
+func (m *maintenance) expiryStages() []passes.Stage {
+	return append([]passes.Stage{m.dropExpired(rows.PrefixInvitation)}, m.retention.stages()...)
 }
 
 // dropAssertions forgets the sign-ins that have expired. The store has only those of the last minutes.
 func (m *maintenance) dropAssertions(ctx context.Context) error {
-	return runStages(ctx, []stage{m.dropExpired(rows.PrefixAssertion)})
+	return passes.RunStages(ctx, []passes.Stage{m.dropExpired(rows.PrefixAssertion)})
 }
 
 // runJobs runs the jobs that are due. It continues after a failed job, and returns the last failure.
@@ -214,8 +215,8 @@ func (m *maintenance) queueErasure(ctx context.Context, queue string, w waitingE
 }
 
 // dropExpired returns a stage that deletes the rows with a prefix whose value is a time that has passed on every gate's clock.
-func (m *maintenance) dropExpired(prefix string) stage {
-	return walk(m.store, prefix, func(ctx context.Context, page []rows.KeyValue[rows.Raw]) error {
+func (m *maintenance) dropExpired(prefix string) passes.Stage {
+	return passes.Walk(m.store, prefix, func(ctx context.Context, page []rows.KeyValue[rows.Raw]) error {
 		var keys []string
 		cutoff := m.now().Add(-grant.ClockSkew).Unix()
 		for _, e := range page {

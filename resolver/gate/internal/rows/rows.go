@@ -83,7 +83,7 @@ const (
 	PrefixFolderPath     = "zf/" // + such a folder: the path
 	PrefixReplayed       = "zj/" // + id of a journal: journalPosition
 	PrefixSuspect        = "zo/" // + a blob or folder whose name matches an erased customer
-	PrefixPass           = "zp/" // + name of a pass: passRow
+	PrefixPass           = "zp/" // + name of a pass: passes.Row
 	PrefixRevision       = "zr/" // + path + " " + hash of the file name: revisionRow
 	PrefixFolderSeen     = "zs/" // + path: when the gate saw that the upstream has the place's folder
 

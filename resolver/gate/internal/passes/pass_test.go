@@ -1,4 +1,4 @@
-package gate
+package passes
 
 import (
 	"context"
@@ -13,8 +13,8 @@ import (
 )
 
 // countingPass returns a pass (a resumable background scan) over 1,000 pages. It is due once, and counts the pages that it visits.
-func countingPass(visits *int) pass {
-	count := func(_ context.Context, after string, step stepFunc) error {
+func countingPass(visits *int) Pass {
+	count := func(_ context.Context, after string, step StepFunc) error {
 		done, _ := strconv.Atoi(after)
 		for page := done + 1; page <= 1000; page++ {
 			*visits++
@@ -25,13 +25,13 @@ func countingPass(visits *int) pass {
 		return nil
 	}
 
-	due := func(_ context.Context, last passRow) (string, error) {
+	due := func(_ context.Context, last Row) (string, error) {
 		if last.Goal != "" {
 			return "", nil
 		}
 		return "once", nil
 	}
-	return pass{name: "count", due: due, stages: func(string) []stage { return []stage{count} }}
+	return Pass{Name: "count", Due: due, Stages: func(string) []Stage { return []Stage{count} }}
 }
 
 // A pass saves its position, so that the same gate can resume it at once, and another gate once the lease has expired.
@@ -62,16 +62,16 @@ func TestPassIsPacedAndResumes(t *testing.T) {
 		} {
 			time.Sleep(c.pause)
 			visits := 0
-			runner := &passRunner{
-				pass:    countingPass(&visits),
-				store:   rows.NewStore(db),
-				journal: c.journal,
-				now:     time.Now,
-				polling: make(chan struct{}, 1),
+			runner := &Runner{
+				Pass:    countingPass(&visits),
+				Store:   rows.NewStore(db),
+				Journal: c.journal,
+				Now:     time.Now,
+				Polling: make(chan struct{}, 1),
 			}
 
 			ctx, cancel := context.WithTimeout(t.Context(), c.life)
-			err := runner.resume(ctx)
+			err := runner.Resume(ctx)
 			cancel()
 			if visits < c.least || visits > c.most {
 				t.Fatalf("%s: got %d visits (error %v), want %d to %d", c.name, visits, err, c.least, c.most)
