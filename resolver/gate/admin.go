@@ -151,7 +151,7 @@ func (g *Gate) Backup(ctx context.Context, w io.Writer, withFiles bool) error {
 	_ = g.meter.save(ctx)
 
 	// A backup must also work if the journal's disk has failed. A restore then goes by the last heartbeat.
-	journalSize, _ := g.journal.size()
+	journalSize, _ := g.journal.Size()
 
 	// 0 would say that the store has no customer data, so unknownTime (1) is the minimum.
 	lastWrite := max(g.guard.lastWrite(), unknownTime)

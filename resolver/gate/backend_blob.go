@@ -13,6 +13,7 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/journal"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
@@ -380,7 +381,7 @@ func (s *blobBackend) remove(ctx context.Context, at rows.Target) error {
 		if !found || !t.Get(rows.PrefixPlace+at.Path, &p) {
 			return rows.ErrNoFile
 		}
-		recordEntry(t, at.Holder, s.now(), newEntry(p, entryRemove, at.Name)) // journalled, so that a restore repeats the removal
+		journal.RecordEntry(t, at.Holder, s.now(), journal.NewEntry(p, journal.EntryRemove, at.Name)) // journalled, so that a restore repeats the removal
 		return nil
 	})
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/dcann/dcann/resolver/gate/internal/journal"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
@@ -13,7 +14,7 @@ import (
 // catchUp replays the journal from a byte offset. awaited says that rollbacks.Waiting lists this journal, and catchUp then
 // removes it from there.
 func (gd *rollbackGuard) catchUp(ctx context.Context, offset int64, awaited bool) error {
-	size, err := gd.journal.size()
+	size, err := gd.journal.Size()
 	if err != nil {
 		return err
 	}
@@ -27,7 +28,7 @@ func (gd *rollbackGuard) catchUp(ctx context.Context, offset int64, awaited bool
 
 	changed, err := gd.replayFrom(ctx, offset, awaited)
 	gd.state.Store(new(*gd.state.Load())) // same value, new pointer: readVerified then repeats concurrent reads
-	lineErr, damaged := errors.AsType[*lineError](err)
+	lineErr, damaged := errors.AsType[*journal.LineError](err)
 	if damaged {
 		gd.journalWarning = "the journal has a line that cannot be read: make a backup now, and then start with a new journal"
 		gd.log.Error("the replay has skipped an unreadable line of the revocation journal", "after_byte", offset, "error", lineErr)
@@ -72,9 +73,9 @@ func (gd *rollbackGuard) replayFrom(ctx context.Context, offset int64, rolledBac
 	s := gd.internalStore()
 	stored := map[string]bool{}
 	err := s.View(ctx, func(t *rows.Txn) error {
-		var restored journalPosition
+		var restored journal.Position
 		if offset == 0 && t.Get(rows.PrefixReplayed+gd.journal.ID(), &restored) {
-			offset = gd.journal.resumeAt(restored)
+			offset = gd.journal.ResumeAt(restored)
 		}
 		if rolledBack {
 			return nil
@@ -94,5 +95,5 @@ func (gd *rollbackGuard) replayFrom(ctx context.Context, offset int64, rolledBac
 	if err != nil {
 		return 0, err
 	}
-	return gd.replay(ctx, s, gd.journal.after(offset), stored)
+	return gd.replay(ctx, s, gd.journal.After(offset), stored)
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/journal"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
@@ -32,13 +33,13 @@ func setBlocked(ctx context.Context, s rows.Store, now func() time.Time, passpor
 			return grant.Errorf(vault.Conflict, "this customer is being erased, and cannot be blocked or unblocked")
 		}
 
-		kind := entryUnblock
+		kind := journal.EntryUnblock
 		if blocked {
-			kind = entryBlock
+			kind = journal.EntryBlock
 		}
-		counter := recordEntry(t, passport, now(), journalEntry{kind: kind, subject: rows.Alias(string(passport))})
+		counter := journal.RecordEntry(t, passport, now(), journal.Entry{Kind: kind, Subject: rows.Alias(string(passport))})
 
-		a = t.Account(passport) // recordEntry has changed it
+		a = t.Account(passport) // journal.RecordEntry has changed it
 		a.Blocked = blocked
 		a.BlockAct = counter // the entry's sequence number, so that a replay skips older blocks and unblocks
 		t.PutAccount(passport, a)

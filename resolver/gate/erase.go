@@ -7,6 +7,7 @@ import (
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/resolver/gate/internal/journal"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
@@ -135,7 +136,7 @@ func (e erasure) stripGrant(t *rows.Txn, name grant.Name) {
 	t.Get(rows.PrefixGrantTexts+key, &signed)
 
 	if row.IsLive() {
-		applyEnding(t, grantEnding{Grant: name}, &row)
+		journal.ApplyEnding(t, journal.Ending{Grant: name}, &row)
 		t.Schedule(e.now(), rows.JobReceipt, key) // signs the receipt of the revocation
 	}
 

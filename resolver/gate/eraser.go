@@ -7,6 +7,7 @@ import (
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/journal"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
@@ -94,9 +95,9 @@ func (er *eraser) markErasing(ctx context.Context, passport registry.ID) error {
 		// The journal may have a block of this passport. Cancel it, or a replay would block the customer after they join
 		// again.
 		if a.BlockAct != 0 {
-			recordEntry(t, passport, now, journalEntry{kind: entryUnblock, subject: rows.Alias(string(passport))})
+			journal.RecordEntry(t, passport, now, journal.Entry{Kind: journal.EntryUnblock, Subject: rows.Alias(string(passport))})
 		}
-		counter := recordEntry(t, passport, now, journalEntry{kind: entryErase, subject: readCustomer(t, passport).alias(passport)})
+		counter := journal.RecordEntry(t, passport, now, journal.Entry{Kind: journal.EntryErase, Subject: readCustomer(t, passport).alias(passport)})
 
 		a.Blocked = true
 		a.Erasing = true

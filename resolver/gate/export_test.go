@@ -12,6 +12,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/journal"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
@@ -174,20 +175,20 @@ func (g *Gate) AddCustomers(ctx context.Context, n, files int, blob func(name st
 
 // DeletionLine returns the journal's line for the deletion of a file by a customer of AddCustomers.
 func DeletionLine(customer int, name string) string {
-	e := newEntry(placeOfCustomer(customer), entryDelete, name)
-	e.version = rows.RandomName()
+	e := journal.NewEntry(placeOfCustomer(customer), journal.EntryDelete, name)
+	e.Version = rows.RandomName()
 	return lineOf(e)
 }
 
 // EraseLine returns the journal's line for the erase of a customer of AddCustomers.
 func EraseLine(customer int) string {
-	return lineOf(journalEntry{kind: entryErase, subject: customerRow{Since: 1}.alias(CustomerID(customer))})
+	return lineOf(journal.Entry{Kind: journal.EntryErase, Subject: customerRow{Since: 1}.alias(CustomerID(customer))})
 }
 
 // lineOf stamps an entry with the current time, and formats it as a line of the journal.
-func lineOf(e journalEntry) string {
-	e.counter = time.Now().UnixMicro()
-	return fmt.Sprintf("\n%s %s ;\n", e, checksum(e.String()))
+func lineOf(e journal.Entry) string {
+	e.Counter = time.Now().UnixMicro()
+	return fmt.Sprintf("\n%s %s ;\n", e, journal.Checksum(e.String()))
 }
 
 // OrphanName returns a new name for a blob of a passport.

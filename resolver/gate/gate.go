@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/resolver/gate/internal/journal"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/internal/tasks"
 )
@@ -32,7 +33,7 @@ type Gate struct {
 	now    func() time.Time
 	store  rows.Store
 
-	journal     *journal // the guard owns it
+	journal     *journal.File // the guard owns it
 	guard       *rollbackGuard
 	ownership   *ownership
 	format      *rows.Format
@@ -98,7 +99,7 @@ func New(ctx context.Context, c Config) (*Gate, error) {
 // returns the gate's last stored identity.
 func (g *Gate) openStore(ctx context.Context) (rows.Identity, error) {
 	c := g.config
-	j, err := openJournal(c.Revocations, c.Log)
+	j, err := journal.Open(c.Revocations, c.Log)
 	if err != nil {
 		return rows.Identity{}, err
 	}
@@ -116,7 +117,7 @@ func (g *Gate) openStore(ctx context.Context) (rows.Identity, error) {
 		g.guard, err = newGuard(ctx, g.store, options, j, storeRow, marker)
 	}
 	if err != nil {
-		return last, errors.Join(err, j.close())
+		return last, errors.Join(err, j.Close())
 	}
 
 	// From here on, all use of the store goes through the guard, which writes the journal and detects lost commits.

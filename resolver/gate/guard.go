@@ -11,6 +11,7 @@ import (
 
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/journal"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
@@ -28,7 +29,7 @@ import (
 type rollbackGuard struct {
 	storage.Rows // the underlying store
 
-	journal   *journal
+	journal   *journal.File
 	stamps    *stamps
 	reconnect storage.Reconnector // nil for a store in a file
 	replay    replayFunc
@@ -42,7 +43,7 @@ type rollbackGuard struct {
 	state atomic.Pointer[restoreState] // replaced by a new pointer whenever earlier reads may be wrong
 
 	// pending has the endings of grants (revocations and replacements) that are in the journal, but that the store failed to
-	// save. It maps a grant.Name to a grantEnding.
+	// save. It maps a grant.Name to a journal.Ending.
 	pending sync.Map
 
 	// dirty is true if an update has run or failed since the last heartbeat. The heartbeat is a regular write that tells other
@@ -90,7 +91,7 @@ type guardOptions struct {
 
 // newGuard returns a guard that owns the journal j. last is the marker file, in which the gate's last run has saved its stamps.
 // That run may have been on another store.
-func newGuard(ctx context.Context, s rows.Store, c guardOptions, j *journal, storeRow rows.Gate, last markerFile) (*rollbackGuard, error) {
+func newGuard(ctx context.Context, s rows.Store, c guardOptions, j *journal.File, storeRow rows.Gate, last markerFile) (*rollbackGuard, error) {
 	gd := &rollbackGuard{
 		Rows:    s.Rows,
 		journal: j,
@@ -101,12 +102,12 @@ func newGuard(ctx context.Context, s rows.Store, c guardOptions, j *journal, sto
 		log:         c.Log,
 		readOnly:    c.ReadOnly,
 		checkLock:   make(chan struct{}, 1),
-		needsReplay: j.enabled(),
+		needsReplay: j.Enabled(),
 	}
 	gd.reconnect, _ = s.Rows.(storage.Reconnector)
 	gd.state.Store(&restoreState{restored: storeRow.Restored})
 	gd.invalidations.Store(1) // the store starts out unverified
-	if !j.enabled() {
+	if !j.Enabled() {
 		return gd, nil
 	}
 
@@ -130,7 +131,7 @@ func newGuard(ctx context.Context, s rows.Store, c guardOptions, j *journal, sto
 	}
 	gd.stamps.lastWrite.Store(last.lastWrite)
 
-	if err := gd.stamps.open(j.path() + markerSuffix); err != nil {
+	if err := gd.stamps.open(j.Path() + markerSuffix); err != nil {
 		c.Log.Warn("the gate's marker file (*.seen) beside the revocation journal cannot be written: "+
 			"the next start may not notice a wrong or older store", "error", err)
 	}
@@ -154,7 +155,7 @@ func (gd *rollbackGuard) close() error {
 
 // closeFiles closes the marker file and the journal, without a last heartbeat.
 func (gd *rollbackGuard) closeFiles() error {
-	return errors.Join(gd.stamps.close(), gd.journal.close())
+	return errors.Join(gd.stamps.close(), gd.journal.Close())
 }
 
 // generation returns a number that rises whenever the store may have been rolled back: with each invalidation, and with each
@@ -219,7 +220,7 @@ func (gd *rollbackGuard) readVerified(ctx context.Context, read func() error) er
 func (gd *rollbackGuard) effectiveDeposit(name grant.Name, row *rows.Grant) grant.Deposit {
 	d := row.Deposit
 	if ending, ok := gd.pending.Load(name); ok && !row.Ended() {
-		return ending.(grantEnding).applyTo(d)
+		return ending.(journal.Ending).ApplyTo(d)
 	}
 	if d.Stopped == "" && row.Restored < gd.state.Load().paused {
 		d.Stopped = grant.Paused
@@ -229,13 +230,13 @@ func (gd *rollbackGuard) effectiveDeposit(name grant.Name, row *rows.Grant) gran
 
 // addPending enforces an ending at this gate although the store failed to save it. It reports whether the ending was written
 // to the journal.
-func (gd *rollbackGuard) addPending(ending grantEnding) bool {
-	if !gd.journal.enabled() {
+func (gd *rollbackGuard) addPending(ending journal.Ending) bool {
+	if !gd.journal.Enabled() {
 		return false
 	}
 
 	_, known := gd.pending.LoadOrStore(ending.Grant, ending)
-	err := gd.journal.append(journalEntry{ending: ending}.String())
+	err := gd.journal.Append(journal.Entry{Ending: ending}.String())
 	if err != nil && !known {
 		gd.pending.Delete(ending.Grant)
 	}
@@ -280,7 +281,7 @@ func (gd *rollbackGuard) updateOnce(ctx context.Context, fn func(storage.Tx) err
 	}
 
 	defer gd.dirty.Store(true)
-	if !gd.journal.enabled() {
+	if !gd.journal.Enabled() {
 		return gd.Rows.Update(ctx, ifVerified)
 	}
 
@@ -300,7 +301,7 @@ func (gd *rollbackGuard) updateOnce(ctx context.Context, fn func(storage.Tx) err
 		return err
 	}
 
-	if err := gd.journal.append(committed.entries...); err != nil {
+	if err := gd.journal.Append(committed.entries...); err != nil {
 		gd.log.Error("the revocation journal could not be written: the gate will retry", "error", err)
 		return nil // the update is committed, and its job rows will append the entries
 	}
@@ -318,13 +319,13 @@ type internalRows struct {
 }
 
 func (r internalRows) Update(ctx context.Context, fn func(storage.Tx) error) error {
-	// queueEntry adds journal entries only if it is given a *stampedTx. The wrapper hides that type.
+	// journal.QueueEntry adds journal entries only if it is given a *stampedTx. The wrapper hides that type.
 	return r.stamps.update(ctx, guardSlot, func(tx *stampedTx) error { return fn(struct{ storage.Tx }{tx}) })
 }
 
 func (gd *rollbackGuard) internalStore() rows.Store {
 	s := gd.stamps.store
-	if gd.journal.enabled() {
+	if gd.journal.Enabled() {
 		s.Rows = internalRows{s.Rows, gd.stamps}
 	}
 	return s

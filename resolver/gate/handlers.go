@@ -13,6 +13,7 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/registry/wire"
+	"github.com/dcann/dcann/resolver/gate/internal/journal"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
@@ -228,7 +229,7 @@ func (h *handlers) deleteGrant(c *call, text string) error {
 		return err
 	}
 	q := c.r.URL.Query()
-	ending := grantEnding{Grant: name, Provider: registry.ID(q.Get("provider")), Successor: grant.Name(q.Get("successor"))}
+	ending := journal.Ending{Grant: name, Provider: registry.ID(q.Get("provider")), Successor: grant.Name(q.Get("successor"))}
 
 	replace := q.Has("provider") || q.Has("successor")
 	receipt, err := h.grants.revoke(c.r.Context(), who.id, who.holder, ending, replace)

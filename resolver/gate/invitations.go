@@ -12,6 +12,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/journal"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
@@ -86,7 +87,7 @@ func dropInvitation(t *rows.Txn, hash string, now time.Time) {
 	t.Lock(registry.ID(rows.PrefixInvitation + hash))
 	t.Delete(rows.PrefixInvitation + hash)
 	t.Delete(rows.PrefixInvitationInfo + hash)
-	queueEntry(t, now, journalEntry{kind: entryCancel, subject: invitationAlias(hash)})
+	journal.QueueEntry(t, now, journal.Entry{Kind: journal.EntryCancel, Subject: invitationAlias(hash)})
 }
 
 // invitationSet keeps the invitations, and admits new customers.

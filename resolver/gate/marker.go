@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dcann/dcann/resolver/gate/internal/journal"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
@@ -49,7 +50,7 @@ const markerSuffix = ".seen"
 
 // readMarker reads the marker file of the journal with this path and id. If the file is missing, damaged or belongs to another
 // journal, the marker is zero and there is no error. The only error is a failure to read the file.
-func readMarker(path, journal string) (marker markerFile, _ error) {
+func readMarker(path, journalID string) (marker markerFile, _ error) {
 	text, err := os.ReadFile(path + markerSuffix)
 	if errors.Is(err, fs.ErrNotExist) {
 		return marker, nil
@@ -65,7 +66,7 @@ func readMarker(path, journal string) (marker markerFile, _ error) {
 	}
 	sum := fields[len(fields)-1]
 	fields = fields[:len(fields)-1]
-	if fields[0] != "1" || fields[1] != journal || sum != checksum(strings.Join(fields, " ")) {
+	if fields[0] != "1" || fields[1] != journalID || sum != journal.Checksum(strings.Join(fields, " ")) {
 		return marker, err
 	}
 
@@ -79,28 +80,28 @@ func readMarker(path, journal string) (marker markerFile, _ error) {
 	}
 
 	// Without a valid second line, lastWrite stays unknownTime.
-	if second := strings.Fields(rest); len(second) >= 2 && second[1] == checksum(sum+second[0]) {
+	if second := strings.Fields(rest); len(second) >= 2 && second[1] == journal.Checksum(sum+second[0]) {
 		marker.lastWrite = number(second[0])
 	}
 	return marker, nil
 }
 
-func (f markerFile) encode(journal string) []byte {
-	first := fmt.Sprintf("1 %s %s %d %s", journal, f.store, f.restored, strings.Trim(fmt.Sprint(f.stamps), "[]"))
-	sum := checksum(first)
+func (f markerFile) encode(journalID string) []byte {
+	first := fmt.Sprintf("1 %s %s %d %s", journalID, f.store, f.restored, strings.Trim(fmt.Sprint(f.stamps), "[]"))
+	sum := journal.Checksum(first)
 	written := strconv.FormatInt(f.lastWrite, 10)
-	return fmt.Appendf(nil, "%s %s\n%s %s\n", first, sum, written, checksum(sum+written))
+	return fmt.Appendf(nil, "%s %s\n%s %s\n", first, sum, written, journal.Checksum(sum+written))
 }
 
 // markerOf reads the journal's marker file. If there is none, any entry in the journal still shows that the gate had
 // customers.
-func markerOf(j *journal) (markerFile, error) {
-	if !j.enabled() {
+func markerOf(j *journal.File) (markerFile, error) {
+	if !j.Enabled() {
 		return markerFile{}, nil
 	}
-	marker, err := readMarker(j.path(), j.ID())
-	stopAtFirst := func(journalEntry) error { return rows.ErrStopIteration }
-	if marker.store == "" && readEntries(j.after(0), stopAtFirst) == rows.ErrStopIteration {
+	marker, err := readMarker(j.Path(), j.ID())
+	stopAtFirst := func(journal.Entry) error { return rows.ErrStopIteration }
+	if marker.store == "" && journal.ReadEntries(j.After(0), stopAtFirst) == rows.ErrStopIteration {
 		marker.lastWrite = unknownTime
 	}
 	return marker, err

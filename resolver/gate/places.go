@@ -8,6 +8,7 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/journal"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
@@ -208,7 +209,7 @@ func (ps *placeSet) delete(ctx context.Context, holder registry.ID, id, path str
 	return ps.remove(ctx, p, byHolder)
 }
 
-// remove revokes the grants of a place, and moves the place to the trash. by is byProvider, or empty if the holder asked.
+// remove revokes the grants of a place, and moves the place to the trash. by is journal.ByProvider, or empty if the holder asked.
 func (ps *placeSet) remove(ctx context.Context, p rows.Place, by string) error {
 	for {
 		done, err := ps.tryRemove(ctx, p, by)
@@ -237,13 +238,13 @@ func (ps *placeSet) tryRemove(ctx context.Context, p rows.Place, by string) (don
 		a := t.Account(p.Holder)
 		done = a.Day == before.Day && a.Deposits == before.Deposits // the daily count of new grants is unchanged
 		if current, ok := t.PlaceOf(p.Holder, p.Path); ok && done {
-			entry := newEntry(current, entryDelete, "")
-			entry.version = by // for a place, this field of the journal entry says who deleted it
-			current.Act = recordEntry(t, p.Holder, ps.now(), entry)
+			entry := journal.NewEntry(current, journal.EntryDelete, "")
+			entry.Version = by // for a place, this field of the journal entry says who deleted it
+			current.Act = journal.RecordEntry(t, p.Holder, ps.now(), entry)
 			ps.trash.deletePlace(t, current)
 		}
 
-		if by == byProvider {
+		if by == journal.ByProvider {
 			markRemoved(t, p.Holder)
 		}
 		return nil

@@ -9,6 +9,7 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/journal"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/upstream"
 )
@@ -183,5 +184,5 @@ func (ps *placeSet) removeAt(ctx context.Context, path string) error {
 	if err := ps.provider.requireIdentity(ctx); err != nil { // receipts need the id of the gate's key
 		return err
 	}
-	return ps.remove(ctx, p, byProvider)
+	return ps.remove(ctx, p, journal.ByProvider)
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/resolver/gate/internal/journal"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
@@ -42,37 +43,37 @@ func newReplay(s rows.Store, now func() time.Time, tempDir string) *replay {
 	return &replay{store: s, trash: &trash{store: s, now: now}, now: now, tempDir: tempDir}
 }
 
-// run replays the lines of journals. If it returns a *lineError, a line was unreadable, and all other lines were replayed.
+// run replays the lines of journals. If it returns a *journal.LineError, a line was unreadable, and all other lines were replayed.
 func (r *replay) run(ctx context.Context, journals ...io.Reader) error {
 	m := newMatcher(r.tempDir)
 	defer m.close()
 
 	var badLine error
 	for _, lines := range journals {
-		err := readEntries(lines, func(e journalEntry) error { return r.read(ctx, m, e) })
-		if _, ok := errors.AsType[*lineError](err); err != nil && !ok {
+		err := journal.ReadEntries(lines, func(e journal.Entry) error { return r.read(ctx, m, e) })
+		if _, ok := errors.AsType[*journal.LineError](err); err != nil && !ok {
 			return err
 		}
 		badLine = cmp.Or(badLine, err)
 	}
 
-	err := m.match(ctx, r.store, func(key string, entries []journalEntry) error { return r.apply(ctx, key, entries) })
+	err := m.match(ctx, r.store, func(key string, entries []journal.Entry) error { return r.apply(ctx, key, entries) })
 	return cmp.Or(err, badLine)
 }
 
 // read applies an ending, and passes any other entry to m.
-func (r *replay) read(ctx context.Context, m *matcher, e journalEntry) error {
+func (r *replay) read(ctx context.Context, m *matcher, e journal.Entry) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
 	if len(r.stored) > 0 && r.stored[e.String()] {
 		return nil
 	}
-	if e.kind != entryEndGrant {
+	if e.Kind != journal.EntryEndGrant {
 		return m.addEntry(e)
 	}
 
-	changed, err := replayEnding(ctx, r.store, e.ending)
+	changed, err := journal.ReplayEnding(ctx, r.store, e.Ending)
 	if changed {
 		r.endings++
 	}
@@ -80,7 +81,7 @@ func (r *replay) read(ctx context.Context, m *matcher, e journalEntry) error {
 }
 
 // apply applies entries, which are sorted newest first, to their subject in the row with this key.
-func (r *replay) apply(ctx context.Context, key string, entries []journalEntry) error {
+func (r *replay) apply(ctx context.Context, key string, entries []journal.Entry) error {
 	kind, name, _ := strings.Cut(key, "/")
 	switch kind + "/" {
 	case rows.PrefixAccount:
@@ -92,27 +93,27 @@ func (r *replay) apply(ctx context.Context, key string, entries []journalEntry) 
 	}
 
 	var p rows.Place
-	if found, err := r.store.Read(ctx, key, &p); !found || p.Alias() != entries[0].subject {
+	if found, err := r.store.Read(ctx, key, &p); !found || p.Alias() != entries[0].Subject {
 		return err
 	}
 	return r.placeAndFiles(ctx, p, entries)
 }
 
 // placeAndFiles applies the entries for a place, and then those for its files.
-func (r *replay) placeAndFiles(ctx context.Context, p rows.Place, all []journalEntry) error {
-	byName := map[string][]journalEntry{}
+func (r *replay) placeAndFiles(ctx context.Context, p rows.Place, all []journal.Entry) error {
+	byName := map[string][]journal.Entry{}
 	for _, a := range all {
-		byName[a.name] = append(byName[a.name], a)
+		byName[a.Name] = append(byName[a.Name], a)
 	}
 
 	entries := byName[""] // for the place itself
 	// Apply the place's newest delete or undelete. Then purge the place, if a purge is its newest entry of all.
-	if i := slices.IndexFunc(entries, func(a journalEntry) bool { return a.kind != entryPurge }); i >= 0 {
+	if i := slices.IndexFunc(entries, func(a journal.Entry) bool { return a.Kind != journal.EntryPurge }); i >= 0 {
 		if err := r.place(ctx, p, entries[i]); err != nil {
 			return err
 		}
 	}
-	if len(entries) > 0 && entries[0].kind == entryPurge && p.Act < entries[0].counter {
+	if len(entries) > 0 && entries[0].Kind == journal.EntryPurge && p.Act < entries[0].Counter {
 		return r.purgePlace(ctx, p, entries[0])
 	}
 
@@ -124,13 +125,13 @@ func (r *replay) placeAndFiles(ctx context.Context, p rows.Place, all []journalE
 }
 
 // block applies a customer's newest block or unblock, unless the account has a newer one.
-func (r *replay) block(ctx context.Context, passport registry.ID, last journalEntry) error {
+func (r *replay) block(ctx context.Context, passport registry.ID, last journal.Entry) error {
 	return r.store.Update(ctx, passport, func(t *rows.Txn) error {
 		var a rows.Account
-		if t.Get(rows.PrefixAccount+string(passport), &a) && a.BlockAct < last.counter {
-			a.Blocked = last.kind == entryBlock
-			a.BlockAct = last.counter
-			a.Counter = max(a.Counter, last.counter)
+		if t.Get(rows.PrefixAccount+string(passport), &a) && a.BlockAct < last.Counter {
+			a.Blocked = last.Kind == journal.EntryBlock
+			a.BlockAct = last.Counter
+			a.Counter = max(a.Counter, last.Counter)
 			t.PutAccount(passport, a)
 			r.others++
 		}
@@ -140,19 +141,19 @@ func (r *replay) block(ctx context.Context, passport registry.ID, last journalEn
 
 // erase repeats the erase of a customer. It skips a customer whose erase is already in progress: the periodic maintenance
 // (Sweep) finishes that erase, and also deletes the files at an upstream.
-func (r *replay) erase(ctx context.Context, passport registry.ID, entry journalEntry) error {
+func (r *replay) erase(ctx context.Context, passport registry.ID, entry journal.Entry) error {
 	var mustErase bool
 	err := r.store.View(ctx, func(t *rows.Txn) error {
 		var a rows.Account
 		c := readCustomer(t, passport)
-		if !t.Get(rows.PrefixAccount+string(passport), &a) || a.Erasing || c.alias(passport) != entry.subject {
+		if !t.Get(rows.PrefixAccount+string(passport), &a) || a.Erasing || c.alias(passport) != entry.Subject {
 			return nil
 		}
 
 		// A customer who has joined again after the erase must stay. Usually the entry does not match then, because the
 		// customer's alias includes Since, the time of joining. But an earlier release leaves Since at 0. In that case,
 		// a place that is newer than the erase shows that the customer has returned.
-		erasedAt := entry.counter / 1e6 // in seconds, like Created
+		erasedAt := entry.Counter / 1e6 // in seconds, like Created
 		hasNewerPlace := slices.ContainsFunc(t.PlacesOf(passport), func(p rows.Place) bool { return p.Created > erasedAt })
 		mustErase = c.Since != 0 || !hasNewerPlace
 		return nil
@@ -177,22 +178,22 @@ func (r *replay) cancel(ctx context.Context, key, hash string) error {
 }
 
 // place applies a place's newest delete or undelete, unless the place has a newer one.
-func (r *replay) place(ctx context.Context, p rows.Place, last journalEntry) error {
+func (r *replay) place(ctx context.Context, p rows.Place, last journal.Entry) error {
 	return r.store.Update(ctx, p.Holder, func(t *rows.Txn) error {
 		var current rows.Place
-		if !t.Get(rows.PrefixPlace+p.Path, &current) || current.Alias() != last.subject || current.Act >= last.counter {
+		if !t.Get(rows.PrefixPlace+p.Path, &current) || current.Alias() != last.Subject || current.Act >= last.Counter {
 			return nil
 		}
 
 		t.Delete(rows.PrefixFolderSeen + p.Path) // a deletion removed the upstream's folder, so do not expect it there
-		current.Act = last.counter
+		current.Act = last.Counter
 		switch {
-		case last.kind == entryDelete && current.Deleted == "":
+		case last.Kind == journal.EntryDelete && current.Deleted == "":
 			r.trash.deletePlace(t, current)
-			if last.version == byProvider { // the provider deleted the place, not its holder
+			if last.Version == journal.ByProvider { // the provider deleted the place, not its holder
 				markRemoved(t, current.Holder)
 			}
-		case last.kind == entryUndelete && current.Deleted != "":
+		case last.Kind == journal.EntryUndelete && current.Deleted != "":
 			r.trash.undeletePlace(t, current)
 		default:
 			t.Put(rows.PrefixPlace+p.Path, current)
@@ -205,7 +206,7 @@ func (r *replay) place(ctx context.Context, p rows.Place, last journalEntry) err
 
 // purgePlace permanently removes a place, with its files in the trash. It removes the place last, so that the next replay
 // can finish an interrupted purge.
-func (r *replay) purgePlace(ctx context.Context, p rows.Place, purge journalEntry) error {
+func (r *replay) purgePlace(ctx context.Context, p rows.Place, purge journal.Entry) error {
 	r.others++
 	prefix := rows.PrefixTrash + string(p.Holder) + "/"
 	err := rows.EachReadable(ctx, r.store, prefix, func(id string, d rows.TrashItem) error {
@@ -234,10 +235,10 @@ func (r *replay) purgePlace(ctx context.Context, p rows.Place, purge journalEntr
 }
 
 // purgePlaceBatch removes one batch of a place's files, and reports whether the place is gone.
-func (r *replay) purgePlaceBatch(ctx context.Context, p rows.Place, purge journalEntry) (done bool, _ error) {
+func (r *replay) purgePlaceBatch(ctx context.Context, p rows.Place, purge journal.Entry) (done bool, _ error) {
 	err := r.store.Update(ctx, p.Holder, func(t *rows.Txn) error {
 		var current rows.Place
-		if !t.Get(rows.PrefixPlace+p.Path, &current) || current.Alias() != purge.subject {
+		if !t.Get(rows.PrefixPlace+p.Path, &current) || current.Alias() != purge.Subject {
 			done = true
 			return nil
 		}
@@ -245,7 +246,7 @@ func (r *replay) purgePlaceBatch(ctx context.Context, p rows.Place, purge journa
 		done = r.trash.dropPlace(t, current)
 		if done {
 			t.Delete(rows.PrefixTrash + string(p.Holder) + "/" + current.Deleted)
-			markAwayIfNoPlaces(t, p.Holder, time.UnixMicro(purge.counter))
+			markAwayIfNoPlaces(t, p.Holder, time.UnixMicro(purge.Counter))
 		}
 		return nil
 	})
@@ -253,7 +254,7 @@ func (r *replay) purgePlaceBatch(ctx context.Context, p rows.Place, purge journa
 }
 
 // files applies the entries for the files of a place. byName has them by the alias of the file's name.
-func (r *replay) files(ctx context.Context, p rows.Place, byName map[string][]journalEntry) error {
+func (r *replay) files(ctx context.Context, p rows.Place, byName map[string][]journal.Entry) error {
 	subject := p.Alias()
 	prefix := rows.PrefixTrash + string(p.Holder) + "/"
 
@@ -292,14 +293,14 @@ func (r *replay) files(ctx context.Context, p rows.Place, byName map[string][]jo
 
 // file applies the entries for one file name, which are sorted newest first. versions are the keys of its versions in the
 // trash.
-func (r *replay) file(t *rows.Txn, at rows.Target, versions []string, entries []journalEntry) {
+func (r *replay) file(t *rows.Txn, at rows.Target, versions []string, entries []journal.Entry) {
 	if r.remove(t, at, versions, entries) {
 		r.others++
 	}
 
 	h := readHistory(t, at, versions)
 	for _, a := range entries {
-		if a.kind == entryDelete || a.kind == entryUndelete {
+		if a.Kind == journal.EntryDelete || a.Kind == journal.EntryUndelete {
 			h.apply(a)
 		}
 	}
@@ -309,11 +310,11 @@ func (r *replay) file(t *rows.Txn, at rows.Target, versions []string, entries []
 }
 
 // remove drops the versions of a file that an entry has removed or purged.
-func (r *replay) remove(t *rows.Txn, at rows.Target, versions []string, entries []journalEntry) (changed bool) {
+func (r *replay) remove(t *rows.Txn, at rows.Target, versions []string, entries []journal.Entry) (changed bool) {
 	gone := func(f rows.File) bool {
-		return slices.ContainsFunc(entries, func(a journalEntry) bool {
-			removed := a.kind == entryRemove && f.StoredCounter() < a.counter
-			purged := a.kind == entryPurge && a.version == f.Blob
+		return slices.ContainsFunc(entries, func(a journal.Entry) bool {
+			removed := a.Kind == journal.EntryRemove && f.StoredCounter() < a.Counter
+			purged := a.Kind == journal.EntryPurge && a.Version == f.Blob
 			return removed || purged
 		})
 	}

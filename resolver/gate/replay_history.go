@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/dcann/dcann/resolver/gate/internal/journal"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
@@ -58,17 +59,17 @@ func readHistory(t *rows.Txn, at rows.Target, keys []string) *fileHistory {
 }
 
 // apply applies one delete or undelete, in memory.
-func (h *fileHistory) apply(a journalEntry) {
-	i := slices.IndexFunc(h.versions, func(v *pastVersion) bool { return v.row.File.Blob == a.version })
+func (h *fileHistory) apply(a journal.Entry) {
+	i := slices.IndexFunc(h.versions, func(v *pastVersion) bool { return v.row.File.Blob == a.Version })
 	switch {
-	case i < 0 && a.kind == entryDelete: // a version that the store has lost
-		h.lost.Delete = max(h.lost.Delete, a.counter)
+	case i < 0 && a.Kind == journal.EntryDelete: // a version that the store has lost
+		h.lost.Delete = max(h.lost.Delete, a.Counter)
 	case i < 0: // an undelete of a lost version
-		h.lost.Undelete = max(h.lost.Undelete, a.counter)
-	case h.versions[i].counter() < a.counter:
+		h.lost.Undelete = max(h.lost.Undelete, a.Counter)
+	case h.versions[i].counter() < a.Counter:
 		v := h.versions[i]
-		v.row.File.Act = a.counter
-		v.wanted = a.kind == entryUndelete
+		v.row.File.Act = a.Counter
+		v.wanted = a.Kind == journal.EntryUndelete
 		v.changed = true
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/resolver/gate/internal/journal"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/internal/spool"
 )
@@ -38,15 +39,15 @@ func (m *matcher) close() {
 	m.rows.Close()
 }
 
-func (m *matcher) addEntry(e journalEntry) error {
+func (m *matcher) addEntry(e journal.Entry) error {
 	if m.named == nil {
 		m.named = make([]bool, namedSlots)
 	}
-	if e.kind == entryErase {
+	if e.Kind == journal.EntryErase {
 		m.erases = true
 	}
 
-	hash := crc32.ChecksumIEEE([]byte(e.subject))
+	hash := crc32.ChecksumIEEE([]byte(e.Subject))
 	m.named[hash%namedSlots] = true
 	return m.entries.Add(hash%spool.Parts, e.String())
 }
@@ -93,7 +94,7 @@ func (m *matcher) addRows(ctx context.Context, s rows.Store) error {
 
 // match calls apply with the key of each row that has entries, and with those entries, newest first. A row's entries may
 // come in several calls, and the row may have changed since the scan.
-func (m *matcher) match(ctx context.Context, s rows.Store, apply func(key string, entries []journalEntry) error) error {
+func (m *matcher) match(ctx context.Context, s rows.Store, apply func(key string, entries []journal.Entry) error) error {
 	if m.named == nil {
 		return nil
 	}
@@ -112,8 +113,8 @@ func (m *matcher) match(ctx context.Context, s rows.Store, apply func(key string
 	return nil
 }
 
-func (m *matcher) matchPart(part int, apply func(key string, entries []journalEntry) error) error {
-	batch := map[string][]journalEntry{} // by the subject's alias
+func (m *matcher) matchPart(part int, apply func(key string, entries []journal.Entry) error) error {
+	batch := map[string][]journal.Entry{} // by the subject's alias
 	flush := func() error {
 		defer clear(batch)
 		return m.rows.Each(part, func(line string) error {
@@ -122,19 +123,19 @@ func (m *matcher) matchPart(part int, apply func(key string, entries []journalEn
 			if entries == nil {
 				return nil
 			}
-			slices.SortFunc(entries, func(a, b journalEntry) int { return cmp.Compare(b.counter, a.counter) })
+			slices.SortFunc(entries, func(a, b journal.Entry) int { return cmp.Compare(b.Counter, a.Counter) })
 			return apply(key, entries)
 		})
 	}
 
 	count := 0
 	err := m.entries.Each(part, func(line string) error {
-		e, err := parseEntry(strings.Fields(line))
+		e, err := journal.ParseEntry(strings.Fields(line))
 		if err != nil {
 			return err
 		}
 
-		batch[e.subject] = append(batch[e.subject], e)
+		batch[e.Subject] = append(batch[e.Subject], e)
 		count++
 		if count%replayBatch != 0 {
 			return nil

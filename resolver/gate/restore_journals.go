@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/resolver/gate/internal/journal"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
@@ -19,15 +20,15 @@ type journalInput struct {
 	id    string
 	state journalState // journalLive or journalCopy
 	lines io.Reader    // after the header
-	read  *positionReader
+	read  *journal.PositionReader
 }
 
 // readHeaders returns the live journals, followed by the copies.
 func readHeaders(live, copies []io.Reader) (journals []journalInput, _ error) {
 	for i, f := range slices.Concat(live, copies) {
-		read := newPositionReader(f)
+		read := journal.NewPositionReader(f)
 		lines := bufio.NewReader(read)
-		id, err := readJournalHeader(lines)
+		id, err := journal.ReadHeader(lines)
 		if err != nil {
 			return nil, err
 		}
@@ -82,7 +83,7 @@ func (r *restore) recordReplay(t *rows.Txn, journals []journalInput) {
 	}
 	for _, j := range longestByID(journals) {
 		delete(past.Waiting, j.id) // nobody needs to wait for this journal's replay any more
-		t.Put(rows.PrefixReplayed+j.id, j.read.position())
+		t.Put(rows.PrefixReplayed+j.id, j.read.Position())
 	}
 	t.Put(rows.KeyRollbacks, past)
 

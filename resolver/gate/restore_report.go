@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dcann/dcann/resolver/gate/internal/journal"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
@@ -44,7 +45,7 @@ func (r *restore) noteJournalSize(key string, value []byte) {
 
 	// A journal whose gate has not run since an earlier restore has no offset. The rows of offsets sort before this one.
 	id := strings.TrimPrefix(key, rows.PrefixReplayed)
-	var replayed journalPosition
+	var replayed journal.Position
 	if r.journalSizes[id] == 0 && rows.DecodeRow(key, value, &replayed) == nil {
 		r.journalSizes[id] = replayed.Offset
 	}

@@ -15,6 +15,7 @@ import (
 
 	"github.com/dcann/dcann/internal/plumbing/frames"
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/resolver/gate/internal/journal"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/internal/spool"
 	"github.com/dcann/dcann/resolver/gate/storage"
@@ -70,7 +71,7 @@ func migrateJournal(ctx context.Context, backup io.Reader, to storage.Rows, blob
 
 	// The marker file beside the journal has the time of the gate's last write. Finding it needs the journal's id.
 	const maxHeader = 1 << 10
-	id, err := readJournalHeader(bufio.NewReader(io.NewSectionReader(f, 0, maxHeader)))
+	id, err := journal.ReadHeader(bufio.NewReader(io.NewSectionReader(f, 0, maxHeader)))
 	if err != nil {
 		return restoreResult{}, err
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/journal"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
@@ -18,7 +19,7 @@ import (
 
 // revoke ends a grant at the request of its holder or its grantee, and returns the receipt. If replace is set, ending must
 // name a successor. asHolder says that the client has a holder's token.
-func (gs *grantSet) revoke(ctx context.Context, who registry.ID, asHolder bool, ending grantEnding,
+func (gs *grantSet) revoke(ctx context.Context, who registry.ID, asHolder bool, ending journal.Ending,
 	replace bool) (receipt string, _ error) {
 	var row rows.Grant
 	if _, err := gs.store.Read(ctx, rows.PrefixGrant+string(ending.Grant), &row); err != nil {
@@ -37,7 +38,7 @@ func (gs *grantSet) revoke(ctx context.Context, who registry.ID, asHolder bool, 
 }
 
 // checkSuccessor validates the grant that replaces old. A successor at another vault is left for the grantee to check.
-func (gs *grantSet) checkSuccessor(ctx context.Context, asHolder bool, ending grantEnding, old *rows.Grant) error {
+func (gs *grantSet) checkSuccessor(ctx context.Context, asHolder bool, ending journal.Ending, old *rows.Grant) error {
 	if !asHolder {
 		return grant.Errorf(vault.WrongScope, "only the holder can name a grant that replaces this one")
 	}
@@ -64,13 +65,13 @@ func (gs *grantSet) checkSuccessor(ctx context.Context, asHolder bool, ending gr
 
 // end permanently ends a grant, and returns its last receipt. A repeated call returns the same receipt, unless that was
 // signed with a key that is no longer valid.
-func (gs *grantSet) end(ctx context.Context, ending grantEnding) (receipt string, _ error) {
+func (gs *grantSet) end(ctx context.Context, ending journal.Ending) (receipt string, _ error) {
 	return gs.endFor(ctx, "", ending)
 }
 
 // endFor is like end. actor is the client that asked for the ending, or empty. If actor is the grantee, the gate sends the
 // grantee no notice of the ending.
-func (gs *grantSet) endFor(ctx context.Context, actor registry.ID, ending grantEnding) (receipt string, _ error) {
+func (gs *grantSet) endFor(ctx context.Context, actor registry.ID, ending journal.Ending) (receipt string, _ error) {
 	var row rows.Grant
 	var signed rows.GrantTexts
 	key := string(ending.Grant)
@@ -120,10 +121,10 @@ var errEndedUnsigned = grant.Errorf(vault.Unavailable, "the vault has recorded t
 
 // storeEnding ends a grant in the store, and returns its last receipt. row is the grant as last read. staleReceipt is empty, or
 // the receipt to sign again. If the signer is down, the grant ends all the same, and a job signs the receipt later.
-func (gs *grantSet) storeEnding(ctx context.Context, actor registry.ID, ending grantEnding, row rows.Grant, staleReceipt string) (string, error) {
+func (gs *grantSet) storeEnding(ctx context.Context, actor registry.ID, ending journal.Ending, row rows.Grant, staleReceipt string) (string, error) {
 	final := row.Deposit
 	if !row.Ended() {
-		final = ending.applyTo(final)
+		final = ending.ApplyTo(final)
 	}
 	presigned, signErr := gs.receipts.presign(ending.Grant, &row, endingReceipt(final))
 
@@ -138,8 +139,8 @@ func (gs *grantSet) storeEnding(ctx context.Context, actor registry.ID, ending g
 
 		endsNow := !row.Ended()
 		if endsNow {
-			recordEntry(t, row.Content.Iss, gs.now(), journalEntry{ending: ending})
-			applyEnding(t, ending, &row)
+			journal.RecordEntry(t, row.Content.Iss, gs.now(), journal.Entry{Ending: ending})
+			journal.ApplyEnding(t, ending, &row)
 			t.Put(rows.PrefixGrant+key, row)
 		}
 
@@ -189,7 +190,7 @@ func (gs *grantSet) resignEndings(ctx context.Context, list []vault.Held) {
 		if r, err := grant.ParseReceipt(held.Receipt); err == nil && r.KeyID == gs.provider.identity().KeyID {
 			continue
 		}
-		receipt, err := gs.end(ctx, grantEnding{held.Name, held.Provider, held.Successor})
+		receipt, err := gs.end(ctx, journal.Ending{Grant: held.Name, Provider: held.Provider, Successor: held.Successor})
 		if err != nil {
 			return
 		}
@@ -209,7 +210,7 @@ func (gs *grantSet) revokeAll(ctx context.Context, holder registry.ID, path stri
 		if !row.IsLive() || !covers {
 			return nil
 		}
-		_, err := gs.end(ctx, grantEnding{Grant: grant.Name(name)})
+		_, err := gs.end(ctx, journal.Ending{Grant: grant.Name(name)})
 		if errors.Is(err, errEndedUnsigned) {
 			return nil // the other grants must end too
 		}
@@ -222,7 +223,7 @@ func (gs *grantSet) expire(ctx context.Context, name grant.Name, holder registry
 	return gs.store.Update(ctx, holder, func(t *rows.Txn) error {
 		var row rows.Grant
 		if t.Get(rows.PrefixGrant+string(name), &row) && row.IsLive() {
-			releaseGrant(t, name, &row)
+			journal.ReleaseGrant(t, name, &row)
 			row.Deposit.Stopped = grant.Expired
 			t.Put(rows.PrefixGrant+string(name), row)
 		}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/journal"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
@@ -117,7 +118,7 @@ func (gd *rollbackGuard) check(ctx context.Context) (warnings []string, _ error)
 		return nil, fmt.Errorf("the gate cannot store revocations: %w", err)
 	}
 
-	if err := gd.journal.lastError(); err != nil {
+	if err := gd.journal.LastError(); err != nil {
 		warnings = append(warnings, "the journal cannot be written: a restore now would miss revocations and deletions: "+err.Error())
 	}
 	return warnings, nil
@@ -162,7 +163,7 @@ func (gd *rollbackGuard) verify(ctx context.Context) error {
 		case behind:
 			gd.invalidations.Add(1)
 			err = gd.recordRollback(ctx, seen, knownRestore)
-		case gd.needsReplay || awaited && gd.journal.enabled(): // at startup, or after a rollback
+		case gd.needsReplay || awaited && gd.journal.Enabled(): // at startup, or after a rollback
 			gd.invalidations.Add(1)
 			err = gd.catchUp(ctx, offset, awaited)
 		default: // the store is up to date
@@ -261,7 +262,7 @@ func (gd *rollbackGuard) awaitJournals(t *rows.Txn, past *rollbacks, restored in
 // to save.
 func (gd *rollbackGuard) flushPending(ctx context.Context) error {
 	for name, ending := range gd.pending.Range {
-		if _, err := replayEnding(ctx, gd.internalStore(), ending.(grantEnding)); err != nil {
+		if _, err := journal.ReplayEnding(ctx, gd.internalStore(), ending.(journal.Ending)); err != nil {
 			return err
 		}
 		gd.state.Store(new(*gd.state.Load())) // a concurrent request may have read the old row, and must retry
@@ -289,7 +290,7 @@ func (gd *rollbackGuard) heartbeat(ctx context.Context, afterReplay func(*rollba
 	// Read the journal's size first, and the stamps afterwards. An entry is appended only once it is committed or pending.
 	// So if nothing is pending and the store has these stamps, it also has every entry up to that size.
 	now := gd.now()
-	size, err := gd.journal.size()
+	size, err := gd.journal.Size()
 	if err != nil {
 		gd.dirty.Store(true)
 		return err
@@ -312,7 +313,7 @@ func (gd *rollbackGuard) heartbeat(ctx context.Context, afterReplay func(*rollba
 			t.Put(rows.KeyRollbacks, past)
 		}
 
-		stoppedCleanly := gd.closing && hasAllEntries && gd.journal.lastError() == nil
+		stoppedCleanly := gd.closing && hasAllEntries && gd.journal.LastError() == nil
 		recordStop(t, gd.journal.ID(), now, size, stoppedCleanly)
 		// These rows are jobs that would append an entry after a crash. Their entries are in the journal by now.
 		for _, key := range journaledKeys {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/dcann/dcann/internal/plumbing/owner"
 	"github.com/dcann/dcann/registry/durable"
+	"github.com/dcann/dcann/resolver/gate/internal/journal"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
@@ -229,7 +230,7 @@ type stampedTx struct {
 	jobKeys           []string // the keys of the stored jobs that append the entries, should the gate crash before it does
 }
 
-var _ entryCollector = (*stampedTx)(nil)
+var _ journal.Collector = (*stampedTx)(nil)
 
 func (tx *stampedTx) Collect(entry, jobKey string) {
 	tx.entries = append(tx.entries, entry)

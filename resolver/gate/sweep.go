@@ -9,6 +9,7 @@ import (
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/resolver/gate/internal/journal"
 	"github.com/dcann/dcann/resolver/gate/internal/passes"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
@@ -21,7 +22,7 @@ import (
 type maintenance struct {
 	store     rows.Store
 	deleter   *fileDeleter
-	journal   *journal
+	journal   *journal.File
 	provider  *provider
 	grants    *grantSet
 	trash     *trash
@@ -158,7 +159,7 @@ func (m *maintenance) runJob(ctx context.Context, kind rows.JobKind, subject str
 	case rows.JobDeleteBlob:
 		return m.deleter.deleteBlob(ctx, subject)
 	case rows.JobJournal: // the subject is an entry that may be missing from the journal of revocations and deletions
-		return m.journal.append(subject)
+		return m.journal.Append(subject)
 	case rows.JobPurge:
 		passport, _, _ := strings.Cut(subject, "/")
 		if err := m.meter.recordPeak(ctx, registry.ID(passport)); err != nil {
@@ -190,12 +191,12 @@ func (m *maintenance) runGrantJob(ctx context.Context, kind rows.JobKind, subjec
 		return err
 	}
 
-	ending := grantEnding{grant.Name(subject), row.Deposit.Provider, row.Deposit.Successor}
+	ending := journal.Ending{Grant: grant.Name(subject), Provider: row.Deposit.Provider, Successor: row.Deposit.Successor}
 	switch kind {
 	case rows.JobExpire:
 		return m.grants.expire(ctx, ending.Grant, row.Content.Iss)
 	case rows.JobCopyEnding: // write the grant's revocation or replacement to the journal
-		return m.journal.append(journalEntry{ending: ending}.String())
+		return m.journal.Append(journal.Entry{Ending: ending}.String())
 	case rows.JobReceipt: // sign the final receipt of a grant that has ended without one
 		if err := m.provider.requireIdentity(ctx); err != nil {
 			return err

@@ -10,6 +10,7 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/journal"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
@@ -44,13 +45,13 @@ func (tr *trash) keep(t *rows.Txn, p rows.Place, name string, f rows.File) (id s
 func (tr *trash) replace(t *rows.Txn, at rows.Target, f *rows.File, heldChange rows.Usage) {
 	var counter int64
 	if p := (rows.Place{}); f == nil && t.Get(rows.PrefixPlace+at.Path, &p) {
-		entry := newEntry(p, entryDelete, at.Name)
+		entry := journal.NewEntry(p, journal.EntryDelete, at.Name)
 		if old := t.File(at); old != nil {
-			entry.version = old.Blob
+			entry.Version = old.Blob
 		}
-		counter = recordEntry(t, at.Holder, tr.now(), entry)
+		counter = journal.RecordEntry(t, at.Holder, tr.now(), entry)
 	} else if f != nil && f.Act == 0 { // a new version, not an undeleted one
-		f.Counter = nextCounter(t, at.Holder, tr.now())
+		f.Counter = journal.NextCounter(t, at.Holder, tr.now())
 	}
 
 	tr.swap(t, at, f, heldChange, counter)
@@ -158,7 +159,7 @@ func (tr *trash) undelete(ctx context.Context, holder registry.ID, a rows.Accoun
 
 		t.Delete(key)
 		if d.Name == "" {
-			p.Act = recordEntry(t, holder, tr.now(), newEntry(p, entryUndelete, ""))
+			p.Act = journal.RecordEntry(t, holder, tr.now(), journal.NewEntry(p, journal.EntryUndelete, ""))
 			tr.undeletePlace(t, p)
 			return nil
 		}
@@ -171,9 +172,9 @@ func (tr *trash) undelete(ctx context.Context, holder registry.ID, a rows.Accoun
 			return err
 		}
 
-		entry := newEntry(p, entryUndelete, d.Name)
-		entry.version = d.File.Blob
-		d.File.Act = recordEntry(t, holder, tr.now(), entry)
+		entry := journal.NewEntry(p, journal.EntryUndelete, d.Name)
+		entry.Version = d.File.Blob
+		d.File.Act = journal.RecordEntry(t, holder, tr.now(), entry)
 		tr.replace(t, at, &d.File, rows.Usage{})
 		return nil
 	})
@@ -243,9 +244,9 @@ func (tr *trash) purgeBatch(t *rows.Txn, holder registry.ID, key string, request
 	}
 
 	if ownsPlace && requested {
-		entry := newEntry(p, entryPurge, d.Name)
-		entry.version = d.File.Blob
-		recordEntry(t, holder, tr.now(), entry)
+		entry := journal.NewEntry(p, journal.EntryPurge, d.Name)
+		entry.Version = d.File.Blob
+		journal.RecordEntry(t, holder, tr.now(), entry)
 	}
 	t.Delete(rows.PrefixTrash + key)
 	return true, nil

@@ -1,4 +1,4 @@
-package gate
+package journal
 
 import (
 	"context"
@@ -11,8 +11,8 @@ import (
 // This file applies the ending of a grant (a revocation or a replacement) to the store's rows. A request does that, and so
 // does a replay of the journal, the file from which endings are recovered after the store has lost them.
 
-// applyTo returns a grant's state d as it is after the ending. A grant.Deposit is the state of a grant at a vault.
-func (ending grantEnding) applyTo(d grant.Deposit) grant.Deposit {
+// ApplyTo returns a grant's state d as it is after the ending. A grant.Deposit is the state of a grant at a vault.
+func (ending Ending) ApplyTo(d grant.Deposit) grant.Deposit {
 	d.Stopped = grant.Revoked
 	if ending.Successor != "" {
 		d.Stopped = grant.Replaced
@@ -22,17 +22,17 @@ func (ending grantEnding) applyTo(d grant.Deposit) grant.Deposit {
 	return d
 }
 
-// applyEnding marks a grant as revoked or replaced, unless it has ended already. The caller stores the row.
-func applyEnding(t *rows.Txn, ending grantEnding, row *rows.Grant) {
+// ApplyEnding marks a grant as revoked or replaced, unless it has ended already. The caller stores the row.
+func ApplyEnding(t *rows.Txn, ending Ending, row *rows.Grant) {
 	if !row.Ended() {
-		releaseGrant(t, ending.Grant, row)
-		row.Deposit = ending.applyTo(row.Deposit)
+		ReleaseGrant(t, ending.Grant, row)
+		row.Deposit = ending.ApplyTo(row.Deposit)
 	}
 }
 
-// releaseGrant removes a grant that is about to end from its holder's quota, and from the indexes of open grants (which let
+// ReleaseGrant removes a grant that is about to end from its holder's quota, and from the indexes of open grants (which let
 // anyone read) and of grants that subscribe to file changes.
-func releaseGrant(t *rows.Txn, name grant.Name, row *rows.Grant) {
+func ReleaseGrant(t *rows.Txn, name grant.Name, row *rows.Grant) {
 	if row.Content.Iss == "" || !row.IsLive() {
 		return
 	}
@@ -51,9 +51,9 @@ func releaseGrant(t *rows.Txn, name grant.Name, row *rows.Grant) {
 	}
 }
 
-// replayEnding applies an ending from the journal, and schedules a job that signs its receipt. A grant that is not in the
+// ReplayEnding applies an ending from the journal, and schedules a job that signs its receipt. A grant that is not in the
 // store gets a row too, so that nobody can upload that grant again and revive it.
-func replayEnding(ctx context.Context, s rows.Store, ending grantEnding) (changed bool, _ error) {
+func ReplayEnding(ctx context.Context, s rows.Store, ending Ending) (changed bool, _ error) {
 	var row rows.Grant
 	key := rows.PrefixGrant + string(ending.Grant)
 	if _, err := s.Read(ctx, key, &row); err != nil || row.Ended() {
@@ -67,7 +67,7 @@ func replayEnding(ctx context.Context, s rows.Store, ending grantEnding) (change
 			return nil
 		}
 
-		applyEnding(t, ending, &row)
+		ApplyEnding(t, ending, &row)
 		t.Put(key, row)
 		if known {
 			t.Schedule(time.Unix(1, 0), rows.JobReceipt, string(ending.Grant)) // due at once

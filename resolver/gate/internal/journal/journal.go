@@ -1,4 +1,4 @@
-package gate
+package journal
 
 import (
 	"bufio"
@@ -21,7 +21,7 @@ import (
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
-// journal is one gate's append-only file of revocations, deletions and blocks (see journalEntry). It is kept apart from the
+// File is one gate's append-only file of revocations, deletions and blocks (see Entry). It is kept apart from the
 // store, and is replayed into a store that has lost entries. Its lines are:
 //
 //	dcann-revocations <format> <random id>
@@ -29,7 +29,7 @@ import (
 //
 // A line without its semicolon was torn by a crash or a full disk. Its entry was either written again or never acknowledged.
 // Each write begins with a newline, so that a torn line cannot damage the next one.
-type journal struct {
+type File struct {
 	file    *os.File // nil if the gate has no journal
 	lock    *flock.Flock
 	id      string
@@ -39,11 +39,11 @@ type journal struct {
 
 const journalHeader = "dcann-revocations %d %s\n"
 
-// openJournal opens and locks the journal at path, and creates it if necessary. With an empty path it returns a journal that
+// Open opens and locks the journal at path, and creates it if necessary. With an empty path it returns a journal that
 // discards all entries.
-func openJournal(path string, log *slog.Logger) (*journal, error) {
+func Open(path string, log *slog.Logger) (*File, error) {
 	if path == "" {
-		return &journal{id: "none"}, nil
+		return &File{id: "none"}, nil
 	}
 
 	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
@@ -56,7 +56,7 @@ func openJournal(path string, log *slog.Logger) (*journal, error) {
 	if err != nil {
 		return nil, fmt.Errorf("cannot open the revocation journal: %w", owner.Explain(path, err))
 	}
-	id, err := readJournalHeader(bufio.NewReader(f))
+	id, err := ReadHeader(bufio.NewReader(f))
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("%s: %w", path, err), f.Close())
 	}
@@ -74,19 +74,19 @@ func openJournal(path string, log *slog.Logger) (*journal, error) {
 	// If root runs this, hand the files to the owner of their directory.
 	owner.Give(path)
 	owner.Give(lock.Path())
-	return &journal{file: f, lock: lock, id: id, writing: make(chan struct{}, 64)}, nil
+	return &File{file: f, lock: lock, id: id, writing: make(chan struct{}, 64)}, nil
 }
 
 // ID returns the random id in the journal's first line.
-func (j *journal) ID() string { return j.id }
+func (j *File) ID() string { return j.id }
 
-// enabled reports whether the gate has a journal.
-func (j *journal) enabled() bool { return j.file != nil }
+// Enabled reports whether the gate has a journal.
+func (j *File) Enabled() bool { return j.file != nil }
 
-// path returns the path of a journal that is enabled.
-func (j *journal) path() string { return j.file.Name() }
+// Path returns the path of a journal that is enabled.
+func (j *File) Path() string { return j.file.Name() }
 
-func readJournalHeader(r *bufio.Reader) (id string, _ error) {
+func ReadHeader(r *bufio.Reader) (id string, _ error) {
 	var version int
 	line, _ := r.ReadSlice('\n')
 	if _, err := fmt.Sscanf(string(line), journalHeader, &version, &id); err != nil {
@@ -95,15 +95,15 @@ func readJournalHeader(r *bufio.Reader) (id string, _ error) {
 	return id, rows.CheckFormat("the journal", version, rows.FormatFirst)
 }
 
-// append writes the texts of entries, and syncs the file. It waits for at most appendTimeout.
-func (j *journal) append(entries ...string) (err error) {
+// Append writes the texts of entries, and syncs the file. It waits for at most appendTimeout.
+func (j *File) Append(entries ...string) (err error) {
 	if j.file == nil {
 		return nil
 	}
 
 	var lines []byte
 	for _, text := range entries {
-		lines = fmt.Appendf(lines, "\n%s %s ;\n", text, checksum(text))
+		lines = fmt.Appendf(lines, "\n%s %s ;\n", text, Checksum(text))
 	}
 
 	defer func() { j.failure.Store(new(err)) }()
@@ -133,9 +133,9 @@ const appendTimeout = 5 * time.Second
 
 var errSlowJournal = errors.New("the write to the revocation journal timed out: its disk does not answer")
 
-func checksum(text string) string { return fmt.Sprintf("%08x", crc32.ChecksumIEEE([]byte(text))) }
+func Checksum(text string) string { return fmt.Sprintf("%08x", crc32.ChecksumIEEE([]byte(text))) }
 
-func (j *journal) size() (int64, error) {
+func (j *File) Size() (int64, error) {
 	if j.file == nil {
 		return 0, nil
 	}
@@ -146,34 +146,34 @@ func (j *journal) size() (int64, error) {
 	return info.Size(), nil
 }
 
-// after returns a reader of the lines after the one that contains the byte at offset. With offset 0, it skips just the
+// After returns a reader of the lines after the one that contains the byte at offset. With offset 0, it skips just the
 // header.
-func (j *journal) after(offset int64) io.Reader {
+func (j *File) After(offset int64) io.Reader {
 	r := bufio.NewReader(io.NewSectionReader(j.file, offset, math.MaxInt64))
 	_, _ = r.ReadString('\n') // after an error, the caller's first read fails in the same way
 	return r
 }
 
-func (j *journal) close() error {
+func (j *File) Close() error {
 	if j.file == nil {
 		return nil
 	}
 	return errors.Join(j.file.Close(), j.lock.Close())
 }
 
-// lineError says that a line of a journal cannot be replayed.
-type lineError struct {
+// LineError says that a line of a journal cannot be replayed.
+type LineError struct {
 	line int
 	why  error
 }
 
-func (e *lineError) Error() string { return fmt.Sprintf("line %d of the journal: %v", e.line, e.why) }
+func (e *LineError) Error() string { return fmt.Sprintf("line %d of the journal: %v", e.line, e.why) }
 
 var errDamagedEntry = errors.New("the entry is damaged: use another copy of the journal, or restore without it")
 
-// readEntries calls fn for each entry in r, which starts after the header. It skips lines that it cannot parse. At the end
-// it returns a *lineError for the first such line, unless that line was merely torn.
-func readEntries(r io.Reader, fn func(journalEntry) error) error {
+// ReadEntries calls fn for each entry in r, which starts after the header. It skips lines that it cannot parse. At the end
+// it returns a *LineError for the first such line, unless that line was merely torn.
+func ReadEntries(r io.Reader, fn func(Entry) error) error {
 	var firstBad error
 	lines := bufio.NewReader(r)
 	for number := 2; ; number++ { // line 1 is the header
@@ -189,7 +189,7 @@ func readEntries(r io.Reader, fn func(journalEntry) error) error {
 				return err
 			}
 		} else if complete && firstBad == nil {
-			firstBad = &lineError{number, parseErr}
+			firstBad = &LineError{number, parseErr}
 		}
 
 		if readErr == io.EOF {
@@ -199,17 +199,17 @@ func readEntries(r io.Reader, fn func(journalEntry) error) error {
 }
 
 // parseLine verifies the checksum of a line without its semicolon, and parses the entry.
-func parseLine(line string) (journalEntry, error) {
+func parseLine(line string) (Entry, error) {
 	fields := strings.Fields(line)
 	last := len(fields) - 1
-	if last <= 0 || fields[last] != checksum(strings.Join(fields[:last], " ")) {
-		return journalEntry{}, errDamagedEntry
+	if last <= 0 || fields[last] != Checksum(strings.Join(fields[:last], " ")) {
+		return Entry{}, errDamagedEntry
 	}
-	return parseEntry(fields[:last])
+	return ParseEntry(fields[:last])
 }
 
-// lastError returns why the last append failed, or nil.
-func (j *journal) lastError() error {
+// LastError returns why the last append failed, or nil.
+func (j *File) LastError() error {
 	if err := j.failure.Load(); err != nil {
 		return *err
 	}

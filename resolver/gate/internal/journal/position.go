@@ -1,4 +1,4 @@
-package gate
+package journal
 
 import (
 	"bytes"
@@ -6,31 +6,31 @@ import (
 	"io"
 )
 
-// journalPosition says how far a restore has replayed a journal, so that the gate's first start need not replay it again.
+// Position says how far a restore has replayed a journal, so that the gate's first start need not replay it again.
 //
 // The restore may have read a copy that differs from the gate's file. So the position has a digest of the bytes before it.
 // They contain random names and times in microseconds, which no other history of the journal has at the same offset.
-type journalPosition struct {
+type Position struct {
 	Offset int64
 	Tail   [sha256.Size]byte // the digest of up to tailBytes before Offset
 }
 
 const tailBytes = 4 << 10
 
-// positionReader reads a journal from its first byte, and tracks the position.
-type positionReader struct {
+// PositionReader reads a journal from its first byte, and tracks the position.
+type PositionReader struct {
 	journal io.Reader
 	offset  int64
 	tail    []byte
 }
 
-// newPositionReader returns a reader of a journal, which must be at its first byte.
-func newPositionReader(journal io.Reader) *positionReader { return &positionReader{journal: journal} }
+// NewPositionReader returns a reader of a journal, which must be at its first byte.
+func NewPositionReader(journal io.Reader) *PositionReader { return &PositionReader{journal: journal} }
 
 // Offset returns the number of bytes read.
-func (r *positionReader) Offset() int64 { return r.offset }
+func (r *PositionReader) Offset() int64 { return r.offset }
 
-func (r *positionReader) Read(p []byte) (int, error) {
+func (r *PositionReader) Read(p []byte) (int, error) {
 	n, err := r.journal.Read(p)
 	r.offset += int64(n)
 	r.tail = append(r.tail, p[:n]...)
@@ -38,12 +38,12 @@ func (r *positionReader) Read(p []byte) (int, error) {
 	return n, err
 }
 
-func (r *positionReader) position() journalPosition {
-	return journalPosition{r.offset, sha256.Sum256(r.tail)}
+func (r *PositionReader) Position() Position {
+	return Position{r.offset, sha256.Sum256(r.tail)}
 }
 
-// resumeAt returns the offset for journal.after at which a replay continues from p. It is 0 if p does not fit this file.
-func (j *journal) resumeAt(p journalPosition) int64 {
+// ResumeAt returns the offset for File.After at which a replay continues from p. It is 0 if p does not fit this file.
+func (j *File) ResumeAt(p Position) int64 {
 	if p.Offset <= 0 {
 		return 0
 	}

@@ -1,0 +1,21 @@
+package journal
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+// FuzzRevocations checks that each journal entry which parses survives a round trip through its text.
+func FuzzRevocations(f *testing.F) {
+	f.Add(fmt.Sprintf("\na %s ;\n\nb c d %s ;\r\ne", Checksum("a"), Checksum("b c d")))
+	f.Add("undelete 7 a b c " + Checksum("undelete 7 a b c") + " ;")
+	f.Fuzz(func(t *testing.T, text string) {
+		_ = ReadEntries(strings.NewReader(text), func(a Entry) error {
+			if again, err := ParseEntry(strings.Fields(a.String())); err != nil || again != a {
+				t.Errorf("round trip: got %+v, %v; want %+v", again, err, a)
+			}
+			return nil
+		})
+	})
+}
