@@ -9,6 +9,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/rollback"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
@@ -20,7 +21,7 @@ import (
 // with a receipt.
 type accessChecker struct {
 	store    rows.Store
-	guard    *rollbackGuard
+	guard    *rollback.Guard
 	parties  *partyResolver
 	provider *provider
 	receipts *receiptLog
@@ -51,7 +52,7 @@ func (ac *accessChecker) authorize(ctx context.Context, name grant.Name, key jws
 			return grant.Errorf(vault.Unauthorised, "this vault has no such grant")
 		}
 
-		f.Deposit = ac.guard.effectiveDeposit(name, &a.row)
+		f.Deposit = ac.guard.EffectiveDeposit(name, &a.row)
 		f.Path = choose(content.Paths)
 		if err := grant.CheckScope(content, f); err != nil {
 			return err
@@ -73,7 +74,7 @@ func (ac *accessChecker) authorize(ctx context.Context, name grant.Name, key jws
 		rows.GetCached(t, a.accessesKey(), &f.Accesses)
 		return nil
 	}
-	if err := ac.guard.readVerified(ctx, func() error { return ac.store.View(ctx, gather) }); err != nil {
+	if err := ac.guard.ReadVerified(ctx, func() error { return ac.store.View(ctx, gather) }); err != nil {
 		return nil, err
 	}
 
@@ -152,7 +153,7 @@ func (ac *accessChecker) recheck(t *rows.Txn, a *grantedAccess) error {
 	t.Get(a.accessesKey(), &a.facts.Accesses)
 
 	a.facts.Now = ac.now()
-	a.facts.Deposit = ac.guard.effectiveDeposit(a.name, &a.row)
+	a.facts.Deposit = ac.guard.EffectiveDeposit(a.name, &a.row)
 	return grant.Check(&a.row.Content, &a.facts)
 }
 
@@ -205,7 +206,7 @@ func (ac *accessChecker) transferChecks(ctx context.Context, a *grantedAccess) (
 
 	ended = func() error {
 		var row rows.Grant
-		return ac.guard.readVerified(ctx, func() error {
+		return ac.guard.ReadVerified(ctx, func() error {
 			err := ac.store.View(ctx, func(t *rows.Txn) error {
 				rows.GetCached(t, rows.PrefixGrant+string(a.name), &row)
 				return nil
@@ -214,7 +215,7 @@ func (ac *accessChecker) transferChecks(ctx context.Context, a *grantedAccess) (
 				return err
 			}
 
-			facts := grant.Facts{Now: ac.now(), Deposit: ac.guard.effectiveDeposit(a.name, &row), Path: path}
+			facts := grant.Facts{Now: ac.now(), Deposit: ac.guard.EffectiveDeposit(a.name, &row), Path: path}
 			return grant.CheckScope(&content, &facts)
 		})
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/resolver/gate/internal/rollback"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
@@ -143,8 +144,8 @@ func (g *Gate) Backup(ctx context.Context, w io.Writer, withFiles bool) error {
 	var storeRow rows.Gate
 	if _, err := g.store.Read(ctx, rows.KeyGate, &storeRow); err != nil {
 		return err
-	} else if storeRow.StoreID() != g.guard.storeID() { // not the store that the gate started with
-		return errStoreReplaced
+	} else if storeRow.StoreID() != g.guard.StoreID() { // not the store that the gate started with
+		return rollback.ErrStoreReplaced
 	}
 
 	// Include the latest traffic counts if possible. A backup must work even if the store is full.
@@ -153,8 +154,8 @@ func (g *Gate) Backup(ctx context.Context, w io.Writer, withFiles bool) error {
 	// A backup must also work if the journal's disk has failed. A restore then goes by the last heartbeat.
 	journalSize, _ := g.journal.Size()
 
-	// 0 would say that the store has no customer data, so unknownTime (1) is the minimum.
-	lastWrite := max(g.guard.lastWrite(), unknownTime)
+	// 0 would say that the store has no customer data, so rollback.UnknownTime (1) is the minimum.
+	lastWrite := max(g.guard.LastWrite(), rollback.UnknownTime)
 	header := backupHeader{Format: storeRow.Format, Provider: g.config.Provider, Time: g.now().Unix(),
 		Files: withFiles && g.config.Blobs != nil, ReadOnly: g.config.ReadOnly,
 		Written: lastWrite, Journal: g.journal.ID(), JournalSize: journalSize}

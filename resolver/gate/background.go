@@ -22,10 +22,10 @@ func (g *Gate) startBackground(ctx context.Context) {
 	}
 
 	// Detect a store that has lost commits: save what this gate has committed, and compare the store with that.
-	g.stopped.Go(func() { g.guard.keepSavingMarker(ctx) })
+	g.stopped.Go(func() { g.guard.KeepSavingMarker(ctx) })
 	g.stopped.Go(func() {
 		g.every(ctx, time.Second, func(ctx context.Context) error {
-			_, _ = g.guard.check(ctx) // Ready reports a failure
+			_, _ = g.guard.Check(ctx) // Ready reports a failure
 			return nil
 		})
 	})

@@ -7,6 +7,7 @@ import (
 
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver/gate/internal/journal"
+	"github.com/dcann/dcann/resolver/gate/internal/rollback"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/storage/boltdb"
 )
@@ -23,7 +24,7 @@ func FuzzBearer(f *testing.F) {
 	row := rows.Gate{Tokens: []rows.TokenSecret{{Key: secret}}}
 	s := rows.NewStore(db)
 	now := func() time.Time { return time.Unix(1, 0) }
-	guard, err := newGuard(f.Context(), s, guardOptions{Now: now}, new(journal.File), row, markerFile{})
+	guard, err := rollback.NewGuard(f.Context(), s, rollback.Options{Now: now}, new(journal.File), row, rollback.Marker{})
 	if err != nil {
 		f.Fatal(err)
 	}

@@ -19,7 +19,7 @@ type mark struct {
 	nonce    string
 	readOnly bool
 
-	// The writer's journal, and its last committed stamp in guardSlot. Earlier releases neither write nor read them.
+	// The writer's journal, and its last committed stamp in rollback.guardSlot. Earlier releases neither write nor read them.
 	journal string
 	stamp   int64
 }

@@ -200,7 +200,7 @@ func (g *Gate) OrphanName(passport registry.ID) string {
 func (g *Gate) Crash() error {
 	g.stop()
 	g.stopped.Wait()
-	return g.guard.closeFiles()
+	return g.guard.CloseFiles()
 }
 
 // MarkErasing begins an erase, and leaves it unfinished.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/resolver/gate/internal/journal"
+	"github.com/dcann/dcann/resolver/gate/internal/rollback"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/internal/tasks"
 )
@@ -22,7 +23,7 @@ import (
 
 // ErrWrongStore says that the store, the files directory, the bucket or the upstream lacks data that the gate had. See
 // Config.AcceptLoss.
-var ErrWrongStore = errWrongStore
+var ErrWrongStore = rollback.ErrWrongStore
 
 // ErrBucketInUse says that a running gate with another store uses the bucket.
 var ErrBucketInUse = errBucketInUse
@@ -34,7 +35,7 @@ type Gate struct {
 	store  rows.Store
 
 	journal     *journal.File // the guard owns it
-	guard       *rollbackGuard
+	guard       *rollback.Guard
 	ownership   *ownership
 	format      *rows.Format
 	parties     *partyResolver
@@ -105,7 +106,7 @@ func (g *Gate) openStore(ctx context.Context) (rows.Identity, error) {
 	}
 
 	// The marker file says which store the gate used last. claimStore refuses another store that lacks data.
-	marker, err := markerOf(j)
+	marker, err := rollback.MarkerOf(j)
 	if err != nil {
 		c.Log.Warn("the gate's marker file (*.seen) beside the revocation journal cannot be read: "+
 			"the gate may not notice a wrong or older store", "error", err)
@@ -113,8 +114,8 @@ func (g *Gate) openStore(ctx context.Context) (rows.Identity, error) {
 
 	storeRow, last, err := claimStore(ctx, g.store, c, j.ID(), marker)
 	if err == nil {
-		options := guardOptions{Replay: g.replayJournal, Now: g.now, Log: c.Log, ReadOnly: c.ReadOnly}
-		g.guard, err = newGuard(ctx, g.store, options, j, storeRow, marker)
+		options := rollback.Options{Replay: g.replayJournal, Now: g.now, Log: c.Log, ReadOnly: c.ReadOnly}
+		g.guard, err = rollback.NewGuard(ctx, g.store, options, j, storeRow, marker)
 	}
 	if err != nil {
 		return last, errors.Join(err, j.Close())
@@ -125,18 +126,18 @@ func (g *Gate) openStore(ctx context.Context) (rows.Identity, error) {
 	g.journal = j
 
 	// The gate starts even if this fails, as on a full store. It serves no company until the replay has succeeded.
-	if _, err := g.guard.check(ctx); err != nil {
+	if _, err := g.guard.Check(ctx); err != nil {
 		c.Log.Error("the gate is not ready", "error", err)
 	}
 
 	// Check the files after the replay, which drops the rows of files that were removed permanently.
 	if err := checkFiles(ctx, g.store, c); err != nil {
-		return last, errors.Join(err, g.guard.close())
+		return last, errors.Join(err, g.guard.Stop())
 	}
 	return last, nil
 }
 
-// replayJournal is the guard's replayFunc.
+// replayJournal is the guard's rollback.ReplayFunc.
 func (g *Gate) replayJournal(ctx context.Context, s rows.Store, lines io.Reader, stored map[string]bool) (int, error) {
 	r := newReplay(s, g.now, g.config.TempDir)
 	r.stored = stored
@@ -149,14 +150,14 @@ func (g *Gate) Close() error {
 	g.stop()
 	g.stopped.Wait()
 
-	ctx, cancel := context.WithTimeout(context.Background(), checkLockTimeout)
+	ctx, cancel := context.WithTimeout(context.Background(), rollback.CheckLockTimeout)
 	defer cancel()
 	if err := g.meter.save(ctx); err != nil {
 		g.config.Log.Error("the traffic counts for the last minute could not be stored", "error", err)
 	}
 
 	g.parties.close()
-	return g.guard.close()
+	return g.guard.Stop()
 }
 
 // ServeHTTP implements http.Handler. Give it all requests to the issuer's host, with Host and path unchanged. It
@@ -178,7 +179,7 @@ func (g *Gate) FollowLag() map[registry.Country]time.Duration { return g.parties
 // for each thing that the gate cannot do now. With warnings holders can still revoke, so the gate should stay in service.
 // The texts are for the operator: they can name internal addresses.
 func (g *Gate) Ready(ctx context.Context) (warnings []string, _ error) {
-	warnings, err := g.guard.check(ctx)
+	warnings, err := g.guard.Check(ctx)
 	if err != nil {
 		return nil, err
 	}

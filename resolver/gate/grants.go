@@ -10,6 +10,7 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/rollback"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
@@ -22,7 +23,7 @@ import (
 type grantSet struct {
 	store    rows.Store
 	format   *rows.Format
-	guard    *rollbackGuard
+	guard    *rollback.Guard
 	parties  *partyResolver
 	provider *provider
 	receipts *receiptLog
@@ -249,7 +250,7 @@ func (gs *grantSet) confirm(t *rows.Txn, g *grant.Grant, row rows.Grant) (string
 		row.Deposit.Stopped = ""
 		t.Put(rows.PrefixGrant+string(g.Name), row)
 	}
-	if gs.guard.effectiveDeposit(g.Name, &row).Stopped == grant.Paused { // a rollback does not
+	if gs.guard.EffectiveDeposit(g.Name, &row).Stopped == grant.Paused { // a rollback does not
 		if err := gs.receipts.addRestoredReceipt(t, g.Name, &row); err != nil {
 			return "", err
 		}
@@ -257,7 +258,7 @@ func (gs *grantSet) confirm(t *rows.Txn, g *grant.Grant, row rows.Grant) (string
 
 	var signed rows.GrantTexts
 	t.Get(rows.PrefixGrantTexts+string(g.Name), &signed)
-	f := grant.Facts{Now: gs.now(), Deposit: gs.guard.effectiveDeposit(g.Name, &row)}
+	f := grant.Facts{Now: gs.now(), Deposit: gs.guard.EffectiveDeposit(g.Name, &row)}
 	if !g.LinksAlone() {
 		f.Path = g.Paths[0]
 	}
@@ -273,7 +274,7 @@ func (gs *grantSet) list(t *rows.Txn, holder registry.ID, after string) (all []v
 		t.Get(rows.PrefixGrant+e.Key, &row)
 		t.Get(rows.PrefixGrantTexts+e.Key, &signed)
 
-		d := gs.guard.effectiveDeposit(grant.Name(e.Key), &row)
+		d := gs.guard.EffectiveDeposit(grant.Name(e.Key), &row)
 		if row.IsLive() && gs.now().Unix() >= row.Content.Exp {
 			d.Stopped = grant.Expired
 		}

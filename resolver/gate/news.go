@@ -11,6 +11,7 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/rollback"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/internal/tasks"
 )
@@ -22,7 +23,7 @@ import (
 // "<folder's path> <grant's name>" (rows/subscriptions.go). count later checks the grant, and adds the marks to its count.
 type newsFeed struct {
 	store  rows.Store
-	guard  *rollbackGuard
+	guard  *rollback.Guard
 	access *accessChecker
 	now    func() time.Time
 	log    *slog.Logger
@@ -110,7 +111,7 @@ func (nf *newsFeed) list(ctx context.Context, grantee registry.ID, after newsCur
 	changed := rows.PrefixChangeList + string(grantee)
 	read := func(t *rows.Txn) error {
 		cursor := after
-		restored := strconv.FormatInt(nf.guard.lastRestore(), 10)
+		restored := strconv.FormatInt(nf.guard.LastRestore(), 10)
 		var newest int64
 		t.Get(changed+"~", &newest) // this row has the time of the list's last entry
 
@@ -143,7 +144,7 @@ func (nf *newsFeed) list(ctx context.Context, grantee registry.ID, after newsCur
 		return nil
 	}
 
-	err := nf.guard.readVerified(ctx, func() error { return nf.store.View(ctx, read) })
+	err := nf.guard.ReadVerified(ctx, func() error { return nf.store.View(ctx, read) })
 	return n, err
 }
 

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/resolver/gate/internal/rollback"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/internal/tasks"
 	"github.com/dcann/dcann/resolver/gate/storage"
@@ -48,8 +49,8 @@ type copyRow struct {
 // ownership decides whether the gate's jobs may delete files, and renews the gate's mark.
 type ownership struct {
 	store     rows.Store
-	guard     *rollbackGuard // has the ids of the store and the journal
-	blobs     storage.Blobs  // nil with an upstream
+	guard     *rollback.Guard // has the ids of the store and the journal
+	blobs     storage.Blobs   // nil with an upstream
 	provider  registry.ID
 	readOnly  bool
 	takesOver bool // the provider has accepted the loss of the store whose mark the bucket may have
@@ -102,7 +103,7 @@ func (o *ownership) requireOriginal(ctx context.Context) error {
 			return errBehindMark
 		case isCopy:
 			return errUnpromoted
-		case !isOwner(t, o.guard.storeID(), o.guard.journalID()):
+		case !rollback.IsOwner(t, o.guard.StoreID(), o.guard.JournalID()):
 			return errNotOwner
 		}
 		return nil
@@ -130,24 +131,24 @@ func (o *ownership) promote(ctx context.Context) error {
 		}
 	}
 	return o.store.Update(ctx, rows.KeyGate, func(t *rows.Txn) error {
-		promoteStore(t, o.guard.storeID(), o.guard.journalID())
+		promoteStore(t, o.guard.StoreID(), o.guard.JournalID())
 		return nil
 	})
 }
 
 func promoteStore(t *rows.Txn, storeID, journal string) {
 	t.Delete(rows.KeyCopy)
-	addOwners(t, storeID, journal)
+	rollback.AddOwners(t, storeID, journal)
 }
 
 // demoteIfBehind makes the store a copy if an owner starts on it, and it lacks the commit that the bucket's mark names. That
 // finds a database which was copied together with a journal. It must precede the gate's first heartbeat, which raises a stamp.
 func demoteIfBehind(t *rows.Txn, storeID, journal string, m mark) {
-	if m.store != storeID || !isOwner(t, storeID, journal) {
+	if m.store != storeID || !rollback.IsOwner(t, storeID, journal) {
 		return
 	}
 
-	if storedStamp(t, m.journal) < m.stamp {
+	if rollback.StoredStamp(t, m.journal) < m.stamp {
 		t.Put(rows.KeyCopy, copyRow{Behind: true})
 	}
 }
@@ -204,7 +205,7 @@ func (o *ownership) renew(ctx context.Context, bucket storage.Marker) {
 }
 
 func (o *ownership) writeMark(ctx context.Context, bucket storage.Marker) error {
-	text := fmt.Sprintln(o.guard.storeID(), rows.RandomName(), o.readOnly, o.guard.journalID(), o.guard.ownStamp())
+	text := fmt.Sprintln(o.guard.StoreID(), rows.RandomName(), o.readOnly, o.guard.JournalID(), o.guard.OwnStamp())
 	return bucket.WriteMark(ctx, rows.PassportAlias(o.provider), text)
 }
 
@@ -219,7 +220,7 @@ func (o *ownership) lookForRival(ctx context.Context, bucket storage.Marker) err
 	marked := o.hasMarked()
 	found, err := readMark(ctx, bucket, o.provider)
 	predecessor := !marked && (found.readOnly || o.takesOver) // after a migration, or an accepted loss
-	if found.store == "" || found.store == o.guard.storeID() || predecessor {
+	if found.store == "" || found.store == o.guard.StoreID() || predecessor {
 		return err
 	}
 

@@ -9,6 +9,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver/gate/internal/journal"
+	"github.com/dcann/dcann/resolver/gate/internal/rollback"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
@@ -22,7 +23,7 @@ const maxDisclosures = 64 // per place
 // then sends the registry an acceptance, which confirms that this vault stores the strand.
 type placeSet struct {
 	store       rows.Store
-	guard       *rollbackGuard
+	guard       *rollback.Guard
 	format      *rows.Format
 	parties     *partyResolver
 	provider    *provider
@@ -293,7 +294,7 @@ func (ps *placeSet) holdings(ctx context.Context, holder *party, after string) (
 		ownPlaces := t.PlacesOf(holder.id)
 
 		// Lost lists the time spans whose writes the store has lost, if they may concern this holder.
-		all = vault.Holder{Lost: readRollbacks(t).lostSpansFor(ownPlaces, ps.now())}
+		all = vault.Holder{Lost: rollback.ReadHistory(t).LostSpansFor(ownPlaces, ps.now())}
 		for _, p := range ownPlaces {
 			if p.Deleted != "" {
 				continue
@@ -316,7 +317,7 @@ func (ps *placeSet) holdings(ctx context.Context, holder *party, after string) (
 		return nil
 	}
 
-	if err := ps.guard.readVerified(ctx, func() error { return ps.store.View(ctx, list) }); err != nil {
+	if err := ps.guard.ReadVerified(ctx, func() error { return ps.store.View(ctx, list) }); err != nil {
 		return vault.Holder{}, err
 	}
 	ps.grants.resignEndings(ctx, all.Grants)

@@ -11,6 +11,7 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/rollback"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
@@ -128,7 +129,7 @@ func (q quota) admit(t *rows.Txn, a rows.Account, growth rows.Usage) error {
 func freedAt(t *rows.Txn, holder registry.ID, over rows.Usage, now time.Time) time.Time {
 	// An item is purged keepDeleted after its deletion. After the store has lost writes, that wait starts anew for all
 	// items.
-	waitStart := readRollbacks(t).purgeHoldStart()
+	waitStart := rollback.ReadHistory(t).PurgeHoldStart()
 	prefix := rows.PrefixTrash + string(holder) + "/"
 	after := ""
 	for over.Positive() {

@@ -9,6 +9,7 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/rollback"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
@@ -21,7 +22,7 @@ type receiptLog struct {
 	store    rows.Store
 	provider *provider
 	now      func() time.Time
-	guard    *rollbackGuard
+	guard    *rollback.Guard
 }
 
 // add signs the next receipt of a grant, adds it to the lists of holder and grantee, and stores the
@@ -89,7 +90,7 @@ var errCannotSign = &grant.Error{Reason: vault.Unavailable, Detail: "the vault c
 
 // addRestoredReceipt adds a receipt with the event "restored", if the store was restored since the grant's last receipt.
 func (rl *receiptLog) addRestoredReceipt(t *rows.Txn, name grant.Name, row *rows.Grant) error {
-	restored := rl.guard.lastRestore()
+	restored := rl.guard.LastRestore()
 	if row.Restored >= restored {
 		return nil
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/resolver/gate/internal/journal"
+	"github.com/dcann/dcann/resolver/gate/internal/rollback"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
@@ -77,9 +78,9 @@ func (r *restore) replay(ctx context.Context, journals []journalInput) error {
 // recordReplay records how far the journals are applied, that all other writes since the backup are lost, and that the store
 // is a copy.
 func (r *restore) recordReplay(t *rows.Txn, journals []journalInput) {
-	past := readRollbacks(t)
+	past := rollback.ReadHistory(t)
 	if !r.migrating {
-		past.addLostSpan(r.result.Time.Unix(), r.now()+1)
+		past.AddLostSpan(r.result.Time.Unix(), r.now()+1)
 	}
 	for _, j := range longestByID(journals) {
 		delete(past.Waiting, j.id) // nobody needs to wait for this journal's replay any more
@@ -124,7 +125,7 @@ func (r *restore) pauseIfJournalMissing(ctx context.Context, journals []journalI
 	}
 
 	r.changes = append(r.changes, func(t *rows.Txn) {
-		past := readRollbacks(t)
+		past := rollback.ReadHistory(t)
 		past.Incomplete = r.now()
 		t.Put(rows.KeyRollbacks, past)
 	})

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/resolver/gate/internal/journal"
+	"github.com/dcann/dcann/resolver/gate/internal/rollback"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
@@ -87,7 +88,7 @@ func (r *restore) reportJournals(ctx context.Context, given map[string]journalIn
 
 // neededJournals returns the sorted ids of the journals that may have entries which the backup lacks.
 func (r *restore) neededJournals(ctx context.Context, given map[string]journalInput) ([]string, error) {
-	var past rollbacks
+	var past rollback.History
 	if _, err := r.store.Read(ctx, rows.KeyRollbacks, &past); err != nil {
 		return nil, err
 	}
@@ -103,7 +104,7 @@ func (r *restore) neededJournals(ctx context.Context, given map[string]journalIn
 	}
 
 	err := rows.Each(ctx, r.store, rows.PrefixHeartbeat, func(id string, heartbeat int64) error {
-		if r.result.Time.Sub(time.Unix(heartbeat, 0)) <= journalInUse {
+		if r.result.Time.Sub(time.Unix(heartbeat, 0)) <= rollback.JournalInUse {
 			needed[id] = true
 		}
 		return nil

@@ -16,6 +16,7 @@ import (
 	"github.com/dcann/dcann/internal/plumbing/frames"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/resolver/gate/internal/journal"
+	"github.com/dcann/dcann/resolver/gate/internal/rollback"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/internal/spool"
 	"github.com/dcann/dcann/resolver/gate/storage"
@@ -75,12 +76,12 @@ func migrateJournal(ctx context.Context, backup io.Reader, to storage.Rows, blob
 	if err != nil {
 		return restoreResult{}, err
 	}
-	marker, err := readMarker(path, id)
+	marker, err := rollback.ReadMarker(path, id)
 	if err != nil {
 		return restoreResult{}, err
 	}
 
-	r := &restore{store: rows.NewStore(to), blobs: blobs, backup: frames.NewReader(backup), migrating: true, lastWrite: marker.lastWrite}
+	r := &restore{store: rows.NewStore(to), blobs: blobs, backup: frames.NewReader(backup), migrating: true, lastWrite: marker.LastWrite}
 	return r.run(ctx, []io.Reader{f}, nil)
 }
 

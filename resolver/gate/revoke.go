@@ -76,7 +76,7 @@ func (gs *grantSet) endFor(ctx context.Context, actor registry.ID, ending journa
 	var signed rows.GrantTexts
 	key := string(ending.Grant)
 	// Read the grant's state and its signed texts. The guard repeats the read if the store may have lost writes meanwhile.
-	err := gs.guard.readVerified(ctx, func() error {
+	err := gs.guard.ReadVerified(ctx, func() error {
 		row = rows.Grant{}
 		signed = rows.GrantTexts{}
 		return gs.store.View(ctx, func(t *rows.Txn) error {
@@ -103,7 +103,7 @@ func (gs *grantSet) endFor(ctx context.Context, actor registry.ID, ending journa
 	}
 
 	// A revocation must take effect even if the store fails, so fall back to the journal alone.
-	if err != nil && wasInForce && gs.guard.addPending(ending) {
+	if err != nil && wasInForce && gs.guard.AddPending(ending) {
 		gs.log.Error("the store failed to save a revocation; it is in the journal, and is enforced at this gate", "error", err)
 		reason := vault.Unavailable
 		if errors.Is(err, storage.ErrFull) {

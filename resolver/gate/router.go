@@ -13,6 +13,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/rollback"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
@@ -186,7 +187,7 @@ func (rt *router) clientError(c *call, err error) *grant.Error {
 	case errors.Is(err, storage.ErrReadOnly):
 		return &grant.Error{Reason: vault.Unavailable, Detail: "the vault's database is read-only: tell its provider if this lasts",
 			RetryAfter: 5 * time.Second}
-	case errors.Is(err, storage.ErrUnavailable), errors.Is(err, errStoreReplaced):
+	case errors.Is(err, storage.ErrUnavailable), errors.Is(err, rollback.ErrStoreReplaced):
 		return &grant.Error{Reason: vault.Unavailable, Detail: "the vault cannot reach its storage; try again later",
 			RetryAfter: 5 * time.Second}
 	case errors.Is(err, vault.UpstreamFailed):

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/dcann/dcann/resolver/gate/internal/rollback"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
@@ -21,7 +22,7 @@ import (
 // claimStore checks that the store belongs to this gate, and initialises it if it is empty. It returns the row that
 // describes the store, and the gate's URL and key as last stored, which may be zero. It writes nothing to a store that it
 // rejects, so that a restore can still fill that store.
-func claimStore(ctx context.Context, s rows.Store, c Config, journal string, marker markerFile) (storeRow rows.Gate, last rows.Identity, _ error) {
+func claimStore(ctx context.Context, s rows.Store, c Config, journal string, marker rollback.Marker) (storeRow rows.Gate, last rows.Identity, _ error) {
 	if err := checkNewStore(ctx, s, c); err != nil {
 		return storeRow, last, err
 	}
@@ -42,7 +43,7 @@ func claimStore(ctx context.Context, s rows.Store, c Config, journal string, mar
 		if storeRow.Secret == nil {
 			storeRow.Secret = rows.NewSecret()
 			t.Put(rows.KeyGate, storeRow)
-			addOwners(t, storeRow.StoreID(), journal) // in a restored store, rows.KeyCopy still holds back all gates
+			rollback.AddOwners(t, storeRow.StoreID(), journal) // in a restored store, rows.KeyCopy still holds back all gates
 		}
 		if c.AcceptLoss.Unix() > t.AcceptedLoss() {
 			t.Put(rows.KeyLoss, c.AcceptLoss.Unix())
@@ -72,12 +73,12 @@ func markAtStartup(ctx context.Context, c Config) (mark, error) {
 }
 
 // checkStoreRow compares the store's gate row with the configuration, and with the marker file of the gate's last run.
-func checkStoreRow(storeRow rows.Gate, c Config, marker markerFile) error {
+func checkStoreRow(storeRow rows.Gate, c Config, marker rollback.Marker) error {
 	if err := rows.CheckFormat("the gate's store", storeRow.Format, rows.FormatNewest); err != nil {
 		return err
 	}
 
-	lossAccepted := marker.lastWrite/1e6 <= c.AcceptLoss.Unix() // lastWrite is in microseconds
+	lossAccepted := marker.LastWrite/1e6 <= c.AcceptLoss.Unix() // LastWrite is in microseconds
 	// A restore leaves Secret empty, and the first start sets it.
 	firstStartAfterRestore := storeRow.Secret == nil && storeRow.Restored != 0 && storeRow.Migrated == 0
 
@@ -89,15 +90,15 @@ func checkStoreRow(storeRow rows.Gate, c Config, marker markerFile) error {
 		return errors.New("the gate's store is from a rehearsal, and no gate starts on it: restore without --rehearse")
 	case storeRow.Restoring:
 		return errors.New("the restore into the gate's store did not finish: restore again")
-	case !marker.missingFrom(storeRow) || lossAccepted: // the store has the gate's last write, or need not have it
+	case !marker.MissingFrom(storeRow) || lossAccepted: // the store has the gate's last write, or need not have it
 		return nil
 	case firstStartAfterRestore: // the provider has chosen this backup
 		return nil
 	case storeRow.Unused():
-		return wrongStore(c.Resolver.Now(),
+		return rollback.WrongStore(c.Resolver.Now(),
 			"the store is empty, but the gate with the journal %s had customers. "+findStore, c.Revocations)
 	}
-	return wrongStore(c.Resolver.Now(),
+	return rollback.WrongStore(c.Resolver.Now(),
 		"the gate with the journal %s last ran on another store, and this one lacks its latest writes. "+findStore, c.Revocations)
 }
 
@@ -120,7 +121,7 @@ func checkNewStore(ctx context.Context, s rows.Store, c Config) error {
 	probes := 0
 	return rows.IgnoreStop(lister.List(ctx, func(name string) error {
 		if (nameOrigin{provider: c.Provider}).matches(name) { // a blob's name includes a hash of its provider
-			return wrongStore(c.Resolver.Now(),
+			return rollback.WrongStore(c.Resolver.Now(),
 				"the store is empty, but the bucket or the files directory has this gate's files. "+findStore)
 		}
 		probes++
@@ -138,21 +139,21 @@ func checkFiles(ctx context.Context, s rows.Store, c Config) error {
 	if folders, err := knownFolders(ctx, s); err != nil {
 		return err
 	} else if len(folders) > 0 && c.Upstream == nil {
-		return wrongStore(now, "the customers' files are at an upstream, but the setting upstream is empty. Set it again")
+		return rollback.WrongStore(now, "the customers' files are at an upstream, but the setting upstream is empty. Set it again")
 	}
 
 	// One blob that exists is enough: it clears the error and ends the sample.
 	var result error
 	err := sampleFiles(ctx, s, func(f rows.File) error {
 		if c.Blobs == nil {
-			return wrongStore(now,
+			return rollback.WrongStore(now,
 				"the gate has files in its directory or bucket, and the setting upstream would hide them. Remove that setting")
 		}
 
 		content, err := c.Blobs.Open(ctx, f.Blob)
 		switch {
 		case errors.Is(err, storage.ErrNotFound):
-			result = wrongStore(now, "the customers' files are not in the bucket or the files directory. "+
+			result = rollback.WrongStore(now, "the customers' files are not in the bucket or the files directory. "+
 				"Mount their disk, correct the setting bucket or data, or copy the files there")
 			return nil
 		case errors.Is(err, storage.ErrUnavailable):

@@ -10,6 +10,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/rollback"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/internal/tasks"
 )
@@ -29,7 +30,7 @@ const (
 // A secret expires by its age, and the next request for a token makes a new one. To end a secret early, remove it from the row.
 type tokenSecrets struct {
 	store     rows.Store
-	guard     *rollbackGuard
+	guard     *rollback.Guard
 	provider  *provider
 	now       func() time.Time
 	exclusive bool // no gate of an earlier release can share the store
@@ -40,8 +41,8 @@ type tokenSecrets struct {
 
 type cachedSecrets struct {
 	row   rows.Gate
-	read  time.Time     // when the read began
-	state *restoreState // the guard's at that time
+	read  time.Time              // when the read began
+	state *rollback.RestoreState // the guard's at that time
 }
 
 var errPermanentSecret = grant.Errorf(vault.Invalid, "the gates of this database cannot replace their token secret yet, "+
@@ -53,16 +54,16 @@ func (ts *tokenSecrets) permanent() bool { return !ts.exclusive && !ts.upgraded.
 // load reads the row from a store that is checked for a rollback, and caches it.
 func (ts *tokenSecrets) load(ctx context.Context) (rows.Gate, error) {
 	var fresh cachedSecrets
-	err := ts.guard.readVerified(ctx, func() error {
-		fresh = cachedSecrets{read: time.Now(), state: ts.guard.currentState()}
+	err := ts.guard.ReadVerified(ctx, func() error {
+		fresh = cachedSecrets{read: time.Now(), state: ts.guard.CurrentState()}
 		_, err := ts.store.Read(ctx, rows.KeyGate, &fresh.row)
 		return err
 	})
 	if err != nil {
 		return rows.Gate{}, err
 	}
-	if fresh.row.StoreID() != ts.guard.storeID() {
-		return rows.Gate{}, errStoreReplaced
+	if fresh.row.StoreID() != ts.guard.StoreID() {
+		return rows.Gate{}, rollback.ErrStoreReplaced
 	}
 
 	if fresh.row.Format >= rows.FormatSecrets {
@@ -76,8 +77,8 @@ func (ts *tokenSecrets) load(ctx context.Context) (rows.Gate, error) {
 func (ts *tokenSecrets) change(ctx context.Context, edit func(*rows.Gate)) error {
 	return ts.store.Update(ctx, rows.KeyGate, func(t *rows.Txn) error {
 		var row rows.Gate
-		if !t.Get(rows.KeyGate, &row) || row.StoreID() != ts.guard.storeID() {
-			return errStoreReplaced
+		if !t.Get(rows.KeyGate, &row) || row.StoreID() != ts.guard.StoreID() {
+			return rollback.ErrStoreReplaced
 		}
 
 		if thefts := ts.newThefts(row); len(thefts) > 0 {
@@ -161,7 +162,7 @@ func (ts *tokenSecrets) verify(ctx context.Context, text, sum []byte) (bool, err
 	}
 
 	cached := ts.cached.Load()
-	recent := cached != nil && time.Since(cached.read) < secretsCached && cached.state == ts.guard.currentState()
+	recent := cached != nil && time.Since(cached.read) < secretsCached && cached.state == ts.guard.CurrentState()
 	if recent && matches(cached.row) {
 		return true, nil
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/rollback"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
@@ -26,7 +27,7 @@ type tokens struct {
 	access  *accessChecker
 	now     func() time.Time
 	secrets *tokenSecrets
-	guard   *rollbackGuard
+	guard   *rollback.Guard
 }
 
 // errNotGrantee is the only error for a client that fails to prove that it is a grant's grantee. It does not reveal whether
@@ -214,7 +215,7 @@ func (tk *tokens) spend(ctx context.Context, a *grant.Assertion) error {
 	key := rows.PrefixAssertion + jws.EncodeBase64(sum[:18])
 
 	return tk.store.Update(ctx, registry.ID(key), func(t *rows.Txn) error {
-		if a.Issued.Unix() < tk.guard.lastRestore() { // the store may have lost the record of its use
+		if a.Issued.Unix() < tk.guard.LastRestore() { // the store may have lost the record of its use
 			return grant.Errorf(vault.Unauthorised, "the client assertion was signed before the vault was restored: "+
 				"sign a new one; the time here is %s",
 				tk.now().UTC().Format(time.RFC3339))

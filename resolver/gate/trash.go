@@ -11,6 +11,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver/gate/internal/journal"
+	"github.com/dcann/dcann/resolver/gate/internal/rollback"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
@@ -120,7 +121,7 @@ func (tr *trash) undeletePlace(t *rows.Txn, p rows.Place) {
 func (tr *trash) list(ctx context.Context, holder registry.ID, after string) (vault.DeletedList, error) {
 	var l vault.DeletedList
 	err := tr.store.View(ctx, func(t *rows.Txn) error {
-		holdStart := readRollbacks(t).purgeHoldStart() // after lost writes, each item's time in the trash starts anew
+		holdStart := rollback.ReadHistory(t).PurgeHoldStart() // after lost writes, each item's time in the trash starts anew
 		for i, e := range rows.Scan[rows.TrashItem](t, rows.PrefixTrash+string(holder)+"/", after, rows.PageSize) {
 			d := e.Value
 			item := vault.Deleted{ID: e.Key, Place: d.Place, Path: d.Path, Name: d.Name, Size: d.File.Size,
@@ -228,7 +229,7 @@ func (tr *trash) purgeBatch(t *rows.Txn, holder registry.ID, key string, request
 	if !t.Get(rows.PrefixTrash+key, &d) {
 		return true, nil
 	}
-	holdEnds := time.Unix(readRollbacks(t).purgeHoldStart(), 0).Add(keepDeleted)
+	holdEnds := time.Unix(rollback.ReadHistory(t).PurgeHoldStart(), 0).Add(keepDeleted)
 	if tr.now().Before(holdEnds) {
 		return false, errPurgeOnHold
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/rollback"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/upstream"
 )
@@ -59,7 +60,7 @@ func knownFolders(ctx context.Context, s rows.Store) (known []string, _ error) {
 	return known, err
 }
 
-// verify returns errWrongStore if the upstream has none of the known folders. Call it before a write, and before trusting
+// verify returns rollback.ErrWrongStore if the upstream has none of the known folders. Call it before a write, and before trusting
 // the upstream's answer that something does not exist.
 func (u upstreamFolders) verify(ctx context.Context) error {
 	for {
@@ -82,7 +83,7 @@ func (u upstreamFolders) verify(ctx context.Context) error {
 			return err
 		}
 		if slices.Equal(still, known) {
-			return wrapUpstreamError(wrongStore(u.now(), lostFolders))
+			return wrapUpstreamError(rollback.WrongStore(u.now(), lostFolders))
 		}
 	}
 }
@@ -151,7 +152,7 @@ func (u upstreamFolders) Check(ctx context.Context) ([]string, error) {
 	}
 
 	err := u.verify(ctx)
-	if errors.Is(err, errWrongStore) {
+	if errors.Is(err, rollback.ErrWrongStore) {
 		return []string{lostFolders + `. If the folders are lost, see --accept-loss in "dcann gate --help"`}, nil
 	}
 	return nil, err

@@ -48,10 +48,10 @@ const (
 	KeyIdentity  = "!identity"  // identity
 	KeyLoss      = "!loss"      // the latest gate.Config.AcceptLoss
 	KeyMonth     = "!month"     // the last month for which the meter's pass ran
-	KeyOwners    = "!owners"    // ownersRow
+	KeyOwners    = "!owners"    // rollback.ownersRow
 	KeyScrub     = "!scrub"     // Scrub
 	KeyRollbacks = "!rollbacks" // rollbacks
-	KeyStopped   = "!stopped"   // map[id of a journal]cleanStop
+	KeyStopped   = "!stopped"   // map[id of a journal]rollback.cleanStop
 
 	PrefixAccount        = "a/"  // + identifier: account
 	prefixSubscriber     = "b/"  // + path + " " + name

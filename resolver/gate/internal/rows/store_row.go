@@ -15,7 +15,7 @@ type Gate struct {
 	Restored  int64  // the time of the last restore or rollback
 	Restoring bool   // a restore has begun and not finished
 	Rehearsal bool   `cbor:",omitempty"` // that restore is a rehearsal, which never finishes
-	Migrated  int64  `cbor:",omitempty"` // if Migrate filled the store: the last write that it has, as in markerFile.lastWrite
+	Migrated  int64  `cbor:",omitempty"` // if Migrate filled the store: the last write that it has, as in rollback.Marker.LastWrite
 
 	ID     string         `cbor:",omitempty"` // the store's id, once an upgrade has changed Secret
 	Tokens []TokenSecret  `cbor:",omitempty"` // the newest, and the one before

@@ -1,4 +1,4 @@
-package gate
+package rollback
 
 import (
 	"context"
@@ -27,26 +27,26 @@ import (
 const (
 	// heartbeatInterval is how often an idle gate writes to its store. The write shows that it could store a revocation.
 	heartbeatInterval = 10 * time.Second
-	// journalInUse is how long after its gate's last heartbeat a journal counts as in use.
-	journalInUse = time.Hour
+	// JournalInUse is how long after its gate's last heartbeat a journal counts as in use.
+	JournalInUse = time.Hour
 	// maxLost is the number of lost time spans that a store keeps. Beyond it, the two oldest are merged.
 	maxLost = 16
 	// showLost is how long holders are shown a lost span.
 	showLost = 90 * 24 * time.Hour
-	// unreadable replaces the id, in rollbacks.Waiting, of a journal that could not be replayed completely.
+	// unreadable replaces the id, in History.Waiting, of a journal that could not be replayed completely.
 	unreadable = "unreadable"
 )
 
-// rollbacks is the row that records what the store has lost through restores and rollbacks.
-type rollbacks struct {
+// History is the row that records what the store has lost through restores and rollbacks.
+type History struct {
 	Lost    [][2]int64       `cbor:",omitempty"` // spans of time, oldest first
 	Waiting map[string]int64 `cbor:",omitempty"` // by id of a journal that is not yet replayed: the time of the restore
 
 	Incomplete int64 `cbor:",omitempty"` // the time of the last restore from a backup that lacked a journal
 }
 
-// addLostSpan adds a span that ends after all others, and merges it with the spans that it overlaps.
-func (r *rollbacks) addLostSpan(from, to int64) {
+// AddLostSpan adds a span that ends after all others, and merges it with the spans that it overlaps.
+func (r *History) AddLostSpan(from, to int64) {
 	for last := len(r.Lost) - 1; last >= 0 && r.Lost[last][1] >= from; last-- {
 		from = min(from, r.Lost[last][0])
 		to = max(to, r.Lost[last][1])
@@ -60,28 +60,28 @@ func (r *rollbacks) addLostSpan(from, to int64) {
 	}
 }
 
-func readRollbacks(t *rows.Txn) (r rollbacks) {
+func ReadHistory(t *rows.Txn) (r History) {
 	t.Get(rows.KeyRollbacks, &r)
 	return r
 }
 
 // waitingSince returns the time of the latest restore for which a journal is not yet replayed, or 0.
-func (r rollbacks) waitingSince() (last int64) {
+func (r History) waitingSince() (last int64) {
 	for _, since := range r.Waiting {
 		last = max(last, since)
 	}
 	return last
 }
 
-// purgeHoldStart returns the time of the latest restore or rollback for which a journal was not replayed, or 0. That journal
+// PurgeHoldStart returns the time of the latest restore or rollback for which a journal was not replayed, or 0. That journal
 // may say that a holder has undeleted a file which the store still has in the trash. So nothing is purged from the trash for
 // keepDeleted after that time.
-func (r rollbacks) purgeHoldStart() int64 { return max(r.waitingSince(), r.Incomplete) }
+func (r History) PurgeHoldStart() int64 { return max(r.waitingSince(), r.Incomplete) }
 
-// lostSpansFor returns the recent spans in which a holder may have lost writes. ownPlaces are the folders of the holder's
+// LostSpansFor returns the recent spans in which a holder may have lost writes. ownPlaces are the folders of the holder's
 // strands. A span does not concern a holder whose places are all newer. A holder without places gets all spans, since the
 // places themselves may have been lost.
-func (r rollbacks) lostSpansFor(ownPlaces []rows.Place, now time.Time) (all []vault.Span) {
+func (r History) LostSpansFor(ownPlaces []rows.Place, now time.Time) (all []vault.Span) {
 	for _, span := range r.Lost {
 		from := time.Unix(span[0], 0).UTC()
 		to := time.Unix(span[1], 0).UTC()
@@ -93,9 +93,9 @@ func (r rollbacks) lostSpansFor(ownPlaces []rows.Place, now time.Time) (all []va
 	return all
 }
 
-// check verifies the store, retries the revocations that the store failed to save, and writes a heartbeat if one is due. An
+// Check verifies the store, retries the revocations that the store failed to save, and writes a heartbeat if one is due. An
 // error means that the gate cannot store revocations.
-func (gd *rollbackGuard) check(ctx context.Context) (warnings []string, _ error) {
+func (gd *Guard) Check(ctx context.Context) (warnings []string, _ error) {
 	err := gd.withCheckLock(ctx, func() error {
 		if err := gd.verify(ctx); err != nil {
 			return err
@@ -126,7 +126,7 @@ func (gd *rollbackGuard) check(ctx context.Context) (warnings []string, _ error)
 
 // verify checks the store for a rollback, and replays the journal if the store may lack entries. It loops until a pass finds
 // nothing to repair. The caller holds checkLock.
-func (gd *rollbackGuard) verify(ctx context.Context) error {
+func (gd *Guard) verify(ctx context.Context) error {
 	for {
 		// The generation rises whenever a rollback is suspected: with each new database connection, and with each increment
 		// of invalidations. Requests wait until gd.verified has caught up with it.
@@ -134,7 +134,7 @@ func (gd *rollbackGuard) verify(ctx context.Context) error {
 		seen, knownRestore := gd.stamps.snapshot()
 
 		var storeRow rows.Gate
-		var past rollbacks
+		var past History
 		var offset int64 // up to which byte the store has this gate's journal
 		var behind bool
 		var stopped map[string]int64 // the gates that have shut down cleanly
@@ -159,7 +159,7 @@ func (gd *rollbackGuard) verify(ctx context.Context) error {
 		switch {
 		case gd.replaced.Load():
 			gd.invalidations.Add(1)
-			return errStoreReplaced
+			return ErrStoreReplaced
 		case behind:
 			gd.invalidations.Add(1)
 			err = gd.recordRollback(ctx, seen, knownRestore)
@@ -180,13 +180,13 @@ func (gd *rollbackGuard) verify(ctx context.Context) error {
 }
 
 // adoptRestoreState updates the gate's in-memory state from the store's record of restores.
-func (gd *rollbackGuard) adoptRestoreState(restored int64, past rollbacks) {
+func (gd *Guard) adoptRestoreState(restored int64, past History) {
 	if _, knownRestore := gd.stamps.snapshot(); knownRestore != restored {
 		gd.stamps.forget(nil, restored)
 	}
 
 	old := gd.state.Load()
-	state := restoreState{restored: restored, paused: past.waitingSince()}
+	state := RestoreState{restored: restored, paused: past.waitingSince()}
 	if state == *old {
 		return
 	}
@@ -201,22 +201,22 @@ func (gd *rollbackGuard) adoptRestoreState(restored int64, past rollbacks) {
 
 // recordRollback records in the store that it was rolled back, and which journals must be replayed. seen are the stamps that
 // this gate remembers. knownRestore is the time of the last restore or rollback that this gate knows of.
-func (gd *rollbackGuard) recordRollback(ctx context.Context, seen []int64, knownRestore int64) error {
+func (gd *Guard) recordRollback(ctx context.Context, seen []int64, knownRestore int64) error {
 	var storeRow rows.Gate
 	var from int64
 	var firstToNotice bool
 	err := gd.stamps.store.Update(ctx, rows.KeyGate, func(t *rows.Txn) error {
-		past := rollbacks{Waiting: map[string]int64{}}
+		past := History{Waiting: map[string]int64{}}
 		t.Get(rows.KeyRollbacks, &past)
 		if !t.Get(rows.KeyGate, &storeRow) || storeRow.StoreID() != gd.stamps.storeID {
-			return errStoreReplaced
+			return ErrStoreReplaced
 		}
 
 		firstToNotice = storeRow.Restored <= knownRestore // otherwise another gate or a restore has recorded this rollback already
 		if firstToNotice {
 			storeRow.Restored = max(gd.now().Unix(), knownRestore+1)
 			from = gd.awaitJournals(t, &past, storeRow.Restored)
-			past.addLostSpan(from, storeRow.Restored+1)
+			past.AddLostSpan(from, storeRow.Restored+1)
 			storeRow.Tokens = nil // the lost writes may have ended these secrets
 			t.Put(rows.KeyGate, storeRow)
 		}
@@ -239,7 +239,7 @@ func (gd *rollbackGuard) recordRollback(ctx context.Context, seen []int64, known
 
 // awaitJournals adds to past.Waiting each journal that may have entries which the store has lost. It returns the time
 // at which the loss began, at the earliest.
-func (gd *rollbackGuard) awaitJournals(t *rows.Txn, past *rollbacks, restored int64) (lostSince int64) {
+func (gd *Guard) awaitJournals(t *rows.Txn, past *History, restored int64) (lostSince int64) {
 	// The store has this gate's writes up to its last surviving heartbeat, so the loss began after that time. If no
 	// heartbeat of this gate has survived, assume the oldest heartbeat of any gate.
 	const noLimit = 1 << 30
@@ -250,7 +250,7 @@ func (gd *rollbackGuard) awaitJournals(t *rows.Txn, past *rollbacks, restored in
 	}
 
 	for _, h := range heartbeats {
-		inUse := lostSince-h.Value <= int64(journalInUse/time.Second)
+		inUse := lostSince-h.Value <= int64(JournalInUse/time.Second)
 		if inUse && !gd.hasWholeJournal(t, h.Key) {
 			past.Waiting[h.Key] = restored
 		}
@@ -260,7 +260,7 @@ func (gd *rollbackGuard) awaitJournals(t *rows.Txn, past *rollbacks, restored in
 
 // flushPending writes the pending endings: revocations and replacements that are in the journal, but that the store failed
 // to save.
-func (gd *rollbackGuard) flushPending(ctx context.Context) error {
+func (gd *Guard) flushPending(ctx context.Context) error {
 	for name, ending := range gd.pending.Range {
 		if _, err := journal.ReplayEnding(ctx, gd.internalStore(), ending.(journal.Ending)); err != nil {
 			return err
@@ -271,7 +271,7 @@ func (gd *rollbackGuard) flushPending(ctx context.Context) error {
 	return nil
 }
 
-func (gd *rollbackGuard) hasPending() bool {
+func (gd *Guard) hasPending() bool {
 	for range gd.pending.Range {
 		return true
 	}
@@ -280,7 +280,7 @@ func (gd *rollbackGuard) hasPending() bool {
 
 // heartbeat records in the store that the journal is in use, and up to which byte the store has its entries. Right after a
 // replay, the caller passes afterReplay to edit the rollbacks row in the same transaction. Otherwise afterReplay is nil.
-func (gd *rollbackGuard) heartbeat(ctx context.Context, afterReplay func(*rollbacks)) error {
+func (gd *Guard) heartbeat(ctx context.Context, afterReplay func(*History)) error {
 	gd.dirty.Store(false)
 
 	gd.mu.Lock()
@@ -299,7 +299,7 @@ func (gd *rollbackGuard) heartbeat(ctx context.Context, afterReplay func(*rollba
 	seen, _ := gd.stamps.snapshot()
 
 	err = gd.internalStore().Update(ctx, rows.KeyGate, func(t *rows.Txn) error {
-		past := rollbacks{Waiting: map[string]int64{}}
+		past := History{Waiting: map[string]int64{}}
 		t.Get(rows.KeyRollbacks, &past)
 		if gd.stamps.storeIsBehind(t, seen) {
 			return errRolledBack

@@ -1,4 +1,4 @@
-package gate
+package rollback
 
 import (
 	"context"
@@ -21,14 +21,14 @@ import (
 
 // stamps detects a rollback of the store: a loss of committed writes, as after a database failover. A stamp is a counter in
 // the store that each writing transaction raises, and that the gate also remembers. A store with a lower stamp than the gate
-// remembers has lost commits. The rollbackGuard then replays the journal, the gate's file of revocations and deletions.
+// remembers has lost commits. The Guard then replays the journal, the gate's file of revocations and deletions.
 //
 // A single stamp would serialise all transactions on one row. So each concurrent transaction uses its own stamp, in a
-// numbered slot. Slot 0 is for the rollbackGuard's own updates.
+// numbered slot. Slot 0 is for the Guard's own updates.
 //
 // To remember the stamps across restarts, the gate saves them in the marker file, a small file beside the journal.
 type stamps struct {
-	store     rows.Store // not wrapped by the rollbackGuard
+	store     rows.Store // not wrapped by the Guard
 	journal   string     // the journal's id
 	storeID   string     // rows.Gate.StoreID
 	now       func() time.Time
@@ -42,7 +42,7 @@ type stamps struct {
 	restored int64   // the time of the last restore or rollback that the gate knows of
 }
 
-// guardSlot is the slot of the rollbackGuard's own updates, such as heartbeats.
+// guardSlot is the slot of the Guard's own updates, such as heartbeats.
 const guardSlot = 0
 
 // resume continues from the stamps of the gate's last run.
@@ -67,7 +67,7 @@ func (s *stamps) save() error {
 		return nil
 	}
 	seen, restored := s.snapshot()
-	_, err := s.file.WriteAt(markerFile{s.storeID, restored, seen, s.lastWrite.Load()}.encode(s.journal), 0)
+	_, err := s.file.WriteAt(Marker{s.storeID, restored, seen, s.lastWrite.Load()}.encode(s.journal), 0)
 	return err
 }
 
@@ -81,7 +81,7 @@ func (s *stamps) recordWrite() {
 // to it. The next start then refuses an empty store.
 func (s *stamps) recordHasCustomers(t *rows.Txn) {
 	if s.lastWrite.Load() == 0 && t.HasPlaces() {
-		s.change(func() { s.lastWrite.CompareAndSwap(0, unknownTime) })
+		s.change(func() { s.lastWrite.CompareAndSwap(0, UnknownTime) })
 	}
 }
 
@@ -148,8 +148,8 @@ func stampKey(journal string, slot int) string {
 	return rows.PrefixJournalOffset + journal + "/" + strconv.Itoa(slot)
 }
 
-// storedStamp returns the stamp that the store has for the heartbeats of the gate with this journal.
-func storedStamp(t *rows.Txn, journal string) (stamp int64) {
+// StoredStamp returns the stamp that the store has for the heartbeats of the gate with this journal.
+func StoredStamp(t *rows.Txn, journal string) (stamp int64) {
 	t.Get(stampKey(journal, guardSlot), &stamp)
 	return stamp
 }

@@ -1,4 +1,4 @@
-package gate
+package rollback
 
 import (
 	"context"
@@ -11,9 +11,9 @@ import (
 
 // This file decides which part of its journal a gate replays, at its start and after a rollback.
 
-// catchUp replays the journal from a byte offset. awaited says that rollbacks.Waiting lists this journal, and catchUp then
+// catchUp replays the journal from a byte offset. awaited says that History.Waiting lists this journal, and catchUp then
 // removes it from there.
-func (gd *rollbackGuard) catchUp(ctx context.Context, offset int64, awaited bool) error {
+func (gd *Guard) catchUp(ctx context.Context, offset int64, awaited bool) error {
 	size, err := gd.journal.Size()
 	if err != nil {
 		return err
@@ -27,7 +27,7 @@ func (gd *rollbackGuard) catchUp(ctx context.Context, offset int64, awaited bool
 	}
 
 	changed, err := gd.replayFrom(ctx, offset, awaited)
-	gd.state.Store(new(*gd.state.Load())) // same value, new pointer: readVerified then repeats concurrent reads
+	gd.state.Store(new(*gd.state.Load())) // same value, new pointer: ReadVerified then repeats concurrent reads
 	lineErr, damaged := errors.AsType[*journal.LineError](err)
 	if damaged {
 		gd.journalWarning = "the journal has a line that cannot be read: make a backup now, and then start with a new journal"
@@ -50,7 +50,7 @@ func (gd *rollbackGuard) catchUp(ctx context.Context, offset int64, awaited bool
 	}
 
 	if awaited {
-		err := gd.heartbeat(ctx, func(past *rollbacks) {
+		err := gd.heartbeat(ctx, func(past *History) {
 			// Entries may be missing, so grants must stay paused. No gate has the id unreadable, so none removes it.
 			if damaged || truncated {
 				past.Waiting[unreadable] = past.Waiting[gd.journal.ID()]
@@ -69,7 +69,7 @@ func (gd *rollbackGuard) catchUp(ctx context.Context, offset int64, awaited bool
 
 // replayFrom replays the journal after offset, without the entries that the store is known to have. Any other entry costs a
 // scan of all customers.
-func (gd *rollbackGuard) replayFrom(ctx context.Context, offset int64, rolledBack bool) (changed int, _ error) {
+func (gd *Guard) replayFrom(ctx context.Context, offset int64, rolledBack bool) (changed int, _ error) {
 	s := gd.internalStore()
 	stored := map[string]bool{}
 	err := s.View(ctx, func(t *rows.Txn) error {

@@ -1,4 +1,4 @@
-package gate
+package rollback
 
 import (
 	"maps"
@@ -17,7 +17,7 @@ import (
 //
 // After a rollback the record alone proves nothing: the gate may have started again, and the rollback may have undone the
 // deletion. So each running gate reads these records at every check of the store, and after a rollback relies on the ones
-// that it last saw (rollbackGuard.stopped).
+// that it last saw (Guard.stopped).
 type cleanStop struct {
 	Time int64 // of the gate's last heartbeat, the timestamp that a running gate regularly writes to the store
 	Size int64 // of its journal
@@ -61,7 +61,7 @@ func stoppedGates(t *rows.Txn) map[string]int64 {
 
 // hasWholeJournal reports whether a rolled-back store has every entry of another gate's journal. That is so if the gate was
 // stopped at the last verification before the loss, and the store has its journal to the end. The caller holds checkLock.
-func (gd *rollbackGuard) hasWholeJournal(t *rows.Txn, journal string) bool {
+func (gd *Guard) hasWholeJournal(t *rows.Txn, journal string) bool {
 	size, stopped := gd.stopped[journal]
 	var offset int64
 	return stopped && t.Get(rows.PrefixJournalOffset+journal, &offset) && offset >= size

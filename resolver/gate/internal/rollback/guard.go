@@ -1,4 +1,4 @@
-package gate
+package rollback
 
 import (
 	"context"
@@ -20,19 +20,19 @@ import (
 // its access back. So the gate also appends each revocation and deletion to a file of its own, the journal. When it finds that
 // the store was rolled back, it replays the journal: it applies the entries to the store again.
 
-// rollbackGuard wraps the store for the rest of the gate, and keeps revocations and deletions in force across a rollback
+// Guard wraps the store for the rest of the gate, and keeps revocations and deletions in force across a rollback
 // (registry/DESIGN.md, section 7). It appends each transaction's entries to the journal. It also delays reads and writes until
 // the store is verified, which means checked for a rollback.
 //
 // The check (rollback.go) uses stamps: counters in the store that each update raises. The gate remembers their values, so a
 // lower stamp in the store shows that commits were lost.
-type rollbackGuard struct {
+type Guard struct {
 	storage.Rows // the underlying store
 
 	journal   *journal.File
 	stamps    *stamps
 	reconnect storage.Reconnector // nil for a store in a file
-	replay    replayFunc
+	replay    ReplayFunc
 	now       func() time.Time
 	log       *slog.Logger
 	readOnly  bool
@@ -40,7 +40,7 @@ type rollbackGuard struct {
 	// The store is trusted while verified >= generation(). Each suspected rollback increments invalidations.
 	invalidations, verified atomic.Uint64
 
-	state atomic.Pointer[restoreState] // replaced by a new pointer whenever earlier reads may be wrong
+	state atomic.Pointer[RestoreState] // replaced by a new pointer whenever earlier reads may be wrong
 
 	// pending has the endings of grants (revocations and replacements) that are in the journal, but that the store failed to
 	// save. It maps a grant.Name to a journal.Ending.
@@ -69,8 +69,8 @@ type rollbackGuard struct {
 	closing        bool
 }
 
-// restoreState is what requests need to know about the store's restores and rollbacks.
-type restoreState struct {
+// RestoreState is what requests need to know about the store's restores and rollbacks.
+type RestoreState struct {
 	restored int64 // the time of the last one; 0 if there was none
 
 	// A grant is paused if its rows.Grant.Restored is older than this time. A paused grant allows nothing, because the store may
@@ -78,21 +78,21 @@ type restoreState struct {
 	paused int64
 }
 
-// replayFunc applies the lines of a journal to a store, except the entries whose texts are in stored.
-type replayFunc func(ctx context.Context, s rows.Store, lines io.Reader, stored map[string]bool) (changed int, _ error)
+// ReplayFunc applies the lines of a journal to a store, except the entries whose texts are in stored.
+type ReplayFunc func(ctx context.Context, s rows.Store, lines io.Reader, stored map[string]bool) (changed int, _ error)
 
-// guardOptions are the settings of a rollbackGuard.
-type guardOptions struct {
-	Replay   replayFunc
+// Options are the settings of a Guard.
+type Options struct {
+	Replay   ReplayFunc
 	Now      func() time.Time
 	Log      *slog.Logger
-	ReadOnly bool // Config.ReadOnly
+	ReadOnly bool // gate.Config.ReadOnly
 }
 
-// newGuard returns a guard that owns the journal j. last is the marker file, in which the gate's last run has saved its stamps.
+// NewGuard returns a guard that owns the journal j. last is the marker file, in which the gate's last run has saved its stamps.
 // That run may have been on another store.
-func newGuard(ctx context.Context, s rows.Store, c guardOptions, j *journal.File, storeRow rows.Gate, last markerFile) (*rollbackGuard, error) {
-	gd := &rollbackGuard{
+func NewGuard(ctx context.Context, s rows.Store, c Options, j *journal.File, storeRow rows.Gate, last Marker) (*Guard, error) {
+	gd := &Guard{
 		Rows:    s.Rows,
 		journal: j,
 		replay:  c.Replay,
@@ -105,7 +105,7 @@ func newGuard(ctx context.Context, s rows.Store, c guardOptions, j *journal.File
 		needsReplay: j.Enabled(),
 	}
 	gd.reconnect, _ = s.Rows.(storage.Reconnector)
-	gd.state.Store(&restoreState{restored: storeRow.Restored})
+	gd.state.Store(&RestoreState{restored: storeRow.Restored})
 	gd.invalidations.Store(1) // the store starts out unverified
 	if !j.Enabled() {
 		return gd, nil
@@ -123,13 +123,13 @@ func newGuard(ctx context.Context, s rows.Store, c guardOptions, j *journal.File
 		gd.stamps.restored = last.restored
 	case !hasCustomers: // another store, without customers
 		gd.stampsMissing = true
-		last.lastWrite = 0
-	case last.missingFrom(storeRow): // an older store, allowed by Config.AcceptLoss: treat it as rolled back
+		last.LastWrite = 0
+	case last.MissingFrom(storeRow): // an older store, allowed by gate.Config.AcceptLoss: treat it as rolled back
 		gd.stamps.resume(last.stamps)
 	default: // a restored or migrated store, or no marker file
 		gd.stampsMissing = true
 	}
-	gd.stamps.lastWrite.Store(last.lastWrite)
+	gd.stamps.lastWrite.Store(last.LastWrite)
 
 	if err := gd.stamps.open(j.Path() + markerSuffix); err != nil {
 		c.Log.Warn("the gate's marker file (*.seen) beside the revocation journal cannot be written: "+
@@ -138,29 +138,29 @@ func newGuard(ctx context.Context, s rows.Store, c guardOptions, j *journal.File
 	return gd, nil
 }
 
-// keepSavingMarker keeps the marker file up to date until ctx is cancelled.
-func (gd *rollbackGuard) keepSavingMarker(ctx context.Context) { gd.stamps.saveLoop(ctx) }
+// KeepSavingMarker keeps the marker file up to date until ctx is cancelled.
+func (gd *Guard) KeepSavingMarker(ctx context.Context) { gd.stamps.saveLoop(ctx) }
 
-// close writes a last heartbeat, which records a clean stop and the journal's offset. The next start then has nothing to
+// Stop writes a last heartbeat, which records a clean stop and the journal's offset. The next start then has nothing to
 // replay.
-func (gd *rollbackGuard) close() error {
-	ctx, cancel := context.WithTimeout(context.Background(), checkLockTimeout)
+func (gd *Guard) Stop() error {
+	ctx, cancel := context.WithTimeout(context.Background(), CheckLockTimeout)
 	defer cancel()
 
 	_ = gd.withCheckLock(ctx, func() error { gd.closing = true; return nil })
 	gd.dirty.Store(true)
-	_, _ = gd.check(ctx)
-	return gd.closeFiles()
+	_, _ = gd.Check(ctx)
+	return gd.CloseFiles()
 }
 
-// closeFiles closes the marker file and the journal, without a last heartbeat.
-func (gd *rollbackGuard) closeFiles() error {
+// CloseFiles closes the marker file and the journal, without a last heartbeat.
+func (gd *Guard) CloseFiles() error {
 	return errors.Join(gd.stamps.close(), gd.journal.Close())
 }
 
 // generation returns a number that rises whenever the store may have been rolled back: with each invalidation, and with each
 // new connection to a database server.
-func (gd *rollbackGuard) generation() uint64 {
+func (gd *Guard) generation() uint64 {
 	if gd.reconnect == nil {
 		return gd.invalidations.Load()
 	}
@@ -170,16 +170,16 @@ func (gd *rollbackGuard) generation() uint64 {
 var errVerifying = &grant.Error{Reason: vault.Unavailable, RetryAfter: 2 * time.Second,
 	Detail: "the vault is comparing its store with its journal; try again later"}
 
-// checkLockTimeout is how long a request waits for a verification that another goroutine is running.
-const checkLockTimeout = 5 * time.Second
+// CheckLockTimeout is how long a request waits for a verification that another goroutine is running.
+const CheckLockTimeout = 5 * time.Second
 
 // withCheckLock runs fn while it holds checkLock.
-func (gd *rollbackGuard) withCheckLock(ctx context.Context, fn func() error) error {
+func (gd *Guard) withCheckLock(ctx context.Context, fn func() error) error {
 	select {
 	case gd.checkLock <- struct{}{}:
 		defer func() { <-gd.checkLock }()
 		return fn()
-	case <-time.After(checkLockTimeout):
+	case <-time.After(CheckLockTimeout):
 		return errVerifying
 	case <-ctx.Done():
 		return ctx.Err()
@@ -187,7 +187,7 @@ func (gd *rollbackGuard) withCheckLock(ctx context.Context, fn func() error) err
 }
 
 // ensureVerified verifies the store, unless it has been verified in the current generation.
-func (gd *rollbackGuard) ensureVerified(ctx context.Context) error {
+func (gd *Guard) ensureVerified(ctx context.Context) error {
 	generation := gd.generation()
 	if gd.verified.Load() >= generation {
 		return nil
@@ -200,9 +200,9 @@ func (gd *rollbackGuard) ensureVerified(ctx context.Context) error {
 	})
 }
 
-// readVerified runs read, and then makes sure that the store is verified. It runs read again if read may have seen a
+// ReadVerified runs read, and then makes sure that the store is verified. It runs read again if read may have seen a
 // rolled-back store.
-func (gd *rollbackGuard) readVerified(ctx context.Context, read func() error) error {
+func (gd *Guard) ReadVerified(ctx context.Context, read func() error) error {
 	for {
 		before := gd.state.Load()
 		err := read()
@@ -215,9 +215,9 @@ func (gd *rollbackGuard) readVerified(ctx context.Context, read func() error) er
 	}
 }
 
-// effectiveDeposit returns the state of a grant, including what its row does not show: a pending ending, and the pause after
+// EffectiveDeposit returns the state of a grant, including what its row does not show: a pending ending, and the pause after
 // a rollback.
-func (gd *rollbackGuard) effectiveDeposit(name grant.Name, row *rows.Grant) grant.Deposit {
+func (gd *Guard) EffectiveDeposit(name grant.Name, row *rows.Grant) grant.Deposit {
 	d := row.Deposit
 	if ending, ok := gd.pending.Load(name); ok && !row.Ended() {
 		return ending.(journal.Ending).ApplyTo(d)
@@ -228,9 +228,9 @@ func (gd *rollbackGuard) effectiveDeposit(name grant.Name, row *rows.Grant) gran
 	return d
 }
 
-// addPending enforces an ending at this gate although the store failed to save it. It reports whether the ending was written
+// AddPending enforces an ending at this gate although the store failed to save it. It reports whether the ending was written
 // to the journal.
-func (gd *rollbackGuard) addPending(ending journal.Ending) bool {
+func (gd *Guard) AddPending(ending journal.Ending) bool {
 	if !gd.journal.Enabled() {
 		return false
 	}
@@ -244,9 +244,9 @@ func (gd *rollbackGuard) addPending(ending journal.Ending) bool {
 }
 
 // View implements storage.Rows. It fails if the store was replaced while the gate ran.
-func (gd *rollbackGuard) View(ctx context.Context, fn func(storage.Reader) error) error {
+func (gd *Guard) View(ctx context.Context, fn func(storage.Reader) error) error {
 	if gd.replaced.Load() {
-		return errStoreReplaced
+		return ErrStoreReplaced
 	}
 	return gd.Rows.View(ctx, fn)
 }
@@ -255,7 +255,7 @@ var errUnverified = errors.New("the gate cannot use its store until it has check
 
 // Update implements storage.Rows. It runs fn only on a verified store, and appends fn's entries to the journal after the
 // commit.
-func (gd *rollbackGuard) Update(ctx context.Context, fn func(storage.Tx) error) error {
+func (gd *Guard) Update(ctx context.Context, fn func(storage.Tx) error) error {
 	for range 100 { // a growing connection pool raises the generation many times in a row
 		if err := gd.ensureVerified(ctx); err != nil {
 			return err
@@ -272,7 +272,7 @@ func (gd *rollbackGuard) Update(ctx context.Context, fn func(storage.Tx) error) 
 
 // updateOnce is one attempt of Update. It returns errUnverified or errRolledBack, without running fn, if the store must be
 // verified first.
-func (gd *rollbackGuard) updateOnce(ctx context.Context, fn func(storage.Tx) error) error {
+func (gd *Guard) updateOnce(ctx context.Context, fn func(storage.Tx) error) error {
 	ifVerified := func(tx storage.Tx) error {
 		if gd.verified.Load() < gd.generation() {
 			return errUnverified
@@ -323,7 +323,7 @@ func (r internalRows) Update(ctx context.Context, fn func(storage.Tx) error) err
 	return r.stamps.update(ctx, guardSlot, func(tx *stampedTx) error { return fn(struct{ storage.Tx }{tx}) })
 }
 
-func (gd *rollbackGuard) internalStore() rows.Store {
+func (gd *Guard) internalStore() rows.Store {
 	s := gd.stamps.store
 	if gd.journal.Enabled() {
 		s.Rows = internalRows{s.Rows, gd.stamps}

@@ -1,4 +1,4 @@
-package gate
+package rollback
 
 import (
 	"slices"
@@ -36,14 +36,14 @@ func knownJournals(t *rows.Txn) (ids []string) {
 	return ids
 }
 
-// isOwner reports whether the gate with this journal is an owner. The first gate on a store always is.
-func isOwner(t *rows.Txn, storeID, journal string) bool {
+// IsOwner reports whether the gate with this journal is an owner. The first gate on a store always is.
+func IsOwner(t *rows.Txn, storeID, journal string) bool {
 	owners, _ := readOwners(t, storeID)
 	return len(owners) == 0 || slices.Contains(owners, journal)
 }
 
-// addOwners makes owners of the gate with this journal, and of all gates that have run on the store.
-func addOwners(t *rows.Txn, storeID, journal string) {
+// AddOwners makes owners of the gate with this journal, and of all gates that have run on the store.
+func AddOwners(t *rows.Txn, storeID, journal string) {
 	all := append(knownJournals(t), journal)
 	slices.Sort(all)
 	t.Put(rows.KeyOwners, ownersRow{Store: storeID, Journals: slices.Compact(all)})
@@ -53,13 +53,13 @@ func addOwners(t *rows.Txn, storeID, journal string) {
 func mustAddOwners(t *rows.Txn, storeID, journal string) bool {
 	owners, stored := readOwners(t, storeID)
 	upToDate := stored && slices.Equal(owners, knownJournals(t))
-	return !upToDate && isOwner(t, storeID, journal)
+	return !upToDate && IsOwner(t, storeID, journal)
 }
 
 // updateOwners must precede each heartbeat. In a store without a list, the heartbeat would make any gate an owner.
 func updateOwners(t *rows.Txn, storeID, journal string) {
 	if mustAddOwners(t, storeID, journal) {
-		addOwners(t, storeID, journal)
+		AddOwners(t, storeID, journal)
 	} else if owners, stored := readOwners(t, storeID); !stored {
 		t.Put(rows.KeyOwners, ownersRow{Store: storeID, Journals: owners})
 	}

@@ -1,0 +1,24 @@
+package rollback
+
+// This file has what the rest of the gate may ask a Guard about the store. Nothing here does I/O.
+
+// StoreID returns the id of the store that the gate started with.
+func (gd *Guard) StoreID() string { return gd.stamps.storeID }
+
+// JournalID returns the id of the journal, which identifies this gate in the store.
+func (gd *Guard) JournalID() string { return gd.journal.ID() }
+
+// CurrentState returns a pointer that changes whenever earlier reads of the store may be wrong.
+func (gd *Guard) CurrentState() *RestoreState { return gd.state.Load() }
+
+// LastRestore returns the Unix time of the last restore or rollback, or 0.
+func (gd *Guard) LastRestore() int64 { return gd.state.Load().restored }
+
+// LastWrite returns when the gate last wrote customer data, as in Marker.LastWrite.
+func (gd *Guard) LastWrite() int64 { return gd.stamps.lastWrite.Load() }
+
+// OwnStamp returns the last committed stamp of the guard's own updates, such as heartbeats.
+func (gd *Guard) OwnStamp() int64 {
+	seen, _ := gd.stamps.snapshot()
+	return seen[guardSlot]
+}
