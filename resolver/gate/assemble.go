@@ -3,6 +3,7 @@ package gate
 import (
 	"github.com/dcann/dcann/internal/plumbing/limit"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/ownership"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
@@ -43,8 +44,8 @@ func (g *Gate) assembleFiles() {
 	s := g.store
 	now := g.now
 
-	g.ownership = &ownership{store: s, guard: g.guard, blobs: c.Blobs, provider: c.Provider, readOnly: c.ReadOnly,
-		takesOver: !c.AcceptLoss.IsZero()}
+	g.ownership = &ownership.Claim{Store: s, Guard: g.guard, Blobs: c.Blobs, Provider: c.Provider, ReadOnly: c.ReadOnly,
+		TakesOver: !c.AcceptLoss.IsZero()}
 	g.trash = &trash{store: s, now: now, byInvitation: c.Invitations}
 	g.damages = &damageTracker{store: s, blobs: c.Blobs, now: now, log: c.Log}
 	g.upstream = upstreamFolders{c.Upstream, s, now}
@@ -66,7 +67,7 @@ func (g *Gate) assembleCustomers() {
 	s := g.store
 	now := g.now
 
-	deleter := newDeleter(g.ownership.hold, c.Blobs, c.Upstream, g.backend)
+	deleter := newDeleter(g.ownership.Hold, c.Blobs, c.Upstream, g.backend)
 
 	invitations := &invitationSet{store: s, now: now, required: c.Invitations}
 	acceptor := &acceptor{provider: g.provider, trust: c.Trust, transport: c.Resolver.Transport, now: now, log: c.Log}

@@ -13,8 +13,8 @@ import (
 // startBackground starts the goroutines that run until ctx is cancelled. Close waits for them.
 func (g *Gate) startBackground(ctx context.Context) {
 	g.startMaintenance(ctx)
-	g.stopped.Go(func() { g.ownership.keepMarking(ctx) })
-	g.stopped.Go(func() { g.ownership.keepPruning(ctx) })
+	g.stopped.Go(func() { g.ownership.KeepMarking(ctx) })
+	g.stopped.Go(func() { g.ownership.KeepPruning(ctx) })
 	g.startNews(ctx)
 	if g.config.Upstream != nil {
 		// Learn some folders of the storage server behind the gate, so that a loss of its disk is noticed.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/resolver/gate/internal/journal"
+	"github.com/dcann/dcann/resolver/gate/internal/ownership"
 	"github.com/dcann/dcann/resolver/gate/internal/rollback"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/internal/tasks"
@@ -26,7 +27,7 @@ import (
 var ErrWrongStore = rollback.ErrWrongStore
 
 // ErrBucketInUse says that a running gate with another store uses the bucket.
-var ErrBucketInUse = errBucketInUse
+var ErrBucketInUse = ownership.ErrBucketInUse
 
 // Gate is the HTTP handler of a vault. It is safe for concurrent use.
 type Gate struct {
@@ -36,7 +37,7 @@ type Gate struct {
 
 	journal     *journal.File // the guard owns it
 	guard       *rollback.Guard
-	ownership   *ownership
+	ownership   *ownership.Claim
 	format      *rows.Format
 	parties     *partyResolver
 	provider    *provider
@@ -197,7 +198,7 @@ func (g *Gate) Ready(ctx context.Context) (warnings []string, _ error) {
 
 	warnings = append(warnings, g.damages.warnings()...)
 	warnings = append(warnings, g.health.check(ctx, g.config, g.now())...)
-	warnings = append(warnings, g.ownership.warnings(ctx)...)
+	warnings = append(warnings, g.ownership.Warnings(ctx)...)
 	warnings = append(warnings, g.secrets.warnings(ctx)...)
 	warnings = append(warnings, g.reacceptor.warnings(ctx, p)...)
 	warnings = append(warnings, backlogWarnings(ctx, g.store, g.config.ScrubEvery, g.now())...)

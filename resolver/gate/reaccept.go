@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/resolver/gate/internal/ownership"
 	"github.com/dcann/dcann/resolver/gate/internal/passes"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/internal/tasks"
@@ -26,7 +27,7 @@ type reacceptor struct {
 	parties   *partyResolver
 	provider  *provider
 	acceptor  *acceptor
-	ownership *ownership
+	ownership *ownership.Claim
 }
 
 const (
@@ -78,7 +79,7 @@ func (r *reacceptor) passes() []passes.Pass {
 
 // hold returns why the gate may not sign acceptances, as while it still has the stolen key.
 func (r *reacceptor) hold(ctx context.Context) error {
-	if err := r.ownership.hold(ctx); err != nil {
+	if err := r.ownership.Hold(ctx); err != nil {
 		return err
 	}
 	return r.provider.requireActive(ctx)

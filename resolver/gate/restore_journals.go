@@ -12,6 +12,7 @@ import (
 
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/resolver/gate/internal/journal"
+	"github.com/dcann/dcann/resolver/gate/internal/ownership"
 	"github.com/dcann/dcann/resolver/gate/internal/rollback"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
@@ -88,7 +89,7 @@ func (r *restore) recordReplay(t *rows.Txn, journals []journalInput) {
 	}
 	t.Put(rows.KeyRollbacks, past)
 
-	var row copyRow
+	var row ownership.CopyRow
 	wasCopy := t.Get(rows.KeyCopy, new(rows.Raw))
 	if r.migrating && !wasCopy && len(journals) == 1 {
 		row.Heir = journals[0].id

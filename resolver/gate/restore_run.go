@@ -16,6 +16,7 @@ import (
 	"github.com/dcann/dcann/internal/plumbing/frames"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/resolver/gate/internal/journal"
+	"github.com/dcann/dcann/resolver/gate/internal/ownership"
 	"github.com/dcann/dcann/resolver/gate/internal/rollback"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/internal/spool"
@@ -207,8 +208,8 @@ func (r *restore) begin(ctx context.Context) error {
 	}
 
 	// The read-only gate of a migration may still run.
-	err := watchMark(ctx, r.blobs, h.Provider, func(m mark) bool { return r.migrating && m.readOnly })
-	if errors.Is(err, errBucketInUse) {
+	err := ownership.WatchMark(ctx, r.blobs, h.Provider, func(m ownership.Mark) bool { return r.migrating && m.ReadOnly })
+	if errors.Is(err, ownership.ErrBucketInUse) {
 		return fmt.Errorf("%w: to test a backup, restore it with --rehearse; to replace that gate, stop it first", err)
 	} else if err != nil {
 		return err

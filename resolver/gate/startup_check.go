@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/dcann/dcann/resolver/gate/internal/ownership"
 	"github.com/dcann/dcann/resolver/gate/internal/rollback"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/storage"
@@ -49,8 +50,8 @@ func claimStore(ctx context.Context, s rows.Store, c Config, journal string, mar
 			t.Put(rows.KeyLoss, c.AcceptLoss.Unix())
 		}
 
-		inherit(t, storeRow.StoreID(), journal)
-		demoteIfBehind(t, storeRow.StoreID(), journal, lastMark)
+		ownership.Inherit(t, storeRow.StoreID(), journal)
+		ownership.DemoteIfBehind(t, storeRow.StoreID(), journal, lastMark)
 		t.Get(rows.KeyIdentity, &last)
 		return nil
 	})
@@ -59,15 +60,15 @@ func claimStore(ctx context.Context, s rows.Store, c Config, journal string, mar
 
 // markAtStartup returns the mark in the gate's bucket, if there is one. Like checkFiles, it fails only if the bucket is down.
 // After any other failure the gate starts, and Ready warns.
-func markAtStartup(ctx context.Context, c Config) (mark, error) {
+func markAtStartup(ctx context.Context, c Config) (ownership.Mark, error) {
 	bucket, ok := c.Blobs.(storage.Marker)
 	if !ok {
-		return mark{}, nil
+		return ownership.Mark{}, nil
 	}
 
-	found, err := readMark(ctx, bucket, c.Provider)
+	found, err := ownership.ReadMark(ctx, bucket, c.Provider)
 	if errors.Is(err, storage.ErrUnavailable) {
-		return mark{}, err
+		return ownership.Mark{}, err
 	}
 	return found, nil
 }

@@ -44,7 +44,7 @@ const (
 // grant's name, and "path" a place's path.
 const (
 	KeyGate      = "!gate"      // Gate; sorts first
-	KeyCopy      = "!is-copy"   // copyRow
+	KeyCopy      = "!is-copy"   // ownership.CopyRow
 	KeyIdentity  = "!identity"  // identity
 	KeyLoss      = "!loss"      // the latest gate.Config.AcceptLoss
 	KeyMonth     = "!month"     // the last month for which the meter's pass ran

@@ -1,4 +1,4 @@
-package gate
+package ownership
 
 import (
 	"context"
@@ -23,8 +23,8 @@ const (
 	rivalMemory  = 5 * time.Minute  // how long the mark of another store stops deletions
 )
 
-// errBucketInUse says that a running gate with another store uses the bucket.
-var errBucketInUse = errors.New("a running gate with another database uses this bucket")
+// ErrBucketInUse says that a running gate with another store uses the bucket.
+var ErrBucketInUse = errors.New("a running gate with another database uses this bucket")
 
 var errNeedsPromotion = errors.New("its jobs delete nothing in the bucket or the upstream: " +
 	`if it replaces the original gate for good, run "dcann gate promote"`)
@@ -37,23 +37,23 @@ var (
 		"It may run on a copy of the database, so %w", errNeedsPromotion)
 )
 
-// copyRow says that a store is a copy, as after a restore, and is not yet promoted.
-type copyRow struct {
+// CopyRow says that a store is a copy, as after a restore, and is not yet promoted.
+type CopyRow struct {
 	// Heir is the id of the journal with which the store was migrated. The start of a gate with that journal
 	// promotes the store.
 	Heir string `cbor:",omitempty"`
 
-	Behind bool `cbor:",omitempty"` // demoteIfBehind has written the row, and not a restore
+	Behind bool `cbor:",omitempty"` // DemoteIfBehind has written the row, and not a restore
 }
 
-// ownership decides whether the gate's jobs may delete files, and renews the gate's mark.
-type ownership struct {
-	store     rows.Store
-	guard     *rollback.Guard // has the ids of the store and the journal
-	blobs     storage.Blobs   // nil with an upstream
-	provider  registry.ID
-	readOnly  bool
-	takesOver bool // the provider has accepted the loss of the store whose mark the bucket may have
+// Claim decides whether the gate's jobs may delete files, and renews the gate's mark.
+type Claim struct {
+	Store     rows.Store
+	Guard     *rollback.Guard // has the ids of the store and the journal
+	Blobs     storage.Blobs   // nil with an upstream
+	Provider  registry.ID
+	ReadOnly  bool
+	TakesOver bool // the provider has accepted the loss of the store whose mark the bucket may have
 
 	mu         sync.Mutex
 	marked     bool      // this gate has written the mark
@@ -61,13 +61,13 @@ type ownership struct {
 	failure    error     // of the last renewal
 }
 
-// hold returns why the gate's jobs must not delete files now, or nil. A directory of files is always the gate's own.
-func (o *ownership) hold(ctx context.Context) error {
+// Hold returns why the gate's jobs must not delete files now, or nil. A directory of files is always the gate's own.
+func (o *Claim) Hold(ctx context.Context) error {
 	if err := o.knownHold(ctx); err != nil {
 		return err
 	}
 
-	if bucket, ok := o.blobs.(storage.Marker); ok && !o.hasMarked() { // it may have been replaced while it was stopped
+	if bucket, ok := o.Blobs.(storage.Marker); ok && !o.hasMarked() { // it may have been replaced while it was stopped
 		if err := o.lookForRival(ctx, bucket); err != nil {
 			return err
 		}
@@ -75,9 +75,9 @@ func (o *ownership) hold(ctx context.Context) error {
 	return o.knownHold(ctx)
 }
 
-// knownHold is like hold, but does not ask the bucket.
-func (o *ownership) knownHold(ctx context.Context) error {
-	if _, inBucket := o.blobs.(storage.Marker); !inBucket && o.blobs != nil {
+// knownHold is like Hold, but does not ask the bucket.
+func (o *Claim) knownHold(ctx context.Context) error {
+	if _, inBucket := o.Blobs.(storage.Marker); !inBucket && o.Blobs != nil {
 		return nil
 	}
 
@@ -88,50 +88,50 @@ func (o *ownership) knownHold(ctx context.Context) error {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if time.Now().Before(o.rivalUntil) {
-		return fmt.Errorf("%w, so this gate deletes no files: stop one of the two", errBucketInUse)
+		return fmt.Errorf("%w, so this gate deletes no files: stop one of the two", ErrBucketInUse)
 	}
 	return nil
 }
 
 // requireOriginal returns an error if the store is a copy, may be one, or cannot be read.
-func (o *ownership) requireOriginal(ctx context.Context) error {
-	return o.store.View(ctx, func(t *rows.Txn) error {
-		var row copyRow
+func (o *Claim) requireOriginal(ctx context.Context) error {
+	return o.Store.View(ctx, func(t *rows.Txn) error {
+		var row CopyRow
 		isCopy := t.Get(rows.KeyCopy, &row)
 		switch {
 		case isCopy && row.Behind:
 			return errBehindMark
 		case isCopy:
 			return errUnpromoted
-		case !rollback.IsOwner(t, o.guard.StoreID(), o.guard.JournalID()):
+		case !rollback.IsOwner(t, o.Guard.StoreID(), o.Guard.JournalID()):
 			return errNotOwner
 		}
 		return nil
 	})
 }
 
-// promote makes a copy the original.
-func (o *ownership) promote(ctx context.Context) error {
+// Promote makes a copy the original.
+func (o *Claim) Promote(ctx context.Context) error {
 	if err := o.requireOriginal(ctx); !errors.Is(err, errNeedsPromotion) {
 		return err
 	}
 
 	// A copied database has the original's id, so the id in the mark proves nothing. But if the mark's writer runs on this
 	// store, it makes this gate an owner.
-	err := watchMark(ctx, o.blobs, o.provider, func(mark) bool { return o.requireOriginal(ctx) == nil })
-	if errors.Is(err, errBucketInUse) {
+	err := WatchMark(ctx, o.Blobs, o.Provider, func(Mark) bool { return o.requireOriginal(ctx) == nil })
+	if errors.Is(err, ErrBucketInUse) {
 		return fmt.Errorf("%w: stop that gate for good before you promote this one", err)
 	} else if err != nil {
 		return err
 	}
 
-	if bucket, ok := o.blobs.(storage.Marker); ok {
+	if bucket, ok := o.Blobs.(storage.Marker); ok {
 		if err := o.writeMark(ctx, bucket); err != nil {
 			return err
 		}
 	}
-	return o.store.Update(ctx, rows.KeyGate, func(t *rows.Txn) error {
-		promoteStore(t, o.guard.StoreID(), o.guard.JournalID())
+	return o.Store.Update(ctx, rows.KeyGate, func(t *rows.Txn) error {
+		promoteStore(t, o.Guard.StoreID(), o.Guard.JournalID())
 		return nil
 	})
 }
@@ -141,29 +141,29 @@ func promoteStore(t *rows.Txn, storeID, journal string) {
 	rollback.AddOwners(t, storeID, journal)
 }
 
-// demoteIfBehind makes the store a copy if an owner starts on it, and it lacks the commit that the bucket's mark names. That
+// DemoteIfBehind makes the store a copy if an owner starts on it, and it lacks the commit that the bucket's mark names. That
 // finds a database which was copied together with a journal. It must precede the gate's first heartbeat, which raises a stamp.
-func demoteIfBehind(t *rows.Txn, storeID, journal string, m mark) {
+func DemoteIfBehind(t *rows.Txn, storeID, journal string, m Mark) {
 	if m.store != storeID || !rollback.IsOwner(t, storeID, journal) {
 		return
 	}
 
 	if rollback.StoredStamp(t, m.journal) < m.stamp {
-		t.Put(rows.KeyCopy, copyRow{Behind: true})
+		t.Put(rows.KeyCopy, CopyRow{Behind: true})
 	}
 }
 
-// inherit promotes a migrated store if the gate has the journal of the migration.
-func inherit(t *rows.Txn, storeID, journal string) {
-	var row copyRow
+// Inherit promotes a migrated store if the gate has the journal of the migration.
+func Inherit(t *rows.Txn, storeID, journal string) {
+	var row CopyRow
 	if t.Get(rows.KeyCopy, &row) && row.Heir == journal {
 		promoteStore(t, storeID, journal)
 	}
 }
 
-// keepMarking renews the mark until ctx is cancelled. A copy writes none.
-func (o *ownership) keepMarking(ctx context.Context) {
-	bucket, ok := o.blobs.(storage.Marker)
+// KeepMarking renews the mark until ctx is cancelled. A copy writes none.
+func (o *Claim) KeepMarking(ctx context.Context) {
+	bucket, ok := o.Blobs.(storage.Marker)
 	if !ok {
 		return
 	}
@@ -188,7 +188,7 @@ func (o *ownership) keepMarking(ctx context.Context) {
 }
 
 // renew writes the mark, and notices if a gate with another store has replaced the last one.
-func (o *ownership) renew(ctx context.Context, bucket storage.Marker) {
+func (o *Claim) renew(ctx context.Context, bucket storage.Marker) {
 	ctx, cancel := context.WithTimeout(ctx, markInterval)
 	defer cancel()
 	err := o.lookForRival(ctx, bucket)
@@ -204,23 +204,23 @@ func (o *ownership) renew(ctx context.Context, bucket storage.Marker) {
 	o.failure = err
 }
 
-func (o *ownership) writeMark(ctx context.Context, bucket storage.Marker) error {
-	text := fmt.Sprintln(o.guard.StoreID(), rows.RandomName(), o.readOnly, o.guard.JournalID(), o.guard.OwnStamp())
-	return bucket.WriteMark(ctx, rows.PassportAlias(o.provider), text)
+func (o *Claim) writeMark(ctx context.Context, bucket storage.Marker) error {
+	text := fmt.Sprintln(o.Guard.StoreID(), rows.RandomName(), o.ReadOnly, o.Guard.JournalID(), o.Guard.OwnStamp())
+	return bucket.WriteMark(ctx, rows.PassportAlias(o.Provider), text)
 }
 
-func (o *ownership) hasMarked() bool {
+func (o *Claim) hasMarked() bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return o.marked
 }
 
 // lookForRival notes if the mark is that of another store.
-func (o *ownership) lookForRival(ctx context.Context, bucket storage.Marker) error {
+func (o *Claim) lookForRival(ctx context.Context, bucket storage.Marker) error {
 	marked := o.hasMarked()
-	found, err := readMark(ctx, bucket, o.provider)
-	predecessor := !marked && (found.readOnly || o.takesOver) // after a migration, or an accepted loss
-	if found.store == "" || found.store == o.guard.StoreID() || predecessor {
+	found, err := ReadMark(ctx, bucket, o.Provider)
+	predecessor := !marked && (found.ReadOnly || o.TakesOver) // after a migration, or an accepted loss
+	if found.store == "" || found.store == o.Guard.StoreID() || predecessor {
 		return err
 	}
 
@@ -230,8 +230,8 @@ func (o *ownership) lookForRival(ctx context.Context, bucket storage.Marker) err
 	return nil
 }
 
-// warnings returns the lines for Gate.Ready.
-func (o *ownership) warnings(ctx context.Context) (all []string) {
+// Warnings returns the lines for gate.Gate.Ready.
+func (o *Claim) Warnings(ctx context.Context) (all []string) {
 	if err := o.knownHold(ctx); err != nil {
 		all = append(all, err.Error())
 	}
