@@ -16,6 +16,7 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver"
+	"github.com/dcann/dcann/resolver/gate/internal/parties"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
@@ -25,7 +26,7 @@ import (
 // acceptor signs acceptances and submits them to the holders' registries. An acceptance is the provider's public statement
 // that it stores a strand.
 type acceptor struct {
-	provider  *provider
+	provider  *parties.Provider
 	trust     resolver.Trust
 	transport http.RoundTripper // shared with the gate's resolver
 	abroad    acceptance.Sender
@@ -38,22 +39,22 @@ type acceptor struct {
 //
 // A strand that is not public gets no acceptance. The holder's record hides which provider has such a strand. An acceptance,
 // logged seconds after the holder added the strand to the record, would give the provider away.
-func (ar *acceptor) accept(ctx context.Context, holder *party, p *rows.Place) error {
+func (ar *acceptor) accept(ctx context.Context, holder *parties.Resolved, p *rows.Place) error {
 	listed := p.InRecord(holder.Record)
 	if listed == nil || !listed.Public {
 		return nil
 	}
 
-	for _, s := range holder.strands {
+	for _, s := range holder.Strands {
 		if s.Digest != listed.Digest || s.Accepted || s.Withheld == registry.Withdrawn {
 			continue
 		}
 
-		if err := ar.provider.requireActive(ctx); err != nil {
+		if err := ar.provider.RequireActive(ctx); err != nil {
 			return err
 		}
 		if err := ar.submit(ctx, holder, s.Digest); err != nil {
-			ar.log.Warn("the registry did not store the provider's acceptance of a strand", "country", holder.home, "error", err)
+			ar.log.Warn("the registry did not store the provider's acceptance of a strand", "country", holder.Home, "error", err)
 			return &grant.Error{Reason: vault.Unavailable, RetryAfter: 5 * time.Second,
 				Detail: "the vault has stored the strand, but could not confirm it to the registry: try again"}
 		}
@@ -63,22 +64,22 @@ func (ar *acceptor) accept(ctx context.Context, holder *party, p *rows.Place) er
 }
 
 // submit signs an acceptance of a strand, and sends it to the registry of the holder's country.
-func (ar *acceptor) submit(ctx context.Context, holder *party, strand registry.Digest) error {
+func (ar *acceptor) submit(ctx context.Context, holder *parties.Resolved, strand registry.Digest) error {
 	ctx, cancel := context.WithTimeout(ctx, 20*time.Second)
 	defer cancel()
 
-	signer := ar.provider.signer()
-	statement, err := registry.AcceptanceContent{Iss: signer.ID, Sub: holder.id, Strand: strand, Accepted: new(true),
+	signer := ar.provider.Signer()
+	statement, err := registry.AcceptanceContent{Iss: signer.ID, Sub: holder.ID, Strand: strand, Accepted: new(true),
 		Iat: ar.now().Unix()}.Sign(signer.Key, signer.KeyID)
 	if err != nil {
 		return err
 	}
 
-	holderRegistry, err := ar.registryOf(ctx, holder.home)
+	holderRegistry, err := ar.registryOf(ctx, holder.Home)
 	if err != nil {
 		return err
 	}
-	if holder.home == signer.ID.Country() {
+	if holder.Home == signer.ID.Country() {
 		_, err = holderRegistry.Submit(ctx, []byte(statement.Compact()))
 		return err
 	}
@@ -89,13 +90,13 @@ func (ar *acceptor) submit(ctx context.Context, holder *party, strand registry.D
 
 // fetchBundle returns the proof of the provider's record, which a registry in another country needs.
 func (ar *acceptor) fetchBundle(ctx context.Context) ([]byte, error) {
-	home, err := ar.registryOf(ctx, ar.provider.id.Country())
+	home, err := ar.registryOf(ctx, ar.provider.ID.Country())
 	if err != nil {
 		return nil, err
 	}
 
 	const awaitPublication = true // the node first waits until all that it shows is published
-	_, pages, err := home.Bundle(ctx, ar.provider.id, proof.Query{}, awaitPublication)
+	_, pages, err := home.Bundle(ctx, ar.provider.ID, proof.Query{}, awaitPublication)
 	return pages, err
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/parties"
 	"github.com/dcann/dcann/resolver/gate/internal/rollback"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
@@ -22,8 +23,8 @@ import (
 type accessChecker struct {
 	store    rows.Store
 	guard    *rollback.Guard
-	parties  *partyResolver
-	provider *provider
+	parties  *parties.Resolver
+	provider *parties.Provider
 	receipts *receiptLog
 	now      func() time.Time
 	outage   time.Duration // Config.Outage
@@ -81,14 +82,14 @@ func (ac *accessChecker) authorize(ctx context.Context, name grant.Name, key jws
 	// While a registry is unreachable, a read may rely on an older proof of a record. An append always needs a recent proof.
 	maxAge := ac.outage
 	if action == grant.Append {
-		maxAge = maxProofAge
+		maxAge = parties.MaxProofAge
 	}
 
-	provider, _ := ac.provider.record(ctx) // grant.Check reports an inactive or unproved provider
-	f.Provider = provider.withMaxAge(maxAge, f.Now)
-	f.Holder = ac.parties.getAtLeast(ctx, content.Iss, holder).withMaxAge(maxAge, f.Now)
+	provider, _ := ac.provider.Record(ctx) // grant.Check reports an inactive or unproved provider
+	f.Provider = provider.WithMaxAge(maxAge, f.Now)
+	f.Holder = ac.parties.GetAtLeast(ctx, content.Iss, holder).WithMaxAge(maxAge, f.Now)
 	if !content.Open() {
-		f.Grantee = ac.parties.get(ctx, content.Grantee.ID).withMaxAge(maxAge, f.Now)
+		f.Grantee = ac.parties.Get(ctx, content.Grantee.ID).WithMaxAge(maxAge, f.Now)
 	}
 
 	return a, grant.Check(content, f)

@@ -4,6 +4,7 @@ import (
 	"github.com/dcann/dcann/internal/plumbing/limit"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver/gate/internal/ownership"
+	"github.com/dcann/dcann/resolver/gate/internal/parties"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
@@ -24,8 +25,8 @@ func (g *Gate) assembleAccess() {
 	_, exclusive := c.Rows.(storage.Exclusive)
 
 	g.format = &rows.Format{Store: s, Exclusive: exclusive}
-	g.parties = newParties(s, c.Trust, c.Resolver, c.Limits.LookupsPerSecond, c.Log)
-	g.provider = &provider{store: s, parties: g.parties, now: now, log: c.Log, id: c.Provider, key: c.Key, keyID: c.KeyID}
+	g.parties = parties.NewResolver(s, c.Trust, c.Resolver, c.Limits.LookupsPerSecond, c.Log)
+	g.provider = &parties.Provider{Store: s, Parties: g.parties, Now: now, Log: c.Log, ID: c.Provider, Key: c.Key, KeyID: c.KeyID}
 
 	g.receipts = &receiptLog{store: s, provider: g.provider, now: now, guard: g.guard}
 	g.access = &accessChecker{store: s, guard: g.guard, parties: g.parties, provider: g.provider, receipts: g.receipts,
@@ -96,7 +97,7 @@ func (g *Gate) assembleCustomers() {
 
 func (g *Gate) assembleRouter() {
 	c := g.config
-	issuers := newIssuerSet(g.provider)
+	issuers := parties.NewIssuers(g.provider)
 	limiter := &uploads{maxFileBytes: c.Limits.FileBytes, hasRoom: c.HasRoom}
 
 	g.router = &router{
@@ -110,7 +111,7 @@ func (g *Gate) assembleRouter() {
 		meter:    g.meter,
 		readOnly: rows.ReadOnly(c.ReadOnly),
 		clients:  limit.Clients{Proxies: c.TrustedProxies, LoopbackToo: c.LimitLoopback},
-		requests: rates(c.Limits.RequestsPerSecond, requestBurstSeconds),
+		requests: parties.Rates(c.Limits.RequestsPerSecond, requestBurstSeconds),
 		now:      g.now,
 		log:      c.Log,
 		onAnswer: c.OnAnswer,

@@ -31,7 +31,7 @@ func (g *Gate) startBackground(ctx context.Context) {
 	})
 	g.stopped.Go(func() {
 		g.every(ctx, 5*time.Second, func(ctx context.Context) error {
-			g.provider.watch(ctx)
+			g.provider.Watch(ctx)
 			_ = g.secrets.share(ctx) // Ready reports a store that fails
 			return nil
 		})
@@ -73,7 +73,7 @@ func (g *Gate) startNews(ctx context.Context) {
 	}
 	options := notifierOptions{Provider: g.config.Provider, Transport: g.config.NoticeTransport, Now: g.now, Log: g.config.Log}
 	n := newNotifier(options, func(ctx context.Context, company registry.ID) grant.Party {
-		return g.parties.get(ctx, company).withMaxAge(g.config.Outage, g.now())
+		return g.parties.Get(ctx, company).WithMaxAge(g.config.Outage, g.now())
 	})
 	g.stopped.Go(func() {
 		defer n.close()

@@ -7,6 +7,7 @@ import (
 
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver/gate/internal/journal"
+	"github.com/dcann/dcann/resolver/gate/internal/parties"
 	"github.com/dcann/dcann/resolver/gate/internal/rollback"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/storage/boltdb"
@@ -29,7 +30,7 @@ func FuzzBearer(f *testing.F) {
 		f.Fatal(err)
 	}
 
-	tk := &tokens{now: now, secrets: &tokenSecrets{store: s, guard: guard, provider: new(provider), now: now, exclusive: true}}
+	tk := &tokens{now: now, secrets: &tokenSecrets{store: s, guard: guard, provider: new(parties.Provider), now: now, exclusive: true}}
 	err = s.Update(f.Context(), rows.KeyGate, func(t *rows.Txn) error {
 		t.Put(rows.KeyGate, row)
 		return nil

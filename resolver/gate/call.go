@@ -15,16 +15,17 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/registry/wire"
+	"github.com/dcann/dcann/resolver/gate/internal/parties"
 )
 
 // call is one HTTP request with the state of its response. Its methods read the body, and write replies and errors.
 type call struct {
 	w      http.ResponseWriter
 	r      *http.Request
-	from   limit.Source // the client's address, for rate limits
-	issuer issuer       // the gate's URL that the request addresses
-	route  string       // the route's name in metrics
-	status int          // 0 until the response header is written
+	from   limit.Source   // the client's address, for rate limits
+	issuer parties.Issuer // the gate's URL that the request addresses
+	route  string         // the route's name in metrics
+	status int            // 0 until the response header is written
 
 	// For billing (meter.go): the customer whose file is transferred, and the content bytes sent and received.
 	holder registry.ID

@@ -13,6 +13,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/parties"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
@@ -33,10 +34,10 @@ type caller struct {
 
 // client is a holder or a grantee with a valid token.
 type client struct {
-	*party  // its registry record
-	token   bearer
-	account rows.Account
-	holder  bool // false for a grantee
+	*parties.Resolved // its registry record
+	token             bearer
+	account           rows.Account
+	holder            bool // false for a grantee
 }
 
 // freshness says how recent the registry's proof of a client's keys must be (registry/DESIGN.md, section 7).
@@ -44,7 +45,7 @@ type freshness int
 
 const (
 	lastProof   freshness = iota // for revoking and listing: the last proved keys, up to keepKeys (a day) old
-	recentProof                  // for a holder's own data: a proof of at most maxProofAge
+	recentProof                  // for a holder's own data: a proof of at most parties.MaxProofAge
 	newProof                     // for storing a strand's description or a grant: ask the registry now, if the rate limit allows
 )
 
@@ -105,17 +106,17 @@ func (tk *tokens) verify(ctx context.Context, from limit.Source, need freshness,
 	}
 
 	// Get the record. It must not be older than the version that any gate has stored in the account.
-	if need == newProof && tk.parties.mayLookUp(from) {
-		who.party = tk.parties.getFresh(ctx, b.client)
+	if need == newProof && tk.parties.MayLookUp(from) {
+		who.Resolved = tk.parties.GetFresh(ctx, b.client)
 	}
-	if who.party == nil || who.olderThan(who.account) {
-		who.party = tk.parties.getAtLeast(ctx, b.client, who.account)
+	if who.Resolved == nil || who.OlderThan(who.account) {
+		who.Resolved = tk.parties.GetAtLeast(ctx, b.client, who.account)
 	}
 
-	keys := who.withMaxAge(maxProofAge, tk.now())
-	err = requireProved(keys)
+	keys := who.WithMaxAge(parties.MaxProofAge, tk.now())
+	err = parties.RequireProved(keys)
 	if need == lastProof {
-		keys, err = lastKeys(who.party, who.account, tk.now())
+		keys, err = lastKeys(who.Resolved, who.account, tk.now())
 	}
 
 	// A holder signs in with an authentication key, and a company with a signing key.
@@ -138,12 +139,12 @@ func (tk *tokens) verify(ctx context.Context, from limit.Source, need freshness,
 
 // lastKeys returns the newest keys that any gate of the provider has proved within keepKeys. It falls back to the keys in
 // the account if this gate's own record is unproved or older.
-func lastKeys(p *party, a rows.Account, now time.Time) (grant.Party, error) {
-	keys := p.withMaxAge(keepKeys, now)
-	err := requireProved(keys)
+func lastKeys(p *parties.Resolved, a rows.Account, now time.Time) (grant.Party, error) {
+	keys := p.WithMaxAge(keepKeys, now)
+	err := parties.RequireProved(keys)
 
 	storedIsRecent := now.Sub(time.Unix(a.Proved, 0)) <= keepKeys
-	if storedIsRecent && (err != nil || p.olderThan(a)) {
+	if storedIsRecent && (err != nil || p.OlderThan(a)) {
 		if a.Keys == nil { // the record was deactivated or erased
 			return grant.Party{}, nil
 		}

@@ -17,6 +17,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/resolver"
+	"github.com/dcann/dcann/resolver/gate/internal/parties"
 	"github.com/dcann/dcann/resolver/gate/storage"
 	"github.com/dcann/dcann/resolver/gate/upstream"
 )
@@ -161,8 +162,8 @@ func (c *Config) complete() error {
 		return fmt.Errorf("gate.Config.KeepGrants is %s: expected at least %s, or 0 to keep grants forever", c.KeepGrants, day)
 	case c.ScrubEvery < day:
 		return fmt.Errorf("gate.Config.ScrubEvery is %s: expected at least %s", c.ScrubEvery, day)
-	case c.Outage < maxProofAge || c.Outage > maxOutage:
-		return fmt.Errorf("the setting 'outage' is %s: expected %s to %s", c.Outage, maxProofAge, maxOutage)
+	case c.Outage < parties.MaxProofAge || c.Outage > maxOutage:
+		return fmt.Errorf("the setting 'outage' is %s: expected %s to %s", c.Outage, parties.MaxProofAge, maxOutage)
 	}
 	if err := CheckOffer(c.Price, c.Terms); err != nil {
 		return err

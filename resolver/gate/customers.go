@@ -9,6 +9,7 @@ import (
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/parties"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
@@ -24,7 +25,7 @@ type Customers struct {
 	store       rows.Store
 	invitations *invitationSet
 	meter       *meter
-	parties     *partyResolver
+	parties     *parties.Resolver
 	trash       *trash
 	orphans     *orphanSet
 	eraser      *eraser

@@ -55,9 +55,9 @@ func (h *dataHandlers) ownData(c *call, route string, reading bool) error {
 	if err != nil {
 		return err
 	}
-	c.holder = who.id
+	c.holder = who.ID
 
-	at, err := h.files.locate(c.r.Context(), who.id, route)
+	at, err := h.files.locate(c.r.Context(), who.ID, route)
 	if err != nil {
 		return err
 	}
@@ -129,11 +129,11 @@ func (h *dataHandlers) readDeleted(c *call, id string) error {
 	if err != nil {
 		return err
 	}
-	c.holder = who.id
+	c.holder = who.ID
 
 	var d rows.TrashItem
 	blobs, hasTrash := h.backend.(*blobBackend) // an upstream has none
-	if _, err := h.store.Read(ctx, rows.PrefixTrash+string(who.id)+"/"+id, &d); err != nil {
+	if _, err := h.store.Read(ctx, rows.PrefixTrash+string(who.ID)+"/"+id, &d); err != nil {
 		return err
 	}
 	if !hasTrash || d.Name == "" { // no such item, or a whole place
@@ -146,7 +146,7 @@ func (h *dataHandlers) readDeleted(c *call, id string) error {
 		_, err := h.tokens.verify(ctx, c.from, recentProof, who.token)
 		return err
 	})
-	err = blobs.serve(w, c.r, rows.Target{Holder: who.id, Path: d.Path, Name: d.Name}, d.File)
+	err = blobs.serve(w, c.r, rows.Target{Holder: who.ID, Path: d.Path, Name: d.Name}, d.File)
 	if why, damaged := errors.AsType[damageKind](err); damaged {
 		err = grant.Errorf(vault.Damaged, "this version of %q is damaged at the vault: %v", vault.ShownName(d.Name), why)
 	}
@@ -230,6 +230,6 @@ func (h *dataHandlers) appendGranted(c *call, name grant.Name, key jws.Multikey,
 	if err != nil {
 		return err
 	}
-	c.w.Header().Set("Location", c.issuer.url+at.Route())
+	c.w.Header().Set("Location", c.issuer.URL+at.Route())
 	return c.writeJSON(http.StatusCreated, vault.Receipted{Name: at.Name, Receipt: receipt})
 }

@@ -10,6 +10,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/resolver/gate/internal/parties"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
@@ -46,7 +47,7 @@ func markAwayIfNoPlaces(t *rows.Txn, holder registry.ID, at time.Time) {
 // findDepartures looks up every customer with a place in the registry, and updates their absences. A holder can close the
 // passport or move a strand without telling this gate. It returns the set of passports that could not be proved, whose
 // customers are left unchanged.
-func findDepartures(ctx context.Context, s rows.Store, ps *partyResolver, now func() time.Time) (unchecked *sync.Map, _ error) {
+func findDepartures(ctx context.Context, s rows.Store, ps *parties.Resolver, now func() time.Time) (unchecked *sync.Map, _ error) {
 	var lookups errgroup.Group
 	var unreachable sync.Map // countries whose registry did not answer; their other customers are skipped
 	unchecked = new(sync.Map)
@@ -63,15 +64,15 @@ func findDepartures(ctx context.Context, s rows.Store, ps *partyResolver, now fu
 		}
 
 		lookups.Go(func() error {
-			holder := ps.findWithRetries(ctx, id)
-			if holder.Record != nil || holder.closed {
+			holder := ps.FindWithRetries(ctx, id)
+			if holder.Record != nil || holder.Closed {
 				return updateAbsence(ctx, s, holder, now())
 			}
 
 			if holder.Unproved != nil {
 				unchecked.Store(id, true)
 			}
-			if holder.unreachable() {
+			if holder.Unreachable() {
 				unreachable.Store(id.Country(), true)
 			}
 			return nil
@@ -83,8 +84,8 @@ func findDepartures(ctx context.Context, s rows.Store, ps *partyResolver, now fu
 
 // updateAbsence records whether a customer's registry record still points to this vault, by listing the strand of one of
 // their places. A change is dated to the record's last update.
-func updateAbsence(ctx context.Context, s rows.Store, holder *party, now time.Time) error {
-	at := holder.updated
+func updateAbsence(ctx context.Context, s rows.Store, holder *parties.Resolved, now time.Time) error {
+	at := holder.Updated
 	if at.Unix() <= 0 { // an erased passport has no history
 		at = now
 	}
@@ -96,11 +97,11 @@ func updateAbsence(ctx context.Context, s rows.Store, holder *party, now time.Ti
 		return p.Deleted == "" && (awaitsStrand || p.InRecord(holder.Record) != nil)
 	}
 	evaluate := func(t *rows.Txn) (away, changed bool) {
-		away = holder.closed || !slices.ContainsFunc(t.PlacesOf(holder.id), inUse)
-		a := t.Account(holder.id)
+		away = holder.Closed || !slices.ContainsFunc(t.PlacesOf(holder.ID), inUse)
+		a := t.Account(holder.ID)
 
 		// Ignore a record that is older than the version (Seq) that a gate has already seen.
-		changed = a.Live.Places > 0 && !holder.olderThan(a) && away != readCustomer(t, holder.id).away()
+		changed = a.Live.Places > 0 && !holder.OlderThan(a) && away != readCustomer(t, holder.ID).away()
 		return away, changed
 	}
 
@@ -114,9 +115,9 @@ func updateAbsence(ctx context.Context, s rows.Store, holder *party, now time.Ti
 		return ctx.Err() // one customer's damaged row must not stop the billing of the others
 	}
 
-	return s.Update(ctx, holder.id, func(t *rows.Txn) error {
+	return s.Update(ctx, holder.ID, func(t *rows.Txn) error {
 		if away, changed := evaluate(t); changed {
-			setAway(t, holder.id, away, at)
+			setAway(t, holder.ID, away, at)
 		}
 		return nil
 	})

@@ -8,14 +8,15 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver/gate/internal/journal"
+	"github.com/dcann/dcann/resolver/gate/internal/parties"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
 // eraser erases customers at the provider's request, and finishes an erase that has failed.
 type eraser struct {
 	store    rows.Store
-	parties  *partyResolver
-	provider *provider
+	parties  *parties.Resolver
+	provider *parties.Provider
 	grants   *grantSet
 	trash    *trash
 	deleter  *fileDeleter
@@ -52,7 +53,7 @@ func (er *eraser) erase(ctx context.Context, passport registry.ID, searchNow boo
 	done.Held = deleter.hold(ctx)
 	done.Searching = !searchNow
 
-	failures := []error{er.parties.forget(passport)}
+	failures := []error{er.parties.Forget(passport)}
 	failures = append(failures, er.runJobs(ctx))
 	if searchNow && done.Held == nil {
 		failures = append(failures, er.cleanup.with(deleter).finish(ctx, rows.PrefixErasedFiles))
@@ -67,7 +68,7 @@ func (er *eraser) erase(ctx context.Context, passport registry.ID, searchNow boo
 // searchNow it reports whether there are any.
 func (er *eraser) eraseUnknown(ctx context.Context, passport registry.ID, searchNow bool) (found bool, _ error) {
 	if searchNow {
-		orphans, err := er.orphans.find(ctx, nameOrigin{provider: er.provider.id, customer: rows.PassportAlias(passport)}.matches)
+		orphans, err := er.orphans.find(ctx, nameOrigin{provider: er.provider.ID, customer: rows.PassportAlias(passport)}.matches)
 		if errors.Is(err, errors.ErrUnsupported) {
 			return false, nil
 		}
@@ -127,7 +128,7 @@ func (er *eraser) finishErase(ctx context.Context, deleter *fileDeleter, passpor
 		return err
 	}
 
-	if err := er.provider.requireIdentity(ctx); err != nil { // receipts need the id of the gate's key
+	if err := er.provider.RequireIdentity(ctx); err != nil { // receipts need the id of the gate's key
 		return err
 	}
 	const anyPlace = ""
@@ -145,5 +146,5 @@ func (er *eraser) finishErase(ctx context.Context, deleter *fileDeleter, passpor
 	if err := e.run(ctx); err != nil {
 		return err
 	}
-	return er.parties.forget(passport)
+	return er.parties.Forget(passport)
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/resolver/gate/internal/journal"
 	"github.com/dcann/dcann/resolver/gate/internal/ownership"
+	"github.com/dcann/dcann/resolver/gate/internal/parties"
 	"github.com/dcann/dcann/resolver/gate/internal/rollback"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/internal/tasks"
@@ -39,8 +40,8 @@ type Gate struct {
 	guard       *rollback.Guard
 	ownership   *ownership.Claim
 	format      *rows.Format
-	parties     *partyResolver
-	provider    *provider
+	parties     *parties.Resolver
+	provider    *parties.Provider
 	secrets     *tokenSecrets
 	tokens      *tokens
 	access      *accessChecker
@@ -89,7 +90,7 @@ func New(ctx context.Context, c Config) (*Gate, error) {
 	g.assemble()
 	// With the identity from its last run, the gate can serve before the registry answers.
 	if lastIdentity.Issuer != "" && lastIdentity.Key == c.Key.Public().Multikey() {
-		g.provider.resumeIdentity(lastIdentity)
+		g.provider.ResumeIdentity(lastIdentity)
 	}
 
 	ctx, g.stop = context.WithCancel(context.WithoutCancel(ctx))
@@ -157,7 +158,7 @@ func (g *Gate) Close() error {
 		g.config.Log.Error("the traffic counts for the last minute could not be stored", "error", err)
 	}
 
-	g.parties.close()
+	g.parties.Close()
 	return g.guard.Stop()
 }
 
@@ -167,14 +168,14 @@ func (g *Gate) ServeHTTP(w http.ResponseWriter, r *http.Request) { g.router.serv
 
 // Issuer returns the URL below which the gate answers, or "" until the provider's record was proved.
 func (g *Gate) Issuer() string {
-	if self := g.provider.identity(); self != nil {
+	if self := g.provider.Identity(); self != nil {
 		return self.Issuer
 	}
 	return ""
 }
 
 // FollowLag is resolver.Resolver.FollowLag, for the countries in Config.Resolver.Follow.
-func (g *Gate) FollowLag() map[registry.Country]time.Duration { return g.parties.followLag() }
+func (g *Gate) FollowLag() map[registry.Country]time.Duration { return g.parties.FollowLag() }
 
 // Ready returns an error if the gate cannot answer any request, or cannot store a revocation. Otherwise it returns a warning
 // for each thing that the gate cannot do now. With warnings holders can still revoke, so the gate should stay in service.
@@ -185,15 +186,15 @@ func (g *Gate) Ready(ctx context.Context) (warnings []string, _ error) {
 		return nil, err
 	}
 
-	p, err := g.provider.record(ctx)
-	if g.provider.identity() == nil {
-		return nil, g.parties.withCause(g.provider.id, err)
+	p, err := g.provider.Record(ctx)
+	if g.provider.Identity() == nil {
+		return nil, g.parties.WithCause(g.provider.ID, err)
 	}
-	if err == nil && p.withMaxAge(maxProofAge, g.now()).Unproved != nil {
-		err = p.withMaxAge(maxProofAge, g.now()).Unproved
+	if err == nil && p.WithMaxAge(parties.MaxProofAge, g.now()).Unproved != nil {
+		err = p.WithMaxAge(parties.MaxProofAge, g.now()).Unproved
 	}
 	if err != nil {
-		warnings = append(warnings, g.parties.withCause(g.provider.id, err).Error())
+		warnings = append(warnings, g.parties.WithCause(g.provider.ID, err).Error())
 	}
 
 	warnings = append(warnings, g.damages.warnings()...)

@@ -10,6 +10,7 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/parties"
 	"github.com/dcann/dcann/resolver/gate/internal/rollback"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
@@ -24,8 +25,8 @@ type grantSet struct {
 	store    rows.Store
 	format   *rows.Format
 	guard    *rollback.Guard
-	parties  *partyResolver
-	provider *provider
+	parties  *parties.Resolver
+	provider *parties.Provider
 	receipts *receiptLog
 	now      func() time.Time
 	log      *slog.Logger
@@ -39,15 +40,15 @@ type grantLimits struct {
 }
 
 // deposit stores a holder's grant, and returns its first receipt. known is true if the grant was stored already.
-func (gs *grantSet) deposit(ctx context.Context, from limit.Source, holder *party,
+func (gs *grantSet) deposit(ctx context.Context, from limit.Source, holder *parties.Resolved,
 	g *grant.Grant) (receipt string, known bool, err error) {
 	switch {
-	case g.Iss != holder.id:
+	case g.Iss != holder.ID:
 		return "", false, grant.Errorf(grant.NotYours, "the grant was issued by %s, but the token belongs to %s",
-			g.Iss, holder.id)
-	case g.Aud != gs.provider.id:
+			g.Iss, holder.ID)
+	case g.Aud != gs.provider.ID:
 		return "", false, grant.Errorf(grant.NotYours, "the grant is for the vault of %s, but this vault's provider is %s",
-			g.Aud, gs.provider.id)
+			g.Aud, gs.provider.ID)
 	}
 
 	var row rows.Grant
@@ -56,7 +57,7 @@ func (gs *grantSet) deposit(ctx context.Context, from limit.Source, holder *part
 		return "", false, err
 	}
 
-	var grantee *party
+	var grantee *parties.Resolved
 	var presigned *grant.Receipt
 	if !known {
 		row.Deposit, grantee, err = gs.checkDeposit(ctx, from, holder, g)
@@ -72,7 +73,7 @@ func (gs *grantSet) deposit(ctx context.Context, from limit.Source, holder *part
 		}
 	}
 
-	err = gs.store.Update(ctx, holder.id, func(t *rows.Txn) (err error) {
+	err = gs.store.Update(ctx, holder.ID, func(t *rows.Txn) (err error) {
 		t.Presigned = presigned
 		known = t.Get(rows.PrefixGrant+string(g.Name), &row) // a concurrent request may have stored it
 		if known {
@@ -86,8 +87,8 @@ func (gs *grantSet) deposit(ctx context.Context, from limit.Source, holder *part
 }
 
 // checkDeposit validates a new grant. It returns the grantee's record, or nil for an open grant.
-func (gs *grantSet) checkDeposit(ctx context.Context, from limit.Source, holder *party,
-	g *grant.Grant) (d grant.Deposit, grantee *party, _ error) {
+func (gs *grantSet) checkDeposit(ctx context.Context, from limit.Source, holder *parties.Resolved,
+	g *grant.Grant) (d grant.Deposit, grantee *parties.Resolved, _ error) {
 	now := gs.now()
 	key, err := g.Verify(holder.Record)
 	switch {
@@ -106,15 +107,15 @@ func (gs *grantSet) checkDeposit(ctx context.Context, from limit.Source, holder 
 		return d, nil, err
 	}
 
-	provider, _ := gs.provider.record(ctx) // grant.Check reports an inactive or unproved provider
+	provider, _ := gs.provider.Record(ctx) // grant.Check reports an inactive or unproved provider
 	f := grant.Facts{Now: now, Deposit: grant.Deposit{Time: now.Unix(), Key: key.Key}, Holder: holder.Party,
-		Provider: provider.withMaxAge(maxProofAge, now)}
+		Provider: provider.WithMaxAge(parties.MaxProofAge, now)}
 
 	// check runs grant.Check for each place, with the grantee's record from resolve.
-	check := func(resolve func(context.Context, registry.ID) *party) error {
+	check := func(resolve func(context.Context, registry.ID) *parties.Resolved) error {
 		if !g.Open() {
 			grantee = resolve(ctx, g.Grantee.ID)
-			f.Grantee = grantee.withMaxAge(maxProofAge, now)
+			f.Grantee = grantee.WithMaxAge(parties.MaxProofAge, now)
 		}
 		for _, p := range all {
 			f.Path = p.Path
@@ -126,25 +127,25 @@ func (gs *grantSet) checkDeposit(ctx context.Context, from limit.Source, holder 
 		return nil
 	}
 
-	err = check(gs.parties.get)
-	if err != nil && gs.parties.mayLookUp(from) { // the wallet may have seen a newer record of the grantee
-		err = check(gs.parties.getFresh)
+	err = check(gs.parties.Get)
+	if err != nil && gs.parties.MayLookUp(from) { // the wallet may have seen a newer record of the grantee
+		err = check(gs.parties.GetFresh)
 	}
 	return f.Deposit, grantee, err
 }
 
 // grantedPlaces returns the places that a grant covers. Each must be the holder's, and have a strand in the holder's record.
-func (gs *grantSet) grantedPlaces(ctx context.Context, holder *party, g *grant.Grant) (all []rows.Place, _ error) {
+func (gs *grantSet) grantedPlaces(ctx context.Context, holder *parties.Resolved, g *grant.Grant) (all []rows.Place, _ error) {
 	err := gs.store.View(ctx, func(t *rows.Txn) error {
 		if g.LinksAlone() {
-			all = []rows.Place{t.AllPlaces(holder.id)}
+			all = []rows.Place{t.AllPlaces(holder.ID)}
 			if all[0].InRecord(holder.Record) == nil {
 				return grant.Errorf(grant.NotYours, "this passport has no strand at this vault: send the grant to one of its vaults")
 			}
 		}
 
 		for _, path := range g.Paths {
-			p, ok := t.PlaceOf(holder.id, path)
+			p, ok := t.PlaceOf(holder.ID, path)
 			if !ok || p.InRecord(holder.Record) == nil {
 				return grant.Errorf(grant.NotYours,
 					`this vault has no folder at %s for a strand of this passport: add one with "dcann vault add"`, path)
@@ -157,9 +158,9 @@ func (gs *grantSet) grantedPlaces(ctx context.Context, holder *party, g *grant.G
 }
 
 // add stores a validated grant if the holder's quota allows it, and returns its first receipt.
-func (gs *grantSet) add(t *rows.Txn, g *grant.Grant, d grant.Deposit, holder, grantee *party) (string, error) {
+func (gs *grantSet) add(t *rows.Txn, g *grant.Grant, d grant.Deposit, holder, grantee *parties.Resolved) (string, error) {
 	name := string(g.Name)
-	a := t.Account(holder.id)
+	a := t.Account(holder.ID)
 	l := gs.limits
 	if today := d.Time / int64(24*time.Hour/time.Second); a.Day != today { // days since 1970; a new day resets the daily count
 		a.Day = today
@@ -171,7 +172,7 @@ func (gs *grantSet) add(t *rows.Txn, g *grant.Grant, d grant.Deposit, holder, gr
 	switch {
 	case a.Blocked:
 		return "", rows.ErrBlocked
-	case g.LinksAlone() && len(t.PlacesOf(holder.id)) == 0: // the holder was erased since checkDeposit
+	case g.LinksAlone() && len(t.PlacesOf(holder.ID)) == 0: // the holder was erased since checkDeposit
 		return "", rows.ErrNotYours
 	case t.Get(rows.PrefixGrantTexts+name, new(rows.Raw)):
 		// The grant's text is stored, but its state row is lost. That row may have recorded a revocation.
@@ -185,7 +186,7 @@ func (gs *grantSet) add(t *rows.Txn, g *grant.Grant, d grant.Deposit, holder, gr
 
 	// Update the places, and add the grant to the indexes.
 	for _, path := range g.Paths {
-		p, ok := t.PlaceOf(holder.id, path)
+		p, ok := t.PlaceOf(holder.ID, path)
 		if !ok {
 			return "", rows.ErrNotYours
 		}
@@ -210,16 +211,16 @@ func (gs *grantSet) add(t *rows.Txn, g *grant.Grant, d grant.Deposit, holder, gr
 	}
 
 	// Store the keys of both parties, so that they can revoke during an outage of the registry.
-	holder.copyKeysTo(&a)
-	t.PutAccount(holder.id, a)
+	holder.CopyKeysTo(&a)
+	t.PutAccount(holder.ID, a)
 	if grantee != nil {
-		t.Lock(grantee.id)
-		granteeAccount := t.Account(grantee.id)
-		grantee.copyKeysTo(&granteeAccount)
-		t.PutAccount(grantee.id, granteeAccount)
+		t.Lock(grantee.ID)
+		granteeAccount := t.Account(grantee.ID)
+		grantee.CopyKeysTo(&granteeAccount)
+		t.PutAccount(grantee.ID, granteeAccount)
 	}
 
-	t.Put(rows.PrefixHolderGrant+string(holder.id)+"/"+name, true)
+	t.Put(rows.PrefixHolderGrant+string(holder.ID)+"/"+name, true)
 	t.Schedule(time.Unix(g.Exp, 0), rows.JobExpire, name)
 	receipt, err := gs.receipts.add(t, g.Name, &rows.Grant{Content: g.Content, Deposit: d},
 		grant.ReceiptContent{Event: grant.EventGranted})

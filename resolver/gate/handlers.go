@@ -14,6 +14,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/registry/wire"
 	"github.com/dcann/dcann/resolver/gate/internal/journal"
+	"github.com/dcann/dcann/resolver/gate/internal/parties"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
@@ -24,8 +25,8 @@ import (
 // that record must be. lastProof accepts an old proof, so that revoking and listing work while a registry is down.
 // recentProof needs a recent one, and newProof asks the registry now.
 type handlers struct {
-	provider *provider
-	issuers  *issuerSet
+	provider *parties.Provider
+	issuers  *parties.Issuers
 	tokens   *tokens
 	receipts *receiptLog
 	news     *newsFeed
@@ -41,8 +42,8 @@ type handlers struct {
 
 // metadata answers the well-known request for the vault's OAuth server metadata (RFC 8414).
 func (h *handlers) metadata(c *call) error {
-	if !c.issuer.covers(c.r.URL.Path) {
-		return grant.Errorf(vault.NotFound, "this is not the vault's URL: use %s", c.issuer.url)
+	if !c.issuer.Covers(c.r.URL.Path) {
+		return grant.Errorf(vault.NotFound, "this is not the vault's URL: use %s", c.issuer.URL)
 	}
 
 	features := h.features
@@ -55,7 +56,7 @@ func (h *handlers) metadata(c *call) error {
 	}
 
 	return c.writeJSON(http.StatusOK, vault.Metadata{
-		Issuer: c.issuer.url, TokenEndpoint: c.issuer.url + vault.PathToken, Provider: h.provider.id,
+		Issuer: c.issuer.URL, TokenEndpoint: c.issuer.URL + vault.PathToken, Provider: h.provider.ID,
 		GrantTypes: []string{"client_credentials"}, AuthMethods: []string{"private_key_jwt"},
 		Algorithms: []string{"Ed25519", "EdDSA", "ES256"}, DetailTypes: []string{grant.DetailType},
 		Scopes: []vault.Scope{vault.ScopeHolder, vault.ScopeGrantee}, Features: features,
@@ -104,7 +105,7 @@ func (h *handlers) moveStep(c *call, id string, request vault.PlaceRequest) erro
 		return err
 	}
 
-	p, err := h.moves.step(c.r.Context(), who.party, id, request)
+	p, err := h.moves.step(c.r.Context(), who.Resolved, id, request)
 	if err != nil {
 		return err
 	}
@@ -118,7 +119,7 @@ func (h *handlers) newPlace(c *call, id string, request vault.PlaceRequest) erro
 		return err
 	}
 
-	p, created, err := h.places.create(c.r.Context(), who.party, id, request)
+	p, created, err := h.places.create(c.r.Context(), who.Resolved, id, request)
 	if err != nil {
 		return err
 	}
@@ -135,9 +136,9 @@ func (h *handlers) disclose(c *call, id, text string) error {
 	if err != nil {
 		return err
 	}
-	if d.Strand.Provider != h.provider.id {
+	if d.Strand.Provider != h.provider.ID {
 		return grant.Errorf(grant.NotYours, "the strand in this request names the provider %s: expected %s, "+
-			"the provider of this vault", d.Strand.Provider, h.provider.id)
+			"the provider of this vault", d.Strand.Provider, h.provider.ID)
 	}
 
 	who, err := h.tokens.client(c.r.Context(), c.caller(), newProof, vault.ScopeHolder)
@@ -145,7 +146,7 @@ func (h *handlers) disclose(c *call, id, text string) error {
 		return err
 	}
 
-	p, err := h.places.disclose(c.r.Context(), who.party, id, d, text)
+	p, err := h.places.disclose(c.r.Context(), who.Resolved, id, d, text)
 	if err != nil {
 		return err
 	}
@@ -164,7 +165,7 @@ func (h *handlers) deletePlace(c *call, id string) error {
 			"expected the path of the strand's folder to delete")
 	}
 
-	if err := h.places.delete(c.r.Context(), who.id, id, path); err != nil {
+	if err := h.places.delete(c.r.Context(), who.ID, id, path); err != nil {
 		return err
 	}
 	return c.writeStatus(http.StatusNoContent)
@@ -182,7 +183,7 @@ func (h *handlers) listHolder(c *call) error {
 		return err
 	}
 
-	all, err := h.places.holdings(c.r.Context(), who.party, after)
+	all, err := h.places.holdings(c.r.Context(), who.Resolved, after)
 	if err != nil {
 		return err
 	}
@@ -205,7 +206,7 @@ func (h *handlers) deposit(c *call) error {
 		return err
 	}
 
-	receipt, known, err := h.grants.deposit(c.r.Context(), c.from, who.party, g)
+	receipt, known, err := h.grants.deposit(c.r.Context(), c.from, who.Resolved, g)
 	if err != nil {
 		return err
 	}
@@ -232,7 +233,7 @@ func (h *handlers) deleteGrant(c *call, text string) error {
 	ending := journal.Ending{Grant: name, Provider: registry.ID(q.Get("provider")), Successor: grant.Name(q.Get("successor"))}
 
 	replace := q.Has("provider") || q.Has("successor")
-	receipt, err := h.grants.revoke(c.r.Context(), who.id, who.holder, ending, replace)
+	receipt, err := h.grants.revoke(c.r.Context(), who.ID, who.holder, ending, replace)
 	if err != nil {
 		return err
 	}
@@ -251,7 +252,7 @@ func (h *handlers) listReceipts(c *call) error {
 		return err
 	}
 
-	batch, err := h.receipts.list(c.r.Context(), who.id, q)
+	batch, err := h.receipts.list(c.r.Context(), who.ID, q)
 	if err != nil {
 		return err
 	}
@@ -300,7 +301,7 @@ func (h *handlers) listNews(c *call) error {
 		return err
 	}
 
-	news, err := h.news.list(c.r.Context(), who.id, after)
+	news, err := h.news.list(c.r.Context(), who.ID, after)
 	if err != nil {
 		return err
 	}
@@ -319,7 +320,7 @@ func (h *handlers) listDeleted(c *call) error {
 		return err
 	}
 
-	l, err := h.trash.list(c.r.Context(), who.id, after)
+	l, err := h.trash.list(c.r.Context(), who.ID, after)
 	if err != nil {
 		return err
 	}
@@ -332,7 +333,7 @@ func (h *handlers) undelete(c *call, id string) error {
 	if err != nil {
 		return err
 	}
-	if err := h.trash.undelete(c.r.Context(), who.id, who.account, id); err != nil {
+	if err := h.trash.undelete(c.r.Context(), who.ID, who.account, id); err != nil {
 		return err
 	}
 	return c.writeStatus(http.StatusNoContent)

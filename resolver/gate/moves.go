@@ -9,6 +9,7 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/parties"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
@@ -115,11 +116,11 @@ func (ms *moveSet) checkRoom(t *rows.Txn, p rows.Place, room vault.Room) error {
 
 // step applies one step of a move to an existing place. It holds the holder's lock, as every write does when it commits. So
 // no write is acknowledged after the place is frozen.
-func (ms *moveSet) step(ctx context.Context, holder *party, id string, r vault.PlaceRequest) (vault.Place, error) {
+func (ms *moveSet) step(ctx context.Context, holder *parties.Resolved, id string, r vault.PlaceRequest) (vault.Place, error) {
 	var p rows.Place
-	err := ms.store.Update(ctx, holder.id, func(t *rows.Txn) error {
+	err := ms.store.Update(ctx, holder.ID, func(t *rows.Txn) error {
 		var ok bool
-		p, ok = t.PlaceOf(holder.id, r.Path)
+		p, ok = t.PlaceOf(holder.ID, r.Path)
 		if !ok || p.ID != id {
 			return rows.ErrNotYours
 		}

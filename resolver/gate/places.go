@@ -9,6 +9,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver/gate/internal/journal"
+	"github.com/dcann/dcann/resolver/gate/internal/parties"
 	"github.com/dcann/dcann/resolver/gate/internal/rollback"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
@@ -25,8 +26,8 @@ type placeSet struct {
 	store       rows.Store
 	guard       *rollback.Guard
 	format      *rows.Format
-	parties     *partyResolver
-	provider    *provider
+	parties     *parties.Resolver
+	provider    *parties.Provider
 	grants      *grantSet
 	trash       *trash
 	backend     fileBackend  // for requests
@@ -46,16 +47,16 @@ func checkPlaceID(id string) error {
 }
 
 // create returns the holder's place with this id. If there is none, it creates one at a random path.
-func (ps *placeSet) create(ctx context.Context, holder *party, id string,
+func (ps *placeSet) create(ctx context.Context, holder *parties.Resolved, id string,
 	r vault.PlaceRequest) (_ vault.Place, created bool, _ error) {
-	if err := ps.provider.requireActive(ctx); err != nil {
+	if err := ps.provider.RequireActive(ctx); err != nil {
 		return vault.Place{}, false, err
 	}
 
-	p := rows.Place{Holder: holder.id, ID: id, Path: rows.PlacePrefix + "/" + rows.RandomName()}
+	p := rows.Place{Holder: holder.ID, ID: id, Path: rows.PlacePrefix + "/" + rows.RandomName()}
 	created = true
-	err := ps.store.Update(ctx, holder.id, func(t *rows.Txn) error {
-		for _, old := range t.PlacesOf(holder.id) {
+	err := ps.store.Update(ctx, holder.ID, func(t *rows.Txn) error {
+		for _, old := range t.PlacesOf(holder.ID) {
 			if old.ID == id && old.Deleted == "" {
 				p = old
 				created = false
@@ -66,13 +67,13 @@ func (ps *placeSet) create(ctx context.Context, holder *party, id string,
 		// The folder will be on the storage server behind the gate. Encode the customer in its name, so that erasing the
 		// customer finds the folder even if the store loses this row.
 		if ps.moves.upstream {
-			p.Path = rows.PlacePrefix + "/" + originFor(t, ps.provider.id, holder.id).newName()
+			p.Path = rows.PlacePrefix + "/" + originFor(t, ps.provider.ID, holder.ID).newName()
 		}
-		a := t.Account(holder.id)
-		if err := ps.invitations.admit(t, holder.id, a, r.Invitation); err != nil {
+		a := t.Account(holder.ID)
+		if err := ps.invitations.admit(t, holder.ID, a, r.Invitation); err != nil {
 			return err
 		}
-		holder.copyKeysTo(&a)
+		holder.CopyKeysTo(&a)
 
 		t.Schedule(ps.now().Add(24*time.Hour), rows.JobDropUnused, p.Path)
 		if err := ps.moves.applyRequest(t, &p, r); err != nil {
@@ -119,13 +120,13 @@ func (ps *placeSet) add(t *rows.Txn, a rows.Account, p rows.Place) error {
 
 // disclose stores the disclosure of a place's strand, and submits an acceptance if the strand is public. d is the parsed
 // form of text.
-func (ps *placeSet) disclose(ctx context.Context, holder *party, id string, d registry.Disclosure,
+func (ps *placeSet) disclose(ctx context.Context, holder *parties.Resolved, id string, d registry.Disclosure,
 	text string) (vault.Place, error) {
 	var p rows.Place
 	strand := grant.Strand{Digest: d.Digest, Public: d.Strand.Visibility == registry.Public, Class: d.Strand.Class}
-	err := ps.store.Update(ctx, holder.id, func(t *rows.Txn) (err error) {
+	err := ps.store.Update(ctx, holder.ID, func(t *rows.Txn) (err error) {
 		var ok bool
-		p, ok = t.PlaceOf(holder.id, d.Strand.Path)
+		p, ok = t.PlaceOf(holder.ID, d.Strand.Path)
 		if !ok || p.ID != id {
 			return rows.ErrNotYours
 		}
@@ -154,7 +155,7 @@ func (ps *placeSet) disclose(ctx context.Context, holder *party, id string, d re
 // A thief with the holder's key could replace the strand in the record, and the holder can undo that for some days by a
 // recovery. So an old disclosure is kept until the record has lacked its strand for keepDeleted, and can no longer be
 // undone.
-func (ps *placeSet) addDisclosure(t *rows.Txn, p *rows.Place, holder *party, strand grant.Strand, text string) error {
+func (ps *placeSet) addDisclosure(t *rows.Txn, p *rows.Place, holder *parties.Resolved, strand grant.Strand, text string) error {
 	if !slices.ContainsFunc(p.Strands, func(s rows.DisclosedStrand) bool { return s.Digest == strand.Digest }) {
 		p.Strands = append(p.Strands, rows.DisclosedStrand{Strand: strand})
 		t.Put(rows.PrefixDisclosure+p.Path+" "+string(strand.Digest), text)
@@ -169,7 +170,7 @@ func (ps *placeSet) addDisclosure(t *rows.Txn, p *rows.Place, holder *party, str
 			p.Used = true
 		case s.Missing == 0 || s.Digest == strand.Digest: // start the waiting time
 			s.Missing = now.Unix()
-		case now.Sub(time.Unix(s.Missing, 0)) > keepDeleted && holder.isFinal(now):
+		case now.Sub(time.Unix(s.Missing, 0)) > keepDeleted && holder.IsFinal(now):
 			t.Delete(rows.PrefixDisclosure + p.Path + " " + string(s.Digest))
 			continue
 		}
@@ -192,7 +193,7 @@ func (ps *placeSet) acceptAt(ctx context.Context, path string) error {
 	if found, err := ps.store.Read(ctx, rows.PrefixPlace+path, &p); !found || p.Deleted != "" {
 		return err
 	}
-	return ps.acceptor.accept(ctx, ps.parties.getFresh(ctx, p.Holder), &p)
+	return ps.acceptor.accept(ctx, ps.parties.GetFresh(ctx, p.Holder), &p)
 }
 
 // delete deletes a holder's place. It also succeeds if the holder has no such place, and so reveals nothing about other
@@ -265,8 +266,8 @@ func (ps *placeSet) dropUnused(ctx context.Context, path string) error {
 		return err
 	}
 	if len(p.Strands) > 0 { // it may have become ready without the gate noticing
-		holder := ps.parties.get(ctx, p.Holder)
-		if err := requireProved(holder.withMaxAge(maxProofAge, ps.now())); err != nil || p.InRecord(holder.Record) != nil {
+		holder := ps.parties.Get(ctx, p.Holder)
+		if err := parties.RequireProved(holder.WithMaxAge(parties.MaxProofAge, ps.now())); err != nil || p.InRecord(holder.Record) != nil {
 			return err
 		}
 	}
@@ -288,10 +289,10 @@ func (ps *placeSet) dropUnused(ctx context.Context, path string) error {
 }
 
 // holdings returns a holder's places and a page of their grants, from one view of the store.
-func (ps *placeSet) holdings(ctx context.Context, holder *party, after string) (vault.Holder, error) {
+func (ps *placeSet) holdings(ctx context.Context, holder *parties.Resolved, after string) (vault.Holder, error) {
 	var all vault.Holder
 	list := func(t *rows.Txn) error {
-		ownPlaces := t.PlacesOf(holder.id)
+		ownPlaces := t.PlacesOf(holder.ID)
 
 		// Lost lists the time spans whose writes the store has lost, if they may concern this holder.
 		all = vault.Holder{Lost: rollback.ReadHistory(t).LostSpansFor(ownPlaces, ps.now())}
@@ -313,7 +314,7 @@ func (ps *placeSet) holdings(ctx context.Context, holder *party, after string) (
 			all.Places = append(all.Places, shown)
 		}
 
-		all.Grants, all.Next = ps.grants.list(t, holder.id, after)
+		all.Grants, all.Next = ps.grants.list(t, holder.ID, after)
 		return nil
 	}
 

@@ -75,11 +75,11 @@ func (ps *placeSet) each(ctx context.Context, filter placeFilter, fn func(placeI
 		}
 
 		if filter.Gone {
-			holder := ps.parties.get(ctx, p.Holder)
+			holder := ps.parties.Get(ctx, p.Holder)
 			if holder.Unproved != nil {
 				unproved = holder.Unproved
 			}
-			if !holder.gone() {
+			if !holder.Gone() {
 				return nil
 			}
 		}
@@ -181,7 +181,7 @@ func (ps *placeSet) removeAt(ctx context.Context, path string) error {
 		return grant.Errorf(vault.NotFound, `there is no place at %.80q: "dcann gate place list" shows the paths`, path)
 	}
 
-	if err := ps.provider.requireIdentity(ctx); err != nil { // receipts need the id of the gate's key
+	if err := ps.provider.RequireIdentity(ctx); err != nil { // receipts need the id of the gate's key
 		return err
 	}
 	return ps.remove(ctx, p, journal.ByProvider)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/resolver/gate/internal/ownership"
+	"github.com/dcann/dcann/resolver/gate/internal/parties"
 	"github.com/dcann/dcann/resolver/gate/internal/passes"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/internal/tasks"
@@ -24,8 +25,8 @@ import (
 // rows.PrefixUnaccepted, and a second pass retries these.
 type reacceptor struct {
 	store     rows.Store
-	parties   *partyResolver
-	provider  *provider
+	parties   *parties.Resolver
+	provider  *parties.Provider
 	acceptor  *acceptor
 	ownership *ownership.Claim
 }
@@ -58,7 +59,7 @@ func (r *reacceptor) passes() []passes.Pass {
 		return []passes.Stage{passes.Walk(r.store, rows.PrefixHolderPlace, r.visit)}
 	}
 	all.Due = func(ctx context.Context, last passes.Row) (string, error) {
-		if thefts := theftsOf(r.parties.get(ctx, r.provider.id).keyring); thefts != last.Goal {
+		if thefts := theftsOf(r.parties.Get(ctx, r.provider.ID).OrgKeyring); thefts != last.Goal {
 			return thefts, nil
 		}
 		return "", nil
@@ -82,7 +83,7 @@ func (r *reacceptor) hold(ctx context.Context) error {
 	if err := r.ownership.Hold(ctx); err != nil {
 		return err
 	}
-	return r.provider.requireActive(ctx)
+	return r.provider.RequireActive(ctx)
 }
 
 // visit handles a page of rows whose keys are passport + "/" + path.
@@ -127,25 +128,25 @@ func (r *reacceptor) accept(ctx context.Context, path string) error {
 	}
 
 	tasks.Sleep(ctx, reacceptPause)
-	holder := *r.parties.find(ctx, p.Holder, bypassCache)
-	if err := requireProved(holder.Party); err != nil || holder.gone() {
+	holder := *r.parties.Find(ctx, p.Holder, parties.BypassCache)
+	if err := parties.RequireProved(holder.Party); err != nil || holder.Gone() {
 		return err
 	}
 
 	// A registry in another country does not know the provider's keys. Only a lookup in both countries shows what is void.
-	if holder.home != r.provider.id.Country() {
-		both, err := r.parties.findWithProviders(ctx, p.Holder)
+	if holder.Home != r.provider.ID.Country() {
+		both, err := r.parties.FindWithProviders(ctx, p.Holder)
 		if err != nil {
 			return err
 		}
-		holder.strands = both.Strands
+		holder.Strands = both.Strands
 	}
 	return r.acceptor.accept(ctx, &holder, &p)
 }
 
 // warnings returns the lines for Gate.Ready. own is the provider's record.
-func (r *reacceptor) warnings(ctx context.Context, own *party) []string {
-	thefts := theftsOf(own.keyring)
+func (r *reacceptor) warnings(ctx context.Context, own *parties.Resolved) []string {
+	thefts := theftsOf(own.OrgKeyring)
 	if thefts == "" {
 		return nil
 	}

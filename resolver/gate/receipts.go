@@ -9,6 +9,7 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/parties"
 	"github.com/dcann/dcann/resolver/gate/internal/rollback"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
@@ -20,7 +21,7 @@ import (
 // In a list, a receipt's key is its cursor: a time in microseconds, in hexadecimal.
 type receiptLog struct {
 	store    rows.Store
-	provider *provider
+	provider *parties.Provider
 	now      func() time.Time
 	guard    *rollback.Guard
 }
@@ -38,7 +39,7 @@ func (rl *receiptLog) add(t *rows.Txn, name grant.Name, row *rows.Grant, c grant
 	c = rl.next(name, row, c, now)
 	if !canStandFor(receipt, c) {
 		var err error
-		if receipt, err = c.Sign(rl.provider.signer()); err != nil {
+		if receipt, err = c.Sign(rl.provider.Signer()); err != nil {
 			return "", err
 		}
 	}
@@ -67,7 +68,7 @@ func (rl *receiptLog) add(t *rows.Txn, name grant.Name, row *rows.Grant, c grant
 // presign signs what will probably be the next receipt of a grant, for rows.Txn.Presigned. Callers use it before their transaction,
 // because a slow hardware module would otherwise hold up the writes of all customers.
 func (rl *receiptLog) presign(name grant.Name, row *rows.Grant, c grant.ReceiptContent) (*grant.Receipt, error) {
-	return rl.next(name, row, c, rl.now()).Sign(rl.provider.signer())
+	return rl.next(name, row, c, rl.now()).Sign(rl.provider.Signer())
 }
 
 // maxPresignedAge is how much older than its transaction a receipt may be, in seconds.
@@ -110,7 +111,7 @@ func (rl *receiptLog) addRestoredReceipt(t *rows.Txn, name grant.Name, row *rows
 // next fills in the fields that make c the next receipt of a grant.
 func (rl *receiptLog) next(name grant.Name, row *rows.Grant, c grant.ReceiptContent, now time.Time) grant.ReceiptContent {
 	c.V = 1
-	c.Iss = rl.provider.id
+	c.Iss = rl.provider.ID
 	c.Grant = name
 	c.Seq = row.Seq
 	c.Prev = row.Prev

@@ -49,7 +49,7 @@ func (gs *grantSet) checkSuccessor(ctx context.Context, asHolder bool, ending jo
 		return grant.Errorf(vault.Invalid, "successor: %v", err)
 	}
 
-	if ending.Provider != gs.provider.id {
+	if ending.Provider != gs.provider.ID {
 		return nil
 	}
 	var next rows.Grant
@@ -174,7 +174,7 @@ func endingReceipt(d grant.Deposit) grant.ReceiptContent {
 // the receipt no longer verifies against the provider's registry record. It reports false if that record is unavailable or
 // lacks the gate's current key, since a new signature would not help then.
 func (gs *grantSet) needsResigning(ctx context.Context, receipt string) bool {
-	p, recordErr := gs.provider.record(ctx)
+	p, recordErr := gs.provider.Record(ctx)
 	r, err := grant.ParseReceipt(receipt)
 	return recordErr == nil && (err != nil || r.Verify(p.Record) != nil)
 }
@@ -187,7 +187,7 @@ func (gs *grantSet) resignEndings(ctx context.Context, list []vault.Held) {
 			continue
 		}
 
-		if r, err := grant.ParseReceipt(held.Receipt); err == nil && r.KeyID == gs.provider.identity().KeyID {
+		if r, err := grant.ParseReceipt(held.Receipt); err == nil && r.KeyID == gs.provider.Identity().KeyID {
 			continue
 		}
 		receipt, err := gs.end(ctx, journal.Ending{Grant: held.Name, Provider: held.Provider, Successor: held.Successor})

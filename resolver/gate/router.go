@@ -13,6 +13,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/parties"
 	"github.com/dcann/dcann/resolver/gate/internal/rollback"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/storage"
@@ -23,8 +24,8 @@ const requestBurstSeconds = 2
 
 // router passes each request to its handler, applies the rate limit, and turns a handler's error into an error response.
 type router struct {
-	provider *provider
-	issuers  *issuerSet
+	provider *parties.Provider
+	issuers  *parties.Issuers
 	handlers *handlers
 	data     *dataHandlers
 	meter    *meter
@@ -82,15 +83,15 @@ func (rt *router) route(c *call) error {
 	}
 
 	// The gate takes its own URL and key id from the provider's registry record. If it has none yet, fetch the record now.
-	if rt.provider.identity() == nil {
-		if err := rt.provider.requireIdentity(c.r.Context()); err != nil {
+	if rt.provider.Identity() == nil {
+		if err := rt.provider.RequireIdentity(c.r.Context()); err != nil {
 			return &grant.Error{Reason: vault.Unavailable, Detail: "the vault is not ready: " + err.Error(),
 				RetryAfter: 5 * time.Second}
 		}
 	}
-	c.issuer = rt.issuers.forRequest(c.r)
+	c.issuer = rt.issuers.ForRequest(c.r)
 
-	route, insideVault := strings.CutPrefix(c.r.URL.Path, c.issuer.base)
+	route, insideVault := strings.CutPrefix(c.r.URL.Path, c.issuer.Base)
 	name, isGrant := strings.CutPrefix(route, vault.PathGrants+"/")
 	if insideVault && isGrant && c.r.Method == http.MethodDelete { // a revocation is exempt from the rate limit and read-only mode
 		return c.dispatch("grants", func(c *call) error { return rt.handlers.deleteGrant(c, name) }, http.MethodDelete)
@@ -109,7 +110,7 @@ func (rt *router) route(c *call) error {
 	case strings.HasPrefix(c.r.URL.Path, vault.WellKnown):
 		return c.dispatch("metadata", rt.handlers.metadata, http.MethodGet, http.MethodHead)
 	case !insideVault:
-		return grant.Errorf(vault.NotFound, "this URL is outside the vault: its URLs begin with %s", c.issuer.url)
+		return grant.Errorf(vault.NotFound, "this URL is outside the vault: its URLs begin with %s", c.issuer.URL)
 	case !strings.HasPrefix(route, vault.PathReserved):
 		return c.dispatch("data", func(c *call) error { return rt.data.serve(c, route) },
 			http.MethodGet, http.MethodHead, http.MethodPut, http.MethodPost, http.MethodDelete)

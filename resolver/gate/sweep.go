@@ -10,6 +10,7 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/resolver/gate/internal/journal"
+	"github.com/dcann/dcann/resolver/gate/internal/parties"
 	"github.com/dcann/dcann/resolver/gate/internal/passes"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
@@ -23,7 +24,7 @@ type maintenance struct {
 	store     rows.Store
 	deleter   *fileDeleter
 	journal   *journal.File
-	provider  *provider
+	provider  *parties.Provider
 	grants    *grantSet
 	trash     *trash
 	places    *placeSet
@@ -198,7 +199,7 @@ func (m *maintenance) runGrantJob(ctx context.Context, kind rows.JobKind, subjec
 	case rows.JobCopyEnding: // write the grant's revocation or replacement to the journal
 		return m.journal.Append(journal.Entry{Ending: ending}.String())
 	case rows.JobReceipt: // sign the final receipt of a grant that has ended without one
-		if err := m.provider.requireIdentity(ctx); err != nil {
+		if err := m.provider.RequireIdentity(ctx); err != nil {
 			return err
 		}
 		_, err := m.grants.end(ctx, ending)

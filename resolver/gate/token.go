@@ -60,7 +60,7 @@ func (h *handlers) parseTokenRequest(c *call) (tokenRequest, error) {
 	}
 
 	text := form.Get("client_assertion")
-	audience := h.issuers.forAudience(c.r.Context(), claimedAudience(text))
+	audience := h.issuers.ForAudience(c.r.Context(), claimedAudience(text))
 	a, err := grant.ParseAssertion(text, audience, h.now())
 	switch id := form.Get("client_id"); {
 	case err != nil:

@@ -10,6 +10,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/parties"
 	"github.com/dcann/dcann/resolver/gate/internal/rollback"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/internal/tasks"
@@ -31,7 +32,7 @@ const (
 type tokenSecrets struct {
 	store     rows.Store
 	guard     *rollback.Guard
-	provider  *provider
+	provider  *parties.Provider
 	now       func() time.Time
 	exclusive bool // no gate of an earlier release can share the store
 
@@ -97,12 +98,12 @@ func (ts *tokenSecrets) change(ctx context.Context, edit func(*rows.Gate)) error
 
 // newThefts returns the provider's sign keys that were reported as stolen after the row's secrets were made.
 func (ts *tokenSecrets) newThefts(row rows.Gate) (keys []jws.Multikey) {
-	own := ts.provider.lastRecord()
+	own := ts.provider.LastRecord()
 	if own == nil {
 		return nil
 	}
 
-	for _, key := range own.keyring {
+	for _, key := range own.OrgKeyring {
 		if key.Stolen && !slices.Contains(row.Thefts, key.Key) {
 			keys = append(keys, key.Key)
 		}

@@ -13,6 +13,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/parties"
 	"github.com/dcann/dcann/resolver/gate/internal/rollback"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
@@ -23,7 +24,7 @@ import (
 // record. The token's scope says in which role the client acts: as a holder, as a company, or under one grant.
 type tokens struct {
 	store   rows.Store
-	parties *partyResolver
+	parties *parties.Resolver
 	access  *accessChecker
 	now     func() time.Time
 	secrets *tokenSecrets
@@ -145,13 +146,13 @@ func (tk *tokens) authenticate(ctx context.Context, from limit.Source, a *grant.
 	// verify checks the assertion against the newest known keys: those in the registry record p, or those that the client's
 	// account has saved. If the check fails and p could not be proved recently, it returns that error, so that the answer is
 	// the same with and without an account. Only a record with an account can be missing, so that error is left out.
-	verify := func(p *party) (jws.Multikey, error) {
+	verify := func(p *parties.Resolved) (jws.Multikey, error) {
 		keys, err := lastKeys(p, known, tk.now())
 		if err != nil {
 			return "", err
 		}
 		key, err := a.Verify(keys.Record, use)
-		if unproved := requireProved(p.withMaxAge(keepKeys, tk.now())); err != nil && unproved != nil && !p.missing {
+		if unproved := parties.RequireProved(p.WithMaxAge(keepKeys, tk.now())); err != nil && unproved != nil && !p.Missing {
 			return "", unproved
 		}
 		return key, err
@@ -161,15 +162,15 @@ func (tk *tokens) authenticate(ctx context.Context, from limit.Source, a *grant.
 	// a key theft, the holder replaces the key and signs in; the gate then learns of the new record, and rejects the thief
 	// at once.
 	if found && scope != vault.ScopeHolder {
-		if key, err := verify(tk.parties.getAtLeast(ctx, a.Client, known)); err == nil {
+		if key, err := verify(tk.parties.GetAtLeast(ctx, a.Client, known)); err == nil {
 			return key, tk.spend(ctx, a)
 		}
 	}
 
 	// Ask the registry, if the client's network address has not exceeded its rate limit for such lookups.
-	wait := tk.parties.takeLookup(from)
+	wait := tk.parties.TakeLookup(from)
 	if wait == 0 {
-		key, err := verify(tk.parties.getFresh(ctx, a.Client))
+		key, err := verify(tk.parties.GetFresh(ctx, a.Client))
 		if err != nil {
 			return "", notAuthenticated(err, scope)
 		}
@@ -179,7 +180,7 @@ func (tk *tokens) authenticate(ctx context.Context, from limit.Source, a *grant.
 	// The address has used up its lookups, so only the cached record of a client with an account can help.
 	failure := error(grant.KeyGone)
 	if found {
-		key, err := verify(tk.parties.getAtLeast(ctx, a.Client, known))
+		key, err := verify(tk.parties.GetAtLeast(ctx, a.Client, known))
 		if err == nil {
 			return key, tk.spend(ctx, a)
 		}
@@ -196,8 +197,8 @@ func (tk *tokens) authenticate(ctx context.Context, from limit.Source, a *grant.
 func notAuthenticated(err error, scope vault.Scope) error {
 	_, isGrant := bearer{scope: scope}.grant()
 	switch {
-	case isGrant && errors.Is(err, errUnknownLog):
-		return &grant.Error{Reason: vault.Unavailable, RetryAfter: errUnknownLog.RetryAfter, Detail: errUnknownLog.Detail}
+	case isGrant && errors.Is(err, parties.ErrUnknownLog):
+		return &grant.Error{Reason: vault.Unavailable, RetryAfter: parties.ErrUnknownLog.RetryAfter, Detail: parties.ErrUnknownLog.Detail}
 	case isGrant && vault.Temporary(err):
 		return &grant.Error{Reason: vault.Unavailable, RetryAfter: 5 * time.Second,
 			Detail: "the vault cannot verify the client's keys with the registry now: try again later"}

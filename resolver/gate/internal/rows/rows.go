@@ -118,7 +118,7 @@ type Account struct {
 	Seq    uint64
 	Proved int64
 	Log    string `cbor:",omitempty"` // the origin of the log that proved it; earlier releases store neither this nor Mark
-	Mark   []byte `cbor:",omitempty"` // see parties_restore.go
+	Mark   []byte `cbor:",omitempty"` // see parties/restore.go
 
 	Customer, Blocked bool  `cbor:",omitempty"`
 	Removed           bool  `cbor:",omitempty"` // the provider has removed the customer's last place

@@ -1,4 +1,4 @@
-package gate
+package parties
 
 import (
 	"bytes"
@@ -22,9 +22,9 @@ func lostChange(id registry.ID) *grant.Error {
 }
 
 // resolve asks the resolver for the record of p, and sets the log and the marks of p.
-func (ps *partyResolver) resolve(ctx context.Context, p *party, fresh bool) (*resolver.Result, error) {
+func (ps *Resolver) resolve(ctx context.Context, p *Resolved, fresh bool) (*resolver.Result, error) {
 	q := resolver.Query{Fresh: fresh, RecordOnly: true, Stamp: &p.stamp}
-	r, err := ps.resolver.Find(ctx, string(p.id), q)
+	r, err := ps.resolver.Find(ctx, string(p.ID), q)
 	proved := provedResult(r, err)
 	if proved == nil {
 		return r, err
@@ -32,12 +32,12 @@ func (ps *partyResolver) resolve(ctx context.Context, p *party, fresh bool) (*re
 
 	if _, epoch := proof.SplitOrigin(proved.Proof.Origin); epoch > 0 { // the registry was restored at some time
 		var a rows.Account
-		if _, err := ps.store.Read(ctx, rows.PrefixAccount+string(p.id), &a); err != nil {
+		if _, err := ps.store.Read(ctx, rows.PrefixAccount+string(p.ID), &a); err != nil {
 			return nil, err
 		}
 		if replaces(proved.Proof.Origin, a.Log) {
 			q.Since = a.Mark
-			r, err = ps.resolver.Find(ctx, string(p.id), q)
+			r, err = ps.resolver.Find(ctx, string(p.ID), q)
 			proved = provedResult(r, err)
 		}
 	}
@@ -69,8 +69,8 @@ func replaces(later, earlier string) bool {
 	return country == earlierCountry && epoch > earlierEpoch
 }
 
-// olderThan reports whether the record may lack a change that the account has.
-func (p *party) olderThan(a rows.Account) bool {
+// OlderThan reports whether the record may lack a change that the account has.
+func (p *Resolved) OlderThan(a rows.Account) bool {
 	switch {
 	case replaces(p.log, a.Log):
 		return !bytes.Equal(p.since, a.Mark)

@@ -1,4 +1,4 @@
-package gate
+package parties
 
 import (
 	"context"
@@ -24,45 +24,45 @@ const (
 	issuerRecheckTimeout = 5 * time.Second
 )
 
-// issuerSet chooses among the provider's issuers. Call its methods only once the identity is known.
-type issuerSet struct {
-	provider *provider
+// Issuers chooses among the provider's issuers. Call its methods only once the identity is known.
+type Issuers struct {
+	provider *Provider
 
 	lock      chan struct{} // has a value while a request looks the record up for all
 	rechecked time.Time     // when the last lookup began
 	cause     string        // the unknown address that caused it
 }
 
-func newIssuerSet(pv *provider) *issuerSet {
-	return &issuerSet{provider: pv, lock: make(chan struct{}, 1)}
+func NewIssuers(pv *Provider) *Issuers {
+	return &Issuers{provider: pv, lock: make(chan struct{}, 1)}
 }
 
 // served returns the issuers that are valid now, with the present one first.
-func (s *issuerSet) served() []issuer {
-	self := s.provider.identity()
-	if self.Former != "" && s.provider.now().Before(self.FormerUntil.Time()) {
+func (s *Issuers) served() []Issuer {
+	self := s.provider.Identity()
+	if self.Former != "" && s.provider.Now().Before(self.FormerUntil.Time()) {
 		return self.issuers
 	}
 	return self.issuers[:1]
 }
 
-// forRequest returns the issuer that a request addresses, or else the present one.
-func (s *issuerSet) forRequest(r *http.Request) issuer {
+// ForRequest returns the issuer that a request addresses, or else the present one.
+func (s *Issuers) ForRequest(r *http.Request) Issuer {
 	host := canonicalHost(r.Host)
 	path := r.URL.Path
 	isMetadata := strings.HasPrefix(path, vault.WellKnown)
 	if isMetadata {
-		_, _ = s.provider.record(r.Context()) // refreshes the issuers; an inactive provider still gets metadata
+		_, _ = s.provider.Record(r.Context()) // refreshes the issuers; an inactive provider still gets metadata
 	}
 
 	chosen := chooseIssuer(s.served(), host, path)
 	switch {
-	case !chosen.covers(path):
+	case !chosen.Covers(path):
 		s.recheck(r.Context(), host+path)
 	case isMetadata && chosen.host != host: // other routes work at any host, and must not wait behind a proxy that rewrites it
 		s.recheck(r.Context(), host)
-	case !isMetadata && suggestsLongerBase(path[len(chosen.base):]):
-		s.recheck(r.Context(), host+chosen.base)
+	case !isMetadata && suggestsLongerBase(path[len(chosen.Base):]):
+		s.recheck(r.Context(), host+chosen.Base)
 	default:
 		return chosen
 	}
@@ -70,21 +70,21 @@ func (s *issuerSet) forRequest(r *http.Request) issuer {
 }
 
 // chooseIssuer prefers the issuer that covers the path, then the one at the host, then the longer base, and then the present one.
-func chooseIssuer(served []issuer, host, path string) issuer {
+func chooseIssuer(served []Issuer, host, path string) Issuer {
 	present := served[0]
-	if len(served) == 1 || !served[1].covers(path) {
+	if len(served) == 1 || !served[1].Covers(path) {
 		return present
 	}
 
 	former := served[1]
 	switch {
-	case !present.covers(path):
+	case !present.Covers(path):
 		return former
 	case present.host == host && former.host != host:
 		return present
 	case former.host == host && present.host != host:
 		return former
-	case len(former.base) > len(present.base):
+	case len(former.Base) > len(present.Base):
 		return former
 	}
 	return present
@@ -99,9 +99,9 @@ func suggestsLongerBase(route string) bool {
 	return strings.Contains(route, "/"+vault.PathReserved) || strings.Contains(route, "/"+places)
 }
 
-// forAudience returns the audience of an assertion if it is an issuer, and otherwise the present issuer.
-func (s *issuerSet) forAudience(ctx context.Context, audience string) string {
-	named := func(i issuer) bool { return i.url == audience }
+// ForAudience returns the audience of an assertion if it is an issuer, and otherwise the present issuer.
+func (s *Issuers) ForAudience(ctx context.Context, audience string) string {
+	named := func(i Issuer) bool { return i.URL == audience }
 	if audience != "" && !slices.ContainsFunc(s.served(), named) {
 		s.recheck(ctx, audience)
 	}
@@ -110,15 +110,15 @@ func (s *issuerSet) forAudience(ctx context.Context, audience string) string {
 	if slices.ContainsFunc(served, named) {
 		return audience
 	}
-	return served[0].url
+	return served[0].URL
 }
 
 // recheck looks the provider's record up, because a client has used the unknown address cause. Anybody can do that, so lookups
 // are a second apart, and waiting requests share one.
-func (s *issuerSet) recheck(ctx context.Context, cause string) {
+func (s *Issuers) recheck(ctx context.Context, cause string) {
 	pv := s.provider
-	failure := pv.parties.lastFailure(pv.id.Country())
-	if failure != nil && failure.Kind == resolver.Unreachable { // provider.watch notices when the registry is back
+	failure := pv.Parties.lastFailure(pv.ID.Country())
+	if failure != nil && failure.Kind == resolver.Unreachable { // Provider.Watch notices when the registry is back
 		return
 	}
 
@@ -144,5 +144,5 @@ func (s *issuerSet) recheck(ctx context.Context, cause string) {
 	s.cause = cause
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), issuerRecheckTimeout)
 	defer cancel()
-	_ = pv.updateIdentity(ctx, pv.parties.getFresh(ctx, pv.id)) // without a usable record, the issuers stay
+	_ = pv.updateIdentity(ctx, pv.Parties.GetFresh(ctx, pv.ID)) // without a usable record, the issuers stay
 }

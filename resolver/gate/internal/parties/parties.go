@@ -1,4 +1,4 @@
-package gate
+package parties
 
 import (
 	"bytes"
@@ -26,28 +26,28 @@ import (
 // that gets it, and the provider that runs this gate. The gate needs their current keys and status for its access checks, so it
 // caches the records. It relies on a record only if the record is proved: the registry has sent a valid proof of it.
 
-// maxProofAge is the maximum age of a proof for creating anything, and for a holder's access to their own data.
-const maxProofAge = proof.MaxAge
+// MaxProofAge is the maximum age of a proof for creating anything, and for a holder's access to their own data.
+const MaxProofAge = proof.MaxAge
 
-// party is the result of resolving a record, with what the gate needs from its proof. It is immutable.
+// Resolved is the result of resolving a record, with what the gate needs from its proof. It is immutable.
 //
 // The embedded grant.Party is in one of four states:
 //   - active: Record is set;
 //   - unproved: Unproved says why there is no usable proof;
 //   - moving between two countries: Moving is true;
 //   - gone: none of the three is set.
-type party struct {
+type Resolved struct {
 	grant.Party
-	id      registry.ID
-	home    registry.Country // the country whose registry has the record
-	seq     uint64           // the record's version
-	asOf    time.Time        // the time of the proof; zero without one
-	finalAt time.Time        // until then, the newest change can be undone; see isFinal
-	updated time.Time        // the time of the newest change
-	closed  bool             // deactivated or erased
-	strands []wire.Strand    // the parts of a person's data that her record lists publicly
-	keyring registry.Keyring // of an organisation
-	stamp   resolver.Stamp   // lets the resolver tell whether this result is still current
+	ID         registry.ID
+	Home       registry.Country // the country whose registry has the record
+	seq        uint64           // the record's version
+	asOf       time.Time        // the time of the proof; zero without one
+	finalAt    time.Time        // until then, the newest change can be undone; see IsFinal
+	Updated    time.Time        // the time of the newest change
+	Closed     bool             // deactivated or erased
+	Strands    []wire.Strand    // the parts of a person's data that her record lists publicly
+	OrgKeyring registry.Keyring // of an organisation
+	stamp      resolver.Stamp   // lets the resolver tell whether this result is still current
 
 	former resolver.FormerEndpoint // of a provider that has moved to a new URL
 
@@ -56,32 +56,32 @@ type party struct {
 	since []byte // the mark from an earlier log that the record was checked against
 
 	unknownLog bool // the gate's trust file lacks the current log of the record's registry
-	missing    bool // unproved: the registry lacks a record that a gate of this provider has proved before
+	Missing    bool // unproved: the registry lacks a record that a gate of this provider has proved before
 }
 
-// withMaxAge returns the record if its proof is at most maxAge old. Otherwise it returns an unproved party.
-func (p *party) withMaxAge(maxAge time.Duration, now time.Time) grant.Party {
+// WithMaxAge returns the record if its proof is at most maxAge old. Otherwise it returns an unproved party.
+func (p *Resolved) WithMaxAge(maxAge time.Duration, now time.Time) grant.Party {
 	if p.Record != nil && now.Sub(p.asOf) > maxAge {
 		if p.unknownLog {
-			return grant.Party{Unproved: errUnknownLog}
+			return grant.Party{Unproved: ErrUnknownLog}
 		}
-		return grant.Party{Unproved: unproved(grant.CountryUnreachable, p.id, 0)}
+		return grant.Party{Unproved: unproved(grant.CountryUnreachable, p.ID, 0)}
 	}
 	return p.Party
 }
 
-// gone reports whether the record is proved to be absent, deactivated or erased. That state has no field of its own: it is what
+// Gone reports whether the record is proved to be absent, deactivated or erased. That state has no field of its own: it is what
 // remains if the record is not active, not unproved and not moving.
-func (p *party) gone() bool { return p.Record == nil && p.Unproved == nil && !p.Moving }
+func (p *Resolved) Gone() bool { return p.Record == nil && p.Unproved == nil && !p.Moving }
 
-// unreachable reports whether the record's registry gives no answer.
-func (p *party) unreachable() bool {
-	return p.Unproved != nil && p.Unproved.Reason == grant.CountryUnreachable && !p.missing
+// Unreachable reports whether the record's registry gives no answer.
+func (p *Resolved) Unreachable() bool {
+	return p.Unproved != nil && p.Unproved.Reason == grant.CountryUnreachable && !p.Missing
 }
 
-// isFinal reports whether the record's newest change is permanent. For some days after a change the owner can undo it, in case
+// IsFinal reports whether the record's newest change is permanent. For some days after a change the owner can undo it, in case
 // a thief has made it with a stolen key.
-func (p *party) isFinal(now time.Time) bool { return now.After(p.finalAt) }
+func (p *Resolved) IsFinal(now time.Time) bool { return now.After(p.finalAt) }
 
 // unproved returns the error for clients when a record cannot be proved. The resolver's own error contains the addresses of
 // registry nodes, so it goes only to the log.
@@ -97,8 +97,8 @@ func unproved(reason grant.Reason, id registry.ID, retry time.Duration) *grant.E
 	return e
 }
 
-// requireProved returns an error if the record is unproved, or is moving between countries.
-func requireProved(p grant.Party) error {
+// RequireProved returns an error if the record is unproved, or is moving between countries.
+func RequireProved(p grant.Party) error {
 	switch {
 	case p.Unproved != nil:
 		return p.Unproved
@@ -108,10 +108,10 @@ func requireProved(p grant.Party) error {
 	return nil
 }
 
-// partyResolver resolves records. It caches the parsed results for as long as the resolver would give the same answer.
-type partyResolver struct {
+// Resolver resolves records. It caches the parsed results for as long as the resolver would give the same answer.
+type Resolver struct {
 	resolver  *resolver.Resolver
-	parsed    *otter.Cache[registry.ID, *party]
+	parsed    *otter.Cache[registry.ID, *Resolved]
 	refreshes singleflight.Group
 	store     rows.Store
 	lookups   *limit.Rates  // per client address
@@ -133,19 +133,19 @@ const parsedParties = 20_000
 // second. For example, with a limit of 5 lookups a second, an address that has been idle may make 5 * 20 = 100 lookups at once.
 const lookupBurstSeconds = 20
 
-// The values for the argument fresh of partyResolver.find.
+// The values for the argument fresh of Resolver.Find.
 const (
 	useCache    = false
-	bypassCache = true
+	BypassCache = true
 )
 
-// newParties returns a resolver. lookupsPerSecond limits the queries that one client address causes. The caller must call Close.
-func newParties(s rows.Store, trust resolver.Trust, o resolver.Options, lookupsPerSecond float64, log *slog.Logger) *partyResolver {
-	ps := &partyResolver{store: s,
-		lookups:  rates(lookupsPerSecond, lookupBurstSeconds),
-		rechecks: rates(lookupsPerSecond, lookupBurstSeconds),
+// NewResolver returns a resolver. lookupsPerSecond limits the queries that one client address causes. The caller must call Close.
+func NewResolver(s rows.Store, trust resolver.Trust, o resolver.Options, lookupsPerSecond float64, log *slog.Logger) *Resolver {
+	ps := &Resolver{store: s,
+		lookups:  Rates(lookupsPerSecond, lookupBurstSeconds),
+		rechecks: Rates(lookupsPerSecond, lookupBurstSeconds),
 		timeout:  cmp.Or(o.Silence, o.Timeout), now: o.Now, log: log,
-		parsed: otter.Must(&otter.Options[registry.ID, *party]{MaximumSize: parsedParties}),
+		parsed: otter.Must(&otter.Options[registry.ID, *Resolved]{MaximumSize: parsedParties}),
 		warned: otter.Must(&otter.Options[registry.Country, bool]{MaximumSize: 1000,
 			ExpiryCalculator: otter.ExpiryCreating[registry.Country, bool](time.Minute)})}
 
@@ -160,37 +160,37 @@ func newParties(s rows.Store, trust resolver.Trust, o resolver.Options, lookupsP
 	return ps
 }
 
-func (ps *partyResolver) close() {
+func (ps *Resolver) Close() {
 	ps.resolver.Close()
 	ps.parsed.StopAllGoroutines()
 	ps.warned.StopAllGoroutines()
 }
 
-// rates returns a rate limiter that allows perSecond on average, and bursts of perSecond * burstSeconds. A negative rate
+// Rates returns a rate limiter that allows perSecond on average, and bursts of perSecond * burstSeconds. A negative rate
 // means no limit.
-func rates(perSecond, burstSeconds float64) *limit.Rates {
+func Rates(perSecond, burstSeconds float64) *limit.Rates {
 	if perSecond < 0 {
 		return nil
 	}
 	return limit.NewRates(perSecond, max(perSecond*burstSeconds, 1))
 }
 
-// takeLookup charges an address for one immediate query to a registry. It returns 0, or how long the address
+// TakeLookup charges an address for one immediate query to a registry. It returns 0, or how long the address
 // must wait.
-func (ps *partyResolver) takeLookup(from limit.Source) time.Duration {
+func (ps *Resolver) TakeLookup(from limit.Source) time.Duration {
 	return ps.lookups.Take(from, 1, ps.now())
 }
 
-// mayLookUp charges the address like takeLookup, and reports whether the query is allowed.
-func (ps *partyResolver) mayLookUp(from limit.Source) bool { return ps.takeLookup(from) == 0 }
+// MayLookUp charges the address like TakeLookup, and reports whether the query is allowed.
+func (ps *Resolver) MayLookUp(from limit.Source) bool { return ps.TakeLookup(from) == 0 }
 
-// get returns a record from the cache, or from its registry once the cache is older than resolver.Options.Refresh.
-func (ps *partyResolver) get(ctx context.Context, id registry.ID) *party {
+// Get returns a record from the cache, or from its registry once the cache is older than resolver.Options.Refresh.
+func (ps *Resolver) Get(ctx context.Context, id registry.ID) *Resolved {
 	if p, ok := ps.parsed.GetIfPresent(id); ok && ps.resolver.Current(&p.stamp) {
 		return p
 	}
-	p := ps.find(ctx, id, useCache)
-	if !p.missing {
+	p := ps.Find(ctx, id, useCache)
+	if !p.Missing {
 		return p
 	}
 
@@ -202,49 +202,49 @@ func (ps *partyResolver) get(ctx context.Context, id registry.ID) *party {
 
 	// A fresh query makes a lagging node catch up. Concurrent requests share it.
 	result, _, _ := ps.refreshes.Do("missing "+string(id), func() (any, error) {
-		return ps.find(context.WithoutCancel(ctx), id, bypassCache), nil
+		return ps.Find(context.WithoutCancel(ctx), id, BypassCache), nil
 	})
-	return result.(*party)
+	return result.(*Resolved)
 }
 
-// getFresh asks the registry. If the registry is unreachable, it falls back to the last proof.
-func (ps *partyResolver) getFresh(ctx context.Context, id registry.ID) *party {
-	p := ps.find(ctx, id, bypassCache)
-	if !p.unreachable() {
+// GetFresh asks the registry. If the registry is unreachable, it falls back to the last proof.
+func (ps *Resolver) GetFresh(ctx context.Context, id registry.ID) *Resolved {
+	p := ps.Find(ctx, id, BypassCache)
+	if !p.Unreachable() {
 		return p
 	}
-	return ps.get(ctx, id)
+	return ps.Get(ctx, id)
 }
 
-// getAtLeast is like get, but never returns a record that is older than its account, which has the newest
+// GetAtLeast is like Get, but never returns a record that is older than its account, which has the newest
 // version that any gate of the provider has seen. An older one could still list a key that the owner has since removed.
-func (ps *partyResolver) getAtLeast(ctx context.Context, id registry.ID, a rows.Account) *party {
-	p := ps.get(ctx, id)
-	behind := func() bool { return p.Unproved == nil && !p.Moving && p.olderThan(a) }
+func (ps *Resolver) GetAtLeast(ctx context.Context, id registry.ID, a rows.Account) *Resolved {
+	p := ps.Get(ctx, id)
+	behind := func() bool { return p.Unproved == nil && !p.Moving && p.OlderThan(a) }
 	if !behind() {
 		return p
 	}
 
 	// The cached record is too old, so ask the registry. Concurrent requests share one query.
 	result, _, _ := ps.refreshes.Do(string(id), func() (any, error) {
-		return ps.getFresh(context.WithoutCancel(ctx), id), nil
+		return ps.GetFresh(context.WithoutCancel(ctx), id), nil
 	})
-	p = result.(*party)
+	p = result.(*Resolved)
 
 	// If even this answer is too old, the registry's node lags behind, and the record counts as unproved. So does
 	// a deactivated one: a recovery has undone that. An erased record stays gone.
 	if behind() && (p.Record != nil || a.Seq != erasedSeq) {
-		return &party{id: id, Party: grant.Party{Unproved: unproved(grant.CountryUnreachable, id, 0)}}
+		return &Resolved{ID: id, Party: grant.Party{Unproved: unproved(grant.CountryUnreachable, id, 0)}}
 	}
 	return p
 }
 
-// find asks the resolver, and caches the result. With fresh, the resolver bypasses its own cache.
-func (ps *partyResolver) find(ctx context.Context, id registry.ID, fresh bool) *party {
+// Find asks the resolver, and caches the result. With fresh, the resolver bypasses its own cache.
+func (ps *Resolver) Find(ctx context.Context, id registry.ID, fresh bool) *Resolved {
 	lookupCtx, cancel := context.WithTimeout(ctx, 2*ps.timeout)
 	defer cancel()
 
-	p := &party{id: id}
+	p := &Resolved{ID: id}
 	r, err := ps.resolve(lookupCtx, p, fresh)
 	if errors.Is(err, resolver.Absent) {
 		return ps.absent(ctx, id)
@@ -258,7 +258,7 @@ func (ps *partyResolver) find(ctx context.Context, id registry.ID, fresh bool) *
 		}
 		p.Unproved = unproved(p.Unproved.Reason, id, p.Unproved.RetryAfter)
 		if e, ok := errors.AsType[*resolver.Error](err); ok && e.UnknownLog {
-			p.Unproved = errUnknownLog
+			p.Unproved = ErrUnknownLog
 		} else if ok && e.Lost {
 			p.Unproved = lostChange(id)
 		}
@@ -272,16 +272,16 @@ func (ps *partyResolver) find(ctx context.Context, id registry.ID, fresh bool) *
 	if r != nil && !p.Moving {
 		p.seq = r.Seq
 		p.asOf = r.Proof.AsOf.Millis().Time()
-		p.strands = r.Strands
-		p.keyring = r.Keyring
+		p.Strands = r.Strands
+		p.OrgKeyring = r.Keyring
 		p.former = r.FormerEndpoint
-		p.home, _ = proof.SplitOrigin(r.Proof.Origin)
-		if failure := ps.lastFailure(p.home); failure != nil {
+		p.Home, _ = proof.SplitOrigin(r.Proof.Origin)
+		if failure := ps.lastFailure(p.Home); failure != nil {
 			p.unknownLog = failure.UnknownLog
 		}
 		p.finalAt = r.FinalAt.Millis().Time()
-		p.updated = r.Updated.Millis().Time()
-		p.closed = r.Status == registry.Deactivated || r.Status == registry.Erased
+		p.Updated = r.Updated.Millis().Time()
+		p.Closed = r.Status == registry.Deactivated || r.Status == registry.Erased
 		if r.Status == registry.Erased {
 			p.seq = erasedSeq
 		}
@@ -296,11 +296,11 @@ func (ps *partyResolver) find(ctx context.Context, id registry.ID, fresh bool) *
 	return p
 }
 
-// findWithRetries asks a registry up to three times, because many lookups in a row can hit its rate limit.
-func (ps *partyResolver) findWithRetries(ctx context.Context, id registry.ID) *party {
+// FindWithRetries asks a registry up to three times, because many lookups in a row can hit its rate limit.
+func (ps *Resolver) FindWithRetries(ctx context.Context, id registry.ID) *Resolved {
 	for try := 1; ; try++ {
-		p := ps.find(ctx, id, bypassCache)
-		if !p.unreachable() || try == 3 {
+		p := ps.Find(ctx, id, BypassCache)
+		if !p.Unreachable() || try == 3 {
 			return p
 		}
 		if !tasks.Sleep(ctx, min(p.Unproved.RetryAfter, 3*time.Second)) {
@@ -311,60 +311,60 @@ func (ps *partyResolver) findWithRetries(ctx context.Context, id registry.ID) *p
 
 // absent returns the party for a proved absence. A record that has ended leaves a trace in its registry. So if a gate has proved
 // the record before, its absence means that the node lags or that the registry was restored, and not that it is gone.
-func (ps *partyResolver) absent(ctx context.Context, id registry.ID) *party {
+func (ps *Resolver) absent(ctx context.Context, id registry.ID) *Resolved {
 	var a rows.Account
 	_, err := ps.store.Read(ctx, rows.PrefixAccount+string(id), &a)
 	if err == nil && (a.Proved == 0 || a.Seq == erasedSeq) {
-		return &party{id: id}
+		return &Resolved{ID: id}
 	}
 
 	refusal := grant.Errorf(grant.CountryUnreachable,
 		"the registry does not show %s now: its node lags, or it was restored from a backup. "+
 			"If this lasts for more than some minutes, the record is lost until its owner sends it to the registry again", id)
 	refusal.RetryAfter = 2 * time.Second
-	return &party{id: id, missing: true, Party: grant.Party{Unproved: refusal}}
+	return &Resolved{ID: id, Missing: true, Party: grant.Party{Unproved: refusal}}
 }
 
 // storeKeys copies a record's keys into the party's account, if it has one. The account is the party's row in the store that
 // the provider's gates share. With these keys the owner can revoke a grant while the registry gives no proof, even after a
 // restart or at another gate.
-func (ps *partyResolver) storeKeys(ctx context.Context, p *party) error {
+func (ps *Resolver) storeKeys(ctx context.Context, p *Resolved) error {
 	var a rows.Account
-	found, err := ps.store.Read(ctx, rows.PrefixAccount+string(p.id), &a)
+	found, err := ps.store.Read(ctx, rows.PrefixAccount+string(p.ID), &a)
 	// While the version stays the same, only the time of the proof changes. That is not worth a write for every lookup.
 	storedRecently := p.seq == a.Seq && bytes.Equal(p.mark, a.Mark) && p.asOf.Sub(time.Unix(a.Proved, 0)) < 10*time.Minute
-	if !found || p.olderThan(a) || storedRecently {
+	if !found || p.OlderThan(a) || storedRecently {
 		return err
 	}
 
-	return ps.store.Update(ctx, p.id, func(t *rows.Txn) error {
-		if a := (rows.Account{}); t.Get(rows.PrefixAccount+string(p.id), &a) { // otherwise it was erased meanwhile
-			p.copyKeysTo(&a)
-			t.PutAccount(p.id, a)
+	return ps.store.Update(ctx, p.ID, func(t *rows.Txn) error {
+		if a := (rows.Account{}); t.Get(rows.PrefixAccount+string(p.ID), &a) { // otherwise it was erased meanwhile
+			p.CopyKeysTo(&a)
+			t.PutAccount(p.ID, a)
 		}
 		return nil
 	})
 }
 
-// forget removes a record from the caches in memory and on disk.
-func (ps *partyResolver) forget(id registry.ID) error {
+// Forget removes a record from the caches in memory and on disk.
+func (ps *Resolver) Forget(id registry.ID) error {
 	ps.parsed.Invalidate(id)
 	return ps.resolver.Forget(id)
 }
 
-// followLag is resolver.Resolver.FollowLag.
-func (ps *partyResolver) followLag() map[registry.Country]time.Duration {
+// FollowLag is resolver.Resolver.FollowLag.
+func (ps *Resolver) FollowLag() map[registry.Country]time.Duration {
 	return ps.resolver.FollowLag()
 }
 
-// findWithProviders resolves a passport together with the providers of its strands.
-func (ps *partyResolver) findWithProviders(ctx context.Context, id registry.ID) (*resolver.Result, error) {
+// FindWithProviders resolves a passport together with the providers of its strands.
+func (ps *Resolver) FindWithProviders(ctx context.Context, id registry.ID) (*resolver.Result, error) {
 	return ps.resolver.Find(ctx, string(id), resolver.Query{})
 }
 
-// copyKeysTo copies the proved keys into the account, unless the account has a newer proof.
-func (p *party) copyKeysTo(a *rows.Account) {
-	accountIsNewer := p.olderThan(*a) || p.seq == a.Seq && p.asOf.Unix() < a.Proved
+// CopyKeysTo copies the proved keys into the account, unless the account has a newer proof.
+func (p *Resolved) CopyKeysTo(a *rows.Account) {
+	accountIsNewer := p.OlderThan(*a) || p.seq == a.Seq && p.asOf.Unix() < a.Proved
 	if p.asOf.IsZero() || accountIsNewer {
 		return
 	}

@@ -1,4 +1,4 @@
-package gate
+package parties
 
 import (
 	"net/url"
@@ -11,28 +11,28 @@ import (
 // formerIssuerLife is for how long after a move the gate serves its former URL. In an outage, clients use cached records that long.
 const formerIssuerLife = 24 * time.Hour
 
-// issuer is a URL below which the gate answers.
-type issuer struct {
-	url  string
+// Issuer is a URL below which the gate answers.
+type Issuer struct {
+	URL  string
 	host string // canonical
-	base string // the path, with a slash at its end
+	Base string // the path, with a slash at its end
 }
 
 // parseIssuer splits an endpoint, whose form the registry has checked.
-func parseIssuer(endpoint string) issuer {
+func parseIssuer(endpoint string) Issuer {
 	u, err := url.Parse(endpoint)
 	if err != nil {
-		return issuer{url: endpoint, base: "/"}
+		return Issuer{URL: endpoint, Base: "/"}
 	}
-	return issuer{url: endpoint, host: canonicalHost(u.Host), base: u.Path}
+	return Issuer{URL: endpoint, host: canonicalHost(u.Host), Base: u.Path}
 }
 
 func canonicalHost(host string) string { return strings.TrimSuffix(strings.ToLower(host), ":443") }
 
-// covers reports whether a path is below the issuer, or is that of its metadata.
-func (i issuer) covers(path string) bool {
+// Covers reports whether a path is below the issuer, or is that of its metadata.
+func (i Issuer) Covers(path string) bool {
 	if rest, isMetadata := strings.CutPrefix(path, vault.WellKnown); isMetadata {
-		return strings.TrimSuffix(rest, "/")+"/" == i.base
+		return strings.TrimSuffix(rest, "/")+"/" == i.Base
 	}
-	return strings.HasPrefix(path, i.base)
+	return strings.HasPrefix(path, i.Base)
 }

@@ -1,4 +1,4 @@
-package gate
+package parties
 
 import (
 	"errors"
@@ -13,12 +13,12 @@ import (
 
 // This file remembers why a registry gives no proof. The resolver's result does not tell while it is served from the cache.
 
-// errUnknownLog keeps the reason of an outage, because clients must not take their grants for ended.
-var errUnknownLog = &grant.Error{Reason: grant.CountryUnreachable, RetryAfter: 5 * time.Second,
+// ErrUnknownLog keeps the reason of an outage, because clients must not take their grants for ended.
+var ErrUnknownLog = &grant.Error{Reason: grant.CountryUnreachable, RetryAfter: 5 * time.Second,
 	Detail: "the vault's trust file lacks the registry's current log: its provider must install the new trust file"}
 
 // recordFetch takes the calls of resolver.Options.OnFetch.
-func (ps *partyResolver) recordFetch(country registry.Country, failure *resolver.Error) {
+func (ps *Resolver) recordFetch(country registry.Country, failure *resolver.Error) {
 	if failure == nil || failure.Kind == resolver.Absent {
 		ps.failures.Delete(country)
 		return
@@ -27,14 +27,14 @@ func (ps *partyResolver) recordFetch(country registry.Country, failure *resolver
 }
 
 // lastFailure returns why the last fetch from a country has failed, or nil.
-func (ps *partyResolver) lastFailure(country registry.Country) *resolver.Error {
+func (ps *Resolver) lastFailure(country registry.Country) *resolver.Error {
 	stored, _ := ps.failures.Load(country)
 	failure, _ := stored.(*resolver.Error)
 	return failure
 }
 
-// withCause completes an error that is worded for clients, so that the operator learns why the record id is unproved.
-func (ps *partyResolver) withCause(id registry.ID, err error) error {
+// WithCause completes an error that is worded for clients, so that the operator learns why the record id is unproved.
+func (ps *Resolver) WithCause(id registry.ID, err error) error {
 	failure := ps.lastFailure(id.Country())
 	lacksProof := errors.Is(err, grant.CountryUnreachable) || errors.Is(err, grant.Unverifiable)
 	if failure == nil || !lacksProof {
