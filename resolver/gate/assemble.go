@@ -3,6 +3,7 @@ package gate
 import (
 	"github.com/dcann/dcann/internal/plumbing/limit"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/grants"
 	"github.com/dcann/dcann/resolver/gate/internal/ownership"
 	"github.com/dcann/dcann/resolver/gate/internal/parties"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
@@ -28,11 +29,11 @@ func (g *Gate) assembleAccess() {
 	g.parties = parties.NewResolver(s, c.Trust, c.Resolver, c.Limits.LookupsPerSecond, c.Log)
 	g.provider = &parties.Provider{Store: s, Parties: g.parties, Now: now, Log: c.Log, ID: c.Provider, Key: c.Key, KeyID: c.KeyID}
 
-	g.receipts = &receiptLog{store: s, provider: g.provider, now: now, guard: g.guard}
-	g.access = &accessChecker{store: s, guard: g.guard, parties: g.parties, provider: g.provider, receipts: g.receipts,
-		now: now, outage: c.Outage, readOnly: rows.ReadOnly(c.ReadOnly)}
-	g.grants = &grantSet{format: g.format, store: s, guard: g.guard, parties: g.parties, provider: g.provider,
-		receipts: g.receipts, now: now, log: c.Log, limits: grantLimits{Grants: c.Limits.Grants, Deposits: c.Limits.Deposits}}
+	g.receipts = &grants.Receipts{Store: s, Provider: g.provider, Now: now, Guard: g.guard}
+	g.access = &grants.Checker{Store: s, Guard: g.guard, Parties: g.parties, Provider: g.provider, Receipts: g.receipts,
+		Now: now, Outage: c.Outage, ReadOnly: rows.ReadOnly(c.ReadOnly)}
+	g.grants = &grants.Set{Format: g.format, Store: s, Guard: g.guard, Parties: g.parties, Provider: g.provider,
+		Receipts: g.receipts, Now: now, Log: c.Log, Limits: grants.Limits{Grants: c.Limits.Grants, Deposits: c.Limits.Deposits}}
 	g.news = &newsFeed{store: s, guard: g.guard, access: g.access, now: now, log: c.Log}
 
 	g.secrets = &tokenSecrets{store: s, guard: g.guard, provider: g.provider, now: now, exclusive: exclusive}
@@ -91,7 +92,7 @@ func (g *Gate) assembleCustomers() {
 
 	g.maintenance = &maintenance{store: s, deleter: deleter, journal: g.journal, provider: g.provider,
 		grants: g.grants, trash: g.trash, places: g.places, eraser: eraser, meter: g.meter, cleanup: cleanup,
-		retention: &retention{store: s, now: now, keep: c.KeepGrants}, now: now}
+		retention: &grants.Retention{Store: s, Now: now, Keep: c.KeepGrants}, now: now}
 	eraser.runJobs = g.maintenance.runJobs
 }
 

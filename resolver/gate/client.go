@@ -13,6 +13,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/grants"
 	"github.com/dcann/dcann/resolver/gate/internal/parties"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
@@ -52,11 +53,11 @@ const (
 var errUnknownToken = grant.Errorf(vault.Unauthorised,
 	"this vault did not issue the token, or has replaced its secret since: get a new one")
 
-// open verifies the token in an Authorization header. The error is errNoToken if the header has none.
+// open verifies the token in an Authorization header. The error is grants.ErrNoToken if the header has none.
 func (tk *tokens) open(ctx context.Context, authorization string) (bearer, error) {
 	scheme, token, _ := strings.Cut(authorization, " ")
 	if !strings.EqualFold(scheme, "Bearer") {
-		return bearer{}, errNoToken
+		return bearer{}, grants.ErrNoToken
 	}
 
 	raw, err := jws.DecodeBase64(strings.TrimSpace(token))

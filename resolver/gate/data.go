@@ -7,6 +7,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/grants"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
@@ -17,7 +18,7 @@ import (
 // that has her permission (a grant), or from anyone if she has made an open grant, which lets everybody read.
 type dataHandlers struct {
 	store   rows.Store
-	access  *accessChecker
+	access  *grants.Checker
 	tokens  *tokens
 	uploads *uploads
 	backend fileBackend
@@ -36,7 +37,7 @@ func (h *dataHandlers) serve(c *call, route string) error {
 	b, err := h.tokens.open(c.r.Context(), c.caller().authorization)
 	name, isGrant := b.grant()
 	switch {
-	case reading && errors.Is(err, errNoToken):
+	case reading && errors.Is(err, grants.ErrNoToken):
 		return h.readOpen(c, route)
 	case err != nil:
 		return err
@@ -156,30 +157,30 @@ func (h *dataHandlers) readDeleted(c *call, id string) error {
 // readGranted answers a read under a grant, and writes its receipt.
 func (h *dataHandlers) readGranted(c *call, name grant.Name, key jws.Multikey, route string) error {
 	ctx := c.r.Context()
-	a, err := h.access.authorize(ctx, name, key, grant.Read, pathContaining(route))
+	a, err := h.access.Authorize(ctx, name, key, grant.Read, grants.PathContaining(route))
 	if err != nil {
 		return err
 	}
-	return h.read(c, a, route, func() error { return h.access.recordRead(ctx, a) })
+	return h.read(c, a, route, func() error { return h.access.RecordRead(ctx, a) })
 }
 
 // readOpen answers a read without a token, if an open grant allows it. It writes no receipt.
 func (h *dataHandlers) readOpen(c *call, route string) error {
-	a, err := h.access.authorizeOpen(c.r.Context(), route)
+	a, err := h.access.AuthorizeOpen(c.r.Context(), route)
 	if err != nil {
 		return err
 	}
 	return h.read(c, a, route, func() error {
-		c.w.Header().Add("Link", "<"+a.row.Content.Terms.URI+`>; rel="license"`)
+		c.w.Header().Add("Link", "<"+a.Row.Content.Terms.URI+`>; rel="license"`)
 		return nil
 	})
 }
 
 // read sends a file or a listing under a grant. begin runs before the first byte of a successful response.
-func (h *dataHandlers) read(c *call, a *grantedAccess, route string, begin func() error) error {
-	c.holder = a.row.Content.Iss
-	at, err := rows.TargetOf(a.row.Content.Iss, a.facts.Path, route)
-	p := a.row.Content.Permission
+func (h *dataHandlers) read(c *call, a *grants.Access, route string, begin func() error) error {
+	c.holder = a.Row.Content.Iss
+	at, err := rows.TargetOf(a.Row.Content.Iss, a.Facts.Path, route)
+	p := a.Row.Content.Permission
 
 	// A grant with shapes covers only certain kinds of records, which readFiltered selects by their exact names.
 	if err == nil && len(p.Shapes) == 0 {
@@ -190,7 +191,7 @@ func (h *dataHandlers) read(c *call, a *grantedAccess, route string, begin func(
 	}
 
 	w := &transfer{call: c, begin: begin}
-	w.watch(h.access.transferChecks(c.r.Context(), a))
+	w.watch(h.access.TransferChecks(c.r.Context(), a))
 	if len(p.Shapes) > 0 {
 		return w.result(readFiltered(w, c.r, h.backend, at, p))
 	}
@@ -204,16 +205,16 @@ func (h *dataHandlers) appendGranted(c *call, name grant.Name, key jws.Multikey,
 	if c.r.Method != http.MethodPost {
 		action = grant.Action(c.r.Method) // no grant allows this action, so the check refuses it
 	}
-	a, err := h.access.authorize(ctx, name, key, action, pathContaining(route))
+	a, err := h.access.Authorize(ctx, name, key, action, grants.PathContaining(route))
 	if err != nil {
 		return err
 	}
-	if route != a.facts.Path+"/" {
+	if route != a.Facts.Path+"/" {
 		return grant.Errorf(grant.OutsideGrant, "cannot POST to a path inside a strand: post to the strand's location itself, "+
 			"and the vault chooses the file's name")
 	}
 
-	fileName, err := recordsName(c.r.URL.Query(), a.row.Content.Permission)
+	fileName, err := recordsName(c.r.URL.Query(), a.Row.Content.Permission)
 	if err != nil {
 		return err
 	}
@@ -223,7 +224,7 @@ func (h *dataHandlers) appendGranted(c *call, name grant.Name, key jws.Multikey,
 		return err
 	}
 	defer body.end()
-	c.holder = a.row.Content.Iss
+	c.holder = a.Row.Content.Iss
 	c.upload = body
 
 	at, receipt, err := h.files.append(ctx, a, fileName, body)

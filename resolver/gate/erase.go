@@ -127,7 +127,7 @@ func isGrantee(t *rows.Txn, id registry.ID) bool {
 }
 
 // stripGrant ends a grant, and keeps only the fields that identify no passport: the grantee, the expiry and how it ended.
-// They tell the grantee that the grant has ended, and prevent a second deposit. retention.go removes the row later.
+// They tell the grantee that the grant has ended, and prevent a second deposit. grants/retention.go removes the row later.
 func (e erasure) stripGrant(t *rows.Txn, name grant.Name) {
 	var row rows.Grant
 	var signed rows.GrantTexts

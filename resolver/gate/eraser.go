@@ -7,6 +7,7 @@ import (
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/grants"
 	"github.com/dcann/dcann/resolver/gate/internal/journal"
 	"github.com/dcann/dcann/resolver/gate/internal/parties"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
@@ -17,7 +18,7 @@ type eraser struct {
 	store    rows.Store
 	parties  *parties.Resolver
 	provider *parties.Provider
-	grants   *grantSet
+	grants   *grants.Set
 	trash    *trash
 	deleter  *fileDeleter
 	orphans  *orphanSet
@@ -132,7 +133,7 @@ func (er *eraser) finishErase(ctx context.Context, deleter *fileDeleter, passpor
 		return err
 	}
 	const anyPlace = ""
-	if err := er.grants.revokeAll(ctx, passport, anyPlace); err != nil {
+	if err := er.grants.RevokeAll(ctx, passport, anyPlace); err != nil {
 		return err
 	}
 

@@ -10,6 +10,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/grants"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
@@ -21,7 +22,7 @@ import (
 type fileSet struct {
 	store   rows.Store
 	backend fileBackend
-	access  *accessChecker
+	access  *grants.Checker
 	now     func() time.Time
 	limits  appendLimits
 }
@@ -45,22 +46,22 @@ func (fs *fileSet) locate(ctx context.Context, holder registry.ID, route string)
 
 // append stores a grantee's upload as a new file, and generates the name if name is empty. The grant is checked again in the
 // same transaction that writes the receipt, under the holder's lock.
-func (fs *fileSet) append(ctx context.Context, a *grantedAccess, name string, body *upload) (at rows.Target, receipt string, _ error) {
+func (fs *fileSet) append(ctx context.Context, a *grants.Access, name string, body *upload) (at rows.Target, receipt string, _ error) {
 	limits := fs.limits
 	usedUp := grant.Errorf(vault.Quota, "a grant may add at most %d files with %d bytes in total",
 		limits.Files, limits.Bytes)
-	if a.row.Appended.Files >= limits.Files {
+	if a.Row.Appended.Files >= limits.Files {
 		return at, "", usedUp
 	}
-	if err := body.limit(limits.Bytes-a.row.Appended.Bytes, usedUp); err != nil {
+	if err := body.limit(limits.Bytes-a.Row.Appended.Bytes, usedUp); err != nil {
 		return at, "", err
 	}
-	body.watch(fs.access.transferChecks(ctx, a)) // aborts the upload if the grant ends
+	body.watch(fs.access.TransferChecks(ctx, a)) // aborts the upload if the grant ends
 
 	if name == "" {
 		name = fs.now().UTC().Format("20060102T150405Z-") + rows.RandomName()[:10] + body.extension()
 	}
-	at = rows.Target{Holder: a.row.Content.Iss, Path: a.facts.Path, Name: name}
+	at = rows.Target{Holder: a.Row.Content.Iss, Path: a.Facts.Path, Name: name}
 	if err := fs.store.View(ctx, func(t *rows.Txn) error { return t.Writable(at) }); err != nil {
 		return at, "", err
 	}
@@ -80,34 +81,34 @@ func (fs *fileSet) append(ctx context.Context, a *grantedAccess, name string, bo
 }
 
 // addWithReceipt stores an appended file together with its receipt, or neither. usedUp is the error for a grant at its limit.
-func (fs *fileSet) addWithReceipt(ctx context.Context, a *grantedAccess, at rows.Target, body *upload, usedUp error) (receipt string, _ error) {
-	content := grant.ReceiptContent{Event: grant.EventAppended, Path: a.facts.Path, File: at.Name}
+func (fs *fileSet) addWithReceipt(ctx context.Context, a *grants.Access, at rows.Target, body *upload, usedUp error) (receipt string, _ error) {
+	content := grant.ReceiptContent{Event: grant.EventAppended, Path: a.Facts.Path, File: at.Name}
 	var presigned *grant.Receipt
 	var signErr error
 	prepare := func() {
 		content.S256 = body.digest()
-		presigned, signErr = fs.access.presign(a, content)
+		presigned, signErr = fs.access.Presign(a, content)
 	}
 
 	commit := func(t *rows.Txn) error {
 		if err := t.Writable(at); err != nil {
 			return err
 		}
-		if err := fs.access.recheck(t, a); err != nil {
+		if err := fs.access.Recheck(t, a); err != nil {
 			return err
 		}
 
-		a.row.Appended.Add(1, rows.Usage{Files: 1, Bytes: body.received()})
-		if a.row.Appended.Files > fs.limits.Files || a.row.Appended.Bytes > fs.limits.Bytes {
+		a.Row.Appended.Add(1, rows.Usage{Files: 1, Bytes: body.received()})
+		if a.Row.Appended.Files > fs.limits.Files || a.Row.Appended.Bytes > fs.limits.Bytes {
 			return usedUp
 		}
 
 		if signErr == nil {
 			t.Presigned = presigned
-			receipt, signErr = fs.access.record(t, a, content)
+			receipt, signErr = fs.access.Record(t, a, content)
 		}
 		if errors.Is(signErr, jws.ErrExternalSigner) {
-			return errCannotSign // a refusal, so that the backend removes the file
+			return grants.ErrCannotSign // a refusal, so that the backend removes the file
 		}
 		return signErr
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/resolver/gate/internal/grants"
 	"github.com/dcann/dcann/resolver/gate/internal/journal"
 	"github.com/dcann/dcann/resolver/gate/internal/ownership"
 	"github.com/dcann/dcann/resolver/gate/internal/parties"
@@ -44,9 +45,9 @@ type Gate struct {
 	provider    *parties.Provider
 	secrets     *tokenSecrets
 	tokens      *tokens
-	access      *accessChecker
-	receipts    *receiptLog
-	grants      *grantSet
+	access      *grants.Checker
+	receipts    *grants.Receipts
+	grants      *grants.Set
 	trash       *trash
 	backend     fileBackend
 	moves       *moveSet

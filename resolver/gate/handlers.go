@@ -13,6 +13,7 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/registry/wire"
+	"github.com/dcann/dcann/resolver/gate/internal/grants"
 	"github.com/dcann/dcann/resolver/gate/internal/journal"
 	"github.com/dcann/dcann/resolver/gate/internal/parties"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
@@ -28,9 +29,9 @@ type handlers struct {
 	provider *parties.Provider
 	issuers  *parties.Issuers
 	tokens   *tokens
-	receipts *receiptLog
+	receipts *grants.Receipts
 	news     *newsFeed
-	grants   *grantSet
+	grants   *grants.Set
 	trash    *trash
 	places   *placeSet
 	moves    *moveSet
@@ -206,7 +207,7 @@ func (h *handlers) deposit(c *call) error {
 		return err
 	}
 
-	receipt, known, err := h.grants.deposit(c.r.Context(), c.from, who.Resolved, g)
+	receipt, known, err := h.grants.Deposit(c.r.Context(), c.from, who.Resolved, g)
 	if err != nil {
 		return err
 	}
@@ -233,7 +234,7 @@ func (h *handlers) deleteGrant(c *call, text string) error {
 	ending := journal.Ending{Grant: name, Provider: registry.ID(q.Get("provider")), Successor: grant.Name(q.Get("successor"))}
 
 	replace := q.Has("provider") || q.Has("successor")
-	receipt, err := h.grants.revoke(c.r.Context(), who.ID, who.holder, ending, replace)
+	receipt, err := h.grants.Revoke(c.r.Context(), who.ID, who.holder, ending, replace)
 	if err != nil {
 		return err
 	}
@@ -252,7 +253,7 @@ func (h *handlers) listReceipts(c *call) error {
 		return err
 	}
 
-	batch, err := h.receipts.list(c.r.Context(), who.ID, q)
+	batch, err := h.receipts.List(c.r.Context(), who.ID, q)
 	if err != nil {
 		return err
 	}
@@ -268,25 +269,25 @@ func (h *handlers) listReceipts(c *call) error {
 	return c.writeBody(http.StatusOK, wire.TypeNDJSON, lines)
 }
 
-func parseReceiptQuery(r *http.Request) (receiptQuery, error) {
+func parseReceiptQuery(r *http.Request) (grants.ReceiptQuery, error) {
 	after, err := parseCursor(r)
 	if err != nil {
-		return receiptQuery{}, err
+		return grants.ReceiptQuery{}, err
 	}
 
 	query := r.URL.Query()
 	limit, err := strconv.Atoi(cmp.Or(query.Get("limit"), strconv.Itoa(rows.PageSize)))
 	if err != nil || limit < 1 || limit > rows.PageSize {
-		return receiptQuery{}, grant.Errorf(vault.Invalid, "the query parameter 'limit' is invalid: expected 1 to %d", rows.PageSize)
+		return grants.ReceiptQuery{}, grant.Errorf(vault.Invalid, "the query parameter 'limit' is invalid: expected 1 to %d", rows.PageSize)
 	}
 
 	// A cursor is a time in 14 hexadecimal digits, which are 56 bits. An empty "before" starts at the newest receipt.
-	before, err := strconv.ParseUint(cmp.Or(query.Get("before"), afterAllTimes), 16, 56)
+	before, err := strconv.ParseUint(cmp.Or(query.Get("before"), grants.AfterAllTimes), 16, 56)
 	if err != nil || query.Has("before") && after != "" {
-		return receiptQuery{}, grant.Errorf(vault.Invalid, "query parameter 'before' must be empty or a receipt's cursor, "+
+		return grants.ReceiptQuery{}, grant.Errorf(vault.Invalid, "query parameter 'before' must be empty or a receipt's cursor, "+
 			"and cannot be combined with 'after'")
 	}
-	return receiptQuery{after: after, backwards: query.Has("before"), before: int64(before), limit: limit}, nil
+	return grants.ReceiptQuery{After: after, Backwards: query.Has("before"), Before: int64(before), Limit: limit}, nil
 }
 
 // listNews answers GET dcann/news: a company's new receipts, and the file changes under its grants.

@@ -11,6 +11,7 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/grants"
 	"github.com/dcann/dcann/resolver/gate/internal/rollback"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/internal/tasks"
@@ -24,7 +25,7 @@ import (
 type newsFeed struct {
 	store  rows.Store
 	guard  *rollback.Guard
-	access *accessChecker
+	access *grants.Checker
 	now    func() time.Time
 	log    *slog.Logger
 }
@@ -47,7 +48,7 @@ func (nf *newsFeed) countAll(ctx context.Context) error {
 func (nf *newsFeed) count(ctx context.Context, key string) error {
 	path, name, _ := strings.Cut(key, " ")
 	const noTokenKey, noAction = "", "" // check only that the grant is valid
-	a, refusal := nf.access.authorize(ctx, grant.Name(name), noTokenKey, noAction, func([]string) string { return path })
+	a, refusal := nf.access.Authorize(ctx, grant.Name(name), noTokenKey, noAction, func([]string) string { return path })
 	reason := grant.ReasonOf(refusal)
 	if refusal != nil && reason == "" { // a failure of the gate, not an answer about the grant
 		return refusal
@@ -68,8 +69,8 @@ func (nf *newsFeed) count(ctx context.Context, key string) error {
 		}
 
 		t.Delete(rows.PrefixUncounted + key)
-		if refusal == nil && nf.access.recheck(t, a) == nil {
-			nf.addChanges(t, a.name, row.Content.Grantee.ID, n)
+		if refusal == nil && nf.access.Recheck(t, a) == nil {
+			nf.addChanges(t, a.Name, row.Content.Grantee.ID, n)
 		}
 		return nil
 	})

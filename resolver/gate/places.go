@@ -8,6 +8,7 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/grants"
 	"github.com/dcann/dcann/resolver/gate/internal/journal"
 	"github.com/dcann/dcann/resolver/gate/internal/parties"
 	"github.com/dcann/dcann/resolver/gate/internal/rollback"
@@ -28,7 +29,7 @@ type placeSet struct {
 	format      *rows.Format
 	parties     *parties.Resolver
 	provider    *parties.Provider
-	grants      *grantSet
+	grants      *grants.Set
 	trash       *trash
 	backend     fileBackend  // for requests
 	deleter     *fileDeleter // for jobs
@@ -232,7 +233,7 @@ func (ps *placeSet) tryRemove(ctx context.Context, p rows.Place, by string) (don
 		return false, err
 	}
 
-	if err := ps.grants.revokeAll(ctx, p.Holder, p.Path); err != nil {
+	if err := ps.grants.RevokeAll(ctx, p.Holder, p.Path); err != nil {
 		return false, err
 	}
 
@@ -314,13 +315,13 @@ func (ps *placeSet) holdings(ctx context.Context, holder *parties.Resolved, afte
 			all.Places = append(all.Places, shown)
 		}
 
-		all.Grants, all.Next = ps.grants.list(t, holder.ID, after)
+		all.Grants, all.Next = ps.grants.List(t, holder.ID, after)
 		return nil
 	}
 
 	if err := ps.guard.ReadVerified(ctx, func() error { return ps.store.View(ctx, list) }); err != nil {
 		return vault.Holder{}, err
 	}
-	ps.grants.resignEndings(ctx, all.Grants)
+	ps.grants.ResignEndings(ctx, all.Grants)
 	return all, nil
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/grants"
 	"github.com/dcann/dcann/resolver/gate/internal/parties"
 	"github.com/dcann/dcann/resolver/gate/internal/rollback"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
@@ -182,7 +183,7 @@ func (rt *router) clientError(c *call, err error) *grant.Error {
 	rt.log.Error("a request failed", "route", c.route, "error", err)
 	switch {
 	case errors.Is(err, jws.ErrExternalSigner):
-		return errCannotSign
+		return grants.ErrCannotSign
 	case errors.Is(err, storage.ErrFull):
 		return errFull
 	case errors.Is(err, storage.ErrReadOnly):

@@ -9,6 +9,7 @@ import (
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/resolver/gate/internal/grants"
 	"github.com/dcann/dcann/resolver/gate/internal/journal"
 	"github.com/dcann/dcann/resolver/gate/internal/parties"
 	"github.com/dcann/dcann/resolver/gate/internal/passes"
@@ -25,13 +26,13 @@ type maintenance struct {
 	deleter   *fileDeleter
 	journal   *journal.File
 	provider  *parties.Provider
-	grants    *grantSet
+	grants    *grants.Set
 	trash     *trash
 	places    *placeSet
 	eraser    *eraser
 	meter     *meter
 	cleanup   *eraseCleanup
-	retention *retention
+	retention *grants.Retention
 	now       func() time.Time
 }
 
@@ -60,7 +61,7 @@ func (m *maintenance) sweep(ctx context.Context) error {
 func (m *maintenance) passes() []passes.Pass {
 	expiry := passes.Pass{Name: "expiry", Poll: time.Minute, Stages: func(string) []passes.Stage { return m.expiryStages() }}
 	expiry.Due = func(_ context.Context, last passes.Row) (string, error) {
-		if today := m.now().UTC().Format(time.DateOnly) + " " + m.retention.keep.String(); today != last.Goal {
+		if today := m.now().UTC().Format(time.DateOnly) + " " + m.retention.Keep.String(); today != last.Goal {
 			return today, nil
 		}
 		return "", nil
@@ -69,7 +70,7 @@ func (m *maintenance) passes() []passes.Pass {
 }
 
 func (m *maintenance) expiryStages() []passes.Stage {
-	return append([]passes.Stage{m.dropExpired(rows.PrefixInvitation)}, m.retention.stages()...)
+	return append([]passes.Stage{m.dropExpired(rows.PrefixInvitation)}, m.retention.Stages()...)
 }
 
 // dropAssertions forgets the sign-ins that have expired. The store has only those of the last minutes.
@@ -195,14 +196,14 @@ func (m *maintenance) runGrantJob(ctx context.Context, kind rows.JobKind, subjec
 	ending := journal.Ending{Grant: grant.Name(subject), Provider: row.Deposit.Provider, Successor: row.Deposit.Successor}
 	switch kind {
 	case rows.JobExpire:
-		return m.grants.expire(ctx, ending.Grant, row.Content.Iss)
+		return m.grants.Expire(ctx, ending.Grant, row.Content.Iss)
 	case rows.JobCopyEnding: // write the grant's revocation or replacement to the journal
 		return m.journal.Append(journal.Entry{Ending: ending}.String())
 	case rows.JobReceipt: // sign the final receipt of a grant that has ended without one
 		if err := m.provider.RequireIdentity(ctx); err != nil {
 			return err
 		}
-		_, err := m.grants.end(ctx, ending)
+		_, err := m.grants.End(ctx, ending)
 		return err
 	}
 	return errors.New("this gate cannot run a background task that a newer release has scheduled: upgrade this gate")

@@ -13,6 +13,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/grants"
 	"github.com/dcann/dcann/resolver/gate/internal/parties"
 	"github.com/dcann/dcann/resolver/gate/internal/rollback"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
@@ -25,7 +26,7 @@ import (
 type tokens struct {
 	store   rows.Store
 	parties *parties.Resolver
-	access  *accessChecker
+	access  *grants.Checker
 	now     func() time.Time
 	secrets *tokenSecrets
 	guard   *rollback.Guard
@@ -91,7 +92,7 @@ func (tk *tokens) forGrant(ctx context.Context, name grant.Name, req tokenReques
 	// A grant may give no strand, and only show links (attestations about the holder). It has no locations to list.
 	if row.Content.LinksAlone() {
 		noPath := func([]string) string { return "" }
-		if _, err := tk.access.authorize(ctx, name, key, noAction, noPath); err != nil {
+		if _, err := tk.access.Authorize(ctx, name, key, noAction, noPath); err != nil {
 			return "", err
 		}
 		answer.Grant = signed.Grant
@@ -106,7 +107,7 @@ func (tk *tokens) forGrant(ctx context.Context, name grant.Name, req tokenReques
 	var refusal error
 	for _, path := range row.Content.Paths {
 		thisPath := func([]string) string { return path }
-		a, err := tk.access.authorize(ctx, name, key, noAction, thisPath)
+		a, err := tk.access.Authorize(ctx, name, key, noAction, thisPath)
 		if err != nil {
 			refusal = cmp.Or(refusal, err)
 			continue
@@ -114,8 +115,8 @@ func (tk *tokens) forGrant(ctx context.Context, name grant.Name, req tokenReques
 
 		location := req.issuer + path + "/"
 		detail.Locations = append(detail.Locations, location)
-		for _, s := range a.facts.Strands {
-			if detail.Classes != nil && s.In(a.facts.Holder.Record) {
+		for _, s := range a.Facts.Strands {
+			if detail.Classes != nil && s.In(a.Facts.Holder.Record) {
 				detail.Classes[location] = s.Class
 			}
 		}

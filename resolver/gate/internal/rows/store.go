@@ -45,7 +45,7 @@ type Txn struct {
 	err    error
 
 	// Presigned is a receipt that the caller signed before the update, so as to hold the lock for less time. It may be nil.
-	// receiptLog.add signs again if another receipt was added to the grant meanwhile.
+	// grants.Receipts.add signs again if another receipt was added to the grant meanwhile.
 	Presigned *grant.Receipt
 
 	Actor    registry.ID   // the client that asked for the update, or empty; it is not notified of its own actions

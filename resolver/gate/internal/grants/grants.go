@@ -1,4 +1,4 @@
-package gate
+package grants
 
 import (
 	"cmp"
@@ -19,40 +19,40 @@ import (
 // the holder's data, and names each by the path of its place, the strand's folder in this vault. A grant for "links alone"
 // shows only links, and names no place. The gate signs a receipt for each event of a grant.
 
-// grantSet manages the grants. It accepts deposits (a holder uploads a signed grant), lists grants, and ends them
+// Set manages the grants. It accepts deposits (a holder uploads a signed grant), lists grants, and ends them
 // (revoke.go).
-type grantSet struct {
-	store    rows.Store
-	format   *rows.Format
-	guard    *rollback.Guard
-	parties  *parties.Resolver
-	provider *parties.Provider
-	receipts *receiptLog
-	now      func() time.Time
-	log      *slog.Logger
-	limits   grantLimits
+type Set struct {
+	Store    rows.Store
+	Format   *rows.Format
+	Guard    *rollback.Guard
+	Parties  *parties.Resolver
+	Provider *parties.Provider
+	Receipts *Receipts
+	Now      func() time.Time
+	Log      *slog.Logger
+	Limits   Limits
 }
 
-// grantLimits bound the grants of one passport.
-type grantLimits struct {
+// Limits bound the grants of one passport.
+type Limits struct {
 	Grants   int64 // live ones
 	Deposits int64 // per day
 }
 
-// deposit stores a holder's grant, and returns its first receipt. known is true if the grant was stored already.
-func (gs *grantSet) deposit(ctx context.Context, from limit.Source, holder *parties.Resolved,
+// Deposit stores a holder's grant, and returns its first receipt. known is true if the grant was stored already.
+func (gs *Set) Deposit(ctx context.Context, from limit.Source, holder *parties.Resolved,
 	g *grant.Grant) (receipt string, known bool, err error) {
 	switch {
 	case g.Iss != holder.ID:
 		return "", false, grant.Errorf(grant.NotYours, "the grant was issued by %s, but the token belongs to %s",
 			g.Iss, holder.ID)
-	case g.Aud != gs.provider.ID:
+	case g.Aud != gs.Provider.ID:
 		return "", false, grant.Errorf(grant.NotYours, "the grant is for the vault of %s, but this vault's provider is %s",
-			g.Aud, gs.provider.ID)
+			g.Aud, gs.Provider.ID)
 	}
 
 	var row rows.Grant
-	known, err = gs.store.Read(ctx, rows.PrefixGrant+string(g.Name), &row)
+	known, err = gs.Store.Read(ctx, rows.PrefixGrant+string(g.Name), &row)
 	if err != nil {
 		return "", false, err
 	}
@@ -64,16 +64,16 @@ func (gs *grantSet) deposit(ctx context.Context, from limit.Source, holder *part
 		if err != nil {
 			return "", false, err
 		}
-		if err := gs.format.Admit(ctx, g.Permission); err != nil {
+		if err := gs.Format.Admit(ctx, g.Permission); err != nil {
 			return "", false, err
 		}
-		presigned, err = gs.receipts.presign(g.Name, &row, grant.ReceiptContent{Event: grant.EventGranted})
+		presigned, err = gs.Receipts.presign(g.Name, &row, grant.ReceiptContent{Event: grant.EventGranted})
 		if err != nil {
 			return "", false, err
 		}
 	}
 
-	err = gs.store.Update(ctx, holder.ID, func(t *rows.Txn) (err error) {
+	err = gs.Store.Update(ctx, holder.ID, func(t *rows.Txn) (err error) {
 		t.Presigned = presigned
 		known = t.Get(rows.PrefixGrant+string(g.Name), &row) // a concurrent request may have stored it
 		if known {
@@ -87,9 +87,9 @@ func (gs *grantSet) deposit(ctx context.Context, from limit.Source, holder *part
 }
 
 // checkDeposit validates a new grant. It returns the grantee's record, or nil for an open grant.
-func (gs *grantSet) checkDeposit(ctx context.Context, from limit.Source, holder *parties.Resolved,
+func (gs *Set) checkDeposit(ctx context.Context, from limit.Source, holder *parties.Resolved,
 	g *grant.Grant) (d grant.Deposit, grantee *parties.Resolved, _ error) {
-	now := gs.now()
+	now := gs.Now()
 	key, err := g.Verify(holder.Record)
 	switch {
 	case err != nil:
@@ -107,7 +107,7 @@ func (gs *grantSet) checkDeposit(ctx context.Context, from limit.Source, holder 
 		return d, nil, err
 	}
 
-	provider, _ := gs.provider.Record(ctx) // grant.Check reports an inactive or unproved provider
+	provider, _ := gs.Provider.Record(ctx) // grant.Check reports an inactive or unproved provider
 	f := grant.Facts{Now: now, Deposit: grant.Deposit{Time: now.Unix(), Key: key.Key}, Holder: holder.Party,
 		Provider: provider.WithMaxAge(parties.MaxProofAge, now)}
 
@@ -127,16 +127,16 @@ func (gs *grantSet) checkDeposit(ctx context.Context, from limit.Source, holder 
 		return nil
 	}
 
-	err = check(gs.parties.Get)
-	if err != nil && gs.parties.MayLookUp(from) { // the wallet may have seen a newer record of the grantee
-		err = check(gs.parties.GetFresh)
+	err = check(gs.Parties.Get)
+	if err != nil && gs.Parties.MayLookUp(from) { // the wallet may have seen a newer record of the grantee
+		err = check(gs.Parties.GetFresh)
 	}
 	return f.Deposit, grantee, err
 }
 
 // grantedPlaces returns the places that a grant covers. Each must be the holder's, and have a strand in the holder's record.
-func (gs *grantSet) grantedPlaces(ctx context.Context, holder *parties.Resolved, g *grant.Grant) (all []rows.Place, _ error) {
-	err := gs.store.View(ctx, func(t *rows.Txn) error {
+func (gs *Set) grantedPlaces(ctx context.Context, holder *parties.Resolved, g *grant.Grant) (all []rows.Place, _ error) {
+	err := gs.Store.View(ctx, func(t *rows.Txn) error {
 		if g.LinksAlone() {
 			all = []rows.Place{t.AllPlaces(holder.ID)}
 			if all[0].InRecord(holder.Record) == nil {
@@ -158,10 +158,10 @@ func (gs *grantSet) grantedPlaces(ctx context.Context, holder *parties.Resolved,
 }
 
 // add stores a validated grant if the holder's quota allows it, and returns its first receipt.
-func (gs *grantSet) add(t *rows.Txn, g *grant.Grant, d grant.Deposit, holder, grantee *parties.Resolved) (string, error) {
+func (gs *Set) add(t *rows.Txn, g *grant.Grant, d grant.Deposit, holder, grantee *parties.Resolved) (string, error) {
 	name := string(g.Name)
 	a := t.Account(holder.ID)
-	l := gs.limits
+	l := gs.Limits
 	if today := d.Time / int64(24*time.Hour/time.Second); a.Day != today { // days since 1970; a new day resets the daily count
 		a.Day = today
 		a.Deposits = 0
@@ -222,7 +222,7 @@ func (gs *grantSet) add(t *rows.Txn, g *grant.Grant, d grant.Deposit, holder, gr
 
 	t.Put(rows.PrefixHolderGrant+string(holder.ID)+"/"+name, true)
 	t.Schedule(time.Unix(g.Exp, 0), rows.JobExpire, name)
-	receipt, err := gs.receipts.add(t, g.Name, &rows.Grant{Content: g.Content, Deposit: d},
+	receipt, err := gs.Receipts.add(t, g.Name, &rows.Grant{Content: g.Content, Deposit: d},
 		grant.ReceiptContent{Event: grant.EventGranted})
 	t.Put(rows.PrefixGrantTexts+name, rows.GrantTexts{Grant: g.Text(), Granted: receipt})
 	return receipt, err
@@ -230,8 +230,8 @@ func (gs *grantSet) add(t *rows.Txn, g *grant.Grant, d grant.Deposit, holder, gr
 
 // replacesLive reports whether a grant replaces a live one. That is allowed even if the holder's quota of grants is full, up
 // to twice the quota, because the old grant can be ended only after the new one is stored.
-func (gs *grantSet) replacesLive(t *rows.Txn, g *grant.Grant, a rows.Account) bool {
-	if g.Replaces == "" || a.Grants > 2*gs.limits.Grants {
+func (gs *Set) replacesLive(t *rows.Txn, g *grant.Grant, a rows.Account) bool {
+	if g.Replaces == "" || a.Grants > 2*gs.Limits.Grants {
 		return false
 	}
 
@@ -246,28 +246,28 @@ func (gs *grantSet) replacesLive(t *rows.Txn, g *grant.Grant, a rows.Account) bo
 //
 // It also resumes a paused grant. Grants are paused when the store may have lost revocations: after a restore from a backup,
 // or after a rollback (a loss of commits). By depositing the grant again, the holder shows that it still stands.
-func (gs *grantSet) confirm(t *rows.Txn, g *grant.Grant, row rows.Grant) (string, error) {
+func (gs *Set) confirm(t *rows.Txn, g *grant.Grant, row rows.Grant) (string, error) {
 	if row.Deposit.Stopped == grant.Paused { // a restore records the pause in the row
 		row.Deposit.Stopped = ""
 		t.Put(rows.PrefixGrant+string(g.Name), row)
 	}
-	if gs.guard.EffectiveDeposit(g.Name, &row).Stopped == grant.Paused { // a rollback does not
-		if err := gs.receipts.addRestoredReceipt(t, g.Name, &row); err != nil {
+	if gs.Guard.EffectiveDeposit(g.Name, &row).Stopped == grant.Paused { // a rollback does not
+		if err := gs.Receipts.addRestoredReceipt(t, g.Name, &row); err != nil {
 			return "", err
 		}
 	}
 
 	var signed rows.GrantTexts
 	t.Get(rows.PrefixGrantTexts+string(g.Name), &signed)
-	f := grant.Facts{Now: gs.now(), Deposit: gs.guard.EffectiveDeposit(g.Name, &row)}
+	f := grant.Facts{Now: gs.Now(), Deposit: gs.Guard.EffectiveDeposit(g.Name, &row)}
 	if !g.LinksAlone() {
 		f.Path = g.Paths[0]
 	}
 	return signed.Granted, grant.CheckScope(&g.Content, &f)
 }
 
-// list returns a page of a holder's grants, and the cursor of the next one.
-func (gs *grantSet) list(t *rows.Txn, holder registry.ID, after string) (all []vault.Held, next string) {
+// List returns a page of a holder's grants, and the cursor of the next one.
+func (gs *Set) List(t *rows.Txn, holder registry.ID, after string) (all []vault.Held, next string) {
 	const maxItems = 500
 	for _, e := range rows.Scan[rows.Raw](t, rows.PrefixHolderGrant+string(holder)+"/", after, maxItems) {
 		var row rows.Grant
@@ -275,8 +275,8 @@ func (gs *grantSet) list(t *rows.Txn, holder registry.ID, after string) (all []v
 		t.Get(rows.PrefixGrant+e.Key, &row)
 		t.Get(rows.PrefixGrantTexts+e.Key, &signed)
 
-		d := gs.guard.EffectiveDeposit(grant.Name(e.Key), &row)
-		if row.IsLive() && gs.now().Unix() >= row.Content.Exp {
+		d := gs.Guard.EffectiveDeposit(grant.Name(e.Key), &row)
+		if row.IsLive() && gs.Now().Unix() >= row.Content.Exp {
 			d.Stopped = grant.Expired
 		}
 

@@ -1,4 +1,4 @@
-package gate
+package grants
 
 import (
 	"context"
@@ -12,18 +12,18 @@ import (
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
-// retention removes old grants with their receipts: those of erased customers, and those that expired more than
-// Config.KeepGrants ago.
+// Retention removes old grants with their receipts: those of erased customers, and those that expired more than
+// gate.Config.KeepGrants ago.
 //
 // A grant's receipts form a chain. Clients treat a chain that lacks its beginning as the provider's fault, but accept one
 // that is missing entirely. So a chain is always deleted completely, starting from its newest receipt.
 //
 // When a customer is erased, each grant is stripped down to what prevents its reuse. A row under rows.PrefixStripped then says
 // when retention is to look at that grant again.
-type retention struct {
-	store rows.Store
-	now   func() time.Time
-	keep  time.Duration // Config.KeepGrants
+type Retention struct {
+	Store rows.Store
+	Now   func() time.Time
+	Keep  time.Duration // gate.Config.KeepGrants
 }
 
 // retentionBatch limits the number of grants that are removed together. Each batch scans the receipt lists of all its
@@ -36,38 +36,38 @@ type oldGrant struct {
 	expires         int64
 }
 
-func (rt *retention) stages() []passes.Stage {
+func (rt *Retention) Stages() []passes.Stage {
 	stages := []passes.Stage{rt.dropOld(rows.PrefixStripped, rt.oldStripped)}
-	if rt.keep != 0 {
+	if rt.Keep != 0 {
 		stages = append(stages, rt.dropOld(rows.PrefixGrant, rt.longExpired))
 	}
 	return stages
 }
 
 // oldStripped returns the grant of an erased customer, and whether it is due.
-func (rt *retention) oldStripped(ctx context.Context, e rows.KeyValue[rows.Raw]) (row rows.Grant, old bool, _ error) {
+func (rt *Retention) oldStripped(ctx context.Context, e rows.KeyValue[rows.Raw]) (row rows.Grant, old bool, _ error) {
 	var until int64
-	if rows.DecodeRow("", e.Value, &until) != nil || until >= rt.now().Unix() {
+	if rows.DecodeRow("", e.Value, &until) != nil || until >= rt.Now().Unix() {
 		return row, false, nil
 	}
-	_, err := rt.store.Read(ctx, rows.PrefixGrant+e.Key, &row)
+	_, err := rt.Store.Read(ctx, rows.PrefixGrant+e.Key, &row)
 	return row, true, err
 }
 
 // longExpired returns the grant in a row, and whether it expired long ago.
-func (rt *retention) longExpired(_ context.Context, e rows.KeyValue[rows.Raw]) (row rows.Grant, old bool, _ error) {
+func (rt *Retention) longExpired(_ context.Context, e rows.KeyValue[rows.Raw]) (row rows.Grant, old bool, _ error) {
 	if strings.Contains(e.Key, "/") || rows.DecodeRow(rows.PrefixGrant+e.Key, e.Value, &row) != nil { // a row of accesses, or a damaged one
 		return row, false, nil
 	}
-	expiredFor := rt.now().Sub(time.Unix(row.Content.Exp, 0))
-	return row, row.Content.Iss != "" && !row.IsLive() && expiredFor >= rt.keep, nil
+	expiredFor := rt.Now().Sub(time.Unix(row.Content.Exp, 0))
+	return row, row.Content.Iss != "" && !row.IsLive() && expiredFor >= rt.Keep, nil
 }
 
 // dropOld returns a stage that walks the rows with a prefix, and removes in batches the grants that examine finds old.
-func (rt *retention) dropOld(prefix string, examine func(context.Context, rows.KeyValue[rows.Raw]) (rows.Grant, bool, error)) passes.Stage {
+func (rt *Retention) dropOld(prefix string, examine func(context.Context, rows.KeyValue[rows.Raw]) (rows.Grant, bool, error)) passes.Stage {
 	return func(ctx context.Context, done string, step passes.StepFunc) error {
 		batch := map[grant.Name]oldGrant{}
-		collect := passes.Walk(rt.store, prefix, func(ctx context.Context, page []rows.KeyValue[rows.Raw]) error {
+		collect := passes.Walk(rt.Store, prefix, func(ctx context.Context, page []rows.KeyValue[rows.Raw]) error {
 			for _, e := range page {
 				row, old, err := examine(ctx, e)
 				if err != nil {
@@ -104,7 +104,7 @@ func (rt *retention) dropOld(prefix string, examine func(context.Context, rows.K
 // drop removes grants in three steps. It first takes them off their holders' lists, because a wallet expects all receipts of
 // a listed grant. Then it deletes the receipts. It deletes the grants' rows last, so that the next pass can finish an
 // interrupted one. It calls pace for each receipt that it reads.
-func (rt *retention) drop(ctx context.Context, old map[grant.Name]oldGrant, pace func() error) error {
+func (rt *Retention) drop(ctx context.Context, old map[grant.Name]oldGrant, pace func() error) error {
 	var unlisted []string
 	parties := map[registry.ID]bool{}
 	for name, g := range old {
@@ -112,7 +112,7 @@ func (rt *retention) drop(ctx context.Context, old map[grant.Name]oldGrant, pace
 		parties[g.grantee] = true
 		unlisted = append(unlisted, rows.PrefixHolderGrant+string(g.holder)+"/"+string(name))
 	}
-	if err := rt.store.DeleteAll(ctx, unlisted); err != nil {
+	if err := rt.Store.DeleteAll(ctx, unlisted); err != nil {
 		return err
 	}
 
@@ -124,8 +124,8 @@ func (rt *retention) drop(ctx context.Context, old map[grant.Name]oldGrant, pace
 	}
 
 	for name, g := range old {
-		err := rt.store.Update(ctx, g.holder, func(t *rows.Txn) error {
-			g.drop(t, string(name), rt.now())
+		err := rt.Store.Update(ctx, g.holder, func(t *rows.Txn) error {
+			g.drop(t, string(name), rt.Now())
 			return nil
 		})
 		if err != nil {
@@ -136,10 +136,10 @@ func (rt *retention) drop(ctx context.Context, old map[grant.Name]oldGrant, pace
 }
 
 // dropReceipts deletes the receipts of the old grants from one party's list, newest first.
-func (rt *retention) dropReceipts(ctx context.Context, id registry.ID, old map[grant.Name]oldGrant, pace func() error) error {
+func (rt *Retention) dropReceipts(ctx context.Context, id registry.ID, old map[grant.Name]oldGrant, pace func() error) error {
 	var keys []string
 	list := rows.PrefixReceipt + string(id) + "/"
-	err := rows.EachReadable(ctx, rt.store, list, func(cursor, text string) error {
+	err := rows.EachReadable(ctx, rt.Store, list, func(cursor, text string) error {
 		if r, err := grant.ParseReceipt(text); err == nil {
 			if _, ok := old[r.Grant]; ok {
 				keys = append(keys, list+cursor)
@@ -152,7 +152,7 @@ func (rt *retention) dropReceipts(ctx context.Context, id registry.ID, old map[g
 	}
 
 	slices.Reverse(keys)
-	return rt.store.DeleteAll(ctx, keys)
+	return rt.Store.DeleteAll(ctx, keys)
 }
 
 // drop deletes a grant's rows. Until a day after the grant's expiry it keeps the row with the grant's state, and only

@@ -1,4 +1,4 @@
-package gate
+package grants
 
 import (
 	"context"
@@ -17,12 +17,12 @@ import (
 // answers it with a signed receipt, and also writes it to the journal, a file outside the store that survives a restore. A
 // grant that merely expires is only marked as expired.
 
-// revoke ends a grant at the request of its holder or its grantee, and returns the receipt. If replace is set, ending must
+// Revoke ends a grant at the request of its holder or its grantee, and returns the receipt. If replace is set, ending must
 // name a successor. asHolder says that the client has a holder's token.
-func (gs *grantSet) revoke(ctx context.Context, who registry.ID, asHolder bool, ending journal.Ending,
+func (gs *Set) Revoke(ctx context.Context, who registry.ID, asHolder bool, ending journal.Ending,
 	replace bool) (receipt string, _ error) {
 	var row rows.Grant
-	if _, err := gs.store.Read(ctx, rows.PrefixGrant+string(ending.Grant), &row); err != nil {
+	if _, err := gs.Store.Read(ctx, rows.PrefixGrant+string(ending.Grant), &row); err != nil {
 		return "", err
 	}
 	if row.Content.Iss != who && row.Content.Grantee.ID != who {
@@ -38,7 +38,7 @@ func (gs *grantSet) revoke(ctx context.Context, who registry.ID, asHolder bool, 
 }
 
 // checkSuccessor validates the grant that replaces old. A successor at another vault is left for the grantee to check.
-func (gs *grantSet) checkSuccessor(ctx context.Context, asHolder bool, ending journal.Ending, old *rows.Grant) error {
+func (gs *Set) checkSuccessor(ctx context.Context, asHolder bool, ending journal.Ending, old *rows.Grant) error {
 	if !asHolder {
 		return grant.Errorf(vault.WrongScope, "only the holder can name a grant that replaces this one")
 	}
@@ -49,11 +49,11 @@ func (gs *grantSet) checkSuccessor(ctx context.Context, asHolder bool, ending jo
 		return grant.Errorf(vault.Invalid, "successor: %v", err)
 	}
 
-	if ending.Provider != gs.provider.ID {
+	if ending.Provider != gs.Provider.ID {
 		return nil
 	}
 	var next rows.Grant
-	if _, err := gs.store.Read(ctx, rows.PrefixGrant+string(ending.Successor), &next); err != nil {
+	if _, err := gs.Store.Read(ctx, rows.PrefixGrant+string(ending.Successor), &next); err != nil {
 		return err
 	}
 	if next.Content.Succeeds(ending.Grant, &old.Content) != nil {
@@ -63,23 +63,23 @@ func (gs *grantSet) checkSuccessor(ctx context.Context, asHolder bool, ending jo
 	return nil
 }
 
-// end permanently ends a grant, and returns its last receipt. A repeated call returns the same receipt, unless that was
+// End permanently ends a grant, and returns its last receipt. A repeated call returns the same receipt, unless that was
 // signed with a key that is no longer valid.
-func (gs *grantSet) end(ctx context.Context, ending journal.Ending) (receipt string, _ error) {
+func (gs *Set) End(ctx context.Context, ending journal.Ending) (receipt string, _ error) {
 	return gs.endFor(ctx, "", ending)
 }
 
-// endFor is like end. actor is the client that asked for the ending, or empty. If actor is the grantee, the gate sends the
+// endFor is like End. actor is the client that asked for the ending, or empty. If actor is the grantee, the gate sends the
 // grantee no notice of the ending.
-func (gs *grantSet) endFor(ctx context.Context, actor registry.ID, ending journal.Ending) (receipt string, _ error) {
+func (gs *Set) endFor(ctx context.Context, actor registry.ID, ending journal.Ending) (receipt string, _ error) {
 	var row rows.Grant
 	var signed rows.GrantTexts
 	key := string(ending.Grant)
 	// Read the grant's state and its signed texts. The guard repeats the read if the store may have lost writes meanwhile.
-	err := gs.guard.ReadVerified(ctx, func() error {
+	err := gs.Guard.ReadVerified(ctx, func() error {
 		row = rows.Grant{}
 		signed = rows.GrantTexts{}
-		return gs.store.View(ctx, func(t *rows.Txn) error {
+		return gs.Store.View(ctx, func(t *rows.Txn) error {
 			t.Get(rows.PrefixGrant+key, &row)
 			t.Get(rows.PrefixGrantTexts+key, &signed)
 			return nil
@@ -103,8 +103,8 @@ func (gs *grantSet) endFor(ctx context.Context, actor registry.ID, ending journa
 	}
 
 	// A revocation must take effect even if the store fails, so fall back to the journal alone.
-	if err != nil && wasInForce && gs.guard.AddPending(ending) {
-		gs.log.Error("the store failed to save a revocation; it is in the journal, and is enforced at this gate", "error", err)
+	if err != nil && wasInForce && gs.Guard.AddPending(ending) {
+		gs.Log.Error("the store failed to save a revocation; it is in the journal, and is enforced at this gate", "error", err)
 		reason := vault.Unavailable
 		if errors.Is(err, storage.ErrFull) {
 			reason = vault.Full
@@ -121,16 +121,16 @@ var errEndedUnsigned = grant.Errorf(vault.Unavailable, "the vault has recorded t
 
 // storeEnding ends a grant in the store, and returns its last receipt. row is the grant as last read. staleReceipt is empty, or
 // the receipt to sign again. If the signer is down, the grant ends all the same, and a job signs the receipt later.
-func (gs *grantSet) storeEnding(ctx context.Context, actor registry.ID, ending journal.Ending, row rows.Grant, staleReceipt string) (string, error) {
+func (gs *Set) storeEnding(ctx context.Context, actor registry.ID, ending journal.Ending, row rows.Grant, staleReceipt string) (string, error) {
 	final := row.Deposit
 	if !row.Ended() {
 		final = ending.ApplyTo(final)
 	}
-	presigned, signErr := gs.receipts.presign(ending.Grant, &row, endingReceipt(final))
+	presigned, signErr := gs.Receipts.presign(ending.Grant, &row, endingReceipt(final))
 
 	var signed rows.GrantTexts
 	key := string(ending.Grant)
-	err := gs.store.Update(ctx, row.Content.Iss, func(t *rows.Txn) error {
+	err := gs.Store.Update(ctx, row.Content.Iss, func(t *rows.Txn) error {
 		t.Get(rows.PrefixGrantTexts+key, &signed)
 		endedMeanwhile := signed.Ended != "" && signed.Ended != staleReceipt
 		if endedMeanwhile || !t.Get(rows.PrefixGrant+key, &row) {
@@ -139,7 +139,7 @@ func (gs *grantSet) storeEnding(ctx context.Context, actor registry.ID, ending j
 
 		endsNow := !row.Ended()
 		if endsNow {
-			journal.RecordEntry(t, row.Content.Iss, gs.now(), journal.Entry{Ending: ending})
+			journal.RecordEntry(t, row.Content.Iss, gs.Now(), journal.Entry{Ending: ending})
 			journal.ApplyEnding(t, ending, &row)
 			t.Put(rows.PrefixGrant+key, row)
 		}
@@ -147,19 +147,19 @@ func (gs *grantSet) storeEnding(ctx context.Context, actor registry.ID, ending j
 		if signErr == nil {
 			t.Actor = actor
 			t.Presigned = presigned
-			signed.Ended, signErr = gs.receipts.add(t, ending.Grant, &row, endingReceipt(row.Deposit))
+			signed.Ended, signErr = gs.Receipts.add(t, ending.Grant, &row, endingReceipt(row.Deposit))
 		}
 		switch {
 		case signErr == nil:
 			t.Put(rows.PrefixGrantTexts+key, signed)
 		case endsNow:
-			t.Schedule(gs.now(), rows.JobReceipt, key)
+			t.Schedule(gs.Now(), rows.JobReceipt, key)
 		}
 		return nil
 	})
 
 	if err == nil && signErr != nil {
-		gs.log.Error("a grant has ended, but its receipt cannot be signed yet", "error", signErr)
+		gs.Log.Error("a grant has ended, but its receipt cannot be signed yet", "error", signErr)
 		return "", errEndedUnsigned
 	}
 	return signed.Ended, err
@@ -173,24 +173,24 @@ func endingReceipt(d grant.Deposit) grant.ReceiptContent {
 // needsResigning reports whether a receipt should be signed again, as after the provider has replaced its key. That is so if
 // the receipt no longer verifies against the provider's registry record. It reports false if that record is unavailable or
 // lacks the gate's current key, since a new signature would not help then.
-func (gs *grantSet) needsResigning(ctx context.Context, receipt string) bool {
-	p, recordErr := gs.provider.Record(ctx)
+func (gs *Set) needsResigning(ctx context.Context, receipt string) bool {
+	p, recordErr := gs.Provider.Record(ctx)
 	r, err := grant.ParseReceipt(receipt)
 	return recordErr == nil && (err != nil || r.Verify(p.Record) != nil)
 }
 
-// resignEndings replaces the final receipts in a holder's list that were signed with a key that is no longer valid. It stops
+// ResignEndings replaces the final receipts in a holder's list that were signed with a key that is no longer valid. It stops
 // at the first failure, and the holder's next listing tries again.
-func (gs *grantSet) resignEndings(ctx context.Context, list []vault.Held) {
+func (gs *Set) ResignEndings(ctx context.Context, list []vault.Held) {
 	for i, held := range list {
 		if held.Receipt == "" {
 			continue
 		}
 
-		if r, err := grant.ParseReceipt(held.Receipt); err == nil && r.KeyID == gs.provider.Identity().KeyID {
+		if r, err := grant.ParseReceipt(held.Receipt); err == nil && r.KeyID == gs.Provider.Identity().KeyID {
 			continue
 		}
-		receipt, err := gs.end(ctx, journal.Ending{Grant: held.Name, Provider: held.Provider, Successor: held.Successor})
+		receipt, err := gs.End(ctx, journal.Ending{Grant: held.Name, Provider: held.Provider, Successor: held.Successor})
 		if err != nil {
 			return
 		}
@@ -198,11 +198,11 @@ func (gs *grantSet) resignEndings(ctx context.Context, list []vault.Held) {
 	}
 }
 
-// revokeAll revokes every live grant of a holder that covers the strand's folder at path. An empty path matches every grant.
-func (gs *grantSet) revokeAll(ctx context.Context, holder registry.ID, path string) error {
-	return rows.Each(ctx, gs.store, rows.PrefixHolderGrant+string(holder)+"/", func(name string, _ rows.Raw) error {
+// RevokeAll revokes every live grant of a holder that covers the strand's folder at path. An empty path matches every grant.
+func (gs *Set) RevokeAll(ctx context.Context, holder registry.ID, path string) error {
+	return rows.Each(ctx, gs.Store, rows.PrefixHolderGrant+string(holder)+"/", func(name string, _ rows.Raw) error {
 		var row rows.Grant
-		if _, err := gs.store.Read(ctx, rows.PrefixGrant+name, &row); err != nil {
+		if _, err := gs.Store.Read(ctx, rows.PrefixGrant+name, &row); err != nil {
 			return err
 		}
 
@@ -210,7 +210,7 @@ func (gs *grantSet) revokeAll(ctx context.Context, holder registry.ID, path stri
 		if !row.IsLive() || !covers {
 			return nil
 		}
-		_, err := gs.end(ctx, journal.Ending{Grant: grant.Name(name)})
+		_, err := gs.End(ctx, journal.Ending{Grant: grant.Name(name)})
 		if errors.Is(err, errEndedUnsigned) {
 			return nil // the other grants must end too
 		}
@@ -218,9 +218,9 @@ func (gs *grantSet) revokeAll(ctx context.Context, holder registry.ID, path stri
 	})
 }
 
-// expire marks a grant as expired, which frees its share of the holder's quota.
-func (gs *grantSet) expire(ctx context.Context, name grant.Name, holder registry.ID) error {
-	return gs.store.Update(ctx, holder, func(t *rows.Txn) error {
+// Expire marks a grant as expired, which frees its share of the holder's quota.
+func (gs *Set) Expire(ctx context.Context, name grant.Name, holder registry.ID) error {
+	return gs.Store.Update(ctx, holder, func(t *rows.Txn) error {
 		var row rows.Grant
 		if t.Get(rows.PrefixGrant+string(name), &row) && row.IsLive() {
 			journal.ReleaseGrant(t, name, &row)

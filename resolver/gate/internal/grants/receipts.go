@@ -1,4 +1,4 @@
-package gate
+package grants
 
 import (
 	"context"
@@ -14,32 +14,32 @@ import (
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
-// receiptLog signs receipts. A receipt is the provider's signed statement of one event under a grant, such as a read or the
+// Receipts signs receipts. A receipt is the provider's signed statement of one event under a grant, such as a read or the
 // revocation. The receipts of one grant form a hash chain with consecutive numbers.
 //
 // Each receipt goes into the lists of both parties: the holder who gave the grant, and the grantee, the company that got it.
 // In a list, a receipt's key is its cursor: a time in microseconds, in hexadecimal.
-type receiptLog struct {
-	store    rows.Store
-	provider *parties.Provider
-	now      func() time.Time
-	guard    *rollback.Guard
+type Receipts struct {
+	Store    rows.Store
+	Provider *parties.Provider
+	Now      func() time.Time
+	Guard    *rollback.Guard
 }
 
 // add signs the next receipt of a grant, adds it to the lists of holder and grantee, and stores the
 // grant's row. The caller holds the holder's lock, and add takes the grantee's.
-func (rl *receiptLog) add(t *rows.Txn, name grant.Name, row *rows.Grant, c grant.ReceiptContent) (string, error) {
+func (rl *Receipts) add(t *rows.Txn, name grant.Name, row *rows.Grant, c grant.ReceiptContent) (string, error) {
 	if err := rl.addRestoredReceipt(t, name, row); err != nil {
 		return "", err
 	}
 
-	now := rl.now()
+	now := rl.Now()
 	// The caller may have signed a receipt before it took the lock. Use that one if it is still the next in the chain.
 	receipt := t.Presigned
 	c = rl.next(name, row, c, now)
 	if !canStandFor(receipt, c) {
 		var err error
-		if receipt, err = c.Sign(rl.provider.Signer()); err != nil {
+		if receipt, err = c.Sign(rl.Provider.Signer()); err != nil {
 			return "", err
 		}
 	}
@@ -67,8 +67,8 @@ func (rl *receiptLog) add(t *rows.Txn, name grant.Name, row *rows.Grant, c grant
 
 // presign signs what will probably be the next receipt of a grant, for rows.Txn.Presigned. Callers use it before their transaction,
 // because a slow hardware module would otherwise hold up the writes of all customers.
-func (rl *receiptLog) presign(name grant.Name, row *rows.Grant, c grant.ReceiptContent) (*grant.Receipt, error) {
-	return rl.next(name, row, c, rl.now()).Sign(rl.provider.Signer())
+func (rl *Receipts) presign(name grant.Name, row *rows.Grant, c grant.ReceiptContent) (*grant.Receipt, error) {
+	return rl.next(name, row, c, rl.Now()).Sign(rl.Provider.Signer())
 }
 
 // maxPresignedAge is how much older than its transaction a receipt may be, in seconds.
@@ -85,13 +85,13 @@ func canStandFor(presigned *grant.Receipt, c grant.ReceiptContent) bool {
 	return age >= 0 && age <= maxPresignedAge && presigned.ReceiptContent == c
 }
 
-// errCannotSign is the answer while the provider's hardware module is down.
-var errCannotSign = &grant.Error{Reason: vault.Unavailable, Detail: "the vault cannot sign receipts now; try again later",
+// ErrCannotSign is the answer while the provider's hardware module is down.
+var ErrCannotSign = &grant.Error{Reason: vault.Unavailable, Detail: "the vault cannot sign receipts now; try again later",
 	RetryAfter: 5 * time.Second}
 
 // addRestoredReceipt adds a receipt with the event "restored", if the store was restored since the grant's last receipt.
-func (rl *receiptLog) addRestoredReceipt(t *rows.Txn, name grant.Name, row *rows.Grant) error {
-	restored := rl.guard.LastRestore()
+func (rl *Receipts) addRestoredReceipt(t *rows.Txn, name grant.Name, row *rows.Grant) error {
+	restored := rl.Guard.LastRestore()
 	if row.Restored >= restored {
 		return nil
 	}
@@ -109,9 +109,9 @@ func (rl *receiptLog) addRestoredReceipt(t *rows.Txn, name grant.Name, row *rows
 }
 
 // next fills in the fields that make c the next receipt of a grant.
-func (rl *receiptLog) next(name grant.Name, row *rows.Grant, c grant.ReceiptContent, now time.Time) grant.ReceiptContent {
+func (rl *Receipts) next(name grant.Name, row *rows.Grant, c grant.ReceiptContent, now time.Time) grant.ReceiptContent {
 	c.V = 1
-	c.Iss = rl.provider.ID
+	c.Iss = rl.Provider.ID
 	c.Grant = name
 	c.Seq = row.Seq
 	c.Prev = row.Prev
@@ -125,29 +125,29 @@ func listReceipt(t *rows.Txn, id registry.ID, receipt string, now time.Time) {
 	t.Put(list+"/"+t.NextCursor(list, now), receipt)
 }
 
-// receiptQuery selects a page of a party's receipts.
-type receiptQuery struct {
-	after     string // when listing forwards: the cursor to start after
-	backwards bool   // list newest first
-	before    int64  // when listing backwards: the time to start before, in microseconds
-	limit     int
+// ReceiptQuery selects a page of a party's receipts.
+type ReceiptQuery struct {
+	After     string // when listing forwards: the cursor to start after
+	Backwards bool   // list newest first
+	Before    int64  // when listing backwards: the time to start before, in microseconds
+	Limit     int
 }
 
-// list returns a page of a party's receipts. The keys are their cursors.
-func (rl *receiptLog) list(ctx context.Context, id registry.ID, q receiptQuery) (batch []rows.KeyValue[string], _ error) {
-	err := rl.store.View(ctx, func(t *rows.Txn) error {
-		if q.backwards {
-			batch = receiptsBefore(t, id, q.before, q.limit)
+// List returns a page of a party's receipts. The keys are their cursors.
+func (rl *Receipts) List(ctx context.Context, id registry.ID, q ReceiptQuery) (batch []rows.KeyValue[string], _ error) {
+	err := rl.Store.View(ctx, func(t *rows.Txn) error {
+		if q.Backwards {
+			batch = receiptsBefore(t, id, q.Before, q.Limit)
 		} else {
-			batch = rows.Scan[string](t, rows.PrefixReceipt+string(id)+"/", q.after, q.limit)
+			batch = rows.Scan[string](t, rows.PrefixReceipt+string(id)+"/", q.After, q.Limit)
 		}
 		return nil
 	})
 	return batch, err
 }
 
-// afterAllTimes is the greatest possible result of rows.TimeKey.
-const afterAllTimes = "ffffffffffffff"
+// AfterAllTimes is the greatest possible result of rows.TimeKey.
+const AfterAllTimes = "ffffffffffffff"
 
 // receiptsBefore returns at most n receipts of a party from before the time end, in microseconds, newest first.
 //
