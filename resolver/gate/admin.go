@@ -86,11 +86,11 @@ func (g *Gate) RemoveFile(ctx context.Context, route string) error { return g.fi
 //
 // Call it once no gate of an earlier release runs, because such a gate no longer serves on the store. It is idempotent and
 // cannot be undone. A gate with a storage.Exclusive store needs no call.
-func (g *Gate) Upgrade(ctx context.Context) error { return g.secrets.upgrade(ctx) }
+func (g *Gate) Upgrade(ctx context.Context) error { return g.secrets.Upgrade(ctx) }
 
 // RotateSecret replaces the secret of access tokens, as after a leak of the store. It takes a second. When it returns, all gates
 // on the store refuse earlier tokens, and clients must get new ones. A shared store needs Upgrade first.
-func (g *Gate) RotateSecret(ctx context.Context) error { return g.secrets.rotate(ctx) }
+func (g *Gate) RotateSecret(ctx context.Context) error { return g.secrets.Rotate(ctx) }
 
 // Promote says that this gate's store, a restored or copied one, replaces the original for good. Until then, the gate's jobs
 // delete nothing at an upstream or in a storage.Marker, such as a bucket, and Ready warns. One call serves all gates on the

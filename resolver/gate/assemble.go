@@ -7,6 +7,7 @@ import (
 	"github.com/dcann/dcann/resolver/gate/internal/ownership"
 	"github.com/dcann/dcann/resolver/gate/internal/parties"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
+	"github.com/dcann/dcann/resolver/gate/internal/tokens"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
@@ -36,8 +37,8 @@ func (g *Gate) assembleAccess() {
 		Receipts: g.receipts, Now: now, Log: c.Log, Limits: grants.Limits{Grants: c.Limits.Grants, Deposits: c.Limits.Deposits}}
 	g.news = &newsFeed{store: s, guard: g.guard, access: g.access, now: now, log: c.Log}
 
-	g.secrets = &tokenSecrets{store: s, guard: g.guard, provider: g.provider, now: now, exclusive: exclusive}
-	g.tokens = &tokens{store: s, parties: g.parties, access: g.access, now: now, secrets: g.secrets, guard: g.guard}
+	g.secrets = &tokens.Secrets{Store: s, Guard: g.guard, Provider: g.provider, Now: now, Exclusive: exclusive}
+	g.tokens = &tokens.Service{Store: s, Parties: g.parties, Access: g.access, Now: now, Secrets: g.secrets, Guard: g.guard}
 }
 
 // assembleFiles builds the parts that store, check and delete files.

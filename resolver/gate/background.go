@@ -32,7 +32,7 @@ func (g *Gate) startBackground(ctx context.Context) {
 	g.stopped.Go(func() {
 		g.every(ctx, 5*time.Second, func(ctx context.Context) error {
 			g.provider.Watch(ctx)
-			_ = g.secrets.share(ctx) // Ready reports a store that fails
+			_ = g.secrets.Share(ctx) // Ready reports a store that fails
 			return nil
 		})
 	})

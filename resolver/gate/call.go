@@ -16,6 +16,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/registry/wire"
 	"github.com/dcann/dcann/resolver/gate/internal/parties"
+	"github.com/dcann/dcann/resolver/gate/internal/tokens"
 )
 
 // call is one HTTP request with the state of its response. Its methods read the body, and write replies and errors.
@@ -52,7 +53,9 @@ func (c *call) resetHeader() {
 	}
 }
 
-func (c *call) caller() caller { return caller{c.r.Header.Get("Authorization"), c.from} }
+func (c *call) caller() tokens.Caller {
+	return tokens.Caller{Authorization: c.r.Header.Get("Authorization"), From: c.from}
+}
 
 // body reads the request body, and checks its media type and its size in bytes.
 func (c *call) body(mediaType string, maxBytes int) ([]byte, error) {

@@ -18,6 +18,7 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/resolver"
 	"github.com/dcann/dcann/resolver/gate/internal/parties"
+	"github.com/dcann/dcann/resolver/gate/internal/tokens"
 	"github.com/dcann/dcann/resolver/gate/storage"
 	"github.com/dcann/dcann/resolver/gate/upstream"
 )
@@ -137,9 +138,9 @@ const (
 	DefaultOutage     = time.Hour
 	DefaultScrubEvery = 7 * day
 
-	TokenLife   = tokenLife   // 5 minutes
-	KeepDeleted = keepDeleted // 4 days in the trash; outlasts the three days that a holder has to recover a stolen passport
-	KeepKeys    = keepKeys    // 1 day: while a registry is unreachable, how long its last proof lets a client revoke and list
+	TokenLife   = tokens.Life     // 5 minutes
+	KeepDeleted = keepDeleted     // 4 days in the trash; outlasts the three days that a holder has to recover a stolen passport
+	KeepKeys    = tokens.KeepKeys // 1 day: while a registry is unreachable, how long its last proof lets a client revoke and list
 
 	day       = 24 * time.Hour
 	maxOutage = 12 * time.Hour // well below KeepKeys, so that whatever can be read can be revoked

@@ -9,6 +9,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver/gate/internal/grants"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
+	"github.com/dcann/dcann/resolver/gate/internal/tokens"
 )
 
 // This file serves customers' files over HTTP. It decides who is asking and whether they may, and leaves the transfer to the
@@ -19,7 +20,7 @@ import (
 type dataHandlers struct {
 	store   rows.Store
 	access  *grants.Checker
-	tokens  *tokens
+	tokens  *tokens.Service
 	uploads *uploads
 	backend fileBackend
 	files   *fileSet
@@ -34,17 +35,17 @@ type dataHandlers struct {
 // check and the backend must see the same path.
 func (h *dataHandlers) serve(c *call, route string) error {
 	reading := c.r.Method == http.MethodGet || c.r.Method == http.MethodHead
-	b, err := h.tokens.open(c.r.Context(), c.caller().authorization)
-	name, isGrant := b.grant()
+	b, err := h.tokens.Open(c.r.Context(), c.caller().Authorization)
+	name, isGrant := b.Grant()
 	switch {
 	case reading && errors.Is(err, grants.ErrNoToken):
 		return h.readOpen(c, route)
 	case err != nil:
 		return err
 	case isGrant && reading:
-		return h.readGranted(c, name, b.key, route)
+		return h.readGranted(c, name, b.Key, route)
 	case isGrant:
-		return h.appendGranted(c, name, b.key, route)
+		return h.appendGranted(c, name, b.Key, route)
 	}
 	return h.ownData(c, route, reading)
 }
@@ -52,7 +53,7 @@ func (h *dataHandlers) serve(c *call, route string) error {
 // ownData answers a holder's request for their own files. Each strand (part) of a holder's data has its own folder, called a
 // place. The holder may use a place even before her registry record lists it.
 func (h *dataHandlers) ownData(c *call, route string, reading bool) error {
-	who, err := h.tokens.client(c.r.Context(), c.caller(), recentProof, vault.ScopeHolder)
+	who, err := h.tokens.Client(c.r.Context(), c.caller(), tokens.RecentProof, vault.ScopeHolder)
 	if err != nil {
 		return err
 	}
@@ -74,7 +75,7 @@ func (h *dataHandlers) ownData(c *call, route string, reading bool) error {
 
 	writable := func() error { return h.moves.writable(c.r.Context(), at) }
 	stillAuthorized := func() error {
-		_, err := h.tokens.verify(c.r.Context(), c.from, recentProof, who.token)
+		_, err := h.tokens.Verify(c.r.Context(), c.from, tokens.RecentProof, who.Token)
 		return err
 	}
 
@@ -102,11 +103,11 @@ func (h *dataHandlers) ownData(c *call, route string, reading bool) error {
 			"send PUT or DELETE to the URL of a file")
 	case method == http.MethodDelete:
 		return w.result(h.backend.write(w, c.r, at, nil)) // a write without a body deletes
-	case who.account.Blocked:
+	case who.Account.Blocked:
 		return rows.ErrBlocked
 	}
 
-	body, err := h.uploads.begin(c.r, http.NewResponseController(c.w), who.token.key)
+	body, err := h.uploads.begin(c.r, http.NewResponseController(c.w), who.Token.Key)
 	if err != nil {
 		return err
 	}
@@ -126,7 +127,7 @@ func (h *dataHandlers) ownData(c *call, route string, reading bool) error {
 // another vault.
 func (h *dataHandlers) readDeleted(c *call, id string) error {
 	ctx := c.r.Context()
-	who, err := h.tokens.client(ctx, c.caller(), recentProof, vault.ScopeHolder)
+	who, err := h.tokens.Client(ctx, c.caller(), tokens.RecentProof, vault.ScopeHolder)
 	if err != nil {
 		return err
 	}
@@ -144,7 +145,7 @@ func (h *dataHandlers) readDeleted(c *call, id string) error {
 
 	w := &transfer{call: c}
 	w.watch(nil, func() error {
-		_, err := h.tokens.verify(ctx, c.from, recentProof, who.token)
+		_, err := h.tokens.Verify(ctx, c.from, tokens.RecentProof, who.Token)
 		return err
 	})
 	err = blobs.serve(w, c.r, rows.Target{Holder: who.ID, Path: d.Path, Name: d.Name}, d.File)

@@ -14,13 +14,14 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver/gate/internal/journal"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
+	"github.com/dcann/dcann/resolver/gate/internal/tokens"
 )
 
 // This file gives the tests in package gate_test access to the gate's internals.
 
 // bearer opens the token of a request.
-func (g *Gate) bearer(c *call) (bearer, error) {
-	return g.tokens.open(c.r.Context(), c.caller().authorization)
+func (g *Gate) bearer(c *call) (tokens.Bearer, error) {
+	return g.tokens.Open(c.r.Context(), c.caller().Authorization)
 }
 
 // ResumeScrub does what the scrub in the background does each minute.
@@ -65,7 +66,7 @@ func (g *Gate) AddFiles(ctx context.Context, path string, n int, nameOf func(i i
 
 // CopyGrants fills the store for a benchmark. Copy i has all rows of the grant that tokenOf(i) is for, under
 // another name. It returns tokens for the first copies.
-func (g *Gate) CopyGrants(ctx context.Context, n, sample int, tokenOf func(i int) string) (tokens []string, _ error) {
+func (g *Gate) CopyGrants(ctx context.Context, n, sample int, tokenOf func(i int) string) (sealed []string, _ error) {
 	names := make([]string, n)
 	order := make([]int, n)
 	for i := range n {
@@ -74,11 +75,11 @@ func (g *Gate) CopyGrants(ctx context.Context, n, sample int, tokenOf func(i int
 	}
 
 	// Tokens are opened and sealed with the help of the store, so that cannot happen within an update.
-	secret, err := g.secrets.signing(ctx)
+	secret, err := g.secrets.Signing(ctx)
 	if err != nil {
 		return nil, err
 	}
-	originals := map[string]bearer{}
+	originals := map[string]tokens.Bearer{}
 	for i := range n {
 		token := tokenOf(i)
 		originals[token], err = g.bearer(&call{r: &http.Request{Header: http.Header{"Authorization": {"Bearer " + token}}}})
@@ -89,7 +90,7 @@ func (g *Gate) CopyGrants(ctx context.Context, n, sample int, tokenOf func(i int
 
 	// Insert in the order of the keys, which is much faster.
 	slices.SortFunc(order, func(a, b int) int { return slices.Compare([]byte(names[a]), []byte(names[b])) })
-	tokens = make([]string, sample)
+	sealed = make([]string, sample)
 	for some := range slices.Chunk(order, 5000) {
 		err := g.store.Update(ctx, "", func(t *rows.Txn) error {
 			for _, i := range some {
@@ -98,7 +99,7 @@ func (g *Gate) CopyGrants(ctx context.Context, n, sample int, tokenOf func(i int
 				// Read the original's rows.
 				var row rows.Grant
 				var signed, accesses rows.Raw
-				old, _ := b.grant()
+				old, _ := b.Grant()
 				t.Get(rows.PrefixGrant+string(old), &row)
 				t.Get(rows.PrefixGrantTexts+string(old), &signed)
 				t.Get(rows.PrefixGrant+string(old)+"/"+row.Content.Paths[0], &accesses)
@@ -111,10 +112,10 @@ func (g *Gate) CopyGrants(ctx context.Context, n, sample int, tokenOf func(i int
 				t.Schedule(time.Unix(row.Content.Exp, 0), rows.JobExpire, names[i])
 
 				// Make a token for the copy.
-				b.scope = vault.ScopeOf(grant.Name(names[i]))
-				b.expires = b.expires + 3600
+				b.Scope = vault.ScopeOf(grant.Name(names[i]))
+				b.Expires = b.Expires + 3600
 				if i < sample {
-					tokens[i] = b.seal(secret)
+					sealed[i] = b.Seal(secret)
 				}
 			}
 			return nil
@@ -124,7 +125,7 @@ func (g *Gate) CopyGrants(ctx context.Context, n, sample int, tokenOf func(i int
 			return nil, err
 		}
 	}
-	return tokens, nil
+	return sealed, nil
 }
 
 // CountChanges returns when the marked changes are counted, as far as their checks can be decided.

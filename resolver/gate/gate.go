@@ -16,6 +16,7 @@ import (
 	"github.com/dcann/dcann/resolver/gate/internal/rollback"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/internal/tasks"
+	"github.com/dcann/dcann/resolver/gate/internal/tokens"
 )
 
 // This file opens and closes a Gate. assemble.go builds its components.
@@ -43,8 +44,8 @@ type Gate struct {
 	format      *rows.Format
 	parties     *parties.Resolver
 	provider    *parties.Provider
-	secrets     *tokenSecrets
-	tokens      *tokens
+	secrets     *tokens.Secrets
+	tokens      *tokens.Service
 	access      *grants.Checker
 	receipts    *grants.Receipts
 	grants      *grants.Set
@@ -201,7 +202,7 @@ func (g *Gate) Ready(ctx context.Context) (warnings []string, _ error) {
 	warnings = append(warnings, g.damages.warnings()...)
 	warnings = append(warnings, g.health.check(ctx, g.config, g.now())...)
 	warnings = append(warnings, g.ownership.Warnings(ctx)...)
-	warnings = append(warnings, g.secrets.warnings(ctx)...)
+	warnings = append(warnings, g.secrets.Warnings(ctx)...)
 	warnings = append(warnings, g.reacceptor.warnings(ctx, p)...)
 	warnings = append(warnings, backlogWarnings(ctx, g.store, g.config.ScrubEvery, g.now())...)
 	if g.config.Upstream != nil {

@@ -17,18 +17,19 @@ import (
 	"github.com/dcann/dcann/resolver/gate/internal/journal"
 	"github.com/dcann/dcann/resolver/gate/internal/parties"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
+	"github.com/dcann/dcann/resolver/gate/internal/tokens"
 )
 
 // handlers answer the HTTP routes below dcann/. Each parses and authenticates its request, calls one component, and replies.
 // A place is the folder of one strand (one part of a holder's data).
 //
-// tokens.client authenticates a request against the client's registry record. Its third argument says how fresh the proof of
-// that record must be. lastProof accepts an old proof, so that revoking and listing work while a registry is down.
-// recentProof needs a recent one, and newProof asks the registry now.
+// tokens.Service.Client authenticates a request against the client's registry record. Its third argument says how fresh the proof of
+// that record must be. tokens.LastProof accepts an old proof, so that revoking and listing work while a registry is down.
+// tokens.RecentProof needs a recent one, and tokens.NewProof asks the registry now.
 type handlers struct {
 	provider *parties.Provider
 	issuers  *parties.Issuers
-	tokens   *tokens
+	tokens   *tokens.Service
 	receipts *grants.Receipts
 	news     *newsFeed
 	grants   *grants.Set
@@ -74,7 +75,7 @@ func (h *handlers) place(c *call, id string) error {
 		return h.deletePlace(c, id)
 	}
 
-	if _, err := h.tokens.open(c.r.Context(), c.caller().authorization); err != nil { // reject a bad token before reading the body
+	if _, err := h.tokens.Open(c.r.Context(), c.caller().Authorization); err != nil { // reject a bad token before reading the body
 		return err
 	}
 	body, err := c.body(wire.TypeJSON, grant.MaxText)
@@ -101,7 +102,7 @@ func (h *handlers) place(c *call, id string) error {
 
 // moveStep answers a PUT that advances or cancels the move of a strand between vaults.
 func (h *handlers) moveStep(c *call, id string, request vault.PlaceRequest) error {
-	who, err := h.tokens.client(c.r.Context(), c.caller(), recentProof, vault.ScopeHolder)
+	who, err := h.tokens.Client(c.r.Context(), c.caller(), tokens.RecentProof, vault.ScopeHolder)
 	if err != nil {
 		return err
 	}
@@ -115,7 +116,7 @@ func (h *handlers) moveStep(c *call, id string, request vault.PlaceRequest) erro
 
 // newPlace answers a PUT that asks for a place. It returns the existing place if the holder has one with this id.
 func (h *handlers) newPlace(c *call, id string, request vault.PlaceRequest) error {
-	who, err := h.tokens.client(c.r.Context(), c.caller(), recentProof, vault.ScopeHolder)
+	who, err := h.tokens.Client(c.r.Context(), c.caller(), tokens.RecentProof, vault.ScopeHolder)
 	if err != nil {
 		return err
 	}
@@ -142,7 +143,7 @@ func (h *handlers) disclose(c *call, id, text string) error {
 			"the provider of this vault", d.Strand.Provider, h.provider.ID)
 	}
 
-	who, err := h.tokens.client(c.r.Context(), c.caller(), newProof, vault.ScopeHolder)
+	who, err := h.tokens.Client(c.r.Context(), c.caller(), tokens.NewProof, vault.ScopeHolder)
 	if err != nil {
 		return err
 	}
@@ -155,7 +156,7 @@ func (h *handlers) disclose(c *call, id, text string) error {
 }
 
 func (h *handlers) deletePlace(c *call, id string) error {
-	who, err := h.tokens.client(c.r.Context(), c.caller(), recentProof, vault.ScopeHolder)
+	who, err := h.tokens.Client(c.r.Context(), c.caller(), tokens.RecentProof, vault.ScopeHolder)
 	if err != nil {
 		return err
 	}
@@ -174,7 +175,7 @@ func (h *handlers) deletePlace(c *call, id string) error {
 
 // listHolder answers GET dcann/holder.
 func (h *handlers) listHolder(c *call) error {
-	who, err := h.tokens.client(c.r.Context(), c.caller(), lastProof, vault.ScopeHolder)
+	who, err := h.tokens.Client(c.r.Context(), c.caller(), tokens.LastProof, vault.ScopeHolder)
 	if err != nil {
 		return err
 	}
@@ -193,7 +194,7 @@ func (h *handlers) listHolder(c *call) error {
 
 // deposit answers POST dcann/grants, with which a holder uploads a signed grant.
 func (h *handlers) deposit(c *call) error {
-	who, err := h.tokens.client(c.r.Context(), c.caller(), newProof, vault.ScopeHolder)
+	who, err := h.tokens.Client(c.r.Context(), c.caller(), tokens.NewProof, vault.ScopeHolder)
 	if err != nil {
 		return err
 	}
@@ -221,7 +222,7 @@ func (h *handlers) deposit(c *call) error {
 
 // deleteGrant answers DELETE dcann/grants/{name}. It revokes the grant, or marks it as replaced if the query names a successor.
 func (h *handlers) deleteGrant(c *call, text string) error {
-	who, err := h.tokens.client(c.r.Context(), c.caller(), lastProof, vault.ScopeHolder, vault.ScopeGrantee)
+	who, err := h.tokens.Client(c.r.Context(), c.caller(), tokens.LastProof, vault.ScopeHolder, vault.ScopeGrantee)
 	if err != nil {
 		return err
 	}
@@ -234,7 +235,7 @@ func (h *handlers) deleteGrant(c *call, text string) error {
 	ending := journal.Ending{Grant: name, Provider: registry.ID(q.Get("provider")), Successor: grant.Name(q.Get("successor"))}
 
 	replace := q.Has("provider") || q.Has("successor")
-	receipt, err := h.grants.Revoke(c.r.Context(), who.ID, who.holder, ending, replace)
+	receipt, err := h.grants.Revoke(c.r.Context(), who.ID, who.Holder, ending, replace)
 	if err != nil {
 		return err
 	}
@@ -243,7 +244,7 @@ func (h *handlers) deleteGrant(c *call, text string) error {
 
 // listReceipts answers GET dcann/receipts with one page. An empty page marks the end of the list.
 func (h *handlers) listReceipts(c *call) error {
-	who, err := h.tokens.client(c.r.Context(), c.caller(), lastProof, vault.ScopeHolder, vault.ScopeGrantee)
+	who, err := h.tokens.Client(c.r.Context(), c.caller(), tokens.LastProof, vault.ScopeHolder, vault.ScopeGrantee)
 	if err != nil {
 		return err
 	}
@@ -292,7 +293,7 @@ func parseReceiptQuery(r *http.Request) (grants.ReceiptQuery, error) {
 
 // listNews answers GET dcann/news: a company's new receipts, and the file changes under its grants.
 func (h *handlers) listNews(c *call) error {
-	who, err := h.tokens.client(c.r.Context(), c.caller(), lastProof, vault.ScopeGrantee)
+	who, err := h.tokens.Client(c.r.Context(), c.caller(), tokens.LastProof, vault.ScopeGrantee)
 	if err != nil {
 		return err
 	}
@@ -311,7 +312,7 @@ func (h *handlers) listNews(c *call) error {
 
 // listDeleted answers GET dcann/deleted.
 func (h *handlers) listDeleted(c *call) error {
-	who, err := h.tokens.client(c.r.Context(), c.caller(), recentProof, vault.ScopeHolder)
+	who, err := h.tokens.Client(c.r.Context(), c.caller(), tokens.RecentProof, vault.ScopeHolder)
 	if err != nil {
 		return err
 	}
@@ -330,11 +331,11 @@ func (h *handlers) listDeleted(c *call) error {
 
 // undelete answers POST dcann/deleted/{id}.
 func (h *handlers) undelete(c *call, id string) error {
-	who, err := h.tokens.client(c.r.Context(), c.caller(), recentProof, vault.ScopeHolder)
+	who, err := h.tokens.Client(c.r.Context(), c.caller(), tokens.RecentProof, vault.ScopeHolder)
 	if err != nil {
 		return err
 	}
-	if err := h.trash.undelete(c.r.Context(), who.ID, who.account, id); err != nil {
+	if err := h.trash.undelete(c.r.Context(), who.ID, who.Account, id); err != nil {
 		return err
 	}
 	return c.writeStatus(http.StatusNoContent)

@@ -10,6 +10,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/tokens"
 )
 
 // token answers POST dcann/token: the OAuth client credentials grant, with a signed client assertion (RFC 7523).
@@ -19,7 +20,7 @@ func (h *handlers) token(c *call) error {
 		return err
 	}
 
-	answer, err := h.tokens.issue(c.r.Context(), req)
+	answer, err := h.tokens.Issue(c.r.Context(), req)
 	if err != nil {
 		return err
 	}
@@ -29,32 +30,32 @@ func (h *handlers) token(c *call) error {
 }
 
 // parseTokenRequest reads the form, and makes the checks that do not need the client's record.
-func (h *handlers) parseTokenRequest(c *call) (tokenRequest, error) {
+func (h *handlers) parseTokenRequest(c *call) (tokens.Request, error) {
 	body, err := c.body("application/x-www-form-urlencoded", 2*grant.MaxText)
 	if err != nil {
-		return tokenRequest{}, err
+		return tokens.Request{}, err
 	}
 	form, err := url.ParseQuery(strings.TrimSpace(string(body)))
 	if err != nil {
-		return tokenRequest{}, grant.Errorf(vault.Invalid, "the request body is malformed: expected application/x-www-form-urlencoded")
+		return tokens.Request{}, grant.Errorf(vault.Invalid, "the request body is malformed: expected application/x-www-form-urlencoded")
 	}
 	for name, values := range form {
 		if len(values) > 1 {
-			return tokenRequest{}, grant.Errorf(vault.Invalid, "the parameter %.40q appears twice", name)
+			return tokens.Request{}, grant.Errorf(vault.Invalid, "the parameter %.40q appears twice", name)
 		}
 	}
 
 	scope := vault.Scope(strings.TrimSpace(form.Get("scope")))
-	_, isGrant := bearer{scope: scope}.grant()
+	_, isGrant := tokens.Bearer{Scope: scope}.Grant()
 	switch {
 	case form.Get("grant_type") == "":
-		return tokenRequest{}, grant.Errorf(vault.Invalid, "grant_type is missing: expected client_credentials")
+		return tokens.Request{}, grant.Errorf(vault.Invalid, "grant_type is missing: expected client_credentials")
 	case form.Get("grant_type") != "client_credentials":
-		return tokenRequest{}, grant.Errorf(wrongGrantType, "grant_type: expected client_credentials")
+		return tokens.Request{}, grant.Errorf(wrongGrantType, "grant_type: expected client_credentials")
 	case !isGrant && scope != vault.ScopeHolder && scope != vault.ScopeGrantee:
-		return tokenRequest{}, grant.Errorf(unknownScope, "the parameter 'scope' is invalid: expected 'grant:<name>', 'grantee' or 'holder'")
+		return tokens.Request{}, grant.Errorf(unknownScope, "the parameter 'scope' is invalid: expected 'grant:<name>', 'grantee' or 'holder'")
 	case form.Get("client_assertion_type") != vault.AssertionType:
-		return tokenRequest{}, grant.Errorf(vault.Unauthorised, "the parameter 'client_assertion_type' must be %s: "+
+		return tokens.Request{}, grant.Errorf(vault.Unauthorised, "the parameter 'client_assertion_type' must be %s: "+
 			"a gate accepts no secrets, only signed client assertions",
 			vault.AssertionType)
 	}
@@ -64,12 +65,12 @@ func (h *handlers) parseTokenRequest(c *call) (tokenRequest, error) {
 	a, err := grant.ParseAssertion(text, audience, h.now())
 	switch id := form.Get("client_id"); {
 	case err != nil:
-		return tokenRequest{}, grant.Errorf(vault.Unauthorised, "client_assertion: %v", err)
+		return tokens.Request{}, grant.Errorf(vault.Unauthorised, "client_assertion: %v", err)
 	case id != "" && id != string(a.Client):
-		return tokenRequest{}, grant.Errorf(vault.Unauthorised,
+		return tokens.Request{}, grant.Errorf(vault.Unauthorised,
 			"client_id: expected the same as the issuer (iss) of the client assertion")
 	}
-	return tokenRequest{scope: scope, assertion: a, issuer: audience, from: c.from}, nil
+	return tokens.Request{Scope: scope, Assertion: a, Issuer: audience, From: c.from}, nil
 }
 
 // claimedAudience returns the only audience of a JWT, or "". It checks nothing: grant.ParseAssertion does.

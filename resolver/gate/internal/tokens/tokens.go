@@ -1,4 +1,4 @@
-package gate
+package tokens
 
 import (
 	"cmp"
@@ -19,17 +19,17 @@ import (
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
-// tokens issues the gate's OAuth access tokens, and authenticates the requests that carry them.
+// Service issues the gate's OAuth access tokens, and authenticates the requests that carry them.
 //
 // A client asks for a token with an assertion: a short-lived JWT, signed with one of the keys in the client's registry
 // record. The token's scope says in which role the client acts: as a holder, as a company, or under one grant.
-type tokens struct {
-	store   rows.Store
-	parties *parties.Resolver
-	access  *grants.Checker
-	now     func() time.Time
-	secrets *tokenSecrets
-	guard   *rollback.Guard
+type Service struct {
+	Store   rows.Store
+	Parties *parties.Resolver
+	Access  *grants.Checker
+	Now     func() time.Time
+	Secrets *Secrets
+	Guard   *rollback.Guard
 }
 
 // errNotGrantee is the only error for a client that fails to prove that it is a grant's grantee. It does not reveal whether
@@ -37,42 +37,42 @@ type tokens struct {
 var errNotGrantee = grant.Errorf(vault.Unauthorised,
 	"this vault has no such grant for this client, or the assertion is not signed with a current sign key of the client")
 
-// tokenRequest is a request for a token. Its assertion is well formed, but its signature is not yet checked.
-type tokenRequest struct {
-	scope     vault.Scope
-	assertion *grant.Assertion
-	issuer    string
-	from      limit.Source
+// Request is a request for a token. Its assertion is well formed, but its signature is not yet checked.
+type Request struct {
+	Scope     vault.Scope
+	Assertion *grant.Assertion
+	Issuer    string
+	From      limit.Source
 }
 
-// issue authenticates the client, and returns its token.
-func (tk *tokens) issue(ctx context.Context, req tokenRequest) (answer vault.Token, err error) {
-	answer = vault.Token{TokenType: "Bearer", ExpiresIn: int64(tokenLife / time.Second)}
-	b := bearer{scope: req.scope, client: req.assertion.Client, expires: tk.now().Add(tokenLife).Unix()}
+// Issue authenticates the client, and returns its token.
+func (tk *Service) Issue(ctx context.Context, req Request) (answer vault.Token, err error) {
+	answer = vault.Token{TokenType: "Bearer", ExpiresIn: int64(Life / time.Second)}
+	b := Bearer{Scope: req.Scope, client: req.Assertion.Client, Expires: tk.Now().Add(Life).Unix()}
 
-	if name, ok := b.grant(); ok {
-		b.key, err = tk.forGrant(ctx, name, req, &answer)
+	if name, ok := b.Grant(); ok {
+		b.Key, err = tk.forGrant(ctx, name, req, &answer)
 	} else {
-		b.key, err = tk.authenticate(ctx, req.from, req.assertion, req.scope)
+		b.Key, err = tk.authenticate(ctx, req.From, req.Assertion, req.Scope)
 	}
 	if err != nil {
 		return vault.Token{}, err
 	}
 
-	secret, err := tk.secrets.signing(ctx)
+	secret, err := tk.Secrets.Signing(ctx)
 	if err != nil {
 		return vault.Token{}, err
 	}
-	answer.AccessToken = b.seal(secret) // encodes b, and adds an HMAC
+	answer.AccessToken = b.Seal(secret) // encodes b, and adds an HMAC
 	return answer, nil
 }
 
 // forGrant authenticates the grantee of a grant, and adds to answer what the grant allows now.
-func (tk *tokens) forGrant(ctx context.Context, name grant.Name, req tokenRequest, answer *vault.Token) (jws.Multikey, error) {
+func (tk *Service) forGrant(ctx context.Context, name grant.Name, req Request, answer *vault.Token) (jws.Multikey, error) {
 	var row rows.Grant
 	var signed rows.GrantTexts
-	err := tk.store.View(ctx, func(t *rows.Txn) error {
-		isGrantee := t.Get(rows.PrefixGrant+string(name), &row) && row.Content.Grantee.ID == req.assertion.Client
+	err := tk.Store.View(ctx, func(t *rows.Txn) error {
+		isGrantee := t.Get(rows.PrefixGrant+string(name), &row) && row.Content.Grantee.ID == req.Assertion.Client
 		if !isGrantee || !t.Get(rows.PrefixGrantTexts+string(name), &signed) {
 			return errNotGrantee
 		}
@@ -82,7 +82,7 @@ func (tk *tokens) forGrant(ctx context.Context, name grant.Name, req tokenReques
 		return "", err
 	}
 
-	key, err := tk.authenticate(ctx, req.from, req.assertion, vault.ScopeOf(name))
+	key, err := tk.authenticate(ctx, req.From, req.Assertion, vault.ScopeOf(name))
 	if err != nil {
 		return "", err
 	}
@@ -92,7 +92,7 @@ func (tk *tokens) forGrant(ctx context.Context, name grant.Name, req tokenReques
 	// A grant may give no strand, and only show links (attestations about the holder). It has no locations to list.
 	if row.Content.LinksAlone() {
 		noPath := func([]string) string { return "" }
-		if _, err := tk.access.Authorize(ctx, name, key, noAction, noPath); err != nil {
+		if _, err := tk.Access.Authorize(ctx, name, key, noAction, noPath); err != nil {
 			return "", err
 		}
 		answer.Grant = signed.Grant
@@ -107,13 +107,13 @@ func (tk *tokens) forGrant(ctx context.Context, name grant.Name, req tokenReques
 	var refusal error
 	for _, path := range row.Content.Paths {
 		thisPath := func([]string) string { return path }
-		a, err := tk.access.Authorize(ctx, name, key, noAction, thisPath)
+		a, err := tk.Access.Authorize(ctx, name, key, noAction, thisPath)
 		if err != nil {
 			refusal = cmp.Or(refusal, err)
 			continue
 		}
 
-		location := req.issuer + path + "/"
+		location := req.Issuer + path + "/"
 		detail.Locations = append(detail.Locations, location)
 		for _, s := range a.Facts.Strands {
 			if detail.Classes != nil && s.In(a.Facts.Holder.Record) {
@@ -131,10 +131,10 @@ func (tk *tokens) forGrant(ctx context.Context, name grant.Name, req tokenReques
 }
 
 // authenticate checks the signature of an assertion, and marks the assertion as used. It returns the key that signed it.
-func (tk *tokens) authenticate(ctx context.Context, from limit.Source, a *grant.Assertion,
+func (tk *Service) authenticate(ctx context.Context, from limit.Source, a *grant.Assertion,
 	scope vault.Scope) (jws.Multikey, error) {
 	var known rows.Account
-	found, err := tk.store.Read(ctx, rows.PrefixAccount+string(a.Client), &known)
+	found, err := tk.Store.Read(ctx, rows.PrefixAccount+string(a.Client), &known)
 	if err != nil {
 		return "", err
 	}
@@ -148,12 +148,12 @@ func (tk *tokens) authenticate(ctx context.Context, from limit.Source, a *grant.
 	// account has saved. If the check fails and p could not be proved recently, it returns that error, so that the answer is
 	// the same with and without an account. Only a record with an account can be missing, so that error is left out.
 	verify := func(p *parties.Resolved) (jws.Multikey, error) {
-		keys, err := lastKeys(p, known, tk.now())
+		keys, err := lastKeys(p, known, tk.Now())
 		if err != nil {
 			return "", err
 		}
 		key, err := a.Verify(keys.Record, use)
-		if unproved := parties.RequireProved(p.WithMaxAge(keepKeys, tk.now())); err != nil && unproved != nil && !p.Missing {
+		if unproved := parties.RequireProved(p.WithMaxAge(KeepKeys, tk.Now())); err != nil && unproved != nil && !p.Missing {
 			return "", unproved
 		}
 		return key, err
@@ -163,15 +163,15 @@ func (tk *tokens) authenticate(ctx context.Context, from limit.Source, a *grant.
 	// a key theft, the holder replaces the key and signs in; the gate then learns of the new record, and rejects the thief
 	// at once.
 	if found && scope != vault.ScopeHolder {
-		if key, err := verify(tk.parties.GetAtLeast(ctx, a.Client, known)); err == nil {
+		if key, err := verify(tk.Parties.GetAtLeast(ctx, a.Client, known)); err == nil {
 			return key, tk.spend(ctx, a)
 		}
 	}
 
 	// Ask the registry, if the client's network address has not exceeded its rate limit for such lookups.
-	wait := tk.parties.TakeLookup(from)
+	wait := tk.Parties.TakeLookup(from)
 	if wait == 0 {
-		key, err := verify(tk.parties.GetFresh(ctx, a.Client))
+		key, err := verify(tk.Parties.GetFresh(ctx, a.Client))
 		if err != nil {
 			return "", notAuthenticated(err, scope)
 		}
@@ -181,7 +181,7 @@ func (tk *tokens) authenticate(ctx context.Context, from limit.Source, a *grant.
 	// The address has used up its lookups, so only the cached record of a client with an account can help.
 	failure := error(grant.KeyGone)
 	if found {
-		key, err := verify(tk.parties.GetAtLeast(ctx, a.Client, known))
+		key, err := verify(tk.Parties.GetAtLeast(ctx, a.Client, known))
 		if err == nil {
 			return key, tk.spend(ctx, a)
 		}
@@ -196,7 +196,7 @@ func (tk *tokens) authenticate(ctx context.Context, from limit.Source, a *grant.
 
 // notAuthenticated returns the error for a client whose assertion could not be verified.
 func notAuthenticated(err error, scope vault.Scope) error {
-	_, isGrant := bearer{scope: scope}.grant()
+	_, isGrant := Bearer{Scope: scope}.Grant()
 	switch {
 	case isGrant && errors.Is(err, parties.ErrUnknownLog):
 		return &grant.Error{Reason: vault.Unavailable, RetryAfter: parties.ErrUnknownLog.RetryAfter, Detail: parties.ErrUnknownLog.Detail}
@@ -212,15 +212,15 @@ func notAuthenticated(err error, scope vault.Scope) error {
 }
 
 // spend marks an assertion as used, so that no gate of the provider accepts it again.
-func (tk *tokens) spend(ctx context.Context, a *grant.Assertion) error {
+func (tk *Service) spend(ctx context.Context, a *grant.Assertion) error {
 	sum := sha256.Sum256([]byte(string(a.Client) + a.Jti))
 	key := rows.PrefixAssertion + jws.EncodeBase64(sum[:18])
 
-	return tk.store.Update(ctx, registry.ID(key), func(t *rows.Txn) error {
-		if a.Issued.Unix() < tk.guard.LastRestore() { // the store may have lost the record of its use
+	return tk.Store.Update(ctx, registry.ID(key), func(t *rows.Txn) error {
+		if a.Issued.Unix() < tk.Guard.LastRestore() { // the store may have lost the record of its use
 			return grant.Errorf(vault.Unauthorised, "the client assertion was signed before the vault was restored: "+
 				"sign a new one; the time here is %s",
-				tk.now().UTC().Format(time.RFC3339))
+				tk.Now().UTC().Format(time.RFC3339))
 		}
 
 		if t.Get(key, new(int64)) {

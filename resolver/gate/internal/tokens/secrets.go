@@ -1,4 +1,4 @@
-package gate
+package tokens
 
 import (
 	"context"
@@ -20,21 +20,21 @@ const (
 	// secretSigns is how long one secret signs new tokens.
 	secretSigns = time.Hour
 	// secretVerifies is how long a secret is accepted: until the last token that it has signed expires.
-	secretVerifies = secretSigns + tokenLife
+	secretVerifies = secretSigns + Life
 	// secretsCached is how long a gate accepts a secret without reading the store again.
 	secretsCached = time.Second
 )
 
-// tokenSecrets manages the HMAC keys of access tokens (DESIGN.md, "The token secret"). They are in the rows.Gate, which all
+// Secrets manages the HMAC keys of access tokens (DESIGN.md, "The token secret"). They are in the rows.Gate, which all
 // gates of a store share, and which no release puts into a backup.
 //
 // A secret expires by its age, and the next request for a token makes a new one. To end a secret early, remove it from the row.
-type tokenSecrets struct {
-	store     rows.Store
-	guard     *rollback.Guard
-	provider  *parties.Provider
-	now       func() time.Time
-	exclusive bool // no gate of an earlier release can share the store
+type Secrets struct {
+	Store     rows.Store
+	Guard     *rollback.Guard
+	Provider  *parties.Provider
+	Now       func() time.Time
+	Exclusive bool // no gate of an earlier release can share the store
 
 	upgraded atomic.Bool // the gate has seen rows.FormatSecrets in the store. A rollback may have undone that there
 	cached   atomic.Pointer[cachedSecrets]
@@ -50,20 +50,20 @@ var errPermanentSecret = grant.Errorf(vault.Invalid, "the gates of this database
 	`so any copy of the database opens all vaults: upgrade all gates, and then run "dcann gate upgrade"`)
 
 // permanent reports whether tokens still use rows.Gate.Secret, because gates of an earlier release may share the store.
-func (ts *tokenSecrets) permanent() bool { return !ts.exclusive && !ts.upgraded.Load() }
+func (ts *Secrets) permanent() bool { return !ts.Exclusive && !ts.upgraded.Load() }
 
 // load reads the row from a store that is checked for a rollback, and caches it.
-func (ts *tokenSecrets) load(ctx context.Context) (rows.Gate, error) {
+func (ts *Secrets) load(ctx context.Context) (rows.Gate, error) {
 	var fresh cachedSecrets
-	err := ts.guard.ReadVerified(ctx, func() error {
-		fresh = cachedSecrets{read: time.Now(), state: ts.guard.CurrentState()}
-		_, err := ts.store.Read(ctx, rows.KeyGate, &fresh.row)
+	err := ts.Guard.ReadVerified(ctx, func() error {
+		fresh = cachedSecrets{read: time.Now(), state: ts.Guard.CurrentState()}
+		_, err := ts.Store.Read(ctx, rows.KeyGate, &fresh.row)
 		return err
 	})
 	if err != nil {
 		return rows.Gate{}, err
 	}
-	if fresh.row.StoreID() != ts.guard.StoreID() {
+	if fresh.row.StoreID() != ts.Guard.StoreID() {
 		return rows.Gate{}, rollback.ErrStoreReplaced
 	}
 
@@ -75,10 +75,10 @@ func (ts *tokenSecrets) load(ctx context.Context) (rows.Gate, error) {
 }
 
 // change edits the stored row. It first applies what this gate knows and the row lacks: thefts, and a lost upgrade.
-func (ts *tokenSecrets) change(ctx context.Context, edit func(*rows.Gate)) error {
-	return ts.store.Update(ctx, rows.KeyGate, func(t *rows.Txn) error {
+func (ts *Secrets) change(ctx context.Context, edit func(*rows.Gate)) error {
+	return ts.Store.Update(ctx, rows.KeyGate, func(t *rows.Txn) error {
 		var row rows.Gate
-		if !t.Get(rows.KeyGate, &row) || row.StoreID() != ts.guard.StoreID() {
+		if !t.Get(rows.KeyGate, &row) || row.StoreID() != ts.Guard.StoreID() {
 			return rollback.ErrStoreReplaced
 		}
 
@@ -97,8 +97,8 @@ func (ts *tokenSecrets) change(ctx context.Context, edit func(*rows.Gate)) error
 }
 
 // newThefts returns the provider's sign keys that were reported as stolen after the row's secrets were made.
-func (ts *tokenSecrets) newThefts(row rows.Gate) (keys []jws.Multikey) {
-	own := ts.provider.LastRecord()
+func (ts *Secrets) newThefts(row rows.Gate) (keys []jws.Multikey) {
+	own := ts.Provider.LastRecord()
 	if own == nil {
 		return nil
 	}
@@ -112,7 +112,7 @@ func (ts *tokenSecrets) newThefts(row rows.Gate) (keys []jws.Multikey) {
 }
 
 // usable returns the row's secrets that are younger than maxAge, newest first.
-func (ts *tokenSecrets) usable(row rows.Gate, maxAge time.Duration) (secrets []rows.TokenSecret) {
+func (ts *Secrets) usable(row rows.Gate, maxAge time.Duration) (secrets []rows.TokenSecret) {
 	if ts.permanent() {
 		return []rows.TokenSecret{{Key: row.Secret}}
 	}
@@ -120,7 +120,7 @@ func (ts *tokenSecrets) usable(row rows.Gate, maxAge time.Duration) (secrets []r
 		return nil
 	}
 
-	now := ts.now()
+	now := ts.Now()
 	for _, secret := range row.Tokens {
 		age := now.Sub(time.Unix(secret.Made, 0))
 		if age.Abs() < maxAge { // a clock that was far ahead must not leave a secret that lasts for years
@@ -130,8 +130,8 @@ func (ts *tokenSecrets) usable(row rows.Gate, maxAge time.Duration) (secrets []r
 	return secrets
 }
 
-// signing returns the key for a new token, and makes one if it is due.
-func (ts *tokenSecrets) signing(ctx context.Context) (key []byte, _ error) {
+// Signing returns the key for a new token, and makes one if it is due.
+func (ts *Secrets) Signing(ctx context.Context) (key []byte, _ error) {
 	row, err := ts.load(ctx)
 	if err != nil {
 		return nil, err
@@ -149,13 +149,13 @@ func (ts *tokenSecrets) signing(ctx context.Context) (key []byte, _ error) {
 		// The last secret stays even if it has expired here, because the clock of another gate may lag.
 		key = rows.NewSecret()
 		last := row.Tokens[:min(1, len(row.Tokens))]
-		row.Tokens = append([]rows.TokenSecret{{Key: key, Made: ts.now().Unix()}}, last...)
+		row.Tokens = append([]rows.TokenSecret{{Key: key, Made: ts.Now().Unix()}}, last...)
 	})
 	return key, err
 }
 
 // verify reports whether sum is the HMAC of text under a secret that is still valid.
-func (ts *tokenSecrets) verify(ctx context.Context, text, sum []byte) (bool, error) {
+func (ts *Secrets) verify(ctx context.Context, text, sum []byte) (bool, error) {
 	matches := func(row rows.Gate) bool {
 		return slices.ContainsFunc(ts.usable(row, secretVerifies), func(secret rows.TokenSecret) bool {
 			return hmac.Equal(sum, mac(secret.Key, text))
@@ -163,7 +163,7 @@ func (ts *tokenSecrets) verify(ctx context.Context, text, sum []byte) (bool, err
 	}
 
 	cached := ts.cached.Load()
-	recent := cached != nil && time.Since(cached.read) < secretsCached && cached.state == ts.guard.CurrentState()
+	recent := cached != nil && time.Since(cached.read) < secretsCached && cached.state == ts.Guard.CurrentState()
 	if recent && matches(cached.row) {
 		return true, nil
 	}
@@ -176,8 +176,8 @@ func (ts *tokenSecrets) verify(ctx context.Context, text, sum []byte) (bool, err
 	return matches(row), nil
 }
 
-// share stores a theft or a lost upgrade that this gate knows of, so that it holds at other gates and after a restart.
-func (ts *tokenSecrets) share(ctx context.Context) error {
+// Share stores a theft or a lost upgrade that this gate knows of, so that it holds at other gates and after a restart.
+func (ts *Secrets) Share(ctx context.Context) error {
 	row, err := ts.load(ctx)
 	if err != nil || ts.permanent() {
 		return err
@@ -190,8 +190,8 @@ func (ts *tokenSecrets) share(ctx context.Context) error {
 	return ts.change(ctx, func(*rows.Gate) {})
 }
 
-// rotate ends all secrets. When it returns, no gate of the store accepts them.
-func (ts *tokenSecrets) rotate(ctx context.Context) error {
+// Rotate ends all secrets. When it returns, no gate of the store accepts them.
+func (ts *Secrets) Rotate(ctx context.Context) error {
 	if _, err := ts.load(ctx); err != nil {
 		return err
 	}
@@ -205,14 +205,14 @@ func (ts *tokenSecrets) rotate(ctx context.Context) error {
 	return awaitSecretCaches(ctx)
 }
 
-// upgrade raises the store to rows.FormatSecrets. When it returns, no gate of this release accepts the permanent secret.
-func (ts *tokenSecrets) upgrade(ctx context.Context) error {
+// Upgrade raises the store to rows.FormatSecrets. When it returns, no gate of this release accepts the permanent secret.
+func (ts *Secrets) Upgrade(ctx context.Context) error {
 	if err := ts.change(ctx, (*rows.Gate).Upgrade); err != nil {
 		return err
 	}
 	ts.upgraded.Store(true)
 
-	if ts.exclusive {
+	if ts.Exclusive {
 		return nil
 	}
 	return awaitSecretCaches(ctx)
@@ -224,8 +224,8 @@ func awaitSecretCaches(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// warnings returns the lines for Gate.Ready.
-func (ts *tokenSecrets) warnings(ctx context.Context) []string {
+// Warnings returns the lines for gate.Gate.Ready.
+func (ts *Secrets) Warnings(ctx context.Context) []string {
 	if _, err := ts.load(ctx); err == nil && ts.permanent() {
 		return []string{errPermanentSecret.Detail}
 	}

@@ -1,4 +1,4 @@
-package gate
+package tokens
 
 import (
 	"path/filepath"
@@ -30,7 +30,7 @@ func FuzzBearer(f *testing.F) {
 		f.Fatal(err)
 	}
 
-	tk := &tokens{now: now, secrets: &tokenSecrets{store: s, guard: guard, provider: new(parties.Provider), now: now, exclusive: true}}
+	tk := &Service{Now: now, Secrets: &Secrets{Store: s, Guard: guard, Provider: new(parties.Provider), Now: now, Exclusive: true}}
 	err = s.Update(f.Context(), rows.KeyGate, func(t *rows.Txn) error {
 		t.Put(rows.KeyGate, row)
 		return nil
@@ -40,10 +40,10 @@ func FuzzBearer(f *testing.F) {
 	}
 
 	// The token expires at second 2, and the clock stands at second 1.
-	sealed := bearer{vault.ScopeHolder, "did", "key", 2}
-	f.Add("bearer  " + sealed.seal(secret))
+	sealed := Bearer{vault.ScopeHolder, "did", "key", 2}
+	f.Add("bearer  " + sealed.Seal(secret))
 	f.Fuzz(func(t *testing.T, header string) {
-		if got, err := tk.open(t.Context(), header); err == nil && got != sealed {
+		if got, err := tk.Open(t.Context(), header); err == nil && got != sealed {
 			t.Errorf("header %q: got the token %+v, want %+v or an error", header, got, sealed)
 		}
 	})
