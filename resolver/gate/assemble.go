@@ -4,6 +4,7 @@ import (
 	"github.com/dcann/dcann/internal/plumbing/limit"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver/gate/internal/grants"
+	"github.com/dcann/dcann/resolver/gate/internal/news"
 	"github.com/dcann/dcann/resolver/gate/internal/ownership"
 	"github.com/dcann/dcann/resolver/gate/internal/parties"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
@@ -35,7 +36,7 @@ func (g *Gate) assembleAccess() {
 		Now: now, Outage: c.Outage, ReadOnly: rows.ReadOnly(c.ReadOnly)}
 	g.grants = &grants.Set{Format: g.format, Store: s, Guard: g.guard, Parties: g.parties, Provider: g.provider,
 		Receipts: g.receipts, Now: now, Log: c.Log, Limits: grants.Limits{Grants: c.Limits.Grants, Deposits: c.Limits.Deposits}}
-	g.news = &newsFeed{store: s, guard: g.guard, access: g.access, now: now, log: c.Log}
+	g.news = &news.Feed{Store: s, Guard: g.guard, Access: g.access, Now: now, Log: c.Log}
 
 	g.secrets = &tokens.Secrets{Store: s, Guard: g.guard, Provider: g.provider, Now: now, Exclusive: exclusive}
 	g.tokens = &tokens.Service{Store: s, Parties: g.parties, Access: g.access, Now: now, Secrets: g.secrets, Guard: g.guard}

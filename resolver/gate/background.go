@@ -6,6 +6,7 @@ import (
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/resolver/gate/internal/news"
 	"github.com/dcann/dcann/resolver/gate/internal/passes"
 	"github.com/dcann/dcann/resolver/gate/internal/tasks"
 )
@@ -65,19 +66,19 @@ func (g *Gate) startPasses(ctx context.Context, all []passes.Pass) {
 
 // startNews starts the goroutines that count file changes for subscribers, and send notices to companies.
 func (g *Gate) startNews(ctx context.Context) {
-	g.stopped.Go(func() { g.store.CountQueue.Serve(ctx, g.news.countMarked) })
-	g.stopped.Go(func() { g.every(ctx, time.Minute, g.news.countAll) })
+	g.stopped.Go(func() { g.store.CountQueue.Serve(ctx, g.news.CountMarked) })
+	g.stopped.Go(func() { g.every(ctx, time.Minute, g.news.CountAll) })
 
 	if g.config.NoNotices {
 		return
 	}
-	options := notifierOptions{Provider: g.config.Provider, Transport: g.config.NoticeTransport, Now: g.now, Log: g.config.Log}
-	n := newNotifier(options, func(ctx context.Context, company registry.ID) grant.Party {
+	options := news.NotifierOptions{Provider: g.config.Provider, Transport: g.config.NoticeTransport, Now: g.now, Log: g.config.Log}
+	n := news.NewNotifier(options, func(ctx context.Context, company registry.ID) grant.Party {
 		return g.parties.Get(ctx, company).WithMaxAge(g.config.Outage, g.now())
 	})
 	g.stopped.Go(func() {
-		defer n.close()
-		g.store.NoticeQueue.Serve(ctx, n.deliver)
+		defer n.Close()
+		g.store.NoticeQueue.Serve(ctx, n.Deliver)
 	})
 }
 

@@ -129,7 +129,7 @@ func (g *Gate) CopyGrants(ctx context.Context, n, sample int, tokenOf func(i int
 }
 
 // CountChanges returns when the marked changes are counted, as far as their checks can be decided.
-func (g *Gate) CountChanges(ctx context.Context) error { return g.news.countAll(ctx) }
+func (g *Gate) CountChanges(ctx context.Context) error { return g.news.CountAll(ctx) }
 
 // CustomerID returns the passport of the customer number i of AddCustomers.
 func CustomerID(i int) registry.ID {

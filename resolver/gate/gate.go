@@ -11,6 +11,7 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/resolver/gate/internal/grants"
 	"github.com/dcann/dcann/resolver/gate/internal/journal"
+	"github.com/dcann/dcann/resolver/gate/internal/news"
 	"github.com/dcann/dcann/resolver/gate/internal/ownership"
 	"github.com/dcann/dcann/resolver/gate/internal/parties"
 	"github.com/dcann/dcann/resolver/gate/internal/rollback"
@@ -59,7 +60,7 @@ type Gate struct {
 	customers   *Customers
 	meter       *meter
 	places      *placeSet
-	news        *newsFeed
+	news        *news.Feed
 	maintenance *maintenance
 	reacceptor  *reacceptor
 	router      *router

@@ -15,6 +15,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 	"github.com/dcann/dcann/resolver/gate/internal/grants"
 	"github.com/dcann/dcann/resolver/gate/internal/journal"
+	"github.com/dcann/dcann/resolver/gate/internal/news"
 	"github.com/dcann/dcann/resolver/gate/internal/parties"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/internal/tokens"
@@ -31,7 +32,7 @@ type handlers struct {
 	issuers  *parties.Issuers
 	tokens   *tokens.Service
 	receipts *grants.Receipts
-	news     *newsFeed
+	news     *news.Feed
 	grants   *grants.Set
 	trash    *trash
 	places   *placeSet
@@ -298,12 +299,12 @@ func (h *handlers) listNews(c *call) error {
 		return err
 	}
 
-	after, err := parseNewsCursor(c.r.URL.Query().Get("after"))
+	after, err := news.ParseCursor(c.r.URL.Query().Get("after"))
 	if err != nil {
 		return err
 	}
 
-	news, err := h.news.list(c.r.Context(), who.ID, after)
+	news, err := h.news.List(c.r.Context(), who.ID, after)
 	if err != nil {
 		return err
 	}

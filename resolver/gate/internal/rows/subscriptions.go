@@ -12,7 +12,7 @@ import (
 // transaction. So counting has two steps.
 //
 // This file is the first step: the transaction that changes a file marks each grant that covers the file, in a row under
-// PrefixUncounted. Afterwards newsFeed.count checks these grants in the background, and adds the marks to their counts.
+// PrefixUncounted. Afterwards news.Feed.count checks these grants in the background, and adds the marks to their counts.
 
 // ChangeCount is the number of file changes under a grant.
 type ChangeCount struct {

@@ -1,4 +1,4 @@
-package gate
+package news
 
 import (
 	"context"
@@ -25,14 +25,14 @@ const frenchShop = "did:dcann:fr:shop"
 
 // notifierFor returns a notifier for which every company has this domain and status. A notice is the POST with which a gate
 // tells a company to poll its change feed.
-func notifierFor(domain string, standing registry.OrgStatus, transport http.RoundTripper) *notifier {
-	c := notifierOptions{
+func notifierFor(domain string, standing registry.OrgStatus, transport http.RoundTripper) *Notifier {
+	c := NotifierOptions{
 		Provider:  "did:dcann:fr:vault",
 		Now:       time.Now,
 		Log:       slog.New(slog.DiscardHandler),
 		Transport: transport,
 	}
-	return newNotifier(c, func(context.Context, registry.ID) grant.Party {
+	return NewNotifier(c, func(context.Context, registry.ID) grant.Party {
 		return grant.Party{Record: &registry.Record{Domain: domain}, Standing: standing}
 	})
 }
@@ -70,7 +70,7 @@ func TestNoticesAreBatchedAndRetried(t *testing.T) {
 			steps: []step{
 				{status: 202, news: 1, wait: instant, posts: 1},
 				{status: 202, news: 1000, wait: time.Second, posts: 1},
-				{status: 202, news: 0, wait: noticeDay, posts: 0},
+				{status: 202, news: 0, wait: day, posts: 0},
 			},
 		},
 		"retries end after a day": {
@@ -78,8 +78,8 @@ func TestNoticesAreBatchedAndRetried(t *testing.T) {
 				// The pause doubles from a second, so the attempts are at 0, 1, 3 and 7 seconds.
 				{status: 503, news: 1, wait: 8 * time.Second, posts: 4},
 				// Seven more follow until the pause reaches its limit of 15 minutes, and then 95 at that interval.
-				{status: 503, news: 0, wait: noticeDay + time.Hour, posts: 102},
-				{status: 503, news: 0, wait: noticeDay, posts: 0},
+				{status: 503, news: 0, wait: day + time.Hour, posts: 102},
+				{status: 503, news: 0, wait: day, posts: 0},
 			},
 		},
 		"a new event skips the backoff": {
@@ -87,7 +87,7 @@ func TestNoticesAreBatchedAndRetried(t *testing.T) {
 				// Eleven attempts take 17 minutes, and two more follow at intervals of 15.
 				{status: 503, news: 1, wait: time.Hour, posts: 13},
 				{status: 202, news: 1, wait: instant, posts: 1},
-				{status: 202, news: 0, wait: noticeDay, posts: 0},
+				{status: 202, news: 0, wait: day, posts: 0},
 			},
 		},
 		"404 pauses notices for a day": {
@@ -102,7 +102,7 @@ func TestNoticesAreBatchedAndRetried(t *testing.T) {
 			steps: []step{
 				{status: 429, news: 1, wait: instant, posts: 1},
 				{status: 202, news: 1, wait: 59 * time.Second, posts: 0},
-				{status: 202, news: 0, wait: noticeDay, posts: 1},
+				{status: 202, news: 0, wait: day, posts: 1},
 			},
 		},
 		"a redirect is not followed": {
@@ -116,8 +116,8 @@ func TestNoticesAreBatchedAndRetried(t *testing.T) {
 				d := &fakeDomain{header: http.Header{"Retry-After": {c.retryAfter}, "Location": {"/elsewhere"}}}
 				n := notifierFor("example.com", registry.OrgActive, d)
 				ts := tasks.NewQueue()
-				defer n.close()
-				go ts.Serve(t.Context(), n.deliver)
+				defer n.Close()
+				go ts.Serve(t.Context(), n.Deliver)
 
 				for i, s := range c.steps {
 					d.mu.Lock()
@@ -150,7 +150,7 @@ func TestNoticesGoOnlyToProvedPublicDomains(t *testing.T) {
 		if _, err := n.send(t.Context(), frenchShop); !errors.Is(err, want) {
 			t.Errorf("%s: got %v, want %v", host, err, want)
 		}
-		n.close()
+		n.Close()
 	}
 
 	// A company that is not accredited yet, and a reserved domain.
@@ -161,6 +161,6 @@ func TestNoticesGoOnlyToProvedPublicDomains(t *testing.T) {
 		if _, err := n.send(t.Context(), frenchShop); err != nil || d.posts != 0 {
 			t.Errorf("%s, %s: %d notices and the error %v, want neither", domain, standing, d.posts, err)
 		}
-		n.close()
+		n.Close()
 	}
 }

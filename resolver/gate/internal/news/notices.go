@@ -1,4 +1,4 @@
-package gate
+package news
 
 import (
 	"bytes"
@@ -26,15 +26,15 @@ const (
 	noticeGap            = 250 * time.Millisecond // minimum time between two notices to one company; the first is sent at once
 	noticeTimeout        = 10 * time.Second       // for one request
 	longestRetry         = 15 * time.Minute       // the longest pause between two attempts
-	noticeDay            = 24 * time.Hour         // how long a notice is retried, and how long a 404 counts
+	day                  = 24 * time.Hour         // how long a notice is retried, and how long a 404 counts
 	maxConcurrentNotices = 256                    // concurrent requests
 	maxSkipped           = 100_000                // addresses in skipUntil
 )
 
-// notifier posts a notice to a company when the gate has news for it, such as a revocation (registry/DESIGN.md, section 7).
+// Notifier posts a notice to a company when the gate has news for it, such as a revocation (registry/DESIGN.md, section 7).
 // The notice names only the provider, and the company then fetches the news. The notifier keeps nothing in the store, so a
 // restart loses the queued notices. Companies also poll, which covers that case.
-type notifier struct {
+type Notifier struct {
 	record   func(context.Context, registry.ID) grant.Party
 	provider registry.ID
 	now      func() time.Time
@@ -45,17 +45,17 @@ type notifier struct {
 	skipUntil     *otter.Cache[string, time.Time] // by address: no notices until this time, after a 404
 }
 
-// notifierOptions are the settings of a notifier.
-type notifierOptions struct {
+// NotifierOptions are the settings of a notifier.
+type NotifierOptions struct {
 	Provider  registry.ID
-	Transport http.RoundTripper // Config.NoticeTransport
+	Transport http.RoundTripper // gate.Config.NoticeTransport
 	Now       func() time.Time
 	Log       *slog.Logger
 }
 
-// newNotifier returns a notifier that finds a company's domain with record. The caller must call Close.
-func newNotifier(c notifierOptions, record func(context.Context, registry.ID) grant.Party) *notifier {
-	return &notifier{
+// NewNotifier returns a notifier that finds a company's domain with record. The caller must call Close.
+func NewNotifier(c NotifierOptions, record func(context.Context, registry.ID) grant.Party) *Notifier {
+	return &Notifier{
 		record:    record,
 		provider:  c.Provider,
 		now:       c.Now,
@@ -67,20 +67,20 @@ func newNotifier(c notifierOptions, record func(context.Context, registry.ID) gr
 	}
 }
 
-func (n *notifier) close() {
+func (n *Notifier) Close() {
 	(&http.Client{Transport: n.local}).CloseIdleConnections()
 	n.skipUntil.StopAllGoroutines()
 }
 
-// deliver sends a notice to a company, and retries with exponential backoff for a day. The channel news signals that there
+// Deliver sends a notice to a company, and retries with exponential backoff for a day. The channel news signals that there
 // is more to tell. A signal restarts the day and cuts the backoff short, so a company that is back up learns of the next
 // revocation at once.
-func (n *notifier) deliver(ctx context.Context, company string, news <-chan struct{}) {
-	until := n.now().Add(noticeDay)
+func (n *Notifier) Deliver(ctx context.Context, company string, news <-chan struct{}) {
+	until := n.now().Add(day)
 	for pause := time.Second; ; pause = min(2*pause, longestRetry) {
 		select {
 		case <-news: // this attempt covers the news
-			until = n.now().Add(noticeDay)
+			until = n.now().Add(day)
 		default:
 		}
 
@@ -101,7 +101,7 @@ func (n *notifier) deliver(ctx context.Context, company string, news <-chan stru
 		}
 		select {
 		case <-news:
-			until = n.now().Add(noticeDay)
+			until = n.now().Add(day)
 		case <-time.After(pause - minPause):
 		case <-ctx.Done():
 			return
@@ -110,7 +110,7 @@ func (n *notifier) deliver(ctx context.Context, company string, news <-chan stru
 }
 
 // send makes one attempt. After an error, the caller may retry once retryAfter has passed.
-func (n *notifier) send(ctx context.Context, company registry.ID) (retryAfter time.Duration, _ error) {
+func (n *Notifier) send(ctx context.Context, company registry.ID) (retryAfter time.Duration, _ error) {
 	p := n.record(ctx, company)
 	if p.Unproved != nil { // the registry gave no proof of the company's record
 		return p.Unproved.RetryAfter, p.Unproved
@@ -132,7 +132,7 @@ func (n *notifier) send(ctx context.Context, company registry.ID) (retryAfter ti
 	case err != nil:
 		return 0, err
 	case answer.StatusCode == http.StatusNotFound:
-		n.skipUntil.Set(address, n.now().Add(noticeDay))
+		n.skipUntil.Set(address, n.now().Add(day))
 	case answer.StatusCode/100 != 2:
 		return vault.RetryAfter(answer.Header), fmt.Errorf("the notice was not delivered: %s answered with HTTP status %d",
 			address, answer.StatusCode)
@@ -141,7 +141,7 @@ func (n *notifier) send(ctx context.Context, company registry.ID) (retryAfter ti
 }
 
 // post sends the request. It follows no redirect, and does not read the response body.
-func (n *notifier) post(ctx context.Context, company registry.ID, address string) (*http.Response, error) {
+func (n *Notifier) post(ctx context.Context, company registry.ID, address string) (*http.Response, error) {
 	ctx, cancel := context.WithTimeout(ctx, noticeTimeout)
 	defer cancel()
 	body, err := json.Marshal(vault.Notice{Provider: n.provider})

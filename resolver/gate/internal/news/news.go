@@ -1,4 +1,4 @@
-package gate
+package news
 
 import (
 	"context"
@@ -17,38 +17,38 @@ import (
 	"github.com/dcann/dcann/resolver/gate/internal/tasks"
 )
 
-// newsFeed serves GET dcann/news, where a company polls for its new receipts and for file changes under its grants.
+// Feed serves GET dcann/news, where a company polls for its new receipts and for file changes under its grants.
 //
 // A company learns only how many changes there were under a grant, and only while the grant is valid. Checking that may need
 // a registry, which a write must not wait for. So a write only marks the change, in a rows.PrefixUncounted row with the key
 // "<folder's path> <grant's name>" (rows/subscriptions.go). count later checks the grant, and adds the marks to its count.
-type newsFeed struct {
-	store  rows.Store
-	guard  *rollback.Guard
-	access *grants.Checker
-	now    func() time.Time
-	log    *slog.Logger
+type Feed struct {
+	Store  rows.Store
+	Guard  *rollback.Guard
+	Access *grants.Checker
+	Now    func() time.Time
+	Log    *slog.Logger
 }
 
-// countMarked is the background task for one rows.PrefixUncounted row. After a failure the row stays, and countAll retries it.
-func (nf *newsFeed) countMarked(ctx context.Context, key string, _ <-chan struct{}) {
+// CountMarked is the background task for one rows.PrefixUncounted row. After a failure the row stays, and CountAll retries it.
+func (nf *Feed) CountMarked(ctx context.Context, key string, _ <-chan struct{}) {
 	if err := nf.count(ctx, key); err != nil && ctx.Err() == nil {
-		nf.log.Error("a file change could not be recorded for its subscribers: the gate will retry", "error", err)
+		nf.Log.Error("a file change could not be recorded for its subscribers: the gate will retry", "error", err)
 	}
 	tasks.Sleep(ctx, noticeGap) // coalesces the many writes of an import
 }
 
-// countAll counts the marked changes that a crash, an outage or a repair of the store has left behind.
-func (nf *newsFeed) countAll(ctx context.Context) error {
-	return rows.Each(ctx, nf.store, rows.PrefixUncounted, func(key string, _ rows.Raw) error { return nf.count(ctx, key) })
+// CountAll counts the marked changes that a crash, an outage or a repair of the store has left behind.
+func (nf *Feed) CountAll(ctx context.Context) error {
+	return rows.Each(ctx, nf.Store, rows.PrefixUncounted, func(key string, _ rows.Raw) error { return nf.count(ctx, key) })
 }
 
 // count adds the marked changes under key to the grant's count if the grant is valid, and drops them if it is not. It leaves
 // them for later if that cannot be decided now.
-func (nf *newsFeed) count(ctx context.Context, key string) error {
+func (nf *Feed) count(ctx context.Context, key string) error {
 	path, name, _ := strings.Cut(key, " ")
 	const noTokenKey, noAction = "", "" // check only that the grant is valid
-	a, refusal := nf.access.Authorize(ctx, grant.Name(name), noTokenKey, noAction, func([]string) string { return path })
+	a, refusal := nf.Access.Authorize(ctx, grant.Name(name), noTokenKey, noAction, func([]string) string { return path })
 	reason := grant.ReasonOf(refusal)
 	if refusal != nil && reason == "" { // a failure of the gate, not an answer about the grant
 		return refusal
@@ -59,17 +59,17 @@ func (nf *newsFeed) count(ctx context.Context, key string) error {
 	}
 
 	var row rows.Grant
-	if _, err := nf.store.Read(ctx, rows.PrefixGrant+name, &row); err != nil {
+	if _, err := nf.Store.Read(ctx, rows.PrefixGrant+name, &row); err != nil {
 		return err
 	}
-	return nf.store.Update(ctx, row.Content.Iss, func(t *rows.Txn) error {
+	return nf.Store.Update(ctx, row.Content.Iss, func(t *rows.Txn) error {
 		var n int64
 		if !t.Get(rows.PrefixUncounted+key, &n) {
 			return nil
 		}
 
 		t.Delete(rows.PrefixUncounted + key)
-		if refusal == nil && nf.access.Recheck(t, a) == nil {
+		if refusal == nil && nf.Access.Recheck(t, a) == nil {
 			nf.addChanges(t, a.Name, row.Content.Grantee.ID, n)
 		}
 		return nil
@@ -77,7 +77,7 @@ func (nf *newsFeed) count(ctx context.Context, key string) error {
 }
 
 // addChanges adds n to a grant's count, and moves the grant to the end of its grantee's list of changes.
-func (nf *newsFeed) addChanges(t *rows.Txn, name grant.Name, grantee registry.ID, n int64) {
+func (nf *Feed) addChanges(t *rows.Txn, name grant.Name, grantee registry.ID, n int64) {
 	t.Lock(grantee)
 	list := rows.PrefixChangeList + string(grantee)
 	var row rows.ChangeCount
@@ -85,34 +85,34 @@ func (nf *newsFeed) addChanges(t *rows.Txn, name grant.Name, grantee registry.ID
 		t.Delete(list + "/" + row.Cursor)
 	}
 
-	row = rows.ChangeCount{Count: row.Count + n, Cursor: t.NextCursor(list, nf.now())}
+	row = rows.ChangeCount{Count: row.Count + n, Cursor: t.NextCursor(list, nf.Now())}
 	t.Put(rows.PrefixChangeCount+string(name), row)
 	t.Put(list+"/"+row.Cursor, vault.Change{Grant: name, Count: row.Count})
 	t.Notify(grantee)
 }
 
-// newsCursor holds a grantee's positions in its receipts and in its changes, and the time of the store's last restore when
+// Cursor holds a grantee's positions in its receipts and in its changes, and the time of the store's last restore when
 // the cursor was issued. A cursor from GET dcann/receipts is valid too, and has only the first part.
-type newsCursor struct{ receipt, change, restored string }
+type Cursor struct{ receipt, change, restored string }
 
 var newsCursorPattern = regexp.MustCompile(`^([0-9a-f]{14})?(?:\.([0-9a-f]{14})?\.([0-9]{1,19}))?$`)
 
-func parseNewsCursor(text string) (newsCursor, error) {
+func ParseCursor(text string) (Cursor, error) {
 	m := newsCursorPattern.FindStringSubmatch(text)
 	if m == nil {
-		return newsCursor{}, grant.Errorf(vault.Invalid,
+		return Cursor{}, grant.Errorf(vault.Invalid,
 			"the query parameter 'after' is invalid: expected the value of the field 'next' from the previous page")
 	}
-	return newsCursor{m[1], m[2], m[3]}, nil
+	return Cursor{m[1], m[2], m[3]}, nil
 }
 
-// list returns the page of a grantee's news that follows a cursor.
-func (nf *newsFeed) list(ctx context.Context, grantee registry.ID, after newsCursor) (n vault.News, _ error) {
+// List returns the page of a grantee's news that follows a cursor.
+func (nf *Feed) List(ctx context.Context, grantee registry.ID, after Cursor) (n vault.News, _ error) {
 	receipts := rows.PrefixReceipt + string(grantee)
 	changed := rows.PrefixChangeList + string(grantee)
 	read := func(t *rows.Txn) error {
 		cursor := after
-		restored := strconv.FormatInt(nf.guard.LastRestore(), 10)
+		restored := strconv.FormatInt(nf.Guard.LastRestore(), 10)
 		var newest int64
 		t.Get(changed+"~", &newest) // this row has the time of the list's last entry
 
@@ -124,7 +124,7 @@ func (nf *newsFeed) list(ctx context.Context, grantee registry.ID, after newsCur
 			n.Reset = !t.Get(receipts+"/"+cursor.receipt, new(rows.Raw))
 		}
 		if n.Reset {
-			cursor = newsCursor{}
+			cursor = Cursor{}
 		}
 
 		for _, e := range rows.Scan[string](t, receipts+"/", cursor.receipt, rows.PageSize) {
@@ -145,7 +145,7 @@ func (nf *newsFeed) list(ctx context.Context, grantee registry.ID, after newsCur
 		return nil
 	}
 
-	err := nf.guard.ReadVerified(ctx, func() error { return nf.store.View(ctx, read) })
+	err := nf.Guard.ReadVerified(ctx, func() error { return nf.Store.View(ctx, read) })
 	return n, err
 }
 
