@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/resolver/gate/internal/accounts"
 	"github.com/dcann/dcann/resolver/gate/internal/rollback"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/storage"
@@ -73,7 +74,7 @@ func (g *Gate) RemovePlace(ctx context.Context, path string) error {
 // Block blocks or unblocks a customer. A blocked passport gets no new place, file or grant, and nobody reads
 // under its grants. It can still read and delete its data, and revoke.
 func (g *Gate) Block(ctx context.Context, passport registry.ID, blocked bool) error {
-	return setBlocked(ctx, g.store, g.now, passport, blocked)
+	return accounts.SetBlocked(ctx, g.store, g.now, passport, blocked)
 }
 
 // RemoveFile removes a file permanently, including its versions in the trash. route is the path of its place, "/" and its
@@ -149,7 +150,7 @@ func (g *Gate) Backup(ctx context.Context, w io.Writer, withFiles bool) error {
 	}
 
 	// Include the latest traffic counts if possible. A backup must work even if the store is full.
-	_ = g.meter.save(ctx)
+	_ = g.meter.Save(ctx)
 
 	// A backup must also work if the journal's disk has failed. A restore then goes by the last heartbeat.
 	journalSize, _ := g.journal.Size()

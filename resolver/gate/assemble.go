@@ -3,6 +3,7 @@ package gate
 import (
 	"github.com/dcann/dcann/internal/plumbing/limit"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/accounts"
 	"github.com/dcann/dcann/resolver/gate/internal/grants"
 	"github.com/dcann/dcann/resolver/gate/internal/news"
 	"github.com/dcann/dcann/resolver/gate/internal/ownership"
@@ -73,7 +74,7 @@ func (g *Gate) assembleCustomers() {
 
 	deleter := newDeleter(g.ownership.Hold, c.Blobs, c.Upstream, g.backend)
 
-	invitations := &invitationSet{store: s, now: now, required: c.Invitations}
+	invitations := &accounts.Invitations{Store: s, Now: now, Required: c.Invitations}
 	acceptor := &acceptor{provider: g.provider, trust: c.Trust, transport: c.Resolver.Transport, now: now, log: c.Log}
 	g.reacceptor = &reacceptor{store: s, parties: g.parties, provider: g.provider, acceptor: acceptor,
 		ownership: g.ownership}
@@ -88,7 +89,7 @@ func (g *Gate) assembleCustomers() {
 	eraser := &eraser{store: s, parties: g.parties, provider: g.provider, grants: g.grants, trash: g.trash,
 		deleter: deleter, orphans: g.orphans, cleanup: cleanup, now: now}
 
-	g.meter = newMeter(s, now)
+	g.meter = accounts.NewMeter(s, now)
 	g.customers = &Customers{store: s, invitations: invitations, meter: g.meter, parties: g.parties, trash: g.trash,
 		orphans: g.orphans, eraser: eraser, now: now, readOnly: rows.ReadOnly(c.ReadOnly)}
 

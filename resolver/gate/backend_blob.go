@@ -13,6 +13,7 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/accounts"
 	"github.com/dcann/dcann/resolver/gate/internal/journal"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/storage"
@@ -30,7 +31,7 @@ type blobBackend struct {
 	damages  *damageTracker
 	trash    *trash
 	now      func() time.Time
-	limits   quotaLimits
+	limits   accounts.Limits
 	provider registry.ID
 }
 
@@ -306,7 +307,7 @@ func (s *blobBackend) put(ctx context.Context, at rows.Target, body *upload, giv
 func (s *blobBackend) explainFull(ctx context.Context, at rows.Target, body *upload) {
 	err := s.store.View(ctx, func(t *rows.Txn) error {
 		a, q := s.quotaFor(t, at)
-		return q.admit(t, a, rows.Usage{Bytes: q.Bytes - a.Live.Bytes})
+		return q.Admit(t, a, rows.Usage{Bytes: q.Bytes - a.Live.Bytes})
 	})
 	if errors.Is(err, vault.Quota) {
 		body.fail(err)
@@ -314,12 +315,12 @@ func (s *blobBackend) explainFull(ctx context.Context, at rows.Target, body *upl
 }
 
 // quotaFor returns the account of a target's holder, not counting the file at the target, and the holder's quota.
-func (s *blobBackend) quotaFor(t *rows.Txn, at rows.Target) (rows.Account, quota) {
+func (s *blobBackend) quotaFor(t *rows.Txn, at rows.Target) (rows.Account, accounts.Quota) {
 	a := t.Account(at.Holder)
 	if old := t.File(at); old != nil {
 		a.Live.Add(-1, rows.Usage{Files: 1, Bytes: old.Size}) // subtracts
 	}
-	return a, quotaOf(t, s.limits, at.Holder, s.now())
+	return a, accounts.QuotaOf(t, s.limits, at.Holder, s.now())
 }
 
 // admit checks that f may become the file at a target. It returns the largest size that the quota allows.
@@ -338,7 +339,7 @@ func (s *blobBackend) admit(t *rows.Txn, at rows.Target, f rows.File, check func
 
 	// Live files may fill the quota once. Live files and the trash together (Held) may fill it twice.
 	room = max(0, min(q.Bytes-a.Live.Bytes, 2*q.Bytes-a.Held.Bytes))
-	return room, q.admit(t, a, rows.Usage{Files: 1, Bytes: f.Size})
+	return room, q.Admit(t, a, rows.Usage{Files: 1, Bytes: f.Size})
 }
 
 func (s *blobBackend) delete(ctx context.Context, at rows.Target, check func(old *rows.File) error) error {

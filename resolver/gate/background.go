@@ -51,7 +51,7 @@ func (g *Gate) startBackground(ctx context.Context) {
 func (g *Gate) startMaintenance(ctx context.Context) {
 	g.stopped.Go(func() { g.every(ctx, time.Minute, g.maintenance.runJobs) })
 	g.stopped.Go(func() { g.every(ctx, time.Minute, g.maintenance.dropAssertions) })
-	g.stopped.Go(func() { g.every(ctx, time.Minute, g.meter.save) })
+	g.stopped.Go(func() { g.every(ctx, time.Minute, g.meter.Save) })
 	g.startPasses(ctx, g.maintenance.passes())
 	g.startPasses(ctx, g.reacceptor.passes())
 }

@@ -28,7 +28,7 @@ type call struct {
 	route  string         // the route's name in metrics
 	status int            // 0 until the response header is written
 
-	// For billing (meter.go): the customer whose file is transferred, and the content bytes sent and received.
+	// For billing (accounts/meter.go): the customer whose file is transferred, and the content bytes sent and received.
 	holder registry.ID
 	sent   int64
 	upload *upload // may be nil

@@ -17,6 +17,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/resolver"
+	"github.com/dcann/dcann/resolver/gate/internal/accounts"
 	"github.com/dcann/dcann/resolver/gate/internal/parties"
 	"github.com/dcann/dcann/resolver/gate/internal/tokens"
 	"github.com/dcann/dcann/resolver/gate/storage"
@@ -138,9 +139,9 @@ const (
 	DefaultOutage     = time.Hour
 	DefaultScrubEvery = 7 * day
 
-	TokenLife   = tokens.Life     // 5 minutes
-	KeepDeleted = keepDeleted     // 4 days in the trash; outlasts the three days that a holder has to recover a stolen passport
-	KeepKeys    = tokens.KeepKeys // 1 day: while a registry is unreachable, how long its last proof lets a client revoke and list
+	TokenLife   = tokens.Life          // 5 minutes
+	KeepDeleted = accounts.KeepDeleted // 4 days in the trash; outlasts the three days that a holder has to recover a stolen passport
+	KeepKeys    = tokens.KeepKeys      // 1 day: while a registry is unreachable, how long its last proof lets a client revoke and list
 
 	day       = 24 * time.Hour
 	maxOutage = 12 * time.Hour // well below KeepKeys, so that whatever can be read can be revoked
@@ -241,6 +242,6 @@ func (l *Limits) complete() error {
 }
 
 // quota returns the limits on what one customer stores.
-func (l Limits) quota() quotaLimits {
-	return quotaLimits{Places: l.Places, Files: l.Files, Bytes: l.Bytes}
+func (l Limits) quota() accounts.Limits {
+	return accounts.Limits{Places: l.Places, Files: l.Files, Bytes: l.Bytes}
 }

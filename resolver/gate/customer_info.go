@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/resolver/gate/internal/accounts"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
@@ -37,8 +38,8 @@ func (c Customer) StatusIn(month string) string {
 	}
 
 	for _, away := range c.Away {
-		leftBefore := away.From.UTC().Format(monthLayout) < month
-		notBackYet := away.To.IsZero() || month < away.To.UTC().Format(monthLayout)
+		leftBefore := away.From.UTC().Format(accounts.MonthLayout) < month
+		notBackYet := away.To.IsZero() || month < away.To.UTC().Format(accounts.MonthLayout)
 		if leftBefore && notBackYet {
 			return "left"
 		}
@@ -55,17 +56,17 @@ type Absence struct {
 
 // absencesOf returns the periods in which a customer had left. An earlier release did not record when the last place was
 // deleted. In that case the absence begins with the customer's last month that has any usage.
-func absencesOf(c customerRow, a rows.Account, months []Usage) (all []Absence) {
+func absencesOf(c accounts.CustomerRow, a rows.Account, months []Usage) (all []Absence) {
 	for _, span := range c.Away {
 		all = append(all, Absence{rows.TimeOrZero(span[0]), rows.TimeOrZero(span[1])})
 	}
-	if a.Live.Places > 0 || c.away() {
+	if a.Live.Places > 0 || c.IsAway() {
 		return all
 	}
 
 	from := time.UnixMicro(c.Since).Unix()
 	if len(months) > 0 {
-		last, _ := time.Parse(monthLayout, months[len(months)-1].Month)
+		last, _ := time.Parse(accounts.MonthLayout, months[len(months)-1].Month)
 		from = max(from, last.Unix())
 	}
 	return append(all, Absence{From: rows.TimeOrZero(from)})
@@ -100,7 +101,7 @@ type Invitation struct {
 	Redeemed time.Time   `json:"redeemed,omitzero"`
 }
 
-func invitationOf(i invitationInfo) Invitation {
+func invitationOf(i accounts.Invitation) Invitation {
 	return Invitation{ID: i.ID, Profile: Profile(i.Profile), Status: i.Status, Created: i.Created, Until: i.Until,
 		Passport: i.Passport, Redeemed: i.Redeemed}
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/accounts"
 	"github.com/dcann/dcann/resolver/gate/internal/parties"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
@@ -23,8 +24,8 @@ import (
 // package vault.
 type Customers struct {
 	store       rows.Store
-	invitations *invitationSet
-	meter       *meter
+	invitations *accounts.Invitations
+	meter       *accounts.Meter
 	parties     *parties.Resolver
 	trash       *trash
 	orphans     *orphanSet
@@ -39,13 +40,13 @@ func (cs *Customers) Invite(ctx context.Context, valid time.Duration, profile Pr
 		return "", Invitation{}, err
 	}
 
-	code, added, err := cs.invitations.add(ctx, valid, storedProfile(profile))
+	code, added, err := cs.invitations.Add(ctx, valid, accounts.Profile(profile))
 	return code, invitationOf(added), err
 }
 
 // Invitations returns all invitations that are not cancelled, oldest first.
 func (cs *Customers) Invitations(ctx context.Context) ([]Invitation, error) {
-	found, err := cs.invitations.list(ctx)
+	found, err := cs.invitations.List(ctx)
 
 	var all []Invitation
 	for _, i := range found {
@@ -56,14 +57,14 @@ func (cs *Customers) Invitations(ctx context.Context) ([]Invitation, error) {
 
 // Cancel removes an open or expired invitation by its id.
 func (cs *Customers) Cancel(ctx context.Context, id string) error {
-	return cs.invitations.cancel(ctx, id)
+	return cs.invitations.Cancel(ctx, id)
 }
 
 // Each calls fn for each customer in the order of passports, and stops at the first error. It first asks the registries
 // which customers have closed their passports or moved away. The traffic of other gates is up to a minute old.
 func (cs *Customers) Each(ctx context.Context, fn func(Customer) error) error {
-	unchecked, err := findDepartures(ctx, cs.store, cs.parties, cs.now)
-	saveErr := cs.meter.save(ctx)
+	unchecked, err := accounts.FindDepartures(ctx, cs.store, cs.parties, cs.now)
+	saveErr := cs.meter.Save(ctx)
 	if err := errors.Join(err, saveErr); err != nil {
 		return err
 	}
@@ -87,7 +88,7 @@ func (cs *Customers) Each(ctx context.Context, fn func(Customer) error) error {
 
 // Get returns one customer, as Each would, but asks no registry.
 func (cs *Customers) Get(ctx context.Context, passport registry.ID) (Customer, error) {
-	if err := cs.meter.save(ctx); err != nil {
+	if err := cs.meter.Save(ctx); err != nil {
 		return Customer{}, err
 	}
 	return cs.read(ctx, passport)
@@ -96,9 +97,9 @@ func (cs *Customers) Get(ctx context.Context, passport registry.ID) (Customer, e
 func (cs *Customers) read(ctx context.Context, passport registry.ID) (c Customer, _ error) {
 	err := cs.store.View(ctx, func(t *rows.Txn) error {
 		a := t.Account(passport)
-		row := readCustomer(t, passport)
+		row := accounts.ReadCustomer(t, passport)
 		if !a.Customer {
-			return errNoCustomer(passport)
+			return accounts.NoCustomer(passport)
 		}
 
 		c = Customer{Passport: passport, Alias: Alias(passport), Profile: Profile(row.Profile), Status: "active",
@@ -112,11 +113,11 @@ func (cs *Customers) read(ctx context.Context, passport registry.ID) (c Customer
 			c.Status = "blocked"
 		case a.Removed:
 			c.Status = "removed"
-		case a.Live.Places == 0 || row.away():
+		case a.Live.Places == 0 || row.IsAway():
 			c.Status = "left"
 		}
 
-		for _, e := range rows.Scan[monthRow](t, rows.PrefixUsage+string(passport)+"/", "", rows.PageSize) {
+		for _, e := range rows.Scan[accounts.MonthRow](t, rows.PrefixUsage+string(passport)+"/", "", rows.PageSize) {
 			e.Value.Month = strings.Clone(e.Key)
 			c.Months = append(c.Months, Usage(e.Value))
 		}
@@ -128,11 +129,11 @@ func (cs *Customers) read(ctx context.Context, passport registry.ID) (c Customer
 
 // Change calls edit with a customer's profile, and stores the result. A quota below the current usage deletes nothing.
 func (cs *Customers) Change(ctx context.Context, passport registry.ID, edit func(*Profile)) error {
-	return updateCustomer(ctx, cs.store, passport, func(t *rows.Txn, _ rows.Account) error {
-		row := readCustomer(t, passport)
+	return accounts.UpdateCustomer(ctx, cs.store, passport, func(t *rows.Txn, _ rows.Account) error {
+		row := accounts.ReadCustomer(t, passport)
 		edit((*Profile)(&row.Profile))
 		t.Put(rows.PrefixCustomer+string(passport), row)
-		return cmp.Or(cs.readOnly.Check(), row.Profile.check())
+		return cmp.Or(cs.readOnly.Check(), row.Profile.Check())
 	})
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/resolver/gate/internal/accounts"
 	"github.com/dcann/dcann/resolver/gate/internal/journal"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
@@ -156,7 +157,7 @@ func (e erasure) stripGrant(t *rows.Txn, name grant.Name) {
 func (e erasure) dropAccount(t *rows.Txn) {
 	holderKey := string(e.holder)
 
-	waiting := waitingErasure{Customer: rows.PassportAlias(e.holder), Period: readCustomer(t, e.holder).alias(e.holder), Replayed: e.replayed}
+	waiting := waitingErasure{Customer: rows.PassportAlias(e.holder), Period: accounts.ReadCustomer(t, e.holder).Alias(e.holder), Replayed: e.replayed}
 	queueErasure(t, rows.PrefixErasedRows, waiting, e.now())
 	queueErasure(t, rows.PrefixErasedFiles, waiting, e.now())
 

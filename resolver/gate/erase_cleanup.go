@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/resolver/gate/internal/accounts"
 	"github.com/dcann/dcann/resolver/gate/internal/passes"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/storage"
@@ -153,7 +154,7 @@ func (c *eraseCleanup) dropInvitations(ctx context.Context, batch erasureBatch, 
 	erased := batch.times()
 	visit := func(ctx context.Context, page []rows.KeyValue[rows.Raw]) error {
 		for _, e := range page {
-			var row invitationRow
+			var row accounts.InvitationRow
 			if rows.DecodeRow("", e.Value, &row) != nil || erased[rows.PassportAlias(row.By)] == 0 {
 				continue
 			}
@@ -161,7 +162,7 @@ func (c *eraseCleanup) dropInvitations(ctx context.Context, batch erasureBatch, 
 			err := c.store.Update(ctx, row.By, func(t *rows.Txn) error {
 				rejoined := t.Account(row.By).Customer && row.Redeemed > erased[rows.PassportAlias(row.By)]
 				if !rejoined {
-					dropInvitation(t, e.Key, c.now())
+					accounts.DropInvitation(t, e.Key, c.now())
 				}
 				return nil
 			})

@@ -7,6 +7,7 @@ import (
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/accounts"
 	"github.com/dcann/dcann/resolver/gate/internal/grants"
 	"github.com/dcann/dcann/resolver/gate/internal/journal"
 	"github.com/dcann/dcann/resolver/gate/internal/parties"
@@ -87,7 +88,7 @@ func (er *eraser) eraseUnknown(ctx context.Context, passport registry.ID, search
 
 // markErasing blocks a customer, and writes her erase to the journal.
 func (er *eraser) markErasing(ctx context.Context, passport registry.ID) error {
-	return updateCustomer(ctx, er.store, passport, func(t *rows.Txn, a rows.Account) error {
+	return accounts.UpdateCustomer(ctx, er.store, passport, func(t *rows.Txn, a rows.Account) error {
 		if a.Erasing {
 			return nil
 		}
@@ -99,7 +100,7 @@ func (er *eraser) markErasing(ctx context.Context, passport registry.ID) error {
 		if a.BlockAct != 0 {
 			journal.RecordEntry(t, passport, now, journal.Entry{Kind: journal.EntryUnblock, Subject: rows.Alias(string(passport))})
 		}
-		counter := journal.RecordEntry(t, passport, now, journal.Entry{Kind: journal.EntryErase, Subject: readCustomer(t, passport).alias(passport)})
+		counter := journal.RecordEntry(t, passport, now, journal.Entry{Kind: journal.EntryErase, Subject: accounts.ReadCustomer(t, passport).Alias(passport)})
 
 		a.Blocked = true
 		a.Erasing = true

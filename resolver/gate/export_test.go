@@ -12,6 +12,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/accounts"
 	"github.com/dcann/dcann/resolver/gate/internal/journal"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/internal/tokens"
@@ -146,7 +147,7 @@ func (g *Gate) AddCustomers(ctx context.Context, n, files int, blob func(name st
 	add := func(t *rows.Txn, p rows.Place) {
 		p.Usage = rows.Usage{Places: 1, Files: int64(files)}
 		t.PutAccount(p.Holder, rows.Account{Customer: true, Live: p.Usage, Held: p.Usage})
-		t.Put(rows.PrefixCustomer+string(p.Holder), customerRow{Since: 1})
+		t.Put(rows.PrefixCustomer+string(p.Holder), accounts.CustomerRow{Since: 1})
 		t.Put(rows.PrefixPlace+p.Path, p)
 		t.Put(rows.PrefixHolderPlace+string(p.Holder)+"/"+p.Path, p.ID)
 
@@ -183,7 +184,7 @@ func DeletionLine(customer int, name string) string {
 
 // EraseLine returns the journal's line for the erase of a customer of AddCustomers.
 func EraseLine(customer int) string {
-	return lineOf(journal.Entry{Kind: journal.EntryErase, Subject: customerRow{Since: 1}.alias(CustomerID(customer))})
+	return lineOf(journal.Entry{Kind: journal.EntryErase, Subject: accounts.CustomerRow{Since: 1}.Alias(CustomerID(customer))})
 }
 
 // lineOf stamps an entry with the current time, and formats it as a line of the journal.

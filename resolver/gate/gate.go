@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/resolver/gate/internal/accounts"
 	"github.com/dcann/dcann/resolver/gate/internal/grants"
 	"github.com/dcann/dcann/resolver/gate/internal/journal"
 	"github.com/dcann/dcann/resolver/gate/internal/news"
@@ -58,7 +59,7 @@ type Gate struct {
 	upstream    upstreamFolders
 	orphans     *orphanSet
 	customers   *Customers
-	meter       *meter
+	meter       *accounts.Meter
 	places      *placeSet
 	news        *news.Feed
 	maintenance *maintenance
@@ -157,7 +158,7 @@ func (g *Gate) Close() error {
 
 	ctx, cancel := context.WithTimeout(context.Background(), rollback.CheckLockTimeout)
 	defer cancel()
-	if err := g.meter.save(ctx); err != nil {
+	if err := g.meter.Save(ctx); err != nil {
 		g.config.Log.Error("the traffic counts for the last minute could not be stored", "error", err)
 	}
 

@@ -9,6 +9,7 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/accounts"
 	"github.com/dcann/dcann/resolver/gate/internal/parties"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
@@ -22,7 +23,7 @@ import (
 // vault that they have arrived. Cancel undoes To and the freeze.
 type moveSet struct {
 	store        rows.Store
-	limits       quotaLimits
+	limits       accounts.Limits
 	maxFileBytes int64
 	now          func() time.Time
 	upstream     bool // the gate has an upstream, and so does not count files and bytes
@@ -107,7 +108,7 @@ func (ms *moveSet) checkRoom(t *rows.Txn, p rows.Place, room vault.Room) error {
 	}
 
 	growth := rows.Usage{Files: room.Files - p.Usage.Files, Bytes: room.Bytes - p.Usage.Bytes}
-	err := quotaOf(t, ms.limits, p.Holder, ms.now()).admit(t, t.Account(p.Holder), growth)
+	err := accounts.QuotaOf(t, ms.limits, p.Holder, ms.now()).Admit(t, t.Account(p.Holder), growth)
 	if refusal, ok := errors.AsType[*grant.Error](err); ok {
 		refusal.Detail = fmt.Sprintf("the move needs room for %d files with %d bytes: %v", room.Files, room.Bytes, err)
 	}

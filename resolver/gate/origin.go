@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/resolver/gate/internal/accounts"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
@@ -37,7 +38,7 @@ var nameEncoding = base32.NewEncoding("abcdefghijklmnopqrstuvwxyz234567")
 
 // originFor returns the origin for a holder's new blobs and folders.
 func originFor(t *rows.Txn, provider, holder registry.ID) nameOrigin {
-	return nameOrigin{provider, rows.PassportAlias(holder), readCustomer(t, holder).alias(holder)}
+	return nameOrigin{provider, rows.PassportAlias(holder), accounts.ReadCustomer(t, holder).Alias(holder)}
 }
 
 // newName returns a new random name with this origin. All fields of o must be set.

@@ -8,6 +8,7 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/accounts"
 	"github.com/dcann/dcann/resolver/gate/internal/grants"
 	"github.com/dcann/dcann/resolver/gate/internal/journal"
 	"github.com/dcann/dcann/resolver/gate/internal/parties"
@@ -34,10 +35,10 @@ type placeSet struct {
 	backend     fileBackend  // for requests
 	deleter     *fileDeleter // for jobs
 	acceptor    *acceptor
-	invitations *invitationSet
+	invitations *accounts.Invitations
 	moves       *moveSet
 	now         func() time.Time
-	limits      quotaLimits
+	limits      accounts.Limits
 }
 
 func checkPlaceID(id string) error {
@@ -71,7 +72,7 @@ func (ps *placeSet) create(ctx context.Context, holder *parties.Resolved, id str
 			p.Path = rows.PlacePrefix + "/" + originFor(t, ps.provider.ID, holder.ID).newName()
 		}
 		a := t.Account(holder.ID)
-		if err := ps.invitations.admit(t, holder.ID, a, r.Invitation); err != nil {
+		if err := ps.invitations.Admit(t, holder.ID, a, r.Invitation); err != nil {
 			return err
 		}
 		holder.CopyKeysTo(&a)
@@ -98,15 +99,15 @@ func (ps *placeSet) add(t *rows.Txn, a rows.Account, p rows.Place) error {
 	if a.Erasing {
 		return rows.ErrBlocked
 	}
-	if err := quotaOf(t, ps.limits, p.Holder, now).admit(t, a, p.Usage); err != nil {
+	if err := accounts.QuotaOf(t, ps.limits, p.Holder, now).Admit(t, a, p.Usage); err != nil {
 		return err
 	}
 
-	if c := readCustomer(t, p.Holder); !a.Customer {
+	if c := accounts.ReadCustomer(t, p.Holder); !a.Customer {
 		c.Since = now.UnixMicro()
 		t.Put(rows.PrefixCustomer+string(p.Holder), c)
 	}
-	setAway(t, p.Holder, false, now)
+	accounts.SetAway(t, p.Holder, false, now)
 
 	a.Customer = true
 	a.Removed = false
@@ -154,7 +155,7 @@ func (ps *placeSet) disclose(ctx context.Context, holder *parties.Resolved, id s
 // addDisclosure adds a disclosure to the place's earlier ones, and drops those that are no longer needed.
 //
 // A thief with the holder's key could replace the strand in the record, and the holder can undo that for some days by a
-// recovery. So an old disclosure is kept until the record has lacked its strand for keepDeleted, and can no longer be
+// recovery. So an old disclosure is kept until the record has lacked its strand for accounts.KeepDeleted, and can no longer be
 // undone.
 func (ps *placeSet) addDisclosure(t *rows.Txn, p *rows.Place, holder *parties.Resolved, strand grant.Strand, text string) error {
 	if !slices.ContainsFunc(p.Strands, func(s rows.DisclosedStrand) bool { return s.Digest == strand.Digest }) {
@@ -171,7 +172,7 @@ func (ps *placeSet) addDisclosure(t *rows.Txn, p *rows.Place, holder *parties.Re
 			p.Used = true
 		case s.Missing == 0 || s.Digest == strand.Digest: // start the waiting time
 			s.Missing = now.Unix()
-		case now.Sub(time.Unix(s.Missing, 0)) > keepDeleted && holder.IsFinal(now):
+		case now.Sub(time.Unix(s.Missing, 0)) > accounts.KeepDeleted && holder.IsFinal(now):
 			t.Delete(rows.PrefixDisclosure + p.Path + " " + string(s.Digest))
 			continue
 		}
@@ -283,7 +284,7 @@ func (ps *placeSet) dropUnused(ctx context.Context, path string) error {
 
 		if !hasDeleted(t, current) { // none of its files is in the trash
 			ps.trash.dropPlace(t, current)
-			markAwayIfNoPlaces(t, p.Holder, ps.now())
+			accounts.MarkAwayIfNoPlaces(t, p.Holder, ps.now())
 		}
 		return nil
 	})

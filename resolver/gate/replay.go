@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/resolver/gate/internal/accounts"
 	"github.com/dcann/dcann/resolver/gate/internal/journal"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
@@ -145,8 +146,8 @@ func (r *replay) erase(ctx context.Context, passport registry.ID, entry journal.
 	var mustErase bool
 	err := r.store.View(ctx, func(t *rows.Txn) error {
 		var a rows.Account
-		c := readCustomer(t, passport)
-		if !t.Get(rows.PrefixAccount+string(passport), &a) || a.Erasing || c.alias(passport) != entry.Subject {
+		c := accounts.ReadCustomer(t, passport)
+		if !t.Get(rows.PrefixAccount+string(passport), &a) || a.Erasing || c.Alias(passport) != entry.Subject {
 			return nil
 		}
 
@@ -170,7 +171,7 @@ func (r *replay) erase(ctx context.Context, passport registry.ID, entry journal.
 func (r *replay) cancel(ctx context.Context, key, hash string) error {
 	return r.store.Update(ctx, rows.PrefixInvitation, func(t *rows.Txn) error {
 		if t.Get(key, new(rows.Raw)) {
-			dropInvitation(t, hash, r.now())
+			accounts.DropInvitation(t, hash, r.now())
 			r.others++
 		}
 		return nil
@@ -246,7 +247,7 @@ func (r *replay) purgePlaceBatch(ctx context.Context, p rows.Place, purge journa
 		done = r.trash.dropPlace(t, current)
 		if done {
 			t.Delete(rows.PrefixTrash + string(p.Holder) + "/" + current.Deleted)
-			markAwayIfNoPlaces(t, p.Holder, time.UnixMicro(purge.Counter))
+			accounts.MarkAwayIfNoPlaces(t, p.Holder, time.UnixMicro(purge.Counter))
 		}
 		return nil
 	})

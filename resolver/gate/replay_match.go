@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/resolver/gate/internal/accounts"
 	"github.com/dcann/dcann/resolver/gate/internal/journal"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/internal/spool"
@@ -67,15 +68,15 @@ func (m *matcher) addRows(ctx context.Context, s rows.Store) error {
 			return err
 		}
 		// A customer who joined under an earlier release may have no row with the time of joining.
-		return m.addRow(customerRow{}.alias(registry.ID(id)), rows.PrefixCustomer+id)
+		return m.addRow(accounts.CustomerRow{}.Alias(registry.ID(id)), rows.PrefixCustomer+id)
 	})
 	if err != nil {
 		return err
 	}
 
 	if m.erases {
-		err := rows.EachReadable(ctx, s, rows.PrefixCustomer, func(id string, c customerRow) error {
-			return m.addRow(c.alias(registry.ID(id)), rows.PrefixCustomer+id)
+		err := rows.EachReadable(ctx, s, rows.PrefixCustomer, func(id string, c accounts.CustomerRow) error {
+			return m.addRow(c.Alias(registry.ID(id)), rows.PrefixCustomer+id)
 		})
 		if err != nil {
 			return err
@@ -83,7 +84,7 @@ func (m *matcher) addRows(ctx context.Context, s rows.Store) error {
 	}
 
 	for _, prefix := range []string{rows.PrefixInvitation, rows.PrefixInvitationInfo} {
-		err := rows.Each(ctx, s, prefix, func(hash string, _ rows.Raw) error { return m.addRow(invitationAlias(hash), prefix+hash) })
+		err := rows.Each(ctx, s, prefix, func(hash string, _ rows.Raw) error { return m.addRow(accounts.InvitationAlias(hash), prefix+hash) })
 		if err != nil {
 			return err
 		}

@@ -13,6 +13,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/accounts"
 	"github.com/dcann/dcann/resolver/gate/internal/grants"
 	"github.com/dcann/dcann/resolver/gate/internal/parties"
 	"github.com/dcann/dcann/resolver/gate/internal/rollback"
@@ -29,7 +30,7 @@ type router struct {
 	issuers  *parties.Issuers
 	handlers *handlers
 	data     *dataHandlers
-	meter    *meter
+	meter    *accounts.Meter
 	readOnly rows.ReadOnly
 	clients  limit.Clients
 	requests *limit.Rates // per client address
@@ -46,7 +47,7 @@ func (rt *router) serve(w http.ResponseWriter, r *http.Request) {
 	err := rt.route(c)
 	// Count the file traffic for the customer whose data it is.
 	if received := c.upload.received(); c.sent+received > 0 {
-		rt.meter.add(c.holder, c.sent, received)
+		rt.meter.Add(c.holder, c.sent, received)
 	}
 	if err == nil {
 		rt.report(c, "", began)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/resolver/gate/internal/accounts"
 	"github.com/dcann/dcann/resolver/gate/internal/grants"
 	"github.com/dcann/dcann/resolver/gate/internal/journal"
 	"github.com/dcann/dcann/resolver/gate/internal/parties"
@@ -30,7 +31,7 @@ type maintenance struct {
 	trash     *trash
 	places    *placeSet
 	eraser    *eraser
-	meter     *meter
+	meter     *accounts.Meter
 	cleanup   *eraseCleanup
 	retention *grants.Retention
 	now       func() time.Time
@@ -41,9 +42,9 @@ const retryJobAfter = 10 * time.Minute
 
 // sweep runs all maintenance that is due, at full speed. It continues after a failure.
 func (m *maintenance) sweep(ctx context.Context) error {
-	month, err := m.meter.newMonth(ctx)
+	month, err := m.meter.NewMonth(ctx)
 	if month != "" {
-		err = passes.RunStages(ctx, m.meter.stages(month))
+		err = passes.RunStages(ctx, m.meter.Stages(month))
 	}
 
 	failures := []error{err}
@@ -66,7 +67,7 @@ func (m *maintenance) passes() []passes.Pass {
 		}
 		return "", nil
 	}
-	return append(m.cleanup.passes(), m.meter.pass(), expiry)
+	return append(m.cleanup.passes(), m.meter.Pass(), expiry)
 }
 
 func (m *maintenance) expiryStages() []passes.Stage {
@@ -81,7 +82,7 @@ func (m *maintenance) dropAssertions(ctx context.Context) error {
 // runJobs runs the jobs that are due. It continues after a failed job, and returns the last failure.
 func (m *maintenance) runJobs(ctx context.Context) error {
 	// The meter records each customer's traffic and stored bytes. Save it first, because purges lower the stored bytes.
-	run := &sweepRun{failure: m.meter.save(ctx)}
+	run := &sweepRun{failure: m.meter.Save(ctx)}
 
 	// A job can schedule further jobs, so repeat until none is due.
 	for {
@@ -164,7 +165,7 @@ func (m *maintenance) runJob(ctx context.Context, kind rows.JobKind, subject str
 		return m.journal.Append(subject)
 	case rows.JobPurge:
 		passport, _, _ := strings.Cut(subject, "/")
-		if err := m.meter.recordPeak(ctx, registry.ID(passport)); err != nil {
+		if err := m.meter.RecordPeak(ctx, registry.ID(passport)); err != nil {
 			return err
 		}
 		const requested = false // the item has expired; nobody asked for the purge

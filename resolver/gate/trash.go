@@ -10,12 +10,13 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/accounts"
 	"github.com/dcann/dcann/resolver/gate/internal/journal"
 	"github.com/dcann/dcann/resolver/gate/internal/rollback"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
-// trash keeps deleted places (the strands' folders), and deleted or overwritten files, for keepDeleted. The holder can
+// trash keeps deleted places (the strands' folders), and deleted or overwritten files, for accounts.KeepDeleted. The holder can
 // undelete them in that time. Then a scheduled job purges them.
 //
 // An account has two totals for its quota: Live without the trash, and Held with it.
@@ -36,7 +37,7 @@ func (tr *trash) keep(t *rows.Txn, p rows.Place, name string, f rows.File) (id s
 	id = rows.TimeKey(now) + rows.RandomName()[:8]
 	key := string(p.Holder) + "/" + id
 	t.Put(rows.PrefixTrash+key, rows.TrashItem{Place: p.ID, Path: p.Path, Name: name, File: f, Time: now.Unix()})
-	t.Schedule(now.Add(keepDeleted), rows.JobPurge, key)
+	t.Schedule(now.Add(accounts.KeepDeleted), rows.JobPurge, key)
 	return id
 }
 
@@ -79,7 +80,7 @@ func (tr *trash) swap(t *rows.Txn, at rows.Target, f *rows.File, heldChange rows
 		change.Add(1, rows.Usage{Files: 1, Bytes: f.Size})
 	}
 
-	addPlaceUsage(t, p, change, heldChange)
+	accounts.AddPlaceUsage(t, p, change, heldChange)
 	t.MarkChange(at) // for the companies that subscribe to changes
 	return key
 }
@@ -92,7 +93,7 @@ func (tr *trash) deletePlace(t *rows.Txn, p rows.Place) {
 	p.Frozen = false // the deletion ends a move to another vault
 	t.PutAccount(p.Holder, a)
 	t.Put(rows.PrefixPlace+p.Path, p)
-	markAwayIfNoPlaces(t, p.Holder, time.UnixMicro(p.Act)) // a customer without places has left
+	accounts.MarkAwayIfNoPlaces(t, p.Holder, time.UnixMicro(p.Act)) // a customer without places has left
 }
 
 // markRemoved marks a customer without any place as removed. Such a customer needs a new invitation.
@@ -114,7 +115,7 @@ func (tr *trash) undeletePlace(t *rows.Txn, p rows.Place) {
 	t.Put(rows.PrefixPlace+p.Path, p)
 
 	const away = false // with a place, the holder is a customer again
-	setAway(t, p.Holder, away, time.UnixMicro(p.Act))
+	accounts.SetAway(t, p.Holder, away, time.UnixMicro(p.Act))
 }
 
 // list returns a page of a holder's trash.
@@ -125,7 +126,7 @@ func (tr *trash) list(ctx context.Context, holder registry.ID, after string) (va
 		for i, e := range rows.Scan[rows.TrashItem](t, rows.PrefixTrash+string(holder)+"/", after, rows.PageSize) {
 			d := e.Value
 			item := vault.Deleted{ID: e.Key, Place: d.Place, Path: d.Path, Name: d.Name, Size: d.File.Size,
-				Deleted: time.Unix(d.Time, 0).UTC(), Until: time.Unix(max(d.Time, holdStart), 0).UTC().Add(keepDeleted)}
+				Deleted: time.Unix(d.Time, 0).UTC(), Until: time.Unix(max(d.Time, holdStart), 0).UTC().Add(accounts.KeepDeleted)}
 			if d.Name != "" {
 				item.SHA256 = hex.EncodeToString(d.File.SHA256)
 				item.Stored = time.Unix(d.File.Modified, 0).UTC()
@@ -147,7 +148,7 @@ func (tr *trash) undelete(ctx context.Context, holder registry.ID, a rows.Accoun
 		return rows.ErrBlocked
 	}
 	if a.Removed && tr.byInvitation {
-		return errRemoved
+		return accounts.ErrRemoved
 	}
 
 	return tr.store.Update(ctx, holder, func(t *rows.Txn) error {
@@ -229,7 +230,7 @@ func (tr *trash) purgeBatch(t *rows.Txn, holder registry.ID, key string, request
 	if !t.Get(rows.PrefixTrash+key, &d) {
 		return true, nil
 	}
-	holdEnds := time.Unix(rollback.ReadHistory(t).PurgeHoldStart(), 0).Add(keepDeleted)
+	holdEnds := time.Unix(rollback.ReadHistory(t).PurgeHoldStart(), 0).Add(accounts.KeepDeleted)
 	if tr.now().Before(holdEnds) {
 		return false, errPurgeOnHold
 	}
@@ -285,7 +286,7 @@ func (tr *trash) dropPlace(t *rows.Txn, p rows.Place) (done bool) {
 	}
 
 	change.Add(-1, dropped)
-	addPlaceUsage(t, p, change, change)
+	accounts.AddPlaceUsage(t, p, change, change)
 	if !done {
 		return false
 	}

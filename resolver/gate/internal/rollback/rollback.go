@@ -75,7 +75,7 @@ func (r History) waitingSince() (last int64) {
 
 // PurgeHoldStart returns the time of the latest restore or rollback for which a journal was not replayed, or 0. That journal
 // may say that a holder has undeleted a file which the store still has in the trash. So nothing is purged from the trash for
-// keepDeleted after that time.
+// accounts.KeepDeleted after that time.
 func (r History) PurgeHoldStart() int64 { return max(r.waitingSince(), r.Incomplete) }
 
 // LostSpansFor returns the recent spans in which a holder may have lost writes. ownPlaces are the folders of the holder's

@@ -63,13 +63,13 @@ const (
 	PrefixHolderPlace    = "h/"  // + passport + "/" + path: the place's id
 	PrefixInvitation     = "i/"  // + hash of the code: when it expires
 	PrefixGrantTexts     = "j/"  // + name: GrantTexts
-	PrefixInvitationInfo = "k/"  // + hash of the code: invitationRow
+	PrefixInvitationInfo = "k/"  // + hash of the code: accounts.InvitationRow
 	PrefixHolderGrant    = "l/"  // + passport + "/" + name
-	PrefixCustomer       = "m/"  // + passport: customerRow
+	PrefixCustomer       = "m/"  // + passport: accounts.CustomerRow
 	PrefixChangeCount    = "n/"  // + name: ChangeCount
 	PrefixOpenGrant      = "o/"  // + path + " " + name
 	PrefixPlace          = "p/"  // + path: place
-	PrefixUsage          = "q/"  // + passport + "/" + month: monthRow
+	PrefixUsage          = "q/"  // + passport + "/" + month: accounts.MonthRow
 	PrefixReceipt        = "r/"  // + identifier + "/" + time: the receipt; + identifier + "~": the last such time
 	PrefixDisclosure     = "s/"  // + path + " " + digest: its text
 	PrefixTrash          = "t/"  // + passport + "/" + id: TrashItem

@@ -1,4 +1,4 @@
-package gate
+package accounts
 
 import (
 	"context"
@@ -20,12 +20,12 @@ import (
 // the Profile, such as the quota, that the new customer gets.
 //
 // An invitation has two rows, both keyed by the hash of its code. The row under rows.PrefixInvitation has the expiry time, and
-// exists only until the code is redeemed. The row under rows.PrefixInvitationInfo is an invitationRow, and stays afterwards.
+// exists only until the code is redeemed. The row under rows.PrefixInvitationInfo is an InvitationRow, and stays afterwards.
 
-// invitationInfo describes an invitation, without its code.
-type invitationInfo struct {
+// Invitation describes an invitation, without its code.
+type Invitation struct {
 	ID       string
-	Profile  storedProfile
+	Profile  Profile
 	Status   string // open, expired or redeemed
 	Created  time.Time
 	Until    time.Time
@@ -33,9 +33,9 @@ type invitationInfo struct {
 	Redeemed time.Time
 }
 
-// invitationRow holds an invitation's profile and its redemption. Invitations made by an earlier release lack this row.
-type invitationRow struct {
-	Profile                  storedProfile
+// InvitationRow holds an invitation's profile and its redemption. Invitations made by an earlier release lack this row.
+type InvitationRow struct {
+	Profile                  Profile
 	Created, Until, Redeemed int64
 	By                       registry.ID // the passport that redeemed it
 }
@@ -49,116 +49,116 @@ func hashOfCode(code string) string {
 	return jws.EncodeBase64(sum[:])
 }
 
-// invitationAlias returns the hash that stands for an invitation in the journal, the file from which cancellations are
+// InvitationAlias returns the hash that stands for an invitation in the journal, the file from which cancellations are
 // repeated after a restore. Its first 12 characters are the invitation's id.
-func invitationAlias(hash string) string { return rows.Alias(rows.PrefixInvitation, hash) }
+func InvitationAlias(hash string) string { return rows.Alias(rows.PrefixInvitation, hash) }
 
-func (row invitationRow) toAPI(hash string, now time.Time) invitationInfo {
+func (row InvitationRow) toAPI(hash string, now time.Time) Invitation {
 	status := "open"
 	if row.By != "" {
 		status = "redeemed"
 	} else if now.Unix() >= row.Until {
 		status = "expired"
 	}
-	return invitationInfo{ID: invitationAlias(hash)[:12], Profile: row.Profile, Status: status, Created: rows.TimeOrZero(row.Created),
+	return Invitation{ID: InvitationAlias(hash)[:12], Profile: row.Profile, Status: status, Created: rows.TimeOrZero(row.Created),
 		Until: rows.TimeOrZero(row.Until), Passport: row.By, Redeemed: rows.TimeOrZero(row.Redeemed)}
 }
 
 // allInvitations returns the invitations by the hash of their code.
-func allInvitations(ctx context.Context, s rows.Store) (map[string]invitationRow, error) {
-	all := map[string]invitationRow{}
+func allInvitations(ctx context.Context, s rows.Store) (map[string]InvitationRow, error) {
+	all := map[string]InvitationRow{}
 	err := rows.EachReadable(ctx, s, rows.PrefixInvitation, func(hash string, until int64) error {
-		all[hash] = invitationRow{Until: until}
+		all[hash] = InvitationRow{Until: until}
 		return nil
 	})
 	if err != nil {
 		return nil, err
 	}
 
-	err = rows.EachReadable(ctx, s, rows.PrefixInvitationInfo, func(hash string, row invitationRow) error {
+	err = rows.EachReadable(ctx, s, rows.PrefixInvitationInfo, func(hash string, row InvitationRow) error {
 		all[hash] = row
 		return nil
 	})
 	return all, err
 }
 
-// dropInvitation permanently invalidates a code, and deletes its profile.
-func dropInvitation(t *rows.Txn, hash string, now time.Time) {
+// DropInvitation permanently invalidates a code, and deletes its profile.
+func DropInvitation(t *rows.Txn, hash string, now time.Time) {
 	t.Lock(registry.ID(rows.PrefixInvitation + hash))
 	t.Delete(rows.PrefixInvitation + hash)
 	t.Delete(rows.PrefixInvitationInfo + hash)
-	journal.QueueEntry(t, now, journal.Entry{Kind: journal.EntryCancel, Subject: invitationAlias(hash)})
+	journal.QueueEntry(t, now, journal.Entry{Kind: journal.EntryCancel, Subject: InvitationAlias(hash)})
 }
 
-// invitationSet keeps the invitations, and admits new customers.
-type invitationSet struct {
-	store    rows.Store
-	now      func() time.Time
-	required bool // Config.Invitations
+// Invitations keeps the invitations, and admits new customers.
+type Invitations struct {
+	Store    rows.Store
+	Now      func() time.Time
+	Required bool // gate.Config.Invitations
 }
 
-func (is *invitationSet) add(ctx context.Context, valid time.Duration, profile storedProfile) (code string, _ invitationInfo, _ error) {
+func (is *Invitations) Add(ctx context.Context, valid time.Duration, profile Profile) (code string, _ Invitation, _ error) {
 	if valid <= 0 {
-		return "", invitationInfo{}, grant.Errorf(vault.Invalid,
+		return "", Invitation{}, grant.Errorf(vault.Invalid,
 			"the invitation would be valid for %s: expected a positive duration, such as 48h", valid)
 	}
-	if err := profile.check(); err != nil {
-		return "", invitationInfo{}, err
+	if err := profile.Check(); err != nil {
+		return "", Invitation{}, err
 	}
 
 	code = rows.RandomName()
-	now := is.now()
+	now := is.Now()
 	hash := hashOfCode(code)
-	row := invitationRow{Profile: profile, Created: now.Unix(), Until: now.Add(valid).Unix()}
-	return code, row.toAPI(hash, now), is.store.Update(ctx, rows.PrefixInvitation, func(t *rows.Txn) error {
+	row := InvitationRow{Profile: profile, Created: now.Unix(), Until: now.Add(valid).Unix()}
+	return code, row.toAPI(hash, now), is.Store.Update(ctx, rows.PrefixInvitation, func(t *rows.Txn) error {
 		t.Put(rows.PrefixInvitation+hash, row.Until)
 		t.Put(rows.PrefixInvitationInfo+hash, row)
 		return nil
 	})
 }
 
-// list returns all invitations, oldest first.
-func (is *invitationSet) list(ctx context.Context) (list []invitationInfo, _ error) {
-	all, err := allInvitations(ctx, is.store)
+// List returns all invitations, oldest first.
+func (is *Invitations) List(ctx context.Context) (list []Invitation, _ error) {
+	all, err := allInvitations(ctx, is.Store)
 	for hash, row := range all {
-		list = append(list, row.toAPI(hash, is.now()))
+		list = append(list, row.toAPI(hash, is.Now()))
 	}
 
-	order := func(i invitationInfo) string { return fmt.Sprint(i.Created.Format(time.DateTime), i.ID) }
-	slices.SortFunc(list, func(a, b invitationInfo) int { return strings.Compare(order(a), order(b)) })
+	order := func(i Invitation) string { return fmt.Sprint(i.Created.Format(time.DateTime), i.ID) }
+	slices.SortFunc(list, func(a, b Invitation) int { return strings.Compare(order(a), order(b)) })
 	return list, err
 }
 
-// cancel removes the invitation with this id, unless it was redeemed.
-func (is *invitationSet) cancel(ctx context.Context, id string) error {
-	all, err := allInvitations(ctx, is.store)
+// Cancel removes the invitation with this id, unless it was redeemed.
+func (is *Invitations) Cancel(ctx context.Context, id string) error {
+	all, err := allInvitations(ctx, is.Store)
 	if err != nil {
 		return err
 	}
 
 	for hash, row := range all {
-		if !strings.EqualFold(row.toAPI(hash, is.now()).ID, strings.TrimSpace(id)) {
+		if !strings.EqualFold(row.toAPI(hash, is.Now()).ID, strings.TrimSpace(id)) {
 			continue
 		}
-		return is.store.Update(ctx, registry.ID(rows.PrefixInvitation+hash), func(t *rows.Txn) error {
+		return is.Store.Update(ctx, registry.ID(rows.PrefixInvitation+hash), func(t *rows.Txn) error {
 			t.Get(rows.PrefixInvitationInfo+hash, &row)
 			if row.By != "" {
 				return grant.Errorf(vault.Conflict, "the customer %s has redeemed this invitation, so it cannot be withdrawn: "+
 					"block or erase that customer instead", row.By)
 			}
-			dropInvitation(t, hash, is.now())
+			DropInvitation(t, hash, is.Now())
 			return nil
 		})
 	}
 	return grant.Errorf(vault.NotFound, `no invitation has this id: "dcann gate invitation list" shows the ids`)
 }
 
-var errRemoved = grant.Errorf(vault.InvitationNeeded, "the provider has removed this customer: ask the provider for a new invitation")
+var ErrRemoved = grant.Errorf(vault.InvitationNeeded, "the provider has removed this customer: ask the provider for a new invitation")
 
-// admit checks that a passport may get a new place (a folder in this vault). a is the passport's account. A new or removed
+// Admit checks that a passport may get a new place (a folder in this vault). a is the passport's account. A new or removed
 // customer redeems the invitation code, and gets its profile. If the gate does not require invitations, it ignores an
 // invalid code.
-func (is *invitationSet) admit(t *rows.Txn, passport registry.ID, a rows.Account, code string) error {
+func (is *Invitations) Admit(t *rows.Txn, passport registry.ID, a rows.Account, code string) error {
 	if a.Blocked {
 		return rows.ErrBlocked
 	}
@@ -168,7 +168,7 @@ func (is *invitationSet) admit(t *rows.Txn, passport registry.ID, a rows.Account
 
 	var until int64
 	hash := hashOfCode(code)
-	now := is.now()
+	now := is.Now()
 	if code != "" {
 		t.Lock(registry.ID(rows.PrefixInvitation + hash))
 		t.Get(rows.PrefixInvitation+hash, &until)
@@ -176,10 +176,10 @@ func (is *invitationSet) admit(t *rows.Txn, passport registry.ID, a rows.Account
 
 	switch {
 	case now.Unix() < until: // the code is valid
-	case !is.required:
+	case !is.Required:
 		return nil
 	case code == "" && a.Removed:
-		return errRemoved
+		return ErrRemoved
 	case code == "":
 		return grant.Errorf(vault.InvitationNeeded, "this vault takes new customers by invitation: ask its provider for one")
 	default:
@@ -187,14 +187,14 @@ func (is *invitationSet) admit(t *rows.Txn, passport registry.ID, a rows.Account
 	}
 
 	// Redeem the code.
-	row := invitationRow{Until: until}
+	row := InvitationRow{Until: until}
 	t.Get(rows.PrefixInvitationInfo+hash, &row)
 	row.By = passport
 	row.Redeemed = now.Unix()
 	t.Delete(rows.PrefixInvitation + hash)
 	t.Put(rows.PrefixInvitationInfo+hash, row)
 
-	c := readCustomer(t, passport)
+	c := ReadCustomer(t, passport)
 	c.Profile = row.Profile
 	t.Put(rows.PrefixCustomer+string(passport), c)
 	return nil

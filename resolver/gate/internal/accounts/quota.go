@@ -1,4 +1,4 @@
-package gate
+package accounts
 
 import (
 	"cmp"
@@ -18,23 +18,23 @@ import (
 // This file has a customer's profile, and enforces the quota on places, files and bytes. A customer is a passport holder
 // with data in this vault, and a place is the folder of one of the holder's strands.
 //
-// Deleted and overwritten data stays in the trash for keepDeleted, so that the holder can undelete it. An account therefore
+// Deleted and overwritten data stays in the trash for KeepDeleted, so that the holder can undelete it. An account therefore
 // has two totals: Live without the trash, and Held with it.
 
-// keepDeleted is the time in the trash. It outlasts the three days that a holder has to recover a stolen passport.
-const keepDeleted = 4 * 24 * time.Hour
+// KeepDeleted is the time in the trash. It outlasts the three days that a holder has to recover a stolen passport.
+const KeepDeleted = 4 * 24 * time.Hour
 
-// storedProfile is the stored form of gate.Profile. The JSON tags name the members of its CBOR map.
-type storedProfile struct {
+// Profile is the stored form of gate.Profile. The JSON tags name the members of its CBOR map.
+type Profile struct {
 	Label string `json:"label,omitzero"` // such as the customer's name or number
 	Plan  string `json:"plan,omitzero"`  // the name of the customer's price plan
 
-	// These override Limits.Bytes and Limits.Files for this customer. 0 means the gate's limit.
+	// These override gate.Limits.Bytes and gate.Limits.Files for this customer. 0 means the gate's limit.
 	QuotaBytes int64 `json:"quotaBytes,omitzero"`
 	QuotaFiles int64 `json:"quotaFiles,omitzero"`
 }
 
-func (p storedProfile) check() error {
+func (p Profile) Check() error {
 	for _, text := range []string{p.Label, p.Plan} {
 		if !utf8.ValidString(text) || utf8.RuneCountInString(text) > 200 || strings.ContainsFunc(text, unicode.IsControl) {
 			return grant.Errorf(vault.Invalid, "the customer's label or plan is invalid: expected one line of at most 200 characters")
@@ -47,49 +47,49 @@ func (p storedProfile) check() error {
 	return nil
 }
 
-// customerRow has what the gate stores about a customer for the provider. These fields are not in the account's row, because
+// CustomerRow has what the gate stores about a customer for the provider. These fields are not in the account's row, because
 // a gate of an earlier release would drop the fields that it does not know whenever it rewrites that row.
-type customerRow struct {
-	Profile storedProfile
+type CustomerRow struct {
+	Profile Profile
 	Since   int64 // when the customer joined, in microseconds; 0 if that was under an earlier release
 
 	Away [][2]int64 `cbor:",omitempty"` // absences as [from, to], oldest first; to is 0 while the customer is away
 }
 
 // FailClosed is called if the stored row is damaged. The customer then has the gate's default quota.
-func (c *customerRow) FailClosed() { *c = customerRow{} }
+func (c *CustomerRow) FailClosed() { *c = CustomerRow{} }
 
-// alias returns the hash that stands in the journal for one period as a customer. A customer who joins again gets a new
+// Alias returns the hash that stands in the journal for one period as a customer. A customer who joins again gets a new
 // alias, so a replay of the old erase does not affect them.
-func (c customerRow) alias(passport registry.ID) string {
+func (c CustomerRow) Alias(passport registry.ID) string {
 	return rows.Alias(string(passport), "since", strconv.FormatInt(c.Since, 10))
 }
 
-func readCustomer(t *rows.Txn, passport registry.ID) (c customerRow) {
+func ReadCustomer(t *rows.Txn, passport registry.ID) (c CustomerRow) {
 	t.Get(rows.PrefixCustomer+string(passport), &c)
 	return c
 }
 
-// quotaLimits are the limits of a customer whose profile sets no others.
-type quotaLimits struct{ Places, Files, Bytes int64 }
+// Limits are the limits of a customer whose profile sets no others.
+type Limits struct{ Places, Files, Bytes int64 }
 
-// quota has the limits of one customer.
-type quota struct {
-	quotaLimits
+// Quota has the limits of one customer.
+type Quota struct {
+	Limits
 	holder registry.ID
 	now    time.Time
 }
 
-func quotaOf(t *rows.Txn, l quotaLimits, holder registry.ID, now time.Time) quota {
-	profile := readCustomer(t, holder).Profile
+func QuotaOf(t *rows.Txn, l Limits, holder registry.ID, now time.Time) Quota {
+	profile := ReadCustomer(t, holder).Profile
 	l.Bytes = cmp.Or(profile.QuotaBytes, l.Bytes)
 	l.Files = cmp.Or(profile.QuotaFiles, l.Files)
-	return quota{l, holder, now}
+	return Quota{l, holder, now}
 }
 
-// admit checks that an account may grow by growth. Live data must stay within the limit, and live data plus trash within
+// Admit checks that an account may grow by growth. Live data must stay within the limit, and live data plus trash within
 // twice the limit. If only the trash is in the way, the error and its RetryAfter say when it will have been purged.
-func (q quota) admit(t *rows.Txn, a rows.Account, growth rows.Usage) error {
+func (q Quota) Admit(t *rows.Txn, a rows.Account, growth rows.Usage) error {
 	var over rows.Usage // by how much live data plus trash would exceed twice the limit
 	limits := []struct {
 		what                     string
@@ -127,7 +127,7 @@ func (q quota) admit(t *rows.Txn, a rows.Account, growth rows.Usage) error {
 // freedAt predicts when the periodic maintenance (Sweep) will have purged enough of a holder's trash to free the amount
 // over. Items are purged oldest first, so it adds up the oldest items until they reach that amount.
 func freedAt(t *rows.Txn, holder registry.ID, over rows.Usage, now time.Time) time.Time {
-	// An item is purged keepDeleted after its deletion. After the store has lost writes, that wait starts anew for all
+	// An item is purged KeepDeleted after its deletion. After the store has lost writes, that wait starts anew for all
 	// items.
 	waitStart := rollback.ReadHistory(t).PurgeHoldStart()
 	prefix := rows.PrefixTrash + string(holder) + "/"
@@ -150,13 +150,13 @@ func freedAt(t *rows.Txn, holder registry.ID, over rows.Usage, now time.Time) ti
 		}
 	}
 
-	purge := time.Unix(max(time.Unix(waitStart, 0).Add(keepDeleted).Unix(), now.Unix()), 0)
+	purge := time.Unix(max(time.Unix(waitStart, 0).Add(KeepDeleted).Unix(), now.Unix()), 0)
 	return purge.UTC().Truncate(time.Minute).Add(3 * time.Minute) // Sweep pauses for a minute between its rounds
 }
 
-// addPlaceUsage adds liveChange to the usage of a place, and to its holder's Live total unless the place is in the trash. It
+// AddPlaceUsage adds liveChange to the usage of a place, and to its holder's Live total unless the place is in the trash. It
 // adds heldChange to the holder's Held total. It stores the place and the account.
-func addPlaceUsage(t *rows.Txn, p rows.Place, liveChange, heldChange rows.Usage) {
+func AddPlaceUsage(t *rows.Txn, p rows.Place, liveChange, heldChange rows.Usage) {
 	a := t.Account(p.Holder)
 	p.Usage.Add(1, liveChange)
 	a.Held.Add(1, heldChange)

@@ -1,4 +1,4 @@
-package gate
+package accounts
 
 import (
 	"context"
@@ -11,24 +11,24 @@ import (
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
-func errNoCustomer(passport registry.ID) error {
+func NoCustomer(passport registry.ID) error {
 	return grant.Errorf(vault.NotFound, "%.80s has never had a folder at this vault, or was erased", passport)
 }
 
-// updateCustomer runs fn in a transaction under the customer's lock. It fails if the passport is not a customer.
-func updateCustomer(ctx context.Context, s rows.Store, passport registry.ID, fn func(*rows.Txn, rows.Account) error) error {
+// UpdateCustomer runs fn in a transaction under the customer's lock. It fails if the passport is not a customer.
+func UpdateCustomer(ctx context.Context, s rows.Store, passport registry.ID, fn func(*rows.Txn, rows.Account) error) error {
 	return s.Update(ctx, passport, func(t *rows.Txn) error {
 		a := t.Account(passport)
 		if !a.Customer {
-			return errNoCustomer(passport)
+			return NoCustomer(passport)
 		}
 		return fn(t, a)
 	})
 }
 
-// setBlocked blocks or unblocks a customer.
-func setBlocked(ctx context.Context, s rows.Store, now func() time.Time, passport registry.ID, blocked bool) error {
-	return updateCustomer(ctx, s, passport, func(t *rows.Txn, a rows.Account) error {
+// SetBlocked blocks or unblocks a customer.
+func SetBlocked(ctx context.Context, s rows.Store, now func() time.Time, passport registry.ID, blocked bool) error {
+	return UpdateCustomer(ctx, s, passport, func(t *rows.Txn, a rows.Account) error {
 		if a.Erasing {
 			return grant.Errorf(vault.Conflict, "this customer is being erased, and cannot be blocked or unblocked")
 		}

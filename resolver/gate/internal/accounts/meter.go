@@ -1,4 +1,4 @@
-package gate
+package accounts
 
 import (
 	"context"
@@ -14,8 +14,8 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
-// monthRow is the stored form of gate.Usage. The JSON tags name the members of its CBOR map.
-type monthRow struct {
+// MonthRow is the stored form of gate.Usage. The JSON tags name the members of its CBOR map.
+type MonthRow struct {
 	Month    string `json:"month" cbor:"-"` // such as 2026-07, in UTC
 	Peak     int64  `json:"peakBytes"`      // the most that the gate has stored for the customer, including the trash
 	Sent     int64  `json:"sentBytes"`      // to the customer, to companies, and under open grants
@@ -23,17 +23,17 @@ type monthRow struct {
 }
 
 // FailClosed is called when a row cannot be decoded, so that a damaged row bills nothing. The damage is logged.
-func (u *monthRow) FailClosed() { *u = monthRow{} }
+func (u *MonthRow) FailClosed() { *u = MonthRow{} }
 
-const monthLayout = "2006-01"
+const MonthLayout = "2006-01"
 
-// meter counts each customer's traffic for billing. It counts in memory, so that no read waits for a write. Each gate adds
+// Meter counts each customer's traffic for billing. It counts in memory, so that no read waits for a write. Each gate adds
 // its counts to the store once a minute, and when it closes.
-type meter struct {
+type Meter struct {
 	store rows.Store
 	now   func() time.Time
 
-	saving sync.Mutex // held by save
+	saving sync.Mutex // held by Save
 
 	mu      sync.Mutex
 	unsaved map[registry.ID]traffic
@@ -41,21 +41,21 @@ type meter struct {
 
 type traffic struct{ sent, received int64 }
 
-// newMeter returns a meter that has counted nothing.
-func newMeter(s rows.Store, now func() time.Time) *meter {
-	return &meter{store: s, now: now, unsaved: map[registry.ID]traffic{}}
+// NewMeter returns a meter that has counted nothing.
+func NewMeter(s rows.Store, now func() time.Time) *Meter {
+	return &Meter{store: s, now: now, unsaved: map[registry.ID]traffic{}}
 }
 
-func (m *meter) add(holder registry.ID, sent, received int64) {
+func (m *Meter) Add(holder registry.ID, sent, received int64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	old := m.unsaved[holder]
 	m.unsaved[holder] = traffic{old.sent + sent, old.received + received}
 }
 
-// save adds the counts to the current month's rows. After a failure, the counts that were certainly not stored are kept for
+// Save adds the counts to the current month's rows. After a failure, the counts that were certainly not stored are kept for
 // the next call. If the outcome of a commit is unknown, its counts are dropped, so that nothing is billed twice.
-func (m *meter) save(ctx context.Context) error {
+func (m *Meter) Save(ctx context.Context) error {
 	m.saving.Lock()
 	defer m.saving.Unlock()
 
@@ -64,7 +64,7 @@ func (m *meter) save(ctx context.Context) error {
 	m.unsaved = map[registry.ID]traffic{}
 	m.mu.Unlock()
 
-	month := m.now().UTC().Format(monthLayout)
+	month := m.now().UTC().Format(MonthLayout)
 	holders := slices.Collect(maps.Keys(counts))
 	for len(holders) > 0 {
 		batch := holders[:min(len(holders), 100)]
@@ -74,7 +74,7 @@ func (m *meter) save(ctx context.Context) error {
 		}
 		if err != nil {
 			for _, holder := range holders {
-				m.add(holder, counts[holder].sent, counts[holder].received)
+				m.Add(holder, counts[holder].sent, counts[holder].received)
 			}
 			return err
 		}
@@ -83,7 +83,7 @@ func (m *meter) save(ctx context.Context) error {
 }
 
 // saveBatch stores the counts of some holders in one transaction. mayBeStored is false if it certainly wrote nothing.
-func (m *meter) saveBatch(ctx context.Context, month string, holders []registry.ID,
+func (m *Meter) saveBatch(ctx context.Context, month string, holders []registry.ID,
 	counts map[registry.ID]traffic) (mayBeStored bool, _ error) {
 	reachedCommit := false
 	err := m.store.Update(ctx, rows.PrefixUsage, func(t *rows.Txn) error {
@@ -103,38 +103,38 @@ func addUsage(t *rows.Txn, holder registry.ID, month string, more traffic) {
 		return
 	}
 
-	var u monthRow
+	var u MonthRow
 	key := rows.PrefixUsage + string(holder) + "/" + month
 	t.Get(key, &u)
-	t.Put(key, monthRow{Peak: max(u.Peak, a.Held.Bytes), Sent: u.Sent + more.sent, Received: u.Received + more.received})
+	t.Put(key, MonthRow{Peak: max(u.Peak, a.Held.Bytes), Sent: u.Sent + more.sent, Received: u.Received + more.received})
 }
 
-// pass records each customer's stored bytes, once per month. Without it, a customer with no traffic would have no row for
+// Pass records each customer's stored bytes, once per month. Without it, a customer with no traffic would have no row for
 // the month.
-func (m *meter) pass() passes.Pass {
-	due := func(ctx context.Context, _ passes.Row) (string, error) { return m.newMonth(ctx) }
-	return passes.Pass{Name: "month", Poll: time.Minute, Due: due, Stages: m.stages}
+func (m *Meter) Pass() passes.Pass {
+	due := func(ctx context.Context, _ passes.Row) (string, error) { return m.NewMonth(ctx) }
+	return passes.Pass{Name: "month", Poll: time.Minute, Due: due, Stages: m.Stages}
 }
 
-// newMonth returns the current month, or "" if its pass has finished.
-func (m *meter) newMonth(ctx context.Context) (string, error) {
+// NewMonth returns the current month, or "" if its pass has finished.
+func (m *Meter) NewMonth(ctx context.Context) (string, error) {
 	var begun string
-	month := m.now().UTC().Format(monthLayout)
+	month := m.now().UTC().Format(MonthLayout)
 	if _, err := m.store.Read(ctx, rows.KeyMonth, &begun); err != nil || begun >= month {
 		return "", err
 	}
 	return month, nil
 }
 
-func (m *meter) stages(month string) []passes.Stage {
+func (m *Meter) Stages(month string) []passes.Stage {
 	record := passes.Walk(m.store, rows.PrefixAccount, func(ctx context.Context, page []rows.KeyValue[rows.Raw]) error {
 		for _, e := range page {
 			var a rows.Account
 			if rows.DecodeRow(rows.PrefixAccount+e.Key, e.Value, &a) != nil || a.Held.Bytes > 0 { // live files and the trash
-				m.add(registry.ID(e.Key), 0, 0) // no traffic, but save then writes the month's row with its peak
+				m.Add(registry.ID(e.Key), 0, 0) // no traffic, but save then writes the month's row with its peak
 			}
 		}
-		return m.save(ctx)
+		return m.Save(ctx)
 	})
 	finish := func(ctx context.Context, _ string, _ passes.StepFunc) error {
 		return m.store.Update(ctx, rows.PrefixUsage, func(t *rows.Txn) error { t.Put(rows.KeyMonth, month); return nil })
@@ -142,11 +142,11 @@ func (m *meter) stages(month string) []passes.Stage {
 	return []passes.Stage{record, finish}
 }
 
-// recordPeak records a customer's stored bytes before a purge lowers them, if the month's pass may not have reached her yet.
-func (m *meter) recordPeak(ctx context.Context, holder registry.ID) error {
-	if month, err := m.newMonth(ctx); month == "" {
+// RecordPeak records a customer's stored bytes before a purge lowers them, if the month's pass may not have reached her yet.
+func (m *Meter) RecordPeak(ctx context.Context, holder registry.ID) error {
+	if month, err := m.NewMonth(ctx); month == "" {
 		return err
 	}
-	m.add(holder, 0, 0)
-	return m.save(ctx)
+	m.Add(holder, 0, 0)
+	return m.Save(ctx)
 }

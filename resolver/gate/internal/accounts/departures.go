@@ -1,4 +1,4 @@
-package gate
+package accounts
 
 import (
 	"context"
@@ -19,15 +19,15 @@ import (
 // maxAbsences is how many of a customer's latest absences the store keeps.
 const maxAbsences = 24
 
-// away reports whether the customer's latest absence has not ended. Each element of c.Away is a pair of Unix times, start
+// IsAway reports whether the customer's latest absence has not ended. Each element of c.Away is a pair of Unix times, start
 // and end. The end is 0 while the customer is away.
-func (c customerRow) away() bool { return len(c.Away) > 0 && c.Away[len(c.Away)-1][1] == 0 }
+func (c CustomerRow) IsAway() bool { return len(c.Away) > 0 && c.Away[len(c.Away)-1][1] == 0 }
 
-// setAway records that a customer left or came back at a time. It does nothing if the row says so already.
-func setAway(t *rows.Txn, holder registry.ID, away bool, at time.Time) {
-	c := readCustomer(t, holder)
+// SetAway records that a customer left or came back at a time. It does nothing if the row says so already.
+func SetAway(t *rows.Txn, holder registry.ID, away bool, at time.Time) {
+	c := ReadCustomer(t, holder)
 	switch last := len(c.Away) - 1; {
-	case c.away() == away:
+	case c.IsAway() == away:
 		return
 	case away: // begin an absence, and drop the oldest if the list is full
 		c.Away = append(c.Away[max(0, len(c.Away)+1-maxAbsences):], [2]int64{at.Unix(), 0})
@@ -37,17 +37,17 @@ func setAway(t *rows.Txn, holder registry.ID, away bool, at time.Time) {
 	t.Put(rows.PrefixCustomer+string(holder), c)
 }
 
-// markAwayIfNoPlaces records that a customer has left, if they have no place any more.
-func markAwayIfNoPlaces(t *rows.Txn, holder registry.ID, at time.Time) {
+// MarkAwayIfNoPlaces records that a customer has left, if they have no place any more.
+func MarkAwayIfNoPlaces(t *rows.Txn, holder registry.ID, at time.Time) {
 	if t.Account(holder).Live.Places == 0 {
-		setAway(t, holder, true, at)
+		SetAway(t, holder, true, at)
 	}
 }
 
-// findDepartures looks up every customer with a place in the registry, and updates their absences. A holder can close the
+// FindDepartures looks up every customer with a place in the registry, and updates their absences. A holder can close the
 // passport or move a strand without telling this gate. It returns the set of passports that could not be proved, whose
 // customers are left unchanged.
-func findDepartures(ctx context.Context, s rows.Store, ps *parties.Resolver, now func() time.Time) (unchecked *sync.Map, _ error) {
+func FindDepartures(ctx context.Context, s rows.Store, ps *parties.Resolver, now func() time.Time) (unchecked *sync.Map, _ error) {
 	var lookups errgroup.Group
 	var unreachable sync.Map // countries whose registry did not answer; their other customers are skipped
 	unchecked = new(sync.Map)
@@ -101,7 +101,7 @@ func updateAbsence(ctx context.Context, s rows.Store, holder *parties.Resolved, 
 		a := t.Account(holder.ID)
 
 		// Ignore a record that is older than the version (Seq) that a gate has already seen.
-		changed = a.Live.Places > 0 && !holder.OlderThan(a) && away != readCustomer(t, holder.ID).away()
+		changed = a.Live.Places > 0 && !holder.OlderThan(a) && away != ReadCustomer(t, holder.ID).IsAway()
 		return away, changed
 	}
 
@@ -117,7 +117,7 @@ func updateAbsence(ctx context.Context, s rows.Store, holder *parties.Resolved, 
 
 	return s.Update(ctx, holder.ID, func(t *rows.Txn) error {
 		if away, changed := evaluate(t); changed {
-			setAway(t, holder.ID, away, at)
+			SetAway(t, holder.ID, away, at)
 		}
 		return nil
 	})
