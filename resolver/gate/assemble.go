@@ -10,6 +10,7 @@ import (
 	"github.com/dcann/dcann/resolver/gate/internal/parties"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/internal/tokens"
+	"github.com/dcann/dcann/resolver/gate/internal/trash"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
@@ -51,7 +52,7 @@ func (g *Gate) assembleFiles() {
 
 	g.ownership = &ownership.Claim{Store: s, Guard: g.guard, Blobs: c.Blobs, Provider: c.Provider, ReadOnly: c.ReadOnly,
 		TakesOver: !c.AcceptLoss.IsZero()}
-	g.trash = &trash{store: s, now: now, byInvitation: c.Invitations}
+	g.trash = &trash.Bin{Store: s, Now: now, ByInvitation: c.Invitations}
 	g.damages = &damageTracker{store: s, blobs: c.Blobs, now: now, log: c.Log}
 	g.upstream = upstreamFolders{c.Upstream, s, now}
 	g.health.upstream = g.upstream

@@ -16,6 +16,7 @@ import (
 	"github.com/dcann/dcann/resolver/gate/internal/accounts"
 	"github.com/dcann/dcann/resolver/gate/internal/journal"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
+	"github.com/dcann/dcann/resolver/gate/internal/trash"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
@@ -29,7 +30,7 @@ type blobBackend struct {
 	store    rows.Store
 	blobs    storage.Blobs
 	damages  *damageTracker
-	trash    *trash
+	trash    *trash.Bin
 	now      func() time.Time
 	limits   accounts.Limits
 	provider registry.ID
@@ -286,7 +287,7 @@ func (s *blobBackend) put(ctx context.Context, at rows.Target, body *upload, giv
 		}
 
 		t.Delete(cleanupJob)
-		s.trash.replace(t, at, &f, rows.Usage{Files: 1, Bytes: f.Size})
+		s.trash.Replace(t, at, &f, rows.Usage{Files: 1, Bytes: f.Size})
 		if done != nil {
 			return done.commit(t)
 		}
@@ -355,7 +356,7 @@ func (s *blobBackend) delete(ctx context.Context, at rows.Target, check func(old
 			return err
 		}
 
-		s.trash.replace(t, at, nil, rows.Usage{}) // no new version, and no added usage
+		s.trash.Replace(t, at, nil, rows.Usage{}) // no new version, and no added usage
 		return nil
 	})
 }
@@ -364,7 +365,7 @@ func (s *blobBackend) remove(ctx context.Context, at rows.Target) error {
 	return s.store.Update(ctx, at.Holder, func(t *rows.Txn) error {
 		// Move the live version to the trash, and then drop all of the file's versions from there.
 		if t.File(at) != nil {
-			s.trash.replace(t, at, nil, rows.Usage{})
+			s.trash.Replace(t, at, nil, rows.Usage{})
 		}
 
 		prefix := rows.PrefixTrash + string(at.Holder) + "/"
@@ -373,7 +374,7 @@ func (s *blobBackend) remove(ctx context.Context, at rows.Target) error {
 		for _, e := range rows.Scan[rows.TrashItem](t, prefix, "", noLimit) {
 			if e.Value.Path == at.Path && e.Value.Name == at.Name {
 				t.Delete(prefix + e.Key)
-				s.trash.dropFile(t, at.Holder, e.Value.File)
+				s.trash.DropFile(t, at.Holder, e.Value.File)
 				found = true
 			}
 		}

@@ -12,6 +12,7 @@ import (
 	"github.com/dcann/dcann/resolver/gate/internal/accounts"
 	"github.com/dcann/dcann/resolver/gate/internal/parties"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
+	"github.com/dcann/dcann/resolver/gate/internal/trash"
 )
 
 // This file has the provider's operations on customers: invite, list, change, block and purge.
@@ -27,7 +28,7 @@ type Customers struct {
 	invitations *accounts.Invitations
 	meter       *accounts.Meter
 	parties     *parties.Resolver
-	trash       *trash
+	trash       *trash.Bin
 	orphans     *orphanSet
 	eraser      *eraser
 	now         func() time.Time
@@ -148,5 +149,5 @@ func (cs *Customers) Purge(ctx context.Context, passport registry.ID) error {
 		return err
 	}
 
-	return cs.trash.purgeAll(ctx, passport)
+	return cs.trash.PurgeAll(ctx, passport)
 }

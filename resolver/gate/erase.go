@@ -10,6 +10,7 @@ import (
 	"github.com/dcann/dcann/resolver/gate/internal/accounts"
 	"github.com/dcann/dcann/resolver/gate/internal/journal"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
+	"github.com/dcann/dcann/resolver/gate/internal/trash"
 )
 
 // This file removes an erased customer's rows from the store. Customers.Erase uses it, and so does a replay of the journal
@@ -25,7 +26,7 @@ const keepEndings = 30 * 24 * time.Hour
 // erasure removes the rows that are filed under one customer. It uses only the store, and can be repeated after a failure.
 type erasure struct {
 	store  rows.Store
-	trash  *trash
+	trash  *trash.Bin
 	now    func() time.Time
 	holder registry.ID
 
@@ -36,7 +37,7 @@ type erasure struct {
 
 // repeatErase removes the rows of a customer whose erase is known from a journal or a backup.
 func repeatErase(ctx context.Context, s rows.Store, now func() time.Time, passport registry.ID) error {
-	e := erasure{store: s, trash: &trash{store: s, now: now}, now: now, holder: passport, replayed: true}
+	e := erasure{store: s, trash: &trash.Bin{Store: s, Now: now}, now: now, holder: passport, replayed: true}
 	return e.run(ctx)
 }
 
@@ -93,7 +94,7 @@ func (e erasure) dropBatch(t *rows.Txn) bool {
 
 		// First delete the marks on the place's damaged files, and the place itself once none is left.
 		if !t.DeleteBatch(rows.PrefixDamage + rows.PrefixFile + p.Path + "/") {
-			e.trash.dropPlace(t, p)
+			e.trash.DropPlace(t, p)
 		}
 		rewindScrub(t, rows.PrefixFile+p.Path+"/")
 		return true

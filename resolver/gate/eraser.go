@@ -12,6 +12,7 @@ import (
 	"github.com/dcann/dcann/resolver/gate/internal/journal"
 	"github.com/dcann/dcann/resolver/gate/internal/parties"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
+	"github.com/dcann/dcann/resolver/gate/internal/trash"
 )
 
 // eraser erases customers at the provider's request, and finishes an erase that has failed.
@@ -20,7 +21,7 @@ type eraser struct {
 	parties  *parties.Resolver
 	provider *parties.Provider
 	grants   *grants.Set
-	trash    *trash
+	trash    *trash.Bin
 	deleter  *fileDeleter
 	orphans  *orphanSet
 	cleanup  *eraseCleanup

@@ -19,6 +19,7 @@ import (
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/internal/tasks"
 	"github.com/dcann/dcann/resolver/gate/internal/tokens"
+	"github.com/dcann/dcann/resolver/gate/internal/trash"
 )
 
 // This file opens and closes a Gate. assemble.go builds its components.
@@ -51,7 +52,7 @@ type Gate struct {
 	access      *grants.Checker
 	receipts    *grants.Receipts
 	grants      *grants.Set
-	trash       *trash
+	trash       *trash.Bin
 	backend     fileBackend
 	moves       *moveSet
 	files       *fileSet

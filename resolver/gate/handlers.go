@@ -19,6 +19,7 @@ import (
 	"github.com/dcann/dcann/resolver/gate/internal/parties"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/internal/tokens"
+	"github.com/dcann/dcann/resolver/gate/internal/trash"
 )
 
 // handlers answer the HTTP routes below dcann/. Each parses and authenticates its request, calls one component, and replies.
@@ -34,7 +35,7 @@ type handlers struct {
 	receipts *grants.Receipts
 	news     *news.Feed
 	grants   *grants.Set
-	trash    *trash
+	trash    *trash.Bin
 	places   *placeSet
 	moves    *moveSet
 	now      func() time.Time
@@ -323,7 +324,7 @@ func (h *handlers) listDeleted(c *call) error {
 		return err
 	}
 
-	l, err := h.trash.list(c.r.Context(), who.ID, after)
+	l, err := h.trash.List(c.r.Context(), who.ID, after)
 	if err != nil {
 		return err
 	}
@@ -336,7 +337,7 @@ func (h *handlers) undelete(c *call, id string) error {
 	if err != nil {
 		return err
 	}
-	if err := h.trash.undelete(c.r.Context(), who.ID, who.Account, id); err != nil {
+	if err := h.trash.Undelete(c.r.Context(), who.ID, who.Account, id); err != nil {
 		return err
 	}
 	return c.writeStatus(http.StatusNoContent)

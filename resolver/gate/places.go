@@ -14,6 +14,7 @@ import (
 	"github.com/dcann/dcann/resolver/gate/internal/parties"
 	"github.com/dcann/dcann/resolver/gate/internal/rollback"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
+	"github.com/dcann/dcann/resolver/gate/internal/trash"
 )
 
 const maxDisclosures = 64 // per place
@@ -31,7 +32,7 @@ type placeSet struct {
 	parties     *parties.Resolver
 	provider    *parties.Provider
 	grants      *grants.Set
-	trash       *trash
+	trash       *trash.Bin
 	backend     fileBackend  // for requests
 	deleter     *fileDeleter // for jobs
 	acceptor    *acceptor
@@ -245,11 +246,11 @@ func (ps *placeSet) tryRemove(ctx context.Context, p rows.Place, by string) (don
 			entry := journal.NewEntry(current, journal.EntryDelete, "")
 			entry.Version = by // for a place, this field of the journal entry says who deleted it
 			current.Act = journal.RecordEntry(t, p.Holder, ps.now(), entry)
-			ps.trash.deletePlace(t, current)
+			ps.trash.DeletePlace(t, current)
 		}
 
 		if by == journal.ByProvider {
-			markRemoved(t, p.Holder)
+			trash.MarkRemoved(t, p.Holder)
 		}
 		return nil
 	})
@@ -282,8 +283,8 @@ func (ps *placeSet) dropUnused(ctx context.Context, path string) error {
 			return nil
 		}
 
-		if !hasDeleted(t, current) { // none of its files is in the trash
-			ps.trash.dropPlace(t, current)
+		if !trash.HasDeleted(t, current) { // none of its files is in the trash
+			ps.trash.DropPlace(t, current)
 			accounts.MarkAwayIfNoPlaces(t, p.Holder, ps.now())
 		}
 		return nil

@@ -13,6 +13,7 @@ import (
 	"github.com/dcann/dcann/resolver/gate/internal/accounts"
 	"github.com/dcann/dcann/resolver/gate/internal/journal"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
+	"github.com/dcann/dcann/resolver/gate/internal/trash"
 )
 
 // This file repairs a store that has lost writes, as after a restore from a backup. The journal is a file outside the store,
@@ -32,7 +33,7 @@ import (
 // place, a customer or an invitation) only by a hash, its alias. A matcher finds their rows.
 type replay struct {
 	store   rows.Store
-	trash   *trash
+	trash   *trash.Bin
 	now     func() time.Time
 	tempDir string
 	stored  map[string]bool // texts of entries that the store is known to have
@@ -41,7 +42,7 @@ type replay struct {
 }
 
 func newReplay(s rows.Store, now func() time.Time, tempDir string) *replay {
-	return &replay{store: s, trash: &trash{store: s, now: now}, now: now, tempDir: tempDir}
+	return &replay{store: s, trash: &trash.Bin{Store: s, Now: now}, now: now, tempDir: tempDir}
 }
 
 // run replays the lines of journals. If it returns a *journal.LineError, a line was unreadable, and all other lines were replayed.
@@ -190,12 +191,12 @@ func (r *replay) place(ctx context.Context, p rows.Place, last journal.Entry) er
 		current.Act = last.Counter
 		switch {
 		case last.Kind == journal.EntryDelete && current.Deleted == "":
-			r.trash.deletePlace(t, current)
+			r.trash.DeletePlace(t, current)
 			if last.Version == journal.ByProvider { // the provider deleted the place, not its holder
-				markRemoved(t, current.Holder)
+				trash.MarkRemoved(t, current.Holder)
 			}
 		case last.Kind == journal.EntryUndelete && current.Deleted != "":
-			r.trash.undeletePlace(t, current)
+			r.trash.UndeletePlace(t, current)
 		default:
 			t.Put(rows.PrefixPlace+p.Path, current)
 		}
@@ -217,7 +218,7 @@ func (r *replay) purgePlace(ctx context.Context, p rows.Place, purge journal.Ent
 		return r.store.Update(ctx, p.Holder, func(t *rows.Txn) error {
 			if t.Get(prefix+id, &d) {
 				t.Delete(prefix + id)
-				r.trash.dropFile(t, p.Holder, d.File)
+				r.trash.DropFile(t, p.Holder, d.File)
 			}
 			return nil
 		})
@@ -244,7 +245,7 @@ func (r *replay) purgePlaceBatch(ctx context.Context, p rows.Place, purge journa
 			return nil
 		}
 
-		done = r.trash.dropPlace(t, current)
+		done = r.trash.DropPlace(t, current)
 		if done {
 			t.Delete(rows.PrefixTrash + string(p.Holder) + "/" + current.Deleted)
 			accounts.MarkAwayIfNoPlaces(t, p.Holder, time.UnixMicro(purge.Counter))
@@ -321,13 +322,13 @@ func (r *replay) remove(t *rows.Txn, at rows.Target, versions []string, entries 
 	}
 
 	if live := t.File(at); live != nil && gone(*live) {
-		key := r.trash.swap(t, at, nil, rows.Usage{}, 0) // move it to the trash, where the loop below drops it
+		key := r.trash.Swap(t, at, nil, rows.Usage{}, 0) // move it to the trash, where the loop below drops it
 		versions = append(slices.Clip(versions), key)
 	}
 	for _, key := range versions {
 		if d := (rows.TrashItem{}); t.Get(key, &d) && gone(d.File) {
 			t.Delete(key)
-			r.trash.dropFile(t, at.Holder, d.File)
+			r.trash.DropFile(t, at.Holder, d.File)
 			changed = true
 		}
 	}

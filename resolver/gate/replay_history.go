@@ -6,6 +6,7 @@ import (
 
 	"github.com/dcann/dcann/resolver/gate/internal/journal"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
+	"github.com/dcann/dcann/resolver/gate/internal/trash"
 )
 
 // This file replays the deletes and undeletes of one file from the journal, into a store that has lost writes, as after a
@@ -85,7 +86,7 @@ func (h *fileHistory) current() *pastVersion {
 }
 
 // store writes the versions back, and reports whether that has changed which version is live.
-func (h *fileHistory) store(t *rows.Txn, at rows.Target, tr *trash) (changed bool) {
+func (h *fileHistory) store(t *rows.Txn, at rows.Target, tr *trash.Bin) (changed bool) {
 	if len(h.versions) == 0 {
 		return false
 	}
@@ -114,10 +115,10 @@ func (h *fileHistory) store(t *rows.Txn, at rows.Target, tr *trash) (changed boo
 	switch {
 	case live && current.key != "" && t.CheckFolders(at) == nil: // bring the current version back from the trash
 		t.Delete(current.key)
-		tr.swap(t, at, &current.row.File, rows.Usage{}, 0)
+		tr.Swap(t, at, &current.row.File, rows.Usage{}, 0)
 		return true
 	case !live && h.versions[0].key == "": // move the live version to the trash
-		key := tr.swap(t, at, nil, rows.Usage{}, 0)
+		key := tr.Swap(t, at, nil, rows.Usage{}, 0)
 		d := rows.TrashItem{}
 		if current.key == "" && current.wanted && t.Get(key, &d) {
 			d.Instead = true

@@ -15,6 +15,7 @@ import (
 	"github.com/dcann/dcann/resolver/gate/internal/parties"
 	"github.com/dcann/dcann/resolver/gate/internal/passes"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
+	"github.com/dcann/dcann/resolver/gate/internal/trash"
 )
 
 // maintenance does the gate's periodic clean-up.
@@ -28,7 +29,7 @@ type maintenance struct {
 	journal   *journal.File
 	provider  *parties.Provider
 	grants    *grants.Set
-	trash     *trash
+	trash     *trash.Bin
 	places    *placeSet
 	eraser    *eraser
 	meter     *accounts.Meter
@@ -124,7 +125,7 @@ func (m *maintenance) runDueJobs(ctx context.Context, run *sweepRun) (ran int, _
 			filesOnHold = true
 			return nil
 		}
-		if errors.Is(jobErr, errPurgeOnHold) {
+		if errors.Is(jobErr, trash.ErrPurgeOnHold) {
 			run.purgesOnHold = true
 			return nil
 		}
@@ -169,7 +170,7 @@ func (m *maintenance) runJob(ctx context.Context, kind rows.JobKind, subject str
 			return err
 		}
 		const requested = false // the item has expired; nobody asked for the purge
-		return m.trash.purge(ctx, subject, requested)
+		return m.trash.Purge(ctx, subject, requested)
 	case rows.JobDropUnused: // remove a strand's folder that was created but never used
 		return m.places.dropUnused(ctx, subject)
 	case rows.JobAccept: // confirm to the registry that this vault hosts a public strand

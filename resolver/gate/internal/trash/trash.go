@@ -1,4 +1,4 @@
-package gate
+package trash
 
 import (
 	"context"
@@ -16,7 +16,7 @@ import (
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
-// trash keeps deleted places (the strands' folders), and deleted or overwritten files, for accounts.KeepDeleted. The holder can
+// Bin keeps deleted places (the strands' folders), and deleted or overwritten files, for accounts.KeepDeleted. The holder can
 // undelete them in that time. Then a scheduled job purges them.
 //
 // An account has two totals for its quota: Live without the trash, and Held with it.
@@ -24,16 +24,16 @@ import (
 // Deletes and undeletes also go into the journal, a file outside the store that is replayed if the store loses writes. Each
 // journal entry gets the next value of a counter in the holder's account, about the time in microseconds. The place or file
 // keeps that value in its field Act, so that a replay can tell whether an entry is newer than the row.
-type trash struct {
-	store rows.Store
-	now   func() time.Time
+type Bin struct {
+	Store rows.Store
+	Now   func() time.Time
 
-	byInvitation bool // a new customer needs an invitation from the provider
+	ByInvitation bool // a new customer needs an invitation from the provider
 }
 
 // keep puts a file of a place into the trash, or the place itself if name is empty. It returns the id for undelete.
-func (tr *trash) keep(t *rows.Txn, p rows.Place, name string, f rows.File) (id string) {
-	now := tr.now()
+func (tr *Bin) keep(t *rows.Txn, p rows.Place, name string, f rows.File) (id string) {
+	now := tr.Now()
 	id = rows.TimeKey(now) + rows.RandomName()[:8]
 	key := string(p.Holder) + "/" + id
 	t.Put(rows.PrefixTrash+key, rows.TrashItem{Place: p.ID, Path: p.Path, Name: name, File: f, Time: now.Unix()})
@@ -41,27 +41,27 @@ func (tr *trash) keep(t *rows.Txn, p rows.Place, name string, f rows.File) (id s
 	return id
 }
 
-// replace makes f the file at a target, or deletes that file if f is nil. The old version goes into the trash, and a
+// Replace makes f the file at a target, or deletes that file if f is nil. The old version goes into the trash, and a
 // deletion into the journal. heldChange is added to the account's Held total: a new upload adds to it, while a move to or
 // from the trash does not.
-func (tr *trash) replace(t *rows.Txn, at rows.Target, f *rows.File, heldChange rows.Usage) {
+func (tr *Bin) Replace(t *rows.Txn, at rows.Target, f *rows.File, heldChange rows.Usage) {
 	var counter int64
 	if p := (rows.Place{}); f == nil && t.Get(rows.PrefixPlace+at.Path, &p) {
 		entry := journal.NewEntry(p, journal.EntryDelete, at.Name)
 		if old := t.File(at); old != nil {
 			entry.Version = old.Blob
 		}
-		counter = journal.RecordEntry(t, at.Holder, tr.now(), entry)
+		counter = journal.RecordEntry(t, at.Holder, tr.Now(), entry)
 	} else if f != nil && f.Act == 0 { // a new version, not an undeleted one
-		f.Counter = journal.NextCounter(t, at.Holder, tr.now())
+		f.Counter = journal.NextCounter(t, at.Holder, tr.Now())
 	}
 
-	tr.swap(t, at, f, heldChange, counter)
+	tr.Swap(t, at, f, heldChange, counter)
 }
 
-// swap is like replace, but adds no journal entry. counter is the deletion's counter, or 0. It returns the key of the old
+// Swap is like Replace, but adds no journal entry. counter is the deletion's counter, or 0. It returns the key of the old
 // version in the trash.
-func (tr *trash) swap(t *rows.Txn, at rows.Target, f *rows.File, heldChange rows.Usage, counter int64) (key string) {
+func (tr *Bin) Swap(t *rows.Txn, at rows.Target, f *rows.File, heldChange rows.Usage, counter int64) (key string) {
 	var p rows.Place
 	var change rows.Usage
 	t.Get(rows.PrefixPlace+at.Path, &p)
@@ -85,8 +85,8 @@ func (tr *trash) swap(t *rows.Txn, at rows.Target, f *rows.File, heldChange rows
 	return key
 }
 
-// deletePlace moves a place into the trash, and stores its row.
-func (tr *trash) deletePlace(t *rows.Txn, p rows.Place) {
+// DeletePlace moves a place into the trash, and stores its row.
+func (tr *Bin) DeletePlace(t *rows.Txn, p rows.Place) {
 	a := t.Account(p.Holder)
 	a.Live.Add(-1, p.Usage)
 	p.Deleted = tr.keep(t, p, "", rows.File{Size: p.Usage.Bytes})
@@ -96,16 +96,16 @@ func (tr *trash) deletePlace(t *rows.Txn, p rows.Place) {
 	accounts.MarkAwayIfNoPlaces(t, p.Holder, time.UnixMicro(p.Act)) // a customer without places has left
 }
 
-// markRemoved marks a customer without any place as removed. Such a customer needs a new invitation.
-func markRemoved(t *rows.Txn, holder registry.ID) {
+// MarkRemoved marks a customer without any place as removed. Such a customer needs a new invitation.
+func MarkRemoved(t *rows.Txn, holder registry.ID) {
 	if a := t.Account(holder); a.Customer && a.Live.Places == 0 {
 		a.Removed = true
 		t.PutAccount(holder, a)
 	}
 }
 
-// undeletePlace takes a place out of the trash, and stores its row.
-func (tr *trash) undeletePlace(t *rows.Txn, p rows.Place) {
+// UndeletePlace takes a place out of the trash, and stores its row.
+func (tr *Bin) UndeletePlace(t *rows.Txn, p rows.Place) {
 	t.Delete(rows.PrefixTrash + string(p.Holder) + "/" + p.Deleted)
 	a := t.Account(p.Holder)
 	a.Live.Add(1, p.Usage)
@@ -118,10 +118,10 @@ func (tr *trash) undeletePlace(t *rows.Txn, p rows.Place) {
 	accounts.SetAway(t, p.Holder, away, time.UnixMicro(p.Act))
 }
 
-// list returns a page of a holder's trash.
-func (tr *trash) list(ctx context.Context, holder registry.ID, after string) (vault.DeletedList, error) {
+// List returns a page of a holder's trash.
+func (tr *Bin) List(ctx context.Context, holder registry.ID, after string) (vault.DeletedList, error) {
 	var l vault.DeletedList
-	err := tr.store.View(ctx, func(t *rows.Txn) error {
+	err := tr.Store.View(ctx, func(t *rows.Txn) error {
 		holdStart := rollback.ReadHistory(t).PurgeHoldStart() // after lost writes, each item's time in the trash starts anew
 		for i, e := range rows.Scan[rows.TrashItem](t, rows.PrefixTrash+string(holder)+"/", after, rows.PageSize) {
 			d := e.Value
@@ -142,16 +142,16 @@ func (tr *trash) list(ctx context.Context, holder registry.ID, after string) (va
 	return l, err
 }
 
-// undelete restores a file or a place from the trash. It ignores the quota, because a thief could have used that up.
-func (tr *trash) undelete(ctx context.Context, holder registry.ID, a rows.Account, id string) error {
+// Undelete restores a file or a place from the trash. It ignores the quota, because a thief could have used that up.
+func (tr *Bin) Undelete(ctx context.Context, holder registry.ID, a rows.Account, id string) error {
 	if a.Blocked {
 		return rows.ErrBlocked
 	}
-	if a.Removed && tr.byInvitation {
+	if a.Removed && tr.ByInvitation {
 		return accounts.ErrRemoved
 	}
 
-	return tr.store.Update(ctx, holder, func(t *rows.Txn) error {
+	return tr.Store.Update(ctx, holder, func(t *rows.Txn) error {
 		var d rows.TrashItem
 		var p rows.Place
 		key := rows.PrefixTrash + string(holder) + "/" + id
@@ -161,8 +161,8 @@ func (tr *trash) undelete(ctx context.Context, holder registry.ID, a rows.Accoun
 
 		t.Delete(key)
 		if d.Name == "" {
-			p.Act = journal.RecordEntry(t, holder, tr.now(), journal.NewEntry(p, journal.EntryUndelete, ""))
-			tr.undeletePlace(t, p)
+			p.Act = journal.RecordEntry(t, holder, tr.Now(), journal.NewEntry(p, journal.EntryUndelete, ""))
+			tr.UndeletePlace(t, p)
 			return nil
 		}
 
@@ -176,26 +176,26 @@ func (tr *trash) undelete(ctx context.Context, holder registry.ID, a rows.Accoun
 
 		entry := journal.NewEntry(p, journal.EntryUndelete, d.Name)
 		entry.Version = d.File.Blob
-		d.File.Act = journal.RecordEntry(t, holder, tr.now(), entry)
-		tr.replace(t, at, &d.File, rows.Usage{})
+		d.File.Act = journal.RecordEntry(t, holder, tr.Now(), entry)
+		tr.Replace(t, at, &d.File, rows.Usage{})
 		return nil
 	})
 }
 
-var errPurgeOnHold = errors.New("the store is waiting for a revocation journal to be replayed")
+var ErrPurgeOnHold = errors.New("the store is waiting for a revocation journal to be replayed")
 
-// purge permanently removes an item from the trash. key is passport + "/" + id. requested says that somebody asked for the
-// purge; otherwise the item's time is up. purge returns errPurgeOnHold if the store has recently lost writes and a journal
+// Purge permanently removes an item from the trash. key is passport + "/" + id. requested says that somebody asked for the
+// purge; otherwise the item's time is up. Purge returns ErrPurgeOnHold if the store has recently lost writes and a journal
 // is not yet replayed, because that journal may undelete the item.
 //
 // Only a requested purge goes into the journal. After a restore from a backup, a version that merely expired may be the
 // newest one left, so a replay must not remove it.
-func (tr *trash) purge(ctx context.Context, key string, requested bool) error {
+func (tr *Bin) Purge(ctx context.Context, key string, requested bool) error {
 	passport, _, _ := strings.Cut(key, "/")
 	holder := registry.ID(passport)
 	for {
 		var done bool
-		err := tr.store.Update(ctx, holder, func(t *rows.Txn) (err error) {
+		err := tr.Store.Update(ctx, holder, func(t *rows.Txn) (err error) {
 			done, err = tr.purgeBatch(t, holder, key, requested)
 			return err
 		})
@@ -205,18 +205,18 @@ func (tr *trash) purge(ctx context.Context, key string, requested bool) error {
 	}
 }
 
-// purgeAll purges what a customer has deleted so far, at the provider's request.
-func (tr *trash) purgeAll(ctx context.Context, passport registry.ID) error {
+// PurgeAll purges what a customer has deleted so far, at the provider's request.
+func (tr *Bin) PurgeAll(ctx context.Context, passport registry.ID) error {
 	// Ids in the trash begin with the time of the deletion, so this comparison skips what is deleted from now on.
-	began := rows.TimeKey(tr.now().Add(time.Microsecond))
-	err := rows.Each(ctx, tr.store, rows.PrefixTrash+string(passport)+"/", func(id string, _ rows.Raw) error {
+	began := rows.TimeKey(tr.Now().Add(time.Microsecond))
+	err := rows.Each(ctx, tr.Store, rows.PrefixTrash+string(passport)+"/", func(id string, _ rows.Raw) error {
 		if id >= began {
 			return nil
 		}
 		const onRequest = true // as opposed to expiry
-		return tr.purge(ctx, string(passport)+"/"+id, onRequest)
+		return tr.Purge(ctx, string(passport)+"/"+id, onRequest)
 	})
-	if errors.Is(err, errPurgeOnHold) {
+	if errors.Is(err, ErrPurgeOnHold) {
 		return grant.Errorf(vault.Conflict, "the purge was stopped, "+
 			"because the gate's store was rolled back and may list files as deleted that the customer has restored. "+
 			"Replay the missing journal or wait four days; to make room now, raise the quota")
@@ -224,23 +224,23 @@ func (tr *trash) purgeAll(ctx context.Context, passport registry.ID) error {
 	return err
 }
 
-// purgeBatch is one transaction of purge. It reports whether the item is gone: a large place takes several.
-func (tr *trash) purgeBatch(t *rows.Txn, holder registry.ID, key string, requested bool) (done bool, _ error) {
+// purgeBatch is one transaction of Purge. It reports whether the item is gone: a large place takes several.
+func (tr *Bin) purgeBatch(t *rows.Txn, holder registry.ID, key string, requested bool) (done bool, _ error) {
 	var d rows.TrashItem
 	if !t.Get(rows.PrefixTrash+key, &d) {
 		return true, nil
 	}
 	holdEnds := time.Unix(rollback.ReadHistory(t).PurgeHoldStart(), 0).Add(accounts.KeepDeleted)
-	if tr.now().Before(holdEnds) {
-		return false, errPurgeOnHold
+	if tr.Now().Before(holdEnds) {
+		return false, ErrPurgeOnHold
 	}
 
 	var p rows.Place
 	ownsPlace := t.Get(rows.PrefixPlace+d.Path, &p) && p.Holder == holder // an unfinished erase may have freed the path
 	if d.Name != "" {
-		tr.dropFile(t, holder, d.File)
+		tr.DropFile(t, holder, d.File)
 	} else if ownsPlace {
-		if gone := tr.dropPlace(t, p); !gone {
+		if gone := tr.DropPlace(t, p); !gone {
 			return false, nil
 		}
 	}
@@ -248,23 +248,23 @@ func (tr *trash) purgeBatch(t *rows.Txn, holder registry.ID, key string, request
 	if ownsPlace && requested {
 		entry := journal.NewEntry(p, journal.EntryPurge, d.Name)
 		entry.Version = d.File.Blob
-		journal.RecordEntry(t, holder, tr.now(), entry)
+		journal.RecordEntry(t, holder, tr.Now(), entry)
 	}
 	t.Delete(rows.PrefixTrash + key)
 	return true, nil
 }
 
-// dropFile frees the quota of a file whose row is deleted, and schedules the deletion of its blob.
-func (tr *trash) dropFile(t *rows.Txn, holder registry.ID, f rows.File) {
+// DropFile frees the quota of a file whose row is deleted, and schedules the deletion of its blob.
+func (tr *Bin) DropFile(t *rows.Txn, holder registry.ID, f rows.File) {
 	a := t.Account(holder)
 	a.Held.Add(-1, rows.Usage{Files: 1, Bytes: f.Size})
 	t.PutAccount(holder, a)
-	t.Schedule(tr.now(), rows.JobDeleteBlob, f.Blob)
+	t.Schedule(tr.Now(), rows.JobDeleteBlob, f.Blob)
 }
 
-// dropPlace permanently removes one batch of a place's files. With the last batch it removes the place too, and returns
+// DropPlace permanently removes one batch of a place's files. With the last batch it removes the place too, and returns
 // true.
-func (tr *trash) dropPlace(t *rows.Txn, p rows.Place) (done bool) {
+func (tr *Bin) DropPlace(t *rows.Txn, p rows.Place) (done bool) {
 	// First delete the rows that number the files' versions. If more are left, continue with the next batch.
 	revisionKeys := rows.PrefixRevision + p.Path + " "
 	found := t.DeleteBatch(revisionKeys)
@@ -276,7 +276,7 @@ func (tr *trash) dropPlace(t *rows.Txn, p rows.Place) (done bool) {
 	var dropped, change rows.Usage
 	for _, e := range batch {
 		t.Delete(rows.PrefixFile + p.Path + "/" + e.Key)
-		t.Schedule(tr.now(), rows.JobDeleteBlob, e.Value.Blob)
+		t.Schedule(tr.Now(), rows.JobDeleteBlob, e.Value.Blob)
 		dropped.Add(1, rows.Usage{Files: 1, Bytes: e.Value.Size})
 	}
 
@@ -305,8 +305,8 @@ func (tr *trash) dropPlace(t *rows.Txn, p rows.Place) (done bool) {
 	return true
 }
 
-// hasDeleted reports whether the trash has a file of the place.
-func hasDeleted(t *rows.Txn, p rows.Place) bool {
+// HasDeleted reports whether the trash has a file of the place.
+func HasDeleted(t *rows.Txn, p rows.Place) bool {
 	for after := ""; ; {
 		batch := rows.Scan[rows.TrashItem](t, rows.PrefixTrash+string(p.Holder)+"/", after, rows.PageSize)
 		for _, e := range batch {
