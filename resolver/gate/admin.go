@@ -7,6 +7,7 @@ import (
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/resolver/gate/internal/accounts"
+	"github.com/dcann/dcann/resolver/gate/internal/damage"
 	"github.com/dcann/dcann/resolver/gate/internal/rollback"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/storage"
@@ -101,12 +102,12 @@ func (g *Gate) Promote(ctx context.Context) error { return g.ownership.Promote(c
 // Scrub reads all files now, at full speed, and updates the list of damaged files. It also adds the digests and checksums
 // that files and grants of earlier releases lack. A gate does the same slowly: see Config.ScrubEvery.
 func (g *Gate) Scrub(ctx context.Context) error {
-	return newScrub(g.damages).all(ctx)
+	return damage.NewScrub(g.damages).All(ctx)
 }
 
 // DamagedFiles calls fn for each file that a read, a backup or the scrub has found damaged, and stops at the first error.
 func (g *Gate) DamagedFiles(ctx context.Context, fn func(DamagedFile) error) error {
-	return g.damages.each(ctx, func(_ fileVersion, f damagedFile) error { return fn(DamagedFile(f)) })
+	return g.damages.Each(ctx, func(_ damage.Version, f damage.File) error { return fn(DamagedFile(f)) })
 }
 
 // DamagedCount returns the number of damaged files, which is up to a minute old. It does no I/O.

@@ -4,6 +4,7 @@ import (
 	"github.com/dcann/dcann/internal/plumbing/limit"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver/gate/internal/accounts"
+	"github.com/dcann/dcann/resolver/gate/internal/damage"
 	"github.com/dcann/dcann/resolver/gate/internal/grants"
 	"github.com/dcann/dcann/resolver/gate/internal/news"
 	"github.com/dcann/dcann/resolver/gate/internal/ownership"
@@ -53,7 +54,7 @@ func (g *Gate) assembleFiles() {
 	g.ownership = &ownership.Claim{Store: s, Guard: g.guard, Blobs: c.Blobs, Provider: c.Provider, ReadOnly: c.ReadOnly,
 		TakesOver: !c.AcceptLoss.IsZero()}
 	g.trash = &trash.Bin{Store: s, Now: now, ByInvitation: c.Invitations}
-	g.damages = &damageTracker{store: s, blobs: c.Blobs, now: now, log: c.Log}
+	g.damages = &damage.Tracker{Store: s, Blobs: c.Blobs, Now: now, Log: c.Log}
 	g.upstream = upstreamFolders{c.Upstream, s, now}
 	g.health.upstream = g.upstream
 	g.orphans = &orphanSet{store: s, blobs: c.Blobs, upstream: g.upstream, provider: c.Provider}

@@ -14,6 +14,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver/gate/internal/accounts"
+	"github.com/dcann/dcann/resolver/gate/internal/damage"
 	"github.com/dcann/dcann/resolver/gate/internal/journal"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/internal/trash"
@@ -29,7 +30,7 @@ import (
 type blobBackend struct {
 	store    rows.Store
 	blobs    storage.Blobs
-	damages  *damageTracker
+	damages  *damage.Tracker
 	trash    *trash.Bin
 	now      func() time.Time
 	limits   accounts.Limits
@@ -74,37 +75,37 @@ func (s *blobBackend) read(w http.ResponseWriter, r *http.Request, at rows.Targe
 	}
 
 	err = s.serve(w, r, at, f)
-	why, damaged := errors.AsType[damageKind](err)
+	why, damaged := errors.AsType[damage.Kind](err)
 	switch {
 	case !damaged:
 		return err
-	case !s.damages.markDamaged(r.Context(), rows.PrefixFile+at.Route(), f.Blob, why): // replaced or removed meanwhile
+	case !s.damages.MarkDamaged(r.Context(), rows.PrefixFile+at.Route(), f.Blob, why): // replaced or removed meanwhile
 		return rows.ErrNoFile
 	}
 	return grant.Errorf(vault.Damaged, "the file %q is damaged at the vault: %v. Its holder can store it again, "+
 		"or ask the provider for a copy from a backup", vault.ShownName(at.Name), why)
 }
 
-// serve sends a file. If the error is a damageKind, it has not written to w.
+// serve sends a file. If the error is a damage.Kind, it has not written to w.
 func (s *blobBackend) serve(w http.ResponseWriter, r *http.Request, at rows.Target, f rows.File) error {
 	// Hashing a large file before each read would take too long. So rely on the mark that the scrub, the background check of
 	// all files, leaves on a damaged file.
-	if f.Size > maxPreverifiedSize {
-		var m damageMark
+	if f.Size > damage.MaxPreverifiedSize {
+		var m damage.Mark
 		if _, err := s.store.Read(r.Context(), rows.PrefixDamage+rows.PrefixFile+at.Route(), &m); err != nil {
 			return err
 		}
-		if m.Blob == f.Blob && m.Why == damageDigest {
+		if m.Blob == f.Blob && m.Why == damage.WrongDigest {
 			return m.Why
 		}
 	}
 
-	blob, err := s.damages.openBlob(r.Context(), f)
+	blob, err := s.damages.OpenBlob(r.Context(), f)
 	if err != nil {
 		return err
 	}
 	defer blob.Close()
-	content, err := verifyForRead(f, blob)
+	content, err := damage.VerifyForRead(f, blob)
 	if err != nil {
 		return err
 	}
@@ -152,7 +153,7 @@ func (s *blobBackend) list(ctx context.Context, at rows.Target, q listQuery) (l 
 				// Folders have no rows. A file such as "a/b" appears in the listing as the subfolder "a/".
 				if folder, _, nested := strings.Cut(e.Key, "/"); nested {
 					item = vault.Item{Name: folder + "/"}
-				} else if m := (damageMark{}); anyMarked && t.Get(rows.PrefixDamage+rows.PrefixFile+at.Route()+e.Key, &m) {
+				} else if m := (damage.Mark{}); anyMarked && t.Get(rows.PrefixDamage+rows.PrefixFile+at.Route()+e.Key, &m) {
 					item.Damaged = m.Blob == e.Value.Blob
 				}
 

@@ -6,6 +6,7 @@ import (
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/resolver/gate/internal/damage"
 	"github.com/dcann/dcann/resolver/gate/internal/news"
 	"github.com/dcann/dcann/resolver/gate/internal/passes"
 	"github.com/dcann/dcann/resolver/gate/internal/tasks"
@@ -39,10 +40,10 @@ func (g *Gate) startBackground(ctx context.Context) {
 	})
 
 	// Count the damaged files, and look for more: the scrub slowly reads and checks all files.
-	g.stopped.Go(func() { g.every(ctx, time.Minute, g.damages.recount) })
+	g.stopped.Go(func() { g.every(ctx, time.Minute, g.damages.Recount) })
 	g.stopped.Go(func() {
-		if tasks.Sleep(ctx, scrubDelay) {
-			g.every(ctx, time.Minute, newBackgroundScrub(g.damages, g.config.ScrubEvery, g.journal.ID()).resume)
+		if tasks.Sleep(ctx, damage.ScrubDelay) {
+			g.every(ctx, time.Minute, damage.NewBackgroundScrub(g.damages, g.config.ScrubEvery, g.journal.ID()).Resume)
 		}
 	})
 }

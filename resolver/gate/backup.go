@@ -14,6 +14,7 @@ import (
 
 	"github.com/dcann/dcann/internal/plumbing/frames"
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/resolver/gate/internal/damage"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
@@ -47,7 +48,7 @@ type backupHeader struct {
 }
 
 // writeBackup writes a snapshot of the rows. If h.Files is set, it then writes the blobs that these rows refer to.
-func writeBackup(ctx context.Context, w io.Writer, d *damageTracker, h backupHeader) error {
+func writeBackup(ctx context.Context, w io.Writer, d *damage.Tracker, h backupHeader) error {
 	header, err := cbor.Marshal(h)
 	if err != nil {
 		return err
@@ -64,7 +65,7 @@ func writeBackup(ctx context.Context, w io.Writer, d *damageTracker, h backupHea
 
 	out := frames.NewWriter(w, backupMagic)
 	out.Frame(frameHeader, "", header)
-	if err := backUpRows(ctx, d.store, out, names, h.Files); err != nil {
+	if err := backUpRows(ctx, d.Store, out, names, h.Files); err != nil {
 		return err
 	}
 	if h.Files {
@@ -94,7 +95,7 @@ func backUpRows(ctx context.Context, s rows.Store, out *frames.Writer, names io.
 				return true
 			}
 
-			if v, ok := decodeVersion(key, value); ok {
+			if v, ok := damage.DecodeVersion(key, value); ok {
 				listErr = list.Encode(listedFile{[]byte(key), v.File})
 			}
 
@@ -123,13 +124,13 @@ func omittedFromBackup(key string, withFiles bool) bool {
 
 // backUpBlobs copies each blob in names. It copies what remains of a damaged blob, and writes a damage mark before the
 // blob's last frame. The mark lets a restore keep a better copy that the target store already has.
-func backUpBlobs(ctx context.Context, d *damageTracker, out *frames.Writer, names io.ReadSeeker) error {
+func backUpBlobs(ctx context.Context, d *damage.Tracker, out *frames.Writer, names io.ReadSeeker) error {
 	if _, err := names.Seek(0, io.SeekStart); err != nil {
 		return err
 	}
 
 	list := cbor.NewDecoder(names)
-	buffer := make([]byte, copyBufferSize)
+	buffer := make([]byte, damage.CopyBufferSize)
 	for out.Err == nil {
 		var next listedFile
 		if err := list.Decode(&next); err == io.EOF {
@@ -140,26 +141,26 @@ func backUpBlobs(ctx context.Context, d *damageTracker, out *frames.Writer, name
 
 		key := string(next.Key)
 		name := next.File.Blob
-		toFrames := writerFunc(func(b []byte) (int, error) {
+		toFrames := damage.WriterFunc(func(b []byte) (int, error) {
 			out.Frame(frameBlob, name, b)
 			return len(b), cmp.Or(out.Err, ctx.Err())
 		})
-		_, err := d.copy(ctx, toFrames, next.File, buffer)
-		why, damaged := errors.AsType[damageKind](err)
+		_, err := d.Copy(ctx, toFrames, next.File, buffer)
+		why, damaged := errors.AsType[damage.Kind](err)
 		if err != nil && !damaged {
 			return fmt.Errorf("cannot back up the blob %s: %w", name, err)
 		}
 
 		if damaged {
 			// A missing blob is not damage if its file was removed after the snapshot.
-			stillExists := d.markDamaged(ctx, key, name, why)
-			if stillExists || why != damageMissing {
-				value, _ := cbor.Marshal(damageMark{name, why, d.now().Unix()}) // strings and numbers always encode
+			stillExists := d.MarkDamaged(ctx, key, name, why)
+			if stillExists || why != damage.Missing {
+				value, _ := cbor.Marshal(damage.Mark{Blob: name, Why: why, Since: d.Now().Unix()}) // strings and numbers always encode
 				out.Frame(frameRow, rows.PrefixDamage+key, value)
 			}
 		}
 
-		if why != damageMissing {
+		if why != damage.Missing {
 			out.Frame(frameBlob, name, nil) // the empty chunk ends the blob
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/damage"
 	"github.com/dcann/dcann/resolver/gate/internal/grants"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/internal/tokens"
@@ -149,7 +150,7 @@ func (h *dataHandlers) readDeleted(c *call, id string) error {
 		return err
 	})
 	err = blobs.serve(w, c.r, rows.Target{Holder: who.ID, Path: d.Path, Name: d.Name}, d.File)
-	if why, damaged := errors.AsType[damageKind](err); damaged {
+	if why, damaged := errors.AsType[damage.Kind](err); damaged {
 		err = grant.Errorf(vault.Damaged, "this version of %q is damaged at the vault: %v", vault.ShownName(d.Name), why)
 	}
 	return w.result(err)

@@ -13,6 +13,7 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver/gate/internal/accounts"
+	"github.com/dcann/dcann/resolver/gate/internal/damage"
 	"github.com/dcann/dcann/resolver/gate/internal/journal"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/internal/tokens"
@@ -27,7 +28,7 @@ func (g *Gate) bearer(c *call) (tokens.Bearer, error) {
 
 // ResumeScrub does what the scrub in the background does each minute.
 func (g *Gate) ResumeScrub(ctx context.Context) error {
-	return newBackgroundScrub(g.damages, g.config.ScrubEvery, g.journal.ID()).resume(ctx)
+	return damage.NewBackgroundScrub(g.damages, g.config.ScrubEvery, g.journal.ID()).Resume(ctx)
 }
 
 // StopBackground ends the gate's background work, and forgets how far its scrub has come. The gate goes on serving.

@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/dcann/dcann/resolver/gate/internal/damage"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/storage/boltdb"
 )
@@ -33,7 +34,7 @@ func FuzzRestore(f *testing.F) {
 	if err != nil {
 		f.Fatal(err)
 	}
-	if err := writeBackup(f.Context(), &backup, &damageTracker{store: s}, backupHeader{Time: 1}); err != nil {
+	if err := writeBackup(f.Context(), &backup, &damage.Tracker{Store: s}, backupHeader{Time: 1}); err != nil {
 		f.Fatal(err)
 	}
 

@@ -10,6 +10,7 @@ import (
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/resolver/gate/internal/accounts"
+	"github.com/dcann/dcann/resolver/gate/internal/damage"
 	"github.com/dcann/dcann/resolver/gate/internal/grants"
 	"github.com/dcann/dcann/resolver/gate/internal/journal"
 	"github.com/dcann/dcann/resolver/gate/internal/news"
@@ -56,7 +57,7 @@ type Gate struct {
 	backend     fileBackend
 	moves       *moveSet
 	files       *fileSet
-	damages     *damageTracker
+	damages     *damage.Tracker
 	upstream    upstreamFolders
 	orphans     *orphanSet
 	customers   *Customers
@@ -202,7 +203,7 @@ func (g *Gate) Ready(ctx context.Context) (warnings []string, _ error) {
 		warnings = append(warnings, g.parties.WithCause(g.provider.ID, err).Error())
 	}
 
-	warnings = append(warnings, g.damages.warnings()...)
+	warnings = append(warnings, g.damages.Warnings()...)
 	warnings = append(warnings, g.health.check(ctx, g.config, g.now())...)
 	warnings = append(warnings, g.ownership.Warnings(ctx)...)
 	warnings = append(warnings, g.secrets.Warnings(ctx)...)

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/resolver/gate/internal/damage"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
@@ -73,7 +74,7 @@ func (o *orphanSet) list(ctx context.Context, position string, fn func(name, pos
 func (o *orphanSet) eachReference(ctx context.Context, fn func(name string)) error {
 	add := func(key string, value []byte) bool {
 		name := path.Base(key) // a job's subject, such as the blob of a running upload
-		if v, ok := decodeVersion(key, value); ok {
+		if v, ok := damage.DecodeVersion(key, value); ok {
 			name = v.File.Blob
 		} else if rest, ok := strings.CutPrefix(key, rows.PrefixPlace+rows.PlacePrefix+"/"); ok {
 			name, _, _ = strings.Cut(rest, "/")

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/plumbing/frames"
+	"github.com/dcann/dcann/resolver/gate/internal/damage"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/internal/spool"
 	"github.com/dcann/dcann/resolver/gate/storage"
@@ -50,7 +51,7 @@ func (r *restore) copyBlob(ctx context.Context, erased map[string]bool) error {
 
 	switch {
 	case r.backup.Kind == frameRow && strings.HasPrefix(key, rows.PrefixDamage):
-		var m damageMark
+		var m damage.Mark
 		if rows.DecodeRow(key, value, &m) == nil && erased[m.Blob] {
 			return nil
 		}
@@ -75,15 +76,15 @@ func (r *restore) copyBlob(ctx context.Context, erased map[string]bool) error {
 
 // checkBlobs compares each restored file with the size and digest in its row, and counts those that differ.
 func (r *restore) checkBlobs(ctx context.Context) error {
-	damages := &damageTracker{store: r.store, blobs: r.blobs, now: time.Now, log: slog.New(slog.DiscardHandler)}
-	if err := newScrub(damages).all(ctx); err != nil {
+	damages := &damage.Tracker{Store: r.store, Blobs: r.blobs, Now: time.Now, Log: slog.New(slog.DiscardHandler)}
+	if err := damage.NewScrub(damages).All(ctx); err != nil {
 		return err
 	}
 
 	// The backup has marked each file that was really missing. Others were purged while it was made.
 	changed := 0
-	err := damages.each(ctx, func(_ fileVersion, f damagedFile) error {
-		if f.Why != string(damageMissing) {
+	err := damages.Each(ctx, func(_ damage.Version, f damage.File) error {
+		if f.Why != string(damage.Missing) {
 			changed++
 		}
 		return nil
@@ -172,7 +173,7 @@ type digestList struct {
 
 // add adds the digest in a row, if that is the row of a file.
 func (l *digestList) add(key string, value []byte) error {
-	v, ok := decodeVersion(key, value)
+	v, ok := damage.DecodeVersion(key, value)
 	if !ok {
 		return nil
 	}

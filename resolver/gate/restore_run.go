@@ -15,6 +15,7 @@ import (
 
 	"github.com/dcann/dcann/internal/plumbing/frames"
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/resolver/gate/internal/damage"
 	"github.com/dcann/dcann/resolver/gate/internal/journal"
 	"github.com/dcann/dcann/resolver/gate/internal/ownership"
 	"github.com/dcann/dcann/resolver/gate/internal/rollback"
@@ -304,7 +305,7 @@ func (r *restore) noteRow(key string, value []byte) {
 			r.result.DamagedRows++
 		}
 	case rows.PrefixDamage:
-		var m damageMark
+		var m damage.Mark
 		if cbor.Unmarshal(value, &m) == nil {
 			r.result.Damaged++
 			r.damaged = m.Blob

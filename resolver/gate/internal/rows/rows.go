@@ -76,7 +76,7 @@ const (
 	PrefixAssertion      = "u/"  // + hash of client and jti: when the used assertion expires
 	PrefixHeartbeat      = "v/"  // + id of a journal: the time of its gate's last heartbeat
 	PrefixJournalOffset  = "w/"  // + id of a journal: the offset up to which the store has it; + id + "/" + slot: a stamp
-	PrefixDamage         = "x/"  // + the key of a live or deleted file: damageMark
+	PrefixDamage         = "x/"  // + the key of a live or deleted file: damage.Mark
 	PrefixStripped       = "y/"  // + name of an erased customer's grant: when retention next checks it
 	PrefixFolder         = "z/"  // + path: the place's folder at the upstream, if that is not a valid path
 	PrefixUnaccepted     = "za/" // + passport + "/" + path: the place's strand must still be accepted again

@@ -1,4 +1,4 @@
-package gate
+package damage
 
 import (
 	"cmp"
@@ -19,29 +19,29 @@ import (
 // scrubPage is the number of rows in a page, for each worker.
 const scrubPage = 100
 
-// scrub reads the content of all stored files, to find those that are corrupt or missing. It records each such file in a
+// Scrub reads the content of all stored files, to find those that are corrupt or missing. It records each such file in a
 // row, its damage mark. It also adds what earlier releases did not store: the SHA-256 of a file, and the checksum of a row.
 //
 // A pass goes through the rows in the order of their keys, one page at a time. A scrub is not safe for concurrent use.
-type scrub struct {
-	*damageTracker
+type Scrub struct {
+	*Tracker
 	pace    scrubPace
 	buffers chan []byte  // one for each idle worker
 	checked atomic.Int64 // files
 }
 
-// newScrub returns a scrub that runs at full speed.
-func newScrub(d *damageTracker) *scrub {
-	return &scrub{damageTracker: d, pace: scrubPace{workers: 1}}
+// NewScrub returns a scrub that runs at full speed.
+func NewScrub(d *Tracker) *Scrub {
+	return &Scrub{Tracker: d, pace: scrubPace{workers: 1}}
 }
 
-// all makes a complete pass. It continues after a failure, and returns the first one.
-func (s *scrub) all(ctx context.Context) (failure error) {
+// All makes a complete pass. It continues after a failure, and returns the first one.
+func (s *Scrub) All(ctx context.Context) (failure error) {
 	for after := ""; ; {
 		next, err := s.page(ctx, after)
 		failure = cmp.Or(failure, err)
 		if next == "" || next == after { // finished, or stuck
-			recountErr := s.recount(ctx)
+			recountErr := s.Recount(ctx)
 			return errors.Join(failure, recountErr)
 		}
 		after = next
@@ -50,7 +50,7 @@ func (s *scrub) all(ctx context.Context) (failure error) {
 
 // page checks a batch of rows after a key. It returns the key of the last row checked, or "" if none was left. It stops at a
 // row whose check fails, and counts that row as done, so that one file cannot block the scrub.
-func (s *scrub) page(ctx context.Context, after string) (string, error) {
+func (s *Scrub) page(ctx context.Context, after string) (string, error) {
 	for _, prefix := range []string{rows.PrefixAccount, rows.PrefixFile, rows.PrefixGrant, rows.PrefixTrash} { // in the order of keys
 		// Skip the prefixes that the pass has finished. Resume inside the prefix that it has reached, and begin later ones
 		// at their start.
@@ -62,7 +62,7 @@ func (s *scrub) page(ctx context.Context, after string) (string, error) {
 		}
 
 		var batch []rows.KeyValue[rows.Raw]
-		err := s.store.View(ctx, func(t *rows.Txn) error {
+		err := s.Store.View(ctx, func(t *rows.Txn) error {
 			batch = rows.Scan[rows.Raw](t, prefix, from, scrubPage*s.pace.workers)
 			return nil
 		})
@@ -87,11 +87,11 @@ func (s *scrub) page(ctx context.Context, after string) (string, error) {
 }
 
 // checkRows lets the workers check rows until one check fails. It returns the key of the last row whose check has begun.
-func (s *scrub) checkRows(ctx context.Context, prefix string, rows []rows.KeyValue[rows.Raw]) (last string, _ error) {
+func (s *Scrub) checkRows(ctx context.Context, prefix string, rows []rows.KeyValue[rows.Raw]) (last string, _ error) {
 	if cap(s.buffers) != s.pace.workers {
 		s.buffers = make(chan []byte, s.pace.workers)
 		for range s.pace.workers {
-			s.buffers <- make([]byte, copyBufferSize)
+			s.buffers <- make([]byte, CopyBufferSize)
 		}
 	}
 
@@ -117,8 +117,8 @@ func (s *scrub) checkRows(ctx context.Context, prefix string, rows []rows.KeyVal
 	return last, workers.Wait()
 }
 
-func (s *scrub) checkRow(ctx context.Context, key string, value, buffer []byte) error {
-	if v, ok := decodeVersion(key, value); ok {
+func (s *Scrub) checkRow(ctx context.Context, key string, value, buffer []byte) error {
+	if v, ok := DecodeVersion(key, value); ok {
 		s.checked.Add(1)
 		return s.checkFile(ctx, v, buffer)
 	}
@@ -133,10 +133,10 @@ func (s *scrub) checkRow(ctx context.Context, key string, value, buffer []byte) 
 
 // addChecksum rewrites a row that has no checksum. It logs a damaged row, and leaves it unchanged. lock returns the name of
 // the row's lock.
-func addChecksum[V any](ctx context.Context, s *scrub, key string, value []byte, lock func(*V) registry.ID) error {
+func addChecksum[V any](ctx context.Context, s *Scrub, key string, value []byte, lock func(*V) registry.ID) error {
 	var row V
 	if err := rows.DecodeRow(key, value, &row); err != nil {
-		s.store.LogDamaged(key, err)
+		s.Store.LogDamaged(key, err)
 		return nil
 	}
 
@@ -144,7 +144,7 @@ func addChecksum[V any](ctx context.Context, s *scrub, key string, value []byte,
 		return nil
 	}
 
-	err := s.store.Update(ctx, lock(&row), func(t *rows.Txn) error {
+	err := s.Store.Update(ctx, lock(&row), func(t *rows.Txn) error {
 		if current, _ := t.Bytes(key); string(current) == string(value) {
 			t.Put(key, &row)
 		}
@@ -155,20 +155,20 @@ func addChecksum[V any](ctx context.Context, s *scrub, key string, value []byte,
 }
 
 // checkFile reads a file, and updates its damage mark and its digest.
-func (s *scrub) checkFile(ctx context.Context, v fileVersion, buffer []byte) error {
-	if s.blobs == nil { // the gate has switched to an upstream
+func (s *Scrub) checkFile(ctx context.Context, v Version, buffer []byte) error {
+	if s.Blobs == nil { // the gate has switched to an upstream
 		return nil
 	}
 	if err := s.pause(ctx, scrubPause); err != nil {
 		return err
 	}
 
-	paced := writerFunc(func(b []byte) (int, error) {
+	paced := WriterFunc(func(b []byte) (int, error) {
 		return len(b), s.pause(ctx, time.Duration(len(b))*time.Second/scrubRate)
 	})
-	sum, err := s.copy(ctx, paced, v.File, buffer)
-	if why, ok := errors.AsType[damageKind](err); ok {
-		s.markDamaged(ctx, v.key, v.File.Blob, why)
+	sum, err := s.Copy(ctx, paced, v.File, buffer)
+	if why, ok := errors.AsType[Kind](err); ok {
+		s.MarkDamaged(ctx, v.key, v.File.Blob, why)
 		return nil
 	} else if err != nil {
 		return err
@@ -181,16 +181,16 @@ func (s *scrub) checkFile(ctx context.Context, v fileVersion, buffer []byte) err
 	}
 
 	// The file is intact, so remove its damage mark if it has one.
-	if marked, err := s.store.Read(ctx, rows.PrefixDamage+v.key, new(rows.Raw)); !marked {
+	if marked, err := s.Store.Read(ctx, rows.PrefixDamage+v.key, new(rows.Raw)); !marked {
 		return err
 	}
 	return s.unmark(ctx, v.key)
 }
 
 // addDigest stores the SHA-256 of a file, unless the file was replaced meanwhile.
-func (s *scrub) addDigest(ctx context.Context, v fileVersion, sum []byte) error {
+func (s *Scrub) addDigest(ctx context.Context, v Version, sum []byte) error {
 	var holder registry.ID
-	err := s.store.View(ctx, func(t *rows.Txn) error {
+	err := s.Store.View(ctx, func(t *rows.Txn) error {
 		_, holder, _ = readVersion(t, v.key, v.File.Blob)
 		return nil
 	})
@@ -198,7 +198,7 @@ func (s *scrub) addDigest(ctx context.Context, v fileVersion, sum []byte) error 
 		return err
 	}
 
-	return s.store.Update(ctx, holder, func(t *rows.Txn) error {
+	return s.Store.Update(ctx, holder, func(t *rows.Txn) error {
 		latest, _, ok := readVersion(t, v.key, v.File.Blob)
 		if !ok {
 			return nil
@@ -215,7 +215,7 @@ func (s *scrub) addDigest(ctx context.Context, v fileVersion, sum []byte) error 
 }
 
 // pause waits for as long as the pace makes of d, a pause at the slowest pace. It returns ctx's error.
-func (s *scrub) pause(ctx context.Context, d time.Duration) error {
+func (s *Scrub) pause(ctx context.Context, d time.Duration) error {
 	if s.pace.pauses > 0 {
 		tasks.Sleep(ctx, time.Duration(float64(d)*s.pace.pauses))
 	}

@@ -1,4 +1,4 @@
-package gate
+package damage
 
 import (
 	"cmp"
@@ -15,10 +15,10 @@ import (
 // This file decides when the background scrub runs, and how fast.
 
 const (
-	scrubDelay   = 10 * time.Second // after the gate's start
+	ScrubDelay   = 10 * time.Second // after the gate's start
 	scrubRecheck = time.Hour        // between two checks of a damaged file, which the provider may have repaired
 
-	// The slowest pace. A vault that would take over a quarter of Config.ScrubEvery at this pace is read faster.
+	// The slowest pace. A vault that would take over a quarter of gate.Config.ScrubEvery at this pace is read faster.
 	scrubPause = 10 * time.Millisecond // for each file, and for each row that gets its checksum
 	scrubRate  = 16 << 20              // bytes per second
 
@@ -40,30 +40,30 @@ func paceFor(size rows.Usage, period time.Duration) scrubPace {
 	return scrubPace{workers: int(workers), pauses: workers / speedup}
 }
 
-// backgroundScrub is the paced scrub. It saves its position after each page, so that it survives a restart.
-type backgroundScrub struct {
-	*scrub
-	period    time.Duration // Config.ScrubEvery
+// BackgroundScrub is the paced scrub. It saves its position after each page, so that it survives a restart.
+type BackgroundScrub struct {
+	*Scrub
+	period    time.Duration // gate.Config.ScrubEvery
 	journal   string        // the id of this gate's journal
 	rechecked time.Time     // when the damaged files were last checked
 }
 
-func newBackgroundScrub(d *damageTracker, period time.Duration, journal string) *backgroundScrub {
-	s := &backgroundScrub{scrub: newScrub(d), period: period, journal: journal, rechecked: d.now()}
+func NewBackgroundScrub(d *Tracker, period time.Duration, journal string) *BackgroundScrub {
+	s := &BackgroundScrub{Scrub: NewScrub(d), period: period, journal: journal, rechecked: d.Now()}
 	s.pace = paceFor(rows.Usage{}, period)
 	return s
 }
 
-// resume continues the pass from its saved position, or begins one if that is due. It returns when the pass ends or a check
+// Resume continues the pass from its saved position, or begins one if that is due. It returns when the pass ends or a check
 // fails.
-func (s *backgroundScrub) resume(ctx context.Context) error {
+func (s *BackgroundScrub) Resume(ctx context.Context) error {
 	for {
 		if err := s.recheckDamaged(ctx); err != nil {
 			return err
 		}
 
 		var row rows.Scrub
-		if _, err := s.store.Read(ctx, rows.KeyScrub, &row); err != nil || !s.mayRun(row) {
+		if _, err := s.Store.Read(ctx, rows.KeyScrub, &row); err != nil || !s.mayRun(row) {
 			return err
 		}
 		if row.After == "" || row.Began == 0 { // a new pass, or one that an earlier release has begun
@@ -71,7 +71,7 @@ func (s *backgroundScrub) resume(ctx context.Context) error {
 			if err != nil {
 				return err
 			}
-			row = rows.Scrub{After: row.After, Finished: row.Finished, Began: s.now().Unix(), Size: size}
+			row = rows.Scrub{After: row.After, Finished: row.Finished, Began: s.Now().Unix(), Size: size}
 		}
 
 		if err := s.advance(ctx, row); err != nil {
@@ -80,28 +80,28 @@ func (s *backgroundScrub) resume(ctx context.Context) error {
 	}
 }
 
-func (s *backgroundScrub) recheckDamaged(ctx context.Context) error {
-	if s.now().Sub(s.rechecked) <= scrubRecheck {
+func (s *BackgroundScrub) recheckDamaged(ctx context.Context) error {
+	if s.Now().Sub(s.rechecked) <= scrubRecheck {
 		return nil
 	}
 
-	s.rechecked = s.now()
-	buffer := make([]byte, copyBufferSize)
-	return s.each(ctx, func(v fileVersion, _ damagedFile) error { return s.checkFile(ctx, v, buffer) })
+	s.rechecked = s.Now()
+	buffer := make([]byte, CopyBufferSize)
+	return s.Each(ctx, func(v Version, _ File) error { return s.checkFile(ctx, v, buffer) })
 }
 
 // mayRun reports whether a pass is due, or is under way and not at another gate. A pass that began in the future counts as old.
-func (s *backgroundScrub) mayRun(row rows.Scrub) bool {
+func (s *BackgroundScrub) mayRun(row rows.Scrub) bool {
 	if row.After != "" {
-		return !row.Lease.Excludes(s.journal, s.now())
+		return !row.Lease.Excludes(s.journal, s.Now())
 	}
-	age := s.now().Sub(time.Unix(cmp.Or(row.Began, row.Finished), 0))
+	age := s.Now().Sub(time.Unix(cmp.Or(row.Began, row.Finished), 0))
 	return age >= s.period || age < -rows.LeaseLife
 }
 
 // measure adds up the files of all customers.
-func (s *backgroundScrub) measure(ctx context.Context) (size rows.Usage, _ error) {
-	err := passes.RunStages(ctx, []passes.Stage{passes.Walk(s.store, rows.PrefixAccount, func(ctx context.Context, page []rows.KeyValue[rows.Raw]) error {
+func (s *BackgroundScrub) measure(ctx context.Context) (size rows.Usage, _ error) {
+	err := passes.RunStages(ctx, []passes.Stage{passes.Walk(s.Store, rows.PrefixAccount, func(ctx context.Context, page []rows.KeyValue[rows.Raw]) error {
 		for _, e := range page {
 			var a rows.Account
 			if rows.DecodeRow(rows.PrefixAccount+e.Key, e.Value, &a) == nil {
@@ -115,7 +115,7 @@ func (s *backgroundScrub) measure(ctx context.Context) (size rows.Usage, _ error
 }
 
 // advance checks one page, and saves the position.
-func (s *backgroundScrub) advance(ctx context.Context, row rows.Scrub) error {
+func (s *BackgroundScrub) advance(ctx context.Context, row rows.Scrub) error {
 	s.pace = paceFor(row.Size, s.period)
 	next, failure := s.page(ctx, row.After)
 	if failure != nil && next == row.After {
@@ -124,11 +124,11 @@ func (s *backgroundScrub) advance(ctx context.Context, row rows.Scrub) error {
 
 	row.After = next
 	row.Checked += s.checked.Swap(0)
-	row.Lease = rows.Lease{Journal: s.journal, Renewed: s.now().Unix()}
+	row.Lease = rows.Lease{Journal: s.journal, Renewed: s.Now().Unix()}
 	if next == "" {
-		row.Finished = s.now().Unix()
+		row.Finished = s.Now().Unix()
 	}
-	err := s.store.Update(ctx, rows.KeyScrub, func(t *rows.Txn) error {
+	err := s.Store.Update(ctx, rows.KeyScrub, func(t *rows.Txn) error {
 		var current rows.Scrub
 		if t.Get(rows.KeyScrub, &current) && !s.mayRun(current) { // another gate was faster
 			return nil
