@@ -12,6 +12,7 @@ import (
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/internal/tokens"
 	"github.com/dcann/dcann/resolver/gate/internal/trash"
+	"github.com/dcann/dcann/resolver/gate/internal/uploads"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
@@ -104,7 +105,7 @@ func (g *Gate) assembleCustomers() {
 func (g *Gate) assembleRouter() {
 	c := g.config
 	issuers := parties.NewIssuers(g.provider)
-	limiter := &uploads{maxFileBytes: c.Limits.FileBytes, hasRoom: c.HasRoom}
+	limiter := &uploads.Limiter{MaxFileBytes: c.Limits.FileBytes, HasRoom: c.HasRoom}
 
 	g.router = &router{
 		provider: g.provider,

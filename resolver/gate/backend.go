@@ -14,6 +14,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/registry/wire"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
+	"github.com/dcann/dcann/resolver/gate/internal/uploads"
 )
 
 // fileBackend stores the files of all places (the folders of the holders' strands). There are two implementations: the
@@ -30,9 +31,9 @@ type fileBackend interface {
 	// that ignores case. For a target that does not exist, either result is allowed.
 	hasExactName(ctx context.Context, at rows.Target) (bool, error)
 	// write answers a holder's PUT or DELETE of a file. body is nil for a DELETE.
-	write(w http.ResponseWriter, r *http.Request, at rows.Target, body *upload) error
+	write(w http.ResponseWriter, r *http.Request, at rows.Target, body *uploads.Upload) error
 	// add stores a new file, and keeps it only if its completion succeeds.
-	add(ctx context.Context, at rows.Target, body *upload, done *completion) error
+	add(ctx context.Context, at rows.Target, body *uploads.Upload, done *completion) error
 	// remove removes a file permanently, including its versions in the trash.
 	remove(ctx context.Context, at rows.Target) error
 	// clearPlace is called after the place at path was deleted.

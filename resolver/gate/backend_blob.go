@@ -18,6 +18,7 @@ import (
 	"github.com/dcann/dcann/resolver/gate/internal/journal"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/internal/trash"
+	"github.com/dcann/dcann/resolver/gate/internal/uploads"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
@@ -171,7 +172,7 @@ func (s *blobBackend) list(ctx context.Context, at rows.Target, q listQuery) (l 
 
 func (*blobBackend) hasExactName(context.Context, rows.Target) (bool, error) { return true, nil }
 
-func (s *blobBackend) write(w http.ResponseWriter, r *http.Request, at rows.Target, body *upload) error {
+func (s *blobBackend) write(w http.ResponseWriter, r *http.Request, at rows.Target, body *uploads.Upload) error {
 	status := http.StatusNoContent
 	check := func(old *rows.File) error {
 		status = http.StatusNoContent
@@ -232,7 +233,7 @@ func listsTag(h http.Header, name string, tags ...string) bool {
 	return false
 }
 
-func (s *blobBackend) add(ctx context.Context, at rows.Target, body *upload, done *completion) error {
+func (s *blobBackend) add(ctx context.Context, at rows.Target, body *uploads.Upload, done *completion) error {
 	isNew := func(old *rows.File) error { return preconditions(http.Header{"If-None-Match": {"*"}}, old) }
 	_, err := s.put(ctx, at, body, nil, isNew, done)
 	return err
@@ -242,9 +243,9 @@ func (s *blobBackend) add(ctx context.Context, at rows.Target, body *upload, don
 // crash leaves nothing behind.
 //
 // given is the modification time that the holder set, or nil. check is the precondition. done may be nil.
-func (s *blobBackend) put(ctx context.Context, at rows.Target, body *upload, given *int64, check func(old *rows.File) error,
+func (s *blobBackend) put(ctx context.Context, at rows.Target, body *uploads.Upload, given *int64, check func(old *rows.File) error,
 	done *completion) (rows.File, error) {
-	f := rows.File{Type: body.mediaType, Size: max(body.declaredSize, 0), Given: given}
+	f := rows.File{Type: body.MediaType, Size: max(body.DeclaredSize, 0), Given: given}
 	began := s.now()
 
 	// Before the upload: check it, name its blob, and limit its size to the room in the quota.
@@ -258,14 +259,14 @@ func (s *blobBackend) put(ctx context.Context, at rows.Target, body *upload, giv
 		f.Blob = originFor(t, s.provider, at.Holder).newName()
 		cleanupJob = t.Schedule(began.Add(24*time.Hour), rows.JobDeleteBlob, f.Blob)
 		errOverQuota = grant.Errorf(vault.Quota, "the file is larger than the %d bytes left in the passport's quota", room)
-		return body.limit(room, errOverQuota)
+		return body.Limit(room, errOverQuota)
 	})
 	if err != nil {
 		return f, err
 	}
 
 	if err := s.blobs.Put(ctx, f.Blob, body); err != nil {
-		if body.result(err) == errOverQuota {
+		if body.Result(err) == errOverQuota {
 			s.explainFull(ctx, at, body)
 		}
 		return f, err
@@ -276,9 +277,9 @@ func (s *blobBackend) put(ctx context.Context, at rows.Target, body *upload, giv
 	}
 
 	// After the upload: check again, because other requests may have changed the file or the quota, and write the row.
-	f.Size = body.received()
+	f.Size = body.Received()
 	f.Modified = s.now().Unix()
-	f.SHA256 = body.sum()
+	f.SHA256 = body.Sum()
 	err = s.store.Update(ctx, at.Holder, func(t *rows.Txn) error {
 		if s.now().Sub(began) > 12*time.Hour { // the cleanup job deletes the blob after a day, so keep a margin
 			return grant.Errorf(vault.Invalid, "the upload took more than twelve hours, and was not stored: send it again")
@@ -306,13 +307,13 @@ func (s *blobBackend) put(ctx context.Context, at rows.Target, body *upload, giv
 // explainFull improves the error of an upload of unknown size that has exceeded the quota. If the trash took the space, the
 // new error says when that space will be free. The upload's real size is unknown, so explainFull asks for the largest size
 // that the quota could allow.
-func (s *blobBackend) explainFull(ctx context.Context, at rows.Target, body *upload) {
+func (s *blobBackend) explainFull(ctx context.Context, at rows.Target, body *uploads.Upload) {
 	err := s.store.View(ctx, func(t *rows.Txn) error {
 		a, q := s.quotaFor(t, at)
 		return q.Admit(t, a, rows.Usage{Bytes: q.Bytes - a.Live.Bytes})
 	})
 	if errors.Is(err, vault.Quota) {
-		body.fail(err)
+		body.Fail(err)
 	}
 }
 

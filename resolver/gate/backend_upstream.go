@@ -12,6 +12,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/registry/wire"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
+	"github.com/dcann/dcann/resolver/gate/internal/uploads"
 	"github.com/dcann/dcann/resolver/gate/upstream"
 )
 
@@ -173,7 +174,7 @@ func (p upstreamBackend) hasExactName(ctx context.Context, at rows.Target) (bool
 	return found, wrapUpstreamError(err)
 }
 
-func (p upstreamBackend) write(w http.ResponseWriter, r *http.Request, at rows.Target, body *upload) (err error) {
+func (p upstreamBackend) write(w http.ResponseWriter, r *http.Request, at rows.Target, body *uploads.Upload) (err error) {
 	var f upstream.File
 	var created bool
 	if body == nil {
@@ -223,7 +224,7 @@ func conditions(h http.Header) func(*upstream.File) error {
 }
 
 // put uploads a file to the upstream, and records its revision.
-func (p upstreamBackend) put(ctx context.Context, at rows.Target, body *upload,
+func (p upstreamBackend) put(ctx context.Context, at rows.Target, body *uploads.Upload,
 	check func(*upstream.File) error) (_ upstream.File, created bool, _ error) {
 	remote, err := p.toUpstreamForWrite(ctx, at)
 	if err != nil {
@@ -233,32 +234,32 @@ func (p upstreamBackend) put(ctx context.Context, at rows.Target, body *upload,
 	var replaced upstream.File
 	content := upstream.Upload{
 		Body:      deadlineLifter{body},
-		Size:      body.declaredSize,
-		Type:      body.mediaType,
+		Size:      body.DeclaredSize,
+		Type:      body.MediaType,
 		Check:     check,
 		Replacing: func(old upstream.File) { replaced = old },
 	}
 	f, created, err := p.vault.Put(ctx, remote.Path+"/", remote.Name, content)
 	if err == nil {
 		p.recordFolder(ctx, at, expectFolder)
-		recordRevision(context.WithoutCancel(ctx), p.store, at, replaced, f, body.sum())
+		recordRevision(context.WithoutCancel(ctx), p.store, at, replaced, f, body.Sum())
 	}
 	return f, created, wrapUpstreamError(err)
 }
 
 // deadlineLifter is an upload that removes the response's write deadline at the end of the body. Some uploads are first
 // buffered on disk, and sent to the upstream only when they are complete. That can take longer than the deadline allows.
-type deadlineLifter struct{ *upload }
+type deadlineLifter struct{ *uploads.Upload }
 
 func (a deadlineLifter) Read(b []byte) (int, error) {
-	n, err := a.upload.Read(b)
+	n, err := a.Upload.Read(b)
 	if err == io.EOF {
-		a.liftWriteDeadline()
+		a.LiftWriteDeadline()
 	}
 	return n, err
 }
 
-func (p upstreamBackend) add(ctx context.Context, at rows.Target, body *upload, done *completion) error {
+func (p upstreamBackend) add(ctx context.Context, at rows.Target, body *uploads.Upload, done *completion) error {
 	if _, _, err := p.put(ctx, at, body, conditions(http.Header{"If-None-Match": {"*"}})); err != nil {
 		return err
 	}

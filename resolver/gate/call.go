@@ -17,6 +17,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 	"github.com/dcann/dcann/resolver/gate/internal/parties"
 	"github.com/dcann/dcann/resolver/gate/internal/tokens"
+	"github.com/dcann/dcann/resolver/gate/internal/uploads"
 )
 
 // call is one HTTP request with the state of its response. Its methods read the body, and write replies and errors.
@@ -31,7 +32,7 @@ type call struct {
 	// For billing (accounts/meter.go): the customer whose file is transferred, and the content bytes sent and received.
 	holder registry.ID
 	sent   int64
-	upload *upload // may be nil
+	upload *uploads.Upload // may be nil
 }
 
 // commonHeaders are set on every response. A gate has no cookies, so pages of any origin may call it. Stored files are

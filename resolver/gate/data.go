@@ -11,6 +11,7 @@ import (
 	"github.com/dcann/dcann/resolver/gate/internal/grants"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/internal/tokens"
+	"github.com/dcann/dcann/resolver/gate/internal/uploads"
 )
 
 // This file serves customers' files over HTTP. It decides who is asking and whether they may, and leaves the transfer to the
@@ -22,7 +23,7 @@ type dataHandlers struct {
 	store   rows.Store
 	access  *grants.Checker
 	tokens  *tokens.Service
-	uploads *uploads
+	uploads *uploads.Limiter
 	backend fileBackend
 	files   *fileSet
 	moves   *moveSet
@@ -90,7 +91,7 @@ func (h *dataHandlers) ownData(c *call, route string, reading bool) error {
 		}
 		w.begin = writable
 	}
-	w.watch(nil, stillAuthorized) // nil: a holder has no grant that could end
+	w.Watch(nil, stillAuthorized) // nil: a holder has no grant that could end
 
 	switch method := c.r.Method; {
 	case reading:
@@ -108,20 +109,20 @@ func (h *dataHandlers) ownData(c *call, route string, reading bool) error {
 		return rows.ErrBlocked
 	}
 
-	body, err := h.uploads.begin(c.r, http.NewResponseController(c.w), who.Token.Key)
+	body, err := h.uploads.Begin(c.r, http.NewResponseController(c.w), who.Token.Key)
 	if err != nil {
 		return err
 	}
-	defer body.end()
+	defer body.End()
 	c.upload = body
-	body.watch(nil, func() error {
+	body.Watch(nil, func() error {
 		if err := stillAuthorized(); err != nil {
 			return err
 		}
 		return writable()
 	})
 	err = h.backend.write(w, c.r, at, body)
-	return body.result(w.result(err))
+	return body.Result(w.result(err))
 }
 
 // readDeleted answers GET dcann/deleted/{id}. It lets a holder fetch a file from the trash after its place has moved to
@@ -145,7 +146,7 @@ func (h *dataHandlers) readDeleted(c *call, id string) error {
 	}
 
 	w := &transfer{call: c}
-	w.watch(nil, func() error {
+	w.Watch(nil, func() error {
 		_, err := h.tokens.Verify(ctx, c.from, tokens.RecentProof, who.Token)
 		return err
 	})
@@ -193,7 +194,7 @@ func (h *dataHandlers) read(c *call, a *grants.Access, route string, begin func(
 	}
 
 	w := &transfer{call: c, begin: begin}
-	w.watch(h.access.TransferChecks(c.r.Context(), a))
+	w.Watch(h.access.TransferChecks(c.r.Context(), a))
 	if len(p.Shapes) > 0 {
 		return w.result(readFiltered(w, c.r, h.backend, at, p))
 	}
@@ -221,11 +222,11 @@ func (h *dataHandlers) appendGranted(c *call, name grant.Name, key jws.Multikey,
 		return err
 	}
 
-	body, err := h.uploads.begin(c.r, http.NewResponseController(c.w), key)
+	body, err := h.uploads.Begin(c.r, http.NewResponseController(c.w), key)
 	if err != nil {
 		return err
 	}
-	defer body.end()
+	defer body.End()
 	c.holder = a.Row.Content.Iss
 	c.upload = body
 

@@ -12,6 +12,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver/gate/internal/grants"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
+	"github.com/dcann/dcann/resolver/gate/internal/uploads"
 )
 
 // A holder's files lie in places, one folder for each strand of their data. A route is a place's path, a slash and a file's
@@ -46,20 +47,20 @@ func (fs *fileSet) locate(ctx context.Context, holder registry.ID, route string)
 
 // append stores a grantee's upload as a new file, and generates the name if name is empty. The grant is checked again in the
 // same transaction that writes the receipt, under the holder's lock.
-func (fs *fileSet) append(ctx context.Context, a *grants.Access, name string, body *upload) (at rows.Target, receipt string, _ error) {
+func (fs *fileSet) append(ctx context.Context, a *grants.Access, name string, body *uploads.Upload) (at rows.Target, receipt string, _ error) {
 	limits := fs.limits
 	usedUp := grant.Errorf(vault.Quota, "a grant may add at most %d files with %d bytes in total",
 		limits.Files, limits.Bytes)
 	if a.Row.Appended.Files >= limits.Files {
 		return at, "", usedUp
 	}
-	if err := body.limit(limits.Bytes-a.Row.Appended.Bytes, usedUp); err != nil {
+	if err := body.Limit(limits.Bytes-a.Row.Appended.Bytes, usedUp); err != nil {
 		return at, "", err
 	}
-	body.watch(fs.access.TransferChecks(ctx, a)) // aborts the upload if the grant ends
+	body.Watch(fs.access.TransferChecks(ctx, a)) // aborts the upload if the grant ends
 
 	if name == "" {
-		name = fs.now().UTC().Format("20060102T150405Z-") + rows.RandomName()[:10] + body.extension()
+		name = fs.now().UTC().Format("20060102T150405Z-") + rows.RandomName()[:10] + body.Extension()
 	}
 	at = rows.Target{Holder: a.Row.Content.Iss, Path: a.Facts.Path, Name: name}
 	if err := fs.store.View(ctx, func(t *rows.Txn) error { return t.Writable(at) }); err != nil {
@@ -67,7 +68,7 @@ func (fs *fileSet) append(ctx context.Context, a *grants.Access, name string, bo
 	}
 
 	receipt, err := fs.addWithReceipt(ctx, a, at, body, usedUp)
-	err = body.result(err)
+	err = body.Result(err)
 
 	// The grantee must not learn how much the holder stores, or the names of the holder's other files.
 	switch reason := grant.ReasonOf(err); {
@@ -81,12 +82,12 @@ func (fs *fileSet) append(ctx context.Context, a *grants.Access, name string, bo
 }
 
 // addWithReceipt stores an appended file together with its receipt, or neither. usedUp is the error for a grant at its limit.
-func (fs *fileSet) addWithReceipt(ctx context.Context, a *grants.Access, at rows.Target, body *upload, usedUp error) (receipt string, _ error) {
+func (fs *fileSet) addWithReceipt(ctx context.Context, a *grants.Access, at rows.Target, body *uploads.Upload, usedUp error) (receipt string, _ error) {
 	content := grant.ReceiptContent{Event: grant.EventAppended, Path: a.Facts.Path, File: at.Name}
 	var presigned *grant.Receipt
 	var signErr error
 	prepare := func() {
-		content.S256 = body.digest()
+		content.S256 = body.Digest()
 		presigned, signErr = fs.access.Presign(a, content)
 	}
 
@@ -98,7 +99,7 @@ func (fs *fileSet) addWithReceipt(ctx context.Context, a *grants.Access, at rows
 			return err
 		}
 
-		a.Row.Appended.Add(1, rows.Usage{Files: 1, Bytes: body.received()})
+		a.Row.Appended.Add(1, rows.Usage{Files: 1, Bytes: body.Received()})
 		if a.Row.Appended.Files > fs.limits.Files || a.Row.Appended.Bytes > fs.limits.Bytes {
 			return usedUp
 		}

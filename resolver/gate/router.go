@@ -18,6 +18,7 @@ import (
 	"github.com/dcann/dcann/resolver/gate/internal/parties"
 	"github.com/dcann/dcann/resolver/gate/internal/rollback"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
+	"github.com/dcann/dcann/resolver/gate/internal/uploads"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
@@ -46,7 +47,7 @@ func (rt *router) serve(w http.ResponseWriter, r *http.Request) {
 
 	err := rt.route(c)
 	// Count the file traffic for the customer whose data it is.
-	if received := c.upload.received(); c.sent+received > 0 {
+	if received := c.upload.Received(); c.sent+received > 0 {
 		rt.meter.Add(c.holder, c.sent, received)
 	}
 	if err == nil {
@@ -177,7 +178,7 @@ func (rt *router) clientError(c *call, err error) *grant.Error {
 		return &grant.Error{Reason: grant.Reason(kind), Detail: err.Error()}
 	}
 
-	if c.r.Context().Err() != nil || errors.Is(err, errClientGone) {
+	if c.r.Context().Err() != nil || errors.Is(err, uploads.ErrClientGone) {
 		return grant.Errorf(vault.Invalid, "the connection closed before the request was complete: send it again")
 	}
 
@@ -186,7 +187,7 @@ func (rt *router) clientError(c *call, err error) *grant.Error {
 	case errors.Is(err, jws.ErrExternalSigner):
 		return grants.ErrCannotSign
 	case errors.Is(err, storage.ErrFull):
-		return errFull
+		return uploads.ErrFull
 	case errors.Is(err, storage.ErrReadOnly):
 		return &grant.Error{Reason: vault.Unavailable, Detail: "the vault's database is read-only: tell its provider if this lasts",
 			RetryAfter: 5 * time.Second}

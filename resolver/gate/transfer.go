@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/uploads"
 )
 
 // smallFile is the size up to which one write of header and content is cheaper than sendfile(2).
@@ -18,11 +19,11 @@ const smallFile = 16 << 10
 // transfer is the http.ResponseWriter through which a file or a listing is sent to a client.
 //
 // A company's read must leave a signed receipt, so transfer sends nothing of a successful response until begin has stored
-// that receipt. Between chunks it checks the access again (runDueChecks), and stops if the grant was revoked. It turns every
+// that receipt. Between chunks it checks the access again (RunDueChecks), and stops if the grant was revoked. It turns every
 // error status into a Go error, so that the router answers in the gate's own error format.
 type transfer struct {
 	*call                        // the request, the real ResponseWriter w, and the status and number of bytes sent so far
-	transferMonitor              // decides when the next check is due
+	uploads.Monitor              // decides when the next check is due
 	begin           func() error // nil if no receipt is needed
 	err             error        // the first failure; nothing is sent after it
 }
@@ -43,7 +44,7 @@ func (t *transfer) WriteHeader(status int) {
 	// 412 and 416 reveal a file's time and size, so they need a receipt too.
 	reveals := success || status == http.StatusPreconditionFailed || status == http.StatusRequestedRangeNotSatisfiable
 	if reveals && t.begin != nil {
-		t.err = t.runDueChecks(t.renew)
+		t.err = t.RunDueChecks(t.renew)
 		if t.err == nil {
 			t.err = t.begin()
 		}
@@ -64,7 +65,7 @@ var revalidate = []string{"private, no-cache"}
 func (t *transfer) mayWrite() bool {
 	t.WriteHeader(http.StatusOK)
 	if t.err == nil {
-		t.err = t.runDueChecks(t.renew)
+		t.err = t.RunDueChecks(t.renew)
 	}
 	return t.err == nil
 }
@@ -75,10 +76,10 @@ func (t *transfer) Write(b []byte) (int, error) {
 	}
 
 	n, err := t.w.Write(b)
-	t.transferred(int64(n))
+	t.Transferred(int64(n))
 	t.sent += int64(n)
 	if err != nil {
-		t.err = errClientGone
+		t.err = uploads.ErrClientGone
 	}
 	return n, err
 }
@@ -91,15 +92,15 @@ func (t *transfer) ReadFrom(r io.Reader) (sent int64, _ error) {
 	}
 
 	for rest.N > 0 && t.mayWrite() {
-		n, err := io.CopyN(t.w, rest.R, min(rest.N, chunkBytes))
+		n, err := io.CopyN(t.w, rest.R, min(rest.N, uploads.ChunkBytes))
 		sent += n
 		rest.N -= n
-		t.transferred(n)
+		t.Transferred(n)
 		t.sent += n
 
 		t.err = err
 		if errors.Is(err, syscall.EPIPE) || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, os.ErrDeadlineExceeded) {
-			t.err = errClientGone
+			t.err = uploads.ErrClientGone
 		}
 	}
 	return sent, t.err

@@ -1,4 +1,4 @@
-package gate
+package uploads
 
 import (
 	"errors"
@@ -8,15 +8,15 @@ import (
 // A file is transferred in chunks. Between two chunks the gate checks whether the grant has ended, and extends the
 // connection's deadline.
 const (
-	chunkBytes    = 256 << 10
+	ChunkBytes    = 256 << 10
 	chunkInterval = 100 * time.Millisecond // on a slow connection, a shorter chunk ends after this time
 	chunkTimeout  = time.Minute            // the deadline for one chunk
 )
 
-var errClientGone = errors.New("the client has disconnected")
+var ErrClientGone = errors.New("the client has disconnected")
 
-// transferMonitor aborts an upload or a download that is no longer allowed.
-type transferMonitor struct {
+// Monitor aborts an upload or a download that is no longer allowed.
+type Monitor struct {
 	checkEnded   func() error // a cheap check whether the grant has ended, for each chunk; nil for a holder
 	checkAllowed func() error // the full access check, once a second
 
@@ -24,20 +24,20 @@ type transferMonitor struct {
 	unchecked                int64     // bytes transferred since the last check
 }
 
-// watch starts monitoring with these checks.
-func (w *transferMonitor) watch(ended, allowed func() error) {
+// Watch starts monitoring with these checks.
+func (w *Monitor) Watch(ended, allowed func() error) {
 	now := time.Now()
-	*w = transferMonitor{checkEnded: ended, checkAllowed: allowed, lastCheck: now, lastFullCheck: now}
+	*w = Monitor{checkEnded: ended, checkAllowed: allowed, lastCheck: now, lastFullCheck: now}
 }
 
-// transferred counts n more bytes.
-func (w *transferMonitor) transferred(n int64) { w.unchecked += n }
+// Transferred counts n more bytes.
+func (w *Monitor) Transferred(n int64) { w.unchecked += n }
 
-// runDueChecks runs the checks that are due before more bytes are transferred. It calls renew with a new deadline for each
+// RunDueChecks runs the checks that are due before more bytes are transferred. It calls renew with a new deadline for each
 // chunk.
-func (w *transferMonitor) runDueChecks(renew func(time.Time) error) error {
+func (w *Monitor) RunDueChecks(renew func(time.Time) error) error {
 	now := time.Now()
-	if w.unchecked < chunkBytes && now.Sub(w.lastCheck) < chunkInterval {
+	if w.unchecked < ChunkBytes && now.Sub(w.lastCheck) < chunkInterval {
 		return nil
 	}
 

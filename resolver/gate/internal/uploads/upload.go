@@ -1,4 +1,4 @@
-package gate
+package uploads
 
 import (
 	"bytes"
@@ -17,11 +17,11 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// uploads starts uploads, and limits how many one client runs at once. The limit is needed because an upload takes up disk
+// Limiter starts uploads, and limits how many one client runs at once. The limit is needed because an upload takes up disk
 // space before it counts against a quota.
-type uploads struct {
-	maxFileBytes int64
-	hasRoom      func() bool // reports whether the disk has enough free space
+type Limiter struct {
+	MaxFileBytes int64
+	HasRoom      func() bool // reports whether the disk has enough free space
 
 	mu      sync.Mutex
 	running map[jws.Multikey]int // running uploads, by the client's key
@@ -30,7 +30,7 @@ type uploads struct {
 const maxConcurrentUploads = 32 // per client key
 
 // add changes a client's number of running uploads by n. It reports false if that would exceed the limit.
-func (us *uploads) add(client jws.Multikey, n int) bool {
+func (us *Limiter) add(client jws.Multikey, n int) bool {
 	us.mu.Lock()
 	defer us.mu.Unlock()
 
@@ -48,14 +48,14 @@ func (us *uploads) add(client jws.Multikey, n int) bool {
 	return true
 }
 
-// upload is an io.Reader of a file's content from a request. It enforces the size limit, computes the digest, and fails if
+// Upload is an io.Reader of a file's content from a request. It enforces the size limit, computes the digest, and fails if
 // the access is revoked meanwhile.
-type upload struct {
-	transferMonitor
-	mediaType      string
-	declaredSize   int64  // Content-Length; -1 if unknown
+type Upload struct {
+	Monitor
+	MediaType      string
+	DeclaredSize   int64  // Content-Length; -1 if unknown
 	declaredDigest []byte // the SHA-256 that the request declares, or nil
-	end            func() // must be called when the request is done
+	End            func() // must be called when the request is done
 
 	connection *http.ResponseController
 	body       io.Reader
@@ -70,11 +70,11 @@ type upload struct {
 	err      error
 }
 
-var errFull = grant.Errorf(vault.Full, "the vault's disk is full; try again later")
+var ErrFull = grant.Errorf(vault.Full, "the vault's disk is full; try again later")
 
-// begin makes the checks that need no content, and returns the upload. Before reading, the caller must pass its access
-// checks to upload.watch. Afterwards it must call upload.end.
-func (us *uploads) begin(r *http.Request, connection *http.ResponseController, client jws.Multikey) (*upload, error) {
+// Begin makes the checks that need no content, and returns the upload. Before reading, the caller must pass its access
+// checks to upload.watch. Afterwards it must call Upload.End.
+func (us *Limiter) Begin(r *http.Request, connection *http.ResponseController, client jws.Multikey) (*Upload, error) {
 	h := r.Header
 	mediaType, parameters, err := mime.ParseMediaType(cmp.Or(h.Get("Content-Type"), "application/octet-stream"))
 	mediaType = mime.FormatMediaType(mediaType, parameters)
@@ -86,24 +86,24 @@ func (us *uploads) begin(r *http.Request, connection *http.ResponseController, c
 			"partial or encoded uploads are not supported: send the whole file, without Content-Range or Content-Encoding")
 	}
 
-	if !us.hasRoom() {
-		return nil, errFull
+	if !us.HasRoom() {
+		return nil, ErrFull
 	}
 
-	maxSize := us.maxFileBytes
-	// Start with maxSize + 1, so that the call of limit below lowers the maximum and sets its error.
-	u := &upload{mediaType: mediaType, declaredSize: r.ContentLength, body: r.Body, maxSize: maxSize + 1, hasRoom: us.hasRoom}
+	maxSize := us.MaxFileBytes
+	// Start with maxSize + 1, so that the call of Limit below lowers the maximum and sets its error.
+	u := &Upload{MediaType: mediaType, DeclaredSize: r.ContentLength, body: r.Body, maxSize: maxSize + 1, hasRoom: us.HasRoom}
 	u.connection = connection
 	// After end, every Read fails: the request's body must not be read once the handler has returned.
-	u.end = func() {
+	u.End = func() {
 		us.add(client, -1)
 		u.mu.Lock()
 		defer u.mu.Unlock()
-		u.err = cmp.Or(u.err, errClientGone)
+		u.err = cmp.Or(u.err, ErrClientGone)
 	}
 
 	tooLarge := grant.Errorf(vault.TooLarge, "the file is too large: this vault's limit is %d bytes", maxSize)
-	if err := u.limit(maxSize, tooLarge); err != nil {
+	if err := u.Limit(maxSize, tooLarge); err != nil {
 		return nil, err
 	}
 
@@ -129,22 +129,22 @@ func (us *uploads) begin(r *http.Request, connection *http.ResponseController, c
 	return u, nil
 }
 
-// limit lowers the maximum size. It returns the error at once if the request declares a larger size.
-func (u *upload) limit(maxSize int64, tooLarge error) error {
+// Limit lowers the maximum size. It returns the error at once if the request declares a larger size.
+func (u *Upload) Limit(maxSize int64, tooLarge error) error {
 	if maxSize < u.maxSize {
 		u.maxSize = maxSize
 		u.tooLarge = tooLarge
 	}
-	if u.declaredSize > u.maxSize {
+	if u.DeclaredSize > u.maxSize {
 		return u.tooLarge
 	}
 	return nil
 }
 
-func (u *upload) Read(b []byte) (int, error) {
+func (u *Upload) Read(b []byte) (int, error) {
 	u.mu.Lock()
 	failed := u.err
-	newChunk := u.unchecked >= chunkBytes
+	newChunk := u.unchecked >= ChunkBytes
 	u.mu.Unlock()
 	if failed != nil {
 		return 0, failed
@@ -171,12 +171,12 @@ func (u *upload) Read(b []byte) (int, error) {
 }
 
 // checkAndRead runs the checks that are due, and reads from the request body. It blocks, so it must run without mu.
-func (u *upload) checkAndRead(b []byte, newChunk bool) (int, error) {
-	if err := u.runDueChecks(u.renew); err != nil {
+func (u *Upload) checkAndRead(b []byte, newChunk bool) (int, error) {
+	if err := u.RunDueChecks(u.renew); err != nil {
 		return 0, err
 	}
 	if newChunk && !u.hasRoom() {
-		return 0, errFull
+		return 0, ErrFull
 	}
 
 	n, err := u.body.Read(b)
@@ -184,7 +184,7 @@ func (u *upload) checkAndRead(b []byte, newChunk bool) (int, error) {
 		return n, nil
 	}
 	if err != io.EOF {
-		return n, errClientGone
+		return n, ErrClientGone
 	}
 
 	// Check the access again at the end. A thief with a stolen key could otherwise hold back the last byte, and complete the
@@ -195,8 +195,8 @@ func (u *upload) checkAndRead(b []byte, newChunk bool) (int, error) {
 	return n, io.EOF
 }
 
-// result returns the upload's own error in place of err, if it has one, because stores wrap a reader's error in many ways.
-func (u *upload) result(err error) error {
+// Result returns the upload's own error in place of err, if it has one, because stores wrap a reader's error in many ways.
+func (u *Upload) Result(err error) error {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	if err != nil && u.err != nil && u.err != io.EOF {
@@ -205,8 +205,8 @@ func (u *upload) result(err error) error {
 	return err
 }
 
-// received returns the number of bytes read. u may be nil.
-func (u *upload) received() int64 {
+// Received returns the number of bytes read. u may be nil.
+func (u *Upload) Received() int64 {
 	if u == nil {
 		return 0
 	}
@@ -215,26 +215,26 @@ func (u *upload) received() int64 {
 	return u.size
 }
 
-// fail replaces the upload's own error.
-func (u *upload) fail(err error) {
+// Fail replaces the upload's own error.
+func (u *Upload) Fail(err error) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	u.err = err
 }
 
-// liftWriteDeadline removes the deadline for the response.
-func (u *upload) liftWriteDeadline() {
+// LiftWriteDeadline removes the deadline for the response.
+func (u *Upload) LiftWriteDeadline() {
 	_ = u.connection.SetWriteDeadline(time.Time{}) // not every server supports deadlines
 }
 
-// sum returns the SHA-256 of the content, once all of it is read.
-func (u *upload) sum() []byte { return u.hash.Sum(nil) }
+// Sum returns the SHA-256 of the content, once all of it is read.
+func (u *Upload) Sum() []byte { return u.hash.Sum(nil) }
 
-func (u *upload) digest() registry.Digest { return registry.DigestOf([32]byte(u.hash.Sum(nil))) }
+func (u *Upload) Digest() registry.Digest { return registry.DigestOf([32]byte(u.hash.Sum(nil))) }
 
-// extension returns the extension for an appended file's name. It is never that of an executable.
-func (u *upload) extension() string {
-	mediaType, _, _ := mime.ParseMediaType(u.mediaType)
+// Extension returns the extension for an appended file's name. It is never that of an executable.
+func (u *Upload) Extension() string {
+	mediaType, _, _ := mime.ParseMediaType(u.MediaType)
 	return map[string]string{"application/json": ".json", "application/x-ndjson": ".ndjson", "application/pdf": ".pdf",
 		"text/csv": ".csv", "text/plain": ".txt", "image/png": ".png", "image/jpeg": ".jpg"}[mediaType]
 }
