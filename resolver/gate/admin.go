@@ -8,6 +8,7 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/resolver/gate/internal/accounts"
 	"github.com/dcann/dcann/resolver/gate/internal/damage"
+	"github.com/dcann/dcann/resolver/gate/internal/files"
 	"github.com/dcann/dcann/resolver/gate/internal/rollback"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/storage"
@@ -62,7 +63,7 @@ func (g *Gate) MapPlace(ctx context.Context, passport registry.ID, id, folder st
 	}
 
 	// Remember the folder, so that the gate notices if the upstream loses it.
-	g.upstream.recordFolder(ctx, rows.Target{Holder: passport, Path: p.Path}, expectFolder)
+	g.upstream.RecordFolder(ctx, rows.Target{Holder: passport, Path: p.Path}, files.ExpectFolder)
 	return p, nil
 }
 
@@ -80,7 +81,7 @@ func (g *Gate) Block(ctx context.Context, passport registry.ID, blocked bool) er
 
 // RemoveFile removes a file permanently, including its versions in the trash. route is the path of its place, "/" and its
 // name.
-func (g *Gate) RemoveFile(ctx context.Context, route string) error { return g.files.remove(ctx, route) }
+func (g *Gate) RemoveFile(ctx context.Context, route string) error { return g.files.Remove(ctx, route) }
 
 // Upgrade raises the format version of the store. That enables grants that are limited to certain kinds of records (shapes),
 // and grants that report file changes (subscribe), at all gates that share the store. These gates also begin to renew the
@@ -117,7 +118,7 @@ func (g *Gate) DamagedCount() int64 { return g.damages.Count() }
 // lists all blobs, and changes nothing. The error is errors.ErrUnsupported if Blobs is not a storage.Lister, or if the
 // upstream cannot list folders.
 func (g *Gate) Orphans(ctx context.Context, passport registry.ID) ([]Orphan, error) {
-	found, err := g.orphans.of(ctx, passport)
+	found, err := g.orphans.Of(ctx, passport)
 
 	var all []Orphan
 	for _, orphan := range found {

@@ -5,6 +5,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver/gate/internal/accounts"
 	"github.com/dcann/dcann/resolver/gate/internal/damage"
+	"github.com/dcann/dcann/resolver/gate/internal/files"
 	"github.com/dcann/dcann/resolver/gate/internal/grants"
 	"github.com/dcann/dcann/resolver/gate/internal/news"
 	"github.com/dcann/dcann/resolver/gate/internal/ownership"
@@ -56,17 +57,17 @@ func (g *Gate) assembleFiles() {
 		TakesOver: !c.AcceptLoss.IsZero()}
 	g.trash = &trash.Bin{Store: s, Now: now, ByInvitation: c.Invitations}
 	g.damages = &damage.Tracker{Store: s, Blobs: c.Blobs, Now: now, Log: c.Log}
-	g.upstream = upstreamFolders{c.Upstream, s, now}
+	g.upstream = files.UpstreamFolders{Vault: c.Upstream, Store: s, Now: now}
 	g.health.upstream = g.upstream
-	g.orphans = &orphanSet{store: s, blobs: c.Blobs, upstream: g.upstream, provider: c.Provider}
+	g.orphans = &files.Orphans{Store: s, Blobs: c.Blobs, Upstream: g.upstream, Provider: c.Provider}
 
-	g.backend = &blobBackend{store: s, blobs: c.Blobs, damages: g.damages, trash: g.trash, now: now,
-		limits: c.Limits.quota(), provider: c.Provider}
+	g.backend = &files.BlobBackend{Store: s, Blobs: c.Blobs, Damages: g.damages, Trash: g.trash, Now: now,
+		Limits: c.Limits.quota(), Provider: c.Provider}
 	if c.Upstream != nil {
-		g.backend = upstreamBackend{g.upstream}
+		g.backend = files.UpstreamBackend{UpstreamFolders: g.upstream}
 	}
-	g.files = &fileSet{store: s, backend: g.backend, access: g.access, now: now,
-		limits: appendLimits{Files: c.Limits.AppendFiles, Bytes: c.Limits.AppendBytes}}
+	g.files = &files.Set{Store: s, Backend: g.backend, Access: g.access, Now: now,
+		Limits: files.AppendLimits{Files: c.Limits.AppendFiles, Bytes: c.Limits.AppendBytes}}
 }
 
 // assembleCustomers builds the parts that manage customers and their places, and the routine work on them.
@@ -75,7 +76,7 @@ func (g *Gate) assembleCustomers() {
 	s := g.store
 	now := g.now
 
-	deleter := newDeleter(g.ownership.Hold, c.Blobs, c.Upstream, g.backend)
+	deleter := files.NewDeleter(g.ownership.Hold, c.Blobs, c.Upstream, g.backend)
 
 	invitations := &accounts.Invitations{Store: s, Now: now, Required: c.Invitations}
 	acceptor := &acceptor{provider: g.provider, trust: c.Trust, transport: c.Resolver.Transport, now: now, log: c.Log}

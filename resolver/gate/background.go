@@ -20,7 +20,7 @@ func (g *Gate) startBackground(ctx context.Context) {
 	g.startNews(ctx)
 	if g.config.Upstream != nil {
 		// Learn some folders of the storage server behind the gate, so that a loss of its disk is noticed.
-		g.stopped.Go(func() { g.upstream.recordFirstFolders(ctx) })
+		g.stopped.Go(func() { g.upstream.RecordFirstFolders(ctx) })
 	}
 
 	// Detect a store that has lost commits: save what this gate has committed, and compare the store with that.

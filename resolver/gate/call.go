@@ -15,6 +15,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/registry/wire"
+	"github.com/dcann/dcann/resolver/gate/internal/files"
 	"github.com/dcann/dcann/resolver/gate/internal/parties"
 	"github.com/dcann/dcann/resolver/gate/internal/tokens"
 	"github.com/dcann/dcann/resolver/gate/internal/uploads"
@@ -81,7 +82,7 @@ func (c *call) writeStatus(status int) error {
 }
 
 func (c *call) writeJSON(status int, v any) error {
-	text, err := encodeJSON(v)
+	text, err := files.EncodeJSON(v)
 	if err != nil {
 		return err
 	}
@@ -120,7 +121,7 @@ func (c *call) writeError(e *grant.Error) {
 		c.w.Header().Set("WWW-Authenticate", c.challenge(e.Reason))
 	}
 
-	text, _ := encodeJSON(p) // strings and numbers always encode
+	text, _ := files.EncodeJSON(p) // strings and numbers always encode
 	_ = c.writeBody(status, mediaType, text)
 }
 

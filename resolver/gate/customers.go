@@ -10,6 +10,7 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver/gate/internal/accounts"
+	"github.com/dcann/dcann/resolver/gate/internal/files"
 	"github.com/dcann/dcann/resolver/gate/internal/parties"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/internal/trash"
@@ -29,7 +30,7 @@ type Customers struct {
 	meter       *accounts.Meter
 	parties     *parties.Resolver
 	trash       *trash.Bin
-	orphans     *orphanSet
+	orphans     *files.Orphans
 	eraser      *eraser
 	now         func() time.Time
 	readOnly    rows.ReadOnly

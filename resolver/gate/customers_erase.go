@@ -41,5 +41,5 @@ func (cs *Customers) BeginErase(ctx context.Context, passport registry.ID) (Eras
 
 // SearchesAtOnce reports whether the vault is so small that a search of it takes no noticeable time.
 func (cs *Customers) SearchesAtOnce(ctx context.Context) (bool, error) {
-	return cs.orphans.isSmall(ctx)
+	return cs.orphans.IsSmall(ctx)
 }

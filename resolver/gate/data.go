@@ -8,6 +8,7 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver/gate/internal/damage"
+	"github.com/dcann/dcann/resolver/gate/internal/files"
 	"github.com/dcann/dcann/resolver/gate/internal/grants"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/internal/tokens"
@@ -24,8 +25,8 @@ type dataHandlers struct {
 	access  *grants.Checker
 	tokens  *tokens.Service
 	uploads *uploads.Limiter
-	backend fileBackend
-	files   *fileSet
+	backend files.Backend
+	files   *files.Set
 	moves   *moveSet
 
 	upstream bool // the files are at an upstream
@@ -61,7 +62,7 @@ func (h *dataHandlers) ownData(c *call, route string, reading bool) error {
 	}
 	c.holder = who.ID
 
-	at, err := h.files.locate(c.r.Context(), who.ID, route)
+	at, err := h.files.Locate(c.r.Context(), who.ID, route)
 	if err != nil {
 		return err
 	}
@@ -70,7 +71,7 @@ func (h *dataHandlers) ownData(c *call, route string, reading bool) error {
 	// because older wallets copy both spellings as separate files when they move a strand, and one must not overwrite the
 	// other.
 	if reading || c.r.Header.Get(vault.HeaderSpelling) == "any" {
-		if at, err = resolveUnicodeName(c.r.Context(), h.backend, at); err != nil {
+		if at, err = files.ResolveUnicodeName(c.r.Context(), h.backend, at); err != nil {
 			return err
 		}
 	}
@@ -96,15 +97,15 @@ func (h *dataHandlers) ownData(c *call, route string, reading bool) error {
 	switch method := c.r.Method; {
 	case reading:
 		if h.upstream {
-			showRevision(c.r.Context(), h.store, at, c.w.Header())
+			files.ShowRevision(c.r.Context(), h.store, at, c.w.Header())
 		}
-		return w.result(h.backend.read(w, c.r, at))
+		return w.result(h.backend.Read(w, c.r, at))
 	case at.Folder() || method == http.MethodPost:
 		c.w.Header().Set("Allow", "GET, HEAD")
 		return grant.Errorf(vault.WrongMethod, "a holder cannot use POST here, or write to a folder's URL: "+
 			"send PUT or DELETE to the URL of a file")
 	case method == http.MethodDelete:
-		return w.result(h.backend.write(w, c.r, at, nil)) // a write without a body deletes
+		return w.result(h.backend.Write(w, c.r, at, nil)) // a write without a body deletes
 	case who.Account.Blocked:
 		return rows.ErrBlocked
 	}
@@ -121,7 +122,7 @@ func (h *dataHandlers) ownData(c *call, route string, reading bool) error {
 		}
 		return writable()
 	})
-	err = h.backend.write(w, c.r, at, body)
+	err = h.backend.Write(w, c.r, at, body)
 	return body.Result(w.result(err))
 }
 
@@ -136,7 +137,7 @@ func (h *dataHandlers) readDeleted(c *call, id string) error {
 	c.holder = who.ID
 
 	var d rows.TrashItem
-	blobs, hasTrash := h.backend.(*blobBackend) // an upstream has none
+	blobs, hasTrash := h.backend.(*files.BlobBackend) // an upstream has none
 	if _, err := h.store.Read(ctx, rows.PrefixTrash+string(who.ID)+"/"+id, &d); err != nil {
 		return err
 	}
@@ -150,7 +151,7 @@ func (h *dataHandlers) readDeleted(c *call, id string) error {
 		_, err := h.tokens.Verify(ctx, c.from, tokens.RecentProof, who.Token)
 		return err
 	})
-	err = blobs.serve(w, c.r, rows.Target{Holder: who.ID, Path: d.Path, Name: d.Name}, d.File)
+	err = blobs.Serve(w, c.r, rows.Target{Holder: who.ID, Path: d.Path, Name: d.Name}, d.File)
 	if why, damaged := errors.AsType[damage.Kind](err); damaged {
 		err = grant.Errorf(vault.Damaged, "this version of %q is damaged at the vault: %v", vault.ShownName(d.Name), why)
 	}
@@ -185,9 +186,9 @@ func (h *dataHandlers) read(c *call, a *grants.Access, route string, begin func(
 	at, err := rows.TargetOf(a.Row.Content.Iss, a.Facts.Path, route)
 	p := a.Row.Content.Permission
 
-	// A grant with shapes covers only certain kinds of records, which readFiltered selects by their exact names.
+	// A grant with shapes covers only certain kinds of records, which files.ReadFiltered selects by their exact names.
 	if err == nil && len(p.Shapes) == 0 {
-		at, err = resolveUnicodeName(c.r.Context(), h.backend, at)
+		at, err = files.ResolveUnicodeName(c.r.Context(), h.backend, at)
 	}
 	if err != nil {
 		return err
@@ -196,9 +197,9 @@ func (h *dataHandlers) read(c *call, a *grants.Access, route string, begin func(
 	w := &transfer{call: c, begin: begin}
 	w.Watch(h.access.TransferChecks(c.r.Context(), a))
 	if len(p.Shapes) > 0 {
-		return w.result(readFiltered(w, c.r, h.backend, at, p))
+		return w.result(files.ReadFiltered(w, c.r, h.backend, at, p))
 	}
-	return w.result(h.backend.read(w, c.r, at))
+	return w.result(h.backend.Read(w, c.r, at))
 }
 
 // appendGranted answers any request under a grant that is not a read. Only a POST can succeed.
@@ -217,7 +218,7 @@ func (h *dataHandlers) appendGranted(c *call, name grant.Name, key jws.Multikey,
 			"and the vault chooses the file's name")
 	}
 
-	fileName, err := recordsName(c.r.URL.Query(), a.Row.Content.Permission)
+	fileName, err := files.RecordsName(c.r.URL.Query(), a.Row.Content.Permission)
 	if err != nil {
 		return err
 	}
@@ -230,7 +231,7 @@ func (h *dataHandlers) appendGranted(c *call, name grant.Name, key jws.Multikey,
 	c.holder = a.Row.Content.Iss
 	c.upload = body
 
-	at, receipt, err := h.files.append(ctx, a, fileName, body)
+	at, receipt, err := h.files.Append(ctx, a, fileName, body)
 	if err != nil {
 		return err
 	}

@@ -43,7 +43,7 @@ func repeatErase(ctx context.Context, s rows.Store, now func() time.Time, passpo
 
 // waitingErasure is an erased customer whose remains eraseCleanup must still search for.
 type waitingErasure struct {
-	Customer, Period string // as in nameOrigin; Period is empty if the store did not know her
+	Customer, Period string // as in files.Origin; Period is empty if the store did not know her
 	Replayed         bool
 	Time             int64
 	Restored         int64  // rows.Gate.Restored at that time

@@ -11,6 +11,7 @@ import (
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/resolver/gate/internal/accounts"
+	"github.com/dcann/dcann/resolver/gate/internal/files"
 	"github.com/dcann/dcann/resolver/gate/internal/passes"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/storage"
@@ -24,8 +25,8 @@ import (
 type eraseCleanup struct {
 	store    rows.Store
 	provider registry.ID
-	orphans  *orphanSet
-	deleter  *fileDeleter
+	orphans  *files.Orphans
+	deleter  *files.Deleter
 	wiper    storage.Wiper // may be nil
 	now      func() time.Time
 	log      *slog.Logger
@@ -49,7 +50,7 @@ func (c *eraseCleanup) stagesOf(queue string) []cleanupStage {
 
 func (c *eraseCleanup) passes() []passes.Pass {
 	inFiles := c.pass("erased-files", rows.PrefixErasedFiles)
-	inFiles.Hold = c.deleter.hold
+	inFiles.Hold = c.deleter.Hold
 	return []passes.Pass{c.pass("erased-rows", rows.PrefixErasedRows), inFiles}
 }
 
@@ -57,7 +58,7 @@ func (c *eraseCleanup) passes() []passes.Pass {
 func (c *eraseCleanup) pass(name, queue string) passes.Pass {
 	p := passes.Pass{Name: name, Poll: time.Minute}
 	p.Due = func(ctx context.Context, last passes.Row) (string, error) {
-		if last.Items >= smallStore && c.now().Sub(time.Unix(last.Finished, 0)).Abs() < cleanupRest {
+		if last.Items >= files.SmallStore && c.now().Sub(time.Unix(last.Finished, 0)).Abs() < cleanupRest {
 			return "", nil
 		}
 		if waiting, err := c.store.HasRows(ctx, queue); !waiting {
@@ -74,7 +75,7 @@ func (c *eraseCleanup) pass(name, queue string) passes.Pass {
 }
 
 // with returns a copy of c that uses another deleter.
-func (c *eraseCleanup) with(deleter *fileDeleter) *eraseCleanup {
+func (c *eraseCleanup) with(deleter *files.Deleter) *eraseCleanup {
 	other := *c
 	other.deleter = deleter
 	return &other

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"path"
 
+	"github.com/dcann/dcann/resolver/gate/internal/files"
 	"github.com/dcann/dcann/resolver/gate/internal/passes"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
@@ -12,22 +13,22 @@ import (
 // This file has the stages of eraseCleanup that search the file storage.
 
 // origins returns the origins of the names that a batch erases.
-func (c *eraseCleanup) origins(ctx context.Context, batch erasureBatch) (originSet, error) {
+func (c *eraseCleanup) origins(ctx context.Context, batch erasureBatch) (files.OriginSet, error) {
 	var storeRow rows.Gate
 	_, err := c.store.Read(ctx, rows.KeyGate, &storeRow)
 
-	set := newOriginSet(c.provider)
+	set := files.NewOriginSet(c.provider)
 	for _, w := range batch {
 		// The store may have lost that the customer has joined again. Her newer files are then orphans, and must stay.
 		lostWrites := w.Replayed || storeRow.Restored != w.Restored
 		switch {
-		case w.Customer == "", w.Replayed && c.deleter.atUpstream(): // a replay never contacts an upstream
+		case w.Customer == "", w.Replayed && c.deleter.AtUpstream(): // a replay never contacts an upstream
 		case lostWrites && w.Period == "":
 			c.log.Warn("the store was restored during the search for a customer's orphans, so they stay: erase her again", "customer", w.Customer)
 		case lostWrites:
-			set.add(w.Customer, w.Period)
+			set.Add(w.Customer, w.Period)
 		default:
-			set.add(w.Customer, "")
+			set.Add(w.Customer, "")
 		}
 	}
 	return set, err
@@ -36,12 +37,12 @@ func (c *eraseCleanup) origins(ctx context.Context, batch erasureBatch) (originS
 // findOrphans lists the file storage, and notes the names that may be an erased customer's.
 func (c *eraseCleanup) findOrphans(ctx context.Context, batch erasureBatch, after string, step passes.StepFunc) error {
 	erased, err := c.origins(ctx, batch)
-	if err != nil || erased.empty() {
+	if err != nil || erased.Empty() {
 		return err
 	}
 
-	err = c.orphans.list(ctx, after, func(name, position string) error {
-		if erased.matches(path.Base(name)) {
+	err = c.orphans.List(ctx, after, func(name, position string) error {
+		if erased.Matches(path.Base(name)) {
 			err := c.store.Update(ctx, rows.PrefixSuspect, func(t *rows.Txn) error { t.Put(rows.PrefixSuspect+name, true); return nil })
 			if err != nil {
 				return err
@@ -67,14 +68,14 @@ func (c *eraseCleanup) deleteOrphans(ctx context.Context, _ erasureBatch, _ stri
 		return err
 	}
 
-	orphans, err := c.orphans.among(ctx, names)
+	orphans, err := c.orphans.Among(ctx, names)
 	if err != nil {
 		return err
 	}
 
 	// The scan may have outlasted the lease. Finish anyway, or two gates could take turns at it for ever.
 	for _, orphan := range orphans {
-		if err := c.deleter.deleteOrphan(ctx, orphan.Name); err != nil {
+		if err := c.deleter.DeleteOrphan(ctx, orphan.Name); err != nil {
 			return err
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver/gate/internal/accounts"
+	"github.com/dcann/dcann/resolver/gate/internal/files"
 	"github.com/dcann/dcann/resolver/gate/internal/grants"
 	"github.com/dcann/dcann/resolver/gate/internal/journal"
 	"github.com/dcann/dcann/resolver/gate/internal/parties"
@@ -22,8 +23,8 @@ type eraser struct {
 	provider *parties.Provider
 	grants   *grants.Set
 	trash    *trash.Bin
-	deleter  *fileDeleter
-	orphans  *orphanSet
+	deleter  *files.Deleter
+	orphans  *files.Orphans
 	cleanup  *eraseCleanup
 	now      func() time.Time
 	runJobs  func(context.Context) error // runs the jobs that are due, which delete the customer's blobs
@@ -38,7 +39,7 @@ type eraseResult struct {
 
 // erase erases a customer. Without searchNow, it leaves the search for the customer's remains to the background.
 func (er *eraser) erase(ctx context.Context, passport registry.ID, searchNow bool) (done eraseResult, _ error) {
-	deleter := er.deleter.onRequest()
+	deleter := er.deleter.OnRequest()
 
 	err := er.markErasing(ctx, passport)
 	switch {
@@ -53,7 +54,7 @@ func (er *eraser) erase(ctx context.Context, passport registry.ID, searchNow boo
 	}
 
 	// Blobs are deleted by jobs, which a copy holds back. At an upstream, the operator's request deletes directly.
-	done.Held = deleter.hold(ctx)
+	done.Held = deleter.Hold(ctx)
 	done.Searching = !searchNow
 
 	failures := []error{er.parties.Forget(passport)}
@@ -71,7 +72,7 @@ func (er *eraser) erase(ctx context.Context, passport registry.ID, searchNow boo
 // searchNow it reports whether there are any.
 func (er *eraser) eraseUnknown(ctx context.Context, passport registry.ID, searchNow bool) (found bool, _ error) {
 	if searchNow {
-		orphans, err := er.orphans.find(ctx, nameOrigin{provider: er.provider.ID, customer: rows.PassportAlias(passport)}.matches)
+		orphans, err := er.orphans.Find(ctx, files.Origin{Provider: er.provider.ID, Customer: rows.PassportAlias(passport)}.Matches)
 		if errors.Is(err, errors.ErrUnsupported) {
 			return false, nil
 		}
@@ -119,7 +120,7 @@ func (er *eraser) resume(ctx context.Context, passport registry.ID) error {
 }
 
 // finishErase removes the data of a customer whom Erase has marked as erasing. For any other passport it does nothing.
-func (er *eraser) finishErase(ctx context.Context, deleter *fileDeleter, passport registry.ID) error {
+func (er *eraser) finishErase(ctx context.Context, deleter *files.Deleter, passport registry.ID) error {
 	var a rows.Account
 	var ownPlaces []rows.Place
 	err := er.store.View(ctx, func(t *rows.Txn) error {
@@ -140,7 +141,7 @@ func (er *eraser) finishErase(ctx context.Context, deleter *fileDeleter, passpor
 	}
 
 	for _, p := range ownPlaces {
-		if err := deleter.deleteFolder(ctx, p.Path); err != nil {
+		if err := deleter.DeleteFolder(ctx, p.Path); err != nil {
 			return err
 		}
 	}

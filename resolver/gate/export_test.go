@@ -14,6 +14,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver/gate/internal/accounts"
 	"github.com/dcann/dcann/resolver/gate/internal/damage"
+	"github.com/dcann/dcann/resolver/gate/internal/files"
 	"github.com/dcann/dcann/resolver/gate/internal/journal"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/internal/tokens"
@@ -144,23 +145,23 @@ func placeOfCustomer(i int) rows.Place {
 
 // AddCustomers fills the store with n customers. Each has a place with so many empty files, named "0", "1" and so on. The
 // caller gets the name of each blob, and stores it if it needs to.
-func (g *Gate) AddCustomers(ctx context.Context, n, files int, blob func(name string)) error {
+func (g *Gate) AddCustomers(ctx context.Context, n, filesEach int, blob func(name string)) error {
 	add := func(t *rows.Txn, p rows.Place) {
-		p.Usage = rows.Usage{Places: 1, Files: int64(files)}
+		p.Usage = rows.Usage{Places: 1, Files: int64(filesEach)}
 		t.PutAccount(p.Holder, rows.Account{Customer: true, Live: p.Usage, Held: p.Usage})
 		t.Put(rows.PrefixCustomer+string(p.Holder), accounts.CustomerRow{Since: 1})
 		t.Put(rows.PrefixPlace+p.Path, p)
 		t.Put(rows.PrefixHolderPlace+string(p.Holder)+"/"+p.Path, p.ID)
 
-		origin := originFor(t, g.config.Provider, p.Holder)
-		for i := range files {
-			f := rows.File{Blob: origin.newName(), Modified: 1, SHA256: sha256.New().Sum(nil)}
+		origin := files.OriginFor(t, g.config.Provider, p.Holder)
+		for i := range filesEach {
+			f := rows.File{Blob: origin.NewName(), Modified: 1, SHA256: sha256.New().Sum(nil)}
 			t.Put(fmt.Sprint(rows.PrefixFile, p.Path, "/", i), f)
 			blob(f.Blob)
 		}
 	}
 
-	batch := 10_000 / (files + 4) // customers per transaction: each has 4 rows besides its files
+	batch := 10_000 / (filesEach + 4) // customers per transaction: each has 4 rows besides its files
 	for first := 0; first < n; first += batch {
 		err := g.store.Update(ctx, "", func(t *rows.Txn) error {
 			for i := first; i < min(first+batch, n); i++ {
@@ -196,7 +197,7 @@ func lineOf(e journal.Entry) string {
 
 // OrphanName returns a new name for a blob of a passport.
 func (g *Gate) OrphanName(passport registry.ID) string {
-	return nameOrigin{g.config.Provider, Alias(passport), "an earlier period"}.newName()
+	return files.Origin{Provider: g.config.Provider, Customer: Alias(passport), Period: "an earlier period"}.NewName()
 }
 
 // Crash ends the gate without a last heartbeat.

@@ -11,6 +11,7 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/resolver/gate/internal/accounts"
 	"github.com/dcann/dcann/resolver/gate/internal/damage"
+	"github.com/dcann/dcann/resolver/gate/internal/files"
 	"github.com/dcann/dcann/resolver/gate/internal/grants"
 	"github.com/dcann/dcann/resolver/gate/internal/journal"
 	"github.com/dcann/dcann/resolver/gate/internal/news"
@@ -54,12 +55,12 @@ type Gate struct {
 	receipts    *grants.Receipts
 	grants      *grants.Set
 	trash       *trash.Bin
-	backend     fileBackend
+	backend     files.Backend
 	moves       *moveSet
-	files       *fileSet
+	files       *files.Set
 	damages     *damage.Tracker
-	upstream    upstreamFolders
-	orphans     *orphanSet
+	upstream    files.UpstreamFolders
+	orphans     *files.Orphans
 	customers   *Customers
 	meter       *accounts.Meter
 	places      *placeSet

@@ -13,6 +13,7 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/registry/wire"
+	"github.com/dcann/dcann/resolver/gate/internal/files"
 	"github.com/dcann/dcann/resolver/gate/internal/grants"
 	"github.com/dcann/dcann/resolver/gate/internal/journal"
 	"github.com/dcann/dcann/resolver/gate/internal/news"
@@ -182,7 +183,7 @@ func (h *handlers) listHolder(c *call) error {
 		return err
 	}
 
-	after, err := parseCursor(c.r)
+	after, err := files.ParseCursor(c.r)
 	if err != nil {
 		return err
 	}
@@ -263,7 +264,7 @@ func (h *handlers) listReceipts(c *call) error {
 
 	var lines []byte
 	for _, e := range batch {
-		line, err := encodeJSON(vault.ReceiptLine{Cursor: e.Key, Receipt: e.Value})
+		line, err := files.EncodeJSON(vault.ReceiptLine{Cursor: e.Key, Receipt: e.Value})
 		if err != nil {
 			return err
 		}
@@ -273,7 +274,7 @@ func (h *handlers) listReceipts(c *call) error {
 }
 
 func parseReceiptQuery(r *http.Request) (grants.ReceiptQuery, error) {
-	after, err := parseCursor(r)
+	after, err := files.ParseCursor(r)
 	if err != nil {
 		return grants.ReceiptQuery{}, err
 	}
@@ -319,7 +320,7 @@ func (h *handlers) listDeleted(c *call) error {
 		return err
 	}
 
-	after, err := parseCursor(c.r)
+	after, err := files.ParseCursor(c.r)
 	if err != nil {
 		return err
 	}

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/dcann/dcann/resolver/gate/internal/files"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
@@ -19,7 +20,7 @@ const (
 
 // storeHealth checks the database, the bucket and the upstream for Gate.Ready, and caches the warnings.
 type storeHealth struct {
-	upstream upstreamFolders
+	upstream files.UpstreamFolders
 
 	mu        sync.Mutex // held during a check, so that concurrent callers share its result
 	checkedAt time.Time

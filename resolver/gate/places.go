@@ -9,6 +9,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver/gate/internal/accounts"
+	"github.com/dcann/dcann/resolver/gate/internal/files"
 	"github.com/dcann/dcann/resolver/gate/internal/grants"
 	"github.com/dcann/dcann/resolver/gate/internal/journal"
 	"github.com/dcann/dcann/resolver/gate/internal/parties"
@@ -33,8 +34,8 @@ type placeSet struct {
 	provider    *parties.Provider
 	grants      *grants.Set
 	trash       *trash.Bin
-	backend     fileBackend  // for requests
-	deleter     *fileDeleter // for jobs
+	backend     files.Backend  // for requests
+	deleter     *files.Deleter // for jobs
 	acceptor    *acceptor
 	invitations *accounts.Invitations
 	moves       *moveSet
@@ -70,7 +71,7 @@ func (ps *placeSet) create(ctx context.Context, holder *parties.Resolved, id str
 		// The folder will be on the storage server behind the gate. Encode the customer in its name, so that erasing the
 		// customer finds the folder even if the store loses this row.
 		if ps.moves.upstream {
-			p.Path = rows.PlacePrefix + "/" + originFor(t, ps.provider.ID, holder.ID).newName()
+			p.Path = rows.PlacePrefix + "/" + files.OriginFor(t, ps.provider.ID, holder.ID).NewName()
 		}
 		a := t.Account(holder.ID)
 		if err := ps.invitations.Admit(t, holder.ID, a, r.Invitation); err != nil {
@@ -222,7 +223,7 @@ func (ps *placeSet) remove(ctx context.Context, p rows.Place, by string) error {
 			return err
 		}
 		if done {
-			return ps.backend.clearPlace(ctx, p.Path)
+			return ps.backend.ClearPlace(ctx, p.Path)
 		}
 	}
 }
@@ -265,7 +266,7 @@ func (ps *placeSet) dropUnused(ctx context.Context, path string) error {
 		return err
 	}
 
-	if empty, err := ps.deleter.checkEmpty(ctx, p); p.Used || !empty || err != nil {
+	if empty, err := ps.deleter.CheckEmpty(ctx, p); p.Used || !empty || err != nil {
 		return err
 	}
 	if len(p.Strands) > 0 { // it may have become ready without the gate noticing

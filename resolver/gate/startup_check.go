@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/dcann/dcann/resolver/gate/internal/files"
 	"github.com/dcann/dcann/resolver/gate/internal/ownership"
 	"github.com/dcann/dcann/resolver/gate/internal/rollback"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
@@ -18,7 +19,7 @@ import (
 // which store the gate last used, and when the gate last wrote customer data. A provider whose data is really lost sets
 // Config.AcceptLoss to a time, and the checks then ignore data from before that time.
 //
-// Files at an upstream, an existing storage server behind the gate, are checked while the gate runs (upstream_check.go).
+// Files at an upstream, an existing storage server behind the gate, are checked while the gate runs (files/upstream_check.go).
 
 // claimStore checks that the store belongs to this gate, and initialises it if it is empty. It returns the row that
 // describes the store, and the gate's URL and key as last stored, which may be zero. It writes nothing to a store that it
@@ -121,7 +122,7 @@ func checkNewStore(ctx context.Context, s rows.Store, c Config) error {
 
 	probes := 0
 	return rows.IgnoreStop(lister.List(ctx, func(name string) error {
-		if (nameOrigin{provider: c.Provider}).matches(name) { // a blob's name includes a hash of its provider
+		if (files.Origin{Provider: c.Provider}).Matches(name) { // a blob's name includes a hash of its provider
 			return rollback.WrongStore(c.Resolver.Now(),
 				"the store is empty, but the bucket or the files directory has this gate's files. "+findStore)
 		}
@@ -137,7 +138,7 @@ func checkNewStore(ctx context.Context, s rows.Store, c Config) error {
 // missing files count as damage, and do not stop the gate.
 func checkFiles(ctx context.Context, s rows.Store, c Config) error {
 	now := c.Resolver.Now()
-	if folders, err := knownFolders(ctx, s); err != nil {
+	if folders, err := files.KnownFolders(ctx, s); err != nil {
 		return err
 	} else if len(folders) > 0 && c.Upstream == nil {
 		return rollback.WrongStore(now, "the customers' files are at an upstream, but the setting upstream is empty. Set it again")

@@ -10,6 +10,7 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/resolver/gate/internal/accounts"
+	"github.com/dcann/dcann/resolver/gate/internal/files"
 	"github.com/dcann/dcann/resolver/gate/internal/grants"
 	"github.com/dcann/dcann/resolver/gate/internal/journal"
 	"github.com/dcann/dcann/resolver/gate/internal/parties"
@@ -25,7 +26,7 @@ import (
 // that must walk a whole store is a pass (passes/pass.go), and runs apart from the jobs.
 type maintenance struct {
 	store     rows.Store
-	deleter   *fileDeleter
+	deleter   *files.Deleter
 	journal   *journal.File
 	provider  *parties.Provider
 	grants    *grants.Set
@@ -50,7 +51,7 @@ func (m *maintenance) sweep(ctx context.Context) error {
 
 	failures := []error{err}
 	failures = append(failures, m.runJobs(ctx))
-	if m.deleter.hold(ctx) == nil {
+	if m.deleter.Hold(ctx) == nil {
 		failures = append(failures, m.cleanup.finish(ctx, rows.PrefixErasedFiles))
 	}
 	failures = append(failures, m.cleanup.finish(ctx, rows.PrefixErasedRows))
@@ -107,7 +108,7 @@ type sweepRun struct {
 // store. A job's own failure goes to run.failure.
 func (m *maintenance) runDueJobs(ctx context.Context, run *sweepRun) (ran int, _ error) {
 	notYetDue := rows.TimeKey(m.now().Add(time.Microsecond))
-	filesOnHold := m.deleter.hold(ctx) != nil // Ready says why
+	filesOnHold := m.deleter.Hold(ctx) != nil // Ready says why
 	err := rows.Each(ctx, m.store, rows.PrefixJob, func(key string, _ rows.Raw) error {
 		j := rows.ParseJob(key)
 		if j.Due >= notYetDue {
@@ -121,7 +122,7 @@ func (m *maintenance) runDueJobs(ctx context.Context, run *sweepRun) (ran int, _
 		}
 
 		jobErr := m.runJob(ctx, j.Kind, j.Subject)
-		if errors.Is(jobErr, errDeletionOnHold) {
+		if errors.Is(jobErr, files.ErrDeletionOnHold) {
 			filesOnHold = true
 			return nil
 		}
@@ -141,7 +142,7 @@ func (m *maintenance) runDueJobs(ctx context.Context, run *sweepRun) (ran int, _
 
 // deletesFiles reports whether a job can delete something in the bucket or at the upstream.
 func (m *maintenance) deletesFiles(kind rows.JobKind) bool {
-	if !m.deleter.atUpstream() {
+	if !m.deleter.AtUpstream() {
 		return kind == rows.JobDeleteBlob
 	}
 	return kind == rows.JobErase || kind == rows.JobDropUnused // which lists a folder, and so removes old scratch files
@@ -161,7 +162,7 @@ func (m *maintenance) finishJob(ctx context.Context, j rows.Job, jobErr error) e
 func (m *maintenance) runJob(ctx context.Context, kind rows.JobKind, subject string) error {
 	switch kind {
 	case rows.JobDeleteBlob:
-		return m.deleter.deleteBlob(ctx, subject)
+		return m.deleter.DeleteBlob(ctx, subject)
 	case rows.JobJournal: // the subject is an entry that may be missing from the journal of revocations and deletions
 		return m.journal.Append(subject)
 	case rows.JobPurge:

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/internal/files"
 	"github.com/dcann/dcann/resolver/gate/internal/uploads"
 )
 
@@ -51,7 +52,7 @@ func (t *transfer) WriteHeader(status int) {
 	}
 
 	if !success {
-		t.err = cmp.Or(t.err, errorForStatus(status))
+		t.err = cmp.Or(t.err, files.ErrorForStatus(status))
 	} else if t.err == nil {
 		t.resetHeader() // set the gate's security headers again, in case a storage server's headers replaced them
 		t.Header()["Cache-Control"] = revalidate

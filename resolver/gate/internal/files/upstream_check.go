@@ -1,4 +1,4 @@
-package gate
+package files
 
 import (
 	"context"
@@ -14,17 +14,17 @@ import (
 	"github.com/dcann/dcann/resolver/gate/upstream"
 )
 
-// upstreamFolders checks the upstream, the existing storage server behind the gate that has the customers' files. An
+// UpstreamFolders checks the upstream, the existing storage server behind the gate that has the customers' files. An
 // upstream that has lost its disk looks like one with no files, and the gate must not tell customers that their files do not
 // exist.
 //
 // So the gate records in its own store which customers' folders it has seen at the upstream, and when. If the upstream has none
-// of these folders, the gate refuses to use it. A provider whose files are really lost sets Config.AcceptLoss to a time, and
+// of these folders, the gate refuses to use it. A provider whose files are really lost sets gate.Config.AcceptLoss to a time, and
 // folders seen before that time no longer count.
-type upstreamFolders struct {
-	vault *upstream.Vault
-	store rows.Store
-	now   func() time.Time
+type UpstreamFolders struct {
+	Vault *upstream.Vault
+	Store rows.Store
+	Now   func() time.Time
 }
 
 // maxFolders limits the folders that one check requests. The check usually ends at the first, which exists.
@@ -33,8 +33,8 @@ const maxFolders = 16
 // maxFolderRows limits the rows that one check reads. After an accepted loss, none of them may count.
 const maxFolderRows = 10 * rows.PageSize
 
-// knownFolders returns up to maxFolders folders that the upstream should have.
-func knownFolders(ctx context.Context, s rows.Store) (known []string, _ error) {
+// KnownFolders returns up to maxFolders folders that the upstream should have.
+func KnownFolders(ctx context.Context, s rows.Store) (known []string, _ error) {
 	err := s.View(ctx, func(t *rows.Txn) error {
 		lossAcceptedUntil := t.AcceptedLoss()
 		scanned := 0
@@ -62,9 +62,9 @@ func knownFolders(ctx context.Context, s rows.Store) (known []string, _ error) {
 
 // verify returns rollback.ErrWrongStore if the upstream has none of the known folders. Call it before a write, and before trusting
 // the upstream's answer that something does not exist.
-func (u upstreamFolders) verify(ctx context.Context) error {
+func (u UpstreamFolders) verify(ctx context.Context) error {
 	for {
-		known, err := knownFolders(ctx, u.store)
+		known, err := KnownFolders(ctx, u.Store)
 		if err != nil || len(known) == 0 {
 			return err
 		}
@@ -72,34 +72,34 @@ func (u upstreamFolders) verify(ctx context.Context) error {
 		// One folder that exists shows that the upstream has its disk: err is then nil, and so is the result. A failed request
 		// also ends the check, with its error.
 		for _, folder := range known {
-			if found, err := u.vault.HasFolder(ctx, folder); found || err != nil {
+			if found, err := u.Vault.HasFolder(ctx, folder); found || err != nil {
 				return wrapUpstreamError(err)
 			}
 		}
 
 		// None was found. If the list has changed, a place was deleted during the check, so check again.
-		still, err := knownFolders(ctx, u.store)
+		still, err := KnownFolders(ctx, u.Store)
 		if err != nil {
 			return err
 		}
 		if slices.Equal(still, known) {
-			return wrapUpstreamError(rollback.WrongStore(u.now(), lostFolders))
+			return wrapUpstreamError(rollback.WrongStore(u.Now(), lostFolders))
 		}
 	}
 }
 
 const lostFolders = "the upstream lacks the customers' folders. Mount its disk, or correct the setting upstream"
 
-// recordFolder keeps the store's record of one customer's folder in step with the upstream. Failures are ignored, because the
+// RecordFolder keeps the store's record of one customer's folder in step with the upstream. Failures are ignored, because the
 // next call tries again.
 //
 // It is called after ordinary requests, so it avoids asking the upstream each time. expected is the caller's guess whether the
 // folder exists: true after an upload, for example, and false after a deletion. The guess only decides whether to ask. What is
 // recorded is always the upstream's answer.
-func (u upstreamFolders) recordFolder(ctx context.Context, at rows.Target, expected bool) {
+func (u UpstreamFolders) RecordFolder(ctx context.Context, at rows.Target, expected bool) {
 	var known bool
 	var folder string
-	err := u.store.View(ctx, func(t *rows.Txn) error {
+	err := u.Store.View(ctx, func(t *rows.Txn) error {
 		var seen int64
 		known = t.Get(rows.PrefixFolderSeen+at.Path, &seen) && seen > t.AcceptedLoss()
 		folder = t.Folder(at.Path)
@@ -109,12 +109,12 @@ func (u upstreamFolders) recordFolder(ctx context.Context, at rows.Target, expec
 		return // the record agrees with the caller's guess, so there is no reason to ask
 	}
 
-	found, err := u.vault.HasFolder(ctx, folder)
+	found, err := u.Vault.HasFolder(ctx, folder)
 	if err != nil || found == known {
 		return // the record is right after all, or the upstream gave no answer
 	}
 
-	_ = u.store.Update(ctx, at.Holder, func(t *rows.Txn) error {
+	_ = u.Store.Update(ctx, at.Holder, func(t *rows.Txn) error {
 		// The place may have been deleted meanwhile, or its customer's data may be being erased. Then add no row for it.
 		_, live := t.PlaceOf(at.Holder, at.Path)
 		if !found {
@@ -122,32 +122,32 @@ func (u upstreamFolders) recordFolder(ctx context.Context, at rows.Target, expec
 		} else if live && !t.Account(at.Holder).Erasing {
 			// Only a time after the accepted loss counts. The folder exists now, so it must count even if that time is still
 			// ahead of this gate's clock.
-			t.Put(rows.PrefixFolderSeen+at.Path, max(u.now().Unix(), t.AcceptedLoss()+1))
+			t.Put(rows.PrefixFolderSeen+at.Path, max(u.Now().Unix(), t.AcceptedLoss()+1))
 		}
 		return nil
 	})
 }
 
-// recordFirstFolders records the folders of the first few places. It is for stores of earlier releases, which recorded none.
-func (u upstreamFolders) recordFirstFolders(ctx context.Context) {
+// RecordFirstFolders records the folders of the first few places. It is for stores of earlier releases, which recorded none.
+func (u UpstreamFolders) RecordFirstFolders(ctx context.Context) {
 	var first []rows.KeyValue[rows.Place]
-	_ = u.store.View(ctx, func(t *rows.Txn) error { // a failure is ignored, as in recordFolder
+	_ = u.Store.View(ctx, func(t *rows.Txn) error { // a failure is ignored, as in RecordFolder
 		first = rows.Scan[rows.Place](t, rows.PrefixPlace, "", maxFolders)
 		return nil
 	})
 
 	for _, e := range first {
 		const expected = true
-		u.recordFolder(ctx, rows.Target{Holder: e.Value.Holder, Path: e.Value.Path}, expected)
+		u.RecordFolder(ctx, rows.Target{Holder: e.Value.Holder, Path: e.Value.Path}, expected)
 	}
 }
 
 // Check implements storage.Checker. It reports nothing for a gate without an upstream.
-func (u upstreamFolders) Check(ctx context.Context) ([]string, error) {
-	if u.vault == nil {
+func (u UpstreamFolders) Check(ctx context.Context) ([]string, error) {
+	if u.Vault == nil {
 		return nil, nil
 	}
-	if err := u.vault.Ping(ctx); err != nil {
+	if err := u.Vault.Ping(ctx); err != nil {
 		return nil, err
 	}
 

@@ -1,4 +1,4 @@
-package gate
+package files
 
 import (
 	"cmp"
@@ -26,16 +26,16 @@ import (
 // strand of a holder's data; a target names a file or folder in a place. A deleted or overwritten version stays in the trash
 // for some days, and still counts against the holder's quota.
 
-// blobBackend is the fileBackend of a gate that stores the files itself. A file is a row that refers to a blob. A blob is
+// BlobBackend is the Backend of a gate that stores the files itself. A file is a row that refers to a blob. A blob is
 // immutable and has a random name (see origin.go), so no customer's file name ever reaches a disk or a bucket.
-type blobBackend struct {
-	store    rows.Store
-	blobs    storage.Blobs
-	damages  *damage.Tracker
-	trash    *trash.Bin
-	now      func() time.Time
-	limits   accounts.Limits
-	provider registry.ID
+type BlobBackend struct {
+	Store    rows.Store
+	Blobs    storage.Blobs
+	Damages  *damage.Tracker
+	Trash    *trash.Bin
+	Now      func() time.Time
+	Limits   accounts.Limits
+	Provider registry.ID
 }
 
 func etagOf(f rows.File) string { return `"` + f.Blob + `"` }
@@ -59,13 +59,13 @@ func givenTime(h http.Header) (*int64, error) {
 	return new(given.Unix()), nil
 }
 
-func (s *blobBackend) read(w http.ResponseWriter, r *http.Request, at rows.Target) error {
+func (s *BlobBackend) Read(w http.ResponseWriter, r *http.Request, at rows.Target) error {
 	if at.Folder() {
 		return answerListing(w, r, s, at)
 	}
 
 	var f rows.File
-	err := s.store.View(r.Context(), func(t *rows.Txn) error {
+	err := s.Store.View(r.Context(), func(t *rows.Txn) error {
 		if !rows.GetCached(t, rows.PrefixFile+at.Route(), &f) {
 			return rows.ErrNoFile
 		}
@@ -75,25 +75,25 @@ func (s *blobBackend) read(w http.ResponseWriter, r *http.Request, at rows.Targe
 		return err
 	}
 
-	err = s.serve(w, r, at, f)
+	err = s.Serve(w, r, at, f)
 	why, damaged := errors.AsType[damage.Kind](err)
 	switch {
 	case !damaged:
 		return err
-	case !s.damages.MarkDamaged(r.Context(), rows.PrefixFile+at.Route(), f.Blob, why): // replaced or removed meanwhile
+	case !s.Damages.MarkDamaged(r.Context(), rows.PrefixFile+at.Route(), f.Blob, why): // replaced or removed meanwhile
 		return rows.ErrNoFile
 	}
 	return grant.Errorf(vault.Damaged, "the file %q is damaged at the vault: %v. Its holder can store it again, "+
 		"or ask the provider for a copy from a backup", vault.ShownName(at.Name), why)
 }
 
-// serve sends a file. If the error is a damage.Kind, it has not written to w.
-func (s *blobBackend) serve(w http.ResponseWriter, r *http.Request, at rows.Target, f rows.File) error {
+// Serve sends a file. If the error is a damage.Kind, it has not written to w.
+func (s *BlobBackend) Serve(w http.ResponseWriter, r *http.Request, at rows.Target, f rows.File) error {
 	// Hashing a large file before each read would take too long. So rely on the mark that the scrub, the background check of
 	// all files, leaves on a damaged file.
 	if f.Size > damage.MaxPreverifiedSize {
 		var m damage.Mark
-		if _, err := s.store.Read(r.Context(), rows.PrefixDamage+rows.PrefixFile+at.Route(), &m); err != nil {
+		if _, err := s.Store.Read(r.Context(), rows.PrefixDamage+rows.PrefixFile+at.Route(), &m); err != nil {
 			return err
 		}
 		if m.Blob == f.Blob && m.Why == damage.WrongDigest {
@@ -101,7 +101,7 @@ func (s *blobBackend) serve(w http.ResponseWriter, r *http.Request, at rows.Targ
 		}
 	}
 
-	blob, err := s.damages.OpenBlob(r.Context(), f)
+	blob, err := s.Damages.OpenBlob(r.Context(), f)
 	if err != nil {
 		return err
 	}
@@ -124,7 +124,7 @@ func (s *blobBackend) serve(w http.ResponseWriter, r *http.Request, at rows.Targ
 }
 
 // list scans only the rows in the range of the query's prefix, so its cost does not grow with the folder.
-func (s *blobBackend) list(ctx context.Context, at rows.Target, q listQuery) (l vault.Listing, _ error) {
+func (s *BlobBackend) list(ctx context.Context, at rows.Target, q listQuery) (l vault.Listing, _ error) {
 	after := q.after
 	end := ""
 	maxItems := cmp.Or(q.limit, rows.PageSize)
@@ -136,7 +136,7 @@ func (s *blobBackend) list(ctx context.Context, at rows.Target, q listQuery) (l 
 		end = q.prefix + "\xff"
 	}
 
-	err := s.store.View(ctx, func(t *rows.Txn) error {
+	err := s.Store.View(ctx, func(t *rows.Txn) error {
 		anyMarked := len(rows.Scan[rows.Raw](t, rows.PrefixDamage+rows.PrefixFile+at.Route(), "", 1)) > 0
 		for len(l.Items) < maxItems {
 			if strings.HasSuffix(after, "/") {
@@ -170,9 +170,9 @@ func (s *blobBackend) list(ctx context.Context, at rows.Target, q listQuery) (l 
 	return l, err
 }
 
-func (*blobBackend) hasExactName(context.Context, rows.Target) (bool, error) { return true, nil }
+func (*BlobBackend) hasExactName(context.Context, rows.Target) (bool, error) { return true, nil }
 
-func (s *blobBackend) write(w http.ResponseWriter, r *http.Request, at rows.Target, body *uploads.Upload) error {
+func (s *BlobBackend) Write(w http.ResponseWriter, r *http.Request, at rows.Target, body *uploads.Upload) error {
 	status := http.StatusNoContent
 	check := func(old *rows.File) error {
 		status = http.StatusNoContent
@@ -233,7 +233,7 @@ func listsTag(h http.Header, name string, tags ...string) bool {
 	return false
 }
 
-func (s *blobBackend) add(ctx context.Context, at rows.Target, body *uploads.Upload, done *completion) error {
+func (s *BlobBackend) add(ctx context.Context, at rows.Target, body *uploads.Upload, done *completion) error {
 	isNew := func(old *rows.File) error { return preconditions(http.Header{"If-None-Match": {"*"}}, old) }
 	_, err := s.put(ctx, at, body, nil, isNew, done)
 	return err
@@ -243,20 +243,20 @@ func (s *blobBackend) add(ctx context.Context, at rows.Target, body *uploads.Upl
 // crash leaves nothing behind.
 //
 // given is the modification time that the holder set, or nil. check is the precondition. done may be nil.
-func (s *blobBackend) put(ctx context.Context, at rows.Target, body *uploads.Upload, given *int64, check func(old *rows.File) error,
+func (s *BlobBackend) put(ctx context.Context, at rows.Target, body *uploads.Upload, given *int64, check func(old *rows.File) error,
 	done *completion) (rows.File, error) {
 	f := rows.File{Type: body.MediaType, Size: max(body.DeclaredSize, 0), Given: given}
-	began := s.now()
+	began := s.Now()
 
 	// Before the upload: check it, name its blob, and limit its size to the room in the quota.
 	var cleanupJob string
 	var errOverQuota error
-	err := s.store.Update(ctx, at.Holder, func(t *rows.Txn) error {
+	err := s.Store.Update(ctx, at.Holder, func(t *rows.Txn) error {
 		room, err := s.admit(t, at, f, check)
 		if err != nil {
 			return err
 		}
-		f.Blob = originFor(t, s.provider, at.Holder).newName()
+		f.Blob = OriginFor(t, s.Provider, at.Holder).NewName()
 		cleanupJob = t.Schedule(began.Add(24*time.Hour), rows.JobDeleteBlob, f.Blob)
 		errOverQuota = grant.Errorf(vault.Quota, "the file is larger than the %d bytes left in the passport's quota", room)
 		return body.Limit(room, errOverQuota)
@@ -265,7 +265,7 @@ func (s *blobBackend) put(ctx context.Context, at rows.Target, body *uploads.Upl
 		return f, err
 	}
 
-	if err := s.blobs.Put(ctx, f.Blob, body); err != nil {
+	if err := s.Blobs.Put(ctx, f.Blob, body); err != nil {
 		if body.Result(err) == errOverQuota {
 			s.explainFull(ctx, at, body)
 		}
@@ -278,10 +278,10 @@ func (s *blobBackend) put(ctx context.Context, at rows.Target, body *uploads.Upl
 
 	// After the upload: check again, because other requests may have changed the file or the quota, and write the row.
 	f.Size = body.Received()
-	f.Modified = s.now().Unix()
+	f.Modified = s.Now().Unix()
 	f.SHA256 = body.Sum()
-	err = s.store.Update(ctx, at.Holder, func(t *rows.Txn) error {
-		if s.now().Sub(began) > 12*time.Hour { // the cleanup job deletes the blob after a day, so keep a margin
+	err = s.Store.Update(ctx, at.Holder, func(t *rows.Txn) error {
+		if s.Now().Sub(began) > 12*time.Hour { // the cleanup job deletes the blob after a day, so keep a margin
 			return grant.Errorf(vault.Invalid, "the upload took more than twelve hours, and was not stored: send it again")
 		}
 		if _, err := s.admit(t, at, f, check); err != nil {
@@ -289,7 +289,7 @@ func (s *blobBackend) put(ctx context.Context, at rows.Target, body *uploads.Upl
 		}
 
 		t.Delete(cleanupJob)
-		s.trash.Replace(t, at, &f, rows.Usage{Files: 1, Bytes: f.Size})
+		s.Trash.Replace(t, at, &f, rows.Usage{Files: 1, Bytes: f.Size})
 		if done != nil {
 			return done.commit(t)
 		}
@@ -299,7 +299,7 @@ func (s *blobBackend) put(ctx context.Context, at rows.Target, body *uploads.Upl
 	// After a refusal no row refers to the blob. After any other error the row may have been committed, so the blob is left
 	// to the cleanup job.
 	if _, refused := errors.AsType[*grant.Error](err); refused {
-		_ = s.blobs.Delete(ctx, f.Blob)
+		_ = s.Blobs.Delete(ctx, f.Blob)
 	}
 	return f, err
 }
@@ -307,8 +307,8 @@ func (s *blobBackend) put(ctx context.Context, at rows.Target, body *uploads.Upl
 // explainFull improves the error of an upload of unknown size that has exceeded the quota. If the trash took the space, the
 // new error says when that space will be free. The upload's real size is unknown, so explainFull asks for the largest size
 // that the quota could allow.
-func (s *blobBackend) explainFull(ctx context.Context, at rows.Target, body *uploads.Upload) {
-	err := s.store.View(ctx, func(t *rows.Txn) error {
+func (s *BlobBackend) explainFull(ctx context.Context, at rows.Target, body *uploads.Upload) {
+	err := s.Store.View(ctx, func(t *rows.Txn) error {
 		a, q := s.quotaFor(t, at)
 		return q.Admit(t, a, rows.Usage{Bytes: q.Bytes - a.Live.Bytes})
 	})
@@ -318,16 +318,16 @@ func (s *blobBackend) explainFull(ctx context.Context, at rows.Target, body *upl
 }
 
 // quotaFor returns the account of a target's holder, not counting the file at the target, and the holder's quota.
-func (s *blobBackend) quotaFor(t *rows.Txn, at rows.Target) (rows.Account, accounts.Quota) {
+func (s *BlobBackend) quotaFor(t *rows.Txn, at rows.Target) (rows.Account, accounts.Quota) {
 	a := t.Account(at.Holder)
 	if old := t.File(at); old != nil {
 		a.Live.Add(-1, rows.Usage{Files: 1, Bytes: old.Size}) // subtracts
 	}
-	return a, accounts.QuotaOf(t, s.limits, at.Holder, s.now())
+	return a, accounts.QuotaOf(t, s.Limits, at.Holder, s.Now())
 }
 
 // admit checks that f may become the file at a target. It returns the largest size that the quota allows.
-func (s *blobBackend) admit(t *rows.Txn, at rows.Target, f rows.File, check func(old *rows.File) error) (room int64, _ error) {
+func (s *BlobBackend) admit(t *rows.Txn, at rows.Target, f rows.File, check func(old *rows.File) error) (room int64, _ error) {
 	if err := t.Writable(at); err != nil {
 		return 0, err
 	}
@@ -345,8 +345,8 @@ func (s *blobBackend) admit(t *rows.Txn, at rows.Target, f rows.File, check func
 	return room, q.Admit(t, a, rows.Usage{Files: 1, Bytes: f.Size})
 }
 
-func (s *blobBackend) delete(ctx context.Context, at rows.Target, check func(old *rows.File) error) error {
-	return s.store.Update(ctx, at.Holder, func(t *rows.Txn) error {
+func (s *BlobBackend) delete(ctx context.Context, at rows.Target, check func(old *rows.File) error) error {
+	return s.Store.Update(ctx, at.Holder, func(t *rows.Txn) error {
 		old := t.File(at)
 		if old == nil {
 			return rows.ErrNoFile
@@ -358,16 +358,16 @@ func (s *blobBackend) delete(ctx context.Context, at rows.Target, check func(old
 			return err
 		}
 
-		s.trash.Replace(t, at, nil, rows.Usage{}) // no new version, and no added usage
+		s.Trash.Replace(t, at, nil, rows.Usage{}) // no new version, and no added usage
 		return nil
 	})
 }
 
-func (s *blobBackend) remove(ctx context.Context, at rows.Target) error {
-	return s.store.Update(ctx, at.Holder, func(t *rows.Txn) error {
+func (s *BlobBackend) remove(ctx context.Context, at rows.Target) error {
+	return s.Store.Update(ctx, at.Holder, func(t *rows.Txn) error {
 		// Move the live version to the trash, and then drop all of the file's versions from there.
 		if t.File(at) != nil {
-			s.trash.Replace(t, at, nil, rows.Usage{})
+			s.Trash.Replace(t, at, nil, rows.Usage{})
 		}
 
 		prefix := rows.PrefixTrash + string(at.Holder) + "/"
@@ -376,7 +376,7 @@ func (s *blobBackend) remove(ctx context.Context, at rows.Target) error {
 		for _, e := range rows.Scan[rows.TrashItem](t, prefix, "", noLimit) {
 			if e.Value.Path == at.Path && e.Value.Name == at.Name {
 				t.Delete(prefix + e.Key)
-				s.trash.DropFile(t, at.Holder, e.Value.File)
+				s.Trash.DropFile(t, at.Holder, e.Value.File)
 				found = true
 			}
 		}
@@ -385,14 +385,14 @@ func (s *blobBackend) remove(ctx context.Context, at rows.Target) error {
 		if !found || !t.Get(rows.PrefixPlace+at.Path, &p) {
 			return rows.ErrNoFile
 		}
-		journal.RecordEntry(t, at.Holder, s.now(), journal.NewEntry(p, journal.EntryRemove, at.Name)) // journalled, so that a restore repeats the removal
+		journal.RecordEntry(t, at.Holder, s.Now(), journal.NewEntry(p, journal.EntryRemove, at.Name)) // journalled, so that a restore repeats the removal
 		return nil
 	})
 }
 
-// clearPlace does nothing: the files stay until the place is purged from the trash.
-func (*blobBackend) clearPlace(context.Context, string) error { return nil }
+// ClearPlace does nothing: the files stay until the place is purged from the trash.
+func (*BlobBackend) ClearPlace(context.Context, string) error { return nil }
 
-func (s *blobBackend) isEmpty(_ context.Context, p rows.Place) (bool, error) {
+func (s *BlobBackend) isEmpty(_ context.Context, p rows.Place) (bool, error) {
 	return p.Usage.Files == 0, nil
 }

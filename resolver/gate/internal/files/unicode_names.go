@@ -1,4 +1,4 @@
-package gate
+package files
 
 import (
 	"context"
@@ -16,12 +16,12 @@ import (
 // keyboards produce NFC (one code point), and macOS file names are NFD ("e" and an accent). Files are stored under the name
 // that the client sent, so a lookup tries both forms.
 
-// resolveUnicodeName returns the target with the name under which its file or folder exists. An exact match wins, so a
+// ResolveUnicodeName returns the target with the name under which its file or folder exists. An exact match wins, so a
 // folder that has both forms can serve both.
 //
 // If there is no such file, the result is the name for creating it. Folders that exist keep their stored form. The other
 // segments stay as the client sent them, except that a segment which mixes both forms becomes NFC.
-func resolveUnicodeName(ctx context.Context, backend fileBackend, at rows.Target) (rows.Target, error) {
+func ResolveUnicodeName(ctx context.Context, backend Backend, at rows.Target) (rows.Target, error) {
 	if norm.NFD.IsNormalString(at.Name) && norm.NFC.IsNormalString(at.Name) { // only one form, as for ASCII
 		return at, nil
 	}
@@ -38,7 +38,7 @@ func resolveUnicodeName(ctx context.Context, backend fileBackend, at rows.Target
 
 // resolveBelow resolves the path rest inside an existing folder, one segment at a time. It returns the full name, and
 // whether that file or folder exists.
-func resolveBelow(ctx context.Context, backend fileBackend, folder rows.Target, rest string) (name string, found bool, _ error) {
+func resolveBelow(ctx context.Context, backend Backend, folder rows.Target, rest string) (name string, found bool, _ error) {
 	if rest == "" {
 		return folder.Name, true, nil
 	}
@@ -87,9 +87,9 @@ func normalizeMixed(name string) string {
 	return strings.Join(parts, "/")
 }
 
-// has implements fileBackend.
-func (s *blobBackend) has(ctx context.Context, at rows.Target) (found bool, _ error) {
-	err := s.store.View(ctx, func(t *rows.Txn) error {
+// has implements Backend.
+func (s *BlobBackend) has(ctx context.Context, at rows.Target) (found bool, _ error) {
+	err := s.Store.View(ctx, func(t *rows.Txn) error {
 		if at.Folder() {
 			found = len(rows.Scan[rows.Raw](t, rows.PrefixFile+at.Route(), "", 1)) > 0
 		} else {
@@ -100,8 +100,8 @@ func (s *blobBackend) has(ctx context.Context, at rows.Target) (found bool, _ er
 	return found, err
 }
 
-// has implements fileBackend.
-func (p upstreamBackend) has(ctx context.Context, at rows.Target) (bool, error) {
+// has implements Backend.
+func (p UpstreamBackend) has(ctx context.Context, at rows.Target) (bool, error) {
 	if at.Folder() {
 		items, err := p.listAll(ctx, at)
 		return len(items) > 0, err

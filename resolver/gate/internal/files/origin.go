@@ -1,4 +1,4 @@
-package gate
+package files
 
 import (
 	"crypto/sha256"
@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
-// nameOrigin says for which customer a gate created a blob (a file's content), or a folder at the storage server behind the
+// Origin says for which customer a gate created a blob (a file's content), or a folder at the storage server behind the
 // gate. The origin is encoded in the object's name. So erasing a customer finds their objects even if the store has lost
 // the rows that refer to them. A name has 26 characters:
 //
@@ -19,10 +19,10 @@ import (
 //
 // A customer who is erased and joins again begins a new period. Each part is a hash salted with the random characters, so
 // two names of one customer look unrelated. The hash has no secret key, because a restore from a backup could lose the key.
-type nameOrigin struct {
-	provider registry.ID
-	customer string // a hash of the passport (rows.PassportAlias); empty matches any
-	period   string // a hash of the passport and the time of joining; empty matches any
+type Origin struct {
+	Provider registry.ID
+	Customer string // a hash of the passport (rows.PassportAlias); empty matches any
+	Period   string // a hash of the passport and the time of joining; empty matches any
 }
 
 const (
@@ -36,58 +36,58 @@ const (
 
 var nameEncoding = base32.NewEncoding("abcdefghijklmnopqrstuvwxyz234567")
 
-// originFor returns the origin for a holder's new blobs and folders.
-func originFor(t *rows.Txn, provider, holder registry.ID) nameOrigin {
-	return nameOrigin{provider, rows.PassportAlias(holder), accounts.ReadCustomer(t, holder).Alias(holder)}
+// OriginFor returns the origin for a holder's new blobs and folders.
+func OriginFor(t *rows.Txn, provider, holder registry.ID) Origin {
+	return Origin{provider, rows.PassportAlias(holder), accounts.ReadCustomer(t, holder).Alias(holder)}
 }
 
-// newName returns a new random name with this origin. All fields of o must be set.
-func (o nameOrigin) newName() string { return o.extend(rows.RandomName()[:randomChars]) }
+// NewName returns a new random name with this origin. All fields of o must be set.
+func (o Origin) NewName() string { return o.extend(rows.RandomName()[:randomChars]) }
 
-// matches reports whether a name has this origin.
-func (o nameOrigin) matches(name string) bool {
+// Matches reports whether a name has this origin.
+func (o Origin) Matches(name string) bool {
 	return storage.CheckName(name) == nil && strings.HasPrefix(name, o.extend(name[:randomChars]))
 }
 
 // extend appends the hash of each field to the random characters in name, and stops at the first empty field.
-func (o nameOrigin) extend(name string) string {
+func (o Origin) extend(name string) string {
 	parts := []struct {
 		text  string
 		chars int
-	}{{string(o.provider), providerChars}, {o.customer, customerChars}, {o.period, periodChars}}
+	}{{string(o.Provider), providerChars}, {o.Customer, customerChars}, {o.Period, periodChars}}
 
 	for _, part := range parts {
 		if part.text == "" {
 			break
 		}
-		sum := sha256.Sum256([]byte(originDomain + name + string(o.provider) + part.text))
+		sum := sha256.Sum256([]byte(originDomain + name + string(o.Provider) + part.text))
 		name += nameEncoding.EncodeToString(sum[:5])[:part.chars]
 	}
 	return name
 }
 
-// originSet has many origins of one provider.
-type originSet struct {
+// OriginSet has many origins of one provider.
+type OriginSet struct {
 	provider registry.ID
 	periods  map[string][]string // by customer
 }
 
-// newOriginSet returns an empty set.
-func newOriginSet(provider registry.ID) originSet {
-	return originSet{provider: provider, periods: map[string][]string{}}
+// NewOriginSet returns an empty set.
+func NewOriginSet(provider registry.ID) OriginSet {
+	return OriginSet{provider: provider, periods: map[string][]string{}}
 }
 
-// empty reports whether the set has no origin.
-func (s originSet) empty() bool { return len(s.periods) == 0 }
+// Empty reports whether the set has no origin.
+func (s OriginSet) Empty() bool { return len(s.periods) == 0 }
 
-func (s originSet) add(customer, period string) {
+func (s OriginSet) Add(customer, period string) {
 	s.periods[customer] = append(s.periods[customer], period)
 }
 
-// matches reports whether a name has one of the origins. Because of the salt it takes a hash for each customer, so that
+// Matches reports whether a name has one of the origins. Because of the salt it takes a hash for each customer, so that
 // loop allocates nothing.
-func (s originSet) matches(name string) bool {
-	if !(nameOrigin{provider: s.provider}).matches(name) {
+func (s OriginSet) Matches(name string) bool {
+	if !(Origin{Provider: s.provider}).Matches(name) {
 		return false
 	}
 
@@ -104,7 +104,7 @@ func (s originSet) matches(name string) bool {
 		}
 
 		for _, period := range periods {
-			if (nameOrigin{s.provider, customer, period}).matches(name) {
+			if (Origin{s.provider, customer, period}).Matches(name) {
 				return true
 			}
 		}

@@ -1,4 +1,4 @@
-package gate
+package files
 
 import (
 	"context"
@@ -72,8 +72,8 @@ func dropRevision(ctx context.Context, s rows.Store, at rows.Target) {
 	_ = s.Update(ctx, at.Holder, func(t *rows.Txn) error { t.Delete(revisionKey(at)); return nil })
 }
 
-// showRevision sets the revision header of a response, if the file has a revision.
-func showRevision(ctx context.Context, s rows.Store, at rows.Target, h http.Header) {
+// ShowRevision sets the revision header of a response, if the file has a revision.
+func ShowRevision(ctx context.Context, s rows.Store, at rows.Target, h http.Header) {
 	var last revisionRow
 	if found, _ := s.Read(ctx, revisionKey(at), &last); found {
 		h.Set(vault.HeaderRevision, last.Revision.String())

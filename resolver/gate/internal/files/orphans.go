@@ -1,4 +1,4 @@
-package gate
+package files
 
 import (
 	"context"
@@ -18,10 +18,10 @@ import (
 
 // This file finds stored data that the gate's store has forgotten. The store's rows refer to blobs (the contents of files),
 // or to places (customers' folders) at an upstream, a storage server behind the gate. The names of both contain hashes that
-// identify the customer: see nameOrigin.
+// identify the customer: see Origin.
 
-// orphanInfo is a blob or folder that no row refers to. It converts to gate.Orphan.
-type orphanInfo struct {
+// Orphan is a blob or folder that no row refers to. It converts to gate.Orphan.
+type Orphan struct {
 	Name string // of the blob, or the path of the folder
 
 	// Traceable is true if a gate of this provider encoded the customer in the name. Erasing that customer then removes the
@@ -29,33 +29,33 @@ type orphanInfo struct {
 	Traceable bool
 }
 
-// orphanSet finds orphans.
-type orphanSet struct {
-	store    rows.Store
-	blobs    storage.Blobs // nil with an upstream
-	upstream upstreamFolders
-	provider registry.ID
+// Orphans finds orphans.
+type Orphans struct {
+	Store    rows.Store
+	Blobs    storage.Blobs // nil with an upstream
+	Upstream UpstreamFolders
+	Provider registry.ID
 }
 
-// list calls fn for every blob, or every place's folder at the upstream. The error is errors.ErrUnsupported if the store
+// List calls fn for every blob, or every place's folder at the upstream. The error is errors.ErrUnsupported if the store
 // cannot list them. Positions are as in storage.ResumableLister.
-func (o *orphanSet) list(ctx context.Context, position string, fn func(name, position string) error) error {
-	if lister, ok := o.blobs.(storage.ResumableLister); ok {
+func (o *Orphans) List(ctx context.Context, position string, fn func(name, position string) error) error {
+	if lister, ok := o.Blobs.(storage.ResumableLister); ok {
 		return lister.ListFrom(ctx, position, fn)
 	}
-	if lister, ok := o.blobs.(storage.Lister); ok {
+	if lister, ok := o.Blobs.(storage.Lister); ok {
 		return lister.List(ctx, func(name string) error { return fn(name, "") })
-	} else if o.blobs != nil {
+	} else if o.Blobs != nil {
 		return fmt.Errorf("%w: the file store does not support listing", errors.ErrUnsupported)
 	}
 
-	if err := o.upstream.verify(ctx); err != nil {
+	if err := o.Upstream.verify(ctx); err != nil {
 		return err
 	}
-	items, err := o.upstream.vault.List(ctx, rows.PlacePrefix)
+	items, err := o.Upstream.Vault.List(ctx, rows.PlacePrefix)
 	if err != nil {
 		// The gate may have permissions only inside its customers' folders. It then cannot see their parent, or list it.
-		if visible, failure := o.upstream.vault.HasFolder(ctx, rows.PlacePrefix); !visible && failure == nil {
+		if visible, failure := o.Upstream.Vault.HasFolder(ctx, rows.PlacePrefix); !visible && failure == nil {
 			return fmt.Errorf("%w: %w", errors.ErrUnsupported, err)
 		}
 	}
@@ -71,7 +71,7 @@ func (o *orphanSet) list(ctx context.Context, position string, fn func(name, pos
 }
 
 // eachReference calls fn with the name of every blob or folder that a row refers to.
-func (o *orphanSet) eachReference(ctx context.Context, fn func(name string)) error {
+func (o *Orphans) eachReference(ctx context.Context, fn func(name string)) error {
 	add := func(key string, value []byte) bool {
 		name := path.Base(key) // a job's subject, such as the blob of a running upload
 		if v, ok := damage.DecodeVersion(key, value); ok {
@@ -84,7 +84,7 @@ func (o *orphanSet) eachReference(ctx context.Context, fn func(name string)) err
 	}
 
 	// Use one snapshot. A blob's name moves from a job's row to a file's row to the trash, so separate scans could miss it.
-	return o.store.Rows.Snapshot(ctx, func(r storage.Reader) error {
+	return o.Store.Rows.Snapshot(ctx, func(r storage.Reader) error {
 		var errs []error
 		for _, prefix := range []string{rows.PrefixJob, rows.PrefixFile, rows.PrefixPlace, rows.PrefixTrash} {
 			errs = append(errs, r.Scan(prefix, "", add))
@@ -95,7 +95,7 @@ func (o *orphanSet) eachReference(ctx context.Context, fn func(name string)) err
 
 // referenced returns a function that reports whether any row refers to a blob or folder. To save memory it keeps only
 // a 64-bit hash per row. A collision merely hides an orphan.
-func (o *orphanSet) referenced(ctx context.Context) (func(name string) bool, error) {
+func (o *Orphans) referenced(ctx context.Context) (func(name string) bool, error) {
 	var hashes []uint64
 	seed := maphash.MakeSeed()
 	err := o.eachReference(ctx, func(name string) { hashes = append(hashes, maphash.String(seed, name)) })
@@ -107,10 +107,10 @@ func (o *orphanSet) referenced(ctx context.Context) (func(name string) bool, err
 	}, err
 }
 
-// find returns the orphans among the names for which include returns true.
-func (o *orphanSet) find(ctx context.Context, include func(name string) bool) ([]orphanInfo, error) {
+// Find returns the orphans among the names for which include returns true.
+func (o *Orphans) Find(ctx context.Context, include func(name string) bool) ([]Orphan, error) {
 	var names []string
-	err := o.list(ctx, "", func(name, _ string) error {
+	err := o.List(ctx, "", func(name, _ string) error {
 		if include(path.Base(name)) {
 			names = append(names, name)
 		}
@@ -119,12 +119,12 @@ func (o *orphanSet) find(ctx context.Context, include func(name string) bool) ([
 	if err != nil {
 		return nil, err
 	}
-	return o.among(ctx, names)
+	return o.Among(ctx, names)
 }
 
-// among returns the orphans among listed names, sorted. It reads the rows after the listing: a row is written before its
+// Among returns the orphans among listed names, sorted. It reads the rows after the listing: a row is written before its
 // blob or folder, so a new upload is never mistaken for an orphan.
-func (o *orphanSet) among(ctx context.Context, names []string) (found []orphanInfo, _ error) {
+func (o *Orphans) Among(ctx context.Context, names []string) (found []Orphan, _ error) {
 	if len(names) == 0 {
 		return nil, nil
 	}
@@ -138,41 +138,41 @@ func (o *orphanSet) among(ctx context.Context, names []string) (found []orphanIn
 	}
 
 	for _, name := range slices.Sorted(maps.Values(unreferenced)) {
-		found = append(found, orphanInfo{name, nameOrigin{provider: o.provider}.matches(path.Base(name))})
+		found = append(found, Orphan{name, Origin{Provider: o.Provider}.Matches(path.Base(name))})
 	}
 	return found, nil
 }
 
-// of returns the orphans of a passport, or all orphans if passport is empty.
-func (o *orphanSet) of(ctx context.Context, passport registry.ID) ([]orphanInfo, error) {
+// Of returns the orphans of a passport, or all orphans if passport is empty.
+func (o *Orphans) Of(ctx context.Context, passport registry.ID) ([]Orphan, error) {
 	if passport != "" {
-		return o.find(ctx, nameOrigin{provider: o.provider, customer: rows.PassportAlias(passport)}.matches)
+		return o.Find(ctx, Origin{Provider: o.Provider, Customer: rows.PassportAlias(passport)}.Matches)
 	}
 
-	// Filter during the listing, to save memory. find checks the remaining names against the rows again.
+	// Filter during the listing, to save memory. Find checks the remaining names against the rows again.
 	referenced, err := o.referenced(ctx)
 	if err != nil {
 		return nil, err
 	}
-	return o.find(ctx, func(name string) bool { return !referenced(name) })
+	return o.Find(ctx, func(name string) bool { return !referenced(name) })
 }
 
-// smallStore is the number of rows, and of blobs, below which a search of all of them takes no noticeable time.
-const smallStore = 2 * rows.PageSize
+// SmallStore is the number of rows, and of blobs, below which a search of all of them takes no noticeable time.
+const SmallStore = 2 * rows.PageSize
 
-// isSmall reports whether the store and the file storage are both below smallStore.
-func (o *orphanSet) isSmall(ctx context.Context) (bool, error) {
+// IsSmall reports whether the store and the file storage are both below SmallStore.
+func (o *Orphans) IsSmall(ctx context.Context) (bool, error) {
 	count := 0
 	next := func() error {
 		count++
-		if count == smallStore {
+		if count == SmallStore {
 			return rows.ErrStopIteration
 		}
 		return nil
 	}
 
-	err := rows.Each(ctx, o.store, "", func(string, rows.Raw) error { return next() })
-	if lister, ok := o.blobs.(storage.Lister); ok && err == nil {
+	err := rows.Each(ctx, o.Store, "", func(string, rows.Raw) error { return next() })
+	if lister, ok := o.Blobs.(storage.Lister); ok && err == nil {
 		count = 0
 		err = lister.List(ctx, func(string) error { return next() })
 	}

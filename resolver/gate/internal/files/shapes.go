@@ -1,4 +1,4 @@
-package gate
+package files
 
 import (
 	"context"
@@ -18,9 +18,9 @@ import (
 // purchase/2026-03.shop.ndjson, or are purchase/current.ndjson. So the gate filters by name, and never reads content.
 // Permission.Shows reports whether a permission covers a name.
 
-// readFiltered answers a GET or HEAD under a permission with shapes. A file that the permission does not cover appears not
+// ReadFiltered answers a GET or HEAD under a permission with shapes. A file that the permission does not cover appears not
 // to exist. A listing is always in the gate's own format, because an upstream's listing cannot be filtered.
-func readFiltered(w http.ResponseWriter, r *http.Request, backend fileBackend, at rows.Target, p grant.Permission) error {
+func ReadFiltered(w http.ResponseWriter, r *http.Request, backend Backend, at rows.Target, p grant.Permission) error {
 	ctx := r.Context()
 	if !at.Folder() {
 		if !p.Shows(at.Name) {
@@ -34,7 +34,7 @@ func readFiltered(w http.ResponseWriter, r *http.Request, backend fileBackend, a
 		if !exact {
 			return rows.ErrNoFile
 		}
-		return backend.read(w, r, at)
+		return backend.Read(w, r, at)
 	}
 
 	q, err := parseListQuery(r)
@@ -55,7 +55,7 @@ func readFiltered(w http.ResponseWriter, r *http.Request, backend fileBackend, a
 }
 
 // listShapeFolder lists the files in a shape's folder that p covers.
-func listShapeFolder(ctx context.Context, backend fileBackend, at rows.Target, p grant.Permission, q listQuery) (vault.Listing, error) {
+func listShapeFolder(ctx context.Context, backend Backend, at rows.Target, p grant.Permission, q listQuery) (vault.Listing, error) {
 	if !slices.Contains(p.Shapes, strings.TrimSuffix(at.Name, "/")) {
 		return vault.Listing{}, nil
 	}
@@ -73,7 +73,7 @@ func listShapeFolder(ctx context.Context, backend fileBackend, at rows.Target, p
 
 // listShapes lists the top folder of a place. It includes a shape's folder only if p covers a file in it. Otherwise the
 // listing would reveal that there are records from earlier months.
-func listShapes(ctx context.Context, backend fileBackend, at rows.Target, p grant.Permission, q listQuery) (l vault.Listing, _ error) {
+func listShapes(ctx context.Context, backend Backend, at rows.Target, p grant.Permission, q listQuery) (l vault.Listing, _ error) {
 	for _, shape := range p.Shapes {
 		at.Name = shape + "/"
 		if !q.matches(at.Name) {
@@ -93,9 +93,9 @@ func listShapes(ctx context.Context, backend fileBackend, at rows.Target, p gran
 	return l, nil
 }
 
-// recordsName returns a new file name for appended records, from the shape and month in the request's query. It returns ""
+// RecordsName returns a new file name for appended records, from the shape and month in the request's query. It returns ""
 // if neither the query nor the permission has a shape.
-func recordsName(query url.Values, p grant.Permission) (string, error) {
+func RecordsName(query url.Values, p grant.Permission) (string, error) {
 	shape := query.Get("shape")
 	month := query.Get("month")
 	name := shape + "/" + month + ".added-" + rows.RandomName() + ".ndjson"

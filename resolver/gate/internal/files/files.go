@@ -1,4 +1,4 @@
-package gate
+package files
 
 import (
 	"context"
@@ -18,22 +18,22 @@ import (
 // A holder's files lie in places, one folder for each strand of their data. A route is a place's path, a slash and a file's
 // name. A target is a route that has been split into these parts, with the holder.
 
-// fileSet has the file operations that are the same for both backends: locating a file, appending one under a grant, and
+// Set has the file operations that are the same for both backends: locating a file, appending one under a grant, and
 // removing one for the provider.
-type fileSet struct {
-	store   rows.Store
-	backend fileBackend
-	access  *grants.Checker
-	now     func() time.Time
-	limits  appendLimits
+type Set struct {
+	Store   rows.Store
+	Backend Backend
+	Access  *grants.Checker
+	Now     func() time.Time
+	Limits  AppendLimits
 }
 
-// appendLimits bound what a company may add under one grant.
-type appendLimits struct{ Files, Bytes int64 }
+// AppendLimits bound what a company may add under one grant.
+type AppendLimits struct{ Files, Bytes int64 }
 
-// locate returns the file or folder that a route names in one of the holder's own places.
-func (fs *fileSet) locate(ctx context.Context, holder registry.ID, route string) (at rows.Target, _ error) {
-	err := fs.store.View(ctx, func(t *rows.Txn) (err error) {
+// Locate returns the file or folder that a route names in one of the holder's own places.
+func (fs *Set) Locate(ctx context.Context, holder registry.ID, route string) (at rows.Target, _ error) {
+	err := fs.Store.View(ctx, func(t *rows.Txn) (err error) {
 		for path := range rows.PathsIn(route) {
 			if _, ok := t.PlaceOf(holder, path); ok {
 				at, err = rows.TargetOf(holder, path, route)
@@ -45,10 +45,10 @@ func (fs *fileSet) locate(ctx context.Context, holder registry.ID, route string)
 	return at, err
 }
 
-// append stores a grantee's upload as a new file, and generates the name if name is empty. The grant is checked again in the
+// Append stores a grantee's upload as a new file, and generates the name if name is empty. The grant is checked again in the
 // same transaction that writes the receipt, under the holder's lock.
-func (fs *fileSet) append(ctx context.Context, a *grants.Access, name string, body *uploads.Upload) (at rows.Target, receipt string, _ error) {
-	limits := fs.limits
+func (fs *Set) Append(ctx context.Context, a *grants.Access, name string, body *uploads.Upload) (at rows.Target, receipt string, _ error) {
+	limits := fs.Limits
 	usedUp := grant.Errorf(vault.Quota, "a grant may add at most %d files with %d bytes in total",
 		limits.Files, limits.Bytes)
 	if a.Row.Appended.Files >= limits.Files {
@@ -57,13 +57,13 @@ func (fs *fileSet) append(ctx context.Context, a *grants.Access, name string, bo
 	if err := body.Limit(limits.Bytes-a.Row.Appended.Bytes, usedUp); err != nil {
 		return at, "", err
 	}
-	body.Watch(fs.access.TransferChecks(ctx, a)) // aborts the upload if the grant ends
+	body.Watch(fs.Access.TransferChecks(ctx, a)) // aborts the upload if the grant ends
 
 	if name == "" {
-		name = fs.now().UTC().Format("20060102T150405Z-") + rows.RandomName()[:10] + body.Extension()
+		name = fs.Now().UTC().Format("20060102T150405Z-") + rows.RandomName()[:10] + body.Extension()
 	}
 	at = rows.Target{Holder: a.Row.Content.Iss, Path: a.Facts.Path, Name: name}
-	if err := fs.store.View(ctx, func(t *rows.Txn) error { return t.Writable(at) }); err != nil {
+	if err := fs.Store.View(ctx, func(t *rows.Txn) error { return t.Writable(at) }); err != nil {
 		return at, "", err
 	}
 
@@ -82,31 +82,31 @@ func (fs *fileSet) append(ctx context.Context, a *grants.Access, name string, bo
 }
 
 // addWithReceipt stores an appended file together with its receipt, or neither. usedUp is the error for a grant at its limit.
-func (fs *fileSet) addWithReceipt(ctx context.Context, a *grants.Access, at rows.Target, body *uploads.Upload, usedUp error) (receipt string, _ error) {
+func (fs *Set) addWithReceipt(ctx context.Context, a *grants.Access, at rows.Target, body *uploads.Upload, usedUp error) (receipt string, _ error) {
 	content := grant.ReceiptContent{Event: grant.EventAppended, Path: a.Facts.Path, File: at.Name}
 	var presigned *grant.Receipt
 	var signErr error
 	prepare := func() {
 		content.S256 = body.Digest()
-		presigned, signErr = fs.access.Presign(a, content)
+		presigned, signErr = fs.Access.Presign(a, content)
 	}
 
 	commit := func(t *rows.Txn) error {
 		if err := t.Writable(at); err != nil {
 			return err
 		}
-		if err := fs.access.Recheck(t, a); err != nil {
+		if err := fs.Access.Recheck(t, a); err != nil {
 			return err
 		}
 
 		a.Row.Appended.Add(1, rows.Usage{Files: 1, Bytes: body.Received()})
-		if a.Row.Appended.Files > fs.limits.Files || a.Row.Appended.Bytes > fs.limits.Bytes {
+		if a.Row.Appended.Files > fs.Limits.Files || a.Row.Appended.Bytes > fs.Limits.Bytes {
 			return usedUp
 		}
 
 		if signErr == nil {
 			t.Presigned = presigned
-			receipt, signErr = fs.access.Record(t, a, content)
+			receipt, signErr = fs.Access.Record(t, a, content)
 		}
 		if errors.Is(signErr, jws.ErrExternalSigner) {
 			return grants.ErrCannotSign // a refusal, so that the backend removes the file
@@ -114,16 +114,16 @@ func (fs *fileSet) addWithReceipt(ctx context.Context, a *grants.Access, at rows
 		return signErr
 	}
 
-	err := fs.backend.add(ctx, at, body, &completion{prepare, commit})
+	err := fs.Backend.add(ctx, at, body, &completion{prepare, commit})
 	return receipt, err
 }
 
-// remove permanently removes the file at a route, in any holder's place.
-func (fs *fileSet) remove(ctx context.Context, route string) error {
+// Remove permanently removes the file at a route, in any holder's place.
+func (fs *Set) Remove(ctx context.Context, route string) error {
 	var at rows.Target
 	route = strings.TrimPrefix(route, "/")
 
-	err := fs.store.View(ctx, func(t *rows.Txn) (err error) {
+	err := fs.Store.View(ctx, func(t *rows.Txn) (err error) {
 		for path := range rows.PathsIn(route) {
 			if p := (rows.Place{}); t.Get(rows.PrefixPlace+path, &p) {
 				at, err = rows.TargetOf(p.Holder, path, route)
@@ -140,8 +140,8 @@ func (fs *fileSet) remove(ctx context.Context, route string) error {
 			"a slash and a file name", route)
 	}
 
-	if at, err = resolveUnicodeName(ctx, fs.backend, at); err != nil {
+	if at, err = ResolveUnicodeName(ctx, fs.Backend, at); err != nil {
 		return err
 	}
-	return fs.backend.remove(ctx, at)
+	return fs.Backend.remove(ctx, at)
 }

@@ -1,4 +1,4 @@
-package gate
+package files
 
 import (
 	"cmp"
@@ -16,25 +16,25 @@ import (
 	"github.com/dcann/dcann/resolver/gate/upstream"
 )
 
-// upstreamBackend is the fileBackend of a gate in front of an existing WebDAV or Solid server, the upstream. The upstream
+// UpstreamBackend is the Backend of a gate in front of an existing WebDAV or Solid server, the upstream. The upstream
 // has the files. The gate's store has only the places (each the folder of one strand of a holder's data), and a revision
 // number for each file that the gate has written.
 //
-// An upstream that has lost its disk looks like one with no files. To tell the two apart, recordFolder remembers folders
+// An upstream that has lost its disk looks like one with no files. To tell the two apart, RecordFolder remembers folders
 // that the upstream has, and verify fails if all of them are gone.
-type upstreamBackend struct{ upstreamFolders }
+type UpstreamBackend struct{ UpstreamFolders }
 
-// What a caller of recordFolder expects to find at the upstream.
+// What a caller of RecordFolder expects to find at the upstream.
 const (
-	expectFolder   = true
+	ExpectFolder   = true
 	expectNoFolder = false
 )
 
 // toUpstream returns the target with the path that its place has at the upstream. The two paths differ only if the provider
 // has mapped the place to an existing folder, such as anna@example.org.
-func (p upstreamBackend) toUpstream(ctx context.Context, at rows.Target) (_ rows.Target, err error) {
+func (p UpstreamBackend) toUpstream(ctx context.Context, at rows.Target) (_ rows.Target, err error) {
 	if strings.HasPrefix(at.Path, rows.MappedPrefix) {
-		err = p.store.View(ctx, func(t *rows.Txn) error {
+		err = p.Store.View(ctx, func(t *rows.Txn) error {
 			at.Path = t.Folder(at.Path)
 			return nil
 		})
@@ -43,13 +43,13 @@ func (p upstreamBackend) toUpstream(ctx context.Context, at rows.Target) (_ rows
 }
 
 // listAll lists a folder. It trusts an empty listing only if the upstream has not lost its disk.
-func (p upstreamBackend) listAll(ctx context.Context, at rows.Target) ([]upstream.Item, error) {
+func (p UpstreamBackend) listAll(ctx context.Context, at rows.Target) ([]upstream.Item, error) {
 	remote, err := p.toUpstream(ctx, at)
 	if err != nil {
 		return nil, err
 	}
 
-	items, err := p.vault.ListAll(ctx, remote.Route())
+	items, err := p.Vault.ListAll(ctx, remote.Route())
 	if err != nil {
 		return nil, wrapUpstreamError(err)
 	}
@@ -57,12 +57,12 @@ func (p upstreamBackend) listAll(ctx context.Context, at rows.Target) ([]upstrea
 	if len(items) == 0 {
 		return nil, p.verify(ctx)
 	}
-	p.recordFolder(ctx, at, expectFolder)
+	p.RecordFolder(ctx, at, ExpectFolder)
 	return items, nil
 }
 
 // toUpstreamForWrite is like toUpstream, but first checks that the upstream has not lost its disk.
-func (p upstreamBackend) toUpstreamForWrite(ctx context.Context, at rows.Target) (rows.Target, error) {
+func (p UpstreamBackend) toUpstreamForWrite(ctx context.Context, at rows.Target) (rows.Target, error) {
 	if err := p.verify(ctx); err != nil {
 		return at, err
 	}
@@ -70,24 +70,24 @@ func (p upstreamBackend) toUpstreamForWrite(ctx context.Context, at rows.Target)
 }
 
 // delete deletes a file. check is the precondition, and may be nil.
-func (p upstreamBackend) delete(ctx context.Context, at rows.Target, check func(*upstream.File) error) error {
+func (p UpstreamBackend) delete(ctx context.Context, at rows.Target, check func(*upstream.File) error) error {
 	remote, err := p.toUpstreamForWrite(ctx, at)
 	if err != nil {
 		return err
 	}
-	if err := p.vault.Delete(ctx, remote.Path+"/", remote.Name, check); err != nil {
+	if err := p.Vault.Delete(ctx, remote.Path+"/", remote.Name, check); err != nil {
 		return wrapUpstreamError(err)
 	}
 
 	// The folder may be gone now: a server backed by a bucket drops a folder with its last file.
-	p.recordFolder(context.WithoutCancel(ctx), at, expectNoFolder)
-	dropRevision(context.WithoutCancel(ctx), p.store, at)
+	p.RecordFolder(context.WithoutCancel(ctx), at, expectNoFolder)
+	dropRevision(context.WithoutCancel(ctx), p.Store, at)
 	return nil
 }
 
 // forward proxies a request to the upstream. The proxy panics with http.ErrAbortHandler if the transfer is interrupted, and
 // forward turns that panic into an error. A part of the response may have been sent by then.
-func (p upstreamBackend) forward(w http.ResponseWriter, r *http.Request, at rows.Target) (err error) {
+func (p UpstreamBackend) forward(w http.ResponseWriter, r *http.Request, at rows.Target) (err error) {
 	defer func() {
 		if cause := recover(); cause == http.ErrAbortHandler {
 			err = wrapUpstreamError(errors.New("the transfer was interrupted"))
@@ -101,7 +101,7 @@ func (p upstreamBackend) forward(w http.ResponseWriter, r *http.Request, at rows
 	}
 
 	checked := &checkedAbsence{ResponseWriter: w, verify: func() error { return p.verify(r.Context()) }}
-	if err := p.vault.Forward(checked, r, at.Route()); err != nil {
+	if err := p.Vault.Forward(checked, r, at.Route()); err != nil {
 		return wrapUpstreamError(err)
 	}
 	return checked.err
@@ -124,9 +124,9 @@ func (c *checkedAbsence) WriteHeader(status int) {
 	}
 }
 
-// read forwards a request for a file, or for a listing in one of the upstream's formats, such as Turtle. It answers other
+// Read forwards a request for a file, or for a listing in one of the upstream's formats, such as Turtle. It answers other
 // requests for a listing in the gate's own format.
-func (p upstreamBackend) read(w http.ResponseWriter, r *http.Request, at rows.Target) error {
+func (p UpstreamBackend) Read(w http.ResponseWriter, r *http.Request, at rows.Target) error {
 	accept := r.Header.Get("Accept")
 	acceptsJSON := accept == "" || accept == "*/*" || strings.HasPrefix(accept, wire.TypeJSON)
 	if !at.Folder() || !acceptsJSON {
@@ -135,7 +135,7 @@ func (p upstreamBackend) read(w http.ResponseWriter, r *http.Request, at rows.Ta
 	return answerListing(w, r, p, at)
 }
 
-func (p upstreamBackend) list(ctx context.Context, at rows.Target, q listQuery) (l vault.Listing, _ error) {
+func (p UpstreamBackend) list(ctx context.Context, at rows.Target, q listQuery) (l vault.Listing, _ error) {
 	items, err := p.listAll(ctx, at)
 	if err != nil {
 		return l, err
@@ -161,20 +161,20 @@ func (p upstreamBackend) list(ctx context.Context, at rows.Target, q listQuery) 
 	return l, nil
 }
 
-func (p upstreamBackend) hasExactName(ctx context.Context, at rows.Target) (bool, error) {
+func (p UpstreamBackend) hasExactName(ctx context.Context, at rows.Target) (bool, error) {
 	at, err := p.toUpstream(ctx, at)
 	if err != nil {
 		return false, err
 	}
 
-	found, err := p.vault.Has(ctx, at.Path+"/", at.Name)
+	found, err := p.Vault.Has(ctx, at.Path+"/", at.Name)
 	if err == nil && !found {
 		return false, p.verify(ctx)
 	}
 	return found, wrapUpstreamError(err)
 }
 
-func (p upstreamBackend) write(w http.ResponseWriter, r *http.Request, at rows.Target, body *uploads.Upload) (err error) {
+func (p UpstreamBackend) Write(w http.ResponseWriter, r *http.Request, at rows.Target, body *uploads.Upload) (err error) {
 	var f upstream.File
 	var created bool
 	if body == nil {
@@ -187,7 +187,7 @@ func (p upstreamBackend) write(w http.ResponseWriter, r *http.Request, at rows.T
 	}
 
 	// Companies may have subscribed to changes of this file.
-	if err := p.store.MarkChange(r.Context(), at); err != nil {
+	if err := p.Store.MarkChange(r.Context(), at); err != nil {
 		return err
 	}
 
@@ -224,7 +224,7 @@ func conditions(h http.Header) func(*upstream.File) error {
 }
 
 // put uploads a file to the upstream, and records its revision.
-func (p upstreamBackend) put(ctx context.Context, at rows.Target, body *uploads.Upload,
+func (p UpstreamBackend) put(ctx context.Context, at rows.Target, body *uploads.Upload,
 	check func(*upstream.File) error) (_ upstream.File, created bool, _ error) {
 	remote, err := p.toUpstreamForWrite(ctx, at)
 	if err != nil {
@@ -239,10 +239,10 @@ func (p upstreamBackend) put(ctx context.Context, at rows.Target, body *uploads.
 		Check:     check,
 		Replacing: func(old upstream.File) { replaced = old },
 	}
-	f, created, err := p.vault.Put(ctx, remote.Path+"/", remote.Name, content)
+	f, created, err := p.Vault.Put(ctx, remote.Path+"/", remote.Name, content)
 	if err == nil {
-		p.recordFolder(ctx, at, expectFolder)
-		recordRevision(context.WithoutCancel(ctx), p.store, at, replaced, f, body.Sum())
+		p.RecordFolder(ctx, at, ExpectFolder)
+		recordRevision(context.WithoutCancel(ctx), p.Store, at, replaced, f, body.Sum())
 	}
 	return f, created, wrapUpstreamError(err)
 }
@@ -259,13 +259,13 @@ func (a deadlineLifter) Read(b []byte) (int, error) {
 	return n, err
 }
 
-func (p upstreamBackend) add(ctx context.Context, at rows.Target, body *uploads.Upload, done *completion) error {
+func (p UpstreamBackend) add(ctx context.Context, at rows.Target, body *uploads.Upload, done *completion) error {
 	if _, _, err := p.put(ctx, at, body, conditions(http.Header{"If-None-Match": {"*"}})); err != nil {
 		return err
 	}
 
 	done.prepare()
-	err := p.store.Update(ctx, at.Holder, func(t *rows.Txn) error {
+	err := p.Store.Update(ctx, at.Holder, func(t *rows.Txn) error {
 		t.MarkChange(at)
 		return done.commit(t)
 	})
@@ -275,28 +275,28 @@ func (p upstreamBackend) add(ctx context.Context, at rows.Target, body *uploads.
 	return err
 }
 
-func (p upstreamBackend) remove(ctx context.Context, at rows.Target) error {
+func (p UpstreamBackend) remove(ctx context.Context, at rows.Target) error {
 	if err := p.delete(ctx, at, nil); err != nil {
 		return err
 	}
-	return p.store.MarkChange(ctx, at)
+	return p.Store.MarkChange(ctx, at)
 }
 
-func (p upstreamBackend) clearPlace(ctx context.Context, path string) error {
+func (p UpstreamBackend) ClearPlace(ctx context.Context, path string) error {
 	at, err := p.toUpstreamForWrite(ctx, rows.Target{Path: path})
 	if err != nil {
 		return err
 	}
 
 	// Forget the folder first, so that verify does not take its absence for a lost disk.
-	err = p.store.DeleteAll(ctx, []string{rows.PrefixFolderSeen + path})
+	err = p.Store.DeleteAll(ctx, []string{rows.PrefixFolderSeen + path})
 	if err != nil {
 		return err
 	}
-	return wrapUpstreamError(p.vault.RemoveAll(ctx, at.Route()))
+	return wrapUpstreamError(p.Vault.RemoveAll(ctx, at.Route()))
 }
 
-func (p upstreamBackend) isEmpty(ctx context.Context, at rows.Place) (bool, error) {
+func (p UpstreamBackend) isEmpty(ctx context.Context, at rows.Place) (bool, error) {
 	items, err := p.listAll(ctx, rows.Target{Holder: at.Holder, Path: at.Path})
 	if errors.Is(err, errors.ErrUnsupported) { // an upstream that cannot list may still have files there
 		return false, nil

@@ -1,4 +1,4 @@
-package gate
+package files
 
 import (
 	"cmp"
@@ -17,35 +17,35 @@ import (
 	"github.com/dcann/dcann/resolver/gate/internal/uploads"
 )
 
-// fileBackend stores the files of all places (the folders of the holders' strands). There are two implementations: the
+// Backend stores the files of all places (the folders of the holders' strands). There are two implementations: the
 // gate's own blobs (backend_blob.go), and an existing server behind the gate (backend_upstream.go).
 //
-// The caller has authorised the request. read and write take a ResponseWriter, because http.ServeContent and the proxy
+// The caller has authorised the request. Read and write take a ResponseWriter, because http.ServeContent and the proxy
 // stream to one. A target is a file or a folder within a place.
-type fileBackend interface {
-	// read answers a GET or HEAD.
-	read(w http.ResponseWriter, r *http.Request, at rows.Target) error
+type Backend interface {
+	// Read answers a GET or HEAD.
+	Read(w http.ResponseWriter, r *http.Request, at rows.Target) error
 	// list returns a page of a folder's listing, in the gate's format.
 	list(ctx context.Context, at rows.Target, q listQuery) (vault.Listing, error)
 	// hasExactName reports false if reading the target could return a file or folder with another name, as at an upstream
 	// that ignores case. For a target that does not exist, either result is allowed.
 	hasExactName(ctx context.Context, at rows.Target) (bool, error)
-	// write answers a holder's PUT or DELETE of a file. body is nil for a DELETE.
-	write(w http.ResponseWriter, r *http.Request, at rows.Target, body *uploads.Upload) error
+	// Write answers a holder's PUT or DELETE of a file. body is nil for a DELETE.
+	Write(w http.ResponseWriter, r *http.Request, at rows.Target, body *uploads.Upload) error
 	// add stores a new file, and keeps it only if its completion succeeds.
 	add(ctx context.Context, at rows.Target, body *uploads.Upload, done *completion) error
 	// remove removes a file permanently, including its versions in the trash.
 	remove(ctx context.Context, at rows.Target) error
-	// clearPlace is called after the place at path was deleted.
-	clearPlace(ctx context.Context, path string) error
+	// ClearPlace is called after the place at path was deleted.
+	ClearPlace(ctx context.Context, path string) error
 	// has reports whether a file or a non-empty folder exists under exactly this name.
 	has(ctx context.Context, at rows.Target) (bool, error)
 	// isEmpty reports whether a place has no files.
 	isEmpty(ctx context.Context, p rows.Place) (bool, error)
 }
 
-// parseCursor returns the query parameter "after" of a paginated request.
-func parseCursor(r *http.Request) (string, error) {
+// ParseCursor returns the query parameter "after" of a paginated request.
+func ParseCursor(r *http.Request) (string, error) {
 	after := r.URL.Query().Get("after")
 	if len(after) > vault.MaxSegment+1 {
 		return "", grant.Errorf(vault.Invalid, "the query parameter 'after' is invalid: "+
@@ -71,12 +71,12 @@ func parseListQuery(r *http.Request) (q listQuery, err error) {
 		return q, grant.Errorf(vault.Invalid,
 			"query parameter 'prefix' is invalid: expected the first characters of a file name, without a slash")
 	}
-	q.after, err = parseCursor(r)
+	q.after, err = ParseCursor(r)
 	return q, err
 }
 
 // answerListing answers a request for a folder with the gate's own listing.
-func answerListing(w http.ResponseWriter, r *http.Request, backend fileBackend, at rows.Target) error {
+func answerListing(w http.ResponseWriter, r *http.Request, backend Backend, at rows.Target) error {
 	q, err := parseListQuery(r)
 	if err != nil {
 		return err
@@ -88,13 +88,13 @@ func answerListing(w http.ResponseWriter, r *http.Request, backend fileBackend, 
 	return writeListing(w, l)
 }
 
-func encodeJSON(v any) ([]byte, error) {
+func EncodeJSON(v any) ([]byte, error) {
 	text, err := json.Marshal(v, jsontext.AllowInvalidUTF8(true))
 	return append(text, '\n'), err
 }
 
 func writeListing(w http.ResponseWriter, l vault.Listing) error {
-	text, err := encodeJSON(l)
+	text, err := EncodeJSON(l)
 	if err != nil {
 		return err
 	}
@@ -103,8 +103,8 @@ func writeListing(w http.ResponseWriter, l vault.Listing) error {
 	return err
 }
 
-// errorForStatus converts an HTTP error status from a backend into the error for the client.
-func errorForStatus(status int) error {
+// ErrorForStatus converts an HTTP error status from a backend into the error for the client.
+func ErrorForStatus(status int) error {
 	reason := vault.ReasonOf(status)
 	if status/100 == 4 {
 		reason = cmp.Or(reason, vault.Invalid)
