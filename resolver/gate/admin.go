@@ -9,6 +9,7 @@ import (
 	"github.com/dcann/dcann/resolver/gate/internal/accounts"
 	"github.com/dcann/dcann/resolver/gate/internal/damage"
 	"github.com/dcann/dcann/resolver/gate/internal/files"
+	"github.com/dcann/dcann/resolver/gate/internal/places"
 	"github.com/dcann/dcann/resolver/gate/internal/rollback"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/storage"
@@ -32,7 +33,7 @@ func (g *Gate) Customers() *Customers { return g.customers }
 
 // Places calls fn for each place, in the order of passports, and stops at the first error.
 func (g *Gate) Places(ctx context.Context, filter PlaceFilter, fn func(PlaceInfo) error) error {
-	return g.places.each(ctx, placeFilter(filter), func(p placeInfo) error { return fn(PlaceInfo(p)) })
+	return g.places.Each(ctx, places.Filter(filter), func(p places.Info) error { return fn(PlaceInfo(p)) })
 }
 
 // AddPlace gives a passport the place with this id at a path that the provider chooses, such as the path of an account in
@@ -49,7 +50,7 @@ func (g *Gate) MapPlace(ctx context.Context, passport registry.ID, id, folder st
 		return MappedPlace{}, err
 	}
 
-	added, err := g.places.addAt(ctx, passport, id, folder)
+	added, err := g.places.AddAt(ctx, passport, id, folder)
 	p := MappedPlace{Path: added.Path, Folder: added.Folder}
 	if err != nil || g.config.Upstream == nil {
 		return p, err
@@ -70,7 +71,7 @@ func (g *Gate) MapPlace(ctx context.Context, passport registry.ID, id, folder st
 // RemovePlace revokes the grants of the place at a path, and deletes the place as its holder could. A holder whose last
 // place is removed needs a new invitation.
 func (g *Gate) RemovePlace(ctx context.Context, path string) error {
-	return g.places.removeAt(ctx, path)
+	return g.places.RemoveAt(ctx, path)
 }
 
 // Block blocks or unblocks a customer. A blocked passport gets no new place, file or grant, and nobody reads

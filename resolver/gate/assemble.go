@@ -10,6 +10,7 @@ import (
 	"github.com/dcann/dcann/resolver/gate/internal/news"
 	"github.com/dcann/dcann/resolver/gate/internal/ownership"
 	"github.com/dcann/dcann/resolver/gate/internal/parties"
+	"github.com/dcann/dcann/resolver/gate/internal/places"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/internal/tokens"
 	"github.com/dcann/dcann/resolver/gate/internal/trash"
@@ -79,14 +80,14 @@ func (g *Gate) assembleCustomers() {
 	deleter := files.NewDeleter(g.ownership.Hold, c.Blobs, c.Upstream, g.backend)
 
 	invitations := &accounts.Invitations{Store: s, Now: now, Required: c.Invitations}
-	acceptor := &acceptor{provider: g.provider, trust: c.Trust, transport: c.Resolver.Transport, now: now, log: c.Log}
-	g.reacceptor = &reacceptor{store: s, parties: g.parties, provider: g.provider, acceptor: acceptor,
-		ownership: g.ownership}
-	g.moves = &moveSet{store: s, limits: c.Limits.quota(), maxFileBytes: c.Limits.FileBytes, now: now,
-		upstream: c.Upstream != nil}
-	g.places = &placeSet{store: s, guard: g.guard, format: g.format, parties: g.parties, provider: g.provider,
-		grants: g.grants, trash: g.trash, backend: g.backend, deleter: deleter, acceptor: acceptor, invitations: invitations,
-		moves: g.moves, now: now, limits: c.Limits.quota()}
+	acceptor := &places.Acceptor{Provider: g.provider, Trust: c.Trust, Transport: c.Resolver.Transport, Now: now, Log: c.Log}
+	g.reacceptor = &places.Reacceptor{Store: s, Parties: g.parties, Provider: g.provider, Acceptor: acceptor,
+		Ownership: g.ownership}
+	g.moves = &places.Moves{Store: s, Limits: c.Limits.quota(), MaxFileBytes: c.Limits.FileBytes, Now: now,
+		Upstream: c.Upstream != nil}
+	g.places = &places.Set{Store: s, Guard: g.guard, Format: g.format, Parties: g.parties, Provider: g.provider,
+		Grants: g.grants, Trash: g.trash, Backend: g.backend, Deleter: deleter, Acceptor: acceptor, Invitations: invitations,
+		Moves: g.moves, Now: now, Limits: c.Limits.quota()}
 
 	cleanup := &eraseCleanup{store: s, provider: c.Provider, orphans: g.orphans, deleter: deleter, now: now, log: c.Log}
 	cleanup.wiper, _ = c.Rows.(storage.Wiper)

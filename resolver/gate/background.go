@@ -54,7 +54,7 @@ func (g *Gate) startMaintenance(ctx context.Context) {
 	g.stopped.Go(func() { g.every(ctx, time.Minute, g.maintenance.dropAssertions) })
 	g.stopped.Go(func() { g.every(ctx, time.Minute, g.meter.Save) })
 	g.startPasses(ctx, g.maintenance.passes())
-	g.startPasses(ctx, g.reacceptor.passes())
+	g.startPasses(ctx, g.reacceptor.Passes())
 }
 
 func (g *Gate) startPasses(ctx context.Context, all []passes.Pass) {

@@ -10,6 +10,7 @@ import (
 	"github.com/dcann/dcann/resolver/gate/internal/damage"
 	"github.com/dcann/dcann/resolver/gate/internal/files"
 	"github.com/dcann/dcann/resolver/gate/internal/grants"
+	"github.com/dcann/dcann/resolver/gate/internal/places"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/internal/tokens"
 	"github.com/dcann/dcann/resolver/gate/internal/uploads"
@@ -27,7 +28,7 @@ type dataHandlers struct {
 	uploads *uploads.Limiter
 	backend files.Backend
 	files   *files.Set
-	moves   *moveSet
+	moves   *places.Moves
 
 	upstream bool // the files are at an upstream
 }
@@ -76,7 +77,7 @@ func (h *dataHandlers) ownData(c *call, route string, reading bool) error {
 		}
 	}
 
-	writable := func() error { return h.moves.writable(c.r.Context(), at) }
+	writable := func() error { return h.moves.Writable(c.r.Context(), at) }
 	stillAuthorized := func() error {
 		_, err := h.tokens.Verify(c.r.Context(), c.from, tokens.RecentProof, who.Token)
 		return err

@@ -17,6 +17,7 @@ import (
 	"github.com/dcann/dcann/resolver/gate/internal/news"
 	"github.com/dcann/dcann/resolver/gate/internal/ownership"
 	"github.com/dcann/dcann/resolver/gate/internal/parties"
+	"github.com/dcann/dcann/resolver/gate/internal/places"
 	"github.com/dcann/dcann/resolver/gate/internal/rollback"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/internal/tasks"
@@ -56,17 +57,17 @@ type Gate struct {
 	grants      *grants.Set
 	trash       *trash.Bin
 	backend     files.Backend
-	moves       *moveSet
+	moves       *places.Moves
 	files       *files.Set
 	damages     *damage.Tracker
 	upstream    files.UpstreamFolders
 	orphans     *files.Orphans
 	customers   *Customers
 	meter       *accounts.Meter
-	places      *placeSet
+	places      *places.Set
 	news        *news.Feed
 	maintenance *maintenance
-	reacceptor  *reacceptor
+	reacceptor  *places.Reacceptor
 	router      *router
 	health      storeHealth
 
@@ -208,7 +209,7 @@ func (g *Gate) Ready(ctx context.Context) (warnings []string, _ error) {
 	warnings = append(warnings, g.health.check(ctx, g.config, g.now())...)
 	warnings = append(warnings, g.ownership.Warnings(ctx)...)
 	warnings = append(warnings, g.secrets.Warnings(ctx)...)
-	warnings = append(warnings, g.reacceptor.warnings(ctx, p)...)
+	warnings = append(warnings, g.reacceptor.Warnings(ctx, p)...)
 	warnings = append(warnings, backlogWarnings(ctx, g.store, g.config.ScrubEvery, g.now())...)
 	if g.config.Upstream != nil {
 		warnings = append(warnings, g.config.Upstream.Warnings()...)

@@ -18,6 +18,7 @@ import (
 	"github.com/dcann/dcann/resolver/gate/internal/journal"
 	"github.com/dcann/dcann/resolver/gate/internal/news"
 	"github.com/dcann/dcann/resolver/gate/internal/parties"
+	"github.com/dcann/dcann/resolver/gate/internal/places"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/internal/tokens"
 	"github.com/dcann/dcann/resolver/gate/internal/trash"
@@ -37,8 +38,8 @@ type handlers struct {
 	news     *news.Feed
 	grants   *grants.Set
 	trash    *trash.Bin
-	places   *placeSet
-	moves    *moveSet
+	places   *places.Set
+	moves    *places.Moves
 	now      func() time.Time
 	features []vault.Feature
 	format   *rows.Format
@@ -71,7 +72,7 @@ func (h *handlers) metadata(c *call) error {
 
 // place answers PUT and DELETE of dcann/places/{id}.
 func (h *handlers) place(c *call, id string) error {
-	if err := checkPlaceID(id); err != nil {
+	if err := places.CheckID(id); err != nil {
 		return err
 	}
 	if c.r.Method == http.MethodDelete {
@@ -90,7 +91,7 @@ func (h *handlers) place(c *call, id string) error {
 		return err
 	}
 
-	if err := checkMove(request); err != nil {
+	if err := places.CheckMove(request); err != nil {
 		return err
 	}
 
@@ -110,7 +111,7 @@ func (h *handlers) moveStep(c *call, id string, request vault.PlaceRequest) erro
 		return err
 	}
 
-	p, err := h.moves.step(c.r.Context(), who.Resolved, id, request)
+	p, err := h.moves.Step(c.r.Context(), who.Resolved, id, request)
 	if err != nil {
 		return err
 	}
@@ -124,7 +125,7 @@ func (h *handlers) newPlace(c *call, id string, request vault.PlaceRequest) erro
 		return err
 	}
 
-	p, created, err := h.places.create(c.r.Context(), who.Resolved, id, request)
+	p, created, err := h.places.Create(c.r.Context(), who.Resolved, id, request)
 	if err != nil {
 		return err
 	}
@@ -151,7 +152,7 @@ func (h *handlers) disclose(c *call, id, text string) error {
 		return err
 	}
 
-	p, err := h.places.disclose(c.r.Context(), who.Resolved, id, d, text)
+	p, err := h.places.Disclose(c.r.Context(), who.Resolved, id, d, text)
 	if err != nil {
 		return err
 	}
@@ -170,7 +171,7 @@ func (h *handlers) deletePlace(c *call, id string) error {
 			"expected the path of the strand's folder to delete")
 	}
 
-	if err := h.places.delete(c.r.Context(), who.ID, id, path); err != nil {
+	if err := h.places.Delete(c.r.Context(), who.ID, id, path); err != nil {
 		return err
 	}
 	return c.writeStatus(http.StatusNoContent)
@@ -188,7 +189,7 @@ func (h *handlers) listHolder(c *call) error {
 		return err
 	}
 
-	all, err := h.places.holdings(c.r.Context(), who.Resolved, after)
+	all, err := h.places.Holdings(c.r.Context(), who.Resolved, after)
 	if err != nil {
 		return err
 	}

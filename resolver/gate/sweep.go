@@ -15,6 +15,7 @@ import (
 	"github.com/dcann/dcann/resolver/gate/internal/journal"
 	"github.com/dcann/dcann/resolver/gate/internal/parties"
 	"github.com/dcann/dcann/resolver/gate/internal/passes"
+	"github.com/dcann/dcann/resolver/gate/internal/places"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/internal/trash"
 )
@@ -31,7 +32,7 @@ type maintenance struct {
 	provider  *parties.Provider
 	grants    *grants.Set
 	trash     *trash.Bin
-	places    *placeSet
+	places    *places.Set
 	eraser    *eraser
 	meter     *accounts.Meter
 	cleanup   *eraseCleanup
@@ -173,9 +174,9 @@ func (m *maintenance) runJob(ctx context.Context, kind rows.JobKind, subject str
 		const requested = false // the item has expired; nobody asked for the purge
 		return m.trash.Purge(ctx, subject, requested)
 	case rows.JobDropUnused: // remove a strand's folder that was created but never used
-		return m.places.dropUnused(ctx, subject)
+		return m.places.DropUnused(ctx, subject)
 	case rows.JobAccept: // confirm to the registry that this vault hosts a public strand
-		return m.places.acceptAt(ctx, subject)
+		return m.places.AcceptAt(ctx, subject)
 	case rows.JobErase:
 		return m.eraser.resume(ctx, registry.ID(subject))
 	case rows.JobOrphans:

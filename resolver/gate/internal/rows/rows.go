@@ -169,7 +169,7 @@ type Place struct {
 	Strands  []DisclosedStrand `cbor:",omitempty"` // oldest first
 	Usage    Usage             // the place itself and its files
 	Created  int64
-	Used     bool   `cbor:",omitempty"` // it has been put to use, so dropUnused must not remove it
+	Used     bool   `cbor:",omitempty"` // it has been put to use, so DropUnused must not remove it
 	Deleted  string `cbor:",omitempty"` // its id in the trash, if it is deleted
 	Act      int64  `cbor:",omitempty"` // the counter of its last delete or undelete
 

@@ -1,4 +1,4 @@
-package gate
+package places
 
 import (
 	"cmp"
@@ -20,8 +20,8 @@ import (
 // there. A folder such as anna@example.org is not a valid path, so its place gets a random path that is mapped to the
 // folder.
 
-// placeInfo describes a place. It converts to gate.PlaceInfo.
-type placeInfo struct {
+// Info describes a place. It converts to gate.PlaceInfo.
+type Info struct {
 	Passport registry.ID
 	ID       string
 	Path     string
@@ -33,13 +33,13 @@ type placeInfo struct {
 	Blocked  bool
 }
 
-// mappedPlace is a place that its provider has added.
-type mappedPlace struct {
+// Mapped is a place that its provider has added.
+type Mapped struct {
 	Path, Folder string
 }
 
-// placeFilter selects places. It converts from gate.PlaceFilter.
-type placeFilter struct {
+// Filter selects places. It converts from gate.PlaceFilter.
+type Filter struct {
 	Passport registry.ID
 
 	// Gone selects the places of passports that are proved to be deactivated or erased. The listing then resolves each
@@ -47,21 +47,21 @@ type placeFilter struct {
 	Gone bool
 }
 
-// each calls fn for each place that the filter selects, in the order of passports.
-func (ps *placeSet) each(ctx context.Context, filter placeFilter, fn func(placeInfo) error) error {
+// Each calls fn for each place that the filter selects, in the order of passports.
+func (ps *Set) Each(ctx context.Context, filter Filter, fn func(Info) error) error {
 	prefix := rows.PrefixHolderPlace
 	if filter.Passport != "" {
 		prefix += string(filter.Passport) + "/"
 	}
 
 	var unproved error
-	err := rows.Each(ctx, ps.store, prefix, func(key string, _ rows.Raw) error {
+	err := rows.Each(ctx, ps.Store, prefix, func(key string, _ rows.Raw) error {
 		// The row's full key is rows.PrefixHolderPlace + passport + "/" + path.
 		_, path, _ := strings.Cut((prefix + key)[len(rows.PrefixHolderPlace):], "/")
 		var p rows.Place
 		var a rows.Account
 		var folder string
-		err := ps.store.View(ctx, func(t *rows.Txn) error {
+		err := ps.Store.View(ctx, func(t *rows.Txn) error {
 			if t.Get(rows.PrefixPlace+path, &p) {
 				a = t.Account(p.Holder)
 			}
@@ -75,7 +75,7 @@ func (ps *placeSet) each(ctx context.Context, filter placeFilter, fn func(placeI
 		}
 
 		if filter.Gone {
-			holder := ps.parties.Get(ctx, p.Holder)
+			holder := ps.Parties.Get(ctx, p.Holder)
 			if holder.Unproved != nil {
 				unproved = holder.Unproved
 			}
@@ -84,7 +84,7 @@ func (ps *placeSet) each(ctx context.Context, filter placeFilter, fn func(placeI
 			}
 		}
 
-		return fn(placeInfo{Passport: p.Holder, ID: p.ID, Path: p.Path, Folder: folder, Files: p.Usage.Files,
+		return fn(Info{Passport: p.Holder, ID: p.ID, Path: p.Path, Folder: folder, Files: p.Usage.Files,
 			Bytes: p.Usage.Bytes, Created: time.Unix(p.Created, 0).UTC(), Deleted: p.Deleted != "", Blocked: a.Blocked})
 	})
 
@@ -95,25 +95,25 @@ func (ps *placeSet) each(ctx context.Context, filter placeFilter, fn func(placeI
 	return err
 }
 
-// addAt gives a passport a place in a folder that the provider chooses. It is idempotent.
-func (ps *placeSet) addAt(ctx context.Context, passport registry.ID, id, folder string) (mappedPlace, error) {
+// AddAt gives a passport a place in a folder that the provider chooses. It is idempotent.
+func (ps *Set) AddAt(ctx context.Context, passport registry.ID, id, folder string) (Mapped, error) {
 	folder = strings.Trim(folder, "/")
 	if _, err := registry.ParseID(string(passport)); err != nil {
-		return mappedPlace{}, grant.Errorf(vault.Invalid, "passport: %v", err)
+		return Mapped{}, grant.Errorf(vault.Invalid, "passport: %v", err)
 	}
-	if err := cmp.Or(checkPlaceID(id), checkFolder(folder)); err != nil {
-		return mappedPlace{}, err
+	if err := cmp.Or(CheckID(id), checkFolder(folder)); err != nil {
+		return Mapped{}, err
 	}
 
 	if !registry.ValidPath(folder) {
 		// Gates of earlier releases cannot map folders, so the store must have the format version that keeps them out.
-		if err := ps.format.Require(ctx, "take a folder with such a name"); err != nil {
-			return mappedPlace{}, err
+		if err := ps.Format.Require(ctx, "take a folder with such a name"); err != nil {
+			return Mapped{}, err
 		}
 	}
 
 	path := folder
-	err := ps.store.Update(ctx, passport, func(t *rows.Txn) error {
+	err := ps.Store.Update(ctx, passport, func(t *rows.Txn) error {
 		t.Lock(rows.PrefixPlace) // so that two passports cannot get overlapping folders at the same time
 		for _, p := range t.PlacesOf(passport) {
 			if p.ID != id || p.Deleted != "" {
@@ -138,7 +138,7 @@ func (ps *placeSet) addAt(ctx context.Context, passport registry.ID, id, folder 
 		}
 		return ps.add(t, t.Account(passport), rows.Place{Holder: passport, ID: id, Path: path, Used: true})
 	})
-	return mappedPlace{Path: path, Folder: folder}, err
+	return Mapped{Path: path, Folder: folder}, err
 }
 
 func checkFolder(folder string) error {
@@ -165,15 +165,15 @@ func overlaps(t *rows.Txn, prefix, folder string) bool {
 	return len(rows.Scan[rows.Raw](t, prefix+folder+"/", "", 1)) > 0
 }
 
-// removeAt removes any holder's place, given its path or its folder at the upstream.
-func (ps *placeSet) removeAt(ctx context.Context, path string) error {
+// RemoveAt removes any holder's place, given its path or its folder at the upstream.
+func (ps *Set) RemoveAt(ctx context.Context, path string) error {
 	var p rows.Place
 	path = strings.Trim(path, "/")
-	if _, err := ps.store.Read(ctx, rows.PrefixFolderPath+path, &path); err != nil { // replaces a mapped folder by its path
+	if _, err := ps.Store.Read(ctx, rows.PrefixFolderPath+path, &path); err != nil { // replaces a mapped folder by its path
 		return err
 	}
 
-	found, err := ps.store.Read(ctx, rows.PrefixPlace+path, &p)
+	found, err := ps.Store.Read(ctx, rows.PrefixPlace+path, &p)
 	if err != nil {
 		return err
 	}
@@ -181,7 +181,7 @@ func (ps *placeSet) removeAt(ctx context.Context, path string) error {
 		return grant.Errorf(vault.NotFound, `there is no place at %.80q: "dcann gate place list" shows the paths`, path)
 	}
 
-	if err := ps.provider.RequireIdentity(ctx); err != nil { // receipts need the id of the gate's key
+	if err := ps.Provider.RequireIdentity(ctx); err != nil { // receipts need the id of the gate's key
 		return err
 	}
 	return ps.remove(ctx, p, journal.ByProvider)

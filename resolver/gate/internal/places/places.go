@@ -1,4 +1,4 @@
-package gate
+package places
 
 import (
 	"context"
@@ -20,67 +20,67 @@ import (
 
 const maxDisclosures = 64 // per place
 
-// placeSet manages places and their disclosures. A place is the folder of one strand, which is one part of a holder's data.
+// Set manages places and their disclosures. A place is the folder of one strand, which is one part of a holder's data.
 // The holder's registry record lists each strand by a digest, and a disclosure is the plain text behind that digest. A place
 // is ready once the record contains one of its disclosed strands.
 //
 // A wallet first creates the place, and then discloses the strand and adds it to the record. For a public strand the gate
 // then sends the registry an acceptance, which confirms that this vault stores the strand.
-type placeSet struct {
-	store       rows.Store
-	guard       *rollback.Guard
-	format      *rows.Format
-	parties     *parties.Resolver
-	provider    *parties.Provider
-	grants      *grants.Set
-	trash       *trash.Bin
-	backend     files.Backend  // for requests
-	deleter     *files.Deleter // for jobs
-	acceptor    *acceptor
-	invitations *accounts.Invitations
-	moves       *moveSet
-	now         func() time.Time
-	limits      accounts.Limits
+type Set struct {
+	Store       rows.Store
+	Guard       *rollback.Guard
+	Format      *rows.Format
+	Parties     *parties.Resolver
+	Provider    *parties.Provider
+	Grants      *grants.Set
+	Trash       *trash.Bin
+	Backend     files.Backend  // for requests
+	Deleter     *files.Deleter // for jobs
+	Acceptor    *Acceptor
+	Invitations *accounts.Invitations
+	Moves       *Moves
+	Now         func() time.Time
+	Limits      accounts.Limits
 }
 
-func checkPlaceID(id string) error {
+func CheckID(id string) error {
 	if !registry.ValidLabel(id) {
 		return grant.Errorf(vault.Invalid, "id %.40q: expected the id of a strand, [a-z][a-z0-9-]{0,31}", id)
 	}
 	return nil
 }
 
-// create returns the holder's place with this id. If there is none, it creates one at a random path.
-func (ps *placeSet) create(ctx context.Context, holder *parties.Resolved, id string,
+// Create returns the holder's place with this id. If there is none, it creates one at a random path.
+func (ps *Set) Create(ctx context.Context, holder *parties.Resolved, id string,
 	r vault.PlaceRequest) (_ vault.Place, created bool, _ error) {
-	if err := ps.provider.RequireActive(ctx); err != nil {
+	if err := ps.Provider.RequireActive(ctx); err != nil {
 		return vault.Place{}, false, err
 	}
 
 	p := rows.Place{Holder: holder.ID, ID: id, Path: rows.PlacePrefix + "/" + rows.RandomName()}
 	created = true
-	err := ps.store.Update(ctx, holder.ID, func(t *rows.Txn) error {
+	err := ps.Store.Update(ctx, holder.ID, func(t *rows.Txn) error {
 		for _, old := range t.PlacesOf(holder.ID) {
 			if old.ID == id && old.Deleted == "" {
 				p = old
 				created = false
-				return ps.moves.applyRequest(t, &p, r)
+				return ps.Moves.applyRequest(t, &p, r)
 			}
 		}
 
 		// The folder will be on the storage server behind the gate. Encode the customer in its name, so that erasing the
 		// customer finds the folder even if the store loses this row.
-		if ps.moves.upstream {
-			p.Path = rows.PlacePrefix + "/" + files.OriginFor(t, ps.provider.ID, holder.ID).NewName()
+		if ps.Moves.Upstream {
+			p.Path = rows.PlacePrefix + "/" + files.OriginFor(t, ps.Provider.ID, holder.ID).NewName()
 		}
 		a := t.Account(holder.ID)
-		if err := ps.invitations.Admit(t, holder.ID, a, r.Invitation); err != nil {
+		if err := ps.Invitations.Admit(t, holder.ID, a, r.Invitation); err != nil {
 			return err
 		}
 		holder.CopyKeysTo(&a)
 
-		t.Schedule(ps.now().Add(24*time.Hour), rows.JobDropUnused, p.Path)
-		if err := ps.moves.applyRequest(t, &p, r); err != nil {
+		t.Schedule(ps.Now().Add(24*time.Hour), rows.JobDropUnused, p.Path)
+		if err := ps.Moves.applyRequest(t, &p, r); err != nil {
 			return err
 		}
 		return ps.add(t, a, p)
@@ -89,8 +89,8 @@ func (ps *placeSet) create(ctx context.Context, holder *parties.Resolved, id str
 }
 
 // add stores a new place if the quota allows it, and makes its holder a customer. a is the holder's account.
-func (ps *placeSet) add(t *rows.Txn, a rows.Account, p rows.Place) error {
-	now := ps.now()
+func (ps *Set) add(t *rows.Txn, a rows.Account, p rows.Place) error {
+	now := ps.Now()
 	p.Usage = rows.Usage{Places: 1}
 	p.Created = now.Unix()
 
@@ -101,7 +101,7 @@ func (ps *placeSet) add(t *rows.Txn, a rows.Account, p rows.Place) error {
 	if a.Erasing {
 		return rows.ErrBlocked
 	}
-	if err := accounts.QuotaOf(t, ps.limits, p.Holder, now).Admit(t, a, p.Usage); err != nil {
+	if err := accounts.QuotaOf(t, ps.Limits, p.Holder, now).Admit(t, a, p.Usage); err != nil {
 		return err
 	}
 
@@ -122,13 +122,13 @@ func (ps *placeSet) add(t *rows.Txn, a rows.Account, p rows.Place) error {
 	return nil
 }
 
-// disclose stores the disclosure of a place's strand, and submits an acceptance if the strand is public. d is the parsed
+// Disclose stores the disclosure of a place's strand, and submits an acceptance if the strand is public. d is the parsed
 // form of text.
-func (ps *placeSet) disclose(ctx context.Context, holder *parties.Resolved, id string, d registry.Disclosure,
+func (ps *Set) Disclose(ctx context.Context, holder *parties.Resolved, id string, d registry.Disclosure,
 	text string) (vault.Place, error) {
 	var p rows.Place
 	strand := grant.Strand{Digest: d.Digest, Public: d.Strand.Visibility == registry.Public, Class: d.Strand.Class}
-	err := ps.store.Update(ctx, holder.ID, func(t *rows.Txn) (err error) {
+	err := ps.Store.Update(ctx, holder.ID, func(t *rows.Txn) (err error) {
 		var ok bool
 		p, ok = t.PlaceOf(holder.ID, d.Strand.Path)
 		if !ok || p.ID != id {
@@ -143,13 +143,13 @@ func (ps *placeSet) disclose(ctx context.Context, holder *parties.Resolved, id s
 
 		// The strand cannot be accepted before the record has it, so try again later.
 		if strand.Public && !strand.In(holder.Record) {
-			t.Schedule(ps.now().Add(time.Minute), rows.JobAccept, p.Path)
+			t.Schedule(ps.Now().Add(time.Minute), rows.JobAccept, p.Path)
 		}
 
 		return ps.addDisclosure(t, &p, holder, strand, text)
 	})
 	if err == nil {
-		err = ps.acceptor.accept(ctx, holder, &p)
+		err = ps.Acceptor.accept(ctx, holder, &p)
 	}
 	return holderView(&p, holder.Party), err
 }
@@ -159,13 +159,13 @@ func (ps *placeSet) disclose(ctx context.Context, holder *parties.Resolved, id s
 // A thief with the holder's key could replace the strand in the record, and the holder can undo that for some days by a
 // recovery. So an old disclosure is kept until the record has lacked its strand for accounts.KeepDeleted, and can no longer be
 // undone.
-func (ps *placeSet) addDisclosure(t *rows.Txn, p *rows.Place, holder *parties.Resolved, strand grant.Strand, text string) error {
+func (ps *Set) addDisclosure(t *rows.Txn, p *rows.Place, holder *parties.Resolved, strand grant.Strand, text string) error {
 	if !slices.ContainsFunc(p.Strands, func(s rows.DisclosedStrand) bool { return s.Digest == strand.Digest }) {
 		p.Strands = append(p.Strands, rows.DisclosedStrand{Strand: strand})
 		t.Put(rows.PrefixDisclosure+p.Path+" "+string(strand.Digest), text)
 	}
 
-	now := ps.now()
+	now := ps.Now()
 	kept := p.Strands[:0]
 	for _, s := range p.Strands {
 		switch {
@@ -191,20 +191,20 @@ func (ps *placeSet) addDisclosure(t *rows.Txn, p *rows.Place, holder *parties.Re
 	return nil
 }
 
-// acceptAt submits the acceptance for the place at a path, if the holder's record has its public strand by now.
-func (ps *placeSet) acceptAt(ctx context.Context, path string) error {
+// AcceptAt submits the acceptance for the place at a path, if the holder's record has its public strand by now.
+func (ps *Set) AcceptAt(ctx context.Context, path string) error {
 	var p rows.Place
-	if found, err := ps.store.Read(ctx, rows.PrefixPlace+path, &p); !found || p.Deleted != "" {
+	if found, err := ps.Store.Read(ctx, rows.PrefixPlace+path, &p); !found || p.Deleted != "" {
 		return err
 	}
-	return ps.acceptor.accept(ctx, ps.parties.GetFresh(ctx, p.Holder), &p)
+	return ps.Acceptor.accept(ctx, ps.Parties.GetFresh(ctx, p.Holder), &p)
 }
 
-// delete deletes a holder's place. It also succeeds if the holder has no such place, and so reveals nothing about other
+// Delete deletes a holder's place. It also succeeds if the holder has no such place, and so reveals nothing about other
 // holders' places.
-func (ps *placeSet) delete(ctx context.Context, holder registry.ID, id, path string) error {
+func (ps *Set) Delete(ctx context.Context, holder registry.ID, id, path string) error {
 	var p rows.Place
-	found, err := ps.store.Read(ctx, rows.PrefixPlace+path, &p)
+	found, err := ps.Store.Read(ctx, rows.PrefixPlace+path, &p)
 	if err != nil || !found {
 		return err
 	}
@@ -216,38 +216,38 @@ func (ps *placeSet) delete(ctx context.Context, holder registry.ID, id, path str
 }
 
 // remove revokes the grants of a place, and moves the place to the trash. by is journal.ByProvider, or empty if the holder asked.
-func (ps *placeSet) remove(ctx context.Context, p rows.Place, by string) error {
+func (ps *Set) remove(ctx context.Context, p rows.Place, by string) error {
 	for {
 		done, err := ps.tryRemove(ctx, p, by)
 		if err != nil {
 			return err
 		}
 		if done {
-			return ps.backend.ClearPlace(ctx, p.Path)
+			return ps.Backend.ClearPlace(ctx, p.Path)
 		}
 	}
 }
 
 // tryRemove is one attempt of remove. It leaves the place and returns false if the holder uploaded a grant during the
 // attempt, because that grant may not have been revoked.
-func (ps *placeSet) tryRemove(ctx context.Context, p rows.Place, by string) (done bool, _ error) {
+func (ps *Set) tryRemove(ctx context.Context, p rows.Place, by string) (done bool, _ error) {
 	var before rows.Account
-	if _, err := ps.store.Read(ctx, rows.PrefixAccount+string(p.Holder), &before); err != nil {
+	if _, err := ps.Store.Read(ctx, rows.PrefixAccount+string(p.Holder), &before); err != nil {
 		return false, err
 	}
 
-	if err := ps.grants.RevokeAll(ctx, p.Holder, p.Path); err != nil {
+	if err := ps.Grants.RevokeAll(ctx, p.Holder, p.Path); err != nil {
 		return false, err
 	}
 
-	err := ps.store.Update(ctx, p.Holder, func(t *rows.Txn) error {
+	err := ps.Store.Update(ctx, p.Holder, func(t *rows.Txn) error {
 		a := t.Account(p.Holder)
 		done = a.Day == before.Day && a.Deposits == before.Deposits // the daily count of new grants is unchanged
 		if current, ok := t.PlaceOf(p.Holder, p.Path); ok && done {
 			entry := journal.NewEntry(current, journal.EntryDelete, "")
 			entry.Version = by // for a place, this field of the journal entry says who deleted it
-			current.Act = journal.RecordEntry(t, p.Holder, ps.now(), entry)
-			ps.trash.DeletePlace(t, current)
+			current.Act = journal.RecordEntry(t, p.Holder, ps.Now(), entry)
+			ps.Trash.DeletePlace(t, current)
 		}
 
 		if by == journal.ByProvider {
@@ -258,25 +258,25 @@ func (ps *placeSet) tryRemove(ctx context.Context, p rows.Place, by string) (don
 	return done, err
 }
 
-// dropUnused permanently removes the place at a path if it is empty, has never been ready, and is not the destination of a
+// DropUnused permanently removes the place at a path if it is empty, has never been ready, and is not the destination of a
 // move.
-func (ps *placeSet) dropUnused(ctx context.Context, path string) error {
+func (ps *Set) DropUnused(ctx context.Context, path string) error {
 	var p rows.Place
-	if found, err := ps.store.Read(ctx, rows.PrefixPlace+path, &p); !found || p.Deleted != "" {
+	if found, err := ps.Store.Read(ctx, rows.PrefixPlace+path, &p); !found || p.Deleted != "" {
 		return err
 	}
 
-	if empty, err := ps.deleter.CheckEmpty(ctx, p); p.Used || !empty || err != nil {
+	if empty, err := ps.Deleter.CheckEmpty(ctx, p); p.Used || !empty || err != nil {
 		return err
 	}
 	if len(p.Strands) > 0 { // it may have become ready without the gate noticing
-		holder := ps.parties.Get(ctx, p.Holder)
-		if err := parties.RequireProved(holder.WithMaxAge(parties.MaxProofAge, ps.now())); err != nil || p.InRecord(holder.Record) != nil {
+		holder := ps.Parties.Get(ctx, p.Holder)
+		if err := parties.RequireProved(holder.WithMaxAge(parties.MaxProofAge, ps.Now())); err != nil || p.InRecord(holder.Record) != nil {
 			return err
 		}
 	}
 
-	return ps.store.Update(ctx, p.Holder, func(t *rows.Txn) error {
+	return ps.Store.Update(ctx, p.Holder, func(t *rows.Txn) error {
 		current, ok := t.PlaceOf(p.Holder, p.Path)
 		inUse := current.Used || current.From != nil || current.Usage.Files != 0
 		newDisclosure := len(current.Strands) != len(p.Strands)
@@ -285,21 +285,21 @@ func (ps *placeSet) dropUnused(ctx context.Context, path string) error {
 		}
 
 		if !trash.HasDeleted(t, current) { // none of its files is in the trash
-			ps.trash.DropPlace(t, current)
-			accounts.MarkAwayIfNoPlaces(t, p.Holder, ps.now())
+			ps.Trash.DropPlace(t, current)
+			accounts.MarkAwayIfNoPlaces(t, p.Holder, ps.Now())
 		}
 		return nil
 	})
 }
 
-// holdings returns a holder's places and a page of their grants, from one view of the store.
-func (ps *placeSet) holdings(ctx context.Context, holder *parties.Resolved, after string) (vault.Holder, error) {
+// Holdings returns a holder's places and a page of their grants, from one view of the store.
+func (ps *Set) Holdings(ctx context.Context, holder *parties.Resolved, after string) (vault.Holder, error) {
 	var all vault.Holder
 	list := func(t *rows.Txn) error {
 		ownPlaces := t.PlacesOf(holder.ID)
 
 		// Lost lists the time spans whose writes the store has lost, if they may concern this holder.
-		all = vault.Holder{Lost: rollback.ReadHistory(t).LostSpansFor(ownPlaces, ps.now())}
+		all = vault.Holder{Lost: rollback.ReadHistory(t).LostSpansFor(ownPlaces, ps.Now())}
 		for _, p := range ownPlaces {
 			if p.Deleted != "" {
 				continue
@@ -318,13 +318,13 @@ func (ps *placeSet) holdings(ctx context.Context, holder *parties.Resolved, afte
 			all.Places = append(all.Places, shown)
 		}
 
-		all.Grants, all.Next = ps.grants.List(t, holder.ID, after)
+		all.Grants, all.Next = ps.Grants.List(t, holder.ID, after)
 		return nil
 	}
 
-	if err := ps.guard.ReadVerified(ctx, func() error { return ps.store.View(ctx, list) }); err != nil {
+	if err := ps.Guard.ReadVerified(ctx, func() error { return ps.Store.View(ctx, list) }); err != nil {
 		return vault.Holder{}, err
 	}
-	ps.grants.ResignEndings(ctx, all.Grants)
+	ps.Grants.ResignEndings(ctx, all.Grants)
 	return all, nil
 }

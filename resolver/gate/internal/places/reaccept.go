@@ -1,4 +1,4 @@
-package gate
+package places
 
 import (
 	"context"
@@ -18,17 +18,17 @@ import (
 	"github.com/dcann/dcann/resolver/gate/internal/tasks"
 )
 
-// reacceptor accepts the vault's public strands again after the provider has reported a sign key as stolen. That report
+// Reacceptor accepts the vault's public strands again after the provider has reported a sign key as stolen. That report
 // voids the key's acceptances, and lookups then show no endpoint for those strands.
 //
 // One pass visits all places. A place that fails, as when its holder's country is unreachable, gets a row under
 // rows.PrefixUnaccepted, and a second pass retries these.
-type reacceptor struct {
-	store     rows.Store
-	parties   *parties.Resolver
-	provider  *parties.Provider
-	acceptor  *acceptor
-	ownership *ownership.Claim
+type Reacceptor struct {
+	Store     rows.Store
+	Parties   *parties.Resolver
+	Provider  *parties.Provider
+	Acceptor  *Acceptor
+	Ownership *ownership.Claim
 }
 
 const (
@@ -53,13 +53,13 @@ func theftsOf(ring registry.Keyring) string {
 	return rows.Alias(thefts...)
 }
 
-func (r *reacceptor) passes() []passes.Pass {
+func (r *Reacceptor) Passes() []passes.Pass {
 	all := passes.Pass{Name: reacceptPass, Poll: 5 * time.Second, Hold: r.hold}
 	all.Stages = func(string) []passes.Stage {
-		return []passes.Stage{passes.Walk(r.store, rows.PrefixHolderPlace, r.visit)}
+		return []passes.Stage{passes.Walk(r.Store, rows.PrefixHolderPlace, r.visit)}
 	}
 	all.Due = func(ctx context.Context, last passes.Row) (string, error) {
-		if thefts := theftsOf(r.parties.Get(ctx, r.provider.ID).OrgKeyring); thefts != last.Goal {
+		if thefts := theftsOf(r.Parties.Get(ctx, r.Provider.ID).OrgKeyring); thefts != last.Goal {
 			return thefts, nil
 		}
 		return "", nil
@@ -67,10 +67,10 @@ func (r *reacceptor) passes() []passes.Pass {
 
 	failed := passes.Pass{Name: "failed-acceptances", Poll: time.Minute, Hold: r.hold}
 	failed.Stages = func(string) []passes.Stage {
-		return []passes.Stage{passes.Walk(r.store, rows.PrefixUnaccepted, r.visit)}
+		return []passes.Stage{passes.Walk(r.Store, rows.PrefixUnaccepted, r.visit)}
 	}
 	failed.Due = func(ctx context.Context, _ passes.Row) (string, error) {
-		if found, err := r.store.HasRows(ctx, rows.PrefixUnaccepted); !found {
+		if found, err := r.Store.HasRows(ctx, rows.PrefixUnaccepted); !found {
 			return "", err
 		}
 		return rows.RandomName(), nil
@@ -79,15 +79,15 @@ func (r *reacceptor) passes() []passes.Pass {
 }
 
 // hold returns why the gate may not sign acceptances, as while it still has the stolen key.
-func (r *reacceptor) hold(ctx context.Context) error {
-	if err := r.ownership.Hold(ctx); err != nil {
+func (r *Reacceptor) hold(ctx context.Context) error {
+	if err := r.Ownership.Hold(ctx); err != nil {
 		return err
 	}
-	return r.provider.RequireActive(ctx)
+	return r.Provider.RequireActive(ctx)
 }
 
 // visit handles a page of rows whose keys are passport + "/" + path.
-func (r *reacceptor) visit(ctx context.Context, page []rows.KeyValue[rows.Raw]) error {
+func (r *Reacceptor) visit(ctx context.Context, page []rows.KeyValue[rows.Raw]) error {
 	var workers errgroup.Group
 	workers.SetLimit(reacceptWorkers)
 	for _, e := range page {
@@ -96,18 +96,18 @@ func (r *reacceptor) visit(ctx context.Context, page []rows.KeyValue[rows.Raw]) 
 	return workers.Wait()
 }
 
-func (r *reacceptor) visitPlace(ctx context.Context, key string) error {
+func (r *Reacceptor) visitPlace(ctx context.Context, key string) error {
 	passport, path, _ := strings.Cut(key, "/")
 	failure := r.accept(ctx, path)
-	failedBefore, err := r.store.Read(ctx, rows.PrefixUnaccepted+key, new(rows.Raw))
+	failedBefore, err := r.Store.Read(ctx, rows.PrefixUnaccepted+key, new(rows.Raw))
 	if err != nil || failedBefore == (failure != nil) {
 		return err
 	}
 
 	if failure != nil {
-		r.acceptor.log.Warn("a public strand could not be accepted again: the gate will retry", "error", failure)
+		r.Acceptor.Log.Warn("a public strand could not be accepted again: the gate will retry", "error", failure)
 	}
-	return r.store.Update(ctx, registry.ID(passport), func(t *rows.Txn) error {
+	return r.Store.Update(ctx, registry.ID(passport), func(t *rows.Txn) error {
 		if failure == nil {
 			t.Delete(rows.PrefixUnaccepted + key)
 		} else if t.Get(rows.PrefixHolderPlace+key, new(rows.Raw)) { // otherwise it was erased meanwhile
@@ -118,9 +118,9 @@ func (r *reacceptor) visitPlace(ctx context.Context, key string) error {
 }
 
 // accept submits an acceptance for the place at a path, if it has a public strand without a valid one.
-func (r *reacceptor) accept(ctx context.Context, path string) error {
+func (r *Reacceptor) accept(ctx context.Context, path string) error {
 	var p rows.Place
-	if found, err := r.store.Read(ctx, rows.PrefixPlace+path, &p); !found || p.Deleted != "" {
+	if found, err := r.Store.Read(ctx, rows.PrefixPlace+path, &p); !found || p.Deleted != "" {
 		return err
 	}
 	if !slices.ContainsFunc(p.Strands, func(s rows.DisclosedStrand) bool { return s.Public }) {
@@ -128,32 +128,32 @@ func (r *reacceptor) accept(ctx context.Context, path string) error {
 	}
 
 	tasks.Sleep(ctx, reacceptPause)
-	holder := *r.parties.Find(ctx, p.Holder, parties.BypassCache)
+	holder := *r.Parties.Find(ctx, p.Holder, parties.BypassCache)
 	if err := parties.RequireProved(holder.Party); err != nil || holder.Gone() {
 		return err
 	}
 
 	// A registry in another country does not know the provider's keys. Only a lookup in both countries shows what is void.
-	if holder.Home != r.provider.ID.Country() {
-		both, err := r.parties.FindWithProviders(ctx, p.Holder)
+	if holder.Home != r.Provider.ID.Country() {
+		both, err := r.Parties.FindWithProviders(ctx, p.Holder)
 		if err != nil {
 			return err
 		}
 		holder.Strands = both.Strands
 	}
-	return r.acceptor.accept(ctx, &holder, &p)
+	return r.Acceptor.accept(ctx, &holder, &p)
 }
 
-// warnings returns the lines for Gate.Ready. own is the provider's record.
-func (r *reacceptor) warnings(ctx context.Context, own *parties.Resolved) []string {
+// Warnings returns the lines for gate.Gate.Ready. own is the provider's record.
+func (r *Reacceptor) Warnings(ctx context.Context, own *parties.Resolved) []string {
 	thefts := theftsOf(own.OrgKeyring)
 	if thefts == "" {
 		return nil
 	}
 
 	var row passes.Row
-	_, readErr := r.store.Read(ctx, rows.PrefixPass+reacceptPass, &row)
-	failed, scanErr := r.store.HasRows(ctx, rows.PrefixUnaccepted)
+	_, readErr := r.Store.Read(ctx, rows.PrefixPass+reacceptPass, &row)
+	failed, scanErr := r.Store.HasRows(ctx, rows.PrefixUnaccepted)
 	const prefix = "a sign key was reported as stolen, and "
 	switch {
 	case errors.Join(readErr, scanErr) != nil || row.Goal != thefts || row.Running():

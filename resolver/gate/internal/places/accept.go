@@ -1,4 +1,4 @@
-package gate
+package places
 
 import (
 	"cmp"
@@ -23,15 +23,15 @@ import (
 // This file confirms to a registry that this vault stores a holder's strand (one part of the holder's data, listed in their
 // registry record). At the vault, the strand's folder is called a place.
 
-// acceptor signs acceptances and submits them to the holders' registries. An acceptance is the provider's public statement
+// Acceptor signs acceptances and submits them to the holders' registries. An acceptance is the provider's public statement
 // that it stores a strand.
-type acceptor struct {
-	provider  *parties.Provider
-	trust     resolver.Trust
-	transport http.RoundTripper // shared with the gate's resolver
+type Acceptor struct {
+	Provider  *parties.Provider
+	Trust     resolver.Trust
+	Transport http.RoundTripper // shared with the gate's resolver
 	abroad    acceptance.Sender
-	now       func() time.Time
-	log       *slog.Logger
+	Now       func() time.Time
+	Log       *slog.Logger
 }
 
 // accept submits an acceptance for the public strand of the place p. It does nothing if the registry has an acceptance
@@ -39,7 +39,7 @@ type acceptor struct {
 //
 // A strand that is not public gets no acceptance. The holder's record hides which provider has such a strand. An acceptance,
 // logged seconds after the holder added the strand to the record, would give the provider away.
-func (ar *acceptor) accept(ctx context.Context, holder *parties.Resolved, p *rows.Place) error {
+func (ar *Acceptor) accept(ctx context.Context, holder *parties.Resolved, p *rows.Place) error {
 	listed := p.InRecord(holder.Record)
 	if listed == nil || !listed.Public {
 		return nil
@@ -50,11 +50,11 @@ func (ar *acceptor) accept(ctx context.Context, holder *parties.Resolved, p *row
 			continue
 		}
 
-		if err := ar.provider.RequireActive(ctx); err != nil {
+		if err := ar.Provider.RequireActive(ctx); err != nil {
 			return err
 		}
 		if err := ar.submit(ctx, holder, s.Digest); err != nil {
-			ar.log.Warn("the registry did not store the provider's acceptance of a strand", "country", holder.Home, "error", err)
+			ar.Log.Warn("the registry did not store the provider's acceptance of a strand", "country", holder.Home, "error", err)
 			return &grant.Error{Reason: vault.Unavailable, RetryAfter: 5 * time.Second,
 				Detail: "the vault has stored the strand, but could not confirm it to the registry: try again"}
 		}
@@ -64,13 +64,13 @@ func (ar *acceptor) accept(ctx context.Context, holder *parties.Resolved, p *row
 }
 
 // submit signs an acceptance of a strand, and sends it to the registry of the holder's country.
-func (ar *acceptor) submit(ctx context.Context, holder *parties.Resolved, strand registry.Digest) error {
+func (ar *Acceptor) submit(ctx context.Context, holder *parties.Resolved, strand registry.Digest) error {
 	ctx, cancel := context.WithTimeout(ctx, 20*time.Second)
 	defer cancel()
 
-	signer := ar.provider.Signer()
+	signer := ar.Provider.Signer()
 	statement, err := registry.AcceptanceContent{Iss: signer.ID, Sub: holder.ID, Strand: strand, Accepted: new(true),
-		Iat: ar.now().Unix()}.Sign(signer.Key, signer.KeyID)
+		Iat: ar.Now().Unix()}.Sign(signer.Key, signer.KeyID)
 	if err != nil {
 		return err
 	}
@@ -89,20 +89,20 @@ func (ar *acceptor) submit(ctx context.Context, holder *parties.Resolved, strand
 }
 
 // fetchBundle returns the proof of the provider's record, which a registry in another country needs.
-func (ar *acceptor) fetchBundle(ctx context.Context) ([]byte, error) {
-	home, err := ar.registryOf(ctx, ar.provider.ID.Country())
+func (ar *Acceptor) fetchBundle(ctx context.Context) ([]byte, error) {
+	home, err := ar.registryOf(ctx, ar.Provider.ID.Country())
 	if err != nil {
 		return nil, err
 	}
 
 	const awaitPublication = true // the node first waits until all that it shows is published
-	_, pages, err := home.Bundle(ctx, ar.provider.ID, proof.Query{}, awaitPublication)
+	_, pages, err := home.Bundle(ctx, ar.Provider.ID, proof.Query{}, awaitPublication)
 	return pages, err
 }
 
 // registryOf returns a client for a country's registry. It uses the same nodes and connections as the gate's resolver.
-func (ar *acceptor) registryOf(ctx context.Context, country registry.Country) (*registryclient.Client, error) {
-	r, err := ar.trust.Registry(ctx, country)
+func (ar *Acceptor) registryOf(ctx context.Context, country registry.Country) (*registryclient.Client, error) {
+	r, err := ar.Trust.Registry(ctx, country)
 	if err != nil {
 		return nil, err
 	}
@@ -110,6 +110,6 @@ func (ar *acceptor) registryOf(ctx context.Context, country registry.Country) (*
 		return nil, errors.New("the gate knows no registry address for this country: check the settings 'trust' and 'registry'")
 	}
 
-	transport := cmp.Or(r.Transport, ar.transport)
+	transport := cmp.Or(r.Transport, ar.Transport)
 	return registryclient.New(strings.Join(r.Nodes, ","), registryclient.Options{Transport: transport})
 }

@@ -1,4 +1,4 @@
-package gate
+package places
 
 import (
 	"context"
@@ -14,19 +14,19 @@ import (
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
-// moveSet records the state of a strand's move between vaults (registry/FORMAT.md, "Moving a strand") in its place, the
+// Moves records the state of a strand's move between vaults (registry/FORMAT.md, "Moving a strand") in its place, the
 // strand's folder at this vault. The holder's wallet drives the move: the gate contacts no other gate, and has no timeout
 // for it.
 //
 // The wallet asks the new vault for a place, and names the source (From) and the space needed (Room). It tells the old vault
 // the destination (To), and freezes the old place, which then refuses writes. When the files are copied, it tells the new
 // vault that they have arrived. Cancel undoes To and the freeze.
-type moveSet struct {
-	store        rows.Store
-	limits       accounts.Limits
-	maxFileBytes int64
-	now          func() time.Time
-	upstream     bool // the gate has an upstream, and so does not count files and bytes
+type Moves struct {
+	Store        rows.Store
+	Limits       accounts.Limits
+	MaxFileBytes int64
+	Now          func() time.Time
+	Upstream     bool // the gate has an upstream, and so does not count files and bytes
 }
 
 // checkEnd validates the source or the destination of a move. member is the field's name, for the error.
@@ -39,8 +39,8 @@ func checkEnd(member string, e vault.End) error {
 	return nil
 }
 
-// checkMove rejects a request that combines several steps of a move, or lacks a field that its step needs.
-func checkMove(r vault.PlaceRequest) error {
+// CheckMove rejects a request that combines several steps of a move, or lacks a field that its step needs.
+func CheckMove(r vault.PlaceRequest) error {
 	var none vault.End
 	steps := 0
 	for _, given := range []bool{r.Disclosure != "", r.From != none, r.To != none, r.Cancel, r.Arrived} {
@@ -73,7 +73,7 @@ func checkMove(r vault.PlaceRequest) error {
 // applyRequest updates and stores a place that its holder has asked for. With r.From, the place becomes the destination of a
 // move, if the holder's quota has room. Any such request unfreezes the place, because earlier wallets have no other way to
 // cancel a move.
-func (ms *moveSet) applyRequest(t *rows.Txn, p *rows.Place, r vault.PlaceRequest) error {
+func (ms *Moves) applyRequest(t *rows.Txn, p *rows.Place, r vault.PlaceRequest) error {
 	if r.From != (vault.End{}) {
 		if err := ms.checkRoom(t, *p, r.Room); err != nil {
 			return err
@@ -98,28 +98,28 @@ func (ms *moveSet) applyRequest(t *rows.Txn, p *rows.Place, r vault.PlaceRequest
 }
 
 // checkRoom checks that a place can grow to the size of room. It reserves nothing.
-func (ms *moveSet) checkRoom(t *rows.Txn, p rows.Place, room vault.Room) error {
-	if room.Largest > ms.maxFileBytes {
+func (ms *Moves) checkRoom(t *rows.Txn, p rows.Place, room vault.Room) error {
+	if room.Largest > ms.MaxFileBytes {
 		return grant.Errorf(vault.TooLarge, "a file may have at most %d bytes here, but the move includes one of %d",
-			ms.maxFileBytes, room.Largest)
+			ms.MaxFileBytes, room.Largest)
 	}
-	if ms.upstream {
+	if ms.Upstream {
 		return nil
 	}
 
 	growth := rows.Usage{Files: room.Files - p.Usage.Files, Bytes: room.Bytes - p.Usage.Bytes}
-	err := accounts.QuotaOf(t, ms.limits, p.Holder, ms.now()).Admit(t, t.Account(p.Holder), growth)
+	err := accounts.QuotaOf(t, ms.Limits, p.Holder, ms.Now()).Admit(t, t.Account(p.Holder), growth)
 	if refusal, ok := errors.AsType[*grant.Error](err); ok {
 		refusal.Detail = fmt.Sprintf("the move needs room for %d files with %d bytes: %v", room.Files, room.Bytes, err)
 	}
 	return err
 }
 
-// step applies one step of a move to an existing place. It holds the holder's lock, as every write does when it commits. So
+// Step applies one step of a move to an existing place. It holds the holder's lock, as every write does when it commits. So
 // no write is acknowledged after the place is frozen.
-func (ms *moveSet) step(ctx context.Context, holder *parties.Resolved, id string, r vault.PlaceRequest) (vault.Place, error) {
+func (ms *Moves) Step(ctx context.Context, holder *parties.Resolved, id string, r vault.PlaceRequest) (vault.Place, error) {
 	var p rows.Place
-	err := ms.store.Update(ctx, holder.ID, func(t *rows.Txn) error {
+	err := ms.Store.Update(ctx, holder.ID, func(t *rows.Txn) error {
 		var ok bool
 		p, ok = t.PlaceOf(holder.ID, r.Path)
 		if !ok || p.ID != id {
@@ -142,9 +142,9 @@ func (ms *moveSet) step(ctx context.Context, holder *parties.Resolved, id string
 	return holderView(&p, holder.Party), err
 }
 
-// writable checks that a target's place exists and is not frozen.
-func (ms *moveSet) writable(ctx context.Context, at rows.Target) error {
-	return ms.store.View(ctx, func(t *rows.Txn) error { return t.Writable(at) })
+// Writable checks that a target's place exists and is not frozen.
+func (ms *Moves) Writable(ctx context.Context, at rows.Target) error {
+	return ms.Store.View(ctx, func(t *rows.Txn) error { return t.Writable(at) })
 }
 
 // holderView returns the holder's view of a place. The place is ready once the holder's registry record lists its strand.
