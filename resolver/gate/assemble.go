@@ -5,6 +5,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver/gate/internal/accounts"
 	"github.com/dcann/dcann/resolver/gate/internal/damage"
+	"github.com/dcann/dcann/resolver/gate/internal/erase"
 	"github.com/dcann/dcann/resolver/gate/internal/files"
 	"github.com/dcann/dcann/resolver/gate/internal/grants"
 	"github.com/dcann/dcann/resolver/gate/internal/news"
@@ -89,10 +90,10 @@ func (g *Gate) assembleCustomers() {
 		Grants: g.grants, Trash: g.trash, Backend: g.backend, Deleter: deleter, Acceptor: acceptor, Invitations: invitations,
 		Moves: g.moves, Now: now, Limits: c.Limits.quota()}
 
-	cleanup := &eraseCleanup{store: s, provider: c.Provider, orphans: g.orphans, deleter: deleter, now: now, log: c.Log}
-	cleanup.wiper, _ = c.Rows.(storage.Wiper)
-	eraser := &eraser{store: s, parties: g.parties, provider: g.provider, grants: g.grants, trash: g.trash,
-		deleter: deleter, orphans: g.orphans, cleanup: cleanup, now: now}
+	cleanup := &erase.Cleanup{Store: s, Provider: c.Provider, Orphans: g.orphans, Deleter: deleter, Now: now, Log: c.Log}
+	cleanup.Wiper, _ = c.Rows.(storage.Wiper)
+	eraser := &erase.Eraser{Store: s, Parties: g.parties, Provider: g.provider, Grants: g.grants, Trash: g.trash,
+		Deleter: deleter, Orphans: g.orphans, Cleanup: cleanup, Now: now}
 
 	g.meter = accounts.NewMeter(s, now)
 	g.customers = &Customers{store: s, invitations: invitations, meter: g.meter, parties: g.parties, trash: g.trash,
@@ -101,7 +102,7 @@ func (g *Gate) assembleCustomers() {
 	g.maintenance = &maintenance{store: s, deleter: deleter, journal: g.journal, provider: g.provider,
 		grants: g.grants, trash: g.trash, places: g.places, eraser: eraser, meter: g.meter, cleanup: cleanup,
 		retention: &grants.Retention{Store: s, Now: now, Keep: c.KeepGrants}, now: now}
-	eraser.runJobs = g.maintenance.runJobs
+	eraser.RunJobs = g.maintenance.runJobs
 }
 
 func (g *Gate) assembleRouter() {

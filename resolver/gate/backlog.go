@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/dcann/dcann/resolver/gate/internal/erase"
 	"github.com/dcann/dcann/resolver/gate/internal/passes"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
@@ -29,7 +30,7 @@ const lateErasure = 7 * day
 func readBacklog(ctx context.Context, s rows.Store) (b Backlog, _ error) {
 	customers := map[string]bool{}
 	for _, queue := range []string{rows.PrefixErasedRows, rows.PrefixErasedFiles} {
-		err := rows.Each(ctx, s, queue, func(_ string, w waitingErasure) error {
+		err := rows.Each(ctx, s, queue, func(_ string, w erase.Waiting) error {
 			customers[w.Customer] = true
 			return nil
 		})
@@ -57,7 +58,7 @@ func readBacklog(ctx context.Context, s rows.Store) (b Backlog, _ error) {
 func backlogWarnings(ctx context.Context, s rows.Store, scrubEvery time.Duration, now time.Time) (all []string) {
 	_ = s.View(ctx, func(t *rows.Txn) error { // Ready has checked the store
 		for _, queue := range []string{rows.PrefixErasedRows, rows.PrefixErasedFiles} {
-			oldest := rows.Scan[waitingErasure](t, queue, "", 1)
+			oldest := rows.Scan[erase.Waiting](t, queue, "", 1)
 			if len(oldest) > 0 && now.Sub(time.Unix(oldest[0].Value.Time, 0)) > lateErasure {
 				all = append(all, "the search for an erased customer's remains has not finished within a week: look for failures in the log")
 				break

@@ -10,6 +10,7 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver/gate/internal/accounts"
+	"github.com/dcann/dcann/resolver/gate/internal/erase"
 	"github.com/dcann/dcann/resolver/gate/internal/files"
 	"github.com/dcann/dcann/resolver/gate/internal/parties"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
@@ -31,7 +32,7 @@ type Customers struct {
 	parties     *parties.Resolver
 	trash       *trash.Bin
 	orphans     *files.Orphans
-	eraser      *eraser
+	eraser      *erase.Eraser
 	now         func() time.Time
 	readOnly    rows.ReadOnly
 }

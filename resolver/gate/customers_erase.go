@@ -24,7 +24,7 @@ type Erased struct {
 // Erase searches the whole vault before it returns. For a large vault, use BeginErase.
 func (cs *Customers) Erase(ctx context.Context, passport registry.ID) (known bool, _ error) {
 	const searchNow = true
-	done, err := cs.eraser.erase(ctx, passport, searchNow)
+	done, err := cs.eraser.Erase(ctx, passport, searchNow)
 	if err == nil && done.Held != nil {
 		err = fmt.Errorf("the customer's files are still in the bucket: %w", done.Held)
 	}
@@ -35,7 +35,7 @@ func (cs *Customers) Erase(ctx context.Context, passport registry.ID) (known boo
 // customer's orphans, invitations and other remains to the background, where one pass serves all waiting erasures.
 func (cs *Customers) BeginErase(ctx context.Context, passport registry.ID) (Erased, error) {
 	small, _ := cs.SearchesAtOnce(ctx) // a bucket that is down must not keep her grants alive
-	done, err := cs.eraser.erase(ctx, passport, small)
+	done, err := cs.eraser.Erase(ctx, passport, small)
 	return Erased(done), err
 }
 

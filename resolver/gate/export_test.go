@@ -209,7 +209,7 @@ func (g *Gate) Crash() error {
 
 // MarkErasing begins an erase, and leaves it unfinished.
 func (g *Gate) MarkErasing(ctx context.Context, passport registry.ID) error {
-	return g.customers.eraser.markErasing(ctx, passport)
+	return g.customers.eraser.MarkErasing(ctx, passport)
 }
 
 // SetHeldFiles makes an account claim a number of files.

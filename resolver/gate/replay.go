@@ -11,6 +11,7 @@ import (
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/resolver/gate/internal/accounts"
+	"github.com/dcann/dcann/resolver/gate/internal/erase"
 	"github.com/dcann/dcann/resolver/gate/internal/journal"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/internal/trash"
@@ -165,7 +166,7 @@ func (r *replay) erase(ctx context.Context, passport registry.ID, entry journal.
 	}
 
 	r.others++
-	return repeatErase(ctx, r.store, r.now, passport)
+	return erase.Repeat(ctx, r.store, r.now, passport)
 }
 
 // cancel removes an invitation that was cancelled, or whose customer was erased. key is that of one of its rows.

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/resolver/gate/internal/erase"
 	"github.com/dcann/dcann/resolver/gate/internal/journal"
 	"github.com/dcann/dcann/resolver/gate/internal/ownership"
 	"github.com/dcann/dcann/resolver/gate/internal/rollback"
@@ -61,7 +62,7 @@ func (r *restore) replay(ctx context.Context, journals []journalInput) error {
 	// A replay leaves an unfinished erase to the gate. That would be too late for the files in this backup.
 	if r.result.Files {
 		for _, passport := range r.erasing {
-			if err := repeatErase(ctx, r.store, time.Now, passport); err != nil {
+			if err := erase.Repeat(ctx, r.store, time.Now, passport); err != nil {
 				return err
 			}
 		}

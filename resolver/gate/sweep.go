@@ -10,6 +10,7 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/resolver/gate/internal/accounts"
+	"github.com/dcann/dcann/resolver/gate/internal/erase"
 	"github.com/dcann/dcann/resolver/gate/internal/files"
 	"github.com/dcann/dcann/resolver/gate/internal/grants"
 	"github.com/dcann/dcann/resolver/gate/internal/journal"
@@ -33,9 +34,9 @@ type maintenance struct {
 	grants    *grants.Set
 	trash     *trash.Bin
 	places    *places.Set
-	eraser    *eraser
+	eraser    *erase.Eraser
 	meter     *accounts.Meter
-	cleanup   *eraseCleanup
+	cleanup   *erase.Cleanup
 	retention *grants.Retention
 	now       func() time.Time
 }
@@ -53,9 +54,9 @@ func (m *maintenance) sweep(ctx context.Context) error {
 	failures := []error{err}
 	failures = append(failures, m.runJobs(ctx))
 	if m.deleter.Hold(ctx) == nil {
-		failures = append(failures, m.cleanup.finish(ctx, rows.PrefixErasedFiles))
+		failures = append(failures, m.cleanup.Finish(ctx, rows.PrefixErasedFiles))
 	}
-	failures = append(failures, m.cleanup.finish(ctx, rows.PrefixErasedRows))
+	failures = append(failures, m.cleanup.Finish(ctx, rows.PrefixErasedRows))
 	failures = append(failures, m.dropAssertions(ctx))
 	failures = append(failures, passes.RunStages(ctx, m.expiryStages()))
 	return errors.Join(failures...)
@@ -70,7 +71,7 @@ func (m *maintenance) passes() []passes.Pass {
 		}
 		return "", nil
 	}
-	return append(m.cleanup.passes(), m.meter.Pass(), expiry)
+	return append(m.cleanup.Passes(), m.meter.Pass(), expiry)
 }
 
 func (m *maintenance) expiryStages() []passes.Stage {
@@ -178,13 +179,13 @@ func (m *maintenance) runJob(ctx context.Context, kind rows.JobKind, subject str
 	case rows.JobAccept: // confirm to the registry that this vault hosts a public strand
 		return m.places.AcceptAt(ctx, subject)
 	case rows.JobErase:
-		return m.eraser.resume(ctx, registry.ID(subject))
+		return m.eraser.Resume(ctx, registry.ID(subject))
 	case rows.JobOrphans:
-		var w waitingErasure
+		var w erase.Waiting
 		w.Customer, w.Period, w.Replayed = strings.Cut(subject, " ")
 		return m.queueErasure(ctx, rows.PrefixErasedFiles, w)
 	case rows.JobWipe:
-		return m.queueErasure(ctx, rows.PrefixErasedRows, waitingErasure{})
+		return m.queueErasure(ctx, rows.PrefixErasedRows, erase.Waiting{})
 	}
 
 	return m.runGrantJob(ctx, kind, subject)
@@ -213,10 +214,10 @@ func (m *maintenance) runGrantJob(ctx context.Context, kind rows.JobKind, subjec
 	return errors.New("this gate cannot run a background task that a newer release has scheduled: upgrade this gate")
 }
 
-// queueErasure hands the job of an earlier release over to eraseCleanup.
-func (m *maintenance) queueErasure(ctx context.Context, queue string, w waitingErasure) error {
+// queueErasure hands the job of an earlier release over to erase.Cleanup.
+func (m *maintenance) queueErasure(ctx context.Context, queue string, w erase.Waiting) error {
 	return m.store.Update(ctx, registry.ID(queue), func(t *rows.Txn) error {
-		queueErasure(t, queue, w, m.now())
+		erase.Queue(t, queue, w, m.now())
 		return nil
 	})
 }

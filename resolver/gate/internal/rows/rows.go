@@ -87,7 +87,7 @@ const (
 	PrefixRevision       = "zr/" // + path + " " + hash of the file name: files.revisionRow
 	PrefixFolderSeen     = "zs/" // + path: when the gate saw that the upstream has the place's folder
 
-	PrefixErasedRows  = "ze/rows/"  // + time + random: a waitingErasure, for the search of the store
+	PrefixErasedRows  = "ze/rows/"  // + time + random: a erase.Waiting, for the search of the store
 	PrefixErasedFiles = "ze/files/" // the same, for the search of the file storage
 )
 

@@ -1,4 +1,4 @@
-package gate
+package erase
 
 import (
 	"context"
@@ -16,32 +16,32 @@ import (
 	"github.com/dcann/dcann/resolver/gate/internal/trash"
 )
 
-// eraser erases customers at the provider's request, and finishes an erase that has failed.
-type eraser struct {
-	store    rows.Store
-	parties  *parties.Resolver
-	provider *parties.Provider
-	grants   *grants.Set
-	trash    *trash.Bin
-	deleter  *files.Deleter
-	orphans  *files.Orphans
-	cleanup  *eraseCleanup
-	now      func() time.Time
-	runJobs  func(context.Context) error // runs the jobs that are due, which delete the customer's blobs
+// Eraser erases customers at the provider's request, and finishes an erase that has failed.
+type Eraser struct {
+	Store    rows.Store
+	Parties  *parties.Resolver
+	Provider *parties.Provider
+	Grants   *grants.Set
+	Trash    *trash.Bin
+	Deleter  *files.Deleter
+	Orphans  *files.Orphans
+	Cleanup  *Cleanup
+	Now      func() time.Time
+	RunJobs  func(context.Context) error // runs the jobs that are due, which delete the customer's blobs
 }
 
-// eraseResult converts to gate.Erased, which explains its fields.
-type eraseResult struct {
+// Result converts to gate.Erased, which explains its fields.
+type Result struct {
 	Known     bool
 	Searching bool
 	Held      error
 }
 
-// erase erases a customer. Without searchNow, it leaves the search for the customer's remains to the background.
-func (er *eraser) erase(ctx context.Context, passport registry.ID, searchNow bool) (done eraseResult, _ error) {
-	deleter := er.deleter.OnRequest()
+// Erase erases a customer. Without searchNow, it leaves the search for the customer's remains to the background.
+func (er *Eraser) Erase(ctx context.Context, passport registry.ID, searchNow bool) (done Result, _ error) {
+	deleter := er.Deleter.OnRequest()
 
-	err := er.markErasing(ctx, passport)
+	err := er.MarkErasing(ctx, passport)
 	switch {
 	case err == nil:
 		done.Known = true
@@ -57,22 +57,22 @@ func (er *eraser) erase(ctx context.Context, passport registry.ID, searchNow boo
 	done.Held = deleter.Hold(ctx)
 	done.Searching = !searchNow
 
-	failures := []error{er.parties.Forget(passport)}
-	failures = append(failures, er.runJobs(ctx))
+	failures := []error{er.Parties.Forget(passport)}
+	failures = append(failures, er.RunJobs(ctx))
 	if searchNow && done.Held == nil {
-		failures = append(failures, er.cleanup.with(deleter).finish(ctx, rows.PrefixErasedFiles))
+		failures = append(failures, er.Cleanup.with(deleter).Finish(ctx, rows.PrefixErasedFiles))
 	}
 	if searchNow {
-		failures = append(failures, er.cleanup.finish(ctx, rows.PrefixErasedRows))
+		failures = append(failures, er.Cleanup.Finish(ctx, rows.PrefixErasedRows))
 	}
 	return done, errors.Join(failures...)
 }
 
 // eraseUnknown queues the search for the orphans of a passport that the store does not know, as after a rollback. With
 // searchNow it reports whether there are any.
-func (er *eraser) eraseUnknown(ctx context.Context, passport registry.ID, searchNow bool) (found bool, _ error) {
+func (er *Eraser) eraseUnknown(ctx context.Context, passport registry.ID, searchNow bool) (found bool, _ error) {
 	if searchNow {
-		orphans, err := er.orphans.Find(ctx, files.Origin{Provider: er.provider.ID, Customer: rows.PassportAlias(passport)}.Matches)
+		orphans, err := er.Orphans.Find(ctx, files.Origin{Provider: er.Provider.ID, Customer: rows.PassportAlias(passport)}.Matches)
 		if errors.Is(err, errors.ErrUnsupported) {
 			return false, nil
 		}
@@ -82,20 +82,20 @@ func (er *eraser) eraseUnknown(ctx context.Context, passport registry.ID, search
 		found = true
 	}
 
-	return found, er.store.Update(ctx, passport, func(t *rows.Txn) error {
-		queueErasure(t, rows.PrefixErasedFiles, waitingErasure{Customer: rows.PassportAlias(passport)}, er.now())
+	return found, er.Store.Update(ctx, passport, func(t *rows.Txn) error {
+		Queue(t, rows.PrefixErasedFiles, Waiting{Customer: rows.PassportAlias(passport)}, er.Now())
 		return nil
 	})
 }
 
-// markErasing blocks a customer, and writes her erase to the journal.
-func (er *eraser) markErasing(ctx context.Context, passport registry.ID) error {
-	return accounts.UpdateCustomer(ctx, er.store, passport, func(t *rows.Txn, a rows.Account) error {
+// MarkErasing blocks a customer, and writes her erase to the journal.
+func (er *Eraser) MarkErasing(ctx context.Context, passport registry.ID) error {
+	return accounts.UpdateCustomer(ctx, er.Store, passport, func(t *rows.Txn, a rows.Account) error {
 		if a.Erasing {
 			return nil
 		}
 
-		now := er.now()
+		now := er.Now()
 
 		// The journal may have a block of this passport. Cancel it, or a replay would block the customer after they join
 		// again.
@@ -114,16 +114,16 @@ func (er *eraser) markErasing(ctx context.Context, passport registry.ID) error {
 	})
 }
 
-// resume is the job that finishes an erase after a failure.
-func (er *eraser) resume(ctx context.Context, passport registry.ID) error {
-	return er.finishErase(ctx, er.deleter, passport)
+// Resume is the job that finishes an erase after a failure.
+func (er *Eraser) Resume(ctx context.Context, passport registry.ID) error {
+	return er.finishErase(ctx, er.Deleter, passport)
 }
 
 // finishErase removes the data of a customer whom Erase has marked as erasing. For any other passport it does nothing.
-func (er *eraser) finishErase(ctx context.Context, deleter *files.Deleter, passport registry.ID) error {
+func (er *Eraser) finishErase(ctx context.Context, deleter *files.Deleter, passport registry.ID) error {
 	var a rows.Account
 	var ownPlaces []rows.Place
-	err := er.store.View(ctx, func(t *rows.Txn) error {
+	err := er.Store.View(ctx, func(t *rows.Txn) error {
 		a = t.Account(passport)
 		ownPlaces = t.PlacesOf(passport)
 		return nil
@@ -132,11 +132,11 @@ func (er *eraser) finishErase(ctx context.Context, deleter *files.Deleter, passp
 		return err
 	}
 
-	if err := er.provider.RequireIdentity(ctx); err != nil { // receipts need the id of the gate's key
+	if err := er.Provider.RequireIdentity(ctx); err != nil { // receipts need the id of the gate's key
 		return err
 	}
 	const anyPlace = ""
-	if err := er.grants.RevokeAll(ctx, passport, anyPlace); err != nil {
+	if err := er.Grants.RevokeAll(ctx, passport, anyPlace); err != nil {
 		return err
 	}
 
@@ -146,9 +146,9 @@ func (er *eraser) finishErase(ctx context.Context, deleter *files.Deleter, passp
 		}
 	}
 
-	e := erasure{store: er.store, trash: er.trash, now: er.now, holder: passport}
+	e := erasure{store: er.Store, trash: er.Trash, now: er.Now, holder: passport}
 	if err := e.run(ctx); err != nil {
 		return err
 	}
-	return er.parties.Forget(passport)
+	return er.Parties.Forget(passport)
 }

@@ -1,4 +1,4 @@
-package gate
+package erase
 
 import (
 	"context"
@@ -17,51 +17,51 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
-// eraseCleanup removes what only a search can find of erased customers. Each of its two passes serves all erasures that
+// Cleanup removes what only a search can find of erased customers. Each of its two passes serves all erasures that
 // were waiting when it began:
 //
 //   - in the store: invitations, leftover jobs, and the free pages of the store's file;
 //   - in the file storage: orphans.
-type eraseCleanup struct {
-	store    rows.Store
-	provider registry.ID
-	orphans  *files.Orphans
-	deleter  *files.Deleter
-	wiper    storage.Wiper // may be nil
-	now      func() time.Time
-	log      *slog.Logger
+type Cleanup struct {
+	Store    rows.Store
+	Provider registry.ID
+	Orphans  *files.Orphans
+	Deleter  *files.Deleter
+	Wiper    storage.Wiper // may be nil
+	Now      func() time.Time
+	Log      *slog.Logger
 }
 
 // cleanupRest is the pause after a pass through a large store, in which further erasures gather.
 const cleanupRest = time.Hour
 
 // erasureBatch has the waiting erasures that one run serves, by the keys of their rows.
-type erasureBatch map[string]waitingErasure
+type erasureBatch map[string]Waiting
 
 // cleanupStage is a stage that works for a batch.
 type cleanupStage func(ctx context.Context, batch erasureBatch, after string, step passes.StepFunc) error
 
-func (c *eraseCleanup) stagesOf(queue string) []cleanupStage {
+func (c *Cleanup) stagesOf(queue string) []cleanupStage {
 	if queue == rows.PrefixErasedRows {
 		return []cleanupStage{c.dropInvitations, c.dropJobs, c.wipe}
 	}
 	return []cleanupStage{c.findOrphans, c.deleteOrphans}
 }
 
-func (c *eraseCleanup) passes() []passes.Pass {
+func (c *Cleanup) Passes() []passes.Pass {
 	inFiles := c.pass("erased-files", rows.PrefixErasedFiles)
-	inFiles.Hold = c.deleter.Hold
+	inFiles.Hold = c.Deleter.Hold
 	return []passes.Pass{c.pass("erased-rows", rows.PrefixErasedRows), inFiles}
 }
 
 // pass returns the pass for the queue with this prefix. Its goal is a random name, with which it first tags its erasures.
-func (c *eraseCleanup) pass(name, queue string) passes.Pass {
+func (c *Cleanup) pass(name, queue string) passes.Pass {
 	p := passes.Pass{Name: name, Poll: time.Minute}
 	p.Due = func(ctx context.Context, last passes.Row) (string, error) {
-		if last.Items >= files.SmallStore && c.now().Sub(time.Unix(last.Finished, 0)).Abs() < cleanupRest {
+		if last.Items >= files.SmallStore && c.Now().Sub(time.Unix(last.Finished, 0)).Abs() < cleanupRest {
 			return "", nil
 		}
-		if waiting, err := c.store.HasRows(ctx, queue); !waiting {
+		if waiting, err := c.Store.HasRows(ctx, queue); !waiting {
 			return "", err
 		}
 		return rows.RandomName(), nil
@@ -75,14 +75,14 @@ func (c *eraseCleanup) pass(name, queue string) passes.Pass {
 }
 
 // with returns a copy of c that uses another deleter.
-func (c *eraseCleanup) with(deleter *files.Deleter) *eraseCleanup {
+func (c *Cleanup) with(deleter *files.Deleter) *Cleanup {
 	other := *c
-	other.deleter = deleter
+	other.Deleter = deleter
 	return &other
 }
 
-// finish serves all erasures in a queue now, at full speed.
-func (c *eraseCleanup) finish(ctx context.Context, queue string) error {
+// Finish serves all erasures in a queue now, at full speed.
+func (c *Cleanup) Finish(ctx context.Context, queue string) error {
 	batch, err := c.load(ctx, queue, "")
 	if err != nil {
 		return err
@@ -91,7 +91,7 @@ func (c *eraseCleanup) finish(ctx context.Context, queue string) error {
 }
 
 // bind returns the stages of a queue for the batch that load returns.
-func (c *eraseCleanup) bind(queue string, load func(context.Context) (erasureBatch, error)) (stages []passes.Stage) {
+func (c *Cleanup) bind(queue string, load func(context.Context) (erasureBatch, error)) (stages []passes.Stage) {
 	for _, run := range append(c.stagesOf(queue), c.dequeue) {
 		stages = append(stages, func(ctx context.Context, after string, step passes.StepFunc) error {
 			batch, err := load(ctx)
@@ -104,11 +104,11 @@ func (c *eraseCleanup) bind(queue string, load func(context.Context) (erasureBat
 	return stages
 }
 
-func (c *eraseCleanup) tag(queue, goal string) passes.Stage {
-	return passes.Walk(c.store, queue, func(ctx context.Context, page []rows.KeyValue[rows.Raw]) error {
-		return c.store.Update(ctx, registry.ID(queue), func(t *rows.Txn) error {
+func (c *Cleanup) tag(queue, goal string) passes.Stage {
+	return passes.Walk(c.Store, queue, func(ctx context.Context, page []rows.KeyValue[rows.Raw]) error {
+		return c.Store.Update(ctx, registry.ID(queue), func(t *rows.Txn) error {
 			for _, e := range page {
-				var w waitingErasure
+				var w Waiting
 				if t.Get(queue+e.Key, &w) {
 					w.Run = goal
 					t.Put(queue+e.Key, w)
@@ -120,9 +120,9 @@ func (c *eraseCleanup) tag(queue, goal string) passes.Stage {
 }
 
 // load returns the erasures in a queue that are tagged with goal, or all if goal is empty.
-func (c *eraseCleanup) load(ctx context.Context, queue, goal string) (erasureBatch, error) {
+func (c *Cleanup) load(ctx context.Context, queue, goal string) (erasureBatch, error) {
 	batch := erasureBatch{}
-	err := rows.Each(ctx, c.store, queue, func(key string, w waitingErasure) error {
+	err := rows.Each(ctx, c.Store, queue, func(key string, w Waiting) error {
 		if goal == "" || w.Run == goal {
 			batch[queue+key] = w
 		}
@@ -131,12 +131,12 @@ func (c *eraseCleanup) load(ctx context.Context, queue, goal string) (erasureBat
 	return batch, err
 }
 
-func (c *eraseCleanup) dequeue(ctx context.Context, batch erasureBatch, _ string, _ passes.StepFunc) error {
-	if err := c.store.DeleteAll(ctx, slices.Collect(maps.Keys(batch))); err != nil {
+func (c *Cleanup) dequeue(ctx context.Context, batch erasureBatch, _ string, _ passes.StepFunc) error {
+	if err := c.Store.DeleteAll(ctx, slices.Collect(maps.Keys(batch))); err != nil {
 		return err
 	}
 	for key, w := range batch {
-		c.log.Info("a search for the remains of an erased customer has finished", "customer", w.Customer, "in", path.Base(path.Dir(key)))
+		c.Log.Info("a search for the remains of an erased customer has finished", "customer", w.Customer, "in", path.Base(path.Dir(key)))
 	}
 	return nil
 }
@@ -151,7 +151,7 @@ func (b erasureBatch) times() map[string]int64 {
 }
 
 // dropInvitations removes the invitations that the customers had redeemed.
-func (c *eraseCleanup) dropInvitations(ctx context.Context, batch erasureBatch, after string, step passes.StepFunc) error {
+func (c *Cleanup) dropInvitations(ctx context.Context, batch erasureBatch, after string, step passes.StepFunc) error {
 	erased := batch.times()
 	visit := func(ctx context.Context, page []rows.KeyValue[rows.Raw]) error {
 		for _, e := range page {
@@ -160,10 +160,10 @@ func (c *eraseCleanup) dropInvitations(ctx context.Context, batch erasureBatch, 
 				continue
 			}
 
-			err := c.store.Update(ctx, row.By, func(t *rows.Txn) error {
+			err := c.Store.Update(ctx, row.By, func(t *rows.Txn) error {
 				rejoined := t.Account(row.By).Customer && row.Redeemed > erased[rows.PassportAlias(row.By)]
 				if !rejoined {
-					accounts.DropInvitation(t, e.Key, c.now())
+					accounts.DropInvitation(t, e.Key, c.Now())
 				}
 				return nil
 			})
@@ -173,15 +173,15 @@ func (c *eraseCleanup) dropInvitations(ctx context.Context, batch erasureBatch, 
 		}
 		return nil
 	}
-	return passes.Walk(c.store, rows.PrefixInvitationInfo, visit)(ctx, after, step)
+	return passes.Walk(c.Store, rows.PrefixInvitationInfo, visit)(ctx, after, step)
 }
 
 // dropJobs removes the jobs that name an erased customer or her places. It keeps those of a customer who has joined again.
-func (c *eraseCleanup) dropJobs(ctx context.Context, batch erasureBatch, after string, step passes.StepFunc) error {
+func (c *Cleanup) dropJobs(ctx context.Context, batch erasureBatch, after string, step passes.StepFunc) error {
 	erased := batch.times()
 	visit := func(ctx context.Context, page []rows.KeyValue[rows.Raw]) error {
 		var keys []string
-		err := c.store.View(ctx, func(t *rows.Txn) error {
+		err := c.Store.View(ctx, func(t *rows.Txn) error {
 			for _, e := range page {
 				if isLeftOver(t, rows.ParseJob(e.Key), erased) {
 					keys = append(keys, rows.PrefixJob+e.Key)
@@ -192,9 +192,9 @@ func (c *eraseCleanup) dropJobs(ctx context.Context, batch erasureBatch, after s
 		if err != nil {
 			return err
 		}
-		return c.store.DeleteAll(ctx, keys)
+		return c.Store.DeleteAll(ctx, keys)
 	}
-	return passes.Walk(c.store, rows.PrefixJob, visit)(ctx, after, step)
+	return passes.Walk(c.Store, rows.PrefixJob, visit)(ctx, after, step)
 }
 
 // isLeftOver reports whether a job may name an erased customer, and has nothing left to do.
@@ -211,9 +211,9 @@ func isLeftOver(t *rows.Txn, j rows.Job, erased map[string]int64) bool {
 	return false
 }
 
-func (c *eraseCleanup) wipe(ctx context.Context, _ erasureBatch, _ string, _ passes.StepFunc) error {
-	if c.wiper == nil {
+func (c *Cleanup) wipe(ctx context.Context, _ erasureBatch, _ string, _ passes.StepFunc) error {
+	if c.Wiper == nil {
 		return nil
 	}
-	return c.wiper.Wipe(ctx)
+	return c.Wiper.Wipe(ctx)
 }

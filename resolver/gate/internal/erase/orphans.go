@@ -1,4 +1,4 @@
-package gate
+package erase
 
 import (
 	"context"
@@ -10,21 +10,21 @@ import (
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
-// This file has the stages of eraseCleanup that search the file storage.
+// This file has the stages of Cleanup that search the file storage.
 
 // origins returns the origins of the names that a batch erases.
-func (c *eraseCleanup) origins(ctx context.Context, batch erasureBatch) (files.OriginSet, error) {
+func (c *Cleanup) origins(ctx context.Context, batch erasureBatch) (files.OriginSet, error) {
 	var storeRow rows.Gate
-	_, err := c.store.Read(ctx, rows.KeyGate, &storeRow)
+	_, err := c.Store.Read(ctx, rows.KeyGate, &storeRow)
 
-	set := files.NewOriginSet(c.provider)
+	set := files.NewOriginSet(c.Provider)
 	for _, w := range batch {
 		// The store may have lost that the customer has joined again. Her newer files are then orphans, and must stay.
 		lostWrites := w.Replayed || storeRow.Restored != w.Restored
 		switch {
-		case w.Customer == "", w.Replayed && c.deleter.AtUpstream(): // a replay never contacts an upstream
+		case w.Customer == "", w.Replayed && c.Deleter.AtUpstream(): // a replay never contacts an upstream
 		case lostWrites && w.Period == "":
-			c.log.Warn("the store was restored during the search for a customer's orphans, so they stay: erase her again", "customer", w.Customer)
+			c.Log.Warn("the store was restored during the search for a customer's orphans, so they stay: erase her again", "customer", w.Customer)
 		case lostWrites:
 			set.Add(w.Customer, w.Period)
 		default:
@@ -35,15 +35,15 @@ func (c *eraseCleanup) origins(ctx context.Context, batch erasureBatch) (files.O
 }
 
 // findOrphans lists the file storage, and notes the names that may be an erased customer's.
-func (c *eraseCleanup) findOrphans(ctx context.Context, batch erasureBatch, after string, step passes.StepFunc) error {
+func (c *Cleanup) findOrphans(ctx context.Context, batch erasureBatch, after string, step passes.StepFunc) error {
 	erased, err := c.origins(ctx, batch)
 	if err != nil || erased.Empty() {
 		return err
 	}
 
-	err = c.orphans.List(ctx, after, func(name, position string) error {
+	err = c.Orphans.List(ctx, after, func(name, position string) error {
 		if erased.Matches(path.Base(name)) {
-			err := c.store.Update(ctx, rows.PrefixSuspect, func(t *rows.Txn) error { t.Put(rows.PrefixSuspect+name, true); return nil })
+			err := c.Store.Update(ctx, rows.PrefixSuspect, func(t *rows.Txn) error { t.Put(rows.PrefixSuspect+name, true); return nil })
 			if err != nil {
 				return err
 			}
@@ -57,9 +57,9 @@ func (c *eraseCleanup) findOrphans(ctx context.Context, batch erasureBatch, afte
 }
 
 // deleteOrphans deletes the noted names that no row refers to. Another customer's name can match by chance.
-func (c *eraseCleanup) deleteOrphans(ctx context.Context, _ erasureBatch, _ string, _ passes.StepFunc) error {
+func (c *Cleanup) deleteOrphans(ctx context.Context, _ erasureBatch, _ string, _ passes.StepFunc) error {
 	var names, keys []string
-	err := rows.Each(ctx, c.store, rows.PrefixSuspect, func(name string, _ rows.Raw) error {
+	err := rows.Each(ctx, c.Store, rows.PrefixSuspect, func(name string, _ rows.Raw) error {
 		names = append(names, name)
 		keys = append(keys, rows.PrefixSuspect+name)
 		return nil
@@ -68,16 +68,16 @@ func (c *eraseCleanup) deleteOrphans(ctx context.Context, _ erasureBatch, _ stri
 		return err
 	}
 
-	orphans, err := c.orphans.Among(ctx, names)
+	orphans, err := c.Orphans.Among(ctx, names)
 	if err != nil {
 		return err
 	}
 
 	// The scan may have outlasted the lease. Finish anyway, or two gates could take turns at it for ever.
 	for _, orphan := range orphans {
-		if err := c.deleter.DeleteOrphan(ctx, orphan.Name); err != nil {
+		if err := c.Deleter.DeleteOrphan(ctx, orphan.Name); err != nil {
 			return err
 		}
 	}
-	return c.store.DeleteAll(ctx, keys)
+	return c.Store.DeleteAll(ctx, keys)
 }

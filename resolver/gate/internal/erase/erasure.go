@@ -1,4 +1,4 @@
-package gate
+package erase
 
 import (
 	"context"
@@ -13,7 +13,7 @@ import (
 	"github.com/dcann/dcann/resolver/gate/internal/trash"
 )
 
-// This file removes an erased customer's rows from the store. Customers.Erase uses it, and so does a replay of the journal
+// This file removes an erased customer's rows from the store. gate.Customers.Erase uses it, and so does a replay of the journal
 // (the file of revocations and deletions that is applied again after the store has lost commits).
 //
 // Only rows are removed here. For the contents of the customer's files, the erasure schedules jobs: rows that make the gate do
@@ -35,14 +35,14 @@ type erasure struct {
 	replayed bool
 }
 
-// repeatErase removes the rows of a customer whose erase is known from a journal or a backup.
-func repeatErase(ctx context.Context, s rows.Store, now func() time.Time, passport registry.ID) error {
+// Repeat removes the rows of a customer whose erase is known from a journal or a backup.
+func Repeat(ctx context.Context, s rows.Store, now func() time.Time, passport registry.ID) error {
 	e := erasure{store: s, trash: &trash.Bin{Store: s, Now: now}, now: now, holder: passport, replayed: true}
 	return e.run(ctx)
 }
 
-// waitingErasure is an erased customer whose remains eraseCleanup must still search for.
-type waitingErasure struct {
+// Waiting is an erased customer whose remains Cleanup must still search for.
+type Waiting struct {
 	Customer, Period string // as in files.Origin; Period is empty if the store did not know her
 	Replayed         bool
 	Time             int64
@@ -51,10 +51,10 @@ type waitingErasure struct {
 }
 
 // FailClosed leaves an erasure that matches nobody.
-func (w *waitingErasure) FailClosed() { *w = waitingErasure{} }
+func (w *Waiting) FailClosed() { *w = Waiting{} }
 
-// queueErasure adds an erasure to the queue with this prefix.
-func queueErasure(t *rows.Txn, queue string, w waitingErasure, now time.Time) {
+// Queue adds an erasure to the queue with this prefix.
+func Queue(t *rows.Txn, queue string, w Waiting, now time.Time) {
 	var storeRow rows.Gate
 	t.Get(rows.KeyGate, &storeRow)
 	w.Time = now.Unix()
@@ -158,9 +158,9 @@ func (e erasure) stripGrant(t *rows.Txn, name grant.Name) {
 func (e erasure) dropAccount(t *rows.Txn) {
 	holderKey := string(e.holder)
 
-	waiting := waitingErasure{Customer: rows.PassportAlias(e.holder), Period: accounts.ReadCustomer(t, e.holder).Alias(e.holder), Replayed: e.replayed}
-	queueErasure(t, rows.PrefixErasedRows, waiting, e.now())
-	queueErasure(t, rows.PrefixErasedFiles, waiting, e.now())
+	waiting := Waiting{Customer: rows.PassportAlias(e.holder), Period: accounts.ReadCustomer(t, e.holder).Alias(e.holder), Replayed: e.replayed}
+	Queue(t, rows.PrefixErasedRows, waiting, e.now())
+	Queue(t, rows.PrefixErasedFiles, waiting, e.now())
 
 	t.Lock(rows.PrefixUsage)
 	t.DeleteBatch(rows.PrefixUsage + holderKey + "/")
