@@ -18,6 +18,7 @@ import (
 	"github.com/dcann/dcann/resolver/gate/internal/ownership"
 	"github.com/dcann/dcann/resolver/gate/internal/parties"
 	"github.com/dcann/dcann/resolver/gate/internal/places"
+	"github.com/dcann/dcann/resolver/gate/internal/replay"
 	"github.com/dcann/dcann/resolver/gate/internal/rollback"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/internal/tasks"
@@ -149,10 +150,10 @@ func (g *Gate) openStore(ctx context.Context) (rows.Identity, error) {
 
 // replayJournal is the guard's rollback.ReplayFunc.
 func (g *Gate) replayJournal(ctx context.Context, s rows.Store, lines io.Reader, stored map[string]bool) (int, error) {
-	r := newReplay(s, g.now, g.config.TempDir)
-	r.stored = stored
-	err := r.run(ctx, lines)
-	return r.endings + r.others, err // the number of changes
+	r := replay.New(s, g.now, g.config.TempDir)
+	r.Stored = stored
+	err := r.Run(ctx, lines)
+	return r.Endings + r.Others, err // the number of changes
 }
 
 // Close ends the background work. Call it after the last request has ended.

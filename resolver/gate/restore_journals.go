@@ -14,6 +14,7 @@ import (
 	"github.com/dcann/dcann/resolver/gate/internal/erase"
 	"github.com/dcann/dcann/resolver/gate/internal/journal"
 	"github.com/dcann/dcann/resolver/gate/internal/ownership"
+	"github.com/dcann/dcann/resolver/gate/internal/replay"
 	"github.com/dcann/dcann/resolver/gate/internal/rollback"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
@@ -52,12 +53,12 @@ func (r *restore) replay(ctx context.Context, journals []journalInput) error {
 		inputs = append(inputs, j.lines)
 	}
 
-	all := newReplay(r.store, time.Now, r.tempDir)
-	if err := all.run(ctx, inputs...); err != nil {
+	all := replay.New(r.store, time.Now, r.tempDir)
+	if err := all.Run(ctx, inputs...); err != nil {
 		return err
 	}
-	r.result.Revoked = all.endings
-	r.result.Replayed = all.others
+	r.result.Revoked = all.Endings
+	r.result.Replayed = all.Others
 
 	// A replay leaves an unfinished erase to the gate. That would be too late for the files in this backup.
 	if r.result.Files {

@@ -225,7 +225,7 @@ type File struct {
 	Counter int64 `cbor:",omitempty"` // the account's counter when this version was stored
 	Act     int64 `cbor:",omitempty"` // the counter of its last delete or undelete
 
-	Lost *LostCounters `cbor:",omitempty"` // set by a replay, if this version substitutes for newer ones: see fileHistory
+	Lost *LostCounters `cbor:",omitempty"` // set by a replay, if this version substitutes for newer ones: see replay.fileHistory
 }
 
 // LostCounters has the counters of the newest journal entries for versions of a file that the store has lost.

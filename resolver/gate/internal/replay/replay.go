@@ -1,4 +1,4 @@
-package gate
+package replay
 
 import (
 	"cmp"
@@ -26,28 +26,28 @@ import (
 // counter of the last entry that changed it, in the field Act (BlockAct in an account). Comparing the two counters tells
 // whether an entry is newer than the row.
 
-// replay applies journal entries to a store that may have lost them. An entry changes only rows that are older than the
+// Replayer applies journal entries to a store that may have lost them. An entry changes only rows that are older than the
 // entry, so journals can be replayed in any order, and more than once. A replay changes only rows, and never contacts an
 // upstream storage server.
 //
 // An ending, which revokes or replaces a grant, names its grant and is applied at once. Other entries name their subject (a
 // place, a customer or an invitation) only by a hash, its alias. A matcher finds their rows.
-type replay struct {
+type Replayer struct {
 	store   rows.Store
 	trash   *trash.Bin
 	now     func() time.Time
 	tempDir string
-	stored  map[string]bool // texts of entries that the store is known to have
+	Stored  map[string]bool // texts of entries that the store is known to have
 
-	endings, others int // how many endings, and how many other entries, have changed something
+	Endings, Others int // how many endings, and how many other entries, have changed something
 }
 
-func newReplay(s rows.Store, now func() time.Time, tempDir string) *replay {
-	return &replay{store: s, trash: &trash.Bin{Store: s, Now: now}, now: now, tempDir: tempDir}
+func New(s rows.Store, now func() time.Time, tempDir string) *Replayer {
+	return &Replayer{store: s, trash: &trash.Bin{Store: s, Now: now}, now: now, tempDir: tempDir}
 }
 
-// run replays the lines of journals. If it returns a *journal.LineError, a line was unreadable, and all other lines were replayed.
-func (r *replay) run(ctx context.Context, journals ...io.Reader) error {
+// Run replays the lines of journals. If it returns a *journal.LineError, a line was unreadable, and all other lines were replayed.
+func (r *Replayer) Run(ctx context.Context, journals ...io.Reader) error {
 	m := newMatcher(r.tempDir)
 	defer m.close()
 
@@ -65,11 +65,11 @@ func (r *replay) run(ctx context.Context, journals ...io.Reader) error {
 }
 
 // read applies an ending, and passes any other entry to m.
-func (r *replay) read(ctx context.Context, m *matcher, e journal.Entry) error {
+func (r *Replayer) read(ctx context.Context, m *matcher, e journal.Entry) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	if len(r.stored) > 0 && r.stored[e.String()] {
+	if len(r.Stored) > 0 && r.Stored[e.String()] {
 		return nil
 	}
 	if e.Kind != journal.EntryEndGrant {
@@ -78,13 +78,13 @@ func (r *replay) read(ctx context.Context, m *matcher, e journal.Entry) error {
 
 	changed, err := journal.ReplayEnding(ctx, r.store, e.Ending)
 	if changed {
-		r.endings++
+		r.Endings++
 	}
 	return err
 }
 
 // apply applies entries, which are sorted newest first, to their subject in the row with this key.
-func (r *replay) apply(ctx context.Context, key string, entries []journal.Entry) error {
+func (r *Replayer) apply(ctx context.Context, key string, entries []journal.Entry) error {
 	kind, name, _ := strings.Cut(key, "/")
 	switch kind + "/" {
 	case rows.PrefixAccount:
@@ -103,7 +103,7 @@ func (r *replay) apply(ctx context.Context, key string, entries []journal.Entry)
 }
 
 // placeAndFiles applies the entries for a place, and then those for its files.
-func (r *replay) placeAndFiles(ctx context.Context, p rows.Place, all []journal.Entry) error {
+func (r *Replayer) placeAndFiles(ctx context.Context, p rows.Place, all []journal.Entry) error {
 	byName := map[string][]journal.Entry{}
 	for _, a := range all {
 		byName[a.Name] = append(byName[a.Name], a)
@@ -128,7 +128,7 @@ func (r *replay) placeAndFiles(ctx context.Context, p rows.Place, all []journal.
 }
 
 // block applies a customer's newest block or unblock, unless the account has a newer one.
-func (r *replay) block(ctx context.Context, passport registry.ID, last journal.Entry) error {
+func (r *Replayer) block(ctx context.Context, passport registry.ID, last journal.Entry) error {
 	return r.store.Update(ctx, passport, func(t *rows.Txn) error {
 		var a rows.Account
 		if t.Get(rows.PrefixAccount+string(passport), &a) && a.BlockAct < last.Counter {
@@ -136,7 +136,7 @@ func (r *replay) block(ctx context.Context, passport registry.ID, last journal.E
 			a.BlockAct = last.Counter
 			a.Counter = max(a.Counter, last.Counter)
 			t.PutAccount(passport, a)
-			r.others++
+			r.Others++
 		}
 		return nil
 	})
@@ -144,7 +144,7 @@ func (r *replay) block(ctx context.Context, passport registry.ID, last journal.E
 
 // erase repeats the erase of a customer. It skips a customer whose erase is already in progress: the periodic maintenance
 // (Sweep) finishes that erase, and also deletes the files at an upstream.
-func (r *replay) erase(ctx context.Context, passport registry.ID, entry journal.Entry) error {
+func (r *Replayer) erase(ctx context.Context, passport registry.ID, entry journal.Entry) error {
 	var mustErase bool
 	err := r.store.View(ctx, func(t *rows.Txn) error {
 		var a rows.Account
@@ -165,23 +165,23 @@ func (r *replay) erase(ctx context.Context, passport registry.ID, entry journal.
 		return err
 	}
 
-	r.others++
+	r.Others++
 	return erase.Repeat(ctx, r.store, r.now, passport)
 }
 
 // cancel removes an invitation that was cancelled, or whose customer was erased. key is that of one of its rows.
-func (r *replay) cancel(ctx context.Context, key, hash string) error {
+func (r *Replayer) cancel(ctx context.Context, key, hash string) error {
 	return r.store.Update(ctx, rows.PrefixInvitation, func(t *rows.Txn) error {
 		if t.Get(key, new(rows.Raw)) {
 			accounts.DropInvitation(t, hash, r.now())
-			r.others++
+			r.Others++
 		}
 		return nil
 	})
 }
 
 // place applies a place's newest delete or undelete, unless the place has a newer one.
-func (r *replay) place(ctx context.Context, p rows.Place, last journal.Entry) error {
+func (r *Replayer) place(ctx context.Context, p rows.Place, last journal.Entry) error {
 	return r.store.Update(ctx, p.Holder, func(t *rows.Txn) error {
 		var current rows.Place
 		if !t.Get(rows.PrefixPlace+p.Path, &current) || current.Alias() != last.Subject || current.Act >= last.Counter {
@@ -202,15 +202,15 @@ func (r *replay) place(ctx context.Context, p rows.Place, last journal.Entry) er
 			t.Put(rows.PrefixPlace+p.Path, current)
 		}
 
-		r.others++
+		r.Others++
 		return nil
 	})
 }
 
 // purgePlace permanently removes a place, with its files in the trash. It removes the place last, so that the next replay
 // can finish an interrupted purge.
-func (r *replay) purgePlace(ctx context.Context, p rows.Place, purge journal.Entry) error {
-	r.others++
+func (r *Replayer) purgePlace(ctx context.Context, p rows.Place, purge journal.Entry) error {
+	r.Others++
 	prefix := rows.PrefixTrash + string(p.Holder) + "/"
 	err := rows.EachReadable(ctx, r.store, prefix, func(id string, d rows.TrashItem) error {
 		if d.Path != p.Path || d.Name == "" {
@@ -238,7 +238,7 @@ func (r *replay) purgePlace(ctx context.Context, p rows.Place, purge journal.Ent
 }
 
 // purgePlaceBatch removes one batch of a place's files, and reports whether the place is gone.
-func (r *replay) purgePlaceBatch(ctx context.Context, p rows.Place, purge journal.Entry) (done bool, _ error) {
+func (r *Replayer) purgePlaceBatch(ctx context.Context, p rows.Place, purge journal.Entry) (done bool, _ error) {
 	err := r.store.Update(ctx, p.Holder, func(t *rows.Txn) error {
 		var current rows.Place
 		if !t.Get(rows.PrefixPlace+p.Path, &current) || current.Alias() != purge.Subject {
@@ -257,7 +257,7 @@ func (r *replay) purgePlaceBatch(ctx context.Context, p rows.Place, purge journa
 }
 
 // files applies the entries for the files of a place. byName has them by the alias of the file's name.
-func (r *replay) files(ctx context.Context, p rows.Place, byName map[string][]journal.Entry) error {
+func (r *Replayer) files(ctx context.Context, p rows.Place, byName map[string][]journal.Entry) error {
 	subject := p.Alias()
 	prefix := rows.PrefixTrash + string(p.Holder) + "/"
 
@@ -296,9 +296,9 @@ func (r *replay) files(ctx context.Context, p rows.Place, byName map[string][]jo
 
 // file applies the entries for one file name, which are sorted newest first. versions are the keys of its versions in the
 // trash.
-func (r *replay) file(t *rows.Txn, at rows.Target, versions []string, entries []journal.Entry) {
+func (r *Replayer) file(t *rows.Txn, at rows.Target, versions []string, entries []journal.Entry) {
 	if r.remove(t, at, versions, entries) {
-		r.others++
+		r.Others++
 	}
 
 	h := readHistory(t, at, versions)
@@ -308,12 +308,12 @@ func (r *replay) file(t *rows.Txn, at rows.Target, versions []string, entries []
 		}
 	}
 	if h.store(t, at, r.trash) {
-		r.others++
+		r.Others++
 	}
 }
 
 // remove drops the versions of a file that an entry has removed or purged.
-func (r *replay) remove(t *rows.Txn, at rows.Target, versions []string, entries []journal.Entry) (changed bool) {
+func (r *Replayer) remove(t *rows.Txn, at rows.Target, versions []string, entries []journal.Entry) (changed bool) {
 	gone := func(f rows.File) bool {
 		return slices.ContainsFunc(entries, func(a journal.Entry) bool {
 			removed := a.Kind == journal.EntryRemove && f.StoredCounter() < a.Counter

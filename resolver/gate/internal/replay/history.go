@@ -1,4 +1,4 @@
-package gate
+package replay
 
 import (
 	"cmp"
