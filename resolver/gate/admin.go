@@ -7,6 +7,7 @@ import (
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/resolver/gate/internal/accounts"
+	"github.com/dcann/dcann/resolver/gate/internal/backup"
 	"github.com/dcann/dcann/resolver/gate/internal/damage"
 	"github.com/dcann/dcann/resolver/gate/internal/files"
 	"github.com/dcann/dcann/resolver/gate/internal/places"
@@ -160,8 +161,8 @@ func (g *Gate) Backup(ctx context.Context, w io.Writer, withFiles bool) error {
 
 	// 0 would say that the store has no customer data, so rollback.UnknownTime (1) is the minimum.
 	lastWrite := max(g.guard.LastWrite(), rollback.UnknownTime)
-	header := backupHeader{Format: storeRow.Format, Provider: g.config.Provider, Time: g.now().Unix(),
+	header := backup.Header{Format: storeRow.Format, Provider: g.config.Provider, Time: g.now().Unix(),
 		Files: withFiles && g.config.Blobs != nil, ReadOnly: g.config.ReadOnly,
 		Written: lastWrite, Journal: g.journal.ID(), JournalSize: journalSize}
-	return writeBackup(ctx, w, g.damages, header)
+	return backup.Write(ctx, w, g.damages, header)
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/resolver/gate/internal/backup"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
@@ -98,8 +99,8 @@ type RestoreOptions struct {
 }
 
 // RestoreWith is Restore with options.
-func RestoreWith(ctx context.Context, backup io.Reader, to storage.Rows, blobs storage.Blobs, o RestoreOptions) (Restored, error) {
-	result, err := restoreBackup(ctx, backup, to, blobs, restoreOptions(o))
+func RestoreWith(ctx context.Context, from io.Reader, to storage.Rows, blobs storage.Blobs, o RestoreOptions) (Restored, error) {
+	result, err := backup.Restore(ctx, from, to, blobs, backup.Options(o))
 	return restoredOf(result), err
 }
 
@@ -109,19 +110,19 @@ func RestoreWith(ctx context.Context, backup io.Reader, to storage.Rows, blobs s
 //
 // Migrate rejects a backup that was not made read-only, or that refers to another journal. If the gate has accepted writes
 // since the backup, New rejects the new store. MigrateJournal detects that before it restores.
-func Migrate(ctx context.Context, backup io.Reader, to storage.Rows, blobs storage.Blobs, journal io.Reader) (Restored, error) {
-	result, err := migrate(ctx, backup, to, blobs, journal)
+func Migrate(ctx context.Context, from io.Reader, to storage.Rows, blobs storage.Blobs, journal io.Reader) (Restored, error) {
+	result, err := backup.Migrate(ctx, from, to, blobs, journal)
 	return restoredOf(result), err
 }
 
 // MigrateJournal is like Migrate, but takes the journal's path. It also rejects a backup that is older than the gate's last
 // write.
-func MigrateJournal(ctx context.Context, backup io.Reader, to storage.Rows, blobs storage.Blobs, path string) (Restored, error) {
-	result, err := migrateJournal(ctx, backup, to, blobs, path)
+func MigrateJournal(ctx context.Context, from io.Reader, to storage.Rows, blobs storage.Blobs, path string) (Restored, error) {
+	result, err := backup.MigrateJournal(ctx, from, to, blobs, path)
 	return restoredOf(result), err
 }
 
-func restoredOf(r restoreResult) Restored {
+func restoredOf(r backup.Result) Restored {
 	restored := Restored{Provider: r.Provider, Time: r.Time, Files: r.Files, Revoked: r.Revoked, Replayed: r.Replayed,
 		Paused: r.Paused, Damaged: r.Damaged, DamagedRows: r.DamagedRows, Customers: r.Customers}
 	if r.Journals == nil {

@@ -1,4 +1,4 @@
-package gate
+package backup
 
 import (
 	"bufio"
@@ -28,12 +28,12 @@ import (
 const backupMagic = "dcann-gate-backup\n"
 
 const (
-	frameHeader = 'H' // the first frame; value: backupHeader
+	frameHeader = 'H' // the first frame; value: Header
 	frameRow    = 'R' // key and value of one row
 	frameBlob   = 'B' // key: the blob's name; value: a chunk of it; an empty chunk ends the blob
 )
 
-type backupHeader struct {
+type Header struct {
 	Format   int
 	Provider registry.ID
 	Time     int64
@@ -47,8 +47,8 @@ type backupHeader struct {
 	JournalSize int64  `cbor:",omitempty"`
 }
 
-// writeBackup writes a snapshot of the rows. If h.Files is set, it then writes the blobs that these rows refer to.
-func writeBackup(ctx context.Context, w io.Writer, d *damage.Tracker, h backupHeader) error {
+// Write writes a snapshot of the rows. If h.Files is set, it then writes the blobs that these rows refer to.
+func Write(ctx context.Context, w io.Writer, d *damage.Tracker, h Header) error {
 	header, err := cbor.Marshal(h)
 	if err != nil {
 		return err

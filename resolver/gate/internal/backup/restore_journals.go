@@ -1,4 +1,4 @@
-package gate
+package backup
 
 import (
 	"bufio"
@@ -22,7 +22,7 @@ import (
 // journalInput is a journal that a restore replays.
 type journalInput struct {
 	id    string
-	state journalState // journalLive or journalCopy
+	state JournalState // journalLive or journalCopy
 	lines io.Reader    // after the header
 	read  *journal.PositionReader
 }

@@ -1,4 +1,4 @@
-package gate
+package backup
 
 import (
 	"bufio"
@@ -30,20 +30,20 @@ import (
 // A restore must not bring back what was revoked or deleted after the backup. Each gate therefore writes these operations to
 // its journal, a file outside the store, and the restore replays the journals on top of the backup.
 
-// restoreResult is the result of a restore or a migration. gate.Restored explains its fields.
-type restoreResult struct {
+// Result is the result of a restore or a migration. gate.Restored explains its fields.
+type Result struct {
 	Provider registry.ID
 	Time     time.Time
 	Files    bool
-	Journals []journalReport
+	Journals []JournalReport
 
 	Revoked, Replayed, Paused int
 	Damaged, DamagedRows      int
 	Customers                 int
 }
 
-// restoreOptions converts from gate.RestoreOptions, which explains its fields.
-type restoreOptions struct {
+// Options converts from gate.RestoreOptions, which explains its fields.
+type Options struct {
 	Journals      []io.Reader
 	TempDir       string
 	Rehearsal     bool
@@ -51,24 +51,24 @@ type restoreOptions struct {
 	AcceptCopies  bool
 }
 
-// restoreBackup fills an empty store from a backup, as gate.Restore describes.
-func restoreBackup(ctx context.Context, backup io.Reader, to storage.Rows, blobs storage.Blobs, o restoreOptions) (restoreResult, error) {
+// Restore fills an empty store from a backup, as gate.Restore describes.
+func Restore(ctx context.Context, backup io.Reader, to storage.Rows, blobs storage.Blobs, o Options) (Result, error) {
 	r := &restore{store: rows.NewStore(to), blobs: blobs, backup: frames.NewReader(backup), tempDir: o.TempDir,
 		rehearsal: o.Rehearsal, acceptCopies: o.AcceptCopies}
 	return r.run(ctx, o.Journals, o.JournalCopies)
 }
 
-// migrate fills an empty store from the backup of a read-only gate, as gate.Migrate describes.
-func migrate(ctx context.Context, backup io.Reader, to storage.Rows, blobs storage.Blobs, journal io.Reader) (restoreResult, error) {
+// Migrate fills an empty store from the backup of a read-only gate, as gate.Migrate describes.
+func Migrate(ctx context.Context, backup io.Reader, to storage.Rows, blobs storage.Blobs, journal io.Reader) (Result, error) {
 	r := &restore{store: rows.NewStore(to), blobs: blobs, backup: frames.NewReader(backup), migrating: true}
 	return r.run(ctx, []io.Reader{journal}, nil)
 }
 
-// migrateJournal is like migrate, but takes the journal's path, and checks the backup against the marker file.
-func migrateJournal(ctx context.Context, backup io.Reader, to storage.Rows, blobs storage.Blobs, path string) (restoreResult, error) {
+// MigrateJournal is like Migrate, but takes the journal's path, and checks the backup against the marker file.
+func MigrateJournal(ctx context.Context, backup io.Reader, to storage.Rows, blobs storage.Blobs, path string) (Result, error) {
 	f, err := os.Open(path)
 	if err != nil {
-		return restoreResult{}, err
+		return Result{}, err
 	}
 	defer f.Close()
 
@@ -76,48 +76,48 @@ func migrateJournal(ctx context.Context, backup io.Reader, to storage.Rows, blob
 	const maxHeader = 1 << 10
 	id, err := journal.ReadHeader(bufio.NewReader(io.NewSectionReader(f, 0, maxHeader)))
 	if err != nil {
-		return restoreResult{}, err
+		return Result{}, err
 	}
 	marker, err := rollback.ReadMarker(path, id)
 	if err != nil {
-		return restoreResult{}, err
+		return Result{}, err
 	}
 
 	r := &restore{store: rows.NewStore(to), blobs: blobs, backup: frames.NewReader(backup), migrating: true, lastWrite: marker.LastWrite}
 	return r.run(ctx, []io.Reader{f}, nil)
 }
 
-func (r *restore) run(ctx context.Context, live, copies []io.Reader) (restoreResult, error) {
+func (r *restore) run(ctx context.Context, live, copies []io.Reader) (Result, error) {
 	journals, err := readHeaders(live, copies)
 	if err != nil {
-		return restoreResult{}, err
+		return Result{}, err
 	}
 
 	if err := r.begin(ctx); err != nil {
-		return restoreResult{}, err
+		return Result{}, err
 	}
 	if _, shared := r.blobs.(storage.Marker); shared && r.result.Files {
 		r.digests = &digestList{lines: spool.Spool{Dir: r.tempDir}}
 		defer r.digests.close()
 	}
 	if err := r.copyRows(ctx); err != nil {
-		return restoreResult{}, err
+		return Result{}, err
 	}
 
 	// The replay comes before the blobs, so that the content of an erased file is never written.
 	if err := r.replay(ctx, journals); err != nil {
-		return restoreResult{}, err
+		return Result{}, err
 	}
 	if err := r.copyBlobs(ctx); err != nil {
-		return restoreResult{}, err
+		return Result{}, err
 	}
 	if err := r.pauseIfJournalMissing(ctx, journals); err != nil {
-		return restoreResult{}, err
+		return Result{}, err
 	}
 
 	stillRestoring := r.rehearsal
 	if err := r.writeGateRow(ctx, stillRestoring); err != nil {
-		return restoreResult{}, err
+		return Result{}, err
 	}
 	if r.rehearsal && r.result.Files {
 		err = r.checkBlobs(ctx)
@@ -129,7 +129,7 @@ func (r *restore) run(ctx context.Context, live, copies []io.Reader) (restoreRes
 type restore struct {
 	store  rows.Store
 	blobs  storage.Blobs
-	result restoreResult
+	result Result
 	format int // of the backup
 
 	tempDir   string
@@ -175,7 +175,7 @@ func (r *restore) begin(ctx context.Context) error {
 	if !r.backup.Begins(backupMagic) {
 		return errors.New("this is not the backup of a gate")
 	}
-	var h backupHeader
+	var h Header
 	if err := r.backup.Next(); err != nil || r.backup.Kind != frameHeader || cbor.Unmarshal(r.backup.Value, &h) != nil {
 		return frames.ErrDamaged
 	}
@@ -195,7 +195,7 @@ func (r *restore) begin(ctx context.Context) error {
 	r.format = h.Format
 	r.backupJournal = h.Journal
 	r.journalSizes = map[string]int64{h.Journal: h.JournalSize}
-	r.result = restoreResult{Provider: h.Provider, Time: time.Unix(h.Time, 0).UTC(), Files: h.Files}
+	r.result = Result{Provider: h.Provider, Time: time.Unix(h.Time, 0).UTC(), Files: h.Files}
 	if h.Files && r.blobs == nil {
 		return errors.New("the backup has files, but this gate has no file store of its own: restore it into a directory or a bucket")
 	}

@@ -1,4 +1,4 @@
-package gate
+package backup
 
 import (
 	"context"
@@ -14,21 +14,21 @@ import (
 
 // This file compares the journals that a restore was given with what the backup knows of them.
 
-// journalState says what a restore had of a journal.
-type journalState string
+// JournalState says what a restore had of a journal.
+type JournalState string
 
 // The states of a journal, with the values of gate.JournalState.
 const (
-	journalLive    journalState = "live"    // the gate's own file
-	journalCopy    journalState = "copy"    // a copy, which may lack the last entries
-	journalShort   journalState = "short"   // less than the journal had at the backup; it counts as missing
-	journalMissing journalState = "missing" // nothing
+	journalLive    JournalState = "live"    // the gate's own file
+	journalCopy    JournalState = "copy"    // a copy, which may lack the last entries
+	journalShort   JournalState = "short"   // less than the journal had at the backup; it counts as missing
+	journalMissing JournalState = "missing" // nothing
 )
 
-// journalReport describes a journal that a restore needed.
-type journalReport struct {
+// JournalReport describes a journal that a restore needed.
+type JournalReport struct {
 	ID           string // as in the journal's first line
-	State        journalState
+	State        JournalState
 	Size         int64 // of the longest file, in bytes
 	SizeAtBackup int64 // 0 if the backup does not know it
 }
@@ -63,16 +63,16 @@ func longestByID(journals []journalInput) map[string]journalInput {
 	return longest
 }
 
-// reportJournals sets restoreResult.Journals.
+// reportJournals sets Result.Journals.
 func (r *restore) reportJournals(ctx context.Context, given map[string]journalInput) error {
 	needed, err := r.neededJournals(ctx, given)
 	if err != nil {
 		return err
 	}
 
-	var all []journalReport
+	var all []JournalReport
 	for _, id := range needed {
-		j := journalReport{ID: id, State: journalMissing, SizeAtBackup: r.journalSizes[id]}
+		j := JournalReport{ID: id, State: journalMissing, SizeAtBackup: r.journalSizes[id]}
 		if input, found := given[id]; found {
 			j.State = input.state
 			j.Size = input.read.Offset()

@@ -1,4 +1,4 @@
-package gate
+package backup
 
 import (
 	"bytes"
@@ -34,7 +34,7 @@ func FuzzRestore(f *testing.F) {
 	if err != nil {
 		f.Fatal(err)
 	}
-	if err := writeBackup(f.Context(), &backup, &damage.Tracker{Store: s}, backupHeader{Time: 1}); err != nil {
+	if err := Write(f.Context(), &backup, &damage.Tracker{Store: s}, Header{Time: 1}); err != nil {
 		f.Fatal(err)
 	}
 
@@ -43,7 +43,7 @@ func FuzzRestore(f *testing.F) {
 		if bytes.HasPrefix(text, backup.Bytes()) {
 			return
 		}
-		if _, err := restoreBackup(t.Context(), bytes.NewReader(text), to, nil, restoreOptions{}); err == nil {
+		if _, err := Restore(t.Context(), bytes.NewReader(text), to, nil, Options{}); err == nil {
 			t.Errorf("Restore accepted %q, want an error", text)
 		}
 	})
