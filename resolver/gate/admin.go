@@ -137,7 +137,7 @@ func HasPlaces(ctx context.Context, r storage.Rows) (found bool, _ error) {
 
 // Sweep does the maintenance that is due, such as purging expired files from the trash, now and at full speed. A gate does
 // the same in the background. A job that fails is retried ten minutes later.
-func (g *Gate) Sweep(ctx context.Context) error { return g.maintenance.sweep(ctx) }
+func (g *Gate) Sweep(ctx context.Context) error { return g.maintenance.Sweep(ctx) }
 
 // Backlog returns how far the background work of all gates on the store is.
 func (g *Gate) Backlog(ctx context.Context) (Backlog, error) { return readBacklog(ctx, g.store) }

@@ -8,6 +8,7 @@ import (
 	"github.com/dcann/dcann/resolver/gate/internal/erase"
 	"github.com/dcann/dcann/resolver/gate/internal/files"
 	"github.com/dcann/dcann/resolver/gate/internal/grants"
+	"github.com/dcann/dcann/resolver/gate/internal/maintenance"
 	"github.com/dcann/dcann/resolver/gate/internal/news"
 	"github.com/dcann/dcann/resolver/gate/internal/ownership"
 	"github.com/dcann/dcann/resolver/gate/internal/parties"
@@ -99,10 +100,10 @@ func (g *Gate) assembleCustomers() {
 	g.customers = &Customers{store: s, invitations: invitations, meter: g.meter, parties: g.parties, trash: g.trash,
 		orphans: g.orphans, eraser: eraser, now: now, readOnly: rows.ReadOnly(c.ReadOnly)}
 
-	g.maintenance = &maintenance{store: s, deleter: deleter, journal: g.journal, provider: g.provider,
-		grants: g.grants, trash: g.trash, places: g.places, eraser: eraser, meter: g.meter, cleanup: cleanup,
-		retention: &grants.Retention{Store: s, Now: now, Keep: c.KeepGrants}, now: now}
-	eraser.RunJobs = g.maintenance.runJobs
+	g.maintenance = &maintenance.Sweeper{Store: s, Deleter: deleter, Journal: g.journal, Provider: g.provider,
+		Grants: g.grants, Trash: g.trash, Places: g.places, Eraser: eraser, Meter: g.meter, Cleanup: cleanup,
+		Retention: &grants.Retention{Store: s, Now: now, Keep: c.KeepGrants}, Now: now}
+	eraser.RunJobs = g.maintenance.RunJobs
 }
 
 func (g *Gate) assembleRouter() {

@@ -50,10 +50,10 @@ func (g *Gate) startBackground(ctx context.Context) {
 
 // startMaintenance gives each kind of maintenance its own goroutine, so that none waits for another.
 func (g *Gate) startMaintenance(ctx context.Context) {
-	g.stopped.Go(func() { g.every(ctx, time.Minute, g.maintenance.runJobs) })
-	g.stopped.Go(func() { g.every(ctx, time.Minute, g.maintenance.dropAssertions) })
+	g.stopped.Go(func() { g.every(ctx, time.Minute, g.maintenance.RunJobs) })
+	g.stopped.Go(func() { g.every(ctx, time.Minute, g.maintenance.DropAssertions) })
 	g.stopped.Go(func() { g.every(ctx, time.Minute, g.meter.Save) })
-	g.startPasses(ctx, g.maintenance.passes())
+	g.startPasses(ctx, g.maintenance.Passes())
 	g.startPasses(ctx, g.reacceptor.Passes())
 }
 

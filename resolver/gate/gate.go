@@ -14,6 +14,7 @@ import (
 	"github.com/dcann/dcann/resolver/gate/internal/files"
 	"github.com/dcann/dcann/resolver/gate/internal/grants"
 	"github.com/dcann/dcann/resolver/gate/internal/journal"
+	"github.com/dcann/dcann/resolver/gate/internal/maintenance"
 	"github.com/dcann/dcann/resolver/gate/internal/news"
 	"github.com/dcann/dcann/resolver/gate/internal/ownership"
 	"github.com/dcann/dcann/resolver/gate/internal/parties"
@@ -67,7 +68,7 @@ type Gate struct {
 	meter       *accounts.Meter
 	places      *places.Set
 	news        *news.Feed
-	maintenance *maintenance
+	maintenance *maintenance.Sweeper
 	reacceptor  *places.Reacceptor
 	router      *router
 	health      storeHealth

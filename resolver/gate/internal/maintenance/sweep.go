@@ -1,4 +1,4 @@
-package gate
+package maintenance
 
 import (
 	"context"
@@ -21,72 +21,72 @@ import (
 	"github.com/dcann/dcann/resolver/gate/internal/trash"
 )
 
-// maintenance does the gate's periodic clean-up.
+// Sweeper does the gate's periodic clean-up.
 //
 // Most of the work is in jobs (rows/jobs.go): rows that a transaction leaves behind for later work, such as deleting a blob or
 // purging a deleted file from the trash. A job has a due time, a kind, and a subject that names what to work on. Work
 // that must walk a whole store is a pass (passes/pass.go), and runs apart from the jobs.
-type maintenance struct {
-	store     rows.Store
-	deleter   *files.Deleter
-	journal   *journal.File
-	provider  *parties.Provider
-	grants    *grants.Set
-	trash     *trash.Bin
-	places    *places.Set
-	eraser    *erase.Eraser
-	meter     *accounts.Meter
-	cleanup   *erase.Cleanup
-	retention *grants.Retention
-	now       func() time.Time
+type Sweeper struct {
+	Store     rows.Store
+	Deleter   *files.Deleter
+	Journal   *journal.File
+	Provider  *parties.Provider
+	Grants    *grants.Set
+	Trash     *trash.Bin
+	Places    *places.Set
+	Eraser    *erase.Eraser
+	Meter     *accounts.Meter
+	Cleanup   *erase.Cleanup
+	Retention *grants.Retention
+	Now       func() time.Time
 }
 
 // retryJobAfter is the pause before a failed job runs again.
 const retryJobAfter = 10 * time.Minute
 
-// sweep runs all maintenance that is due, at full speed. It continues after a failure.
-func (m *maintenance) sweep(ctx context.Context) error {
-	month, err := m.meter.NewMonth(ctx)
+// Sweep runs all maintenance that is due, at full speed. It continues after a failure.
+func (m *Sweeper) Sweep(ctx context.Context) error {
+	month, err := m.Meter.NewMonth(ctx)
 	if month != "" {
-		err = passes.RunStages(ctx, m.meter.Stages(month))
+		err = passes.RunStages(ctx, m.Meter.Stages(month))
 	}
 
 	failures := []error{err}
-	failures = append(failures, m.runJobs(ctx))
-	if m.deleter.Hold(ctx) == nil {
-		failures = append(failures, m.cleanup.Finish(ctx, rows.PrefixErasedFiles))
+	failures = append(failures, m.RunJobs(ctx))
+	if m.Deleter.Hold(ctx) == nil {
+		failures = append(failures, m.Cleanup.Finish(ctx, rows.PrefixErasedFiles))
 	}
-	failures = append(failures, m.cleanup.Finish(ctx, rows.PrefixErasedRows))
-	failures = append(failures, m.dropAssertions(ctx))
+	failures = append(failures, m.Cleanup.Finish(ctx, rows.PrefixErasedRows))
+	failures = append(failures, m.DropAssertions(ctx))
 	failures = append(failures, passes.RunStages(ctx, m.expiryStages()))
 	return errors.Join(failures...)
 }
 
-// passes returns the maintenance that walks a whole store.
-func (m *maintenance) passes() []passes.Pass {
+// Passes returns the maintenance that walks a whole store.
+func (m *Sweeper) Passes() []passes.Pass {
 	expiry := passes.Pass{Name: "expiry", Poll: time.Minute, Stages: func(string) []passes.Stage { return m.expiryStages() }}
 	expiry.Due = func(_ context.Context, last passes.Row) (string, error) {
-		if today := m.now().UTC().Format(time.DateOnly) + " " + m.retention.Keep.String(); today != last.Goal {
+		if today := m.Now().UTC().Format(time.DateOnly) + " " + m.Retention.Keep.String(); today != last.Goal {
 			return today, nil
 		}
 		return "", nil
 	}
-	return append(m.cleanup.Passes(), m.meter.Pass(), expiry)
+	return append(m.Cleanup.Passes(), m.Meter.Pass(), expiry)
 }
 
-func (m *maintenance) expiryStages() []passes.Stage {
-	return append([]passes.Stage{m.dropExpired(rows.PrefixInvitation)}, m.retention.Stages()...)
+func (m *Sweeper) expiryStages() []passes.Stage {
+	return append([]passes.Stage{m.dropExpired(rows.PrefixInvitation)}, m.Retention.Stages()...)
 }
 
-// dropAssertions forgets the sign-ins that have expired. The store has only those of the last minutes.
-func (m *maintenance) dropAssertions(ctx context.Context) error {
+// DropAssertions forgets the sign-ins that have expired. The store has only those of the last minutes.
+func (m *Sweeper) DropAssertions(ctx context.Context) error {
 	return passes.RunStages(ctx, []passes.Stage{m.dropExpired(rows.PrefixAssertion)})
 }
 
-// runJobs runs the jobs that are due. It continues after a failed job, and returns the last failure.
-func (m *maintenance) runJobs(ctx context.Context) error {
+// RunJobs runs the jobs that are due. It continues after a failed job, and returns the last failure.
+func (m *Sweeper) RunJobs(ctx context.Context) error {
 	// The meter records each customer's traffic and stored bytes. Save it first, because purges lower the stored bytes.
-	run := &sweepRun{failure: m.meter.Save(ctx)}
+	run := &sweepRun{failure: m.Meter.Save(ctx)}
 
 	// A job can schedule further jobs, so repeat until none is due.
 	for {
@@ -108,10 +108,10 @@ type sweepRun struct {
 
 // runDueJobs makes one pass over the jobs that are due now, and returns how many it ran. It returns only failures of the
 // store. A job's own failure goes to run.failure.
-func (m *maintenance) runDueJobs(ctx context.Context, run *sweepRun) (ran int, _ error) {
-	notYetDue := rows.TimeKey(m.now().Add(time.Microsecond))
-	filesOnHold := m.deleter.Hold(ctx) != nil // Ready says why
-	err := rows.Each(ctx, m.store, rows.PrefixJob, func(key string, _ rows.Raw) error {
+func (m *Sweeper) runDueJobs(ctx context.Context, run *sweepRun) (ran int, _ error) {
+	notYetDue := rows.TimeKey(m.Now().Add(time.Microsecond))
+	filesOnHold := m.Deleter.Hold(ctx) != nil // Ready says why
+	err := rows.Each(ctx, m.Store, rows.PrefixJob, func(key string, _ rows.Raw) error {
 		j := rows.ParseJob(key)
 		if j.Due >= notYetDue {
 			return rows.ErrStopIteration // keys sort by time
@@ -143,43 +143,43 @@ func (m *maintenance) runDueJobs(ctx context.Context, run *sweepRun) (ran int, _
 }
 
 // deletesFiles reports whether a job can delete something in the bucket or at the upstream.
-func (m *maintenance) deletesFiles(kind rows.JobKind) bool {
-	if !m.deleter.AtUpstream() {
+func (m *Sweeper) deletesFiles(kind rows.JobKind) bool {
+	if !m.Deleter.AtUpstream() {
 		return kind == rows.JobDeleteBlob
 	}
 	return kind == rows.JobErase || kind == rows.JobDropUnused // which lists a folder, and so removes old scratch files
 }
 
 // finishJob deletes a job that has run, and schedules it again if it failed with jobErr.
-func (m *maintenance) finishJob(ctx context.Context, j rows.Job, jobErr error) error {
-	return m.store.Update(ctx, registry.ID(rows.PrefixJob), func(t *rows.Txn) error {
+func (m *Sweeper) finishJob(ctx context.Context, j rows.Job, jobErr error) error {
+	return m.Store.Update(ctx, registry.ID(rows.PrefixJob), func(t *rows.Txn) error {
 		t.Delete(rows.PrefixJob + j.Key)
 		if jobErr != nil {
-			t.Schedule(m.now().Add(retryJobAfter), j.Kind, j.Subject)
+			t.Schedule(m.Now().Add(retryJobAfter), j.Kind, j.Subject)
 		}
 		return nil
 	})
 }
 
-func (m *maintenance) runJob(ctx context.Context, kind rows.JobKind, subject string) error {
+func (m *Sweeper) runJob(ctx context.Context, kind rows.JobKind, subject string) error {
 	switch kind {
 	case rows.JobDeleteBlob:
-		return m.deleter.DeleteBlob(ctx, subject)
+		return m.Deleter.DeleteBlob(ctx, subject)
 	case rows.JobJournal: // the subject is an entry that may be missing from the journal of revocations and deletions
-		return m.journal.Append(subject)
+		return m.Journal.Append(subject)
 	case rows.JobPurge:
 		passport, _, _ := strings.Cut(subject, "/")
-		if err := m.meter.RecordPeak(ctx, registry.ID(passport)); err != nil {
+		if err := m.Meter.RecordPeak(ctx, registry.ID(passport)); err != nil {
 			return err
 		}
 		const requested = false // the item has expired; nobody asked for the purge
-		return m.trash.Purge(ctx, subject, requested)
+		return m.Trash.Purge(ctx, subject, requested)
 	case rows.JobDropUnused: // remove a strand's folder that was created but never used
-		return m.places.DropUnused(ctx, subject)
+		return m.Places.DropUnused(ctx, subject)
 	case rows.JobAccept: // confirm to the registry that this vault hosts a public strand
-		return m.places.AcceptAt(ctx, subject)
+		return m.Places.AcceptAt(ctx, subject)
 	case rows.JobErase:
-		return m.eraser.Resume(ctx, registry.ID(subject))
+		return m.Eraser.Resume(ctx, registry.ID(subject))
 	case rows.JobOrphans:
 		var w erase.Waiting
 		w.Customer, w.Period, w.Replayed = strings.Cut(subject, " ")
@@ -192,47 +192,47 @@ func (m *maintenance) runJob(ctx context.Context, kind rows.JobKind, subject str
 }
 
 // runGrantJob runs a job whose subject is the name of a grant. It does nothing if the grant is gone.
-func (m *maintenance) runGrantJob(ctx context.Context, kind rows.JobKind, subject string) error {
+func (m *Sweeper) runGrantJob(ctx context.Context, kind rows.JobKind, subject string) error {
 	var row rows.Grant
-	if found, err := m.store.Read(ctx, rows.PrefixGrant+subject, &row); !found {
+	if found, err := m.Store.Read(ctx, rows.PrefixGrant+subject, &row); !found {
 		return err
 	}
 
 	ending := journal.Ending{Grant: grant.Name(subject), Provider: row.Deposit.Provider, Successor: row.Deposit.Successor}
 	switch kind {
 	case rows.JobExpire:
-		return m.grants.Expire(ctx, ending.Grant, row.Content.Iss)
+		return m.Grants.Expire(ctx, ending.Grant, row.Content.Iss)
 	case rows.JobCopyEnding: // write the grant's revocation or replacement to the journal
-		return m.journal.Append(journal.Entry{Ending: ending}.String())
+		return m.Journal.Append(journal.Entry{Ending: ending}.String())
 	case rows.JobReceipt: // sign the final receipt of a grant that has ended without one
-		if err := m.provider.RequireIdentity(ctx); err != nil {
+		if err := m.Provider.RequireIdentity(ctx); err != nil {
 			return err
 		}
-		_, err := m.grants.End(ctx, ending)
+		_, err := m.Grants.End(ctx, ending)
 		return err
 	}
 	return errors.New("this gate cannot run a background task that a newer release has scheduled: upgrade this gate")
 }
 
 // queueErasure hands the job of an earlier release over to erase.Cleanup.
-func (m *maintenance) queueErasure(ctx context.Context, queue string, w erase.Waiting) error {
-	return m.store.Update(ctx, registry.ID(queue), func(t *rows.Txn) error {
-		erase.Queue(t, queue, w, m.now())
+func (m *Sweeper) queueErasure(ctx context.Context, queue string, w erase.Waiting) error {
+	return m.Store.Update(ctx, registry.ID(queue), func(t *rows.Txn) error {
+		erase.Queue(t, queue, w, m.Now())
 		return nil
 	})
 }
 
 // dropExpired returns a stage that deletes the rows with a prefix whose value is a time that has passed on every gate's clock.
-func (m *maintenance) dropExpired(prefix string) passes.Stage {
-	return passes.Walk(m.store, prefix, func(ctx context.Context, page []rows.KeyValue[rows.Raw]) error {
+func (m *Sweeper) dropExpired(prefix string) passes.Stage {
+	return passes.Walk(m.Store, prefix, func(ctx context.Context, page []rows.KeyValue[rows.Raw]) error {
 		var keys []string
-		cutoff := m.now().Add(-grant.ClockSkew).Unix()
+		cutoff := m.Now().Add(-grant.ClockSkew).Unix()
 		for _, e := range page {
 			var until int64
 			if rows.DecodeRow("", e.Value, &until) == nil && until < cutoff {
 				keys = append(keys, prefix+e.Key)
 			}
 		}
-		return m.store.DeleteAll(ctx, keys)
+		return m.Store.DeleteAll(ctx, keys)
 	})
 }
