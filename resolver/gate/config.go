@@ -139,9 +139,12 @@ const (
 	DefaultOutage     = time.Hour
 	DefaultScrubEvery = 7 * day
 
-	TokenLife   = tokens.Life          // 5 minutes
-	KeepDeleted = accounts.KeepDeleted // 4 days in the trash; outlasts the three days that a holder has to recover a stolen passport
-	KeepKeys    = tokens.KeepKeys      // 1 day: while a registry is unreachable, how long its last proof lets a client revoke and list
+	// TokenLife is 5 minutes.
+	TokenLife = tokens.Life
+	// KeepDeleted is the time in the trash, 4 days. It outlasts the three days that a holder has to recover a stolen passport.
+	KeepDeleted = accounts.KeepDeleted
+	// KeepKeys is a day. While a registry is unreachable, its last proof lets a client revoke and list for that long.
+	KeepKeys = tokens.KeepKeys
 
 	day       = 24 * time.Hour
 	maxOutage = 12 * time.Hour // well below KeepKeys, so that whatever can be read can be revoked

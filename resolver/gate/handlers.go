@@ -27,9 +27,9 @@ import (
 // handlers answer the HTTP routes below dcann/. Each parses and authenticates its request, calls one component, and replies.
 // A place is the folder of one strand (one part of a holder's data).
 //
-// tokens.Service.Client authenticates a request against the client's registry record. Its third argument says how fresh the proof of
-// that record must be. tokens.LastProof accepts an old proof, so that revoking and listing work while a registry is down.
-// tokens.RecentProof needs a recent one, and tokens.NewProof asks the registry now.
+// tokens.Service.Client authenticates a request against the client's registry record. Its third argument says how fresh the
+// proof of that record must be. tokens.LastProof accepts an old proof, so that revoking and listing work while a registry is
+// down. tokens.RecentProof needs a recent one, and tokens.NewProof asks the registry now.
 type handlers struct {
 	provider *parties.Provider
 	issuers  *parties.Issuers
@@ -283,7 +283,8 @@ func parseReceiptQuery(r *http.Request) (grants.ReceiptQuery, error) {
 	query := r.URL.Query()
 	limit, err := strconv.Atoi(cmp.Or(query.Get("limit"), strconv.Itoa(rows.PageSize)))
 	if err != nil || limit < 1 || limit > rows.PageSize {
-		return grants.ReceiptQuery{}, grant.Errorf(vault.Invalid, "the query parameter 'limit' is invalid: expected 1 to %d", rows.PageSize)
+		return grants.ReceiptQuery{}, grant.Errorf(vault.Invalid,
+			"the query parameter 'limit' is invalid: expected 1 to %d", rows.PageSize)
 	}
 
 	// A cursor is a time in 14 hexadecimal digits, which are 56 bits. An empty "before" starts at the newest receipt.

@@ -24,7 +24,8 @@ import (
 // claimStore checks that the store belongs to this gate, and initialises it if it is empty. It returns the row that
 // describes the store, and the gate's URL and key as last stored, which may be zero. It writes nothing to a store that it
 // rejects, so that a restore can still fill that store.
-func claimStore(ctx context.Context, s rows.Store, c Config, journal string, marker rollback.Marker) (storeRow rows.Gate, last rows.Identity, _ error) {
+func claimStore(ctx context.Context, s rows.Store, c Config, journal string,
+	marker rollback.Marker) (storeRow rows.Gate, last rows.Identity, _ error) {
 	if err := checkNewStore(ctx, s, c); err != nil {
 		return storeRow, last, err
 	}

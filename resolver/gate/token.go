@@ -37,7 +37,8 @@ func (h *handlers) parseTokenRequest(c *call) (tokens.Request, error) {
 	}
 	form, err := url.ParseQuery(strings.TrimSpace(string(body)))
 	if err != nil {
-		return tokens.Request{}, grant.Errorf(vault.Invalid, "the request body is malformed: expected application/x-www-form-urlencoded")
+		return tokens.Request{}, grant.Errorf(vault.Invalid,
+			"the request body is malformed: expected application/x-www-form-urlencoded")
 	}
 	for name, values := range form {
 		if len(values) > 1 {
@@ -53,7 +54,8 @@ func (h *handlers) parseTokenRequest(c *call) (tokens.Request, error) {
 	case form.Get("grant_type") != "client_credentials":
 		return tokens.Request{}, grant.Errorf(wrongGrantType, "grant_type: expected client_credentials")
 	case !isGrant && scope != vault.ScopeHolder && scope != vault.ScopeGrantee:
-		return tokens.Request{}, grant.Errorf(unknownScope, "the parameter 'scope' is invalid: expected 'grant:<name>', 'grantee' or 'holder'")
+		return tokens.Request{}, grant.Errorf(unknownScope,
+			"the parameter 'scope' is invalid: expected 'grant:<name>', 'grantee' or 'holder'")
 	case form.Get("client_assertion_type") != vault.AssertionType:
 		return tokens.Request{}, grant.Errorf(vault.Unauthorised, "the parameter 'client_assertion_type' must be %s: "+
 			"a gate accepts no secrets, only signed client assertions",

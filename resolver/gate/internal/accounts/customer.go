@@ -11,6 +11,7 @@ import (
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
+// NoCustomer returns the error for a passport that is not a customer.
 func NoCustomer(passport registry.ID) error {
 	return grant.Errorf(vault.NotFound, "%.80s has never had a folder at this vault, or was erased", passport)
 }

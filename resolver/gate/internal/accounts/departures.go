@@ -47,7 +47,8 @@ func MarkAwayIfNoPlaces(t *rows.Txn, holder registry.ID, at time.Time) {
 // FindDepartures looks up every customer with a place in the registry, and updates their absences. A holder can close the
 // passport or move a strand without telling this gate. It returns the set of passports that could not be proved, whose
 // customers are left unchanged.
-func FindDepartures(ctx context.Context, s rows.Store, ps *parties.Resolver, now func() time.Time) (unchecked *sync.Map, _ error) {
+func FindDepartures(ctx context.Context, s rows.Store, ps *parties.Resolver,
+	now func() time.Time) (unchecked *sync.Map, _ error) {
 	var lookups errgroup.Group
 	var unreachable sync.Map // countries whose registry did not answer; their other customers are skipped
 	unchecked = new(sync.Map)

@@ -97,6 +97,7 @@ type Invitations struct {
 	Required bool // gate.Config.Invitations
 }
 
+// Add stores a new invitation, and returns its code.
 func (is *Invitations) Add(ctx context.Context, valid time.Duration, profile Profile) (code string, _ Invitation, _ error) {
 	if valid <= 0 {
 		return "", Invitation{}, grant.Errorf(vault.Invalid,
@@ -153,7 +154,9 @@ func (is *Invitations) Cancel(ctx context.Context, id string) error {
 	return grant.Errorf(vault.NotFound, `no invitation has this id: "dcann gate invitation list" shows the ids`)
 }
 
-var ErrRemoved = grant.Errorf(vault.InvitationNeeded, "the provider has removed this customer: ask the provider for a new invitation")
+// ErrRemoved is the answer to a removed customer who has no new invitation.
+var ErrRemoved = grant.Errorf(vault.InvitationNeeded,
+	"the provider has removed this customer: ask the provider for a new invitation")
 
 // Admit checks that a passport may get a new place (a folder in this vault). a is the passport's account. A new or removed
 // customer redeems the invitation code, and gets its profile. If the gate does not require invitations, it ignores an

@@ -25,6 +25,7 @@ type MonthRow struct {
 // FailClosed is called when a row cannot be decoded, so that a damaged row bills nothing. The damage is logged.
 func (u *MonthRow) FailClosed() { *u = MonthRow{} }
 
+// MonthLayout formats the month of a bill.
 const MonthLayout = "2006-01"
 
 // Meter counts each customer's traffic for billing. It counts in memory, so that no read waits for a write. Each gate adds
@@ -46,6 +47,7 @@ func NewMeter(s rows.Store, now func() time.Time) *Meter {
 	return &Meter{store: s, now: now, unsaved: map[registry.ID]traffic{}}
 }
 
+// Add counts bytes of a customer's traffic, in memory.
 func (m *Meter) Add(holder registry.ID, sent, received int64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -126,12 +128,13 @@ func (m *Meter) NewMonth(ctx context.Context) (string, error) {
 	return month, nil
 }
 
+// Stages returns the work of the pass for a month.
 func (m *Meter) Stages(month string) []passes.Stage {
 	record := passes.Walk(m.store, rows.PrefixAccount, func(ctx context.Context, page []rows.KeyValue[rows.Raw]) error {
 		for _, e := range page {
 			var a rows.Account
 			if rows.DecodeRow(rows.PrefixAccount+e.Key, e.Value, &a) != nil || a.Held.Bytes > 0 { // live files and the trash
-				m.Add(registry.ID(e.Key), 0, 0) // no traffic, but save then writes the month's row with its peak
+				m.Add(registry.ID(e.Key), 0, 0) // no traffic, but Save then writes the month's row with its peak
 			}
 		}
 		return m.Save(ctx)

@@ -34,6 +34,7 @@ type Profile struct {
 	QuotaFiles int64 `json:"quotaFiles,omitzero"`
 }
 
+// Check validates what the provider has entered.
 func (p Profile) Check() error {
 	for _, text := range []string{p.Label, p.Plan} {
 		if !utf8.ValidString(text) || utf8.RuneCountInString(text) > 200 || strings.ContainsFunc(text, unicode.IsControl) {
@@ -65,6 +66,7 @@ func (c CustomerRow) Alias(passport registry.ID) string {
 	return rows.Alias(string(passport), "since", strconv.FormatInt(c.Since, 10))
 }
 
+// ReadCustomer returns a customer's row, which is zero if there is none.
 func ReadCustomer(t *rows.Txn, passport registry.ID) (c CustomerRow) {
 	t.Get(rows.PrefixCustomer+string(passport), &c)
 	return c
@@ -80,6 +82,7 @@ type Quota struct {
 	now    time.Time
 }
 
+// QuotaOf returns the limits of a customer: those in the profile, and otherwise l.
 func QuotaOf(t *rows.Txn, l Limits, holder registry.ID, now time.Time) Quota {
 	profile := ReadCustomer(t, holder).Profile
 	l.Bytes = cmp.Or(profile.QuotaBytes, l.Bytes)

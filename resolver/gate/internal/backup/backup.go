@@ -33,6 +33,7 @@ const (
 	frameBlob   = 'B' // key: the blob's name; value: a chunk of it; an empty chunk ends the blob
 )
 
+// Header describes a backup. It is the value of the first frame.
 type Header struct {
 	Format   int
 	Provider registry.ID

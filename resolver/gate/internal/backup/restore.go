@@ -83,7 +83,8 @@ func MigrateJournal(ctx context.Context, backup io.Reader, to storage.Rows, blob
 		return Result{}, err
 	}
 
-	r := &restore{store: rows.NewStore(to), blobs: blobs, backup: frames.NewReader(backup), migrating: true, lastWrite: marker.LastWrite}
+	r := &restore{store: rows.NewStore(to), blobs: blobs, backup: frames.NewReader(backup), migrating: true,
+		lastWrite: marker.LastWrite}
 	return r.run(ctx, []io.Reader{f}, nil)
 }
 

@@ -128,6 +128,7 @@ type Tracker struct {
 // MaxPreverifiedSize is the size up to which a file's digest is verified before its first byte is sent.
 const MaxPreverifiedSize = 256 << 10
 
+// OpenBlob opens the content of a file. The error may be a Kind.
 func (d *Tracker) OpenBlob(ctx context.Context, f rows.File) (io.ReadSeekCloser, error) {
 	if storage.CheckName(f.Blob) != nil { // the row is damaged
 		return nil, Missing
@@ -185,6 +186,7 @@ func (d *Tracker) Copy(ctx context.Context, w io.Writer, f rows.File, buffer []b
 	return hash.Sum(nil), compareContent(f, size, hash.Sum(nil))
 }
 
+// WriterFunc makes an io.Writer of a function.
 type WriterFunc func([]byte) (int, error)
 
 func (f WriterFunc) Write(b []byte) (int, error) { return f(b) }
@@ -219,7 +221,10 @@ func (d *Tracker) MarkDamaged(ctx context.Context, key, blob string, why Kind) (
 }
 
 func (d *Tracker) unmark(ctx context.Context, key string) error {
-	return d.Store.Update(ctx, registry.ID(rows.PrefixDamage), func(t *rows.Txn) error { t.Delete(rows.PrefixDamage + key); return nil })
+	return d.Store.Update(ctx, registry.ID(rows.PrefixDamage), func(t *rows.Txn) error {
+		t.Delete(rows.PrefixDamage + key)
+		return nil
+	})
 }
 
 // Each calls fn for every damaged file. It deletes the marks of files that were replaced or removed.
@@ -247,6 +252,7 @@ func (d *Tracker) Each(ctx context.Context, fn func(Version, File) error) error 
 // Count returns the number of damaged files, without I/O.
 func (d *Tracker) Count() int64 { return d.count.Load() }
 
+// Recount updates the result of Count from the store.
 func (d *Tracker) Recount(ctx context.Context) error {
 	var n int64
 	err := d.Each(ctx, func(Version, File) error { n++; return nil })

@@ -51,7 +51,8 @@ func (s *Scrub) All(ctx context.Context) (failure error) {
 // page checks a batch of rows after a key. It returns the key of the last row checked, or "" if none was left. It stops at a
 // row whose check fails, and counts that row as done, so that one file cannot block the scrub.
 func (s *Scrub) page(ctx context.Context, after string) (string, error) {
-	for _, prefix := range []string{rows.PrefixAccount, rows.PrefixFile, rows.PrefixGrant, rows.PrefixTrash} { // in the order of keys
+	// The prefixes are in the order of keys.
+	for _, prefix := range []string{rows.PrefixAccount, rows.PrefixFile, rows.PrefixGrant, rows.PrefixTrash} {
 		// Skip the prefixes that the pass has finished. Resume inside the prefix that it has reached, and begin later ones
 		// at their start.
 		from, within := strings.CutPrefix(after, prefix)

@@ -48,6 +48,7 @@ type BackgroundScrub struct {
 	rechecked time.Time     // when the damaged files were last checked
 }
 
+// NewBackgroundScrub returns a scrub that reads all files once in each period. journal is the id of the gate's journal.
 func NewBackgroundScrub(d *Tracker, period time.Duration, journal string) *BackgroundScrub {
 	s := &BackgroundScrub{Scrub: NewScrub(d), period: period, journal: journal, rechecked: d.Now()}
 	s.pace = paceFor(rows.Usage{}, period)
@@ -101,7 +102,7 @@ func (s *BackgroundScrub) mayRun(row rows.Scrub) bool {
 
 // measure adds up the files of all customers.
 func (s *BackgroundScrub) measure(ctx context.Context) (size rows.Usage, _ error) {
-	err := passes.RunStages(ctx, []passes.Stage{passes.Walk(s.Store, rows.PrefixAccount, func(ctx context.Context, page []rows.KeyValue[rows.Raw]) error {
+	addUp := passes.Walk(s.Store, rows.PrefixAccount, func(ctx context.Context, page []rows.KeyValue[rows.Raw]) error {
 		for _, e := range page {
 			var a rows.Account
 			if rows.DecodeRow(rows.PrefixAccount+e.Key, e.Value, &a) == nil {
@@ -110,7 +111,9 @@ func (s *BackgroundScrub) measure(ctx context.Context) (size rows.Usage, _ error
 		}
 		tasks.Sleep(ctx, scrubPause)
 		return nil
-	})})
+	})
+
+	err := passes.RunStages(ctx, []passes.Stage{addUp})
 	return size, err
 }
 

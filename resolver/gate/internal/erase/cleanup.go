@@ -48,6 +48,7 @@ func (c *Cleanup) stagesOf(queue string) []cleanupStage {
 	return []cleanupStage{c.findOrphans, c.deleteOrphans}
 }
 
+// Passes returns the searches of the store and of the file storage.
 func (c *Cleanup) Passes() []passes.Pass {
 	inFiles := c.pass("erased-files", rows.PrefixErasedFiles)
 	inFiles.Hold = c.Deleter.Hold
@@ -136,7 +137,8 @@ func (c *Cleanup) dequeue(ctx context.Context, batch erasureBatch, _ string, _ p
 		return err
 	}
 	for key, w := range batch {
-		c.Log.Info("a search for the remains of an erased customer has finished", "customer", w.Customer, "in", path.Base(path.Dir(key)))
+		c.Log.Info("a search for the remains of an erased customer has finished",
+			"customer", w.Customer, "in", path.Base(path.Dir(key)))
 	}
 	return nil
 }

@@ -102,7 +102,8 @@ func (er *Eraser) MarkErasing(ctx context.Context, passport registry.ID) error {
 		if a.BlockAct != 0 {
 			journal.RecordEntry(t, passport, now, journal.Entry{Kind: journal.EntryUnblock, Subject: rows.Alias(string(passport))})
 		}
-		counter := journal.RecordEntry(t, passport, now, journal.Entry{Kind: journal.EntryErase, Subject: accounts.ReadCustomer(t, passport).Alias(passport)})
+		period := accounts.ReadCustomer(t, passport).Alias(passport)
+		counter := journal.RecordEntry(t, passport, now, journal.Entry{Kind: journal.EntryErase, Subject: period})
 
 		a.Blocked = true
 		a.Erasing = true

@@ -158,7 +158,8 @@ func (e erasure) stripGrant(t *rows.Txn, name grant.Name) {
 func (e erasure) dropAccount(t *rows.Txn) {
 	holderKey := string(e.holder)
 
-	waiting := Waiting{Customer: rows.PassportAlias(e.holder), Period: accounts.ReadCustomer(t, e.holder).Alias(e.holder), Replayed: e.replayed}
+	waiting := Waiting{Customer: rows.PassportAlias(e.holder), Period: accounts.ReadCustomer(t, e.holder).Alias(e.holder),
+		Replayed: e.replayed}
 	Queue(t, rows.PrefixErasedRows, waiting, e.now())
 	Queue(t, rows.PrefixErasedFiles, waiting, e.now())
 

@@ -24,7 +24,8 @@ func (c *Cleanup) origins(ctx context.Context, batch erasureBatch) (files.Origin
 		switch {
 		case w.Customer == "", w.Replayed && c.Deleter.AtUpstream(): // a replay never contacts an upstream
 		case lostWrites && w.Period == "":
-			c.Log.Warn("the store was restored during the search for a customer's orphans, so they stay: erase her again", "customer", w.Customer)
+			c.Log.Warn("the store was restored during the search for a customer's orphans, so they stay: erase her again",
+				"customer", w.Customer)
 		case lostWrites:
 			set.Add(w.Customer, w.Period)
 		default:

@@ -88,6 +88,7 @@ func answerListing(w http.ResponseWriter, r *http.Request, backend Backend, at r
 	return writeListing(w, l)
 }
 
+// EncodeJSON returns one line of JSON. It accepts invalid UTF-8, which a file's name may have.
 func EncodeJSON(v any) ([]byte, error) {
 	text, err := json.Marshal(v, jsontext.AllowInvalidUTF8(true))
 	return append(text, '\n'), err
@@ -117,7 +118,7 @@ func ErrorForStatus(status int) error {
 	return grant.Errorf(reason, "the vault's storage refused the request for this file: %s", http.StatusText(status))
 }
 
-// completion is the caller's part in backend.add.
+// completion is the caller's part in Backend.add.
 type completion struct {
 	prepare func()                // runs when the whole content has arrived, outside any transaction
 	commit  func(*rows.Txn) error // then runs in a transaction under the holder's lock

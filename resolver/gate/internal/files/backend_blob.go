@@ -385,7 +385,8 @@ func (s *BlobBackend) remove(ctx context.Context, at rows.Target) error {
 		if !found || !t.Get(rows.PrefixPlace+at.Path, &p) {
 			return rows.ErrNoFile
 		}
-		journal.RecordEntry(t, at.Holder, s.Now(), journal.NewEntry(p, journal.EntryRemove, at.Name)) // journalled, so that a restore repeats the removal
+		// The removal is journalled, so that a restore repeats it.
+		journal.RecordEntry(t, at.Holder, s.Now(), journal.NewEntry(p, journal.EntryRemove, at.Name))
 		return nil
 	})
 }

@@ -47,7 +47,8 @@ func (fs *Set) Locate(ctx context.Context, holder registry.ID, route string) (at
 
 // Append stores a grantee's upload as a new file, and generates the name if name is empty. The grant is checked again in the
 // same transaction that writes the receipt, under the holder's lock.
-func (fs *Set) Append(ctx context.Context, a *grants.Access, name string, body *uploads.Upload) (at rows.Target, receipt string, _ error) {
+func (fs *Set) Append(ctx context.Context, a *grants.Access, name string,
+	body *uploads.Upload) (at rows.Target, receipt string, _ error) {
 	limits := fs.Limits
 	usedUp := grant.Errorf(vault.Quota, "a grant may add at most %d files with %d bytes in total",
 		limits.Files, limits.Bytes)
@@ -82,7 +83,8 @@ func (fs *Set) Append(ctx context.Context, a *grants.Access, name string, body *
 }
 
 // addWithReceipt stores an appended file together with its receipt, or neither. usedUp is the error for a grant at its limit.
-func (fs *Set) addWithReceipt(ctx context.Context, a *grants.Access, at rows.Target, body *uploads.Upload, usedUp error) (receipt string, _ error) {
+func (fs *Set) addWithReceipt(ctx context.Context, a *grants.Access, at rows.Target, body *uploads.Upload,
+	usedUp error) (receipt string, _ error) {
 	content := grant.ReceiptContent{Event: grant.EventAppended, Path: a.Facts.Path, File: at.Name}
 	var presigned *grant.Receipt
 	var signErr error

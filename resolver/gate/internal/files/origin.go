@@ -80,6 +80,7 @@ func NewOriginSet(provider registry.ID) OriginSet {
 // Empty reports whether the set has no origin.
 func (s OriginSet) Empty() bool { return len(s.periods) == 0 }
 
+// Add adds a customer's alias. An empty period matches any.
 func (s OriginSet) Add(customer, period string) {
 	s.periods[customer] = append(s.periods[customer], period)
 }

@@ -45,7 +45,8 @@ func validatorOf(t *rows.Txn, f upstream.File) string {
 	t.Get(rows.KeyGate, &storeRow)
 	t.Get(rows.KeyRollbacks, &lostWrites)
 	tag := strings.TrimPrefix(f.ETag, "W/") // Apache marks an ETag as weak for a second after the write
-	return rows.Alias(storeRow.StoreID(), string(lostWrites), tag, strconv.FormatInt(f.Size, 10), strconv.FormatInt(f.Modified.Unix(), 10))
+	return rows.Alias(storeRow.StoreID(), string(lostWrites), tag,
+		strconv.FormatInt(f.Size, 10), strconv.FormatInt(f.Modified.Unix(), 10))
 }
 
 // recordRevision records a write. It continues the series if the replaced file was the gate's last write, and otherwise

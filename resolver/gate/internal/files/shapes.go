@@ -55,7 +55,8 @@ func ReadFiltered(w http.ResponseWriter, r *http.Request, backend Backend, at ro
 }
 
 // listShapeFolder lists the files in a shape's folder that p covers.
-func listShapeFolder(ctx context.Context, backend Backend, at rows.Target, p grant.Permission, q listQuery) (vault.Listing, error) {
+func listShapeFolder(ctx context.Context, backend Backend, at rows.Target, p grant.Permission,
+	q listQuery) (vault.Listing, error) {
 	if !slices.Contains(p.Shapes, strings.TrimSuffix(at.Name, "/")) {
 		return vault.Listing{}, nil
 	}
@@ -73,7 +74,8 @@ func listShapeFolder(ctx context.Context, backend Backend, at rows.Target, p gra
 
 // listShapes lists the top folder of a place. It includes a shape's folder only if p covers a file in it. Otherwise the
 // listing would reveal that there are records from earlier months.
-func listShapes(ctx context.Context, backend Backend, at rows.Target, p grant.Permission, q listQuery) (l vault.Listing, _ error) {
+func listShapes(ctx context.Context, backend Backend, at rows.Target, p grant.Permission,
+	q listQuery) (l vault.Listing, _ error) {
 	for _, shape := range p.Shapes {
 		at.Name = shape + "/"
 		if !q.matches(at.Name) {

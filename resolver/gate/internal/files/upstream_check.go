@@ -19,8 +19,8 @@ import (
 // exist.
 //
 // So the gate records in its own store which customers' folders it has seen at the upstream, and when. If the upstream has none
-// of these folders, the gate refuses to use it. A provider whose files are really lost sets gate.Config.AcceptLoss to a time, and
-// folders seen before that time no longer count.
+// of these folders, the gate refuses to use it. A provider whose files are really lost sets gate.Config.AcceptLoss to a time,
+// and folders seen before that time no longer count.
 type UpstreamFolders struct {
 	Vault *upstream.Vault
 	Store rows.Store
@@ -45,7 +45,7 @@ func KnownFolders(ctx context.Context, s rows.Store) (known []string, _ error) {
 			}
 			scanned += len(next)
 			for _, e := range next {
-				// The row e says when the folder at the path e.key was seen. The folder is expected only if its place, the
+				// The row e says when the folder at the path e.Key was seen. The folder is expected only if its place, the
 				// gate's row for a customer's folder, still exists. That must be checked, because an earlier release deletes
 				// a place and leaves e behind.
 				var p rows.Place
@@ -60,8 +60,8 @@ func KnownFolders(ctx context.Context, s rows.Store) (known []string, _ error) {
 	return known, err
 }
 
-// verify returns rollback.ErrWrongStore if the upstream has none of the known folders. Call it before a write, and before trusting
-// the upstream's answer that something does not exist.
+// verify returns rollback.ErrWrongStore if the upstream has none of the known folders. Call it before a write, and before
+// trusting the upstream's answer that something does not exist.
 func (u UpstreamFolders) verify(ctx context.Context) error {
 	for {
 		known, err := KnownFolders(ctx, u.Store)

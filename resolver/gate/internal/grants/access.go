@@ -100,7 +100,7 @@ func (a *Access) accessesKey() string {
 	return rows.PrefixGrant + string(a.Name) + "/" + a.Facts.Path
 }
 
-// PathContaining returns a choose function for authorize that picks the path in which route lies.
+// PathContaining returns a choose function for Authorize that picks the path in which route lies.
 func PathContaining(route string) func([]string) string {
 	return func(paths []string) string {
 		for _, path := range paths {
@@ -112,6 +112,7 @@ func PathContaining(route string) func([]string) string {
 	}
 }
 
+// ErrNoToken is the answer to a request that has no token, and that no open grant allows.
 var ErrNoToken = grant.Errorf(vault.Unauthorised,
 	"expected the header Authorization: Bearer, with a token from %s", vault.PathToken)
 

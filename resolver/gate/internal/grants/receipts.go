@@ -65,8 +65,8 @@ func (rl *Receipts) add(t *rows.Txn, name grant.Name, row *rows.Grant, c grant.R
 	return text, nil
 }
 
-// presign signs what will probably be the next receipt of a grant, for rows.Txn.Presigned. Callers use it before their transaction,
-// because a slow hardware module would otherwise hold up the writes of all customers.
+// presign signs what will probably be the next receipt of a grant, for rows.Txn.Presigned. Callers use it before their
+// transaction, because a slow hardware module would otherwise hold up the writes of all customers.
 func (rl *Receipts) presign(name grant.Name, row *rows.Grant, c grant.ReceiptContent) (*grant.Receipt, error) {
 	return rl.next(name, row, c, rl.Now()).Sign(rl.Provider.Signer())
 }

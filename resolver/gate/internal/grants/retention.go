@@ -36,6 +36,7 @@ type oldGrant struct {
 	expires         int64
 }
 
+// Stages returns the walks that find and remove old grants.
 func (rt *Retention) Stages() []passes.Stage {
 	stages := []passes.Stage{rt.dropOld(rows.PrefixStripped, rt.oldStripped)}
 	if rt.Keep != 0 {
@@ -56,7 +57,8 @@ func (rt *Retention) oldStripped(ctx context.Context, e rows.KeyValue[rows.Raw])
 
 // longExpired returns the grant in a row, and whether it expired long ago.
 func (rt *Retention) longExpired(_ context.Context, e rows.KeyValue[rows.Raw]) (row rows.Grant, old bool, _ error) {
-	if strings.Contains(e.Key, "/") || rows.DecodeRow(rows.PrefixGrant+e.Key, e.Value, &row) != nil { // a row of accesses, or a damaged one
+	// Skip a row of accesses, or a damaged one.
+	if strings.Contains(e.Key, "/") || rows.DecodeRow(rows.PrefixGrant+e.Key, e.Value, &row) != nil {
 		return row, false, nil
 	}
 	expiredFor := rt.Now().Sub(time.Unix(row.Content.Exp, 0))
@@ -64,7 +66,8 @@ func (rt *Retention) longExpired(_ context.Context, e rows.KeyValue[rows.Raw]) (
 }
 
 // dropOld returns a stage that walks the rows with a prefix, and removes in batches the grants that examine finds old.
-func (rt *Retention) dropOld(prefix string, examine func(context.Context, rows.KeyValue[rows.Raw]) (rows.Grant, bool, error)) passes.Stage {
+func (rt *Retention) dropOld(prefix string,
+	examine func(context.Context, rows.KeyValue[rows.Raw]) (rows.Grant, bool, error)) passes.Stage {
 	return func(ctx context.Context, done string, step passes.StepFunc) error {
 		batch := map[grant.Name]oldGrant{}
 		collect := passes.Walk(rt.Store, prefix, func(ctx context.Context, page []rows.KeyValue[rows.Raw]) error {

@@ -121,7 +121,8 @@ var errEndedUnsigned = grant.Errorf(vault.Unavailable, "the vault has recorded t
 
 // storeEnding ends a grant in the store, and returns its last receipt. row is the grant as last read. staleReceipt is empty, or
 // the receipt to sign again. If the signer is down, the grant ends all the same, and a job signs the receipt later.
-func (gs *Set) storeEnding(ctx context.Context, actor registry.ID, ending journal.Ending, row rows.Grant, staleReceipt string) (string, error) {
+func (gs *Set) storeEnding(ctx context.Context, actor registry.ID, ending journal.Ending, row rows.Grant,
+	staleReceipt string) (string, error) {
 	final := row.Deposit
 	if !row.Ended() {
 		final = ending.ApplyTo(final)

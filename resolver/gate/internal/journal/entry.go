@@ -38,6 +38,7 @@ type Entry struct {
 	Version string // the blob of the deleted, purged or undeleted file; ByProvider if the provider removed a place
 }
 
+// EntryKind says which operation an entry records.
 type EntryKind string
 
 const (

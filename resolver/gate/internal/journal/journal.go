@@ -86,6 +86,7 @@ func (j *File) Enabled() bool { return j.file != nil }
 // Path returns the path of a journal that is enabled.
 func (j *File) Path() string { return j.file.Name() }
 
+// ReadHeader reads the first line of a journal, and returns the journal's id.
 func ReadHeader(r *bufio.Reader) (id string, _ error) {
 	var version int
 	line, _ := r.ReadSlice('\n')
@@ -133,8 +134,10 @@ const appendTimeout = 5 * time.Second
 
 var errSlowJournal = errors.New("the write to the revocation journal timed out: its disk does not answer")
 
+// Checksum returns the CRC-32 of a line's text, in hexadecimal.
 func Checksum(text string) string { return fmt.Sprintf("%08x", crc32.ChecksumIEEE([]byte(text))) }
 
+// Size returns the length of the file in bytes, or 0 without a journal.
 func (j *File) Size() (int64, error) {
 	if j.file == nil {
 		return 0, nil
@@ -154,6 +157,7 @@ func (j *File) After(offset int64) io.Reader {
 	return r
 }
 
+// Close closes the file, and releases its lock.
 func (j *File) Close() error {
 	if j.file == nil {
 		return nil

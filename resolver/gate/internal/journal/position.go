@@ -38,6 +38,7 @@ func (r *PositionReader) Read(p []byte) (int, error) {
 	return n, err
 }
 
+// Position returns the position after the bytes read so far.
 func (r *PositionReader) Position() Position {
 	return Position{r.offset, sha256.Sum256(r.tail)}
 }

@@ -97,6 +97,7 @@ type Cursor struct{ receipt, change, restored string }
 
 var newsCursorPattern = regexp.MustCompile(`^([0-9a-f]{14})?(?:\.([0-9a-f]{14})?\.([0-9]{1,19}))?$`)
 
+// ParseCursor parses the query parameter "after", which may be empty.
 func ParseCursor(text string) (Cursor, error) {
 	m := newsCursorPattern.FindStringSubmatch(text)
 	if m == nil {

@@ -67,6 +67,7 @@ func NewNotifier(c NotifierOptions, record func(context.Context, registry.ID) gr
 	}
 }
 
+// Close frees the notifier's connections and cache.
 func (n *Notifier) Close() {
 	(&http.Client{Transport: n.local}).CloseIdleConnections()
 	n.skipUntil.StopAllGoroutines()

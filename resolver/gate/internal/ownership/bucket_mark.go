@@ -19,7 +19,7 @@ type Mark struct {
 	nonce    string
 	ReadOnly bool
 
-	// The writer's journal, and its last committed stamp in rollback.guardSlot. Earlier releases neither write nor read them.
+	// The writer's journal, and its rollback.Guard.OwnStamp. Earlier releases neither write nor read them.
 	journal string
 	stamp   int64
 }

@@ -33,6 +33,7 @@ type Issuers struct {
 	cause     string        // the unknown address that caused it
 }
 
+// NewIssuers returns the issuers of a provider.
 func NewIssuers(pv *Provider) *Issuers {
 	return &Issuers{provider: pv, lock: make(chan struct{}, 1)}
 }

@@ -139,7 +139,8 @@ const (
 	BypassCache = true
 )
 
-// NewResolver returns a resolver. lookupsPerSecond limits the queries that one client address causes. The caller must call Close.
+// NewResolver returns a resolver. lookupsPerSecond limits the queries that one client address causes. The caller must call
+// Close.
 func NewResolver(s rows.Store, trust resolver.Trust, o resolver.Options, lookupsPerSecond float64, log *slog.Logger) *Resolver {
 	ps := &Resolver{store: s,
 		lookups:  Rates(lookupsPerSecond, lookupBurstSeconds),
@@ -160,6 +161,7 @@ func NewResolver(s rows.Store, trust resolver.Trust, o resolver.Options, lookups
 	return ps
 }
 
+// Close ends the resolver's background work.
 func (ps *Resolver) Close() {
 	ps.resolver.Close()
 	ps.parsed.StopAllGoroutines()

@@ -50,6 +50,7 @@ type Row struct {
 // FailClosed makes the pass begin again if its row is damaged.
 func (r *Row) FailClosed() { *r = Row{} }
 
+// Running reports whether a run has begun and not finished.
 func (r Row) Running() bool { return r.Goal != "" && r.Finished == 0 }
 
 // RunStages runs stages at full speed, and stores no position.

@@ -43,6 +43,7 @@ type Set struct {
 	Limits      accounts.Limits
 }
 
+// CheckID validates the id of a place, which is the id of its strand.
 func CheckID(id string) error {
 	if !registry.ValidLabel(id) {
 		return grant.Errorf(vault.Invalid, "id %.40q: expected the id of a strand, [a-z][a-z0-9-]{0,31}", id)
@@ -215,7 +216,8 @@ func (ps *Set) Delete(ctx context.Context, holder registry.ID, id, path string) 
 	return ps.remove(ctx, p, byHolder)
 }
 
-// remove revokes the grants of a place, and moves the place to the trash. by is journal.ByProvider, or empty if the holder asked.
+// remove revokes the grants of a place, and moves the place to the trash. by is journal.ByProvider, or empty if the holder
+// asked.
 func (ps *Set) remove(ctx context.Context, p rows.Place, by string) error {
 	for {
 		done, err := ps.tryRemove(ctx, p, by)
@@ -271,7 +273,8 @@ func (ps *Set) DropUnused(ctx context.Context, path string) error {
 	}
 	if len(p.Strands) > 0 { // it may have become ready without the gate noticing
 		holder := ps.Parties.Get(ctx, p.Holder)
-		if err := parties.RequireProved(holder.WithMaxAge(parties.MaxProofAge, ps.Now())); err != nil || p.InRecord(holder.Record) != nil {
+		err := parties.RequireProved(holder.WithMaxAge(parties.MaxProofAge, ps.Now()))
+		if err != nil || p.InRecord(holder.Record) != nil {
 			return err
 		}
 	}

@@ -53,6 +53,7 @@ func theftsOf(ring registry.Keyring) string {
 	return rows.Alias(thefts...)
 }
 
+// Passes returns the pass over all places, and the pass that retries its failures.
 func (r *Reacceptor) Passes() []passes.Pass {
 	all := passes.Pass{Name: reacceptPass, Poll: 5 * time.Second, Hold: r.hold}
 	all.Stages = func(string) []passes.Stage {

@@ -109,7 +109,7 @@ func (h *fileHistory) store(t *rows.Txn, at rows.Target, tr *trash.Bin) (changed
 	}
 
 	// The file exists unless the holder has deleted the current version, or the newest event is the delete of a lost one.
-	// The calls of swap change no total usage and have no deletion's counter to record, so they pass zeros.
+	// The calls of Swap change no total usage and have no deletion's counter to record, so they pass zeros.
 	lostDeleteIsNewest := h.lost.Delete > max(current.counter(), h.lost.Undelete)
 	live := current.wanted && !lostDeleteIsNewest
 	switch {

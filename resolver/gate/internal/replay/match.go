@@ -84,13 +84,17 @@ func (m *matcher) addRows(ctx context.Context, s rows.Store) error {
 	}
 
 	for _, prefix := range []string{rows.PrefixInvitation, rows.PrefixInvitationInfo} {
-		err := rows.Each(ctx, s, prefix, func(hash string, _ rows.Raw) error { return m.addRow(accounts.InvitationAlias(hash), prefix+hash) })
+		err := rows.Each(ctx, s, prefix, func(hash string, _ rows.Raw) error {
+			return m.addRow(accounts.InvitationAlias(hash), prefix+hash)
+		})
 		if err != nil {
 			return err
 		}
 	}
 
-	return rows.EachReadable(ctx, s, rows.PrefixPlace, func(path string, p rows.Place) error { return m.addRow(p.Alias(), rows.PrefixPlace+path) })
+	return rows.EachReadable(ctx, s, rows.PrefixPlace, func(path string, p rows.Place) error {
+		return m.addRow(p.Alias(), rows.PrefixPlace+path)
+	})
 }
 
 // match calls apply with the key of each row that has entries, and with those entries, newest first. A row's entries may

@@ -42,11 +42,13 @@ type Replayer struct {
 	Endings, Others int // how many endings, and how many other entries, have changed something
 }
 
+// New returns a Replayer for a store. A long journal needs a temporary file in tempDir.
 func New(s rows.Store, now func() time.Time, tempDir string) *Replayer {
 	return &Replayer{store: s, trash: &trash.Bin{Store: s, Now: now}, now: now, tempDir: tempDir}
 }
 
-// Run replays the lines of journals. If it returns a *journal.LineError, a line was unreadable, and all other lines were replayed.
+// Run replays the lines of journals. If it returns a *journal.LineError, a line was unreadable, and all other lines were
+// replayed.
 func (r *Replayer) Run(ctx context.Context, journals ...io.Reader) error {
 	m := newMatcher(r.tempDir)
 	defer m.close()

@@ -85,7 +85,9 @@ func (gd *Guard) replayFrom(ctx context.Context, offset int64, rolledBack bool) 
 		var heartbeat int64
 		t.Get(rows.PrefixHeartbeat+gd.journal.ID(), &heartbeat)
 		last := time.Unix(heartbeat, 0)
-		for _, e := range rows.ScanBelow[rows.Raw](t, rows.PrefixJob, rows.TimeKey(last.Add(-time.Minute)), rows.TimeKey(last.Add(time.Minute)), 100*rows.PageSize) {
+		from := rows.TimeKey(last.Add(-time.Minute))
+		to := rows.TimeKey(last.Add(time.Minute))
+		for _, e := range rows.ScanBelow[rows.Raw](t, rows.PrefixJob, from, to, 100*rows.PageSize) {
 			if j := rows.ParseJob(e.Key); j.Kind == rows.JobJournal {
 				stored[j.Subject] = true
 			}

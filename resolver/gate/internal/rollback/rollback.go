@@ -60,6 +60,7 @@ func (r *History) AddLostSpan(from, to int64) {
 	}
 }
 
+// ReadHistory returns what the store has lost so far.
 func ReadHistory(t *rows.Txn) (r History) {
 	t.Get(rows.KeyRollbacks, &r)
 	return r

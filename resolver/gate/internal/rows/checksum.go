@@ -37,6 +37,7 @@ func rowSum(key string, value []byte) uint32 {
 	return crc32.Update(crc32.Checksum([]byte(key), castagnoli), castagnoli, value)
 }
 
+// HasChecksum reports whether an encoded row ends with a checksum. It does not verify the checksum.
 func HasChecksum(value []byte) bool {
 	return len(value) > crc32.Size && bytes.HasSuffix(value[:len(value)-crc32.Size], []byte(checksumMember))
 }

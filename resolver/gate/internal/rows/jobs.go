@@ -40,6 +40,7 @@ type Job struct {
 	Subject string
 }
 
+// ParseJob parses the key of a job's row, without PrefixJob.
 func ParseJob(key string) Job {
 	when, rest, _ := strings.Cut(key, "/")
 	kind, subject, _ := strings.Cut(rest, "/")
@@ -53,6 +54,7 @@ func (t *Txn) Schedule(at time.Time, kind JobKind, subject string) string {
 	return key
 }
 
+// LeaseLife is how long after its last renewal a lease ends.
 const LeaseLife = 10 * time.Minute
 
 // Lease says which gate does a piece of work. It only prevents duplicate work, so a wrong clock does no harm.
@@ -61,6 +63,7 @@ type Lease struct {
 	Renewed int64
 }
 
+// Excludes reports whether the gate with this journal must leave the work to another.
 func (l Lease) Excludes(journal string, now time.Time) bool {
 	return l.Journal != journal && now.Sub(time.Unix(l.Renewed, 0)).Abs() < LeaseLife
 }

@@ -45,20 +45,20 @@ const (
 const (
 	KeyGate      = "!gate"      // Gate; sorts first
 	KeyCopy      = "!is-copy"   // ownership.CopyRow
-	KeyIdentity  = "!identity"  // identity
+	KeyIdentity  = "!identity"  // Identity
 	KeyLoss      = "!loss"      // the latest gate.Config.AcceptLoss
 	KeyMonth     = "!month"     // the last month for which the meter's pass ran
 	KeyOwners    = "!owners"    // rollback.ownersRow
 	KeyScrub     = "!scrub"     // Scrub
-	KeyRollbacks = "!rollbacks" // rollbacks
+	KeyRollbacks = "!rollbacks" // rollback.History
 	KeyStopped   = "!stopped"   // map[id of a journal]rollback.cleanStop
 
-	PrefixAccount        = "a/"  // + identifier: account
+	PrefixAccount        = "a/"  // + identifier: Account
 	prefixSubscriber     = "b/"  // + path + " " + name
 	PrefixChangeList     = "c/"  // + company + "/" + time: vault.Change; + company + "~": the last such time
 	PrefixJob            = "d/"  // + time + "/" + kind + "/" + subject: a job for Sweep
 	PrefixUncounted      = "e/"  // + path + " " + name: the number of changes that wait for the grant's check
-	PrefixFile           = "f/"  // + path + "/" + file name: file
+	PrefixFile           = "f/"  // + path + "/" + file name: File
 	PrefixGrant          = "g/"  // + name: Grant; + name + "/" + path: grant.Accesses
 	PrefixHolderPlace    = "h/"  // + passport + "/" + path: the place's id
 	PrefixInvitation     = "i/"  // + hash of the code: when it expires
@@ -68,7 +68,7 @@ const (
 	PrefixCustomer       = "m/"  // + passport: accounts.CustomerRow
 	PrefixChangeCount    = "n/"  // + name: ChangeCount
 	PrefixOpenGrant      = "o/"  // + path + " " + name
-	PrefixPlace          = "p/"  // + path: place
+	PrefixPlace          = "p/"  // + path: Place
 	PrefixUsage          = "q/"  // + passport + "/" + month: accounts.MonthRow
 	PrefixReceipt        = "r/"  // + identifier + "/" + time: the receipt; + identifier + "~": the last such time
 	PrefixDisclosure     = "s/"  // + path + " " + digest: its text
@@ -84,10 +84,10 @@ const (
 	PrefixReplayed       = "zj/" // + id of a journal: journal.Position
 	PrefixSuspect        = "zo/" // + a blob or folder whose name matches an erased customer
 	PrefixPass           = "zp/" // + name of a pass: passes.Row
-	PrefixRevision       = "zr/" // + path + " " + hash of the file name: files.revisionRow
+	PrefixRevision       = "zr/" // + path + " " + hash of the file name: Files.revisionRow
 	PrefixFolderSeen     = "zs/" // + path: when the gate saw that the upstream has the place's folder
 
-	PrefixErasedRows  = "ze/rows/"  // + time + random: a erase.Waiting, for the search of the store
+	PrefixErasedRows  = "ze/rows/"  // + time + random: an erase.Waiting, for the search of the store
 	PrefixErasedFiles = "ze/files/" // the same, for the search of the file storage
 )
 
@@ -103,6 +103,7 @@ type Scrub struct {
 	Lease   Lease
 }
 
+// CheckFormat returns an error if the format version found is newer than this release reads.
 func CheckFormat(what string, found, newest int) error {
 	if found > newest {
 		return fmt.Errorf("%s has version %d, so it is from a newer release of dcann; this release reads up to %d",
@@ -144,6 +145,7 @@ func (a *Account) FailClosed() {
 	a.Mark = nil
 }
 
+// ErrBlocked is the answer when a blocked passport tries to add anything.
 var ErrBlocked = grant.Errorf(vault.Blocked,
 	"the provider has blocked this passport: its holder can still read and delete their data, and revoke their grants")
 
@@ -160,6 +162,7 @@ func (u *Usage) Add(sign int64, o Usage) {
 	u.Bytes += sign * o.Bytes
 }
 
+// Positive reports whether any of the amounts is above zero.
 func (u Usage) Positive() bool { return max(u.Places, u.Files, u.Bytes) > 0 }
 
 // Place is the folder of one strand of a holder.
@@ -178,6 +181,7 @@ type Place struct {
 	Arrived, Frozen bool       `cbor:",omitempty"`
 }
 
+// BelongsTo reports whether the place is this passport's, and is not deleted.
 func (p Place) BelongsTo(holder registry.ID) bool { return p.Holder == holder && p.Deleted == "" }
 
 // Alias returns the hash that stands for the place in the journal. It includes the creation time, so a later place at the
@@ -196,6 +200,7 @@ func (p *Place) InRecord(record *registry.Record) *DisclosedStrand {
 	return nil
 }
 
+// GrantStrands returns the disclosed strands, as grant.Check takes them.
 func (p *Place) GrantStrands() []grant.Strand {
 	all := make([]grant.Strand, len(p.Strands))
 	for i, s := range p.Strands {
@@ -204,6 +209,7 @@ func (p *Place) GrantStrands() []grant.Strand {
 	return all
 }
 
+// ErrNotYours is the answer for a place that is missing, deleted or somebody else's.
 var ErrNotYours = grant.Errorf(grant.NotYours, "this vault has no folder at that path for your passport")
 
 // DisclosedStrand is one version of a place's strand. The registry record may have only a strand's digest, so the holder
@@ -246,7 +252,7 @@ type TrashItem struct {
 	Instead           bool `cbor:",omitempty"` // a replay deleted it instead of a newer version that the store has lost
 }
 
-// Grant is the state of a grant. Content is empty if the grant is known only from a journal. See also stripGrant.
+// Grant is the state of a grant. Content is empty if the grant is known only from a journal. See also erase/erasure.go.
 type Grant struct {
 	Content  grant.Content
 	Deposit  grant.Deposit
@@ -298,6 +304,7 @@ func (r *Grant) FailClosed() { *r = Grant{Deposit: grant.Deposit{Stopped: grant.
 // IsLive reports whether the grant counts against its holder's quota. A paused grant does.
 func (r *Grant) IsLive() bool { return r.Deposit.Stopped == "" || r.Deposit.Stopped == grant.Paused }
 
+// Ended reports whether the grant was revoked or replaced.
 func (r *Grant) Ended() bool {
 	return r.Deposit.Stopped == grant.Revoked || r.Deposit.Stopped == grant.Replaced
 }
@@ -319,6 +326,7 @@ type Identity struct {
 // TimeKey formats a time so that the strings sort in time order.
 func TimeKey(t time.Time) string { return fmt.Sprintf("%014x", t.UnixMicro()) }
 
+// TimeOrZero converts a stored time to UTC, and 0 to the zero time.
 func TimeOrZero(unix int64) time.Time {
 	if unix == 0 {
 		return time.Time{}
@@ -329,13 +337,16 @@ func TimeOrZero(unix int64) time.Time {
 // RandomName returns 26 random characters of a-z and 2-7.
 func RandomName() string { return strings.ToLower(rand.Text()) }
 
+// Account returns a party's account, which is zero if there is none.
 func (t *Txn) Account(id registry.ID) (a Account) {
 	t.Get(PrefixAccount+string(id), &a)
 	return a
 }
 
+// PutAccount stores a party's account.
 func (t *Txn) PutAccount(id registry.ID, a Account) { t.Put(PrefixAccount+string(id), a) }
 
+// HasPlaces reports whether the store has any place.
 func (t *Txn) HasPlaces() bool { return len(Scan[Raw](t, PrefixPlace, "", 1)) > 0 }
 
 // PlaceOf returns the place at a path, if it is this passport's and is not deleted.

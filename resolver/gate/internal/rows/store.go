@@ -21,11 +21,12 @@ type Store struct {
 	Rows  storage.Rows
 	cache *rowCache
 
-	// After a commit, update starts background work in these queues. Either may be nil.
+	// After a commit, Update starts background work in these queues. Either may be nil.
 	CountQueue  *tasks.Queue // counts file changes for subscribed grants; keyed by a row's key under PrefixUncounted
 	NoticeQueue *tasks.Queue // tells companies that they have new receipts; keyed by company
 }
 
+// NewStore returns a store with an empty cache, and without queues.
 func NewStore(r storage.Rows) Store {
 	return Store{Rows: r, cache: &rowCache{seed: maphash.MakeSeed()}}
 }
@@ -74,6 +75,7 @@ func (t *Txn) Underlying() storage.Tx { return t.tx }
 // Notify asks for a notice to a company after the commit.
 func (t *Txn) Notify(company registry.ID) { t.toNotify = append(t.toNotify, company) }
 
+// View runs fn in a read-only transaction.
 func (s Store) View(ctx context.Context, fn func(*Txn) error) error {
 	return s.Rows.View(ctx, func(r storage.Reader) error { return (&Txn{reader: r, cache: s.cache}).run(fn) })
 }
@@ -108,6 +110,7 @@ func (s Store) Read(ctx context.Context, key string, v any) (found bool, err err
 	return found, err
 }
 
+// Lock takes a further lock, until the update ends.
 func (t *Txn) Lock(name registry.ID) {
 	if t.err == nil {
 		t.err = t.tx.Lock(string(name))
@@ -120,6 +123,7 @@ func (t *Txn) Get(key string, v any) bool {
 	return ok && t.Decode(key, value, v)
 }
 
+// Bytes returns a row without decoding it, and reports whether the row exists.
 func (t *Txn) Bytes(key string) ([]byte, bool) {
 	if t.err != nil || len(key) > storage.MaxKey {
 		return nil, false
@@ -144,6 +148,7 @@ func (t *Txn) Decode(key string, value []byte, v any) bool {
 	return t.err == nil
 }
 
+// Put encodes v, and stores it.
 func (t *Txn) Put(key string, v any) {
 	if t.err != nil {
 		return
@@ -157,6 +162,7 @@ func (t *Txn) Put(key string, v any) {
 	t.err = t.tx.Put(key, value)
 }
 
+// Delete removes a row, if it exists.
 func (t *Txn) Delete(key string) {
 	if t.err == nil {
 		t.err = t.tx.Delete(key)
@@ -241,6 +247,7 @@ func Each[V any](ctx context.Context, s Store, prefix string, fn func(key string
 // ErrStopIteration is returned by a callback to end a loop over rows, journal entries or blobs early.
 var ErrStopIteration = errors.New("enough")
 
+// IgnoreStop turns ErrStopIteration into nil.
 func IgnoreStop(err error) error {
 	if err == ErrStopIteration {
 		return nil

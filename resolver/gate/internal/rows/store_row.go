@@ -51,4 +51,5 @@ func (r *Gate) Upgrade() {
 	r.Secret = NewSecret()
 }
 
+// NewSecret returns a random HMAC key.
 func NewSecret() []byte { return []byte(rand.Text() + rand.Text()) }

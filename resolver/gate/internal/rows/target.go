@@ -17,6 +17,7 @@ type Target struct {
 	Name   string // relative to the place; empty for the place itself; a folder's name ends in "/"
 }
 
+// Folder reports whether the target is a folder, or the place itself.
 func (t Target) Folder() bool { return t.Name == "" || strings.HasSuffix(t.Name, "/") }
 
 // Route returns the target's URL path, relative to the gate's issuer URL.
@@ -64,6 +65,7 @@ func (t *Txn) Folder(path string) string {
 	return path
 }
 
+// ErrNoFile is the answer for a file that is missing, or that a grant does not cover.
 var ErrNoFile = grant.Errorf(vault.NotFound, "there is no such file")
 
 // File returns the live file at a target, or nil.
@@ -74,6 +76,7 @@ func (t *Txn) File(at Target) *File {
 	return nil
 }
 
+// ErrMoving is the answer to a write into a frozen place.
 var ErrMoving = grant.Errorf(vault.Moving, "this strand is moving to another vault, or its passport is being closed. "+
 	"Writes are refused until the holder finishes or cancels the move or closure. If the wallet is too old to cancel it, "+
 	"edit the strand or add it again")

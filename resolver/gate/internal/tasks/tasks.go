@@ -18,6 +18,7 @@ type Queue struct {
 	pending map[string]chan struct{} // by key; a channel holds a value while another run is pending
 }
 
+// NewQueue returns an empty queue. Its tasks wait until Serve runs.
 func NewQueue() *Queue {
 	return &Queue{added: make(chan string, maxTasks), pending: map[string]chan struct{}{}}
 }

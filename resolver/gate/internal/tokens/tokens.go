@@ -87,7 +87,7 @@ func (tk *Service) forGrant(ctx context.Context, name grant.Name, req Request, a
 		return "", err
 	}
 
-	const noAction = "" // makes authorize check only that the grant is valid
+	const noAction = "" // makes Authorize check only that the grant is valid
 
 	// A grant may give no strand, and only show links (attestations about the holder). It has no locations to list.
 	if row.Content.LinksAlone() {
@@ -199,7 +199,8 @@ func notAuthenticated(err error, scope vault.Scope) error {
 	_, isGrant := Bearer{Scope: scope}.Grant()
 	switch {
 	case isGrant && errors.Is(err, parties.ErrUnknownLog):
-		return &grant.Error{Reason: vault.Unavailable, RetryAfter: parties.ErrUnknownLog.RetryAfter, Detail: parties.ErrUnknownLog.Detail}
+		return &grant.Error{Reason: vault.Unavailable, RetryAfter: parties.ErrUnknownLog.RetryAfter,
+			Detail: parties.ErrUnknownLog.Detail}
 	case isGrant && vault.Temporary(err):
 		return &grant.Error{Reason: vault.Unavailable, RetryAfter: 5 * time.Second,
 			Detail: "the vault cannot verify the client's keys with the registry now: try again later"}

@@ -31,7 +31,7 @@ type Bin struct {
 	ByInvitation bool // a new customer needs an invitation from the provider
 }
 
-// keep puts a file of a place into the trash, or the place itself if name is empty. It returns the id for undelete.
+// keep puts a file of a place into the trash, or the place itself if name is empty. It returns the id for Undelete.
 func (tr *Bin) keep(t *rows.Txn, p rows.Place, name string, f rows.File) (id string) {
 	now := tr.Now()
 	id = rows.TimeKey(now) + rows.RandomName()[:8]
@@ -182,6 +182,7 @@ func (tr *Bin) Undelete(ctx context.Context, holder registry.ID, a rows.Account,
 	})
 }
 
+// ErrPurgeOnHold says that nothing may be purged now: see Bin.Purge.
 var ErrPurgeOnHold = errors.New("the store is waiting for a revocation journal to be replayed")
 
 // Purge permanently removes an item from the trash. key is passport + "/" + id. requested says that somebody asked for the

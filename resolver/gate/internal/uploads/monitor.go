@@ -13,6 +13,7 @@ const (
 	chunkTimeout  = time.Minute            // the deadline for one chunk
 )
 
+// ErrClientGone says that the connection broke during a transfer.
 var ErrClientGone = errors.New("the client has disconnected")
 
 // Monitor aborts an upload or a download that is no longer allowed.

@@ -70,10 +70,11 @@ type Upload struct {
 	err      error
 }
 
+// ErrFull is the answer while the disk has no room.
 var ErrFull = grant.Errorf(vault.Full, "the vault's disk is full; try again later")
 
 // Begin makes the checks that need no content, and returns the upload. Before reading, the caller must pass its access
-// checks to upload.watch. Afterwards it must call Upload.End.
+// checks to Upload.Watch. Afterwards it must call Upload.End.
 func (us *Limiter) Begin(r *http.Request, connection *http.ResponseController, client jws.Multikey) (*Upload, error) {
 	h := r.Header
 	mediaType, parameters, err := mime.ParseMediaType(cmp.Or(h.Get("Content-Type"), "application/octet-stream"))
@@ -94,7 +95,7 @@ func (us *Limiter) Begin(r *http.Request, connection *http.ResponseController, c
 	// Start with maxSize + 1, so that the call of Limit below lowers the maximum and sets its error.
 	u := &Upload{MediaType: mediaType, DeclaredSize: r.ContentLength, body: r.Body, maxSize: maxSize + 1, hasRoom: us.HasRoom}
 	u.connection = connection
-	// After end, every Read fails: the request's body must not be read once the handler has returned.
+	// After End, every Read fails: the request's body must not be read once the handler has returned.
 	u.End = func() {
 		us.add(client, -1)
 		u.mu.Lock()
@@ -230,6 +231,7 @@ func (u *Upload) LiftWriteDeadline() {
 // Sum returns the SHA-256 of the content, once all of it is read.
 func (u *Upload) Sum() []byte { return u.hash.Sum(nil) }
 
+// Digest is like Sum, in the form that a receipt has.
 func (u *Upload) Digest() registry.Digest { return registry.DigestOf([32]byte(u.hash.Sum(nil))) }
 
 // Extension returns the extension for an appended file's name. It is never that of an executable.
