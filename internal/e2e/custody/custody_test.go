@@ -34,8 +34,8 @@ type mutant struct {
 var mutants = []mutant{
 	{
 		name:     "without the replay",
-		file:     "resolver/gate/replay.go",
-		function: "func (r *replay) run(ctx context.Context, journals ...io.Reader) error {",
+		file:     "resolver/gate/internal/replay/replay.go",
+		function: "func (r *Replayer) Run(ctx context.Context, journals ...io.Reader) error {",
 		scenes:   "goes back",
 		reason:   readAfterLoss,
 	},
