@@ -1,0 +1,100 @@
+package gate_test
+
+import (
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"maps"
+	"path/filepath"
+	"slices"
+	"testing"
+)
+
+// deletionsOnRequest lists the functions that delete files past the check of files.Deleter, with the request that each serves.
+// No routine job may call one of them.
+var deletionsOnRequest = map[string]string{
+	"admin.go RemoveFile":           "the provider removes a file",
+	"admin.go RemovePlace":          "the provider removes a place",
+	"customers_erase.go BeginErase": "the provider erases a customer",
+	"customers_erase.go Erase":      "the provider erases a customer",
+	"data.go ownData":               "a holder deletes a file",
+	"handlers.go deletePlace":       "a holder deletes a place",
+
+	"internal/erase/eraser.go Erase":                "the provider erases a customer",
+	"internal/files/backend_blob.go Write":          "a holder deletes a file",
+	"internal/files/backend_blob.go put":            "a refused upload drops its own blob",
+	"internal/files/backend_upstream.go ClearPlace": "a holder or the provider removes a place",
+	"internal/files/backend_upstream.go Write":      "a holder deletes a file",
+	"internal/files/backend_upstream.go add":        "a refused upload drops its own file",
+	"internal/files/backend_upstream.go delete":     "a holder or the provider deletes a file",
+	"internal/files/backend_upstream.go remove":     "the provider removes a file",
+	"internal/files/files.go Remove":                "the provider removes a file",
+	"internal/places/admin.go RemoveAt":             "the provider removes a place",
+	"internal/places/places.go Delete":              "a holder deletes a place",
+	"internal/places/places.go remove":              "a holder or the provider removes a place",
+}
+
+// A copy of a gate must not delete the original's files. So each call that can delete a file is in the deleter, which asks
+// whether this gate may delete, or serves a request.
+func TestOnlyTheDeleterDeletesForJobs(t *testing.T) {
+	unseen := maps.Clone(deletionsOnRequest)
+	for _, dir := range packageDirs() {
+		for _, name := range sourceFiles(dir) {
+			file := filepath.ToSlash(name)
+			if file == "internal/files/deleter.go" {
+				continue
+			}
+
+			for _, function := range deletingFunctions(name) {
+				caller := file + " " + function
+				delete(unseen, caller)
+				if deletionsOnRequest[caller] == "" {
+					t.Errorf("%s can delete a file: use files.Deleter in a job, or list a request in deletionsOnRequest", caller)
+				}
+			}
+		}
+	}
+
+	for caller := range unseen {
+		t.Errorf("%s is in deletionsOnRequest, but deletes no file", caller)
+	}
+}
+
+// deletingFunctions returns the functions in a source file that have a call which can delete a file.
+func deletingFunctions(file string) (names []string) {
+	for _, decl := range must(parser.ParseFile(token.NewFileSet(), file, nil, 0)).Decls {
+		function, ok := decl.(*ast.FuncDecl)
+		if ok && slices.ContainsFunc(slices.Collect(ast.Preorder(function)), isDeletion) {
+			names = append(names, function.Name.Name)
+		}
+	}
+	return names
+}
+
+// isDeletion recognises a call by the method's name and its arguments, which needs no type checker.
+func isDeletion(n ast.Node) bool {
+	call, ok := n.(*ast.CallExpr)
+	if !ok {
+		return false
+	}
+	method, ok := call.Fun.(*ast.SelectorExpr)
+	if !ok {
+		return false
+	}
+
+	switch method.Sel.Name {
+	case "ClearPlace", "Erase", "BeginErase", "OnRequest", "RemoveAt", "RemoveFile", "RemovePlace":
+		return true
+	case "Delete", "delete", "Remove", "remove", "RemoveAll":
+		// A deletion of rows or of a temporary file has one argument, or takes a transaction in place of a context.
+		return len(call.Args) > 1 && !isName(call.Args[0], "t")
+	case "Write": // without a body, files.Backend.Write deletes
+		return len(call.Args) == 4 && isName(call.Args[3], "nil")
+	}
+	return false
+}
+
+func isName(e ast.Expr, name string) bool {
+	id, ok := e.(*ast.Ident)
+	return ok && id.Name == name
+}
