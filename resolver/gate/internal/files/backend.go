@@ -20,7 +20,7 @@ import (
 // Backend stores the files of all places (the folders of the holders' strands). There are two implementations: the
 // gate's own blobs (backend_blob.go), and an existing server behind the gate (backend_upstream.go).
 //
-// The caller has authorised the request. Read and write take a ResponseWriter, because http.ServeContent and the proxy
+// The caller has authorised the request. Read and Write take a ResponseWriter, because http.ServeContent and the proxy
 // stream to one. A target is a file or a folder within a place.
 type Backend interface {
 	// Read answers a GET or HEAD.
