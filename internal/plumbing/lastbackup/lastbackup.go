@@ -28,6 +28,12 @@ const (
 	ChangesHelp   = "When this node's changes were last backed up; 0 if they never were."
 )
 
+// The same for the record of OpenJournal.
+const (
+	JournalMetric = "dcann_backup_journal_last_success_timestamp_seconds"
+	JournalHelp   = "When this gate's journal was last backed up; 0 if it never was."
+)
+
 // ReportPath follows the path of a server's backup route. The backup command posts its report there.
 const ReportPath = "/done"
 
@@ -46,6 +52,9 @@ func Open(data string) *Record { return open(filepath.Join(data, "last-backup"))
 
 // OpenChanges is Open for the last backup of a registry's changes.
 func OpenChanges(data string) *Record { return open(filepath.Join(data, "last-changes")) }
+
+// OpenJournal is Open for the last backup of a gate's journal.
+func OpenJournal(data string) *Record { return open(filepath.Join(data, "last-journal")) }
 
 func open(path string) *Record {
 	r := &Record{path: path}

@@ -19,7 +19,8 @@ type Catalog struct {
 	Backups []Backup     // the oldest first
 	Changes []ChangeFile // in the order of their ranges
 
-	files  []File // all, also those of other servers
+	pieces []piece // of gates' journals, the oldest first
+	files  []File  // all, also those of other servers
 	stores []store
 }
 
@@ -54,6 +55,7 @@ func ReadCatalog(ctx context.Context, s *cli.Session, settings process.BackupSet
 
 	c.Backups = parseBackups(c.files)
 	c.Changes = parseChanges(c.files)
+	c.pieces = parsePieces(c.files)
 	return c, nil
 }
 
@@ -77,6 +79,7 @@ func (c Catalog) String() string {
 func (c Catalog) Of(prefix string) Catalog {
 	c.Backups = slices.DeleteFunc(slices.Clone(c.Backups), func(b Backup) bool { return !strings.HasPrefix(b.Series, prefix) })
 	c.Changes = slices.DeleteFunc(slices.Clone(c.Changes), func(f ChangeFile) bool { return !strings.HasPrefix(f.series, prefix) })
+	c.pieces = filterPieces(c.pieces, func(p piece) bool { return strings.HasPrefix(p.Owner, prefix) })
 	return c
 }
 
@@ -129,6 +132,11 @@ func (c Catalog) Timelines() (all []Timeline) {
 		t.Index = max(t.Index, f.Last)
 		t.Term = max(t.Term, f.Term)
 		t.hasData = true
+	}
+	for _, p := range c.pieces { // a journal alone restores nothing: see Choice.Journals
+		if slices.ContainsFunc(all, func(t Timeline) bool { return t.ID == p.Timeline && t.Owner == p.Owner }) {
+			add(p.Timeline, p.Owner, p.time)
+		}
 	}
 
 	slices.SortStableFunc(all, func(a, b Timeline) int { return a.Last.Compare(b.Last) })

@@ -19,11 +19,14 @@ import (
 // Choice has the flags and the argument with which a restore command finds its files.
 type Choice struct {
 	Timeline string
+	Until    time.Time // zero: as much as there is
 	PlanOnly bool
 
 	// Locate sets one of these.
 	File        string // the backup that the operator has named
 	Destination string // the directory or bucket to choose from
+
+	command *cobra.Command
 }
 
 const choiceHelp = `
@@ -35,9 +38,11 @@ backup, or - for standard input. Encrypted files need --identity.`
 
 // AddTo gives a command the flags, the argument and their help.
 func (ch *Choice) AddTo(c *cobra.Command) {
+	ch.command = c
 	c.Long += choiceHelp
 	c.Args = cli.AtMost("SOURCE")
 	c.Flags().StringVar(&ch.Timeline, "timeline", "", "restore the timeline with this `ID`, which dcann backup list shows")
+	c.Flags().String("until", "", "restore no data from after this `time`, such as 2026-07-01T14:30:00Z")
 	c.Flags().BoolVar(&ch.PlanOnly, "plan", false, "only print which files would be restored, by their names")
 }
 
@@ -59,7 +64,36 @@ func (ch *Choice) Locate(settings process.BackupSettings, args []string) error {
 	default:
 		ch.File = args[0]
 	}
+
+	var err error
+	ch.Until, err = TimeFlag(ch.command, "until")
+	return err
+}
+
+// CheckNamedFile refuses the flags that choose among backups if the operator has named one. It is for servers without change files.
+func (ch *Choice) CheckNamedFile() error {
+	if ch.File != "" && (ch.Timeline != "" || !ch.Until.IsZero()) {
+		return cli.Usagef("--timeline and --until choose among backups: name their directory or bucket in place of one backup")
+	}
 	return nil
+}
+
+// TimeFlag returns the time in a flag, or zero if the flag was not given. It requires a time zone: a guess could lose hours of data.
+func TimeFlag(c *cobra.Command, name string) (time.Time, error) {
+	flag := c.Flags().Lookup(name)
+	if !flag.Changed {
+		return time.Time{}, nil
+	}
+
+	text := strings.ToUpper(input.Token(flag.Value.String()))
+	text = strings.NewReplacer("UTC", "Z", "T", "").Replace(text)
+	for _, clock := range []string{"15:04:05Z07:00", "15:04:05Z0700", "15:04Z07:00", "15:04Z0700"} {
+		if t, err := time.Parse(time.DateOnly+clock, text); err == nil && !t.IsZero() {
+			return t, nil
+		}
+	}
+	return time.Time{}, cli.Usagef("--%s is %q: expected a date, a time and its zone, "+
+		"such as 2026-07-01T14:30:00Z or 2026-07-01T16:30+02:00", name, flag.Value)
 }
 
 // Outline is a plan as the operator sees it.
@@ -132,7 +166,7 @@ func (ch *Choice) Plan(ctx context.Context, s *cli.Session, settings process.Bac
 		return Plan{}, catalog, err
 	}
 
-	plan, err := catalog.Of(prefix).Choose(Target{Timeline: ch.Timeline, Now: s.Now()})
+	plan, err := catalog.Of(prefix).Choose(Target{Timeline: ch.Timeline, Until: ch.Until, Now: s.Now()})
 	if len(plan.Earlier) > 0 && err == nil {
 		plan.warn("this is the latest timeline. If it is a drill's, or began on an empty disk, name an earlier one with --timeline: %s",
 			join(plan.Earlier))

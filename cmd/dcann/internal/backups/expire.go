@@ -19,8 +19,13 @@ func (j job) expire(ctx context.Context, newest savedBackup) ([]string, error) {
 	}
 
 	removed, err := j.removeBackups(ctx, expired(own, newest.Backup, j.keep))
-	if err != nil || j.keep == 0 || newest.Index == 0 {
+	switch {
+	case err != nil || j.keep == 0:
 		return removed, err
+	case j.source.SaveJournal != nil:
+		return removed, j.expirePieces(ctx, newest.Backup)
+	case newest.Index == 0:
+		return removed, nil
 	}
 
 	ofFormerMembers, err := j.expireRegistryFiles(ctx, newest.Backup)

@@ -67,6 +67,12 @@ func (j job) saveInDir(ctx context.Context) error {
 	j.stored = true
 	j.announce(saved.result)
 
+	if j.source.SaveJournal != nil {
+		if err := j.source.SaveJournal(); err != nil {
+			return fmt.Errorf("the backup %s is stored, but the journal is not: %w", saved.Path(), err)
+		}
+	}
+
 	removed, err := j.expire(ctx, saved)
 	if err != nil {
 		return fmt.Errorf("the backup %s is good, but an older file cannot be removed: %w", saved.Path(), err)

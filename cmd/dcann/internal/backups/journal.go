@@ -1,124 +1,209 @@
 package backups
 
 import (
-	"bytes"
-	"context"
+	"cmp"
+	"crypto/sha256"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
-	"math"
-	"os"
-	"path/filepath"
+	"iter"
 	"regexp"
 	"slices"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/registry/durable"
+	"github.com/dcann/dcann/internal/plumbing/lastbackup"
 )
 
-// This file copies a gate's journal, which only grows. A copy is never shortened or overwritten. A journal that does not continue
-// any copy, because it is new or was rolled back, gets a copy of its own.
+// This file names the pieces in which a gate's journal is stored, and links them. A piece never changes. Its name has all that a
+// later run needs, because the server cannot decrypt it. The format is in resolver/gate/DESIGN.md, "Copies of the journal".
 
-var journalName = regexp.MustCompile(`^journal-\d{8}T\d{6}Z$`)
-
-// comparedBytes is how much of each end of a copy must equal the journal. The first line has the journal's random ID.
-const comparedBytes = 4096
-
-// CopyJournal appends what is new in the journal at path to its copy in --dir.
-func (o *Output) CopyJournal(ctx context.Context, s *cli.Session, path string) error {
-	destination := disk{name: o.dir}
-	err := destination.do(ctx, func() error {
-		journal, err := os.Open(path)
-		if err != nil {
-			return err
-		}
-		defer journal.Close()
-
-		target, err := copyOf(journal, o.dir, s.Now())
-		if err != nil {
-			return err
-		}
-		return appendRest(target, journal)
-	})
-	if err != nil {
-		return fmt.Errorf("cannot copy the journal: %w", err)
-	}
-	return nil
+// position is a place in a journal. Entries have random names and exact times, so a journal that was rolled back and has grown
+// again has another digest at the same offset.
+type position struct {
+	offset int64
+	digest uint64 // of up to comparedBytes before offset
 }
 
-// journalCopies returns the paths of the copies in dir, the oldest first.
-func journalCopies(dir string) (paths []string, _ error) {
-	entries, err := os.ReadDir(dir)
-	for _, entry := range entries {
-		if journalName.MatchString(entry.Name()) && entry.Type().IsRegular() {
-			paths = append(paths, filepath.Join(dir, entry.Name()))
-		}
+func positionAt(journal io.ReaderAt, offset int64) (position, error) {
+	tail := make([]byte, min(offset, comparedBytes))
+	if _, err := journal.ReadAt(tail, offset-int64(len(tail))); err != nil {
+		return position{}, err
 	}
-	return paths, err
+
+	sum := sha256.Sum256(tail)
+	return position{offset, binary.BigEndian.Uint64(sum[:])}, nil
 }
 
-// copyOf returns the path of the copy that the journal continues, and begins one if there is none.
-func copyOf(journal *os.File, dir string, now time.Time) (string, error) {
-	copies, err := journalCopies(dir)
+// isIn reports whether a journal has the bytes before p.
+func (p position) isIn(journal io.ReaderAt) bool {
+	found, err := positionAt(journal, p.offset)
+	return err == nil && found == p
+}
+
+var journalHeader = regexp.MustCompile(`^dcann-revocations \d+ (\w+)\r?\n`)
+
+// JournalID returns the random ID in the first line of a gate's journal.
+func JournalID(journal io.ReaderAt) (string, error) {
+	start, err := io.ReadAll(io.NewSectionReader(journal, 0, 128))
 	if err != nil {
 		return "", err
 	}
-	for _, path := range slices.Backward(copies) {
-		if ok, err := continues(journal, path); ok || err != nil {
-			return path, err
-		}
-	}
 
-	start, err := io.ReadAll(io.NewSectionReader(journal, 0, comparedBytes))
-	if err != nil {
-		return "", err
+	parts := journalHeader.FindSubmatch(start)
+	if parts == nil {
+		return "", errors.New("this is not a gate's journal")
 	}
-	path := filepath.Join(dir, "journal-"+now.UTC().Format(timeLayout))
-	return path, durable.Create(path, start, 0o600)
+	return string(parts[1]), nil
 }
 
-// continues reports whether the journal has the first and the last bytes of the copy at path, in the same places.
-func continues(journal *os.File, path string) (bool, error) {
-	copied, err := os.Open(path)
-	if err != nil {
-		return false, err
-	}
-	defer copied.Close()
+// JournalOrigin says whose journal a piece is of.
+type JournalOrigin struct {
+	Journal  string `json:"journal"`  // see JournalID
+	Owner    string `json:"owner"`    // see SeriesOf
+	Timeline string `json:"timeline"` // a lastbackup.History's ID
+}
 
-	size, err := copied.Seek(0, io.SeekEnd)
-	if err != nil {
-		return false, err
-	}
+// piece is a stored part of a journal, as its name describes it. An empty piece says that the journal had not grown.
+type piece struct {
+	File
+	JournalOrigin
+	time     time.Time // the journal had nothing after end at this time
+	whole    bool      // it begins at the journal's first byte, and not at previous
+	previous position  // the end of the piece that it continues; zero if there is none
+	end      position
+	damaged  bool // its size is not that in its name, or its content has failed a check
+}
 
-	length := min(size, comparedBytes)
-	for _, offset := range []int64{0, size - length} {
-		inCopy, err := io.ReadAll(io.NewSectionReader(copied, offset, length))
+// pieceName sorts before the names of a gate's backups, and does not match journal-*, by which scripts find the plain copies.
+var pieceName = regexp.MustCompile(`^changes-journal-(\w+)-(whole|piece)-(.+)-(\d{8}T\d{6}Z)-(` + lastbackup.IDPattern +
+	`)-([0-9a-f-]+)\.journal(?:\.age)?$`)
+
+const extentLayout = "%d-%x-%d-%x-%d"
+
+func wholePrefix(journal string) string { return "changes-journal-" + journal + "-whole-" }
+
+// datedPrefix returns the piece's name up to its time.
+func (p piece) datedPrefix() string {
+	prefix := "changes-journal-" + p.Journal + "-piece-"
+	if p.whole {
+		prefix = wholePrefix(p.Journal)
+	}
+	return prefix + p.Owner + "-" + p.time.UTC().Format(timeLayout)
+}
+
+func (p piece) newName(encrypted bool) string {
+	extent := fmt.Sprintf(extentLayout, p.previous.offset, p.previous.digest, p.end.offset, p.end.digest, p.Size)
+	name := p.datedPrefix() + "-" + p.Timeline + "-" + extent + ".journal"
+	if encrypted {
+		name += ".age"
+	}
+	return name
+}
+
+// length returns how many of the journal's bytes the piece has.
+func (p piece) length() int64 {
+	if p.whole {
+		return p.end.offset
+	}
+	return p.end.offset - p.previous.offset
+}
+
+func comparePieces(a, b piece) int {
+	return cmp.Or(a.time.Compare(b.time), cmp.Compare(a.end.offset, b.end.offset))
+}
+
+// parsePieces returns the pieces among some files, the oldest first.
+func parsePieces(files []File) (pieces []piece) {
+	for _, f := range files {
+		parts := pieceName.FindStringSubmatch(f.Name)
+		if parts == nil {
+			continue
+		}
+		made, err := time.Parse(timeLayout, parts[4])
 		if err != nil {
-			return false, err
+			continue
 		}
-		inJournal, err := io.ReadAll(io.NewSectionReader(journal, offset, length))
-		if err != nil || !bytes.Equal(inCopy, inJournal) {
-			return false, err
+
+		p := piece{File: f, time: made, whole: parts[2] == "whole"}
+		p.JournalOrigin = JournalOrigin{Journal: parts[1], Owner: parts[3], Timeline: parts[5]}
+		var written int64
+		_, err = fmt.Sscanf(parts[6], extentLayout, &p.previous.offset, &p.previous.digest, &p.end.offset, &p.end.digest, &written)
+		if err != nil || p.previous.offset < 0 || p.end.offset < p.previous.offset {
+			continue
 		}
+
+		p.damaged = f.Size != written
+		pieces = append(pieces, p)
 	}
-	return true, nil
+
+	slices.SortStableFunc(pieces, comparePieces)
+	return pieces
 }
 
-// appendRest writes at the offsets of the journal, so two runs at once write the same bytes.
-func appendRest(path string, journal *os.File) (err error) {
-	copied, err := os.OpenFile(path, os.O_WRONLY, 0)
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, copied.Close()) }()
+func filterPieces(pieces []piece, keep func(piece) bool) []piece {
+	return slices.DeleteFunc(slices.Clone(pieces), func(p piece) bool { return !keep(p) })
+}
 
-	size, err := copied.Seek(0, io.SeekEnd)
-	if err != nil {
-		return err
+func byJournal(pieces []piece) map[string][]piece {
+	groups := map[string][]piece{}
+	for _, p := range pieces {
+		groups[p.Journal] = append(groups[p.Journal], p)
 	}
-	if _, err := io.Copy(copied, io.NewSectionReader(journal, size, math.MaxInt64-size)); err != nil {
-		return err
+	return groups
+}
+
+// pieceTree has the pieces of one journal that connect to its first byte. It branches where the journal was rolled back.
+type pieceTree struct {
+	pieces []piece            // the oldest first
+	ending map[position]piece // the best piece with the bytes before a position
+}
+
+func linkPieces(all []piece) pieceTree {
+	intact := filterPieces(all, func(p piece) bool { return !p.damaged })
+	t := pieceTree{ending: map[position]piece{}}
+	connects := func(p piece) bool {
+		_, found := t.ending[p.previous]
+		return p.whole || found
 	}
-	return copied.Sync()
+
+	byOffset := filterPieces(intact, func(p piece) bool { return p.length() > 0 })
+	slices.SortStableFunc(byOffset, func(a, b piece) int { return cmp.Compare(a.end.offset, b.end.offset) })
+	for _, p := range byOffset {
+		if connects(p) && (p.whole || !t.ending[p.end].whole) {
+			t.ending[p.end] = p
+		}
+	}
+
+	t.pieces = filterPieces(intact, connects)
+	return t
+}
+
+// before yields the pieces with all bytes before a position, the last first.
+func (t pieceTree) before(end position) iter.Seq[piece] {
+	return func(yield func(piece) bool) {
+		p, found := t.ending[end]
+		for found && yield(p) && !p.whole {
+			p, found = t.ending[p.previous]
+		}
+	}
+}
+
+// tips returns the newest piece, and the last piece of each other branch that was in use since some time.
+func (t pieceTree) tips(since time.Time) (tips []piece) {
+	covered := map[position]bool{}
+	for _, p := range t.pieces {
+		if p.end != p.previous {
+			covered[p.previous] = true
+		}
+	}
+
+	for _, p := range slices.Backward(t.pieces) {
+		isTip := !covered[p.end] && !p.time.Before(since)
+		if len(tips) == 0 || isTip {
+			tips = append(tips, p)
+			covered[p.end] = true
+		}
+	}
+	return tips
 }

@@ -25,7 +25,8 @@ func (f File) listed(kind string, made time.Time, timeline string) Listed {
 	return Listed{Kind: kind, Time: made, Path: f.Path(), Timeline: timeline, Noncurrent: f.version != ""}
 }
 
-// List returns the backups and the journals, and the last change file of each node and timeline. The oldest is first.
+// List returns the backups, the plain copies of journals, and each timeline's last change file of a node or piece of a
+// journal. The oldest is first.
 func (c Catalog) List() []Listed {
 	all := []Listed{}
 	for _, b := range c.Backups {
@@ -44,6 +45,9 @@ func (c Catalog) List() []Listed {
 		all = append(all, f.listed("changes", f.Time, f.Timeline))
 	}
 
+	for _, p := range lastPieces(c.pieces) {
+		all = append(all, p.listed("journal", p.time, p.Timeline))
+	}
 	for _, f := range c.files {
 		if journalName.MatchString(f.Name) && !f.special {
 			all = append(all, f.listed("journal", f.Modified, ""))

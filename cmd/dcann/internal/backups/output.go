@@ -24,6 +24,9 @@ type Source struct {
 	// Report tells the server that a good backup is stored.
 	Report func() error
 
+	// Only a gate has this. It stores the journal beside a dated backup, before anything expires.
+	SaveJournal func() error
+
 	// Only a registry's node has these. Record adds a file to its lastbackup.Manifest, and is safe for concurrent use. Members
 	// returns the series of all nodes of its cluster.
 	Record  func(name string, size int64) error

@@ -97,7 +97,7 @@ func runRestore(ctx context.Context, a *cli.Session, o *restoreOptions, args []s
 // choose returns the path or URL of the backup, and prints the plan unless the operator has named a file.
 func (o *restoreOptions) choose(ctx context.Context, a *cli.Session) (string, error) {
 	if o.choice.File != "" {
-		return o.choice.File, nil
+		return o.choice.File, o.choice.CheckNamedFile()
 	}
 
 	company := registry.ID(input.Token(o.settings.Flags.Lookup(Kind.Organisation).Value.String()))

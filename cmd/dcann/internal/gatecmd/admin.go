@@ -44,6 +44,8 @@ const (
 	pathRotate      = "/v1/rotate-secret"
 	pathBackup      = "/v1/backup"
 	pathBackupDone  = pathBackup + lastbackup.ReportPath
+	pathJournal     = pathBackup + "/journal" // answers with a backups.JournalOrigin
+	pathJournalDone = pathJournal + lastbackup.ReportPath
 )
 
 // trailerError has the text of a failure that came after the first byte of an answer.
@@ -84,7 +86,7 @@ type addedPlace struct {
 }
 
 // adminHandler answers the provider's calls. Whoever can open the socket may make all of them.
-func adminHandler(g *gate.Gate, lastBackup *lastbackup.Record) http.Handler {
+func adminHandler(g *gate.Gate, backup *backupServer) http.Handler {
 	mux := http.NewServeMux()
 	route := func(path string, do func(context.Context, call, io.Writer) error) {
 		mux.HandleFunc("POST "+path, func(w http.ResponseWriter, r *http.Request) { answer(w, r, do) })
@@ -130,24 +132,12 @@ func adminHandler(g *gate.Gate, lastBackup *lastbackup.Record) http.Handler {
 		})
 	})
 	route(pathDamaged, func(ctx context.Context, c call, w io.Writer) error { return listDamaged(ctx, g, c.Scrub, w) })
-	mux.Handle("POST "+pathBackup, serveBackup(g, lastBackup))
-	change(pathBackupDone, func(context.Context, call) error { return lastBackup.Set(time.Now()) })
+
+	mux.HandleFunc("POST "+pathBackup, backup.serveBackup)
+	change(pathBackupDone, func(context.Context, call) error { return backup.lastBackup.Set(time.Now()) })
+	reply(pathJournal, backup.describeJournal)
+	change(pathJournalDone, func(context.Context, call) error { return backup.lastJournal.Set(time.Now()) })
 	return mux
-}
-
-// serveBackup sends a backup, and says which store it is of.
-func serveBackup(g *gate.Gate, last *lastbackup.Record) http.HandlerFunc {
-	return func(w http.ResponseWriter, r *http.Request) {
-		answer(w, r, func(ctx context.Context, c call, out io.Writer) error {
-			id, since, err := g.History(ctx)
-			if err != nil {
-				return err
-			}
-
-			last.Announce(w.Header(), lastbackup.NewHistory(id, since))
-			return g.Backup(ctx, out, !c.WithoutFiles)
-		})
-	}
 }
 
 // customerRoutes adds the calls about customers and invitations.

@@ -11,60 +11,106 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/backups"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/server"
+	"github.com/dcann/dcann/internal/plumbing/input"
 	"github.com/dcann/dcann/internal/plumbing/lastbackup"
+	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver/gate"
 )
 
+// backupOptions are the flags of dcann gate backup, and what its settings lead to.
+type backupOptions struct {
+	output       backups.Output
+	withoutFiles bool
+	onlyJournal  bool
+
+	gate    *operator
+	journal string // its path
+}
+
 func newBackupCommand(a *cli.Session) *cobra.Command {
 	c := &cobra.Command{
-		Use:   "backup (--to FILE | --dir DIR)",
-		Short: "back up a running gate to a file",
+		Use:   "backup --config FILE [--journal] [--dir DIR | --to FILE]",
+		Short: "back up a running gate to a directory, a bucket or a file",
 		Long: `Copies the places, files, grants and receipts as of one moment, while the gate goes on. The files in
 the vault of --upstream are not in it.
 
 A damaged file stops no backup of the others: the backup is written, and the exit code is 1.
 
 A backup has all your customers' data, and none of the gate's keys. It lacks later revocations,
-deletions and blocks: a restore takes them from the gate's journal, the file of --revocations.`,
-		Example: `  dcann gate backup --config gate.yaml --to vault-2026-07-01.backup
-  dcann gate backup --config gate.yaml --dir /var/backups/dcann-gate --keep 7 --recipient age1…`,
+deletions and blocks: a restore takes them from the gate's journal, the file of --revocations.
+
+So a directory or a bucket also gets the whole journal with each backup. --journal adds only what
+is new in the journal: run it each minute, at every gate. It also works while the gate is stopped,
+and ignores --keep.`,
+		Example: `  dcann gate backup --config /etc/dcann/gate.yaml --keep 7
+  dcann gate backup --config /etc/dcann/gate.yaml --journal
+  dcann gate backup --config gate.yaml --to vault-2026-07-01.backup`,
 		Args: cli.Exactly(),
 	}
 
-	var output backups.Output
-	withoutFiles := c.Flags().Bool("without-files", false,
+	var o backupOptions
+	c.Flags().BoolVar(&o.withoutFiles, "without-files", false,
 		"leave out the content of files, for a bucket that has backups of its own")
+	c.Flags().BoolVar(&o.onlyJournal, "journal", false, "back up only what is new in the journal")
 	s := Kind.Share(a, c, "config", "data", "admin", "revocations")
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		socket, err := s.Socket()
 		if err != nil {
 			return err
 		}
-		if err := output.Configure(s.Backups); err != nil {
+		if err := o.output.Configure(s.Backups); err != nil {
 			return err
 		}
+		o.gate = &operator{a, socket}
+		o.journal = s.Role.(*role).revocationsPath(s)
+		o.output.SeriesPrefix = seriesPrefix(s)
 
 		ctx := c.Context()
-		backUp := func() error { return runBackup(ctx, &operator{a, socket}, &output, *withoutFiles) }
-		copyJournal := func() error { return output.CopyJournal(ctx, a, s.Role.(*role).revocationsPath(s)) }
-		return output.Run(ctx, a, backUp, copyJournal)
+		switch {
+		case !o.onlyJournal:
+			return o.output.Run(ctx, a, func() error { return o.runBackup(ctx) }, func() error { return o.repeatJournal(ctx) })
+		case !o.output.InDir():
+			return cli.Usagef("--journal works only with a directory or a bucket: give --dir in place of --to")
+		case c.Flags().Changed("every"):
+			return cli.Usagef("--journal runs once: with --every, give --journal-every 1m in its place")
+		}
+		return o.runJournal(ctx)
 	}
 
-	output.AddTo(c)
-	output.AddIncrementalFlag(c, "journal-every", "with --every: also copy the journal to --dir at this `interval`, unencrypted")
+	o.output.AddTo(c)
+	o.output.AddIncrementalFlag(c, "journal-every",
+		"with --every: also back up the journal at this `interval`; a directory gets an unencrypted copy too")
 	return c
 }
 
-func runBackup(ctx context.Context, o *operator, output *backups.Output, withoutFiles bool) error {
-	var result backups.Result
-	err := output.Save(ctx, o.Session, backups.Source{
+const withoutFilesSuffix = "-without-files"
+
+// seriesOf gives backups without files their own series, so that they displace none that has the files.
+func seriesOf(provider registry.ID, withFiles bool) string {
+	if withFiles {
+		return backups.SeriesOf("gate", provider)
+	}
+	return backups.SeriesOf("gate", provider) + withoutFilesSuffix
+}
+
+// seriesPrefix begins the series of the provider in the settings, or those of all gates if the settings name none.
+func seriesPrefix(s *server.Settings) string {
+	return backups.SeriesOf("gate", registry.ID(input.Token(s.Flags.Lookup(Kind.Organisation).Value.String())))
+}
+
+func (o *backupOptions) runBackup(ctx context.Context) error {
+	var expected, result backups.Result
+	err := o.output.Save(ctx, o.gate.Session, backups.Source{
 		Copy: func(w io.Writer) (_ backups.Result, err error) {
-			result, err = o.backup(ctx, w, withoutFiles)
+			result, err = o.gate.backup(ctx, w, o.withoutFiles, &expected)
 			return result, err
 		},
-		Report: func() error { return o.call(ctx, pathBackupDone, call{}, new(call)) },
+		Expected:    func() backups.Result { return expected },
+		Report:      func() error { return o.gate.call(ctx, pathBackupDone, call{}, new(call)) },
+		SaveJournal: func() error { return o.saveWholeJournal(ctx) },
 	})
 	if err != nil {
 		return err
@@ -77,30 +123,30 @@ func runBackup(ctx context.Context, o *operator, output *backups.Output, without
 	return nil
 }
 
-// backup writes the gate's backup to w. It returns no error only if the backup is whole.
-func (o *operator) backup(ctx context.Context, w io.Writer, withoutFiles bool) (backups.Result, error) {
+// backup writes the gate's backup to w. It returns no error only if the backup is whole. It sets expected first.
+func (o *operator) backup(ctx context.Context, w io.Writer, withoutFiles bool, expected *backups.Result) (backups.Result, error) {
 	body, err := o.send(ctx, pathBackup, call{WithoutFiles: withoutFiles})
 	if err != nil {
 		return backups.Result{}, err
 	}
 	defer body.Close()
 
+	header := body.answer.Header
+	*expected = backups.Result{Series: header.Get(backups.HeaderSeries), History: lastbackup.HistoryOf(header)}
+
 	out := &countingWriter{w: w, progress: o.Progress("backup")}
 	defer out.progress.End()
 
 	got, err := verify(ctx, io.TeeReader(body, out))
 	result := backupResult(got, out.done)
-	result.History = lastbackup.HistoryOf(body.answer.Header)
+	result.History = expected.History
 	return result, cmp.Or(body.failure, err)
 }
 
 func backupResult(got gate.Restored, size int64) backups.Result {
 	result := backups.Result{
 		Summary: fmt.Sprintf("%s, %s, %s", describe(got), cli.ByteCount(size), verdict(got)),
-		Series:  backups.SeriesOf("gate", got.Provider),
-	}
-	if !got.Files { // it must not displace a backup that has them
-		result.Series += "-without-files"
+		Series:  seriesOf(got.Provider, got.Files),
 	}
 
 	switch {

@@ -26,24 +26,29 @@ type restoreOptions struct {
 	settings  *server.Settings
 	role      *role
 	input     backups.Input
+	choice    backups.Choice
 	rehearsal backups.Rehearsal
 	replay    []string
 	migrate   bool
+
+	plan restorePlan
 }
 
 func newRestoreCommand(a *cli.Session) *cobra.Command {
 	c := &cobra.Command{
-		Use:   "restore BACKUP",
+		Use:   "restore --config FILE [--identity KEY] [SOURCE]",
 		Short: "restore a gate from a backup",
-		Long: `Puts what dcann gate backup wrote into a new directory, or into an empty database. BACKUP is a file,
-or - for standard input. No gate may run there meanwhile. After a failure, run the command again.
-An encrypted backup needs --identity.
+		Long: `Puts what dcann gate backup wrote into a new directory, or into an empty database. No gate may run
+there meanwhile. After a failure, run the command again.
 
-A backup lacks later revocations, deletions and blocks. So the restore replays the gate's journal
-(--revocations), if that exists, and the journals of --replay. Give it those of all gates that have
-run since the backup, as they were last written: an older copy lets revoked grants live again. If
-the backup knows of a journal that is missing, all grants are paused until their holders confirm
-them. Accesses since the backup are forgotten, so the frequencies of grants count anew.
+A backup lacks later revocations, deletions and blocks. So the restore replays the journals of all
+gates to their ends, also with --until. It takes the gate's own journal (--revocations) and those
+of --replay. For the others, it takes the copies in the directory or bucket of SOURCE.
+
+A copy lacks the revocations after its time. So if a journal is missing, or only a copy, all grants
+are paused until their holders confirm them. Run --plan first: it prints the time of the copies,
+and --accept-journal-copy with that time keeps the grants working. Accesses since the backup are
+forgotten, so the frequencies of grants count anew.
 
 The restore refuses a bucket that a running gate uses. With a bucket or an upstream, start the
 restored gate, and then run dcann gate promote.
@@ -51,29 +56,44 @@ restored gate, and then run dcann gate promote.
 --migrate moves a single gate to other stores. Make the backup while the gate runs with --read-only,
 and leave it so until it starts on the new stores, with the same journal. No write is lost then.
 The command refuses a backup that is older than the gate's last write.`,
-		Example: `  dcann gate restore --config gate.yaml vault-2026-07-01.backup
+		Example: `  dcann gate restore --config /etc/dcann/gate.yaml --plan
+  dcann gate restore --config /etc/dcann/gate.yaml --identity backup-key.txt
+  dcann gate restore --config gate.yaml --identity backup-key.txt --accept-journal-copy 2026-07-01T14:30:00Z
   dcann gate restore --config gate.yaml --rehearse ./scratch vault-2026-07-01.backup
   dcann gate restore --data ./new --replay ./old/revocations vault-2026-07-01.backup`,
-		Args: cli.Exactly("BACKUP"),
 	}
 	s := Kind.Share(a, c, "config", "data", "revocations", "store", "bucket", "bucket-endpoint", "bucket-region",
 		"bucket-instance-role")
 	o := &restoreOptions{settings: s, role: s.Role.(*role)}
 
 	o.input.AddTo(c)
+	o.choice.AddTo(c)
 	o.rehearsal.AddTo(c)
-	c.Flags().StringArrayVar(&o.replay, "replay", nil, "another gate's journal; can be repeated")
+	c.Flags().StringArrayVar(&o.replay, "replay", nil, "another gate's journal, or one that dcann backup list shows; can be repeated")
+	c.Flags().String(acceptFlag, "", "pause no grants for copies of journals from this `time` or later; later revocations are lost")
 	c.Flags().BoolVar(&o.migrate, "migrate", false,
 		"move to other stores without loss: the gate must have been read-only since before the backup")
-	c.RunE = func(c *cobra.Command, args []string) error { return runRestore(c.Context(), a, o, args[0]) }
+	c.RunE = func(c *cobra.Command, args []string) error {
+		if err := o.complete(c, args); err != nil {
+			return err
+		}
+		return runRestore(c.Context(), a, o)
+	}
 	return c
 }
 
-func runRestore(ctx context.Context, a *cli.Session, o *restoreOptions, path string) error {
-	if err := o.complete(); err != nil {
+func runRestore(ctx context.Context, a *cli.Session, o *restoreOptions) error {
+	defer o.plan.close()
+	if err := o.makePlan(ctx, a); err != nil {
 		return err
 	}
-	backup, err := o.input.Open(ctx, a, path)
+	if o.choice.File == "" || len(o.plan.Copies) > 0 {
+		if err := o.choice.Print(a, &o.plan); err != nil || o.choice.PlanOnly {
+			return err
+		}
+	}
+
+	backup, err := o.input.Open(ctx, a, o.plan.Backup)
 	if err != nil {
 		return err
 	}
@@ -105,22 +125,33 @@ func runRestore(ctx context.Context, a *cli.Session, o *restoreOptions, path str
 }
 
 // complete reads and checks the settings, and adds the gate's own journal to those of --replay.
-func (o *restoreOptions) complete() error {
+func (o *restoreOptions) complete(c *cobra.Command, args []string) (err error) {
 	s := o.settings
 	if err := cmp.Or(s.Configure(), o.role.stores.check()); err != nil {
 		return err
 	}
+	o.input.Settings = s.Backups
+	if err := o.choice.Locate(s.Backups, args); err != nil {
+		return err
+	}
+	o.plan.accepted, err = backups.TimeFlag(c, acceptFlag)
+	if err != nil {
+		return err
+	}
+
 	switch {
+	case o.migrate && o.choice.File == "":
+		return cli.Usagef("--migrate needs the backup that you made while the gate was read-only: name that file")
 	case o.rehearsal.Wanted() && o.migrate:
 		return cli.Usagef("--rehearse cannot be used with --migrate: leave out --migrate to test the backup")
-	case !o.rehearsal.Wanted() && s.Service.Data == "":
+	case !o.rehearsal.Wanted() && !o.choice.PlanOnly && s.Service.Data == "":
 		return cli.Usagef("the restore needs the gate's data directory: give --config or --data")
 	case s.Service.Data == "" && o.role.revocations == "":
-		return nil // a rehearsal without settings
+		return nil // a plan or a rehearsal without settings
 	}
 
 	journal := o.role.revocationsPath(s)
-	_, err := os.Stat(journal)
+	_, err = os.Stat(journal)
 	if o.migrate && (err != nil || len(o.replay) > 0) {
 		return cli.Usagef("--migrate cannot be used with --replay, and needs the gate's journal at %s: "+
 			"set --revocations to the journal file of the old, read-only gate", journal)
@@ -138,13 +169,18 @@ func (o *restoreOptions) restore(ctx context.Context, backup io.Reader, stores *
 	}
 
 	options := gate.RestoreOptions{TempDir: data, Rehearsal: o.rehearsal.Wanted()}
-	for _, name := range o.replay {
-		f, err := os.Open(name)
-		if err != nil {
-			return gate.Restored{}, cli.Usage(err)
-		}
-		defer f.Close()
+	for _, f := range o.plan.live {
 		options.Journals = append(options.Journals, f)
+	}
+	for _, c := range o.plan.Copies {
+		for _, version := range o.input.OpenCopy(ctx, c) {
+			defer version.Close()
+			if o.plan.accepts(c.Time) { // AcceptCopies would accept the older ones too
+				options.Journals = append(options.Journals, version)
+			} else {
+				options.JournalCopies = append(options.JournalCopies, version)
+			}
+		}
 	}
 
 	lock, err := service.LockDir(data, slog.New(slog.NewTextHandler(o.settings.Session.Stderr, nil)))
@@ -169,6 +205,7 @@ func (o *restoreOptions) warn(a *cli.Session, done gate.Restored) {
 	if done.Paused > 0 {
 		a.Say("WARNING: a revocation journal is missing, so %d grants are paused until their holders confirm them. "+
 			"Any deletions, removals and blocks that only the missing journal recorded are undone", done.Paused)
+		o.explainPause(a, done)
 	}
 	if done.Damaged > 0 || done.Customers == 0 {
 		a.Say("%s", verdict(done))
@@ -189,9 +226,9 @@ func (o *restoreOptions) warn(a *cli.Session, done gate.Restored) {
 
 // findings describes the result of a rehearsal, and warns of what it could not check.
 func (o *restoreOptions) findings(a *cli.Session, done gate.Restored) backups.Findings {
-	if done.Paused > 0 || len(o.replay) == 0 {
-		a.Say("WARNING: a revocation journal is missing, so a restore would pause %d grants, and undo later deletions: "+
-			"name each gate's journal, or a copy of it, with --replay", done.Paused)
+	if done.Paused > 0 || len(o.replay)+len(o.plan.Copies) == 0 {
+		a.Say("WARNING: a revocation journal is missing, so a restore would pause %d grants, and undo later deletions", done.Paused)
+		o.explainPause(a, done)
 	}
 	if !done.Files {
 		a.Say("WARNING: this backup does not include the customers' files, so they were not checked: test their own backups too")

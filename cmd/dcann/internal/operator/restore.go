@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -15,7 +14,6 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/cmd/dcann/internal/replay"
 	"github.com/dcann/dcann/cmd/dcann/internal/serve"
-	"github.com/dcann/dcann/internal/plumbing/input"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/node/archive"
 	"github.com/dcann/dcann/registry"
@@ -29,7 +27,6 @@ type restoreOptions struct {
 	choice    backups.Choice
 	rehearsal backups.Rehearsal
 	changes   []string
-	until     time.Time
 }
 
 // NewRestoreCommand returns dcann restore.
@@ -61,7 +58,6 @@ A node that is added to a running cluster needs no backup: it gets everything wh
 	f := c.Flags()
 	f.StringVar(&o.config, "config", "", "file that the node will be started with (dcann serve --config)")
 	f.StringArrayVar(&o.changes, "changes", nil, "also take the files in this `directory` or bucket; can be repeated")
-	f.String("until", "", "stop at this `time`, such as 2026-07-01T14:30:00Z")
 
 	c.RunE = func(c *cobra.Command, args []string) error {
 		config, err := o.complete(a, c, args)
@@ -98,27 +94,13 @@ func (o *restoreOptions) complete(a *cli.Session, c *cobra.Command, args []strin
 		return config, err
 	}
 
-	if err := o.choice.Locate(o.input.Settings, args); err != nil || !f.Changed("until") {
+	if err := o.choice.Locate(o.input.Settings, args); err != nil {
 		return config, err
 	}
-	return config, o.setUntil(f.Lookup("until").Value.String())
-}
-
-// setUntil requires a time zone: a guess could lose hours of changes.
-func (o *restoreOptions) setUntil(typed string) error {
-	if o.choice.File != "" && len(o.changes) == 0 {
-		return cli.Usagef("for a single backup, --until works only with --changes: name the directory in place of the backup")
+	if !o.choice.Until.IsZero() && o.choice.File != "" && len(o.changes) == 0 {
+		return config, cli.Usagef("for a single backup, --until works only with --changes: name the directory in place of the backup")
 	}
-
-	text := strings.ToUpper(input.Token(typed))
-	text = strings.NewReplacer("UTC", "Z", "T", "").Replace(text)
-	for _, clock := range []string{"15:04:05Z07:00", "15:04:05Z0700", "15:04Z07:00", "15:04Z0700"} {
-		if t, err := time.Parse(time.DateOnly+clock, text); err == nil && !t.IsZero() {
-			o.until = t
-			return nil
-		}
-	}
-	return cli.Usagef("--until is %q: expected a date, a time and its zone, such as 2026-07-01T14:30:00Z or 2026-07-01T16:30+02:00", typed)
+	return config, nil
 }
 
 func runRestore(ctx context.Context, a *cli.Session, o *restoreOptions, config node.Config) error {
@@ -187,7 +169,7 @@ func (o *restoreOptions) replay(ctx context.Context, a *cli.Session, st *state.S
 	p := a.Progress("change files")
 	defer p.End()
 	read := func(f backups.File, use func(io.Reader) error) error { return o.input.Read(ctx, f, use) }
-	return replay.Run(ctx, st, h, replay.Plan{Files: files, Until: o.until, Read: read, Progress: p.Count})
+	return replay.Run(ctx, st, h, replay.Plan{Files: files, Until: o.choice.Until, Read: read, Progress: p.Count})
 }
 
 // sayReach says up to when the restored state has the registry's writes.

@@ -33,7 +33,7 @@ func (o *restoreOptions) plan(ctx context.Context, a *cli.Session, country regis
 		return backups.Plan{}, catalog, err
 	}
 
-	plan, err := catalog.Of(seriesPrefix(country)).Choose(backups.Target{Timeline: o.choice.Timeline, Until: o.until, Now: a.Now()})
+	plan, err := catalog.Of(seriesPrefix(country)).Choose(backups.Target{Timeline: o.choice.Timeline, Until: o.choice.Until, Now: a.Now()})
 	plan.SayWarnings(a)
 	if err != nil {
 		return plan, catalog, err
@@ -80,7 +80,7 @@ func (o *restoreOptions) showPlan(ctx context.Context, a *cli.Session, country r
 		return err
 	}
 
-	outline := plan.Outline(a, plan.Backups[0], o.until)
+	outline := plan.Outline(a, plan.Backups[0], o.choice.Until)
 	if err := o.choice.Print(a, outline); err != nil {
 		return err
 	}
@@ -88,7 +88,7 @@ func (o *restoreOptions) showPlan(ctx context.Context, a *cli.Session, country r
 		a.Say("the restore will check that this timeline continues the earlier one, %s", t)
 	}
 
-	if reach := reachOf(plan, plan.Backups[0]); reach < plan.Timeline.Index && !outline.RecoveryPoint.Equal(o.until) {
+	if reach := reachOf(plan, plan.Backups[0]); reach < plan.Timeline.Index && !outline.RecoveryPoint.Equal(o.choice.Until) {
 		return fmt.Errorf("the change files have a gap after Raft entry %d, and the timeline goes on to entry %d: "+
 			"add another node's directory with --changes", reach, plan.Timeline.Index)
 	}
@@ -135,7 +135,7 @@ func (o *restoreOptions) restoreChosen(ctx context.Context, a *cli.Session, conf
 
 func (o *restoreOptions) restoreBackup(ctx context.Context, a *cli.Session, config node.Config, plan backups.Plan,
 	b backups.Backup) (restored, error) {
-	if err := o.choice.Print(a, plan.Outline(a, b, o.until)); err != nil {
+	if err := o.choice.Print(a, plan.Outline(a, b, o.choice.Until)); err != nil {
 		return restored{}, err
 	}
 

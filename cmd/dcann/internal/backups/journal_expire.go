@@ -1,0 +1,86 @@
+package backups
+
+import (
+	"context"
+	"slices"
+	"time"
+)
+
+// expirePieces removes the old pieces of all journals of a gate's store, after its old backups are gone.
+func (j job) expirePieces(ctx context.Context, newest Backup) error {
+	files, err := j.store.list(ctx, "", "")
+	if err != nil {
+		return err
+	}
+
+	old := expiredPieces(parsePieces(files), parseBackups(files), newest)
+	for _, p := range old {
+		if err := j.store.remove(ctx, p.Name); err != nil {
+			return err
+		}
+	}
+	if len(old) > 0 {
+		j.session.Say("removed the pieces of journals from before the oldest backup: %d", len(old))
+	}
+	return nil
+}
+
+// expiredPieces returns the pieces from before the oldest backup of newest's series that no restore needs. Those of another
+// timeline go only once it has no backup, and no backup of the provider is older.
+func expiredPieces(pieces []piece, backups []Backup, newest Backup) []piece {
+	owner := ownerOf(newest.Series)
+	oldestOfSeries := newest.Time
+	oldestOfOwner := newest.Time
+	inUse := map[string]bool{newest.Timeline: true}
+	for _, b := range slices.Backward(backups) {
+		if ownerOf(b.Series) != owner {
+			continue
+		}
+		inUse[b.Timeline] = true
+		if b.Time.After(newest.Time) {
+			continue
+		}
+
+		oldestOfOwner = b.Time
+		if b.Series == newest.Series && b.Timeline == newest.Timeline {
+			oldestOfSeries = b.Time
+		}
+	}
+
+	pieces = filterPieces(pieces, func(p piece) bool { return p.Owner == owner })
+	for _, p := range pieces {
+		if !p.time.Before(oldestOfOwner) {
+			inUse[p.Timeline] = true
+		}
+	}
+
+	old := filterPieces(pieces, func(p piece) bool { return !inUse[p.Timeline] })
+	own := filterPieces(pieces, func(p piece) bool { return p.Timeline == newest.Timeline })
+	for _, ofJournal := range byJournal(own) {
+		old = append(old, unneededPieces(ofJournal, oldestOfSeries, oldestOfOwner)...)
+	}
+	return old
+}
+
+// unneededPieces returns one journal's pieces from before cutoff, except those that later pieces build on, and those that the
+// restore of the oldest backup reads. So the last copy of a journal stays: names do not show whether its gate has retired.
+func unneededPieces(pieces []piece, cutoff, oldestBackup time.Time) []piece {
+	tree := linkPieces(pieces)
+	kept := filterPieces(tree.pieces, func(p piece) bool { return !p.time.Before(cutoff) })
+	kept = append(kept, tree.tips(oldestBackup)...)
+
+	needed := map[string]bool{}
+	for _, last := range kept {
+		for p := range tree.before(last.end) {
+			if needed[p.Name] {
+				break
+			}
+			needed[p.Name] = true
+		}
+	}
+	for _, p := range kept {
+		needed[p.Name] = true
+	}
+
+	return filterPieces(pieces, func(p piece) bool { return p.time.Before(cutoff) && !needed[p.Name] })
+}

@@ -1,0 +1,129 @@
+package backups
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"time"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/process"
+	"github.com/dcann/dcann/registry/durable"
+)
+
+// This file keeps the plain, growing copy of a gate's journal in a directory, which scripts for 0.14.0 read. A copy is never
+// shortened or overwritten. A journal that does not continue any copy, because it is new or was rolled back, gets its own.
+
+var journalName = regexp.MustCompile(`^journal-\d{8}T\d{6}Z$`)
+
+// comparedBytes is how much of each end of a copy must equal the journal. The first line has the journal's random ID.
+const comparedBytes = 4096
+
+// CopyJournal appends what is new in the journal at path to its plain copy. A bucket gets none.
+func (o *Output) CopyJournal(ctx context.Context, s *cli.Session, path string) error {
+	if process.IsURL(o.dir) {
+		return nil
+	}
+
+	destination := disk{name: o.dir}
+	err := destination.do(ctx, func() error {
+		journal, err := os.Open(path)
+		if err != nil {
+			return err
+		}
+		defer journal.Close()
+
+		target, err := copyOf(journal, o.dir, s.Now())
+		if err != nil {
+			return err
+		}
+		return appendRest(target, journal)
+	})
+	if err != nil {
+		return fmt.Errorf("cannot copy the journal: %w", err)
+	}
+	return nil
+}
+
+// journalCopies returns the paths of the copies in dir, the oldest first.
+func journalCopies(dir string) (paths []string, _ error) {
+	entries, err := os.ReadDir(dir)
+	for _, entry := range entries {
+		if journalName.MatchString(entry.Name()) && entry.Type().IsRegular() {
+			paths = append(paths, filepath.Join(dir, entry.Name()))
+		}
+	}
+	return paths, err
+}
+
+// copyOf returns the path of the copy that the journal continues, and begins one if there is none.
+func copyOf(journal *os.File, dir string, now time.Time) (string, error) {
+	copies, err := journalCopies(dir)
+	if err != nil {
+		return "", err
+	}
+	for _, path := range slices.Backward(copies) {
+		if ok, err := continues(journal, path); ok || err != nil {
+			return path, err
+		}
+	}
+
+	start, err := io.ReadAll(io.NewSectionReader(journal, 0, comparedBytes))
+	if err != nil {
+		return "", err
+	}
+	path := filepath.Join(dir, "journal-"+now.UTC().Format(timeLayout))
+	return path, durable.Create(path, start, 0o600)
+}
+
+// continues reports whether the journal has the first and the last bytes of the copy at path, in the same places.
+func continues(journal *os.File, path string) (bool, error) {
+	copied, err := os.Open(path)
+	if err != nil {
+		return false, err
+	}
+	defer copied.Close()
+
+	size, err := copied.Seek(0, io.SeekEnd)
+	if err != nil {
+		return false, err
+	}
+
+	length := min(size, comparedBytes)
+	for _, offset := range []int64{0, size - length} {
+		inCopy, err := io.ReadAll(io.NewSectionReader(copied, offset, length))
+		if err != nil {
+			return false, err
+		}
+		inJournal, err := io.ReadAll(io.NewSectionReader(journal, offset, length))
+		if err != nil || !bytes.Equal(inCopy, inJournal) {
+			return false, err
+		}
+	}
+	return true, nil
+}
+
+// appendRest writes at the offsets of the journal, so two runs at once write the same bytes.
+func appendRest(path string, journal *os.File) (err error) {
+	copied, err := os.OpenFile(path, os.O_WRONLY, 0)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, copied.Close()) }()
+
+	size, err := copied.Seek(0, io.SeekEnd)
+	if err != nil {
+		return err
+	}
+	if _, err := io.Copy(copied, io.NewSectionReader(journal, size, math.MaxInt64-size)); err != nil {
+		return err
+	}
+	return copied.Sync()
+}

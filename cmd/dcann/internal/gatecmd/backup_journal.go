@@ -1,0 +1,86 @@
+package gatecmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/backups"
+	"github.com/dcann/dcann/internal/plumbing/lastbackup"
+)
+
+// errNoJournal says that the command's settings do not lead to the gate's journal.
+var errNoJournal = errors.New("run the command as the gate's user, and with its --config or --revocations")
+
+// saveJournal copies the journal to the destination, and then tells the gate. It returns the path of the new piece, if any.
+func (o *backupOptions) saveJournal(ctx context.Context, whole bool) (string, error) {
+	file, err := os.Open(o.journal)
+	if err != nil {
+		return "", fmt.Errorf("cannot open the journal: %v: %w", err, errNoJournal)
+	}
+	defer file.Close()
+	id, err := backups.JournalID(file)
+	if err != nil {
+		return "", fmt.Errorf("%s: %v: %w", o.journal, err, errNoJournal)
+	}
+
+	var origin backups.JournalOrigin
+	gateErr := o.gate.call(ctx, pathJournal, call{}, &origin)
+	if gateErr != nil {
+		origin = backups.JournalOrigin{Journal: id}
+	}
+	if origin.Journal != id {
+		return "", fmt.Errorf("the gate uses another journal than %s: %w", o.journal, errNoJournal)
+	}
+
+	path, err := o.output.SaveJournal(ctx, o.gate.Session, backups.JournalSource{File: file, Origin: origin, Whole: whole})
+	if errors.Is(err, backups.ErrUnknownJournal) {
+		return "", fmt.Errorf("%w, of release 0.15.0 or later: %w", err, gateErr)
+	}
+	if err != nil {
+		return "", err
+	}
+
+	if gateErr == nil {
+		gateErr = o.gate.call(ctx, pathJournalDone, call{}, new(call))
+	}
+	if gateErr != nil {
+		o.gate.Say("the journal is copied, but the gate's metric %s does not show it: %v", lastbackup.JournalMetric, gateErr)
+	}
+	return path, nil
+}
+
+// saveWholeJournal follows a backup. A backup needs only the gate's socket, so a journal that is out of reach does not fail it.
+func (o *backupOptions) saveWholeJournal(ctx context.Context) error {
+	const whole = true
+	_, err := o.saveJournal(ctx, whole)
+	if errors.Is(err, errNoJournal) || errors.Is(err, backups.ErrUnknownJournal) {
+		o.gate.Say("WARNING: the backup has no copy of the journal beside it: %v", err)
+		return nil
+	}
+	return err
+}
+
+// runJournal is dcann gate backup --journal.
+func (o *backupOptions) runJournal(ctx context.Context) error {
+	const whole = false
+	path, err := o.saveJournal(ctx, whole)
+	if err != nil {
+		return err
+	}
+
+	return o.gate.Show(backups.SavedChanges{File: path}, func(w io.Writer) {
+		if path != "" {
+			fmt.Fprintln(w, path)
+		}
+	})
+}
+
+// repeatJournal is one run of --journal-every. The plain copy comes last, so that it has all that the pieces have.
+func (o *backupOptions) repeatJournal(ctx context.Context) error {
+	const whole = false
+	_, err := o.saveJournal(ctx, whole)
+	return errors.Join(err, o.output.CopyJournal(ctx, o.gate.Session, o.journal))
+}

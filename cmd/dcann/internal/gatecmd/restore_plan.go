@@ -1,0 +1,234 @@
+package gatecmd
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/backups"
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/resolver/gate"
+)
+
+// This file chooses the backup and the journals of a restore.
+
+const acceptFlag = "accept-journal-copy"
+
+// retiredAfter is how long before a backup a gate must have stopped, so that the restore does not need its journal.
+const retiredAfter = time.Hour
+
+// restorePlan is what a restore reads.
+type restorePlan struct {
+	backups.Outline                       // only its Backup is set if the operator has named that file
+	Journals        []string              `json:"journals"` // the paths of the live ones
+	Copies          []backups.JournalCopy `json:"journalCopies"`
+	Accept          time.Time             `json:"acceptJournalCopy,omitzero"` // the value of acceptFlag that prevents a pause
+
+	accepted time.Time // its value as given
+	live     []*os.File
+	catalogs []backups.Catalog
+}
+
+func (p *restorePlan) close() {
+	for _, f := range p.live {
+		_ = f.Close()
+	}
+	for _, c := range p.catalogs {
+		c.Close()
+	}
+}
+
+// makePlan fills o.plan, which the caller closes. Unless only the plan is wanted, it also reads the copies of journals, so that
+// their times are certain before anything is written.
+func (o *restoreOptions) makePlan(ctx context.Context, a *cli.Session) error {
+	p := &o.plan
+	stored, err := o.chooseBackup(ctx, a)
+	if err != nil {
+		return err
+	}
+	for _, location := range o.replay {
+		if err := o.addJournal(ctx, a, location, &stored); err != nil {
+			return err
+		}
+	}
+
+	if !o.choice.PlanOnly {
+		if err := stored.Verify(ctx, a, &o.input, p.live); err != nil {
+			return err
+		}
+	}
+	p.Copies = stored.Copies(p.live, a.Now())
+	for _, c := range p.Copies {
+		c.SayWarnings(a)
+	}
+
+	needed := slices.DeleteFunc(slices.Clone(p.Copies), p.seemsRetired)
+	if len(needed) == 0 && len(p.live) == 0 {
+		needed = p.Copies
+	}
+	p.Accept = oldestTime(needed)
+	return nil
+}
+
+// chooseBackup sets the plan's outline, and returns the journals that are stored with that backup.
+func (o *restoreOptions) chooseBackup(ctx context.Context, a *cli.Session) (backups.StoredJournals, error) {
+	if o.choice.File != "" {
+		o.plan.Backup = o.choice.File
+		return backups.StoredJournals{}, o.choice.CheckNamedFile()
+	}
+
+	plan, catalog, err := o.choice.Plan(ctx, a, o.input.Settings, seriesPrefix(o.settings))
+	o.plan.catalogs = append(o.plan.catalogs, catalog)
+	if err != nil {
+		return backups.StoredJournals{}, err
+	}
+
+	b := o.bestBackup(a, plan.Backups)
+	o.plan.Outline = plan.Outline(a, b, time.Time{})
+	return o.choice.Journals(a, catalog, plan, b)
+}
+
+// bestBackup takes the newest backup, also a damaged one: an older one would lose every customer's latest files. It passes over
+// backups without files if the files were on the gate's own disk.
+func (o *restoreOptions) bestBackup(a *cli.Session, newestFirst []backups.Backup) backups.Backup {
+	lacksFiles := func(b backups.Backup) bool { return strings.HasSuffix(b.Series, withoutFilesSuffix) }
+	withFiles := slices.DeleteFunc(slices.Clone(newestFirst), lacksFiles)
+	best := newestFirst[0]
+
+	switch stores := o.role.stores; {
+	case !lacksFiles(best) || stores.upstream != "":
+	case len(withFiles) == 0:
+		a.Say("WARNING: no backup there has the content of files, so the gate needs its bucket or its directory of files")
+	case stores.bucket != "":
+		a.Say("WARNING: the newest backup lacks the content of files. If the gate's bucket is lost too, give --until %s",
+			withFiles[0].Time.Format(time.RFC3339))
+	default:
+		a.Say("WARNING: the newer backup %s is passed over, because it lacks the content of files", best.Path())
+		best = withFiles[0]
+	}
+
+	if best.Condition == backups.Damaged {
+		a.Say(`WARNING: some files were damaged when this backup was made. After the restore, "dcann gate file damaged" lists ` +
+			"them, and the rehearsal of an earlier backup may give you good copies")
+	}
+	return best
+}
+
+// addJournal adds a live journal to the plan, or the journal of a piece to stored.
+func (o *restoreOptions) addJournal(ctx context.Context, a *cli.Session, location string, stored *backups.StoredJournals) error {
+	p := &o.plan
+	if backups.IsPiece(location) {
+		catalog, err := backups.ReadCatalog(ctx, a, o.input.Settings, backups.Parent(location))
+		if err != nil {
+			return err
+		}
+		p.catalogs = append(p.catalogs, catalog)
+		return stored.AddNamed(catalog, location)
+	}
+
+	f, err := os.Open(location)
+	if err != nil {
+		return cli.Usage(err)
+	}
+	p.live = append(p.live, f)
+	p.Journals = append(p.Journals, location)
+	return nil
+}
+
+// seemsRetired reports whether a copy ends long before the backup. Only the backup's content says whether its gate still ran.
+func (p *restorePlan) seemsRetired(c backups.JournalCopy) bool {
+	return !c.Time.IsZero() && c.Time.Before(p.RecoveryPoint.Add(-retiredAfter))
+}
+
+// accepts reports whether the operator has accepted a copy of this time.
+func (p *restorePlan) accepts(copied time.Time) bool {
+	return !p.accepted.IsZero() && !copied.Before(p.accepted)
+}
+
+func oldestTime(copies []backups.JournalCopy) time.Time {
+	if len(copies) == 0 {
+		return time.Time{}
+	}
+	return slices.MinFunc(copies, func(a, b backups.JournalCopy) int { return a.Time.Compare(b.Time) }).Time
+}
+
+// Lines returns the text of the plan.
+func (p *restorePlan) Lines() (lines []string) {
+	if !p.RecoveryPoint.IsZero() {
+		lines = p.Outline.Lines()
+	}
+	for _, path := range p.Journals {
+		lines = append(lines, "journal: "+path)
+	}
+	for _, c := range p.Copies {
+		lines = append(lines, p.describeCopy(c))
+	}
+
+	accept := p.Accept.Format(time.RFC3339)
+	switch {
+	case len(p.Journals)+len(p.Copies) == 0:
+		lines = append(lines, "journal: none, so all grants will be paused until their holders confirm them")
+	case p.Accept.IsZero():
+	case p.accepts(p.Accept):
+		lines = append(lines, "you have accepted that revocations after "+accept+" may be lost")
+	default:
+		lines = append(lines,
+			"revocations after "+accept+" may be lost, so all grants will be paused until their holders confirm them",
+			"to accept that loss and keep the grants working, restore with --"+acceptFlag+" "+accept)
+	}
+	return lines
+}
+
+func (p *restorePlan) describeCopy(c backups.JournalCopy) string {
+	if c.Time.IsZero() {
+		return fmt.Sprintf("journal: the copy of %s is unusable or dated in the future, so all grants may be paused", c.ID)
+	}
+
+	line := fmt.Sprintf("journal: a copy of %s as of %s", c.ID, c.Time.Format(time.RFC3339))
+	if p.seemsRetired(c) {
+		line += "; it is needed only if its gate still ran at the backup"
+	}
+	return line
+}
+
+// explainPause names each journal for which a restore has paused the grants, and says how to avoid the pause.
+func (o *restoreOptions) explainPause(a *cli.Session, done gate.Restored) {
+	var unaccepted []backups.JournalCopy
+	missing := len(done.Journals()) == 0
+	for _, j := range done.Journals() {
+		switch j.State {
+		case gate.JournalCopy:
+			i := slices.IndexFunc(o.plan.Copies, func(c backups.JournalCopy) bool { return c.ID == j.ID })
+			if i >= 0 {
+				unaccepted = append(unaccepted, o.plan.Copies[i])
+			}
+		case gate.JournalShort:
+			missing = true
+			a.Say("the journal %s has %d bytes, but had %d at the backup, so it counts as missing", j.ID, j.Size, j.SizeAtBackup)
+		case gate.JournalMissing:
+			missing = true
+			a.Say("the journal %s is missing", j.ID)
+		}
+	}
+
+	remedy := "each gate's journal as --replay"
+	if oldest := oldestTime(unaccepted); !missing && !oldest.IsZero() {
+		remedy = "--" + acceptFlag + " " + oldest.Format(time.RFC3339)
+	} else if o.choice.File != "" {
+		remedy += ", or with the directory or bucket of the backups in place of the file"
+	}
+
+	switch {
+	case o.rehearsal.Wanted():
+		a.Say("to avoid the pause, restore with %s", remedy)
+	case o.role.stores.store != "":
+		a.Say("to avoid the pause, do not start the gate: restore again into an empty database, with %s", remedy)
+	default:
+		a.Say("to avoid the pause, do not start the gate: remove %s, and restore again with %s",
+			filepath.Join(o.settings.Service.Data, rowsFile), remedy)
+	}
+}
