@@ -27,6 +27,7 @@ import (
 //	[!] run dcann …         run a command and expect that it succeeds, or fails
 //	start NAME dcann …      run a server in the background
 //	halt NAME               stop it and expect that it ends well; its log is the error output
+//	later                   let ten seconds of virtual time pass, so that dated files get other names
 func TestScripts(t *testing.T) {
 	for name, file := range scriptsIn(t, "testdata/script") {
 		t.Run(name, func(t *testing.T) {
@@ -42,6 +43,7 @@ func TestScripts(t *testing.T) {
 				}
 				params.Cmds["start"] = s.start
 				params.Cmds["halt"] = s.halt
+				params.Cmds["later"] = func(*testscript.TestScript, bool, []string) { time.Sleep(10 * time.Second) }
 				testscript.RunT(s, params)
 			})
 		})
