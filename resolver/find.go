@@ -211,6 +211,17 @@ func closingEpochs(h *proof.History) map[registry.Country]uint64 {
 	return epochs
 }
 
+// knowsLaterStay reports whether a donor's history has a stay abroad that the new country's answer lacks. The passport has then
+// returned to the donor, and that answer is from before the return. A purged donor knows no stay.
+func (a *answer) knowsLaterStay(destination *answer) bool {
+	for country, opening := range a.Openings {
+		if country != a.country && opening.Count > destination.Openings[country].Count {
+			return true
+		}
+	}
+	return false
+}
+
 // continues checks that a's history extends the history that each donor had when the passport left it.
 func (a *answer) continues(donors []*answer) error {
 	for _, d := range donors {
@@ -220,7 +231,7 @@ func (a *answer) continues(donors []*answer) error {
 		closingEpoch, known := a.ClosedIn[d.country]
 		switch {
 		case carried == closed:
-		case known && closingEpoch < restoreEpoch:
+		case known && closingEpoch < restoreEpoch && !d.knowsLaterStay(a):
 			// The donor was restored after it had closed the passport, and the holder has repeated the lost move. The donor's
 			// history may now have any length. Its earlier log has signed the one that the new country continues.
 		case carried.Count == closed.Count && restoreEpoch > 0:
