@@ -130,13 +130,16 @@ func checkResetFinished(data string) error {
 }
 
 // PurgeOldData deletes the subdirectories that Reset has made, and returns their paths. It touches nothing else, so the node
-// may be running.
-func PurgeOldData(config Config) (deleted []string, err error) {
+// may be running. If there is something to delete, it first calls check, which can refuse.
+func PurgeOldData(config Config, check func() error) (deleted []string, err error) {
 	config, err = config.complete()
 	if err != nil {
 		return nil, err
 	}
 	names, err := namesIn(config.Data, oldDataName.MatchString)
+	if err == nil && len(names) > 0 {
+		err = check()
+	}
 	if err != nil {
 		return nil, err
 	}

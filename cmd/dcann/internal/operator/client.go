@@ -51,7 +51,11 @@ type nodeAddress struct {
 // address returns the operator's address that the flags or the environment name.
 func (o *nodeFlags) address(a *cli.Session, c *cobra.Command) (at nodeAddress, err error) {
 	for _, name := range []string{"config", "admin"} {
-		if err := a.FromEnv(c.Flags().Lookup(name)); err != nil {
+		flag := c.Flags().Lookup(name)
+		if flag == nil { // a command that needs the settings has no --admin
+			continue
+		}
+		if err := a.FromEnv(flag); err != nil {
 			return at, err
 		}
 	}

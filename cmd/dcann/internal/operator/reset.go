@@ -1,18 +1,24 @@
 package operator
 
 import (
+	"fmt"
+	"net/http"
+	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/serve"
 	"github.com/dcann/dcann/node"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wire"
 )
 
 func newClusterResetCommand(a *cli.Session) *cobra.Command {
-	var file string
-	var purge bool
+	var from nodeFlags
+	var purge, force bool
 	c := &cobra.Command{
 		Use:   "reset --config FILE [--purge]",
 		Short: "empty a stopped node, and keep its old data aside",
@@ -22,26 +28,34 @@ other files stay. The emptied node never bootstraps a new registry. If the comma
 run it again. On a node without data it succeeds, and keeps nothing.
 
 The old data take disk space, and erasures do not reach them. So /readyz and dcann cluster status
-warn until you delete them with --purge. That also works while the node runs, and never touches
-the data that the node uses.
+warn until you delete them with --purge. They may be the only copy, so --purge refuses until the
+node runs again as a member with data. It never touches the data that the node uses.
 
 To undo a reset, stop the node, and reset it again if it was started or restored since. Then move
 the content of old-data-TIME back into the data directory, and remove the empty subdirectory.`,
 		Example: `  dcann cluster reset --config D/n1/node.yaml
+  dcann cluster join --config D/n2/node.yaml n1=127.0.0.1:7501
   dcann cluster reset --config D/n1/node.yaml --purge`,
 		Args: cli.Exactly(),
 	}
 
-	c.Flags().StringVar(&file, "config", "", "file that the node is started with (dcann serve --config)")
-	c.Flags().BoolVar(&purge, "purge", false, "only delete the old data of earlier resets; the node may be running")
+	c.Flags().StringVar(&from.file, "config", "", "file that the node is started with (dcann serve --config)")
+	c.Flags().BoolVar(&purge, "purge", false, "only delete the old data of earlier resets, once the node runs again")
+	c.Flags().BoolVar(&force, "force", false, "with --purge: even before that, as for a full disk or a retired node")
 
-	c.RunE = func(*cobra.Command, []string) error {
-		config, err := serve.ConfigOf(a, file)
+	c.RunE = func(c *cobra.Command, _ []string) error {
+		config, err := serve.ConfigOf(a, from.file)
 		if err != nil {
 			return err
 		}
-		if purge {
-			return runPurge(a, config)
+
+		switch {
+		case purge && force:
+			return runPurge(a, config, func() error { return nil })
+		case purge:
+			return runPurge(a, config, func() error { return checkRefilled(a, c, &from) })
+		case force:
+			return cli.Usagef("--force works only with --purge")
 		}
 		return runReset(a, config)
 	}
@@ -65,8 +79,35 @@ func runReset(a *cli.Session, config node.Config) error {
 		"To undo the reset now, move the content of that directory back into %s", oldData, config.Data)
 }
 
-func runPurge(a *cli.Session, config node.Config) error {
-	deleted, err := node.PurgeOldData(config)
+// checkRefilled returns nil once the node is a member with data, and knows a leader. It waits for as long as --retry says.
+func checkRefilled(a *cli.Session, c *cobra.Command, from *nodeFlags) error {
+	const refusal = "nothing was deleted, because the old data may be the only copy: %w. First join or restore the node, and start it. " +
+		"If the disk is too full for that, or the node is retired, add --force"
+
+	address, err := from.address(a, c)
+	if err != nil {
+		return fmt.Errorf(refusal, err)
+	}
+	op := dial(a, address, a.Timeout)
+
+	for deadline := a.Now().Add(a.Retry); ; time.Sleep(operatorPause) {
+		var o wire.Overview
+		if err := op.json(c.Context(), http.MethodGet, wire.PathCluster, nil, &o); err != nil {
+			return fmt.Errorf(refusal, err)
+		}
+
+		hasData := slices.ContainsFunc(o.Nodes, func(n wire.NodeStatus) bool { return n.Name == o.Node && n.Applied > 0 })
+		if hasData && o.Leader != "" && !o.Removed {
+			return nil
+		}
+		if !a.Now().Before(deadline) {
+			return fmt.Errorf(refusal, registry.Errorf(registry.Unavailable, "the node has no new data yet, or knows no leader"))
+		}
+	}
+}
+
+func runPurge(a *cli.Session, config node.Config, check func() error) error {
+	deleted, err := node.PurgeOldData(config, check)
 	if err != nil {
 		return cli.ConfigError(err)
 	}
