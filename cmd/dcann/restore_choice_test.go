@@ -122,3 +122,22 @@ func TestBackupReplacesTruncatedFiles(t *testing.T) {
 		n.expectRestoreOf(n.writeAndBackUpChanges().File)
 	})
 }
+
+// A backup is dated after its last entry, so the advised time lies before the backup's own.
+func TestAdvisedTimeKeepsTheLastBackup(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		n := newBackedUpNode(t)
+		for range 2 { // alone, and then behind an older backup whose changes do not lead to it
+			n.mustRun("passport", "create", "--rotation", n.file("key"))
+			time.Sleep(3 * time.Second)
+			want := n.stateHash(n.restoreArgs(n.backup())...)
+			n.check(os.Truncate(n.writeAndBackUpChanges().File, 100))
+
+			_, _, output := n.run(t.Context(), n.restoreArgs(n.backups)...)
+			_, until, _ := strings.Cut(output, "add --until ")
+			if got := n.stateHash(n.restoreArgs("--until", until, n.backups)...); got != want {
+				t.Errorf("--until %s gives the hash %s: expected %s, of the last backup", until, got, want)
+			}
+		}
+	})
+}

@@ -61,14 +61,14 @@ func (b *bucket) list(ctx context.Context, prefix, after string) ([]File, error)
 func (b *bucket) listOriginals(ctx context.Context, prefix string) ([]File, error) {
 	files, err := b.listWith(ctx, minio.ListObjectsOptions{Prefix: b.prefix + prefix, WithVersions: true})
 	status := minio.ToErrorResponse(err).StatusCode
-	if status/100 != 4 && status != http.StatusNotImplemented {
+	if err == nil || isTransient(err) {
 		return files, b.explain("ListBucketVersions", "", err)
 	}
 
+	refusal := b.explain("ListBucketVersions", "", err)
 	files, err = b.list(ctx, prefix, "")
-	if err == nil && status == http.StatusForbidden {
-		b.session.Say("WARNING: the credentials lack the permission s3:ListBucketVersions, so files in %s that were deleted or "+
-			"overwritten go unnoticed", b.path(""))
+	if err == nil && status != http.StatusNotImplemented { // such a server keeps no versions
+		b.session.Say("WARNING: files that were deleted or overwritten go unnoticed, because %v", refusal)
 	}
 	return files, err
 }
@@ -116,21 +116,25 @@ func (b *bucket) remove(ctx context.Context, name string) error {
 
 // retry repeats a request while the server is unavailable, for as long as --retry says. Each try may take up to limit.
 func (b *bucket) retry(ctx context.Context, limit time.Duration, request func(context.Context) error) error {
-	deadline := time.Now().Add(b.session.Retry)
+	var outage time.Time
 	for {
 		limited, cancel := context.WithTimeout(ctx, limit)
 		err := request(limited)
 		cancel()
-		if !isTransient(err) || !pauseBefore(ctx, deadline) {
+		if !isTransient(err) || !b.pause(ctx, &outage) {
 			return err
 		}
 	}
 }
 
-// pauseBefore waits for the next try, and reports whether there is time for one.
-func pauseBefore(ctx context.Context, deadline time.Time) bool {
+// pause waits for the next try, and reports whether --retry leaves time for one. That counts from the first failure, whose time
+// it keeps in outage: a stalled request alone can take longer.
+func (b *bucket) pause(ctx context.Context, outage *time.Time) bool {
 	const pause = time.Second
-	if time.Until(deadline) < pause {
+	if outage.IsZero() {
+		*outage = time.Now()
+	}
+	if time.Since(*outage)+pause > b.session.Retry {
 		return false
 	}
 

@@ -42,7 +42,7 @@ func (d *download) Read(p []byte) (int, error) {
 		return 0, io.EOF
 	}
 
-	deadline := time.Now().Add(d.bucket.session.Retry)
+	var outage time.Time
 	for {
 		n, err := d.readOnce(p)
 		d.offset += int64(n)
@@ -51,7 +51,7 @@ func (d *download) Read(p []byte) (int, error) {
 		}
 
 		madeProgress := d.offset > d.start
-		if isTransient(err) && (madeProgress || pauseBefore(d.ctx, deadline)) {
+		if isTransient(err) && (madeProgress || d.bucket.pause(d.ctx, &outage)) {
 			continue
 		}
 		if d.file.version != "" {

@@ -60,7 +60,7 @@ func (ch *Choice) Locate(settings process.BackupSettings, args []string) error {
 	case IsDestination(args[0]):
 		ch.Destination = args[0]
 	case ch.PlanOnly:
-		return cli.Usagef("--plan chooses among files, but %s is no directory or bucket: dcann backup show describes one backup", args[0])
+		return cli.Usagef("--plan chooses among files, but SOURCE is no directory or bucket: dcann backup show describes one backup")
 	default:
 		ch.File = args[0]
 	}
@@ -109,16 +109,20 @@ func (p Plan) Outline(s *cli.Session, b Backup, until time.Time) Outline {
 	o := Outline{Timeline: p.Timeline.ID, Backup: b.Path(), RecoveryPoint: b.Time}
 	files := []File{b.File}
 
+	isPastUntil := func() bool { return !until.IsZero() && o.RecoveryPoint.After(until) }
+
 	for _, f := range p.Following(b) {
-		files = append(files, f.File)
-		o.ChangeFiles++
-		if !until.IsZero() && f.Time.After(until) {
-			o.RecoveryPoint = until.UTC()
+		if isPastUntil() {
 			break
 		}
+		files = append(files, f.File)
+		o.ChangeFiles++
 		if f.Time.After(o.RecoveryPoint) {
 			o.RecoveryPoint = f.Time
 		}
+	}
+	if isPastUntil() {
+		o.RecoveryPoint = until.UTC()
 	}
 
 	warnOfOldVersions(s, files)

@@ -11,6 +11,10 @@ import (
 func (j job) expire(ctx context.Context, newest savedBackup) ([]string, error) {
 	own, others := newest.earlier.split(newest.result.History)
 	warnings := newest.earlier.clockWarnings(j.session.Now())
+	if i := slices.IndexFunc(own, newest.isBehind); i >= 0 {
+		warnings = append(warnings, "this backup has fewer entries than the earlier "+own[i].Path()+
+			", which therefore stays. If the node was put back to older files, it has lost writes: stop it, and run dcann restore")
+	}
 	if j.keep > 0 {
 		warnings = append(warnings, newest.earlier.timelineWarnings(newest.result, others)...)
 	}

@@ -2,11 +2,15 @@ package backups
 
 import (
 	"errors"
+	"fmt"
 	"io"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/process"
 )
 
 // Node n1 has a backup of 3 January, and makes another. Node n2 has files from before and after that day.
@@ -50,5 +54,26 @@ func TestFilesOfRemovedNodeExpire(t *testing.T) {
 				t.Errorf("%s: %s is gone: %t: expected the opposite", name, file, gone)
 			}
 		}
+	}
+}
+
+func TestRolledBackNodeKeepsTheBackupWithItsLostWrites(t *testing.T) {
+	dir := t.TempDir()
+	further := filepath.Join(dir, "registry-xa-n1-20260103T000000Z-"+ownHistory.ID+"-30.backup")
+	check(t, os.WriteFile(further, nil, 0o600))
+
+	from := sourceOf(nil, Good, nil)
+	from.Copy = func(w io.Writer) (Result, error) {
+		_, err := io.WriteString(w, "rows")
+		return Result{Series: "registry-xa-n1", History: ownHistory, Index: 17}, err
+	}
+	check(t, save(io.Discard, from, "--dir", dir, "--keep", "1", "--min-free", "0"))
+
+	catalog, err := ReadCatalog(t.Context(), new(cli.Session), process.BackupSettings{}, dir)
+	check(t, err)
+	plan, err := catalog.Choose(Target{})
+	check(t, err)
+	if plan.Backups[0].Path() != further || !strings.Contains(fmt.Sprint(plan.Warnings), "rolled back") {
+		t.Errorf("a restore takes %s, and warns %q: expected %s, and a warning", plan.Backups[0].Name, plan.Warnings, further)
 	}
 }

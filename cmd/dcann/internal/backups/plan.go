@@ -3,6 +3,7 @@ package backups
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -81,8 +82,11 @@ func (p *Plan) chooseTimeline(all []Timeline, until time.Time) error {
 			candidates = append(candidates, t)
 		}
 	}
+	if len(candidates) == 0 && len(all) == 1 { // its first backup may still end before --until
+		candidates = all
+	}
 	if len(candidates) == 0 {
-		return fmt.Errorf("no backup is as old as --until. The timelines are %s", join(all))
+		return Ambiguous("no file is as old as --until", all)
 	}
 
 	p.Timeline = candidates[len(candidates)-1]
@@ -122,11 +126,15 @@ func join(timelines []Timeline) string {
 
 // chooseBackups orders a registry's backups by their Raft indexes, so no clock decides. It orders others by their times.
 func (p *Plan) chooseBackups(all []Backup, target Target) error {
-	for _, b := range slices.Backward(all) {
-		own := b.Timeline == p.Timeline.ID && ownerOf(b.Series) == p.Timeline.Owner
-		tooLate := !target.Until.IsZero() && b.Time.After(target.Until)
+	own := slices.DeleteFunc(slices.Clone(all), func(b Backup) bool {
+		return b.Timeline != p.Timeline.ID || ownerOf(b.Series) != p.Timeline.Owner
+	})
+	ceiling := p.indexAfter(own, target.Until)
+
+	for _, b := range slices.Backward(own) {
+		datedLater := !target.Until.IsZero() && b.Time.After(target.Until)
 		switch {
-		case !own || tooLate:
+		case datedLater && (b.Index == 0 || b.Index > ceiling):
 		case b.Index == 0 && lastbackup.InFuture(b.Time, target.Now):
 			p.warn("%s is passed over, because it is dated in the future: check this machine's clock", b.Path())
 		default:
@@ -136,12 +144,42 @@ func (p *Plan) chooseBackups(all []Backup, target Target) error {
 	p.SortBackups()
 
 	if len(p.Backups) > 0 {
+		p.warnOfRollback()
 		return nil
 	}
 	if target.Until.IsZero() {
 		return fmt.Errorf("the timeline %s has no full backup from before now: check the clock, and look for other copies", p.Timeline)
 	}
 	return fmt.Errorf("the timeline %s has no full backup from before --until: dcann backup list shows their times", p.Timeline)
+}
+
+// indexAfter returns the lowest Raft index in the files that are dated after some time. All higher entries are later than that
+// time. But a backup with that index may have none, because it is dated after its last entry.
+func (p *Plan) indexAfter(backups []Backup, t time.Time) uint64 {
+	lowest := uint64(math.MaxUint64)
+	for _, b := range backups {
+		if b.Index > 0 && b.Time.After(t) {
+			lowest = min(lowest, b.Index)
+		}
+	}
+	for _, f := range p.Changes {
+		if f.Time.After(t) {
+			lowest = min(lowest, f.Last)
+		}
+	}
+	return lowest
+}
+
+// warnOfRollback warns if the node of the best backup later made one with fewer entries. A wrong clock gives the same names.
+func (p *Plan) warnOfRollback() {
+	best := p.Backups[0]
+	for _, b := range p.Backups {
+		if b.Series == best.Series && b.isBehind(best) {
+			p.warn("%s is later than the chosen backup, but has fewer entries. If that node was rolled back, each backup has writes "+
+				"that the other lacks: to restore the later one, name it", b.Path())
+			return
+		}
+	}
 }
 
 // SortBackups puts the best backup first, also after the caller has found out the index of a stale one.

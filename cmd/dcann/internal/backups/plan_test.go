@@ -38,7 +38,7 @@ func TestChoose(t *testing.T) {
 		"named beside a drill":      {files: "a1 b2 a3+", target: Target{Timeline: "aaaaaaaaaaaa"}, want: "a1"},
 		"until before a drill":      {files: "a1 b2 a3+", target: Target{Until: january(1)}, want: "a1"},
 		"until after abandonment":   {files: "a1 b5", target: Target{Until: january(3)}, wantError: "--timeline"},
-		"until before all":          {files: "a2", target: Target{Until: january(1)}, wantError: "as old as --until"},
+		"until before all":          {files: "a2", target: Target{Until: january(1)}, wantError: "from before --until"},
 		"a server that ran empty":   {files: "a1 b2.empty", want: "a1"},
 		"only empty":                {files: "b2.empty", want: "b2.empty"},
 		"dated in the future":       {files: "a1 a9", want: "a1"},

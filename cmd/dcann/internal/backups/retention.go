@@ -68,6 +68,7 @@ func (f Backup) finishedAt(t time.Time) bool {
 // An empty backup displaces only empty ones, and one with another mark displaces nothing.
 //
 // Files that are dated after newest stay, and do not count. So a clock that was wrong never costs the latest backup.
+// The same holds for backups with writes that a rolled-back node has lost.
 func expired(own []Backup, newest Backup, keep int) (older []Backup) {
 	if keep == 0 || !newest.Condition.complete() {
 		return nil
@@ -76,7 +77,7 @@ func expired(own []Backup, newest Backup, keep int) (older []Backup) {
 	kept := 1
 	for _, f := range slices.Backward(own) {
 		protected := newest.Condition == Empty && f.Condition != Empty
-		if protected || f.Time.After(newest.Time) {
+		if protected || f.Time.After(newest.Time) || newest.isBehind(f) {
 			continue
 		}
 

@@ -69,6 +69,11 @@ type Backup struct {
 	hasCompanion bool // the condition is not in its own name, but ends that of a second file
 }
 
+// isBehind reports whether b has fewer Raft entries than an earlier backup.
+func (b Backup) isBehind(earlier Backup) bool {
+	return 0 < b.Index && b.Index < earlier.Index && b.Time.After(earlier.Time)
+}
+
 // readSeries lists the backups of one series.
 func readSeries(ctx context.Context, from store, name string) (series, error) {
 	s := series{store: from, name: safeName(name)}

@@ -59,7 +59,9 @@ have later writes, or cannot be listed: dcann restore may then lose less.`,
 
 		options := node.RecoverOptions{Force: force}
 		if !ignoreBackups {
-			options.Check = func(survivor node.Survivor) error { return compareWithBackups(c.Context(), a, settings, survivor) }
+			options.Check = func(survivor node.Survivor) error {
+				return compareWithBackups(c.Context(), a, settings, config.Name, survivor)
+			}
 		}
 
 		done, err := node.RecoverWith(c.Context(), config, options)

@@ -84,6 +84,9 @@ func (o *restoreOptions) showPlan(ctx context.Context, a *cli.Session, country r
 	if err := o.choice.Print(a, outline); err != nil {
 		return err
 	}
+	if !o.until.IsZero() && plan.Backups[0].Time.After(o.until) {
+		a.Say("this backup is dated after --until. If it has later writes, the restore will need an older one")
+	}
 	for _, t := range plan.Earlier {
 		a.Say("the restore will check that this timeline continues the earlier one, %s", t)
 	}
@@ -119,7 +122,11 @@ func (o *restoreOptions) restoreChosen(ctx context.Context, a *cli.Session, conf
 		_, badArchive := errors.AsType[*archive.DamagedError](err)
 		unpacked := done.backup.Kind != ""
 		switch {
+		case errors.Is(err, replay.ErrTooLate) && len(candidates) > 0:
+			a.Say("this backup has writes from after --until, so the restore takes an older one")
+			continue
 		case errors.Is(err, replay.ErrTooLate):
+			return done, fmt.Errorf("%w. %s has none", err, catalog)
 		case !unpacked && (badArchive || errors.Is(err, backups.ErrDamaged)):
 			candidates = slices.DeleteFunc(candidates, func(older backups.Backup) bool { return reachOf(plan, older) < b.Index })
 		default:
