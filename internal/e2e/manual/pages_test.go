@@ -47,12 +47,13 @@ func typePages(t *testing.T, run shell) {
 		text := e2e.ReadFile(t, page)
 		if !slices.Contains(typedElsewhere, page) && e2e.ShellBlock.MatchString(text) {
 			typed++
-			t.Run(strings.TrimSuffix(filepath.Base(page), ".md"), func(t *testing.T) {
+			name := strings.TrimSuffix(filepath.Base(page), ".md")
+			t.Run(name, func(t *testing.T) {
 				t.Parallel()
 				if strings.Contains(text, "dcann coalition publish") {
 					testkit.AvoidMonthEnd(e2e.Timeout) // a coalition publishes by itself then
 				}
-				typePage(t, run, text)
+				typePage(t, run, withFixture(t, name, text))
 			})
 		}
 	}

@@ -1,0 +1,39 @@
+//go:build e2e
+
+package manual
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/dcann/dcann/internal/e2e"
+	"github.com/dcann/dcann/internal/testkit"
+)
+
+const fixtures = "internal/e2e/manual/testdata/"
+
+var (
+	productionPath = regexp.MustCompile(`/(etc/dcann|var/lib/dcann|var/backups|var/tmp|media/|root/)`)
+	commentLine    = regexp.MustCompile(`(?m)^ *#.*\n`) // an interactive zsh knows no comments
+)
+
+// withFixture prepares a page that is written for production's servers. It puts the commands of testdata/NAME.sh before the page,
+// and moves production's paths into a temporary directory. A page without such a file stays as it is.
+func withFixture(t *testing.T, name, text string) string {
+	t.Helper()
+	fixture := fixtures + name + ".sh"
+	if _, err := os.Stat(filepath.Join(e2e.Root(), fixture)); errors.Is(err, fs.ErrNotExist) {
+		return text
+	}
+
+	setup := commentLine.ReplaceAllString(e2e.ReadFile(t, fixtures+"machine.sh")+e2e.ReadFile(t, fixture), "")
+	text = "```sh\n" + setup + "```\n\n" + text + "\n```sh\nstop_servers\n```\n"
+
+	text = strings.ReplaceAll(text, "https://n1.fr.example", "http://"+defaultAddress)
+	return productionPath.ReplaceAllString(text, testkit.SocketDir(t)+"/$1")
+}
