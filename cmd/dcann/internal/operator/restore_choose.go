@@ -84,7 +84,7 @@ func (o *restoreOptions) showPlan(ctx context.Context, a *cli.Session, country r
 	if err := o.choice.Print(a, outline); err != nil {
 		return err
 	}
-	if !o.until.IsZero() && plan.Backups[0].Time.After(o.until) {
+	if !o.choice.Until.IsZero() && plan.Backups[0].Time.After(o.choice.Until) {
 		a.Say("this backup is dated after --until. If it has later writes, the restore will need an older one")
 	}
 	for _, t := range plan.Earlier {
