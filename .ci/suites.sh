@@ -247,7 +247,7 @@ small_benchmarks() {
   rm -rf "$kept"/large* "$kept/filled"
   scripts/bench.sh --cluster -n 2000 -s 500 -l 1 "${tiny[@]}" 2>&1 | tail -n 25
   scripts/bench.sh --table -n 1000 -s 100 -l 1 "${tiny[@]}" 2>&1 | tail -n 12
-  scripts/bench.sh --table -n 1000 -s 100 "${tiny[@]}" changes replay 2>&1 | tail -n 8
+  scripts/bench.sh --table -n 1000 -s 100 "${tiny[@]}" changes replay bucket 2>&1 | tail -n 13
   scripts/bench.sh --size -n 1000 -s 100 "${tiny[@]}" 2>&1 | tail -n 8
   scripts/bench.sh --traffic -n 1000 -s 100 -c "$kept/dcann" "${tiny[@]}" 2>&1 | tail -n 14
   DCANN=$kept/dcann scripts/coalition.sh 4 80

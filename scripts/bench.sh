@@ -7,8 +7,8 @@
 #   --cluster  measure three nodes on this machine
 #   --log      measure what log and map add to writes on one node and on three, and how fast proofs are served
 #   --table    measure the first table of docs/performance.md, each row against a peer or a limit. ROW is
-#              resolves, creates, gate, batch, restart or failover; the default is all of them. The rows changes and replay,
-#              about change files, run only when named. So do distance and follow, which need root. For some of their
+#              resolves, creates, gate, batch, restart or failover; the default is all of them. The rows changes, replay
+#              and bucket, about backups, run only when named. So do distance and follow, which need root. For some of their
 #              parts, write distance:lookups,contact,batch,audit,loopback or follow:changes,cache without the others
 #   --size     measure the costs of sustained load at each power of ten from -s to -n passports, and draw DIR/size.svg
 #   --traffic  measure single writes and erasure. ROW is writes, growth, erasure, latency or compare; the default is
@@ -35,9 +35,9 @@
 # then shows the median of the rounds' ratios, and beside it the medians of both. Only answers with a 2xx
 # status count. With one node, a single error fails the run. With three, the table shows the refused requests
 # beside the figure. The nodes run as shipped, on loopback, and share the machine with the programs that make
-# the load. Passports are made over HTTP, by their own signed operations; only with --size and --traffic, and in the row
-# restart, scripts/bench/grow makes most of them. The script ends every process that it starts. It removes all files
-# that it wrote, except with -k and -u.
+# the load. Passports are made over HTTP, by their own signed operations; only with --size and --traffic, and in the rows
+# restart, changes, replay and bucket, scripts/bench/grow makes most of them. The script ends every process that it starts.
+# It removes all files that it wrote, except with -k and -u.
 set -euo pipefail
 
 usage() { sed -n '2,/^set/{/^set/d;s/^# \{0,1\}//;p}' "$0"; exit 2; }

@@ -8,6 +8,7 @@ small=${small:-100000}
 . "$repository/scripts/bench/kept.sh"
 . "$repository/scripts/bench/gate.sh"
 . "$repository/scripts/bench/changes.sh"
+. "$repository/scripts/bench/bucket.sh"
 
 middle() { whole "$(printf '%s\n' "$@" | median)"; }
 
