@@ -180,6 +180,7 @@ tools_of() {
       need_stores
       ;;
     custody) need_stores ;;
+    life) [ "$form" = short ] || need_conda minio "minio-server=$minio_version" ;;
     browser | accessibility)
       need chromium-headless-shell=chromium-headless-shell
       need_modules internal/e2e/browser

@@ -4,11 +4,11 @@ package life
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"os"
-	"path/filepath"
-	"slices"
 	"sync"
+	"sync/atomic"
 
 	"filippo.io/age"
 
@@ -16,37 +16,51 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
-// The names that docs/disaster.md uses.
-const (
-	copiesDir    = "copies"
-	identityFile = "backup-key.txt"
-)
+const identityFile = "backup-key.txt"
 
-// archive is the encrypted backups and change files that the operator keeps off the nodes' disks.
+// archive is the encrypted backups and change files that the operator keeps in a bucket.
 type archive struct {
 	*operator
-	recipient  string
-	stopTimers map[*fleet.Node]func() // each waits for a running command
+	bucket     *bucket
+	bucketLine *line  // from all nodes to the bucket
+	settings   string // the lines of a node's file that are about backups
+	timeline   string // production's
+	timers     map[*fleet.Node]*timer
 }
 
-// newArchive makes a full backup on each voter, and starts their timers.
-func newArchive(o *operator) *archive {
+type timer struct {
+	stop     func() // waits for a running command
+	failures atomic.Int64
+}
+
+// newArchive names the bucket in each voter's settings, makes their full backups, and starts their timers.
+func newArchive(o *operator, b *bucket) *archive {
 	identity, err := age.GenerateX25519Identity()
 	o.must(err)
 	o.must(os.WriteFile(o.path(identityFile), []byte(identity.String()+"\n"), 0o600))
-	o.must(os.Mkdir(o.path(copiesDir), 0o700))
 
-	a := &archive{operator: o, recipient: identity.Recipient().String(), stopTimers: map[*fleet.Node]func(){}}
+	line, endpoint := b.newLine()
+	a := &archive{operator: o, bucket: b, bucketLine: line, timers: map[*fleet.Node]*timer{}}
+	a.settings = fmt.Sprintf("backup-dir: %s\nbackup-endpoint: %s\nbackup-credentials: %q\nbackup-recipients: [%s]\n",
+		backupDir, endpoint, b.credentialsFile, identity.Recipient())
+
 	for _, n := range o.VoterNodes() {
+		text, err := os.ReadFile(n.ConfigFile())
+		o.must(err)
+		o.must(os.WriteFile(n.ConfigFile(), append(text, a.settings...), 0o600))
+
 		o.must(o.await(func() error { return a.save(n) }))
+		o.must(o.await(func() error { return a.save(n, "--changes") }))
 		a.startTimer(n)
 	}
+
+	a.timeline = a.list()[0].Timeline
 	return a
 }
 
 // save writes an encrypted backup of a node into the archive.
 func (a *archive) save(n *fleet.Node, flags ...string) error {
-	args := []string{"backup", "--config", n.ConfigFile(), "--dir", copiesDir, "--recipient", a.recipient}
+	args := []string{"backup", "--config", n.ConfigFile()}
 	_, err := proc.Check(a.ctx, a.command(append(args, flags...)...))
 	return err
 }
@@ -54,42 +68,52 @@ func (a *archive) save(n *fleet.Node, flags ...string) error {
 // startTimer backs up a node's changes several times in each period of scrub-every, as the packages' timer does.
 func (a *archive) startTimer(n *fleet.Node) {
 	ctx, cancel := context.WithCancel(a.ctx)
-	var timer sync.WaitGroup
-	timer.Go(func() {
+	var running sync.WaitGroup
+	t := &timer{stop: func() {
+		cancel()
+		running.Wait()
+	}}
+	a.timers[n] = t
+	a.t.Cleanup(t.stop)
+
+	running.Go(func() {
 		for pause(ctx, a.scrubEvery/4) {
-			if err := a.save(n, "--changes"); err != nil {
+			err := a.save(n, "--changes")
+			if err == nil {
+				continue
+			}
+
+			t.failures.Add(1)
+			if !a.bucketLine.down.Load() {
 				a.logf("the timer of %s will try again: %v", n.Name, err)
 			}
 		}
 	})
-
-	a.stopTimers[n] = func() {
-		cancel()
-		timer.Wait()
-	}
-	a.t.Cleanup(a.stopTimers[n])
 }
 
-// fullBackups returns the names of the full backups, the oldest first.
-func (a *archive) fullBackups() []string {
-	entries, err := os.ReadDir(a.path(copiesDir))
-	a.must(err)
+type listedFile struct{ Kind, File, Timeline string }
 
-	var files []os.FileInfo
-	for _, entry := range entries {
-		if full, _ := filepath.Match("*.backup.age", entry.Name()); full {
-			info, err := entry.Info()
-			a.must(err)
-			files = append(files, info)
+// list returns the files of dcann backup list, the oldest first.
+func (a *archive) list() []listedFile {
+	var listing struct{ Files []listedFile }
+	out := a.dcann("backup", "list", "--config", a.Nodes()[0].ConfigFile(), "-o", "json")
+	a.must(json.Unmarshal([]byte(out), &listing))
+	return listing.Files
+}
+
+// fullBackups returns the URLs of production's full backups, the oldest first.
+func (a *archive) fullBackups() (urls []string) {
+	for _, f := range a.list() {
+		if f.Kind == "backup" && f.Timeline == a.timeline {
+			urls = append(urls, f.File)
 		}
 	}
-	slices.SortFunc(files, func(a, b os.FileInfo) int { return a.ModTime().Compare(b.ModTime()) })
+	return urls
+}
 
-	var names []string
-	for _, file := range files {
-		names = append(names, file.Name())
-	}
-	return names
+func (a *archive) newestBackup() string {
+	all := a.fullBackups()
+	return all[len(all)-1]
 }
 
 // breakOneChain replaces a voter's disk, changes the leader and waits for a scrub, all between two of that voter's incremental
@@ -97,7 +121,7 @@ func (a *archive) fullBackups() []string {
 func (a *archive) breakOneChain() {
 	n, err := a.pickFollower(newRandom("dead disk"))
 	a.must(err)
-	a.stopTimers[n]()
+	a.timers[n].stop()
 	a.must(a.await(func() error { return a.save(n, "--changes") }))
 	before := len(a.fullBackups())
 

@@ -6,12 +6,11 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
-	"path/filepath"
+	"os/exec"
 	"regexp"
 	"strings"
 	"syscall"
 
-	"github.com/dcann/dcann/internal/e2e"
 	"github.com/dcann/dcann/internal/e2e/chaos/fleet"
 	"github.com/dcann/dcann/internal/testkit/proc"
 	"github.com/dcann/dcann/registry/durable"
@@ -24,22 +23,45 @@ type stateVersion struct {
 	StateHash string
 }
 
-// loseAllAndRestore destroys the data of all nodes, and follows docs/disaster.md.
-func (a *archive) loseAllAndRestore() {
+// loseAll destroys the data of all nodes, and returns the state that they had.
+func (a *archive) loseAll() stateVersion {
 	lost := a.saveLastChanges()
 	for _, n := range a.Nodes() {
 		a.must(n.Wipe())
 	}
+
 	a.logf("all disks are lost at index %d", lost.Index)
+	return lost
+}
 
-	// The oldest backup must lead to the same state as the newest, which the page takes.
-	backups := a.fullBackups()
-	first := a.Nodes()[0]
-	a.restore(first, backups[0], lost)
-	a.must(first.Wipe())
+// checkOlderBackup checks that the change files also lead from a backup that the restore would not choose to the lost state.
+func (a *archive) checkOlderBackup(backup string, lost stateVersion) {
+	n := a.Nodes()[0]
+	a.restore(n, lost, "--changes", backupDir, backup)
+	a.must(n.Wipe())
+}
 
+// checkRefusal checks that a restore does not choose between production and the drill, and that it names both.
+func (a *archive) checkRefusal() {
+	result := proc.Run(a.t, a.restoreCommand(a.Nodes()[0]))
+
+	wanted := []string{"side by side", "--timeline"}
+	for _, f := range a.list() {
+		wanted = append(wanted, f.Timeline)
+	}
+	for _, text := range wanted {
+		if result.Err() == nil || !strings.Contains(result.Stderr, text) {
+			a.must(fmt.Errorf("a restore without --timeline says %q: expected a refusal with %q", result.Stderr, text))
+		}
+	}
+	a.logf("the restore refuses: %s", strings.TrimSpace(result.Stderr))
+}
+
+// restoreAll restores the country with one command on each voter.
+func (a *archive) restoreAll(lost stateVersion) {
 	for _, n := range a.VoterNodes() {
-		a.restore(n, backups[len(backups)-1], lost)
+		a.restore(n, lost)
+		a.must(n.Start())
 	}
 	for _, n := range a.VoterNodes() {
 		a.must(a.awaitReady(n))
@@ -52,8 +74,8 @@ func (a *archive) loseAllAndRestore() {
 
 // saveLastChanges stops the timers, and returns the state up to which the archive reaches. The hash is that of dcann cluster check.
 func (a *archive) saveLastChanges() stateVersion {
-	for _, stop := range a.stopTimers {
-		stop()
+	for _, timer := range a.timers {
+		timer.stop()
 	}
 
 	n := a.Nodes()[0]
@@ -79,26 +101,21 @@ func (a *archive) saveLastChanges() stateVersion {
 	return stateVersion{report.Index, report.Nodes[0].Hash}
 }
 
-// restore types the page's commands for one voter.
-func (a *archive) restore(n *fleet.Node, backup string, want stateVersion) {
-	names := strings.NewReplacer("D/n1", filepath.Dir(n.ConfigFile()), "NEWEST.backup.age", backup)
+// restore restores production's timeline on one voter.
+func (a *archive) restore(n *fleet.Node, want stateVersion, args ...string) {
+	cmd := a.restoreCommand(n)
+	cmd.Args = append(cmd.Args, "--timeline", a.timeline, "-o", "json")
+	cmd.Args = append(cmd.Args, args...)
+
 	var got stateVersion
-
-	for _, line := range e2e.Procedures(a.t)["Restoring a registry"] {
-		command, onVoter := strings.CutSuffix(line, " # on n1")
-		switch words := strings.Fields(names.Replace(command)); {
-		case !onVoter, words[0] == "mv": // for new machines, and for old disks
-		case e2e.Systemctl.MatchString(command):
-			a.must(n.Start())
-		default:
-			out := a.dcann(append(words[1:], "-o", "json")...)
-			a.must(json.Unmarshal([]byte(out), &got))
-		}
-	}
-
+	a.must(json.Unmarshal([]byte(proc.Output(a.t, cmd)), &got))
 	if got != want {
-		a.must(fmt.Errorf("%s has restored %s to %+v: expected %+v", n.Name, backup, got, want))
+		a.must(fmt.Errorf("%v has restored %+v: expected %+v", cmd, got, want))
 	}
+}
+
+func (a *archive) restoreCommand(n *fleet.Node) *exec.Cmd {
+	return a.command("restore", "--config", n.ConfigFile(), "--identity", identityFile)
 }
 
 var logLine = regexp.MustCompile(`(?m)^log .*\n`)

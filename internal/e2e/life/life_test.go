@@ -2,7 +2,7 @@
 
 // Package life plays a country in which all routine jobs meet. People and companies use three voters and a distant replica,
 // while the operator joins, restarts, backs up and checks them, and the nodes erase. At last all disks are lost, and the country
-// is restored. Hours are shortened to seconds.
+// is restored from a bucket. Hours are shortened to seconds.
 package life
 
 import (
@@ -75,12 +75,16 @@ func playRoutineAndDisaster(t *testing.T) {
 	}
 
 	c := newCountry(t, wholeRun)
+	bucket := newBucket(c)
 	people := newPeople(c)
 	operator := newOperator(c)
 
 	endTraffic := startTraffic(c, people)
 	operator.work()
-	archive := newArchive(operator)
+	archive := newArchive(operator, bucket)
+	archive.loseBucket(people)
+	olderBackup := archive.newestBackup() // from here on, the change files have no gap
+	drill := archive.startDrill()
 	archive.breakOneChain()
 	endTraffic()
 
@@ -96,7 +100,13 @@ func playRoutineAndDisaster(t *testing.T) {
 	}
 	inspect(operator, people)
 
-	archive.loseAllAndRestore()
+	archive.killUpload()
+	lost := archive.loseAll()
+	drill.backUp() // so the newest files are the drill's
+
+	archive.checkOlderBackup(olderBackup, lost)
+	archive.checkRefusal()
+	archive.restoreAll(lost)
 	inspect(operator, people)
 	for _, customer := range customers {
 		customer.checkAccess()

@@ -18,6 +18,7 @@ type line struct {
 	rate    atomic.Int64 // bytes a second, for each connection; 0: no limit
 	carried atomic.Int64 // bytes so far
 	stalled sync.RWMutex // held while the line stands still
+	down    atomic.Bool  // new connections are closed at once
 }
 
 // newLine carries the connections that arrive at near to far, until the test ends.
@@ -54,6 +55,11 @@ func (l *line) stall() (resume func()) {
 
 // connect serves one connection, until either side closes it.
 func (l *line) connect(ctx context.Context, near net.Conn, address string) {
+	if l.down.Load() {
+		near.Close()
+		return
+	}
+
 	far, err := net.Dial("tcp", address)
 	if err != nil {
 		near.Close()

@@ -1,10 +1,10 @@
-// Command week fills a bucket of MinIO with a week of three nodes' backup files, and then is a proxy that logs the requests to it.
+// Command week fills a bucket of MinIO with a week of three nodes' backup files, and then logs the requests to it.
 //
 //	MINIO_ROOT_USER=… MINIO_ROOT_PASSWORD=… week -minio HOST:PORT -listen HOST:PORT -data DIR -last FILE [-per-day COUNT]
 //
 // It makes the versioned bucket "week". The files are those of the minute before a nightly backup: the last one is a day old.
 // Only their names and sizes are real, which is all that dcann backup --changes reads. Each change file stands for one Raft
-// entry. The proxy prints a line for each request.
+// entry. The command then serves as a proxy, and prints a line for each request.
 package main
 
 import (
