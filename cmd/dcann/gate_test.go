@@ -132,7 +132,7 @@ func TestGateBackupAndRestore(t *testing.T) {
 		}
 
 		f.expectGate(cli.ExitRefused, ".damaged.backup", nightly...)
-		if files, _ := os.ReadDir(dir); len(files) != 3 {
+		if files, _ := filepath.Glob(dir + "/gate-*"); len(files) != 3 {
 			t.Errorf("%v are left: expected that no backup which lacks files displaces the good one", files)
 		}
 

@@ -112,6 +112,16 @@ groups:
         annotations:
           summary: "No node of {{ $labels.job }} has backed up its changes for ten minutes. A restore would lose them."
           runbook: runbook.md#backups-have-stopped
+      - alert: DcannJournalNotBackedUp
+        # Each gate has its own journal, so another gate's copy does not count.
+        expr: >-
+          abs(time() - dcann_backup_journal_last_success_timestamp_seconds) > 300
+          and dcann_backup_journal_last_success_timestamp_seconds offset 1h
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The gate {{ $labels.instance }} has not backed up its journal for ten minutes. A restore could lose revocations."
+          runbook: runbook.md#backups-have-stopped
 
   # Nodes: the cluster. Only the leader has the metrics of members.
   - name: dcann-cluster

@@ -41,7 +41,9 @@ func (s *site) nightlyBackup(b backupTarget) (file, stderr string) {
 
 func (s *site) expectBackups(b backupTarget, when string, want ...string) {
 	s.t.Helper()
-	if got, _ := filepath.Glob(s.path(b.dir() + "/*")); !slices.Equal(got, want) {
+	got, _ := filepath.Glob(s.path(b.dir() + "/*"))
+	got = slices.DeleteFunc(got, func(path string) bool { return strings.HasSuffix(path, ".journal") })
+	if !slices.Equal(got, want) {
 		s.t.Fatalf("%s, %s has the backups %q, want %q", when, b.name, got, want)
 	}
 }

@@ -70,7 +70,8 @@ func (ch *Choice) Locate(settings process.BackupSettings, args []string) error {
 	return err
 }
 
-// CheckNamedFile refuses the flags that choose among backups if the operator has named one. It is for servers without change files.
+// CheckNamedFile refuses the flags that choose among backups if the operator has named one. It is for servers
+// without change files.
 func (ch *Choice) CheckNamedFile() error {
 	if ch.File != "" && (ch.Timeline != "" || !ch.Until.IsZero()) {
 		return cli.Usagef("--timeline and --until choose among backups: name their directory or bucket in place of one backup")
@@ -78,7 +79,8 @@ func (ch *Choice) CheckNamedFile() error {
 	return nil
 }
 
-// TimeFlag returns the time in a flag, or zero if the flag was not given. It requires a time zone: a guess could lose hours of data.
+// TimeFlag returns the time in a flag, or zero if the flag was not given. It requires a time zone:
+// a guess could lose hours of data.
 func TimeFlag(c *cobra.Command, name string) (time.Time, error) {
 	flag := c.Flags().Lookup(name)
 	if !flag.Changed {

@@ -28,7 +28,8 @@ func (js *StoredJournals) AddNamed(c Catalog, location string) error {
 		return cli.Usagef("--replay: %s has no file %s: dcann backup list shows what it has", c, path.Base(location))
 	}
 
-	js.pieces = append(js.pieces, filterPieces(c.pieces, func(p piece) bool { return p.JournalOrigin == c.pieces[i].JournalOrigin })...)
+	origin := c.pieces[i].JournalOrigin
+	js.pieces = append(js.pieces, filterPieces(c.pieces, func(p piece) bool { return p.JournalOrigin == origin })...)
 	slices.SortStableFunc(js.pieces, comparePieces)
 	return nil
 }

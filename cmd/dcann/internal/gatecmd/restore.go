@@ -69,7 +69,8 @@ The command refuses a backup that is older than the gate's last write.`,
 	o.input.AddTo(c)
 	o.choice.AddTo(c)
 	o.rehearsal.AddTo(c)
-	c.Flags().StringArrayVar(&o.replay, "replay", nil, "another gate's journal, or one that dcann backup list shows; can be repeated")
+	c.Flags().StringArrayVar(&o.replay, "replay", nil,
+		"another gate's journal, or one that dcann backup list shows; can be repeated")
 	c.Flags().String(acceptFlag, "", "pause no grants for copies of journals from this `time` or later; later revocations are lost")
 	c.Flags().BoolVar(&o.migrate, "migrate", false,
 		"move to other stores without loss: the gate must have been read-only since before the backup")
@@ -162,7 +163,7 @@ func (o *restoreOptions) complete(c *cobra.Command, args []string) (err error) {
 	return nil
 }
 
-// restore opens the journals, and only then the stores.
+// restore carries out the plan.
 func (o *restoreOptions) restore(ctx context.Context, backup io.Reader, stores *storeSettings, data string) (_ gate.Restored, err error) {
 	if err := stores.loadUpstream(data); err != nil {
 		return gate.Restored{}, err
@@ -203,8 +204,8 @@ func (o *restoreOptions) restore(ctx context.Context, backup io.Reader, stores *
 // warn says what a restored gate lacks, and what its operator must still do.
 func (o *restoreOptions) warn(a *cli.Session, done gate.Restored) {
 	if done.Paused > 0 {
-		a.Say("WARNING: a revocation journal is missing, so %d grants are paused until their holders confirm them. "+
-			"Any deletions, removals and blocks that only the missing journal recorded are undone", done.Paused)
+		a.Say("WARNING: a revocation journal is missing or may be incomplete, so %d grants are paused until their holders "+
+			"confirm them. Any deletions, removals and blocks in its lost entries are undone", done.Paused)
 		o.explainPause(a, done)
 	}
 	if done.Damaged > 0 || done.Customers == 0 {
@@ -227,7 +228,8 @@ func (o *restoreOptions) warn(a *cli.Session, done gate.Restored) {
 // findings describes the result of a rehearsal, and warns of what it could not check.
 func (o *restoreOptions) findings(a *cli.Session, done gate.Restored) backups.Findings {
 	if done.Paused > 0 || len(o.replay)+len(o.plan.Copies) == 0 {
-		a.Say("WARNING: a revocation journal is missing, so a restore would pause %d grants, and undo later deletions", done.Paused)
+		a.Say("WARNING: a revocation journal is missing or may be incomplete, so a restore would pause %d grants, "+
+			"and undo later deletions", done.Paused)
 		o.explainPause(a, done)
 	}
 	if !done.Files {

@@ -35,6 +35,15 @@ DcannChangesNotBackedUp:
     - dcann_backup_changes_last_success_timestamp_seconds 0+60x64 3840x6
     - dcann_backup_changes_last_success_timestamp_seconds _x30 0x40
     - dcann_backup_changes_last_success_timestamp_seconds 0x70 & dcann_backup_changes_last_success_timestamp_seconds{job="dcann",instance="b"} 0+60x70
+DcannJournalNotBackedUp:
+  at: 70
+  fires:
+    - dcann_backup_journal_last_success_timestamp_seconds 0+60x58 3480x12
+    - dcann_backup_journal_last_success_timestamp_seconds 0x70 & dcann_backup_journal_last_success_timestamp_seconds{job="dcann",instance="b"} 0+60x70
+    - dcann_backup_journal_last_success_timestamp_seconds 999999x70
+  quiet:
+    - dcann_backup_journal_last_success_timestamp_seconds 0+60x64 3840x6
+    - dcann_backup_journal_last_success_timestamp_seconds _x30 0x40
 DcannZoneExpires: {at: 10, fires: [dcann_zone_validity_left 0.49x10], quiet: [dcann_zone_validity_left 0 0.51x9]}
 DcannRequestsFail:
   at: 12

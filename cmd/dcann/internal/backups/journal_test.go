@@ -1,0 +1,259 @@
+package backups
+
+import (
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"filippo.io/age"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/process"
+	"github.com/dcann/dcann/internal/plumbing/lastbackup"
+)
+
+var (
+	firstGate  = JournalOrigin{Journal: "first", Owner: "gate-a", Timeline: "aaaaaaaaaaaa"}
+	secondGate = JournalOrigin{Journal: "second", Owner: "gate-a", Timeline: "aaaaaaaaaaaa"}
+	laterGate  = JournalOrigin{Journal: "later", Owner: "gate-a", Timeline: "bbbbbbbbbbbb"}
+)
+
+// journalFixture backs up journals whose entries are single digits. Each step takes a minute.
+type journalFixture struct {
+	t       *testing.T
+	now     time.Time
+	session *cli.Session
+	said    strings.Builder
+	output  Output
+	input   Input
+	choice  Choice
+}
+
+func newJournalFixture(t *testing.T) *journalFixture {
+	identity := newIdentity(t)
+	f := &journalFixture{t: t, now: time.Date(2026, 1, 5, 0, 0, 0, 0, time.UTC)}
+	f.session = &cli.Session{Stdout: io.Discard, Stderr: &f.said, Now: func() time.Time { return f.now }}
+	f.output = Output{dir: t.TempDir(), recipients: []string{identity.Recipient().String()}}
+	f.input.keys = []age.Identity{identity}
+	return f
+}
+
+func (f *journalFixture) journal(of JournalOrigin, entries string) *os.File {
+	file, err := os.Open(fileWith(f.t, "dcann-revocations 1 "+of.Journal+"\n"+entries))
+	check(f.t, err)
+	f.t.Cleanup(func() { _ = file.Close() })
+	return file
+}
+
+// copy returns the path of the new piece.
+func (f *journalFixture) copy(of JournalOrigin, entries string) string {
+	f.now = f.now.Add(time.Minute)
+	path, err := f.output.SaveJournal(f.t.Context(), f.session, JournalSource{File: f.journal(of, entries), Origin: of})
+	check(f.t, err)
+	return path
+}
+
+// backUp returns the path of the whole journal beside the backup.
+func (f *journalFixture) backUp(of JournalOrigin, entries string) (path string) {
+	f.now = f.now.Add(time.Minute)
+	result := Result{Series: of.Owner, History: lastbackup.History{ID: of.Timeline}}
+	whole := JournalSource{File: f.journal(of, entries), Origin: of, Whole: true}
+
+	check(f.t, f.output.Save(f.t.Context(), f.session, Source{
+		Copy:   func(io.Writer) (Result, error) { return result, nil },
+		Report: func() error { return nil },
+		SaveJournal: func() (err error) {
+			path, err = f.output.SaveJournal(f.t.Context(), f.session, whole)
+			return err
+		},
+	}))
+	return path
+}
+
+// restore returns "ID MINUTE ENTRIES" for each journal that a restore reads from the destination.
+func (f *journalFixture) restore(live ...*os.File) (got []string, _ error) {
+	ctx := f.t.Context()
+	f.choice.Destination = f.output.dir
+	plan, catalog, err := f.choice.Plan(ctx, f.session, process.BackupSettings{}, "gate-a")
+	defer catalog.Close()
+	if err != nil {
+		return nil, err
+	}
+	stored, err := f.choice.Journals(f.session, catalog, plan, plan.Backups[0])
+	if err != nil {
+		return nil, err
+	}
+	if err := stored.Verify(ctx, f.session, &f.input, live); err != nil {
+		return nil, err
+	}
+
+	for _, c := range stored.Copies(live, f.now) {
+		c.SayWarnings(f.session)
+		for _, version := range f.input.OpenCopy(ctx, c) {
+			text, err := io.ReadAll(version)
+			check(f.t, err)
+			entries := strings.TrimPrefix(string(text), "dcann-revocations 1 "+c.ID+"\n")
+			got = append(got, c.ID+c.Time.Format(" 15:04 ")+entries)
+		}
+	}
+	return got, nil
+}
+
+func (f *journalFixture) expect(want ...string) {
+	f.t.Helper()
+	if got, err := f.restore(); err != nil || !slices.Equal(got, want) {
+		f.t.Fatalf("the restore reads %q, %v: expected %q", got, err, want)
+	}
+}
+
+func (f *journalFixture) expectRefusal(text string) {
+	f.t.Helper()
+	if got, err := f.restore(); err == nil || !strings.Contains(err.Error(), text) {
+		f.t.Fatalf("the restore reads %q, %v: expected an error with %q", got, err, text)
+	}
+}
+
+func (f *journalFixture) expectWarning(text string) {
+	f.t.Helper()
+	if !strings.Contains(f.said.String(), text) {
+		f.t.Errorf("the messages are %q: expected %q", &f.said, text)
+	}
+	f.said.Reset()
+}
+
+func TestJournalPiecesHoldOnlyGrowth(t *testing.T) {
+	f := newJournalFixture(t)
+	old := strings.Repeat("1", 2*comparedBytes)
+	f.backUp(firstGate, old)
+	stored, err := os.ReadFile(f.copy(firstGate, old+"2"))
+	check(t, err)
+	if len(stored) > 300 || !isEncrypted(stored) {
+		t.Errorf("the piece is %q: expected one encrypted entry", stored)
+	}
+
+	f.copy(firstGate, old+"2")
+	f.expect("first 00:03 " + old + "2")
+
+	f.now = f.now.Add(wholeEvery)
+	if path := f.copy(firstGate, old+"2"); !strings.Contains(path, "-whole-") {
+		t.Errorf("after a day without a backup, the piece is %s: expected a whole copy", path)
+	}
+}
+
+func TestJournalGapIsReportedAndRefilled(t *testing.T) {
+	faults := map[string]func(string) error{
+		"missing":   os.Remove,
+		"truncated": func(path string) error { return os.Truncate(path, 190) },
+	}
+	for name, fault := range faults {
+		t.Run(name, func(t *testing.T) {
+			f := newJournalFixture(t)
+			whole := f.backUp(firstGate, "1")
+			middle := f.copy(firstGate, "12")
+			f.copy(firstGate, "123")
+
+			check(t, fault(middle))
+			f.expect("first 00:01 1")
+			f.expectWarning("missing or damaged")
+			f.copy(firstGate, "123")
+			f.expectWarning("copied again")
+			f.expect("first 00:04 123")
+
+			check(t, fault(whole))
+			f.expect("first 00:00 ") // the zero time, which nobody can accept
+			f.copy(firstGate, "123")
+			f.expect("first 00:05 123")
+		})
+	}
+}
+
+func TestJournalRestoreSkipsDamageButNeedsKeys(t *testing.T) {
+	f := newJournalFixture(t)
+	f.backUp(firstGate, "1")
+	f.copy(firstGate, "12")
+	whole := f.backUp(firstGate, "12")
+	f.copy(firstGate, "123")
+
+	content, err := os.ReadFile(whole)
+	check(t, err)
+	content[len(content)-1]++
+	check(t, os.WriteFile(whole, content, 0o600))
+	f.expect("first 00:04 123")
+	f.expectWarning("damaged")
+
+	f.output.recipients = []string{newIdentity(t).Recipient().String()}
+	f.copy(firstGate, "1234")
+	f.expectRefusal("does not open")
+}
+
+func TestJournalRollbackKeepsBothVersions(t *testing.T) {
+	f := newJournalFixture(t)
+	f.backUp(firstGate, "1")
+	f.copy(firstGate, "12")
+	f.copy(firstGate, "13")
+	f.expectWarning("rolled back")
+	f.expect("first 00:03 13", "first 00:03 12")
+
+	got, err := f.restore(f.journal(firstGate, "134"))
+	if err != nil || !slices.Equal(got, []string{"first 00:03 12"}) {
+		t.Errorf("beside the live journal, the restore reads %q, %v: expected only the version that it lacks", got, err)
+	}
+}
+
+func TestJournalOfStoppedGate(t *testing.T) {
+	f := newJournalFixture(t)
+	f.backUp(firstGate, "1")
+
+	stopped := JournalOrigin{Journal: firstGate.Journal}
+	f.copy(stopped, "12")
+	f.copy(stopped, "12") // this must not prolong the timeline
+	f.expect("first 00:02 12")
+}
+
+func TestJournalsOfOtherTimelines(t *testing.T) {
+	f := newJournalFixture(t)
+	f.backUp(firstGate, "1")
+	f.backUp(JournalOrigin{Journal: "foreign", Owner: "gate-b", Timeline: "cccccccccccc"}, "9")
+
+	// A restored gate has no backup yet. Once it has, --until still takes its revocations.
+	f.copy(laterGate, "2")
+	f.expect("first 00:01 1", "later 00:03 2")
+	f.backUp(laterGate, "23")
+	f.expect("later 00:04 23")
+	f.choice.Until = f.now.Add(-3 * time.Minute)
+	f.expect("first 00:01 1", "later 00:04 23")
+
+	// A piece shows that the original still runs, so the other gate was a drill.
+	f.copy(firstGate, "14")
+	f.expectRefusal("side by side")
+	f.choice.Until = time.Time{}
+	f.expectRefusal("side by side")
+	f.choice.Timeline = firstGate.Timeline
+	f.expect("first 00:05 14")
+}
+
+func TestJournalPiecesExpireWithBackups(t *testing.T) {
+	f := newJournalFixture(t)
+	f.output.keep = 2
+	f.copy(laterGate, "0") // its timeline has no backup
+	f.backUp(firstGate, "1")
+	f.copy(firstGate, "12")
+	kept := []string{
+		f.copy(secondGate, "8"),
+		f.copy(secondGate, "89"),
+		f.backUp(firstGate, "123"),
+		f.copy(firstGate, "1234"),
+		f.backUp(firstGate, "12345"),
+	}
+
+	slices.Sort(kept)
+	if got, _ := filepath.Glob(f.output.dir + "/changes-*"); !slices.Equal(got, kept) {
+		t.Errorf("the pieces are %q: expected %q", got, kept)
+	}
+	f.choice.Until = f.now.Add(-time.Minute)
+	f.expect("first 00:08 12345", "second 00:05 89")
+}
