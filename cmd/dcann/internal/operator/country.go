@@ -56,7 +56,7 @@ func newCountryInitCommand(s *cli.Session) *cobra.Command {
   DIR/NAME/etc/          the other settings and keys of that node's server, with Caddy's and Prometheus's
   DIR/proposal.json      founds the root zone with this country; the board signs it
   DIR/provider-key.pem   for dcann org create: it owns the record of the vault's provider
-  DIR/backup-key.txt     the age key that opens the servers' backups; they get only its public key
+  DIR/backup-key.txt     the age key that opens the servers' backups; their settings have its public key
 
 Give --node three times, and the registry survives the loss of any one server. Each server runs
 a node, an auditor and a resolver, and the zone leads clients to https://NAME.DOMAIN. The first
@@ -116,6 +116,7 @@ func (i *countryInit) run(s *cli.Session) error {
 	plan := nodesOf(i.servers)
 	warnOfLoopback(s, plan)
 	d := newClusterDir(layout{Dir: dir, Founders: founders(plan), LogHost: "registry." + i.domain})
+	d.more = map[string][]byte{}
 	entry := federation.Country{Code: code, Operator: i.operator, Contact: i.contact}
 	err = d.found(s, string(code), "", i.checkpointKey, func(p *registry.Policy) error {
 		entry.Accreditation = p.Accreditation
@@ -130,11 +131,12 @@ func (i *countryInit) run(s *cli.Session) error {
 	}
 	entry.Logs = []federation.Log{{Key: log}}
 
-	keys, err := i.addServers(&d)
+	recipient, err := addBackupKey(&d)
 	if err != nil {
 		return err
 	}
-	if err := i.addBackupKey(&d); err != nil {
+	keys, err := i.addServers(&d, recipient)
+	if err != nil {
 		return err
 	}
 
@@ -159,14 +161,21 @@ func (i *countryInit) run(s *cli.Session) error {
 }
 
 // addServers adds the settings and keys of all servers to d, and returns the keys by their paths.
-func (i *countryInit) addServers(d *clusterDir) (map[string]jws.PrivateKey, error) {
-	d.extras.settings = map[string]string{"data": "/var/lib/dcann", "trusted-proxies": "127.0.0.1", "zone": i.servers[0].Zone(),
-		"zone-root": extraFiles["zone-root"], "shutdown-delay": "5s"}
-	d.more = map[string][]byte{}
+func (i *countryInit) addServers(d *clusterDir, backupRecipient string) (map[string]jws.PrivateKey, error) {
+	d.extras.settings = map[string]string{
+		"data":              "/var/lib/dcann",
+		"trusted-proxies":   "127.0.0.1",
+		"zone":              i.servers[0].Zone(),
+		"zone-root":         extraFiles["zone-root"],
+		"shutdown-delay":    "5s",
+		"backup-dir":        "/var/backups/dcann",
+		"backup-recipients": backupRecipient,
+	}
 
 	paths := []string{providerKey}
 	keys := map[string]jws.PrivateKey{}
 	for _, server := range i.servers {
+		server.BackupRecipient = backupRecipient
 		files, err := server.settings()
 		if err != nil {
 			return nil, err
@@ -192,20 +201,15 @@ func (i *countryInit) addServers(d *clusterDir) (map[string]jws.PrivateKey, erro
 	return keys, nil
 }
 
-// addBackupKey adds an age identity to d, and has each server encrypt its backups to it.
-func (i *countryInit) addBackupKey(d *clusterDir) error {
+// addBackupKey adds an age identity to d, and returns its public key.
+func addBackupKey(d *clusterDir) (recipient string, _ error) {
 	identity, err := age.GenerateX25519Identity()
 	if err != nil {
-		return err
+		return "", err
 	}
-	d.more[backupKey] = fmt.Appendf(nil, "# public key: %s\n%s\n", identity.Recipient(), identity)
 
-	const settings = "# Flags for the timers that make backups: dcann backup --help. Only %s opens them.\n" +
-		"OPTIONS=\"--keep 7 --recipient %s\"\n"
-	for _, server := range i.servers {
-		d.more[server.path(backupSettings)] = fmt.Appendf(nil, settings, backupKey, identity.Recipient())
-	}
-	return nil
+	d.more[backupKey] = fmt.Appendf(nil, "# public key: %s\n%s\n", identity.Recipient(), identity)
+	return identity.Recipient().String(), nil
 }
 
 // propose returns the first proposal of a zone with this country, its witness and its auditors.

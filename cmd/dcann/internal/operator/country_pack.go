@@ -137,11 +137,10 @@ func packServer(s *cli.Session, dir string, server countryServer) ([]byte, error
 		add(filepath.Join(server.Name, name), settingsDir+name, "root", 0o644)
 	}
 
-	// A directory of an earlier release has no settings for backups.
-	if _, err := os.Stat(filepath.Join(dir, server.path(backupSettings))); errors.Is(err, fs.ErrNotExist) {
-		s.Say("%s has no %s, so the backups of that server will not be encrypted", dir, server.path(backupSettings))
+	if _, err := os.Stat(filepath.Join(dir, server.path(backupFlags))); errors.Is(err, fs.ErrNotExist) {
+		warnOfPlainBackups(s, dir, server)
 	} else {
-		add(server.path(backupSettings), backupSettings, "root", 0o644)
+		add(server.path(backupFlags), backupFlags, "root", 0o644)
 	}
 
 	published, err := os.ReadDir(filepath.Join(dir, publishedDir))
@@ -153,4 +152,21 @@ func packServer(s *cli.Session, dir string, server countryServer) ([]byte, error
 
 	err = cmp.Or(failure, err, w.Close())
 	return archive.Bytes(), err
+}
+
+// warnOfPlainBackups names a server's settings that lack a recipient, as those of early releases do.
+func warnOfPlainBackups(s *cli.Session, dir string, server countryServer) {
+	paths := []string{filepath.Join(dir, server.Name, nodeFile)}
+	if server.First {
+		paths = append(paths, filepath.Join(dir, server.path(settingsDir+"gate.yaml")))
+	}
+
+	for _, path := range paths {
+		settings, err := process.ReadBackupSettings(s, path)
+		if err != nil {
+			s.Say("WARNING: %v", err)
+		} else if len(settings.Recipients) == 0 {
+			s.Say("%s has no setting backup-recipients, so the backups of that server will not be encrypted", path)
+		}
+	}
 }

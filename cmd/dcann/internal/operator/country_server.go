@@ -20,8 +20,8 @@ import (
 var serverSettings string
 
 const (
-	settingsDir    = "etc/dcann/"
-	backupSettings = settingsDir + "backup.env"
+	settingsDir = "etc/dcann/"
+	backupFlags = settingsDir + "backup.env" // for the timers; earlier releases put the recipient there
 )
 
 // countryServer is one machine of a country. Each runs a node, an auditor and a resolver: clients demand an auditor's
@@ -31,10 +31,13 @@ type countryServer struct {
 	Domain string
 	First  bool // it also runs the zone's keeper, the witness, the gate and the wallet's host
 	Single bool // the country was made without --node, so no host name and no path has the node's name
+
+	BackupRecipient string // an age public key
 }
 
 func singleServer(domain string) countryServer {
-	return countryServer{plannedNode{Name: "n1", Address: "127.0.0.1:7500", HTTP: "127.0.0.1:7400"}, domain, true, true}
+	n := plannedNode{Name: "n1", Address: "127.0.0.1:7500", HTTP: "127.0.0.1:7400"}
+	return countryServer{plannedNode: n, Domain: domain, First: true, Single: true}
 }
 
 // parseServers reads the values of --node: NAME[=ADDRESS[,HTTP]].
