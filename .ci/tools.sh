@@ -147,6 +147,8 @@ tools_of() {
       need_python
       [ "$form" = short ] || need_softhsm
       [ "$form" = short ] || need rclone=rclone age=age rsync=rsync zsh=zsh shasum=perl
+      [ "$form" = short ] || need /usr/bin/aws=awscli
+      [ "$form" = short ] || need_conda minio "minio-server=$minio_version"
       ;;
     recipes)
       need_modules internal/e2e/recipes
@@ -233,6 +235,7 @@ tools_of() {
       scripts/release/machine.sh make "$cache/debian-first-day" caddy,prometheus,openssh-server,iproute2
       [ "$form" = whole ] || return 0
       need age=age skopeo=skopeo umoci=umoci man=man-db groff=groff-base lintian=lintian systemd-analyze=systemd
+      need_conda minio "minio-server=$minio_version"
       scripts/release/machine.sh make "$cache/debian"
       ;;
   esac

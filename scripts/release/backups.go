@@ -5,73 +5,88 @@ import (
 	"strings"
 )
 
-// backupJob is the timer and the service that back up one server.
+// backupJob is the timers and the services that back up one server.
 type backupJob struct {
 	server  unit
 	what    string
 	command string
+
+	// increment is what a second timer backs up each minute, if anything. It names that timer, and the command's flag.
+	increment string
 }
 
 // backupOf returns the job of a server, if that kind of server has backups.
 func backupOf(server unit) (backupJob, bool) {
 	switch server.name {
 	case "dcann":
-		return backupJob{server, "registry", "backup --config /etc/dcann/node.yaml"}, true
+		return backupJob{server, "registry", "backup --config /etc/dcann/node.yaml", "changes"}, true
 	case "dcann-gate":
-		return backupJob{server, "gate", "gate backup --config /etc/dcann/gate.yaml"}, true
+		return backupJob{server, "gate", "gate backup --config /etc/dcann/gate.yaml", "journal"}, true
 	case "dcann-connector":
-		return backupJob{server, "connector", "connector backup --config /etc/dcann/connector.yaml"}, true
+		return backupJob{server, "connector", "connector backup --config /etc/dcann/connector.yaml", ""}, true
 	}
 	return backupJob{}, false
 }
 
-func (j backupJob) name() string { return j.server.name + "-backup" }
-func (j backupJob) dir() string  { return "/var/backups/" + j.server.name }
+func (j backupJob) dir() string { return "/var/backups/" + j.server.name }
 
 var (
 	sandboxLines = regexp.MustCompile(`(?m)^ProtectHome=.*\n(.+\n)+`) // to the end of the section
 	capability   = regexp.MustCompile(`CAP_\w+`)
 )
 
-// changesUnit is the name of the timer and the service that back up a registry's changes.
-const changesUnit = "dcann-changes"
+// backupTimer is a timer, and the service that it starts.
+type backupTimer struct {
+	name     string
+	subject  string // what it backs up
+	flags    string
+	template string
+}
 
-func (j backupJob) hasChanges() bool { return j.what == "registry" }
+func (j backupJob) timers() []backupTimer {
+	nightly := backupTimer{name: j.server.name + "-backup", subject: j.what, flags: "--keep 7 --retry 5m", template: nightlyTimer}
+	if j.increment == "" {
+		return []backupTimer{nightly}
+	}
+
+	eachMinute := backupTimer{
+		name:     j.server.name + "-" + j.increment,
+		subject:  j.what + "'s " + j.increment,
+		flags:    "--" + j.increment + " --retry 30s",
+		template: minuteTimer,
+	}
+	return []backupTimer{nightly, eachMinute}
+}
 
 // unitNames returns the names of the job's units, each timer before its service.
-func (j backupJob) unitNames() []string {
-	names := []string{j.name() + ".timer", j.name() + ".service"}
-	if j.hasChanges() {
-		names = append(names, changesUnit+".timer", changesUnit+".service")
+func (j backupJob) unitNames() (names []string) {
+	for _, t := range j.timers() {
+		names = append(names, t.name+".timer", t.name+".service")
 	}
 	return names
 }
 
 // files returns the units. A service has the sandbox of its server, without capabilities.
-func (j backupJob) files() []file {
+func (j backupJob) files() (units []file) {
 	sandbox := capability.ReplaceAllString(sandboxLines.FindString(j.server.content), "")
-	fill := strings.NewReplacer("@SERVER@", j.server.name, "@WHAT@", j.what, "@COMMAND@", j.command, "@DIR@", j.dir(),
-		"@OWN_OPTIONS@", strings.ToUpper(j.what)+"_OPTIONS")
 
-	units := []file{
-		text("lib/systemd/system/"+j.name()+".service", []byte(fill.Replace(backupService)+sandbox)),
-		text("lib/systemd/system/"+j.name()+".timer", []byte(fill.Replace(backupTimer))),
-	}
-	if j.hasChanges() {
-		ofChanges := strings.NewReplacer("Makes one backup", "Backs up the changes since its last run",
-			"backup of the @WHAT@", "backup of the @WHAT@'s changes", "--keep 7 --retry 5m", "--changes --retry 30s")
+	for _, t := range j.timers() {
+		fill := strings.NewReplacer("@SERVER@", j.server.name, "@COMMAND@", j.command, "@DIR@", j.dir(),
+			"@OWN_OPTIONS@", strings.ToUpper(j.what)+"_OPTIONS", "@NAME@", t.name, "@SUBJECT@", t.subject, "@FLAGS@", t.flags)
 		units = append(units,
-			text("lib/systemd/system/"+changesUnit+".service", []byte(fill.Replace(ofChanges.Replace(backupService))+sandbox)),
-			text("lib/systemd/system/"+changesUnit+".timer", []byte(changesTimer)))
+			text("lib/systemd/system/"+t.name+".service", []byte(fill.Replace(backupService)+sandbox)),
+			text("lib/systemd/system/"+t.name+".timer", []byte(fill.Replace(t.template))))
 	}
 	return units
 }
 
-const backupService = `# Makes one backup. Its timer starts it: see /usr/share/doc/dcann/docs/installing.md. An upgrade replaces this file.
+const backupService = `# Runs once, when its timer starts it: see /usr/share/doc/dcann/docs/installing.md. An upgrade replaces this file.
 [Unit]
-Description=DCANN, backup of the @WHAT@
+Description=DCANN, backup of the @SUBJECT@
 # It does not start a server that the operator has stopped.
-After=@SERVER@.service
+After=@SERVER@.service network-online.target
+# The setting backup-dir can name a bucket.
+Wants=network-online.target
 RequiresMountsFor=@DIR@
 
 [Service]
@@ -80,19 +95,20 @@ User=@SERVER@
 # The file can set these variables to further flags. They override the flags before them.
 Environment=OPTIONS= @OWN_OPTIONS@=
 EnvironmentFile=-/etc/dcann/backup.env
-ExecStart=/usr/bin/dcann @COMMAND@ --dir @DIR@ --keep 7 --retry 5m $OPTIONS $@OWN_OPTIONS@
+ExecStart=/usr/bin/dcann @COMMAND@ --default-dir @DIR@ @FLAGS@ $OPTIONS $@OWN_OPTIONS@
 # A core dump would hold data that is not encrypted.
 LimitCORE=0
 UMask=0077
 
 ProtectSystem=strict
+# A backup-dir outside this directory needs a drop-in with its own ReadWritePaths.
 ReadWritePaths=@DIR@
 `
 
-const changesTimer = `# To switch it on: systemctl enable --now dcann-changes.timer. An upgrade replaces this file.
-# Also switch on dcann-backup.timer: the change files expire only with the backups.
+const minuteTimer = `# To switch it on: systemctl enable --now @NAME@.timer. An upgrade replaces this file.
+# Also switch on @SERVER@-backup.timer: a restore needs a full backup, and old files expire only after one.
 [Unit]
-Description=DCANN, backup of the registry's changes each minute
+Description=DCANN, backup of the @SUBJECT@ each minute
 
 [Timer]
 # Not by the calendar, so that a clock that is set back stops nothing.
@@ -104,9 +120,9 @@ AccuracySec=1s
 WantedBy=timers.target
 `
 
-const backupTimer = `# To switch it on: systemctl enable --now @SERVER@-backup.timer. An upgrade replaces this file.
+const nightlyTimer = `# To switch it on: systemctl enable --now @NAME@.timer. An upgrade replaces this file.
 [Unit]
-Description=DCANN, nightly backup of the @WHAT@
+Description=DCANN, nightly backup of the @SUBJECT@
 
 [Timer]
 OnCalendar=*-*-* 04:00

@@ -28,38 +28,50 @@ fire_timer() {
   [ "$(backup_property "$1" Result)" = success ]
 }
 
-# back_up SERVER makes a backup now, however many came just before.
-back_up() {
-  systemctl reset-failed "$1-backup.service" 2>/dev/null || true # the unit may not be loaded
-  systemctl start "$1-backup.service"
+# run_now UNIT runs a service now, however many runs came just before.
+run_now() {
+  systemctl reset-failed "$1.service" 2>/dev/null || true # the unit may not be loaded
+  systemctl start "$1.service"
 }
+
+# back_up SERVER
+back_up() { run_now "$1-backup"; }
 
 newest_backup() { find "/var/backups/$1" -name '*.backup.age' | sort | tail -n 1 | grep .; }
 
-last_good_backup() {
-  curl -sSf --unix-socket "/var/lib/$1/admin.sock" http://localhost/metrics | sed -n 's/^dcann_backup_last_success_timestamp_seconds //p'
+# metric SERVER NAME
+metric() { curl -sSf --unix-socket "/var/lib/$1/admin.sock" http://localhost/metrics | sed -n "s/^$2 //p"; }
+
+last_good_backup() { metric "$1" dcann_backup_last_success_timestamp_seconds; }
+
+last_end() { systemctl show --value -p ExecMainExitTimestampMonotonic "$1.service"; }
+ran_after() { [ "$(last_end "$1")" -gt "$2" ]; }
+
+# check_increment SERVER changes|journal runs the service of an active timer, and looks for its files and its metric.
+check_increment() {
+  systemctl is-active --quiet "$1-$2.timer"
+  run_now "$1-$2"
+  [ "$(stat -c '%U %a' "/var/backups/$1"/*"$2"*.age | sort -u)" = "$1 600" ]
+  [[ $(metric "$1" "dcann_backup_$2_last_success_timestamp_seconds") = [1-9]* ]]
 }
 
-changes_ended() { systemctl show --value -p ExecMainExitTimestampMonotonic dcann-changes.service; }
-changes_ran_after() { [ "$(changes_ended)" -gt "$1" ]; }
-
-# check_changes_timer lets the timer of the changes fire twice, with a shorter period, and leaves it stopped.
-check_changes_timer() {
-  local dropin=/run/systemd/system/dcann-changes.timer.d
-  mkdir -p $dropin
-  sed -n '/^\[Timer]/p; s/=1min$/=3s/p' /usr/lib/systemd/system/dcann-changes.timer >$dropin/test.conf
+# check_minute_timer SERVER changes|journal lets that timer fire twice, with a shorter period, and leaves it stopped.
+check_minute_timer() {
+  local unit=$1-$2
+  local dropin=/run/systemd/system/$unit.timer.d
+  mkdir -p "$dropin"
+  sed -n '/^\[Timer]/p; s/=1min$/=3s/p' "/usr/lib/systemd/system/$unit.timer" >"$dropin/test.conf"
   systemctl daemon-reload
-  systemctl restart dcann-changes.timer
+  systemctl restart "$unit.timer"
 
   for _ in 1 2; do
-    eventually changes_ran_after "$(changes_ended)"
+    eventually ran_after "$unit" "$(last_end "$unit")"
   done
-  systemctl stop dcann-changes.timer
-  rm -r $dropin
+  rm -r "$dropin"
   systemctl daemon-reload
 
-  systemctl start dcann-changes.service
-  [ "$(stat -c '%U %a' /var/backups/dcann/changes-*.changes.age | sort -u)" = 'dcann 600' ]
+  check_increment "$1" "$2"
+  systemctl stop "$unit.timer"
 }
 
 # fails_with TEXT COMMAND...
@@ -75,7 +87,7 @@ check_retention() {
   for day in {11..25}; do cp -p "$newest" "$(sed -E "s/-[0-9]{8}T/-202001${day}T/" <<<"$newest")"; done
 
   back_up "$1"
-  [ "$(find "/var/backups/$1" -type f | wc -l)" = 14 ]
+  [ "$(find "/var/backups/$1" -name '*.backup.age' | wc -l)" = 14 ]
   [ -e "$newest" ]
   [ "$(stat -c '%U %a' "$(newest_backup "$1")")" = "$1 600" ]
 }
@@ -116,4 +128,79 @@ check_restore() {
   head -c -1 "$newest" >/run/cut.age
   fails_with 'damaged or cut off' "${restore[@]}" /run/cut.age </root/backup-key.txt
   "${restore[@]}" "$newest" </root/backup-key.txt >/run/printed 2>&1
+}
+
+run_all_backups() {
+  local unit
+  for unit in dcann{,-gate,-connector}-backup dcann-changes dcann-gate-journal; do run_now "$unit"; done
+}
+
+# edit_settings SED-ARGUMENT... changes the settings of all three servers, until undo_settings.
+edit_settings() { sed -i.saved "$@" /etc/dcann/{node,gate,connector}.yaml; }
+
+undo_settings() {
+  local file
+  for file in /etc/dcann/*.saved; do mv "$file" "${file%.saved}"; done
+}
+
+# check_earlier_settings runs the services as release 0.14.0 set them up: with flags in backup.env, and no backup settings.
+check_earlier_settings() {
+  local file own=/var/backups/dcann-connector/own
+  echo '-- backup.env alone'
+  edit_settings /^backup-/d
+  install -d -o dcann-connector $own
+  mv /etc/dcann/backup.env{,.saved}
+  printf '%s\n' "OPTIONS=\"--keep 14 --recipient $(age-keygen -y /root/backup-key.txt)\"" GATE_OPTIONS=--without-files \
+    "CONNECTOR_OPTIONS=\"--dir $own\"" >/etc/dcann/backup.env
+
+  run_all_backups
+  for file in "$(newest_backup dcann)" /var/backups/dcann-gate/*-without-files-*.backup.age "$own"/*.backup.age; do
+    [ "$file" -nt /etc/dcann/backup.env ]
+    dcann backup show --identity /root/backup-key.txt "$file" >/run/printed 2>&1
+  done
+  undo_settings
+}
+
+# check_other_directory shows that the sandbox refuses another directory, until the drop-ins of docs/installing.md allow it.
+check_other_directory() {
+  edit_settings 's,/var/backups/dcann$,/srv/backups,'
+  install -d -o dcann /srv/backups
+  fails_with failed back_up dcann
+  eventually journalctl -t dcann --grep '/srv/backups.*read-only file system'
+
+  block Backups 2
+  back_up dcann
+  run_now dcann-changes
+  ls /srv/backups/*.{backup,changes}.age >/dev/null
+
+  rm -r /etc/systemd/system/dcann-{backup,changes}.service.d
+  systemctl daemon-reload
+  undo_settings
+}
+
+# check_bucket lets all services write to MinIO from their sandboxes, and rehearses each server's restore from there.
+check_bucket() {
+  local endpoint=http://127.0.0.1:9000 password=only-for-this-test minio local_files
+  echo '-- a bucket'
+  MINIO_ROOT_USER=backups MINIO_ROOT_PASSWORD=$password MINIO_BROWSER=off MINIO_UPDATE=off \
+    minio server --quiet --address "${endpoint#*//}" /srv/objects >/run/minio.log 2>&1 &
+  minio=$!
+  eventually curl -sSf -X PUT --aws-sigv4 aws:amz:us-east-1:s3 --user backups:$password $endpoint/backups
+
+  printf '%s\n' '[default]' 'aws_access_key_id = backups' "aws_secret_access_key = $password" >/etc/dcann/backup-credentials
+  edit_settings "s,^backup-dir: /var/\(.*\),backup-dir: s3://\1\nbackup-endpoint: $endpoint\nbackup-credentials: backup-credentials,"
+  local_files=$(ls -R /var/backups/dcann*)
+  run_all_backups
+  [ "$(ls -R /var/backups/dcann*)" = "$local_files" ]
+
+  {
+    dcann restore --config /etc/dcann/node.yaml --identity /root/backup-key.txt --rehearse /srv/node
+    dcann gate restore --config /etc/dcann/gate.yaml --identity /root/backup-key.txt --rehearse /srv/gate
+    dcann connector restore --config /etc/dcann/connector.yaml --identity /root/backup-key.txt --rehearse /srv/connector
+  } >/run/printed 2>&1
+  [ "$(grep -c 'backup: s3://backups/dcann' /run/printed)" = 3 ]
+
+  undo_settings
+  kill $minio
+  wait $minio
 }

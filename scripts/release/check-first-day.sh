@@ -110,6 +110,15 @@ check_backup() {
   grep -q verified /run/printed
 }
 
+# check_backup_settings shows that the restores, and the guard against a second bootstrap, find the backups by the settings alone.
+check_backup_settings() {
+  ssh root@n2.fr.example runuser -u dcann -- dcann restore --config /etc/dcann/node.yaml --identity - \
+    --rehearse /var/tmp/rehearsal <D/backup-key.txt >/run/printed 2>&1
+  ssh root@n1.fr.example runuser -u dcann-gate -- dcann gate restore --config /etc/dcann/gate.yaml --identity - \
+    --rehearse /var/tmp/rehearsal <D/backup-key.txt >/run/printed 2>&1
+  fails_with '/var/backups/dcann has the backups of a registry' on n3 dcann cluster found --config /etc/dcann/node.yaml
+}
+
 # check_prometheus SERVICES
 check_prometheus() {
   eventually is 'count(up{job=~"dcann.*"} == 1)' "$1"
@@ -199,11 +208,10 @@ first_day() {
   check_holder
   echo '-- backups'
   for server in n1 n2 n3; do check_backup $server dcann; done
-  for server in n1 n2 n3; do
-    on $server 'systemctl is-active --quiet dcann-changes.timer && systemctl start dcann-changes.service'
-    on $server 'ls /var/backups/dcann/changes-*.changes.age >/dev/null'
-  done
+  for server in n1 n2 n3; do on $server ./check-first-day.sh check_increment dcann changes; done
   check_backup n1 dcann-gate
+  on n1 ./check-first-day.sh check_increment dcann-gate journal
+  check_backup_settings
   echo '-- keys and alerts'
   on n1 ./check-first-day.sh check_keys .
   on n1 ./check-first-day.sh check_prometheus 7

@@ -114,7 +114,7 @@ check_files() {
   local unit name example
   for unit in /usr/lib/systemd/system/dcann*.service; do
     name=$(basename "$unit" .service)
-    if [[ $name = *-backup || $name = *-changes ]]; then
+    if [[ $name = *-backup || $name = *-changes || $name = *-journal ]]; then
       expect "$(stat -c '%U %a' "/var/backups/${name%-*}")" "${name%-*} 700"
       continue
     fi
@@ -133,7 +133,7 @@ check_files() {
 # timers_are ENABLED ACTIVE
 timers_are() {
   local timer
-  for timer in dcann{,-gate,-connector}-backup.timer dcann-changes.timer; do
+  for timer in dcann{,-gate,-connector}-backup.timer dcann-{changes,gate-journal}.timer; do
     expect "$(systemctl show --value -p UnitFileState "$timer") $(systemctl show --value -p ActiveState "$timer")" "$1 $2"
   done
 }
@@ -163,7 +163,7 @@ check_backups() {
 
   timers_are disabled inactive
   block Backups
-  systemctl stop dcann-changes.timer # the next checks count files
+  systemctl stop dcann-{changes,gate-journal}.timer # the next checks count files
   for server in dcann{,-gate,-connector}; do
     fire_timer "$server"
     systemctl stop "$server-backup.timer" # the check may run at four in the morning
@@ -172,7 +172,10 @@ check_backups() {
   done
 
   check_restores
-  systemctl start dcann{,-gate,-connector}-backup.timer dcann-changes.timer
+  check_earlier_settings
+  check_other_directory
+  check_bucket
+  systemctl start dcann{,-gate,-connector}-backup.timer dcann-{changes,gate-journal}.timer
 }
 
 # check_restores starts each kind of server from its encrypted backup.
@@ -180,7 +183,8 @@ check_restores() {
   echo '-- restores'
   install -d -o dcann /srv/restored
   printf '%s\n' 'country: xz' 'data: /srv/restored' 'http: 127.0.0.1:7408' >/srv/restored.yaml
-  check_changes_timer
+  check_minute_timer dcann changes
+  check_minute_timer dcann-gate journal
   check_restore dcann dcann restore --config /srv/restored.yaml --changes /var/backups/dcann
   grep -q 'replayed' /run/printed
   dcann serve --config /srv/restored.yaml 2>/run/restored.log &
@@ -210,10 +214,11 @@ check_shared_backups() {
   back_up dcann
   systemctl start dcann-changes.service
   back_up dcann-gate
+  systemctl start dcann-gate-journal.service
   expect "$(stat -c %U /var/backups/dcann/* | sort -u) $(stat -c %U /var/backups/dcann-gate/* | sort -u)" "dcann $1"
 
   for file in /var/backups/dcann{,-gate}/*; do
-    dcann backup show "$file" >/run/printed 2>&1
+    [[ $file = *journal* ]] || dcann backup show "$file" >/run/printed 2>&1
     expect "$(within dcann-wallet head -c 1 "$file" || echo hidden)" hidden
   done
 }

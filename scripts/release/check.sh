@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Makes the release of this commit for linux/amd64, makes it again elsewhere and compares, then installs it in each way.
-# It needs root, age, lintian, skopeo, umoci, man, systemd-nspawn, and two systems that machine.sh has made. The second has
+# It needs root, age, minio, lintian, skopeo, umoci, man, systemd-nspawn, and two systems that machine.sh has made. The second has
 # caddy, prometheus, openssh-server and iproute2 too.
 #
 #   check.sh SYSTEM FIRST-DAY-SYSTEM
@@ -67,7 +67,7 @@ on_new_machine() {
   local step machine=$work/machine
   overlay "$system" "$machine"
   cp -r "$work"/{earlier,first,later} "$work/other clone/docs" scripts/release/{blocks,check-backups,check-packages}.sh "$machine/root/"
-  cp "$(command -v age)" "$(command -v age-keygen)" "$machine/usr/bin/"
+  cp "$(command -v age)" "$(command -v age-keygen)" "$(command -v minio)" "$machine/usr/bin/"
   for step in "${@:2}"; do scripts/release/machine.sh run "$machine" ./check-packages.sh "$step" "$1"; done
   cat "$machine/root/typed" >>"$work/typed"
   umount "$machine"

@@ -84,7 +84,7 @@ keep_user() {
 grep -oE '^dcann[a-z-]*' $list | while read -r server; do
   keep_user "$server" "$server"
   # The package's backup needs the user of its server. An operator's own unit of that name stays as it is.
-  for job in "$server-backup" "$server-changes"; do
+  for job in "$server-backup" "$server-changes" "$server-journal"; do
     if [ -e "/usr/lib/systemd/system/$job.service" ] && [ ! -e "/etc/systemd/system/$job.service" ]; then
       keep_user "$job" "$server"
     fi
