@@ -14,6 +14,8 @@ const (
 	FirstDay = "docs/first-day.md"
 	// Installing needs a release and root. scripts/release/check.sh types its commands.
 	Installing = "docs/installing.md"
+	// Backups needs three servers and a bucket. TestBackupsPage types its commands.
+	Backups = "docs/backups.md"
 	// Containers needs a release and a container engine. The suite containers types its commands.
 	Containers = "docs/containers.md"
 	// Runbook has the operator's procedures. Its commands name machines and need systemd, so the suite runbook types them.

@@ -38,7 +38,7 @@ func TestPages(t *testing.T) { typePages(t, bash) }
 func TestGuidesInZsh(t *testing.T) { typePages(t, zsh) }
 
 // typedElsewhere are the pages that have a test or a suite of their own.
-var typedElsewhere = []string{e2e.Runbook, e2e.Disaster, e2e.Upgrading, e2e.Installing, e2e.Containers, e2e.FirstDay}
+var typedElsewhere = []string{e2e.Runbook, e2e.Disaster, e2e.Upgrading, e2e.Installing, e2e.Containers, e2e.FirstDay, e2e.Backups}
 
 func typePages(t *testing.T, run shell) {
 	t.Parallel()
