@@ -143,6 +143,7 @@ tools_of() {
       [ "$form" = short ] || need chromium=chromium
       ;;
     manual)
+      [ "$form" = short ] || need pg_createcluster=postgresql
       need_modules internal/e2e/recipes
       need_python
       [ "$form" = short ] || need_softhsm

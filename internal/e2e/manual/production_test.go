@@ -13,9 +13,13 @@ import (
 
 	"github.com/dcann/dcann/internal/e2e"
 	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/storagetest"
 )
 
-const fixtures = "internal/e2e/manual/testdata/"
+const (
+	fixtures           = "internal/e2e/manual/testdata/"
+	productionDatabase = "postgres://gate@db.fr.example/vault"
+)
 
 var (
 	productionPath = regexp.MustCompile(`/(etc/dcann|var/lib/dcann|var/backups|var/tmp|media/|root/)`)
@@ -34,6 +38,10 @@ func withFixture(t *testing.T, name, text string) string {
 	setup := commentLine.ReplaceAllString(e2e.ReadFile(t, fixtures+"machine.sh")+e2e.ReadFile(t, fixture), "")
 	text = "```sh\n" + setup + "```\n\n" + text + "\n```sh\nstop_servers\n```\n"
 
+	if strings.Contains(text, productionDatabase) {
+		newDatabase := storagetest.Postgres(t)
+		text = strings.ReplaceAll(text, productionDatabase, newDatabase(t))
+	}
 	text = strings.ReplaceAll(text, "https://n1.fr.example", "http://"+defaultAddress)
 	return productionPath.ReplaceAllString(text, testkit.SocketDir(t)+"/$1")
 }

@@ -47,6 +47,10 @@ start_unit() {
     start_server "$1" dcann serve --config /etc/dcann/node.yaml
     dcann health --retry 2m http://127.0.0.1:7400
     ;;
+  dcann-gate)
+    start_server "$1" dcann gate --config /etc/dcann/gate.yaml
+    dcann health --retry 2m http://127.0.0.1:7431
+    ;;
   dcann-changes.service) dcann backup --config /etc/dcann/node.yaml --changes --dir /var/backups --retry 1m ;;
   *) echo "machine.sh lacks the unit $1" && exit 1 ;;
   esac
