@@ -48,7 +48,7 @@ func TestGateIsRestoredFromBucketAlone(t *testing.T) {
 	f.typeCommand(rehearse, "later revocations replayed: 1")
 
 	f.stop(syscall.SIGKILL)
-	for _, name := range []string{"data", "revocations", "revocations.seen", "revocations.lock", "scratch"} {
+	for _, name := range []string{"data", "revocations", "revocations.seen", "revocations.lock", "revocations.origin", "scratch"} {
 		f.check(os.RemoveAll(f.file(name)))
 	}
 

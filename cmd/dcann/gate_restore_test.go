@@ -19,12 +19,8 @@ func TestGateRestoreChoosesFromDirectory(t *testing.T) {
 		revoked := c.mustDepositGrant()
 
 		dir := t.TempDir()
-		backUp := func(text string, flags ...string) {
-			time.Sleep(time.Second)
-			f.expectGate(cli.ExitOK, text, append([]string{"backup", "--dir", dir, "--min-free", "0", "--retry", "0s"}, flags...)...)
-		}
-		backUp("verified")
-		backUp("verified", "--without-files")
+		f.backUpTo(dir, "verified")
+		f.backUpTo(dir, "verified", "--without-files")
 		frozen, err := os.ReadFile(f.file("revocations"))
 		f.check(err)
 		writeText(t, dir+"/journal-20000101T000000Z", string(frozen))
@@ -33,7 +29,7 @@ func TestGateRestoreChoosesFromDirectory(t *testing.T) {
 		_, err = c.Revoke(t.Context(), revoked)
 		f.check(err)
 		f.stop(os.Interrupt)
-		backUp("-piece-", "--journal", "--keep", "1")
+		f.backUpTo(dir, "-piece-", "--journal", "--keep", "1")
 		copied := time.Now()
 
 		restore := func(text string, args ...string) {
@@ -61,5 +57,96 @@ func TestGateRestoreChoosesFromDirectory(t *testing.T) {
 		f.start()
 		c.expectShopRead(kept, "")
 		c.expectShopRead(revoked, grant.Revoked)
+	})
+}
+
+// backUpTo runs dcann gate backup in a second of its own, and expects a text.
+func (f *gateFixture) backUpTo(dir, text string, flags ...string) {
+	f.t.Helper()
+	time.Sleep(time.Second)
+	f.expectGate(cli.ExitOK, text, append([]string{"backup", "--dir", dir, "--min-free", "0", "--retry", "0s"}, flags...)...)
+}
+
+func (f *gateFixture) copyFile(from, to string) {
+	content, err := os.ReadFile(f.file(from))
+	f.check(err)
+	f.check(os.WriteFile(f.file(to), content, 0o600))
+}
+
+func (c *gateClient) mustRevoke(name grant.Name) {
+	_, err := c.Revoke(c.fixture.t.Context(), name)
+	c.fixture.check(err)
+}
+
+func TestGateRestoreIgnoresStoppedDrill(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		f := newGateFixture(t, "")
+		f.start()
+		name := f.onboardAlice("").mustDepositGrant()
+		dir := t.TempDir()
+		f.backUpTo(dir, "verified")
+		f.stop(os.Interrupt)
+
+		f.copyFile("revocations", "copied")
+		f.copyFile("revocations.origin", "copied.origin")
+		data := "--data=" + f.file("drill")
+		journal := "--revocations=" + f.file("copied")
+		f.expectGate(cli.ExitOK, "restored", "restore", data, journal, dir)
+		f.start(data, journal)
+		f.backUpTo(dir, "-whole-", "--journal", journal)
+		time.Sleep(3 * time.Second) // a gate refuses sign-ins from the moment of its restore
+		f.client().mustRevoke(name)
+		f.stop(os.Interrupt)
+
+		// Production has the journal's newest whole copy when the drill's timer runs again.
+		f.start()
+		f.backUpTo(dir, "verified")
+		f.stop(os.Interrupt)
+		f.backUpTo(dir, "-piece-", "--journal", journal)
+
+		refusal := f.expectGate(cli.ExitRefused, "If that was a drill", "restore", "--plan", dir)
+		flags := strings.Fields(refusal[strings.LastIndex(refusal, "--timeline"):])
+		f.expectGate(cli.ExitOK, "revocations replayed: 0", "restore", "--data", f.file("without"), "--timeline", flags[1], dir)
+		f.expectGate(cli.ExitOK, "revocations replayed: 1", "restore", "--data", f.file("with"), "--timeline", flags[1],
+			"--replay", strings.Trim(flags[3], "'"), dir)
+	})
+}
+
+func TestGateRestoreAfterSnapshotOfBothDisks(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		f := newGateFixture(t, "")
+		f.start()
+		c := f.onboardAlice("")
+		revived := c.mustDepositGrant()
+		c.mustDepositGrant()
+		f.stop(os.Interrupt)
+		files := []string{"data/gate.db", "revocations", "revocations.seen"}
+		for _, name := range files {
+			f.copyFile(name, name+".snapshot")
+		}
+
+		dir := t.TempDir()
+		f.start()
+		c.mustRevoke(revived)
+		f.backUpTo(dir, "verified")
+		f.stop(os.Interrupt)
+		for _, name := range files {
+			f.copyFile(name+".snapshot", name)
+		}
+
+		f.start()
+		for range 3 { // the journal outgrows its lost branch
+			c.mustRevoke(c.mustDepositGrant())
+		}
+		copied := time.Now().Format(time.RFC3339)
+		f.backUpTo(dir, "revoked grants may work now", "--keep", "1")
+		f.stop(os.Interrupt)
+
+		f.expectGate(cli.ExitOK, "all grants will be paused", "restore", "--plan", dir)
+		f.expectGate(cli.ExitOK, "1 grants are paused", "restore", "--data", f.file("paused"), dir)
+		f.expectGate(cli.ExitOK, `"paused": 0`, "restore", "--data", f.file("new"), "--accept-journal-copy", copied, "-o", "json", dir)
+		f.start("--data", f.file("new"))
+		time.Sleep(3 * time.Second) // a gate refuses sign-ins from the moment of its restore
+		c.expectShopRead(revived, grant.Revoked)
 	})
 }

@@ -9,10 +9,15 @@ import (
 )
 
 // History identifies the life of the gate's store, so that its backups displace no others. Gates on one store have the same
-// history. An empty, restored, migrated or rolled-back store begins a new one.
+// history. An empty, restored, migrated or rolled-back store begins a new one. So does a gate that may run on a copy of the
+// database, and it keeps that history when it is promoted. The first call at such a gate takes up to three seconds.
 //
 // since is the time of the last restore, rollback or accepted loss, or zero. Older backups may have data that the store lacks.
 func (g *Gate) History(ctx context.Context) (id string, since time.Time, _ error) {
+	branch, err := g.ownership.Branch(ctx)
+	if err != nil {
+		return "", since, err
+	}
 	var storeRow rows.Gate
 	if _, err := g.store.Read(ctx, rows.KeyGate, &storeRow); err != nil {
 		return "", since, err
@@ -25,5 +30,14 @@ func (g *Gate) History(ctx context.Context) (id string, since time.Time, _ error
 	if last := max(storeRow.Restored, lossAccepted); last > 0 {
 		since = time.Unix(last, 0).UTC()
 	}
-	return fmt.Sprintf("%s-%d", storeRow.StoreID(), storeRow.Restored), since, nil
+
+	id = fmt.Sprintf("%s-%d", storeRow.StoreID(), storeRow.Restored)
+	if branch != "" {
+		id += "-" + branch
+	}
+	return id, since, nil
 }
+
+// FlushJournal appends the entries that the store has and the journal may lack, as after a failed write. Call it before you copy
+// the journal: after an error, the copy may lack revocations that the gate has acknowledged.
+func (g *Gate) FlushJournal(ctx context.Context) error { return g.maintenance.FlushJournal(ctx) }

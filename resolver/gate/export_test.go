@@ -207,6 +207,9 @@ func (g *Gate) Crash() error {
 	return g.guard.CloseFiles()
 }
 
+// BreakJournal makes all writes to the journal fail.
+func (g *Gate) BreakJournal() error { return g.journal.Close() }
+
 // MarkErasing begins an erase, and leaves it unfinished.
 func (g *Gate) MarkErasing(ctx context.Context, passport registry.ID) error {
 	return g.customers.eraser.MarkErasing(ctx, passport)

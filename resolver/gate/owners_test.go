@@ -43,6 +43,12 @@ func (s storeScene) withoutOwners(c gate.Config) gate.Config {
 	return c
 }
 
+func (s storeScene) historyOf(g *gate.Gate) string {
+	id, _, err := g.History(s.Context())
+	s.noError(err)
+	return id
+}
+
 func TestDumpLosesNoFile(t *testing.T) {
 	for name, dump := range map[string]func(storeScene) gate.Config{
 		"new journal":     func(s storeScene) gate.Config { return s.withNewJournal(s.dump()) },
@@ -78,13 +84,18 @@ func checkDumpLosesNoFile(s storeScene, dump func() gate.Config) {
 		s.noError(g.Sweep(ctx))
 		s.equal("stored files", s.storedFiles(), "undeleted")
 		s.wantWarning(g, "dcann gate promote", true)
+		s.equal("the copy has production's history", s.historyOf(g) == s.historyOf(s.vault.Gate), false)
 	}
 	s.wantWarning(s.vault.Gate, "bucket", false)
 	s.errorIs(copies[0].Promote(ctx), gate.ErrBucketInUse)
 
 	// One promotion serves both gates.
 	s.stop()
+	history := s.historyOf(copies[0])
 	s.noError(copies[0].Promote(ctx))
+	for _, g := range copies {
+		s.equal("history after the promotion", s.historyOf(g), history)
+	}
 	s.noError(copies[1].Sweep(ctx))
 	s.wantWarning(copies[1], "dcann gate promote", false)
 	s.equal("stored files", s.storedFiles(), "")
@@ -129,7 +140,7 @@ func TestRoutineChangesNeedNoPromotion(t *testing.T) {
 			s.start(s.vault.Config)
 			added := s.withNewJournal(s.vault.Config)
 			g := s.startIdleGate(added)
-			time.Sleep(2 * time.Second)
+			s.equal("history of the new gate", s.historyOf(g), s.historyOf(s.vault.Gate))
 			s.wantWarning(g, "promote", false)
 			s.noError(g.Close())
 			return added

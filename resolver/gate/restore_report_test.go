@@ -114,3 +114,21 @@ func TestMigrationRefusesShortJournal(t *testing.T) {
 		}
 	})
 }
+
+func TestFlushJournalFailsUntilEntriesAreWritten(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		ctx := t.Context()
+		s := newJournalScene(t, nil)
+		revoked := s.giveGrant(nil)
+		broken := s.vault.Gate
+		s.noError(broken.BreakJournal())
+		must(s.holder().Revoke(ctx, revoked.Name))
+		s.errorIs(broken.Sweep(ctx), os.ErrClosed) // which puts the retry off
+		s.errorIs(broken.FlushJournal(ctx), os.ErrClosed)
+
+		s.errorIs(broken.Close(), os.ErrClosed)
+		s.noError(s.start("a").FlushJournal(ctx))
+		journal := string(must(os.ReadFile(s.vault.Config.Revocations)))
+		s.equal("entries of the grant", strings.Count(journal, string(revoked.Name)), 1)
+	})
+}

@@ -46,7 +46,8 @@ func claimStore(ctx context.Context, s rows.Store, c Config, journal string,
 		if storeRow.Secret == nil {
 			storeRow.Secret = rows.NewSecret()
 			t.Put(rows.KeyGate, storeRow)
-			rollback.AddOwners(t, storeRow.StoreID(), journal) // in a restored store, rows.KeyCopy still holds back all gates
+			// In a restored store, rows.KeyCopy still holds back all gates.
+			rollback.AddOwners(t, storeRow.StoreID(), journal, rollback.OwnersBranch(t, storeRow.StoreID()))
 		}
 		if c.AcceptLoss.Unix() > t.AcceptedLoss() {
 			t.Put(rows.KeyLoss, c.AcceptLoss.Unix())

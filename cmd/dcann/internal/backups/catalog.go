@@ -92,16 +92,35 @@ type Timeline struct {
 	Index, Term uint64 // the highest in a registry's files
 
 	hasData bool // not all of its backups are empty
+	deleted int  // how many of its files the bucket has only as old versions
 }
 
 func (t Timeline) String() string {
-	return fmt.Sprintf("%s (%s, from %s to %s, files: %d)", cmp.Or(t.ID, "without an ID"), t.Owner,
-		t.First.Format(time.RFC3339), t.Last.Format(time.RFC3339), t.Files)
+	files := fmt.Sprint("files: ", t.Files)
+	if t.deleted > 0 && t.deleted == t.Files {
+		files += ", all deleted, but the bucket still has their old versions"
+	}
+	return fmt.Sprintf("%s (%s, from %s to %s, %s)", cmp.Or(t.ID, "without an ID"), t.Owner,
+		t.First.Format(time.RFC3339), t.Last.Format(time.RFC3339), files)
+}
+
+func (t *Timeline) addFile(f File, made time.Time) {
+	t.Files++
+	if f.version != "" {
+		t.deleted++
+	}
+
+	if made.Before(t.First) {
+		t.First = made
+	}
+	if made.After(t.Last) {
+		t.Last = made
+	}
 }
 
 // Timelines returns the timelines in the order of their last files.
 func (c Catalog) Timelines() (all []Timeline) {
-	add := func(id, series string, made time.Time) *Timeline {
+	add := func(f File, id, series string, made time.Time) *Timeline {
 		owner := ownerOf(series)
 		i := slices.IndexFunc(all, func(t Timeline) bool { return t.ID == id && t.Owner == owner })
 		if i < 0 {
@@ -110,32 +129,26 @@ func (c Catalog) Timelines() (all []Timeline) {
 		}
 
 		t := &all[i]
-		t.Files++
-		if made.Before(t.First) {
-			t.First = made
-		}
-		if made.After(t.Last) {
-			t.Last = made
-		}
+		t.addFile(f, made)
 		return t
 	}
 
 	for _, b := range c.Backups {
-		t := add(b.Timeline, b.Series, b.Time)
+		t := add(b.File, b.Timeline, b.Series, b.Time)
 		t.Index = max(t.Index, b.Index)
 		if b.Condition != Empty {
 			t.hasData = true
 		}
 	}
 	for _, f := range c.Changes {
-		t := add(f.Timeline, f.series, f.Time)
+		t := add(f.File, f.Timeline, f.series, f.Time)
 		t.Index = max(t.Index, f.Last)
 		t.Term = max(t.Term, f.Term)
 		t.hasData = true
 	}
-	for _, p := range c.pieces { // a journal alone restores nothing: see Choice.Journals
+	for _, p := range c.pieces { // a journal alone restores nothing: see Choice.AddJournals
 		if slices.ContainsFunc(all, func(t Timeline) bool { return t.ID == p.Timeline && t.Owner == p.Owner }) {
-			add(p.Timeline, p.Owner, p.time)
+			add(p.File, p.Timeline, p.Owner, p.time)
 		}
 	}
 

@@ -73,6 +73,7 @@ type piece struct {
 	previous position  // the end of the piece that it continues; zero if there is none
 	end      position
 	damaged  bool // its size is not that in its name, or its content has failed a check
+	skipped  bool // it ends an old branch that the restore has no key for
 }
 
 // pieceName sorts before the names of a gate's backups, and does not match journal-*, by which scripts find the plain copies.
@@ -189,18 +190,18 @@ func (t pieceTree) before(end position) iter.Seq[piece] {
 	}
 }
 
-// tips returns the newest piece, and the last piece of each other branch that was in use since some time.
-func (t pieceTree) tips(since time.Time) (tips []piece) {
+// tipsOf returns the newest of a journal's pieces, and the last piece of each other branch. A branch counts however old it is:
+// if the database was rolled back with the journal, later backups lack its entries too.
+func tipsOf(pieces []piece) (tips []piece) {
 	covered := map[position]bool{}
-	for _, p := range t.pieces {
+	for _, p := range pieces {
 		if p.end != p.previous {
 			covered[p.previous] = true
 		}
 	}
 
-	for _, p := range slices.Backward(t.pieces) {
-		isTip := !covered[p.end] && !p.time.Before(since)
-		if len(tips) == 0 || isTip {
+	for _, p := range slices.Backward(pieces) {
+		if len(tips) == 0 || !covered[p.end] {
 			tips = append(tips, p)
 			covered[p.end] = true
 		}

@@ -1,10 +1,12 @@
 package backups
 
 import (
+	"fmt"
 	"maps"
 	"os"
 	"path"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
@@ -12,60 +14,103 @@ import (
 
 // This file chooses the stored journals that a gate's restore replays.
 
-// StoredJournals are the pieces that a restore may use. The zero value has none.
-type StoredJournals struct {
-	pieces []piece
-	since  time.Time // the backup has all entries from before this time
+// Journals are the files and pieces that a restore may use. The zero value has none.
+type Journals struct {
+	Live []*os.File // the gates' own files
+
+	pieces     []piece
+	backupTime time.Time // zero if the operator has named the backup
+}
+
+// isLive reports whether a live journal has all bytes up to the end of a piece.
+func (js Journals) isLive(p piece) bool {
+	return slices.ContainsFunc(js.Live, func(f *os.File) bool {
+		id, err := JournalID(f)
+		return err == nil && id == p.Journal && p.end.isIn(f)
+	})
+}
+
+// lacking returns a piece for each journal of one timeline that is neither live nor added.
+func (js Journals) lacking(pieces []piece) (lacked []piece) {
+	for _, ofJournal := range byJournal(pieces) {
+		added := slices.ContainsFunc(js.pieces, func(p piece) bool { return p.JournalOrigin == ofJournal[0].JournalOrigin })
+		if !added {
+			lacked = append(lacked, slices.DeleteFunc(tipsOf(ofJournal), js.isLive)...)
+		}
+	}
+	return lastPieces(lacked)
+}
+
+func (js *Journals) add(pieces []piece) {
+	js.pieces = append(js.pieces, pieces...)
+	slices.SortStableFunc(js.pieces, comparePieces)
 }
 
 // IsPiece reports whether a path or URL names a piece of a journal.
 func IsPiece(location string) bool { return pieceName.MatchString(path.Base(location)) }
 
 // AddNamed adds the piece at a location in c, and all others of its journal and timeline.
-func (js *StoredJournals) AddNamed(c Catalog, location string) error {
+func (js *Journals) AddNamed(c Catalog, location string) error {
 	i := slices.IndexFunc(c.pieces, func(p piece) bool { return p.Name == path.Base(location) })
 	if i < 0 {
 		return cli.Usagef("--replay: %s has no file %s: dcann backup list shows what it has", c, path.Base(location))
 	}
 
 	origin := c.pieces[i].JournalOrigin
-	js.pieces = append(js.pieces, filterPieces(c.pieces, func(p piece) bool { return p.JournalOrigin == origin })...)
-	slices.SortStableFunc(js.pieces, comparePieces)
+	js.add(filterPieces(c.pieces, func(p piece) bool { return p.JournalOrigin == origin }))
 	return nil
 }
 
-// Journals returns the journals for a backup of the plan: those of its timeline, and those of the timelines that followed it. A
-// gate that was restored or rolled back has revocations in a new timeline long before it has a backup there.
-func (ch *Choice) Journals(s *cli.Session, c Catalog, plan Plan, b Backup) (StoredJournals, error) {
+// AddJournals adds the journals of a backup's timeline to those that the operator has named. If another timeline has entries
+// since the backup, the operator must choose: names do not tell a restored gate, whose revocations count, from a drill.
+func (ch *Choice) AddJournals(s *cli.Session, c Catalog, plan Plan, b Backup, js *Journals) error {
 	c.warnOfPlainCopies(s)
 	c = c.Of(plan.Timeline.Owner)
-	all := c.withJournalTimelines()
+	piecesOf := func(t Timeline) []piece {
+		return filterPieces(c.pieces, func(p piece) bool { return p.Timeline == t.ID })
+	}
+	js.backupTime = b.Time
+	js.add(piecesOf(plan.Timeline))
 
-	taken := map[string]bool{plan.Timeline.ID: true}
-	end := plan.Timeline.Last
-	for _, t := range all {
-		pieces := filterPieces(c.pieces, func(p piece) bool { return p.Timeline == t.ID })
+	var undecided []Timeline
+	var replay []string
+	for _, t := range c.withJournalTimelines() {
+		var flags []string
+		for _, p := range js.lacking(piecesOf(t)) {
+			flags = append(flags, "--replay "+shellQuote(p.Path()))
+		}
 		hasBackup := slices.ContainsFunc(c.Backups, func(b Backup) bool { return b.Timeline == t.ID })
-		follows := !t.First.Before(end)
+		follows := !t.First.Before(plan.Timeline.Last)
 
 		switch {
-		case taken[t.ID], len(pieces) == 0, t.Last.Before(b.Time):
+		case len(flags) == 0, t.Last.Before(b.Time):
 		case ch.Timeline != "":
-			for _, p := range lastPieces(pieces) {
-				s.Say("WARNING: a journal of the timeline %s is left out. If that gate served your customers, add --replay %s",
-					t, p.Path())
-			}
-		case follows:
-			s.Say("WARNING: the journals of the later timeline %s are replayed too. If that was a drill, give --timeline %s",
-				t, plan.Timeline.ID)
-			taken[t.ID] = true
-			end = t.Last
-		case t.hasData || !hasBackup:
-			return StoredJournals{}, Ambiguous(SideBySide, all)
+			s.Say("WARNING: a journal of the timeline %s is left out. If that gate served your customers, add %s",
+				t, strings.Join(flags, " "))
+		case follows || t.hasData || !hasBackup:
+			undecided = append(undecided, t)
+			replay = append(replay, flags...)
 		}
 	}
 
-	return StoredJournals{since: b.Time, pieces: filterPieces(c.pieces, func(p piece) bool { return taken[p.Timeline] })}, nil
+	if len(undecided) > 0 {
+		return undecidedError(b, undecided, strings.Join(replay, " "))
+	}
+	return nil
+}
+
+// undecidedError gives the arguments for both choices.
+func undecidedError(b Backup, others []Timeline, replay string) error {
+	without := "--timeline " + b.Timeline
+	with := without + " " + replay
+	if b.Timeline == "" { // an earlier release has made the backup
+		without = shellQuote(b.Path()) + " as SOURCE"
+		with = replay
+	}
+
+	return fmt.Errorf("another timeline has a journal from after the backup: %s. "+
+		"If that was a drill, repeat the command with %s to leave out its revocations and erasures. "+
+		"If that gate served your customers, repeat the command with %s", join(others), without, with)
 }
 
 // withJournalTimelines returns the timelines of one provider in the order of their first files, also those without a backup.
@@ -75,10 +120,11 @@ func (c Catalog) withJournalTimelines() []Timeline {
 	for _, p := range c.pieces {
 		i := slices.IndexFunc(all, func(t Timeline) bool { return t.ID == p.Timeline })
 		if i < 0 {
-			all = append(all, Timeline{ID: p.Timeline, Owner: p.Owner + ", no backup", First: p.time, Last: p.time, Files: 1})
-		} else if i >= withBackups {
-			all[i].Last = p.time
-			all[i].Files++
+			i = len(all)
+			all = append(all, Timeline{ID: p.Timeline, Owner: p.Owner + ", no backup", First: p.time})
+		}
+		if i >= withBackups {
+			all[i].addFile(p.File, p.time)
 		}
 	}
 

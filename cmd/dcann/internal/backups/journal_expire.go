@@ -57,17 +57,17 @@ func expiredPieces(pieces []piece, backups []Backup, newest Backup) []piece {
 	old := filterPieces(pieces, func(p piece) bool { return !inUse[p.Timeline] })
 	own := filterPieces(pieces, func(p piece) bool { return p.Timeline == newest.Timeline })
 	for _, ofJournal := range byJournal(own) {
-		old = append(old, unneededPieces(ofJournal, oldestOfSeries, oldestOfOwner)...)
+		old = append(old, unneededPieces(ofJournal, oldestOfSeries)...)
 	}
 	return old
 }
 
-// unneededPieces returns one journal's pieces from before cutoff, except those that later pieces build on, and those that the
-// restore of the oldest backup reads. So the last copy of a journal stays: names do not show whether its gate has retired.
-func unneededPieces(pieces []piece, cutoff, oldestBackup time.Time) []piece {
+// unneededPieces returns one journal's pieces from before cutoff, except those that later pieces build on, and those that a
+// restore reads. So the last copy of a journal stays: names do not show whether its gate has retired.
+func unneededPieces(pieces []piece, cutoff time.Time) []piece {
 	tree := linkPieces(pieces)
 	kept := filterPieces(tree.pieces, func(p piece) bool { return !p.time.Before(cutoff) })
-	kept = append(kept, tree.tips(oldestBackup)...)
+	kept = append(kept, tipsOf(tree.pieces)...)
 
 	needed := map[string]bool{}
 	for _, last := range kept {

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"os"
 	"slices"
 	"strings"
 	"time"
@@ -17,26 +16,28 @@ import (
 
 // This file puts journals together from their pieces.
 
+// RetiredAfter is how long before a backup a gate must have stopped, so that the restore does not need its journal.
+const RetiredAfter = time.Hour
+
 // JournalCopy is what the destination has of one journal.
 type JournalCopy struct {
 	ID   string    `json:"id"`
 	Time time.Time `json:"time,omitzero"` // it has all entries from before this time; zero if no piece is usable
 
-	branches [][]piece // each from the journal's first byte
-	cutOff   *piece    // the newest piece, if it lies beyond a gap
+	branches []branch
+	cutOff   []piece // the last pieces of branches that have a gap
+}
+
+// branch is one version of a journal.
+type branch struct {
+	pieces []piece // from the journal's first byte
+	tip    piece   // the newest, which may be empty
 }
 
 // Copies returns the journals that have entries which the live files lack. It goes by the names of the pieces.
-func (js StoredJournals) Copies(live []*os.File, now time.Time) (copies []JournalCopy) {
+func (js Journals) Copies(now time.Time) (copies []JournalCopy) {
 	groups := byJournal(js.pieces)
 	for _, id := range slices.Sorted(maps.Keys(groups)) {
-		isLive := func(p piece) bool {
-			return slices.ContainsFunc(live, func(f *os.File) bool {
-				liveID, err := JournalID(f)
-				return err == nil && liveID == id && p.end.isIn(f)
-			})
-		}
-
 		c := JournalCopy{ID: id}
 		tree := linkPieces(groups[id])
 		for _, p := range tree.pieces {
@@ -44,30 +45,40 @@ func (js StoredJournals) Copies(live []*os.File, now time.Time) (copies []Journa
 				c.Time = p.time
 			}
 		}
-		for _, tip := range slices.DeleteFunc(tree.tips(js.since), isLive) {
-			branch := slices.Collect(tree.before(tip.end))
-			slices.Reverse(branch)
-			c.branches = append(c.branches, branch)
+		for _, tip := range tipsOf(tree.pieces) {
+			if tip.skipped || js.isLive(tip) {
+				continue
+			}
+			pieces := slices.Collect(tree.before(tip.end))
+			slices.Reverse(pieces)
+			c.branches = append(c.branches, branch{pieces, tip})
 		}
 
-		newest := groups[id][len(groups[id])-1]
-		if _, reached := tree.ending[newest.end]; !reached && !isLive(newest) {
-			c.cutOff = &newest
-		}
-		if len(c.branches) > 0 || c.cutOff != nil {
+		c.cutOff = filterPieces(tipsOf(groups[id]), func(p piece) bool {
+			_, reached := tree.ending[p.end]
+			return !reached && !js.isLive(p)
+		})
+		if len(c.branches)+len(c.cutOff) > 0 {
 			copies = append(copies, c)
 		}
 	}
 	return copies
 }
 
-// SayWarnings warns of a gap, and of pieces that the bucket has only as old versions.
+// SayWarnings warns of gaps, of rollbacks, and of pieces that the bucket has only as old versions.
 func (c JournalCopy) SayWarnings(s *cli.Session) {
-	if c.cutOff != nil {
-		s.Say("WARNING: a piece of the journal %s is missing or damaged, so its copy lacks entries from before %s: "+
-			"look for another copy of the backups", c.ID, c.cutOff.time.Format(time.RFC3339))
+	for _, p := range c.cutOff {
+		s.Say("WARNING: a piece of the journal %s is missing or damaged, so its copy may lack entries from before %s: "+
+			"look for another copy of the backups", c.ID, p.time.Format(time.RFC3339))
 	}
-	warnOfOldVersions(s, filesOf(slices.Concat(c.branches...)))
+
+	for _, b := range c.branches {
+		if b.tip.time.Before(c.Time) {
+			s.Say("WARNING: an earlier version of the journal %s is replayed too. If the journal was rolled back, "+
+				"the entries between %s and that rollback are lost", c.ID, b.tip.time.Format(time.RFC3339))
+		}
+		warnOfOldVersions(s, filesOf(b.pieces))
+	}
 }
 
 func filesOf(pieces []piece) (files []File) {
@@ -78,36 +89,68 @@ func filesOf(pieces []piece) (files []File) {
 }
 
 // Verify reads the pieces that Copies needs, and sets damaged ones aside, so that Copies then does without them. A piece that
-// cannot be read, as for lack of a key, is an error.
-func (js StoredJournals) Verify(ctx context.Context, s *cli.Session, in *Input, live []*os.File) error {
+// cannot be read is an error, unless its branch ended long before the backup and only its key is missing: such a branch
+// never expires, so it outlives its key.
+func (js Journals) Verify(ctx context.Context, s *cli.Session, in *Input) error {
 	checked := map[string]bool{}
 	for {
-		var pieces []piece
-		for _, c := range js.Copies(live, s.Now()) {
-			pieces = append(pieces, filterPieces(slices.Concat(c.branches...), func(p piece) bool { return !checked[p.Path()] })...)
-		}
-		if len(pieces) == 0 {
+		b, found := js.uncheckedBranch(checked, s.Now())
+		if !found {
 			return nil
 		}
-		if err := in.ReadKeys(s); err != nil {
-			return err
-		}
 
-		for i, f := range Prefetch(ctx, filesOf(pieces)) {
-			checked[f.Path()] = true
-			err := in.copyPiece(ctx, io.Discard, f, pieces[i].length())
-			if IsUnreadable(err) {
-				return err
-			}
-			if err != nil {
-				s.Say("WARNING: %v", err)
-				js.markDamaged(f)
-			}
+		err := js.verifyPieces(ctx, s, in, b.pieces, checked)
+		if errors.Is(err, errWrongKey) && b.tip.time.Before(js.backupTime.Add(-RetiredAfter)) {
+			s.Say("WARNING: the old copy of the journal %s as of %s is left out, with any revocations that the backup lacks: %v",
+				b.tip.Journal, b.tip.time.Format(time.RFC3339), err)
+			js.skip(b)
+		} else if err != nil {
+			return err
 		}
 	}
 }
 
-func (js StoredJournals) markDamaged(f File) {
+// uncheckedBranch returns a branch of Copies, with only the pieces whose paths are not in checked.
+func (js Journals) uncheckedBranch(checked map[string]bool, now time.Time) (_ branch, found bool) {
+	for _, c := range js.Copies(now) {
+		for _, b := range c.branches {
+			b.pieces = filterPieces(b.pieces, func(p piece) bool { return !checked[p.Path()] })
+			if len(b.pieces) > 0 {
+				return b, true
+			}
+		}
+	}
+	return branch{}, false
+}
+
+func (js Journals) verifyPieces(ctx context.Context, s *cli.Session, in *Input, pieces []piece, checked map[string]bool) error {
+	if err := in.ReadKeys(s); err != nil {
+		return err
+	}
+
+	for i, f := range Prefetch(ctx, filesOf(pieces)) {
+		err := in.copyPiece(ctx, io.Discard, f, pieces[i].length())
+		if IsUnreadable(err) {
+			return err
+		}
+		if err != nil {
+			s.Say("WARNING: %v", err)
+			js.markDamaged(f)
+		}
+		checked[f.Path()] = true
+	}
+	return nil
+}
+
+func (js Journals) skip(b branch) {
+	for i, p := range js.pieces {
+		if p.Path() == b.tip.Path() {
+			js.pieces[i].skipped = true
+		}
+	}
+}
+
+func (js Journals) markDamaged(f File) {
 	for i, p := range js.pieces {
 		if p.Path() == f.Path() {
 			js.pieces[i].damaged = true
@@ -135,17 +178,17 @@ func (in *Input) OpenCopy(ctx context.Context, c JournalCopy) (versions []io.Rea
 		return []io.ReadCloser{io.NopCloser(strings.NewReader("dcann-revocations 1 " + c.ID + "\n"))}
 	}
 
-	for _, branch := range c.branches {
+	for _, b := range c.branches {
 		r, w := io.Pipe()
 		versions = append(versions, r)
-		go func() { w.CloseWithError(in.copyBranch(ctx, w, branch)) }()
+		go func() { w.CloseWithError(in.copyBranch(ctx, w, b.pieces)) }()
 	}
 	return versions
 }
 
-func (in *Input) copyBranch(ctx context.Context, w io.Writer, branch []piece) error {
-	for i, f := range Prefetch(ctx, filesOf(branch)) {
-		if err := in.copyPiece(ctx, w, f, branch[i].length()); err != nil {
+func (in *Input) copyBranch(ctx context.Context, w io.Writer, pieces []piece) error {
+	for i, f := range Prefetch(ctx, filesOf(pieces)) {
+		if err := in.copyPiece(ctx, w, f, pieces[i].length()); err != nil {
 			return err
 		}
 	}

@@ -21,16 +21,22 @@ const wholeEvery = 26 * time.Hour
 
 // JournalSource is a gate's journal.
 type JournalSource struct {
-	File *os.File
-
-	// Origin has only the journal's ID if the gate does not answer. The rest is then that of the journal's last copy.
+	File   *os.File
 	Origin JournalOrigin
+
+	// Stopped says that the gate does not answer. Only growth is stored, or a forgotten timer would prolong a dead timeline,
+	// which would then overlap with its successor.
+	Stopped bool
+
+	// Incomplete says that the file may lack entries which the gate has acknowledged. Only growth is stored, and under the
+	// time of the last piece.
+	Incomplete bool
 
 	// Whole asks for a copy that needs no earlier piece.
 	Whole bool
 }
 
-// ErrUnknownJournal says that neither the gate nor an earlier copy has named a journal's timeline.
+// ErrUnknownJournal says that only growth can be stored, but the journal has no earlier copy in its timeline.
 var ErrUnknownJournal = errors.New("the first copy of a journal needs its running gate")
 
 // SaveJournal stores what the destination lacks of a journal. It returns the path of the new piece, if one was needed.
@@ -45,19 +51,26 @@ func (o *Output) SaveJournal(ctx context.Context, s *cli.Session, from JournalSo
 	if err != nil {
 		return "", err
 	}
+	onlyGrowth := from.Stopped || from.Incomplete
+	if onlyGrowth && len(stored) == 0 {
+		return "", ErrUnknownJournal
+	}
+	if err := j.warnOfRollback(ctx, from, stored); err != nil {
+		return "", err
+	}
+
 	next, err := j.nextPiece(from, stored)
 	if err != nil {
 		return "", err
 	}
-
-	// The timer of a stopped gate must not prolong its timeline, which would then overlap with that of its successor.
-	if from.Origin.Timeline == "" && next.end == next.previous {
+	if onlyGrowth && next.end == next.previous {
 		return "", nil
 	}
 	return j.putPiece(ctx, next, from.File, stored)
 }
 
 // recentPieces lists a journal's last whole copy and the pieces since, so a week of files costs no more requests than a day.
+// An origin without a timeline stands for the timeline of the last whole copy.
 func (j job) recentPieces(ctx context.Context, origin JournalOrigin) ([]piece, error) {
 	wholes, err := j.store.list(ctx, wholePrefix(origin.Journal), "")
 	if err != nil {
@@ -81,11 +94,8 @@ func (j job) recentPieces(ctx context.Context, origin JournalOrigin) ([]piece, e
 // nextPiece continues the furthest stored piece that a restore can reach, and whose bytes the journal still has.
 func (j job) nextPiece(from JournalSource, stored []piece) (piece, error) {
 	next := piece{JournalOrigin: from.Origin, time: j.session.Now()} // the time is taken before the size
-	if next.Timeline == "" {
-		if len(stored) == 0 {
-			return piece{}, ErrUnknownJournal
-		}
-		next.JournalOrigin = stored[0].JournalOrigin
+	if from.Incomplete {
+		next.time = stored[len(stored)-1].time
 	}
 
 	info, err := from.File.Stat()
@@ -104,19 +114,32 @@ func (j job) nextPiece(from JournalSource, stored []piece) (piece, error) {
 		}
 	}
 	if len(stored) > 0 {
-		j.warnOfBreak(stored[len(stored)-1], next, from.File)
+		j.warnOfGap(stored[len(stored)-1], next, from.File)
 	}
 
 	next.whole = from.Whole || next.previous.offset == 0 || next.time.Sub(stored[0].time) > wholeEvery
 	return next, nil
 }
 
-func (j job) warnOfBreak(last, next piece, journal *os.File) {
-	switch {
-	case !last.end.isIn(journal):
-		j.session.Say("WARNING: %s lacks entries that %s has, so it was rolled back. A restore replays both versions",
-			journal.Name(), last.Path())
-	case next.previous.offset < last.end.offset:
+// warnOfRollback compares the journal with its last piece. That is in another timeline if the rollback has begun a new one.
+func (j job) warnOfRollback(ctx context.Context, from JournalSource, stored []piece) (err error) {
+	if len(stored) == 0 {
+		stored, err = j.recentPieces(ctx, JournalOrigin{Journal: from.Origin.Journal})
+	}
+	if err != nil || len(stored) == 0 {
+		return err
+	}
+
+	if last := stored[len(stored)-1]; !last.end.isIn(from.File) {
+		j.session.Say("WARNING: %s lacks entries that its last copy has. Unless one of the two is a drill's, the journal was "+
+			"rolled back. If the database was too, revoked grants may work now: make a backup, stop the gate, and restore it "+
+			"with --replay %s", from.File.Name(), shellQuote(last.Path()))
+	}
+	return nil
+}
+
+func (j job) warnOfGap(last, next piece, journal *os.File) {
+	if next.previous.offset < last.end.offset && last.end.isIn(journal) {
 		j.session.Say("WARNING: a piece of the journal in %s is missing or truncated. Its entries are copied again", j.dir)
 	}
 }

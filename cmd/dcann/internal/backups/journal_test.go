@@ -31,6 +31,7 @@ type journalFixture struct {
 	output  Output
 	input   Input
 	choice  Choice
+	replay  []string
 }
 
 func newJournalFixture(t *testing.T) *journalFixture {
@@ -51,8 +52,13 @@ func (f *journalFixture) journal(of JournalOrigin, entries string) *os.File {
 
 // copy returns the path of the new piece.
 func (f *journalFixture) copy(of JournalOrigin, entries string) string {
+	return f.save(JournalSource{Origin: of}, entries)
+}
+
+func (f *journalFixture) save(from JournalSource, entries string) string {
 	f.now = f.now.Add(time.Minute)
-	path, err := f.output.SaveJournal(f.t.Context(), f.session, JournalSource{File: f.journal(of, entries), Origin: of})
+	from.File = f.journal(from.Origin, entries)
+	path, err := f.output.SaveJournal(f.t.Context(), f.session, from)
 	check(f.t, err)
 	return path
 }
@@ -83,15 +89,18 @@ func (f *journalFixture) restore(live ...*os.File) (got []string, _ error) {
 	if err != nil {
 		return nil, err
 	}
-	stored, err := f.choice.Journals(f.session, catalog, plan, plan.Backups[0])
-	if err != nil {
+	stored := Journals{Live: live}
+	for _, location := range f.replay {
+		check(f.t, stored.AddNamed(catalog, location))
+	}
+	if err := f.choice.AddJournals(f.session, catalog, plan, plan.Backups[0], &stored); err != nil {
 		return nil, err
 	}
-	if err := stored.Verify(ctx, f.session, &f.input, live); err != nil {
+	if err := stored.Verify(ctx, f.session, &f.input); err != nil {
 		return nil, err
 	}
 
-	for _, c := range stored.Copies(live, f.now) {
+	for _, c := range stored.Copies(f.now) {
 		c.SayWarnings(f.session)
 		for _, version := range f.input.OpenCopy(ctx, c) {
 			text, err := io.ReadAll(version)
@@ -208,9 +217,9 @@ func TestJournalOfStoppedGate(t *testing.T) {
 	f := newJournalFixture(t)
 	f.backUp(firstGate, "1")
 
-	stopped := JournalOrigin{Journal: firstGate.Journal}
-	f.copy(stopped, "12")
-	f.copy(stopped, "12") // this must not prolong the timeline
+	stopped := JournalSource{Origin: firstGate, Stopped: true}
+	f.save(stopped, "12")
+	f.save(stopped, "12") // this must not prolong the timeline
 	f.expect("first 00:02 12")
 }
 
@@ -219,17 +228,28 @@ func TestJournalsOfOtherTimelines(t *testing.T) {
 	f.backUp(firstGate, "1")
 	f.backUp(JournalOrigin{Journal: "foreign", Owner: "gate-b", Timeline: "cccccccccccc"}, "9")
 
-	// A restored gate has no backup yet. Once it has, --until still takes its revocations.
-	f.copy(laterGate, "2")
+	// A timeline without a backup may be a drill's or a restored gate's. Only its live journal spares the choice.
+	later := f.copy(laterGate, "2")
+	f.expectRefusal("with --timeline aaaaaaaaaaaa to leave out")
+	f.expectRefusal("with --timeline aaaaaaaaaaaa --replay " + shellQuote(later))
+	_, err := f.restore(f.journal(laterGate, "2"))
+	check(t, err)
+
+	f.choice.Timeline = firstGate.Timeline
+	f.expect("first 00:01 1")
+	f.replay = []string{later}
 	f.expect("first 00:01 1", "later 00:03 2")
+	f.choice.Timeline = ""
+	f.replay = nil
+
 	f.backUp(laterGate, "23")
 	f.expect("later 00:04 23")
 	f.choice.Until = f.now.Add(-3 * time.Minute)
-	f.expect("first 00:01 1", "later 00:04 23")
+	f.expectRefusal("--replay")
 
 	// A piece shows that the original still runs, so the other gate was a drill.
 	f.copy(firstGate, "14")
-	f.expectRefusal("side by side")
+	f.expectRefusal("--replay")
 	f.choice.Until = time.Time{}
 	f.expectRefusal("side by side")
 	f.choice.Timeline = firstGate.Timeline
@@ -256,4 +276,70 @@ func TestJournalPiecesExpireWithBackups(t *testing.T) {
 	}
 	f.choice.Until = f.now.Add(-time.Minute)
 	f.expect("first 00:08 12345", "second 00:05 89")
+}
+
+func TestIncompleteJournalKeepsItsTime(t *testing.T) {
+	f := newJournalFixture(t)
+	f.backUp(firstGate, "1")
+	incomplete := JournalSource{Origin: firstGate, Incomplete: true}
+	f.save(incomplete, "12")
+	f.save(incomplete, "12")
+	f.expect("first 00:01 12")
+
+	f.copy(firstGate, "123")
+	f.expect("first 00:04 123")
+}
+
+func TestLostBranchOfJournalOutlivesBackups(t *testing.T) {
+	f := newJournalFixture(t)
+	f.output.keep = 1
+	f.backUp(firstGate, "1")
+	middle := f.copy(firstGate, "12")
+	f.copy(firstGate, "123")
+	f.backUp(firstGate, "14")
+	f.expectWarning("revoked grants may work now")
+	f.backUp(firstGate, "145")
+	f.backUp(firstGate, "1456")
+	f.expect("first 00:06 1456", "first 00:06 123")
+
+	check(t, os.Remove(middle))
+	f.expect("first 00:06 1456", "first 00:06 1")
+	f.expectWarning("missing or damaged")
+}
+
+func TestJournalRollbackIntoNewTimelineIsReported(t *testing.T) {
+	f := newJournalFixture(t)
+	lost := f.backUp(firstGate, "12")
+	behind := firstGate
+	behind.Timeline = laterGate.Timeline
+	f.backUp(behind, "13")
+	f.expectWarning("--replay " + shellQuote(lost))
+
+	f.replay = []string{lost}
+	f.expect("first 00:02 13", "first 00:02 12")
+}
+
+func TestRetiredJournalNeedsNoKey(t *testing.T) {
+	f := newJournalFixture(t)
+	current := f.output.recipients
+	f.output.recipients = []string{newIdentity(t).Recipient().String()}
+	f.copy(secondGate, "8")
+	f.output.recipients = current
+	f.backUp(firstGate, "1")
+	f.expectRefusal("does not open")
+
+	f.now = f.now.Add(RetiredAfter)
+	f.backUp(firstGate, "1")
+	f.expect("first 01:03 1")
+	f.expectWarning("left out")
+}
+
+func TestTimelineSaysThatItIsDeleted(t *testing.T) {
+	deleted := Backup{File: File{version: "1"}}
+	for want, all := range map[bool][]Backup{true: {deleted}, false: {deleted, {}}} {
+		text := Catalog{Backups: all}.Timelines()[0].String()
+		if strings.Contains(text, "all deleted") != want {
+			t.Errorf("the timeline is %s: expected that it is called deleted: %t", text, want)
+		}
+	}
 }

@@ -28,6 +28,9 @@ type Reader struct {
 // ErrDamaged says that an encrypted file fails its authentication.
 var ErrDamaged = errors.New("the encrypted backup is damaged or cut off")
 
+var errWrongKey = errors.New("the key of --identity does not open this backup: " +
+	"give the key of a recipient that it was encrypted to")
+
 // unreadableError is the failure to get at the content of a file, which may well be whole.
 type unreadableError struct{ error }
 
@@ -74,8 +77,7 @@ func (r *Reader) begin(identities []age.Identity) error {
 
 	plain, err := age.Decrypt(ciphertext, identities...)
 	if _, wrong := errors.AsType[*age.NoIdentityMatchError](err); wrong {
-		return unreadableError{errors.New("the key of --identity does not open this backup: " +
-			"give the key of a recipient that it was encrypted to")}
+		return unreadableError{errWrongKey}
 	}
 	if err != nil {
 		return r.describe(err)

@@ -44,7 +44,7 @@ const (
 	pathRotate      = "/v1/rotate-secret"
 	pathBackup      = "/v1/backup"
 	pathBackupDone  = pathBackup + lastbackup.ReportPath
-	pathJournal     = pathBackup + "/journal" // answers with a backups.JournalOrigin
+	pathJournal     = pathBackup + "/journal" // answers with a journalStatus
 	pathJournalDone = pathJournal + lastbackup.ReportPath
 )
 

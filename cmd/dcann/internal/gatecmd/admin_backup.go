@@ -3,6 +3,7 @@ package gatecmd
 import (
 	"context"
 	"io"
+	"log/slog"
 	"net/http"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -19,21 +20,28 @@ type backupServer struct {
 	gate     *gate.Gate
 	provider registry.ID
 	journal  string // its ID
-	hasFiles bool   // they are not at an upstream
+	origin   originFile
+	log      *slog.Logger
+	hasFiles bool // they are not at an upstream
 
 	lastBackup, lastJournal *lastbackup.Record
 }
 
 // newBackupServer also registers the metrics of backups.
-func (r *role) newBackupServer(env *server.Env, g *gate.Gate) *backupServer {
+func (r *role) newBackupServer(ctx context.Context, env *server.Env, g *gate.Gate) *backupServer {
 	b := &backupServer{gate: g, provider: env.Signer.ID, hasFiles: r.stores.upstream == "",
+		origin: originBeside(r.revocationsPath(env.Settings)), log: env.Log,
 		lastBackup: env.OpenLastBackup(), lastJournal: lastbackup.OpenJournal(env.Service.Data)}
 	options := prometheus.GaugeOpts{Name: lastbackup.JournalMetric, Help: lastbackup.JournalHelp}
 	env.Metrics.MustRegister(prometheus.NewGaugeFunc(options, b.lastJournal.Seconds))
 
 	var err error
 	b.journal, err = backups.ReadJournalID(r.revocationsPath(env.Settings))
+	if err == nil {
+		_, err = b.recordOrigin(ctx)
+	}
 	if err != nil {
+		b.origin.remove()
 		env.Log.Warn("the journal cannot be backed up", "error", err)
 	}
 	return b
@@ -53,13 +61,37 @@ func (b *backupServer) serveBackup(w http.ResponseWriter, r *http.Request) {
 	})
 }
 
-// describeJournal answers pathJournal.
+// journalStatus is the answer at pathJournal.
+type journalStatus struct {
+	backups.JournalOrigin
+	Failure string `json:"failure,omitzero"` // why the journal may lack acknowledged entries
+}
+
 func (b *backupServer) describeJournal(ctx context.Context, _ call) (any, error) {
-	id, since, err := b.gate.History(ctx)
+	origin, err := b.recordOrigin(ctx)
 	if err != nil {
 		return nil, err
 	}
 
+	status := journalStatus{JournalOrigin: origin}
+	if err := b.gate.FlushJournal(ctx); err != nil {
+		status.Failure = err.Error()
+	}
+	return status, nil
+}
+
+// recordOrigin returns the journal's present origin, and brings its file up to date.
+func (b *backupServer) recordOrigin(ctx context.Context) (backups.JournalOrigin, error) {
+	id, since, err := b.gate.History(ctx)
+	if err != nil {
+		return backups.JournalOrigin{}, err
+	}
+
 	timeline := lastbackup.NewHistory(id, since).ID
-	return backups.JournalOrigin{Journal: b.journal, Owner: backups.SeriesOf("gate", b.provider), Timeline: timeline}, nil
+	origin := backups.JournalOrigin{Journal: b.journal, Owner: backups.SeriesOf("gate", b.provider), Timeline: timeline}
+	if err := b.origin.write(origin); err != nil {
+		b.origin.remove()
+		b.log.Warn("the journal can be backed up only while the gate runs", "error", err)
+	}
+	return origin, nil
 }

@@ -14,6 +14,8 @@ import (
 // errNoJournal says that the command's settings do not lead to the gate's journal.
 var errNoJournal = errors.New("run the command as the gate's user, and with its --config or --revocations")
 
+var errIncompleteJournal = errors.New("the journal may lack acknowledged revocations, so the time of its copy does not advance")
+
 // saveJournal copies the journal to the destination, and then tells the gate. It returns the path of the new piece, if any.
 func (o *backupOptions) saveJournal(ctx context.Context, whole bool) (string, error) {
 	file, err := os.Open(o.journal)
@@ -26,16 +28,26 @@ func (o *backupOptions) saveJournal(ctx context.Context, whole bool) (string, er
 		return "", fmt.Errorf("%s: %v: %w", o.journal, err, errNoJournal)
 	}
 
-	var origin backups.JournalOrigin
-	gateErr := o.gate.call(ctx, pathJournal, call{}, &origin)
+	var status journalStatus
+	gateErr := o.gate.call(ctx, pathJournal, call{}, &status)
 	if gateErr != nil {
-		origin = backups.JournalOrigin{Journal: id}
+		status.JournalOrigin = originBeside(o.journal).read()
 	}
-	if origin.Journal != id {
+
+	var path string
+	switch {
+	case status.Journal == id:
+		path, err = o.output.SaveJournal(ctx, o.gate.Session, backups.JournalSource{File: file, Origin: status.JournalOrigin,
+			Stopped: gateErr != nil, Incomplete: status.Failure != "", Whole: whole})
+	case gateErr != nil:
+		err = backups.ErrUnknownJournal
+	default:
 		return "", fmt.Errorf("the gate uses another journal than %s: %w", o.journal, errNoJournal)
 	}
 
-	path, err := o.output.SaveJournal(ctx, o.gate.Session, backups.JournalSource{File: file, Origin: origin, Whole: whole})
+	if status.Failure != "" {
+		return "", fmt.Errorf("%w: %s: check the disks of the journal and the database", errIncompleteJournal, status.Failure)
+	}
 	if errors.Is(err, backups.ErrUnknownJournal) {
 		return "", fmt.Errorf("%w, of release 0.15.0 or later: %w", err, gateErr)
 	}
@@ -56,7 +68,7 @@ func (o *backupOptions) saveJournal(ctx context.Context, whole bool) (string, er
 func (o *backupOptions) saveWholeJournal(ctx context.Context) error {
 	const whole = true
 	_, err := o.saveJournal(ctx, whole)
-	if errors.Is(err, errNoJournal) || errors.Is(err, backups.ErrUnknownJournal) {
+	if errors.Is(err, errNoJournal) || errors.Is(err, errIncompleteJournal) || errors.Is(err, backups.ErrUnknownJournal) {
 		o.gate.Say("WARNING: the backup has no copy of the journal beside it: %v", err)
 		return nil
 	}

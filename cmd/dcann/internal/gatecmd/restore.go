@@ -170,8 +170,12 @@ func (o *restoreOptions) restore(ctx context.Context, backup io.Reader, stores *
 	}
 
 	options := gate.RestoreOptions{TempDir: data, Rehearsal: o.rehearsal.Wanted()}
-	for _, f := range o.plan.live {
-		options.Journals = append(options.Journals, f)
+	for _, f := range o.plan.sources.Live {
+		if o.plan.distrusts(f) {
+			options.JournalCopies = append(options.JournalCopies, f)
+		} else {
+			options.Journals = append(options.Journals, f)
+		}
 	}
 	for _, c := range o.plan.Copies {
 		for _, version := range o.input.OpenCopy(ctx, c) {

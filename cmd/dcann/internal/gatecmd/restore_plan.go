@@ -18,9 +18,6 @@ import (
 
 const acceptFlag = "accept-journal-copy"
 
-// retiredAfter is how long before a backup a gate must have stopped, so that the restore does not need its journal.
-const retiredAfter = time.Hour
-
 // restorePlan is what a restore reads.
 type restorePlan struct {
 	backups.Outline                       // only its Backup is set if the operator has named that file
@@ -29,12 +26,12 @@ type restorePlan struct {
 	Accept          time.Time             `json:"acceptJournalCopy,omitzero"` // the value of acceptFlag that prevents a pause
 
 	accepted time.Time // its value as given
-	live     []*os.File
+	sources  backups.Journals
 	catalogs []backups.Catalog
 }
 
 func (p *restorePlan) close() {
-	for _, f := range p.live {
+	for _, f := range p.sources.Live {
 		_ = f.Close()
 	}
 	for _, c := range p.catalogs {
@@ -46,50 +43,49 @@ func (p *restorePlan) close() {
 // their times are certain before anything is written.
 func (o *restoreOptions) makePlan(ctx context.Context, a *cli.Session) error {
 	p := &o.plan
-	stored, err := o.chooseBackup(ctx, a)
-	if err != nil {
-		return err
-	}
 	for _, location := range o.replay {
-		if err := o.addJournal(ctx, a, location, &stored); err != nil {
+		if err := o.addJournal(ctx, a, location); err != nil {
 			return err
 		}
+	}
+	if err := o.chooseBackup(ctx, a); err != nil {
+		return err
 	}
 
 	if !o.choice.PlanOnly {
-		if err := stored.Verify(ctx, a, &o.input, p.live); err != nil {
+		if err := p.sources.Verify(ctx, a, &o.input); err != nil {
 			return err
 		}
 	}
-	p.Copies = stored.Copies(p.live, a.Now())
+	p.Copies = p.sources.Copies(a.Now())
 	for _, c := range p.Copies {
 		c.SayWarnings(a)
 	}
 
 	needed := slices.DeleteFunc(slices.Clone(p.Copies), p.seemsRetired)
-	if len(needed) == 0 && len(p.live) == 0 {
+	if len(needed) == 0 && len(p.Journals) == 0 {
 		needed = p.Copies
 	}
 	p.Accept = oldestTime(needed)
 	return nil
 }
 
-// chooseBackup sets the plan's outline, and returns the journals that are stored with that backup.
-func (o *restoreOptions) chooseBackup(ctx context.Context, a *cli.Session) (backups.StoredJournals, error) {
+// chooseBackup sets the plan's outline, and adds the journals that are stored with that backup.
+func (o *restoreOptions) chooseBackup(ctx context.Context, a *cli.Session) error {
 	if o.choice.File != "" {
 		o.plan.Backup = o.choice.File
-		return backups.StoredJournals{}, o.choice.CheckNamedFile()
+		return o.choice.CheckNamedFile()
 	}
 
 	plan, catalog, err := o.choice.Plan(ctx, a, o.input.Settings, seriesPrefix(o.settings))
 	o.plan.catalogs = append(o.plan.catalogs, catalog)
 	if err != nil {
-		return backups.StoredJournals{}, err
+		return err
 	}
 
 	b := o.bestBackup(a, plan.Backups)
 	o.plan.Outline = plan.Outline(a, b, time.Time{})
-	return o.choice.Journals(a, catalog, plan, b)
+	return o.choice.AddJournals(a, catalog, plan, b, &o.plan.sources)
 }
 
 // bestBackup takes the newest backup, also a damaged one: an older one would lose every customer's latest files. It passes over
@@ -118,8 +114,8 @@ func (o *restoreOptions) bestBackup(a *cli.Session, newestFirst []backups.Backup
 	return best
 }
 
-// addJournal adds a live journal to the plan, or the journal of a piece to stored.
-func (o *restoreOptions) addJournal(ctx context.Context, a *cli.Session, location string, stored *backups.StoredJournals) error {
+// addJournal adds a live journal to the plan, or the journal of a piece.
+func (o *restoreOptions) addJournal(ctx context.Context, a *cli.Session, location string) error {
 	p := &o.plan
 	if backups.IsPiece(location) {
 		catalog, err := backups.ReadCatalog(ctx, a, o.input.Settings, backups.Parent(location))
@@ -127,26 +123,33 @@ func (o *restoreOptions) addJournal(ctx context.Context, a *cli.Session, locatio
 			return err
 		}
 		p.catalogs = append(p.catalogs, catalog)
-		return stored.AddNamed(catalog, location)
+		return p.sources.AddNamed(catalog, location)
 	}
 
 	f, err := os.Open(location)
 	if err != nil {
 		return cli.Usage(err)
 	}
-	p.live = append(p.live, f)
+	p.sources.Live = append(p.sources.Live, f)
 	p.Journals = append(p.Journals, location)
 	return nil
 }
 
 // seemsRetired reports whether a copy ends long before the backup. Only the backup's content says whether its gate still ran.
 func (p *restorePlan) seemsRetired(c backups.JournalCopy) bool {
-	return !c.Time.IsZero() && c.Time.Before(p.RecoveryPoint.Add(-retiredAfter))
+	return !c.Time.IsZero() && c.Time.Before(p.RecoveryPoint.Add(-backups.RetiredAfter))
 }
 
 // accepts reports whether the operator has accepted a copy of this time.
 func (p *restorePlan) accepts(copied time.Time) bool {
 	return !p.accepted.IsZero() && !copied.Before(p.accepted)
+}
+
+// distrusts reports whether a live journal lacks entries of a copy that the operator has not accepted. It was rolled back, so it
+// is not complete, even if it has outgrown that copy.
+func (p *restorePlan) distrusts(live *os.File) bool {
+	id, _ := backups.JournalID(live) // the replay reports a file that is no journal
+	return slices.ContainsFunc(p.Copies, func(c backups.JournalCopy) bool { return c.ID == id && !p.accepts(c.Time) })
 }
 
 func oldestTime(copies []backups.JournalCopy) time.Time {

@@ -95,7 +95,8 @@ func (r *role) Open(ctx context.Context, env *server.Env) (*server.Parts, error)
 
 	env.Metrics.MustRegister(damagedGauge(g), &backlogCollector{gate: g}, followwatch.Metrics(g.FollowLag))
 	return &server.Parts{
-		Public: m.withOpenAPI(g), Admin: adminHandler(g, r.newBackupServer(env, g)), ProbesAt: m.reserved, Ready: m.ready, Alive: m.stuck,
+		Public: m.withOpenAPI(g), Admin: adminHandler(g, r.newBackupServer(ctx, env, g)),
+		ProbesAt: m.reserved, Ready: m.ready, Alive: m.stuck,
 		OutlivesCache:  true, // holders can still revoke
 		OutlivesSigner: true,
 		Run:            server.Runs(func(ctx context.Context) { process.Every(ctx, readyEvery, func() { m.look(ctx, g, env.Log) }) }),

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/dcann/dcann/resolver/gate/internal/ownership"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/storage"
 	"github.com/dcann/dcann/resolver/gate/upstream"
@@ -42,10 +43,14 @@ func (d *Deleter) OnRequest() *Deleter {
 	return NewDeleter(func(context.Context) error { return nil }, nil, d.upstream, d.backend)
 }
 
-// ifAllowed runs a deletion, or returns ErrDeletionOnHold.
+// ifAllowed runs a deletion, or returns ErrDeletionOnHold. A failure to find out is an ordinary error.
 func (d *Deleter) ifAllowed(ctx context.Context, deletion func() error) error {
-	if err := d.Hold(ctx); err != nil {
+	err := d.Hold(ctx)
+	if ownership.IsHold(err) {
 		return fmt.Errorf("%w: %w", ErrDeletionOnHold, err)
+	}
+	if err != nil {
+		return err
 	}
 	return deletion()
 }

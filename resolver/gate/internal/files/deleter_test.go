@@ -6,12 +6,13 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/dcann/dcann/resolver/gate/internal/ownership"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/storage"
 	"github.com/dcann/dcann/resolver/gate/storage/dir"
 )
 
-var errCopy = errors.New("this gate is a copy")
+var errCopy = ownership.ErrBucketInUse
 
 // The deleter asks anew for each blob, so a hold that begins during a sweep stops the next deletion.
 func TestDeleterAsksBeforeEachBlob(t *testing.T) {
@@ -64,5 +65,12 @@ func TestDeleterOnHoldLeavesUpstreamAlone(t *testing.T) {
 
 	if err := d.OnRequest().Hold(t.Context()); err != nil {
 		t.Errorf("the operator's erase is held back: %v", err)
+	}
+}
+
+func TestDeleterReportsFailureOfStore(t *testing.T) {
+	d := NewDeleter(func(context.Context) error { return storage.ErrUnavailable }, nil, nil, nil)
+	if err := d.DeleteFolder(t.Context(), "s/a"); !errors.Is(err, storage.ErrUnavailable) || errors.Is(err, ErrDeletionOnHold) {
+		t.Errorf("got %v, want the store's error, and no hold", err)
 	}
 }

@@ -100,6 +100,26 @@ func (m *Sweeper) RunJobs(ctx context.Context) error {
 	}
 }
 
+// FlushJournal runs the jobs that append to the journal, also those that wait for a retry. It stops at the first failure.
+func (m *Sweeper) FlushJournal(ctx context.Context) error {
+	lastRetry := rows.TimeKey(m.Now().Add(retryJobAfter + grant.ClockSkew))
+	err := rows.Each(ctx, m.Store, rows.PrefixJob, func(key string, _ rows.Raw) error {
+		j := rows.ParseJob(key)
+		if j.Due > lastRetry {
+			return rows.ErrStopIteration
+		}
+		if j.Kind != rows.JobJournal {
+			return nil
+		}
+
+		if err := m.Journal.Append(j.Subject); err != nil {
+			return err
+		}
+		return m.finishJob(ctx, j, nil)
+	})
+	return rows.IgnoreStop(err)
+}
+
 // sweepRun is what one sweep remembers between its passes over the jobs.
 type sweepRun struct {
 	purgesOnHold bool  // purges are suspended, because the store has lost writes; their jobs stay for a later sweep

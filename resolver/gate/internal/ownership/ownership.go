@@ -21,6 +21,7 @@ const (
 	markInterval = 10 * time.Second // between two renewals of the mark
 	markWatch    = 25 * time.Second // how long a mark must stay unchanged before its gates count as stopped
 	rivalMemory  = 5 * time.Minute  // how long the mark of another store stops deletions
+	listingWait  = 3 * time.Second  // how long an owner may take to list a new gate
 )
 
 // ErrBucketInUse says that a running gate with another store uses the bucket.
@@ -37,13 +38,19 @@ var (
 		"It may run on a copy of the database, so %w", errNeedsPromotion)
 )
 
+// IsHold tells a reason of Claim.Hold from a failure to read the store or the bucket.
+func IsHold(err error) bool {
+	return errors.Is(err, errNeedsPromotion) || errors.Is(err, ErrBucketInUse)
+}
+
 // CopyRow says that a store is a copy, as after a restore, and is not yet promoted.
 type CopyRow struct {
 	// Heir is the id of the journal with which the store was migrated. The start of a gate with that journal
 	// promotes the store.
 	Heir string `cbor:",omitempty"`
 
-	Behind bool `cbor:",omitempty"` // DemoteIfBehind has written the row, and not a restore
+	Behind bool   `cbor:",omitempty"` // DemoteIfBehind has written the row, and not a restore
+	Branch string `cbor:",omitempty"` // a random name, if Behind
 }
 
 // Claim decides whether the gate's jobs may delete files, and renews the gate's mark.
@@ -54,6 +61,8 @@ type Claim struct {
 	Provider  registry.ID
 	ReadOnly  bool
 	TakesOver bool // the provider has accepted the loss of the store whose mark the bucket may have
+
+	listing sync.Once // runs awaitListing
 
 	mu         sync.Mutex
 	marked     bool      // this gate has written the mark
@@ -67,10 +76,14 @@ func (o *Claim) Hold(ctx context.Context) error {
 		return err
 	}
 
-	if bucket, ok := o.Blobs.(storage.Marker); ok && !o.hasMarked() { // it may have been replaced while it was stopped
-		if err := o.lookForRival(ctx, bucket); err != nil {
-			return err
-		}
+	bucket, ok := o.Blobs.(storage.Marker)
+	if !ok || o.hasMarked() {
+		return nil
+	}
+
+	// The gate may have been replaced while it was stopped.
+	if err := o.lookForRival(ctx, bucket); err != nil {
+		return err
 	}
 	return o.knownHold(ctx)
 }
@@ -110,6 +123,41 @@ func (o *Claim) requireOriginal(ctx context.Context) error {
 	})
 }
 
+// Branch tells a copied database from its original, which has the same id. A promotion leaves it as it is.
+func (o *Claim) Branch(ctx context.Context) (branch string, _ error) {
+	o.listing.Do(func() { o.awaitListing(ctx) })
+
+	err := o.Store.View(ctx, func(t *rows.Txn) error {
+		branch = branchOf(t, o.Guard.StoreID(), o.Guard.JournalID())
+		return nil
+	})
+	return branch, err
+}
+
+// awaitListing keeps a gate that has just joined production from having a branch of its own for a moment.
+func (o *Claim) awaitListing(ctx context.Context) {
+	const pause = 100 * time.Millisecond
+	for range listingWait / pause {
+		if !errors.Is(o.requireOriginal(ctx), errNotOwner) || !tasks.Sleep(ctx, pause) {
+			return
+		}
+	}
+}
+
+func branchOf(t *rows.Txn, storeID, journal string) string {
+	var row CopyRow
+	isCopy := t.Get(rows.KeyCopy, &row)
+	switch {
+	case isCopy && !row.Behind: // a restored store has a new id
+		return ""
+	case !rollback.IsOwner(t, storeID, journal):
+		return journal
+	case isCopy:
+		return row.Branch
+	}
+	return rollback.OwnersBranch(t, storeID)
+}
+
 // Promote makes a copy the original.
 func (o *Claim) Promote(ctx context.Context) error {
 	if err := o.requireOriginal(ctx); !errors.Is(err, errNeedsPromotion) {
@@ -137,8 +185,9 @@ func (o *Claim) Promote(ctx context.Context) error {
 }
 
 func promoteStore(t *rows.Txn, storeID, journal string) {
+	branch := branchOf(t, storeID, journal)
 	t.Delete(rows.KeyCopy)
-	rollback.AddOwners(t, storeID, journal)
+	rollback.AddOwners(t, storeID, journal, branch)
 }
 
 // DemoteIfBehind makes the store a copy if an owner starts on it, and it lacks the commit that the bucket's mark names. That
@@ -148,8 +197,10 @@ func DemoteIfBehind(t *rows.Txn, storeID, journal string, m Mark) {
 		return
 	}
 
-	if rollback.StoredStamp(t, m.journal) < m.stamp {
-		t.Put(rows.KeyCopy, CopyRow{Behind: true})
+	var row CopyRow
+	t.Get(rows.KeyCopy, &row)
+	if !row.Behind && rollback.StoredStamp(t, m.journal) < m.stamp {
+		t.Put(rows.KeyCopy, CopyRow{Behind: true, Branch: rows.RandomName()})
 	}
 }
 

@@ -15,6 +15,7 @@ import (
 type ownersRow struct {
 	Store    string // rows.Gate.StoreID. A restore changes that id, which voids the list in the backup
 	Journals []string
+	Branch   string `cbor:",omitempty"` // see OwnersBranch
 }
 
 // readOwners returns the store's owners, and whether that list is stored. Until it is, as after an upgrade, the owners are the
@@ -42,11 +43,20 @@ func IsOwner(t *rows.Txn, storeID, journal string) bool {
 	return len(owners) == 0 || slices.Contains(owners, journal)
 }
 
+// OwnersBranch returns the ownership.Claim.Branch of the store's owners. It is empty until a copied database is promoted.
+func OwnersBranch(t *rows.Txn, storeID string) string {
+	var row ownersRow
+	if t.Get(rows.KeyOwners, &row) && row.Store == storeID {
+		return row.Branch
+	}
+	return ""
+}
+
 // AddOwners makes owners of the gate with this journal, and of all gates that have run on the store.
-func AddOwners(t *rows.Txn, storeID, journal string) {
+func AddOwners(t *rows.Txn, storeID, journal, branch string) {
 	all := append(knownJournals(t), journal)
 	slices.Sort(all)
-	t.Put(rows.KeyOwners, ownersRow{Store: storeID, Journals: slices.Compact(all)})
+	t.Put(rows.KeyOwners, ownersRow{Store: storeID, Journals: slices.Compact(all), Branch: branch})
 }
 
 // mustAddOwners reports whether the gate with this journal is an owner, and the stored list is out of date.
@@ -59,7 +69,7 @@ func mustAddOwners(t *rows.Txn, storeID, journal string) bool {
 // updateOwners must precede each heartbeat. In a store without a list, the heartbeat would make any gate an owner.
 func updateOwners(t *rows.Txn, storeID, journal string) {
 	if mustAddOwners(t, storeID, journal) {
-		AddOwners(t, storeID, journal)
+		AddOwners(t, storeID, journal, OwnersBranch(t, storeID))
 	} else if owners, stored := readOwners(t, storeID); !stored {
 		t.Put(rows.KeyOwners, ownersRow{Store: storeID, Journals: owners})
 	}
