@@ -1,6 +1,7 @@
 package gate_test
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"path/filepath"
@@ -102,6 +103,20 @@ func checkDumpLosesNoFile(s storeScene, dump func() gate.Config) {
 
 	// If the original returns, it is the copy.
 	s.wantWarning(s.startIdleGate(s.vault.Config), "lacks writes", true)
+}
+
+func TestDumpOfRestoredGateHasItsOwnHistory(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		w := gatetest.InBubble(t)
+		s := storeSceneIn(w, w.Stores)
+		restored := s.withNewJournal(s.configWith(noRows))
+		must(gate.Restore(t.Context(), bytes.NewReader(s.backup(false)), restored.Rows, nil))
+		s.start(restored)
+
+		history := s.historyOf(s.vault.Gate)
+		s.equal("history of a sibling", s.historyOf(s.startIdleGate(s.withNewJournal(restored))), history)
+		s.equal("a dump has the same history", s.historyOf(s.startIdleGate(s.withNewJournal(s.dump()))) == history, false)
+	})
 }
 
 func TestDumpFinishesNoEraseAtUpstream(t *testing.T) {

@@ -50,7 +50,7 @@ type CopyRow struct {
 	Heir string `cbor:",omitempty"`
 
 	Behind bool   `cbor:",omitempty"` // DemoteIfBehind has written the row, and not a restore
-	Branch string `cbor:",omitempty"` // a random name, if Behind
+	Branch string `cbor:",omitempty"` // a random name, if Behind; a restored store has a new id instead
 }
 
 // Claim decides whether the gate's jobs may delete files, and renews the gate's mark.
@@ -138,7 +138,12 @@ func (o *Claim) Branch(ctx context.Context) (branch string, _ error) {
 func (o *Claim) awaitListing(ctx context.Context) {
 	const pause = 100 * time.Millisecond
 	for range listingWait / pause {
-		if !errors.Is(o.requireOriginal(ctx), errNotOwner) || !tasks.Sleep(ctx, pause) {
+		var listed bool
+		err := o.Store.View(ctx, func(t *rows.Txn) error {
+			listed = rollback.IsOwner(t, o.Guard.StoreID(), o.Guard.JournalID())
+			return nil
+		})
+		if err != nil || listed || !tasks.Sleep(ctx, pause) {
 			return
 		}
 	}
@@ -146,13 +151,10 @@ func (o *Claim) awaitListing(ctx context.Context) {
 
 func branchOf(t *rows.Txn, storeID, journal string) string {
 	var row CopyRow
-	isCopy := t.Get(rows.KeyCopy, &row)
 	switch {
-	case isCopy && !row.Behind: // a restored store has a new id
-		return ""
 	case !rollback.IsOwner(t, storeID, journal):
 		return journal
-	case isCopy:
+	case t.Get(rows.KeyCopy, &row):
 		return row.Branch
 	}
 	return rollback.OwnersBranch(t, storeID)
