@@ -164,10 +164,11 @@ tools_of() {
       [ "$form" = short ] || need_python
       ;;
     runbook)
-      [ "$form" = whole ] || return 0
       need haproxy=haproxy
-      need_softhsm
       need_networks
+      [ "$form" = whole ] || return 0
+      need_softhsm
+      need_conda minio "minio-server=$minio_version"
       ;;
     deploy) need promtool=prometheus ;;
     containers | containers-all) need_engines ;;

@@ -46,20 +46,25 @@ func Pages(t *testing.T) []string {
 	return pages
 }
 
-// The forms in which the runbook names a machine, and controls its service.
 var (
-	OnMachine = regexp.MustCompile(` # on (\w+)$`)
-	Systemctl = regexp.MustCompile(`^systemctl (start --no-block|stop|restart) dcann$`)
+	heading = regexp.MustCompile(`\n###? `)
+
+	// shellCommand matches a line, with the indented lines and the "done" that continue it.
+	shellCommand = regexp.MustCompile(`(?m)^\S.*(?:\n .*|\ndone$)*`)
 )
 
-// Procedures returns the commands of each section of Runbook and Disaster in their order, by the section's title.
+// Procedures returns the commands of each section and subsection of Runbook and Disaster in their order, by its title.
+// It also has the first section of Upgrading. A loop, or a chain with &&, is one command.
 func Procedures(t *testing.T) map[string][]string {
 	t.Helper()
 	found := map[string][]string{}
-	for _, section := range strings.Split(ReadFile(t, Runbook)+ReadFile(t, Disaster), "\n## ")[1:] {
+	sections := heading.Split(ReadFile(t, Runbook)+ReadFile(t, Disaster), -1)[1:]
+	sections = append(sections, heading.Split(ReadFile(t, Upgrading), -1)[1])
+
+	for _, section := range sections {
 		title, body, _ := strings.Cut(section, "\n")
 		for _, block := range ShellBlock.FindAllStringSubmatch(body, -1) {
-			found[title] = append(found[title], strings.Split(strings.TrimSpace(block[1]), "\n")...)
+			found[title] = append(found[title], shellCommand.FindAllString(block[1], -1)...)
 		}
 	}
 	return found

@@ -1,6 +1,7 @@
 package repocheck
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -8,23 +9,34 @@ import (
 	"github.com/dcann/dcann/internal/e2e"
 )
 
-// TestRunbookUsesOnlyStandardCommands: the shell blocks of the guide hold only dcann, systemctl on a named machine, and tools
-// that every machine has. So they can be typed as they stand.
+// TestRunbookUsesOnlyStandardCommands: each command begins with dcann or with a tool that every laptop has. So it can be typed
+// as it stands.
 func TestRunbookUsesOnlyStandardCommands(t *testing.T) {
 	t.Parallel()
-	allowed := []string{"dcann", "systemctl", "until", "install", "rm", "mv", "sed", "printf", "curl"}
-	for title, lines := range e2e.Procedures(t) {
-		for _, line := range lines {
-			program, _, _ := strings.Cut(line, " ")
-			if !slices.Contains(allowed, program) || strings.HasSuffix(line, `\`) {
-				t.Errorf("%s: got %q, want one line that begins with one of %v", title, line, allowed)
+	allowed := []string{"dcann", "ssh", "scp", "for", "grep", "mkdir", "printf", "curl"}
+	for title, commands := range e2e.Procedures(t) {
+		for _, command := range commands {
+			program, _, _ := strings.Cut(command, " ")
+			if !slices.Contains(allowed, program) {
+				t.Errorf("%s: got %q, want a command that begins with one of %v", title, command, allowed)
 			}
-			if program != "systemctl" {
-				continue
-			}
-			command := e2e.OnMachine.ReplaceAllString(line, "")
-			if !e2e.Systemctl.MatchString(command) || !e2e.OnMachine.MatchString(line) {
-				t.Errorf("%s: got %q, want systemctl stop or restart dcann # on NAME, or start --no-block", title, line)
+		}
+	}
+}
+
+// TestRunbookSuitsProduction looks for commands that would pass the suite runbook, but are wrong on a real server.
+func TestRunbookSuitsProduction(t *testing.T) {
+	t.Parallel()
+	mistakes := map[string]*regexp.Regexp{
+		"uses the laptop's copy of a node's settings":   regexp.MustCompile(`--config [A-Z]/`),
+		"deletes files in place of cluster reset":       regexp.MustCompile(`\brm `),
+		"writes a node's data as root, without runuser": regexp.MustCompile(`example dcann (restore|cluster (reset|recover))`),
+	}
+
+	for title, commands := range e2e.Procedures(t) {
+		for mistake, pattern := range mistakes {
+			if i := slices.IndexFunc(commands, pattern.MatchString); i >= 0 {
+				t.Errorf("%s: %q %s", title, commands[i], mistake)
 			}
 		}
 	}

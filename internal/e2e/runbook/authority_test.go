@@ -1,4 +1,4 @@
-//go:build e2e
+//go:build e2e && linux
 
 package runbook
 
@@ -134,17 +134,16 @@ func write(t *testing.T, path, text string) {
 }
 
 // nodeSettings is the settings of one node, as an operator writes them without dcann cluster init. The values are
-// not quoted, the paths are relative, and settings that have a default are left out.
+// not quoted, most paths are relative, and settings that have a default are left out.
 const nodeSettings = `name: %[1]s
 country: xa
-data: data
-http: 127.0.0.1:740%[2]d
-policy: ../policy.jwt
-node-listen: 127.0.0.1:750%[2]d
-node: [n1=127.0.0.1:7501, n2=127.0.0.1:7502, n3=127.0.0.1:7503]
+data: /var/lib/dcann
+policy: policy.jwt
+node-listen: %[1]s.fr.example:7500
+node: [n1=n1.fr.example:7500, n2=n2.fr.example:7500, n3=n3.fr.example:7500]
 node-cert: cert.pem
 node-key: key.pem
-node-ca: ../root.pem
+node-ca: root.pem
 `
 
 // TestClusterRunsWithOperatorsOwnCA: an operator who has a certificate authority writes by hand what dcann cluster init would
@@ -163,28 +162,33 @@ func TestClusterRunsWithOperatorsOwnCA(t *testing.T) {
 		name := fmt.Sprintf("n%d", i+1)
 		dir := filepath.Join(d.dir, "D", name)
 		issuing.issueNodeCertificate(dir, name, algorithm)
-		write(t, filepath.Join(dir, "node.yaml"), d.withTestAddresses(fmt.Sprintf(nodeSettings, name, i+1)))
-		d.start("D/" + name + "/node.yaml")
+		write(t, filepath.Join(dir, "node.yaml"), fmt.Sprintf(nodeSettings, name))
+		d.mustRun("cp D/root.pem D/policy.jwt " + dir)
+
+		d.boot(name)
+		d.installSettings(name)
+		d.start(name)
 	}
 
-	d.awaitHealthy("D/n1", 3)
-	if out := d.statusWithLeader("dcann cluster status --config D/n2/node.yaml"); strings.Count(out, " voter ") != 2 || strings.Count(out, " leader ") != 1 {
+	d.awaitHealthy("n1", 3)
+	if out := d.statusWithLeader(dcannOn("n2", "cluster status")); strings.Count(out, " voter ") != 2 || strings.Count(out, " leader ") != 1 {
 		t.Errorf("got this status, want a leader and two other voters:\n%s", out)
 	}
-	if out := d.mustRun("dcann cluster check --config D/n3/node.yaml"); !strings.Contains(out, "equal: hashes of 3 nodes") {
+	if out := d.mustRun(dcannOn("n3", "cluster check")); !strings.Contains(out, "equal: hashes of 3 nodes") {
 		t.Errorf("the nodes are not equal:\n%s", out)
 	}
 
-	w := d.startWriter("7401", "7402", "7403")
+	w := d.startWriter("n1", "n2", "n3")
 	// The next certificate comes from another authority below the root. The node takes it up without a
 	// restart.
 	root.newIntermediate("Example issuing 2").issueNodeCertificate(filepath.Join(d.dir, "D", "n1"), "n1", "RSA")
+	d.mustRun("scp D/n1/{cert,key}.pem root@n1.fr.example:/etc/dcann/")
 	d.await("n1 takes up its files", func() bool {
-		return strings.Contains(d.nodes["D/n1/node.yaml"].Log(), "node certificate reloaded")
+		return strings.Contains(d.log("n1"), "node certificate reloaded")
 	})
 
-	d.stop("D/n2/node.yaml")
-	d.start("D/n2/node.yaml")
-	d.awaitHealthy("D/n2", 3)
-	d.expectRecords(w.end(), "7401", "7402", "7403")
+	d.stop("n2")
+	d.start("n2")
+	d.awaitHealthy("n2", 3)
+	d.expectRecords(w.end(), "n1", "n2", "n3")
 }

@@ -1,4 +1,4 @@
-//go:build e2e
+//go:build e2e && linux
 
 package runbook
 
@@ -9,129 +9,136 @@ import (
 	"strings"
 	"testing"
 
-	"filippo.io/age"
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
-// procedureBackup backs up under writes, and restores to a single node and to a new cluster. Nodes are addressed by their ports in
-// the runbook: 7401 is n1.
+// procedureBackup backs up to a directory under writes, and restores to a new cluster and to a single node.
 func procedureBackup(t *testing.T) {
 	d := newGrownCluster(t)
-	w := d.startWriter("7401", "7402", "7403")
-	d.expectRecords(w.acknowledged(), "7402")
-	before := w.acknowledged()
-	d.expectRecords(before, "7402") // n2 makes the backup; after this read it has everything
+	w := d.startWriter(voters...)
 	g := d.section("Backup")
-	if out := g.run("dcann backup"); !strings.Contains(out, "verified") {
-		t.Errorf("backup printed %q, want \"verified\"", out)
-	}
+	expectText(t, g.run("dcann backup"), "verified")
+	expectText(t, g.run("dcann backup list"), ".backup.age")
+	g.end()
 
-	g.all()
-	newest := d.backUpEncrypted("n2")
 	w.awaitMore(5)
-	all := w.end()
+	ids := w.end()
 	d.backUpChanges("n2")
-	for _, name := range []string{"n1", "n2", "n3"} {
-		d.stop("D/" + name + "/node.yaml")
-	}
+	d.mustRun(on("n2", "dcann backup --to $PWD/xa.backup --admin unix:/var/lib/dcann/admin.sock"))
+	d.stop(voters...)
 
-	// A single node is restored from the full backup, and must have the writes from before it.
-	g = d.section("Restoring to a single node")
-	g.run("printf")
-	d.expectDamagedBackupsRefused("single.yaml", "S/data")
-	g.runThrough("until curl")
-	g.end()
-	d.expectRecords(before, "7408")
-
-	// A new cluster in the directory E also gets the incremental backup, so it must have all writes.
-	g = d.section("Restoring a registry").with(newestBackup, newest)
-	g.left = g.left[1:] // new machines have no old data; procedureClock restores in place
+	d.boot("m1", "m2", "m3")
+	d.section("Restoring to servers with other names").all()
+	g = d.section("Restoring from directories").with("n1 n2 n3", "m1 m2 m3")
+	g.runThrough("--plan")
 	restore := g.next("dcann restore")
-	g.next("systemctl start")
-	g.run("dcann cluster init")
-	for _, node := range []string{"E/n1", "E/n2", "E/n3"} {
-		line := strings.Replace(restore, "D/n1", node, 1)
-		g.do(line)
-		d.expectRefusal(line, "expected no data")
-		d.start(node + "/node.yaml")
-	}
-
-	d.awaitHealthy("E/n1", 3)
-	if out := d.mustRun("dcann cluster check --config E/n1/node.yaml --full"); !strings.Contains(out, "equal: hashes and all rows of 3 nodes") {
-		t.Errorf("the nodes are not equal:\n%s", out)
-	}
 	g.end()
-	d.expectRecords(all, "7411", "7412", "7413")
+	d.mustRun(restore)
+	d.expectRefusal(restore, "expected no data")
 
-	// The log of a restored registry does not reach back to its beginning. So a wiped node is sent the whole
-	// state.
-	d.stop("E/n3/node.yaml")
-	d.mustRun("rm -rf E/n3/data")
-	d.start("E/n3/node.yaml")
-	d.awaitHealthy("E/n1", 3)
-	d.expectRecords(all, "7413")
-	if d.sumMetric("dcann_raft_states_sent_total", "7411", "7412") == 0 {
+	d.section("Start the nodes").with("n1", "m1", "n2", "m2", "n3", "m3").all()
+	d.awaitHealthy("m1", 3)
+	expectText(t, d.mustRun(dcannOn("m1", "cluster check --full")), "equal: hashes and all rows of 3 nodes")
+	d.expectRecords(ids, "m1", "m2", "m3")
+
+	// The log of a restored registry does not reach back to its beginning. So an emptied node is sent the whole state.
+	d.section("Replacing a dead disk").with("n1", "m1", "n2", "m3").all()
+	d.awaitHealthy("m1", 3)
+	d.expectRecords(ids, "m3")
+	if d.sumMetric("dcann_raft_states_sent_total", "m1", "m2") == 0 {
 		t.Error("no node counted the state that it sent")
 	}
-	if d.sumMetric("dcann_raft_states_installed_total", "7413") == 0 {
-		t.Error("n3 did not count the state that it took")
+	if d.sumMetric("dcann_raft_states_installed_total", "m3") == 0 {
+		t.Error("m3 did not count the state that it took")
 	}
+
+	d.boot("spare")
+	g = d.section("Restoring to a single node")
+	g.run("printf")
+	d.expectDamagedBackupsRefused("spare")
+	g.all()
+	d.expectRecords(ids, "spare")
 }
 
-// newestBackup stands for a backup's path in the guide.
-const newestBackup = "copies/NEWEST.backup.age"
-
-const toCopies = " --dir copies --min-free 0 --recipients-file recipient.txt"
-
-// backUpEncrypted makes the key, the directory and the backup that a restore needs. It returns the backup's path.
-func (d *workspace) backUpEncrypted(node string) string {
-	d.t.Helper()
-	identity, err := age.GenerateX25519Identity()
-	if err != nil {
-		d.t.Fatal(err)
+func expectText(t *testing.T, output, want string) {
+	t.Helper()
+	if !strings.Contains(output, want) {
+		t.Errorf("got this output, want %q in it:\n%s", want, output)
 	}
-	d.mustRun("mkdir copies; echo " + identity.String() + " >backup-key.txt; echo " + identity.Recipient().String() + " >recipient.txt")
-
-	d.mustRun("dcann backup --config D/" + node + "/node.yaml" + toCopies)
-	return strings.TrimSpace(d.mustRun("ls copies/*"))
 }
 
 func (d *workspace) backUpChanges(node string) {
 	d.t.Helper()
-	d.mustRun("dcann backup --changes --config D/" + node + "/node.yaml" + toCopies)
+	d.mustRun(dcannOn(node, "backup --changes"))
 }
 
-// procedureSurvivor loses all voters. A replica has writes that no file has.
-func procedureSurvivor(t *testing.T) {
+// procedureBucket loses the disks of two voters. The third was down before, so the bucket has more, and the registry is restored.
+func procedureBucket(t *testing.T) {
 	d := newGrownCluster(t)
-	d.section("Adding a read replica").all()
-	d.backUpEncrypted("n1")
-	d.backUpChanges("n1")
-	ids := d.startWriter("7401").end()
-	d.expectRecords(ids, "7404")
-	for _, name := range []string{"n1", "n2", "n3"} {
-		d.kill(name)
+	d.useBucket()
+	d.section("Backup").all()
+	d.kill("n3")
+	ids := d.startWriter("n1", "n2").end()
+	d.backUpChanges("n2")
+	d.loseDisk("n1", "n2")
+	d.expectRefusal(dcannOn("n3", "cluster recover"), "has writes that this node lacks")
+
+	d.listVotersOffline()
+	d.section("Prepare the servers").all()
+	g := d.section("Restoring from a bucket")
+	plan := g.run("--plan")
+	timeline := regexp.MustCompile(`timeline: (\w+)\nbackup: s3://`).FindStringSubmatch(plan)
+	if timeline == nil {
+		t.Fatalf("the plan names no timeline with a backup in the bucket:\n%s", plan)
 	}
 
-	d.section("Saving a survivor's data").all()
-	d.stop("D/r1/node.yaml")
-	d.mustRun("rm -r D/r1")
-	d.listVotersOffline()
-	d.section("Restoring a registry").with(newestBackup, "survivor.backup").onEach("systemctl start", "n1", "n2", "n3")
-	d.awaitHealthy("D/n1", 3)
-	d.expectRecords(ids, "7401", "7402", "7403")
+	expectText(t, g.run("dcann restore"), "reached the recovery point")
+	g.end()
+	d.section("Start the nodes").all()
+	d.awaitHealthy("n1", 3)
+	d.expectRecords(ids, voters...)
 
 	// The restored registry has a new log, whose key must be in the country's entry for the root zone.
 	d.section("The board's decision").all()
-	trust := d.mustRun("dcann trust --registry http://127.0.0.1:7401")
-	key := regexp.MustCompile(`registry\.example/xa/\d+\+\S+`).FindString(trust)
-	if entry := d.mustRun("cat xa.json"); key == "" || !strings.Contains(entry, key) {
+	trust := d.mustRun("dcann trust --registry https://n1.fr.example")
+	key := regexp.MustCompile(`registry\.fr\.example/xa/\d+\+\S+`).FindString(trust)
+	if entry := d.mustRun("cat fr.json"); key == "" || !strings.Contains(entry, key) {
 		t.Errorf("the entry is\n%s\nexpected the new log of\n%s", entry, trust)
+	}
+
+	g = d.section("Cleaning up")
+	expectText(t, g.run("--purge"), "deleted the old data")
+	g.end()
+
+	// The bucket now has a later timeline too.
+	g = d.section("Choosing a timeline").with("3f9c01d27ab4", timeline[1])
+	expectText(t, g.run("--timeline"), timeline[0])
+	g.end()
+}
+
+// useBucket starts MinIO, and names its bucket in the voters' settings.
+func (d *workspace) useBucket() {
+	d.t.Helper()
+	d.mustRun("mkdir -p objects/backups")
+	cmd := d.command(testkit.Tool(d.t, "minio"), "server", "--quiet", "--certs-dir", "tls", "--address", d.ip("laptop")+":9000", "objects")
+	cmd.Env = append(cmd.Env, "HOME="+d.dir, "MINIO_ROOT_USER=registry", "MINIO_ROOT_PASSWORD=only-for-this-test",
+		"MINIO_BROWSER=off", "MINIO_UPDATE=off")
+	proc.Start(d.t, cmd)
+	d.mustRun("until curl -sf https://laptop.fr.example:9000/minio/health/cluster; do sleep 1; done")
+
+	write(d.t, filepath.Join(d.dir, "credentials"), "[default]\naws_access_key_id = registry\naws_secret_access_key = only-for-this-test\n")
+	const settings = "backup-dir: s3://backups/fr\nbackup-endpoint: https://laptop.fr.example:9000\nbackup-credentials: credentials"
+	for _, name := range voters {
+		d.mustRun(on(name, "install -o dcann -m 600 $PWD/credentials /etc/dcann/"))
+		d.mustRun(on(name, "sed -i /^backup-dir:/d /etc/dcann/node.yaml"))
+		d.mustRun(on(name, "tee -a /etc/dcann/node.yaml <<< '"+settings+"'"))
 	}
 }
 
 // expectDamagedBackupsRefused expects that an archive is refused if it is cut off, extended or altered. The refusal must leave
 // nothing behind.
-func (d *workspace) expectDamagedBackupsRefused(settings, data string) {
+func (d *workspace) expectDamagedBackupsRefused(server string) {
 	d.t.Helper()
 	whole, err := os.ReadFile(filepath.Join(d.dir, "xa.backup"))
 	if err != nil {
@@ -151,14 +158,14 @@ func (d *workspace) expectDamagedBackupsRefused(settings, data string) {
 	}
 
 	for name, content := range bad {
-		if err := os.WriteFile(filepath.Join(d.dir, "bad.backup"), content, 0o600); err != nil {
+		if err := os.WriteFile(filepath.Join(d.dir, "bad.backup"), content, 0o644); err != nil {
 			d.t.Fatal(err)
 		}
-		if r := d.shell("dcann restore --config " + settings + " bad.backup"); r.Code == 0 {
+		if r := d.shell(dcannOn(server, "restore $PWD/bad.backup")); r.Code == 0 {
 			d.t.Fatalf("an archive that is %s was restored:\n%s", name, r.Stdout)
 		}
 
-		left, err := filepath.Glob(filepath.Join(d.dir, data, "*"))
+		left, err := filepath.Glob(filepath.Join(d.servers[server].dir, "lib", "dcann", "*"))
 		if err != nil {
 			d.t.Fatal(err)
 		}

@@ -1,4 +1,4 @@
-//go:build e2e
+//go:build e2e && linux
 
 package runbook
 
@@ -28,16 +28,16 @@ import (
 const moreProxies = `
 listen tcp
   mode tcp
-  bind 127.0.0.1:7410
+  bind 127.0.0.1:7420
   balance roundrobin
   option httpchk /readyz
-  server n1 127.0.0.1:7401
-  server n2 127.0.0.1:7402
-  server n3 127.0.0.1:7403
+  server n1 n1.fr.example:7400
+  server n2 n2.fr.example:7400
+  server n3 n3.fr.example:7400
 
 listen stats
   mode http
-  bind 127.0.0.1:7411
+  bind 127.0.0.1:7421
   stats uri /
 `
 
@@ -46,10 +46,10 @@ listen stats
 func TestRollingRestartBehindHAProxy(t *testing.T) {
 	t.Parallel()
 	d := newWorkspace(t)
-	nodes := d.foundWithDelay("5s")
+	d.foundWithDelay("5s")
 
-	ids := d.startWriter("7401").end()
-	d.expectRecords(ids, "7401", "7402", "7403")
+	ids := d.startWriter("n1").end()
+	d.expectRecords(ids, "n1", "n2", "n3")
 	d.startHAProxy()
 
 	var answered atomic.Int64
@@ -58,9 +58,9 @@ func TestRollingRestartBehindHAProxy(t *testing.T) {
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
 
-	// Port 7400 is the manual's proxy, and 7410 is the TCP proxy of moreProxies.
-	for _, port := range []string{"7400", "7400", "7410", "7410", "7410"} {
-		address := d.withTestAddresses("127.0.0.1:" + port)
+	// Port 7400 is the manual's proxy, and 7420 is the TCP proxy of moreProxies.
+	for _, port := range []string{"7400", "7400", "7420", "7420", "7420"} {
+		address := "127.0.0.1:" + port
 		clients.Go(func() {
 			for ctx.Err() == nil && !t.Failed() {
 				if err := lookUpOnOneConnection(ctx, address, wire.PathRecords+string(ids[0]), &answered); err != nil {
@@ -70,10 +70,10 @@ func TestRollingRestartBehindHAProxy(t *testing.T) {
 		})
 	}
 
-	for _, settings := range nodes {
-		d.stop(settings)
-		d.start(settings)
-		d.awaitHealthy("D/n1", 3)
+	for _, name := range voters {
+		d.stop(name)
+		d.start(name)
+		d.awaitHealthy("n1", 3)
 		d.awaitBalanced()
 
 		before := answered.Load()
@@ -87,29 +87,23 @@ func TestDrainingLeaderHandsOver(t *testing.T) {
 	t.Parallel()
 	d := newWorkspace(t)
 	d.foundWithDelay("1h")
-	leader := d.awaitHealthy("D/n1", 3).Leader
+	leader := d.awaitHealthy("n1", 3).Leader
 
-	d.nodes["D/"+leader+"/node.yaml"].Signal(syscall.SIGTERM)
+	d.servers[leader].process().Signal(syscall.SIGTERM)
 	d.await("another node leads", func() bool {
-		o, ok := d.overview("D/" + leader)
+		o, ok := d.overview(leader)
 		return ok && o.Leader != "" && o.Leader != leader
 	})
 
-	port := strings.Replace(leader, "n", "740", 1) // n2 has the port 7402
-	d.expectRecords(d.startWriter(port).end(), port)
+	d.expectRecords(d.startWriter(leader).end(), leader)
 }
 
-// foundWithDelay starts three nodes with this shutdown-delay, and returns the paths of their settings.
-func (d *workspace) foundWithDelay(delay string) []string {
+// foundWithDelay starts three nodes with this shutdown-delay. A balancer can reach them directly, at port 7400.
+func (d *workspace) foundWithDelay(delay string) {
 	d.t.Helper()
-	d.mustRun("dcann cluster init --dir D --country xa --set shutdown-delay=" + delay + " --node n1=127.0.0.1:7501,127.0.0.1:7401 " +
-		"--node n2=127.0.0.1:7502,127.0.0.1:7402 --node n3=127.0.0.1:7503,127.0.0.1:7403")
-	nodes := []string{"D/n1/node.yaml", "D/n2/node.yaml", "D/n3/node.yaml"}
-	for _, settings := range nodes {
-		d.start(settings)
-	}
-	d.awaitHealthy("D/n1", 3)
-	return nodes
+	d.boot(voters...)
+	d.section("Founding a registry").with("localhost", "0.0.0.0").withSetting("shutdown-delay=" + delay).all()
+	d.awaitHealthy("n1", 3)
 }
 
 func (d *workspace) startHAProxy() {
@@ -119,8 +113,8 @@ func (d *workspace) startHAProxy() {
 		d.t.Fatal(err)
 	}
 
-	config := strings.Replace(string(shipped), "\ndefaults\n", "\ndefaults\n  retries 0\n", 1) + moreProxies
-	if err := os.WriteFile(filepath.Join(d.dir, "haproxy.cfg"), []byte(d.withTestAddresses(config)), 0o600); err != nil {
+	text := strings.Replace(string(shipped), "\ndefaults\n", "\ndefaults\n  retries 0\n", 1) + moreProxies
+	if err := os.WriteFile(filepath.Join(d.dir, "haproxy.cfg"), []byte(text), 0o600); err != nil {
 		d.t.Fatal(err)
 	}
 	proc.Start(d.t, d.command(testkit.Tool(d.t, "haproxy"), "-db", "-n", "200", "-f", "haproxy.cfg"))
@@ -133,7 +127,7 @@ var serverUp = regexp.MustCompile(`(?m)^\w+,n\d,.*,UP,.*L7OK,`)
 func (d *workspace) awaitBalanced() {
 	d.t.Helper()
 	d.await("HAProxy uses all nodes", func() bool {
-		res, err := http.Get(d.url("7411") + "/;csv")
+		res, err := http.Get("http://127.0.0.1:7421/;csv")
 		if err != nil {
 			return false
 		}

@@ -1,4 +1,4 @@
-//go:build e2e
+//go:build e2e && linux
 
 package runbook
 
@@ -19,43 +19,43 @@ import (
 func procedureClock(t *testing.T) {
 	d := newWorkspace(t, "chaos")
 	file := filepath.Join(d.dir, "clock")
-	d.env = []string{"DCANN_CHAOS_CLOCK=" + file}
+	d.env = append(d.env, "DCANN_CHAOS_CLOCK="+file)
 
 	setClockOffset := func(seconds string) {
 		t.Helper()
-		if err := os.WriteFile(file, []byte(seconds), 0o600); err != nil {
+		if err := os.WriteFile(file, []byte(seconds), 0o644); err != nil {
 			t.Fatal(err)
 		}
 	}
 
 	d.grow()
-	newest := d.backUpEncrypted("n2")
-	w := d.startWriter("7401", "7402", "7403")
+	d.section("Backup").all()
+	w := d.startWriter("n1", "n2", "n3")
 	before := w.end()
-	d.expectRecords(before, "7402")
-	until := time.Now().Add(time.Second).Format(time.RFC3339)
+	d.expectRecords(before, "n2")
+	until := time.Now().UTC().Add(time.Second).Format(time.RFC3339)
 
 	// The clocks jump ahead, and the operator confirms the wrong time.
 	setClockOffset("540")
-	d.awaitUnready("it was set forward, by 9m0s", "7401", "7402", "7403")
-	if got, err := d.metricValue("7401", "dcann_clock_doubted"); got != "1" {
+	d.awaitUnready("it was set forward, by 9m0s", "n1", "n2", "n3")
+	if got, err := d.metricValue("n1", "dcann_clock_doubted"); got != "1" {
 		t.Errorf("dcann_clock_doubted is %s, %v, want 1", got, err)
 	}
 
 	g := d.section("A wrong clock")
 	status := g.next("dcann cluster status")
-	d.await("status says that three clocks are doubted", func() bool { return strings.Count(g.do(status), "it was set forward") == 3 })
+	d.await("status says that three clocks are doubted", func() bool { return strings.Count(g.mustRun(status), "it was set forward") == 3 })
 	if out := g.run("dcann cluster confirm-clock"); !strings.Contains(out, "on node n1, which takes that to be right from now on") {
 		t.Errorf("confirm-clock does not say what it confirms:\n%s", out)
 	}
 	g.end()
-	misdated := d.startWriter("7401").end()
-	d.awaitHealthy("D/n1", 3) // the others' clocks agree with the leader's, so they are trusted again
+	misdated := d.startWriter("n1").end()
+	d.awaitHealthy("n1", 3) // the others' clocks agree with the leader's, so they are trusted again
 	d.backUpChanges("n2")
 
 	// The clocks are corrected, so the registry's time is now ahead of them.
 	setClockOffset("0")
-	d.awaitUnready("it was set back, by 9m0s", "7401", "7402", "7403")
+	d.awaitUnready("it was set back, by 9m0s", "n1", "n2", "n3")
 	g = d.section("Registry time that is ahead")
 
 	// No retries: the check cannot be complete before the clocks are confirmed.
@@ -65,27 +65,27 @@ func procedureClock(t *testing.T) {
 	}
 
 	// Restore to the moment before the jump.
-	for _, name := range []string{"n1", "n2", "n3"} {
-		d.stop("D/" + name + "/node.yaml")
-	}
-	d.expectRefusal("dcann restore --config D/n1/node.yaml --identity backup-key.txt "+newest, "list its present voters in the setting 'node'")
+	d.section("Prepare the servers").all()
+	d.section("Restoring to an earlier time").with("n1", "n2", "2026-07-01T14:30:00Z", until).all()
+	d.expectRefusal(dcannOn("n2", "restore --identity - < D/backup-key.txt"), "list its present voters in the setting 'node'")
 	d.listVotersOffline()
-	d.section("Restoring a registry").with(newestBackup, "--until "+until+" "+newest).onEach("systemctl start", "n1", "n2", "n3")
-	d.awaitHealthy("D/n1", 3)
-	if out := d.mustRun("dcann cluster check --config D/n1/node.yaml"); !strings.Contains(out, "equal: ") || strings.Contains(out, "ahead") {
+	d.section("Restoring from directories").with("dcann restore", "dcann restore --until "+until).all()
+	d.section("Start the nodes").all()
+	d.awaitHealthy("n1", 3)
+	if out := d.mustRun(dcannOn("n1", "cluster check")); !strings.Contains(out, "equal: ") || strings.Contains(out, "ahead") {
 		t.Errorf("registry time is still ahead, or the nodes differ:\n%s", out)
 	}
 	g.end()
-	d.expectRecords(before, "7401", "7402", "7403")
-	d.expectRecords(d.startWriter("7401").end(), "7403")
+	d.expectRecords(before, "n1", "n2", "n3")
+	d.expectRecords(d.startWriter("n1").end(), "n3")
 }
 
 // awaitUnready waits until the nodes say that they are not ready, for this reason.
-func (d *workspace) awaitUnready(why string, addresses ...string) {
+func (d *workspace) awaitUnready(why string, nodes ...string) {
 	d.t.Helper()
-	for _, a := range addresses {
-		d.await(a+" is not ready, since "+why, func() bool {
-			res, err := http.Get(d.url(a) + "/readyz")
+	for _, node := range nodes {
+		d.await(node+" is not ready, since "+why, func() bool {
+			res, err := http.Get(d.url(node) + "/readyz")
 			if err != nil {
 				return false
 			}

@@ -1,4 +1,4 @@
-//go:build e2e
+//go:build e2e && linux
 
 package runbook
 
@@ -27,13 +27,13 @@ type listener struct {
 	done    chan error
 }
 
-// listen follows the events at the given addresses of the guide. It uses the first address as long as that
+// listen follows the events at the given nodes. It uses the first one as long as that
 // node answers.
-func (d *workspace) listen(addresses ...string) *listener {
+func (d *workspace) listen(nodes ...string) *listener {
 	d.t.Helper()
 	var urls []string
-	for _, a := range addresses {
-		urls = append(urls, d.url(a))
+	for _, node := range nodes {
+		urls = append(urls, d.url(node))
 	}
 
 	c, err := client.New(strings.Join(urls, ","), client.Options{})
@@ -46,7 +46,7 @@ func (d *workspace) listen(addresses ...string) *listener {
 	d.t.Cleanup(func() {
 		stop()
 		if err := <-l.done; !errors.Is(err, context.Canceled) {
-			d.t.Errorf("following at %v ended: %v", addresses, err)
+			d.t.Errorf("following at %v ended: %v", nodes, err)
 		}
 		c.Close()
 	})
@@ -90,21 +90,15 @@ func (l *listener) all() map[uint64]wire.Event {
 func TestEventsAreFollowedOnAnyNode(t *testing.T) {
 	t.Parallel()
 	d := newGrownCluster(t)
-
-	// Add a replica with the section's first four commands. The voters n1 to n3 have the ports 7401 to 7403, and it has
-	// 7404.
-	replica := d.section("Adding a read replica")
-	for range 4 {
-		replica.run("")
-	}
+	d.addReplica()
 
 	listeners := map[string]*listener{}
-	for _, a := range []string{"7401", "7402", "7403", "7404"} {
+	for _, a := range []string{"n1", "n2", "n3", "r1"} {
 		listeners[a] = d.listen(a)
 	}
 
-	failingOver := d.listen("7402", "7404")
-	w := d.startWriter("7401", "7403")
+	failingOver := d.listen("n2", "r1")
+	w := d.startWriter("n1", "n3")
 	live := w.acknowledged()
 	for a, l := range listeners {
 		d.await("events at "+a, func() bool { return l.receivedAll(live) })
@@ -114,13 +108,13 @@ func TestEventsAreFollowedOnAnyNode(t *testing.T) {
 	d.kill("n2")
 	w.awaitMore(5)
 	ids := w.end()
-	for _, a := range []string{"7401", "7403", "7404"} {
+	for _, a := range []string{"n1", "n3", "r1"} {
 		d.await("all events at "+a, func() bool { return listeners[a].receivedAll(ids) })
 	}
 	d.await("all events at the client that began at n2", func() bool { return failingOver.receivedAll(ids) })
 
 	// Every listener must have seen the same event at each position as that of n1.
-	want := listeners["7401"].all()
+	want := listeners["n1"].all()
 	for a, l := range listeners {
 		for position, e := range l.all() {
 			if before, ok := want[position]; !ok || !reflect.DeepEqual(before, e) {

@@ -1,9 +1,8 @@
-//go:build e2e
+//go:build e2e && linux
 
 package runbook
 
 import (
-	"regexp"
 	"strings"
 	"testing"
 
@@ -25,21 +24,34 @@ func (d *workspace) section(title string) *guide {
 	if len(lines) == 0 {
 		d.t.Fatalf("%s has no section %q with commands", e2e.Runbook, title)
 	}
-	return &guide{d, title, lines}
+
+	// The registry is that of a test country, whose records may name servers on localhost.
+	g := &guide{d, title, lines}
+	return g.with("--country fr", "--country xa", "country: fr", "country: xa", "example/fr", "example/xa")
 }
 
 // with returns the remaining commands with texts replaced: old, new, and so on.
 func (g *guide) with(pairs ...string) *guide {
-	return &guide{g.workspace, g.title, strings.Split(strings.NewReplacer(pairs...).Replace(strings.Join(g.left, "\n")), "\n")}
+	replacer := strings.NewReplacer(pairs...)
+	changed := &guide{workspace: g.workspace, title: g.title}
+	for _, command := range g.left {
+		changed.left = append(changed.left, replacer.Replace(command))
+	}
+	return changed
 }
 
-// onEach types the commands up to the one that begins with prefix, once for each of these nodes in place of n1.
-func (g *guide) onEach(prefix string, nodes ...string) {
+// withSetting returns the remaining commands with one more NAME=VALUE for dcann cluster init.
+func (g *guide) withSetting(setting string) *guide {
+	return g.with("cluster init", "cluster init --set "+setting)
+}
+
+// onEach types the commands up to the one that contains part, once for each of these nodes in place of n1.
+func (g *guide) onEach(part string, nodes ...string) {
 	g.t.Helper()
 	left := 0
 	for _, name := range nodes {
-		other := g.with("n1", name, ":7401", ":740"+name[1:], ":7501", ":750"+name[1:])
-		other.runThrough(prefix)
+		other := g.with("n1", name)
+		other.runThrough(part)
 		left = len(other.left)
 	}
 	g.left = g.left[len(g.left)-left:]
@@ -61,86 +73,65 @@ func (g *guide) end() {
 	}
 }
 
-var servesOn = regexp.MustCompile(`^dcann serve --config (\S+)$`)
-
-// next takes the next command, which must begin with prefix.
-func (g *guide) next(prefix string) string {
+// next takes the next command, which must contain part.
+func (g *guide) next(part string) string {
 	g.t.Helper()
-	if len(g.left) == 0 || !strings.HasPrefix(g.left[0], prefix) {
-		g.t.Fatalf("%s: the guide goes on with %q, want a command that begins with %q", g.title, g.left, prefix)
+	if len(g.left) == 0 || !strings.Contains(g.left[0], part) {
+		g.t.Fatalf("%s: the guide goes on with %q, want a command that contains %q", g.title, g.left, part)
 	}
 	line := g.left[0]
 	g.left = g.left[1:]
 	return line
 }
 
-// run types the next command, which must begin with prefix, and returns its output.
-func (g *guide) run(prefix string) string {
+// run types the next command, which must contain part, and returns its output.
+func (g *guide) run(part string) string {
 	g.t.Helper()
-	return g.do(g.next(prefix))
+	return g.mustRun(g.next(part))
 }
 
-// do types one command of the guide. For systemctl and dcann serve, it stops and starts the node's process itself.
-func (g *guide) do(line string) string {
+// runThrough types the commands up to the next one that contains part, and this one, too.
+func (g *guide) runThrough(part string) string {
 	g.t.Helper()
-	command := line
-	machine := ""
-	if m := e2e.OnMachine.FindStringSubmatch(line); m != nil {
-		command = strings.TrimSuffix(line, m[0])
-		machine = m[1]
-	}
-	if m := e2e.Systemctl.FindStringSubmatch(command); m != nil {
-		settings := "D/" + machine + "/node.yaml"
-		if !strings.HasPrefix(m[1], "start") {
-			g.stop(settings)
-		}
-		if m[1] != "stop" {
-			g.start(settings)
-		}
-		return ""
-	}
-	if m := servesOn.FindStringSubmatch(command); m != nil {
-		g.start(m[1])
-		return ""
-	}
-	return g.mustRun(command)
-}
-
-// runThrough types the commands up to the next one that begins with prefix, and this one, too.
-func (g *guide) runThrough(prefix string) string {
-	g.t.Helper()
-	for len(g.left) > 0 && !strings.HasPrefix(g.left[0], prefix) {
+	for len(g.left) > 0 && !strings.Contains(g.left[0], part) {
 		g.run("")
 	}
-	return g.run(prefix)
+	return g.run(part)
 }
 
 // procedures maps the sections to the tests that run them. nil: the test of another section runs it.
 var procedures = map[string]func(*testing.T){
-	"Founding a registry":                        procedureFounding,
-	"Adding a read replica":                      procedureReplica,
-	"Making a read replica vote":                 procedurePromotion,
-	"Rolling restart":                            procedureRollingRestart,
-	"Rolling upgrade":                            procedureRollingUpgrade,
-	"Replacing a dead disk":                      procedureDeadDisk,
-	"Replacing a machine by one with a new name": procedureNewName,
-	"Taking a node out":                          procedureTakingOut,
-	"Moving a node to another address":           procedureMoving,
-	"Listing the voters":                         procedureListing,
-	"Losing a minority":                          procedureMinority,
-	"Losing the majority":                        procedureMajority,
-	"Backup":                                     procedureBackup,
-	"Restoring to a single node":                 nil, // with the backup
-	"Restoring a registry":                       nil, // with the backup
-	"Saving a survivor's data":                   procedureSurvivor,
-	"The board's decision":                       nil, // with the survivor
-	"A wrong clock":                              procedureClock,
-	"Registry time that is ahead":                nil, // with the wrong clock
-	"Changing the policy":                        procedurePolicy,
-	"Withdrawing an accreditation key":           nil, // with the policy
-	"Changing the checkpoint key":                procedureCheckpointKey,
-	"Renewing a node's certificate":              procedureCertificate,
-	"A new authority":                            nil, // with the certificate
+	"Founding a registry":                   procedureFounding,
+	"Checking the cluster":                  nil, // with the founding
+	"Adding a read replica":                 procedureReplica,
+	"Making a read replica vote":            procedurePromotion,
+	"Rolling restart":                       procedureRollingRestart,
+	"The usual upgrade":                     procedureUpgrade,
+	"Replacing a dead disk":                 procedureDeadDisk,
+	"Adding a voter":                        procedureNewName,
+	"Taking a node out":                     procedureTakingOut,
+	"Moving a node to another address":      procedureMoving,
+	"Listing the voters":                    procedureListing,
+	"Losing a minority":                     procedureMinority,
+	"Losing the majority":                   procedureMajority,
+	"Restoring from a bucket":               procedureBucket,
+	"Prepare the servers":                   nil, // with the bucket
+	"Start the nodes":                       nil, // with the bucket
+	"Choosing a timeline":                   nil, // with the bucket
+	"The board's decision":                  nil, // with the bucket
+	"Cleaning up":                           nil, // with the bucket
+	"Backup":                                procedureBackup,
+	"Restoring from directories":            nil, // with the backup
+	"Restoring to a single node":            nil, // with the backup
+	"Restoring to servers with other names": nil, // with the backup
+	"A wrong clock":                         procedureClock,
+	"Registry time that is ahead":           nil, // with the wrong clock
+	"Restoring to an earlier time":          nil, // with the wrong clock
+	"Changing the policy":                   procedurePolicy,
+	"Withdrawing an accreditation key":      nil, // with the policy
+	"Changing the checkpoint key":           procedureCheckpointKey,
+	"Renewing a node's certificate":         procedureCertificate,
+	"A new authority":                       nil, // with the certificate
 }
 
 // TestProcedures runs every procedure of the runbook, command by command, on real nodes. Except for the founding, their

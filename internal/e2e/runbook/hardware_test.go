@@ -1,4 +1,4 @@
-//go:build e2e
+//go:build e2e && linux
 
 package runbook
 
@@ -39,10 +39,11 @@ func TestHardwareModule(t *testing.T) {
 	h.expectOutput(readEmail, "ada@example.org")
 
 	h.agent.Stop(syscall.SIGTERM)
-	for port, state := range map[string]string{
-		"7401": "ok", "7402": "ok", "7403": "ok", witnessPort: "not ready", gateMonitor: "ok", connectorMonitor: "not ready",
+	for url, state := range map[string]string{
+		h.url("n1"): "ok", h.url("n2"): "ok", h.url("n3"): "ok",
+		h.witnessURL(): "not ready", gateMonitor: "ok", connectorMonitor: "not ready",
 	} {
-		h.awaitReadyz(port, "reports the lost agent", func(text string) bool {
+		h.awaitReadyz(url, "reports the lost agent", func(text string) bool {
 			return strings.HasPrefix(text, state) && strings.Contains(text, "no ssh-agent answers") && !strings.Contains(text, h.dir)
 		})
 	}
@@ -51,26 +52,26 @@ func TestHardwareModule(t *testing.T) {
 	h.expectOutput(readEmail, "revoked")
 
 	h.startAgent()
-	for _, port := range []string{"7401", "7402", "7403", witnessPort, gateMonitor, connectorMonitor} {
-		h.awaitReadyz(port, "recovers", func(text string) bool {
+	for _, url := range []string{h.url("n1"), h.url("n2"), h.url("n3"), h.witnessURL(), gateMonitor, connectorMonitor} {
+		h.awaitReadyz(url, "recovers", func(text string) bool {
 			return strings.HasPrefix(text, "ok") && !strings.Contains(text, "ssh-agent")
 		})
 	}
-	h.expectProof("7402", "next.txt")
+	h.expectProof("n2", "next.txt")
 	h.signIn()
 	h.expectOutput(readEmail, "ada@example.org")
 }
 
-// The ports of the other servers, in the range that withTestAddresses replaces.
+// The witness, the gate and the connector run on the laptop. No other test uses their ports.
 const (
-	witnessPort      = "7410"
-	gateMonitor      = "7411"
-	connectorMonitor = "7412"
-	connectorAPI     = "7413"
+	gateMonitor      = "http://127.0.0.1:7411"
+	connectorMonitor = "http://127.0.0.1:7412"
 )
 
+func (h *hardwareSite) witnessURL() string { return h.url("laptop") + ":7410" }
+
 const readEmail = `curl -s -H "Authorization: Bearer $(cat connector/app.secret)" ` +
-	`"http://127.0.0.1:` + connectorAPI + `/v1/customers/$ADA/records/email"`
+	`"http://127.0.0.1:7413/v1/customers/$ADA/records/email"`
 
 // newHardwareSite generates keys with these labels and curves in the module, and writes LABEL.pem for each.
 func newHardwareSite(t *testing.T, curves map[string]string) *hardwareSite {
@@ -79,11 +80,12 @@ func newHardwareSite(t *testing.T, curves map[string]string) *hardwareSite {
 	}
 
 	h := &hardwareSite{workspace: newWorkspace(t)}
+	h.nodeUID = 0 // all servers share one agent, which serves only its own user
 	h.export("MODULE", h.mustRun("realpath /usr/lib/softhsm/libsofthsm2.so"))
 	h.export("SOFTHSM2_CONF", filepath.Join(h.dir, "softhsm2.conf"))
 	h.export("SSH_AUTH_SOCK", filepath.Join(h.dir, "agent.sock"))
 	h.export("DCANN_WALLET", filepath.Join(h.dir, "wallet"))
-	h.export("DCANN_REGISTRY", h.url("7401"))
+	h.export("DCANN_REGISTRY", "https://n1.fr.example")
 
 	h.mustRun(h.block("hardware.md", "--init-token"))
 	for label, curve := range curves {
@@ -121,7 +123,7 @@ func (h *hardwareSite) result(line string) string {
 }
 
 func (h *hardwareSite) background(line string) *proc.Process {
-	return proc.Start(h.t, h.command("bash", "-c", "exec "+h.withTestAddresses(line)))
+	return proc.Start(h.t, h.command("bash", "-c", "exec "+line))
 }
 
 func (h *hardwareSite) expectOutput(line, want string) {
@@ -131,11 +133,10 @@ func (h *hardwareSite) expectOutput(line, want string) {
 	}
 }
 
-func (h *hardwareSite) awaitReadyz(port, what string, ok func(text string) bool) {
+func (h *hardwareSite) awaitReadyz(url, what string, ok func(text string) bool) {
 	h.t.Helper()
-	url := h.url(port) + "/readyz"
 	testkit.Within(h.t, stepTimeout, func() error {
-		answer, err := http.Get(url)
+		answer, err := http.Get(url + "/readyz")
 		if err != nil {
 			return err
 		}
@@ -145,7 +146,7 @@ func (h *hardwareSite) awaitReadyz(port, what string, ok func(text string) bool)
 		if err != nil || ok(string(text)) {
 			return err
 		}
-		return fmt.Errorf("waiting until the server at port %s %s: it says %q", port, what, text)
+		return fmt.Errorf("waiting until the server at %s %s: it says %q", url, what, text)
 	})
 }
 
@@ -162,38 +163,38 @@ func (h *hardwareSite) startAgent() {
 // moveCheckpointKey founds a registry whose key is a file, and follows the runbook. It leaves next.txt, a trust file that
 // accepts only signatures from the module: the log's and the witness's.
 func (h *hardwareSite) moveCheckpointKey() {
-	h.section("Founding a registry").with("--country xa", "--country xa --accreditation operator.pem").runThrough("until curl")
-	h.awaitHealthy("D/n1", 3)
-	writer := h.startWriter("7401", "7402", "7403")
+	h.boot(voters...)
+	h.section("Founding a registry").with("--country xa", "--country xa --accreditation operator.pem").withSetting("shutdown-delay=0s").all()
+	h.awaitHealthy("n1", 3)
+	writer := h.startWriter("n1", "n2", "n3")
 
 	g := h.section("Changing the checkpoint key")
 	g.next("dcann key new") // the module has made next-key.pem
-	g.runThrough("dcann policy submit")
-	g.onEach("install", "n1", "n2", "n3")
-	g.end()
+	g.all()
 
 	const witness = "--key witness.pem --name witness.example"
-	h.mustRun(`printf 'witness one %s %s\nquorum one\n' "$(dcann witness key ` + witness + `)" http://127.0.0.1:` + witnessPort + " > quorum.txt")
+	h.mustRun(`printf 'witness one %s %s\nquorum one\n' "$(dcann witness key ` + witness + `)" ` + h.witnessURL() + " > quorum.txt")
 	h.mustRun("grep ^log trust.txt | cat - quorum.txt > both.txt")
-	h.mustRun("dcann trust --key next-key.pem --origin registry.example/xa | grep ^log | cat - quorum.txt > next.txt")
-	h.background("dcann witness --data witness --trust both.txt --http 127.0.0.1:" + witnessPort + " " + witness)
+	h.mustRun("dcann trust --key next-key.pem --origin registry.fr.example/xa | grep ^log | cat - quorum.txt > next.txt")
+	h.background("dcann witness --data witness --trust both.txt --http " + h.ip("laptop") + ":7410 " + witness)
 
 	for _, name := range []string{"n1", "n2", "n3"} {
-		h.mustRun(`echo "witnesses: $PWD/both.txt" >> D/` + name + "/node.yaml")
-		h.section("Rolling restart").onEach("until curl", name)
+		h.mustRun(on(name, `tee -a /etc/dcann/node.yaml <<< "witnesses: $PWD/both.txt"`))
+		h.section("Rolling restart").onEach("dcann health", name)
 	}
-	h.awaitHealthy("D/n1", 3)
-	h.expectRecords(writer.end(), "7401", "7402", "7403")
+	h.awaitHealthy("n1", 3)
+	h.expectRecords(writer.end(), "n1", "n2", "n3")
 
 	h.mustRun(`dcann policy next --key operator.pem --checkpoint "$(sed -n 's/^log //p' next.txt)" --out retire.jwt`)
-	h.mustRun("dcann policy submit --config D/n1/node.yaml retire.jwt")
-	h.expectProof("7402", "next.txt")
+	h.mustRun(dcannOn("n1", "policy submit $PWD/retire.jwt"))
+	h.expectProof("n2", "next.txt")
 	h.mustRun("rm holder.pem")
 	h.export("DCANN_TRUST", filepath.Join(h.dir, "next.txt"))
 }
 
 func (h *hardwareSite) signZone() {
-	h.mustRun(`dcann zone entry --cluster D --operator Registry --contact ops@registry.example --offline > xa.json
+	h.mustRun(`dcann zone entry --cluster D --operator Registry --contact ops@registry.example --offline \
+			--endpoint https://n1.fr.example > xa.json
 		dcann zone init --test --member anna=board.pem --threshold 1 --online-key online.pem --country xa.json \
 			--decision 1 --reason founder --out first.json
 		dcann zone sign --key board.pem first.json
@@ -215,7 +216,7 @@ func (h *hardwareSite) startGate() {
 	h.mustRun(`dcann org status --accreditation-key operator.pem --status active "$VAULT"; dcann prove "$VAULT"`)
 
 	h.background(`dcann gate --provider "$VAULT" --sign-key gate.pem --data vault --revocations journal --refresh 1s ` +
-		"--http " + listen + " --monitor 127.0.0.1:" + gateMonitor)
+		"--http " + listen + " --monitor 127.0.0.1:7411")
 	h.awaitReadyz(gateMonitor, "starts", func(text string) bool { return strings.HasPrefix(text, "ok") })
 
 	h.export("ADA", h.result("dcann wallet init --sheet ada.sheet"))
@@ -236,7 +237,7 @@ func (h *hardwareSite) startConnector() {
 	h.mustRun(`dcann org status --accreditation-key operator.pem --status active "$SHOP"; dcann prove "$SHOP"`)
 
 	h.background("dcann connector --config connector/connector.yaml --http " + listen +
-		" --api 127.0.0.1:" + connectorAPI + " --monitor 127.0.0.1:" + connectorMonitor)
+		" --api 127.0.0.1:7413 --monitor 127.0.0.1:7412")
 	h.awaitReadyz(connectorMonitor, "starts", func(text string) bool { return strings.HasPrefix(text, "ok") })
 }
 

@@ -1,4 +1,4 @@
-//go:build e2e
+//go:build e2e && linux
 
 package runbook
 
@@ -40,12 +40,12 @@ type writer struct {
 	err error         // the first error that retries did not overcome
 }
 
-// startWriter begins to write at the given ports of the guide, such as 7401. It returns once three writes are acknowledged.
-func (d *workspace) startWriter(addresses ...string) *writer {
+// startWriter begins to write at the given nodes. It returns once three writes are acknowledged.
+func (d *workspace) startWriter(nodes ...string) *writer {
 	d.t.Helper()
 	var urls []string
-	for _, a := range addresses {
-		urls = append(urls, d.url(a))
+	for _, node := range nodes {
+		urls = append(urls, d.url(node))
 	}
 
 	c, err := client.New(strings.Join(urls, ","), client.Options{Retry: stepTimeout})
@@ -124,13 +124,13 @@ func (w *writer) end() []registry.ID {
 	return w.acknowledged()
 }
 
-// expectRecords expects that linearizable reads show all of ids at each of the addresses, and that writes succeed
+// expectRecords expects that linearizable reads show all of ids at each of the nodes, and that writes succeed
 // there.
-func (d *workspace) expectRecords(ids []registry.ID, addresses ...string) {
+func (d *workspace) expectRecords(ids []registry.ID, nodes ...string) {
 	d.t.Helper()
-	for _, a := range addresses {
-		if err := d.readAllAndWrite(ids, d.url(a)); err != nil {
-			d.t.Errorf("at %s: %v", a, err)
+	for _, node := range nodes {
+		if err := d.readAllAndWrite(ids, d.url(node)); err != nil {
+			d.t.Errorf("at %s: %v", node, err)
 		}
 	}
 }

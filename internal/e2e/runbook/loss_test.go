@@ -1,4 +1,4 @@
-//go:build e2e
+//go:build e2e && linux
 
 package runbook
 
@@ -13,12 +13,12 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// This file runs the runbook's procedures for lost nodes and disks. Nodes are addressed by their ports in the runbook: 7401 is n1.
+// This file runs the runbook's procedures for lost nodes and disks.
 
 // makeLeader makes a node the leader.
 func (d *workspace) makeLeader(name string) {
 	d.t.Helper()
-	d.transfer("dcann cluster transfer --config D/n1/node.yaml --to "+name, name)
+	d.transfer(dcannOn("n1", "cluster transfer --to "+name), name)
 }
 
 // transfer types a transfer until n2 sees this node lead. An election may undo a transfer at any time.
@@ -26,7 +26,7 @@ func (d *workspace) transfer(line, to string) {
 	d.t.Helper()
 	d.await(to+" leads", func() bool {
 		d.mustRun(line)
-		o, _ := d.overview("D/n2")
+		o, _ := d.overview("n2")
 		return o.Leader == to
 	})
 }
@@ -46,29 +46,29 @@ func (d *workspace) statusWithLeader(line string) (out string) {
 func procedureMinority(t *testing.T) {
 	d := newGrownCluster(t)
 	d.makeLeader("n3")
-	w := d.startWriter("7401", "7402", "7403")
+	w := d.startWriter("n1", "n2", "n3")
 
 	g := d.section("Losing a minority")
 	d.kill("n3")
 	w.awaitMore(5)
 	g.run("dcann cluster status")
 	d.awaitStatus("n1", "no healthy majority of the voters is left (not healthy: n3)")
-	d.await("the leader misses n3", func() bool { return d.checkMetric(leaderPort(d), `dcann_member_healthy{member="n3"}`, "0") == nil })
+	d.await("the leader misses n3", func() bool { return d.checkMetric(d.leader(), `dcann_member_healthy{member="n3"}`, "0") == nil })
 	g.run("systemctl start")
 	g.end()
-	d.awaitHealthy("D/n1", 3)
-	d.expectRecords(w.end(), "7401", "7402", "7403")
+	d.awaitHealthy("n1", 3)
+	d.expectRecords(w.end(), "n1", "n2", "n3")
 }
 
-// leaderPort returns the public address of the leader, as the guide gives it.
-func leaderPort(d *workspace) string {
-	o, _ := d.overview("D/n1")
-	return "740" + strings.TrimPrefix(o.Leader, "n")
+// leader returns the leader's name, as n1 knows it.
+func (d *workspace) leader() string {
+	o, _ := d.overview("n1")
+	return o.Leader
 }
 
 // checkMetric returns nil if a metric of a node has this value.
-func (d *workspace) checkMetric(address, name, value string) error {
-	got, err := d.metricValue(address, name)
+func (d *workspace) checkMetric(node, name, value string) error {
+	got, err := d.metricValue(node, name)
 	if err == nil && got != value {
 		err = notYet(name + " " + got)
 	}
@@ -76,8 +76,8 @@ func (d *workspace) checkMetric(address, name, value string) error {
 }
 
 // metricValue returns the value of a node's metric.
-func (d *workspace) metricValue(address, name string) (string, error) {
-	res, err := http.Get(d.url(address) + "/metrics")
+func (d *workspace) metricValue(node, name string) (string, error) {
+	res, err := http.Get(d.url(node) + "/metrics")
 	if err != nil {
 		return "", err
 	}
@@ -96,16 +96,16 @@ func (d *workspace) metricValue(address, name string) (string, error) {
 }
 
 // sumMetric returns the sum of a counter over several nodes.
-func (d *workspace) sumMetric(name string, addresses ...string) (sum float64) {
+func (d *workspace) sumMetric(name string, nodes ...string) (sum float64) {
 	d.t.Helper()
-	for _, a := range addresses {
-		got, err := d.metricValue(a, name)
+	for _, node := range nodes {
+		got, err := d.metricValue(node, name)
 		if err != nil {
 			d.t.Fatal(err)
 		}
 		n, err := strconv.ParseFloat(got, 64)
 		if err != nil {
-			d.t.Fatalf("%s of %s: %v", name, a, err)
+			d.t.Fatalf("%s of %s: %v", name, node, err)
 		}
 		sum += n
 	}
@@ -121,60 +121,61 @@ func (n notYet) Error() string { return string(n) }
 // back, since n1 alone is no majority.
 func procedureDeadDisk(t *testing.T) {
 	d := newGrownCluster(t)
-	w := d.startWriter("7401", "7402", "7403")
+	w := d.startWriter("n1", "n2", "n3")
 	d.kill("n2")
 	w.awaitMore(5)
 
 	g := d.section("Replacing a dead disk")
-	g.run("rm -rf")
+	g.run("--without n2")
+	g.run("dcann cluster reset")
 	g.run("systemctl start")
 	if out := g.run("dcann cluster join"); !strings.Contains(out, "n2 is a member that votes") {
 		t.Errorf("the guide goes on before n2 votes:\n%s", out)
 	}
+	if out := g.run("--purge"); !strings.Contains(out, "deleted the old data in /var/lib/dcann/old-data-") {
+		t.Errorf("the old data of n2 were not kept until the purge:\n%s", out)
+	}
 	g.end()
-	if logs := d.nodes["D/n1/node.yaml"].Log() + d.nodes["D/n3/node.yaml"].Log(); !strings.Contains(logs, "node n2 has lost its data") {
+	if logs := d.log("n1") + d.log("n3"); !strings.Contains(logs, "node n2 has lost its data") {
 		t.Error("neither n1 nor n3 has logged that n2 lost its data")
 	}
 
-	d.kill("n3")
-	d.section("Replacing a dead disk").with("n2", "n3", "7502", "7503").all()
-	d.awaitHealthy("D/n1", 3)
-	d.expectRecords(w.end(), "7402", "7403")
+	d.loseDisk("n3")
+	d.section("Replacing a dead disk").with("n2", "n3").all()
+	d.awaitHealthy("n1", 3)
+	d.expectRecords(w.end(), "n2", "n3")
 }
 
 // Former bug: the single founder of a grown registry got an empty disk while the others were away, and founded a second registry.
 func TestWipedFounderRejoinsInsteadOfBootstrapping(t *testing.T) {
 	t.Parallel()
 	d := newWorkspace(t)
-	d.growTo(1, 2)
-	ids := d.startWriter("7400").end()
-	for _, name := range []string{"n0", "n1", "n2"} {
-		d.kill(name)
-	}
+	d.growTo("n1", "n2")
+	ids := d.startWriter("n0").end()
+	d.kill("n1", "n2")
+	d.loseDisk("n0")
 
-	g := d.section("Replacing a dead disk").with("n2", "n0", "7502", "7500")
+	g := d.section("Replacing a dead disk").with("n2", "n0")
+	g.next("--without n0") // no node is left to ask
 	g.runThrough("systemctl start")
-	d.awaitUnready("founds no second registry", "7400")
-	d.start("D/n1/node.yaml")
-	d.start("D/n2/node.yaml")
+	d.awaitUnready("founds no second registry", "n0")
+	d.start("n1")
+	d.start("n2")
 	g.all()
-	d.expectRecords(ids, "7400")
+	d.expectRecords(ids, "n0")
 }
 
-// procedureNewName replaces the dead n3 with a new node n4 at port 7405, while clients write.
+// procedureNewName replaces the dead n3 with a new node n4, while clients write.
 func procedureNewName(t *testing.T) {
 	d := newGrownCluster(t)
-	w := d.startWriter("7401", "7402", "7403")
+	w := d.startWriter("n1", "n2", "n3")
 	d.kill("n3")
 	w.awaitMore(5)
 
-	g := d.section("Replacing a machine by one with a new name")
-	g.run("dcann cluster init")
-	g.run("systemctl start")
-	g.run("dcann cluster join")
-	g.run("dcann cluster remove")
-	g.end()
-	o := d.awaitHealthy("D/n1", 3)
+	d.boot("n4")
+	d.section("Adding a voter").all()
+	d.section("Taking a node out").all()
+	o := d.awaitHealthy("n1", 3)
 	for _, n := range o.Nodes {
 		if n.Name == "n3" {
 			t.Error("n3 is still a member")
@@ -184,45 +185,46 @@ func procedureNewName(t *testing.T) {
 	// The new node counts. With it, the registry can lose one of the others.
 	d.kill("n2")
 	w.awaitMore(5)
-	d.expectRecords(w.end(), "7401", "7405")
+	d.expectRecords(w.end(), "n1", "n4")
 }
 
 // procedureTakingOut removes n3. That is refused while n2 is down, and works otherwise, even if n3 leads.
 func procedureTakingOut(t *testing.T) {
 	d := newGrownCluster(t)
 	g := d.section("Taking a node out")
-	remove := g.next("dcann cluster remove")
+	removeAndStop := g.next("dcann cluster remove")
 	d.kill("n2")
-	d.expectRefusal(remove, "expected a majority")
+	d.expectRefusal(removeAndStop, "expected a majority")
 
-	d.start("D/n2/node.yaml")
-	d.awaitHealthy("D/n1", 3)
+	d.start("n2")
+	d.awaitHealthy("n1", 3)
 	d.makeLeader("n3")
-	w := d.startWriter("7401", "7402")
-	g.do(remove)
-	d.awaitHealthy("D/n1", 2)
-	d.await("n3 is not ready, since it is no member", func() bool { return d.status(d.url("7403")+"/readyz") == http.StatusServiceUnavailable })
-	g.run("systemctl stop")
+	w := d.startWriter("n1", "n2")
+	remove, stop, _ := strings.Cut(removeAndStop, "&&")
+	g.mustRun(remove)
+	d.awaitHealthy("n1", 2)
+	d.await("n3 is not ready, since it is no member", func() bool { return d.status(d.url("n3")+"/readyz") == http.StatusServiceUnavailable })
+	g.mustRun(stop)
 	g.end()
 	w.awaitMore(5)
 
 	// With an empty disk, the removed node can join again.
-	d.mustRun("rm -rf D/n3/data")
-	d.start("D/n3/node.yaml")
-	d.mustRun("dcann cluster join --config D/n1/node.yaml n3=127.0.0.1:7503")
-	d.awaitHealthy("D/n1", 3)
-	d.expectRecords(w.end(), "7401", "7402", "7403")
+	d.mustRun(dcannOn("n3", "cluster reset"))
+	d.start("n3")
+	d.mustRun(dcannOn("n1", "cluster join n3=n3.fr.example:7500"))
+	d.awaitHealthy("n1", 3)
+	d.expectRecords(w.end(), "n1", "n2", "n3")
 }
 
 // procedureMajority loses two of three voters. n3 is recovered as a cluster of one with all its data, and the others rejoin.
 func procedureMajority(t *testing.T) {
 	d := newGrownCluster(t)
-	ids := d.startWriter("7401", "7402", "7403").end()
-	d.expectRecords(ids, "7403") // n3 has everything
+	ids := d.startWriter("n1", "n2", "n3").end()
+	d.expectRecords(ids, "n3") // n3 has everything
 	d.kill("n1")
 	d.kill("n2")
 	d.await("n3 finds that nobody leads", func() bool {
-		o, ok := d.overview("D/n3")
+		o, ok := d.overview("n3")
 		return ok && o.Leader == ""
 	})
 
@@ -231,7 +233,7 @@ func procedureMajority(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	res, err := http.Post(d.url("7403")+wire.PathOperations, wire.TypeOperation, strings.NewReader(string(op.Bytes())))
+	res, err := http.Post(d.url("n3")+wire.PathOperations, wire.TypeOperation, strings.NewReader(string(op.Bytes())))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -241,7 +243,7 @@ func procedureMajority(t *testing.T) {
 		t.Errorf("a write without a majority: %s, Retry-After %q, want 503 with one", res.Status, res.Header.Get("Retry-After"))
 	}
 
-	record := d.url("7403") + "/v1/records/" + string(ids[0])
+	record := d.url("n3") + "/v1/records/" + string(ids[0])
 	d.await("bounded reads are refused", func() bool { return d.status(record) == http.StatusServiceUnavailable })
 	if status := d.status(record + "?consistency=stale"); status != http.StatusOK {
 		t.Errorf("a stale read: got %d, want 200", status)
@@ -254,15 +256,36 @@ func procedureMajority(t *testing.T) {
 
 	g.run("systemctl stop")
 	g.run("dcann cluster recover")
-	g.run("systemctl start")
-	g.run("until curl")
-	d.expectRecords(ids, "7403")
-	w := d.startWriter("7403")
+	g.run("dcann health")
+	d.expectRecords(ids, "n3")
+	w := d.startWriter("n3")
 	g.onEach("dcann cluster join", "n1", "n2")
-	if out := g.run("dcann cluster check"); !strings.Contains(out, "equal: hashes of 3 nodes") {
+	if out := d.mustRun(dcannOn("n3", "cluster check")); !strings.Contains(out, "equal: hashes of 3 nodes") {
 		t.Errorf("the nodes are not equal:\n%s", out)
 	}
 	g.end()
-	d.awaitHealthy("D/n3", 3)
-	d.expectRecords(append(ids, w.end()...), "7401", "7402", "7403")
+	d.awaitHealthy("n3", 3)
+	d.expectRecords(append(ids, w.end()...), "n1", "n2", "n3")
+}
+
+// TestRecoveryFromReplica loses all voters. The replica has writes that no backup has.
+func TestRecoveryFromReplica(t *testing.T) {
+	t.Parallel()
+	d := newGrownCluster(t)
+	d.addReplica()
+	ids := d.startWriter("n1").end()
+	d.expectRecords(ids, "r1")
+	d.loseDisk(voters...)
+
+	d.section("Making a read replica vote").runThrough("chown")
+	g := d.section("Losing the majority").with("n3", "r1")
+	g.runThrough("dcann health")
+	g.onEach("dcann cluster join", "n1", "n2")
+	g.end()
+
+	d.section("Listing the voters").onEach("update-config --config", "r1", "n1", "n2")
+	d.awaitHealthy("r1", 3)
+	d.expectRecords(ids, "r1", "n1", "n2")
+	d.mustRun("dcann trust --registry https://r1.fr.example > recovered.txt")
+	d.expectProof("n1", "recovered.txt")
 }

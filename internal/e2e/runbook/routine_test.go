@@ -1,4 +1,4 @@
-//go:build e2e
+//go:build e2e && linux
 
 package runbook
 
@@ -12,40 +12,38 @@ import (
 	"github.com/dcann/dcann/registry/state"
 )
 
-// This file runs the runbook's procedures for planned work. Nodes are addressed by their ports in the runbook: 7401 is n1.
+// This file runs the runbook's procedures for planned work.
 
-// procedureFounding starts three new nodes. One alone is not ready, and together they elect a leader and have equal states.
+// procedureFounding starts three new nodes, which wait for cluster found. They then elect a leader and have equal states.
 func procedureFounding(t *testing.T) {
 	d := newWorkspace(t)
+	d.boot(voters...)
 	g := d.section("Founding a registry")
 	if out := g.run("dcann cluster init"); !strings.Contains(out, "accreditation.pem") {
 		t.Errorf("init does not say which keys to keep away from the nodes:\n%s", out)
 	}
 
-	starts := []string{g.next("systemctl start"), g.next("systemctl start"), g.next("systemctl start")}
-	g.do(starts[2]) // in any order
-	d.await("n3, alone, answers that it is not ready", func() bool { return d.status(d.url("7403")+"/readyz") == http.StatusServiceUnavailable })
-	d.await("n3 says in its log what it waits for", func() bool {
-		return strings.Contains(d.nodes["D/n3/node.yaml"].Log(), "the other nodes")
-	})
+	g.run("systemctl enable")
+	d.await("n3 answers that it is not ready", func() bool { return d.status(d.url("n3")+"/readyz") == http.StatusServiceUnavailable })
+	d.await("n3 says in its log what it waits for", func() bool { return strings.Contains(d.log("n3"), "cluster found") })
+	g.run("dcann cluster found")
+	g.end()
 
-	g.do(starts[0])
-	g.do(starts[1])
-	g.run("until curl")
-	d.awaitHealthy("D/n2", 3)
+	g = d.section("Checking the cluster")
+	d.awaitHealthy("n2", 3)
 	if out := d.statusWithLeader(g.next("dcann cluster status")); strings.Count(out, " voter ") != 2 || strings.Count(out, " leader ") != 1 {
 		t.Errorf("got this status, want a leader and two other voters:\n%s", out)
 	}
 
-	d.awaitStatus("n1", "survives the loss of any one machine: no: without the machine of n1 and n2 and n3,")
+	d.awaitStatus("n1", "survives the loss of any one machine: yes")
 	if out := g.run("dcann cluster check"); !strings.Contains(out, "equal: hashes of 3 nodes") {
 		t.Errorf("the nodes are not equal:\n%s", out)
 	}
 	g.end()
-	for _, address := range []string{"7401", "7402", "7403"} {
+	for _, node := range voters {
 		d.await("a follower counts what it forwards", func() bool {
-			d.expectRecords(nil, address)
-			return d.sumMetric("dcann_raft_leader", address) == 1 || d.sumMetric("dcann_forwards_total", address) > 0
+			d.expectRecords(nil, node)
+			return d.sumMetric("dcann_raft_leader", node) == 1 || d.sumMetric("dcann_forwards_total", node) > 0
 		})
 	}
 }
@@ -53,21 +51,21 @@ func procedureFounding(t *testing.T) {
 // procedureReplica adds the non-voting member r1, which must serve the passports that were written before it joined.
 func procedureReplica(t *testing.T) {
 	d := newGrownCluster(t)
-	ids := d.startWriter("7401", "7402", "7403").end()
+	ids := d.startWriter("n1", "n2", "n3").end()
 
+	d.boot("r1")
 	g := d.section("Adding a read replica")
-	g.run("dcann cluster init")
-	g.run("systemctl start")
-	d.await("the replica answers that it is not ready before it was joined", func() bool { return d.status(d.url("7404")+"/readyz") == http.StatusServiceUnavailable })
+	g.runThrough("systemctl enable")
+	d.await("the replica answers that it is not ready before it was joined", func() bool { return d.status(d.url("r1")+"/readyz") == http.StatusServiceUnavailable })
 	g.run("dcann cluster join")
-	g.run("until curl")
-	d.awaitHealthy("D/r1", 4)
-	if out := d.statusWithLeader("dcann cluster status --config D/n1/node.yaml"); strings.Count(out, " replica ") != 1 || strings.Count(out, " voter ") != 2 {
+	g.run("dcann health")
+	d.awaitHealthy("r1", 4)
+	if out := d.statusWithLeader(dcannOn("n1", "cluster status")); strings.Count(out, " replica ") != 1 || strings.Count(out, " voter ") != 2 {
 		t.Errorf("got this status, want a leader, two other voters and a replica:\n%s", out)
 	}
 	g.end()
-	d.expectRecords(ids, "7404")
-	if err := d.checkMetric("7404", "dcann_raft_nonvoters", "1"); err != nil {
+	d.expectRecords(ids, "r1")
+	if err := d.checkMetric("r1", "dcann_raft_nonvoters", "1"); err != nil {
 		t.Errorf("non-voters at the replica: got %v, want 1", err)
 	}
 }
@@ -75,40 +73,36 @@ func procedureReplica(t *testing.T) {
 // procedurePromotion gives the replica r1 a vote. That is refused until r1 has the settings to sign checkpoints.
 func procedurePromotion(t *testing.T) {
 	d := newGrownCluster(t)
-	join := d.section("Adding a read replica")
+	d.addReplica()
 
-	// Add r1 with the section's first four commands. The empty prefix matches any command.
-	for range 4 {
-		join.run("")
-	}
-
-	w := d.startWriter("7401", "7402", "7403")
+	w := d.startWriter("n1", "n2", "n3")
 	g := d.section("Making a read replica vote")
 	g.run("sed -i")
-	g.do("systemctl restart dcann # on r1")
+	d.stop("r1")
+	d.start("r1")
 
 	// The section's last command, the join, is typed too early here.
 	d.expectRefusal(g.left[len(g.left)-1], "r1 gets no vote: it lacks the checkpoint-key and log-host")
 	d.awaitStatus("n1", "r1 gets no vote")
 	g.runThrough("dcann cluster join")
-	if out := d.statusWithLeader("dcann cluster status --config D/n1/node.yaml"); strings.Count(out, " voter ") != 3 || strings.Contains(out, " replica ") {
+	if out := d.statusWithLeader(dcannOn("n1", "cluster status")); strings.Count(out, " voter ") != 3 || strings.Contains(out, " replica ") {
 		t.Errorf("got this status, want a leader and three other voters:\n%s", out)
 	}
 	g.end()
 
 	// The new vote counts. With it, one of the other nodes can be removed, and another one lost.
-	d.mustRun("dcann cluster remove --config D/n1/node.yaml n3")
+	d.mustRun(dcannOn("n1", "cluster remove n3"))
 	d.kill("n2")
 	w.awaitMore(5)
-	d.expectRecords(w.end(), "7401", "7404")
-	d.mustRun("dcann cluster transfer --config D/n1/node.yaml --to r1")
-	d.expectProof("7404", "D/trust.txt")
+	d.expectRecords(w.end(), "n1", "r1")
+	d.mustRun(dcannOn("n1", "cluster transfer --to r1"))
+	d.expectProof("r1", "D/trust.txt")
 }
 
 // expectProof creates a passport at a node, and verifies its proof against a trust file.
-func (d *workspace) expectProof(address, trust string) {
+func (d *workspace) expectProof(node, trust string) {
 	d.t.Helper()
-	dcann := "dcann --registry http://127.0.0.1:" + address
+	dcann := "dcann --registry https://" + node + domain
 	d.mustRun("dcann key new --out holder.pem")
 	d.mustRun(dcann + " prove $(" + dcann + " passport create --rotation holder.pem) | dcann verify --trust " + trust + " -")
 }
@@ -117,14 +111,14 @@ func (d *workspace) expectProof(address, trust string) {
 func (d *workspace) awaitStatus(node, text string) {
 	d.t.Helper()
 	d.await("status says "+text, func() bool {
-		return strings.Contains(d.mustRun("dcann cluster status --config D/"+node+"/node.yaml"), text)
+		return strings.Contains(d.mustRun(dcannOn(node, "cluster status")), text)
 	})
 }
 
 // procedurePolicy replaces the accreditation key through a new policy, while clients write.
 func procedurePolicy(t *testing.T) {
 	d := newGrownCluster(t)
-	w := d.startWriter("7401", "7402", "7403")
+	w := d.startWriter("n1", "n2", "n3")
 
 	g := d.section("Changing the policy")
 	key := strings.Fields(g.run("dcann key new"))
@@ -134,83 +128,87 @@ func procedurePolicy(t *testing.T) {
 		t.Errorf("the next policy does not name the key %s:\n%s", newKey, out)
 	}
 
-	g.run("dcann policy submit")
+	g.runThrough("dcann policy submit")
 	showPolicy := g.next("curl")
-	d.await("n2 goes by the next policy", func() bool { return strings.Contains(g.do(showPolicy), newKey) })
+	d.await("n2 goes by the next policy", func() bool { return strings.Contains(g.mustRun(showPolicy), newKey) })
 	g.end()
 
 	// The settings of n3 still name the first policy. It comes back with the next one.
-	d.stop("D/n3/node.yaml")
-	d.start("D/n3/node.yaml")
-	d.awaitHealthy("D/n1", 3)
+	d.stop("n3")
+	d.start("n3")
+	d.awaitHealthy("n1", 3)
 
 	// The first key is stolen, and accredits a false bank.
-	const accredit = "dcann --registry http://127.0.0.1:7401 org status --accreditation-key D/accreditation.pem --status active $(cat bank)"
+	const accredit = "dcann --registry https://n1.fr.example org status --accreditation-key D/accreditation.pem --status active $(cat bank)"
 	d.mustRun("dcann key new --out bank.pem")
-	d.mustRun("dcann --registry http://127.0.0.1:7401 org create --rotation bank.pem --name 'False Bank' --role recipient > bank")
+	d.mustRun("dcann --registry https://n1.fr.example org create --rotation bank.pem --name 'False Bank' --role recipient > bank")
 	d.mustRun(accredit)
 
-	withdrawal := d.section("Withdrawing an accreditation key").with("n1", "n3", ":7401", ":7403")
+	withdrawal := d.section("Withdrawing an accreditation key").with("n1", "n3")
 	if out := withdrawal.runThrough("dcann org signed-by"); !strings.Contains(out, "False Bank") {
 		t.Errorf("the list of the stolen key's statuses lacks the false bank:\n%s", out)
 	}
 	withdrawal.end()
 	d.expectRefusal(accredit+" --reason again", "accreditation key")
-	d.await("n2 goes by the third policy", func() bool { return strings.Contains(g.do(showPolicy), `"version":3`) })
-	d.expectRefusal("dcann policy next --registry http://127.0.0.1:7402 --key D/accreditation.pem --per-hour 20 --out xa-4.jwt", newKey)
-	d.expectRecords(w.end(), "7401", "7402", "7403")
+	d.await("n2 goes by the third policy", func() bool { return strings.Contains(g.mustRun(showPolicy), `"version":3`) })
+	d.expectRefusal("dcann policy next --registry https://n2.fr.example --key D/accreditation.pem --per-hour 20 --out xa-4.jwt", newKey)
+	d.expectRecords(w.end(), "n1", "n2", "n3")
 }
 
 // procedureCheckpointKey replaces the key that signs the log. Afterwards, proofs must verify under the new key.
 func procedureCheckpointKey(t *testing.T) {
 	d := newGrownCluster(t)
-	g := d.section("Changing the checkpoint key")
-	g.runThrough("dcann policy submit")
-	g.onEach("install", "n1", "n2", "n3")
-	g.end()
-	for _, name := range []string{"n1", "n2", "n3"} {
-		d.stop("D/" + name + "/node.yaml")
-		d.start("D/" + name + "/node.yaml")
-	}
-	d.awaitHealthy("D/n1", 3)
-	d.mustRun("dcann trust --key next-key.pem --origin registry.example/xa > next.txt")
-	d.expectProof("7402", "next.txt")
+	d.section("Changing the checkpoint key").all()
+	d.section("Rolling restart").onEach("dcann health", voters...)
+	d.awaitHealthy("n1", 3)
+	d.mustRun("dcann trust --key next-key.pem --origin registry.fr.example/xa > next.txt")
+	d.expectProof("n2", "next.txt")
 }
 
 // procedureRollingRestart restarts the nodes in turn, while clients write. No acknowledged write may be lost.
 func procedureRollingRestart(t *testing.T) {
 	d := newGrownCluster(t)
-	w := d.startWriter("7401", "7402", "7403")
+	w := d.startWriter("n1", "n2", "n3")
+
+	// While n3 is down, the commands must leave n1 running.
+	d.kill("n3")
+	before := d.servers["n1"].process()
+	restart := d.section("Rolling restart").with("--retry 2m", "--retry 0s").next("systemctl restart")
+	d.await("the check refuses", func() bool {
+		r := d.shell(restart)
+		if r.Code == 0 || d.servers["n1"].process() != before {
+			t.Fatalf("n1 was restarted while n3 was down:\n%s", r.Stdout)
+		}
+		return strings.Contains(r.Stdout, "do not stop n1 now") // during an election, it gives another reason
+	})
+	d.start("n3")
 
 	g := d.section("Rolling restart")
-	g.onEach("until curl", "n1", "n2", "n3")
+	g.onEach("dcann health", "n1", "n2", "n3")
 	w.awaitMore(5)
-	d.awaitHealthy("D/n1", 3)
+	d.awaitHealthy("n1", 3)
 	d.transfer(g.next("dcann cluster transfer"), "n1")
 	w.awaitMore(5)
 	g.end()
-	d.expectRecords(w.end(), "7401", "7402", "7403")
+	d.expectRecords(w.end(), "n1", "n2", "n3")
 }
 
-// procedureRollingUpgrade upgrades the nodes in turn to a build of the same code with another version number.
-func procedureRollingUpgrade(t *testing.T) {
+// procedureUpgrade upgrades the nodes in turn to a build of the same code with another version number.
+func procedureUpgrade(t *testing.T) {
 	const release = "v9.9.9"
 	d := newGrownCluster(t)
-	if err := proc.Build(t.Context(), filepath.Join(d.dir, "dcann-new"), "", "-ldflags=-w -X main.version="+release); err != nil {
+	deb := filepath.Join(d.dir, "dcann_9.9.9_linux_amd64.deb")
+	if err := proc.Build(t.Context(), deb, "", "-ldflags=-w -X main.version="+release); err != nil {
 		t.Fatal(err)
 	}
-	w := d.startWriter("7401", "7402", "7403")
-	g := d.section("Rolling upgrade")
-	g.run("install") // the nodes share one file
+	w := d.startWriter("n1", "n2", "n3")
+	g := d.section("The usual upgrade")
+	g.runThrough("systemctl restart dcann")
 
-	for _, name := range []string{"n1", "n2", "n3"} {
-		d.section("Rolling restart").onEach("until curl", name)
-		w.awaitMore(5)
-		o := d.awaitHealthy("D/n1", 3)
-		for _, n := range o.Nodes {
-			if upgraded := n.Version == release; upgraded != (n.Name <= name) {
-				t.Errorf("after the upgrade of %s, %s runs release %s, want %s on exactly the restarted nodes", name, n.Name, n.Version, release)
-			}
+	w.awaitMore(5)
+	for _, n := range d.awaitHealthy("n1", 3).Nodes {
+		if n.Version != release {
+			t.Errorf("%s runs release %s, want %s", n.Name, n.Version, release)
 		}
 	}
 
@@ -218,76 +216,82 @@ func procedureRollingUpgrade(t *testing.T) {
 	if out := g.run("dcann cluster upgrade"); !strings.Contains(out, "the cluster version is") || !strings.Contains(out, "all members know no higher one") {
 		t.Errorf("cluster upgrade printed %q, want it to say that there is no higher version", out)
 	}
-	if o, _ := d.overview("D/n2"); o.Level != state.MaxLevel {
+	if o, _ := d.overview("n2"); o.Level != state.MaxLevel {
 		t.Errorf("the cluster version is %d, want %d", o.Level, state.MaxLevel)
 	}
 	g.end()
-	d.expectRecords(w.end(), "7401", "7402", "7403")
+	d.expectRecords(w.end(), "n1", "n2", "n3")
 }
 
-// procedureMoving changes the address of n4, which only joined, and then that of n3, which all nodes' settings list.
+// procedureMoving changes the address of n3, which all nodes' settings list, and then that of a replica.
 func procedureMoving(t *testing.T) {
 	d := newGrownCluster(t)
-	d.section("Listing the voters").all()
-	d.section("Rolling restart").onEach("until curl", "n1", "n2", "n3")
-	join := d.section("Replacing a machine by one with a new name")
-	for range 3 {
-		join.run("")
-	}
+	listing := d.section("Listing the voters")
+	listing.onEach("update-config --config", voters...)
+	listing.all()
+	d.section("Rolling restart").onEach("dcann health", voters...)
+	w := d.startWriter(voters...)
 
-	d.awaitHealthy("D/n1", 4)
-	w := d.startWriter("7401", "7402", "7403", "7405")
-	g := d.section("Moving a node to another address")
-	g.runThrough("dcann cluster join")
-	w.awaitMore(5)
-
-	expectAddress := func(name, address string) {
+	expectMoved := func(name string, members int) {
 		t.Helper()
-		for _, n := range d.awaitHealthy("D/n1", 4).Nodes {
-			if n.Name == name && n.Address != d.withTestAddresses(address) {
-				t.Errorf("%s is at %s, want %s", name, n.Address, d.withTestAddresses(address))
+		w.awaitMore(5)
+		want := name + ".dc2.fr.example:7500"
+		for _, n := range d.awaitHealthy("n1", members).Nodes {
+			if n.Name == name && n.Address != want {
+				t.Errorf("%s is at %s, want %s", name, n.Address, want)
 			}
 		}
 	}
 
-	expectAddress("n4", "127.0.0.1:7506")
-	d.expectRefusal("dcann cluster join --config D/n1/node.yaml n3=127.0.0.1:7507", "change its address in the setting 'node' on all nodes")
+	d.expectRefusal(dcannOn("n1", "cluster join n3=n3.dc2.fr.example:7500"), "change its address in the setting 'node' on all nodes")
+	g := d.section("Moving a node to another address")
+	d.leaveFirstAddress("n3")
+	g.runThrough("--without n3")
+	g.run("for n in n1 n2")
+	expectMoved("n3", 3)
+
+	d.mustRun("sed -i s/n3.fr.example:7500/n3.dc2.fr.example:7500/ D/*/node.yaml")
+	d.addReplica()
+	d.leaveFirstAddress("r1")
 	g.all()
-	d.section("Rolling restart").onEach("until curl", "n1", "n2")
-	g.do("systemctl restart dcann # on n4")
-	w.awaitMore(5)
-	expectAddress("n3", "127.0.0.1:7507")
-	d.expectRecords(w.end(), "7401", "7402", "7403", "7405")
+	expectMoved("r1", 4)
+	d.expectRecords(w.end(), "n1", "n2", "n3", "r1")
+}
+
+// leaveFirstAddress makes a node answer its peers only at NAME.dc2.fr.example, from its next start on.
+func (d *workspace) leaveFirstAddress(name string) {
+	d.t.Helper()
+	d.mustRun(on(name, "sed -i /^node-listen/s/:7500/"+d.secondIP(name)+":7500/ /etc/dcann/node.yaml"))
 }
 
 // procedureListing moves all voters at once. They find each other only when the settings list them, as the refusal advises.
 func procedureListing(t *testing.T) {
 	d := newGrownCluster(t)
-	ids := d.startWriter("7401", "7402", "7403").end()
+	ids := d.startWriter(voters...).end()
 	d.awaitStatus("n1", "it lists only n0")
 
-	restartAll := func() {
-		for _, step := range []func(string){d.stop, d.start} {
-			for _, name := range []string{"n1", "n2", "n3"} {
-				step("D/" + name + "/node.yaml")
-			}
-		}
+	d.stop(voters...)
+	for _, name := range voters {
+		d.leaveFirstAddress(name)
+		d.mustRun(on(name, "sed -i /^node-address/s/.fr.example/.dc2.fr.example/ /etc/dcann/node.yaml"))
 	}
+	d.start(voters...)
+	d.expectRefusal(dcannOn("n1", "cluster join n2=n2.dc2.fr.example:7500"),
+		"list all voters with their new addresses in the setting 'node'")
 
-	for _, i := range []string{"1", "2", "3"} {
-		d.mustRun("sed -i s/127.0.0.1:750" + i + "/127.0.0.1:752" + i + "/ D/*/node.yaml")
-	}
-	restartAll()
-	d.expectRefusal("dcann cluster join --config D/n1/node.yaml n2=127.0.0.1:7522", "list all voters with their new addresses in the setting 'node'")
-	d.listVotersOffline(":750", ":752")
-	restartAll()
-	d.expectRecords(ids, "7401", "7402", "7403")
+	d.listVotersOffline(domain, ".dc2"+domain)
+	d.stop(voters...)
+	d.start(voters...)
+	d.expectRecords(ids, voters...)
 }
 
-// listVotersOffline lists the voters without a running cluster. pairs replace texts in the command.
+// listVotersOffline lists the voters on their servers, without a running cluster. pairs replace texts in the command.
 func (d *workspace) listVotersOffline(pairs ...string) {
 	d.t.Helper()
-	g := d.section("Listing the voters").with(pairs...)
-	g.next("dcann cluster update-config --config")
-	g.all()
+	g := d.section("Listing the voters").with(pairs...).with("D/*/node.yaml", "/etc/dcann/node.yaml")
+	g.next("update-config --config")
+	command := g.next("update-config --node")
+	for _, name := range voters {
+		d.mustRun(on(name, command))
+	}
 }

@@ -1,22 +1,22 @@
-//go:build e2e
+//go:build e2e && linux
 
 package runbook
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
+	"filippo.io/age"
+
+	"github.com/dcann/dcann/internal/e2e"
 	"github.com/dcann/dcann/internal/e2e/chaos/fleet"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/proc"
@@ -26,22 +26,32 @@ import (
 // stepTimeout limits each step of a procedure. It is long, since the machine may be busy.
 const stepTimeout = 3 * time.Minute
 
-// workspace is a directory in which the commands of the guide are typed, and the nodes that
-// they start. The test plays systemctl: the nodes are its own child processes.
+const config = " --config /etc/dcann/node.yaml"
+
+// voters are the nodes of the pages' examples.
+var voters = []string{"n1", "n2", "n3"}
+
+// workspace is the laptop on which the commands of the guide are typed, with the servers that they reach.
 type workspace struct {
 	t       *testing.T
 	dir     string // a short path: it holds sockets
-	dcann   string // the program, which an upgrade replaces
-	address map[string]string
-	nodes   map[string]*proc.Process // by the path of its settings
-	env     []string                 // further variables for its processes
+	dcann   string // the program that new machines get
+	subnet  int
+	nodeUID int // of the user dcann on new servers
+	servers map[string]*server
+	env     []string // further variables for all processes
 }
 
-// newWorkspace makes a workspace without nodes. tags are the build tags of its program.
+// newWorkspace makes a workspace without servers. tags are the build tags of its program.
 func newWorkspace(t *testing.T, tags ...string) *workspace {
 	t.Helper()
-	testkit.Tool(t, "curl")
-	dir, err := os.MkdirTemp("", "desk-")
+	testkit.NeedRoot(t)
+	for _, tool := range []string{"curl", "haproxy", "ip", "nsenter"} {
+		testkit.Tool(t, tool)
+	}
+
+	// The user dcann must reach the directory, and TMPDIR may be private.
+	dir, err := os.MkdirTemp("/tmp", "runbook-")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -51,12 +61,38 @@ func newWorkspace(t *testing.T, tags ...string) *workspace {
 		}
 	})
 
-	d := &workspace{t: t, dir: dir, dcann: filepath.Join(dir, "bin", "dcann"), address: map[string]string{}, nodes: map[string]*proc.Process{}}
-	// An upgrade replaces only the link: install removes its destination first.
-	if err := cmp.Or(os.Mkdir(filepath.Dir(d.dcann), 0o700), os.Symlink(proc.Binary(t, tags...), d.dcann)); err != nil {
-		t.Fatal(err)
-	}
+	d := &workspace{t: t, dir: dir, dcann: proc.Binary(t, tags...), nodeUID: 64123, servers: map[string]*server{}}
+	d.must(os.Chmod(dir, 0o755))
+	d.installPrograms(filepath.Join(dir, "bin"), "ssh", "scp", "boot")
+	d.must(os.Symlink(testdata("proxy.cfg"), filepath.Join(dir, "proxy.cfg")))
+	d.createNetwork()
 	return d
+}
+
+func testdata(name string) string {
+	return filepath.Join(e2e.Root(), "internal/e2e/runbook/testdata", name)
+}
+
+// installPrograms puts dcann and scripts of testdata into a new directory.
+func (d *workspace) installPrograms(dir string, scripts ...string) {
+	d.t.Helper()
+	d.must(os.MkdirAll(dir, 0o755))
+	for _, name := range scripts {
+		proc.Output(d.t, exec.Command("install", testdata(name+".sh"), filepath.Join(dir, name)))
+	}
+
+	program := filepath.Join(dir, "dcann")
+	if os.Link(d.dcann, program) != nil { // it is on another file system
+		proc.Output(d.t, exec.Command("cp", d.dcann, program))
+	}
+	d.must(os.Chmod(program, 0o755))
+}
+
+func (d *workspace) must(err error) {
+	d.t.Helper()
+	if err != nil {
+		d.t.Fatal(err)
+	}
 }
 
 // newGrownCluster makes a workspace with the running voters n1, n2 and n3: see grow.
@@ -70,43 +106,54 @@ func newGrownCluster(t *testing.T) *workspace {
 // grow founds a registry on the single node n0, joins n1, n2 and n3, and loses n0 for good. All settings still list only n0.
 func (d *workspace) grow() {
 	d.t.Helper()
-	d.growTo(1, 2, 3)
+	d.growTo(voters...)
 	d.kill("n0")
 	d.await("n0 is removed", func() bool { // the removal is refused while a voter is too slow to answer
-		r := d.shell("dcann cluster remove --config D/n1/node.yaml n0")
+		r := d.shell(dcannOn("n1", "cluster remove n0"))
 		return r.Code == 0 || strings.Contains(r.Stdout, "there is no node n0")
 	})
 	d.mustRun("rm -r D/n0")
-	d.awaitHealthy("D/n1", 3)
+	d.awaitHealthy("n1", 3)
 }
 
-// growTo founds a registry on n0, and joins the nodes with these numbers.
-func (d *workspace) growTo(numbers ...int) {
+// growTo founds a registry on n0, with the first day's settings for backups, and joins these nodes.
+func (d *workspace) growTo(names ...string) {
 	d.t.Helper()
-	d.mustRun("dcann cluster init --dir D --country xa --log-host registry.example --node n0=127.0.0.1:7500,127.0.0.1:7400")
-	d.start("D/n0/node.yaml")
-	for _, i := range numbers {
-		d.section("Replacing a machine by one with a new name").with("n1", "n0", "n4", fmt.Sprint("n", i),
-			":7505", fmt.Sprint(":750", i), ":7405", fmt.Sprint(":740", i)).runThrough("dcann cluster join")
+	identity, err := age.GenerateX25519Identity()
+	d.must(err)
+	d.mustRun("dcann cluster init --dir D --country xa --log-host registry.fr.example --node n0=n0.fr.example:7500,localhost:7400 " +
+		"--set data=/var/lib/dcann --set backup-dir=/var/backups/dcann --set backup-recipients=" + identity.Recipient().String())
+	write(d.t, filepath.Join(d.dir, "D", "backup-key.txt"), identity.String())
+
+	d.boot("n0")
+	d.installSettings("n0")
+	d.start("n0")
+
+	d.boot(names...)
+	for _, name := range names {
+		d.section("Adding a voter").with("n1", "n0", "n4", name).withSetting("shutdown-delay=0s").all()
 	}
 }
 
-var guidePort = regexp.MustCompile(`127\.0\.0\.1:7[45]\d\d`)
-
-// withTestAddresses replaces the addresses of the guide in text by free ones. The same address always gets the same
-// replacement.
-func (d *workspace) withTestAddresses(text string) string {
-	return guidePort.ReplaceAllStringFunc(text, func(address string) string {
-		if d.address[address] == "" {
-			d.address[address] = testkit.Address(d.t)
-		}
-		return d.address[address]
-	})
+// installSettings copies D/NAME to its server.
+func (d *workspace) installSettings(name string) {
+	d.t.Helper()
+	d.mustRun(on(name, "install -o dcann -m 600 $PWD/D/"+name+"/* /etc/dcann/"))
 }
 
-// url returns the public address of a node, for its port in the guide.
-func (d *workspace) url(address string) string {
-	return "http://" + d.withTestAddresses("127.0.0.1:"+address)
+// addReplica adds r1.
+func (d *workspace) addReplica() {
+	d.t.Helper()
+	d.boot("r1")
+	d.section("Adding a read replica").withSetting("shutdown-delay=0s").all()
+}
+
+// on returns the line that runs a command on a server.
+func on(server, command string) string { return "ssh root@" + server + domain + " " + command }
+
+// dcannOn returns the line that runs dcann on a server, with the node's user and settings.
+func dcannOn(server, arguments string) string {
+	return on(server, "runuser -u dcann -- dcann "+arguments+config)
 }
 
 // shell types a line. All that the line prints is in Stdout.
@@ -114,7 +161,7 @@ func (d *workspace) shell(line string) proc.Result {
 	d.t.Helper()
 	ctx, cancel := context.WithTimeout(d.t.Context(), stepTimeout)
 	defer cancel()
-	r, err := proc.Exec(ctx, d.command("bash", "-c", "exec 2>&1; set -euo pipefail; "+d.withTestAddresses(line)))
+	r, err := proc.Exec(ctx, d.command("bash", "-c", "exec 2>&1; set -euo pipefail; "+line))
 	if err != nil {
 		d.t.Fatal(err)
 	}
@@ -124,9 +171,11 @@ func (d *workspace) shell(line string) proc.Result {
 // command returns a command that runs in the workspace. If the registry cannot answer now, dcann retries for as long as an
 // operator would.
 func (d *workspace) command(name string, args ...string) *exec.Cmd {
-	cmd := exec.Command(name, args...)
+	const withHostNames = `mount --bind hosts /etc/hosts && exec "$@"`
+	cmd := exec.Command("unshare", append([]string{"--mount", "sh", "-c", withHostNames, "sh", name}, args...)...)
+
 	env := slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "DCANN_") })
-	env = append(env, "DCANN_RETRY="+stepTimeout.String(), "PATH="+filepath.Dir(d.dcann)+":"+os.Getenv("PATH"))
+	env = append(env, "DCANN_RETRY="+stepTimeout.String(), "WORKSPACE="+d.dir, "PATH="+d.dir+"/bin:"+os.Getenv("PATH")+":/usr/sbin")
 	cmd.Dir = d.dir
 	cmd.Env = append(env, d.env...)
 	return cmd
@@ -146,39 +195,22 @@ func (d *workspace) mustRun(line string) string {
 func (d *workspace) expectRefusal(line, because string) {
 	d.t.Helper()
 	if r := d.shell(line); r.Code != 1 && r.Code != 2 || !strings.Contains(r.Stdout, because) {
-		d.t.Fatalf("%s\nexit code %d\n%s\nexpected to be refused, since %q", d.withTestAddresses(line), r.Code, r.Stdout, because)
+		d.t.Fatalf("%s\nexit code %d\n%s\nexpected to be refused, since %q", line, r.Code, r.Stdout, because)
 	}
 }
-
-// start runs a node. settings is the path of its settings, relative to the workspace.
-func (d *workspace) start(settings string) {
-	d.t.Helper()
-	d.nodes[settings] = proc.Start(d.t, d.command(d.dcann, "serve", "--config", settings))
-}
-
-// stop ends a node by SIGTERM, and expects exit code 0.
-func (d *workspace) stop(settings string) {
-	d.t.Helper()
-	if code := d.nodes[settings].Stop(syscall.SIGTERM); code != 0 {
-		d.t.Fatalf("%s ended with exit code %d, want 0", settings, code)
-	}
-}
-
-// kill ends a node by SIGKILL.
-func (d *workspace) kill(name string) { d.nodes["D/"+name+"/node.yaml"].Close() }
 
 func (d *workspace) await(what string, ok func() bool) {
 	d.t.Helper()
 	testkit.Within(d.t, stepTimeout, testkit.Condition(what, ok))
 }
 
-// overview returns what the operator's address of a node such as D/n1 says of the registry. It starts no
+// overview returns what the operator's address of a node says of the registry. It starts no
 // process, because tests call it until something happens, and many run at once.
 func (d *workspace) overview(node string) (o wire.Overview, ok bool) {
 	d.t.Helper()
 	ctx, cancel := context.WithTimeout(d.t.Context(), stepTimeout)
 	defer cancel()
-	o, err := fleet.Overview(ctx, filepath.Join(d.dir, node, "data"))
+	o, err := fleet.Overview(ctx, filepath.Join(d.servers[node].dir, "lib", "dcann"))
 	return o, err == nil
 }
 
@@ -193,29 +225,13 @@ func (d *workspace) awaitHealthy(node string, members int) (o wire.Overview) {
 			return false
 		}
 		for _, n := range o.Nodes {
-			if !n.Healthy || !n.Voter && !n.Replica || !d.ready(filepath.Join(filepath.Dir(node), n.Name, "node.yaml")) {
+			if !n.Healthy || !n.Voter && !n.Replica || d.status(d.url(n.Name)+wire.PathReady) != http.StatusOK {
 				return false
 			}
 		}
 		return true
 	})
 	return o
-}
-
-var httpSetting = regexp.MustCompile(`(?m)^http: "?([^"\s]+)`)
-
-// ready reports whether the node with these settings says that it is ready for requests.
-func (d *workspace) ready(settings string) bool {
-	d.t.Helper()
-	text, err := os.ReadFile(filepath.Join(d.dir, settings))
-	if err != nil {
-		d.t.Fatal(err)
-	}
-	address := httpSetting.FindSubmatch(text)
-	if address == nil {
-		d.t.Fatalf("%s does not say where the node answers:\n%s", settings, text)
-	}
-	return d.status("http://"+string(address[1])+wire.PathReady) == http.StatusOK
 }
 
 // status returns the HTTP status of a GET, or 0 if there is no answer.
