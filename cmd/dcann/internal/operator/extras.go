@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/internal/plumbing/pemfile"
 	"github.com/dcann/dcann/node"
@@ -125,8 +126,8 @@ func (d *clusterDir) readWitnesses(path string) ([]byte, error) {
 	return text, err
 }
 
-// inherit takes the zone, the witnesses and a shared certificate of the members, for a node that is added. It leaves
-// out members that were edited by hand alone: their operator appends the same lines to the new file.
+// inherit takes the zone, the witnesses, the backup settings and a shared certificate of the members, for a node that is added.
+// It leaves out members that were edited by hand alone: their operator appends the same lines to the new file.
 func (x *extras) inherit(members []member) {
 	members = slices.DeleteFunc(slices.Clone(members), func(m member) bool {
 		text, _ := os.ReadFile(m.file) // it was just read
@@ -147,6 +148,9 @@ func (x *extras) inherit(members []member) {
 	}
 
 	first := members[0]
+	ofBackups, _ := process.BackupSettingsIn(first.file) // it was just read
+	maps.Copy(x.settings, ofBackups)
+
 	shared := !slices.ContainsFunc(members, func(m member) bool { return !sameCertificate(first.config, m.config) })
 	if shared {
 		x.take(first, "tls-cert", first.config.TLSCert)

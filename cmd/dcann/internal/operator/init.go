@@ -38,9 +38,9 @@ directory. --set writes any other setting. So for a certificate that is renewed 
 machine, give its paths there: --set tls-cert=PATH --set tls-key=PATH.
 
 With --add or --add-replica, a directory that was made before gets one node more, to join
-the running cluster. It gets the members' zone and witnesses, and a certificate that they
-share; repeat the other --set. An operator with a certificate authority of their own needs
-none of this, only the same node.yaml.`
+the running cluster. It gets the members' zone, witnesses and backup-* settings, and a certificate
+that they share; repeat the other --set. An operator with a certificate authority of their own
+needs none of this, only the same node.yaml.`
 
 // clusterInit holds the flags of dcann cluster init.
 type clusterInit struct {

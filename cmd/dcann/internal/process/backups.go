@@ -45,20 +45,34 @@ func ReadBackupSettings(a *cli.Session, path string) (b BackupSettings, err erro
 		return b, err
 	}
 
+	values, err := readBackupValues(path)
+	if err != nil {
+		return b, err
+	}
+	err = setAll(flags, values, path)
+	return b, err
+}
+
+// BackupSettingsIn returns these settings as a file has them, by name. A list has commas between its values.
+func BackupSettingsIn(path string) (map[string]string, error) {
+	values, err := readBackupValues(path)
+	texts := map[string]string{}
+	for name, value := range values {
+		texts[name] = value.text
+	}
+	return texts, err
+}
+
+func readBackupValues(path string) (map[string]setting, error) {
 	file, err := os.Open(path)
 	if err != nil {
-		return b, cli.Usagef("--config: %w", err)
+		return nil, cli.Usagef("--config: %w", err)
 	}
 	defer file.Close()
 
 	values, err := readConfig(file, path)
-	if err != nil {
-		return b, err
-	}
 	maps.DeleteFunc(values, func(name string, _ setting) bool { return !strings.HasPrefix(name, "backup") })
-
-	err = setAll(flags, values, path)
-	return b, err
+	return values, err
 }
 
 // IsURL tells the address of a bucket, also a mistyped one, from a path.
