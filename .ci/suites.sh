@@ -164,9 +164,9 @@ whole_runbook() { suite runbook; }
 short_deploy() { scenes deploy TestAlertsFire; }
 whole_deploy() { suite deploy; }
 
-# Both test the last commit.
+# Both test the last commit. Their tests mostly wait.
 whole_containers() { suite containers; }
-whole_containers_all() { suite containers -all; }
+whole_containers_all() { suite containers -parallel 4 -all; }
 
 whole_dependencies() { suite dependencies; }
 

@@ -112,6 +112,7 @@ need_engines() {
   need_networks
   need_node
   need_conda docker-compose "docker-compose=$compose_version"
+  need_conda minio "minio-server=$minio_version"
   need_conda coredns "coredns=$coredns_version"
   need_conda kubectl "kubernetes-client=$kubernetes_version"
   for command in kube-apiserver kube-controller-manager kube-scheduler kube-proxy kubelet; do

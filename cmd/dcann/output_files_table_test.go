@@ -134,7 +134,7 @@ var writers = []writer{
 
 // notWriters has the commands that take a path which looks like an output, and says why they have no row.
 var notWriters = map[string]string{
-	"only reads it": "backup list, backup show, cluster certificates, config check, " +
+	"only reads it": "backup list, backup show, cluster certificates, cluster secret, config check, " +
 		"evidence, link add, offer check, offer list, offer take, org signed-by, " +
 		"policy show, key show, request, shape check, submit, vault put, wallet import, " +
 		"fetch receipts, bench batch, bench gap, bench resolve, bench visible",

@@ -24,6 +24,7 @@ x-node: &node
   <<: *server
   profiles: [country]
   command: [serve]
+  env_file: country/backups.env # so that cluster found is guarded in this container too
   environment: &node-environment
     <<: *proxy
     DCANN_CONFIG: /etc/dcann/node.yaml
@@ -34,10 +35,11 @@ x-node: &node
 x-node-backup: &node-backup
   <<: *server
   profiles: [country]
-  command: [backup, --dir=/var/backups/dcann, --every=24h, --changes-every=1m, --keep=7, --recipients-file=/etc/dcann/recipients.txt]
+  command: [backup, --every=24h, --changes-every=1m, --keep=7]
+  env_file: country/backups.env
   environment: *node-environment
 
-# A directory of this machine, so that docker compose down --volumes leaves it alone.
+# A directory of this machine, so that docker compose down --volumes leaves it alone. With a bucket, it stays empty.
 x-backups: &backups
   type: bind
   source: ${DCANN_BACKUPS:?name a directory on another disk}/country
@@ -123,7 +125,8 @@ services:
   gate-backup:
     <<: *server
     profiles: [gate]
-    command: [gate, backup, --dir=/var/backups/dcann, --every=24h, --journal-every=1m, --keep=7, --recipients-file=/etc/dcann/recipients.txt]
+    command: [gate, backup, --every=24h, --journal-every=1m, --keep=7]
+    env_file: gate/backups.env
     environment: *gate-environment
     volumes:
       - {<<: *settings, source: ./gate}
@@ -157,7 +160,8 @@ services:
   connector-backup:
     <<: *server
     profiles: [connector]
-    command: [connector, backup, --dir=/var/backups/dcann, --every=24h, --keep=7, --recipients-file=/etc/dcann/recipients.txt]
+    command: [connector, backup, --every=24h, --keep=7]
+    env_file: connector/backups.env
     environment: {DCANN_CONFIG: /etc/dcann/connector.yaml}
     volumes:
       - {<<: *settings, source: ./connector}

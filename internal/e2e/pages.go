@@ -22,7 +22,8 @@ const (
 	Runbook = "docs/runbook.md"
 	// Disaster has further procedures, in the same form.
 	Disaster = "docs/disaster.md"
-	// Upgrading needs two releases. The suite runbook types the usual upgrade, and scripts/release/check.sh the rest.
+	// Upgrading needs two releases. The suite runbook types the usual upgrade, the suite containers the new container files,
+	// and scripts/release/check.sh the rest.
 	Upgrading = "docs/upgrading.md"
 )
 

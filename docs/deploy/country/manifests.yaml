@@ -7,7 +7,9 @@ spec:
   replicas: 3
   serviceName: nodes
   podManagementPolicy: Parallel # no node is ready before the others run
-  minReadySeconds: 35 # DNS may give a restarted pod's old address for 30 s
+  updateStrategy: # a rolling update would stop a voter even while another one is down
+    type: OnDelete
+    rollingUpdate: null # removes the default from a StatefulSet of earlier files
   selector:
     matchLabels: {app.kubernetes.io/name: dcann-node}
   template:
@@ -34,6 +36,7 @@ spec:
         - name: dcann
           image: dcann
           args: [serve]
+          envFrom: [{secretRef: {name: backups}}] # so that cluster found is guarded in this container too
           env: &env
             - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: DCANN_CONFIG, value: "/etc/dcann/$(POD).yaml"}
@@ -69,7 +72,8 @@ spec:
             - {name: data, mountPath: /var/lib/dcann}
         - name: backup # also runs the operator's commands, such as a restore
           image: dcann
-          args: [backup, --dir=/var/backups/dcann, --every=24h, --changes-every=1m, --keep=7, --recipients-file=/etc/dcann/recipients.txt]
+          args: [backup, --every=24h, --changes-every=1m, --keep=7]
+          envFrom: [{secretRef: {name: backups}}]
           env: *env
           resources:
             requests: {cpu: 50m, memory: 128Mi}
@@ -78,11 +82,8 @@ spec:
           volumeMounts:
             - {name: settings, mountPath: /etc/dcann, readOnly: true}
             - {name: data, mountPath: /var/lib/dcann}
-            - {name: backups, mountPath: /var/backups/dcann}
       volumes:
-        - name: backups
-          persistentVolumeClaim: {claimName: backups}
-        - name: settings
+        - name: settings # dcann cluster secret prints it
           secret: {secretName: keys, defaultMode: 288} # 0440
   volumeClaimTemplates:
     - metadata: {name: data} # choose a class that syncs fast

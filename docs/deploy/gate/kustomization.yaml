@@ -6,7 +6,9 @@ images:
   - {name: dcann, newName: images.example/dcann, newTag: VERSION}
 configMapGenerator: # a change restarts the pods, one after the other
   - name: settings
-    files: [gate.yaml, recipients.txt, trust.txt] # or the file of zone-root
+    files: [gate.yaml, trust.txt] # or the file of zone-root
 secretGenerator:
   - name: keys
     files: [sign.pem]
+  - name: backups
+    envs: [backups.env]

@@ -61,7 +61,8 @@ spec:
             - {name: revocations, mountPath: /var/lib/dcann-revocations}
         - name: backup # also runs the operator's commands, such as a restore
           image: dcann
-          args: [gate, backup, --dir=/var/backups/dcann, --every=24h, --journal-every=1m, --keep=7, --recipients-file=/etc/dcann/recipients.txt]
+          args: [gate, backup, --every=24h, --journal-every=1m, --keep=7]
+          envFrom: [{secretRef: {name: backups}}]
           env: *env
           resources:
             requests: {cpu: 50m, memory: 128Mi}
@@ -71,10 +72,7 @@ spec:
             - {name: settings, mountPath: /etc/dcann, readOnly: true}
             - {name: data, mountPath: /var/lib/dcann}
             - {name: revocations, mountPath: /var/lib/dcann-revocations}
-            - {name: backups, mountPath: /var/backups/dcann}
       volumes:
-        - name: backups
-          persistentVolumeClaim: {claimName: backups}
         - name: settings
           projected:
             defaultMode: 288 # 0440

@@ -6,27 +6,3 @@ metadata:
   labels:
     pod-security.kubernetes.io/enforce: restricted
     pod-security.kubernetes.io/warn: restricted
----
-# A share outside the cluster, which user 65532 can write to. Its files outlive this object, and a new cluster finds them again.
-apiVersion: v1
-kind: PersistentVolume
-metadata:
-  name: dcann-country-backups
-spec:
-  nfs: {server: backups.example, path: /srv/backups/country} # or any other source that many machines can mount
-  accessModes: [ReadWriteMany]
-  capacity: {storage: 1Ti}
-  persistentVolumeReclaimPolicy: Retain
-  claimRef: {namespace: dcann-country, name: backups}
----
-apiVersion: v1
-kind: PersistentVolumeClaim
-metadata:
-  name: backups
-  namespace: dcann-country
-spec:
-  volumeName: dcann-country-backups
-  storageClassName: ""
-  accessModes: [ReadWriteMany]
-  resources:
-    requests: {storage: 1Ti}

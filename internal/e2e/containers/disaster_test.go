@@ -2,48 +2,35 @@
 
 package containers
 
-import (
-	"fmt"
-	"os"
-	"path/filepath"
-	"slices"
-	"strings"
-)
+import "fmt"
 
 // This file has the jobs that found a registry, back it up, and bring it back after a loss.
 
-func found(o *operator) {
-	// All writes of the tests come from one address, so the nodes get a higher quota beside an existing variable.
-	o.shell(`sed -i '/DCANN_MANUAL_FOUNDING/ {p; s/MANUAL_FOUNDING/CREATIONS_PER_HOUR/; s/true/1000000/}' ` +
-		`/usr/share/dcann/{compose,country/manifests}.yaml`)
+const inDeployment = "cd ~/dcann-deploy\n"
 
+func found(o *operator) {
 	o.follow("Prepare the files")
-	o.functions = o.commandsOf("Shell functions") + o.commandsOf("Scale")
+	o.prelude = inDeployment
+	o.nameBucket()
+	if o.engine == compose {
+		o.follow("Prepare the engine")
+	}
 	o.follow("Start the nodes")
 	o.wantNodesWaiting()
 
-	o.follow("Found the registry")
+	o.wantRefusal(o.commandsOf("Bootstrap the registry"), "the bucket does not exist")
+	o.createBucket()
+
+	o.follow("Bootstrap the registry")
 	o.wantMembers(3, 0)
 	o.createPassports(10)
 	o.wantProof()
-	o.wantOutput("a second founding", o.shell("! on node-1 cluster found 2>&1"), "founded already")
 }
 
 func backUpAndRehearse(o *operator) {
-	o.follow("Backups")
+	o.wantOutput("the list of backups", o.follow("Backups"), "s3://"+bucketName+"/country/")
 	o.wantOutput("the rehearsal", o.follow("Rehearse"), fmt.Sprintf("passports: %d;", len(o.passports)))
-
-	paths, _ := filepath.Glob("/srv/backups/country/*")
-	paths = slices.DeleteFunc(paths, func(path string) bool { return strings.Contains(path, ".dcann-partial-") })
-	if len(paths) == 0 {
-		o.t.Fatal("the backups' volume has no file, want several")
-	}
-	for _, path := range paths {
-		content, err := os.ReadFile(path)
-		if err != nil || !strings.HasPrefix(string(content), "age-encryption.org/") {
-			o.t.Errorf("%s begins with %.20q (error %v), want age's header", path, content, err)
-		}
-	}
+	o.wantBucketEncrypted()
 }
 
 func takeDown(o *operator) {
@@ -55,20 +42,28 @@ func takeDown(o *operator) {
 	o.wantProof()
 }
 
-func loseAllAndRestore(o *operator) {
-	// No full backup has these passports. The name of a change file ends in its last index and term.
-	o.createPassports(10)
-	o.shell(`commit=$(on node-0 cluster status -o json | jq .commit)
-		until ls /srv/backups/country/*.changes.age | awk -F- -v commit=$commit '$(NF-1) >= commit' | grep .; do sleep 1; done`)
+// awaitChangeFile waits until a change file has the last write. The name of such a file ends in its last index and term.
+func (o *operator) awaitChangeFile(destination string) {
+	o.t.Helper()
+	commit := o.shell(o.on("node-0", "cluster status -o json | jq .commit"))
+	names := o.on("node-0", "backup list "+destination+` | awk '$1 == "changes" { print $3 }'`)
+	o.shell(fmt.Sprintf("until %s | awk -F- '$(NF-1) >= %s' | grep .; do sleep 3; done", names, commit))
+}
 
+func loseAllAndRestore(o *operator) {
+	o.createPassports(10) // after the full backup
+	o.awaitChangeFile("")
 	o.shell(o.engine.deleteVolumes)
-	if o.engine.name == "Kubernetes" {
-		o.follow("Restore")
-	}
+
 	o.follow("Start the nodes")
+	o.wantRefusal(o.commandsOf("Bootstrap the registry"), "has the backups of a registry")
 	o.wantNodesWaiting()
 
-	o.follow("Restore the voters")
+	o.follow("Stop the servers")
+	o.wantOutput("the plan", o.follow("Restore from the backups"), "recovery point")
+	o.follow("Start the servers again")
+	o.follow("Publish the new log")
+
 	o.wantMembers(3, 0)
 	o.wantAllPassports()
 	o.createPassports(1)
@@ -85,7 +80,12 @@ func loseVolume(o *operator) {
 func loseMajority(o *operator) {
 	o.shell(o.engine.killTwoNodes)
 
-	o.follow("A lost majority")
+	o.follow("Stop the servers")
+	o.follow("Recover from a survivor")
+	o.follow("Start the servers again")
+	o.follow("Join the emptied nodes")
+	o.follow("Publish the new log")
+	o.follow("Delete the old data")
 
 	o.wantMembers(3, 0)
 	o.wantAllPassports()
@@ -98,7 +98,7 @@ func (o *operator) wantNodesWaiting() {
 	o.t.Helper()
 	for _, node := range []string{"node-0", "node-1", "node-2"} {
 		get := func(path string) string {
-			return fmt.Sprintf("{ on %s health http://%[1]s.nodes:7400%s 2>&1 || true; }", node, path)
+			return fmt.Sprintf("{ %s http://%s.nodes:7400%s 2>&1 || true; }", o.on(node, "health"), node, path)
 		}
 
 		status := o.shell("until " + get("/readyz") + " | grep -E '^ok|an operator'; do sleep 2; done")

@@ -19,14 +19,19 @@ func scale(o *operator) {
 	o.follow("From three nodes to five")
 	o.wantMembers(5, 0)
 
-	advice := o.shell("on node-0 cluster join node-4=node-4.nodes:7500 2>&1")
+	advice := o.shell(o.on("node-0", "cluster join node-4=node-4.nodes:7500 2>&1"))
 	o.wantOutput("cluster join", advice, "at the source of these read-only settings")
 
 	o.follow("Back to three")
 	o.wantMembers(3, 0)
 
+	o.wantNoRestartSince(started)
+}
+
+func (o *operator) wantNoRestartSince(started string) {
+	o.t.Helper()
 	if got := o.shell(o.engine.startTime); got == "" || got != started {
-		o.t.Errorf("after scaling, node-0 runs since %q, want no restart since %q", got, started)
+		o.t.Errorf("node-0 and node-1 run since %q, want no restart since %q", got, started)
 	}
 }
 
@@ -41,7 +46,9 @@ func replaceAuthority(o *operator) {
 	defer o.startTraffic()()
 	old := o.status().Certificates["node-0"].Authority
 
-	o.follow("Certificates")
+	for _, step := range []string{"--add-authority", "", "--drop-authorities"} {
+		o.shell(o.edited("Certificates", "cluster renew", "cluster renew "+step))
+	}
 
 	status := o.status()
 	for _, node := range status.Nodes {
@@ -52,13 +59,32 @@ func replaceAuthority(o *operator) {
 	}
 }
 
+func upgradeWhileVoterIsDown(o *operator) {
+	defer o.startTraffic()()
+	started := o.shell(o.engine.startTime)
+	o.shell(o.engine.stopVoter)
+
+	// An operator's shell goes on after an error.
+	o.wantRefusal("set +e\n"+o.edited("Upgrade", "--retry 1m", "--retry 10s"), "do not stop node-0 now")
+	o.wantNoRestartSince(started)
+
+	o.shell(o.engine.startVoter)
+	o.wantMembers(3, 0)
+}
+
 func upgrade(o *operator) {
 	defer o.startTraffic()()
 
 	o.follow("Upgrade")
+	o.follow("Raise the cluster version")
+	o.wantNodesUpgraded()
+}
 
-	o.wantMembers(3, 1)
-	const containers = 8 // two for each node
+func (o *operator) wantNodesUpgraded() {
+	o.t.Helper()
+	o.wantMembers(3, 0)
+
+	const containers = 6 // two for each node
 	if images := o.shell(o.engine.images); strings.Count(images, "dcann:NEXT") != containers {
 		o.t.Errorf("the nodes run the images %q, want dcann:NEXT %d times", images, containers)
 	}
@@ -67,7 +93,7 @@ func upgrade(o *operator) {
 // status waits until the cluster is healthy and has no warning, and returns the leader's view of it.
 func (o *operator) status() (status wire.Overview) {
 	o.t.Helper()
-	output := o.shell(`until status=$(on node-0 cluster status --check -o json); do sleep 2; done; echo "$status"`)
+	output := o.shell(`until status=$(` + o.on("node-0", "cluster status --check -o json") + `); do sleep 2; done; echo "$status"`)
 	if err := json.Unmarshal([]byte(output), &status); err != nil {
 		o.t.Fatalf("cluster status printed %q: %v", output, err)
 	}

@@ -22,38 +22,45 @@ for part in resolver gate wallet connector; do
 done
 `
 
-func startOtherServers(o *operator) {
+func (o *operator) deployOtherServers() {
+	o.t.Helper()
 	o.follow("The other servers")
 	o.shell(fmt.Sprintf("export DCANN_RETRY=2m DCANN_REGISTRY=$(%s); inner_registry=%s", o.engine.registryURLs, o.engine.innerRegistry) +
 		registerOrganisations)
 
 	o.follow("Start them")
+}
+
+func startOtherServers(o *operator) {
+	o.deployOtherServers()
 
 	passport := string(o.passports[0])
 	answer := o.shell(fmt.Sprintf("dcann resolve --retry 2m --registry $(%s) %s", o.engine.resolverURL, passport))
 	o.wantOutput("the resolver", answer, passport)
 
-	// Each volume for backups gets its first one by the schedule.
-	o.shell("for dir in /srv/backups/*; do until ls $dir/*.backup.age; do sleep 1; done; done")
+	// Each server gets its first backup by the schedule.
+	o.shell("until " + o.engine.gateCommand + "backup list | grep ^backup; do sleep 2; done")
+	if o.engine == compose {
+		o.shell("until docker compose exec -T connector-backup dcann backup list | grep ^backup; do sleep 2; done")
+	}
 }
 
 // restoreGate blocks a customer after the last backup, and then loses both data and journal. Only the journal's copy has the block.
 func restoreGate(o *operator) {
-	onGate := "on gate"
-	if o.engine.name == "Kubernetes" {
-		onGate = "kubectl -n dcann-gate exec gate-0 -c backup -- dcann"
-	}
+	onGate := o.engine.gateCommand
 	customer := string(o.passports[0])
 
-	o.shell(onGate + " gate place add " + customer + " notes accounts/1")
-	o.shell(onGate + " gate backup --dir /var/backups/dcann --recipients-file /etc/dcann/recipients.txt")
-	o.shell(onGate + " gate block " + customer)
-	o.shell("until grep block /srv/backups/gate/journal-*; do sleep 1; done")
-	o.shell(o.engine.deleteJournal)
+	o.shell(onGate + "gate place add " + customer + " notes accounts/1")
+	o.shell(onGate + "gate backup")
+	o.shell(onGate + "gate block " + customer)
+	o.awaitInBucket("gate/changes-journal", "block")
+	o.wantBucketEncrypted()
 
-	o.follow("Restore a gate")
+	o.follow("Verify a gate's backup")
+	o.shell(o.engine.deleteGate)
+	o.wantOutput("the plan", o.follow("Restore a gate"), "--accept-journal-copy")
 
-	customers := o.shell(onGate + " gate customer list -o json | jq -c .")
+	customers := o.shell(onGate + "gate customer list -o json | jq -c .")
 	o.wantOutput("the restored gate", customers, customer)
 	o.wantOutput("the restored gate", customers, `"status":"blocked"`)
 }

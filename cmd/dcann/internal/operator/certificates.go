@@ -58,10 +58,20 @@ node uses its new files, and you can take the next step.`,
 	return c
 }
 
-func showStoredCertificates(a *cli.Session, dir string) error {
+// nodeFilesIn returns the settings file of each node in a directory of dcann cluster init.
+func nodeFilesIn(dir string) ([]string, error) {
 	paths, err := filepath.Glob(filepath.Join(dir, "*", nodeFile))
 	if err != nil || len(paths) == 0 {
-		return cli.Usagef("%s holds no NAME/%s that this user can read: expected a directory that dcann cluster init made", dir, nodeFile)
+		return nil, cli.Usagef("%s holds no NAME/%s that this user can read: expected a directory that dcann cluster init made",
+			dir, nodeFile)
+	}
+	return paths, nil
+}
+
+func showStoredCertificates(a *cli.Session, dir string) error {
+	paths, err := nodeFilesIn(dir)
+	if err != nil {
+		return err
 	}
 
 	stored := certificates{}

@@ -15,7 +15,7 @@ Commands on a running cluster may be given to any of its nodes, by the file that
 started with (--config D/n1/node.yaml) or its operator's address (--admin unix:PATH); the
 node hands them on to the one that leads. Only confirm-clock is about the node itself.`,
 		newClusterInitCommand(a), newClusterStatusCommand(a), newClusterJoinCommand(a), newClusterRemoveCommand(a),
-		newClusterResetCommand(a),
+		newClusterResetCommand(a), newClusterSecretCommand(a),
 		newClusterTransferCommand(a), newClusterCheckCommand(a), newClusterConfirmClockCommand(a), newClusterPolicyCommand(a),
 		newClusterUpgradeCommand(a), newClusterRenewCommand(a), newClusterRecoverCommand(a), newClusterOverruleCommand(a),
 		newClusterUpdateConfigCommand(a), newClusterFoundCommand(a), newClusterCertificatesCommand(a))

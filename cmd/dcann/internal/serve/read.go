@@ -33,6 +33,21 @@ func ReadConfig(path string) (node.Config, error) {
 	return s.config, err
 }
 
+// FilesOf returns the files that the settings in a file name for reading. path must be absolute.
+func FilesOf(path string) ([]string, error) {
+	flags := pflag.NewFlagSet("serve", pflag.ContinueOnError)
+	new(serveFlags).add(flags)
+	if err := process.SetFromFile(flags, path); err != nil {
+		return nil, err
+	}
+
+	files := process.Reads(flags)
+	if credentials := flags.Lookup("backup-credentials").Value.String(); credentials != "" {
+		files = append(files, credentials)
+	}
+	return files, nil
+}
+
 // ParseConfig is ReadConfig for the text of a file that may not be at path yet.
 func ParseConfig(text io.Reader, path string) (node.Config, error) {
 	s, err := flagsFrom(func(flags *pflag.FlagSet) error { return process.SetFromYAML(flags, text, path) })

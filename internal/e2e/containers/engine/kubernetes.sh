@@ -1,4 +1,4 @@
-# Starts a Kubernetes of one machine with the image in the file $1. start.sh reads this file.
+# Starts a Kubernetes of one machine. start.sh reads this file.
 # shellcheck shell=bash
 
 machine=10.72.0.1 # on the pods' bridge; the files in kubernetes/ have it too
@@ -26,16 +26,20 @@ make_credentials() {
 }
 
 # Each pod begins with a container that only sleeps. No image can be pulled, so this makes one.
-load_images() {
-  export CONTAINERD_NAMESPACE=k8s.io
+load_pause_image() {
   umoci init --layout pause
   umoci new --image pause:local
   umoci insert --image pause:local "$(command -v catatonit)" /catatonit
   umoci config --image pause:local --config.entrypoint /catatonit --config.entrypoint=-P
   tar -c -C pause . | ctr images import --base-name images.example/pause -
+}
 
+# load_image FILE TAG
+load_image() {
+  local name
+  name=$(tar -xOf "$1" manifest.json | jq -r '.[0].RepoTags[0]')
   ctr images import "$1"
-  ctr images tag "$(ctr images list --quiet | grep /dcann:)" images.example/dcann:{VERSION,NEXT} # the manual's placeholders
+  ctr images tag "docker.io/library/$name" "images.example/dcann:$2"
 }
 
 # No provisioner runs, so each claim takes the next of these volumes. None is used twice.
@@ -58,7 +62,7 @@ start_kubernetes() {
     --tls-cert-file cert.pem --tls-private-key-file key.pem --token-auth-file tokens.csv --authorization-mode RBAC \
     --service-account-issuer sandbox --service-account-key-file cert.pem --service-account-signing-key-file key.pem
   await ctr version
-  load_images "$1"
+  load_pause_image
   await kubectl get --raw /readyz
 
   daemon kube-controller-manager --kubeconfig "$KUBECONFIG" --leader-elect=false --flex-volume-plugin-dir /var/lib/flex
@@ -70,13 +74,8 @@ start_kubernetes() {
   await kubectl wait node sandbox --for condition=Ready
 }
 
-export KUBECONFIG=/run/engine/kubernetes/kubeconfig
+export KUBECONFIG=/run/engine/kubernetes/kubeconfig CONTAINERD_NAMESPACE=k8s.io
 (
   cd /run/engine/kubernetes || exit
-  start_kubernetes "$1" >/var/log/start.log
+  start_kubernetes >/var/log/start.log
 )
-
-# What an operator edits: the share of the backups is a directory here, and the machine is small.
-install -d -o 65532 -g 65532 -m 700 /srv/backups/{country,gate}
-sed -i 's/nfs: {server: backups.example, /hostPath: {/' /usr/share/dcann/storage/*.yaml
-sed -i 's/requests: {cpu: .*}/requests: {memory: 64Mi}/' /usr/share/dcann/*/manifests.yaml

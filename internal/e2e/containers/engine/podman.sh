@@ -1,4 +1,4 @@
-# Starts Podman with the image in the file $1, for Docker Compose. start.sh reads this file.
+# Starts Podman, for Docker Compose. start.sh reads this file.
 # shellcheck shell=bash
 
 # Podman leaves the timing of health checks to systemd, which does not run here. Compose needs only the first good result.
@@ -8,11 +8,15 @@ health_checks() {
   done
 }
 
+# load_image FILE TAG
+load_image() {
+  local loaded
+  loaded=$(podman load --quiet --input "$1")
+  podman tag "${loaded##* }" "docker.io/library/dcann:$2"
+}
+
 cp /run/engine/containers.conf /etc/containers/
 export STORAGE_DRIVER=overlay DOCKER_HOST=unix:///run/podman.sock
-
-podman load --quiet --input "$1"
-podman tag "$(podman images --quiet)" docker.io/library/dcann:{VERSION,NEXT} # the manual's placeholders
 
 daemon podman system service --time 0 "$DOCKER_HOST"
 await docker compose ls

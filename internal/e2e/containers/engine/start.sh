@@ -2,9 +2,10 @@
 # Starts a container engine, and runs a command beside it. sandbox_test.go runs this as the first process of new namespaces, so
 # everything ends with the command. The network has no way out.
 #
-#   start.sh podman|kubernetes DIR RELEASE COMMAND...
+#   start.sh podman|kubernetes DIR RELEASE NEXT COMMAND...
 #
-# DIR is an empty directory for all that is written. RELEASE has the files of scripts/release.sh for this machine.
+# DIR is an empty directory for all that is written. RELEASE and NEXT have files of scripts/release.sh for this machine.
+# RELEASE is installed, and NEXT is for an upgrade.
 set -euo pipefail
 if [ $$ != 1 ]; then
   echo 'start.sh mounts over /etc and /var, so it runs only in the namespaces of the suite containers' >&2
@@ -13,6 +14,7 @@ fi
 engine=$1
 state=$2
 release=$3
+export NEXT_RELEASE=$4
 here=$(dirname "$(realpath "$0")")
 
 # The engines get private copies of the directories that they write to, and cannot write the kernel's shared settings.
@@ -59,16 +61,25 @@ await() {
   done
 }
 
+# The containers reach this address through their gateway. bucket_test.go has it too, and the keys.
+start_minio() {
+  ip address add 10.74.0.1/32 dev lo
+  MINIO_ROOT_USER=operator MINIO_ROOT_PASSWORD=only-for-this-test MINIO_BROWSER=off MINIO_UPDATE=off \
+    daemon minio server --address 10.74.0.1:9000 /srv/minio
+  await curl -sf http://10.74.0.1:9000/minio/health/cluster
+}
+
 isolate
 cp -r "$here" /run/engine
-tar -xf "$release"/dcann_*_linux_*.tar.gz -C /run/engine --strip-components 1
-rm -rf /usr/share/dcann
-cp -r /run/engine/share/dcann /usr/share/
-
 mkdir "$state/home"
 export HOME=$state/home PATH=/run/engine/bin:$PATH
+install-release "$release"
+start_minio
+
 # shellcheck disable=SC1090 # both files are checked by themselves
-. "$here/$engine.sh" "$release"/dcann_*.oci.tar
+. "$here/$engine.sh"
+load_image "$release"/dcann_*.oci.tar VERSION # the manual's placeholders
+load_image "$NEXT_RELEASE"/dcann_*.oci.tar NEXT
 
 export -p >/run/engine/environment
-exec catatonit -- "${@:4}"
+exec catatonit -- "${@:5}"
