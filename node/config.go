@@ -1,6 +1,7 @@
 package node
 
 import (
+	"context"
 	"net"
 	"net/netip"
 	"path/filepath"
@@ -77,9 +78,9 @@ type Config struct {
 	// Guard a replica like a voter: it has all the data, and can ask for changes of membership and leadership.
 	Replica bool
 
-	// RemoveDeadAfter is how long a member may be silent before it is removed from the registry. It is
+	// RemoveDeadAfter is how long a voter may be silent before it is removed from the registry. It is
 	// removed only if at least three voters remain. Default 10 min, at least 30 s.
-	// To keep silent members, write never, or -1s. 0 means the default.
+	// To keep silent voters, write never, or -1s. 0 means the default.
 	RemoveDeadAfter time.Duration
 
 	// ElectionTimeout is how long a node waits for its leader before it stands for election. If the nodes are
@@ -214,6 +215,10 @@ type Parts struct {
 	// ListedNodes returns Config.Nodes as the next start would read it, so that dcann cluster status judges the settings file
 	// and not the running process. nil means that the list does not change.
 	ListedNodes func() ([]calls.Peer, error)
+
+	// CheckFounding is called at the start of a node that could found a registry by itself. After an error, the node waits as with
+	// Config.ManualFounding. It may be nil. dcann serve looks for the backups of an earlier registry.
+	CheckFounding func(context.Context) error
 
 	// Wire may modify the cluster configuration before the node uses it. It may be nil.
 	Wire func(*cluster.Config)

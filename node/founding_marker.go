@@ -2,13 +2,16 @@ package node
 
 import (
 	"cmp"
+	"context"
 	"crypto/sha256"
 	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
+	"github.com/dcann/dcann/node/cluster"
 	"github.com/dcann/dcann/node/files"
 )
 
@@ -52,6 +55,25 @@ const resetMarkerFile = "founded"
 // signsOfFounding returns the existing markers, including that of a reset. Each of them forbids a founding.
 func (n *Node) signsOfFounding() foundingMarkers {
 	return append(n.foundingMarkers(), filepath.Join(n.config.Data, resetMarkerFile)).existing()
+}
+
+// foundingIsRefused asks Parts.CheckFounding if nothing else keeps this node from founding a registry. That covers a rebuilt
+// server, which has lost its marker too.
+func (n *Node) foundingIsRefused(ctx context.Context, hasData bool) bool {
+	if n.config.CheckFounding == nil || !n.isFounder() || len(n.signsOfFounding()) > 0 {
+		return false
+	}
+	if hasData && !cluster.OnlyWaited(n.config.cluster(nil), n.config.Data) {
+		return false
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, 15*time.Second)
+	defer cancel()
+	err := n.config.CheckFounding(ctx)
+	if err != nil {
+		n.log.Warn("this node has no data, and founds no registry by itself: it waits for its cluster or its operator", "reason", err)
+	}
+	return err != nil
 }
 
 // existing returns the markers that exist on disk.

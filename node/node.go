@@ -59,6 +59,8 @@ type Node struct {
 	markerMissing    atomic.Bool  // the founding marker could not be written
 	hasOldData       atomic.Bool  // a reset has kept data aside, and they are not deleted yet
 
+	manualFounding bool // by its setting, or by Parts.CheckFounding
+
 	lastBackup  *lastbackup.Record
 	lastChanges *lastbackup.Record
 	backupFiles *lastbackup.Manifest
@@ -160,6 +162,8 @@ func (n *Node) open(ctx context.Context) (err error) {
 		return invalid("%s holds no data, but this registry was founded before: %s", data, markers.advice())
 	}
 
+	n.manualFounding = n.config.ManualFounding || n.foundingIsRefused(ctx, hasData)
+
 	if err := n.listen(); err != nil {
 		return err
 	}
@@ -168,7 +172,7 @@ func (n *Node) open(ctx context.Context) (err error) {
 		n.mesh, err = openMesh(n)
 		return err
 	}
-	if n.config.ManualFounding {
+	if n.manualFounding {
 		return nil // it may have to wait for the operator's call, which only Run answers
 	}
 	return n.openSession(ctx)

@@ -146,7 +146,7 @@ func (n *Node) clusterConfig() cluster.Config {
 		c.Founded = true
 		log = log.With("if_no_member_is_left", markers.advice())
 	}
-	if n.config.ManualFounding {
+	if n.manualFounding {
 		c.FoundingRequested = func() bool { return n.foundingRequests.Load() > 0 }
 	}
 	c.OnWait = func(what string) {

@@ -46,6 +46,7 @@ func TestRestoreChoosesBackupAndChanges(t *testing.T) {
 		}
 		n.expectRestoreOf(last)
 		n.expectRestoreOf(first, "--until", then)
+		n.expectRefusalWithoutLoss("oldest backup", "--plan", "--until", "1999-01-01T00:00Z", n.backups)
 
 		// The older backup stands in for a damaged one, but only while its change files lead as far.
 		n.check(os.Truncate(newest, 2000))
@@ -91,6 +92,8 @@ func TestRestoreAdvisesNoLossWhileDataExist(t *testing.T) {
 		encrypted := n.writeAndBackUpChanges().File
 		n.expectRefusalWithoutLoss("is encrypted", n.backups)
 		n.expectRefusalWithoutLoss("does not open", "--identity", n.writeFile("other", keys[1].String()), n.backups)
+
+		n.expectRefusalWithoutLoss("does not open", "--plan", "--identity", n.file("other"), n.dirWith(n.forged(fullBackup, n.read(encrypted))))
 
 		// A broken link stands for a missing permission, which root would not notice.
 		n.check(os.Remove(encrypted))

@@ -122,6 +122,17 @@ func (in *Input) Read(ctx context.Context, f File, use func(io.Reader) error) er
 	return r.Cause(use(r))
 }
 
+// TryKeys checks that the keys of --identity, if there are any, open a file. It reads only the file's beginning.
+func (in *Input) TryKeys(ctx context.Context, s *cli.Session, f File) error {
+	if err := in.ReadKeys(s); err != nil || len(in.keys) == 0 {
+		return err
+	}
+	if err := in.Read(ctx, f, func(io.Reader) error { return nil }); IsUnreadable(err) {
+		return err
+	}
+	return nil
+}
+
 // ReadKeys reads the files of --identity. It asks for a key or a passphrase only once.
 func (in *Input) ReadKeys(s *cli.Session) error {
 	if len(in.keys) > 0 {

@@ -38,7 +38,7 @@ func (c Catalog) Choose(target Target) (p Plan, err error) {
 	all := c.Timelines()
 	switch {
 	case len(all) == 0:
-		return p, fmt.Errorf("%s has no backup of this server: dcann backup list shows what it has", c)
+		return p, fmt.Errorf("%s has no backup of this server, and its subfolders are not searched: check the path or prefix", c)
 	case target.Timeline != "":
 		err = p.takeTimeline(all, target.Timeline)
 	default:

@@ -108,14 +108,18 @@ func (s series) timelineWarnings(newest Result, others []Backup) (warnings []str
 	for _, id := range slices.Sorted(maps.Keys(paths)) {
 		whose := "of another store (timeline " + id + ")"
 		files := shellQuote(s.store.path("")) + "/*" + s.name + "-*Z-" + id + "*"
+		_, inBucket := s.store.(*bucket)
+		if inBucket {
+			files = "the objects in " + s.store.path("") + " with " + id + " in their names"
+		}
 		if id == "" {
 			whose = "of an earlier release that may be another store's"
 			files = strings.Join(paths[id], " ")
 		}
 
 		removal := "rm -- "
-		if _, remote := s.store.(*bucket); remote {
-			removal = "delete the objects "
+		if inBucket {
+			removal = "delete "
 		}
 		advice := "If this server has lost its data, restore from them. Once you no longer need them: " + removal + files
 		if newest.Condition == Empty {

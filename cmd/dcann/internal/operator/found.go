@@ -1,7 +1,6 @@
 package operator
 
 import (
-	"context"
 	"errors"
 	"fmt"
 
@@ -9,7 +8,6 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/backups"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -41,8 +39,11 @@ there. It refuses if it finds the files of any registry, or if it cannot look.`,
 		if err != nil {
 			return err
 		}
-		if err := checkNoBackups(c.Context(), a, settings); err != nil {
-			return err
+		if settings.Dir != "" {
+			if err := backups.CheckNoRegistry(c.Context(), a, settings); err != nil {
+				return fmt.Errorf("nothing was founded, because %w", err)
+			}
+			a.Say("%s has no backups of an earlier registry", settings.Dir)
 		}
 
 		op := dial(a, address, a.Timeout)
@@ -54,25 +55,4 @@ there. It refuses if it finds the files of any registry, or if it cannot look.`,
 		return a.Did(map[string]bool{"founded": true}, "the registry is founded. Never run this command for it again")
 	}
 	return c
-}
-
-// checkNoBackups refuses unless the destination of the backups shows that no registry has existed.
-func checkNoBackups(ctx context.Context, a *cli.Session, settings process.BackupSettings) error {
-	if settings.Dir == "" {
-		return nil
-	}
-
-	catalog, err := backups.ReadCatalog(ctx, a, settings, settings.Dir)
-	if err != nil {
-		return fmt.Errorf("nothing was founded, because backup-dir may have the backups of a registry: %w", err)
-	}
-	defer catalog.Close()
-
-	timelines := catalog.Of(seriesPrefix("")).Timelines()
-	if len(timelines) == 0 {
-		return nil
-	}
-	return registry.Errorf(registry.Conflict, "nothing was founded, because %s has the backups of a registry: timeline %s. "+
-		"If its nodes have lost their data, run dcann restore. A different registry needs a backup-dir of its own",
-		catalog, timelines[len(timelines)-1])
 }

@@ -80,6 +80,14 @@ func (o *restoreOptions) showPlan(ctx context.Context, a *cli.Session, country r
 		return err
 	}
 
+	if err := o.input.TryKeys(ctx, a, plan.Backups[0].File); err != nil {
+		return err
+	}
+	if oldest := plan.Backups[len(plan.Backups)-1]; !o.choice.Until.IsZero() && oldest.Time.After(o.choice.Until) {
+		return fmt.Errorf("the oldest backup, %s, is dated after --until: a restore works only if nothing was written in between",
+			oldest.Path())
+	}
+
 	outline := plan.Outline(a, plan.Backups[0], o.choice.Until)
 	if err := o.choice.Print(a, outline); err != nil {
 		return err

@@ -15,7 +15,7 @@ import (
 	"github.com/dcann/dcann/internal/plumbing/s3"
 )
 
-// BackupSettings say where the backups of a server go. Only its backup and restore commands use them, and the server does not.
+// BackupSettings say where the backups of a server go. Its backup commands write there, and the server does not.
 type BackupSettings struct {
 	Dir        string // a directory, or s3://BUCKET/PREFIX
 	Recipients []string

@@ -71,7 +71,7 @@ func Reads(flags *pflag.FlagSet) (paths []string) {
 			values = list.GetSlice()
 		case isKey && !filepath.IsAbs(values[0]):
 			_, values[0], _ = strings.Cut(values[0], "=")
-		case !isPath && !isKey || slices.Contains([]string{"data", "ready-file", "revocations", "backup-credentials"}, f.Name):
+		case !isPath && !isKey || slices.Contains([]string{"data", "ready-file", "revocations"}, f.Name):
 			return
 		}
 		paths = append(paths, slices.DeleteFunc(slices.Clone(values), func(v string) bool { return !filepath.IsAbs(v) })...)

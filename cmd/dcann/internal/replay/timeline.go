@@ -42,7 +42,7 @@ func Doubt(incarnations state.Incarnations, timelines []backups.Timeline) string
 	lineage := Lineage(incarnations)
 	own := PresentTimeline(incarnations)
 
-	for _, t := range timelines {
+	for _, t := range slices.Backward(timelines) { // the latest is the likeliest
 		i := slices.Index(lineage, t.ID)
 		switch {
 		case t.ID == "" || t.ID == own:

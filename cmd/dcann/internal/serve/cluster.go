@@ -23,7 +23,7 @@ func (s *serveFlags) addCluster(f *pflag.FlagSet) {
 	f.StringVar(&c.NodeKey, "node-key", "", "PEM key of --node-cert, mode 0600")
 	f.StringVar(&c.NodeCA, "node-ca", "", "PEM certificates of the authority that all nodes' certificates are of; reloaded when they change")
 	f.BoolVar(&c.Replica, "replica", false, "a read replica: has everything, answers reads, never votes")
-	f.DurationVar(&c.RemoveDeadAfter, "remove-dead-after", 0, "a member unheard for so long is removed if three that vote stay; or never (default 10m)")
+	f.DurationVar(&c.RemoveDeadAfter, "remove-dead-after", 0, "a voter that is silent for so long is removed if three voters remain; or never (default 10m)")
 	f.DurationVar(&c.ElectionTimeout, "election-timeout", 0, "how long the leader may be silent before another is elected (default 500ms)")
 }
 

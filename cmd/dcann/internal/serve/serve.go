@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"log/slog"
 	"os"
 	"os/signal"
@@ -16,6 +17,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/dcann/dcann/cmd/dcann/internal/backups"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/node"
@@ -140,6 +142,9 @@ Several nodes are one registry: dcann cluster init writes what each needs into a
 		if nodesInFile && len(config.Nodes) > 0 {
 			config.ListedNodes = nodesReader(c.Flags().Lookup("config").Value.String())
 		}
+		if s.backups.Dir != "" {
+			config.CheckFounding = func(ctx context.Context) error { return checkFounding(ctx, a, s.backups) }
+		}
 		config.MarkDir, _, _ = strings.Cut(a.Env["STATE_DIRECTORY"], ":")
 		log, err := s.Logger(lines)
 		if err != nil {
@@ -152,6 +157,15 @@ Several nodes are one registry: dcann cluster init writes what each needs into a
 		return run(c.Context(), a, config, s.readyFile, log)
 	}
 	return c
+}
+
+// checkFounding is node.Parts.CheckFounding. A new registry may start before its operator has made the directory for backups.
+func checkFounding(ctx context.Context, a *cli.Session, settings process.BackupSettings) error {
+	err := backups.CheckNoRegistry(ctx, a, settings)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	return err
 }
 
 // readCheckpointKey reads the key in place of the node, which takes only PKCS#8 without a seal.
