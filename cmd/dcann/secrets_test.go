@@ -30,6 +30,7 @@ var secrets = map[string]struct {
 }{
 	"a holder's or an organisation's first rotation key": {noTest: "no key outranks it"},
 	"the password or key for another service":            {noTest: "that service refuses it"},
+	"the credentials of the backups' bucket":             {noTest: "the bucket's server refuses them"},
 	"the key of a TLS certificate":                       {noTest: "the certificate's authority revokes it"},
 
 	"a weaker rotation key":                 {start: leakRotationKey},
