@@ -93,7 +93,8 @@ func TestRestoreAdvisesNoLossWhileDataExist(t *testing.T) {
 		n.expectRefusalWithoutLoss("is encrypted", n.backups)
 		n.expectRefusalWithoutLoss("does not open", "--identity", n.writeFile("other", keys[1].String()), n.backups)
 
-		n.expectRefusalWithoutLoss("does not open", "--plan", "--identity", n.file("other"), n.dirWith(n.forged(fullBackup, n.read(encrypted))))
+		n.expectRefusalWithoutLoss("does not open", "--plan", "--identity", n.file("other"),
+			n.dirWith(n.forged(fullBackup, n.read(encrypted))))
 
 		// A broken link stands for a missing permission, which root would not notice.
 		n.check(os.Remove(encrypted))

@@ -71,7 +71,7 @@ The command refuses a backup that is older than the gate's last write.`,
 	o.rehearsal.AddTo(c)
 	c.Flags().StringArrayVar(&o.replay, "replay", nil,
 		"another gate's journal, or one that dcann backup list shows; can be repeated")
-	c.Flags().String(acceptFlag, "", "pause no grants for copies of journals from this `time` or later; later revocations are lost")
+	c.Flags().String(acceptFlag, "", "keep grants working if the copies of journals reach this `time`; later revocations are lost")
 	c.Flags().BoolVar(&o.migrate, "migrate", false,
 		"move to other stores without loss: the gate must have been read-only since before the backup")
 	c.RunE = func(c *cobra.Command, args []string) error {

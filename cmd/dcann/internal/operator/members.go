@@ -24,9 +24,9 @@ func newClusterJoinCommand(a *cli.Session) *cobra.Command {
 		Long: `Makes a node that was started and waits a member of the cluster. It first gets everything
 that the others have, and votes only when it has caught up, so that a join never costs the
 others their majority. The command ends when the node votes, a replica's when it is a member;
-interrupted, the node goes on to catch up, and the same command can be given again. For a member
-at that address it changes nothing, and ends when it votes: what one waits for after its
-data was lost, before anything is done to another node.
+interrupted, the node goes on to catch up, and the same command can be given again. If the node
+is already a member, the command only waits until it votes. After a node has lost its data, wait
+in that way before you touch another node.
 
 A node gets no vote while it lacks something that the voters have for leading, such as the
 checkpoint key. The command then fails, and names what is missing.
@@ -105,11 +105,11 @@ func newClusterRemoveCommand(a *cli.Session) *cobra.Command {
 		Use:   "remove --config FILE NAME",
 		Short: "remove a node from the cluster permanently",
 		Long: `Takes a member out of the cluster, whether it runs or is lost. The others go on without it:
-what counts as a majority becomes less. Stop the node before or after. To come back, it is
-emptied with dcann cluster reset, and joined again.
+what counts as a majority becomes less. Stop the node before or after. To bring it back, start it
+and join it again.
 
-A node that is only stopped for a while need not be removed. One that stays away is removed
-by itself after --remove-dead-after (dcann serve) if three that vote stay.`,
+A node that is only stopped for a while need not be removed. A voter that stays away is removed
+automatically after --remove-dead-after (dcann serve), if three voters remain.`,
 		Example: `  dcann cluster remove --config D/n1/node.yaml n3`,
 		Args:    cli.Exactly("NAME"),
 		RunE: func(c *cobra.Command, args []string) error {

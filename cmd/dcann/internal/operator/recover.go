@@ -1,6 +1,7 @@
 package operator
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"strings"
@@ -13,9 +14,13 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
+type recoverOptions struct {
+	config               string
+	force, ignoreBackups bool
+}
+
 func newClusterRecoverCommand(a *cli.Session) *cobra.Command {
-	var file string
-	var force, ignoreBackups bool
+	var o recoverOptions
 	c := &cobra.Command{
 		Use:   "recover --config FILE",
 		Short: "recover from permanent loss of quorum",
@@ -47,44 +52,46 @@ have later writes, or cannot be listed: dcann restore may then lose less.`,
 		Args: cli.Exactly(),
 	}
 
-	c.Flags().StringVar(&file, "config", "", "file that the node is started with (dcann serve --config)")
-	c.Flags().BoolVar(&force, "force", false, "without asking the others whether they are lost")
-	c.Flags().BoolVar(&ignoreBackups, "ignore-backups", false, "even if the backups have later writes, or cannot be listed")
+	c.Flags().StringVar(&o.config, "config", "", "file that the node is started with (dcann serve --config)")
+	c.Flags().BoolVar(&o.force, "force", false, "without asking the others whether they are lost")
+	c.Flags().BoolVar(&o.ignoreBackups, "ignore-backups", false, "even if the backups have later writes, or cannot be listed")
 
-	c.RunE = func(c *cobra.Command, _ []string) error {
-		config, settings, err := serve.SettingsOf(a, file)
-		if err != nil {
-			return err
-		}
-
-		options := node.RecoverOptions{Force: force}
-		if !ignoreBackups {
-			options.Check = func(survivor node.Survivor) error {
-				return compareWithBackups(c.Context(), a, settings, config.Name, survivor)
-			}
-		}
-
-		done, err := node.RecoverWith(c.Context(), config, options)
-		if errors.Is(err, registry.Conflict) {
-			return fmt.Errorf("%w; add --force to continue anyway", err)
-		}
-		if err != nil {
-			return cli.ConfigError(err)
-		}
-
-		without := "as before"
-		if len(done.Without) > 0 {
-			without = "without " + strings.Join(done.Without, ", ")
-		}
-		a.Say("node %s is now the only member of the cluster (%s), from Raft log index %d. Start it, "+
-			"then empty the other nodes (dcann cluster reset --config FILE) and join them to it. "+
-			"If the voters have changed, end with dcann cluster update-config",
-			config.Name, without, done.Last)
-		a.Say("the registry will sign its log under a new origin (log name). Print its new trust file with dcann trust, " +
-			"and send it to the registry's witnesses, its users and the board of its root zone")
-		return nil
-	}
+	c.RunE = func(c *cobra.Command, _ []string) error { return runRecover(c.Context(), a, o) }
 	c.PreRunE = func(c *cobra.Command, _ []string) error { return a.FromEnv(c.Flags().Lookup("config")) }
 	cli.Required(c, "config")
 	return c
+}
+
+func runRecover(ctx context.Context, a *cli.Session, o recoverOptions) error {
+	config, settings, err := serve.SettingsOf(a, o.config)
+	if err != nil {
+		return err
+	}
+
+	options := node.RecoverOptions{Force: o.force}
+	if !o.ignoreBackups {
+		options.Check = func(survivor node.Survivor) error {
+			return compareWithBackups(ctx, a, settings, config.Name, survivor)
+		}
+	}
+
+	done, err := node.RecoverWith(ctx, config, options)
+	if errors.Is(err, registry.Conflict) {
+		return fmt.Errorf("%w; add --force to continue anyway", err)
+	}
+	if err != nil {
+		return cli.ConfigError(err)
+	}
+
+	without := "as before"
+	if len(done.Without) > 0 {
+		without = "without " + strings.Join(done.Without, ", ")
+	}
+	a.Say("node %s is now the only member of the cluster (%s), from Raft log index %d. Start it, "+
+		"then empty the other nodes (dcann cluster reset --config FILE) and join them to it. "+
+		"If the voters have changed, end with dcann cluster update-config",
+		config.Name, without, done.Last)
+	a.Say("the registry will sign its log under a new origin (log name). Print its new trust file with dcann trust, " +
+		"and send it to the registry's witnesses, its users and the board of its root zone")
+	return nil
 }

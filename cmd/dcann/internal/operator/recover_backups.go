@@ -13,7 +13,8 @@ import (
 )
 
 // compareWithBackups refuses a recovery that would drop writes which are backed up.
-func compareWithBackups(ctx context.Context, a *cli.Session, settings process.BackupSettings, name string, survivor node.Survivor) error {
+func compareWithBackups(ctx context.Context, a *cli.Session, settings process.BackupSettings, name string,
+	survivor node.Survivor) error {
 	if settings.Dir == "" {
 		a.Say("WARNING: the setting backup-dir is not set, so this node was not compared with the backups. Before you start it, "+
 			"run dcann backup list DIR: the name of a change file ends with its last Raft index and term. "+

@@ -48,7 +48,8 @@ func (o *restoreOptions) restoreNamed(ctx context.Context, a *cli.Session, confi
 }
 
 // warnOfOtherFiles warns if the files of --changes, or else those beside the backup, have writes that the restore leaves out.
-func (o *restoreOptions) warnOfOtherFiles(ctx context.Context, a *cli.Session, st *state.Store, h archive.Header, around backups.Catalog) {
+func (o *restoreOptions) warnOfOtherFiles(ctx context.Context, a *cli.Session, st *state.Store, h archive.Header,
+	around backups.Catalog) {
 	if len(o.changes) == 0 && o.choice.File != "-" {
 		around, _ = backups.ReadCatalog(ctx, a, o.input.Settings, backups.Parent(o.choice.File)) // the restore needs no right to list
 		defer around.Close()
