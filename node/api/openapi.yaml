@@ -1371,8 +1371,10 @@ components:
     knownSize:
       name: Dcann-Known-Size
       in: header
-      description: The size of the largest checkpoint that the asker has verified. A node then sends Dcann-Growth
-      schema: {type: integer, format: int64}
+      description: |
+        The size of the largest checkpoint that the asker has verified, in decimal. A node then sends Dcann-Growth.
+        It is only a hint, so any other text is ignored
+      schema: {type: string}
     minIndex:
       name: min_index
       in: query
