@@ -16,6 +16,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/backups"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/holder/sheet"
 	"github.com/dcann/dcann/internal/testkit/faultproxy"
 )
 
@@ -225,8 +226,22 @@ func (tr *writerTrial) isComplete(path, content string) bool {
 		return code == cli.ExitOK && content != ""
 	case strings.HasPrefix(good, "PK\x03\x04"):
 		return maps.Equal(checksums(content), checksums(good))
+	case strings.HasPrefix(good, "dcann-recovery-"):
+		return isWholeSheet(content)
 	}
 	return len(content) >= len(good)*9/10 && !strings.Contains(content, faultproxy.Page)
+}
+
+// isWholeSheet draws a recovery sheet again from its words. Its length says little: the random words decide the QR code's size.
+func isWholeSheet(content string) bool {
+	parsed, err := sheet.Parse([]byte(content))
+	if err != nil {
+		return false
+	}
+
+	text, err := parsed.Text("")
+	_, wordsAndCode, _ := strings.Cut(text, "\n\n")
+	return err == nil && strings.HasSuffix(content, wordsAndCode)
 }
 
 // checksums returns the CRC of each entry of a vault export, except its index.
