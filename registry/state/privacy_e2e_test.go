@@ -79,7 +79,7 @@ func TestRefusalTimingDoesNotLeakGrantedStrand(t *testing.T) {
 			}
 		}
 		wantSameTiming(t, what, func() [2]func() {
-			fx.now += 1000 // so that each pair has signatures of its own
+			fx.now += 3600 * 1000 // so that each pair has signatures of its own, within a strand's acceptances a day
 			return [2]func(){refusal(granted.Digest), refusal(decoy)}
 		})
 	}
