@@ -38,6 +38,7 @@ func TestFullReadOnlyOrCorruptDataDirectory(t *testing.T) {
 	for name, c := range map[string]struct {
 		command    string
 		fills      string // the outcome when the disk fills up under the running program; empty: not checked
+		leftFree   int64  // bytes that stay free then
 		startsFull string // of a start on a full disk
 		readOnly   string // of a start on a read-only disk
 		isDamaged  string // of a start with corrupt files
@@ -60,6 +61,7 @@ func TestFullReadOnlyOrCorruptDataDirectory(t *testing.T) {
 			command: "gate --trust trust.txt --provider VAULT --sign-key sign.pem --data DATA --http 127.0.0.1:0 --monitor ADDRESS " +
 				"--admin off --min-free 1MiB",
 			fills:      refusesUploads,
+			leftFree:   256 << 10, // with none, a heartbeat may need a new page, and the gate is then rightly not ready
 			startsFull: refusesUploads,
 			readOnly:   readOnly,
 			isDamaged:  `exit 1: .*DATA/files.*"format"`,
@@ -105,8 +107,8 @@ func TestFullReadOnlyOrCorruptDataDirectory(t *testing.T) {
 				f.mustRun("passport", "rotate", "--key", f.file("vault.pem"), "--rotation", f.file("sign.pem"), f.alice)
 			}
 
-			// The disk fills up, to 0 free bytes, while the program runs.
-			filler := fillDisk(t, disk, 0)
+			// The disk fills up while the program runs.
+			filler := fillDisk(t, disk, c.leftFree)
 			if c.fills != "" {
 				program.expect(c.fills)
 				program.check(os.Remove(filler))
