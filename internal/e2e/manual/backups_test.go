@@ -31,7 +31,7 @@ done
 // The commands with which the tests go on after the page.
 const (
 	backUpNode  = "dcann backup --config n1/etc/dcann/node.yaml"
-	backUpGate  = "dcann gate backup --config n1/etc/dcann/gate.yaml --recipient $(age-keygen -y backup-key.txt)"
+	backUpGate  = "dcann gate backup --config n1/etc/dcann/gate.yaml --recipient $(age-keygen -y D/backup-key.txt)"
 	fetchCopies = "bash copies/etc/dcann-fetch.sh"
 	newPassport = `key=$(mktemp -u key-XXXXXX); dcann key new --out $key; passport=$(dcann --retry 2m passport create --rotation $key)
 `
@@ -59,7 +59,7 @@ func typeBackupsPage(t *testing.T, run shell) *hosts {
 
 	page = strings.NewReplacer(
 		"https://s3.eu-west-3.amazonaws.com", endpoint,
-		"[age1…]", "[$(age-keygen -y backup-key.txt)]",
+		"[age1…]", "[$(age-keygen -y D/backup-key.txt)]",
 		"backup-dir: /var", "backup-dir: $PWD/$n/var",
 		"\n/var/backups", "\n…/var/backups",
 		"country fr", "country xz",
@@ -132,13 +132,13 @@ func (h *hosts) checkBucketPolicy(t *testing.T) {
 	h.expect(t, "! "+backUpNode+" --dir s3://fr-backups/gate", "access is denied")
 
 	h.expect(t, `aws-as-node s3 rm --recursive s3://fr-backups/registry
-dcann restore --config n3/etc/dcann/node.yaml --identity backup-key.txt --rehearse hidden`,
+dcann restore --config n3/etc/dcann/node.yaml --identity D/backup-key.txt --rehearse hidden`,
 		"later deleted or overwritten", "passports: 1;", "the rehearsal passed")
 }
 
 // checkJournalCopies blocks a customer after the first fetch. A restore from the copies must replay that block.
 func (h *hosts) checkJournalCopies(t *testing.T) {
-	const rehearse = `dcann gate restore --identity backup-key.txt --rehearse "$(mktemp -u gate-XXXXXX)" copies/srv`
+	const rehearse = `dcann gate restore --identity D/backup-key.txt --rehearse "$(mktemp -u gate-XXXXXX)" copies/srv`
 
 	h.run(t, newPassport+`echo $passport > customer
 dcann gate place add --config n1/etc/dcann/gate.yaml $passport notes accounts/1
