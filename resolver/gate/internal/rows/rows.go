@@ -84,7 +84,7 @@ const (
 	PrefixReplayed       = "zj/" // + id of a journal: journal.Position
 	PrefixSuspect        = "zo/" // + a blob or folder whose name matches an erased customer
 	PrefixPass           = "zp/" // + name of a pass: passes.Row
-	PrefixRevision       = "zr/" // + path + " " + hash of the file name: Files.revisionRow
+	PrefixRevision       = "zr/" // + path + " " + hash of the file name: files.revisionRow
 	PrefixFolderSeen     = "zs/" // + path: when the gate saw that the upstream has the place's folder
 
 	PrefixErasedRows  = "ze/rows/"  // + time + random: an erase.Waiting, for the search of the store
