@@ -104,9 +104,11 @@ func (fx *fixture) serve(r *http.Request) (typ string, body []byte, err error) {
 	return wire.TypeJSON, b.JSON(), err
 }
 
-// newResolver returns a new resolver with an empty cache.
+// newResolver returns a new resolver with an empty cache. The network's time is simulated and its nodes never hang, so the
+// default timeout would only measure the machine.
 func (n *network) newResolver() *resolver.Resolver {
-	r := resolver.New(n, resolver.Options{MaxStale: time.Hour, Now: func() time.Time { return n.xa.now.Time() }})
+	now := func() time.Time { return n.xa.now.Time() }
+	r := resolver.New(n, resolver.Options{MaxStale: time.Hour, Timeout: testkit.Patience, Now: now})
 	n.t.Cleanup(r.Close)
 	return r
 }
