@@ -1,12 +1,13 @@
 // Runs all journeys in one process, so that they share one testbed and one browser.
 import { readdirSync } from 'node:fs'
 
-const last = 'restore.test.mjs' // it replaces a registry's log, which would affect later journeys
+// These replace a registry's log, which would affect later journeys.
+const last = ['restore-move.test.mjs', 'restore.test.mjs']
 
 const others = readdirSync(new URL('test', import.meta.url)).filter(
-  (name) => name.endsWith('.test.mjs') && name !== last,
+  (name) => name.endsWith('.test.mjs') && !last.includes(name),
 )
 
-for (const file of [...others.sort(), last]) {
+for (const file of [...others.sort(), ...last]) {
   await import(`./test/${file}`)
 }

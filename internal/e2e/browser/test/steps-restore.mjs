@@ -3,15 +3,22 @@ import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { dcann, testbed, until } from '../lib/index.mjs'
 
+let restoreCount = 0
+
 /**
- * Restarts the node with its operator's socket, and makes a backup.
+ * Makes a backup in place of the last one. Before the first, it restarts the node with its operator's socket.
  * @param {'xz' | 'xy'} country
  */
 export async function backUp(country) {
   const node = testbed[country]
-  await node.stop()
-  node.command.splice(node.command.indexOf('--admin'), 2)
-  await node.start()
+  const adminOff = node.command.indexOf('--admin')
+  if (adminOff >= 0) {
+    await node.stop()
+    node.command.splice(adminOff, 2)
+    await node.start()
+  }
+
+  rmSync(join(testbed.dir, `${country}.backup`), { force: true })
   const command = `backup --config ${country}/n1/node.yaml --to ${country}.backup`
   await until('the backup', () => dcann(command).then(() => true))
 }
@@ -29,9 +36,12 @@ export async function restore(country) {
   const file = join(testbed.dir, `${country}.json`)
   const [, key] = await until('the new log', async () => /^log (\S+)/m.exec(await dcann('trust', { country })))
   writeFileSync(file, JSON.stringify({ ...JSON.parse(readFileSync(file, 'utf8')), logs: [{ key }] }))
-  const proposal = `restore-${country}.json`
+
+  restoreCount++
+  const decision = `restore-${restoreCount}`
+  const proposal = `${decision}.json`
   await dcann(
-    `zone propose --dir zone --country ${country}.json --decision ${country} --reason restore --out ${proposal}`,
+    `zone propose --dir zone --country ${country}.json --decision ${decision} --reason restore --out ${proposal}`,
   )
   for (const member of ['a', 'b']) {
     await dcann(`zone sign --dir zone --zone-root zone/1.root.json --key ${member}.pem ${proposal}`)
