@@ -27,7 +27,6 @@ func TestMain(m *testing.M) { e2e.Main(m) }
 // TestDistance has all users do their jobs in each scene. With -short, each country has one node, the load is lighter, the
 // holder signs in only once, and the board adds no witness.
 func TestDistance(t *testing.T) {
-	t.Parallel()
 	config := Config{RegistryProgram: program(t), UserProgram: program(t), RoundTrip: RoundTrip, Nodes: 3}
 	load := wholeLoad
 	if testing.Short() {
@@ -53,7 +52,6 @@ func TestDistance(t *testing.T) {
 
 // Without the consistency proof in the answer, the resolver needs tiles.
 func TestResolverWithEarlierNodes(t *testing.T) {
-	t.Parallel()
 	config := Config{RegistryProgram: earlierProgram(t), UserProgram: program(t), RoundTrip: RoundTrip, Nodes: 1}
 	play(t, config, lightLoad, func(r *run) {
 		r.setUp(r.addResolver, r.addFollower, r.addCommand)
@@ -69,7 +67,6 @@ func TestResolverWithEarlierNodes(t *testing.T) {
 
 // That release's resolver fails at a busy country on another continent, whatever the nodes do. So it runs on the same one.
 func TestEarlierResolver(t *testing.T) {
-	t.Parallel()
 	config := Config{RegistryProgram: program(t), UserProgram: earlierProgram(t), RoundTrip: 20 * time.Millisecond, Nodes: 1}
 	play(t, config, lightLoad, func(r *run) {
 		r.setUp(r.addResolver, r.addCommand)
@@ -81,7 +78,8 @@ func TestEarlierResolver(t *testing.T) {
 	})
 }
 
-// play runs scenes in a world whose countries take writes all the time.
+// play runs scenes in a world whose countries take writes all the time. Its servers have real deadlines, and several worlds
+// would overload two processors, so the tests do not run in parallel.
 func play(t *testing.T, config Config, load load, scenes func(*run)) {
 	testkit.NeedRoot(t)
 	config.Users = []string{"company", "laptop", "wallet", "vault", "shop", "holder", "xd"}
