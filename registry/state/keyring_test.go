@@ -3,6 +3,7 @@ package state
 import (
 	"fmt"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -175,8 +176,14 @@ func TestAcceptanceValidityAfterProviderKeyChanges(t *testing.T) {
 }
 
 // Acceptances stay valid through any number of normal rotations. Four customers join, in rounds 0, 33, 66 and 99.
+// The clock is simulated, so that verifying this long history on a slow machine does not count against the resolver's timeout.
 func TestAcceptancesSurviveHundredKeyRotations(t *testing.T) {
-	n := newNetwork(t)
+	t.Parallel()
+	synctest.Test(t, acceptDuringHundredKeyRotations)
+}
+
+func acceptDuringHundredKeyRotations(t *testing.T) {
+	n := foundNetwork(t)
 	vault := n.xa.createProvider("Vault")
 	var customers []*person
 	for i := range 100 {

@@ -104,11 +104,9 @@ func (fx *fixture) serve(r *http.Request) (typ string, body []byte, err error) {
 	return wire.TypeJSON, b.JSON(), err
 }
 
-// newResolver returns a new resolver with an empty cache. The network's time is simulated and its nodes never hang, so the
-// default timeout would only measure the machine.
+// newResolver returns a new resolver with an empty cache.
 func (n *network) newResolver() *resolver.Resolver {
-	now := func() time.Time { return n.xa.now.Time() }
-	r := resolver.New(n, resolver.Options{MaxStale: time.Hour, Timeout: testkit.Patience, Now: now})
+	r := resolver.New(n, resolver.Options{MaxStale: time.Hour, Now: func() time.Time { return n.xa.now.Time() }})
 	n.t.Cleanup(r.Close)
 	return r
 }
