@@ -2,6 +2,7 @@ package lifecycle
 
 import (
 	"context"
+	"reflect"
 	"sync"
 	"time"
 
@@ -126,8 +127,10 @@ func (l *Lifetime) Repeat(interval time.Duration, do func()) {
 }
 
 // Await waits for a Raft future, until ctx is done or the node closes. A plain f.Error() could block forever, because Raft
-// does not answer futures that are still queued when it shuts down.
+// does not answer futures that are still queued when it shuts down. Await each future only once.
 func (l *Lifetime) Await(ctx context.Context, f raft.Future) error {
+	l.failOnClose(f)
+
 	result := make(chan error, 1)
 	go func() { result <- f.Error() }()
 
@@ -138,6 +141,20 @@ func (l *Lifetime) Await(ctx context.Context, f raft.Future) error {
 		return ctx.Err()
 	case <-l.closing:
 		return raft.ErrRaftShutdown
+	}
+}
+
+// failOnClose makes f.Error() return when the node closes. Raft's futures have the field ShutdownCh for that, but Raft sets it
+// only in its internal ones. The field is exported and their types are not, so it takes reflection.
+func (l *Lifetime) failOnClose(f raft.Future) {
+	future := reflect.Indirect(reflect.ValueOf(f))
+	if future.Kind() != reflect.Struct {
+		return
+	}
+
+	field := future.FieldByName("ShutdownCh")
+	if field.CanSet() { // a future that has failed at once has no such field
+		field.Set(reflect.ValueOf(l.closing))
 	}
 }
 
