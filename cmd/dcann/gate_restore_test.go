@@ -60,6 +60,31 @@ func TestGateRestoreChoosesFromDirectory(t *testing.T) {
 	})
 }
 
+// A script can stop a small gate, restore it and back it up within the second of the journal's last piece.
+func TestGateTimelinesDoNotOverlapAfterQuickRestore(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		f := newGateFixture(t, "")
+		f.start()
+		c := f.onboardAlice("")
+		name := c.mustDepositGrant()
+		dir := t.TempDir()
+		f.backUpTo(dir, "verified")
+		c.mustRevoke(name)
+		f.stop(os.Interrupt)
+
+		nextSecond := time.Now().Truncate(time.Second).Add(time.Second)
+		time.Sleep(time.Until(nextSecond))
+		f.backUpTo(dir, "-piece-", "--journal")
+
+		f.check(os.RemoveAll(f.file("data")))
+		f.expectGate(cli.ExitOK, "restored", "restore", dir)
+		f.start()
+		f.expectGate(cli.ExitOK, "verified", "backup", "--dir", dir, "--min-free", "0")
+
+		f.expectGate(cli.ExitOK, "this is the latest timeline", "restore", "--plan", dir)
+	})
+}
+
 // backUpTo runs dcann gate backup in a second of its own, and expects a text.
 func (f *gateFixture) backUpTo(dir, text string, flags ...string) {
 	f.t.Helper()
