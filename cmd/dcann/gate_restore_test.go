@@ -2,6 +2,7 @@ package main
 
 import (
 	"os"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -82,6 +83,27 @@ func TestGateTimelinesDoNotOverlapAfterQuickRestore(t *testing.T) {
 		f.expectGate(cli.ExitOK, "verified", "backup", "--dir", dir, "--min-free", "0")
 
 		f.expectGate(cli.ExitOK, "this is the latest timeline", "restore", "--plan", dir)
+	})
+}
+
+// Each backup takes the next free second, and retention frees the earlier ones.
+func TestGateRestoreChoosesLastOfQuickBackups(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		f := newGateFixture(t, "")
+		f.start()
+		f.onboardAlice("")
+		dir := t.TempDir()
+		backupName := regexp.MustCompile(`gate-\S+\.backup`)
+
+		for range 6 {
+			output := f.mustRun("gate", "backup", "--config", f.config, "--dir", dir, "--min-free", "0", "--keep", "2")
+			made := backupName.FindString(output)
+			plan := f.mustRun("gate", "restore", "--config", f.config, "--plan", dir)
+			chosen := backupName.FindString(plan)
+			if made == "" || chosen != made {
+				t.Fatalf("the restore chooses %q, want the last backup, %q", chosen, made)
+			}
+		}
 	})
 }
 

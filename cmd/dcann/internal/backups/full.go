@@ -123,7 +123,13 @@ func (j job) putDated(ctx context.Context, ifGood Condition) (saved savedBackup,
 	}
 
 	_, err := j.put(ctx, newFile{kind: "backup", copy: j.copyInto(&saved.result), name: name, prepare: prepare})
-	return saved, err
+	if err != nil {
+		return saved, err
+	}
+
+	// The next free second may lie ahead. A backup that began before it could take an earlier second that retention has freed.
+	WaitUntil(ctx, j.session, saved.Time)
+	return saved, nil
 }
 
 // putCompanion stores the file whose name marks a backup that got its own name too early.

@@ -51,6 +51,8 @@ func (m *machine) backUp(keep int, condition Condition, meanwhile func() error) 
 
 func (m *machine) mustBackUp(keep int) (messages string) {
 	m.t.Helper()
+	m.offset += time.Second // or the backup would wait for a second of its own
+
 	_, messages, err := m.backUp(keep, Good, func() error { return nil })
 	check(m.t, err)
 	return messages

@@ -38,6 +38,9 @@ func TestOnlyAbandonedFilesAreRemoved(t *testing.T) {
 	// The end of a name with a process ID that does not exist. scope identifies this host, and 0123456789ab another.
 	const noProcess = "-999999999-1"
 
+	// A fast clock on this machine must not make the files seem idle.
+	clockAhead := &machine{t: t, data: t.TempDir(), dir: dir, history: ownHistory, offset: 400 * day}
+
 	for name, test := range map[string]struct {
 		writer        string // the end of the partial file's name, which identifies the host and process that write it
 		idle          time.Duration
@@ -58,8 +61,6 @@ func TestOnlyAbandonedFilesAreRemoved(t *testing.T) {
 			check(t, tryLock(file))
 		}
 
-		// A fast clock on this machine must not make the files seem idle.
-		clockAhead := &machine{t: t, data: t.TempDir(), dir: dir, history: ownHistory, offset: 400 * day}
 		clockAhead.mustBackUp(1)
 		if exists(file.Name()) != test.stays {
 			t.Errorf("%s: the file exists: %t: expected %t", name, !test.stays, test.stays)

@@ -85,7 +85,7 @@ The command refuses a backup that is older than the gate's last write.`,
 }
 
 func runRestore(ctx context.Context, a *cli.Session, o *restoreOptions) error {
-	began := a.Now()
+	nextSecond := a.Now().Truncate(time.Second).Add(time.Second)
 
 	defer o.plan.close()
 	if err := o.makePlan(ctx, a); err != nil {
@@ -124,16 +124,11 @@ func runRestore(ctx context.Context, a *cli.Session, o *restoreOptions) error {
 		return cli.ConfigError(backup.Cause(err))
 	}
 
-	awaitNextSecond(a, began)
+	// If the restored gate's first file had the date of the old gate's last, their timelines would seem to have run side by side.
+	backups.WaitUntil(ctx, a, nextSecond)
+
 	o.warn(a, done)
 	return a.Did(done, "restored the %s; later revocations replayed: %d; other acts: %d", describe(done), done.Revoked, done.Replayed)
-}
-
-// awaitNextSecond waits until the second of began is over. Backups and pieces of journals are dated in whole seconds. If the
-// restored gate's first file had the time of the old gate's last, their timelines would seem to have run side by side.
-func awaitNextSecond(a *cli.Session, began time.Time) {
-	next := began.Truncate(time.Second).Add(time.Second)
-	time.Sleep(min(next.Sub(a.Now()), time.Second)) // the clock may have been set back
 }
 
 // complete reads and checks the settings, and adds the gate's own journal to those of --replay.
