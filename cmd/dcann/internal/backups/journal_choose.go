@@ -5,6 +5,7 @@ import (
 	"maps"
 	"os"
 	"path"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -16,7 +17,7 @@ import (
 
 // Journals are the files and pieces that a restore may use. The zero value has none.
 type Journals struct {
-	Live []*os.File // the gates' own files
+	Live []*os.File // the gates' own files, and the plain copies that the operator has named
 
 	pieces     []piece
 	backupTime time.Time // zero if the operator has named the backup
@@ -59,6 +60,19 @@ func (js *Journals) AddNamed(c Catalog, location string) error {
 	origin := c.pieces[i].JournalOrigin
 	js.add(filterPieces(c.pieces, func(p piece) bool { return p.JournalOrigin == origin }))
 	return nil
+}
+
+// IsPlainCopy reports whether a path has the name of a journal's plain copy.
+func IsPlainCopy(location string) bool { return journalName.MatchString(filepath.Base(location)) }
+
+// AddPiecesOf adds the pieces in c of one journal, if they are of the timeline in a backup's name. Others may be a drill's.
+func (js *Journals) AddPiecesOf(c Catalog, id, backupPath string) {
+	named := parseBackups([]File{{Name: filepath.Base(backupPath)}})
+	if len(named) == 0 {
+		return
+	}
+
+	js.add(filterPieces(c.pieces, func(p piece) bool { return p.Journal == id && p.Timeline == named[0].Timeline }))
 }
 
 // AddJournals adds the journals of a backup's timeline to those that the operator has named. If another timeline has entries

@@ -51,6 +51,7 @@ func (o *restoreOptions) makePlan(ctx context.Context, a *cli.Session) error {
 	if err := o.chooseBackup(ctx, a); err != nil {
 		return err
 	}
+	o.checkPlainCopies(ctx, a)
 
 	if !o.choice.PlanOnly {
 		if err := p.sources.Verify(ctx, a, &o.input); err != nil {
@@ -135,6 +136,35 @@ func (o *restoreOptions) addJournal(ctx context.Context, a *cli.Session, locatio
 	return nil
 }
 
+// checkPlainCopies adds the pieces beside each plain copy that stands in for a lost journal, because they may have later entries.
+// If they have none, the copy counts as complete: scripts for 0.14.0 accept a copy by naming it.
+func (o *restoreOptions) checkPlainCopies(ctx context.Context, a *cli.Session) {
+	p := &o.plan
+	for _, f := range p.sources.Live {
+		id, err := backups.JournalID(f) // the replay reports a file that is no journal
+		if err != nil || p.hasOriginal(id) {
+			continue
+		}
+		a.Say("WARNING: %s is only a copy of a journal, so a grant that was revoked after its last entry may work again", f.Name())
+
+		catalog, err := backups.ReadCatalog(ctx, a, o.input.Settings, backups.Parent(f.Name()))
+		if err != nil {
+			a.Say("WARNING: cannot look for later entries beside that copy: %v", err)
+			continue
+		}
+		p.catalogs = append(p.catalogs, catalog)
+		p.sources.AddPiecesOf(catalog, id, p.Backup)
+	}
+}
+
+// hasOriginal reports whether the plan has a journal in a file that is not a plain copy.
+func (p *restorePlan) hasOriginal(id string) bool {
+	return slices.ContainsFunc(p.sources.Live, func(f *os.File) bool {
+		found, _ := backups.JournalID(f)
+		return found == id && !backups.IsPlainCopy(f.Name())
+	})
+}
+
 // seemsRetired reports whether a copy ends long before the backup. Only the backup's content says whether its gate still ran.
 func (p *restorePlan) seemsRetired(c backups.JournalCopy) bool {
 	return !c.Time.IsZero() && c.Time.Before(p.RecoveryPoint.Add(-backups.RetiredAfter))
@@ -145,8 +175,8 @@ func (p *restorePlan) accepts(copied time.Time) bool {
 	return !p.accepted.IsZero() && !copied.Before(p.accepted)
 }
 
-// distrusts reports whether a live journal lacks entries of a copy that the operator has not accepted. It was rolled back, so it
-// is not complete, even if it has outgrown that copy.
+// distrusts reports whether a live journal lacks entries of a copy that the operator has not accepted. It is itself an older
+// copy, or was rolled back. So it is not complete, even if it has outgrown that copy.
 func (p *restorePlan) distrusts(live *os.File) bool {
 	id, _ := backups.JournalID(live) // the replay reports a file that is no journal
 	return slices.ContainsFunc(p.Copies, func(c backups.JournalCopy) bool { return c.ID == id && !p.accepts(c.Time) })
