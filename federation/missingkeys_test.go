@@ -179,3 +179,22 @@ func TestLookupWaitsForZoneWithNewWitnessKey(t *testing.T) {
 		t.Error("the lookup has not refreshed the zone")
 	}
 }
+
+func TestLookupWaitsForZoneWithRestoredLog(t *testing.T) {
+	t.Parallel()
+	fx := newFixture(t)
+	r := fx.newResolver(fx.follower)
+	defer r.Close()
+
+	restored := fx.registry.Fork()
+	restored.Origin += "/2"
+	restored.Epoch = 2
+	fx.publishCountryChange(func(c *federation.Country) { c.Logs = []federation.Log{{Key: restored.Key()}} })
+	fx.node.Show(restored.Seal())
+
+	result, err := r.Resolve(t.Context(), string(restored.Alice))
+	fx.wantAnswer(false, result, err)
+	if result.Proof.Origin != restored.Origin {
+		t.Errorf("the proof is from the log %s, want %s", result.Proof.Origin, restored.Origin)
+	}
+}

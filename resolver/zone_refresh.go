@@ -33,13 +33,21 @@ func (l *lookup) diagnoseZone(ctx context.Context, failure error) error {
 }
 
 // signOfNewerZone returns what suggests that a newer zone would end an outage, or "". That is the version that the registry has
-// logged, or the unknown keys under a checkpoint that lacks its quorum: they may be those of new witnesses.
+// logged, the key of a restored registry's new log, or the unknown keys under a checkpoint that lacks its quorum: they may be
+// those of new witnesses.
 func (l *lookup) signOfNewerZone(failure error) string {
 	if errors.Is(failure, Stale) && errors.Is(l.compareZones(l.country, l.zone), Stale) {
 		theirs, _ := l.zones.Load(l.country)
 		return theirs.(loggedZone).version.Text()
 	}
-	if !errors.Is(failure, proof.ErrNoQuorum) || l.refused == nil || l.trustsFile {
+
+	if l.refused == nil || l.trustsFile {
+		return ""
+	}
+	if key := unknownKey(l.refused.Log, l.signers); key != "" && errors.Is(failure, Unreachable) { // see unknownSigner
+		return key
+	}
+	if !errors.Is(failure, proof.ErrNoQuorum) {
 		return ""
 	}
 

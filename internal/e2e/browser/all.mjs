@@ -1,8 +1,8 @@
 // Runs all journeys in one process, so that they share one testbed and one browser.
 import { readdirSync } from 'node:fs'
 
-// These replace a registry's log, which would affect later journeys.
-const last = ['restore-move.test.mjs', 'restore.test.mjs']
+// A restore replaces a registry's log, which would affect later journeys. The shop must work right after one.
+const last = ['restore-move.test.mjs', 'shop.test.mjs', 'restore.test.mjs']
 
 const others = readdirSync(new URL('test', import.meta.url)).filter(
   (name) => name.endsWith('.test.mjs') && !last.includes(name),
