@@ -214,7 +214,7 @@ func TestGateRestoreChecksNamedPlainCopy(t *testing.T) {
 
 		const frozen = "offsite/journal-20000101T000000Z"
 		const current = "offsite/journal-20000102T000000Z"
-		const alone = "journal-20000101T000000Z"
+		const alone = "journal-2000-01-01"
 		f.copyFile("revocations", frozen)
 		f.copyFile("revocations", alone)
 		c.mustRevoke(revoked)
@@ -241,6 +241,10 @@ func TestGateRestoreChecksNamedPlainCopy(t *testing.T) {
 		restore(alone, `"paused": 0`, backup)
 		restore(alone, "is only a copy of a journal", backup)
 
+		renamed := f.file("latest.backup")
+		f.check(os.Link(backup, renamed))
+		restore(frozen, "that copy lacks entries of the timeline", renamed)
+
 		// A drill continues the journal in a timeline of its own, which does not outdate the copy.
 		restore(current, `"revoked": 1`, backup)
 		f.copyFile(current, "revocations")
@@ -253,5 +257,6 @@ func TestGateRestoreChecksNamedPlainCopy(t *testing.T) {
 		f.check(os.Remove(f.file("revocations")))
 		restore(current, `"paused": 0`, backup)
 		restore(current, `"revoked": 1`, backup)
+		restore(current, "that copy lacks entries of the timeline", backup)
 	})
 }

@@ -6,6 +6,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -62,17 +63,27 @@ func (js *Journals) AddNamed(c Catalog, location string) error {
 	return nil
 }
 
-// IsPlainCopy reports whether a path has the name of a journal's plain copy.
-func IsPlainCopy(location string) bool { return journalName.MatchString(filepath.Base(location)) }
+// datedCopyName matches the copies of --journal-every, and those that the manual of 0.14.0 makes with rsync.
+var datedCopyName = regexp.MustCompile(`^journal-\d{4}-?\d\d-?\d\d`)
 
-// AddPiecesOf adds the pieces in c of one journal, if they are of the timeline in a backup's name. Others may be a drill's.
-func (js *Journals) AddPiecesOf(c Catalog, id, backupPath string) {
-	named := parseBackups([]File{{Name: filepath.Base(backupPath)}})
-	if len(named) == 0 {
-		return
+// IsPlainCopy reports whether a path has the name of a journal's plain copy.
+func IsPlainCopy(location string) bool { return datedCopyName.MatchString(filepath.Base(location)) }
+
+// AddPiecesOf adds the pieces in c of one journal, if they are of the timeline in a backup's name. It only warns of others,
+// which may be a drill's.
+func (js *Journals) AddPiecesOf(s *cli.Session, c Catalog, id, backupPath string) {
+	pieces := filterPieces(c.pieces, func(p piece) bool { return p.Journal == id })
+	if named := parseBackups([]File{{Name: filepath.Base(backupPath)}}); len(named) > 0 {
+		js.add(filterPieces(pieces, func(p piece) bool { return p.Timeline == named[0].Timeline }))
 	}
 
-	js.add(filterPieces(c.pieces, func(p piece) bool { return p.Journal == id && p.Timeline == named[0].Timeline }))
+	for _, last := range lastPieces(pieces) {
+		ofTimeline := filterPieces(pieces, func(p piece) bool { return p.Timeline == last.Timeline })
+		for _, p := range js.lacking(ofTimeline) {
+			s.Say("WARNING: that copy lacks entries of the timeline %s, which are left out. If that gate served your customers, "+
+				"add --replay %s", p.Timeline, shellQuote(p.Path()))
+		}
+	}
 }
 
 // AddJournals adds the journals of a backup's timeline to those that the operator has named. If another timeline has entries

@@ -153,7 +153,7 @@ func (o *restoreOptions) checkPlainCopies(ctx context.Context, a *cli.Session) {
 			continue
 		}
 		p.catalogs = append(p.catalogs, catalog)
-		p.sources.AddPiecesOf(catalog, id, p.Backup)
+		p.sources.AddPiecesOf(a, catalog, id, p.Backup)
 	}
 }
 
