@@ -109,7 +109,8 @@ func rerunInSandbox(t *testing.T, e engine, buildFirst func() (string, error)) {
 	}
 }
 
-// checkSandbox fails if an engine could reach the network, or change the machine's cgroups or kernel settings.
+// checkSandbox fails if an engine could reach the network, or change the machine's cgroups or kernel settings. It also
+// checks Podman's bridge.
 func checkSandbox(o *operator) {
 	if routes := o.shell("ip route show default"); routes != "" {
 		o.t.Fatalf("the sandbox has the default route %q, want none", routes)
@@ -117,4 +118,26 @@ func checkSandbox(o *operator) {
 	if writable := o.shell("find /sys/fs/cgroup /proc/sys/{fs,kernel,vm} -maxdepth 1 -writable"); writable != "" {
 		o.t.Fatalf("the sandbox can write to these paths, want none:\n%s", writable)
 	}
+
+	if o.engine.name == compose.name {
+		o.shell(reachBucketAfterRemoval)
+	}
 }
+
+// reachBucketAfterRemoval fails if a container loses its gateway when the bridge's port with the lowest MAC address is removed.
+const reachBucketAfterRemoval = `
+podman network create --disable-dns probe
+bridge=$(podman network inspect --format '{{.NetworkInterface}}' probe)
+podman create --name probe --network probe dcann:VERSION
+podman init probe
+pid=$(podman inspect --format '{{.State.Pid}}' probe)
+reach() { nsenter --net --target "$pid" curl -sSf --connect-timeout 10 http://10.74.0.1:9000/minio/health/live; }
+
+ip link add name lowest address 02:00:00:00:00:01 master "$bridge" type veth
+reach
+ip link delete lowest
+reach
+
+podman rm --force --time 0 probe
+podman network rm probe
+`

@@ -15,6 +15,10 @@ load_image() {
   podman tag "${loaded##* }" "docker.io/library/dcann:$2"
 }
 
+# Netavark 1.4 gives its bridge no MAC address, so the bridge takes the lowest of its ports. When that container is removed, the
+# others lose their gateway until their ARP entries expire, unless the kernel announces the new address.
+echo 1 >/proc/sys/net/ipv4/conf/all/arp_notify
+
 cp /run/engine/containers.conf /etc/containers/
 export STORAGE_DRIVER=overlay DOCKER_HOST=unix:///run/podman.sock
 
