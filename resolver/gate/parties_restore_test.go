@@ -1,6 +1,7 @@
 package gate_test
 
 import (
+	"net/http"
 	"testing"
 	"time"
 
@@ -10,6 +11,8 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver"
+	"github.com/dcann/dcann/resolver/gate"
 )
 
 // afterRegistryRestore runs a test in which the registry, not the gate, is restored and loses a change that the gate has seen.
@@ -112,6 +115,25 @@ func TestSuspensionHoldsAfterRegistryRestore(t *testing.T) {
 
 		// A new accreditation does.
 		s.shop.Accredit(registry.OrgActive, 1)
+		s.Refresh()
+		s.noError(s.read(s.shopSession(g)))
+	})
+}
+
+// Silent nodes use up all the time of a lookup. The last proof must stand in then, as it does without a restore.
+func TestSilentRegistryStopsNoReadAfterItsRestore(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		w := gatetest.Restorable(t)
+		s := sceneIn(w, func(c *gate.Config) {
+			c.Trust = must(resolver.Pinned([]byte(w.TrustFile), w.Node, w.AddNode(), w.AddNode()))
+			c.Resolver.Timeout = 0 // the gate's defaults
+		})
+		g := s.giveGrant(nil)
+		s.Restore(s.Backup())
+		s.Refresh()
+		s.noError(s.read(s.shopSession(g)))
+
+		w.Fail(s.alice.ID, func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() })
 		s.Refresh()
 		s.noError(s.read(s.shopSession(g)))
 	})

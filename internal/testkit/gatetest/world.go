@@ -89,6 +89,9 @@ func newWorld(t testing.TB, inBubble bool) *World {
 	return w
 }
 
+// AddNode starts another node of the registry, and returns its URL. Trust does not list it.
+func (w *World) AddNode() string { return w.Server(http.HandlerFunc(w.answer)).URL }
+
 // Server lets h answer in this world for the rest of the test.
 func (w *World) Server(h http.Handler) *httptest.Server {
 	if w.inBubble {

@@ -243,11 +243,8 @@ func (ps *Resolver) GetAtLeast(ctx context.Context, id registry.ID, a rows.Accou
 
 // Find asks the resolver, and caches the result. With fresh, the resolver bypasses its own cache.
 func (ps *Resolver) Find(ctx context.Context, id registry.ID, fresh bool) *Resolved {
-	lookupCtx, cancel := context.WithTimeout(ctx, 2*ps.timeout)
-	defer cancel()
-
 	p := &Resolved{ID: id}
-	r, err := ps.resolve(lookupCtx, p, fresh)
+	r, err := ps.resolve(ctx, p, fresh)
 	if errors.Is(err, resolver.Absent) {
 		return ps.absent(ctx, id)
 	}

@@ -23,8 +23,12 @@ func lostChange(id registry.ID) *grant.Error {
 
 // resolve asks the resolver for the record of p, and sets the log and the marks of p.
 func (ps *Resolver) resolve(ctx context.Context, p *Resolved, fresh bool) (*resolver.Result, error) {
+	// This deadline is not for the store: when it has passed, the resolver returns its last proof, which must still be checked.
+	lookupCtx, cancel := context.WithTimeout(ctx, 2*ps.timeout)
+	defer cancel()
+
 	q := resolver.Query{Fresh: fresh, RecordOnly: true, Stamp: &p.stamp}
-	r, err := ps.resolver.Find(ctx, string(p.ID), q)
+	r, err := ps.resolver.Find(lookupCtx, string(p.ID), q)
 	proved := provedResult(r, err)
 	if proved == nil {
 		return r, err
@@ -37,7 +41,7 @@ func (ps *Resolver) resolve(ctx context.Context, p *Resolved, fresh bool) (*reso
 		}
 		if replaces(proved.Proof.Origin, a.Log) {
 			q.Since = a.Mark
-			r, err = ps.resolver.Find(ctx, string(p.ID), q)
+			r, err = ps.resolver.Find(lookupCtx, string(p.ID), q)
 			proved = provedResult(r, err)
 		}
 	}
