@@ -1,6 +1,7 @@
 package customers
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -33,6 +34,7 @@ type Job struct {
 	Kind     JobKind     `json:"kind"`
 	Lane     string      `json:"lane"`              // the provider or the country that it waits for
 	Due      time.Time   `json:"due"`               // in whole seconds
+	FirstDue time.Time   `json:"firstDue,omitzero"` // Due of the first try, once that has failed
 	Subject  string      `json:"subject,omitzero"`  // a grant's name, a passport's subject, or where a scan goes on
 	Provider registry.ID `json:"provider,omitzero"` // of the grant
 	Tries    int         `json:"tries,omitzero"`    // that have failed
@@ -60,6 +62,9 @@ func passportJob(kind JobKind, passport registry.ID, due time.Time) Job {
 
 // Ref returns the grant of a job that has one.
 func (j Job) Ref() Ref { return Ref{j.Provider, grant.Name(j.Subject)} }
+
+// firstDue returns when the job was due before any retry. For EndGrant, that is the time of the revocation.
+func (j Job) firstDue() time.Time { return cmp.Or(j.FirstDue, j.Due) }
 
 // Key identifies a job.
 func (j Job) Key() string {
@@ -131,6 +136,7 @@ func (q Jobs) Done(ctx context.Context, j Job) error {
 func (q Jobs) Retry(ctx context.Context, j Job, after time.Duration) error {
 	return q.store.db.update(ctx, func(t *tx) {
 		if t.finish(j) {
+			j.FirstDue = j.firstDue()
 			j.Due = t.now.Add(after).Truncate(time.Second)
 			j.Tries++
 			t.schedule(j)
@@ -200,22 +206,42 @@ func (q Jobs) checkGrant(ctx context.Context, ref Ref) error {
 	return nil
 }
 
-// lastWord is how long endGrant waits for a vault that is probably dead.
-const lastWord = 20 * time.Second
+const (
+	// endGrantTimeout limits one try. It is longer than the limit for a direct dial, so a dead host fails within it.
+	// It is shorter than the limit for a request, so a slow gate does not.
+	endGrantTimeout = 20 * time.Second
 
-// endGrant takes another vault's word that she has revoked the successor. That vault cannot end what still works.
+	// endGrantRetries take about a day. Without a limit, a vault that only sends errors would hide a revocation.
+	endGrantRetries = 36
+)
+
+// endGrant takes another vault's word that she has revoked the successor. That vault cannot end what still works, so
+// endGrant asks the grant's own vault first. If an outage hides whether that one is gone, it returns the error for a retry.
 func (q Jobs) endGrant(ctx context.Context, j Job) error {
 	held, err := q.holding(ctx, j.Ref())
 	if err != nil || held == nil {
 		return err
 	}
-	asking, cancel := context.WithTimeout(ctx, lastWord)
+
+	asking, cancel := context.WithTimeout(ctx, endGrantTimeout)
 	defer cancel()
-	if _, err := q.store.connect(asking, held, nil); err == nil || ctx.Err() != nil {
+	_, err = q.store.connect(asking, held, nil)
+	if err == nil || ctx.Err() != nil {
 		return ctx.Err()
 	}
+
+	noGate := errors.Is(err, vault.Unreachable) || errors.Is(err, vault.WrongGate)
+	gone := noGate && asking.Err() == nil // after a timeout, the gate may only be waiting for a registry
+	if Passing(err) && !gone {
+		if j.Tries < endGrantRetries {
+			return err
+		}
+		q.store.db.options.Log.Warn("revoking a permission on another vault's word, since it could not be checked for a day",
+			"provider", j.Provider, "reason", grant.ReasonOf(err))
+	}
+
 	return q.store.db.update(ctx, func(t *tx) {
-		t.editGrant(j.Ref(), func(c *account, p *Permission) { c.end(p, Revoked, "", j.Due) })
+		t.editGrant(j.Ref(), func(c *account, p *Permission) { c.end(p, Revoked, "", j.firstDue()) })
 	})
 }
 

@@ -139,6 +139,7 @@ func (s *fixture) startOn(rows storage.Rows) *connector {
 	c.store = rogue.Must(customers.Open(s.Context(), rows, shop, customers.Options{
 		Company: s.shop.ID,
 		Now:     s.Now,
+		Log:     log,
 		Applications: []customers.Application{
 			{
 				ID:            "shop",
