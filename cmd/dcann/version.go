@@ -12,7 +12,7 @@ import (
 )
 
 // release is the number of the newest entry in CHANGELOG.md. A build between two releases has the number of the next.
-const release = "0.15.0"
+const release = "0.16.0"
 
 // version is set when a release is packaged: go build -ldflags "-X main.version=v1.2.3".
 var version string
