@@ -1,7 +1,9 @@
 package cli
 
 import (
+	"cmp"
 	"errors"
+	"path/filepath"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -10,9 +12,19 @@ import (
 	"github.com/dcann/dcann/internal/plumbing/input"
 )
 
-// noCommand is the error for a word that is no command of the group c.
-func noCommand(c *cobra.Command, word string) error {
-	return Usagef("%s has no command %q: see %[1]s --help%[3]s", c.CommandPath(), word, NearCommand(c, word))
+// noCommand is the error for words whose first is no command of the group c.
+func noCommand(c *cobra.Command, words []string) error {
+	suggestion := cmp.Or(suggestConfig(c, words[0]), NearCommand(c, words))
+	return Usagef("%s has no command %q: see %[1]s --help%[3]s", c.CommandPath(), words[0], suggestion)
+}
+
+// suggestConfig returns the end of a message for an argument that looks like the file of c's flag --config, or else "".
+func suggestConfig(c *cobra.Command, arg string) string {
+	extension := strings.ToLower(filepath.Ext(arg))
+	if c.Flags().Lookup("config") == nil || extension != ".yaml" && extension != ".yml" {
+		return ""
+	}
+	return input.Suggest([]string{c.CommandPath() + " --config " + arg})
 }
 
 // otherWords are what other programs call a command.
@@ -22,9 +34,62 @@ var otherWords = map[string][]string{
 	"init": {"create", "new"}, "lookup": {"resolve"}, "upload": {"put"}, "download": {"get"},
 }
 
-// NearCommand returns the end of a message that names the commands that word may mean: one of c, or one of that name
-// in a group below c.
-func NearCommand(c *cobra.Command, word string) string {
+// operatorWords has our commands for those of etcdctl and consul. Operators type these after "dcann" or "dcann cluster".
+var operatorWords = map[string][]string{
+	"member":           {"cluster status", "cluster join", "cluster remove"},
+	"member list":      {"cluster status"},
+	"member add":       {"cluster join"},
+	"member promote":   {"cluster join"},
+	"member remove":    {"cluster remove"},
+	"members":          {"cluster status"},
+	"operator raft":    {"cluster status", "cluster remove", "cluster transfer"},
+	"alarm":            {"cluster status"},
+	"leave":            {"cluster remove"},
+	"force-leave":      {"cluster remove"},
+	"move-leader":      {"cluster transfer"},
+	"endpoint":         {"health", "cluster status"},
+	"endpoint health":  {"health"},
+	"endpoint status":  {"cluster status"},
+	"endpoint hashkv":  {"cluster check"},
+	"health":           {"health"},
+	"snapshot":         {"backup", "restore"},
+	"snapshot save":    {"backup"},
+	"snapshot restore": {"restore"},
+	"snapshot status":  {"backup show"},
+	"snapshot inspect": {"backup show"},
+	"agent":            {"serve"},
+	"validate":         {"config check"},
+}
+
+// operatorCommands returns the commands that operatorWords has for words that were typed after c, if this system has them.
+func operatorCommands(c *cobra.Command, words []string) (paths []string) {
+	if c.HasParent() && c.Name() != "cluster" {
+		return nil
+	}
+
+	known, found := operatorWords[strings.Join(words[:min(len(words), 2)], " ")]
+	if !found {
+		known = operatorWords[words[0]]
+	}
+	for _, path := range known {
+		if ours, rest, _ := c.Root().Find(strings.Fields(path)); len(rest) == 0 {
+			paths = append(paths, ours.CommandPath())
+		}
+	}
+	return paths
+}
+
+// NearCommand returns the end of a message that names the commands that the words after c may mean: ours for another
+// program's, one of c, or one of that name in a group below c.
+func NearCommand(c *cobra.Command, words []string) string {
+	if len(words) == 0 {
+		return ""
+	}
+	if paths := operatorCommands(c, words); paths != nil {
+		return input.Suggest(paths)
+	}
+
+	word := words[0]
 	var names, near, below []string
 	for _, sub := range c.Commands() {
 		if sub.IsAvailableCommand() || sub.IsAdditionalHelpTopicCommand() {
@@ -55,7 +120,7 @@ func NearCommand(c *cobra.Command, word string) string {
 // FlagError says what is wrong with a flag, and where its help is.
 func FlagError(c *cobra.Command, err error) error {
 	if words := c.Flags().Args(); len(words) > 0 && c.HasSubCommands() && !strings.Contains(c.Use, " ") {
-		return noCommand(c, words[0]) // the flag is that of the command that was meant
+		return noCommand(c, words) // the flag is that of the command that was meant
 	}
 
 	if wrong, ok := errors.AsType[*pflag.InvalidValueError](err); ok {

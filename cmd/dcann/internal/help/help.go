@@ -51,8 +51,7 @@ func newHelpCommand(root *cobra.Command) *cobra.Command {
 		RunE: func(_ *cobra.Command, args []string) error {
 			c, rest, err := root.Find(args)
 			if err != nil || len(rest) > 0 {
-				return cli.Usagef("there is no command %q: see dcann --help%s", strings.Join(args, " "),
-					cli.NearCommand(c, strings.Join(rest[:min(len(rest), 1)], "")))
+				return cli.Usagef("there is no command %q: see dcann --help%s", strings.Join(args, " "), cli.NearCommand(c, rest))
 			}
 			c.InitDefaultHelpFlag()
 			return c.Help()
