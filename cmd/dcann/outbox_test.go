@@ -213,20 +213,17 @@ func testSavedBeforeSending(t *testing.T, p *person) {
 			code, stdout, sent.Load(), cli.ExitUnavailable)
 	}
 
-	notes := json.NewDecoder(strings.NewReader(stderr))
-	var output struct{ Message string }
 	var last struct {
 		Error struct{ Kind, ID, Again, Outbox string }
 	}
-	if err := errors.Join(notes.Decode(&output), notes.Decode(&last)); err != nil {
+	if err := json.Unmarshal([]byte(stderr), &last); err != nil {
 		t.Fatalf("%v: %s", err, stderr)
 	}
 
 	e := last.Error
 	create := strings.HasPrefix(last.Error.Again, "dcann passport create")
-	if e.Kind != "unavailable" || !strings.HasPrefix(output.Message, e.ID+": sending") || e.Outbox != p.outboxes()[0] || !create {
-		t.Errorf("got the note %+v and the error %+v: expected the same identifier, the outbox's path, and the command to retry",
-			output, e)
+	if e.Kind != "unavailable" || !strings.HasPrefix(e.ID, "did:dcann:") || e.Outbox != p.outboxes()[0] || !create {
+		t.Errorf("got the error %+v: expected the identifier, the outbox's path, and the command to retry", e)
 	}
 }
 

@@ -54,6 +54,7 @@ func TestRateLimitExitCodes(t *testing.T) {
 		for _, args := range [][]string{
 			{"resolve", id}, {"resolve", "--document", id}, {"resolve", id, id}, {"prove", id}, {"watch", "--until-now"},
 			{"org", "show", id}, {"org", "history", id}, {"org", "list"}, {"passport", "show", id}, {"trust"},
+			{"org", "signed-by", p.file("owner")}, {"org", "recheck"},
 		} {
 			p.expectExit(cli.ExitUnavailable, "too many requests", args...)
 		}

@@ -7,8 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/spf13/cobra"
-
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/signing"
 )
@@ -50,20 +48,11 @@ func execute(ctx context.Context, s *cli.Session) error {
 	if cli.ExitCode(err) == cli.ExitUsage {
 		err = cmp.Or(cli.WrongDashes(c, s.Args), err)
 	}
-	if onlyReads(c) {
+	if c.Annotations[cli.OnlyReads] != "" {
 		err = cli.LookupError(err)
 	}
 	signing.CloseOutbox(s, err == nil)
 	return err
-}
-
-// onlyReads reports whether c submits nothing to a registry, so that a 429 is the rate limit of a lookup, and no quota of writes.
-func onlyReads(c *cobra.Command) bool {
-	switch c.Name() {
-	case "check", "find", "history", "list", "ls", "prove", "queue", "resolve", "show", "trust", "watch":
-		return true
-	}
-	return false
 }
 
 // again runs another command in this process, with this output and without the environment's settings. Its

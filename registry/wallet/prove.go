@@ -262,9 +262,8 @@ func (w *Wallet) keepProof(ctx context.Context, c *client.Client, l Letter) {
 		err = w.proveWrite(ctx, c, op)
 	}
 
-	switch file, _ := w.Dir.ProofFiles(l.ID); {
+	switch {
 	case err == nil:
-		w.say("%s: the registry has published the change; the proof is in %s", l.ID, file)
 	case errors.Is(err, registry.Unverifiable) || errors.Is(err, registry.Conflict):
 		w.say("WARNING: %s: the registry accepted the change, but %v", l.ID, err)
 	case ctx.Err() != nil && w.ProofWait > 0:

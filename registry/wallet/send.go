@@ -100,9 +100,7 @@ func (w *Wallet) prepare(ctx context.Context, s Submission, iat int64) (l Letter
 		if err := w.keepStrands(l); err != nil {
 			return l, true, Unanswered{err, l}
 		}
-		w.say("%s: resending the change that an earlier run of this command signed. "+
-			"It is kept in the file %s until the registry answers", l.ID,
-			s.Outbox.path)
+		w.say("%s: resending the change that an earlier run of this command signed", l.ID)
 		return l, true, nil
 	}
 
@@ -113,14 +111,13 @@ func (w *Wallet) prepare(ctx context.Context, s Submission, iat int64) (l Letter
 		return l, false, err
 	}
 
-	if s.Outbox.file == nil {
-		w.say("%s: sending %s", l.ID, l.Op)
+	if s.Outbox.file == nil { // after a crash, only this line says what to look for
+		w.say("%s: sending the change %s", l.ID, l.Op)
 		return l, false, nil
 	}
 	if err := s.Outbox.Put(l); err != nil {
 		return l, false, err
 	}
-	w.say("%s: sending the signed change, which is kept in %s until the registry answers", l.ID, s.Outbox.path)
 	return s.Outbox.letter, false, nil
 }
 

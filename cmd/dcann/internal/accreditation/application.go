@@ -146,12 +146,31 @@ func (p *Application) lines() (lines []string) {
 	return lines
 }
 
-// line returns a row for Session.Say. Say hides what looks like a password in a URL, but all that is signed must be seen.
-func line(name, value string) string {
-	if outbound.Redact(value) != value {
-		value = strings.ReplaceAll(value, "://", `:\x2f/`)
+// line returns a row for Session.Say.
+func line(name, value string) string { return fmt.Sprintf("  %-12s  %s", name, unredacted(value)) }
+
+// unredacted keeps Session.Say from hiding what looks like a password in a URL: all that is signed must be seen.
+func unredacted(value string) string {
+	if outbound.Redact(value) == value {
+		return value
 	}
-	return fmt.Sprintf("  %-12s  %s", name, value)
+	return strings.ReplaceAll(value, "://", `:\x2f/`)
+}
+
+// IsFirst reports whether the organisation is pending, and has never been accredited.
+func (p *Application) IsFirst() bool {
+	return p.Standing.Status == registry.OrgPending && p.unknown == nil && p.accredited == nil
+}
+
+// Summary returns in one line what an active status would confirm.
+func (p *Application) Summary() string {
+	var parts []string
+	for _, d := range p.Details() {
+		if d.Value != "none" && d.Name != "endpoint" {
+			parts = append(parts, d.Name+" "+unredacted(d.Value))
+		}
+	}
+	return strings.Join(parts, "; ")
 }
 
 // Describe says what an active status would confirm, and marks what has changed. epoch is that of --epoch.

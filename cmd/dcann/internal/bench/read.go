@@ -27,10 +27,11 @@ func (f *readFlags) add(c *cobra.Command) {
 func newResolveCommand(a *cli.Session) *cobra.Command {
 	var f readFlags
 	c := &cobra.Command{
-		Use:     "resolve --ids FILE",
-		Short:   "benchmark single lookups",
-		Example: `  dcann bench resolve --ids ids.txt --dist zipf --duration 10s --conns 64`,
-		Args:    cli.Exactly(),
+		Use:         "resolve --ids FILE",
+		Short:       "benchmark single lookups",
+		Example:     `  dcann bench resolve --ids ids.txt --dist zipf --duration 10s --conns 64`,
+		Args:        cli.Exactly(),
+		Annotations: map[string]string{cli.OnlyReads: "yes"},
 		RunE: func(c *cobra.Command, _ []string) error {
 			return f.measure(c.Context(), a, func(t host, ids passports, pick *picker) sender {
 				request := t.get(wire.PathIdentifiers + string(ids.at(0)))

@@ -43,6 +43,15 @@ func (s *Session) Show(v any, text func(w io.Writer)) error {
 	return out.Flush() // returns the first write error of text, too
 }
 
+// ShowName is Show for a result whose text is one identifier, hash or key. Scripts read it alone on its line. At a
+// terminal, label says what it is.
+func (s *Session) ShowName(v any, label, name string) error {
+	if s.Output != "json" && isTerminal(s.Stdout) && isTerminal(s.Stderr) {
+		fmt.Fprintf(s.Stderr, "%s: ", label)
+	}
+	return s.Show(v, func(w io.Writer) { _ = PrintLine(w, "%s", name) })
+}
+
 // About returns what a change is about: an identifier, if the event tells it, or else a hash.
 func About(e wire.Event) string {
 	switch {

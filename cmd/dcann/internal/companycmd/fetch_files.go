@@ -44,11 +44,12 @@ type listedFile struct {
 func newFetchListCommand(s *cli.Session) *cobra.Command {
 	opts := newGrantOptions(s)
 	return opts.addVaultFlags(&cobra.Command{
-		Use:     "ls --key FILE GRANT",
-		Short:   "list the files that a grant lets you read",
-		Long:    `Prints the URL of each file; -o json adds name, size and time. A listing is an access, like a read.`,
-		Example: `  dcann fetch ls --key sign.pem alice.grant`,
-		Args:    cli.Exactly("GRANT"),
+		Use:         "ls --key FILE GRANT",
+		Short:       "list the files that a grant lets you read",
+		Long:        `Prints the URL of each file; -o json adds name, size and time. A listing is an access, like a read.`,
+		Example:     `  dcann fetch ls --key sign.pem alice.grant`,
+		Args:        cli.Exactly("GRANT"),
+		Annotations: map[string]string{cli.OnlyReads: "yes"},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.grantFile = args[0]
 			return runFetchList(c.Context(), &opts)

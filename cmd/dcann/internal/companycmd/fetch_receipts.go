@@ -36,8 +36,9 @@ func newFetchReceiptsCommand(s *cli.Session) *cobra.Command {
 revoked, replaced, or restored from a backup. Each signature and each chain is checked. If a receipt
 is missing, out of order, or void because its key was stolen, the list goes on, and the exit
 code is 1. With -o json, each receipt is a line.`,
-		Example: `  dcann fetch receipts --key sign.pem alice.grant`,
-		Args:    cli.Exactly("GRANT"),
+		Example:     `  dcann fetch receipts --key sign.pem alice.grant`,
+		Args:        cli.Exactly("GRANT"),
+		Annotations: map[string]string{cli.OnlyReads: "yes"},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.grantFile = args[0]
 			return runFetchReceipts(c.Context(), opts)

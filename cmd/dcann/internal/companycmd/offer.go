@@ -48,11 +48,12 @@ type offerListOptions struct {
 func newOfferListCommand(s *cli.Session) *cobra.Command {
 	opts := &offerListOptions{session: s}
 	c := &cobra.Command{
-		Use:     "list",
-		Short:   "list the offers in your file",
-		Long:    "Lists the offers in the file, without a network. dcann offer check says which of them wallets take.",
-		Example: "  dcann offer list --file /srv/www" + grant.PathOffers,
-		Args:    cli.Exactly(),
+		Use:         "list",
+		Short:       "list the offers in your file",
+		Long:        "Lists the offers in the file, without a network. dcann offer check says which of them wallets take.",
+		Example:     "  dcann offer list --file /srv/www" + grant.PathOffers,
+		Args:        cli.Exactly(),
+		Annotations: map[string]string{cli.OnlyReads: "yes"},
 	}
 	addFileFlag(c, &opts.file)
 	c.RunE = func(*cobra.Command, []string) error { return runOfferList(opts) }

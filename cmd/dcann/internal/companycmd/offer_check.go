@@ -26,8 +26,9 @@ func newOfferCheckCommand(s *cli.Session) *cobra.Command {
 		Long: `Fetches the offers from the accredited domain of the company DID, as the host of a wallet does,
 and judges each line. If a wallet would leave one out, it says why, and the exit code is 1.
 With --file, it judges that file instead.`,
-		Example: "  dcann offer check did:dcann:xz:b…",
-		Args:    cli.Exactly("DID"),
+		Example:     "  dcann offer check did:dcann:xz:b…",
+		Args:        cli.Exactly("DID"),
+		Annotations: map[string]string{cli.OnlyReads: "yes"},
 	}
 
 	c.Flags().StringVar(&opts.file, "file", "", "`file` to judge, in place of what the domain serves")

@@ -29,7 +29,8 @@ A test is ok, has a note, or has failed. A note says what the server does, and w
 The exit code is 1 if a test has failed.`,
 		Example: `  dcann gate check --config gate.yaml
   dcann gate check --upstream https://dav.internal/vault/ --upstream-auth-file credential`,
-		Args: cli.Exactly(),
+		Args:        cli.Exactly(),
+		Annotations: map[string]string{cli.OnlyReads: "yes"},
 	}
 	s := Kind.Share(a, c, "config", "store", "bucket", "bucket-endpoint", "bucket-region", "bucket-instance-role", "upstream",
 		"upstream-auth-file")

@@ -95,8 +95,9 @@ func newPlaceListCommand(a *cli.Session) *cobra.Command {
 
 A gate never deletes data because a registry says that a passport is gone. --gone lists such places,
 and you decide. It asks the registries about every customer.`,
-		Example: "  dcann gate place list --config gate.yaml --gone",
-		Args:    cli.Exactly(),
+		Example:     "  dcann gate place list --config gate.yaml --gone",
+		Args:        cli.Exactly(),
+		Annotations: map[string]string{cli.OnlyReads: "yes"},
 	}
 	passport := c.Flags().String("passport", "", "only the places of this passport")
 	gone := c.Flags().Bool("gone", false, "only the places of passports that are deactivated or erased")

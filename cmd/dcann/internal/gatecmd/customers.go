@@ -102,7 +102,7 @@ The list leaves out customers who joined after that month. The status is "left" 
 away or closed her passport before that month. To find out, the gate looks up each customer's passport.`,
 		Example:     "  dcann gate customer list --config gate.yaml --month 2026-07 -o csv > july.csv",
 		Args:        cli.Exactly(),
-		Annotations: map[string]string{cli.PrintsCSV: "yes"},
+		Annotations: map[string]string{cli.PrintsCSV: "yes", cli.OnlyReads: "yes"},
 	}
 	var month cli.MonthFlag
 	c.Flags().Var(&month, "month", "the month of the usage, such as 2026-07 (default: this month)")
@@ -156,7 +156,7 @@ func newCustomerShowCommand(a *cli.Session) *cobra.Command {
 		Use:         "show PASSPORT",
 		Short:       "show a customer's details and monthly usage",
 		Long:        "Shows a customer's label, plan and quota, her data, and her usage. -o csv gives a row for each month.",
-		Annotations: map[string]string{cli.PrintsCSV: "yes"},
+		Annotations: map[string]string{cli.PrintsCSV: "yes", cli.OnlyReads: "yes"},
 	}, func(ctx context.Context, o *operator, id registry.ID) error {
 		var c gate.Customer
 		if err := o.call(ctx, pathCustomer, call{Passport: id}, &c); err != nil {

@@ -101,7 +101,7 @@ func newInvitationCommand(a *cli.Session) *cobra.Command {
 		Long:        "Lists the invitations of dcann gate invite, oldest first. The gate does not know their codes.",
 		Example:     "  dcann gate invitation list --config gate.yaml -o csv",
 		Args:        cli.Exactly(),
-		Annotations: map[string]string{cli.PrintsCSV: "yes"},
+		Annotations: map[string]string{cli.PrintsCSV: "yes", cli.OnlyReads: "yes"},
 	}, listInvitations)
 
 	cancel := atGate(a, &cobra.Command{

@@ -53,11 +53,12 @@ type compareQuestionsOptions struct {
 func newCompareQuestionsCommand(s *cli.Session) *cobra.Command {
 	opts := new(compareQuestionsOptions)
 	c := &cobra.Command{
-		Use:     "questions DID",
-		Short:   "show a coalition's questions",
-		Long:    "Shows the name of each question, its words, and the numbers at which its ranges begin.",
-		Example: "  dcann compare questions did:dcann:xz:b…",
-		Args:    cli.Exactly("DID"),
+		Use:         "questions DID",
+		Short:       "show a coalition's questions",
+		Long:        "Shows the name of each question, its words, and the numbers at which its ranges begin.",
+		Example:     "  dcann compare questions did:dcann:xz:b…",
+		Args:        cli.Exactly("DID"),
+		Annotations: map[string]string{cli.OnlyReads: "yes"},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.coalition = args[0]
 			return withPassport(c.Context(), opts, runCompareQuestions)

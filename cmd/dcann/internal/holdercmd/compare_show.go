@@ -40,8 +40,9 @@ chose. It has all members, unless you narrow it: NAME=FROM..TO takes the ranges 
 numbers and those between, and NAME=NUMBER takes one range.
 
 A group of fewer than 200 gets no chart and no rank, since the noise would hide too much.`,
-		Example: "  dcann compare show did:dcann:xz:b… age=30..49",
-		Args:    cli.AtLeast("DID"),
+		Example:     "  dcann compare show did:dcann:xz:b… age=30..49",
+		Args:        cli.AtLeast("DID"),
+		Annotations: map[string]string{cli.OnlyReads: "yes"},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.coalition = args[0]
 			opts.ranges = args[1:]

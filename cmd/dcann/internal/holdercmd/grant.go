@@ -226,5 +226,5 @@ func runGrantOpen(ctx context.Context, opts *grantOpenOptions, p *holder.Passpor
 	if err != nil {
 		return err
 	}
-	return opts.session.Show(g, func(w io.Writer) { _ = cli.PrintLine(w, "%s", g.Name) })
+	return opts.session.ShowName(g, "grant", string(g.Name))
 }

@@ -42,7 +42,8 @@ Any other is the reason that the vault gives the company. Those that lie with th
 as epoch-changed after a sale, show with --check.`,
 		Example: `  dcann grant list
   dcann grant list --all -o json`,
-		Args: cli.Exactly(),
+		Args:        cli.Exactly(),
+		Annotations: map[string]string{cli.OnlyReads: "yes"},
 		RunE: func(c *cobra.Command, _ []string) error {
 			return withPassport(c.Context(), opts, runGrantList)
 		},
@@ -98,10 +99,11 @@ type grantShowOptions struct {
 func newGrantShowCommand(s *cli.Session) *cobra.Command {
 	opts := new(grantShowOptions)
 	c := &cobra.Command{
-		Use:     "show GRANT",
-		Short:   "describe a grant in plain language",
-		Example: `  dcann grant show bciqk3v5xa2m`,
-		Args:    cli.Exactly("GRANT"),
+		Use:         "show GRANT",
+		Short:       "describe a grant in plain language",
+		Example:     `  dcann grant show bciqk3v5xa2m`,
+		Args:        cli.Exactly("GRANT"),
+		Annotations: map[string]string{cli.OnlyReads: "yes"},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.grant = args[0]
 			return withPassport(c.Context(), opts, runGrantShow)

@@ -145,8 +145,9 @@ func newLinkListCommand(s *cli.Session) *cobra.Command {
 		Short: "list your identity links, and warn of those that expire within 14 days",
 		Long: `Lists your links. The status is live, or says why a company would refuse the link now, such as
 link-expired or attestor-inactive.`,
-		Example: `  dcann link list`,
-		Args:    cli.Exactly(),
+		Example:     `  dcann link list`,
+		Args:        cli.Exactly(),
+		Annotations: map[string]string{cli.OnlyReads: "yes"},
 		RunE: func(c *cobra.Command, _ []string) error {
 			return withPassport(c.Context(), opts, runLinkList)
 		},

@@ -80,11 +80,12 @@ type offerShowOptions struct {
 func NewOfferShowCommand(s *cli.Session) *cobra.Command {
 	opts := &offerShowOptions{session: s}
 	c := &cobra.Command{
-		Use:     "show OFFER",
-		Short:   "describe an offer in plain language",
-		Long:    "Shows what an offer asks and promises. It fetches the whole list, so nobody learns which offer you look at.",
-		Example: "  dcann offer show city-bike@shop.example",
-		Args:    cli.Exactly("OFFER"),
+		Use:         "show OFFER",
+		Short:       "describe an offer in plain language",
+		Long:        "Shows what an offer asks and promises. It fetches the whole list, so nobody learns which offer you look at.",
+		Example:     "  dcann offer show city-bike@shop.example",
+		Args:        cli.Exactly("OFFER"),
+		Annotations: map[string]string{cli.OnlyReads: "yes"},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.offer = args[0]
 			return runOfferShow(c.Context(), opts)

@@ -121,8 +121,9 @@ func NewOfferFindCommand(s *cli.Session) *cobra.Command {
 with your wishes (dcann wish) and the tags of your strands. Neither is sent anywhere.
 
 Money comes first, by its sum over the life of the grant; then discounts.`,
-		Example: "  dcann offer find --wallet-url https://wallet.example/",
-		Args:    cli.Exactly(),
+		Example:     "  dcann offer find --wallet-url https://wallet.example/",
+		Args:        cli.Exactly(),
+		Annotations: map[string]string{cli.OnlyReads: "yes"},
 		RunE: func(c *cobra.Command, _ []string) error {
 			return withPassport(c.Context(), opts, runOfferFind)
 		},

@@ -35,7 +35,7 @@ the wallet in a browser saves, for a spreadsheet.`,
 		Example: `  dcann owed
   dcann owed -o csv "Corner Shop" > statement.csv`,
 		Args:        cobra.ArbitraryArgs,
-		Annotations: map[string]string{cli.PrintsCSV: "yes"},
+		Annotations: map[string]string{cli.PrintsCSV: "yes", cli.OnlyReads: "yes"},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.grants = args
 			return withPassport(c.Context(), opts, runOwed)

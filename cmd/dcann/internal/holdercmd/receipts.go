@@ -35,7 +35,8 @@ revocation. If one is, the exit code is 1. Your wallet directory keeps them as e
 After the restore of a vault from a backup, it is no fault that receipts are lost.`,
 		Example: `  dcann receipts
   dcann receipts -o json bciqk3v5xa2m`,
-		Args: cobra.ArbitraryArgs,
+		Args:        cobra.ArbitraryArgs,
+		Annotations: map[string]string{cli.OnlyReads: "yes"},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.grants = args
 			return withPassport(c.Context(), opts, runReceipts)

@@ -93,7 +93,8 @@ func newVaultLsCommand(s *cli.Session) *cobra.Command {
 		Example: `  dcann vault ls
   dcann vault ls purchases/2026
   dcann vault ls --deleted`,
-		Args: cli.AtMost("STRAND"),
+		Args:        cli.AtMost("STRAND"),
+		Annotations: map[string]string{cli.OnlyReads: "yes"},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.path = strings.Join(args, "")
 			return withPassport(c.Context(), opts, runVaultLs)

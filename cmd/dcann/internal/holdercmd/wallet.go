@@ -84,5 +84,5 @@ func showSheet(session *cli.Session, s sheet.Sheet, file string) error {
 	}
 	session.Say("your passport was created. Print its recovery sheet, %s, and then delete that file: "+
 		"whoever has it can take over the passport", file)
-	return session.Show(v, func(w io.Writer) { _ = cli.PrintLine(w, "%s", v.ID) })
+	return session.ShowName(v, "passport", string(v.ID))
 }

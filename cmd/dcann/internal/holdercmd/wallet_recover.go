@@ -3,7 +3,6 @@ package holdercmd
 import (
 	"context"
 	"errors"
-	"io"
 	"io/fs"
 	"slices"
 	"strings"
@@ -173,5 +172,5 @@ func recoverWallet(ctx context.Context, opts *walletRecoverOptions, dev *holder.
 		}
 	}
 
-	return s.Show(done, func(w io.Writer) { _ = cli.PrintLine(w, "%s", done.ID) })
+	return s.ShowName(done, "passport", string(done.ID))
 }

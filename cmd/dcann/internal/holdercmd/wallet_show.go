@@ -24,8 +24,9 @@ func newWalletShowCommand(s *cli.Session) *cobra.Command {
 		Long: `Shows the wallet's directory, its passport, the registry that it asks, the names of this
 device's keys, and the age of the last copy that dcann vault export has made here. It needs no
 network. What the passport holds, dcann passport show says.`,
-		Example: `  dcann wallet show`,
-		Args:    cli.Exactly(),
+		Example:     `  dcann wallet show`,
+		Args:        cli.Exactly(),
+		Annotations: map[string]string{cli.OnlyReads: "yes"},
 		RunE: func(*cobra.Command, []string) error {
 			return runWalletShow(opts)
 		},

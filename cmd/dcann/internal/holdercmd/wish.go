@@ -67,10 +67,11 @@ type wishListOptions struct {
 func newWishListCommand(s *cli.Session) *cobra.Command {
 	opts := &wishListOptions{session: s}
 	return &cobra.Command{
-		Use:     "list",
-		Short:   "list your wishes",
-		Example: `  dcann wish list`,
-		Args:    cli.Exactly(),
+		Use:         "list",
+		Short:       "list your wishes",
+		Example:     `  dcann wish list`,
+		Args:        cli.Exactly(),
+		Annotations: map[string]string{cli.OnlyReads: "yes"},
 		RunE: func(*cobra.Command, []string) error {
 			return runWishList(opts)
 		},

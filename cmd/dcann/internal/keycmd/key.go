@@ -38,16 +38,17 @@ func viewOf(k cli.KeyFile) keyView {
 
 func showKey(s *cli.Session, k cli.KeyFile) error {
 	v := viewOf(k)
-	return s.Show(v, func(w io.Writer) { _ = cli.PrintLine(w, "%s", v.Key) })
+	return s.ShowName(v, "public key", string(v.Key))
 }
 
 func newShowCommand(s *cli.Session) *cobra.Command {
 	return &cobra.Command{
-		Use:     "show KEY",
-		Short:   "print the public key of a key file or a wallet key",
-		Example: `  dcann key show alice.pem`,
-		Args:    cli.Exactly("KEY"),
-		RunE:    func(_ *cobra.Command, args []string) error { return runShow(s, args[0]) },
+		Use:         "show KEY",
+		Short:       "print the public key of a key file or a wallet key",
+		Example:     `  dcann key show alice.pem`,
+		Args:        cli.Exactly("KEY"),
+		Annotations: map[string]string{cli.OnlyReads: "yes"},
+		RunE:        func(_ *cobra.Command, args []string) error { return runShow(s, args[0]) },
 	}
 }
 
@@ -65,11 +66,12 @@ func runShow(s *cli.Session, name string) error {
 
 func newListCommand(s *cli.Session) *cobra.Command {
 	return &cobra.Command{
-		Use:     "list",
-		Short:   "list the keys in your wallet directory",
-		Example: `  dcann key list`,
-		Args:    cli.Exactly(),
-		RunE:    func(*cobra.Command, []string) error { return runList(s) },
+		Use:         "list",
+		Short:       "list the keys in your wallet directory",
+		Example:     `  dcann key list`,
+		Args:        cli.Exactly(),
+		Annotations: map[string]string{cli.OnlyReads: "yes"},
+		RunE:        func(*cobra.Command, []string) error { return runList(s) },
 	}
 }
 

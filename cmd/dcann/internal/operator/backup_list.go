@@ -32,7 +32,8 @@ show verifies a file. A file is "noncurrent" if a bucket has it only as an old v
 the future. Like dcann restore, it refuses two timelines that ran side by side.`,
 		Example: `  dcann backup list --config /etc/dcann/node.yaml
   dcann backup list /var/backups/dcann`,
-		Args: cli.AtMost("DIR"),
+		Args:        cli.AtMost("DIR"),
+		Annotations: map[string]string{cli.OnlyReads: "yes"},
 	}
 
 	addAnyConfig(c)

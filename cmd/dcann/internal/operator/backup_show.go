@@ -29,7 +29,8 @@ node and writes nothing. The exit code is 1 if the backup is cut off or altered.
 standard input. FILE can also be in a bucket, as dcann backup list prints it.`,
 		Example: `  dcann backup show xa-2026-07-01.backup
   dcann backup show --identity backup-key.txt xa.backup.age`,
-		Args: cli.Exactly("FILE"),
+		Args:        cli.Exactly("FILE"),
+		Annotations: map[string]string{cli.OnlyReads: "yes"},
 		RunE: func(c *cobra.Command, args []string) (err error) {
 			input.Settings, err = settingsToRead(a, c, args)
 			if err != nil {

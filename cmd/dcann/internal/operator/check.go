@@ -37,7 +37,8 @@ of a rolling upgrade, once the previous node has restarted.`,
 		Example: `  dcann cluster check --config D/n1/node.yaml
   dcann cluster check --config D/n1/node.yaml --full -o json
   dcann cluster check --config D/n1/node.yaml --without n2 --retry 2m`,
-		Args: cli.Exactly(),
+		Args:        cli.Exactly(),
+		Annotations: map[string]string{cli.OnlyReads: "yes"},
 	}
 
 	flags.add(c)

@@ -21,8 +21,9 @@ func newPolicyShowCommand(a *cli.Session) *cobra.Command {
 as a first policy must be, by one of its own accreditation keys; later ones are signed by one
 of the policy before, which the file does not tell. Whether it may follow the one in force is
 the registry's to say.`,
-		Example: `  dcann policy show fr.jwt`,
-		Args:    cli.Exactly("FILE"),
+		Example:     `  dcann policy show fr.jwt`,
+		Args:        cli.Exactly("FILE"),
+		Annotations: map[string]string{cli.OnlyReads: "yes"},
 		RunE: func(_ *cobra.Command, args []string) error {
 			text, err := cli.ReadStatement(args[0])
 			if err != nil {

@@ -163,8 +163,12 @@ func accreditOne(ctx context.Context, o *accreditOptions, key cli.Signer, id reg
 // approve shows an application with the results of its checks. It returns an approval if it has passed them.
 func (o *accreditOptions) approve(asked *accreditation.Application, e *accreditation.Entry) (d accreditation.Decision, _ error) {
 	s := o.session
-	for _, line := range asked.Describe(o.epoch) {
-		s.Say("%s", line)
+	if o.prompt.Yes && o.unsigned == "" && asked.IsFirst() { // nobody reviews it, and there is no change to point out
+		o.confirmed = asked.Summary()
+	} else {
+		for _, line := range asked.Describe(o.epoch) {
+			s.Say("%s", line)
+		}
 	}
 
 	if err := accreditation.CheckName(e.Name); err != nil {

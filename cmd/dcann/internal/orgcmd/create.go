@@ -59,7 +59,7 @@ func runCreate(ctx context.Context, opts *createOptions) error {
 	}
 	s.Say("registered, and pending until the registry's operator accredits it")
 	sayHowToConfirm(s, result.ID, record.Domain)
-	return signing.ShowResult(s, result, string(result.ID))
+	return s.ShowName(result, "organisation", string(result.ID))
 }
 
 // sayHowToConfirm tells an organisation how it shows that a domain is its own.

@@ -17,11 +17,12 @@ import (
 
 func newShowCommand(s *cli.Session) *cobra.Command {
 	return &cobra.Command{
-		Use:     "show DID",
-		Short:   "show an organisation's record",
-		Example: `  dcann org show did:dcann:xz:b…`,
-		Args:    cli.Exactly("DID"),
-		RunE:    func(c *cobra.Command, args []string) error { return render.ShowRecord(c.Context(), s, args[0]) },
+		Use:         "show DID",
+		Short:       "show an organisation's record",
+		Example:     `  dcann org show did:dcann:xz:b…`,
+		Args:        cli.Exactly("DID"),
+		Annotations: map[string]string{cli.OnlyReads: "yes"},
+		RunE:        func(c *cobra.Command, args []string) error { return render.ShowRecord(c.Context(), s, args[0]) },
 	}
 }
 
@@ -49,7 +50,8 @@ func newListCommand(s *cli.Session) *cobra.Command {
 says how to get the next. dcann org queue lists all that waits for the registry's operator.`,
 		Example: `  dcann org list --role provider --status active
   dcann org list --name vault -o json`,
-		Args: cli.Exactly(),
+		Args:        cli.Exactly(),
+		Annotations: map[string]string{cli.OnlyReads: "yes"},
 	}
 
 	f := c.Flags()

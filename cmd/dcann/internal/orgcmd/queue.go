@@ -36,7 +36,7 @@ A domain that has not answered within --wait is listed as unchecked.`,
 		Example: `  dcann org queue
   dcann org queue --wait 5m -o csv > queue.csv`,
 		Args:        cli.Exactly(),
-		Annotations: map[string]string{cli.PrintsCSV: "yes"},
+		Annotations: map[string]string{cli.PrintsCSV: "yes", cli.OnlyReads: "yes"},
 		RunE:        func(c *cobra.Command, _ []string) error { return runQueue(c.Context(), s, opts) },
 	}
 	opts.add(c.Flags())
@@ -87,7 +87,7 @@ nothing, so a timer can run it. The exit code is 1 if a domain answers without t
 and otherwise 3 if one cannot be reached. Suspend an organisation with dcann org status.`,
 		Example:     `  dcann org recheck -o csv > unconfirmed.csv`,
 		Args:        cli.Exactly(),
-		Annotations: map[string]string{cli.PrintsCSV: "yes"},
+		Annotations: map[string]string{cli.PrintsCSV: "yes", cli.OnlyReads: "yes"},
 		RunE:        func(c *cobra.Command, _ []string) error { return runRecheck(c.Context(), s, x) },
 	}
 	x.add(c.Flags())

@@ -29,8 +29,9 @@ The time is the registry's, and the name is the one that the status refers to. A
 so for a large country run it close to a node.`,
 		Example: `  dcann org signed-by accreditation.pem
   dcann org signed-by z6Mk… -o json`,
-		Args: cli.Exactly("KEY"),
-		RunE: func(c *cobra.Command, args []string) error { return runSignedBy(c.Context(), s, args[0]) },
+		Args:        cli.Exactly("KEY"),
+		Annotations: map[string]string{cli.OnlyReads: "yes"},
+		RunE:        func(c *cobra.Command, args []string) error { return runSignedBy(c.Context(), s, args[0]) },
 	}
 }
 

@@ -25,6 +25,8 @@ type statusOptions struct {
 	organisation            string // the identifier, as typed
 	keyFile, status, reason string
 	epoch                   uint64
+
+	confirmed string // the details that the status confirms, if they were not shown before
 }
 
 func (o *statusOptions) add(f *pflag.FlagSet) {
@@ -101,8 +103,8 @@ func (o *statusOptions) send(ctx context.Context, key cli.Signer, id registry.ID
 	if err != nil {
 		return err
 	}
-	s.Say("the status of organisation %s is now %s", id, o.status)
-	return signing.ShowResult(s, result, string(result.Op))
+	s.Say("the status of organisation %s is now %s%s", id, o.status, render.After(", with ", o.confirmed))
+	return s.ShowName(result, "status statement", string(result.Op))
 }
 
 // signAtHead signs the status in o, and shows the details of the organisation that an active status confirms.

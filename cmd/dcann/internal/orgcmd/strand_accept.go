@@ -1,14 +1,15 @@
 package orgcmd
 
 import (
+	"cmp"
 	"context"
-	"io"
 	"slices"
 
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/lists"
+	"github.com/dcann/dcann/cmd/dcann/internal/render"
 	"github.com/dcann/dcann/cmd/dcann/internal/signing"
 	"github.com/dcann/dcann/cmd/dcann/internal/strands"
 	"github.com/dcann/dcann/registry"
@@ -136,8 +137,9 @@ func runAccept(ctx context.Context, opts *acceptOptions) error {
 		return err
 	}
 
-	s.Say("the provider has %s strand %s of passport %s", opts.word(), sent.Strand, passport)
-	return s.Show(acceptResult{result, strand.Strand.Path}, func(w io.Writer) { _ = cli.PrintLine(w, "%s", result.Op) })
+	s.Say("the provider has %s strand %s of passport %s%s", opts.word(), cmp.Or(strand.Strand.ID, ref.name, string(sent.Strand)),
+		passport, render.After(", which has the path ", strand.Strand.Path))
+	return s.ShowName(acceptResult{result, strand.Strand.Path}, "statement", string(result.Op))
 }
 
 // acceptResult is the result for a single passport.
@@ -161,7 +163,7 @@ func (o *acceptOptions) strandRef() (strandRef, error) {
 	return ref, cli.ConfigError(err)
 }
 
-// checkedStrand finds the strand of a single passport, compares its path with --path, and shows it.
+// checkedStrand finds the strand of a single passport, and compares its path with --path.
 func (o *acceptOptions) checkedStrand(ctx context.Context, c *client.Client, passport registry.ID, ref strandRef) (registry.Disclosure, error) {
 	history, err := replayAnywhere(ctx, c, passport)
 	if err != nil {
@@ -177,9 +179,7 @@ func (o *acceptOptions) checkedStrand(ctx context.Context, c *client.Client, pas
 			return registry.Disclosure{}, err
 		}
 	}
-	if strand.Text != "" {
-		o.session.Say("strand %s has the path %s", strand.Strand.ID, strand.Strand.Path)
-	} else if o.accepted {
+	if strand.Text == "" && o.accepted {
 		o.session.Say("WARNING: the strand's path is unknown, and may be another customer's: %s", askForDisclosure)
 	}
 	return strand, nil

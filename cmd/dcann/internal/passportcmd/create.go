@@ -67,5 +67,5 @@ func runCreate(ctx context.Context, opts *createOptions) error {
 		return err
 	}
 	s.Say("the passport was created; whoever holds its keys owns it")
-	return signing.ShowResult(s, result, string(result.ID))
+	return s.ShowName(result, "passport", string(result.ID))
 }

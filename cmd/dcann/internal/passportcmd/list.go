@@ -21,9 +21,10 @@ func newListCommand(s *cli.Session) *cobra.Command {
 		Long: `Lists the passports that this wallet directory has made, changed or checked, as it last saw
 them. It asks no registry, which would learn that they belong together. KEYS names the rotation
 keys that are in the wallet directory. A star marks the passport of dcann wallet init.`,
-		Example: `  dcann passport list`,
-		Args:    cli.Exactly(),
-		RunE:    func(*cobra.Command, []string) error { return runList(s) },
+		Example:     `  dcann passport list`,
+		Args:        cli.Exactly(),
+		Annotations: map[string]string{cli.OnlyReads: "yes"},
+		RunE:        func(*cobra.Command, []string) error { return runList(s) },
 	}
 }
 

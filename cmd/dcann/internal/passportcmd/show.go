@@ -65,6 +65,7 @@ also sees her granted strands; dcann resolve shows only what others see.
 A deactivated or erased one is shown as what is left of it.`,
 		Example: `  dcann passport show did:dcann:xz:b…
   dcann passport show --key alice.pem -o json did:dcann:xz:b…`,
+		Annotations: map[string]string{cli.OnlyReads: "yes"},
 	}, runShow)
 }
 

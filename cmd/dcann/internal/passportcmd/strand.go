@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"io"
 	"slices"
 	"strings"
 	"sync"
@@ -60,6 +59,7 @@ have none of the special categories of data.`,
 		Example: `  dcann strand add --key alice.pem --id purchases --provider did:dcann:xz:b… \
       --path s/8f3c --visibility public --class PurchasesAndSpendingHabit did:dcann:xz:b…`,
 	}
+	opts.change.OnlyLosses = true
 	opts.strand.Add(c)
 	form := recordcmd.Form{OwnDID: true, OwnKey: true}
 	return recordcmd.BindChange(c, &opts.change, form, func(ctx context.Context) error { return runStrandAdd(ctx, opts) })
@@ -91,10 +91,9 @@ func runStrandAdd(ctx context.Context, opts *strandAddOptions) error {
 		return err
 	}
 	added := op.Disclosures[0]
-	s.Say("strand added; now the provider must accept it. Send this disclosure only to the provider: %s", added.Text)
-	s.Say("the provider runs: dcann strand accept --key FILE --strand DISCLOSURE --path PATH %s", opts.change.Record)
-	v := strandResult{result, added.Digest, added.Text}
-	return s.Show(v, func(w io.Writer) { _ = cli.PrintLine(w, "%s", v.Digest) })
+	s.Say("strand %s added, as a %s one. Only its provider should get this command, which accepts it: "+
+		"dcann strand accept --key FILE --path PATH %s --strand %s", added.Strand.ID, added.Strand.Visibility, result.ID, added.Text)
+	return s.ShowName(strandResult{result, added.Digest, added.Text}, "digest of the strand", string(added.Digest))
 }
 
 // editStrands submits an update of a passport in which edit has added or removed a strand.
@@ -162,8 +161,7 @@ func runStrandRemove(ctx context.Context, opts *strandRemoveOptions) error {
 	}
 
 	s.Say("strand removed: the registry forgets it once the change can no longer be undone")
-	v := strandResult{result, sent.Strand, ""}
-	return s.Show(v, func(w io.Writer) { _ = cli.PrintLine(w, "%s", v.Op) })
+	return s.ShowName(strandResult{result, sent.Strand, ""}, "operation", string(result.Op))
 }
 
 // digestOf returns the digest of a strand in force. It asks the registry for a granted one that this device does not know.

@@ -31,6 +31,7 @@ The registry shows the granted strands to a rotation key, so this works on a new
 Each is compared with what you have signed. Nothing proves that the registry leaves none out.`,
 		Example: `  dcann strand list
   dcann strand list --key alice.pem did:dcann:xz:b…`,
+		Annotations: map[string]string{cli.OnlyReads: "yes"},
 	}, runStrandList)
 }
 

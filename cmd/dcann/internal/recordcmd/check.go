@@ -66,7 +66,8 @@ The exit code is 0 if all is as the wallet knows it, and 1 if not.`,
 		Example: fmt.Sprintf(`  dcann %s check did:dcann:xz:b…
   dcann %[1]s check --hook notify-send did:dcann:xz:b…
   dcann %[1]s check --mine b… did:dcann:xz:b…`, of),
-		Args: cli.Exactly("DID"),
+		Args:        cli.Exactly("DID"),
+		Annotations: map[string]string{cli.OnlyReads: "yes"},
 	}
 
 	f := c.Flags()

@@ -40,8 +40,9 @@ func NewHistoryCommand(s *cli.Session, of string) *cobra.Command {
 		Long: `Lists every operation of a record, oldest first, and says what each has changed. Undone operations
 are listed too. This machine verifies each signature, and the chain back to the first operation,
 whose hash is the identifier.`,
-		Example: fmt.Sprintf("  dcann %s history did:dcann:xz:b…\n  dcann %s history -o json did:dcann:xz:b…", of, of),
-		Args:    cli.Exactly("DID"),
+		Example:     fmt.Sprintf("  dcann %s history did:dcann:xz:b…\n  dcann %s history -o json did:dcann:xz:b…", of, of),
+		Args:        cli.Exactly("DID"),
+		Annotations: map[string]string{cli.OnlyReads: "yes"},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.args = args
 			return runHistory(c.Context(), opts)

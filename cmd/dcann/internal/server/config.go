@@ -60,7 +60,8 @@ The default is the file that DCANN_CONFIG names, as in a container. DCANN_* vari
 file, and for no other.`,
 		Example: `  dcann config check D/*/node.yaml
   dcann config check --server gate /etc/dcann/gate.yaml`,
-		Args: cobra.ArbitraryArgs,
+		Args:        cobra.ArbitraryArgs,
+		Annotations: map[string]string{cli.OnlyReads: "yes"},
 	}
 	c.Flags().StringArrayVar(&flagged, "config", nil, "a `file` to check, as its server takes it")
 	c.Flags().StringVar(&name, "server", "", strings.Join(names, ", ")+" (default: the one that has the file's settings)")

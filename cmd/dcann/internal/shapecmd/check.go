@@ -47,7 +47,8 @@ A path such as purchase/2026-03.amazon.ndjson names the shape, and the month in 
 must lie. For any other FILE, and for - as standard input, give --shape.`,
 		Example: `  dcann shape check purchase/2026-03.amazon.ndjson
   dcann shape check --shape purchase orders.ndjson`,
-		Args: cli.AtLeast("FILE"),
+		Args:        cli.AtLeast("FILE"),
+		Annotations: map[string]string{cli.OnlyReads: "yes"},
 	}
 	named := c.Flags().String("shape", "", "the `shape` of the records, such as purchase (default: from the path)")
 	cli.Choices(c, "shape", cli.ShapeNames()...)

@@ -40,10 +40,11 @@ func viewOf(sh shape.Shape) shapeView {
 
 func newListCommand(s *cli.Session) *cobra.Command {
 	return &cobra.Command{
-		Use:     "list",
-		Short:   "list the shapes",
-		Example: "  dcann shape list",
-		Args:    cli.Exactly(),
+		Use:         "list",
+		Short:       "list the shapes",
+		Example:     "  dcann shape list",
+		Args:        cli.Exactly(),
+		Annotations: map[string]string{cli.OnlyReads: "yes"},
 		RunE: func(*cobra.Command, []string) error {
 			var all []shapeView
 			for _, sh := range shape.All() {
@@ -63,8 +64,9 @@ func newShowCommand(s *cli.Session) *cobra.Command {
 		Long:  "Shows the members of a record, and an example. With -o json it prints the shape's JSON Schema.",
 		Example: `  dcann shape show purchase
   dcann shape show purchase -o json > purchase.schema.json`,
-		Args:      cli.Exactly("SHAPE"),
-		ValidArgs: cli.ShapeNames(),
+		Args:        cli.Exactly("SHAPE"),
+		ValidArgs:   cli.ShapeNames(),
+		Annotations: map[string]string{cli.OnlyReads: "yes"},
 		RunE: func(_ *cobra.Command, args []string) error {
 			sh, err := cli.ParseShape(args[0])
 			if err != nil {

@@ -14,7 +14,8 @@ import (
 // Prompt also shows the user what she is about to sign.
 type Prompt struct {
 	cli.Prompt
-	approved inventory.Effects // shown last by Approve
+	OnlyLosses bool              // the command's result says what it has added, so a change that removes nothing is not shown before
+	approved   inventory.Effects // shown last by Approve
 }
 
 // NewPrompt returns the prompt of one command.
@@ -24,6 +25,9 @@ func NewPrompt(s *cli.Session) Prompt { return Prompt{Prompt: cli.Prompt{Session
 // warning elsewhere. A change that has to be signed again is not shown again.
 func (p *Prompt) Approve(ctx context.Context, e inventory.Effects) error {
 	if p.approved != nil && slices.Equal(p.approved, e) {
+		return nil
+	}
+	if p.OnlyLosses && !e.Loses() {
 		return nil
 	}
 

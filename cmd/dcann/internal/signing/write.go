@@ -3,7 +3,6 @@ package signing
 import (
 	"context"
 	"errors"
-	"io"
 	"time"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
@@ -111,13 +110,8 @@ func unkept(s *cli.Session, d registry.Disclosure, cause error) error {
 	return nil
 }
 
-// ShowResult prints the result of an operation or statement: all of it with -o json, otherwise text.
-func ShowResult(s *cli.Session, result client.Result, text string) error {
-	return s.Show(result, func(w io.Writer) { _ = cli.PrintLine(w, "%s", text) })
-}
-
-// ShowChanged is ShowResult for an operation on an existing record.
+// ShowChanged prints the result of an operation on an existing record.
 func ShowChanged(s *cli.Session, result client.Result) error {
 	s.Say("changed: operation %d of %s", result.Seq, result.ID)
-	return ShowResult(s, result, string(result.Op))
+	return s.ShowName(result, "operation", string(result.Op))
 }

@@ -30,7 +30,8 @@ To keep a proof, keep a copy of today's trust file beside it. With a root zone, 
 prints that file. A later one refuses the proof once a checkpoint key or a witness key is retired.`,
 		Example: `  dcann prove did:dcann:xz:b… > bundle.json
   dcann prove --version bciq… did:dcann:xz:b… | dcann verify -`,
-		Args: cli.Exactly("DID"),
+		Args:        cli.Exactly("DID"),
+		Annotations: map[string]string{cli.OnlyReads: "yes"},
 	}
 	c.Flags().StringVar(&opts.version, "version", "", "an operation of the record: prove the record as that operation left it")
 	c.RunE = func(c *cobra.Command, args []string) error {

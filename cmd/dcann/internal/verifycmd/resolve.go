@@ -96,7 +96,7 @@ may find more.`,
   dcann resolve - < identifiers.txt
   dcann resolve customers.csv -o csv --out resolved.csv`,
 		Args:        cobra.ArbitraryArgs,
-		Annotations: map[string]string{cli.PrintsCSV: "yes"},
+		Annotations: map[string]string{cli.PrintsCSV: "yes", cli.OnlyReads: "yes"},
 	}
 	c.RunE = func(c *cobra.Command, args []string) error {
 		opts.args = args

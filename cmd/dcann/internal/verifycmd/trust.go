@@ -32,7 +32,8 @@ Without flags, the registry is asked for its key. Compare that key with the one 
 operator has published elsewhere. An operator makes the file from the checkpoint key itself.`,
 		Example: `  dcann trust > trust.txt
   dcann trust --key checkpoint-key.pem --origin registry.example/fr`,
-		Args: cli.Exactly(),
+		Args:        cli.Exactly(),
+		Annotations: map[string]string{cli.OnlyReads: "yes"},
 	}
 	c.Flags().StringVar(&opts.key, "key", "", "the checkpoint key: a key file or a Multikey")
 	c.Flags().StringVar(&opts.origin, "origin", "",

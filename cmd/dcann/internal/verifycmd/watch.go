@@ -56,7 +56,8 @@ is from this registry. If it is, forget everything and begin with --after start.
   dcann watch
   dcann watch --after 1795000000000.1200 -o json
   dcann watch did:dcann:xz:b…`,
-		Args: cobra.ArbitraryArgs,
+		Args:        cobra.ArbitraryArgs,
+		Annotations: map[string]string{cli.OnlyReads: "yes"},
 	}
 	f := c.Flags()
 	f.StringVar(&opts.after, "after", wire.CursorStart, "cursor after which to begin, as printed; start is the beginning of the journal")

@@ -83,8 +83,9 @@ follows, and compares that with what the other countries have cosigned. So a spl
 and its evidence is kept for dcann evidence. With -o json it prints the whole zone.
 
 The exit code is 1 if a registry's answer was wrong, 3 if one was missing or stale, and otherwise 0.`,
-		Example: `  dcann zone status --zone https://zone.example --zone-root 1.root.json`,
-		Args:    cli.Exactly(),
+		Example:     `  dcann zone status --zone https://zone.example --zone-root 1.root.json`,
+		Args:        cli.Exactly(),
+		Annotations: map[string]string{cli.OnlyReads: "yes"},
 	}
 
 	flags.Add(c.Flags())
@@ -199,8 +200,9 @@ func newTrustCommand(s *cli.Session) *cobra.Command {
 		Long: `Prints what clients demand of a country by default: for dcann verify and evidence, or
 to edit. If dcann resolve has both the zone and a trust file, the file says whose signatures
 the countries in it need.`,
-		Example: `  dcann zone trust --zone https://zone.example --zone-root 1.root.json fr > trust.txt`,
-		Args:    cli.Exactly("COUNTRY"),
+		Example:     `  dcann zone trust --zone https://zone.example --zone-root 1.root.json fr > trust.txt`,
+		Args:        cli.Exactly("COUNTRY"),
+		Annotations: map[string]string{cli.OnlyReads: "yes"},
 	}
 
 	flags.Add(c.Flags())
