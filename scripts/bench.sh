@@ -6,7 +6,7 @@
 #   no mode    measure one node
 #   --cluster  measure three nodes on this machine
 #   --log      measure what log and map add to writes on one node and on three, and how fast proofs are served
-#   --table    measure the first table of docs/performance.md, each row against a peer or a limit. ROW is
+#   --table    measure the first table of docs/reference/performance.md, each row against a peer or a limit. ROW is
 #              resolves, creates, gate, batch, restart or failover; the default is all of them. The rows changes, replay
 #              and bucket, about backups, run only when named. So do distance and follow, which need root. For some of their
 #              parts, write distance:lookups,contact,batch,audit,loopback or follow:changes,cache without the others

@@ -52,7 +52,7 @@ func documentedCommands() (list []*cobra.Command) {
 	return list
 }
 
-// commandReference renders docs/cli.md.
+// commandReference renders docs/reference/cli.md.
 func commandReference() string {
 	var page strings.Builder
 	page.WriteString(strings.ReplaceAll(referenceIntro, "~", "`"))
@@ -102,10 +102,10 @@ func referenceSection(c *cobra.Command) string {
 	return section
 }
 
-// TestCommandReference checks that docs/cli.md has the help of the commands as it is now.
+// TestCommandReference checks that docs/reference/cli.md has the help of the commands as it is now.
 func TestCommandReference(t *testing.T) {
 	t.Parallel()
-	checkGenerated(t, "../../docs/cli.md", commandReference())
+	checkGenerated(t, "../../docs/reference/cli.md", commandReference())
 }
 
 // checkGenerated compares a generated file with want. With -update-reference, it writes the file first.

@@ -22,7 +22,7 @@ type leak struct {
 	useNew  func() error // shows that the owner can go on
 }
 
-// secrets has a row for each row of the table of keys in docs/security.md.
+// secrets has a row for each row of the table of keys in docs/reference/security.md.
 var secrets = map[string]struct {
 	start    func(*testing.T) leak
 	realTime bool   // it needs real sockets
@@ -56,7 +56,7 @@ var secrets = map[string]struct {
 }
 
 func TestEverySecretOfTheManualHasARow(t *testing.T) {
-	_, table, _ := strings.Cut(textOf("../../docs/security.md"), "\n| secret |")
+	_, table, _ := strings.Cut(textOf("../../docs/reference/security.md"), "\n| secret |")
 	table, _, _ = strings.Cut(table, "\n\n")
 
 	var documented []string
@@ -66,7 +66,7 @@ func TestEverySecretOfTheManualHasARow(t *testing.T) {
 	slices.Sort(documented)
 
 	if tested := slices.Sorted(maps.Keys(secrets)); !slices.Equal(documented, tested) {
-		t.Errorf("docs/security.md has the secrets\n%q\nand the table of tests has\n%q", documented, tested)
+		t.Errorf("docs/reference/security.md has the secrets\n%q\nand the table of tests has\n%q", documented, tested)
 	}
 }
 

@@ -82,7 +82,7 @@ func serverCases(t *testing.T, f serverFixture) []serverCase {
 	}
 }
 
-// TestEveryServerSharesSettingsProbesAndSignals checks the behaviour that docs/configuration.md promises for all
+// TestEveryServerSharesSettingsProbesAndSignals checks the behaviour that docs/reference/configuration.md promises for all
 // servers.
 func TestEveryServerSharesSettingsProbesAndSignals(t *testing.T) {
 	t.Parallel()

@@ -1,4 +1,4 @@
-// Example-shop serves the shop of internal/apps/shop, for a company that the registry has accredited (docs/grants.md).
+// Example-shop serves the shop of internal/apps/shop, for a company that the registry has accredited (docs/apps/grants.md).
 package main
 
 import (

@@ -1,4 +1,4 @@
-# A country, a resolver, a gate, a wallet's host and a connector, each under a profile of its name. See containers.md.
+# A country, a resolver, a gate, a wallet's host and a connector, each under a profile of its name. See docs/guides/containers.md.
 # All ports are on this machine's loopback: put a proxy with HTTPS in front of them.
 name: dcann
 

@@ -1,4 +1,4 @@
-# Prometheus rules for all DCANN servers; see monitoring.md in the manual.
+# Prometheus rules for all DCANN servers; see docs/guides/monitoring.md.
 #
 # Give each registry, and each other kind of server, a job of its own whose name begins with "dcann".
 # The severity "page" means that somebody must look now; "ticket" can wait until the morning.

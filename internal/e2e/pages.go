@@ -1,8 +1,8 @@
 package e2e
 
 import (
+	"io/fs"
 	"os"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -11,13 +11,13 @@ import (
 // The pages whose commands the suite manual cannot type.
 const (
 	// FirstDay needs a release and systemd. scripts/release/check-first-day.sh types its commands.
-	FirstDay = "docs/first-day.md"
+	FirstDay = "docs/guides/first-day.md"
 	// Installing needs a release and root. scripts/release/check.sh types its commands.
 	Installing = "docs/installing.md"
 	// Backups needs three servers and a bucket. TestBackupsPage types its commands.
 	Backups = "docs/backups.md"
 	// Containers needs a release and a container engine. The suite containers types its commands.
-	Containers = "docs/containers.md"
+	Containers = "docs/guides/containers.md"
 	// Runbook has the operator's procedures. Its commands name machines and need systemd, so the suite runbook types them.
 	Runbook = "docs/runbook.md"
 	// Disaster has further procedures, in the same form.
@@ -33,16 +33,13 @@ var ShellBlock = regexp.MustCompile("(?ms)^```sh\n(.*?)^```$(?:\n\n^```text\n(.*
 // Pages returns the paths of the README and of all pages under docs.
 func Pages(t *testing.T) []string {
 	t.Helper()
-	files, err := os.ReadDir(filepath.Join(Root(), "docs"))
-	if err != nil {
-		t.Fatal(err)
-	}
-
 	pages := []string{"README.md"}
-	for _, f := range files {
-		if filepath.Ext(f.Name()) == ".md" {
-			pages = append(pages, "docs/"+f.Name())
+	for _, pattern := range []string{"docs/*.md", "docs/*/*.md"} {
+		found, err := fs.Glob(os.DirFS(Root()), pattern)
+		if err != nil {
+			t.Fatal(err)
 		}
+		pages = append(pages, found...)
 	}
 	return pages
 }

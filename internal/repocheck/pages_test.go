@@ -72,11 +72,11 @@ func TestReadmeListsPages(t *testing.T) {
 // TestRoutesPageListsEveryPath checks that the table of routes has every path of openapi.yaml.
 func TestRoutesPageListsEveryPath(t *testing.T) {
 	t.Parallel()
-	page := e2e.ReadFile(t, "docs/http.md")
+	page := e2e.ReadFile(t, "docs/reference/http.md")
 	paths := regexp.MustCompile(`(?m)^  (/\S+):$`).FindAllStringSubmatch(e2e.ReadFile(t, "node/api/openapi.yaml"), -1)
 	for _, path := range paths {
 		if !regexp.MustCompile("(?m)^\\| [^|]*[` ]" + regexp.QuoteMeta(path[1]) + "`").MatchString(page) {
-			t.Errorf("docs/http.md: the table of routes has no row for %s", path[1])
+			t.Errorf("docs/reference/http.md: the table of routes has no row for %s", path[1])
 		}
 	}
 	if len(paths) < 20 {
@@ -93,7 +93,7 @@ func TestPagesNameNoCommits(t *testing.T) {
 	}
 
 	for _, page := range e2e.Pages(t) {
-		if page == "docs/performance.md" {
+		if page == "docs/reference/performance.md" {
 			continue
 		}
 		text := e2e.ReadFile(t, page)

@@ -87,10 +87,10 @@ func TestShapeVectors(t *testing.T) {
 	}
 }
 
-// Each shape has a known data class, a valid example, and id as its first member. docs/records.md lists its other
+// Each shape has a known data class, a valid example, and id as its first member. docs/apps/records.md lists its other
 // members.
 func TestEachShapeIsValidAndDocumented(t *testing.T) {
-	manual, err := os.ReadFile("../../docs/records.md")
+	manual, err := os.ReadFile("../../docs/apps/records.md")
 	if err != nil {
 		t.Fatal(err)
 	}

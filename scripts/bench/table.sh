@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2154,SC2034,SC1091 # it shares its variables with bench.sh
-# The first table of docs/performance.md: what bench.sh --table measures. Read by bench.sh, whose functions it uses.
+# The first table of docs/reference/performance.md: what bench.sh --table measures. Read by bench.sh, whose functions it uses.
 # This program and its peer run side by side, and get the same load by turns.
 
 small=${small:-100000}

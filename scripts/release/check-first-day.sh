@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Types the commands of docs/first-day.md on a laptop and three servers, each a machine of machine.sh, and checks the country.
+# Types the commands of docs/guides/first-day.md on a laptop and three servers, each a machine of machine.sh, and checks the country.
 # TestFirstDayIsShort counts the commands. There is no internet, so Debian's packages are installed beforehand.
 #
 #   check-first-day.sh prepare      on the system of which check.sh then makes the four machines
@@ -10,7 +10,7 @@ set -Eeuo pipefail
 exec 3>&2
 trap '{ echo "failed in line $LINENO: $BASH_COMMAND"; tail -n 30 /run/printed
   journalctl --no-pager -n 60 -u "dcann*" -u caddy; } >&3' ERR
-page=/root/docs/first-day.md typed=/root/typed-first-day
+page=/root/docs/guides/first-day.md typed=/root/typed-first-day
 # shellcheck source=scripts/release/blocks.sh
 . /root/blocks.sh
 # shellcheck source=scripts/release/check-backups.sh

@@ -4,7 +4,7 @@
 # caddy, prometheus, openssh-server and iproute2 too.
 #
 #   check.sh SYSTEM FIRST-DAY-SYSTEM
-#   check.sh --first-day FIRST-DAY-SYSTEM    makes the release once, and types only docs/first-day.md
+#   check.sh --first-day FIRST-DAY-SYSTEM    makes the release once, and types only docs/guides/first-day.md
 set -euo pipefail
 # The mounts and the machines end with this script, also after SIGKILL.
 [ $$ = 1 ] || exec unshare --mount --pid --fork --kill-child --mount-proc "$0" "$@"

@@ -14,7 +14,8 @@ const docDir = "share/doc/dcann/"
 // copied names the files of the repository that a release carries, and where. Directories that * stands for are kept.
 var copied = [][2]string{
 	{"README.md", docDir}, {"CHANGELOG.md", docDir}, {"LICENSE", docDir},
-	{"docs/*.md", docDir + "docs/"}, {"docs/*.jpg", docDir + "docs/"}, {"docs/*.svg", docDir + "docs/"},
+	{"docs/*.md", docDir + "docs/"}, {"docs/*.jpg", docDir + "docs/"},
+	{"docs/*/*.md", docDir + "docs/"}, {"docs/*/*.svg", docDir + "docs/"},
 	{"docs/recipes/*.*", docDir + "docs/recipes/"}, {"docs/recipes/*/*.go", docDir + "docs/recipes/"},
 	{"registry/*.md", docDir + "registry/"}, {"registry/*.svg", docDir + "registry/"},
 	{"docs/deploy/*.*", "share/dcann/"}, {"docs/deploy/*/*.*", "share/dcann/"},

@@ -60,7 +60,7 @@ func TestVersionIsDerivedFromGitTags(t *testing.T) {
 // The Windows archive has the program as dcann.exe and the documents, but no man pages.
 func TestZipHasProgramAndDocuments(t *testing.T) {
 	r := release{out: t.TempDir(), version: "v1.2.3"}
-	files := []file{text("bin/dcann", []byte("MZ")), text("share/man/man1/dcann.1.gz", nil), text(docDir+"docs/cli.md", nil)}
+	files := []file{text("bin/dcann", []byte("MZ")), text("share/man/man1/dcann.1.gz", nil), text(docDir+"docs/reference/cli.md", nil)}
 	if err := r.writeZip(target{"windows", "arm64"}, files); err != nil {
 		t.Fatal(err)
 	}
@@ -70,7 +70,7 @@ func TestZipHasProgramAndDocuments(t *testing.T) {
 	}
 	defer z.Close()
 
-	if program, err := fs.ReadFile(z, "dcann.exe"); string(program) != "MZ" || len(z.File) != 2 || z.File[1].Name != "docs/cli.md" {
+	if program, err := fs.ReadFile(z, "dcann.exe"); string(program) != "MZ" || len(z.File) != 2 || z.File[1].Name != "docs/reference/cli.md" {
 		t.Errorf("%d files, and dcann.exe is %q, %v, want the program and one page", len(z.File), program, err)
 	}
 }

@@ -1,4 +1,4 @@
-# A country's registry of three nodes. See containers.md.
+# A country's registry of three nodes. See docs/guides/containers.md.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:

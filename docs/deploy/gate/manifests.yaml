@@ -1,5 +1,5 @@
 # A gate that keeps its data on its own volume. More replicas need the settings store and bucket.
-# See containers.md.
+# See docs/guides/containers.md.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:

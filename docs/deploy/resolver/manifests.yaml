@@ -1,4 +1,4 @@
-# A resolver for the programs in this cluster. It has no Ingress, because they believe its answers. See containers.md.
+# A resolver for the programs in this cluster. It has no Ingress, because they believe its answers. See docs/guides/containers.md.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:

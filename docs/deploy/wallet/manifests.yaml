@@ -1,4 +1,4 @@
-# The host of the wallet for browsers. See containers.md.
+# The host of the wallet for browsers. See docs/guides/containers.md.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:

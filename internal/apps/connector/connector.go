@@ -1,4 +1,4 @@
-// Package connector joins the parts of a company's connector (docs/connector.md). To the company's applications it is an
+// Package connector joins the parts of a company's connector (docs/apps/connector.md). To the company's applications it is an
 // OpenID Connect provider (package login), a REST API (api) and a sender of webhooks (webhooks). Package news keeps
 // it up to date, and package customers has its rows.
 //

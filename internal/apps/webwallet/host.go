@@ -1,4 +1,4 @@
-// Package webwallet is the host of the wallet in a browser (docs/wallet.md). It serves the files of page/ and of the
+// Package webwallet is the host of the wallet in a browser (docs/apps/wallet.md). It serves the files of page/ and of the
 // JavaScript client, and the answers of a verifying resolver. It holds no key and no account: the page talks to
 // registries and gates itself. Start reading at host.go.
 package webwallet

@@ -44,7 +44,7 @@ func testEarlierFiles(t *testing.T, e engine, move func(*operator)) {
 
 func deployEarlier(o *operator) {
 	present := o.sections
-	o.sections = parsePage(o.shell("git -c safe.directory='*' show "+earlierCommit+":"+e2e.Containers), o.engine)
+	o.sections = parsePage(o.shell("git -c safe.directory='*' show "+earlierCommit+":docs/containers.md"), o.engine)
 
 	// A directory stands in for the network share.
 	o.shell(`install -d -o 65532 -g 65532 -m 700 /srv/backups/{country,gate}

@@ -1,6 +1,6 @@
 //go:build e2e && linux
 
-// Package containers types the commands of docs/containers.md on real container engines, with the image of the last commit.
+// Package containers types the commands of docs/guides/containers.md on real container engines, with the image of the last commit.
 package containers
 
 import (

@@ -27,7 +27,7 @@ import (
 
 const (
 	recoveryWindow = 3 * time.Second
-	memoryLimit    = 384 << 20 // the least that docs/sizing.md allows
+	memoryLimit    = 384 << 20 // the least that docs/reference/sizing.md allows
 	roundTrip      = 150 * time.Millisecond
 	oldPassports   = 2000 // made in bulk at the start, so that a copy of the state takes time
 )

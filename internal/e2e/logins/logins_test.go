@@ -1,6 +1,6 @@
 //go:build e2e
 
-// Package logins_test signs in at a real connector with other people's libraries, set up as docs/connector.md says.
+// Package logins_test signs in at a real connector with other people's libraries, set up as docs/apps/connector.md says.
 package logins_test
 
 import (
@@ -82,7 +82,7 @@ func TestOtherPeoplesLibrariesSignIn(t *testing.T) {
 		return nil
 	})
 
-	manual := read("../../../docs/connector.md")
+	manual := read("../../../docs/apps/connector.md")
 	for _, c := range clients {
 		t.Run(c.name, func(t *testing.T) {
 			// The shop's source must contain the setting that the manual gives for its library.

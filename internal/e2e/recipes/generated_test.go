@@ -33,7 +33,7 @@ func TestGeneratedClients(t *testing.T) {
 
 	// The manual's login gives the connector a customer with an e-mail address.
 	login := regexp.MustCompile("(?s)# Test your login in CI\n.*?```sh\n(.*?)```")
-	s.shell(t, login.FindStringSubmatch(e2e.ReadFile(t, "docs/connector.md"))[1])
+	s.shell(t, login.FindStringSubmatch(e2e.ReadFile(t, "docs/apps/connector.md"))[1])
 
 	s.shell(t, `curl -sf -o clients/registry.yaml "$DCANN_REGISTRY/openapi.yaml"
 		curl -sf -o clients/gate.yaml "$GATE/dcann/openapi.yaml"

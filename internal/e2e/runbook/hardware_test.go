@@ -17,7 +17,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
-// hardwareSite is a workspace with a token of SoftHSM and its own ssh-agent, as docs/hardware.md sets them up.
+// hardwareSite is a workspace with a token of SoftHSM and its own ssh-agent, as docs/guides/hardware.md sets them up.
 type hardwareSite struct {
 	*workspace
 	agent *proc.Process
@@ -87,14 +87,14 @@ func newHardwareSite(t *testing.T, curves map[string]string) *hardwareSite {
 	h.export("DCANN_WALLET", filepath.Join(h.dir, "wallet"))
 	h.export("DCANN_REGISTRY", "https://n1.fr.example")
 
-	h.mustRun(h.block("hardware.md", "--init-token"))
+	h.mustRun(h.block("guides/hardware.md", "--init-token"))
 	for label, curve := range curves {
 		own := strings.NewReplacer("next-key", label, "edwards25519", curve, "--id 01", fmt.Sprintf("--id %x", label))
-		h.mustRun(own.Replace(h.block("hardware.md", "--keypairgen")))
+		h.mustRun(own.Replace(h.block("guides/hardware.md", "--keypairgen")))
 	}
 	h.startAgent()
 	for label := range curves {
-		h.mustRun(strings.ReplaceAll(h.block("hardware.md", "ssh-add -L"), "next-key", label))
+		h.mustRun(strings.ReplaceAll(h.block("guides/hardware.md", "ssh-add -L"), "next-key", label))
 	}
 	return h
 }
@@ -151,13 +151,13 @@ func (h *hardwareSite) awaitReadyz(url, what string, ok func(text string) bool) 
 }
 
 func (h *hardwareSite) startAgent() {
-	command, _, _ := strings.Cut(h.block("hardware.md", "ssh-agent -D"), " &")
+	command, _, _ := strings.Cut(h.block("guides/hardware.md", "ssh-agent -D"), " &")
 	h.agent = h.background(command)
 	h.await("the agent listens", func() bool {
 		_, err := os.Stat(filepath.Join(h.dir, "agent.sock"))
 		return err == nil
 	})
-	h.mustRun(h.block("hardware.md", "ssh-add -s"))
+	h.mustRun(h.block("guides/hardware.md", "ssh-add -s"))
 }
 
 // moveCheckpointKey founds a registry whose key is a file, and follows the runbook. It leaves next.txt, a trust file that
@@ -243,7 +243,7 @@ func (h *hardwareSite) startConnector() {
 
 // signIn logs Ada in with the manual's shell functions. Her wallet verifies the connector's request and the gate's receipt.
 func (h *hardwareSite) signIn() {
-	block := h.block("connector.md", "sign_in()")
+	block := h.block("apps/connector.md", "sign_in()")
 	functions := block[strings.Index(block, "browse()"):strings.LastIndex(block, "sign_in ")]
 	h.expectOutput(functions+`sign_in "$LOGIN"`, "callback?code=")
 }

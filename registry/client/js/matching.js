@@ -1,5 +1,5 @@
 // Ranks the offers that a wallet's host lists, by the holder's tags and wishes, on the holder's device
-// (docs/offers.md). Nothing here checks a signature: do that with Offer, for those that are shown.
+// (docs/apps/offers.md). Nothing here checks a signature: do that with Offer, for those that are shown.
 import { ensure, Refusal } from './form.js'
 import { daysOf } from './permission.js'
 

@@ -13,7 +13,7 @@ const (
 	// removals are so many that a pass rewrites every table of records, as it does in a living country.
 	removals = 3000
 
-	// The defaults of a node, from docs/configuration.md.
+	// The defaults of a node, from docs/reference/configuration.md.
 	scrubEvery     = time.Hour
 	eraseWithin    = 7 * 24 * time.Hour
 	bytesPerPeriod = 256 << 20

@@ -1,4 +1,4 @@
-# An attestor of identity links (docs/links.md). Paths are from this file's directory.
+# An attestor of identity links (docs/apps/links.md). Paths are from this file's directory.
 data: /var/lib/dcann-attestor
 http: :443
 shutdown-delay: 5s

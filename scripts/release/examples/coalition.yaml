@@ -1,4 +1,4 @@
-# A coalition (docs/comparison.md). Paths are from this file's directory.
+# A coalition (docs/apps/comparison.md). Paths are from this file's directory.
 data: /var/lib/dcann-coalition
 http: :443
 shutdown-delay: 5s

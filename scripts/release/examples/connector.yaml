@@ -1,4 +1,4 @@
-# A connector (docs/connector.md). dcann connector init writes such a file, and those that it names.
+# A connector (docs/apps/connector.md). dcann connector init writes such a file, and those that it names.
 # Paths are from this file's directory. Put PGPASSWORD into connector.env beside it.
 data: /var/lib/dcann-connector
 # Your company, and a sign key of its record.

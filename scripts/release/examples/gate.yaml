@@ -1,4 +1,4 @@
-# A vault provider's gate (docs/gate.md). Paths are from this file's directory.
+# A vault provider's gate (docs/apps/gate.md). Paths are from this file's directory.
 data: /var/lib/dcann-gate
 http: :443
 shutdown-delay: 5s

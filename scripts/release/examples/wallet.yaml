@@ -1,4 +1,4 @@
-# A host of the wallet for browsers (docs/wallet.md). Paths are from this file's directory.
+# A host of the wallet for browsers (docs/apps/wallet.md). Paths are from this file's directory.
 data: /var/lib/dcann-wallet
 # Passkeys belong to this name, so never change it.
 host-name: wallet.example

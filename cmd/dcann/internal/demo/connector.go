@@ -56,7 +56,7 @@ func (s *servers) startConnector(ctx context.Context) error {
 
 // connectorHint tells a developer what his application needs.
 const connectorHint = `
-Sign in to your own application with OpenID Connect (docs/companies.md):
+Sign in to your own application with OpenID Connect (docs/apps/companies.md):
    issuer    $issuer
    client    app, with the scopes openid profile email address purchases
    secret    $secret

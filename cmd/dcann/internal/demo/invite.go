@@ -89,7 +89,7 @@ The servers keep running until Ctrl-C. Try them in your browser:
    wallet    %-34s see who has read your data, and revoke a grant
    explorer  %-34s the countries, and who is accredited
 Made-up orders for the wallet's import: %s
-For a terminal (docs/holders.md): . %s
+For a terminal (docs/apps/holders.md): . %s
 `, h.sh.vars["site"]+"/", h.servers.walletURL(), "http://"+localhost(h.sh.vars["explorer"])+"/explorer/",
 		h.sh.vars["orders"], quoted(file))
 	if h.sh.vars["alice"] != "" {

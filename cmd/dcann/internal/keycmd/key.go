@@ -18,7 +18,7 @@ z6Mk… or zDn…, and is what a passport lists. dcann writes PKCS#8 in PEM, wit
 reads SEC1, DER, JWK and the keys of OpenSSH. Where a key is only listed, its public half is enough.
 
 For a key in a hardware module, the file has two lines: "ssh-agent" with the path of the agent's
-socket, and the key's line of ssh-add -L. The manual's hardware.md has the steps.
+socket, and the key's line of ssh-add -L. The manual's guides/hardware.md has the steps.
 
 A key file can be anywhere. A key with a name is a file in your wallet directory (--wallet):
 other commands take the name where they take a file, unless a file of that name is there.`,

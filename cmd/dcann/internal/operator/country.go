@@ -32,7 +32,7 @@ const (
 func NewCountryCommand(s *cli.Session, nodeKind process.Kind) *cobra.Command {
 	return cli.Group("country", "set up the first country of a network, with all its servers",
 		`Sets up the servers of a registry, with a new root zone, auditors, resolvers, a witness, a gate
-and a wallet's host, for the units of the package. The manual's first-day.md has all steps.
+and a wallet's host, for the units of the package. The manual's guides/first-day.md has all steps.
 To join a zone that exists, see dcann cluster init.`,
 		newCountryInitCommand(s), newCountryPackCommand(s, nodeKind))
 }

@@ -25,7 +25,7 @@ func newClusterSecretCommand(a *cli.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "secret --dir DIR",
 		Short: "print the nodes' settings and keys as a Kubernetes Secret",
-		Long: `Prints the Secret "keys" for the manifests of the manual's containers.md. Apply it again after
+		Long: `Prints the Secret "keys" for the manifests of the manual's guides/containers.md. Apply it again after
 you have added or removed a node, renewed a certificate, or changed a setting.
 
 The Secret has each node's settings, certificate and key as NAME.yaml, NAME.crt and NAME.key. It

@@ -35,7 +35,7 @@ type refusalKind struct {
 	status      int
 }
 
-// accessLog writes one line for each call (docs/connector.md, "The access log"). Paths, queries, headers and the texts of
+// accessLog writes one line for each call (docs/apps/connector.md, "The access log"). Paths, queries, headers and the texts of
 // errors can hold secrets and the names of files, so a line has none of them.
 type accessLog struct {
 	log      *slog.Logger

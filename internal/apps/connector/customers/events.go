@@ -15,7 +15,7 @@ import (
 // EventType says what has happened.
 type EventType string
 
-// The types of events (docs/connector.md).
+// The types of events (docs/apps/connector.md).
 const (
 	EventGranted   EventType = "permission.granted"
 	EventChanged   EventType = "permission.changed"

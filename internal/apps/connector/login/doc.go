@@ -1,4 +1,4 @@
-// Package login is the connector's OpenID Connect provider (docs/connector.md, "Login"): the code flow, on
+// Package login is the connector's OpenID Connect provider (docs/apps/connector.md, "Login"): the code flow, on
 // zitadel/oidc.
 //
 //	/authorize  checks the application's request, seals it into a cookie, and shows the wallets    authorize.go

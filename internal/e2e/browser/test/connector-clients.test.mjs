@@ -1,5 +1,5 @@
 // Four OpenID Connect clients that know nothing of DCANN sign one person in. Their settings are those of
-// docs/connector.md.
+// docs/apps/connector.md.
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
@@ -13,7 +13,7 @@ import { checkScreen, newPhone, test, testbed } from '../lib/index.mjs'
 import { freePorts, repository, Server } from '../lib/testbed.mjs'
 import { press, waitForError, waitForScreen } from './steps-passport.mjs'
 
-const manual = readFileSync(join(repository, 'docs/connector.md'), 'utf8')
+const manual = readFileSync(join(repository, 'docs/apps/connector.md'), 'utf8')
 
 /** Returns the block under a heading of the manual, with an application's values in place of the examples. */
 function fromManual(heading, { issuer, id, secret, url }) {

@@ -1,5 +1,5 @@
 // Tests a customer's grants, from the first sign-in to the revocation, at two companies that run a connector, and the
-// applications of docs/companies.md on the demo.
+// applications of docs/apps/companies.md on the demo.
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
 import { once } from 'node:events'
@@ -189,7 +189,7 @@ test(
   "the manual's applications sign her in on the demo, show her purchases, and hear of her revocation",
   async (t) => {
     const manual = ['companies', 'connector']
-      .map((page) => readFileSync(join(repository, `docs/${page}.md`), 'utf8'))
+      .map((page) => readFileSync(join(repository, `docs/apps/${page}.md`), 'utf8'))
       .join('')
     const codeBlock = (language) => manual.match(new RegExp(`^\`\`\`${language}\n([^]*?)^\`\`\``, 'm'))[1]
     const dir = join(testbed.dir, 'applications')

@@ -44,7 +44,7 @@ async function startApplication(t, name, wallet = testbed.wallet.url) {
   mkdirSync(dir)
   symlinkSync(join(repository, 'internal/e2e/browser/node_modules'), join(dir, 'node_modules'))
 
-  const manual = readFileSync(join(repository, 'docs/companies.md'), 'utf8')
+  const manual = readFileSync(join(repository, 'docs/apps/companies.md'), 'utf8')
   const [, example] = manual.match(/^```js\n([^]*?)^```/m)
   const source = example.replace('openid purchases', 'openid profile email').replace('purchase?format=csv', 'email')
   writeFileSync(join(dir, 'app.mjs'), source)

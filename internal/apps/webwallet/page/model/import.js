@@ -1,4 +1,4 @@
-// Imports the records of a company's export into the holder's vault, and undoes imports (docs/records.md, "Import").
+// Imports the records of a company's export into the holder's vault, and undoes imports (docs/apps/records.md, "Import").
 //
 // A strand is one of the holder's data folders. A shape is a type of record, such as "purchase".
 //

@@ -1,4 +1,4 @@
-// Reads and writes the holder's records (docs/records.md). A shape is a type of record, such as "purchase". Its records
+// Reads and writes the holder's records (docs/apps/records.md). A shape is a type of record, such as "purchase". Its records
 // are stored as NDJSON files in the strands that have its class.
 //
 // A strand is one of the holder's data folders.
