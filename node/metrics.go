@@ -14,7 +14,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// metrics collects the metrics of a node, except those about requests (node/api/metrics.go). docs/guides/monitoring.md has a
+// metrics collects the metrics of a node, except those about requests (node/api/metrics.go). docs/reference/metrics.md has a
 // table of all metrics.
 type metrics struct {
 	node    *Node

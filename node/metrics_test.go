@@ -59,16 +59,16 @@ func metricsOf(t *testing.T) (metrics []exportedMetric) {
 	return metrics
 }
 
-// TestMetricsTable compares the table of metrics in docs/guides/monitoring.md with the code.
+// TestMetricsTable compares the table of metrics in docs/reference/metrics.md with the code.
 func TestMetricsTable(t *testing.T) {
 	t.Parallel()
-	text, err := os.ReadFile("../docs/guides/monitoring.md")
+	text, err := os.ReadFile("../docs/reference/metrics.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	_, after, _ := strings.Cut(string(text), "\n## Metrics\n")
-	table, _, _ := strings.Cut(after, "\n## Alerts\n")
+	_, after, _ := strings.Cut(string(text), "\n## A node\n")
+	table, _, _ := strings.Cut(after, "\n## ")
 	listed := map[string]string{}
 	for _, row := range metricRow.FindAllStringSubmatch(table, -1) {
 		listed[row[1]] = row[2] + ": " + row[3]
@@ -91,13 +91,13 @@ func TestMetricsTable(t *testing.T) {
 		kind, help, _ := strings.Cut(what, ": ")
 		rows = append(rows, fmt.Sprintf("| `%s` | %s | %s |", name, kind, help))
 		if listed[name] != what {
-			t.Errorf("%s is %q: the table in docs/guides/monitoring.md says %q", name, what, listed[name])
+			t.Errorf("%s is %q: the table in docs/reference/metrics.md says %q", name, what, listed[name])
 		}
 	}
 
 	for name := range listed {
 		if have[name] == "" && !strings.HasPrefix(name, "dcann_http_") { // some of these exist only after other requests
-			t.Errorf("%s is in docs/guides/monitoring.md, and no node has it", name)
+			t.Errorf("%s is in docs/reference/metrics.md, and no node has it", name)
 		}
 	}
 

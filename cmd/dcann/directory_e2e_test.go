@@ -23,7 +23,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
-// TestFullReadOnlyOrCorruptDataDirectory checks each program against the table in docs/runbook.md. An expected outcome
+// TestFullReadOnlyOrCorruptDataDirectory checks each program against the table in docs/reference/servers.md. An expected outcome
 // is a pattern that matches either "STATUS BODY" of /readyz, or "exit CODE: OUTPUT".
 func TestFullReadOnlyOrCorruptDataDirectory(t *testing.T) {
 	t.Parallel()

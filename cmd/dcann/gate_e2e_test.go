@@ -29,7 +29,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// TestGateMigratesToPostgres follows the steps of docs/apps/gate.md.
+// TestGateMigratesToPostgres follows the steps of docs/apps/gate-recovery.md.
 func TestGateMigratesToPostgres(t *testing.T) {
 	t.Parallel()
 	store := storagetest.Postgres(t)(t)
@@ -107,14 +107,12 @@ func TestGateUnderAServiceManager(t *testing.T) {
 	}
 
 	// Each metric must be documented.
-	page, err := os.ReadFile("../../docs/apps/gate.md")
+	page, err := os.ReadFile("../../docs/reference/metrics.md")
 	f.check(err)
-	shared, err := os.ReadFile("../../docs/guides/monitoring.md")
-	f.check(err)
-	_, sharedMetrics, _ := strings.Cut(string(shared), "\n## The other servers\n")
+	_, documented, _ := strings.Cut(string(page), "\n## The other servers\n")
 	for _, m := range regexp.MustCompile(`# TYPE (dcann_\w+)`).FindAllStringSubmatch(metrics, -1) {
-		if !strings.Contains(string(page)+sharedMetrics, "`"+m[1]+"`") {
-			t.Errorf("docs/apps/gate.md lacks the metric %s", m[1])
+		if !strings.Contains(documented, "`"+m[1]+"`") {
+			t.Errorf("docs/reference/metrics.md lacks the metric %s", m[1])
 		}
 	}
 

@@ -4,28 +4,39 @@ import (
 	"io/fs"
 	"os"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
 
-// The pages whose commands the suite manual cannot type.
+// The pages whose commands TestPages cannot type, or only in part.
 const (
+	// Running sets up real servers below the heading Servers. scripts/release/check-running.sh types those commands.
+	Running = "docs/running.md"
 	// FirstDay needs a release and systemd. scripts/release/check-first-day.sh types its commands.
 	FirstDay = "docs/guides/first-day.md"
 	// Installing needs a release and root. scripts/release/check.sh types its commands.
 	Installing = "docs/installing.md"
+	// Units continues Installing, and has the same check.
+	Units = "docs/reference/units.md"
 	// Backups needs three servers and a bucket. TestBackupsPage types its commands.
 	Backups = "docs/backups.md"
 	// Containers needs a release and a container engine. The suite containers types its commands.
 	Containers = "docs/guides/containers.md"
-	// Runbook has the operator's procedures. Its commands name machines and need systemd, so the suite runbook types them.
-	Runbook = "docs/runbook.md"
-	// Disaster has further procedures, in the same form.
-	Disaster = "docs/disaster.md"
-	// Upgrading needs two releases. The suite runbook types the usual upgrade, the suite containers the new container files,
-	// and scripts/release/check.sh the rest.
+	// Upgrading needs two releases. The suite runbook types its commands.
 	Upgrading = "docs/upgrading.md"
+	// OlderReleases needs those releases. The suite containers types the new container files, and scripts/release/check.sh the rest.
+	OlderReleases = "docs/reference/older-releases.md"
 )
+
+// Servers is the heading at which Running leaves the laptop.
+const Servers = "\n## Three servers\n"
+
+// ProcedurePages have the operator's procedures. Their commands name machines and need systemd, so the suite runbook types them.
+var ProcedurePages = []string{
+	"docs/operating.md", "docs/runbook.md", "docs/disaster.md",
+	"docs/guides/keys.md", "docs/guides/replicas.md", "docs/guides/restoring.md",
+}
 
 // ShellBlock finds commands and, if a text block follows, the sample of their output.
 var ShellBlock = regexp.MustCompile("(?ms)^```sh\n(.*?)^```$(?:\n\n^```text\n(.*?)^```$)?")
@@ -51,15 +62,28 @@ var (
 	shellCommand = regexp.MustCompile(`(?m)^\S.*(?:\n .*|\ndone$)*`)
 )
 
-// Procedures returns the commands of each section and subsection of Runbook and Disaster in their order, by its title.
-// It also has the first section of Upgrading. A loop, or a chain with &&, is one command.
+// Procedures returns the commands of each section and subsection of ProcedurePages and Upgrading in their order, by its title.
+// It also has the founding of Running. A loop, or a chain with &&, is one command.
 func Procedures(t *testing.T) map[string][]string {
 	t.Helper()
-	found := map[string][]string{}
-	sections := heading.Split(ReadFile(t, Runbook)+ReadFile(t, Disaster), -1)[1:]
-	sections = append(sections, heading.Split(ReadFile(t, Upgrading), -1)[1])
+	const founding = "Founding a registry"
+	found := map[string][]string{founding: commandsByTitle(t, Running)[founding]}
 
-	for _, section := range sections {
+	for _, page := range slices.Concat(ProcedurePages, []string{Upgrading}) {
+		for title, commands := range commandsByTitle(t, page) {
+			if found[title] != nil {
+				t.Fatalf("%s: another page also has commands under %q", page, title)
+			}
+			found[title] = commands
+		}
+	}
+	return found
+}
+
+func commandsByTitle(t *testing.T, page string) map[string][]string {
+	t.Helper()
+	found := map[string][]string{}
+	for _, section := range heading.Split(ReadFile(t, page), -1) {
 		title, body, _ := strings.Cut(section, "\n")
 		for _, block := range ShellBlock.FindAllStringSubmatch(body, -1) {
 			found[title] = append(found[title], shellCommand.FindAllString(block[1], -1)...)

@@ -10,20 +10,23 @@ import (
 	"github.com/dcann/dcann/internal/e2e"
 )
 
-const architecture = "ARCHITECTURE.md"
+const (
+	packagesPage     = "docs/reference/packages.md"
+	dependenciesPage = "docs/reference/dependencies.md"
+)
 
 var namedRow = regexp.MustCompile("(?m)^\\| `([^`]+)` \\| [^|]+ \\|$")
 
-// tableNames returns the first column of the tables in a section of ARCHITECTURE.md, subsections included, in their order.
-func tableNames(t *testing.T, heading string) (names []string) {
+// tableNames returns the first column of the tables in a section of a page, subsections included, in their order.
+func tableNames(t *testing.T, page, heading string) (names []string) {
 	t.Helper()
-	_, section, _ := strings.Cut(e2e.ReadFile(t, architecture), "\n## "+heading+"\n")
+	_, section, _ := strings.Cut(e2e.ReadFile(t, page), "\n## "+heading+"\n")
 	section, _, _ = strings.Cut(section, "\n## ")
 	for _, row := range namedRow.FindAllStringSubmatch(section, -1) {
 		names = append(names, row[1])
 	}
 	if rows := strings.Count(section, "\n| `"); len(names) != rows || rows < 10 {
-		t.Fatalf("%s, %s: %d of %d rows have the form | `name` | what for |", architecture, heading, len(names), rows)
+		t.Fatalf("%s, %s: %d of %d rows have the form | `name` | what for |", page, heading, len(names), rows)
 	}
 	return names
 }
@@ -33,7 +36,7 @@ type packageRows []string
 
 func readPackageTable(t *testing.T) packageRows {
 	t.Helper()
-	return tableNames(t, "Packages")
+	return tableNames(t, packagesPage, "Packages")
 }
 
 // find returns the index of the first row that covers a package, or -1. A row that ends in /… also covers the
@@ -61,17 +64,17 @@ func (rows packageRows) check(t *testing.T, packages importGraph) {
 
 		switch {
 		case at < 0 && lowest < 0:
-			t.Errorf("%s: add the row | `%s` | its job | above the packages that import it", architecture, name)
+			t.Errorf("%s: add the row | `%s` | its job | above the packages that import it", packagesPage, name)
 		case at < 0:
-			t.Errorf("%s: add the row | `%s` | its job | below the row of %s", architecture, name, rows[lowest])
+			t.Errorf("%s: add the row | `%s` | its job | below the row of %s", packagesPage, name, rows[lowest])
 		case lowest > at:
-			t.Errorf("%s: %s imports %s, whose row is below its own. Remove the import, or move a row", architecture, name, rows[lowest])
+			t.Errorf("%s: %s imports %s, whose row is below its own. Remove the import, or move a row", packagesPage, name, rows[lowest])
 		}
 	}
 
 	for at, row := range rows {
 		if !used[at] {
-			t.Errorf("%s: the row of %s covers no package. Remove it", architecture, row)
+			t.Errorf("%s: the row of %s covers no package. Remove it", packagesPage, row)
 		}
 	}
 }
@@ -85,16 +88,16 @@ func TestDependencyTableMatchesGoMod(t *testing.T) {
 		required = append(required, line[1]) // indirect ones have a comment, and do not match
 	}
 
-	listed := tableNames(t, "Dependencies")
+	listed := tableNames(t, dependenciesPage, "Modules")
 	for _, m := range required {
 		if !slices.Contains(listed, m) {
-			t.Errorf("%s: go.mod requires %s, and the table of dependencies has no row that says what for", architecture, m)
+			t.Errorf("%s: go.mod requires %s, and the table of dependencies has no row that says what for", dependenciesPage, m)
 		}
 	}
 
 	for _, m := range listed {
 		if !slices.Contains(required, m) {
-			t.Errorf("%s: %s is in the table of dependencies, and go.mod does not require it directly", architecture, m)
+			t.Errorf("%s: %s is in the table of dependencies, and go.mod does not require it directly", dependenciesPage, m)
 		}
 	}
 }

@@ -50,9 +50,8 @@ func TestChangelogListsEveryRelease(t *testing.T) {
 func TestChangelogSectionsAreInOrder(t *testing.T) {
 	t.Parallel()
 	order := []string{"Security", "Changed", "Added", "Fixed"}
-	releases, _, _ := strings.Cut(e2e.ReadFile(t, "CHANGELOG.md"), "\n## Incompatible changes")
 
-	for _, entry := range strings.Split(releases, "\n## ")[1:] {
+	for _, entry := range strings.Split(e2e.ReadFile(t, "CHANGELOG.md"), "\n## ")[1:] {
 		number, _, _ := strings.Cut(entry, "\n")
 		got := firstGroups(`(?m)^### (.*)$`, entry)
 		want := slices.DeleteFunc(slices.Clone(order), func(section string) bool { return !slices.Contains(got, section) })

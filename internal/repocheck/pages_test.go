@@ -1,6 +1,7 @@
 package repocheck
 
 import (
+	"path"
 	"regexp"
 	"slices"
 	"strings"
@@ -58,13 +59,19 @@ func TestPagesHideNoCommands(t *testing.T) {
 	}
 }
 
-// TestReadmeListsPages checks that the README leads to every page.
-func TestReadmeListsPages(t *testing.T) {
+// TestIndexListsPages checks that the index leads to every page, and the README to the index and the front pages.
+func TestIndexListsPages(t *testing.T) {
 	t.Parallel()
+	const indexPage = "docs/README.md"
 	readme := e2e.ReadFile(t, "README.md")
+	index := e2e.ReadFile(t, indexPage)
+
 	for _, page := range e2e.Pages(t)[1:] {
-		if !strings.Contains(readme, "]("+page+")") {
+		if path.Dir(page) == "docs" && !strings.Contains(readme, "]("+page+")") {
 			t.Errorf("README.md has no link to %s", page)
+		}
+		if page != indexPage && !strings.Contains(index, "]("+strings.TrimPrefix(page, "docs/")+")") {
+			t.Errorf("%s has no link to %s", indexPage, page)
 		}
 	}
 }
@@ -74,9 +81,9 @@ func TestRoutesPageListsEveryPath(t *testing.T) {
 	t.Parallel()
 	page := e2e.ReadFile(t, "docs/reference/http.md")
 	paths := regexp.MustCompile(`(?m)^  (/\S+):$`).FindAllStringSubmatch(e2e.ReadFile(t, "node/api/openapi.yaml"), -1)
-	for _, path := range paths {
-		if !regexp.MustCompile("(?m)^\\| [^|]*[` ]" + regexp.QuoteMeta(path[1]) + "`").MatchString(page) {
-			t.Errorf("docs/reference/http.md: the table of routes has no row for %s", path[1])
+	for _, route := range paths {
+		if !regexp.MustCompile("(?m)^\\| [^|]*[` ]" + regexp.QuoteMeta(route[1]) + "`").MatchString(page) {
+			t.Errorf("docs/reference/http.md: the table of routes has no row for %s", route[1])
 		}
 	}
 	if len(paths) < 20 {

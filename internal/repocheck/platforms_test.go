@@ -24,7 +24,7 @@ var zshTraps = map[string]*regexp.Regexp{
 // TestGuidesAvoidZshTraps is a quick check of the pages. The suite manual pastes them into a real zsh.
 func TestGuidesAvoidZshTraps(t *testing.T) {
 	t.Parallel()
-	forLinuxServers := []string{e2e.Runbook, e2e.Disaster, e2e.Containers, e2e.FirstDay}
+	forLinuxServers := slices.Concat(e2e.ProcedurePages, []string{e2e.Containers, e2e.FirstDay})
 	for _, page := range e2e.Pages(t) {
 		text := e2e.ReadFile(t, page)
 		if slices.Contains(forLinuxServers, page) {

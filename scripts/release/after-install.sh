@@ -12,7 +12,7 @@ shared=/etc/dcann/shared-user
 if getent passwd dcann >/dev/null && ! getent passwd dcann-connector >/dev/null; then
   echo "$users" | tr ' ' '\n' >$shared
   chmod 0644 $shared
-  echo 'dcann: its servers keep the user dcann. To give each its own, see /usr/share/doc/dcann/docs/upgrading.md'
+  echo 'dcann: its servers keep the user dcann. To give each its own, see /usr/share/doc/dcann/docs/reference/older-releases.md'
 fi
 for user in $users; do
   getent group "$user" >/dev/null || groupadd --system "$user"

@@ -80,7 +80,7 @@ func (j backupJob) files() (units []file) {
 	return units
 }
 
-const backupService = `# Runs once, when its timer starts it: see /usr/share/doc/dcann/docs/installing.md. An upgrade replaces this file.
+const backupService = `# Runs once, when its timer starts it: see /usr/share/doc/dcann/docs/reference/units.md. An upgrade replaces this file.
 [Unit]
 Description=DCANN, backup of the @SUBJECT@
 # It does not start a server that the operator has stopped.

@@ -80,7 +80,7 @@ fails_with() {
   grep -q -- "$1" /run/printed
 }
 
-# check_retention SERVER needs the settings of docs/installing.md.
+# check_retention SERVER needs the settings of docs/reference/units.md.
 check_retention() {
   local newest day
   newest=$(newest_backup "$1")
@@ -161,7 +161,7 @@ check_earlier_settings() {
   undo_settings
 }
 
-# check_other_directory shows that the sandbox refuses another directory, until the drop-ins of docs/installing.md allow it.
+# check_other_directory shows that the sandbox refuses another directory, until the drop-ins of docs/reference/units.md allow it.
 check_other_directory() {
   edit_settings 's,/var/backups/dcann$,/srv/backups,'
   install -d -o dcann /srv/backups

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Types the commands of docs/installing.md for the deb or the rpm under a real systemd. check.sh runs it in a machine of
-# machine.sh, whose /root has the releases earlier, first and later, and the docs.
+# Types the commands of docs/installing.md and docs/reference/units.md for the deb or the rpm under a real systemd. check.sh runs it
+# in a machine of machine.sh, whose /root has the releases earlier, first and later, and the docs.
 #
 #   check-packages.sh new|upgraded|rebooted deb|rpm
 set -Eeuo pipefail
@@ -9,7 +9,8 @@ set -Eeuo pipefail
 exec 3>&2
 trap '{ echo "failed in line $LINENO (${FUNCNAME[*]:-} from ${BASH_LINENO[*]}): $BASH_COMMAND"; tail -n 20 /run/printed
   journalctl --no-pager -n 30 -u "dcann*"; } >&3' ERR
-format=$2 page=/root/docs/installing.md typed=/root/typed
+format=$2 page=/root/both-pages typed=/root/typed
+cat /root/docs/{installing,reference/units}.md >$page
 # shellcheck source=scripts/release/blocks.sh
 . /root/blocks.sh
 # shellcheck source=scripts/release/check-backups.sh
@@ -293,7 +294,7 @@ upgraded() {
 rebooted() {
   all_work
   check_isolated
-  page=/root/docs/upgrading.md typed=/dev/null block 'From one user to several'
+  page=/root/docs/reference/older-releases.md typed=/dev/null block 'From one user to several'
   install_from later
   systemctl restart "${running[@]}"
   all_work

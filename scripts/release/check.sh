@@ -88,6 +88,6 @@ wait $packages
 echo '-- lintian'
 wait $lintian || { cat "$work/lintian" && false; }
 
-# Each block of the page was typed.
-[ "$(sort -u "$work/typed" | wc -l)" = "$(grep -c '^```sh$' "$work/other clone/docs/installing.md")" ]
+# Each block of the pages was typed.
+[ "$(sort -u "$work/typed" | wc -l)" = "$(cat "$work/other clone"/docs/{installing,reference/units}.md | grep -c '^```sh$')" ]
 echo 'all ways to install work'

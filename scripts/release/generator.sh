@@ -74,7 +74,7 @@ keep_user() {
   [ "$user" = dcann ] || return 0 # the operator has chosen another
   mkdir -p "$output/$unit.service.d"
   {
-    printf '%s\n' "# $list names $2: see /usr/share/doc/dcann/docs/upgrading.md" '[Service]' User=dcann
+    printf '%s\n' "# $list names $2: see /usr/share/doc/dcann/docs/reference/older-releases.md" '[Service]' User=dcann
     # A process with the same user and group could open the hidden files through /proc/PID/root of another server.
     case $settings in *Group=*) ;; *) printf '%s\n' "Group=$2" SupplementaryGroups=dcann ;; esac
     echo "$private" | without "$(printf '%s\n' "$used" | sed -n "s/^$unit //p")" | sed 's/^/InaccessiblePaths=-/'

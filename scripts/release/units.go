@@ -93,7 +93,7 @@ func packaged(name, config, printed string) unit {
 	printed = strings.Replace(ownTemp.ReplaceAllString(printed, ""), "\nPrivateTmp=no\n", "\nPrivateTmp=yes\n", 1)
 	printed = firstLines.ReplaceAllLiteralString(printed, fmt.Sprintf(
 		"# Needs /etc/dcann/%s: /usr/share/dcann/examples has one. For other directories or ports, see\n"+
-			"# /usr/share/doc/dcann/docs/installing.md. An upgrade replaces this file.\n", config))
+			"# /usr/share/doc/dcann/docs/reference/units.md. An upgrade replaces this file.\n", config))
 	u := unit{name: name, content: printed}
 	for _, line := range writable.FindAllStringSubmatch(printed, -1) {
 		u.dirs = append(u.dirs, strings.Fields(strings.ReplaceAll(line[1], `"`, ""))...)

@@ -84,19 +84,18 @@ func (e exception) covers(finding string) bool {
 	return cmp.Or(len(before)-len(after), strings.Compare(before, after)) < 0
 }
 
-// TestExceptions checks that each exception has an allowed reason, and is documented in docs/upgrading.md.
+// TestExceptions checks that each exception has an allowed reason, and is documented.
 func TestExceptions(t *testing.T) {
 	t.Parallel()
 	page, err := os.ReadFile(repoRoot + "/docs/upgrading.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	changelog, err := os.ReadFile(repoRoot + "/CHANGELOG.md")
+	older, err := os.ReadFile(repoRoot + "/docs/reference/older-releases.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, incompatible, _ := strings.Cut(string(changelog), "\n## Incompatible changes")
-	documented := string(page) + incompatible
+	documented := string(page) + string(older)
 
 	for _, e := range readExceptions(t) {
 		known := slices.ContainsFunc(released.All(), func(r released.Release) bool { return r.String() == e.release })
@@ -108,7 +107,7 @@ func TestExceptions(t *testing.T) {
 		case e.reason == "version" && !strings.HasSuffix(e.subject, "Level") && !strings.HasSuffix(e.subject, "Version"):
 			t.Errorf("%s is no version constant: its name ends in neither Level nor Version", e.subject)
 		case !strings.Contains(documented, "`"+e.subject+"`"):
-			t.Errorf("docs/upgrading.md and the incompatible changes of CHANGELOG.md have no line with `%s`: say there what to write instead", e.subject)
+			t.Errorf("docs/upgrading.md and docs/reference/older-releases.md have no line with `%s`: say there what to write instead", e.subject)
 		}
 	}
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/dcann/dcann/internal/e2e"
 )
 
-// This file deploys release 0.14.0 with its own page, files and image, and then follows docs/upgrading.md.
+// This file deploys release 0.14.0 with its own page, files and image, and then follows docs/reference/older-releases.md.
 
 const (
 	earlierCommit = "f70fe3ca647bcded8e3603621353a115618f6632"
@@ -120,17 +120,17 @@ func moveKubernetes(o *operator) {
 	}
 }
 
-// upgradingSteps returns the blocks of commands that docs/upgrading.md has for the engine.
+// upgradingSteps returns the blocks of commands that docs/reference/older-releases.md has for the engine.
 func (o *operator) upgradingSteps(want int) (steps []string) {
 	o.t.Helper()
-	_, section, _ := strings.Cut(e2e.ReadFile(o.t, e2e.Upgrading), "# New files for "+o.engine.name+"\n")
+	_, section, _ := strings.Cut(e2e.ReadFile(o.t, e2e.OlderReleases), "# New files for "+o.engine.name+"\n")
 	section, _, _ = strings.Cut(section, "\n#")
 
 	for _, block := range e2e.ShellBlock.FindAllStringSubmatch(section, -1) {
 		steps = append(steps, block[1])
 	}
 	if len(steps) != want {
-		o.t.Fatalf("docs/upgrading.md has %d blocks for %s, want %d", len(steps), o.engine.name, want)
+		o.t.Fatalf("docs/reference/older-releases.md has %d blocks for %s, want %d", len(steps), o.engine.name, want)
 	}
 	return steps
 }

@@ -68,7 +68,7 @@ func (s *Site) open(config *tls.Config) error {
 	steps := fmt.Sprintf("link set lo up\naddress add %s/24 dev %s\nlink set %[2]s txqueuelen %d up\n", s.address, linkName, packetsInFlight)
 
 	// A namespace inherits the machine's congestion control, which decides how soon a quiet connection carries a sudden load.
-	// The route fixes Linux's default, so that all machines test the same line. docs/guides/lookups.md says what happens with BBR.
+	// The route fixes Linux's default, so that all machines test the same line. docs/reference/performance.md says what happens with BBR.
 	steps += fmt.Sprintf("route replace %s dev %s congctl cubic\n", netip.PrefixFrom(s.address, 24).Masked(), linkName)
 
 	configure := s.command("ip", "-batch", "-")

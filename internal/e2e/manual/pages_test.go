@@ -38,13 +38,18 @@ func TestPages(t *testing.T) { typePages(t, bash) }
 func TestGuidesInZsh(t *testing.T) { typePages(t, zsh) }
 
 // typedElsewhere are the pages that have a test or a suite of their own.
-var typedElsewhere = []string{e2e.Runbook, e2e.Disaster, e2e.Upgrading, e2e.Installing, e2e.Containers, e2e.FirstDay, e2e.Backups}
+var typedElsewhere = slices.Concat(e2e.ProcedurePages,
+	[]string{e2e.Upgrading, e2e.OlderReleases, e2e.Installing, e2e.Units, e2e.Containers, e2e.FirstDay, e2e.Backups})
 
 func typePages(t *testing.T, run shell) {
 	t.Parallel()
 	typed := 0
 	for _, page := range e2e.Pages(t) {
 		text := e2e.ReadFile(t, page)
+		if page == e2e.Running {
+			text, _, _ = strings.Cut(text, e2e.Servers)
+		}
+
 		if !slices.Contains(typedElsewhere, page) && e2e.ShellBlock.MatchString(text) {
 			typed++
 			name := strings.TrimSuffix(filepath.Base(page), ".md")

@@ -28,8 +28,10 @@ var (
 
 // withFixture prepares a page that is written for production's servers. It puts the commands of testdata/NAME.sh before the page,
 // and moves production's paths into a temporary directory. A page without such a file stays as it is.
+// The page NAME-TOPIC shares the file of NAME.
 func withFixture(t *testing.T, name, text string) string {
 	t.Helper()
+	name, _, _ = strings.Cut(name, "-")
 	fixture := fixtures + name + ".sh"
 	if _, err := os.Stat(filepath.Join(e2e.Root(), fixture)); errors.Is(err, fs.ErrNotExist) {
 		return text

@@ -42,7 +42,7 @@ func runCluster(t *testing.T, dir string, port int) clusterRun {
 	return r
 }
 
-// TestClusterScript starts the cluster as a reader of docs/running.md does, stops it, and finds all data again in
+// TestClusterScript starts the cluster as a reader of docs/reference/servers.md does, stops it, and finds all data again in
 // the next run.
 func TestClusterScript(t *testing.T) {
 	t.Parallel()

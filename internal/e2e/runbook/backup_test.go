@@ -17,7 +17,7 @@ import (
 func procedureBackup(t *testing.T) {
 	d := newGrownCluster(t)
 	w := d.startWriter(voters...)
-	g := d.section("Backup")
+	g := d.section("Backing up before a change")
 	expectText(t, g.run("dcann backup"), "verified")
 	expectText(t, g.run("dcann backup list"), ".backup.age")
 	g.end()
@@ -77,7 +77,7 @@ func (d *workspace) backUpChanges(node string) {
 func procedureBucket(t *testing.T) {
 	d := newGrownCluster(t)
 	d.useBucket()
-	d.section("Backup").all()
+	d.section("Backing up before a change").all()
 	d.kill("n3")
 	ids := d.startWriter("n1", "n2").end()
 	d.backUpChanges("n2")

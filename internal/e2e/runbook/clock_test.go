@@ -29,7 +29,7 @@ func procedureClock(t *testing.T) {
 	}
 
 	d.grow()
-	d.section("Backup").all()
+	d.section("Backing up before a change").all()
 	w := d.startWriter("n1", "n2", "n3")
 	before := w.end()
 	d.expectRecords(before, "n2")

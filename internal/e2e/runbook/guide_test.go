@@ -9,7 +9,7 @@ import (
 	"github.com/dcann/dcann/internal/e2e"
 )
 
-// guide is a section of the runbook. A test types its commands one after the other. It fails if it
+// guide is a section of one of e2e.ProcedurePages. A test types its commands one after the other. It fails if it
 // does not type all of them.
 type guide struct {
 	*workspace
@@ -22,7 +22,7 @@ func (d *workspace) section(title string) *guide {
 	d.t.Helper()
 	lines := e2e.Procedures(d.t)[title]
 	if len(lines) == 0 {
-		d.t.Fatalf("%s has no section %q with commands", e2e.Runbook, title)
+		d.t.Fatalf("no page has a section %q with commands", title)
 	}
 
 	// The registry is that of a test country, whose records may name servers on localhost.
@@ -109,7 +109,7 @@ var procedures = map[string]func(*testing.T){
 	"The usual upgrade":                     procedureUpgrade,
 	"Replacing a dead disk":                 procedureDeadDisk,
 	"Adding a voter":                        procedureNewName,
-	"Taking a node out":                     procedureTakingOut,
+	"Removing a node":                       procedureTakingOut,
 	"Moving a node to another address":      procedureMoving,
 	"Listing the voters":                    procedureListing,
 	"Losing a minority":                     procedureMinority,
@@ -120,7 +120,7 @@ var procedures = map[string]func(*testing.T){
 	"Choosing a timeline":                   nil, // with the bucket
 	"The board's decision":                  nil, // with the bucket
 	"Cleaning up":                           nil, // with the bucket
-	"Backup":                                procedureBackup,
+	"Backing up before a change":            procedureBackup,
 	"Restoring from directories":            nil, // with the backup
 	"Restoring to a single node":            nil, // with the backup
 	"Restoring to servers with other names": nil, // with the backup
@@ -134,13 +134,13 @@ var procedures = map[string]func(*testing.T){
 	"A new authority":                       nil, // with the certificate
 }
 
-// TestProcedures runs every procedure of the runbook, command by command, on real nodes. Except for the founding, their
+// TestProcedures runs every procedure of the manual, command by command, on real nodes. Except for the founding, their
 // registry has grown from one node and has lost it.
 func TestProcedures(t *testing.T) {
 	t.Parallel()
 	for title := range e2e.Procedures(t) {
 		if _, ok := procedures[title]; !ok {
-			t.Errorf("no test runs the section %q of %s", title, e2e.Runbook)
+			t.Errorf("no test runs the section %q", title)
 		}
 	}
 

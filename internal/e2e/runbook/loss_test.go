@@ -174,7 +174,7 @@ func procedureNewName(t *testing.T) {
 
 	d.boot("n4")
 	d.section("Adding a voter").all()
-	d.section("Taking a node out").all()
+	d.section("Removing a node").all()
 	o := d.awaitHealthy("n1", 3)
 	for _, n := range o.Nodes {
 		if n.Name == "n3" {
@@ -191,7 +191,7 @@ func procedureNewName(t *testing.T) {
 // procedureTakingOut removes n3. That is refused while n2 is down, and works otherwise, even if n3 leads.
 func procedureTakingOut(t *testing.T) {
 	d := newGrownCluster(t)
-	g := d.section("Taking a node out")
+	g := d.section("Removing a node")
 	removeAndStop := g.next("dcann cluster remove")
 	d.kill("n2")
 	d.expectRefusal(removeAndStop, "expected a majority")

@@ -13,7 +13,7 @@ import (
 // NoTotal is the total of a budget that is limited only by the shares of addresses.
 const NoTotal = math.MaxInt64 / 2
 
-// Budget limits how much of one resource the requests under way may hold (Budgets in docs/guides/monitoring.md).
+// Budget limits how much of one resource the requests under way may hold (Budgets in docs/reference/limits.md).
 //
 // An address may hold its share, but never more than a quarter of what is free. An IPv6 /48 may hold
 // wire.SiteShares times the share, but never more than half of what is free. So a few clients cannot take

@@ -1,4 +1,4 @@
-// Package outbound is the one set-up of outgoing HTTP connections (docs/running.md): authorities, proxy, time-outs,
+// Package outbound is the one set-up of outgoing HTTP connections (docs/reference/servers.md): authorities, proxy, time-outs,
 // and the detection of silent peers. It also keeps the credentials of URLs out of messages.
 //
 // A transport follows no redirect and repeats no request that was answered. Its callers decide on both, and give

@@ -16,7 +16,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Limits of the public address (docs/guides/monitoring.md, Budgets).
+// Limits of the public address (docs/reference/limits.md, Budgets).
 const (
 	MaxConnections        = 4096
 	MaxConnectionsAddress = 256      // from one address

@@ -29,7 +29,7 @@ var (
 	failing  = describe("webhook_failing", "1 while an event has failed for five minutes or more.", "application")
 )
 
-// metrics shows the numbers of a connector to Prometheus (docs/guides/monitoring.md).
+// metrics shows the numbers of a connector to Prometheus (docs/reference/metrics.md).
 func metrics(c *connector.Connector) prometheus.Collector {
 	return prometheus.CollectorFunc(func(to chan<- prometheus.Metric) {
 		count := func(d *prometheus.Desc, n uint64, labels ...string) {

@@ -8,7 +8,7 @@ import (
 	"github.com/dcann/dcann/node/files"
 )
 
-// monitor registers the metrics that every server has (docs/guides/monitoring.md). Those that a node has too mean the same
+// monitor registers the metrics that every server has (docs/reference/metrics.md). Those that a node has too mean the same
 // there, so one alert serves all programs. The server must have a listener.
 func (f *frame) monitor(metrics prometheus.Registerer) {
 	s := f.Listener

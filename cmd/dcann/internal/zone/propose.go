@@ -53,7 +53,7 @@ func (c *changes) add(f *pflag.FlagSet) {
 
 const countryHelp = `A country sends its entry as a file. The cosigner is its own dcann witness, and is optional.
 So is "witnessedBy", the codes of the countries that witness it, if not all others do.
-Third-party cosigners may have ML-DSA-44 keys. Old releases refuse such a zone: see docs/upgrading.md.
+Third-party cosigners may have ML-DSA-44 keys. Releases before 0.3.0 refuse such a zone.
 
   {"code": "fr", "operator": "Registre national", "contact": "ops@registry.example",
    "endpoints": ["https://registry.example"],
