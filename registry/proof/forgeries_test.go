@@ -14,10 +14,10 @@ import (
 // tampers with it.
 type verifyArgs struct {
 	*scene
-	b     *Bundle
-	trust *Trust
-	known Known
-	now   time.Time
+	b       *Bundle
+	trust   string
+	earlier *Bundle // what the verifier has proved before; may be nil
+	now     time.Time
 }
 
 // republish publishes a new seal, and rebuilds the bundle under it.
@@ -44,7 +44,7 @@ var forgeries = map[string]struct {
 	"the log of another country": {func(q *verifyArgs) {
 		q.origin = "registry.example/de"
 		q.republish()
-		q.trust = trustOf(q, "log "+verifierKey(q.origin, logKeyType, key(q.origin))+"\nquorum none")
+		q.trust = "log " + verifierKey(q.origin, logKeyType, key(q.origin)) + "\nquorum none"
 		q.b.Policy = nil
 	}, "belongs to country \"fr\", and the checkpoint is of registry.example/de"},
 	"a checkpoint that only witnesses signed": {func(q *verifyArgs) {
@@ -63,7 +63,7 @@ var forgeries = map[string]struct {
 		old := q.b
 		q.mustApply("safe", q.draft(registry.Update, q.alice, passport([]string{"safe"})))
 		q.publish()
-		q.known = q.verify(q.bundle(q.alice, 0), nil).Subject
+		q.earlier = q.bundle(q.alice, 0)
 		q.b = old
 	}, "4 entries in the map, and 5 were proved before: the registry hides a change"},
 	"a seal that is not the last leaf": {func(q *verifyArgs) {
@@ -85,7 +85,7 @@ var forgeries = map[string]struct {
 		q.republish()
 	}, "2 good cosignatures: expected the quorum \"both\""},
 	"a cosigner counted twice": {func(q *verifyArgs) {
-		q.trust = trustOf(q, strings.Replace(trustText, "witnesses any", "witnesses all", 1))
+		q.trust = strings.Replace(trustText, "witnesses any", "witnesses all", 1)
 		q.cosigners = []cosigner{q.cosigners[0], q.cosigners[0], q.cosigners[2]}
 		q.republish()
 	}, "2 good cosignatures: expected the quorum \"both\""},
@@ -118,8 +118,8 @@ var forgeries = map[string]struct {
 		q.now = q.now.Add(2 * time.Minute)
 	}, "the answer is 6m"},
 	"the country's own cosigner": {func(q *verifyArgs) {
-		q.trust = trustOf(q, "log "+verifierKey(originFR, logKeyType, key(originFR))+
-			"\nwitness own "+verifierKey("registry.example/witness", cosignerKeyType, key("own"))+"\nquorum own")
+		q.trust = "log " + verifierKey(originFR, logKeyType, key(originFR)) +
+			"\nwitness own " + verifierKey("registry.example/witness", cosignerKeyType, key("own")) + "\nquorum own"
 		q.cosigners = []cosigner{{name: "registry.example/witness", key: "own"}}
 		q.republish()
 	}, "0 good cosignatures: expected the quorum \"own\""},
@@ -179,7 +179,7 @@ var forgeries = map[string]struct {
 		q.logUnchecked(key("safe"), q.draft(registry.Erase, q.alice, nil))
 		q.republish()
 		q.b = &Bundle{V: 1, Log: q.b.Log, Seal: q.b.Seal, Record: &History{ID: q.alice, Map: q.b.Record.Map}}
-		q.known = q.verify(before, nil).Subject
+		q.earlier = before
 	}, "erased by entry 5: expected a deactivation before that"},
 	"an erasure without a deactivation, with its entries": {func(q *verifyArgs) {
 		q.logUnchecked(key("safe"), q.draft(registry.Erase, q.alice, nil))
@@ -201,7 +201,7 @@ var forgeries = map[string]struct {
 		c := registry.StatusContent{Sub: q.vault, Head: q.records[q.vault].Lineage().Head, Status: registry.OrgRevoked, Epoch: 1}
 		check(q, q.submitStatus(c, "desk"))
 		q.publish()
-		q.known = q.verify(q.bundle(q.vault, 0), nil).Subject
+		q.earlier = q.bundle(q.vault, 0)
 		q.appendLeaf(merkle.TypeActive, merkle.RecordKey(string(q.vault)), 3, "")
 		q.republish()
 	}, "is active, and was proved to be revoked, which is final"},
@@ -244,7 +244,7 @@ var forgeries = map[string]struct {
 	"a forged beginning": {func(q *verifyArgs) {
 		other := newScene(q)
 		other.rewriteSalt(other.alice, 1)
-		q.known = other.verify(other.bundle(other.alice, 0), nil).Subject
+		q.earlier = other.bundle(other.alice, 0)
 		q.mustApply("safe", q.draft(registry.Update, q.alice, passport([]string{"safe"})))
 		q.republish()
 		q.b = q.bundle(q.alice, 4)
@@ -252,7 +252,7 @@ var forgeries = map[string]struct {
 	"a history that was rewritten": {func(q *verifyArgs) {
 		other := newScene(q)
 		other.rewriteSalt(other.alice, 1)
-		q.known = other.verify(other.bundle(other.alice, 0), nil).Subject
+		q.earlier = other.bundle(other.alice, 0)
 	}, "the first 4 entries are not those that were proved before"},
 
 	// the policy
@@ -306,24 +306,6 @@ var forgeries = map[string]struct {
 		func(q *verifyArgs) { q.b.Strands = append(q.b.Strands, q.b.Strands[0]) },
 		"strand purchases is in the bundle twice",
 	},
-}
-
-func TestVerifyRefusesForgedBundles(t *testing.T) {
-	t.Parallel()
-	for name, c := range forgeries {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			s := newScene(t)
-			q := &verifyArgs{scene: s, b: s.bundle(s.alice, 0, s.strand), trust: s.trust(), now: s.clock()}
-			c.tamper(q)
-
-			b, err := ParseBundle(q.b.JSON())
-			if err == nil {
-				_, err = Verify(b, q.trust, q.known, q.now)
-			}
-			wantUnverifiable(t, err, c.wantText)
-		})
-	}
 }
 
 // wantUnverifiable fails the test unless err is of the kind Unverifiable and contains wantText.
