@@ -23,7 +23,7 @@ type asOf struct {
 	staleness  []string // Dcann-Staleness: how many seconds the data may be behind
 	sealed     []string // Dcann-Sealed: the size of the transparency log at its last published checkpoint
 	stale      []string // Dcann-Stale: a resolver has answered from an outdated proof
-	incomplete []string // Dcann-Incomplete: why a resolver's document may lack a service
+	incomplete []string // Dcann-Incomplete: why a document may lack a service
 }
 
 func (at asOf) put(h http.Header) {

@@ -36,6 +36,11 @@ const (
 	asDIDLD                              // application/did+ld+json
 	asDereferenced                       // application/did-url-dereferencing
 	asJWKSet                             // GET /v1/records/{did}/jwks
+
+	// The JWK Set with the parameter accredited, for each role.
+	asProviderKeys
+	asRecipientKeys
+	asAttestorKeys
 )
 
 // rendered is a complete response, except for the freshness headers (asOf). Requests share it, so it is immutable.
@@ -49,7 +54,7 @@ type rendered struct {
 	expires registry.Millis
 
 	// Preformatted header values. A nil value is not sent.
-	contentType, length, etag, vary, coding []string
+	contentType, length, etag, vary, coding, incomplete []string
 }
 
 // autoLengthBytes is the longest body for which net/http sets Content-Length itself. It is the size of net/http's buffer.
@@ -117,6 +122,7 @@ func (s *resolveHandlers) send(c echo.Context, a *rendered, at asOf) error {
 	h["Access-Control-Allow-Origin"] = valueAnyOrigin
 	h["Access-Control-Expose-Headers"] = valueExposed
 	h["Cache-Control"] = valueRevalidate
+	at.incomplete = a.incomplete
 	s.proved(at, a.proof).put(h)
 	h["Etag"] = a.etag
 	if a.vary != nil {

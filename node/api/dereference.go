@@ -47,7 +47,7 @@ func (s *resolveHandlers) dereference(c echo.Context, req *resolution, v *state.
 	if req.as == asDereferenced {
 		body = dereferenced(body, v, now)
 	}
-	return s.send(c, newRendered(http.StatusOK, form.contentType, valueVaryAccept, body, v, now), at)
+	return s.send(c, newRenderedDocument(form.contentType, body, v, now), at)
 }
 
 // dereferenced wraps the document, or a part of it, in a dereferencing result (wire.Dereferencing).

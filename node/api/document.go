@@ -161,7 +161,51 @@ func appendDocumentMetadata(dst []byte, v *state.View, now registry.Millis) []by
 	if why := incomplete(v); why != "" {
 		dst = appendMember(dst, "incomplete", why)
 	}
+	dst = appendAccreditation(dst, v)
+	dst = appendWithheld(dst, v)
 	return closeProved(dst, "proved", v)
+}
+
+// appendAccreditation writes the member "accreditation" for the newest version of an organisation that is not deactivated.
+// An earlier version gets none: it may list roles that were never accredited, and an issuer can name any version in a JWT.
+func appendAccreditation(dst []byte, v *state.View) []byte {
+	o := v.Organisation
+	if o == nil || o.Record == nil || v.Status != registry.Active || v.Version != v.Head {
+		return dst
+	}
+
+	dst = append(appendName(dst, "accreditation"), `{"status":`...)
+	dst = appendString(dst, o.Standing)
+	dst = appendUint(dst, "epoch", o.Epoch)
+	dst = appendStrings(appendName(dst, "roles"), o.Record.Roles)
+	return append(dst, '}')
+}
+
+// appendWithheld writes the member "withheld", unless each public strand is a service of the document.
+func appendWithheld(dst []byte, v *state.View) []byte {
+	if v.Status != registry.Active { // there is no document
+		return dst
+	}
+
+	first := true
+	for i := range v.Strands {
+		s := &v.Strands[i]
+		if s.Withheld == "" {
+			continue
+		}
+		if first {
+			dst = append(appendName(dst, "withheld"), '{')
+		} else {
+			dst = append(dst, ',')
+		}
+		first = false
+		dst = append(appendString(dst, s.Strand.ID), ':')
+		dst = appendString(dst, s.Withheld)
+	}
+	if !first {
+		dst = append(dst, '}')
+	}
+	return dst
 }
 
 func appendSecond(dst []byte, at registry.Millis) []byte {

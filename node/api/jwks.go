@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/http"
 	"strings"
+	"time"
 
 	"github.com/labstack/echo/v4"
 	"github.com/mr-tron/base58"
@@ -23,7 +24,46 @@ var valueJWKSet = []string{wire.TypeJWKSet}
 // for signing grants, or an organisation's signing keys. The set leaves out retired keys, and keys that are only for
 // authentication, because a JOSE library accepts every key of a set.
 func (s *resolveHandlers) jwks(c echo.Context) error {
-	return s.serveRecord(c, asJWKSet, renderJWKSet)
+	q, fresh, err := readQuery(c.Request(), wire.ParamHint, wire.ParamAccredited)
+	if err != nil {
+		return err
+	}
+	if !q.Has(wire.ParamAccredited) {
+		return s.serveRecord(c, q, fresh, asJWKSet, renderJWKSet)
+	}
+
+	role := registry.Role(q.Get(wire.ParamAccredited))
+	as, known := accreditedSets[role]
+	if !known {
+		return invalid("%s %.20q: expected provider, recipient or attestor", wire.ParamAccredited, role)
+	}
+	if fresh.level == wire.Stale { // a node that is cut off may have missed a revocation
+		fresh.level = wire.Bounded
+	}
+	return s.serveRecord(c, q, fresh, as, func(v *state.View, now registry.Millis) (*rendered, error) {
+		return renderAccreditedSet(v, role, now)
+	})
+}
+
+var accreditedSets = map[registry.Role]representation{
+	registry.RoleProvider:  asProviderKeys,
+	registry.RoleRecipient: asRecipientKeys,
+	registry.RoleAttestor:  asAttestorKeys,
+}
+
+// renderAccreditedSet is renderJWKSet for a client that trusts only an organisation that is active in a role. The set of any
+// other record is empty. A JOSE library ignores the header Dcann-Stale, so a stale answer becomes an error.
+func renderAccreditedSet(v *state.View, role registry.Role, now registry.Millis) (*rendered, error) {
+	if v.Proof != nil && v.Proof.Stale {
+		return nil, &registry.Error{Kind: registry.Unavailable, RetryAfter: time.Second,
+			Detail: fmt.Sprintf("there is no current proof that %s is accredited, because its registry gives none now: try again", v.ID)}
+	}
+
+	o := v.Organisation
+	if o == nil || o.Standing != registry.OrgActive || !o.Record.HasRole(role) {
+		v.Keys = nil
+	}
+	return renderJWKSet(v, now)
 }
 
 // renderJWKSet is a recordRenderer. A passport that has moved is an error, not an empty set: it has keys in its new country.

@@ -223,14 +223,20 @@ paths:
       x-dcann-resolver: also
       summary: The keys that may sign now, as a JWK Set (RFC 7517)
       description: |
-        A passport's `grant` keys, or an organisation's `sign` keys, without the retired ones. The set says nothing of an
-        organisation's accreditation. A deactivated or erased record has no keys. A passport that has moved is 421 at a node.
+        A passport's `grant` keys, or an organisation's `sign` keys, without the retired ones. Without `accredited`, the set says
+        nothing of an organisation's accreditation. A deactivated or erased record has no keys. A passport that has moved is 421 at a node.
       parameters:
         - $ref: "#/components/parameters/did"
         - $ref: "#/components/parameters/consistency"
         - $ref: "#/components/parameters/minIndex"
         - $ref: "#/components/parameters/ifNoneMatch"
         - $ref: "#/components/parameters/hint"
+        - name: accredited
+          in: query
+          description: |
+            The set is empty unless the record is an organisation that is active in this role. In place of a stale answer there
+            is 503, also with `consistency=stale`
+          schema: {$ref: "#/components/schemas/Role"}
       responses:
         "200":
           description: The keys
@@ -1033,6 +1039,37 @@ paths:
         "431": {$ref: "#/components/responses/HeadersTooLarge"}
         "500": {$ref: "#/components/responses/Internal"}
         "503": {$ref: "#/components/responses/Unavailable"}
+  /v1/approvals:
+    post:
+      tags: [writing]
+      operationId: submitApproval
+      parameters:
+        - $ref: "#/components/parameters/sealed"
+      summary: An organisation's update together with the status that accredits it
+      description: |
+        Both take effect at once, or neither does, so no lookup and no proof shows the organisation as pending. Each is checked
+        as on its own path, and the answer is that for the status. The events show the update, `pending` and `active`.
+      requestBody:
+        required: true
+        content:
+          application/json: {schema: {$ref: "#/components/schemas/Approval"}}
+      responses:
+        "200": {$ref: "#/components/responses/KnownBefore"}
+        "201": {$ref: "#/components/responses/Accepted"}
+        "400": {$ref: "#/components/responses/Invalid"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "408": {$ref: "#/components/responses/TooSlow"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "410": {$ref: "#/components/responses/Gone"}
+        "412": {$ref: "#/components/responses/ConditionFailed"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/UnsupportedMediaType"}
+        "421": {$ref: "#/components/responses/Misdirected"}
+        "429": {$ref: "#/components/responses/Quota"}
+        "431": {$ref: "#/components/responses/HeadersTooLarge"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "503": {$ref: "#/components/responses/Unavailable"}
   /v1/acceptances:
     post:
       tags: [writing]
@@ -1425,8 +1462,7 @@ components:
       x-dcann-resolver: only
       schema: {type: string, const: "true"}
     Incomplete:
-      description: A strand is withheld, because there is no proof from the country of its provider
-      x-dcann-resolver: only
+      description: A strand is withheld, because there is no proof from the country of its provider. A node says so only in DID Resolution
       schema: {$ref: "#/components/schemas/Incomplete"}
     ETag:
       description: >-
@@ -2033,6 +2069,13 @@ components:
       properties:
         statement: {type: string, maxLength: 8192, description: A compact JWS}
         bundle: {type: array, description: Its pages, minItems: 1, items: {$ref: "#/components/schemas/Bundle"}}
+    Approval:
+      type: object
+      additionalProperties: false
+      required: [operation, status]
+      properties:
+        operation: {type: string, maxLength: 32768, description: "An update of an organisation, as for /v1/operations"}
+        status: {type: string, maxLength: 8192, description: "A status `active` whose `head` is that update, as for /v1/statuses"}
     ShownRecord:
       type: object
       description: What the newest operation says, whole and as signed. It is a PassportRecord or an OrganisationRecord
@@ -2995,11 +3038,26 @@ components:
         finalAt: {$ref: "#/components/schemas/Second", description: Until then a stronger key can still undo}
         deactivated: {type: boolean, const: true}
         incomplete: {$ref: "#/components/schemas/Incomplete"}
+        accreditation: {$ref: "#/components/schemas/Accreditation"}
+        withheld:
+          type: object
+          description: The public strands for which the document has no service, by their ids, each with the reason
+          additionalProperties: {$ref: "#/components/schemas/Withheld"}
         proved: {$ref: "#/components/schemas/Proof"}
+    Accreditation:
+      type: object
+      description: Only for the newest version of an organisation. Its roles are confirmed only if the status is `active`
+      required: [status, epoch, roles]
+      properties:
+        status: {$ref: "#/components/schemas/OrganisationStatus"}
+        epoch: {$ref: "#/components/schemas/Count"}
+        roles: {type: array, items: {$ref: "#/components/schemas/Role"}}
     Incomplete:
-      description: Only from a resolver. Why the document may lack a service. Dereferencing that service is 503, 403 or 502
+      description: |
+        Why the document may lack a service. Dereferencing that service is 503, 403, 502 or 501, in the order of these values.
+        A node gives only `provider-foreign`: the vault is abroad, so ask a resolver
       type: string
-      enum: [country-unreachable, country-suspended, country-unverifiable]
+      enum: [country-unreachable, country-suspended, country-unverifiable, provider-foreign]
     DeactivatedMetadata:
       allOf:
         - $ref: "#/components/schemas/DocumentMetadata"

@@ -51,7 +51,10 @@ func (s *writeHandlers) submission(how wire.Submission) echo.HandlerFunc {
 		//   - An acceptance (a provider's confirmation that it stores a person's data) has a bundle only if it is sent as JSON.
 		isJSON := wire.IsMediaType(c.Request().Header.Get("Content-Type"), wire.TypeJSON)
 		submit := s.submitSigned
-		if withBundle[how.Path] != 0 && (how.Type == "" || isJSON) {
+		switch {
+		case how.Path == wire.PathApprovals:
+			submit = s.submitApproval
+		case withBundle[how.Path] != 0 && (how.Type == "" || isJSON):
 			submit = s.submitWithBundle
 		}
 		result, err := submit(c, how)
@@ -78,6 +81,15 @@ func (s *writeHandlers) submitSigned(c echo.Context, how wire.Submission) (state
 		return state.Result{}, err
 	}
 	return s.parseAndSubmit(c.Request(), state.CommandOf(how.Typ), body)
+}
+
+// submitApproval submits an organisation's update together with the status that accredits it.
+func (s *writeHandlers) submitApproval(c echo.Context, _ wire.Submission) (state.Result, error) {
+	body, err := s.readSigned(c, wire.TypeJSON, wire.MaxApproval, nil)
+	if err != nil {
+		return state.Result{}, err
+	}
+	return s.parseAndSubmit(c.Request(), state.ApprovalRequest, body)
 }
 
 func (s *writeHandlers) parseAndSubmit(r *http.Request, command state.CommandType, body []byte) (state.Result, error) {

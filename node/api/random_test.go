@@ -35,7 +35,7 @@ func requestAtRandom(t *testing.T, atLeast uint64) {
 	seed := *randomSeed
 	unanswered := make(map[string]bool) // the operations for which no request has succeeded
 	for _, op := range c.operations {
-		if !slices.Contains(moveOperations, op.id) {
+		if !slices.Contains(compoundOperations, op.id) {
 			unanswered[op.id] = true
 		}
 	}
@@ -62,8 +62,9 @@ func requestAtRandom(t *testing.T, atLeast uint64) {
 	}
 }
 
-// moveOperations are the operations whose bodies cannot be generated at random. TestMoveOverHTTP covers them.
-var moveOperations = []string{"submitArrival", "submitDeparture", "postRecordBundle"}
+// compoundOperations are the operations whose bodies cannot be generated at random. TestMoveOverHTTP and
+// TestApprovalRoute cover them.
+var compoundOperations = []string{"submitApproval", "submitArrival", "submitDeparture", "postRecordBundle"}
 
 // serve answers r in this goroutine, which is cheaper than over a connection.
 func (g *generator) serve(r *request) answer {
@@ -130,7 +131,7 @@ func (r *request) checkStatus(c *contract, status int) error {
 // after of a next page.
 func (r *request) mayBreakUnstatedRule() bool {
 	signed := r.op.bodies[wire.TypeOperation] != nil || r.op.bodies[wire.TypeStatement] != nil ||
-		slices.Contains(moveOperations, r.op.id)
+		slices.Contains(compoundOperations, r.op.id)
 	pageEnd := r.op.id == "listOrganisations" && strings.Contains(r.target(), "after=")
 	relative := strings.Contains(r.target()+string(r.body), "relativeRef")
 	return signed || pageEnd || relative || strings.ContainsAny(r.path, "/?#")

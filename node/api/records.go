@@ -13,7 +13,11 @@ import (
 
 // record answers GET /v1/records/{did}.
 func (s *resolveHandlers) record(c echo.Context) error {
-	return s.serveRecord(c, asRecord, renderRecord)
+	q, fresh, err := readQuery(c.Request(), wire.ParamHint)
+	if err != nil {
+		return err
+	}
+	return s.serveRecord(c, q, fresh, asRecord, renderRecord)
 }
 
 // recordRenderer renders a record in one representation, for the time now.
@@ -25,14 +29,10 @@ func renderRecord(v *state.View, now registry.Millis) (*rendered, error) {
 }
 
 // serveRecord answers with the record that the path names, in the representation as. It first waits until the data is as fresh
-// as the client requires. It then sends the cached response, or else calls render.
-func (s *resolveHandlers) serveRecord(c echo.Context, as representation, render recordRenderer) error {
+// as the query q requires. It then sends the cached response, or else calls render.
+func (s *resolveHandlers) serveRecord(c echo.Context, q url.Values, fresh freshness, as representation, render recordRenderer) error {
 	r := c.Request()
 	did, err := didParam(c)
-	if err != nil {
-		return err
-	}
-	q, fresh, err := readQuery(r, wire.ParamHint)
 	if err != nil {
 		return err
 	}

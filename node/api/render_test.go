@@ -195,6 +195,20 @@ func metadataOf(v *state.View) wire.DocumentMetadata {
 	if v.FinalAt >= testTime {
 		m.FinalAt = second(v.FinalAt)
 	}
+	if v.Status != registry.Active {
+		return m
+	}
+
+	if o := v.Organisation; o != nil && v.Version == v.Head {
+		m.Accreditation = &wire.Accreditation{Status: o.Standing, Epoch: o.Epoch, Roles: o.Record.Roles}
+	}
+	withheld := wire.WithheldStrands{}
+	for _, s := range v.Strands {
+		if s.Withheld != "" {
+			withheld[s.Strand.ID] = s.Withheld
+			m.Withheld = &withheld
+		}
+	}
 	return m
 }
 

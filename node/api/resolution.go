@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 
 	"github.com/labstack/echo/v4"
 
@@ -182,7 +183,18 @@ func renderResolution(as representation, v *state.View, now registry.Millis) *re
 	default:
 		body = appendDocument(body, v, form.context, "")
 	}
-	return newRendered(http.StatusOK, form.contentType, valueVaryAccept, body, v, now)
+	return newRenderedDocument(form.contentType, body, v, now)
+}
+
+// newRenderedDocument is newRendered for the document of v, or a part of it. On a node it adds the header Dcann-Incomplete, which
+// a resolver takes from its proof. The ETag covers that header, because a 304 cannot remove it from a client's cache.
+func newRenderedDocument(contentType []string, body []byte, v *state.View, now registry.Millis) *rendered {
+	a := newRendered(http.StatusOK, contentType, valueVaryAccept, body, v, now)
+	if why := incomplete(v); why != "" && v.Proof == nil {
+		a.incomplete = []string{string(why)}
+		a.etag = []string{etagOf(slices.Concat(body, []byte(why)), nil)}
+	}
+	return a
 }
 
 // deactivated returns the response for a deactivated or erased record. It is 410, whatever the client asked for.

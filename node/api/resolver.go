@@ -175,8 +175,7 @@ func viewOf(r *resolver.Result) *state.View {
 		v.NextUpdate = old.NextTime.Millis()
 	}
 	if o := r.Organisation; o != nil {
-		v.Organisation = &state.OrganisationView{Standing: o.Status, Epoch: o.Epoch, Reason: o.Reason,
-			Record: &registry.Record{Endpoints: r.Endpoints()}}
+		v.Organisation = &state.OrganisationView{Standing: o.Status, Epoch: o.Epoch, Reason: o.Reason, Record: rolesAndEndpoints(r)}
 		v.Keys = withoutStolen(v, r.Keyring)
 	}
 
@@ -193,6 +192,16 @@ func viewOf(r *resolver.Result) *state.View {
 		v.Strands = append(v.Strands, shown)
 	}
 	return v
+}
+
+// rolesAndEndpoints returns the members of an organisation's record that documents need. Result.Content would also parse its keys.
+func rolesAndEndpoints(r *resolver.Result) *registry.Record {
+	var members struct {
+		Roles     []registry.Role     `json:"roles"`
+		Endpoints []registry.Endpoint `json:"endpoints"`
+	}
+	_ = wire.Decode(r.Record, &members) // it was parsed when it was verified; a record that is gone is empty
+	return &registry.Record{Roles: members.Roles, Endpoints: members.Endpoints}
 }
 
 // Resolution returns the result of DID Resolution for a proved record, as a node sends it.

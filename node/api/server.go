@@ -120,9 +120,9 @@ func (s *Server) register(local *localState) {
 	}
 	s.route(get, wire.PathZone+":file", status.zoneFile)
 
-	// The signed writes. wire.Submissions lacks the two for a passport that moves between countries, which have no media type
-	// of their own.
-	for _, how := range append([]wire.Submission{{Path: wire.PathArrivals}, {Path: wire.PathDepartures}}, wire.Submissions...) {
+	// The signed writes. wire.Submissions lacks those that are sent as JSON, and so have no media type of their own.
+	asJSON := []wire.Submission{{Path: wire.PathApprovals}, {Path: wire.PathArrivals}, {Path: wire.PathDepartures}}
+	for _, how := range append(asJSON, wire.Submissions...) {
 		s.route(post, how.Path, s.writes.submission(how))
 	}
 	s.route(post, wire.PathBatch, s.writes.operationBatch).vary = valueVaryCoding

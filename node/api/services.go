@@ -1,6 +1,7 @@
 package api
 
 import (
+	"fmt"
 	"iter"
 	"strconv"
 
@@ -59,24 +60,43 @@ func findService(v *state.View, fragment string) (found service, ok bool) {
 var unprovedServices = map[registry.Withheld]registry.Kind{registry.CountryUnreachable: registry.Unavailable,
 	registry.CountrySuspended: registry.Suspended, registry.CountryUnverifiable: registry.Unverifiable}
 
-// incomplete returns why the document of v may lack a service, or "".
-func incomplete(v *state.View) registry.Withheld {
+// incomplete returns why the document of v may lack a service, or "". A failure takes precedence over a provider that is only
+// abroad.
+func incomplete(v *state.View) (why registry.Withheld) {
+	if v.Status != registry.Active { // there is no document
+		return ""
+	}
+
 	for i := range v.Strands {
-		if why := v.Strands[i].Withheld; why != "" && unprovedServices[why] != "" {
-			return why
+		switch withheld := v.Strands[i].Withheld; {
+		case withheld == registry.ProviderForeign:
+			why = withheld
+		case withheld != "" && unprovedServices[withheld] != "":
+			return withheld
 		}
 	}
-	return ""
+	return why
 }
 
-// missingPart returns the error for a service or a fragment that the document lacks. It is "not found" only if the resolver
+// missingPart returns the error for a service or a fragment that the document lacks. It is "not found" only if this server
 // knows that the service does not exist.
 func missingPart(v *state.View, fragment, detail string) error {
 	for i := range v.Strands {
-		if s := &v.Strands[i]; s.Strand.ID == fragment && unprovedServices[s.Withheld] != "" {
-			return registry.Errorf(unprovedServices[s.Withheld], "the service %s is withheld (%s): there is no proof from country %s, "+
-				"where its provider is", quoted(fragment), s.Withheld, s.Strand.Provider.Country())
+		s := &v.Strands[i]
+		if s.Strand.ID != fragment || s.Withheld == "" {
+			continue
 		}
+
+		withheld := fmt.Sprintf("the service %s is withheld (%s)", quoted(fragment), s.Withheld)
+		country := s.Strand.Provider.Country()
+		switch kind := unprovedServices[s.Withheld]; {
+		case kind != "":
+			return registry.Errorf(kind, "%s: there is no proof from country %s, where its provider is", withheld, country)
+		case s.Withheld == registry.ProviderForeign:
+			return refused(wire.FeatureNotSupported, fmt.Sprintf("%s: its provider is in country %s, for which this server does not "+
+				"answer: ask a resolver that knows both countries", withheld, country))
+		}
+		return refused(wire.DIDNotFound, withheld)
 	}
 	return refused(wire.DIDNotFound, detail)
 }

@@ -8,7 +8,7 @@
 // A write passes through these files:
 //
 //	writes.go      validates it on the leader, or has forward.go send it there
-//	proposer.go    batches it with other writes into one Raft entry
+//	proposer.go    batches it with other writes into one Raft entry; proposer_approval.go has the one exception
 //	leadership.go  decides whether this node may propose, and supplies the entry's time
 //
 // A read passes through these:

@@ -6,6 +6,7 @@ import (
 	"context"
 	"encoding/binary"
 	"errors"
+	"strings"
 	"time"
 
 	"github.com/dcann/dcann/node/calls"
@@ -70,7 +71,12 @@ func (w *writes) forward(ctx context.Context, leader string, s submission) (stat
 
 	request := submitRequest{Kind: s.kind, Bytes: s.bytes(), Left: time.Until(deadline)}
 	var reply submitReply
-	if err := w.others.Call(callCtx, leader, calls.MethodSubmit, request, &reply); err != nil {
+	err := w.others.Call(callCtx, leader, calls.MethodSubmit, request, &reply)
+	if s.kind == state.ApprovalRequest && isUnknownKind(err) {
+		return state.Result{}, registry.Errorf(registry.Invalid, "nothing was written: the leader runs a release before 0.16.0, "+
+			"which cannot take an update together with its approval: upgrade the nodes first")
+	}
+	if err != nil {
 		return state.Result{}, w.forwardFailed(err)
 	}
 
@@ -79,6 +85,12 @@ func (w *writes) forward(ctx context.Context, leader string, s submission) (stat
 		w.waitUntilApplied(ctx, result.Index)
 	}
 	return result, result.Err
+}
+
+// isUnknownKind reports whether err is the answer of a leader whose release cannot parse the kind of a forwarded write. Released
+// nodes say that only in words.
+func isUnknownKind(err error) bool {
+	return errors.Is(err, registry.Invalid) && strings.Contains(err.Error(), "this type of signed message is unknown to this release")
 }
 
 // waitForOtherLeader returns when a node other than leader leads, or when ctx ends.

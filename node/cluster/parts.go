@@ -452,6 +452,7 @@ func (c *Cluster) newFilter() (*transport.Filter, error) {
 		Trusts:          c.others.Trusts,
 		OfferSnapshot:   c.offerSnapshot,
 		BeginTransfer:   c.retention.BeginTransfer,
+		BoundToTerm:     c.writes.proposer.approvalInFlight,
 	}), nil
 }
 

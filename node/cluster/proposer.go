@@ -40,8 +40,10 @@ type proposer struct {
 
 	queue    chan proposal
 	slots    chan struct{}  // a semaphore: each batch in flight holds one value
-	finished chan struct{}  // signals awaitCommands that a batch has finished
+	finished chan struct{}  // signals run's goroutine that a batch has finished
 	inFlight sync.WaitGroup // the goroutines that wait for the outcomes of batches
+
+	approvals atomic.Int32 // in flight: see proposer_approval.go
 
 	closing chan struct{} // closed when no more commands are accepted
 	stopped chan struct{} // closed when run has returned
@@ -89,6 +91,13 @@ func (p *proposer) run() {
 		}
 
 		p.keepPaceWithClock(entries)
+		if batch[0].command.Approval() != nil {
+			p.sendApproval(batch[0])
+			entries = 1
+			batch = nil
+			continue
+		}
+
 		full, overflow := p.fill(batch)
 		entries = p.send(full)
 		batch = overflow
@@ -127,7 +136,7 @@ func (p *proposer) keepPaceWithClock(entries int) {
 }
 
 // fill adds queued commands to batch, until the queue is empty or the batch is full. overflow holds the command that was taken
-// from the queue and did not fit, if any.
+// from the queue and did not fit, if any. An approval never fits, because it needs a batch of its own.
 func (p *proposer) fill(batch []proposal) (full, overflow []proposal) {
 	size := 0
 	for i := range batch {
@@ -138,7 +147,7 @@ func (p *proposer) fill(batch []proposal) (full, overflow []proposal) {
 		select {
 		case next := <-p.queue:
 			size += next.command.Size()
-			if size > p.cfg.BatchBytes {
+			if size > p.cfg.BatchBytes || next.command.Approval() != nil {
 				return batch, []proposal{next}
 			}
 			batch = append(batch, next)
@@ -213,7 +222,7 @@ func (p *proposer) finish(entries []*proposedEntry) {
 	}
 }
 
-// freeSlot releases the slot of a finished batch, and wakes awaitCommands.
+// freeSlot releases the slot of a finished batch, and wakes awaitCommands or awaitOtherBatches.
 func (p *proposer) freeSlot() {
 	<-p.slots
 	select {

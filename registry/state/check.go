@@ -53,6 +53,10 @@ func (cur *visibleState) withIndex(r reader, known *Result, err error) (*Result,
 // Internal if the store fails. Otherwise it is a kind that the rule for the object's type lists: Lineage.Check,
 // Accreditation.Check, AcceptanceState.Check or SignedPolicy.Check. An acceptance can also get Quota.
 func (s *Store) Check(o registry.Signed, now registry.Millis) (Proposal, *Result, error) {
+	if a, ok := o.(*Approval); ok {
+		return s.checkApproval(a, now)
+	}
+
 	cur := s.visible.Load()
 	spec := specOf(CommandFor(o))
 	switch {

@@ -54,8 +54,11 @@ func CommandOf(typ string) CommandType {
 
 // CommandFor returns the type of command that carries o. Parse needs it to parse o.Bytes().
 func CommandFor(o registry.Signed) CommandType {
-	if o, ok := o.(*bundledStatement); ok {
+	switch o := o.(type) {
+	case *bundledStatement:
 		return o.command
+	case *Approval:
+		return ApprovalRequest
 	}
 	return CommandOf(o.Message().Header().Typ)
 }

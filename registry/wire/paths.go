@@ -74,7 +74,7 @@ const (
 	// HeaderStale is "true" if a resolver gives an earlier answer, because a country cannot be reached.
 	// HeaderStaleness has its age.
 	HeaderStale = "Dcann-Stale"
-	// HeaderIncomplete has DocumentMetadata.Incomplete, also for the answers of a resolver that have no metadata.
+	// HeaderIncomplete has DocumentMetadata.Incomplete, also for answers that have no metadata.
 	HeaderIncomplete = "Dcann-Incomplete"
 	// HeaderSealed is the size of the published log: entries at lower positions can be proved. It is absent
 	// while nothing is published.
@@ -106,6 +106,7 @@ const (
 	ParamEpoch       = "epoch"       // for tiles: keeps caches from mixing the logs before and after a restore
 	ParamPending     = "pending"     // for tiles: true also serves what is sealed and not yet published
 	ParamHint        = "hint"        // for a resolver: the country in which the asker believes a passport to live
+	ParamAccredited  = "accredited"  // for a JWK Set: a role in which the organisation must be active
 	ParamRole        = "role"
 	ParamName        = "name"
 	ParamDomain      = "domain"

@@ -36,10 +36,27 @@ type DocumentMetadata struct {
 	FinalAt       string        `json:"finalAt,omitzero"` // extension: until then the head can be undone
 	Proved        *Proof        `json:"proved,omitzero"`  // extension: only from a resolver
 
-	// Incomplete is an extension, only from a resolver: the document lacks a service, because there is no proof from
-	// its provider's country. It is registry.CountryUnreachable, CountrySuspended or CountryUnverifiable.
+	// Incomplete is an extension: the document lacks a service, because there is no proof from its provider's country. It is
+	// registry.ProviderForeign, or from a resolver also CountryUnreachable, CountrySuspended or CountryUnverifiable.
 	Incomplete registry.Withheld `json:"incomplete,omitzero"`
+
+	// Accreditation is an extension. Only the newest version of an organisation's document has it.
+	Accreditation *Accreditation `json:"accreditation,omitzero"`
+
+	// Withheld is an extension. It is nil if each public strand is a service of the document.
+	Withheld *WithheldStrands `json:"withheld,omitzero"`
 }
+
+// Accreditation says what the registry's operator has decided about an organisation. Its Roles are confirmed only if Status is
+// registry.OrgActive.
+type Accreditation struct {
+	Status registry.OrgStatus `json:"status"`
+	Epoch  uint64             `json:"epoch"`
+	Roles  []registry.Role    `json:"roles"`
+}
+
+// WithheldStrands maps the ids of public strands to the reasons why a document has no service for them.
+type WithheldStrands map[string]registry.Withheld
 
 // Dereferencing is the result of dereferencing a DID URL. Content is JSON null if there is none.
 type Dereferencing struct {

@@ -22,6 +22,18 @@ const (
 	PathDepartures = "/v1/departures" // at the donor, with the recipient's bundle
 )
 
+// PathApprovals takes an Approval, as TypeJSON of at most MaxApproval bytes.
+const (
+	PathApprovals = "/v1/approvals"
+	MaxApproval   = MaxOperation + MaxStatement + 1<<10
+)
+
+// Approval is an organisation's update with the active status that names it. A registry applies both at once, or neither.
+type Approval struct {
+	Operation string `json:"operation"` // SD-JWT
+	Status    string `json:"status"`    // compact JWS
+}
+
 // Disclosures is the body of POST /v1/records/{did}/bundle: see proof.Query.
 type Disclosures struct {
 	Disclosures []string `json:"disclosures"`

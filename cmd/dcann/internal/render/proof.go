@@ -158,6 +158,10 @@ func (v *ProvedView) addStrands(strands []proof.Strand) {
 		case s.Withheld == proof.ProviderUnproved:
 			v.AddProved("strand %s names the provider %s", id, provider)
 			v.AddNotProved("where strand %s leads: give dcann verify a bundle of that provider first, made at the same time", id)
+		case s.Withheld == registry.ProviderForeign:
+			v.AddProved("strand %s is in a vault abroad: the registry has logged the acceptance of its provider %s", id, provider)
+			v.AddNotProved("where strand %s leads: only country %s knows that, so use dcann resolve with the root zone",
+				id, provider.Country())
 		case s.Lapsed:
 			v.AddProved("strand %s leads nowhere: its provider has given up the key that accepted it, and must accept it again", id)
 		default:

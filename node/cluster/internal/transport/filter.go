@@ -32,6 +32,9 @@ type FilterConfig struct {
 	Trusts        func(name string) bool                       // reports whether a node is a member
 	OfferSnapshot func(name string, size int64) error          // returns an error if the member has no room for a snapshot
 	BeginTransfer func(name string, index uint64) (end func()) // keeps the entries that follow a snapshot for its receiver
+
+	// BoundToTerm reports whether an entry is on its way to Raft that must not be appended in a later term.
+	BoundToTerm func() bool
 }
 
 // Filter is the raft.Transport that Raft uses. It holds back or corrects the messages that would trigger known defects of

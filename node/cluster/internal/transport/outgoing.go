@@ -85,6 +85,17 @@ func (f *Filter) TimeoutNow(
 	}
 }
 
+// RequestVote implements raft.Transport. It asks for no vote while BoundToTerm is true. Raft appends an entry in whichever term
+// this node leads by then, and another leader may have changed the state since the entry was validated.
+func (f *Filter) RequestVote(
+	id raft.ServerID, target raft.ServerAddress, request *raft.RequestVoteRequest, response *raft.RequestVoteResponse,
+) error {
+	if f.BoundToTerm() {
+		return calls.Unavailable("node %s does not stand for election yet: a write of its last term has no outcome", f.Name)
+	}
+	return f.Transport.RequestVote(id, target, request, response)
+}
+
 // RequestPreVote implements raft.WithPreVote. Raft starts an election only after it has won a pre-vote, so an error here keeps
 // this node from standing. That is wanted in two cases: the node has just started and its data are not verified yet, or it is
 // unhealthy and should let healthier nodes go first.

@@ -1,0 +1,80 @@
+package cluster
+
+import (
+	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
+	"github.com/dcann/dcann/registry/state"
+)
+
+// This file proposes an approval: an organisation's update and the status that accredits it, which must take effect together
+// or not at all. "Approvals" in DESIGN.md has the reason for each step.
+
+// sendApproval proposes an approval as an entry of its own. The caller has taken a slot, which is released when the entry has its
+// outcome. No other write is proposed until sendApproval returns.
+func (p *proposer) sendApproval(pr proposal) {
+	if !p.awaitOtherBatches() {
+		<-p.slots
+		pr.outcome <- outcome{err: lifecycle.ErrClosing}
+		return
+	}
+
+	// Count the approval before its term is checked. From then on, this node cannot win a later term.
+	p.approvals.Add(1)
+	entry, refusal := p.approvalEntry(pr)
+	if entry == nil {
+		p.approvals.Add(-1)
+		<-p.slots
+		pr.outcome <- refusal
+		return
+	}
+
+	p.batches.Add(1)
+	p.commands.Add(uint64(len(entry.proposals)))
+	entry.future = p.raft.Apply(entry.data, p.cfg.ProposeTimeout)
+	p.inFlight.Go(func() {
+		defer p.approvals.Add(-1)
+		p.finish([]*proposedEntry{entry})
+	})
+}
+
+// awaitOtherBatches waits until the caller's slot is the only one in use. It returns false if the proposer closes first.
+func (p *proposer) awaitOtherBatches() bool {
+	for len(p.slots) > 1 {
+		select {
+		case <-p.finished:
+		case <-p.closing:
+			return false
+		}
+	}
+	return true
+}
+
+// approvalEntry validates an approval for the last time, and returns its entry. Otherwise it returns nil and the outcome.
+func (p *proposer) approvalEntry(pr proposal) (*proposedEntry, outcome) {
+	if term := p.leadership.Leading(); term == nil || term != pr.term {
+		return nil, outcome{err: calls.ErrNoLeader}
+	}
+	now, err := p.leadership.checkedTime()
+	if err != nil {
+		return nil, outcome{err: err}
+	}
+
+	commands, known, err := p.state.ApprovalCommands(pr.command.Approval(), now)
+	if known != nil || err != nil {
+		// The state has changed since the submitter's validation. The submitter repeats that, and so confirms that this node
+		// still leads before it reports a refusal.
+		return nil, outcome{result: state.Result{Moved: true}}
+	}
+
+	// The submitter gets the result of the status, which cannot succeed without the update.
+	update := proposal{command: commands[0], outcome: make(chan outcome, 1)}
+	status := proposal{command: commands[1], outcome: pr.outcome}
+	entries, err := encodeEntries(p.state, now, []proposal{update, status})
+	if err != nil {
+		return nil, outcome{err: err}
+	}
+	return entries[0], outcome{} // a batch below minSplitBatch is one entry
+}
+
+// approvalInFlight reports whether an approval is between its last validation and its outcome.
+func (p *proposer) approvalInFlight() bool { return p.approvals.Load() > 0 }

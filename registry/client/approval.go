@@ -1,0 +1,28 @@
+package client
+
+import (
+	"context"
+	"errors"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// SubmitApproval sends an organisation's update together with the active status that names it. Both take effect at once, or
+// neither does. The result is that of the status.
+//
+// The errors are those of Submit. For a node whose release lacks this write, the kind is Invalid and the error also wraps
+// errors.ErrUnsupported.
+func (c *Client) SubmitApproval(ctx context.Context, a wire.Approval) (Result, error) {
+	body, err := wire.Encode(a)
+	if err != nil {
+		return Result{}, registry.Errorf(registry.Invalid, "the approval is not valid text: %v", err)
+	}
+
+	result, err := c.submit(ctx, post(wire.PathApprovals, wire.TypeJSON, body))
+	if n, ok := errors.AsType[noRegistry](err); ok && n.noRoute {
+		err = unsupported{registry.Errorf(registry.Invalid,
+			"the node runs a release before 0.16.0, which cannot take an update together with its approval: upgrade the nodes first")}
+	}
+	return result, err
+}

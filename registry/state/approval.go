@@ -1,0 +1,128 @@
+package state
+
+import (
+	"github.com/go-json-experiment/json"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// This file checks an approval: an organisation's update, together with the status statement that accredits it.
+//
+// An approval is no command of its own, so it needs no cluster version. It becomes two ordinary commands in one Raft entry.
+// ApplyBatch judges each of them alone, so the leader must know in advance that it accepts both. "Approvals" in DESIGN.md and in
+// node/cluster/DESIGN.md says how.
+
+// ApprovalRequest is the type under which Parse takes an approval, and under which a follower forwards one. It never stands in a
+// Raft entry.
+const ApprovalRequest CommandType = 255
+
+// Approval is an update and the active status that names it. Only Parse makes one.
+type Approval struct {
+	update *registry.Operation
+	status *registry.StatusStatement
+}
+
+// Message implements registry.Signed. It returns the status.
+func (a *Approval) Message() jws.Message { return a.status.Message() }
+
+// Bytes implements registry.Signed. It returns a wire.Approval as JSON.
+func (a *Approval) Bytes() []byte {
+	text, _ := wire.Encode(wire.Approval{Operation: string(a.update.Bytes()), Status: string(a.status.Bytes())}) // both are ASCII
+	return text
+}
+
+// parseApproval parses a wire.Approval. The error's kind is TooLarge or Invalid.
+func parseApproval(raw []byte) (registry.Signed, error) {
+	var body wire.Approval
+	if err := json.Unmarshal(raw, &body, json.RejectUnknownMembers(true)); err != nil {
+		return nil, registry.Errorf(registry.Invalid, `expected {"operation":"<SD-JWT>","status":"<JWS>"}`)
+	}
+
+	update, err := registry.ParseOperation(jws.Normalize([]byte(body.Operation)))
+	if err != nil {
+		return nil, registry.Errorf(registry.KindOf(err), "in the update: %v", err)
+	}
+	status, err := registry.ParseStatus(jws.Normalize([]byte(body.Status)))
+	if err != nil {
+		return nil, registry.Errorf(registry.KindOf(err), "in the status: %v", err)
+	}
+
+	switch {
+	case update.Act != registry.Update || update.Record.Kind != registry.Organisation:
+		return nil, registry.Errorf(registry.Invalid, "operation: expected an update of an organisation")
+	case status.Status != registry.OrgActive:
+		return nil, registry.Errorf(registry.Invalid, "status: it says %s: expected active", status.Status)
+	case status.Sub != update.ID || status.Head != update.Name:
+		return nil, registry.Errorf(registry.Invalid, "status: it approves another operation: expected the sub %s and the head %s",
+			update.ID, update.Name)
+	}
+	return &Approval{update: update, status: status}, nil
+}
+
+// Approval returns the approval for which c is a placeholder, or nil. Propose the result of Store.ApprovalCommands in its place.
+func (c *Command) Approval() *Approval {
+	a, _ := c.object.(*Approval)
+	return a
+}
+
+// checkApproval is Check for an approval. The proposal's command is a placeholder, because other writes may come first.
+func (s *Store) checkApproval(a *Approval, now registry.Millis) (Proposal, *Result, error) {
+	_, known, err := s.ApprovalCommands(a, now)
+	if err != nil || known != nil {
+		return Proposal{}, known, err
+	}
+	return Proposal{Command{Type: TickCommand, object: a}}, nil, nil
+}
+
+// ApprovalCommands validates an approval. It returns exactly one of: its two commands, the status's original result if the
+// approval is a duplicate, or an error as Check does.
+//
+// ApplyBatch accepts both commands if they form a batch whose Time is now, and if no operation, status or policy is applied
+// between this call and that batch. The caller must ensure both.
+func (s *Store) ApprovalCommands(a *Approval, now registry.Millis) ([]Command, *Result, error) {
+	cur := s.visible.Load()
+	if cur.policy == nil {
+		return nil, nil, noPolicy()
+	}
+	if err := checkAdditions(additions, a.update, cur.counters.Level); err != nil {
+		return nil, nil, err
+	}
+
+	snap := s.snapshot()
+	defer snap.close()
+	trial := s.newTrial(cur, snap, now)
+	defer trial.w.db.close()
+	in := trial.inputs()
+	in.proposing = true
+
+	// The status is judged against the state after the update. If the update is known, that is the present state.
+	out, err := validateOperation(in, a.update)
+	if _, err := trial.applyOutcome(out, err); err != nil {
+		return nil, nil, err
+	}
+
+	out, err = validateStatus(in, a.status)
+	known, err := cur.withIndex(in, out.known, err)
+	if err != nil || known != nil {
+		return nil, known, err
+	}
+
+	return []Command{
+		{Type: OperationCommand, Bytes: a.update.Bytes(), object: a.update},
+		{Type: StatusCommand, Bytes: a.status.Bytes(), object: a.status},
+	}, nil, nil
+}
+
+// newTrial returns an applier for a dry run of an organisation's operation, in an entry with the time now. It shares nothing with
+// ApplyBatch, and its writes stay in memory.
+func (s *Store) newTrial(cur *visibleState, snap snapshot, now registry.Millis) *applier {
+	return &applier{
+		Store:   &Store{home: s.home, counters: cur.counters},
+		w:       &writer{db: &bloomReader{db: snap.Snapshot}, scan: snap.Snapshot, rows: make(map[byte]map[string]*overlayRow)},
+		pending: *cur,
+		batch:   &Batch{Time: now},
+		now:     cur.times(now).now,
+	}
+}
