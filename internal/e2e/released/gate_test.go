@@ -22,9 +22,15 @@ type grants struct {
 func localhost(address string) string { return strings.Replace(address, "127.0.0.1", "localhost", 1) }
 
 // startGate starts a node and a gate with the program in use, and stores the files "kept" and "deleted" and two grants.
-func (s *site) startGate(flags ...string) (g grants) {
+func (s *site) startGate(flags ...string) grants {
 	s.t.Helper()
 	s.oneNode()
+	return s.addGate(flags...)
+}
+
+// addGate is startGate for a registry xa that runs already.
+func (s *site) addGate(flags ...string) (g grants) {
+	s.t.Helper()
 	s.save("trust.txt", s.run("trust"))
 	s.env = append(s.env, "DCANN_TRUST=trust.txt", "DCANN_PROOF_WAIT="+stepTimeout.String())
 

@@ -20,9 +20,10 @@ import (
 
 // Application is what an organisation asks to have accredited, from its verified history.
 type Application struct {
-	Head     *registry.Operation // the newest, which carries the record in force
+	Head     *registry.Operation // the newest, which carries the record in force; or an update that is handed in
 	Standing wire.Standing
 
+	handedIn   bool               // the registry does not have Head yet
 	uses       []registry.Purpose // that are accredited now
 	accredited *registry.Record   // as the last active status confirmed it; nil if there was none, or if unknown is set
 	unknown    error              // why accredited could not be fetched
@@ -30,12 +31,17 @@ type Application struct {
 
 // FetchApplication reads an organisation that can be accredited. c should read linearizably.
 func FetchApplication(ctx context.Context, c *client.Client, id registry.ID) (*Application, error) {
+	asked, _, err := fetchApplication(ctx, c, id)
+	return asked, err
+}
+
+func fetchApplication(ctx context.Context, c *client.Client, id registry.ID) (*Application, *registry.Replay, error) {
 	history, _, err := c.Replay(ctx, id)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	if err := signing.Expect(history, registry.Organisation); err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 
 	shown, err := c.Record(ctx, id)
@@ -43,11 +49,12 @@ func FetchApplication(ctx context.Context, c *client.Client, id registry.ID) (*A
 	head := operations[len(operations)-1].Operation
 	switch {
 	case err != nil:
-		return nil, err
+		return nil, nil, err
 	case head.Record == nil || shown.Organisation == nil || shown.Status != registry.Active:
-		return nil, registry.Errorf(registry.Gone, "the record of organisation %s is %s, so it cannot be accredited", id, shown.Status)
+		return nil, nil, registry.Errorf(registry.Gone, "the record of organisation %s is %s, so it cannot be accredited",
+			id, shown.Status)
 	case shown.Organisation.Status == registry.OrgRevoked:
-		return nil, registry.Errorf(registry.Conflict, "the accreditation of %s is revoked, which is final: "+
+		return nil, nil, registry.Errorf(registry.Conflict, "the accreditation of %s is revoked, which is final: "+
 			"the organisation cannot be accredited again", id)
 	}
 
@@ -55,8 +62,11 @@ func FetchApplication(ctx context.Context, c *client.Client, id registry.ID) (*A
 	if asked.Standing.Epoch > 0 {
 		asked.accredited, asked.unknown = lastAccredited(ctx, c, history)
 	}
-	return asked, nil
+	return asked, history, nil
 }
+
+// HandedIn reports whether the application is an update that the registry does not have yet.
+func (p *Application) HandedIn() bool { return p.handedIn }
 
 // statusesWait is how long the registry may take to publish its newest statuses.
 const statusesWait = 10 * time.Second
@@ -177,6 +187,9 @@ func (p *Application) Summary() string {
 func (p *Application) Describe(epoch uint64) []string {
 	lines := []string{fmt.Sprintf("%s is %s%s", p.Head.ID, p.Standing.Status, render.After(": ", p.Standing.Reason))}
 	lines = append(lines, p.lines()...)
+	if p.handedIn {
+		lines = append(lines, describeHandedIn(p.Head))
+	}
 	if past := p.Past(); past != "" {
 		lines = append(lines, past)
 	}

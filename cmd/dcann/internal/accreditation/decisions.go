@@ -2,6 +2,7 @@ package accreditation
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -42,6 +43,9 @@ type Decision struct {
 	Warnings  []string      `json:"warnings,omitempty"`
 	Changes   []string      `json:"changes,omitempty"` // since its last accreditation, in words
 	Status    string        `json:"status,omitzero"`   // the signed statement of an approval
+
+	// HandedIn says that Operation is an update which the registry does not have yet. It is sent together with Status.
+	HandedIn bool `json:"handedIn,omitzero"`
 }
 
 // Decide returns a verdict on the application. An epoch of 0 keeps the organisation's.
@@ -53,7 +57,7 @@ func (p *Application) Decide(v Verdict, epoch uint64, warnings []string) Decisio
 		warnings = append(warnings, "it may be another legal entity now, and keeps the permissions that people gave to it")
 	}
 	return Decision{Verdict: v, Operation: string(p.Head.Bytes()), Standing: p.Standing, Epoch: epoch, Warnings: warnings,
-		Changes: p.changes()}
+		Changes: p.changes(), HandedIn: p.handedIn}
 }
 
 // changes says what has changed since the last accreditation, for a signer who cannot ask the registry.
@@ -86,7 +90,13 @@ type File struct {
 	heads []*registry.Operation // of Decisions
 }
 
-const fileVersion, fileType = 1, "dcann-decisions"
+const fileType = "dcann-decisions"
+
+// The versions of a File. Only a file with a handed-in update has the second: earlier releases would sign it for the wrong time.
+const (
+	fileVersion     = 1
+	handedInVersion = 2
+)
 
 // Limits on the text that nothing proves, so that it cannot push what is signed off the screen.
 const (
@@ -113,6 +123,8 @@ func NewFile(policy registry.Policy, decisions []Decision) (*File, error) {
 			err = fmt.Errorf("the decision has %d warnings: expected at most %d", len(d.Warnings), maxWarnings)
 		case len(d.Changes) > maxChanges:
 			err = fmt.Errorf("the decision has %d changes: expected at most %d", len(d.Changes), maxChanges)
+		case d.HandedIn && len(decisions) > 1:
+			err = errors.New("a handed-in update has a time of its own: expected no other decision beside it")
 		case d.Verdict == Approved:
 			err = CheckName(head.Record.Name)
 		}
@@ -124,13 +136,16 @@ func NewFile(policy registry.Policy, decisions []Decision) (*File, error) {
 		}
 
 		f.heads = append(f.heads, head)
+		if d.HandedIn {
+			f.V = handedInVersion
+		}
 	}
 	return f, nil
 }
 
 // ParseFile reads what Bytes has returned. name is that of the file.
 func ParseFile(name string, text []byte) (*File, error) {
-	if err := newer.CheckJSON(name, text, fileVersion); err != nil {
+	if err := newer.CheckJSON(name, text, handedInVersion); err != nil {
 		return nil, err
 	}
 	f := new(File)
@@ -186,6 +201,9 @@ func (f *File) Describe() []string {
 		}
 		signed = append(signed, fmt.Sprintf("to be signed: %s %s active, with epoch %d", head.ID, verb, d.Epoch))
 		signed = append(signed, (&Application{Head: head}).lines()...)
+		if d.HandedIn {
+			signed = append(signed, "  "+describeHandedIn(head))
+		}
 		if d.Reason != "" {
 			signed = append(signed, line("public reason", strconv.Quote(d.Reason)))
 		}
@@ -236,11 +254,19 @@ func (d Decision) warnings() []string {
 	return all
 }
 
-// Sign gives each approval its status, with this time of signing.
+// Sign gives each approval its status, with this time of signing. That of a handed-in update is not before the agreed time.
 func (f *File) Sign(key jws.PrivateKey, at time.Time) error {
 	if signer := key.Public().Multikey(); !slices.Contains(f.Policy.Accreditation, signer) {
 		return cli.Usagef("the key %s is not an accreditation key of country %s: expected one of %v", signer, f.Policy.Country,
 			f.Policy.Accreditation)
+	}
+
+	iat := at.Unix()
+	if update := f.handedIn(); update != nil {
+		if err := checkAgreedTime(update, f.Policy, at); err != nil {
+			return err
+		}
+		iat = max(iat, update.Iat)
 	}
 
 	for i, d := range f.Decisions {
@@ -249,7 +275,7 @@ func (f *File) Sign(key jws.PrivateKey, at time.Time) error {
 			continue
 		}
 		status, err := registry.StatusContent{Sub: f.heads[i].ID, Head: f.heads[i].Name, Status: registry.OrgActive,
-			Epoch: d.Epoch, Reason: d.Reason, Iat: at.Unix()}.Sign(key)
+			Epoch: d.Epoch, Reason: d.Reason, Iat: iat}.Sign(key)
 		if err != nil {
 			return fmt.Errorf("decision %d: %w", i+1, err)
 		}

@@ -13,6 +13,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/render"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/wire"
 )
 
 // The values of Outcome.Result.
@@ -44,9 +45,10 @@ func (o *Outcome) Fail(err error) {
 // sentAtOnce is how many statuses are on their way at a time, so that they share a registry's writes to disk.
 const sentAtOnce = 8
 
-// Send sends the statuses of a signed file. It is safe to repeat. explain can add advice to the refusal of a status
-// that carries the time iat. c must read linearizably.
-func (f *File) Send(ctx context.Context, c *client.Client, explain func(iat int64, refusal error) error) ([]Outcome, error) {
+// Send sends the statuses of a signed file. For a handed-in update it first waits until the agreed time. It is safe to repeat.
+// explain can add advice to the refusal of a status that carries the time iat. c must read linearizably.
+func (f *File) Send(ctx context.Context, s *cli.Session, c *client.Client,
+	explain func(iat int64, refusal error) error) ([]Outcome, error) {
 	statuses := make([]*registry.StatusStatement, len(f.Decisions))
 	for i, d := range f.Decisions {
 		if d.Verdict != Approved {
@@ -60,6 +62,12 @@ func (f *File) Send(ctx context.Context, c *client.Client, explain func(iat int6
 		statuses[i] = status
 	}
 
+	if f.handedIn() != nil {
+		if err := f.awaitAgreedTime(ctx, s, c, statuses[0]); err != nil {
+			return nil, err
+		}
+	}
+
 	outcomes := make([]Outcome, len(statuses))
 	work, ctx := errgroup.WithContext(ctx)
 	work.SetLimit(sentAtOnce)
@@ -71,7 +79,7 @@ func (f *File) Send(ctx context.Context, c *client.Client, explain func(iat int6
 			o := &outcomes[i]
 			o.ID = status.Sub
 			o.Name = f.heads[i].Record.Name
-			o.Result, err = f.Decisions[i].send(ctx, c, status)
+			o.Result, err = f.send(ctx, c, i, status)
 			if err != nil {
 				o.Fail(explain(status.Iat, cmp.Or(context.Cause(ctx), err)))
 			}
@@ -86,32 +94,61 @@ func (f *File) Send(ctx context.Context, c *client.Client, explain func(iat int6
 	return slices.DeleteFunc(outcomes, func(o Outcome) bool { return o.ID == "" }), nil
 }
 
-// send sends a status unless its organisation has changed since it was read. The registry's own rule is weaker: it takes
-// a status for an earlier operation with the same identity, and one that ends a suspension which the reader never saw.
-func (d Decision) send(ctx context.Context, c *client.Client, status *registry.StatusStatement) (result string, _ error) {
-	now, err := c.Record(ctx, status.Sub)
-	if err != nil {
-		return "", err
-	}
-	standing := now.Organisation
-	if now.Head != status.Head || standing == nil {
-		return "", errors.New("the organisation's record has changed since it was read, so nothing is sent: review it again")
+// send sends the status of decision i, together with its update if that was handed in.
+func (f *File) send(ctx context.Context, c *client.Client, i int, status *registry.StatusStatement) (result string, _ error) {
+	d := f.Decisions[i]
+	done, err := d.check(ctx, c, f.heads[i], status)
+	if done || err != nil {
+		return Already, err
 	}
 
-	sameStatus := standing.Status == registry.OrgActive && standing.Epoch == status.Epoch && standing.Reason == status.Reason
-	if sameStatus && len(now.AccreditedUses) == len(render.Shown(now).Uses) {
-		return Already, nil
-	}
-	if *standing != d.Standing {
-		return "", fmt.Errorf("the organisation's status has changed since it was read, so nothing is sent: it is %s now",
-			standing.Status)
+	var sent client.Result
+	if d.HandedIn {
+		if err := checkAgreedTime(f.heads[i], f.Policy, registryTime(c)); err != nil {
+			return "", err
+		}
+		sent, err = c.SubmitApproval(ctx, wire.Approval{Operation: d.Operation, Status: d.Status})
+	} else {
+		sent, err = c.Submit(ctx, []byte(d.Status))
 	}
 
-	sent, err := c.Submit(ctx, []byte(d.Status))
 	if sent.Known && sent.Tries == 1 {
 		return Already, err
 	}
 	return Accredited, err
+}
+
+// check returns an error if the organisation has changed since it was read. done is true if the status is in force already. head
+// is the operation that the status names.
+//
+// The registry's own rule is weaker: it takes a status for an earlier operation with the same identity, and one that ends a
+// suspension which the reader never saw.
+func (d Decision) check(ctx context.Context, c *client.Client, head *registry.Operation,
+	status *registry.StatusStatement) (done bool, _ error) {
+	now, err := c.Record(ctx, status.Sub)
+	if err != nil {
+		return false, err
+	}
+
+	standing := now.Organisation
+	isHead := now.Head == head.Name
+	isNext := d.HandedIn && now.Head == head.Prev
+	if standing == nil || !isHead && !isNext {
+		return false, errors.New("the organisation's record has changed since it was read, so nothing is sent: review it again")
+	}
+
+	sameStatus := standing.Status == registry.OrgActive && standing.Epoch == status.Epoch && standing.Reason == status.Reason
+	if isHead && sameStatus && len(now.AccreditedUses) == len(render.Shown(now).Uses) {
+		return true, nil
+	}
+
+	// Somebody has sent the handed-in update alone, and so caused the outage that the status ends.
+	sentAlone := d.HandedIn && isHead && standing.Status == registry.OrgPending && standing.Epoch == d.Standing.Epoch
+	if *standing != d.Standing && !sentAlone {
+		return false, fmt.Errorf("the organisation's status has changed since it was read, so nothing is sent: it is %s now",
+			standing.Status)
+	}
+	return false, nil
 }
 
 // ShowOutcomes prints outcomes. It returns an error if one is refused or unanswered.

@@ -1,6 +1,12 @@
 package cli
 
-import "context"
+import (
+	"context"
+	"time"
+)
+
+// pauseLength is how long Pause waits.
+const pauseLength = 10 * time.Second
 
 // Prompt asks the user of one command for confirmation. It is not safe for concurrent use.
 type Prompt struct {
@@ -27,4 +33,27 @@ func (p *Prompt) Confirm(ctx context.Context, lines []string, question string) (
 		return false, Usagef("there is no terminal for a prompt. %s To answer yes, add --yes", question)
 	}
 	return p.Session.Ask(ctx, question)
+}
+
+// Pause warns the user at a terminal of a grave step, and then leaves her time to interrupt it, unless --yes is given. It is for
+// commands that cannot prompt, because released scripts run them at terminals. Without a terminal it does nothing.
+func (p *Prompt) Pause(ctx context.Context, consequence, alternative string) error {
+	s := p.Session
+	if !s.Interactive() {
+		return nil
+	}
+
+	s.Say("WARNING: %s", consequence)
+	s.Say("%s", alternative)
+	if p.Yes {
+		return nil
+	}
+
+	s.Say("going on in %v. Ctrl-C stops this; --yes skips the wait", pauseLength)
+	select {
+	case <-time.After(pauseLength):
+		return nil
+	case <-ctx.Done():
+		return Usagef("interrupted: nothing was changed")
+	}
 }

@@ -62,18 +62,18 @@ For a real first country with all its servers, see dcann country --help. To join
   dcann key new --out vault.pem
   dcann key new --out sign.pem
 
-2. Register, with the address at which customers reach the gate.
+2. Register, with your legal name, your domain, and the address at which customers reach the gate.
   vault=$(dcann org create --rotation vault.pem --sign-key sign.pem --name "Vault One" --role provider \
-      --endpoint https://vault.example/)
+      --domain vault.example --endpoint https://vault.example/)
 
-3. Ask the registry's operator to accredit you. Go on when your status is active.
-  dcann org show "$vault"
-
-4. Get the trust file with which answers are verified, and start the gate. It serves the endpoint with your
-   certificate. dcann gate --help also shows how to run it behind a proxy.
+3. Get the trust file with which answers are verified, and start the gate. It serves the endpoint with your
+   certificate, and the file that shows the domain to be yours. dcann gate --help has how to run it behind a proxy.
   dcann trust > trust.txt
   dcann gate --provider "$vault" --sign-key sign.pem --data ./vault --trust trust.txt --invitations \
       --http :443 --tls-cert cert.pem --tls-key key.pem &
+
+4. Ask the registry's operator to accredit you. Go on when your status is active.
+  dcann org show "$vault"
 
 5. Invite a customer. She gives the code to dcann vault add.
   dcann gate invite --data ./vault

@@ -55,18 +55,16 @@ func (x *examiner) check(ctx context.Context, entries ...*accreditation.Entry) e
 type accreditOptions struct {
 	statusOptions
 	examiner examiner
-	prompt   signing.Prompt
 	list     lists.Flags
 	unsigned string
 }
 
 func newAccreditCommand(s *cli.Session) *cobra.Command {
 	opts := &accreditOptions{
-		statusOptions: statusOptions{session: s, status: string(registry.OrgActive)},
-		prompt:        signing.NewPrompt(s),
+		statusOptions: statusOptions{session: s, status: string(registry.OrgActive), prompt: signing.NewPrompt(s)},
 	}
 	c := &cobra.Command{
-		Use:   "accredit --accreditation-key FILE|--unsigned FILE DID|LIST…",
+		Use:   "accredit --accreditation-key FILE|--unsigned FILE DID|UPDATE|LIST…",
 		Short: "review and accredit organisations, as the registry's operator",
 		Long: `Checks that https://DOMAIN` + accreditation.WellKnownOrganisation + ` lists the identifier. Then it shows
 what the organisation asks for, what has changed since its last accreditation and which names look
@@ -76,10 +74,16 @@ The domain must have a public address, unless you add --allow-private. No redire
 The certificate is checked against the system's authorities and those of --ca. If you have
 confirmed the domain in another way, dcann org status --status active skips this check.
 
+UPDATE is the file of a signed update, with which an organisation asks to change its name, LEI,
+jurisdiction, roles or domain without an outage. The checks then apply to the new details. The
+update and your approval are sent together, at the time for which the update is signed. This
+command waits until then, or else dcann submit does.
+
 ` + lists.Help + `
 Of a list, it accredits those that wait and pass the check. With the column "head" of
 dcann org queue, it refuses an application that has changed since. The exit code is 1 if one is refused.`,
 		Example: `  dcann org accredit --accreditation-key D/accreditation.pem did:dcann:xz:b…
+  dcann org accredit --unsigned decisions.json update.txt
   dcann org queue -o csv > queue.csv
   dcann org accredit --unsigned decisions.json queue.csv`,
 		Args: cli.AtLeast("DID"),
@@ -98,7 +102,12 @@ dcann org queue, it refuses an application that has changed since. The exit code
 
 func runAccredit(ctx context.Context, o *accreditOptions, args []string) error {
 	s := o.session
-	one := lists.IsOne(s, args, o.list)
+	update, handedIn, err := readUpdate(args)
+	if err != nil {
+		return err
+	}
+
+	one := handedIn || lists.IsOne(s, args, o.list)
 	switch {
 	case (o.keyFile == "") == (o.unsigned == ""):
 		return cli.Usagef("dcann org accredit needs --accreditation-key or --unsigned, but not both: see dcann org accredit --help")
@@ -121,18 +130,37 @@ func runAccredit(ctx context.Context, o *accreditOptions, args []string) error {
 	if !one {
 		return accreditList(ctx, o, key, args)
 	}
-	id, err := cli.ParseID(args[0])
+	asked, err := fetchOne(ctx, o.examiner.client, args[0], update)
 	if err != nil {
 		return err
 	}
-	return accreditOne(ctx, o, key, id)
+	return accreditOne(ctx, o, key, asked)
 }
 
-func accreditOne(ctx context.Context, o *accreditOptions, key cli.Signer, id registry.ID) error {
-	asked, err := accreditation.FetchApplication(ctx, o.examiner.client, id)
-	if err != nil {
-		return err
+// readUpdate reads the handed-in update that the arguments name, if they do.
+func readUpdate(args []string) (update *registry.Operation, found bool, err error) {
+	for _, arg := range args {
+		update, found, err = accreditation.ReadUpdate(arg)
+		if found && len(args) > 1 {
+			return nil, true, cli.Usagef("%s is a signed update, which has a time of its own: accredit it alone", arg)
+		}
 	}
+	return update, found, err
+}
+
+// fetchOne reads the application of a handed-in update or, if that is nil, of the identifier arg.
+func fetchOne(ctx context.Context, c *client.Client, arg string, update *registry.Operation) (*accreditation.Application, error) {
+	if update != nil {
+		return accreditation.FetchHandedIn(ctx, c, update)
+	}
+	id, err := cli.ParseID(arg)
+	if err != nil {
+		return nil, err
+	}
+	return accreditation.FetchApplication(ctx, c, id)
+}
+
+func accreditOne(ctx context.Context, o *accreditOptions, key cli.Signer, asked *accreditation.Application) error {
 	e := asked.Entry()
 	if err := o.examiner.check(ctx, e); err != nil {
 		return err
@@ -150,13 +178,21 @@ func accreditOne(ctx context.Context, o *accreditOptions, key cli.Signer, id reg
 		return cli.WriteJSON(o.session.Stdout, map[string]string{"file": o.unsigned})
 	}
 
+	if decision.HandedIn {
+		outcomes, err := o.finish(ctx, key, []accreditation.Decision{decision})
+		if err != nil {
+			return err
+		}
+		return accreditation.ShowOutcomes(o.session, outcomes)
+	}
+
 	if err := o.confirm(ctx, fmt.Sprintf("Accredit %q?", e.Name)); err != nil {
 		return err
 	}
 	// The status names the operation that was shown. A change during the prompt is not confirmed.
 	o.epoch = decision.Epoch
-	return o.send(ctx, key, id, func(_ context.Context, at signing.Context) (wallet.Letter, error) {
-		return o.sign(at, id, e.Head)
+	return o.send(ctx, key, e.ID, func(_ context.Context, at signing.Context) (wallet.Letter, error) {
+		return o.sign(at, e.ID, e.Head)
 	})
 }
 
@@ -174,7 +210,9 @@ func (o *accreditOptions) approve(asked *accreditation.Application, e *accredita
 	if err := accreditation.CheckName(e.Name); err != nil {
 		return d, err
 	}
-	if err := e.Check.Err(); err != nil {
+	if err := e.Check.Err(); err != nil && asked.HandedIn() {
+		return d, fmt.Errorf("%w. Nothing is signed. The new domain must confirm the organisation before you can approve its update", err)
+	} else if err != nil {
 		return d, fmt.Errorf("%w. Nothing is signed. If you have confirmed the domain in another way, "+
 			"use dcann org desk or dcann org status --status active", err)
 	}

@@ -178,5 +178,5 @@ func (o *accreditOptions) finish(ctx context.Context, key cli.Signer,
 	if err := f.Sign(key.PrivateKey, s.Now()); err != nil {
 		return nil, err
 	}
-	return f.Send(ctx, c, func(_ int64, refusal error) error { return refusal })
+	return f.Send(ctx, s, c, func(_ int64, refusal error) error { return refusal })
 }

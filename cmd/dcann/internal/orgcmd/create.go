@@ -26,10 +26,13 @@ func newCreateCommand(s *cli.Session) *cobra.Command {
 		Long: `Registers an organisation and prints its identifier, alone, on standard output. It is
 pending until the registry's operator accredits it. With --domain, that needs a text file at
 https://DOMAIN` + accreditation.WellKnownOrganisation + ` that has the identifier on a line.
-A further line such as "contact: anna@shop.example" tells the operator whom to ask.`,
+A further line such as "contact: anna@shop.example" tells the operator whom to ask.
+
+Give the domain now. To add or change it later is a change of identity, which the operator must
+approve. The same command again registers no second organisation, and prints the same identifier.`,
 		Example: `  dcann org create --rotation vault.pem --sign-key vault-sign.pem --name "Vault One" \
-      --role provider --endpoint https://vault.example/
-  dcann org create --rotation shop.pem --name Shop --role recipient \
+      --role provider --domain vault.example --endpoint https://vault.example/
+  dcann org create --rotation shop.pem --name Shop --role recipient --domain shop.example \
       --use ServicePersonalisation:PurchasesAndSpendingHabit,life=P90D,frequency=4/P30D`,
 		Args: cli.Exactly(),
 	}
@@ -57,7 +60,9 @@ func runCreate(ctx context.Context, opts *createOptions) error {
 	if err != nil {
 		return err
 	}
-	s.Say("registered, and pending until the registry's operator accredits it")
+	if !result.Known || result.Tries > 1 { // otherwise an earlier command has registered it, and it may be accredited by now
+		s.Say("registered, and pending until the registry's operator accredits it")
+	}
 	sayHowToConfirm(s, result.ID, record.Domain)
 	return s.ShowName(result, "organisation", string(result.ID))
 }

@@ -22,6 +22,7 @@ import (
 // statusOptions are the options of dcann org status. dcann org accredit has them too.
 type statusOptions struct {
 	session                 *cli.Session
+	prompt                  signing.Prompt
 	organisation            string // the identifier, as typed
 	keyFile, status, reason string
 	epoch                   uint64
@@ -36,11 +37,12 @@ func (o *statusOptions) add(f *pflag.FlagSet) {
 }
 
 func newStatusCommand(s *cli.Session) *cobra.Command {
-	opts := &statusOptions{session: s}
+	opts := &statusOptions{session: s, prompt: signing.NewPrompt(s)}
 	c := &cobra.Command{
 		Use:   "status --accreditation-key FILE --status suspended|revoked|active DID",
 		Short: "suspend or revoke an organisation, as the registry's operator",
-		Long: `Suspends or revokes an organisation. A revocation is final.
+		Long: `Suspends or revokes an organisation. A revocation is final, so a terminal waits ten seconds for Ctrl-C.
+A suspension has the same effect, and can be ended.
 
 To accredit an organisation, or to end a suspension, the usual command is dcann org accredit.
 --status active accredits too, but does not check the domain and does not prompt. It confirms
@@ -58,6 +60,7 @@ identity do not pass to the new one.`,
 	}
 	opts.add(c.Flags())
 	c.Flags().StringVar(&opts.status, "status", "", "active, suspended or revoked")
+	c.Flags().BoolVarP(&opts.prompt.Yes, "yes", "y", false, "do not wait at a terminal before a revocation")
 	cli.Required(c, "accreditation-key", "status")
 	cli.Choices(c, "status", statuses...)
 	return c
@@ -132,6 +135,15 @@ func signAtHead(ctx context.Context, at signing.Context, id registry.ID, o statu
 		o.status, r.Name, r.Jurisdiction, r.Roles, cmp.Or(r.Domain, "none"), cmp.Or(r.LEI, "none"))
 	for _, u := range r.Uses {
 		s.Say("the organisation declares this use of data: %s", render.FormatUse(u))
+	}
+
+	if o.status == string(registry.OrgRevoked) {
+		err := o.prompt.Pause(ctx, "a revocation is final. The organisation must register anew, and its customers must move their "+
+			"strands and sign new grants", "to stop it in a way that can be undone, use --status suspended")
+		if err != nil {
+			return wallet.Letter{}, err
+		}
+		at.IssuedAt = max(at.IssuedAt, s.Clock()) // the registry refuses a status that is older than one from during the pause
 	}
 	return o.sign(at, id, history.Lineage().Head)
 }

@@ -34,9 +34,13 @@ func newUpdateCommand(s *cli.Session) *cobra.Command {
 name those that stay. The command warns of each endpoint that goes. The first endpoint is the
 gate's URL. To move a gate, name the new URL first and keep the old one: it serves both for a day.
 
---role replaces all roles. A change of name, LEI, jurisdiction, roles or domain makes the
-organisation pending until it is accredited again. --use replaces all uses. A new or changed
-use waits for accreditation, and those that stay as they are remain accredited.
+--role replaces all roles, and --use all uses. A new or changed use waits for accreditation,
+and those that stay as they are remain accredited.
+
+A change of name, LEI, jurisdiction, roles or domain makes the organisation pending until it is
+accredited again, so a terminal waits ten seconds for Ctrl-C. To avoid that outage, prepare the
+change with --unsigned, sign it for an agreed time with dcann sign --send-in, and hand the file
+to the registry's operator. Make no other update until that time.
 
 --replace changes a sign key and loses nothing: the old key is retired, and what it has
 signed stays valid. When the list is full, the oldest retired key leaves it, with the same
@@ -44,6 +48,7 @@ effect. For a gate, first list the new key with --sign-key and restart the gate 
 After --stolen, or --remove of a key that is not retired, accept that key's strands again. A gate
 does that by itself.`,
 		Example: `  dcann org update --key vault.pem --endpoint https://new.vault.example/ did:dcann:xz:b…
+  dcann org update --unsigned change.json --name "Vault Two" --domain two.example did:dcann:xz:b…
   dcann org update --key vault.pem --replace next.pem did:dcann:xz:b…
   dcann org update --key vault.pem --stolen sign-1=2030-01-31T12:00:00Z --sign-key next.pem did:dcann:xz:b…`,
 	}
@@ -57,9 +62,11 @@ does that by itself.`,
 	f.StringSliceVar(&opts.remove, "remove", nil, "ids of listed keys to take off; one that is not retired counts as stolen")
 	opts.add(f)
 	f.Lookup("endpoint").Usage += "; replaces all endpoints"
-	return recordcmd.BindChange(c, &opts.Change, recordcmd.Form{Unsigned: true}, func(ctx context.Context) error {
+	recordcmd.BindChange(c, &opts.Change, recordcmd.Form{Unsigned: true}, func(ctx context.Context) error {
 		return runUpdate(ctx, opts)
 	})
+	f.Lookup("yes").Usage = "do not wait at a terminal before a change of identity"
+	return c
 }
 
 func runUpdate(ctx context.Context, opts *updateOptions) error {
@@ -81,6 +88,7 @@ func runUpdate(ctx context.Context, opts *updateOptions) error {
 
 	var id registry.ID
 	var remedies []string
+	var newIdentity bool
 	var domain string  // if it changes
 	var notes []string // true only once the registry has taken the change
 	edit := func(at signing.Context, history *registry.Replay, r *registry.Record) (err error) {
@@ -90,7 +98,9 @@ func runUpdate(ctx context.Context, opts *updateOptions) error {
 		if err := opts.apply(r); err != nil {
 			return fmt.Errorf("organisation: %w", err)
 		}
-		if was := history.InForce(); was != nil && was.Domain != r.Domain {
+		was := history.InForce()
+		newIdentity = was != nil && !was.SameIdentity(r)
+		if was != nil && was.Domain != r.Domain {
 			id = history.Lineage().ID
 			domain = r.Domain
 		}
@@ -113,6 +123,11 @@ func runUpdate(ctx context.Context, opts *updateOptions) error {
 		for _, remedy := range remedies {
 			s.Say("once this change is signed and submitted, %s", remedy)
 		}
+		if newIdentity {
+			s.Say("to stay accredited, sign with --send-in for a time that you have agreed with the registry's operator, " +
+				"and hand the signed file to the operator")
+		}
+		sayHowToConfirm(s, id, domain)
 		return nil
 	}
 

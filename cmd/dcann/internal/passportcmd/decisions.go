@@ -1,7 +1,9 @@
 package passportcmd
 
 import (
+	"cmp"
 	"context"
+	"time"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/accreditation"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
@@ -44,8 +46,13 @@ func signDecisions(ctx context.Context, opts *signOptions, text []byte) error {
 		}
 	}
 
-	from, until := sendingTime(at.Unix(), f.Policy)
-	saySigned(s, from, until, opts.out)
+	if agreed, until, handedIn := f.AgreedTime(); handedIn {
+		s.Say("signed. Before %s, start dcann submit %s: it waits until %s, and sends the update and the approval together",
+			until.Format(time.RFC3339), cmp.Or(opts.out, "FILE"), agreed.Format(time.RFC3339))
+	} else {
+		from, until := sendingTime(at.Unix(), f.Policy)
+		saySigned(s, from, until, opts.out)
+	}
 	if opts.out != "" && s.Output != "json" {
 		return nil
 	}
@@ -64,7 +71,7 @@ func submitDecisions(ctx context.Context, s *cli.Session, file string, text []by
 	}
 	defer c.Close()
 
-	outcomes, err := f.Send(ctx, c, func(iat int64, refusal error) error {
+	outcomes, err := f.Send(ctx, s, c, func(iat int64, refusal error) error {
 		from, until := sendingTime(iat, f.Policy)
 		return explainTime(s, c, from, until, refusal)
 	})

@@ -37,7 +37,9 @@ It also signs the decisions of dcann org desk and dcann org accredit --unsigned,
 --key is then an accreditation key.
 
 A registry takes a signature only near the time that it carries, by default within 10 minutes.
-If you need longer for the way, say how long with --send-in. This machine's clock must be right.`,
+If you need longer for the way, say how long with --send-in. This machine's clock must be right.
+An organisation that hands its update to the registry's operator sets the agreed time with
+--send-in. The operator's approval then gets the same time.`,
 		Example: `  dcann passport rotate --unsigned change.json --rotation z6Mk…,new.pem did:dcann:xz:b…
   dcann sign --key safe.pem --send-in 30m --out signed.txt change.json
   dcann submit signed.txt`,
@@ -106,12 +108,12 @@ func runSign(ctx context.Context, opts *signOptions) error {
 	if err != nil {
 		return err
 	}
-	return writeSigned(s, op, u.Policy, opts.out)
+	return writeSigned(s, op, u, opts.out)
 }
 
 // writeSigned writes an operation to the file out, or to standard output, and says when to send it.
-func writeSigned(s *cli.Session, op *registry.Operation, policy registry.Policy, out string) error {
-	from, until := operationSendingTime(op, policy)
+func writeSigned(s *cli.Session, op *registry.Operation, u inventory.Unsigned, out string) error {
+	from, until := operationSendingTime(op, u.Policy)
 	v := struct {
 		ID        registry.ID   `json:"id"`
 		Op        registry.OpID `json:"op"`
@@ -126,7 +128,11 @@ func writeSigned(s *cli.Session, op *registry.Operation, policy registry.Policy,
 		}
 	}
 
-	saySigned(s, from, until, out)
+	if signing.ChangesIdentity(u.Inventory.History, op.Content) {
+		sayHandIn(s, op, from, until, out)
+	} else {
+		saySigned(s, from, until, out)
+	}
 	return s.Show(v, func(w io.Writer) {
 		if out == "" {
 			fmt.Fprintln(w, v.Operation)
@@ -137,6 +143,15 @@ func writeSigned(s *cli.Session, op *registry.Operation, policy registry.Policy,
 func saySigned(s *cli.Session, from, until time.Time, out string) {
 	s.Say("signed. Send it between %s and %s: dcann submit %s", from.Format(time.RFC3339), until.Format(time.RFC3339),
 		cmp.Or(out, "FILE"))
+}
+
+// sayHandIn is saySigned for an update that changes an organisation's identity.
+func sayHandIn(s *cli.Session, op *registry.Operation, from, until time.Time, out string) {
+	file := cmp.Or(out, "FILE")
+	s.Say("signed for %s. Hand %s to the registry's operator, who sends it at that time together with the approval. "+
+		"Make no other update until then", time.Unix(op.Iat, 0).UTC().Format(time.RFC3339), file)
+	s.Say("if you send it alone, between %s and %s with dcann submit %s, the organisation is pending until it is accredited",
+		from.Format(time.RFC3339), until.Format(time.RFC3339), file)
 }
 
 // sendingTime returns when a registry with this policy takes an object that carries the time iat.

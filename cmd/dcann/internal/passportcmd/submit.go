@@ -1,12 +1,10 @@
 package passportcmd
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -26,40 +24,30 @@ import (
 
 // NewSubmitCommand returns dcann submit.
 func NewSubmitCommand(s *cli.Session) *cobra.Command {
-	return &cobra.Command{
+	prompt := signing.NewPrompt(s)
+	c := &cobra.Command{
 		Use:   "submit FILE",
 		Short: "submit a file that dcann sign has signed",
 		Long: `Sends a signed operation from a file, or from standard input for -, and keeps its proof.
 It is safe to send the same file again: a registry takes an operation only once.
 
 Of a file of decisions, it sends each approval whose organisation has not changed since it was
-read. It prints the outcome of each, and the exit code is 1 if one is refused.`,
+read. It prints the outcome of each, and the exit code is 1 if one is refused. For an
+organisation's handed-in update, it waits until the time for which that is signed, and then sends
+the update and its approval together.
+
+An update alone that changes an accredited identity causes an outage, so a terminal waits ten
+seconds for Ctrl-C.`,
 		Example: `  dcann submit signed.txt`,
 		Args:    cli.Exactly("FILE"),
-		RunE:    func(c *cobra.Command, args []string) error { return runSubmit(c.Context(), s, args[0]) },
+		RunE:    func(c *cobra.Command, args []string) error { return runSubmit(c.Context(), &prompt, args[0]) },
 	}
+	c.Flags().BoolVarP(&prompt.Yes, "yes", "y", false, "do not wait at a terminal before a change of identity")
+	return c
 }
 
-// parseSigned reads the output of dcann sign, as text or JSON. It ignores line breaks inside the operation.
-func parseSigned(file string, text []byte) (*registry.Operation, error) {
-	if bytes.HasPrefix(bytes.TrimSpace(text), []byte("{")) {
-		var signed struct {
-			Operation string `json:"operation"`
-		}
-		if wire.Decode(text, &signed) != nil || signed.Operation == "" {
-			return nil, cli.Usagef("%s is not signed: first sign it with dcann sign", file)
-		}
-		text = []byte(signed.Operation)
-	}
-
-	op, err := registry.ParseOperation([]byte(strings.Join(strings.Fields(string(text)), "")))
-	if err != nil {
-		return nil, cli.Usagef("%s is not a complete operation from dcann sign: %w", file, err)
-	}
-	return op, nil
-}
-
-func runSubmit(ctx context.Context, s *cli.Session, file string) error {
+func runSubmit(ctx context.Context, prompt *signing.Prompt, file string) error {
+	s := prompt.Session
 	var text []byte
 	var err error
 	if file != "-" {
@@ -77,7 +65,7 @@ func runSubmit(ctx context.Context, s *cli.Session, file string) error {
 	if accreditation.IsFile(text) {
 		return submitDecisions(ctx, s, file, text)
 	}
-	op, err := parseSigned(file, text)
+	op, err := signing.ParseSigned(file, text)
 	if err != nil {
 		return err
 	}
@@ -91,7 +79,7 @@ func runSubmit(ctx context.Context, s *cli.Session, file string) error {
 	}
 	defer c.Close()
 	if op.Act != registry.Create {
-		if err := explainSubmission(ctx, s, c, op); err != nil {
+		if err := explainSubmission(ctx, prompt, c, op); err != nil {
 			return err
 		}
 	}
@@ -121,7 +109,8 @@ func runSubmit(ctx context.Context, s *cli.Session, file string) error {
 }
 
 // explainSubmission says what an operation changes, and refuses one that follows an old state of its record.
-func explainSubmission(ctx context.Context, s *cli.Session, c *client.Client, op *registry.Operation) error {
+func explainSubmission(ctx context.Context, prompt *signing.Prompt, c *client.Client, op *registry.Operation) error {
+	s := prompt.Session
 	history, err := signing.Wallet(s).History(ctx, c, op.ID)
 	switch {
 	case errors.Is(err, registry.Gone): // by this operation, perhaps
@@ -135,6 +124,8 @@ func explainSubmission(ctx context.Context, s *cli.Session, c *client.Client, op
 			"see dcann passport history, and prepare and sign the change again", op.ID)
 	default:
 		s.Say("to be sent: %s", signing.InOneLine(signing.Inventory(ctx, s, c, history).Would(op.Content, op.Disclosures...)))
+		return prompt.PauseBeforeOutage(ctx, c, history, op.Content,
+			"the registry's operator passes this file to dcann org accredit, which sends it together with the approval")
 	}
 	return nil
 }

@@ -119,7 +119,10 @@ func (c *Change) Preview(ctx context.Context, at Context, d *wallet.Draft) error
 	if needsGranted && at.Inventory.Fetch(ctx, at.Client, at.Key) == nil {
 		e = at.Inventory.Would(d.Content)
 	}
-	return c.Approve(ctx, e)
+	if err := c.Approve(ctx, e); err != nil {
+		return err
+	}
+	return c.PauseBeforeOutage(ctx, at.Client, at.Inventory.History, d.Content, HandIn)
 }
 
 // writeUnsigned writes the operation that next drafts to a file for dcann sign, and sends nothing.

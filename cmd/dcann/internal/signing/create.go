@@ -13,7 +13,8 @@ import (
 )
 
 // Create signs and submits the create operation of record. It pads a passport with decoys. Without country it
-// uses the registry's country. An organisation without a jurisdiction gets the same country.
+// uses the registry's country. An organisation without a jurisdiction gets the same country. An organisation that
+// was registered with the same record before is not registered again: the result is then the first one.
 func Create(ctx context.Context, s *cli.Session, record *registry.Record, rotate []string, keyFile, country string,
 	disclosures []registry.Disclosure) (client.Result, error) {
 	keys, strongest, err := s.Keyring().Rotation(rotate)
@@ -51,10 +52,17 @@ func Create(ctx context.Context, s *cli.Session, record *registry.Record, rotate
 			if err := d.Pad(at.Key, disclosures...); err != nil {
 				return wallet.Letter{}, err
 			}
-		} else if record.Jurisdiction == "" {
+			return at.Sign(d)
+		}
+
+		if record.Jurisdiction == "" {
 			d.Record.Jurisdiction = d.Country
 		}
-		return at.Sign(d)
+		l, err := at.Sign(d)
+		if err != nil {
+			return l, err
+		}
+		return orEarlierCreate(ctx, s, at.Client, l)
 	}
 
 	_, result, err := Write(ctx, s, Submission{Key: *strongest, Sign: sign})

@@ -16,6 +16,7 @@ type Prompt struct {
 	cli.Prompt
 	OnlyLosses bool              // the command's result says what it has added, so a change that removes nothing is not shown before
 	approved   inventory.Effects // shown last by Approve
+	paused     bool              // PauseBeforeOutage has warned
 }
 
 // NewPrompt returns the prompt of one command.

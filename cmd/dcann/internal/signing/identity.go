@@ -1,0 +1,42 @@
+package signing
+
+import (
+	"context"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
+)
+
+// HandIn says how an organisation changes its identity without an outage.
+const HandIn = "prepare the update with --unsigned, sign it with dcann sign --send-in for a time that you have agreed with " +
+	"the registry's operator, and hand the signed file to the operator"
+
+// ChangesIdentity reports whether next is an update that changes an organisation's name, LEI, jurisdiction, roles or domain.
+func ChangesIdentity(history *registry.Replay, next registry.Content) bool {
+	if next.Act != registry.Update || history.Lineage().Kind != registry.Organisation {
+		return false
+	}
+	return !history.InForce().SameIdentity(next.Record)
+}
+
+// PauseBeforeOutage gives the user at a terminal time to stop an update that makes an active organisation pending. It pauses at
+// most once. gentler says how to avoid the outage.
+func (p *Prompt) PauseBeforeOutage(ctx context.Context, c *client.Client, history *registry.Replay, next registry.Content,
+	gentler string) error {
+	if p.paused || !p.Session.Interactive() || !ChangesIdentity(history, next) {
+		return nil
+	}
+
+	shown, err := c.Record(ctx, history.Lineage().ID)
+	if err != nil {
+		return err
+	}
+	if shown.Organisation == nil || shown.Organisation.Status != registry.OrgActive {
+		return nil
+	}
+
+	p.paused = true
+	return p.Pause(ctx, "this ends the organisation's accreditation until the registry's operator approves the new details. "+
+		"Meanwhile its customers' vaults cannot be found, and its grants and attestations do not count",
+		"to avoid that outage, "+gentler)
+}

@@ -1,0 +1,65 @@
+package signing
+
+import (
+	"bytes"
+	"context"
+	"slices"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/render"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/wallet"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// orEarlierCreate returns l, the create of an organisation, unless an earlier command has registered the same record. It then
+// returns that command's create. The registry answers that with the first result, and so gets no second organisation.
+func orEarlierCreate(ctx context.Context, s *cli.Session, c *client.Client, l wallet.Letter) (wallet.Letter, error) {
+	create, err := registry.ParseOperation([]byte(l.Object))
+	if err != nil {
+		return l, err
+	}
+
+	earlier, err := findCreate(ctx, c, create)
+	switch {
+	case ctx.Err() != nil:
+		return l, ctx.Err()
+	case err != nil:
+		s.Say("WARNING: it was not checked whether this organisation is registered already: %v", err)
+		return l, nil
+	case earlier == nil:
+		return l, nil
+	}
+
+	s.Say("this organisation is registered already, as %s, so no second one is made. For its status, see dcann org show", earlier.ID)
+	return wallet.Letter{ID: earlier.ID, Op: earlier.Name, Object: string(earlier.Bytes())}, nil
+}
+
+// findCreate returns the create of an organisation that began with the same record as create, or nil. Only an organisation that
+// still has the same name and rotation keys counts. A revoked or deactivated one does not, because it must register anew.
+func findCreate(ctx context.Context, c *client.Client, create *registry.Operation) (*registry.Operation, error) {
+	page, err := c.Organisations(ctx, wire.OrganisationQuery{Name: create.Record.Name})
+	if err != nil {
+		return nil, err
+	}
+
+	for _, listed := range page.Organisations {
+		inUse := listed.Status == registry.Active && listed.Organisation != nil && listed.Organisation.Status != registry.OrgRevoked
+		shown := render.Shown(listed)
+		if !inUse || shown.Name != create.Record.Name || !slices.Equal(shown.Rotation, create.Record.Rotation) {
+			continue
+		}
+
+		// Anybody can list another's key. But only its owner can have signed a create with exactly this record.
+		history, _, err := c.Replay(ctx, listed.ID)
+		if err != nil {
+			return nil, err
+		}
+		first := history.Operations()[0].Operation
+		if bytes.Equal(first.RecordJSON(), create.RecordJSON()) && slices.Equal(history.InForce().Rotation, create.Record.Rotation) {
+			return first, nil
+		}
+	}
+	return nil, nil
+}
