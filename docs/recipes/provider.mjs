@@ -36,9 +36,13 @@ async function post(path, type, body) {
   return answer.json()
 }
 
-async function submit(operation) {
+async function signOperation(operation) {
   const jwt = await sign('dcann-op+sd-jwt', multikey(keyFile), operation)
-  return post('/v1/operations', 'application/sd-jwt', `${jwt}~`)
+  return `${jwt}~`
+}
+
+async function submit(operation) {
+  return post('/v1/operations', 'application/sd-jwt', await signOperation(operation))
 }
 
 async function register(url, publicKeyFile) {
@@ -49,6 +53,7 @@ async function register(url, publicKeyFile) {
     name: 'Vault One',
     jurisdiction: 'fr',
     roles: ['provider'],
+    domain: new URL(url).hostname,
     endpoints: [endpointAt(url)],
     rotation: [multikey(keyFile)],
     keys: [signKey('sign-1', publicKeyFile)],
@@ -94,5 +99,14 @@ function retireKey(id, keyId) {
   })
 }
 
-const commands = { register, accept, move, 'add-key': addKey, 'retire-key': retireKey }
+// Prints an update for the registry's operator, who sends it at the agreed time together with the approval.
+async function rename(id, name, domain, time) {
+  const answer = await call(`/v1/records/${id}?consistency=linearizable`)
+  const { head, seq, record } = await answer.json()
+  const iat = Date.parse(time) / 1000
+  const renamed = { ...record, name, domain }
+  console.log(await signOperation({ act: 'update', id, prev: head, seq: seq + 1, iat, record: renamed }))
+}
+
+const commands = { register, accept, move, rename, 'add-key': addKey, 'retire-key': retireKey }
 await commands[command](...args)

@@ -4,8 +4,10 @@ import json
 import os
 import sys
 import time
+from datetime import datetime
 from email.utils import parsedate_to_datetime
 from pathlib import Path
+from urllib.parse import urlsplit
 
 import jwt
 import requests
@@ -53,9 +55,12 @@ def post(path, media_type, body):
     return call("POST", path, headers={"Content-Type": media_type}, data=body).json()
 
 
+def sign_operation(**operation: object) -> str:
+    return sign("dcann-op+sd-jwt", multikey(private_key.public_key()), operation) + "~"
+
+
 def submit(**operation):
-    token = sign("dcann-op+sd-jwt", multikey(private_key.public_key()), operation)
-    return post("/v1/operations", "application/sd-jwt", token + "~")
+    return post("/v1/operations", "application/sd-jwt", sign_operation(**operation))
 
 
 def register(url, public_key_file):
@@ -65,6 +70,7 @@ def register(url, public_key_file):
         "name": "Vault One",
         "jurisdiction": "fr",
         "roles": ["provider"],
+        "domain": urlsplit(url).hostname,
         "endpoints": endpoints_at(url),
         "rotation": [multikey(private_key.public_key())],
         "keys": [sign_key("sign-1", public_key_file)],
@@ -110,5 +116,20 @@ def retire_key(provider, key_id):
     update(provider, retire)
 
 
-commands = {"register": register, "accept": accept, "move": move, "add-key": add_key, "retire-key": retire_key}
+def rename(provider: str, name: str, domain: str, agreed_time: str) -> None:
+    """Prints an update for the registry's operator, who sends it at the agreed time together with the approval."""
+    last = call("GET", f"/v1/records/{provider}?consistency=linearizable").json()
+    iat = int(datetime.fromisoformat(agreed_time).timestamp())
+    record = {**last["record"], "name": name, "domain": domain}
+    print(sign_operation(act="update", id=provider, prev=last["head"], seq=last["seq"] + 1, iat=iat, record=record))
+
+
+commands = {
+    "register": register,
+    "accept": accept,
+    "move": move,
+    "rename": rename,
+    "add-key": add_key,
+    "retire-key": retire_key,
+}
 commands[command](*args)

@@ -4,6 +4,8 @@ package recipes
 
 import (
 	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
@@ -15,8 +17,8 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// TestProviderWithStockLibraries does the job of docs/endpoints.md five times in each language, with 20 writes each time.
-// About half of these 100 signatures have a high s. A proof verifies only if the registry has stored the low form.
+// TestProviderWithStockLibraries does the job of docs/endpoints.md five times in each language, with 21 signatures each time.
+// About half of these 105 signatures have a high s. A proof verifies only if the registry has stored the low form.
 func TestProviderWithStockLibraries(t *testing.T) {
 	t.Parallel()
 	for library, program := range map[string]string{"jose": "node provider.mjs", "PyJWT": "/usr/bin/python3 provider.py"} {
@@ -36,7 +38,7 @@ func TestProviderWithStockLibraries(t *testing.T) {
 	}
 }
 
-// doProvidersJob makes a provider's four operations, and eight acceptances with each of its two sign keys.
+// doProvidersJob makes a provider's five operations, and eight acceptances with each of its two sign keys.
 func (s *fixture) doProvidersJob(t *testing.T) {
 	s.shell(t, `for key in rotation sign-1 sign-2; do
 			openssl genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-256 -out $key.pem
@@ -44,7 +46,7 @@ func (s *fixture) doProvidersJob(t *testing.T) {
 		done`)
 	vault := s.shell(t, `$program register rotation.pem https://vault.example/ sign-1.pub`)
 	s.variables["vault"] = vault
-	s.shell(t, `dcann org accredit --accreditation-key registry/accreditation.pem --yes "$vault"`)
+	s.shell(t, `dcann org status --accreditation-key registry/accreditation.pem --status active "$vault"`)
 	passport, strands := s.createPassport(t, registry.ID(vault), 16)
 
 	refusal := s.shell(t, `$program accept sign-1.pem "$vault#sign-1" "$1" "$2" s/other 2>&1 || true`, passport, strands[0].Text)
@@ -57,6 +59,8 @@ func (s *fixture) doProvidersJob(t *testing.T) {
 		$program add-key rotation.pem "$vault" sign-2 sign-2.pub
 		$program retire-key rotation.pem "$vault" sign-1`)
 	s.acceptAll(t, "sign-2", passport, strands[8:])
+
+	s.rename(t, vault)
 
 	record := s.shell(t, `curl -sf "$DCANN_REGISTRY/v1/records/$vault"`)
 	if !strings.Contains(record, `"https://vault.example/"`) {
@@ -71,6 +75,23 @@ func (s *fixture) doProvidersJob(t *testing.T) {
 	for _, d := range strands {
 		if url := "https://new.vault.example/" + d.Strand.Path + "/"; !strings.Contains(proved, url) {
 			t.Fatalf("the proved passport lacks %s:\n%s", url, proved)
+		}
+	}
+}
+
+// rename has the provider hand in an update with a new name and domain, and the operator approve it.
+func (s *fixture) rename(t *testing.T, vault string) {
+	t.Helper()
+	site := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, vault) }))
+	defer site.Close()
+	domain := strings.Replace(site.URL, "http://127.0.0.1", "localhost", 1)
+
+	shown := s.shell(t, `$program rename rotation.pem "$vault" "Vault Two" "$1" "$2" > update.txt
+		dcann org accredit --accreditation-key registry/accreditation.pem --yes update.txt 2>&1
+		dcann org show "$vault"`, domain, time.Now().UTC().Format(time.RFC3339))
+	for _, want := range []string{"CHANGED, was vault.example", "accredited  Vault Two", "active, epoch 1"} {
+		if !strings.Contains(shown, want) {
+			t.Errorf("the renaming has printed\n%s\nwant %q", shown, want)
 		}
 	}
 }

@@ -1,0 +1,60 @@
+//go:build e2e
+
+package recipes
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/proc"
+)
+
+// A stock library that has nothing but the URL of a JWK Set must take an attestation only while its attestor is accredited.
+func TestStockLibrariesEnforceAccreditation(t *testing.T) {
+	t.Parallel()
+	s := newProject(t)
+	s.startShell(t, fmt.Sprintf(`DCANN_REGISTRY=http://%[1]s
+		RESOLVER=http://%[2]s
+		dcann serve --dev --country xz --data registry --http %[1]s &
+		dcann trust --retry 2m > trust.txt
+		dcann resolver --trust trust.txt --data resolver --listen %[2]s --refresh 1s --min-free 32MiB &
+		`, testkit.Address(t), testkit.Address(t)))
+
+	s.variables["attestor"] = s.shell(t, `for key in rotation sign alice; do dcann key new --alg ES256 --out $key.pem >&2; done
+		dcann org create --rotation rotation.pem --sign-key sign.pem --name Telecom --role attestor`)
+	const setStatus = `dcann org status --accreditation-key registry/accreditation.pem "$attestor" --status `
+	attestation := s.shell(t, setStatus+`active >&2
+		dcann attest --trust trust.txt --attestor "$attestor" --sign-key sign.pem --kind mobile --claim phone_number=+4915112345678 \
+			"$(dcann passport create --rotation alice.pem)"`)
+	token, _, _ := strings.Cut(attestation, "~")
+
+	for _, step := range []struct {
+		status, command string
+		accepted        bool
+	}{
+		{"active", "true", true},
+		{"pending", `dcann org update --key rotation.pem --name Other "$attestor"`, false},
+		{"active", setStatus + "active", true},
+		{"suspended", setStatus + "suspended", false},
+		{"revoked", setStatus + "revoked", false},
+	} {
+		s.shell(t, step.command)
+		for _, server := range []string{"DCANN_REGISTRY", "RESOLVER"} {
+			record := s.variables[server] + "/v1/records/" + s.variables["attestor"]
+			testkit.Eventually(t, server+" shows the status "+step.status, func() bool {
+				return strings.Contains(s.shell(t, `curl -s "$1" || true`, record), `"organisation":{"status":"`+step.status)
+			})
+
+			for _, library := range []string{"jose 6", "jsonwebtoken 9"} {
+				for query, want := range map[string]bool{"": true, "?accredited=attestor": step.accepted, "?accredited=provider": false} {
+					got := proc.Run(t, s.command("node", "stock/stock.mjs", library, record+"/jwks"+query, token))
+					if accepted := got.Code == 0; accepted != want {
+						t.Errorf("%s, %s, %s%s: accepted is %t, want %t: %s", step.status, library, server, query, accepted, want, got.Stderr)
+					}
+				}
+			}
+		}
+	}
+}
