@@ -22,7 +22,8 @@ import { Registry } from './registry.js'
  * @property {DIDDocument | null} didDocument null after an error, and for a deactivated record
  * @property {{contentType?: string, error?: string, message?: string}} didResolutionMetadata
  * @property {{created?: string, updated?: string, versionId?: string, deactivated?: boolean,
- *   proved?: {asOf: string, stale?: boolean}}} didDocumentMetadata
+ *   accreditation?: {status: string, epoch: number, roles: string[]}, withheld?: Record<string, string>,
+ *   incomplete?: string, proved?: {asOf: string, stale?: boolean}}} didDocumentMetadata
  */
 
 /**

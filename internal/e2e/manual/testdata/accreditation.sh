@@ -3,6 +3,8 @@
 start_registry
 domain=localhost:8087
 dcann key new --out applicant.pem
+cp applicant.pem firm.pem
+export notice=3s
 apply() { dcann org create --rotation applicant.pem --role recipient "$@"; }
 firm=$(apply --name "Firm 1" --domain $domain --use Marketing:Interest)
 apply --name "Firm l GmbH" --use Marketing:Health
