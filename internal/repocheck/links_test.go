@@ -80,8 +80,12 @@ func parseDocument(text string) (d document) {
 			d.links = append(d.links, l[1])
 		}
 		if h := heading.FindStringSubmatch(line); h != nil {
-			d.anchors = append(d.anchors, strings.ReplaceAll(notAnchors.ReplaceAllString(strings.ToLower(h[1]), ""), " ", "-"))
+			d.anchors = append(d.anchors, anchorOf(h[1]))
 		}
 	}
 	return d
+}
+
+func anchorOf(title string) string {
+	return strings.ReplaceAll(notAnchors.ReplaceAllString(strings.ToLower(title), ""), " ", "-")
 }

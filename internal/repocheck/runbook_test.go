@@ -41,3 +41,15 @@ func TestRunbookSuitsProduction(t *testing.T) {
 		}
 	}
 }
+
+// TestRunbookHasOnlyAlerts keeps planned work out of the runbook. The rules of each release link to its sections, so none may be
+// renamed; TestMentionedPagesExist checks those links.
+func TestRunbookHasOnlyAlerts(t *testing.T) {
+	t.Parallel()
+	linked := firstGroups(`runbook\.md#(\S+)`, e2e.ReadFile(t, "docs/deploy/rules.yaml"))
+	for _, title := range firstGroups(`(?m)^## (.*)$`, e2e.ReadFile(t, "docs/runbook.md")) {
+		if !slices.Contains(linked, anchorOf(title)) {
+			t.Errorf("docs/runbook.md: no alert links to the section %q", title)
+		}
+	}
+}

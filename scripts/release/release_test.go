@@ -123,6 +123,29 @@ func TestLinksOutsideManualPointToRepository(t *testing.T) {
 	}
 }
 
+// The units and the scripts of the packages name pages by their installed paths.
+func TestReleaseCarriesEveryPage(t *testing.T) {
+	r := release{work: t.TempDir(), commit: "abc"}
+	if err := os.CopyFS(r.source("docs"), os.DirFS("../../docs")); err != nil {
+		t.Fatal(err)
+	}
+	files, err := r.documents()
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	err = fs.WalkDir(os.DirFS(r.source()), "docs", func(page string, _ fs.DirEntry, err error) error {
+		isPage := func(f file) bool { return f.path == docDir+page }
+		if strings.HasSuffix(page, ".md") && !slices.ContainsFunc(files, isPage) {
+			t.Errorf("a release lacks %s: add its folder to copied", page)
+		}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
 func TestModuleWithoutLicenceIsRefused(t *testing.T) {
 	dir := t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, "LICENSE"), []byte("All rights reserved.\n"), 0o644); err != nil {
