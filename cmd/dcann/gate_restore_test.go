@@ -2,6 +2,7 @@ package main
 
 import (
 	"os"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -58,6 +59,38 @@ func TestGateRestoreChoosesFromDirectory(t *testing.T) {
 		f.start()
 		c.expectShopRead(kept, "")
 		c.expectShopRead(revoked, grant.Revoked)
+	})
+}
+
+// The manual leaves these cases to the restore's own words.
+func TestGateRestoreExplainsDoubtfulFiles(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		f := newGateFixture(t, "")
+		f.start()
+		c := f.onboardAlice("")
+		c.mustDepositGrant() // for the restore to pause
+		f.copyFile("revocations", "older")
+		c.mustRevoke(c.mustDepositGrant())
+
+		dir := t.TempDir()
+		f.backUpTo(dir, "verified")
+		backup := f.mustRun("backup", "list", "--newest", dir)
+		f.backUpTo(dir, "verified", "--without-files")
+		f.stop(os.Interrupt)
+		f.expectGate(cli.ExitOK, "is passed over, because it lacks the content of files", "restore", "--plan", dir)
+
+		// This directory has no pieces, but a backup with the mark of damage, and a plain copy of the journal.
+		f.check(os.Mkdir(f.file("offsite"), 0o700))
+		damaged := strings.Replace(filepath.Base(backup), ".backup", ".damaged.backup", 1)
+		f.check(os.Link(backup, f.file("offsite/"+damaged)))
+		f.copyFile("revocations", "offsite/journal-20000101T000000Z")
+		f.expectGate(cli.ExitOK, "some files were damaged when this backup was made", "restore", "--plan", f.file("offsite"))
+
+		f.check(os.Remove(f.file("revocations")))
+		f.expectGate(cli.ExitOK, "does not pick the plain copy", "restore", "--plan", f.file("offsite"))
+
+		f.copyFile("older", "revocations")
+		f.expectGate(cli.ExitOK, "at the backup, so it counts as missing", "restore", "--data", f.file("restored"), backup)
 	})
 }
 

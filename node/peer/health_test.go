@@ -73,6 +73,8 @@ func TestLoopbackListenerIsAFaultOnlyIfItHidesTheNode(t *testing.T) {
 		_, _ = layer.Dial("n2=192.0.2.2:7500", 0)
 		if err := n1.Fault(); !errors.Is(err, errLoopback) {
 			t.Errorf("Fault with a peer on another machine: got %v, want errLoopback", err)
+		} else if !strings.Contains(err.Error(), "set node-listen to :PORT") {
+			t.Errorf("Fault with a peer on another machine: got %v, want the setting to change", err)
 		}
 
 		_, err := open(t, ca.issue(t, "n2")).Raft().Dial(raftTarget(n1), 0)

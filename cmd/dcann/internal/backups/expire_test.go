@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
@@ -67,7 +68,13 @@ func TestRolledBackNodeKeepsTheBackupWithItsLostWrites(t *testing.T) {
 		_, err := io.WriteString(w, "rows")
 		return Result{Series: "registry-xa-n1", History: ownHistory, Index: 17}, err
 	}
-	check(t, save(io.Discard, from, "--dir", dir, "--keep", "1", "--min-free", "0"))
+	var messages strings.Builder
+	now := func() time.Time { return time.Date(2026, 1, 5, 0, 0, 0, 0, time.UTC) }
+	session := &cli.Session{Stdout: io.Discard, Stderr: &messages, Now: now}
+	check(t, saveWith(t.Context(), session, from, "--dir", dir, "--keep", "1", "--min-free", "0"))
+	if advice := "it has lost writes: stop it, and run dcann restore"; !strings.Contains(messages.String(), advice) {
+		t.Errorf("the backup says %q, want the advice %q", &messages, advice)
+	}
 
 	catalog, err := ReadCatalog(t.Context(), new(cli.Session), process.BackupSettings{}, dir)
 	check(t, err)

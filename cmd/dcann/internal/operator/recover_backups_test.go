@@ -1,6 +1,7 @@
 package operator
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -21,18 +22,20 @@ func TestRecoveryIsComparedWithBackups(t *testing.T) {
 	names := strings.NewReplacer("PARENT", lineage[0], "OWN", lineage[1], "OTHER", "0123456789ab",
 		"EARLIER", "20260101T000000Z", "LATER", "20260103T000000Z")
 
-	for file, refused := range map[string]bool{
-		"changes-registry-xa-n2-LATER-OWN-40-50-7.changes":      false,
-		"changes-registry-xa-n2-LATER-OWN-40-51-7.changes":      true,
-		"changes-registry-xa-n2-LATER-OWN-40-45-8.changes":      true,
-		"changes-registry-xb-n2-LATER-OTHER-40-99-9.changes":    false,
-		"changes-registry-xa-n2-EARLIER-PARENT-40-99-2.changes": false,
-		"changes-registry-xa-n2-EARLIER-OTHER-40-99-9.changes":  false,
-		"registry-xa-n2-LATER-OWN-51.backup":                    true,
-		"registry-xa-n2-LATER-OTHER-30.backup":                  true,
-		"registry-xa-n2-LATER-OWN.stale.backup":                 true,
-		"registry-xa-n1-LATER-OWN.stale.backup":                 false,
-		"registry-xa-n2-EARLIER-OWN.stale.backup":               false,
+	const behind = "Recover a node that is further, or run dcann cluster reset and dcann restore"
+	const stale = "dcann restore --rehearse prints the index that the backups reach. If that is above 50, restore them"
+	for file, advice := range map[string]string{
+		"changes-registry-xa-n2-LATER-OWN-40-50-7.changes":      "",
+		"changes-registry-xa-n2-LATER-OWN-40-51-7.changes":      behind,
+		"changes-registry-xa-n2-LATER-OWN-40-45-8.changes":      behind,
+		"changes-registry-xb-n2-LATER-OTHER-40-99-9.changes":    "",
+		"changes-registry-xa-n2-EARLIER-PARENT-40-99-2.changes": "",
+		"changes-registry-xa-n2-EARLIER-OTHER-40-99-9.changes":  "",
+		"registry-xa-n2-LATER-OWN-51.backup":                    behind,
+		"registry-xa-n2-LATER-OTHER-30.backup":                  behind,
+		"registry-xa-n2-LATER-OWN.stale.backup":                 stale,
+		"registry-xa-n1-LATER-OWN.stale.backup":                 "",
+		"registry-xa-n2-EARLIER-OWN.stale.backup":               "",
 	} {
 		dir := t.TempDir()
 		for _, name := range []string{"registry-xa-n2-20260102T000000Z-OWN-40.backup", file} {
@@ -42,8 +45,11 @@ func TestRecoveryIsComparedWithBackups(t *testing.T) {
 		}
 
 		err := compareWithBackups(t.Context(), new(cli.Session), process.BackupSettings{Dir: dir}, "n1", survivor)
-		if (err != nil) != refused {
-			t.Errorf("beside %s: got %v, want a refusal: %t", file, err, refused)
+		if advice == "" && err != nil {
+			t.Errorf("beside %s: got %v, want no refusal", file, err)
+		}
+		if !strings.Contains(fmt.Sprint(err), advice) {
+			t.Errorf("beside %s: got %v, want a refusal with the advice %q", file, err, advice)
 		}
 	}
 }
