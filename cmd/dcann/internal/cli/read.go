@@ -3,6 +3,7 @@ package cli
 import (
 	"fmt"
 	"io"
+	"regexp"
 
 	"github.com/dcann/dcann/internal/plumbing/hostfs"
 	"github.com/dcann/dcann/internal/plumbing/input"
@@ -70,4 +71,16 @@ func ReadLimited(r io.Reader, name string, limit int) ([]byte, error) {
 		return nil, Usage(err)
 	}
 	return text, nil
+}
+
+// signedText finds a compact JWS, also in quotes or in the output of -o json.
+var signedText = regexp.MustCompile(`[\w-]{20,}\.[\w-]{20,}\.[\w-]*`)
+
+// LastSigned returns the last compact JWS in a text, or "". In the file of a grant, that is its newest successor.
+func LastSigned(text string) string {
+	all := signedText.FindAllString(text, -1)
+	if all == nil {
+		return ""
+	}
+	return all[len(all)-1]
 }

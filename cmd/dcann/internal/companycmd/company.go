@@ -2,7 +2,6 @@ package companycmd
 
 import (
 	"context"
-	"regexp"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -88,11 +87,11 @@ func (a *grantOptions) withGrant(ctx context.Context, run func(*company.Company,
 	}
 
 	text := string(saved)
-	all := signedText.FindAllString(text, -1)
-	if all == nil {
+	signed := cli.LastSigned(text)
+	if signed == "" {
 		return cli.Usagef("%s has no grant: expected the output of dcann fetch grant", file)
 	}
-	g, err := grant.Parse(all[len(all)-1])
+	g, err := grant.Parse(signed)
 	switch {
 	case err != nil:
 		return cli.Usagef("the file %s contains an invalid grant (expected the output of dcann fetch grant): %v", file, err)
@@ -122,9 +121,6 @@ func (a *grantOptions) withAccess(ctx context.Context, run func(*company.Access)
 		return run(access)
 	})
 }
-
-// signedText finds a compact JWS, also in quotes or in the output of -o json.
-var signedText = regexp.MustCompile(`[\w-]{20,}\.[\w-]{20,}\.[\w-]*`)
 
 func provedCompany(ctx context.Context, s *cli.Session, id registry.ID) (grant.Party, error) {
 	p, err := proving.New(ctx, s)

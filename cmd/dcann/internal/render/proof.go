@@ -10,6 +10,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/wire"
@@ -29,6 +30,9 @@ type ProvedView struct {
 	Version  registry.OpID      `json:"version,omitzero"`
 	Record   jsontext.Value     `json:"record,omitzero"` // as signed
 	Strands  []provedStrand     `json:"strands,omitempty"`
+
+	Grant    *grant.Content `json:"grant,omitzero"` // as signed; About is then its name
+	Warnings []string       `json:"warnings,omitempty"`
 
 	Proved    []string `json:"proved"`
 	NotProved []string `json:"notProved"`
@@ -178,5 +182,8 @@ func (v *ProvedView) Write(w io.Writer) {
 	}
 	for i, text := range v.NotProved {
 		_ = cli.PrintLine(w, "  %-10s %s", cli.First(i, "not proved"), text)
+	}
+	for _, text := range v.Warnings {
+		_ = cli.PrintLine(w, "  %-10s %s", "WARNING", text)
 	}
 }

@@ -1,9 +1,11 @@
 package verifycmd
 
 import (
+	"bytes"
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -13,6 +15,7 @@ import (
 	"github.com/dcann/dcann/internal/plumbing/hostfs"
 	"github.com/dcann/dcann/internal/plumbing/input"
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/wallet"
@@ -28,23 +31,29 @@ type verifyOptions struct {
 func NewVerifyCommand(s *cli.Session) *cobra.Command {
 	opts := &verifyOptions{session: s}
 	c := &cobra.Command{
-		Use:   "verify BUNDLE…",
-		Short: "verify proofs offline",
+		Use:   "verify BUNDLE… [GRANT…]",
+		Short: "verify proofs and grants offline",
 		Long: `Checks bundles against a trust file (--trust, or see dcann trust), without a network.
 A bundle comes from dcann prove, from GET /v1/records/DID/bundle, or from proofs/ in your
 wallet directory. BUNDLE - reads standard input.
 
 To prove where the strands of a passport lead, name the bundles of their providers first.
 
+GRANT is a file with a grant, or the grant itself. It is checked against the bundle of the passport
+that has signed it. The command says who has granted what to whom, and until when. A revoked grant
+still passes: only the gate of her vault knows of a revocation.
+
 A bundle that is older than 5 minutes is refused, because the record may have changed. With
 --at seal, an old one proves what was true at its time. If a key that signed it has been retired
 since, it needs the trust file of the day on which you saved it.
 
-The exit code is 0 if all bundles are good, and 1 if one is refused.`,
+The exit code is 0 if all bundles and grants are good, and 1 if one is refused.`,
 		Example: `  dcann verify --trust trust.txt bundle.json
   dcann verify --trust trust.txt vault.json alice.json
+  dcann verify --trust trust.txt alice.json alice.grant
   dcann verify --trust last-year.trust.txt --at seal last-year.json`,
-		Args: cobra.ArbitraryArgs,
+		Args:        cobra.ArbitraryArgs,
+		Annotations: map[string]string{cli.OnlyReads: "yes"},
 	}
 	c.Flags().StringVar(&opts.at, "at", "now", "the time at which the bundle must be fresh: now, or seal for its own time")
 	cli.Choices(c, "at", "now", "seal")
@@ -66,13 +75,31 @@ func runVerify(opts *verifyOptions) error {
 
 	var earlier []verified
 	var all []render.ProvedView
+	var grants []*grant.Grant
 	for _, file := range opts.files {
-		v, err := verifyFile(s, file, earlier, opts.at == "seal")
+		b, g, err := readBundleOrGrant(s, file)
+		if err != nil {
+			return fmt.Errorf("%.200s: %w", file, err)
+		}
+		if g != nil {
+			grants = append(grants, g)
+			continue
+		}
+
+		v, err := verifyBundle(s, b, earlier, opts.at == "seal")
 		if err != nil {
 			return fmt.Errorf("%s: %w", file, err)
 		}
 		earlier = append(earlier, v)
 		all = append(all, render.ViewOfProof(v.bundle, v.Answer))
+	}
+
+	for _, g := range grants {
+		view, err := verifyGrant(g, earlier, s.Now(), opts.at == "seal")
+		if err != nil {
+			return err
+		}
+		all = append(all, view)
 	}
 
 	return s.Show(all, func(w io.Writer) {
@@ -82,13 +109,8 @@ func runVerify(opts *verifyOptions) error {
 	})
 }
 
-// verifyFile checks one bundle. It builds on what earlier bundles of the same command have proved.
-func verifyFile(s *cli.Session, file string, earlier []verified, atSeal bool) (verified, error) {
-	b, err := readBundle(s, file)
-	if err != nil {
-		return verified{}, err
-	}
-
+// verifyBundle checks one bundle. It builds on what earlier bundles of the same command have proved.
+func verifyBundle(s *cli.Session, b *proof.Bundle, earlier []verified, atSeal bool) (verified, error) {
 	var id registry.ID
 	if b.Record != nil {
 		id, _ = registry.ParseID(string(b.Record.ID))
@@ -160,20 +182,40 @@ func checkAgreement(a, b verified) error {
 	return nil
 }
 
-func readBundle(s *cli.Session, file string) (_ *proof.Bundle, err error) {
-	var pages []byte
-	if file == "-" {
-		pages, err = s.ReadStdin(s.Command.Context(), "standard input", proof.MaxPagesBytes)
-	} else {
-		pages, err = cli.ReadText(file, proof.MaxPagesBytes)
+// readBundleOrGrant reads an argument, and returns either a bundle or a grant.
+func readBundleOrGrant(s *cli.Session, arg string) (_ *proof.Bundle, _ *grant.Grant, err error) {
+	var text []byte
+	switch token := input.Token(arg); {
+	case arg == "-":
+		text, err = s.ReadStdin(s.Command.Context(), "standard input", proof.MaxPagesBytes)
+	case strings.HasPrefix(token, "eyJ") && cli.LastSigned(token) == token:
+		text = []byte(token)
+	default:
+		text, err = cli.ReadText(arg, proof.MaxPagesBytes)
 	}
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	if plain, err := input.JSON(pages); err == nil { // otherwise the parser says what is wrong
-		pages = plain
+
+	if plain, err := input.JSON(text); err == nil { // otherwise the parser says what is wrong
+		text = plain
 	}
-	return proof.ParsePages(pages)
+	b, notBundle := proof.ParsePages(text)
+	if notBundle == nil {
+		return b, nil, nil
+	}
+
+	signed := cli.LastSigned(string(text))
+	g, notGrant := grant.Parse(signed)
+	switch {
+	case notGrant == nil:
+		return nil, g, nil
+	case bytes.HasPrefix(bytes.TrimSpace(text), []byte("{")): // a broken bundle has signed texts too
+		return nil, nil, notBundle
+	case signed != "":
+		return nil, nil, fmt.Errorf("it is a signed text, but no valid grant: %w", notGrant)
+	}
+	return nil, nil, registry.Errorf(registry.KindOf(notBundle), "expected a bundle of dcann prove, which is JSON, or a grant")
 }
 
 func knownFrom(answers []verified) proof.Known {

@@ -1,0 +1,128 @@
+package verifycmd
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/render"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/dpv"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// verifyGrant checks a grant against the newest of the bundles that are about its passport. With atSeal, the grant must
+// have been valid at that bundle's time, and otherwise now.
+func verifyGrant(g *grant.Grant, bundles []verified, now time.Time, atSeal bool) (render.ProvedView, error) {
+	passport := newestAbout(g.Iss, bundles)
+	if passport == nil {
+		return render.ProvedView{}, cli.Usagef("a grant is verified against the bundle of its passport. Get that with\n"+
+			"  dcann prove %s > passport.json\nand name it too: dcann verify passport.json GRANT", g.Iss)
+	}
+	if atSeal {
+		now = passport.Time
+	}
+
+	key, err := checkGrant(g, passport, now)
+	if err != nil {
+		return render.ProvedView{}, fmt.Errorf("grant %s: %w", g.Name, err)
+	}
+
+	v := render.ProvedView{About: "grant " + string(g.Name), Grant: &g.Content, Origin: passport.Origin, Size: passport.Size,
+		AsOf: wire.Time(registry.MillisOf(passport.Time)), Quorum: passport.Quorum}
+	describeGrant(&v, g)
+	if key.Retired != nil {
+		v.Warnings = append(v.Warnings, fmt.Sprintf("the key %s was retired at %s. Whoever has it can backdate a grant: "+
+			"rely on this one only if you received it before then, or from her gate", key.ID, date(*key.Retired)))
+	}
+	return v, nil
+}
+
+func newestAbout(id registry.ID, bundles []verified) (newest *verified) {
+	for _, v := range bundles {
+		if v.bundle.Record == nil || v.bundle.Record.ID != id {
+			continue
+		}
+		if newest == nil || v.Time.After(newest.Time) {
+			newest = &v
+		}
+	}
+	return newest
+}
+
+// checkGrant checks the signature and the times of a grant, and returns the key that has signed it.
+func checkGrant(g *grant.Grant, passport *verified, now time.Time) (key registry.Key, err error) {
+	subject := passport.Record(g.Iss)
+	switch status := subject.Status(); status {
+	case registry.Active:
+	case "":
+		return key, grant.Errorf(grant.PassportInactive, "the registry has no passport %s", g.Iss)
+	case registry.Moved:
+		return key, grant.Errorf(grant.PassportInactive, "the passport has moved: get its bundle from the registry of its new country")
+	default:
+		return key, grant.Errorf(grant.PassportInactive, "the passport %s is %s", g.Iss, status)
+	}
+
+	key, err = g.Verify(subject.History().InForce())
+	if err != nil {
+		return key, err
+	}
+
+	earliest := time.Unix(g.Iat, 0).Add(-grant.ClockSkew)
+	switch {
+	case key.Retired != nil && *key.Retired < earliest.Unix():
+		return key, grant.Errorf(grant.KeyGone, "it is dated %s, but its key %s was retired at %s", date(g.Iat), key.ID, date(*key.Retired))
+	case now.Before(earliest):
+		return key, registry.Errorf(registry.Invalid, "it is dated %s, and so was not yet valid at %s", date(g.Iat), render.When(now))
+	case now.Unix() >= g.Exp:
+		return key, grant.Errorf(grant.Expired, "it expired at %s", date(g.Exp))
+	}
+	return key, nil
+}
+
+// describeGrant says who has granted what to whom, and until when.
+func describeGrant(v *render.ProvedView, g *grant.Grant) {
+	v.AddProved("the passport %s has signed it, with its key %s", g.Iss, g.KeyID)
+	if g.Open() {
+		v.AddProved("it is for everybody")
+	} else {
+		v.AddProved("it is for the company %s, in its epoch %d", g.Grantee.ID, g.Grantee.Epoch)
+	}
+
+	if len(g.Actions) > 0 {
+		v.AddProved("it allows %s", describePermission(g.Permission))
+		v.AddProved("the data are at the provider %s, under %s", g.Aud, strings.Join(g.Paths, " and "))
+	}
+	for _, link := range g.Shown() {
+		v.AddProved("it shows an identity link of the kind %s", link.Kind)
+	}
+	v.AddProved("it lasts from %s until %s", date(g.Iat), date(g.Exp))
+
+	v.AddNotProved("that it is still in force: only the gate of her vault knows whether she has revoked or replaced it")
+	v.AddNotProved("that its paths are hers, and that its provider and company are accredited: the gate checks these at each read")
+	if len(g.Links) > 0 {
+		v.AddNotProved("that attestors have signed its identity links")
+	}
+}
+
+// describePermission returns a text such as "read: Age, for Marketing; at most 4/P30D".
+func describePermission(p grant.Permission) string {
+	var actions []string
+	for _, action := range p.Actions {
+		actions = append(actions, string(action))
+	}
+	classes := strings.ReplaceAll(strings.Join(p.Class, ", "), dpv.PersonalDataPrefix, "")
+
+	text := strings.Join(actions, ", ") + ": " + classes
+	text += render.After(", for ", strings.TrimPrefix(p.Purpose, dpv.PurposePrefix))
+	text += render.After("; only records of ", strings.Join(p.Shapes, ", "))
+	text += render.After(", since ", p.Since)
+	if !p.Frequency.IsZero() {
+		text += "; at most " + p.Frequency.String()
+	}
+	return text
+}
+
+func date(seconds int64) string { return render.When(time.Unix(seconds, 0)) }
