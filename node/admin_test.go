@@ -32,7 +32,7 @@ func TestAdminLevel(t *testing.T) {
 		want       registry.Kind
 		says       string
 	}{
-		{"the one in force", fmt.Sprintln(state.MaxLevel), registry.Conflict, fmt.Sprintf("the level is %d already", state.MaxLevel)},
+		{"the one in force", fmt.Sprintln(state.MaxLevel), registry.Conflict, fmt.Sprintf("it is %d already", state.MaxLevel)},
 		{
 			"one that this release does not know",
 			fmt.Sprint(state.MaxLevel + 1),

@@ -67,11 +67,12 @@ func (n *Node) faultTolerance(ctx context.Context, s *session, o wire.Overview) 
 
 // serverGroup is a set of redundant servers, such as the voters. Clients need enough of them to work.
 type serverGroup struct {
-	needed  string                                               // for messages: what clients need of the group
-	failing string                                               // for messages: describes a server that does not work
-	hosts   map[string]string                                    // server name -> host
-	works   func(ctx context.Context, name string) (bool, error) // the error says why not, unless the status says that elsewhere
-	enough  func(working map[string]bool) bool                   // whether these servers suffice
+	needed   string                                               // for messages: what clients need of the group
+	failing  string                                               // for messages: describes a server that does not work
+	together string                                               // for messages: says that all servers work, and are on one machine; may be empty
+	hosts    map[string]string                                    // server name -> host
+	works    func(ctx context.Context, name string) (bool, error) // the error says why not, unless the status says that elsewhere
+	enough   func(working map[string]bool) bool                   // whether these servers suffice
 }
 
 // voterGroup returns the Raft voters. Clients need a healthy majority of them.
@@ -85,12 +86,18 @@ func voterGroup(o wire.Overview) serverGroup {
 		}
 	}
 
+	together := fmt.Sprintf("all %d voters run on one machine, which is fine only for a trial", len(hosts))
+	if len(hosts) == 1 {
+		together = "there is one voter, which is fine only for a trial"
+	}
+
 	return serverGroup{
-		needed:  "healthy majority of the voters",
-		failing: "not healthy",
-		hosts:   hosts,
-		works:   func(_ context.Context, name string) (bool, error) { return healthy[name], nil },
-		enough:  func(working map[string]bool) bool { return len(working) > len(hosts)/2 },
+		needed:   "healthy majority of the voters",
+		together: together,
+		failing:  "not healthy",
+		hosts:    hosts,
+		works:    func(_ context.Context, name string) (bool, error) { return healthy[name], nil },
+		enough:   func(working map[string]bool) bool { return len(working) > len(hosts)/2 },
 	}
 }
 
@@ -146,6 +153,9 @@ func (g serverGroup) singlePointOfFailure(ctx context.Context) string {
 
 	if !g.enough(workingWithout(nil)) {
 		return fmt.Sprintf("there is no %s even now%s", g.needed, note)
+	}
+	if len(machines) == 1 && len(failing) == 0 && g.together != "" {
+		return g.together
 	}
 	for _, lost := range machines {
 		if !g.enough(workingWithout(lost)) {

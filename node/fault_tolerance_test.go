@@ -18,13 +18,14 @@ func TestSinglePointOfFailureAmongVoters(t *testing.T) {
 		"10.0.0.1 10.0.0.2 10.0.0.3":                    "",
 		"10.0.0.1 10.0.0.2 10.0.0.3 10.0.0.4 !10.0.0.5": "",
 		"10.0.0.1 10.0.0.1 10.0.0.2 10.0.0.2 10.0.0.3":  "",
-		"10.0.0.1":                     "without the machine of n1, no healthy majority",
+		"10.0.0.1":                     "there is one voter",
 		"10.0.0.1 10.0.0.2 +10.0.0.3":  "without the machine of n1,",
 		"!10.0.0.1 10.0.0.2 10.0.0.3":  "is left (not healthy: n1)",
 		"10.0.0.1 !10.0.0.2 !10.0.0.3": "even now (not healthy: n2, n3)",
 		"10.0.0.1 10.0.0.2 10.0.0.2":   "the machine of n2 and n3,",
 		// All loopback addresses are one machine.
-		"127.0.0.2 localhost [::1]": "the machine of n1 and n2 and n3,",
+		"127.0.0.2 localhost [::1]":  "all 3 voters run on one machine",
+		"127.0.0.2 localhost ![::1]": "is left (not healthy: n3)",
 	} {
 		var o wire.Overview
 		for i, word := range strings.Fields(members) {

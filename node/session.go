@@ -94,7 +94,7 @@ func (n *Node) openSession(ctx context.Context) (err error) {
 	}
 	n.checkMemory(s)
 
-	s.cluster, err = cluster.Open(ctx, n.clusterConfig(), s.store, stateDir, n.log)
+	s.cluster, err = cluster.Open(ctx, n.clusterConfig(s.store.Policy() == nil), s.store, stateDir, n.log)
 	if err != nil {
 		return fmt.Errorf("cannot open the Raft log under %s: %w", data, err)
 	}
@@ -121,8 +121,8 @@ func (n *Node) onStateBroken(err error) {
 	s.cluster.Fail(fmt.Errorf("the files of the state database cannot be written any more: %w", err))
 }
 
-// clusterConfig returns Config.cluster with the parts that need the running node.
-func (n *Node) clusterConfig() cluster.Config {
+// clusterConfig returns Config.cluster with the parts that need the running node. empty says that the node has no state.
+func (n *Node) clusterConfig(empty bool) cluster.Config {
 	var links calls.Network
 	if n.mesh != nil {
 		links = &mesh{peer: n.mesh, log: n.log}
@@ -141,9 +141,11 @@ func (n *Node) clusterConfig() cluster.Config {
 
 	// A marker file shows that this registry has run before. A node without data then waits for
 	// a member, and founds no second registry. Its log line says what to do if no member is left.
+	// That advice does not fit a node with data, such as a restored one that waits for the others.
+	markers := n.signsOfFounding()
+	c.Founded = len(markers) > 0
 	log := n.log
-	if markers := n.signsOfFounding(); len(markers) > 0 {
-		c.Founded = true
+	if c.Founded && empty {
 		log = log.With("if_no_member_is_left", markers.advice())
 	}
 	if n.manualFounding {

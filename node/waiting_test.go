@@ -66,8 +66,9 @@ func TestNodeWaitingToJoinAnswersProbesAfterRestart(t *testing.T) {
 			}
 		}
 
-		if reason := n.whyNoSession().Error(); !strings.Contains(reason, c.Nodes[0].Address) {
-			t.Errorf("the operator's message is %q, want n1's address in it", reason)
+		want := "node n1 cannot be reached at " + c.Nodes[0].Address + ": connection refused"
+		if reason := n.whyNoSession().Error(); !strings.Contains(reason, want) {
+			t.Errorf("the operator's message is %q, want %q in it", reason, want)
 		}
 		if err := n.Alive(ctx); err != nil { // a restart would not bring the other nodes back
 			t.Errorf("Alive while waiting: got %v, want nil", err)

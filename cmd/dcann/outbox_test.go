@@ -367,8 +367,8 @@ func testLatin1KeyName(t *testing.T, p *person) {
 	p.interceptPosts(dropResponse)
 	create := []string{"passport", "create", "-o", "json", "--rotation", key}
 	code, _, stderr := p.run(t.Context(), create...)
-	if code != cli.ExitUnavailable || !strings.Contains(stderr, `"message"`) || !strings.Contains(stderr, `"error"`) {
-		t.Errorf("exit code %d, %s: expected a message and an error", code, stderr)
+	if code != cli.ExitUnavailable || !strings.Contains(stderr, `"outbox"`) {
+		t.Errorf("exit code %d, %s: expected an error that names the outbox", code, stderr)
 	}
 
 	l, _ := p.readOutbox()

@@ -14,6 +14,7 @@ import (
 
 	"github.com/labstack/echo/v4"
 
+	"github.com/dcann/dcann/internal/plumbing/limit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -197,13 +198,19 @@ func (s *sharedState) problem(err error) wire.Problem {
 	return p
 }
 
-// logFailure logs a server error: always a 500, and a 502 or 503 only if logUnanswered is set.
+// logFailure logs a server error: always a 500, and a 502 or 503 only if logUnanswered is set. A failed readiness
+// probe is logged at most once a minute.
 func (s *router) logFailure(c echo.Context, rt *route, status int, err error) {
 	args := append([]any{"route", rt.name, "method", c.Request().Method, "status", status}, failureAttrs(requestID(c), err)...)
 	switch {
 	case status == http.StatusInternalServerError: // a bug, even if the client has disconnected
 		s.log.Error("request failed", args...)
-	case s.logUnanswered && c.Request().Context().Err() == nil: // not if the client has disconnected
+	case !s.logUnanswered || c.Request().Context().Err() != nil: // the client may have disconnected
+	case rt.name == wire.PathReady:
+		if wait := s.unreadyLines.Take(limit.Source{}, 1, time.Now()); wait == 0 {
+			s.log.Warn("not ready", args...)
+		}
+	default:
 		s.log.Warn("request not answered", args...)
 	}
 }

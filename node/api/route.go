@@ -33,10 +33,11 @@ type router struct {
 	// logUnanswered makes the router log 502 and 503. It is false in a resolver, which logs failed lookups elsewhere,
 	// without the DIDs that they were for.
 	logUnanswered bool
+	unreadyLines  *limit.Rates // of the log; monitors repeat a failed probe several times a second
 }
 
 func newRouter(shared *sharedState, at func() asOf) *router {
-	r := &router{sharedState: shared, echo: echo.New(), asOf: at}
+	r := &router{sharedState: shared, echo: echo.New(), asOf: at, unreadyLines: limit.NewRates(1.0/60, 1)}
 	r.echo.HideBanner = true
 	r.echo.HidePort = true
 	r.echo.HTTPErrorHandler = r.fail

@@ -328,6 +328,11 @@ func TestConsistencyLevels(t *testing.T) {
 			t.Errorf("readyz without a leader: got %+v, want that cause and RetryAfter 3", pr)
 		}
 		f.get(wire.PathLive).want(t, 200)
+
+		// Repeated probes do not flood the log.
+		if lines := strings.Count(f.log.String(), "route="+wire.PathReady); lines != 1 {
+			t.Errorf("two failed probes left %d lines in the log, want 1", lines)
+		}
 	})
 }
 

@@ -196,7 +196,7 @@ func (b *startup) findCluster(ctx context.Context) (waitingFor string, canBootst
 			missing.Add(reply.Peer.Name, reply.Err)
 		case reply.Hello.Begun && reply.Hello.Level > state.MaxLevel:
 			return "", false, registry.Errorf(registry.Invalid,
-				"node %s, which runs version %s, is at feature level %d, but this node's version %s supports levels up to %d: "+
+				"node %s, which runs version %s, is at cluster version %d, but this node's version %s supports only up to %d: "+
 					"upgrade this node first",
 				reply.Peer.Name, reply.Hello.Version, reply.Hello.Level, b.cfg.Version, state.MaxLevel)
 		case reply.Hello.Begun:

@@ -2,8 +2,10 @@ package calls
 
 import (
 	"fmt"
+	"strings"
 	"time"
 
+	"github.com/dcann/dcann/internal/plumbing/cause"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -22,8 +24,13 @@ type Unreached struct {
 	Cause error // wraps ErrNotSent if the request never reached the other node
 }
 
+// Error names the node, its address and the reason, each once.
 func (e *Unreached) Error() string {
-	return fmt.Sprintf("node %s cannot be reached: %v", e.name, e.Cause)
+	reason := strings.TrimPrefix(cause.Once(fmt.Sprint(e.Cause)), ErrNotSent.Error()+": ")
+	if where, dialled := strings.CutPrefix(reason, "dial node "+e.name); dialled {
+		return fmt.Sprintf("node %s cannot be reached%s", e.name, where)
+	}
+	return fmt.Sprintf("node %s cannot be reached: %s", e.name, reason)
 }
 
 func (e *Unreached) Unwrap() []error {

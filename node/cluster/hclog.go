@@ -7,6 +7,8 @@ import (
 	"log/slog"
 
 	"github.com/hashicorp/go-hclog"
+
+	"github.com/dcann/dcann/internal/plumbing/cause"
 )
 
 // RaftLogger returns a logger for hashicorp/raft and its transport. It writes to log.
@@ -38,6 +40,8 @@ func (s slogSink) Accept(_ string, level hclog.Level, msg string, args ...any) {
 		switch a := a.(type) {
 		case hclog.Format:
 			args[i] = fmt.Sprintf(a[0].(string), a[1:]...)
+		case error:
+			args[i] = cause.Once(a.Error())
 		case fmt.Stringer:
 			args[i] = a.String()
 		}

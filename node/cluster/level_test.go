@@ -83,7 +83,7 @@ func TestReleaseBelowClusterVersionDoesNotStart(t *testing.T) {
 		n4.start()
 		testkit.Eventually(t, "n4 begins or gives up", func() bool { return n4.node() != nil || n4.err() != nil })
 
-		want := fmt.Sprintf("to come, is at feature level %d", state.MaxLevel+1)
+		want := fmt.Sprintf("to come, is at cluster version %d", state.MaxLevel+1)
 		if err := n4.err(); !errors.Is(err, registry.Invalid) || !strings.Contains(err.Error(), want) {
 			t.Errorf("start of n4: got %v, want Invalid with %q", err, want)
 		}

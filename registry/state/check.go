@@ -118,10 +118,10 @@ func (s *Store) Check(o registry.Signed, now registry.Millis) (Proposal, *Result
 func (s *Store) LevelProposal(level uint32) (Proposal, error) {
 	switch now := s.Level(); {
 	case level > MaxLevel:
-		return Proposal{}, registry.Errorf(registry.Invalid, "cannot upgrade to feature level %d: "+
+		return Proposal{}, registry.Errorf(registry.Invalid, "cannot upgrade to cluster version %d: "+
 			"this release supports levels up to %d", level, MaxLevel)
 	case level <= now:
-		return Proposal{}, registry.Errorf(registry.Conflict, "cannot upgrade to feature level %d: the level is %d already",
+		return Proposal{}, registry.Errorf(registry.Conflict, "cannot upgrade to cluster version %d: it is %d already",
 			level, now)
 	}
 	return Proposal{Command{Type: LevelCommand, Bytes: levelBytes(level)}}, nil

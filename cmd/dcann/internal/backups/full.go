@@ -39,10 +39,14 @@ func (j job) saveToFile(ctx context.Context) error {
 	destination := &disk{name: j.to}
 	freeName := func() (string, error) {
 		return filepath.Base(j.to), destination.do(ctx, func() error {
-			if _, err := os.Lstat(j.to); !errors.Is(err, fs.ErrNotExist) {
+			_, err := os.Lstat(j.to)
+			switch {
+			case err == nil:
 				return cli.Usagef("--to: %s exists: choose a new file name, or give --dir for a dated one", j.to)
+			case errors.Is(err, fs.ErrNotExist):
+				return nil
 			}
-			return nil
+			return cli.Usagef("--to %s: %w", j.to, errors.Unwrap(err))
 		})
 	}
 	name, err := freeName()

@@ -49,7 +49,10 @@ func (s *Session) ShowName(v any, label, name string) error {
 	if s.Output != "json" && isTerminal(s.Stdout) && isTerminal(s.Stderr) {
 		fmt.Fprintf(s.Stderr, "%s: ", label)
 	}
-	return s.Show(v, func(w io.Writer) { _ = PrintLine(w, "%s", name) })
+	if err := s.Show(v, func(w io.Writer) { _ = PrintLine(w, "%s", name) }); err != nil {
+		return fmt.Errorf("cannot print the %s %s: %w", label, name, err)
+	}
+	return nil
 }
 
 // About returns what a change is about: an identifier, if the event tells it, or else a hash.

@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"net"
 	"net/http"
+	"net/url"
 	"os"
 	"path/filepath"
 	"strings"
@@ -190,6 +191,9 @@ func (o *admin) askOnce(ctx context.Context, method, path string, body []byte) (
 	}
 
 	res, err := o.http.Do(req)
+	if outer, ok := errors.AsType[*url.Error](err); ok {
+		err = outer.Err // the URL is a placeholder
+	}
 	if err != nil {
 		detail := fmt.Sprintf("operator's address %s: %v: is the node running?", o.address.where, err)
 		netErr, ok := errors.AsType[net.Error](err)

@@ -32,7 +32,8 @@ queried node knows.
   applied   the last index that the member has applied to its state
   lag       the commit index minus the applied index
   contact   the time since the leader's last contact with it; "none" if it has had none in this term
-  level     the highest cluster version that its release supports; the cluster's is above the table
+  max-cluster-version
+            the highest cluster version that its release supports; the one in force is above the table
   healthy   it had contact lately, has caught up, and has no fault
 
 An unknown value is shown as -. Without a leader, a node knows only its own values, so query each.
@@ -131,7 +132,7 @@ func writeOverview(w io.Writer, o wire.Overview) {
 	}
 
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(t, "NAME\tADDRESS\tROLE\tLAST\tAPPLIED\tLAG\tCONTACT\tLEVEL\tVERSION\tHEALTHY")
+	fmt.Fprintln(t, "NAME\tADDRESS\tROLE\tLAST\tAPPLIED\tLAG\tCONTACT\tMAX-CLUSTER-VERSION\tVERSION\tHEALTHY")
 	for _, n := range o.Nodes {
 		last, applied, lag := logPositions(o, n)
 		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n", cli.Visible(n.Name), orDash(cli.Visible(n.Address)), role(n),

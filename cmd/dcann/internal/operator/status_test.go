@@ -20,10 +20,10 @@ func TestStatusShowsNoZerosForWhatIsUnknown(t *testing.T) {
 	}})
 
 	want := `no leader: node n2 is not in contact with a majority of the voters
-NAME  ADDRESS  ROLE      LAST  APPLIED  LAG  CONTACT  LEVEL  VERSION  HEALTHY
-n1    a:1      voter     -     -        -    -        -      -        unknown
-n2    a:2      voter     6/12  9        1    -        1      v1       unknown
-r1    a:3      nonvoter  -     -        -    -        -      -        unknown
+NAME  ADDRESS  ROLE      LAST  APPLIED  LAG  CONTACT  MAX-CLUSTER-VERSION  VERSION  HEALTHY
+n1    a:1      voter     -     -        -    -        -                    -        unknown
+n2    a:2      voter     6/12  9        1    -        1                    v1       unknown
+r1    a:3      nonvoter  -     -        -    -        -                    -        unknown
 `
 	if out.String() != want {
 		t.Errorf("status is\n%s\nexpected\n%s", &out, want)
@@ -42,9 +42,9 @@ func TestStatusOfALeader(t *testing.T) {
 	}})
 
 	want := `leader: n1, commit index: 9, cluster version: 1
-NAME  ADDRESS  ROLE    LAST  APPLIED  LAG  CONTACT  LEVEL  VERSION  HEALTHY
-n1    -        leader  9     9        0    -        1      v1       yes
-n2    a:2      voter   -     -        -    none     -      -        no
+NAME  ADDRESS  ROLE    LAST  APPLIED  LAG  CONTACT  MAX-CLUSTER-VERSION  VERSION  HEALTHY
+n1    -        leader  9     9        0    -        1                    v1       yes
+n2    a:2      voter   -     -        -    none     -                    -        no
 `
 	if out.String() != want {
 		t.Errorf("status is\n%s\nexpected\n%s", &out, want)

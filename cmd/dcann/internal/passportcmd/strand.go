@@ -91,8 +91,8 @@ func runStrandAdd(ctx context.Context, opts *strandAddOptions) error {
 		return err
 	}
 	added := op.Disclosures[0]
-	s.Say("strand %s added, as a %s one. Only its provider should get this command, which accepts it: "+
-		"dcann strand accept --key FILE --path PATH %s --strand %s", added.Strand.ID, added.Strand.Visibility, result.ID, added.Text)
+	s.Say("%s strand %s added. Its provider must now accept it, so send this to the provider alone: "+
+		"dcann strand accept --key FILE --path PATH %s --strand %s", added.Strand.Visibility, added.Strand.ID, result.ID, added.Text)
 	return s.ShowName(strandResult{result, added.Digest, added.Text}, "digest of the strand", string(added.Digest))
 }
 

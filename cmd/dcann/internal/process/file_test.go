@@ -18,6 +18,8 @@ func TestSettingsAreOneDocument(t *testing.T) {
 		"---\nname: n1\n":                        "",
 		"\ufeffname:\u00a0n1\r\u00a0\rhttp: :80": "",
 		"node:\n\t- a\n":                         "line 2 is indented with a tab",
+		"name: n1\ndata: d\nname: n2\n":          `"name" appears twice, in lines 1 and 3`,
+		"# a list\n- name: n1\n":                 "line 2: expected a name",
 		"# nothing\n":                            "",
 		"name: n1\n---\nhttp: :80\n":             "second YAML document",
 		"name: n1\n---\n":                        "second YAML document",

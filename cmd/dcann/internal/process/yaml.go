@@ -27,6 +27,7 @@ var (
 	beforeValue = regexp.MustCompile(`(?m)^[\w\p{Zs}\p{Cf}-]*(:[\p{Zs}\p{Cf}]*)?`)
 	indentedTab = regexp.MustCompile(`(?m)^ *\t`)
 	unspaced    = regexp.MustCompile(`(?m)^[a-z-]+(:[^\s]| *=)`)
+	repeatedKey = regexp.MustCompile(`^line (\d+): mapping key (".*") already defined at line (\d+)$`)
 	typographic = regexp.MustCompile(`^[“„‘‚«].*[”“’‘»]$`)
 )
 
@@ -81,5 +82,14 @@ func syntaxError(text []byte, path string, err error) error {
 	if at := unspaced.FindIndex(text); at != nil {
 		return cli.Usagef("--config %s: line %d: expected a name, a colon, a space and the value", path, line(at))
 	}
-	return cli.Usagef("--config %s: %w", path, err)
+
+	wrong, ok := errors.AsType[*yaml.TypeError](err)
+	if !ok {
+		return cli.Usagef("--config %s: %w", path, err)
+	}
+	if found := repeatedKey.FindStringSubmatch(wrong.Errors[0]); found != nil {
+		return cli.Usagef("--config %s: the setting %s appears twice, in lines %s and %s: remove one", path, found[2], found[3], found[1])
+	}
+	where, _, _ := strings.Cut(wrong.Errors[0], ":")
+	return cli.Usagef("--config %s: %s: expected a name, a colon, a space and the value", path, where)
 }

@@ -81,6 +81,8 @@ func (o *output) resume(c Config, path string) (err error) {
 	case errors.Is(absent, fs.ErrNotExist):
 		text = []byte(what)
 		err = durable.Replace(path, []byte(what), 0o600)
+	case absent != nil:
+		return absent
 	case errors.Is(err, fs.ErrNotExist):
 		return registry.Errorf(registry.Invalid, "%s exists and is not an unfinished export: name another file, or remove it", c.File)
 	}
