@@ -350,6 +350,9 @@ func (c Config) Validate() error {
 	if err := c.validateNodes(); err != nil {
 		return err
 	}
+	if err := c.validateAddresses(); err != nil {
+		return err
+	}
 	if err := c.validateLog(); err != nil {
 		return err
 	}
@@ -365,6 +368,14 @@ func (c Config) listener() service.Config {
 		HTTP: c.HTTP, TLSCert: c.TLSCert, TLSKey: c.TLSKey,
 		TrustedProxies: c.TrustedProxies, LimitLoopback: c.LimitLoopback,
 	}
+}
+
+// validateAddresses checks that the node can listen at all its addresses.
+func (c Config) validateAddresses() error {
+	return service.CheckAddresses(
+		service.Address{Setting: "http", Value: c.HTTP},
+		service.Address{Setting: "node-listen", Value: c.NodeListen},
+		service.Address{Setting: "admin", Value: c.Admin})
 }
 
 // clustered reports whether the registry may have other nodes.

@@ -52,6 +52,7 @@ func TestConnectorInit(t *testing.T) {
 		f.mustRun("org", "status", "--accreditation-key", f.accreditation, "--status", "active", id)
 		expectOutput(t, env, first, cli.ExitOK, "was not changed", id+" is active$", "has accredited")
 		expectOutput(t, nil, "config check "+file, cli.ExitOK, "good for a connector$")
+		expectOutput(t, nil, "config check --show "+file, cli.ExitOK, `^  applications +file +\w+: \(hidden\)$`)
 
 		// A new scope adds a data use to the company's record. That needs the rotation key, which is moved away here.
 		writeText(t, file, strings.Replace(good, "\nscopes:\n", "\nscopes:\n  phone: {link: 'mobile:phone_number'}\n", 1))

@@ -48,3 +48,36 @@ func TestHealth(t *testing.T) {
 		}
 	})
 }
+
+// With the list of DCANN_REGISTRY, each node gets a row, and one that is not ready fails the command.
+func TestHealthOfAllNodes(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		answering := func(status int, text string) string {
+			server := newServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+				if !strings.HasSuffix(r.URL.Path, "/readyz") {
+					http.NotFound(w, r)
+					return
+				}
+				http.Error(w, text, status)
+			}))
+			t.Cleanup(server.Close)
+			return server.URL
+		}
+		good := answering(http.StatusOK, "ok")
+		warning := answering(http.StatusOK, "ok, but no witness; and little disk")
+		unready := answering(http.StatusServiceUnavailable, "no leader")
+		const dead = "http://127.0.0.1:1"
+
+		expectOutput(t, nil, "health "+good+","+warning+"/below/a/proxy,", cli.ExitOK,
+			`^URL +READY +DETAILS$`, "^"+good+" +yes +-$", "/proxy +yes +no witness; little disk$")
+		expectOutput(t, nil, "health -o json "+good+" "+warning, cli.ExitOK, `"warnings": \[\]`, `^ +"no witness",$`)
+		expectOutput(t, nil, "health "+good+",127.0.0.1:1", cli.ExitUsage, "expected the URL")
+
+		withPassword := strings.Replace(good, "//", "//user:secret@", 1)
+		env := []string{"DCANN_REGISTRY=" + dead + ", " + withPassword + "," + unready}
+		var stdout, stderr strings.Builder
+		code := run(t.Context(), []string{"health"}, nil, &stdout, &stderr, env)
+		commandResult{t, code, stdout.String(), stderr.String()}.expect(cli.ExitUnavailable,
+			"  no     connection refused\n", "  yes    -\n", `  no     it answers 503: "no leader"`, "not ready: 2 of 3 servers", "!secret")
+	})
+}

@@ -39,6 +39,9 @@ func procedureFounding(t *testing.T) {
 	if out := g.run("dcann cluster check"); !strings.Contains(out, "equal: hashes of 3 nodes") {
 		t.Errorf("the nodes are not equal:\n%s", out)
 	}
+	if out := g.run("dcann health"); strings.Count(out, " yes ") != 3 {
+		t.Errorf("got these rows, want three nodes that are ready:\n%s", out)
+	}
 	g.end()
 	for _, node := range voters {
 		d.await("a follower counts what it forwards", func() bool {

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -32,11 +33,32 @@ func ZeroMeansDefault(flags *pflag.FlagSet, names ...string) {
 	for _, name := range names {
 		f := flags.Lookup(name)
 		value := f.DefValue
-		if _, described, found := strings.Cut(f.Usage, "(default "); found {
-			value = strings.TrimSuffix(described, ")")
+		if described := describedDefault(f); described != "" {
+			value = described
 		}
 		annotate(f, zeroAnnotation, value)
 	}
+}
+
+// describedDefault returns the default that the help of a flag names, or "".
+func describedDefault(f *pflag.Flag) string {
+	_, described, _ := strings.Cut(f.Usage, "(default")
+	return strings.TrimSuffix(strings.TrimLeft(described, ": "), ")")
+}
+
+// ValueInForce returns what the value of a flag means: the word never, the default in the words of its help, or else the value.
+func ValueInForce(f *pflag.Flag) string {
+	value := f.Value.String()
+	isZero := slices.Contains([]string{"", "0", "0s"}, value)
+	switch {
+	case f.Annotations[neverAnnotation] != nil && strings.HasPrefix(value, "-"):
+		return "never"
+	case isZero && f.Annotations[zeroAnnotation] != nil:
+		return f.Annotations[zeroAnnotation][0]
+	case isZero && value == f.DefValue:
+		return cmp.Or(describedDefault(f), value)
+	}
+	return value
 }
 
 func annotate(f *pflag.Flag, key string, values ...string) {

@@ -44,6 +44,7 @@ func (r *role) Add(s *server.Settings) {
 	f.StringVar(&c.URL, "url", "",
 		"the issuer: the `URL` at which browsers reach --http, on your accredited domain; it may have a path")
 	f.StringVar(&r.api, "api", defaultAPI, "host:port of the API, in plain HTTP; keep it private")
+	process.Mark(f, server.IsAddress, "api")
 	f.StringVar(&r.store, "store", "",
 		"postgres://USER@HOST/DATABASE, for several connectors, with the password in PGPASSWORD or PGPASSFILE "+
 			"(default DATA/"+rowsFile+")")

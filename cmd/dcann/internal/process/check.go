@@ -32,6 +32,8 @@ type Checked struct {
 	File     string   `json:"file"`
 	Server   string   `json:"server,omitzero"` // absent if the file cannot be read
 	Problems []string `json:"problems"`
+
+	Settings []Setting `json:"settings,omitempty"` // none if there is a problem, since the reading may have stopped there
 }
 
 // Check checks a file for the kind of server that knows most of its settings. Of equal kinds it takes the first.
@@ -50,6 +52,7 @@ func Check(a *cli.Session, kinds []Kind, path string) Checked {
 	}
 
 	var check func() []error
+	var settings *pflag.FlagSet
 	best := math.MinInt
 	for _, kind := range kinds {
 		// The settings of this file must not reach the next file.
@@ -60,6 +63,7 @@ func Check(a *cli.Session, kinds []Kind, path string) Checked {
 			best = fit
 			result.Server = kind.Name
 			check = own
+			settings = flags
 		}
 	}
 
@@ -67,6 +71,9 @@ func Check(a *cli.Session, kinds []Kind, path string) Checked {
 		if err != nil {
 			result.Problems = append(result.Problems, outbound.Redact(err.Error()))
 		}
+	}
+	if len(result.Problems) == 0 {
+		result.Settings = inForce(settings, env, values)
 	}
 	return result
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
+	"github.com/dcann/dcann/cmd/dcann/internal/render"
 )
 
 // Config describes the server's file, for dcann config check.
@@ -42,6 +43,7 @@ func (s *Settings) problems() []error {
 // NewConfigCommand returns dcann config. A file that fits several kinds equally is taken for the first.
 func NewConfigCommand(a *cli.Session, kinds ...process.Kind) *cobra.Command {
 	var name string
+	var show bool
 	var flagged, names []string
 	for _, k := range kinds {
 		names = append(names, k.Name)
@@ -54,17 +56,22 @@ root that it names. Run it on the server's machine and as its user, before a res
 be running. The exit code is 2 if anything is wrong.
 
 It changes nothing and asks nobody, so it does not try addresses, the data, or a gate's database and
-bucket. The names of the settings tell whose file it is.
+bucket. It does find one address in two settings. The names of the settings tell whose file it is.
+
+--show lists the settings in force of each good file, with the defaults. It hides passwords and the
+queries of URLs, and shows only the names in a nested setting.
 
 The default is the file that DCANN_CONFIG names, as in a container. DCANN_* variables count for that
 file, and for no other.`,
 		Example: `  dcann config check D/*/node.yaml
+  dcann config check --show /etc/dcann/node.yaml
   dcann config check --server gate /etc/dcann/gate.yaml`,
 		Args:        cobra.ArbitraryArgs,
 		Annotations: map[string]string{cli.OnlyReads: "yes"},
 	}
 	c.Flags().StringArrayVar(&flagged, "config", nil, "a `file` to check, as its server takes it")
 	c.Flags().StringVar(&name, "server", "", strings.Join(names, ", ")+" (default: the one that has the file's settings)")
+	c.Flags().BoolVar(&show, "show", false, "print the settings in force, without secrets")
 	cli.Choices(c, "server", names...)
 	c.RunE = func(c *cobra.Command, args []string) error {
 		files := append(args, flagged...)
@@ -80,16 +87,19 @@ file, and for no other.`,
 		} else if name != "" {
 			return cli.Usagef("--server %q: expected one of %s", name, strings.Join(names, ", "))
 		}
-		return checkFiles(a, kinds, files)
+		return checkFiles(a, kinds, files, show)
 	}
 	return cli.Group("config", "validate the configuration files of servers", "", c)
 }
 
-func checkFiles(a *cli.Session, kinds []process.Kind, files []string) error {
+func checkFiles(a *cli.Session, kinds []process.Kind, files []string, show bool) error {
 	var all []process.Checked
 	wrong := 0
 	for _, file := range files {
 		checked := process.Check(a, kinds, file)
+		if !show {
+			checked.Settings = nil
+		}
 		all = append(all, checked)
 		if len(checked.Problems) > 0 {
 			wrong++
@@ -106,6 +116,9 @@ func checkFiles(a *cli.Session, kinds []process.Kind, files []string) error {
 			for _, problem := range c.Problems {
 				fmt.Fprintln(w, " ", cli.Visible(problem))
 			}
+			render.WriteTable(w, c.Settings, "  SETTING\tFROM\tVALUE", func(s process.Setting) []string {
+				return []string{"  " + s.Name, s.From, s.Value}
+			})
 		}
 	})
 

@@ -149,7 +149,22 @@ func (s *Settings) read() (err error) {
 	if err := s.Role.Check(s); err != nil {
 		return cli.Usage(err)
 	}
-	return nil
+	return cli.ConfigError(service.CheckAddresses(s.addresses()...))
+}
+
+// IsAddress marks a setting of a Role whose value is a further address to listen at.
+const IsAddress = "dcann_address"
+
+// addresses returns the settings that say where the server listens.
+func (s *Settings) addresses() []service.Address {
+	public, _ := s.kind.addressNames()
+	all := []service.Address{{Setting: public, Value: s.Service.HTTP}, {Setting: "monitor", Value: s.org.monitor}}
+	s.Flags.VisitAll(func(f *pflag.Flag) {
+		if _, listens := f.Annotations[IsAddress]; listens {
+			all = append(all, service.Address{Setting: f.Name, Value: f.Value.String()})
+		}
+	})
+	return all
 }
 
 // Between returns a usage error if the setting with this name is out of its range.
