@@ -66,6 +66,9 @@ func (o *exportOptions) complete(ctx context.Context) (err error) {
 		return cli.Usagef("the argument OUT is - (standard output): expected a file, so that the export can be resumed")
 	}
 	c.CSV = strings.EqualFold(filepath.Ext(c.File), ".csv")
+	if !c.CSV {
+		o.session.WarnOfFileName(c.File, "json")
+	}
 
 	c.API = strings.TrimSuffix(strings.TrimRight(input.Trim(c.API), "/"), "/v1")
 	if !strings.Contains(c.API, "://") {

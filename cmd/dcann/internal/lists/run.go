@@ -107,6 +107,7 @@ func (r *listing) begin(out string) error {
 	}
 
 	if out != "" {
+		r.session.WarnOfFileName(out, r.session.Output)
 		task := fmt.Sprintf("%s %s %q %q %s", r.session.Command.CommandPath(), r.session.Output, header, r.list.column, r.Task)
 		if err := r.openFile(out, task); err != nil {
 			return fmt.Errorf("--out: %w", err)

@@ -94,6 +94,9 @@ func Caveats(p *wire.Proof) (all []string) {
 	return all
 }
 
+// PrivateByDefault explains a passport without public strands. It is the same whether or not the holder has private ones.
+const PrivateByDefault = "strands are private by default: a lookup does not show whether there are any, and a grant leads to them"
+
 // WriteRecord writes a record as text.
 func WriteRecord(w io.Writer, r wire.Record) {
 	_ = cli.PrintLine(w, "%s", r.ID)
@@ -148,6 +151,9 @@ func WriteRecord(w io.Writer, r wire.Record) {
 
 	if r.Kind == registry.Passport && r.Record != nil {
 		line("strands", "%d disclosed (the record has %d digests, with hidden strands and padding)", len(r.Strands), len(s.Strands))
+		if len(r.Strands) == 0 {
+			line("", "%s", PrivateByDefault)
+		}
 	}
 	var rows [][]string
 	for _, strand := range r.Strands {

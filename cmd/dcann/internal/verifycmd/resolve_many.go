@@ -21,12 +21,33 @@ func resolveMany(ctx context.Context, s *cli.Session, args []string, flags lists
 		return err
 	}
 	defer l.Close()
-	return lists.Run(ctx, s, l, flags.Out, lists.Job{
-		Answer: resolve, Task: fmt.Sprint(verified), Outcome: "resolved", Lookup: true,
+
+	withoutStrands := 0
+	counting := func(ctx context.Context, items []lists.Item, report func(lists.Answer) error) error {
+		return resolve(ctx, items, func(found lists.Answer) error {
+			if showsNoStrand(found.Shown) {
+				withoutStrands++
+			}
+			return report(found)
+		})
+	}
+
+	err = lists.Run(ctx, s, l, flags.Out, lists.Job{
+		Answer: counting, Task: fmt.Sprint(verified), Outcome: "resolved", Lookup: true,
 		Columns: []string{"dcann_endpoints", "dcann_withheld", "dcann_grant_keys", "dcann_proved_as_of"},
 		Cells:   func(found lists.Answer) []string { return recordCells(found.Shown, verified) },
 		Lines:   recordLines,
 	})
+	if withoutStrands > 0 && s.Output != "json" {
+		s.Say("this run found %s without a public strand, and so without endpoints; %s",
+			render.Counted(withoutStrands, "passport", "passports"), render.PrivateByDefault)
+	}
+	return err
+}
+
+// showsNoStrand reports whether r is an active passport without a public strand. r may be nil.
+func showsNoStrand(r *wire.Record) bool {
+	return r != nil && r.Kind == registry.Passport && r.Status == registry.Active && len(r.Strands) == 0
 }
 
 // believing returns a lists.Resolver that asks a node in batches, and verifies nothing.
@@ -56,7 +77,11 @@ func recordLines(found lists.Answer) []string {
 	if verified != nil {
 		proofs = verified.Proofs
 		p := proving.OwnProof(verified)
-		first += fmt.Sprintf(", proved as of %s with quorum %s%s", p.AsOf, p.Quorum, render.After(", restarted after ", p.Restarted))
+		first += ", proved as of " + p.AsOf.String()
+		if p.Quorum != "none" {
+			first += " with quorum " + p.Quorum
+		}
+		first += render.After(", restarted after ", p.Restarted)
 		if p.ZoneStale {
 			first += ", zoneStale"
 		}
