@@ -1,7 +1,7 @@
 # The suite lint. .ci/run reads this file.
 # shellcheck shell=bash disable=SC2154 # .ci/run sets work
 
-before_linters=2f6334bf1e6c3fda55f0e3e81a43bfb517f6ed3b # files of this commit are exempt from shellcheck, eslint, Prettier and tsc
+before_linters=2f6334bf1e6c3fda55f0e3e81a43bfb517f6ed3b # files of this commit are exempt from shellcheck, eslint, Prettier, tsc, flake8 and mypy
 
 # old_files lists the files that are older than the linters. Those of the JavaScript client have moved since.
 old_files() { git ls-tree -r --name-only "$before_linters" | sed -E 'p; s,^scripts/interop/client/,registry/client/js/,'; }
@@ -20,6 +20,7 @@ whole_lint() {
   new_files '*.sh' | xargs shellcheck --external-sources .ci/run
   actionlint
   lint_javascript
+  lint_python
   scripts/noble/bundle.sh | cmp - internal/apps/webwallet/page/lib/noble-curves.min.js || fail 'bundle it anew: see scripts/noble/bundle.sh'
   lint_go
   files '*.go' | xargs go run ./internal/repocheck/hiddenstmt
@@ -44,6 +45,13 @@ lint_javascript() {
   found=$(awk -F'(' 'NR == FNR { old[$0]; next } /^[^ ]/ { keep = !($1 in old) } keep' \
     <(old_files) - <<<"$found")
   [ -z "$found" ] || fail "$found"
+}
+
+# flake8 sees every new file, and mypy the recipes. These are Debian's, since they must find Debian's libraries.
+# Django has to be configured before its parts are imported.
+lint_python() {
+  new_files '*.py' | xargs /usr/bin/flake8 --max-line-length 130 --per-file-ignores internal/e2e/logins/shop.py:E402
+  new_files 'docs/recipes/*.py' | xargs /usr/bin/mypy --cache-dir "$work/mypy" --check-untyped-defs --disallow-incomplete-defs
 }
 
 # The project keeps its own deprecated names working, so forwarders and tests use them. A library's deprecated

@@ -124,7 +124,8 @@ need_engines() {
 tools_of() {
   case $1 in
     lint)
-      need shellcheck=shellcheck
+      need shellcheck=shellcheck /usr/bin/flake8=flake8 /usr/bin/mypy=mypy /usr/lib/python3/dist-packages/requests-stubs=python3-typeshed
+      need_python
       need_conda actionlint "actionlint=$actionlint_version"
       need_go "honnef.co/go/tools/cmd/staticcheck@$staticcheck_version"
       need_modules .ci/lint

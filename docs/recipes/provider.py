@@ -5,6 +5,7 @@ import os
 import sys
 import time
 from datetime import datetime
+from collections.abc import Callable
 from email.utils import parsedate_to_datetime
 from pathlib import Path
 from urllib.parse import urlsplit
@@ -124,7 +125,7 @@ def rename(provider: str, name: str, domain: str, agreed_time: str) -> None:
     print(sign_operation(act="update", id=provider, prev=last["head"], seq=last["seq"] + 1, iat=iat, record=record))
 
 
-commands = {
+commands: dict[str, Callable[..., None]] = {
     "register": register,
     "accept": accept,
     "move": move,

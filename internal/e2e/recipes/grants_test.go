@@ -74,6 +74,7 @@ func (r recipe) cmd(text, passport string) *exec.Cmd {
 func (s *fixture) testGrants(t *testing.T) {
 	var tokens []token
 	check(t, json.Unmarshal([]byte(s.shell(t, `node tokens.mjs "$DCANN_REGISTRY" "$shop" "$vault"`)), &tokens))
+	s.testReaders(t, tokens)
 
 	// A recipe must print the URL at which the shop really finds the holder's files.
 	listed := s.shell(t, `echo "$grant" > demo.grant; dcann fetch ls --key "$shop_key" demo.grant`)

@@ -22,7 +22,8 @@ func newCustomer(story *shell, madeUp *orders) *customer {
 	return &customer{sh: sh, orders: &orders{sh: sh, purchases: madeUp.purchases}}
 }
 
-// create returns the variables $customer, $grant and $expired_grant.
+// create returns the variables $customer, $grant and $expired_grant. It also returns what a company really has of a grant at first:
+// $grant_provider and $grant_name from the wallet's answer, and $grant_nonce from its own request.
 func (c *customer) create(ctx context.Context) (map[string]string, error) {
 	if err := c.orders.writeRecords("customer-records"); err != nil {
 		return nil, err
@@ -43,7 +44,10 @@ func (c *customer) create(ctx context.Context) (map[string]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	return map[string]string{"customer": string(live.Iss), "grant": live.Text(), "expired_grant": expired.Text()}, nil
+	return map[string]string{
+		"customer": string(live.Iss), "grant": live.Text(), "expired_grant": expired.Text(),
+		"grant_provider": string(live.Aud), "grant_name": string(live.Name), "grant_nonce": live.Nonce,
+	}, nil
 }
 
 func (c *customer) grantToShop(ctx context.Context) (_ *grant.Grant, err error) {

@@ -35,6 +35,7 @@ var envVariables = [][2]string{
 	{"export RESOLVER", "$resolver"}, {"shop_key", "$dir/shop-sign.pem"}, {"grant", "$grant"}, {"expired_grant", "$expired_grant"},
 	{"customer", "$customer"}, {"customer_wallet", "$dir/customer"}, {"customer_sheet", "$dir/customer-sheet.txt"},
 	{"shop_p256_key", "$dir/shop-p256.pem"},
+	{"grant_provider", "$grant_provider"}, {"grant_name", "$grant_name"}, {"grant_nonce", "$grant_nonce"},
 }
 
 // writeEnv writes the reader's settings.

@@ -16,6 +16,10 @@ import (
 // Life is how long a token is valid.
 const Life = 5 * time.Minute
 
+// WhatANameIs ends each refusal that a client may get for another idea of a grant's name.
+const WhatANameIs = "A grant's name is the parameter 'grant' of the wallet's answer, 56 characters that begin with bciq. " +
+	"It is not the grant's text, its jti, or a hash of its whole text"
+
 // Bearer is the content of an access token. It states that the client has proved possession of the key. The token allows
 // nothing by itself: each request checks the grant and the key again.
 type Bearer struct {

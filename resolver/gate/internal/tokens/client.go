@@ -53,6 +53,9 @@ const (
 var errUnknownToken = grant.Errorf(vault.Unauthorised,
 	"this vault did not issue the token, or has replaced its secret since: get a new one")
 
+var errJWTAsToken = grant.Errorf(vault.Unauthorised,
+	"a grant or another JWT is no access token: get one from %s, with the scope 'grant:<name>'. %s", vault.PathToken, WhatANameIs)
+
 // Open verifies the token in an Authorization header. The error is grants.ErrNoToken if the header has none.
 func (tk *Service) Open(ctx context.Context, authorization string) (Bearer, error) {
 	scheme, token, _ := strings.Cut(authorization, " ")
@@ -60,6 +63,9 @@ func (tk *Service) Open(ctx context.Context, authorization string) (Bearer, erro
 		return Bearer{}, grants.ErrNoToken
 	}
 
+	if strings.Count(token, ".") == 2 {
+		return Bearer{}, errJWTAsToken
+	}
 	raw, err := jws.DecodeBase64(strings.TrimSpace(token))
 	if err != nil || len(raw) < sha256.Size {
 		return Bearer{}, errUnknownToken

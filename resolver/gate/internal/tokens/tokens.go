@@ -35,7 +35,7 @@ type Service struct {
 // errNotGrantee is the only error for a client that fails to prove that it is a grant's grantee. It does not reveal whether
 // the grant exists.
 var errNotGrantee = grant.Errorf(vault.Unauthorised,
-	"this vault has no such grant for this client, or the assertion is not signed with a current sign key of the client")
+	"this vault has no such grant for this client, or the assertion is not signed with a current sign key of the client. %s", WhatANameIs)
 
 // Request is a request for a token. Its assertion is well formed, but its signature is not yet checked.
 type Request struct {
