@@ -1169,7 +1169,8 @@ paths:
     get:
       tags: [node]
       operationId: getIndex
-      summary: Links to the explorer, this file and the registry's description
+      x-dcann-resolver: also
+      summary: Links to the explorer and this file, and at a node to the registry's description
       responses:
         "200":
           description: A page for people

@@ -62,6 +62,7 @@ func NewResolver(config Config, rc ResolverConfig, log *slog.Logger) (*Server, e
 	s.metrics.inUse("lines", func() float64 { return 0 }) // a resolver takes no writes, but has the metrics of a node
 
 	s.route([]string{http.MethodGet, http.MethodHead}, wire.PathRecords+":did"+wire.SuffixBundle, p.bundle).vary = valueVaryCoding
+	s.registerIndex("resolver")
 	for _, path := range []string{"/v1/*", wire.PathRecords + ":did/*"} {
 		s.echo.RouteNotFound(path, func(echo.Context) error {
 			return &httpError{problem: wire.BlankProblem(http.StatusNotFound, "a resolver serves only the paths that "+

@@ -131,5 +131,5 @@ func (s *Server) register(local *localState) {
 	s.route(get, wire.PathEvents+wire.SuffixJSON, s.events.eventsAsJSON).vary = valueVaryCoding
 	s.route(get, wire.PathOrganisations, records.organisations).vary = valueVaryCoding
 	s.route(get, wire.PathRegistry, status.registry)
-	s.route(get, "/", s.resolves.static("text/html; charset=utf-8", indexPage))
+	s.registerIndex("registry")
 }

@@ -18,6 +18,9 @@ import (
 // defaultAddress is where a node listens and a client asks, if nothing else is said.
 const defaultAddress = "127.0.0.1:7400"
 
+// quickStartLines is how much the README's commands may print, so that a reader sees all of it on one screen.
+const quickStartLines = 25
+
 const endOfBlock = "--- end of a block"
 
 var (
@@ -58,7 +61,10 @@ func typePages(t *testing.T, run shell) {
 				if strings.Contains(text, "dcann coalition publish") {
 					testkit.AvoidMonthEnd(e2e.Timeout) // a coalition publishes by itself then
 				}
-				typePage(t, run, withFixture(t, name, text))
+				printed := typePage(t, run, withFixture(t, name, text))
+				if lines := strings.Count(printed, "\n"); page == "README.md" && lines > quickStartLines {
+					t.Errorf("the quick start prints %d lines, want at most %d:\n%s", lines, quickStartLines, printed)
+				}
 			})
 		}
 	}
@@ -88,6 +94,8 @@ func TestReadmeLookup(t *testing.T) {
 touch printed
 dcann demo --data demo --http 127.0.0.1:0 >> printed &
 until grep -q /v1/records/ printed; do kill -0 $!; sleep 0.2; done
+tail -n 2 printed | grep -q '^Start here'
+test "$(grep -ciE '(start|begin) here' printed)" = 1
 lookup=$(tail -n 1 printed)
 echo '$' $lookup
 $lookup
@@ -100,8 +108,9 @@ echo
 	typePage(t, bash, "```sh\n"+commands+"```\n\n```text\n"+sample+"```\n")
 }
 
-// typePage runs a page's shell blocks in one shell, and compares the output of each with the sample below it.
-func typePage(t *testing.T, run shell, text string) {
+// typePage runs a page's shell blocks in one shell, and compares the output of each with the sample below it. It returns all
+// that they print.
+func typePage(t *testing.T, run shell, text string) string {
 	t.Helper()
 	// The reader saves a source file where the page shows it.
 	text = sourceBlock.ReplaceAllString(text, "```sh\ncat > $2 <<'END-OF-FILE'\n${1}END-OF-FILE\n```")
@@ -131,6 +140,7 @@ func typePage(t *testing.T, run shell, text string) {
 	for i, output := range strings.SplitN(printed, endOfBlock+"\n", len(blocks)) {
 		checkSample(t, blocks[i][2], output, printed)
 	}
+	return strings.ReplaceAll(printed, endOfBlock+"\n", "")
 }
 
 // withFreeAddresses replaces each address on loopback by a free one, the default of dcann serve --dev included.

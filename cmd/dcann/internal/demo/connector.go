@@ -45,7 +45,7 @@ func (s *servers) startConnector(ctx context.Context) error {
 		s.sh.vars[name] = strings.TrimSpace(string(secret))
 	}
 
-	if err := s.accredit(ctx, made.Company, home); err != nil {
+	if err := s.accredit(ctx, withoutDomainCheck, made.Company, home); err != nil {
 		return err
 	}
 	p := s.newProcess("connector", "connector", "--config", s.sh.path("connector", "connector.yaml"), "--api", free[1],

@@ -34,8 +34,8 @@ func TestImportGivesSamePurchasesWithAndWithoutNodeJS(t *testing.T) {
 				t.Fatal(err)
 			}
 
-			if missing := strings.Contains(out.String(), "No Node.js"); missing == (name == "importer") {
-				t.Fatalf("the demo says %q: expected a note about Node.js only if it is missing", &out)
+			if imported := strings.Contains(out.String(), "$ node "); imported != (name == "importer") {
+				t.Fatalf("the demo says %q: expected the importer's command only if Node.js is there", &out)
 			}
 
 			got := purchasesIn(t, s.sh.path("records", shop.Shape))

@@ -84,22 +84,25 @@ func (h *handover) invite(file string) error {
 
 	fmt.Fprint(h.sh.out, h.sh.expand(connectorHint))
 	fmt.Fprintf(h.sh.out, `
-The servers keep running until Ctrl-C. Try them in your browser:
-   shop      %-34s begin here: connect a passport, and buy something
-   wallet    %-34s see who has read your data, and revoke a grant
+In your browser:
+   shop      %-34s share your purchases, with a new passport
+   wallet    %-34s create a passport, or open the one that you have made
    explorer  %-34s the countries, and who is accredited
 Made-up orders for the wallet's import: %s
 For a terminal (docs/apps/holders.md): . %s
 `, h.sh.vars["site"]+"/", h.servers.walletURL(), "http://"+localhost(h.sh.vars["explorer"])+"/explorer/",
 		h.sh.vars["orders"], quoted(file))
-	if h.sh.vars["alice"] != "" {
-		fmt.Fprint(h.sh.out, h.sh.expand(lookupHint))
+
+	start := startWithLookup
+	if h.sh.vars["alice"] == "" {
+		start = startWithShop
 	}
+	fmt.Fprint(h.sh.out, "\nThe servers keep running until Ctrl-C.\n"+h.sh.expand(start))
 	return nil
 }
 
-// lookupHint is the last output of the demo. The README shows the command with its answer.
-const lookupHint = `
-Look up Alice's passport, in another terminal:
-   curl -s $resolver/v1/records/$alice
-`
+// The demo ends with one place to start. The README shows the lookup with its answer. Without the story, there is no Alice.
+const (
+	startWithLookup = "Start here: look up Alice's passport, in another terminal.\n   curl -s $resolver/v1/records/$alice\n"
+	startWithShop   = "Start here: open the shop in your browser.\n   $site/\n"
+)

@@ -30,7 +30,7 @@ func (s *passportScenes) providerRegisters(ctx context.Context) error {
 	}
 	s.sh.print(`$ vault=$(dcann org create --rotation $dir/vault.pem --sign-key $dir/vault-sign.pem \` + "\n" +
 		`    --name "Vault One" --role provider --endpoint ` + s.sh.vars["vault_url"] + ")\n" +
-		"$ dcann org status --accreditation-key $dir/xy/accreditation.pem --status active $vault")
+		"$ dcann org accredit --accreditation-key $dir/xy/accreditation.pem --yes $vault")
 	return nil
 }
 

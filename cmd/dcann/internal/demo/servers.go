@@ -172,14 +172,20 @@ func (s *servers) register(ctx context.Context, id, name, country, flags string)
 	if err != nil {
 		return err
 	}
-	return s.accredit(ctx, s.sh.vars[id], country)
+	if strings.Contains(flags, "--domain") {
+		return s.accredit(ctx, withoutDomainCheck, s.sh.vars[id], country)
+	}
+	return s.accredit(ctx, "org accredit --yes", s.sh.vars[id], country)
 }
 
-// accredit returns when others can prove that the organisation is accredited.
-func (s *servers) accredit(ctx context.Context, id, country string) error {
+// withoutDomainCheck is the command for an organisation whose site does not run yet, so that org accredit could not check its domain.
+const withoutDomainCheck = "org status --status active"
+
+// accredit runs the operator's command, and returns when others can prove that the organisation is accredited.
+func (s *servers) accredit(ctx context.Context, command, id, country string) error {
 	at := " --registry $" + country + patiently
 	return s.sh.runAll(ctx,
-		fmt.Sprintf("org status --accreditation-key $dir/%s/%s --status active %s", country, node.AccreditationFile, id)+at,
+		fmt.Sprintf("%s --accreditation-key $dir/%s/%s %s", command, country, node.AccreditationFile, id)+at,
 		"prove "+id+at)
 }
 

@@ -15,6 +15,7 @@ export async function followDemo(see, flags = []) {
     await page.waitForURL(`${links.wallet}#*`)
     await waitForScreen(phone, 'Corner Shop asks for your data')
     await page.getByText('Vault One (Free)').waitFor()
+    await page.getByRole('heading', { name: 'Not limited' }).waitFor()
     await see(page, 'demo-request')
     await press(phone, 'Yes, with a new passport')
 

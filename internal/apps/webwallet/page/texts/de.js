@@ -572,6 +572,7 @@ export default {
   'terms.often.limit': { one: 'Höchstens einmal je {days}', other: 'Höchstens {count}-mal je {days}' },
   'terms.promised': '{company} verspricht',
   'terms.enforced.more': 'Außerdem durchgesetzt',
+  'terms.unlimited': 'Nicht begrenzt',
   'terms.promised.more': 'Außerdem versprochen',
   'terms.promised.note':
     'Das Unternehmen hat das unterschrieben. Kein Tresor kann es durchsetzen, sobald Daten gelesen sind.',

@@ -530,6 +530,7 @@ export default {
   'terms.often.limit': { one: 'At most once in {days}', other: 'At most {count} times in {days}' },
   'terms.promised': '{company} promises',
   'terms.enforced.more': 'Also enforced',
+  'terms.unlimited': 'Not limited',
   'terms.promised.more': 'Also promised',
   'terms.promised.note': 'The company has signed this. No vault can enforce it once data has been read.',
   'terms.purpose': 'They use it only for',

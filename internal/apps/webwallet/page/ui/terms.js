@@ -25,6 +25,7 @@ import { days, kindName, purposeName, recordsIn, rewardText } from './words.js'
  * @property {string} label
  * @property {Child} value
  * @property {boolean} [main] whether the holder must see it before approving
+ * @property {boolean} [unlimited] the vault enforces nothing here
  */
 
 /**
@@ -95,7 +96,7 @@ function enforcedTerms(permission, context) {
   return [
     { icon: 'folder', label: t(`terms.${actions}`), value: data, main: true },
     duration,
-    { icon: 'eye', label: t('terms.often'), value: frequency },
+    { icon: 'eye', label: t('terms.often'), value: frequency, unlimited: !limit },
   ]
 }
 
@@ -145,6 +146,18 @@ const promisesCard = (permission, items) =>
     note(t('terms.promised.note')),
   )
 
+/** @param {Term[]} items */
+const limitsAmong = (items) => items.filter(({ unlimited }) => !unlimited)
+
+/**
+ * The section for what the vault does not limit, if there is any.
+ * @param {Term[]} items
+ */
+function unlimitedSections(items) {
+  const open = items.filter(({ unlimited }) => unlimited)
+  return open.length > 0 ? [section(t('terms.unlimited'), card(withIcons(open)))] : []
+}
+
 /**
  * All terms.
  * @param {Permission} permission
@@ -152,17 +165,18 @@ const promisesCard = (permission, items) =>
  */
 export function terms(permission, context) {
   const title = t(context.ended ? 'terms.ended' : 'terms.enforced')
-  const enforcedSection = section(title, card(withIcons(enforcedTerms(permission, context))))
+  const enforced = enforcedTerms(permission, context)
+  const vaultSections = [section(title, card(withIcons(limitsAmong(enforced)))), ...unlimitedSections(enforced)]
   // A published folder has no purpose and no promises, only a licence.
   if (!permission.purpose) {
     return [
-      enforcedSection,
+      ...vaultSections,
       note(t('publish.copies'), ' ', permission.terms && externalLink('terms.licence', permission.terms.uri)),
     ]
   }
 
   return [
-    enforcedSection,
+    ...vaultSections,
     section(t('terms.promised', { company: context.company }), promisesCard(permission, promisedTerms(permission))),
   ]
 }
@@ -192,10 +206,12 @@ export function mainTerms(permission, context) {
  * @param {Context} context
  */
 export function furtherTerms(permission, context) {
-  const limits = enforcedTerms(permission, context).filter(({ main }) => !main)
+  const enforced = enforcedTerms(permission, context).filter(({ main }) => !main)
+  const limits = limitsAmong(enforced)
   const promises = promisedTerms(permission).filter(({ main }) => !main)
   return [
     limits.length > 0 && section(t('terms.enforced.more'), card(withIcons(limits))),
+    ...unlimitedSections(enforced),
     section(t('terms.promised.more'), promisesCard(permission, promises)),
   ]
 }
