@@ -35,8 +35,8 @@ var audiences = []audience{{
 
 2. Start the nodes, and look at the cluster.
   for n in n1 n2 n3; do dcann serve --config D/$n/node.yaml & done
-  export DCANN_REGISTRY=http://127.0.0.1:7401
-  dcann health --retry 60s "$DCANN_REGISTRY"
+  export DCANN_REGISTRY=http://127.0.0.1:7401,http://127.0.0.1:7402,http://127.0.0.1:7403
+  dcann health --retry 60s
   dcann cluster status --config D/n1/node.yaml
 
 3. Accredit an organisation, or suspend one. $org is an identifier from the queue. dcann org desk serves it as a page.
