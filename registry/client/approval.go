@@ -20,9 +20,14 @@ func (c *Client) SubmitApproval(ctx context.Context, a wire.Approval) (Result, e
 	}
 
 	result, err := c.submit(ctx, post(wire.PathApprovals, wire.TypeJSON, body))
-	if n, ok := errors.AsType[noRegistry](err); ok && n.noRoute {
-		err = unsupported{registry.Errorf(registry.Invalid,
-			"the node runs a release before 0.16.0, which cannot take an update together with its approval: upgrade the nodes first")}
+	if n, ok := errors.AsType[noRegistry](err); !ok || !n.noRoute {
+		return result, err
 	}
-	return result, err
+
+	// A server that is no registry can say the same of an unknown path.
+	if _, noAnswer := c.Registry(ctx); noAnswer != nil {
+		return result, err
+	}
+	return result, unsupported{registry.Errorf(registry.Invalid,
+		"the node runs a release before 0.16.0, which cannot take an update together with its approval: upgrade the nodes first")}
 }

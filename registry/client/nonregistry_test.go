@@ -56,6 +56,7 @@ func everyCall(t *testing.T) map[string]func(*Client) error {
 		"ResolveDID":     func(c *Client) error { return errorOf(c.ResolveDID(ctx, string(someID))) },
 		"SubjectBundle":  func(c *Client) error { return errorOf(c.SubjectBundle(ctx, merkle.Key{}, false)) },
 		"Submit":         func(c *Client) error { return errorOf(c.Submit(ctx, op)) },
+		"SubmitApproval": func(c *Client) error { return errorOf(c.SubmitApproval(ctx, wire.Approval{})) },
 		"SubmitBatch":    func(c *Client) error { return c.SubmitBatch(ctx, slices.Values([][]byte{op}), ignore) },
 		"SubmitWith":     func(c *Client) error { return errorOf(c.SubmitWith(ctx, wire.PathArrivals, "a.b.c", []byte("{}"))) },
 		"Tiles":          func(c *Client) error { return errorOf(c.Tiles(ctx, newer).Tile(merkle.Tile{})) },
