@@ -29,9 +29,12 @@ const (
 // it would never try a name's other addresses, or see a new DNS answer.
 //
 // After status 502, 503 or 504, or a connection that gave no answer, later requests to that host use a new pool of connections.
+// An IP address leads to no other machine, so there only a missing answer counts: a NAT may have forgotten the connection.
 // Requests under way are not disturbed, and none is repeated. t must dial with Using or DialAny.
+//
+// A pool spreads the requests to a distant host over several connections: see spread.go.
 func Failover(t *http.Transport) http.RoundTripper {
-	return &failover{shared: &pool{transport: t}, pools: map[string]*pool{}}
+	return &failover{shared: &pool{transport: newSpreader(t)}, pools: map[string]*pool{}}
 }
 
 type failover struct {
@@ -43,7 +46,7 @@ type failover struct {
 
 // pool is a set of connections. Its fields do not change.
 type pool struct {
-	transport *http.Transport
+	transport *spreader
 	created   time.Time
 	failed    []string // IP:PORT, the latest failure last
 }
@@ -65,10 +68,6 @@ type dialState struct {
 type dialStateKey struct{}
 
 func (f *failover) RoundTrip(r *http.Request) (*http.Response, error) {
-	if isOneMachine(r.URL.Hostname()) {
-		return f.shared.transport.RoundTrip(r)
-	}
-
 	f.mu.Lock()
 	used := f.poolOf(r.URL.Host)
 	f.mu.Unlock()
@@ -82,18 +81,21 @@ func (f *failover) RoundTrip(r *http.Request) (*http.Response, error) {
 
 	answer, err := used.transport.RoundTrip(r.WithContext(ctx))
 	address := cmp.Or(connected.Load(), state.dialled.Load())
-	if address != nil && isServerFailure(ctx, answer, err) {
+	if address != nil && needsNewPool(r, answer, err) {
 		f.replace(r.URL.Host, used, *address)
 	}
 	return answer, err
 }
 
-func isServerFailure(ctx context.Context, answer *http.Response, err error) bool {
+// needsNewPool reports whether new connections may do better than the one that has given this result.
+func needsNewPool(r *http.Request, answer *http.Response, err error) bool {
 	if err != nil {
-		timedOut := errors.Is(context.Cause(ctx), context.DeadlineExceeded) // HTTP/2 does not report a cancellation's cause
+		timedOut := errors.Is(context.Cause(r.Context()), context.DeadlineExceeded) // HTTP/2 does not report a cancellation's cause
 		return timedOut || !errors.Is(err, context.Canceled)
 	}
-	return answer.StatusCode >= http.StatusBadGateway && answer.StatusCode <= http.StatusGatewayTimeout
+
+	unavailable := answer.StatusCode >= http.StatusBadGateway && answer.StatusCode <= http.StatusGatewayTimeout
+	return unavailable && !isOneMachine(r.URL.Hostname())
 }
 
 // poolOf returns the current pool of a host. The caller holds f.mu.
@@ -111,7 +113,7 @@ func (f *failover) replace(host string, old *pool, address string) {
 		failed = failed[1:]
 	}
 
-	next := &pool{transport: f.shared.transport.Clone(), created: time.Now(), failed: failed}
+	next := &pool{transport: f.shared.transport.clone(), created: time.Now(), failed: failed}
 	if unused := f.swap(host, old, next); unused != nil {
 		unused.transport.CloseIdleConnections() // the busy ones end with their idle timeout
 	}

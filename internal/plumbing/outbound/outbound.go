@@ -15,7 +15,7 @@ import (
 const (
 	connectTimeout = 10 * time.Second // for TCP, and again for TLS
 
-	// A firewall can forget a connection without closing it. HTTP/2 sends all requests to a host over one connection,
+	// A firewall can forget a connection without closing it. HTTP/2 sends many requests over one connection,
 	// and keeps it after a request has timed out. So a silent one gets a ping, and is closed if that has no answer.
 	pingAfter   = 5 * time.Second
 	pingTimeout = 10 * time.Second

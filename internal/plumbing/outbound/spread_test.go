@@ -1,0 +1,172 @@
+package outbound
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/dcann/dcann/internal/testkit/memnet"
+)
+
+const roundTrip = 300 * time.Millisecond
+
+// remoteHost is a server of HTTP/2 at an IP address. It tells each request over which connection it has come.
+type remoteHost struct {
+	*httptest.Server
+	t      *testing.T
+	client *http.Client
+
+	mu     sync.Mutex
+	open   map[net.Conn]string
+	opened int
+	dead   string // the requests on this connection get no answer
+}
+
+type connectionKey struct{}
+
+// startRemoteHost starts a host whose answers take this long.
+func startRemoteHost(t *testing.T, delay time.Duration) *remoteHost {
+	h := &remoteHost{t: t, open: map[net.Conn]string{}}
+	server := &http.Server{ConnContext: h.accept, ConnState: h.track}
+	server.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		connection := r.Context().Value(connectionKey{}).(string)
+		h.mu.Lock()
+		dead := connection == h.dead
+		h.mu.Unlock()
+		if dead {
+			<-r.Context().Done()
+		}
+
+		time.Sleep(delay)
+		w.Header().Set("Connection-Name", connection)
+		if r.URL.Path == "/unready" {
+			w.WriteHeader(http.StatusServiceUnavailable)
+		}
+	})
+	h.Server = &httptest.Server{Listener: memnet.Listen(), EnableHTTP2: true, Config: server}
+	h.StartTLS()
+	t.Cleanup(h.Close)
+
+	config := &tls.Config{RootCAs: x509.NewCertPool(), ServerName: "example.com"}
+	config.RootCAs.AddCert(h.Certificate())
+	transport := withoutProxy(config)
+	transport.DialContext = memnet.Dial
+	h.client = &http.Client{Transport: Failover(transport)}
+	t.Cleanup(h.client.CloseIdleConnections)
+	return h
+}
+
+func (h *remoteHost) accept(ctx context.Context, c net.Conn) context.Context {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.opened++
+	h.open[c] = string(rune('A' + h.opened))
+	return context.WithValue(ctx, connectionKey{}, h.open[c])
+}
+
+func (h *remoteHost) track(c net.Conn, state http.ConnState) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if state == http.StateClosed {
+		delete(h.open, c)
+	}
+}
+
+// get returns the name of the connection, or "" if there was no answer.
+func (h *remoteHost) get(ctx context.Context, path string) string {
+	request, _ := http.NewRequestWithContext(ctx, http.MethodGet, h.URL+path, nil)
+	answer, err := h.client.Do(request)
+	if err != nil {
+		return ""
+	}
+	defer answer.Body.Close()
+	return answer.Header.Get("Connection-Name")
+}
+
+// wantConnections sends n requests within a few milliseconds, and counts the connections that are open afterwards.
+func (h *remoteHost) wantConnections(n, want int) {
+	h.t.Helper()
+	var requests sync.WaitGroup
+	for range n {
+		requests.Go(func() { h.get(h.t.Context(), "/") })
+		synctest.Wait()
+	}
+	requests.Wait()
+	synctest.Wait()
+
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if len(h.open) != want {
+		h.t.Errorf("after %d requests at a time: got %d open connections, want %d", n, len(h.open), want)
+	}
+}
+
+func TestConnectionsToDistantHostFollowTheLoad(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h := startRemoteHost(t, roundTrip)
+		h.wantConnections(spreadLoad, 1)
+		h.wantConnections(spreadLoad+3, 4)
+		h.wantConnections(4*laneLoad, 4)
+		h.wantConnections(3*maxLanes, maxLanes)
+
+		// A trickle of requests keeps only one connection alive.
+		for range 100 {
+			h.get(t.Context(), "/")
+			time.Sleep(time.Second)
+		}
+		h.wantConnections(spreadLoad, 1)
+
+		time.Sleep(2 * time.Minute)
+		h.wantConnections(0, 0)
+	})
+}
+
+func TestNearbyHostGetsOneConnection(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h := startRemoteHost(t, time.Millisecond)
+		h.wantConnections(1, 1)
+		h.wantConnections(maxLanes, 1)
+	})
+}
+
+func TestSmallAnswerDoesNotShareConnectionOfLargeOne(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h := startRemoteHost(t, roundTrip)
+		large := make(chan string)
+		go func() { large <- h.get(WithBulk(t.Context(), Bulk{Weight: 64}), "/") }()
+		synctest.Wait()
+
+		if small := h.get(t.Context(), "/"); small == <-large {
+			t.Errorf("both requests have used the connection %q", small)
+		}
+	})
+}
+
+// A NAT has forgotten the connection. A status 503 says nothing about that.
+func TestIPAddressGetsNewConnectionAfterSilence(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h := startRemoteHost(t, roundTrip)
+		first := h.get(t.Context(), "/unready")
+		if second := h.get(t.Context(), "/"); second != first {
+			t.Errorf("after a 503: got the connection %q, want still %q", second, first)
+		}
+
+		h.mu.Lock()
+		h.dead = first
+		h.mu.Unlock()
+		for i, wantAnswer := range []bool{false, true} {
+			ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
+			if got := h.get(ctx, "/"); (got != "") != wantAnswer {
+				t.Errorf("request %d: got the connection %q, want an answer: %t", i, got, wantAnswer)
+			}
+			cancel()
+		}
+	})
+}
