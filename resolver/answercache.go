@@ -76,7 +76,13 @@ func (c *answerCache) get(ctx context.Context, country registry.Country, id regi
 		return nil, err
 	}
 
-	a, err := fetch.wait(ctx)
+	waiting := ctx
+	if q.Silence > 0 {
+		var stop func()
+		waiting, stop = c.fetcher.untilSilence(ctx, q.Silence, home.Nodes...)
+		defer stop()
+	}
+	a, err := fetch.wait(waiting)
 	if err == nil {
 		return a.clone().withZoneStatus(home), nil
 	}

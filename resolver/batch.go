@@ -17,7 +17,7 @@ type Batch struct {
 // with Query.Batch set, and Close afterwards. Call Find from several goroutines: verification then uses all processors,
 // and the cache's disk writes overlap.
 //
-// A proof may be fetched a few seconds before its call of Find, but not before NewBatch, and not longer ago than a
+// A proof may arrive a few seconds before its call of Find. It is not requested before NewBatch, nor longer ago than a
 // positive Options.Refresh. That holds with Query.Fresh too.
 func (r *Resolver) NewBatch(dids []string) *Batch {
 	b := &Batch{prefetcher{fetcher: r.fetcher, queues: map[*queue]bool{}}}

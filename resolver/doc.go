@@ -40,7 +40,7 @@
 // # Several countries
 //
 // A passport that has moved is followed to its new country, also after the old one has left a [Federation].
-// A provider in another country is proved there. At most 64 fetches for one country run at a time, and concurrent calls
+// A provider in another country is proved there. At most 128 fetches for one country run at a time, and concurrent calls
 // for the same record share one fetch.
 //
 // # Layers

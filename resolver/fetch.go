@@ -34,6 +34,7 @@ type fetcher struct {
 	historyCache historyCache
 	checked      sync.Map // country -> *checkedLog
 	first        sync.Map // country -> URL of the node to ask first
+	activity     sync.Map // URL of a node -> *silence.Activity
 	zones        sync.Map // country -> loggedZone, the version of the root zone that it follows
 	guards       sync.Map // country -> *guard
 	consulted    sync.Map // country -> Unix time of the last witness check: see mayConsult
@@ -48,6 +49,9 @@ func (f *fetcher) fetch(ctx context.Context, country registry.Country, id regist
 	if q.Batch != nil && !q.byHash && !q.past() {
 		prefetch := q.Batch.ahead.take(ctx, country, id, home, q.Fresh)
 		ahead.Store(&prefetch)
+		if prefetch.group != nil { // only a lookup at the node that has sent the proof can use it
+			home.startAt = prefetch.node
+		}
 	}
 
 	found, failure := f.askGuarded(ctx, country, id, home, func(ctx context.Context, l *lookup) error {
@@ -144,7 +148,11 @@ type nodeResult struct {
 
 // ask runs q against the country's nodes until one succeeds. It hedges: if a node is slow, the next is tried in parallel.
 func (f *fetcher) ask(ctx context.Context, country registry.Country, home Registry, q nodeRequest) (*nodeResult, *Error) {
-	first := f.firstOf(country, home.Nodes)
+	first := slices.Index(home.Nodes, home.startAt)
+	if first < 0 {
+		first = f.firstOf(country, home.Nodes)
+	}
+
 	n := len(home.Nodes)
 	found := make([]*nodeResult, n)
 	failures := make([]*Error, n)

@@ -50,6 +50,11 @@ type Query struct {
 	// Batch is the list that the identifier is in: see Resolver.NewBatch. It may be nil.
 	Batch *Batch
 
+	// Silence limits the wait for a country by its silence: the call gives up, as if its context had ended, when the country's
+	// nodes have sent nothing for this long. It suits the lookups of a Batch, which wait for each other on a slow line.
+	// With 0, only the context and the Options limit the wait.
+	Silence time.Duration
+
 	// Since is what Resolver.Mark has returned for the record, perhaps in another resolver. If a restore has lost a change that
 	// it includes, the record is refused as if this resolver had proved that change. Since implies Fresh. It may be nil.
 	Since []byte

@@ -1,7 +1,6 @@
 package resolver
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -138,39 +137,14 @@ func (l *lookup) compareCheckpoints(ctx context.Context, small, large proof.Chec
 	return err
 }
 
-// withTiles calls compute with the tiles of a checkpoint, and fetches all that it reads in one round trip. Which tiles a Merkle proof
-// reads depends only on sizes, so a dry run on blank tiles lists them.
-func withTiles[T any](ctx context.Context, l *lookup, of proof.Checkpoint, compute func(merkle.Tiles) (T, error)) (none T, _ error) {
-	var tiles tileSet
-	_, _ = compute(&tiles)
-
-	errs := make([]error, len(tiles.names))
-	var work sync.WaitGroup
-	for i, name := range tiles.names {
-		work.Go(func() { tiles.hashes[i], errs[i] = l.node.Tiles(ctx, of).Tile(name) })
-	}
-	work.Wait()
-
-	if err := cmp.Or(errs...); err != nil {
-		return none, err
-	}
-	return compute(&tiles)
-}
-
-// tileSet is a merkle.Tiles that adds a blank tile for each one that it lacks.
-type tileSet struct {
-	names  []merkle.Tile // without their widths
-	hashes [][]byte
-}
-
 // tileWidth is the number of hashes or leaves in a full tile.
 const tileWidth = 256
 
-func (s *tileSet) Tile(name merkle.Tile) ([]byte, error) {
-	name.Width = 0
-	if !slices.Contains(s.names, name) {
-		s.names = append(s.names, name)
-		s.hashes = append(s.hashes, make([]byte, tileWidth*len(merkle.Hash{})))
+// withTiles calls compute with the tiles of a checkpoint, and fetches all that it reads in one round trip.
+func withTiles[T any](ctx context.Context, l *lookup, of proof.Checkpoint, compute func(merkle.Tiles) (T, error)) (none T, _ error) {
+	tiles, err := l.node.FetchTiles(ctx, of, func(blank merkle.Tiles) { _, _ = compute(blank) })
+	if err != nil {
+		return none, err
 	}
-	return s.hashes[slices.Index(s.names, name)], nil
+	return compute(tiles)
 }

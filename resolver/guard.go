@@ -16,7 +16,7 @@ import (
 // has a limit on concurrent fetches, and a circuit breaker. Failures of single records are backed off separately.
 
 const (
-	fetchesAtOnce = 64   // for one country; at 300 ms, that is 210 lookups a second
+	fetchesAtOnce = 128  // for one country; at 300 ms, that is 420 lookups a second, and a third of that at 2% loss
 	fetchesQueued = 1024 // for one country, running or waiting
 
 	breakAfter  = 3      // fetches in a row that reach no node

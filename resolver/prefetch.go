@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/dcann/dcann/internal/plumbing/outbound"
 	"github.com/dcann/dcann/internal/plumbing/silence"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/merkle"
@@ -14,17 +15,23 @@ import (
 )
 
 // This file prefetches the bundles (proofs) of the records in a Batch, many in one request. It verifies nothing: a lookup
-// verifies a prefetched bundle like any other. If a bundle arrives late or not at all, its lookup fetches it with a request of
-// its own.
+// verifies a prefetched bundle like any other. A lookup waits for its bundle while the node is sending. If the node falls
+// silent or the request fails, the lookup fetches its bundle with a request of its own.
 //
 // It works like read-ahead in a file system. The identifiers of each country form a queue. A lookup that misses the cache
 // starts the request for the next run of identifiers, called a group. Each miss earns credit, and each prefetched bundle costs
 // credit. So groups start small, and grow only while the caller really consumes them.
+//
+// While lookups have to wait, several groups are under way. On a slow line they shrink, so that each arrives long before
+// Options.Timeout. Each then has its own connection, because lost packets limit a connection and not the line.
 
 const (
 	groupsKept    = 3                // per country and batch: the next group, the current one, and one for slow lookups
-	groupsAtOnce  = 12               // per country, over all batches; a group has at most wire.MaxPageBytes
-	groupMaxAge   = 10 * time.Second // maximum age of a prefetched bundle; Options.Refresh limits it too
+	groupsAtOnce  = 18               // per country, over all batches; a group has at most wire.MaxPageBytes
+	groupsAhead   = groupsAtOnce / 2 // a batch gets more than groupsKept only while the country has fewer than this
+	groupTime     = 2 * time.Second  // how long a group should take
+	smallestGroup = 4                // the size to which groups shrink at most
+	groupMaxAge   = 10 * time.Second // for how long a bundle may be used after its arrival; Options.Refresh limits it too
 	groupPause    = time.Second      // backoff after a failed request; nodes of earlier releases lack the route
 	creditPerMiss = 2                // prefetch credit, in bundles, that each cache miss earns
 )
@@ -55,18 +62,21 @@ type queue struct {
 	ids     []registry.ID
 	groups  []*group // oldest first
 	credit  int      // how many bundles may still be prefetched
+	size    int      // of a full group
 	pause   period   // no request starts during this backoff
 }
 
 // group is one prefetch request, for the identifiers queue.ids[from:to].
 type group struct {
 	from, to int
+	spread   bool // the line has proved slow, so the group gets a connection of its own
 	node     string
 	signers  *proof.Trust
 	fetched  time.Time       // when the request began
 	waiting  context.Context // done when the request has finished, or lookups should stop waiting for it
 	done     chan struct{}   // closed once the fields below are set
 
+	arrived    time.Time
 	policyFrom uint64        // entries of the country's policy that we had, and that the response omits
 	head       *proof.Bundle // the part that all bundles have in common: checkpoint and policy
 	shared     *sharedChecks // verifies head once for all of them
@@ -92,7 +102,7 @@ func positionsOf(dids []string) map[registry.ID]position {
 
 		q := queues[id.Country()]
 		if q == nil {
-			q = &queue{country: id.Country()}
+			q = &queue{country: id.Country(), size: wire.MaxBundles}
 			queues[q.country] = q
 		}
 
@@ -115,17 +125,14 @@ func (r *prefetcher) take(ctx context.Context, country registry.Country, id regi
 		return prefetched{}
 	}
 
-	// Wait briefly for the response. Give up if it has not arrived by then.
 	select {
 	case <-g.waiting.Done():
 	case <-ctx.Done():
 	}
-	if g.waiting.Err() == context.DeadlineExceeded && r.patience(home) >= silence.Patience {
+	if silence.Is(context.Cause(g.waiting)) && r.patience(home) >= silence.Patience {
 		r.skipNode(country, home.Nodes, slices.Index(home.Nodes, g.node)) // or the lookup would wait as long for it again
 	}
-	select {
-	case <-g.done:
-	default:
+	if !g.isDone() {
 		return prefetched{}
 	}
 
@@ -134,57 +141,72 @@ func (r *prefetcher) take(ctx context.Context, country registry.Country, id regi
 	delete(g.parts, id)
 	r.mu.Unlock()
 
-	life := groupMaxAge
-	if r.options.Refresh > 0 {
-		life = min(life, r.options.Refresh)
+	usable := period{g.fetched, g.arrived.Add(groupMaxAge)}
+	if refreshDue := g.fetched.Add(r.options.Refresh); r.options.Refresh > 0 && refreshDue.Before(usable.until) {
+		usable.until = refreshDue
 	}
-	expired := !period{g.fetched, g.fetched.Add(life)}.has(r.options.Now())
-	if expired || p.generation != r.store.generations.generation(id) {
+	if !usable.has(r.options.Now()) || p.generation != r.store.generations.generation(id) {
 		return prefetched{}
 	}
 	return p
 }
 
-// advanceTo returns the group that covers a position, or nil. It starts the following group, unless one has started already.
+func (g *group) isDone() bool {
+	select {
+	case <-g.done:
+		return true
+	default:
+		return false
+	}
+}
+
+// advanceTo returns the group that covers a position, or nil. It starts the groups that are due.
 func (r *prefetcher) advanceTo(at position, home Registry, fresh bool) (covering *group) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
 	q := at.queue
-	next := at.index + 1
 	q.credit += creditPerMiss
+	next := at.index + 1
 	for _, g := range q.groups {
-		switch {
-		case at.index < g.from: // a later group has started already
-			return covering
-		case at.index < g.to:
+		if g.from <= at.index && at.index < g.to {
 			covering = g
-			next = g.to
+		}
+		next = max(next, g.to)
+	}
+
+	// The following group starts with whatever credit there is.
+	if len(q.groups) == 0 || q.groups[len(q.groups)-1].from <= at.index {
+		r.startGroup(at, next, home, fresh)
+		return covering
+	}
+
+	// Further groups must be full, and start only if the line is slower than the caller.
+	hasToWait := covering != nil && !covering.isDone()
+	for hasToWait && q.credit >= q.size {
+		if !r.startGroup(at, q.groups[len(q.groups)-1].to, home, fresh) {
+			break
 		}
 	}
+	return covering
+}
 
-	guard := r.guardOf(q.country)
+// startGroup starts the request for the identifiers from an index on, and reports whether it could. The caller holds r.mu.
+func (r *prefetcher) startGroup(at position, from int, home Registry, fresh bool) bool {
+	q := at.queue
 	now := r.options.Now()
-	size := min(q.credit, wire.MaxBundles, len(q.ids)-next)
+	size := min(q.credit, q.size, len(q.ids)-from)
 	if size < 2 || r.life.Err() != nil { // a single bundle is not worth a bulk request
-		return covering
+		return false
 	}
-	if q.pause.has(now) || guard.isOpen(now) {
-		return covering
-	}
-
-	// Make room: replace the queue's oldest group, or else take one of the places that all batches of the country share.
-	if len(q.groups) == groupsKept {
-		q.groups = slices.Delete(q.groups, 0, 1)
-	} else if guard.groups.Add(1) > groupsAtOnce {
-		guard.groups.Add(-1)
-		return covering
+	if q.pause.has(now) || r.guardOf(q.country).isOpen(now) || !r.makeRoom(at) {
+		return false
 	}
 
-	g := &group{from: next, to: next + size, node: home.Nodes[r.firstOf(q.country, home.Nodes)], signers: home.Signers,
-		fetched: now, done: make(chan struct{})}
+	g := &group{from: from, to: from + size, node: home.Nodes[r.firstOf(q.country, home.Nodes)], signers: home.Signers,
+		spread: q.size < wire.MaxBundles, fetched: now, done: make(chan struct{})}
 	var stopWaiting func()
-	g.waiting, stopWaiting = context.WithTimeout(r.life, r.patience(home))
+	g.waiting, stopWaiting = r.untilSilence(r.life, r.patience(home), g.node)
 	q.groups = append(q.groups, g)
 	q.credit -= size
 	r.queues[q] = true
@@ -194,10 +216,31 @@ func (r *prefetcher) advanceTo(at position, home Registry, fresh bool) (covering
 		defer close(g.done)
 		r.fill(q, g, home, fresh)
 	})
-	return covering
+	return true
 }
 
-// patience returns how long lookups wait for a group. It leaves their callers the time for a second node.
+// makeRoom finds a place for one more group. It drops the queue's oldest group if the lookups have passed it and its successor.
+// Otherwise it takes one of the places that all batches of the country share.
+func (r *prefetcher) makeRoom(at position) bool {
+	q := at.queue
+	if len(q.groups) >= groupsKept && q.groups[1].to <= at.index {
+		q.groups = slices.Delete(q.groups, 0, 1)
+		return true
+	}
+
+	limit := int64(groupsAtOnce)
+	if len(q.groups) >= groupsKept {
+		limit = groupsAhead
+	}
+	places := &r.guardOf(q.country).groups
+	if places.Add(1) > limit {
+		places.Add(-1)
+		return false
+	}
+	return true
+}
+
+// patience returns how long lookups wait for a group while its node sends nothing. It leaves their callers the time for a second node.
 func (r *prefetcher) patience(home Registry) time.Duration {
 	if len(home.Nodes) > 1 || r.options.Silence > 0 {
 		return min(r.options.Timeout/4, silence.Patience)
@@ -212,12 +255,25 @@ func (r *prefetcher) fill(q *queue, g *group, home Registry, fresh bool) {
 	if len(ids) > 1 {
 		err = r.request(q.country, g, home, ids)
 	}
+	g.arrived = r.options.Now()
 
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	q.credit += g.to - g.from - len(ids)
-	if now := r.options.Now(); err != nil {
-		q.pause = period{now, now.Add(groupPause)}
+	if len(ids) > 1 {
+		q.resize(len(ids), g.arrived.Sub(g.fetched))
+	}
+	if err != nil {
+		q.pause = period{g.arrived, g.arrived.Add(groupPause)}
+	}
+}
+
+// resize sets the size of later groups, after a request for so many bundles has ended. A quick request lowers nothing: the time
+// of a small one is mostly the round trip.
+func (q *queue) resize(bundles int, took time.Duration) {
+	fitting := int(time.Duration(bundles) * groupTime / max(took, time.Millisecond))
+	if took > groupTime || fitting > q.size {
+		q.size = min(max(fitting, smallestGroup), wire.MaxBundles)
 	}
 }
 
@@ -229,12 +285,11 @@ func (r *prefetcher) request(country registry.Country, g *group, home Registry, 
 		return err
 	}
 
-	select {
-	case r.guardOf(country).slots <- struct{}{}:
-		defer func() { <-r.guardOf(country).slots }()
-	case <-g.waiting.Done():
+	guard := r.guardOf(country)
+	if !guard.takeSlot(g.waiting, r.options.Timeout) {
 		return timeoutError(country)
 	}
+	defer func() { <-guard.slots }()
 
 	generations := make([]generation, len(ids))
 	for i, id := range ids {
@@ -244,8 +299,9 @@ func (r *prefetcher) request(country registry.Country, g *group, home Registry, 
 		g.policyFrom = policy.From()
 	}
 
+	ctx := outbound.WithBulk(r.life, outbound.Bulk{Weight: len(ids), Spread: g.spread})
 	var texts [][]byte
-	if g.head, texts, err = node.Bundles(r.life, ids, g.policyFrom); err != nil {
+	if g.head, texts, err = node.Bundles(ctx, ids, g.policyFrom); err != nil {
 		return err
 	}
 

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/dcann/dcann/internal/plumbing/silence"
 	"github.com/dcann/dcann/registry"
@@ -56,7 +57,7 @@ func (r *remote) RoundTrip(request *http.Request) (*http.Response, error) {
 		request.Header.Set(wire.HeaderKnownSize, strconv.FormatInt(r.store.forCountry(r.country, nil).knownSize(), 10))
 	}
 
-	response, err := silence.Timeout{Next: r.transport, Limit: limit}.RoundTrip(request)
+	response, err := silence.Timeout{Next: r.transport, Limit: limit, Server: r.activityOf(r.url)}.RoundTrip(request)
 	if err != nil {
 		return nil, err
 	}
@@ -64,6 +65,24 @@ func (r *remote) RoundTrip(request *http.Request) (*http.Response, error) {
 		r.checkedOf(r.country).add(growth)
 	}
 	return response, nil
+}
+
+// activityOf returns the record of when a node last sent a part of any answer.
+func (f *fetcher) activityOf(node string) *silence.Activity {
+	known, ok := f.activity.Load(node)
+	if !ok {
+		known, _ = f.activity.LoadOrStore(node, new(silence.Activity))
+	}
+	return known.(*silence.Activity)
+}
+
+// untilSilence returns a context that ends when none of the nodes has sent anything for limit.
+func (f *fetcher) untilSilence(ctx context.Context, limit time.Duration, nodes ...string) (_ context.Context, stop func()) {
+	all := make([]*silence.Activity, len(nodes))
+	for i, node := range nodes {
+		all[i] = f.activityOf(node)
+	}
+	return silence.WithTimeout(ctx, limit, all...)
 }
 
 // asksToWait reports whether the node must wait for its leader or for a checkpoint before it answers.

@@ -51,12 +51,15 @@ type Options struct {
 	// next node is asked too, and the first proved answer counts.
 	Timeout time.Duration
 
-	// Silence is how long a node may send nothing in a request. With it, Timeout can be generous: a node that is down fails
-	// early, and one that is only far away does not. A request that asks the node to wait gets 10 s more.
+	// Silence is how long a node may send nothing while a request waits. The answers to other requests count too. With it,
+	// Timeout can be generous: a node that is down fails early, and one that is only far away or behind a slow line does not.
+	// A request that asks the node to wait gets 10 s more.
 	// Default: only Timeout applies.
 	Silence time.Duration
 
-	// Transport makes the requests to nodes and witnesses. Default: that of client.NewTransport.
+	// Transport makes the requests to nodes and witnesses. The default has the settings of client.NewTransport, and opens
+	// several connections to a distant node under load. A transport of your own is used as it is: with HTTP/2 it has one
+	// connection, which carries little on a line that loses packets.
 	Transport http.RoundTripper
 
 	// Now is the clock. Default: time.Now.

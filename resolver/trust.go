@@ -30,7 +30,8 @@ type Registry struct {
 	Zone      *Zone             // nil without a root zone
 	Transport http.RoundTripper // for its nodes and witnesses; nil: Options.Transport
 
-	demanded bool // Signers come from a trust file that overrides the root zone: see Demanding
+	demanded bool   // Signers come from a trust file that overrides the root zone: see Demanding
+	startAt  string // the node that one fetch asks first; if empty, the node that has answered last
 }
 
 // basis identifies all that a registry's answers are verified against.

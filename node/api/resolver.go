@@ -6,6 +6,7 @@ import (
 	"errors"
 	"log/slog"
 	"net/http"
+	"net/netip"
 	"strings"
 	"time"
 
@@ -29,11 +30,12 @@ type ResolverConfig struct {
 	// Ready returns what /readyz says: why the resolver cannot work, or else a warning, which may be empty.
 	Ready func() (warning string, err error)
 
-	// Deadline is the timeout for the lookup of one identifier at the registries.
+	// Deadline is the timeout for the lookup of one identifier at the registries. In a batch, it is how long the identifier's
+	// country may send nothing.
 	Deadline time.Duration
 
 	// MissesPerSecond is the sustained rate of cache misses that one address may cause. The burst allows for a whole batch.
-	// Negative: no limit.
+	// One identifier may use a tenth of both. Negative: no limit.
 	MissesPerSecond int
 }
 
@@ -50,7 +52,10 @@ func NewResolver(config Config, rc ResolverConfig, log *slog.Logger) (*Server, e
 	p := &resolverRecords{sharedState: newSharedState(config, log), ResolverConfig: rc}
 	applyDefault(&rc.MissesPerSecond, DefaultMissesPerSecond)
 	if rc.MissesPerSecond > 0 {
-		p.misses = limit.NewRates(float64(rc.MissesPerSecond), float64(missBurstSeconds*rc.MissesPerSecond))
+		rate := float64(rc.MissesPerSecond)
+		burst := missBurstSeconds * rate
+		p.misses = limit.NewRates(rate, burst)
+		p.missesByID = limit.NewBuckets[missedID](rate/missShares, burst/missShares)
 	}
 
 	s, err := newBase(p.sharedState, p, p.ready)
@@ -76,11 +81,24 @@ func NewResolver(config Config, rc ResolverConfig, log *slog.Logger) (*Server, e
 // and the lookups of the providers that these passports name.
 const missBurstSeconds = 120
 
+// missShares is how many identifiers it takes to use up the misses of an address. A stranger can make a company ask for one
+// passport again and again, as with a token under an unknown key. That must not stop the lookups of other customers.
+const missShares = 10
+
+// missedID is an identifier that one address asks for.
+type missedID struct {
+	from netip.Prefix
+	id   registry.ID
+}
+
 // resolverRecords is the recordSource of a resolver: it fetches records from their countries, and verifies their proofs.
 type resolverRecords struct {
 	ResolverConfig
 	sharedState *sharedState
-	misses      *limit.Rates // the rate limit on cache misses; nil: none
+
+	// The rate limits on cache misses: of an address, and of each identifier at an address. Both are nil if there are none.
+	misses     *limit.Rates
+	missesByID *limit.Buckets[missedID]
 }
 
 func (p *resolverRecords) ready(c echo.Context) error {
@@ -111,10 +129,19 @@ func (p *resolverRecords) current(a *rendered) bool { return a.proof.Current() }
 
 // view implements recordSource.
 func (p *resolverRecords) view(r *http.Request, w lookup) (*state.View, error) {
-	ctx, cancel := context.WithTimeout(r.Context(), p.Deadline)
-	defer cancel()
 	stamp := new(resolver.Stamp) // Find notes in it what the result depends on, so that Current can detect a change
-	found, err := p.Resolver.Find(ctx, string(w.id), p.query(r, w, stamp))
+	q := p.query(r, w, stamp)
+
+	ctx := r.Context()
+	if w.batch != nil { // on a slow line, its identifiers wait for each other
+		q.Silence = p.Deadline
+	} else {
+		var cancel func()
+		ctx, cancel = context.WithTimeout(ctx, p.Deadline)
+		defer cancel()
+	}
+
+	found, err := p.Resolver.Find(ctx, string(w.id), q)
 	if e, failed := errors.AsType[*resolver.Error](err); failed && e.Kind == resolver.Gone {
 		found = e.Result // a deactivated or erased record is a proved result too
 	} else if err != nil {
@@ -131,7 +158,7 @@ func (p *resolverRecords) view(r *http.Request, w lookup) (*state.View, error) {
 // query converts a lookup into the resolver's query. stamp may be nil. The resolver calls Miss before it asks a registry.
 func (p *resolverRecords) query(r *http.Request, w lookup, stamp *resolver.Stamp) resolver.Query {
 	return resolver.Query{Version: w.version, Time: w.time, Fresh: w.fresh, Hint: w.hint, Stamp: stamp, Batch: w.batch,
-		Miss: func(registry.Country) error { return p.miss(r) }}
+		Miss: func(registry.Country) error { return p.miss(r, w.id) }}
 }
 
 // resolverRefusal converts an error of package resolver into a registry.Error, which has an HTTP status.
@@ -147,15 +174,29 @@ func resolverRefusal(id registry.ID, err error) error {
 	return refusal
 }
 
-// miss counts a cache miss against the client's rate limit. The error's kind is Quota.
-func (p *resolverRecords) miss(r *http.Request) error {
-	wait := p.misses.Take(p.sharedState.limits.Source(r), 1, time.Now())
-	if wait == 0 {
+// miss counts a cache miss in the lookup of id against the client's rate limits. The error's kind is Quota.
+func (p *resolverRecords) miss(r *http.Request, id registry.ID) error {
+	from := p.sharedState.limits.Source(r)
+	if p.misses == nil || from.Exempt {
 		return nil
 	}
+
+	now := time.Now()
+	key := missedID{from.Address, registry.ID(strings.Clone(string(id)))} // id may be a substring of a large request
+	if wait := p.missesByID.Take(key, 1, now); wait > 0 {
+		return p.tooManyMisses(wait, "this address has made the resolver fetch this identifier too often. "+
+			"Other identifiers, and cached answers for this one, are still served")
+	}
+	if wait := p.misses.Take(from, 1, now); wait > 0 {
+		p.missesByID.Give(key, 1, now)
+		return p.tooManyMisses(wait, "this address has asked for too many identifiers that are not in the resolver's cache")
+	}
+	return nil
+}
+
+func (p *resolverRecords) tooManyMisses(wait time.Duration, detail string) error {
 	p.sharedState.metrics.limited.WithLabelValues("misses").Inc()
-	return &registry.Error{Kind: registry.Quota, RetryAfter: wait,
-		Detail: "this address has asked for too many identifiers that are not in the resolver's cache"}
+	return &registry.Error{Kind: registry.Quota, RetryAfter: wait, Detail: detail}
 }
 
 // viewOf converts a verified record into the form that a node's state returns. An erased one has only ID, Kind and Status.

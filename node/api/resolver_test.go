@@ -428,6 +428,27 @@ func TestResolverBatchAcrossCountriesRespectsMissLimit(t *testing.T) {
 	})
 }
 
+// A stranger makes a company ask for one passport again and again.
+func TestResolverRefusesOnlyTheIdentifierThatMissesTooOften(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		b := newTwoCountries(t, 1) // one miss a second
+		alice, vault, _ := b.home.passportWithProvider("https://a.example/")
+
+		var last answer
+		for range 2 * missBurstSeconds {
+			last = b.askResolver(t, wire.RecordPath(alice.id)+"?consistency=linearizable")
+		}
+		last.want(t, http.StatusTooManyRequests)
+		if !bytes.Contains(last.body, []byte("this identifier too often")) {
+			t.Errorf("got %s, want the cause", last.body)
+		}
+
+		b.askResolver(t, wire.RecordPath(alice.id)).want(t, http.StatusOK)
+		b.askResolver(t, wire.RecordPath(vault.id)+"?consistency=linearizable").want(t, http.StatusOK)
+	})
+}
+
 // A passport moves from the home country to xb, through the HTTP routes of both.
 func TestMoveOverHTTP(t *testing.T) {
 	t.Parallel()

@@ -1,8 +1,11 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"slices"
+	"sync"
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/merkle"
@@ -23,7 +26,45 @@ func (c *Client) Checkpoint(ctx context.Context) (string, error) {
 // fetches the few tiles that this takes. The error's kind is Unverifiable if the log has shrunk or forked, or
 // if a tile is wrong. Otherwise it is NotFound, or one that every read can have.
 func (c *Client) CheckGrowth(ctx context.Context, older, newer proof.Checkpoint) error {
-	return newer.Extends(older, c.Tiles(ctx, newer))
+	tiles, err := c.FetchTiles(ctx, newer, func(blank merkle.Tiles) { _ = newer.Extends(older, blank) })
+	if err != nil {
+		return err
+	}
+	return newer.Extends(older, tiles)
+}
+
+// FetchTiles fetches the tiles of a checkpoint that a Merkle proof needs, in one round trip. Which tiles those are depends only
+// on sizes, so dryRun lists them by computing the proof from blank tiles. The errors are those of Leaves.
+func (c *Client) FetchTiles(ctx context.Context, of proof.Checkpoint, dryRun func(blank merkle.Tiles)) (merkle.Tiles, error) {
+	set := new(tileSet)
+	dryRun(set)
+
+	errs := make([]error, len(set.names))
+	var work sync.WaitGroup
+	for i, name := range set.names {
+		work.Go(func() { set.hashes[i], errs[i] = c.tile(ctx, of, name, len(merkle.Hash{})) })
+	}
+	work.Wait()
+
+	if err := cmp.Or(errs...); err != nil {
+		return nil, err
+	}
+	return set, nil
+}
+
+// tileSet is a merkle.Tiles that adds a blank tile for each one that it lacks.
+type tileSet struct {
+	names  []merkle.Tile // without their widths
+	hashes [][]byte
+}
+
+func (s *tileSet) Tile(name merkle.Tile) ([]byte, error) {
+	name.Width = 0
+	if !slices.Contains(s.names, name) {
+		s.names = append(s.names, name)
+		s.hashes = append(s.hashes, make([]byte, 256*len(merkle.Hash{})))
+	}
+	return s.hashes[slices.Index(s.names, name)], nil
 }
 
 // Tiles returns the hashes of the log of a checkpoint, which need not be published yet. It fetches each tile

@@ -48,13 +48,14 @@ func (r *resolverRole) Add(s *server.Settings) {
 	r.follow.Add(f)
 	f.DurationVar(&c.MaxStale, "max-stale", resolver.LongestStale,
 		"greatest age of an answer while its country is unreachable: 5m to 24h")
-	f.DurationVar(&c.Deadline, "deadline", api.DefaultDeadline, "how long a request waits for registries: 100ms to 20s")
+	f.DurationVar(&c.Deadline, "deadline", api.DefaultDeadline,
+		"how long a lookup waits for registries, and a batch for a silent one: 100ms to 20s")
 	f.DurationVar(&c.NodeTimeout, "node-timeout", 0,
 		"how long one node may take: 100ms to 1m (default: 2s of silence, or 30s in all)")
 	f.IntVar(&c.HTTP.RequestsPerSecond, "requests-per-second", api.DefaultRequestsPerSecond,
 		"for each address, or never for no limit")
 	f.IntVar(&c.MissesPerSecond, "misses-per-second", api.DefaultMissesPerSecond,
-		"identifiers that are not cached, for each address; 120 times as many at once; or never for no limit")
+		"identifiers that are not cached, for each address; 120 times as many at once, and a tenth for one identifier; or never for no limit")
 	f.Var(process.Size[uint64]{Bytes: &c.MinFree}, "min-free",
 		"free disk space below which nothing new is proved, in bytes or as 256MiB (default 256MiB)")
 	f.BoolVar(&c.HTTP.LimitLoopback, "limit-loopback", false, "apply the limits to clients on this machine, too")
