@@ -165,7 +165,7 @@ func (f *follower) handleReport(from string, r report.Report) (reportReply, erro
 func (f *follower) handlePing(from string, request health.PingRequest) health.PingReply {
 	f.health.Contacts.RecordPing(from, request)
 
-	reply := health.PingReply{ReachesWitnesses: f.witnessProbe.Reached()}
+	reply := health.PingReply{ReachesWitnesses: f.witnessProbe.Reached(), Padding: request.Padding}
 	if request.WantReport {
 		reply.Report = new(f.ownReport())
 	}

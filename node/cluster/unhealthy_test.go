@@ -2,15 +2,18 @@ package cluster
 
 import (
 	"context"
+	"errors"
 	"flag"
 	"fmt"
 	"math/rand/v2"
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/cluster/internal/health"
 	"github.com/dcann/dcann/node/cluster/internal/report"
 	"github.com/dcann/dcann/registry"
@@ -46,6 +49,39 @@ func TestLeaderWhoseEntriesAreLostStepsDown(t *testing.T) {
 	faults := []*lastingFault{largeLost}
 	runFaultScenarios(t, []faultScenario{
 		{voters: 3, faults: faults, role: "leader"}, {voters: 5, faults: faults, role: "leader"}, {voters: 3, faults: faults, role: "all"},
+	})
+}
+
+// The followers' writes do not reach the leader, so it has no entries whose loss it could notice.
+func TestLeaderThatGetsOnlySmallCallsStepsDown(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		const mtu = 1400
+		var narrow atomic.Value // the name of a node
+		network := newNet()
+		network.onCall = func(from, to, _ string, request []byte) error {
+			if len(request) > mtu && (from == narrow.Load() || to == narrow.Load()) {
+				return errors.New("a packet is too large")
+			}
+			return nil
+		}
+
+		f := newFleet(t, 3, network, nil)
+		for _, s := range f.servers {
+			s.start()
+		}
+		first := f.waitSettled()
+		narrow.Store(first.cfg.Name)
+
+		began := time.Now()
+		testkit.Eventually(t, "another node leads", func() bool {
+			return slices.ContainsFunc(f.others(first.cfg.Name), func(name string) bool {
+				return f.server(name).node().leadership.Leading() != nil
+			})
+		})
+		if took := time.Since(began); took > writesAfterSilence || !first.health.Assess().Active.Has(wire.AbilityNetwork) {
+			t.Errorf("another node leads after %s, and the first has the faults %v; want at most %s, and a fault of the network",
+				took, first.health.Assess().Active, writesAfterSilence)
+		}
 	})
 }
 

@@ -20,6 +20,8 @@ import (
 type PingRequest struct {
 	WantReport  bool `cbor:"1,keyasint,omitempty"` // the caller is a leader that polls for a successor
 	WantProfile bool `cbor:"2,keyasint,omitempty"` // the caller answers dcann cluster status
+
+	Padding []byte `cbor:"3,keyasint,omitempty"` // see pingPadding; the reply repeats it
 }
 
 // PingReply is the reply of calls.MethodPing.
@@ -27,12 +29,17 @@ type PingReply struct {
 	Report           *report.Report `cbor:"1,keyasint,omitempty"`
 	ReachesWitnesses bool           `cbor:"2,keyasint,omitempty"` // the node reaches the external servers that cosign the log
 	Profile          *calls.Profile `cbor:"3,keyasint,omitempty"` // nil from an older release
+	Padding          []byte         `cbor:"4,keyasint,omitempty"`
 
 	olderRelease bool // not sent: the node answered, but its release has no ping
 }
 
 // minSilentRounds is the least number of ping rounds that a voter must miss before it counts as out of contact.
 const minSilentRounds = 5
+
+// pingPadding makes a regular ping and its reply fill a packet. A path can drop large packets, and pass small ones. Raft's
+// heartbeats then arrive, and writes do not.
+const pingPadding = 2 << 10
 
 // Contacts is the network check. It fails unless this voter and a majority can call each other in both directions.
 //
@@ -133,7 +140,7 @@ func (c *Contacts) round(maxRounds int) error {
 func (c *Contacts) refresh(name string, link *contact) {
 	ctx, cancel := context.WithTimeout(c.Life.Context(), c.Timeout/2)
 	defer cancel()
-	reply, err := c.Ping(ctx, name, PingRequest{})
+	reply, err := c.Ping(ctx, name, PingRequest{Padding: make([]byte, pingPadding)})
 
 	c.mu.Lock()
 	defer c.mu.Unlock()
