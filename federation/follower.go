@@ -50,6 +50,11 @@ type Config struct {
 	// private addresses.
 	ProxyByName bool
 
+	// Transport and GuardedTransport let a program use its own connections. Each replaces the transport that the fields above
+	// would make, and may be nil. Transport reaches the Sources, and the addresses in a test zone. GuardedTransport reaches the
+	// addresses in any other zone, and must refuse private ones, as those of package fetch do.
+	Transport, GuardedTransport http.RoundTripper
+
 	Timeout time.Duration // for all files of one source; 0: DefaultTimeout
 }
 
@@ -90,10 +95,17 @@ func NewFollower(c Config) (*Follower, error) {
 		guarded = fetch.NewProxiedTransport
 	}
 
+	if c.Transport == nil {
+		c.Transport = outbound.Reloading(c.CurrentTLS, outbound.NewFailover)
+	}
+	if c.GuardedTransport == nil {
+		c.GuardedTransport = outbound.Reloading(c.CurrentTLS, guarded)
+	}
+
 	return &Follower{
 		config:      c,
-		unguarded:   outbound.Reloading(c.CurrentTLS, outbound.NewFailover),
-		guarded:     outbound.Reloading(c.CurrentTLS, guarded),
+		unguarded:   c.Transport,
+		guarded:     c.GuardedTransport,
 		wake:        make(chan struct{}, 1),
 		missingKeys: missingKeys{sem: make(chan struct{}, 1)},
 	}, nil

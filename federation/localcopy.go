@@ -129,6 +129,9 @@ func (f *Follower) fingerprint() []byte {
 // refreshOnce runs the TUF workflow against one source. It holds no lock while it fetches, so an unresponsive source
 // blocks no other refresh. It returns errConcurrentRefresh if the trusted files have changed meanwhile.
 func (f *Follower) refreshOnce(ctx context.Context, from Source) error {
+	from, stop := withEarlyTimestamp(ctx, from)
+	defer stop()
+
 	u := update{from: from}
 	var before []byte
 	err := f.withLock(func(error) error {

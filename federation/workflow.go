@@ -28,6 +28,7 @@ import (
 //   - Files are persisted at the end, under the names by which they are served, so that the local copy can itself be a
 //     source. Valid roots are always persisted (5.3.8). The other files (5.4.5, 5.5.7, 5.6.6, 5.7.3) are accepted all
 //     together or not at all.
+//   - The timestamp may be requested before the root is checked, but is never used before (earlytimestamp.go).
 //   - Consistent snapshots are required (5.3.12), and delegations are not followed (5.6.7).
 
 // update is one run of the workflow against one source.

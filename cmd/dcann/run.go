@@ -39,6 +39,8 @@ func runWithClock(ctx context.Context, now func() time.Time, args []string, stdi
 }
 
 func execute(ctx context.Context, s *cli.Session) error {
+	defer s.Network().Close()
+
 	root := rootFor(s)
 	root.SetArgs(s.Args)
 	if c, _, err := root.Find(s.Args); err == nil {

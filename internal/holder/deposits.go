@@ -128,7 +128,7 @@ func (ds *deposits) give(ctx context.Context, g *Grant) (*Grant, error) {
 	want := &g.grant.Content
 	key := g.key
 
-	listed, err := ds.grants.at(ctx, g.Provider)
+	listed, err := ds.grants.currentAt(ctx, g.Provider)
 	if err != nil {
 		return nil, err
 	}

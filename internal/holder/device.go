@@ -87,6 +87,18 @@ type Passport struct {
 // Open reads the wallet's keys and the passport. If its registry cannot be reached, the kept proof stands in, so
 // that she can still revoke a grant and fetch her data.
 func (dev *Device) Open(ctx context.Context) (*Passport, error) {
+	rec, err := dev.newRecord()
+	if err != nil {
+		return nil, err
+	}
+	if err := rec.open(ctx); err != nil {
+		return nil, err
+	}
+	return newPassport(rec), nil
+}
+
+// newRecord reads the wallet's keys, and returns a record that is not open yet.
+func (dev *Device) newRecord() (*record, error) {
 	if err := dev.Owner.CheckReady(dev.Wallet.Dir); err != nil {
 		return nil, err
 	}
@@ -94,24 +106,21 @@ func (dev *Device) Open(ctx context.Context) (*Passport, error) {
 	if err != nil {
 		return nil, err
 	}
-	rec := &record{device: dev, keys: own}
-	if err := rec.open(ctx); err != nil {
-		return nil, err
-	}
-	return newPassport(rec), nil
+	return &record{device: dev, keys: own}, nil
 }
 
 func newPassport(rec *record) *Passport {
 	dev := rec.device
 	orgs := &parties{device: dev, proved: map[registry.ID]grant.Party{}, companies: map[registry.ID]string{},
-		untimely: map[registry.ID]error{}}
-	gs := &gates{device: dev, record: rec, parties: orgs, sessions: map[registry.ID]*vault.Session{}}
+		proving: map[registry.ID]*pending[grant.Party]{}, untimely: map[registry.ID]error{}}
+	gs := &gates{device: dev, record: rec, parties: orgs, sessions: map[registry.ID]*vault.Session{},
+		discovering: map[gateAt]*pending[*vault.Gate]{}}
 	store := &grantStore{device: dev, record: rec, parties: orgs}
 
 	p := new(Passport)
 	p.Receipts = &Receipts{dev, rec, orgs, gs, store}
 	p.Grants = &Grants{dev, rec, orgs, gs, store, p.Receipts, &formerPlaces{device: dev, record: rec}, map[registry.ID]bool{},
-		nil}
+		nil, listing{}}
 	p.Revocations = &Revocations{dev, rec, gs, store, p.Grants}
 	p.Vaults = &Vaults{dev, rec, orgs, gs, p.Grants, p.Revocations}
 	p.Trash = &Trash{dev, rec, gs, p.Vaults}
@@ -169,12 +178,21 @@ func isLoss(err error) bool {
 
 // keptOperations returns the operations in the kept proof of id, if cause is that its registry is out of reach, or has
 // lost them.
-func (dev *Device) keptOperations(id registry.ID, cause error) (all []registry.Accepted) {
+func (dev *Device) keptOperations(id registry.ID, cause error) []registry.Accepted {
 	if !errors.Is(cause, registry.Unavailable) && !errors.Is(cause, registry.Suspended) &&
 		!errors.Is(cause, registry.Misdirected) && !isLoss(cause) {
 		return nil
 	}
 
+	all := dev.operationsInKeptProof(id)
+	if all != nil {
+		dev.say("WARNING: using the cached proof of %s: %v", id, cause)
+	}
+	return all
+}
+
+// operationsInKeptProof returns nil if the wallet has no proof of id.
+func (dev *Device) operationsInKeptProof(id registry.ID) (all []registry.Accepted) {
 	kept, err := dev.Wallet.Dir.Kept(id)
 	if err != nil || kept.Proof == nil {
 		return nil
@@ -192,10 +210,6 @@ func (dev *Device) keptOperations(id registry.ID, cause error) (all []registry.A
 			all[i].Undone = all[i].Undone || undone
 		}
 		all = append(all, registry.Accepted{Operation: op, Time: e.Time})
-	}
-
-	if all != nil {
-		dev.say("WARNING: using the cached proof of %s: %v", id, cause)
 	}
 	return all
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io/fs"
+	"net/http"
 	"regexp"
 	"slices"
 	"time"
@@ -25,6 +26,8 @@ type gates struct {
 	parties  *parties
 	sessions map[registry.ID]*vault.Session
 	warned   []registry.ID // the providers whose losses she was told of
+
+	discovering map[gateAt]*pending[*vault.Gate] // see OpenFor
 }
 
 // session returns her session at a provider's gate. The provider need not be active, and may have closed its record.
@@ -45,12 +48,7 @@ func (gs *gates) session(ctx context.Context, provider registry.ID) (*vault.Sess
 		return nil, err
 	}
 
-	transport, err := gs.device.Transport(provider)
-	if err != nil {
-		return nil, err
-	}
-	transport = stallGuard{transport, gs.device.StallLimit, gs.device.StallSetting}
-	gate, err := vault.DiscoverLast(ctx, provider, p, retrying{transport, gs.device})
+	gate, err := gs.discover(ctx, provider, p)
 	if err != nil {
 		return nil, err
 	}
@@ -60,6 +58,15 @@ func (gs *gates) session(ctx context.Context, provider registry.ID) (*vault.Sess
 	s.ResumeFor = max(minResume, gs.device.Retry)
 	gs.sessions[provider] = s
 	return s, nil
+}
+
+// transport returns what reaches a provider's gate, with her limits on stalls and retries.
+func (gs *gates) transport(provider registry.ID) (http.RoundTripper, error) {
+	transport, err := gs.device.Transport(provider)
+	if err != nil {
+		return nil, err
+	}
+	return retrying{stallGuard{transport, gs.device.StallLimit, gs.device.StallSetting}, gs.device}, nil
 }
 
 // gatesFile is the content of gates.json.

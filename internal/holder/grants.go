@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"time"
 
 	"github.com/dcann/dcann/internal/holder/lifecycle"
 	"github.com/dcann/dcann/registry"
@@ -24,7 +25,18 @@ type Grants struct {
 
 	listed    map[registry.ID]bool // the vaults that have listed their grants during this command
 	movedFrom []registry.ID        // the vaults that their places have come from
+	latest    listing
 }
+
+// listing says which vault has listed its grants, and when.
+type listing struct {
+	provider registry.ID
+	at       time.Time
+}
+
+// listingLife is how long a vault's list counts as current. If she takes longer to answer a question, another device may have
+// given the same grant meanwhile.
+const listingLife = 2 * time.Second
 
 // List returns her grants, oldest first: those that her vaults list, and those that the wallet keeps. The error
 // tells of vaults that were not reached, whose grants are Unknown, and of a registry that could not name all her vaults.
@@ -100,6 +112,14 @@ func (gr *Grants) at(ctx context.Context, provider registry.ID) ([]*Grant, error
 	return gr.describe(ctx, onlyAt(provider, gr.store.list)), nil
 }
 
+// currentAt is at, but does not ask a vault that has only just listed its grants.
+func (gr *Grants) currentAt(ctx context.Context, provider registry.ID) ([]*Grant, error) {
+	if gr.latest.provider != provider || time.Since(gr.latest.at) > listingLife {
+		return gr.at(ctx, provider)
+	}
+	return gr.describe(ctx, onlyAt(provider, gr.store.list)), nil
+}
+
 // successorsAt returns the grants at a vault that replace old. It asks the vault once in a command, not for each grant:
 // the ending of old decides between devices.
 func (gr *Grants) successorsAt(ctx context.Context, provider registry.ID, old *Grant) ([]*Grant, error) {
@@ -127,6 +147,7 @@ func (gr *Grants) merge(ctx context.Context, provider registry.ID) error {
 		return err
 	}
 
+	listedAt := time.Now()
 	first := !gr.listed[provider]
 	gr.listed[provider] = true
 	for _, place := range listed.Places {
@@ -168,7 +189,12 @@ func (gr *Grants) merge(ctx context.Context, provider registry.ID) error {
 	}
 
 	gr.confirmEnds(ctx, provider, unproved)
-	return gr.settle(ctx, provider)
+	if err := gr.settle(ctx, provider); err != nil {
+		return err
+	}
+
+	gr.latest = listing{provider, listedAt}
+	return nil
 }
 
 // takeListed returns the grant of an entry in a vault's list, and keeps what is new in the entry. known has the store's grants

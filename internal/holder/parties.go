@@ -21,7 +21,8 @@ import (
 type parties struct {
 	device    *Device
 	proved    map[registry.ID]grant.Party
-	companies map[registry.ID]string // the names that are kept with her grants
+	proving   map[registry.ID]*pending[grant.Party] // see OpenFor
+	companies map[registry.ID]string                // the names that are kept with her grants
 
 	// Only with Device.Revoking:
 	untimely map[registry.ID]error // why a proof was refused for all but revoking
@@ -35,7 +36,7 @@ func (ps *parties) party(ctx context.Context, id registry.ID) (grant.Party, erro
 		return p, nil
 	}
 
-	p, err := ps.prove(ctx, id)
+	p, err := ps.awaitProof(ctx, id)
 	if err != nil {
 		kept := ps.device.keptOperations(id, err)
 		records := inventory.Records(kept)
@@ -50,8 +51,18 @@ func (ps *parties) party(ctx context.Context, id registry.ID) (grant.Party, erro
 	return p, nil
 }
 
-func (ps *parties) prove(ctx context.Context, id registry.ID) (p grant.Party, err error) {
-	home, err := ps.device.Client.Home(ctx, id)
+// homeOf returns a client for the registry of an organisation. An organisation never leaves the country of its identifier.
+func homeOf(ctx context.Context, at *client.Client, id registry.ID) (*client.Client, error) {
+	about, err := at.Registry(ctx)
+	if err != nil || about.Country == id.Country() {
+		return at, err
+	}
+	return at.Home(ctx, id)
+}
+
+// prove proves an organisation, beginning at one registry. Unless the device is Revoking, several calls can run at a time.
+func (ps *parties) prove(ctx context.Context, at *client.Client, id registry.ID) (p grant.Party, err error) {
+	home, err := homeOf(ctx, at, id)
 	if err != nil {
 		return p, err
 	}

@@ -148,16 +148,18 @@ var ErrNoLog error = registry.Errorf(registry.Unavailable, "this registry publis
 // CheckpointKey returns the note verifier key of the log, as the registry itself states it. The error is
 // ErrNoLog, or one that every read can have.
 func (c *Client) CheckpointKey(ctx context.Context) (string, error) {
-	var who wire.Registry
-	err := c.retry(ctx, func(nodes *turns) error {
-		a, err := nodes.ask(ctx, describe(), c.once)
-		if err == nil {
-			err = wire.Decode(a.body, &who)
-		}
-		if err == nil && who.CheckpointKey == "" {
-			return ErrNoLog
-		}
-		return err
+	about, err := c.described(ctx, func() (about wire.Registry, err error) {
+		err = c.retry(ctx, func(nodes *turns) error {
+			a, err := nodes.ask(ctx, describe(), c.once)
+			if err == nil {
+				err = wire.Decode(a.body, &about)
+			}
+			if err == nil && about.CheckpointKey == "" {
+				return ErrNoLog
+			}
+			return err
+		})
+		return about, err
 	})
-	return who.CheckpointKey, err
+	return about.CheckpointKey, err
 }

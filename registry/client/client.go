@@ -40,6 +40,10 @@ type Options struct {
 	// fetched. With it, a caller bounds the memory of many fetches. Its error ends the fetch. It may be nil.
 	Long func(context.Context) (done func(), err error)
 
+	// DescriptionAge is how long the registry's description of itself is used again, by Registry and by the calls that need it.
+	// Callers must then not modify it. Default 0: each call fetches it.
+	DescriptionAge time.Duration
+
 	// UserAgent is sent with every request. Default "dcann".
 	UserAgent string
 }
@@ -63,6 +67,9 @@ type Client struct {
 	options Options
 	clock   skew.Clock
 	hops    int // how many registries have referred to the next one
+
+	description description
+
 	// index is the highest Dcann-Index of this client's own writes. Its reads wait for it. nil: no writes.
 	index atomic.Pointer[wire.Cursor]
 }
@@ -93,8 +100,9 @@ func New(baseURL string, o Options) (*Client, error) {
 	}
 
 	return &Client{
-		bases:   bases{urls: urls},
-		options: o,
+		bases:       bases{urls: urls},
+		options:     o,
+		description: description{lock: make(chan struct{}, 1)},
 		http: &http.Client{
 			Transport: o.Transport,
 			// A registry redirects none of these requests. What is signed for one host must not go to

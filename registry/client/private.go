@@ -27,8 +27,7 @@ import (
 // The error's kind is Forbidden for another key, Gone for an erased passport, or one that Record lists. For a
 // node whose release lacks this read, the kind is Forbidden and the error also wraps errors.ErrUnsupported.
 func (c *Client) Private(ctx context.Context, id registry.ID, country registry.Country, rotation jws.Signer) (*wire.Record, error) {
-	var about wire.Registry
-	res, err := c.do(ctx, describe(), &about)
+	about, err := c.Registry(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -38,8 +37,8 @@ func (c *Client) Private(ctx context.Context, id registry.ID, country registry.C
 	}
 
 	var ahead time.Duration
-	if date, err := http.ParseTime(res.Header.Get("Date")); err == nil {
-		ahead = time.Until(date)
+	if now, known := c.Now(); known {
+		ahead = time.Until(now)
 	}
 
 	record := new(wire.Record)

@@ -72,15 +72,6 @@ func (c *Client) Operations(ctx context.Context, id registry.ID) iter.Seq2[wire.
 	}
 }
 
-// Registry fetches the registry's description of itself.
-func (c *Client) Registry(ctx context.Context) (wire.Registry, error) {
-	var r wire.Registry
-	_, err := c.do(ctx, describe(), &r)
-	return r, err
-}
-
-func describe() call { return get(wire.PathRegistry).expecting(formRegistry, maxAnswer) }
-
 // ResolveDID resolves a DID by the W3C's DID Resolution. A deactivated DID is a result whose metadata says
 // so. If the result holds an error, ResolveDID also returns it as an error, whose kind is NotFound, Invalid
 // or Internal.

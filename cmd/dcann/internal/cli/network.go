@@ -9,21 +9,52 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/dcann/dcann/internal/plumbing/outbound"
 	"github.com/dcann/dcann/internal/plumbing/pemfile"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/wire"
 	"github.com/dcann/dcann/resolver"
 )
 
-// Network makes the clients and transports of one run, as --registry, --ca, --insecure and --proxy-all say.
+// Network makes the clients and transports of one run, as --registry, --ca, --insecure and --proxy-all say. They share their
+// connections, which stay open until Close.
 type Network struct {
 	session *Session
 	tls     *pemfile.Watched[*tls.Config] // the result of TLS; nil before its first call
 	refused atomic.Bool
+
+	mu     sync.Mutex
+	shared *sharedTransports // nil before the first use
+
+	life       context.Context // of the work that Go starts
+	end        context.CancelFunc
+	background sync.WaitGroup
 }
+
+// Go starts requests that run beside the command, at most until Close.
+func (n *Network) Go(work func(context.Context)) {
+	n.background.Go(func() { work(n.life) })
+}
+
+// Close ends what Go has started, and closes the idle connections.
+func (n *Network) Close() {
+	n.end()
+	n.background.Wait()
+
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.shared != nil {
+		outbound.CloseIdle(n.shared.unguarded)
+		outbound.CloseIdle(n.shared.guarded)
+	}
+}
+
+// descriptionAge is how long a command uses the registry's description of itself. Most steps of a write need it.
+const descriptionAge = 10 * time.Second
 
 // Client makes a client of the registry that --registry names.
 func (n *Network) Client() (*client.Client, error) { return n.ClientThatReads("") }
@@ -31,7 +62,8 @@ func (n *Network) Client() (*client.Client, error) { return n.ClientThatReads(""
 // ClientThatReads makes a client whose reads have this consistency. An empty one means the registry's
 // default.
 func (n *Network) ClientThatReads(how wire.Consistency) (*client.Client, error) {
-	return n.ClientWith(client.Options{Timeout: n.session.Timeout, Retry: n.session.Retry, Consistency: how})
+	return n.ClientWith(client.Options{Timeout: n.session.Timeout, Retry: n.session.Retry, Consistency: how,
+		DescriptionAge: descriptionAge})
 }
 
 // ClientWith makes a client with these options. It adds the transport and the user agent.

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"bufio"
+	"context"
 	"io"
 	"sync"
 	"time"
@@ -50,6 +51,7 @@ type Session struct {
 	parts   sync.Once // ties keyring and network to this session
 	keyring Keyring
 	network Network
+	zone    sharedZone
 	answers *bufio.Scanner // reads Stdin for Ask
 }
 
@@ -68,6 +70,7 @@ func (s *Session) Network() *Network {
 func (s *Session) tieParts() {
 	s.keyring.session = s
 	s.network.session = s
+	s.network.life, s.network.end = context.WithCancel(context.Background())
 }
 
 // Clock returns the time that statements carry, in Unix seconds.

@@ -73,26 +73,47 @@ type transport struct {
 	ca   string // --ca
 }
 
-// Transport returns a transport with the settings of --ca and --insecure.
-func (n *Network) Transport() (http.RoundTripper, error) {
+// sharedTransports have the connections of a run. A connection that was made without the guard must not carry a guarded request.
+type sharedTransports struct{ unguarded, guarded http.RoundTripper }
+
+func (n *Network) transports() (*sharedTransports, error) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.shared != nil {
+		return n.shared, nil
+	}
+
 	config, err := n.CurrentTLS()
 	if err != nil {
 		return nil, err
 	}
-	return transport{outbound.Reloading(config, outbound.NewFailover), n.session.CA}, nil
+	n.shared = &sharedTransports{outbound.Reloading(config, outbound.NewFailover), outbound.Reloading(config, n.GuardedWith)}
+	return n.shared, nil
 }
 
-// GuardedTransport returns a transport for addresses that others have chosen, with the settings of --ca, --insecure
+// keepOpen hides a transport's method CloseIdleConnections. A client that is closed then leaves its connections to the next one.
+type keepOpen struct{ http.RoundTripper }
+
+// Transport returns the transport with the settings of --ca and --insecure.
+func (n *Network) Transport() (http.RoundTripper, error) {
+	shared, err := n.transports()
+	if err != nil {
+		return nil, err
+	}
+	return transport{shared.unguarded, n.session.CA}, nil
+}
+
+// GuardedTransport returns the transport for addresses that others have chosen, with the settings of --ca, --insecure
 // and the flags for a proxy.
 func (n *Network) GuardedTransport() (http.RoundTripper, error) {
-	config, err := n.CurrentTLS()
+	shared, err := n.transports()
 	if err != nil {
 		return nil, err
 	}
-	return outbound.Reloading(config, n.GuardedWith), nil
+	return keepOpen{shared.guarded}, nil
 }
 
-// GuardedWith is GuardedTransport with other settings for TLS, which can be nil.
+// GuardedWith returns a new transport like GuardedTransport, with other settings for TLS, which can be nil.
 func (n *Network) GuardedWith(config *tls.Config) http.RoundTripper {
 	switch {
 	case n.session.ProxyByName:
@@ -116,9 +137,6 @@ func (t transport) RoundTrip(r *http.Request) (*http.Response, error) {
 	}
 	return res, err
 }
-
-// CloseIdleConnections is called by the method of http.Client with that name.
-func (t transport) CloseIdleConnections() { outbound.CloseIdle(t.next) }
 
 // advice says what helps against a refused certificate.
 func (t transport) advice(err error) string {

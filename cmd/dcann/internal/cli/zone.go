@@ -2,11 +2,6 @@ package cli
 
 import (
 	"cmp"
-	"context"
-	"crypto/sha256"
-	"errors"
-	"fmt"
-	"os"
 	"path/filepath"
 
 	"github.com/spf13/pflag"
@@ -69,43 +64,6 @@ func shown(places []string) (all []string) {
 		all = append(all, outbound.Shown(place))
 	}
 	return all
-}
-
-// Follow refreshes the copy of the zone in the wallet directory. If that fails and there is a copy, it warns
-// and goes on.
-func (z *ZoneFlags) Follow(ctx context.Context, s *Session) (*federation.Follower, error) {
-	c, err := z.Config(s)
-	if err != nil {
-		return nil, err
-	}
-	if s.Wallet == "" {
-		return nil, Usagef("there is no wallet directory in which to cache the root zone: name one with --wallet")
-	}
-
-	zones := filepath.Join(string(s.Wallet), "zones")
-	c.Dir = federation.Dir(filepath.Join(zones, fmt.Sprintf("%.16x", sha256.Sum256(c.Root))))
-	followed, _ := os.ReadDir(zones)
-	for _, entry := range followed { // a later root of the same zone must not make the wallet forget
-		if d := federation.Dir(filepath.Join(zones, entry.Name())); d.HasRoot(c.Root) {
-			c.Dir = d
-		}
-	}
-
-	f, err := federation.NewFollower(c)
-	if err != nil {
-		return nil, Usagef("--zone-root: %w", err)
-	}
-
-	err = f.RefreshQuickly(ctx)
-	if f.Zone() == nil {
-		return nil, ConfigError(err)
-	}
-	if errors.Is(err, federation.ErrNotStored) {
-		s.Say("WARNING: %v", err)
-	} else if err != nil {
-		s.Say("WARNING: using the cached root zone, since it could not be refreshed: %v", err)
-	}
-	return f, nil
 }
 
 // ResolverDir returns where commands keep what a resolver has proved, or "" without a wallet directory.

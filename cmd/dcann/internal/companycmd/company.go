@@ -54,7 +54,7 @@ func (a *companyOptions) withCompany(ctx context.Context, id registry.ID, replac
 		return err
 	}
 
-	p, err := proving.New(ctx, a.session)
+	p, err := proving.New(ctx, a.session, id)
 	if err != nil {
 		return err
 	}
@@ -123,7 +123,7 @@ func (a *grantOptions) withAccess(ctx context.Context, run func(*company.Access)
 }
 
 func provedCompany(ctx context.Context, s *cli.Session, id registry.ID) (grant.Party, error) {
-	p, err := proving.New(ctx, s)
+	p, err := proving.New(ctx, s, id)
 	if err != nil {
 		return grant.Party{}, err
 	}

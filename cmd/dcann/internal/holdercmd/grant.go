@@ -99,7 +99,7 @@ says so, and the exit code is 1. LINK may be - for standard input.`,
 		Args: cli.AtLeast("LINK"),
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.link = args
-			return withPassport(c.Context(), opts, runGrantApprove)
+			return opts.withDevice(c.Context(), func(dev *holder.Device) error { return runGrantApprove(c.Context(), opts, dev) })
 		},
 	}
 	opts.AddFlags(s, c, true)
@@ -113,12 +113,18 @@ says so, and the exit code is 1. LINK may be - for standard input.`,
 	return c
 }
 
-func runGrantApprove(ctx context.Context, opts *grantApproveOptions, p *holder.Passport) error {
+func runGrantApprove(ctx context.Context, opts *grantApproveOptions, dev *holder.Device) error {
 	life, err := opts.days.life()
 	if err != nil {
 		return err
 	}
 	r, err := readRequest(ctx, opts.session, opts.link)
+	if err != nil {
+		return err
+	}
+
+	p, stop, err := dev.OpenFor(ctx, r)
+	defer stop()
 	if err != nil {
 		return err
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/proving"
 	"github.com/dcann/dcann/cmd/dcann/internal/signing"
 	"github.com/dcann/dcann/internal/holder"
 	"github.com/dcann/dcann/internal/holder/inventory"
@@ -136,6 +137,7 @@ func (a *Access) device(ctx context.Context) (*holder.Device, error) {
 		return s.Network().GateTransport(dev.Owner.Passport, provider, a.allowPrivate)
 	}
 
+	proving.BeginTrust(s)
 	dev.Client, err = s.Network().ClientThatReads(wire.Linearizable)
 	return dev, err
 }

@@ -138,7 +138,7 @@ func signAttestation(ctx context.Context, s *cli.Session, content grant.Attested
 	if err != nil {
 		return err
 	}
-	p, err := proving.New(ctx, s)
+	p, err := proving.New(ctx, s, content.Iss, content.Sub)
 	if err != nil {
 		return err
 	}

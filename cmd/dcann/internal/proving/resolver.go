@@ -17,12 +17,9 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/lists"
 	"github.com/dcann/dcann/cmd/dcann/internal/render"
 	"github.com/dcann/dcann/federation"
-	"github.com/dcann/dcann/internal/plumbing/silence"
 	"github.com/dcann/dcann/node/api"
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/grant"
-	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/wire"
 	"github.com/dcann/dcann/resolver"
@@ -49,7 +46,7 @@ type Prover struct {
 	Resolver *resolver.Resolver
 	trust    resolver.Trust
 	dir      resolver.Dir // empty without a wallet directory
-	Waited   sync.Map     // by country: a function that waits once for the next checkpoint
+	Waited   sync.Map     // country -> *sealWait
 	saying   sync.Mutex
 
 	Hint     registry.Country     // --hint
@@ -57,14 +54,14 @@ type Prover struct {
 }
 
 // resolverTrust returns cli.ErrNoTrust if there is neither a root zone nor a trust file.
-func (p *Prover) resolverTrust(ctx context.Context) (resolver.Trust, error) {
+func (p *Prover) resolverTrust(ctx context.Context, first []registry.ID) (resolver.Trust, error) {
 	s := p.session
 	file, err := Trust(s, "")
 	if err != nil && !errors.Is(err, cli.ErrNoTrust) {
 		return nil, err
 	}
 
-	if zone, err := s.Zone.Follow(ctx, s); !errors.Is(err, cli.ErrNoZone) {
+	if zone, err := p.followZone(ctx, first); !errors.Is(err, cli.ErrNoZone) {
 		p.Follower = zone
 		return resolver.Demanding(zone, cmp.Or(file.Trust, new(proof.Trust))), err
 	}
@@ -84,14 +81,39 @@ func (p *Prover) resolverTrust(ctx context.Context) (resolver.Trust, error) {
 	return trust, nil
 }
 
-// New returns a Prover. The error is cli.ErrNoTrust if there is neither a root zone nor a trust file. The caller closes
-// its Resolver.
-func New(ctx context.Context, s *cli.Session) (*Prover, error) { return NewWithBackoff(ctx, s, false) }
+// followZone refreshes the root zone. Meanwhile it connects to the countries of the first records, by the stored copy of the
+// zone, and waits there for the next checkpoint. That request names no record, and its answer is not used.
+func (p *Prover) followZone(ctx context.Context, first []registry.ID) (*federation.Follower, error) {
+	s := p.session
+	stored := s.StoredZone()
+	if stored == nil {
+		return s.FollowZone(ctx)
+	}
+
+	version := stored.Zone().Version
+	for _, id := range first {
+		if home, err := stored.Registry(ctx, id.Country()); err == nil {
+			p.beginSealWait(id.Country(), home)
+		}
+	}
+
+	zone, err := s.FollowZone(ctx)
+	if err == nil && zone.Zone().Version != version { // the countries may have other nodes now
+		p.Waited.Clear()
+	}
+	return zone, err
+}
+
+// New returns a Prover. first are the records that the command is about to resolve, if it knows them. The error is cli.ErrNoTrust if
+// there is neither a root zone nor a trust file. The caller closes its Resolver.
+func New(ctx context.Context, s *cli.Session, first ...registry.ID) (*Prover, error) {
+	return NewWithBackoff(ctx, s, false, first...)
+}
 
 // NewWithBackoff is New. With backoff, a country that does not answer is asked less and less often.
-func NewWithBackoff(ctx context.Context, s *cli.Session, backoff bool) (p *Prover, err error) {
+func NewWithBackoff(ctx context.Context, s *cli.Session, backoff bool, first ...registry.ID) (p *Prover, err error) {
 	p = &Prover{session: s, dir: s.ResolverDir()}
-	if p.trust, err = p.resolverTrust(ctx); err != nil {
+	if p.trust, err = p.resolverTrust(ctx, first); err != nil {
 		return nil, err
 	}
 
@@ -104,33 +126,6 @@ func NewWithBackoff(ctx context.Context, s *cli.Session, backoff bool) (p *Prove
 	}
 	p.Resolver = resolver.New(p.trust, o)
 	return p, nil
-}
-
-// sealWait returns how long a command waits for the newest changes to be published. In a busy country with distant witnesses,
-// that takes several seconds. A node gives up after wire.MaxWait. A short --timeout shortens the wait.
-func (p *Prover) sealWait(nodes int) time.Duration {
-	minority := time.Duration(nodes / 2) // so many nodes may be silent
-	atLeast := 3*time.Second + minority*silence.Patience
-	return max(atLeast, min(cmp.Or(p.session.Timeout, wire.MaxWait), wire.MaxWait))
-}
-
-// awaitSeal waits for the next checkpoint of a country, so that a change made a moment ago is found. It returns false
-// on a timeout.
-func (p *Prover) awaitSeal(ctx context.Context, country registry.Country) bool {
-	wait, _ := p.Waited.LoadOrStore(country, sync.OnceValue(func() bool {
-		home, _ := p.trust.Registry(ctx, country)
-		ctx, cancel := context.WithTimeout(ctx, p.sealWait(len(home.Nodes)))
-		defer cancel()
-
-		transport, _ := p.session.Network().Transport()
-		options := client.Options{Transport: cmp.Or(home.Transport, transport), Consistency: wire.Linearizable}
-		if c, err := client.New(strings.Join(home.Nodes, ","), options); err == nil {
-			defer c.Close()
-			_, _ = c.SubjectBundle(ctx, merkle.Key{}, true) // the resolver reports what is wrong with a node
-		}
-		return ctx.Err() == nil
-	}))
-	return wait.(func() bool)()
 }
 
 // Resolve returns a proved record, also one that is gone. It tries again for so long if no node answers.

@@ -62,6 +62,13 @@ func DemandedTrust(ctx context.Context, s *cli.Session, b *proof.Bundle) (wallet
 	return t, err
 }
 
+// BeginTrust starts to refresh the root zone if DemandedTrust will need it. Call it before the command's first request.
+func BeginTrust(s *cli.Session) {
+	if s.TrustFile == "" {
+		s.BeginZone()
+	}
+}
+
 // zoneTrust returns what the root zone demands of a bundle. Its text also names the countries that the
 // passport has left, so that the bundle can be verified later without the zone.
 func zoneTrust(ctx context.Context, s *cli.Session, b *proof.Bundle) (wallet.Trusted, error) {
@@ -85,11 +92,10 @@ func zoneTrust(ctx context.Context, s *cli.Session, b *proof.Bundle) (wallet.Tru
 // InZone returns the root zone, and the signers of a country that it has not suspended. The error can be
 // cli.ErrNoZone.
 func InZone(ctx context.Context, s *cli.Session, country registry.Country) (*federation.Zone, *proof.Trust, error) {
-	f, err := s.Zone.Follow(ctx, s)
+	f, err := s.FollowZone(ctx)
 	if err != nil {
 		return nil, nil, err
 	}
-	defer f.Close()
 	home, err := f.Registry(ctx, country)
 	if e, ok := errors.AsType[*resolver.Error](err); ok {
 		err = e.Refusal()

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/proving"
 	"github.com/dcann/dcann/cmd/dcann/internal/render"
 	"github.com/dcann/dcann/cmd/dcann/internal/signing"
 	"github.com/dcann/dcann/internal/holder/inventory"
@@ -112,6 +113,7 @@ func (k *checker) check(ctx context.Context) error {
 	}
 	defer c.Close()
 
+	proving.BeginTrust(k.session)
 	w := signing.Wallet(k.session)
 	t, err := w.Prove(ctx, c, k.id)
 	if t.Loss != nil { // KeepKnown repeats the error, after the news

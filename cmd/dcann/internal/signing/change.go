@@ -102,6 +102,7 @@ func (c *Change) Submit(ctx context.Context, next Next) (wallet.Letter, client.R
 		}
 		return l, c.Preview(ctx, at, d)
 	}
+	beginTrust(c.Session)
 	return Write(ctx, c.Session, Submission{Key: key, About: id, Sign: sign})
 }
 

@@ -65,6 +65,7 @@ func Create(ctx context.Context, s *cli.Session, record *registry.Record, rotate
 		return orEarlierCreate(ctx, s, at.Client, l)
 	}
 
+	beginTrust(s)
 	_, result, err := Write(ctx, s, Submission{Key: *strongest, Sign: sign})
 	return result, err
 }

@@ -38,10 +38,18 @@ type Context struct {
 
 	Inventory *inventory.Inventory // of the record that is changed; only a Change sets it
 	MoveLost  bool                 // the passport lives abroad, and this registry has lost its move; only a Change sets it
+
+	awaitZone func() error // nil if nothing is sent
 }
 
-// Sign signs a draft with the key and the time of at.
+// Sign signs a draft with the key and the time of at. If the command refreshes the root zone, Sign first waits for that.
 func (at Context) Sign(d *wallet.Draft) (wallet.Letter, error) {
+	if at.awaitZone != nil {
+		if err := at.awaitZone(); err != nil {
+			return wallet.Letter{}, err
+		}
+	}
+
 	l, err := d.Letter(at.Key, time.Unix(at.IssuedAt, 0))
 	return l, cli.ConfigError(err)
 }
@@ -70,7 +78,10 @@ func Write(ctx context.Context, s *cli.Session, sub Submission) (wallet.Letter, 
 	}
 
 	sign := func(ctx context.Context, iat time.Time) (wallet.Letter, error) {
-		l, err := sub.Sign(ctx, Context{Client: c, Key: sub.Key.PrivateKey, IssuedAt: iat.Unix()})
+		at := Context{Client: c, Key: sub.Key.PrivateKey, IssuedAt: iat.Unix()}
+		at.awaitZone = func() error { return s.AwaitZone(ctx) }
+
+		l, err := sub.Sign(ctx, at)
 		l.Command = cli.CommandLine(s.Args)
 		l.Same = sub.Same
 		return l, err
@@ -84,6 +95,13 @@ func Write(ctx context.Context, s *cli.Session, sub Submission) (wallet.Letter, 
 		_ = passports.NoteSent(s.Wallet, s.Registry, l) // only dcann passport list needs it
 	}
 	return l, result, err
+}
+
+// beginTrust starts to refresh the root zone, if the command will verify the proof of its operation.
+func beginTrust(s *cli.Session) {
+	if s.ProofWait > 0 {
+		proving.BeginTrust(s)
+	}
 }
 
 // Wallet returns the wallet that the shared flags describe.

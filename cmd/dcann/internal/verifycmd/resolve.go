@@ -29,8 +29,8 @@ func (r *resolveFlags) addTrust(s *cli.Session, f *pflag.FlagSet) {
 	s.Zone.Add(f)
 }
 
-// prover returns cli.ErrNoTrust if answers are not to be verified.
-func (r *resolveFlags) prover(ctx context.Context, s *cli.Session, backoff bool) (*proving.Prover, error) {
+// prover returns cli.ErrNoTrust if answers are not to be verified. first is as for proving.New.
+func (r *resolveFlags) prover(ctx context.Context, s *cli.Session, backoff bool, first ...registry.ID) (*proving.Prover, error) {
 	var hint registry.Country
 	if r.hint != "" {
 		var err error
@@ -42,7 +42,7 @@ func (r *resolveFlags) prover(ctx context.Context, s *cli.Session, backoff bool)
 		return nil, cli.ErrNoTrust
 	}
 
-	p, err := proving.NewWithBackoff(ctx, s, backoff)
+	p, err := proving.NewWithBackoff(ctx, s, backoff, first...)
 	if err == nil {
 		p.Hint = hint
 	}
@@ -125,7 +125,12 @@ func runResolve(ctx context.Context, opts *resolveOptions) error {
 		return cli.Usagef("--document %q: expected an identifier, did:…", args[0])
 	}
 
-	p, err := opts.prover(ctx, s, opts.keepGoing)
+	var first []registry.ID
+	if id, err := input.ID(args[0]); err == nil {
+		first = append(first, id)
+	}
+
+	p, err := opts.prover(ctx, s, opts.keepGoing, first...)
 	switch {
 	case err == nil:
 		defer p.Resolver.Close()

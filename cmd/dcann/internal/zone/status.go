@@ -73,7 +73,6 @@ func (st status) show(s *cli.Session) error {
 }
 
 func newStatusCommand(s *cli.Session) *cobra.Command {
-	var flags cli.ZoneFlags
 	c := &cobra.Command{
 		Use:   "status --zone URL --zone-root FILE",
 		Short: "show the zone, and check each country against its witnesses",
@@ -88,13 +87,12 @@ The exit code is 1 if a registry's answer was wrong, 3 if one was missing or sta
 		Annotations: map[string]string{cli.OnlyReads: "yes"},
 	}
 
-	flags.Add(c.Flags())
+	s.Zone.Add(c.Flags())
 	c.RunE = func(c *cobra.Command, _ []string) error {
-		f, err := flags.Follow(c.Context(), s)
+		f, err := s.FollowZone(c.Context())
 		if err != nil {
 			return err
 		}
-		defer f.Close()
 
 		st := statusOf(f.Zone(), s.Now())
 		st.Inspected = inspect(c.Context(), s, f)
@@ -193,7 +191,6 @@ place of --zone. It asks no registry and remembers nothing, so it cannot see a r
 }
 
 func newTrustCommand(s *cli.Session) *cobra.Command {
-	var flags cli.ZoneFlags
 	c := &cobra.Command{
 		Use:   "trust --zone URL --zone-root FILE COUNTRY",
 		Short: "print a country's trust file from the zone",
@@ -205,13 +202,12 @@ the countries in it need.`,
 		Annotations: map[string]string{cli.OnlyReads: "yes"},
 	}
 
-	flags.Add(c.Flags())
+	s.Zone.Add(c.Flags())
 	c.RunE = func(c *cobra.Command, args []string) error {
-		f, err := flags.Follow(c.Context(), s)
+		f, err := s.FollowZone(c.Context())
 		if err != nil {
 			return err
 		}
-		defer f.Close()
 
 		code := registry.Country(args[0])
 		_, err = f.Registry(c.Context(), code)

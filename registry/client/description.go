@@ -1,0 +1,51 @@
+package client
+
+import (
+	"context"
+	"time"
+
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// description is a client's copy of what the registry says of itself: see Options.DescriptionAge.
+type description struct {
+	lock    chan struct{} // held during a fetch, so that concurrent calls share it; guards the other fields
+	about   wire.Registry
+	expires time.Time
+}
+
+// Registry fetches the registry's description of itself.
+func (c *Client) Registry(ctx context.Context) (wire.Registry, error) {
+	return c.described(ctx, func() (about wire.Registry, err error) {
+		_, err = c.do(ctx, describe(), &about)
+		return about, err
+	})
+}
+
+// described returns the copy of the description, or else calls fetch. A description without a log is not kept, because a
+// caller may be waiting for the log.
+func (c *Client) described(ctx context.Context, fetch func() (wire.Registry, error)) (wire.Registry, error) {
+	if c.options.DescriptionAge <= 0 {
+		return fetch()
+	}
+
+	kept := &c.description
+	select {
+	case kept.lock <- struct{}{}:
+		defer func() { <-kept.lock }()
+	case <-ctx.Done():
+		return wire.Registry{}, unreachable(c.Base(), ctx.Err())
+	}
+	if time.Now().Before(kept.expires) {
+		return kept.about, nil
+	}
+
+	about, err := fetch()
+	if err == nil && about.CheckpointKey != "" {
+		kept.about = about
+		kept.expires = time.Now().Add(c.options.DescriptionAge)
+	}
+	return about, err
+}
+
+func describe() call { return get(wire.PathRegistry).expecting(formRegistry, maxAnswer) }
