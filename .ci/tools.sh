@@ -207,7 +207,7 @@ tools_of() {
       ;;
     distance)
       need_networks
-      [ "$form" = short ] || need wrk=wrk
+      [ "$form" = short ] || need wrk=wrk caddy=caddy
       ;;
     chaos | countries | macos) need_networks ;;
     platforms)

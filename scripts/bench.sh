@@ -9,7 +9,8 @@
 #   --table    measure the first table of docs/reference/performance.md, each row against a peer or a limit. ROW is
 #              resolves, creates, gate, batch, restart or failover; the default is all of them. The rows changes, replay
 #              and bucket, about backups, run only when named. So do distance and follow, which need root. For some of their
-#              parts, write distance:lookups,contact,batch,audit,loopback or follow:changes,cache without the others
+#              parts, write distance:lookups,contact,batch,loss,commands,audit,lossless,loopback or follow:changes,cache
+#              without the others
 #   --size     measure the costs of sustained load at each power of ten from -s to -n passports, and draw DIR/size.svg
 #   --traffic  measure single writes and erasure. ROW is writes, growth, erasure, latency or compare; the default is
 #              all of them, but compare only with -c

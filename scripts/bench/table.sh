@@ -135,7 +135,7 @@ from_afar() {
   mapfile -t -O "${#rows[@]}" rows <"$base/report"
 }
 
-measure_distance() { from_afar "${1:-lookups,contact,batch,audit,loopback}"; }
+measure_distance() { from_afar "${1:-lookups,contact,batch,loss,commands,audit,lossless,loopback}"; }
 measure_follow() { from_afar "${1:-changes,cache}"; }
 
 [ $# -gt 0 ] || set -- resolves creates gate batch restart failover

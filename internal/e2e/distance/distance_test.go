@@ -24,25 +24,34 @@ var earlier = flag.String("earlier", "", "the dcann of the release "+earlierRele
 
 func TestMain(m *testing.M) { e2e.Main(m) }
 
-// TestDistance has all users do their jobs in each scene. With -short, each country has one node, the load is lighter, the
-// holder signs in only once, and the board adds no witness.
+// TestDistance has all users do their jobs in each scene, over lines that lose one packet in 200. With -short, TCP uses
+// CUBIC and not BBR, each country has one node, the load is lighter, the holder signs in only once, and the board adds no witness.
 func TestDistance(t *testing.T) {
-	config := Config{RegistryProgram: program(t), UserProgram: program(t), RoundTrip: RoundTrip, Nodes: 3}
+	config := Config{RegistryProgram: program(t), UserProgram: program(t), Line: Lossy, Nodes: 3}
 	load := wholeLoad
+	congestion := BBR
 	if testing.Short() {
 		config.Nodes = 1
 		load = lightLoad
+		congestion = CUBIC
 	}
 
 	play(t, config, load, func(r *run) {
+		r.SetCongestionControl(congestion)
 		r.checkDistance()
 		r.setUp(r.addResolver, r.addFollower, r.addCommand, r.addWalletHost, r.addGateAndConnector)
 
 		r.firstContact()
 		r.steadyLoad()
 		r.coldBatch()
+		r.heavyLoad()
+
+		// These lookups must open their connections too, and get no retry. Two lost packets would take the rest of their deadline.
+		r.SetLines(Clean)
 		r.quietMinute()
 		r.restart()
+		r.SetLines(Lossy)
+
 		r.cachedChanges()
 		if !testing.Short() {
 			r.newWitness()
@@ -52,7 +61,7 @@ func TestDistance(t *testing.T) {
 
 // Without the consistency proof in the answer, the resolver needs tiles.
 func TestResolverWithEarlierNodes(t *testing.T) {
-	config := Config{RegistryProgram: earlierProgram(t), UserProgram: program(t), RoundTrip: RoundTrip, Nodes: 1}
+	config := Config{RegistryProgram: earlierProgram(t), UserProgram: program(t), Line: Clean, Nodes: 1}
 	play(t, config, lightLoad, func(r *run) {
 		r.setUp(r.addResolver, r.addFollower, r.addCommand)
 
@@ -67,7 +76,8 @@ func TestResolverWithEarlierNodes(t *testing.T) {
 
 // That release's resolver fails at a busy country on another continent, whatever the nodes do. So it runs on the same one.
 func TestEarlierResolver(t *testing.T) {
-	config := Config{RegistryProgram: program(t), UserProgram: earlierProgram(t), RoundTrip: 20 * time.Millisecond, Nodes: 1}
+	near := Line{RoundTrip: 20 * time.Millisecond}
+	config := Config{RegistryProgram: program(t), UserProgram: earlierProgram(t), Line: near, Nodes: 1}
 	play(t, config, lightLoad, func(r *run) {
 		r.setUp(r.addResolver, r.addCommand)
 
@@ -82,6 +92,7 @@ func TestEarlierResolver(t *testing.T) {
 // would overload two processors, so the tests do not run in parallel.
 func play(t *testing.T, config Config, load load, scenes func(*run)) {
 	testkit.NeedRoot(t)
+	config.Seed = testkit.FaultSeed()
 	config.Users = []string{"company", "laptop", "wallet", "vault", "shop", "holder", "xd"}
 
 	err := Run(t.Context(), config, func(w *World) {

@@ -64,11 +64,8 @@ func (r *run) mustAsHolder(format string, args ...any) string {
 
 // addGate adds a gate, at which strangers log in and get a place for a strand.
 func (r *run) addGate() *Provider {
-	site := r.Site("vault")
-	provider := r.Countries[0].NewProvider(site.name)
-	r.Countries[0].AwaitPublication()
-	r.addServer(site.serve("gate", provider.endpoint+"dcann",
-		"gate --provider %s --sign-key vault-sign.pem --data gate --http :443"+tlsFlags+ZoneFlags, provider.ID))
+	provider := r.Countries[0].StartGate(r.Site("vault"))
+	r.addServer(provider.gate)
 
 	record := &registry.Record{Endpoints: []registry.Endpoint{{URL: provider.endpoint}}}
 	gate, err := vault.Discover(r.ctx, provider.ID, record, r.Site("holder").Client.Transport)

@@ -30,6 +30,7 @@ type Provider struct {
 	home     *Country
 	endpoint string
 	key      jws.PrivateKey
+	gate     *Server // nil unless StartGate has made the provider
 }
 
 // NewProvider registers a provider whose endpoint is https://NAME.example/. Its sign key is in the file NAME-sign.pem.
@@ -44,6 +45,16 @@ func (c *Country) NewProvider(name string) *Provider {
 		"--endpoint %s %s", name, p.endpoint, c.writeFlags()))
 	c.SetStatus(p.ID, "active")
 	return p
+}
+
+// StartGate registers a provider, and starts its gate at a site. It returns when the gate is ready.
+func (c *Country) StartGate(site *Site) *Provider {
+	provider := c.NewProvider(site.name)
+	c.AwaitPublication()
+	provider.gate = site.serve("gate", provider.endpoint+"dcann",
+		"gate --provider %s --sign-key %s-sign.pem --data gate --http :443"+tlsFlags+ZoneFlags, provider.ID, site.name)
+	provider.gate.awaitReady()
+	return provider
 }
 
 // SetStatus accredits or suspends an organisation. It does not wait for the publication.

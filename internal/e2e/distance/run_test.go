@@ -26,6 +26,7 @@ type load struct {
 var (
 	wholeLoad = load{lookups: 20, duration: 15 * time.Second, spare: 200}
 	lightLoad = load{lookups: 5, duration: 8 * time.Second, spare: 10}
+	noLoad    = load{}
 )
 
 // A job is something that a user does again and again.

@@ -32,6 +32,11 @@ func (r *run) steadyLoad() {
 	})
 }
 
+// heavyLoad asks the resolver for more than one connection can carry over a lossy line.
+func (r *run) heavyLoad() {
+	r.lookUpOver("heavy load", Lossy, r.resolver, r.Countries[0].Fill(lossyLookups, lossyLookups))
+}
+
 func (r *run) quietMinute() {
 	began := time.Now()
 	r.Sleep(QuietTime)

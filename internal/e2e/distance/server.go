@@ -20,13 +20,9 @@ import (
 // dcann returns a command of the site's program. The words of line have no spaces.
 func (s *Site) dcann(line string) *exec.Cmd {
 	w := s.world
-	program := w.config.RegistryProgram
-	if slices.Contains(w.config.Users, s.name) {
-		program = w.config.UserProgram
-	}
 
 	// This program carries all packets, so it must get a processor before those that it starts.
-	cmd := s.command(append([]string{"nice", "-n", "5", program}, strings.Fields(line)...)...)
+	cmd := s.command(append([]string{"nice", "-n", "5", s.program}, strings.Fields(line)...)...)
 	cmd.Env = []string{
 		"PATH=" + os.Getenv("PATH"),
 		"SSL_CERT_FILE=" + w.path("tls-cert.pem"),

@@ -28,6 +28,7 @@ type Site struct {
 
 	world     *World
 	name      string
+	program   string // its dcann
 	address   netip.Addr
 	namespace *os.File
 	link      *os.File // the TUN device
@@ -37,6 +38,12 @@ const (
 	linkName        = "ocean"
 	threadNamespace = "/proc/thread-self/ns/net"
 )
+
+// Name returns the name of Config.Users, or else that of a country or "board".
+func (s *Site) Name() string { return s.name }
+
+// Use makes the site's later commands run another dcann.
+func (s *Site) Use(program string) { s.program = program }
 
 func (s *Site) host() string { return s.name + ".example" }
 
@@ -67,14 +74,25 @@ func (s *Site) open(config *tls.Config) error {
 	// The long queue keeps a burst from being dropped while this program waits for a processor.
 	steps := fmt.Sprintf("link set lo up\naddress add %s/24 dev %s\nlink set %[2]s txqueuelen %d up\n", s.address, linkName, packetsInFlight)
 
-	// A namespace inherits the machine's congestion control, which decides how soon a quiet connection carries a sudden load.
-	// The route fixes Linux's default, so that all machines test the same line. docs/reference/performance.md says what happens with BBR.
-	steps += fmt.Sprintf("route replace %s dev %s congctl cubic\n", netip.PrefixFrom(s.address, 24).Masked(), linkName)
-
 	configure := s.command("ip", "-batch", "-")
 	configure.Stdin = strings.NewReader(steps)
 	_, err = proc.Check(s.world.ctx, configure)
 	return err
+}
+
+// The usual algorithms of TCP's congestion control.
+const (
+	CUBIC = "cubic" // Linux's default
+	BBR   = "bbr"
+)
+
+// SetCongestionControl chooses the algorithm for all later connections between sites. Without it, a namespace has that of the machine.
+func (w *World) SetCongestionControl(name string) {
+	for _, s := range w.sites {
+		network := netip.PrefixFrom(s.address, 24).Masked()
+		_, err := proc.Check(w.ctx, s.command("ip", "route", "replace", network.String(), "dev", linkName, "congctl", name))
+		w.Must(err)
+	}
 }
 
 // close also takes a site that is only partly open.

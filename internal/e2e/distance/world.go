@@ -35,9 +35,10 @@ const (
 
 // Config describes a world.
 type Config struct {
-	RegistryProgram string // the dcann of the nodes, the cosigners and the board
-	UserProgram     string // the dcann at all other sites
-	RoundTrip       time.Duration
+	RegistryProgram string   // the dcann of the nodes, the cosigners and the board
+	UserProgram     string   // the dcann at all other sites
+	Line            Line     // between all sites, at first
+	Seed            uint64   // decides which packets are lost
 	Nodes           int      // of the first country; the others have one
 	Users           []string // the names of the sites besides those of the countries and the board
 }
@@ -103,7 +104,10 @@ func Run(ctx context.Context, config Config, play func(*World)) (err error) {
 func (w *World) connect(names []string) {
 	hosts := "127.0.0.1 localhost\n"
 	for i, name := range names {
-		site := &Site{world: w, name: name, address: netip.AddrFrom4([4]byte{10, 0, 0, byte(i + 1)})}
+		site := &Site{world: w, name: name, address: netip.AddrFrom4([4]byte{10, 0, 0, byte(i + 1)}), program: w.config.RegistryProgram}
+		if slices.Contains(w.config.Users, name) {
+			site.program = w.config.UserProgram
+		}
 		w.sites = append(w.sites, site)
 		hosts += fmt.Sprintln(site.address, site.host())
 	}
@@ -113,8 +117,8 @@ func (w *World) connect(names []string) {
 	for _, site := range w.sites {
 		w.Must(site.open(config))
 	}
-	w.SetRoundTrip(w.config.RoundTrip)
-	w.router.start(w.sites)
+	w.SetCongestionControl(CUBIC)
+	w.router.start(w.sites, w.config.Line, w.config.Seed)
 }
 
 // tlsFlags give a server the files of writeCertificate.

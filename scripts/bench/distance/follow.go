@@ -20,7 +20,7 @@ const (
 
 func (b *bench) startFollower(site *distance.Site) *distance.Server {
 	follower := site.StartResolver("--follow " + string(b.country.Code))
-	b.connect(follower)
+	follower.Connect(b.country)
 	follower.AwaitFollowing(b.country)
 	return follower
 }
@@ -90,8 +90,8 @@ func (b *bench) followedCache() {
 // fillCaches runs the first round of each watch. It is not measured, so it runs without the delay.
 func (b *bench) fillCaches(companies ...company) {
 	log.Println("    filling the caches")
-	b.SetRoundTrip(0)
-	defer b.SetRoundTrip(distance.RoundTrip)
+	b.SetLines(distance.Line{})
+	defer b.SetLines(distance.Line{RoundTrip: distance.RoundTrip})
 
 	for _, c := range companies {
 		var list strings.Builder
@@ -139,7 +139,7 @@ func (b *bench) idleCosts(companies ...company) {
 
 func (b *bench) lookupsAfterIdling(c company, ids []registry.ID) {
 	before := b.country.BundleRequests()
-	times := b.timeEach(ids, func(id registry.ID) { b.Must(lookUp(c.resolver, id)) })
+	times := b.timeEach(ids, func(id registry.ID) { b.Must(c.resolver.LookUpWhole(id)) })
 	requests := b.country.BundleRequests() - before
 
 	report(fmt.Sprintf("%d unchanged customers, last asked for %v ago: requests for bundles; p99", len(ids), b.idle), "none; ≤ 10 ms",

@@ -4,7 +4,6 @@ package main
 
 import (
 	"fmt"
-	"log"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -15,23 +14,15 @@ import (
 	"github.com/dcann/dcann/scripts/bench/internal/measure"
 )
 
-const lookupRate = 70 // a second
-
 // uncachedLookups compares a resolver's lookups with those that go straight to the node, from the same site.
 func (b *bench) uncachedLookups() {
-	perRound := int(lookupRate * b.duration.Seconds())
+	perRound := int(distance.LookupRate * b.duration.Seconds())
 	ids := b.country.Fill(b.rounds*perRound, b.rounds*perRound)
 	resolver := b.company.StartResolver("")
-	b.connect(resolver)
+	resolver.Connect(b.country)
 	stop := b.country.KeepBusy(distance.WriteRate)
 	defer stop()
 
-	var failed atomic.Int64
-	verify := func(id registry.ID) {
-		if err := lookUp(resolver, id); err != nil && failed.Add(1) == 1 {
-			log.Println("    the first failure:", err)
-		}
-	}
 	askNode := func(id registry.ID) {
 		_, err := b.company.Get(b.country.URL() + wire.RecordPath(id))
 		b.Must(err)
@@ -39,38 +30,33 @@ func (b *bench) uncachedLookups() {
 	b.timeEach(ids[:perRound], askNode) // opens the reference's connections
 
 	var verified, unverified, ratios []float64
+	var failures []error
 	for round := range slices.Chunk(ids, perRound) {
-		ours := b.timeEach(round, verify)
+		ours := resolver.LookUpAtRate(distance.LookupRate, round)
 		reference := b.timeEach(round, askNode)
-		verified = append(verified, ours...)
+		verified = append(verified, ours.Millis...)
+		failures = append(failures, ours.Failures...)
 		unverified = append(unverified, reference...)
-		ratios = append(ratios, measure.Median(ours)/measure.Median(reference))
+		ratios = append(ratios, measure.Median(ours.Millis)/measure.Median(reference))
 	}
 
-	report(fmt.Sprintf("%d uncached lookups a second: failures; median against an unverified lookup", lookupRate), "none; ≤ 1.3",
-		fmt.Sprintf("%d of %d; %.2f", failed.Load(), len(ids), measure.Median(ratios)),
+	logFirst(failures)
+	report(fmt.Sprintf("%d uncached lookups a second: failures; median against an unverified lookup", distance.LookupRate),
+		"none; ≤ 1.3",
+		fmt.Sprintf("%d of %d; %.2f", len(failures), len(ids), measure.Median(ratios)),
 		fmt.Sprintf("%.0f ms against %.0f ms; p99 %.0f ms", measure.Median(verified), measure.Median(unverified), p99(verified)))
 }
 
-// timeEach asks for each passport at lookupRate, and returns the milliseconds of each.
+// timeEach asks for each passport at distance.LookupRate, and returns the milliseconds of each.
 func (b *bench) timeEach(ids []registry.ID, ask func(registry.ID)) []float64 {
 	times := make([]float64, len(ids))
-	b.AtRate(lookupRate, len(ids), func(i int) {
+	b.AtRate(distance.LookupRate, len(ids), func(i int) {
 		times[i] = 1000 * seconds(func() { ask(ids[i]) })
 	})
 	return times
 }
 
 func p99(values []float64) float64 { return slices.Sorted(slices.Values(values))[len(values)*99/100] }
-
-// lookUp returns an error unless the resolver gives a whole answer.
-func lookUp(resolver *distance.Server, id registry.ID) error {
-	record, err := resolver.Lookup(id)
-	if err != nil {
-		return err
-	}
-	return distance.CheckWhole(record)
-}
 
 // firstLookups times a new resolver's first lookup, and its next one after a quiet minute. Each round has its own resolver.
 // The rounds overlap, so that they share the minute.
@@ -106,7 +92,7 @@ func (b *bench) firstLookups() {
 func (b *bench) untilAnswered(resolver *distance.Server, id registry.ID, failed *atomic.Int64) float64 {
 	return seconds(func() {
 		b.Await("an answer", func() error {
-			err := lookUp(resolver, id)
+			err := resolver.LookUpWhole(id)
 			if err != nil {
 				failed.Add(1)
 			}
@@ -125,12 +111,10 @@ func (b *bench) coldBatches() {
 
 	fewest := len(ids)
 	timeBatch := func(resolver *distance.Server) float64 {
-		b.connect(resolver)
+		resolver.Connect(b.country)
 		var failures []error
 		took := seconds(func() { failures = resolver.Batch(ids) })
-		if len(failures) > 0 {
-			log.Println("    the first failure:", failures[0])
-		}
+		logFirst(failures)
 		fewest = min(fewest, len(ids)-len(failures))
 		resolver.Stop()
 		return took

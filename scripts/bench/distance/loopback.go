@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/e2e/distance"
-	"github.com/dcann/dcann/internal/e2e/released"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 	"github.com/dcann/dcann/scripts/bench/internal/measure"
@@ -29,13 +28,7 @@ type contender struct {
 }
 
 // compareOnLoopback has two programs take turns. Each runs its own idle registry, and a resolver at the node's site.
-func compareOnLoopback(ctx context.Context, s settings) (err error) {
-	if s.other == "" {
-		if s.other, err = released.Last().Binary(ctx); err != nil {
-			return err
-		}
-	}
-
+func compareOnLoopback(ctx context.Context, s settings) error {
 	return s.inWorld(ctx, s.program, 0, func(ours *bench) {
 		ours.Must(s.inWorld(ctx, s.other, 0, func(theirs *bench) { compare(newContender(ours), newContender(theirs)) }))
 	})
@@ -56,7 +49,7 @@ func compare(ours, theirs *contender) {
 
 func (c *contender) round() {
 	resolver := c.country.Site.StartResolver("")
-	c.connect(resolver)
+	resolver.Connect(c.country)
 
 	c.addCosts(&c.batch, resolver, func() int {
 		if failures := resolver.Batch(c.ids); len(failures) > 0 {
@@ -66,21 +59,21 @@ func (c *contender) round() {
 	})
 
 	for _, id := range c.ids { // a second lookup brings an answer from the disk into memory
-		c.Must(lookUp(resolver, id))
+		c.Must(resolver.LookUpWhole(id))
 	}
 	c.addCosts(&c.cached, resolver, func() int { return c.cachedLookups(resolver) })
 	resolver.Stop()
 }
 
 // addCosts measures work, which returns how many passports it has looked up. The node's processor time counts too.
-func (c *contender) addCosts(to *costs, resolver *distance.Server, work func() int) {
-	node := c.country.Nodes[0]
-	before := c.processorSeconds(resolver, node)
+func (b *bench) addCosts(to *costs, resolver *distance.Server, work func() int) {
+	node := b.country.Nodes[0]
+	before := b.processorSeconds(resolver, node)
 	count := work()
-	used := c.processorSeconds(resolver, node) - before
+	used := b.processorSeconds(resolver, node) - before
 
 	to.micros = append(to.micros, 1e6*used/float64(count))
-	to.memory = append(to.memory, c.peakMiB(resolver))
+	to.memory = append(to.memory, b.peakMiB(resolver))
 }
 
 // cachedLookups asks as fast as the resolver answers, and returns how often.
@@ -102,8 +95,12 @@ func (c *contender) cachedLookups(resolver *distance.Server) int {
 func reportCosts(what string, ours, theirs costs) {
 	report(what+" on loopback, against the other dcann: processor time; memory", "≤ 1.1; ≤ 1.1",
 		fmt.Sprintf("%.2f; %.2f", medianRatio(ours.micros, theirs.micros), medianRatio(ours.memory, theirs.memory)),
-		fmt.Sprintf("%.0f µs against %.0f µs for each passport; %.0f MiB against %.0f MiB",
-			measure.Median(ours.micros), measure.Median(theirs.micros), measure.Median(ours.memory), measure.Median(theirs.memory)))
+		costDetails(ours, theirs))
+}
+
+func costDetails(ours, theirs costs) string {
+	return fmt.Sprintf("%.0f µs against %.0f µs for each passport; %.0f MiB against %.0f MiB",
+		measure.Median(ours.micros), measure.Median(theirs.micros), measure.Median(ours.memory), measure.Median(theirs.memory))
 }
 
 // medianRatio returns the median of the rounds' ratios.

@@ -5,8 +5,8 @@
 //
 //	distance -dcann PROGRAM [-other PROGRAM] [-n PASSPORTS] [-rounds N] [-duration TIME] [-idle TIME] PART...
 //
-// The parts of the row distance are lookups, contact, batch, audit and loopback. Those of the row follow are changes and
-// cache. Distance prints rows of a Markdown table.
+// The parts of the row distance are lookups, contact, batch, loss, commands, audit, lossless and loopback. Those of the row
+// follow are changes and cache. Distance prints rows of a Markdown table.
 package main
 
 import (
@@ -14,6 +14,7 @@ import (
 	"flag"
 	"fmt"
 	"log"
+	"maps"
 	"os"
 	"os/signal"
 	"path/filepath"
@@ -22,6 +23,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/e2e/distance"
+	"github.com/dcann/dcann/internal/e2e/released"
 )
 
 // settings are the flags.
@@ -45,6 +47,9 @@ var parts = map[string]func(context.Context, settings) error{
 	"lookups":  fromAfar((*bench).uncachedLookups),
 	"contact":  fromAfar((*bench).firstLookups),
 	"batch":    fromAfar((*bench).coldBatches),
+	"loss":     fromAfar((*bench).lossyLines),
+	"commands": fromAfar((*bench).commands),
+	"lossless": fromAfar((*bench).losslessCosts),
 	"audit":    fromAfar((*bench).firstAudits),
 	"loopback": compareOnLoopback,
 
@@ -52,10 +57,13 @@ var parts = map[string]func(context.Context, settings) error{
 	"cache":   fromAfar((*bench).followedCache),
 }
 
+// comparing are the parts that need the other program.
+var comparing = []string{"commands", "lossless", "loopback"}
+
 func main() {
 	var s settings
 	flag.StringVar(&s.program, "dcann", "", "the program to measure")
-	flag.StringVar(&s.other, "other", "", "the program to compare it with on loopback (default: the last release)")
+	flag.StringVar(&s.other, "other", "", "the program to compare it with (default: the last release)")
 	flag.IntVar(&s.passports, "n", 100_000, "the passports of the parts audit and cache; at least 100")
 	flag.IntVar(&s.rounds, "rounds", 5, "the rounds of each measurement")
 	flag.DurationVar(&s.duration, "duration", 3*time.Second, "how long a round of lookups takes; at least 1s")
@@ -65,7 +73,7 @@ func main() {
 	unknownPart := slices.ContainsFunc(flag.Args(), func(name string) bool { return parts[name] == nil })
 	tooSmall := s.passports < 100 || s.rounds < 1 || min(s.duration, s.idle) < time.Second
 	if s.program == "" || flag.NArg() == 0 || unknownPart || tooSmall {
-		fmt.Fprintln(os.Stderr, "Give -dcann, and some of the parts lookups, contact, batch, audit, loopback, changes and cache.")
+		fmt.Fprintln(os.Stderr, "Give -dcann, and some of the parts", slices.Sorted(maps.Keys(parts)))
 		flag.Usage()
 		os.Exit(2)
 	}
@@ -76,9 +84,15 @@ func main() {
 	}
 }
 
-func run(s settings, names []string) error {
+func run(s settings, names []string) (err error) {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
+
+	if slices.ContainsFunc(names, func(name string) bool { return slices.Contains(comparing, name) }) {
+		if s.other, err = otherProgram(ctx, s.other); err != nil {
+			return err
+		}
+	}
 
 	for _, name := range names {
 		log.Println("  ", name)
@@ -87,6 +101,14 @@ func run(s settings, names []string) error {
 		}
 	}
 	return nil
+}
+
+// otherProgram returns the absolute path of the flag -other, or else builds the last release.
+func otherProgram(ctx context.Context, given string) (string, error) {
+	if given == "" {
+		return released.Last().Binary(ctx)
+	}
+	return filepath.Abs(given)
 }
 
 func fromAfar(part func(*bench)) func(context.Context, settings) error {
@@ -101,18 +123,10 @@ func (s settings) inWorld(ctx context.Context, program string, roundTrip time.Du
 		return err
 	}
 
-	config := distance.Config{RegistryProgram: program, UserProgram: program, RoundTrip: roundTrip, Nodes: 1,
-		Users: []string{"company", "small-company", "reference"}}
+	config := distance.Config{RegistryProgram: program, UserProgram: program, Line: distance.Line{RoundTrip: roundTrip}, Nodes: 1,
+		Users: []string{"company", "small-company", "reference", "holder", "other-holder", "vault"}}
 	return distance.Run(ctx, config, func(w *distance.World) {
 		part(&bench{settings: s, World: w, country: w.Countries[0], company: w.Site("company")})
-	})
-}
-
-// connect has a resolver make its first contact with the country.
-func (b *bench) connect(resolver *distance.Server) {
-	b.Await("the first contact", func() error {
-		_, err := resolver.Lookup(b.country.Vault.ID)
-		return err
 	})
 }
 

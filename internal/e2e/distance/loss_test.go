@@ -1,0 +1,139 @@
+//go:build e2e && linux
+
+package distance
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/internal/e2e/released"
+	"github.com/dcann/dcann/internal/testkit/proc"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// oneConnection is the last release whose resolver has one connection to each node.
+const oneConnection released.Release = "800603f2443529ff838c74654ec77cca5bbffaec"
+
+const (
+	lossyLookups = 10 * LookupRate
+	lossyBatch   = 1000
+)
+
+// A resolver with its default settings looks up a busy country over bad lines, with each kind of congestion control.
+func TestLossyLines(t *testing.T) {
+	config := Config{RegistryProgram: program(t), UserProgram: program(t), Line: Clean, Nodes: 1}
+	play(t, config, noLoad, func(r *run) {
+		ids := r.Countries[0].Fill(2*lossyBatch, 2*lossyBatch)
+		for _, congestion := range []string{CUBIC, BBR} {
+			r.SetCongestionControl(congestion)
+
+			r.withResolver(func(resolver *Server) {
+				r.lookUpOver(congestion, Lossy, resolver, ids[:lossyLookups])
+				r.lookUpOver(congestion, VeryLossy, resolver, ids[lossyLookups:2*lossyLookups])
+			})
+			r.withResolver(func(resolver *Server) {
+				r.wantAnswered(congestion+", a jump of the load", resolver.Jump(ids[:QuietIDs+lossyLookups]), 97)
+			})
+			r.withResolver(func(resolver *Server) { r.batchOver(congestion, VeryLossy, resolver, ids) })
+			r.withResolver(func(resolver *Server) { r.batchOver(congestion, Thin, resolver, ids) })
+		}
+	})
+}
+
+// The resolver needs nothing new of a node, nor of the proxy before it.
+func TestLossyLineToEarlierNodeBehindCaddy(t *testing.T) {
+	node, err := oneConnection.Binary(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	config := Config{RegistryProgram: node, UserProgram: program(t), Line: Clean, Nodes: 1}
+	play(t, config, noLoad, func(r *run) {
+		c := r.Countries[0]
+		ids := c.Fill(2*lossyBatch, 2*lossyBatch)
+		r.withResolver(func(resolver *Server) { r.lookUpOver("without a proxy", Lossy, resolver, ids[:lossyLookups]) })
+
+		company := r.Site("company")
+		r.WriteFile("trust.txt", company.Run("zone trust %s"+ZoneFlags, c.Code)+"\n")
+		const address = "127.0.0.1:7999"
+		resolver := company.serve("proxied-resolver", "http://"+address,
+			"resolver --data proxied --listen %s --trust trust.txt --registry %s", address, r.startCaddy(c))
+		resolver.awaitReady()
+		resolver.Connect(c)
+
+		r.batchOver("through Caddy", VeryLossy, resolver, ids)
+		r.lookUpOver("through Caddy", Lossy, resolver, ids[len(ids)-lossyLookups:])
+	})
+}
+
+// startCaddy puts a proxy before a country's first node, and returns its URL.
+func (r *run) startCaddy(c *Country) string {
+	const port = 8443
+	r.WriteFile("Caddyfile", fmt.Sprintf(`{
+	admin off
+	auto_https off
+}
+:%d {
+	tls tls-cert.pem tls-key.pem
+	reverse_proxy %s
+}
+`, port, c.Nodes[0].URL))
+
+	cmd := c.Site.command("env", "HOME="+r.dir, "SSL_CERT_FILE=tls-cert.pem", "caddy", "run", "--config", "Caddyfile")
+	caddy, err := proc.Launch(cmd)
+	r.Must(err)
+	r.t.Cleanup(func() { caddy.Close() })
+
+	r.Await("Caddy", func() error {
+		_, err := c.Site.Get(c.Site.url(port) + wire.PathReady)
+		return err
+	})
+	return c.Site.url(port)
+}
+
+// withResolver runs a scene with a new resolver, which has made its first contact with the first country.
+func (r *run) withResolver(scene func(*Server)) {
+	company := r.Site("company")
+	company.SetLines(Clean)
+	resolver := company.StartResolver("")
+	resolver.Connect(r.Countries[0])
+
+	scene(resolver)
+	resolver.Stop()
+}
+
+// lookUpOver wants nearly all lookups answered: one whose packets are lost several times in a row misses its deadline. Over one
+// connection, a third or more fail.
+func (r *run) lookUpOver(what string, line Line, resolver *Server, ids []registry.ID) {
+	resolver.Site.SetLines(line)
+	what = fmt.Sprintf("%s, %d lookups a second at %v%% loss", what, LookupRate, line.Loss)
+	r.wantAnswered(what, resolver.LookUpAtRate(LookupRate, ids), 99.5-line.Loss)
+}
+
+func (r *run) wantAnswered(what string, got Lookups, percent float64) {
+	if got.Answered() < percent {
+		r.t.Errorf("%s: %d of %d lookups FAILED, want %v%% answered. The first: %v", what, len(got.Failures), len(got.Millis), percent,
+			got.Failures[0])
+		return
+	}
+	r.t.Logf("%s: %d of %d lookups have failed", what, len(got.Failures), len(got.Millis))
+}
+
+// batchOver resolves the first passports in a batch, and meanwhile looks up some of the others singly.
+func (r *run) batchOver(what string, line Line, resolver *Server, ids []registry.ID) {
+	const singleRate = 2
+	resolver.Site.SetLines(line)
+	what = fmt.Sprintf("%s, a batch at %v Mbit/s and %v%% loss", what, line.Mbit, line.Loss)
+
+	var singles Lookups
+	r.setUp(func() { singles = resolver.LookUpAtRate(singleRate, ids[lossyBatch:][:20*singleRate]) }, func() {
+		began := time.Now()
+		if failures := resolver.Batch(ids[:lossyBatch]); len(failures) > 0 {
+			r.t.Errorf("%s: %d of %d lookups FAILED. The first: %v", what, len(failures), lossyBatch, failures[0])
+		}
+		r.t.Logf("%s took %v", what, time.Since(began).Round(time.Second))
+	})
+	r.wantAnswered(what+", single lookups beside it", singles, 90)
+}

@@ -1,0 +1,75 @@
+//go:build e2e && linux
+
+package distance
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// Three voters are at three sites. The leader's site then drops large packets, as a tunnel with a wrong MTU does. Heartbeats
+// still pass.
+func TestLeaderBehindSmallMTUGivesWay(t *testing.T) {
+	near := Line{RoundTrip: 30 * time.Millisecond}
+	config := Config{RegistryProgram: program(t), UserProgram: program(t), Line: near, Nodes: 1}
+	play(t, config, noLoad, func(r *run) {
+		voters := r.startVoters(r.Site("company"), r.Site("laptop"), r.Site("wallet"))
+		leader := r.awaitLeader(voters)
+		others := slices.DeleteFunc(slices.Clone(voters), func(s *Server) bool { return s == leader })
+
+		// A new passport's operation does not fit into one packet.
+		write := func() error {
+			_, err := others[0].Site.Try("wallet init --wallet %s --sheet %[1]s.txt --timeout 3s --proof-wait 0 --registry %s",
+				fmt.Sprint("wallet-", time.Now().UnixNano()), others[0].URL)
+			return err
+		}
+		r.Await("a write", write)
+
+		leader.Site.SetLines(Line{RoundTrip: near.RoundTrip, MTU: 1400})
+		began := time.Now()
+		r.awaitLeader(others)
+		r.Await("a write under the new leader", write)
+		if took := time.Since(began); took > 30*time.Second {
+			t.Errorf("writes have paused for %v, want at most 30 s", took)
+		}
+
+		if page, err := leader.Site.Get(leader.URL + wire.PathReady); err == nil && !strings.Contains(string(page), "not in touch") {
+			t.Errorf("the former leader says %q, want its fault", page)
+		}
+	})
+}
+
+// startVoters starts a registry outside the root zone, with one node at each site.
+func (r *run) startVoters(sites ...*Site) (voters []*Server) {
+	var members string
+	for _, site := range sites {
+		members += fmt.Sprintf(" --node %s=%s:%d,0.0.0.0:%d", site.name, site.address, raftPort, nodePort)
+	}
+	sites[0].Run("cluster init --dir xe --country xe --log-host xe.example %s"+tlsFlags, members)
+
+	url := fmt.Sprintf("https://127.0.0.1:%d", nodePort)
+	for _, site := range sites {
+		voters = append(voters, site.serve("xe-"+site.name, url, "serve --config xe/%s/node.yaml", site.name))
+	}
+	for _, voter := range voters {
+		voter.awaitReady()
+	}
+	return voters
+}
+
+func (r *run) awaitLeader(among []*Server) (leader *Server) {
+	r.Await("a leader", func() error {
+		for _, leader = range among {
+			if leads, _ := leader.metric("dcann_raft_leader "); leads == 1 {
+				return nil
+			}
+		}
+		return fmt.Errorf("none of %d nodes leads", len(among))
+	})
+	return leader
+}
