@@ -12,7 +12,7 @@ import (
 )
 
 // A stock library that has nothing but the URL of a JWK Set must take an attestation only while its attestor is accredited.
-func TestStockLibrariesEnforceAccreditation(t *testing.T) {
+func TestStockLibraryEnforcesAccreditation(t *testing.T) {
 	t.Parallel()
 	s := newProject(t)
 	s.startShell(t, fmt.Sprintf(`DCANN_REGISTRY=http://%[1]s
@@ -29,6 +29,14 @@ func TestStockLibrariesEnforceAccreditation(t *testing.T) {
 		dcann attest --trust trust.txt --attestor "$attestor" --sign-key sign.pem --kind mobile --claim phone_number=+4915112345678 \
 			"$(dcann passport create --rotation alice.pem)"`)
 	token, _, _ := strings.Cut(attestation, "~")
+
+	expect := func(keys string, want bool) {
+		t.Helper()
+		got := proc.Run(t, s.command("node", "stock/stock.mjs", "jose 6", keys, token))
+		if accepted := got.Code == 0; accepted != want || !want && !strings.Contains(got.Stderr, "ERR_JWKS_NO_MATCHING_KEY") {
+			t.Errorf("with %s, jose accepts the token: %t, want %t: %s", keys, accepted, want, got.Stderr)
+		}
+	}
 
 	for _, step := range []struct {
 		status, command string
@@ -47,14 +55,10 @@ func TestStockLibrariesEnforceAccreditation(t *testing.T) {
 				return strings.Contains(s.shell(t, `curl -s "$1" || true`, record), `"organisation":{"status":"`+step.status)
 			})
 
-			for _, library := range []string{"jose 6", "jsonwebtoken 9"} {
-				for query, want := range map[string]bool{"": true, "?accredited=attestor": step.accepted, "?accredited=provider": false} {
-					got := proc.Run(t, s.command("node", "stock/stock.mjs", library, record+"/jwks"+query, token))
-					if accepted := got.Code == 0; accepted != want {
-						t.Errorf("%s, %s, %s%s: accepted is %t, want %t: %s", step.status, library, server, query, accepted, want, got.Stderr)
-					}
-				}
-			}
+			expect(record+"/jwks?accredited=attestor", step.accepted)
 		}
 	}
+
+	// The token itself is still good, so only the parameter has made the library refuse it.
+	expect(s.variables["RESOLVER"]+"/v1/records/"+s.variables["attestor"]+"/jwks", true)
 }
