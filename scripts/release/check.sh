@@ -5,10 +5,11 @@
 #
 #   check.sh SYSTEM FIRST-DAY-SYSTEM
 #   check.sh --first-day FIRST-DAY-SYSTEM    makes the release once, and types only docs/guides/first-day.md
+#   check.sh --running FIRST-DAY-SYSTEM      the same for docs/running.md
 set -euo pipefail
 # The mounts and the machines end with this script, also after SIGKILL.
 [ $$ = 1 ] || exec unshare --mount --pid --fork --kill-child --mount-proc "$0" "$@"
-[ "$1" = --first-day ] || system=$(realpath -e "$1")
+[[ $1 = --first-day || $1 = --running ]] || system=$(realpath -e "$1")
 first_day=$(realpath -e "$2")
 cd "$(dirname "$0")/../.."
 one_user=443de071f0cef60520578c6b53efa23b473af93b # the last release whose servers all have the user dcann
@@ -22,23 +23,49 @@ overlay() {
   mount -t overlay -o "lowerdir=$1,upperdir=$2.changes,workdir=$2.work" overlay "$2"
 }
 
-check_first_day() {
-  echo '-- the first day'
+prepare_servers() {
   overlay "$first_day" "$work/prepared"
-  cp -r "$work/other clone/docs" scripts/release/{blocks,check-backups,check-first-day}.sh "$work/prepared/root/"
+  cp -r "$work/other clone/docs" scripts/release/{blocks,check-backups,check-first-day,check-running}.sh "$work/prepared/root/"
   scripts/release/machine.sh run "$work/prepared" ./check-first-day.sh prepare
   umount "$work/prepared"
-  for host in country{,-n1,-n2,-n3}; do overlay "$work/prepared.changes:$first_day" "$work/$host"; done
-  cp -r "$work/first" "$work/country/root/"
-  PEERS='n1 n2 n3' scripts/release/machine.sh run "$work/country" ./check-first-day.sh first_day
+}
+
+# on_new_servers NAME COMMAND... boots a laptop and three servers, and runs the command on the laptop.
+on_new_servers() {
+  local host
+  for host in "$work/$1"{,-n1,-n2,-n3}; do overlay "$work/prepared.changes:$first_day" "$host"; done
+  cp -r "$work/first" "$work/$1/root/"
+  PEERS='n1 n2 n3' scripts/release/machine.sh run "$work/$1" "${@:2}"
+
+  for host in "$work/$1"{,-n1,-n2,-n3}; do
+    umount "$host"
+    rm -rf "$host"{,.changes,.work}
+  done
+}
+
+check_running() {
+  echo '-- running a registry'
+  on_new_servers registry ./check-running.sh
+}
+
+check_first_day() {
+  echo '-- the first day'
+  on_new_servers country ./check-first-day.sh first_day
 }
 
 scripts/release.sh --out "$work/first" linux/amd64
 git clone --quiet . "$work/other clone"
-if [ "$1" = --first-day ]; then
-  check_first_day
-  exit
-fi
+prepare_servers
+case $1 in
+  --first-day)
+    check_first_day
+    exit
+    ;;
+  --running)
+    check_running
+    exit
+    ;;
+esac
 
 lintian --allow-root --fail-on error "$work"/first/*.deb >"$work/lintian" 2>&1 &
 lintian=$!
@@ -74,13 +101,14 @@ on_new_machine() {
   rm -rf "$machine"{,.changes,.work}
 }
 
-# Beside the first day, since both mostly wait.
+# Beside the checks on three servers, since all mostly wait.
 for format in deb rpm; do
   on_new_machine $format new
   on_new_machine $format upgraded rebooted
 done &
 packages=$!
 
+check_running
 check_first_day
 
 wait $packages
