@@ -111,7 +111,7 @@ func (c *contract) find(method, path string) *operation {
 		method = http.MethodGet
 	}
 	for _, op := range c.operations {
-		if op.method == method && op.path == template(path) {
+		if op.method == method && op.path == pathTemplate(path) {
 			return op
 		}
 	}
@@ -228,9 +228,9 @@ func (c *contract) checkUnrouted(a answer) error {
 	return c.problem.Validate(list[0])
 }
 
-// template returns the path in the file that matches a request's path. A path of DID Resolution may lack the
+// pathTemplate returns the path in the file that matches a request's path. A path of DID Resolution may lack the
 // DID.
-func template(path string) string {
+func pathTemplate(path string) string {
 	switch {
 	case strings.HasPrefix(path+"/", wire.PathIdentifiers):
 		return wire.PathIdentifiers + "{did}"

@@ -48,7 +48,7 @@ func TestOpenAPIHasEveryRoute(t *testing.T) {
 		for _, r := range f.routes {
 			for _, m := range r.methods {
 				if m != http.MethodHead {
-					got = append(got, m+" "+template(strings.NewReplacer(":did", "x", "*", "x").Replace(r.name)))
+					got = append(got, m+" "+pathTemplate(strings.NewReplacer(":did", "x", "*", "x").Replace(r.name)))
 				}
 			}
 		}
