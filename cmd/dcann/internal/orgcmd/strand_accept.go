@@ -1,15 +1,14 @@
 package orgcmd
 
 import (
-	"cmp"
 	"context"
+	"fmt"
 	"slices"
 
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/lists"
-	"github.com/dcann/dcann/cmd/dcann/internal/render"
 	"github.com/dcann/dcann/cmd/dcann/internal/signing"
 	"github.com/dcann/dcann/cmd/dcann/internal/strands"
 	"github.com/dcann/dcann/registry"
@@ -137,8 +136,11 @@ func runAccept(ctx context.Context, opts *acceptOptions) error {
 		return err
 	}
 
-	s.Say("the provider has %s strand %s of passport %s%s", opts.word(), cmp.Or(strand.Strand.ID, ref.name, string(sent.Strand)),
-		passport, render.After(", which has the path ", strand.Strand.Path))
+	details := ""
+	if strand.Text != "" {
+		details = fmt.Sprintf(": it is called %s, and has the path %s", strand.Strand.ID, strand.Strand.Path)
+	}
+	s.Say("the provider has %s strand %s of passport %s%s", opts.word(), sent.Strand, passport, details)
 	return s.ShowName(acceptResult{result, strand.Strand.Path}, "statement", string(result.Op))
 }
 

@@ -190,7 +190,7 @@ func (p *Prover) Show(ctx context.Context, arg string, document bool) error {
 	return p.session.Show(r, func(w io.Writer) {
 		record := recordOf(r)
 		record.Proof = nil // proofLines says more
-		render.WriteRecord(w, record)
+		render.WriteLookup(w, record)
 		for i, text := range proofLines(r) {
 			_ = cli.PrintLine(w, "  %-10s %s", cli.First(i, "proved"), text)
 		}

@@ -74,7 +74,7 @@ func ShowRecord(ctx context.Context, s *cli.Session, arg string) error {
 	if err != nil {
 		return err
 	}
-	return s.Show(r, func(w io.Writer) { WriteRecord(w, r) })
+	return s.Show(r, func(w io.Writer) { WriteLookup(w, r) })
 }
 
 // Caveats returns the reasons why a resolver's answer may be out of date. p is nil in a node's answer.
@@ -96,6 +96,19 @@ func Caveats(p *wire.Proof) (all []string) {
 
 // PrivateByDefault explains a passport without public strands. It is the same whether or not the holder has private ones.
 const PrivateByDefault = "strands are private by default: a lookup does not show whether there are any, and a grant leads to them"
+
+// ShowsNoStrand reports whether r is an active passport without a public strand.
+func ShowsNoStrand(r wire.Record) bool {
+	return r.Kind == registry.Passport && r.Status == registry.Active && len(r.Strands) == 0
+}
+
+// WriteLookup is WriteRecord for a reader who sees only the public strands. It says why there may be none.
+func WriteLookup(w io.Writer, r wire.Record) {
+	WriteRecord(w, r)
+	if ShowsNoStrand(r) {
+		_ = cli.PrintLine(w, "  %-10s %s", "", PrivateByDefault)
+	}
+}
 
 // WriteRecord writes a record as text.
 func WriteRecord(w io.Writer, r wire.Record) {
@@ -151,9 +164,6 @@ func WriteRecord(w io.Writer, r wire.Record) {
 
 	if r.Kind == registry.Passport && r.Record != nil {
 		line("strands", "%d disclosed (the record has %d digests, with hidden strands and padding)", len(r.Strands), len(s.Strands))
-		if len(r.Strands) == 0 {
-			line("", "%s", PrivateByDefault)
-		}
 	}
 	var rows [][]string
 	for _, strand := range r.Strands {

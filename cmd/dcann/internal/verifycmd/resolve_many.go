@@ -25,7 +25,7 @@ func resolveMany(ctx context.Context, s *cli.Session, args []string, flags lists
 	withoutStrands := 0
 	counting := func(ctx context.Context, items []lists.Item, report func(lists.Answer) error) error {
 		return resolve(ctx, items, func(found lists.Answer) error {
-			if showsNoStrand(found.Shown) {
+			if found.Shown != nil && render.ShowsNoStrand(*found.Shown) {
 				withoutStrands++
 			}
 			return report(found)
@@ -43,11 +43,6 @@ func resolveMany(ctx context.Context, s *cli.Session, args []string, flags lists
 			render.Counted(withoutStrands, "passport", "passports"), render.PrivateByDefault)
 	}
 	return err
-}
-
-// showsNoStrand reports whether r is an active passport without a public strand. r may be nil.
-func showsNoStrand(r *wire.Record) bool {
-	return r != nil && r.Kind == registry.Passport && r.Status == registry.Active && len(r.Strands) == 0
 }
 
 // believing returns a lists.Resolver that asks a node in batches, and verifies nothing.
