@@ -47,8 +47,8 @@ func signDecisions(ctx context.Context, opts *signOptions, text []byte) error {
 	}
 
 	if agreed, until, handedIn := f.AgreedTime(); handedIn {
-		s.Say("signed. Before %s, start dcann submit %s: it waits until %s, and sends the update and the approval together",
-			until.Format(time.RFC3339), cmp.Or(opts.out, "FILE"), agreed.Format(time.RFC3339))
+		s.Say("signed. Start dcann submit %s: it waits until %s, and sends the update and the approval together. "+
+			"After %s it is too late", cmp.Or(opts.out, "FILE"), agreed.Format(time.RFC3339), until.Format(time.RFC3339))
 	} else {
 		from, until := sendingTime(at.Unix(), f.Policy)
 		saySigned(s, from, until, opts.out)
