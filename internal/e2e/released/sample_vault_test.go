@@ -32,7 +32,9 @@ func storeVault(s *site) {
 	}
 
 	s.run("gate backup --data gate --to gate.backup")
+	s.storePieces("")
 	s.run("grant revoke %s", g.revocable)
+	s.storePieces("--journal")
 	s.recordOutput("receipts")
 	s.recordOutput("grant list --all")
 	if s.releaseAtLeast("895a4e1") {
@@ -75,6 +77,10 @@ func openVault(s *site) {
 		s.openDesk()
 	}
 
+	if s.releaseAtLeast("800603f") {
+		s.withGateFromPieces(start, expectServing)
+	}
+
 	// Lose the gate's data, and restore the release's backup.
 	s.stopServer("gate", syscall.SIGKILL)
 	s.must(os.RemoveAll(s.path("gate")))
@@ -86,6 +92,35 @@ func openVault(s *site) {
 	if s.releaseAtLeast("895a4e1") {
 		s.openCopy()
 	}
+}
+
+// storePieces adds a backup to a directory, or with --journal only a piece of the journal.
+func (s *site) storePieces(flags string) {
+	if s.releaseAtLeast("800603f") {
+		s.must(os.MkdirAll(s.path("gate-backups"), 0o700))
+		s.run("gate backup --data gate --revocations revocations --dir gate-backups --min-free 1MiB %s", flags)
+	}
+}
+
+var journalTime = regexp.MustCompile(`--accept-journal-copy (\S+Z)`)
+
+// withGateFromPieces restores the gate without its journal, so the revocation must come from a piece. It then puts the journal back.
+func (s *site) withGateFromPieces(start, check func()) {
+	s.stopServer("gate", syscall.SIGKILL)
+	s.must(os.RemoveAll(s.path("gate")))
+	s.must(os.Rename(s.path("revocations"), s.path("revocations.kept")))
+
+	const restore = "gate restore --data gate --revocations revocations %s gate-backups"
+	plan := s.run(restore, "--plan")
+	accepted := journalTime.FindString(plan)
+	if accepted == "" {
+		s.t.Fatalf("the plan names no time for the copy of the journal: %s", plan)
+	}
+	s.run(restore, accepted)
+
+	start()
+	check()
+	s.must(os.Rename(s.path("revocations.kept"), s.path("revocations")))
 }
 
 // storeBenefits stores an attested phone number, an offer, a wish, and a coalition's table with the holder's answer.
