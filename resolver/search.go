@@ -125,7 +125,8 @@ func (s *search) ask(ctx context.Context, country registry.Country, budgeted boo
 		}
 		return nil
 	}
-	a, err := s.answers.get(ctx, country, s.id, Query{Fresh: s.query.Fresh, byHash: true, Miss: throttle}, s.ttl)
+	q := Query{Fresh: s.query.Fresh, Silence: s.query.Silence, byHash: true, Miss: throttle}
+	a, err := s.answers.get(ctx, country, s.id, q, s.ttl)
 
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -182,3 +182,28 @@ func TestBatchDoesNotWaitForSilentCountry(t *testing.T) {
 		}
 	})
 }
+
+// A proxy refuses some requests at once, and leaves another one with a node that hangs.
+func TestProxyErrorsDoNotHideSilence(t *testing.T) {
+	atDistance(t, func(d *distant) {
+		d.options.Backoff = false
+		d.restart()
+		hangs := http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() })
+		refuses := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusBadGateway) })
+		d.serve("node", routeIf(asksFor(d.Alice), hangs, refuses))
+
+		var took time.Duration
+		d.measure(func() {
+			began := time.Now()
+			d.wantError(d.Alice, Unreachable, "")
+			took = time.Since(began)
+		}, func() {
+			for i := range 20 {
+				d.wantError(unknownID("xz", i), Unreachable, "")
+			}
+		})
+		if took != d.options.Silence {
+			d.Errorf("the lookup failed after %s, want %s", took, d.options.Silence)
+		}
+	})
+}

@@ -2,6 +2,7 @@ package holder
 
 import (
 	"context"
+	"slices"
 	"sync"
 
 	"github.com/dcann/dcann/internal/holder/inventory"
@@ -54,8 +55,7 @@ func (dev *Device) OpenFor(ctx context.Context, r *grant.Request) (_ *Passport, 
 	p := newPassport(rec)
 
 	p.Consent.parties.beginProof(ctx, &running, r.Company)
-	kept, _ := dev.Wallet.Dir.Strands(dev.Owner.Passport) // record.open reports a damaged file
-	for _, provider := range providersFor(r, kept) {
+	for _, provider := range providersFor(r, dev.keptStrands()) {
 		p.Consent.parties.beginProof(ctx, &running, provider)
 	}
 
@@ -69,6 +69,22 @@ func (dev *Device) OpenFor(ctx context.Context, r *grant.Request) (_ *Passport, 
 		p.Consent.gates.beginDiscovery(ctx, &running, provider)
 	}
 	return p, stop, nil
+}
+
+// keptStrands returns the strands in force by the kept proof, as far as the wallet directory has them.
+func (dev *Device) keptStrands() []registry.Disclosure {
+	kept := dev.keptRecord(dev.Owner.Passport)
+	all, _ := dev.Wallet.Dir.Strands(dev.Owner.Passport) // record.open reports a damaged file
+	return slices.DeleteFunc(all, func(d registry.Disclosure) bool { return !slices.Contains(kept.Strands, d.Digest) })
+}
+
+// keptRecord returns the last record in the kept proof of id, or an empty one.
+func (dev *Device) keptRecord(id registry.ID) *registry.Record {
+	records := inventory.Records(dev.operationsInKeptProof(id))
+	if len(records) == 0 {
+		return new(registry.Record)
+	}
+	return records[len(records)-1]
 }
 
 // providersFor returns the providers that an answer to the request will probably ask. A sign-in looks for a grant at each vault.
@@ -111,11 +127,7 @@ type gateAt struct {
 
 // beginDiscovery reads the public metadata of a gate, at the endpoint in the provider's kept proof.
 func (gs *gates) beginDiscovery(ctx context.Context, running *sync.WaitGroup, provider registry.ID) {
-	records := inventory.Records(gs.device.operationsInKeptProof(provider))
-	if len(records) == 0 {
-		return
-	}
-	kept := records[len(records)-1]
+	kept := gs.device.keptRecord(provider)
 	transport, err := gs.transport(provider)
 	if err != nil || len(kept.Endpoints) == 0 {
 		return

@@ -43,7 +43,7 @@ func (s *Server) Find(r *http.Request, id registry.ID, fresh bool) (*resolver.Re
 
 	ctx, cancel := context.WithTimeout(r.Context(), p.Deadline)
 	defer cancel()
-	query := p.query(r, lookup{fresh: fresh}, nil)
+	query := p.query(r, lookup{id: id, fresh: fresh}, nil)
 	query.RecordOnly = true
 	found, err := p.Resolver.Find(ctx, string(id), query)
 	if e, failed := errors.AsType[*resolver.Error](err); failed && e.Kind == resolver.Gone {

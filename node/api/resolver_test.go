@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net/http"
+	"net/http/httptest"
 	"regexp"
 	"strings"
 	"sync/atomic"
@@ -446,6 +447,18 @@ func TestResolverRefusesOnlyTheIdentifierThatMissesTooOften(t *testing.T) {
 
 		b.askResolver(t, wire.RecordPath(alice.id)).want(t, http.StatusOK)
 		b.askResolver(t, wire.RecordPath(vault.id)+"?consistency=linearizable").want(t, http.StatusOK)
+
+		// The same holds on the routes that a program adds.
+		const fresh = true
+		request := httptest.NewRequest(http.MethodGet, "/keyring", nil)
+		var err error
+		for range 2 * missBurstSeconds {
+			_, err = b.resolver.Server.Find(request, alice.id, fresh)
+		}
+		_, other := b.resolver.Server.Find(request, vault.id, fresh)
+		if !errors.Is(err, registry.Quota) || other != nil {
+			t.Errorf("Find: got %v for the passport and %v for another record, want only the first refused", err, other)
+		}
 	})
 }
 

@@ -2,6 +2,7 @@ package client
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"github.com/dcann/dcann/registry/wire"
@@ -12,6 +13,9 @@ type description struct {
 	lock    chan struct{} // held during a fetch, so that concurrent calls share it; guards the other fields
 	about   wire.Registry
 	expires time.Time
+
+	err      error // of the last fetch, for the calls that have waited for it
+	failedAt time.Time
 }
 
 // Registry fetches the registry's description of itself.
@@ -29,6 +33,7 @@ func (c *Client) described(ctx context.Context, fetch func() (wire.Registry, err
 		return fetch()
 	}
 
+	called := time.Now()
 	kept := &c.description
 	select {
 	case kept.lock <- struct{}{}:
@@ -39,8 +44,15 @@ func (c *Client) described(ctx context.Context, fetch func() (wire.Registry, err
 	if time.Now().Before(kept.expires) {
 		return kept.about, nil
 	}
+	if kept.failedAt.After(called) {
+		return wire.Registry{}, kept.err
+	}
 
 	about, err := fetch()
+	if err != nil && ctx.Err() == nil && !errors.Is(err, ErrNoLog) {
+		kept.err = err
+		kept.failedAt = time.Now()
+	}
 	if err == nil && about.CheckpointKey != "" {
 		kept.about = about
 		kept.expires = time.Now().Add(c.options.DescriptionAge)

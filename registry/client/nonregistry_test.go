@@ -66,6 +66,9 @@ func everyCall(t *testing.T) map[string]func(*Client) error {
 			}
 			return err
 		},
+		"FetchTiles": func(c *Client) error {
+			return errorOf(c.FetchTiles(ctx, newer, func(blank merkle.Tiles) { _ = newer.Extends(older, blank) }))
+		},
 		"Operations": func(c *Client) (err error) {
 			for _, failure := range c.Operations(ctx, someID) {
 				err = failure

@@ -23,7 +23,7 @@ const (
 
 // A resolver with its default settings looks up a busy country over bad lines, with each kind of congestion control.
 func TestLossyLines(t *testing.T) {
-	config := Config{RegistryProgram: program(t), UserProgram: program(t), Line: Clean, Nodes: 1}
+	config := Config{RegistryProgram: program(t), UserProgram: program(t), Line: Clean, Nodes: 3}
 	play(t, config, noLoad, func(r *run) {
 		ids := r.Countries[0].Fill(2*lossyBatch, 2*lossyBatch)
 		for _, congestion := range []string{CUBIC, BBR} {
@@ -34,7 +34,7 @@ func TestLossyLines(t *testing.T) {
 				r.lookUpOver(congestion, VeryLossy, resolver, ids[lossyLookups:2*lossyLookups])
 			})
 			r.withResolver(func(resolver *Server) {
-				r.wantAnswered(congestion+", a jump of the load", resolver.Jump(ids[:QuietIDs+lossyLookups]), 97)
+				r.wantAnswered(congestion+", a jump of the load", resolver.Jump(ids[:QuietIDs+lossyLookups]), 98)
 			})
 			r.withResolver(func(resolver *Server) { r.batchOver(congestion, VeryLossy, resolver, ids) })
 			r.withResolver(func(resolver *Server) { r.batchOver(congestion, Thin, resolver, ids) })
@@ -109,7 +109,7 @@ func (r *run) withResolver(scene func(*Server)) {
 func (r *run) lookUpOver(what string, line Line, resolver *Server, ids []registry.ID) {
 	resolver.Site.SetLines(line)
 	what = fmt.Sprintf("%s, %d lookups a second at %v%% loss", what, LookupRate, line.Loss)
-	r.wantAnswered(what, resolver.LookUpAtRate(LookupRate, ids), 99.5-line.Loss)
+	r.wantAnswered(what, resolver.LookUpAtRate(LookupRate, ids), min(99, 100-line.Loss))
 }
 
 func (r *run) wantAnswered(what string, got Lookups, percent float64) {

@@ -38,9 +38,13 @@ func TestLeaderBehindSmallMTUGivesWay(t *testing.T) {
 			t.Errorf("writes have paused for %v, want at most 30 s", took)
 		}
 
-		if page, err := leader.Site.Get(leader.URL + wire.PathReady); err == nil && !strings.Contains(string(page), "not in touch") {
-			t.Errorf("the former leader says %q, want its fault", page)
-		}
+		r.Await("the former leader to name its fault", func() error {
+			page, err := leader.Site.Get(leader.URL + wire.PathReady)
+			if said := fmt.Sprint(string(page), err); !strings.Contains(said, "not in touch with a majority") {
+				return fmt.Errorf("it says %q", said)
+			}
+			return nil
+		})
 	})
 }
 

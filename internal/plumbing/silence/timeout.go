@@ -1,6 +1,7 @@
 package silence
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"fmt"
@@ -74,24 +75,23 @@ type Timeout struct {
 
 	// Server, if set, is shared by all requests to one server. Their answers then count for each other: on a slow line, a
 	// request waits behind them. Their handshakes do not count, because a kernel also connects to a process that hangs.
+	// Nor does a status of 500 or more, which may be a proxy's.
 	Server *Activity
 }
 
 // RoundTrip implements http.RoundTripper.
 func (t Timeout) RoundTrip(r *http.Request) (*http.Response, error) {
-	body := &timedBody{answers: t.Server, stop: func() {}}
-	if body.answers == nil {
-		body.answers = new(Activity)
-	}
+	own := new(Activity)
+	server := cmp.Or(t.Server, own)
+	body := &timedBody{answers: own, stop: func() {}}
 
 	ctx := r.Context()
 	if t.Limit > 0 {
-		handshake := new(Activity)
-		ctx, body.stop = WithTimeout(ctx, t.Limit, handshake, body.answers)
+		ctx, body.stop = WithTimeout(ctx, t.Limit, own, server)
 		ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
-			DNSDone:          func(httptrace.DNSDoneInfo) { handshake.note() },
-			ConnectDone:      func(string, string, error) { handshake.note() },
-			TLSHandshakeDone: func(tls.ConnectionState, error) { handshake.note() },
+			DNSDone:          func(httptrace.DNSDoneInfo) { own.note() },
+			ConnectDone:      func(string, string, error) { own.note() },
+			TLSHandshakeDone: func(tls.ConnectionState, error) { own.note() },
 		})
 	}
 	body.cause = func() error { return context.Cause(ctx) }
@@ -102,6 +102,9 @@ func (t Timeout) RoundTrip(r *http.Request) (*http.Response, error) {
 		return nil, explain(err, body.cause())
 	}
 
+	if response.StatusCode < http.StatusInternalServerError {
+		body.answers = server
+	}
 	body.answers.note()
 	body.body = response.Body
 	response.Body = body

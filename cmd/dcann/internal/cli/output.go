@@ -13,8 +13,11 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Say writes a message to stderr: a line of text or, with -o json, {"message":"…"}.
+// Say writes a message to stderr: a line of text or, with -o json, {"message":"…"}. It is safe for concurrent use.
 func (s *Session) Say(format string, args ...any) {
+	s.saying.Lock()
+	defer s.saying.Unlock()
+
 	text := outbound.Redact(fmt.Sprintf(format, hint.Args(args)...))
 	if s.Output == "json" {
 		_ = WriteJSON(s.Stderr, map[string]string{"message": text})

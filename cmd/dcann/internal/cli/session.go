@@ -52,6 +52,7 @@ type Session struct {
 	keyring Keyring
 	network Network
 	zone    sharedZone
+	saying  sync.Mutex
 	answers *bufio.Scanner // reads Stdin for Ask
 }
 

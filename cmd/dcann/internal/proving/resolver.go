@@ -47,7 +47,6 @@ type Prover struct {
 	trust    resolver.Trust
 	dir      resolver.Dir // empty without a wallet directory
 	Waited   sync.Map     // country -> *sealWait
-	saying   sync.Mutex
 
 	Hint     registry.Country     // --hint
 	Follower *federation.Follower // nil without a root zone
@@ -148,8 +147,6 @@ func (p *Prover) resolveIn(ctx context.Context, batch *resolver.Batch, id regist
 	}
 
 	if r != nil {
-		p.saying.Lock()
-		defer p.saying.Unlock()
 		for _, refusal := range r.Refused {
 			p.session.Say("WARNING: a node gave an invalid answer, so another node was asked: %v", refusal)
 		}

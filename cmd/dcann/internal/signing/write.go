@@ -77,6 +77,12 @@ func Write(ctx context.Context, s *cli.Session, sub Submission) (wallet.Letter, 
 		return wallet.Letter{}, client.Result{}, err
 	}
 
+	if hasLetter(s.Outbox) { // it is sent without Context.Sign, which would wait
+		if err := s.AwaitZone(ctx); err != nil {
+			return wallet.Letter{}, client.Result{}, err
+		}
+	}
+
 	sign := func(ctx context.Context, iat time.Time) (wallet.Letter, error) {
 		at := Context{Client: c, Key: sub.Key.PrivateKey, IssuedAt: iat.Unix()}
 		at.awaitZone = func() error { return s.AwaitZone(ctx) }
@@ -95,6 +101,15 @@ func Write(ctx context.Context, s *cli.Session, sub Submission) (wallet.Letter, 
 		_ = passports.NoteSent(s.Wallet, s.Registry, l) // only dcann passport list needs it
 	}
 	return l, result, err
+}
+
+// hasLetter reports whether an earlier run has left an object in the outbox, which may be nil.
+func hasLetter(b *wallet.Outbox) bool {
+	if b == nil {
+		return false
+	}
+	_, ok := b.Letter()
+	return ok
 }
 
 // beginTrust starts to refresh the root zone, if the command will verify the proof of its operation.
