@@ -74,8 +74,8 @@ func TestLeaderThatGetsOnlySmallCallsStepsDown(t *testing.T) {
 
 		began := time.Now()
 		testkit.Eventually(t, "another node leads", func() bool {
-			return slices.ContainsFunc(f.others(first.cfg.Name), func(name string) bool {
-				return f.server(name).node().leadership.Leading() != nil
+			return slices.ContainsFunc(f.servers, func(s *server) bool {
+				return s.node() != first && s.node().leadership.Leading() != nil
 			})
 		})
 		if took := time.Since(began); took > writesAfterSilence || !first.health.Assess().Active.Has(wire.AbilityNetwork) {
