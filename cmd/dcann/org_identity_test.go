@@ -1,9 +1,13 @@
 package main
 
 import (
+	"bytes"
 	"context"
 	"fmt"
+	"io"
 	"net/http"
+	"net/http/httputil"
+	"net/url"
 	"os"
 	"strings"
 	"testing"
@@ -11,7 +15,11 @@ import (
 
 	"golang.org/x/term"
 
+	"github.com/dcann/dcann/cmd/dcann/internal/accreditation"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/rogue"
+	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -66,6 +74,13 @@ func TestHandedInUpdateTakesEffectWithItsApproval(t *testing.T) {
 
 		// The only write is the pair, at the agreed time. Its answer is lost.
 		p.interceptPosts(func(w http.ResponseWriter, r *http.Request, registry http.Handler) {
+			body := rogue.Must(io.ReadAll(r.Body))
+			r.Body = io.NopCloser(bytes.NewReader(body))
+			if bytes.Equal(body, rogue.Must(wire.Encode(wire.Approval{}))) { // it only asks whether the node has the route
+				registry.ServeHTTP(w, r)
+				return
+			}
+
 			if r.URL.Path != wire.PathApprovals || time.Now().Before(agreed) {
 				t.Errorf("POST %s at %v: expected the approval at %v", r.URL.Path, time.Now(), agreed)
 			}
@@ -125,6 +140,95 @@ func TestHandedInUpdateChangesNothingUnlessAllIsInOrder(t *testing.T) {
 		p.runLine("org accredit --unsigned ./none ./waits").expect(cli.ExitRefused, "has changed since this update was prepared")
 		p.runLine("submit ./waits.signed").expect(cli.ExitRefused, "has changed since it was read")
 		p.expectShown("Vault", "suspended")
+	})
+}
+
+// A status that is dated ahead would block a suspension.
+func TestApprovalGetsAgreedTimeDespiteSendIn(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		p := newAccreditedProvider(t)
+		p.handIn("update", "1m", "--name Other")
+		p.runLine("org accredit --unsigned ./decision ./update").expect(cli.ExitOK)
+		p.runLine("sign --key ./safe.pem --send-in 1h ./decision").expect(cli.ExitOK, "--send-in is ignored")
+		p.runLine("sign --key ./safe.pem --send-in 8m --out ./signed ./decision").expect(cli.ExitOK)
+		p.runLine("submit ./signed").expect(cli.ExitOK, "accredited  Other")
+		p.runLine("org status --accreditation-key ./safe.pem --status suspended DID").expect(cli.ExitOK)
+	})
+}
+
+func TestHandedInUpdateMayKeepDomainThatWasConfirmedInAnotherWay(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		p := newAccreditedProvider(t)
+		p.runLine("org update DID --key ./owner.pem --domain " + localDomain(t, http.NotFound)).expect(cli.ExitOK)
+		p.runLine("org status --accreditation-key ./safe.pem --status active DID").expect(cli.ExitOK)
+
+		p.handIn("update", "0", "--name Other")
+		p.runLine("org accredit --accreditation-key ./safe.pem --yes ./update").
+			expect(cli.ExitOK, "WARNING", "status 404", "!the domain is confirmed", "accredited  Other")
+	})
+}
+
+func TestSubmitRefusesHopelessApprovalBeforeItWaits(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		p := newAccreditedProvider(t)
+		p.handIn("update", "2m", "--name Other")
+		p.approve("update")
+
+		// The file's policy has a key that the policy in force lacks.
+		former := testkit.Key()
+		f := rogue.Must(accreditation.ParseFile("decision", []byte(textOf(p.file("update.decision")))))
+		f.Policy.Accreditation = []jws.Multikey{former.Public().Multikey()}
+		rogue.Must(0, f.Sign(former, time.Now()))
+		p.writeFile("former.signed", string(f.Bytes()))
+		p.runLine("submit ./former.signed").expect(cli.ExitRefused, "not an accreditation key of the policy in force", "!waiting until")
+
+		// The node answers as it does for a route that it lacks.
+		p.interceptPosts(func(w http.ResponseWriter, r *http.Request, registry http.Handler) {
+			r.URL.Path = "/v1/unknown"
+			registry.ServeHTTP(w, r)
+		})
+		p.runLine("submit ./update.signed").expect(cli.ExitRefused, "upgrade the nodes first", "!waiting until")
+	})
+}
+
+func TestSubmitWaitsOnIfClocksHaveDrifted(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		p := newAccreditedProvider(t)
+		began := time.Now()
+		p.handIn("update", "2m", "--name Other")
+		p.approve("update")
+
+		// The registry's clock is a minute ahead when the wait begins, and no longer when it ends.
+		proxy := httputil.NewSingleHostReverseProxy(rogue.Must(url.Parse(p.registryProxy.URL)))
+		proxy.ModifyResponse = func(res *http.Response) error {
+			if time.Since(began) < 30*time.Second {
+				res.Header.Set("Date", time.Now().Add(time.Minute).UTC().Format(http.TimeFormat))
+			}
+			return nil
+		}
+		drifting := newServer(proxy)
+		defer drifting.Close()
+
+		p.runLine("submit ./update.signed --registry "+drifting.URL).expect(cli.ExitOK, "accredited  Other")
+		if agreed := began.Add(2 * time.Minute).Truncate(time.Second); time.Now().Before(agreed) {
+			t.Errorf("the approval was sent by %v: expected not before %v", time.Now(), agreed)
+		}
+	})
+}
+
+func TestChangeOfIdentityOfPendingOrganisation(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		// It has never been accredited.
+		p := registerProvider(t)
+		p.writeFile("safe.pem", textOf(p.accreditation))
+		p.runLine("org update DID --unsigned ./first.json --name Other").expect(cli.ExitOK, "!to stay accredited")
+		p.runLine("sign --key ./owner.pem --out ./first ./first.json").expect(cli.ExitOK, "is not active now, send it yourself")
+		p.runLine("org accredit --accreditation-key ./safe.pem --yes ./first").
+			expect(cli.ExitOK, `name          "Other"`, "roles         provider", "never been accredited")
+
+		// It changes its name back.
+		p.runLine("org update DID --key ./owner.pem --name Mistake").expect(cli.ExitOK)
+		p.runLine("org update DID --unsigned ./back.json --name Other").expect(cli.ExitOK, "!to stay accredited")
 	})
 }
 

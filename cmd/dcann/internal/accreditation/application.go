@@ -68,6 +68,11 @@ func fetchApplication(ctx context.Context, c *client.Client, id registry.ID) (*A
 // HandedIn reports whether the application is an update that the registry does not have yet.
 func (p *Application) HandedIn() bool { return p.handedIn }
 
+// KeepsDomain reports whether the application has the domain that its last accreditation confirmed.
+func (p *Application) KeepsDomain() bool {
+	return p.accredited != nil && p.accredited.Domain == p.Head.Record.Domain
+}
+
 // statusesWait is how long the registry may take to publish its newest statuses.
 const statusesWait = 10 * time.Second
 

@@ -254,7 +254,7 @@ func (d Decision) warnings() []string {
 	return all
 }
 
-// Sign gives each approval its status, with this time of signing. That of a handed-in update is not before the agreed time.
+// Sign gives each approval its status, with this time of signing. That of a handed-in update gets the agreed time instead.
 func (f *File) Sign(key jws.PrivateKey, at time.Time) error {
 	if signer := key.Public().Multikey(); !slices.Contains(f.Policy.Accreditation, signer) {
 		return cli.Usagef("the key %s is not an accreditation key of country %s: expected one of %v", signer, f.Policy.Country,
@@ -266,7 +266,7 @@ func (f *File) Sign(key jws.PrivateKey, at time.Time) error {
 		if err := checkAgreedTime(update, f.Policy, at); err != nil {
 			return err
 		}
-		iat = max(iat, update.Iat)
+		iat = update.Iat
 	}
 
 	for i, d := range f.Decisions {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"time"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
@@ -13,6 +14,7 @@ import (
 	"github.com/dcann/dcann/internal/holder/inventory"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/wire"
 )
 
 // This file handles an update that an organisation has signed and handed in, in place of sending it. The operator approves it
@@ -130,7 +132,7 @@ func (f *File) AgreedTime() (at, until time.Time, ok bool) {
 	return agreedTime(update), lastChance(update, f.Policy), true
 }
 
-// awaitAgreedTime waits until the file's handed-in update is due. It fails at once if the organisation has changed meanwhile.
+// awaitAgreedTime waits until the file's handed-in update is due. It fails at once if the approval cannot succeed.
 //
 // The registry would take the approval some minutes earlier. But a status that is dated ahead blocks a suspension until then.
 func (f *File) awaitAgreedTime(ctx context.Context, s *cli.Session, c *client.Client, status *registry.StatusStatement) error {
@@ -143,10 +145,48 @@ func (f *File) awaitAgreedTime(ctx context.Context, s *cli.Session, c *client.Cl
 	if inventory.Retires(update.Content) { // the registry refuses it a moment too early, and states its clock in whole seconds
 		at = at.Add(2 * time.Second)
 	}
-	if registryTime(c).Before(at) {
-		s.Say("waiting until %s, the time for which the update is signed. Ctrl-C stops this", agreedTime(update).Format(time.RFC3339))
+	if !registryTime(c).Before(at) {
+		return nil
 	}
 
+	if err := checkRegistryTakes(ctx, c, status); err != nil {
+		return err
+	}
+	s.Say("waiting until %s, the time for which the update is signed. Ctrl-C stops this", agreedTime(update).Format(time.RFC3339))
+
+	for registryTime(c).Before(at) {
+		if err := sleepUntil(ctx, c, at); err != nil {
+			return err
+		}
+
+		// The clocks may have drifted apart during the wait. An answer states the registry's anew.
+		if _, err := c.Record(ctx, update.ID); err != nil {
+			return fmt.Errorf("cannot read the registry at the agreed time, so nothing was sent: %w", err)
+		}
+	}
+	return nil
+}
+
+// checkRegistryTakes returns an error if the registry does not know the signer of an approval, or has no route for approvals.
+func checkRegistryTakes(ctx context.Context, c *client.Client, status *registry.StatusStatement) error {
+	about, err := c.Registry(ctx)
+	if err != nil {
+		return err
+	}
+	if !slices.Contains(about.Policy.Accreditation, status.Signer) {
+		return registry.Errorf(registry.Forbidden, "the approval is signed by %s, which is not an accreditation key of the policy "+
+			"in force, so nothing is sent: run dcann org accredit again, and sign with one of %v", status.Signer, about.Policy.Accreditation)
+	}
+
+	// Every node refuses an empty approval. The kind of refusal shows whether it has the route.
+	if _, err := c.SubmitApproval(ctx, wire.Approval{}); errors.Is(err, errors.ErrUnsupported) {
+		return err
+	}
+	return nil
+}
+
+// sleepUntil waits until the registry's clock, as last stated, has reached the agreed time.
+func sleepUntil(ctx context.Context, c *client.Client, at time.Time) error {
 	for {
 		left := at.Sub(registryTime(c))
 		if left <= 0 {

@@ -199,7 +199,8 @@ func accreditOne(ctx context.Context, o *accreditOptions, key cli.Signer, asked 
 // approve shows an application with the results of its checks. It returns an approval if it has passed them.
 func (o *accreditOptions) approve(asked *accreditation.Application, e *accreditation.Entry) (d accreditation.Decision, _ error) {
 	s := o.session
-	if o.prompt.Yes && o.unsigned == "" && asked.IsFirst() { // nobody reviews it, and there is no change to point out
+	unreviewed := o.prompt.Yes && o.unsigned == ""
+	if unreviewed && asked.IsFirst() && !asked.HandedIn() { // there is no change to point out
 		o.confirmed = asked.Summary()
 	} else {
 		for _, line := range asked.Describe(o.epoch) {
@@ -210,13 +211,16 @@ func (o *accreditOptions) approve(asked *accreditation.Application, e *accredita
 	if err := accreditation.CheckName(e.Name); err != nil {
 		return d, err
 	}
-	if err := e.Check.Err(); err != nil && asked.HandedIn() {
-		return d, fmt.Errorf("%w. Nothing is signed. The new domain must confirm the organisation before you can approve its update", err)
-	} else if err != nil {
+	switch err := e.Check.Err(); {
+	case err == nil:
+	case asked.HandedIn() && asked.KeepsDomain(): // the operator has accepted this domain before, so it is only a warning
+	case asked.HandedIn():
+		return d, fmt.Errorf("%w. Nothing is signed. The domain must confirm the organisation before you can approve its update", err)
+	default:
 		return d, fmt.Errorf("%w. Nothing is signed. If you have confirmed the domain in another way, "+
 			"use dcann org desk or dcann org status --status active", err)
 	}
-	if e.Domain != "" {
+	if e.Check.Result == accreditation.Confirmed {
 		s.Say("the domain is confirmed: %s lists this identifier", accreditation.DomainFileURL(e.Domain))
 	}
 	for _, warning := range e.Warnings() {

@@ -88,7 +88,7 @@ func runUpdate(ctx context.Context, opts *updateOptions) error {
 
 	var id registry.ID
 	var remedies []string
-	var newIdentity bool
+	var endsAccreditation bool
 	var domain string  // if it changes
 	var notes []string // true only once the registry has taken the change
 	edit := func(at signing.Context, history *registry.Replay, r *registry.Record) (err error) {
@@ -99,7 +99,11 @@ func runUpdate(ctx context.Context, opts *updateOptions) error {
 			return fmt.Errorf("organisation: %w", err)
 		}
 		was := history.InForce()
-		newIdentity = was != nil && !was.SameIdentity(r)
+		if opts.Unsigned != "" && was != nil && !was.SameIdentity(r) {
+			if endsAccreditation, err = signing.IsActive(ctx, at.Client, history.Lineage().ID); err != nil {
+				return err
+			}
+		}
 		if was != nil && was.Domain != r.Domain {
 			id = history.Lineage().ID
 			domain = r.Domain
@@ -123,7 +127,7 @@ func runUpdate(ctx context.Context, opts *updateOptions) error {
 		for _, remedy := range remedies {
 			s.Say("once this change is signed and submitted, %s", remedy)
 		}
-		if newIdentity {
+		if endsAccreditation {
 			s.Say("to stay accredited, sign with --send-in for a time that you have agreed with the registry's operator, " +
 				"and hand the signed file to the operator")
 		}

@@ -36,7 +36,13 @@ func signDecisions(ctx context.Context, opts *signOptions, text []byte) error {
 		return err
 	}
 
-	at := s.Now().Add(opts.sendIn)
+	at := s.Now()
+	agreed, lastChance, handedIn := f.AgreedTime()
+	if !handedIn {
+		at = at.Add(opts.sendIn)
+	} else if opts.sendIn > 0 {
+		s.Say("--send-in is ignored: the approval of a handed-in update gets the time of that update")
+	}
 	if err := f.Sign(key.PrivateKey, at); err != nil { // again, with the time after the prompt
 		return err
 	}
@@ -46,9 +52,9 @@ func signDecisions(ctx context.Context, opts *signOptions, text []byte) error {
 		}
 	}
 
-	if agreed, until, handedIn := f.AgreedTime(); handedIn {
+	if handedIn {
 		s.Say("signed. Start dcann submit %s: it waits until %s, and sends the update and the approval together. "+
-			"After %s it is too late", cmp.Or(opts.out, "FILE"), agreed.Format(time.RFC3339), until.Format(time.RFC3339))
+			"After %s it is too late", cmp.Or(opts.out, "FILE"), agreed.Format(time.RFC3339), lastChance.Format(time.RFC3339))
 	} else {
 		from, until := sendingTime(at.Unix(), f.Policy)
 		saySigned(s, from, until, opts.out)

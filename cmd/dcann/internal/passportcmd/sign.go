@@ -145,12 +145,13 @@ func saySigned(s *cli.Session, from, until time.Time, out string) {
 		cmp.Or(out, "FILE"))
 }
 
-// sayHandIn is saySigned for an update that changes an organisation's identity.
+// sayHandIn is saySigned for an update that changes an organisation's identity. Offline, its accreditation is not known.
 func sayHandIn(s *cli.Session, op *registry.Operation, from, until time.Time, out string) {
 	file := cmp.Or(out, "FILE")
-	s.Say("signed for %s. Hand %s to the registry's operator, who sends it at that time together with the approval. "+
-		"Make no other update until then", time.Unix(op.Iat, 0).UTC().Format(time.RFC3339), file)
-	s.Say("if you send it alone, between %s and %s with dcann submit %s, the organisation is pending until it is accredited",
+	s.Say("signed for %s. If the organisation is active now, this update alone makes it pending. To avoid that, hand %s "+
+		"to the registry's operator, who sends it at that time together with the approval. Make no other update until then",
+		time.Unix(op.Iat, 0).UTC().Format(time.RFC3339), file)
+	s.Say("if the organisation is not active now, send it yourself between %s and %s: dcann submit %s",
 		from.Format(time.RFC3339), until.Format(time.RFC3339), file)
 }
 

@@ -19,6 +19,15 @@ func ChangesIdentity(history *registry.Replay, next registry.Content) bool {
 	return !history.InForce().SameIdentity(next.Record)
 }
 
+// IsActive reports whether an organisation is accredited now. Only then does a change of its identity cause an outage.
+func IsActive(ctx context.Context, c *client.Client, id registry.ID) (bool, error) {
+	shown, err := c.Record(ctx, id)
+	if err != nil {
+		return false, err
+	}
+	return shown.Organisation != nil && shown.Organisation.Status == registry.OrgActive, nil
+}
+
 // PauseBeforeOutage gives the user at a terminal time to stop an update that makes an active organisation pending. It pauses at
 // most once. gentler says how to avoid the outage.
 func (p *Prompt) PauseBeforeOutage(ctx context.Context, c *client.Client, history *registry.Replay, next registry.Content,
@@ -27,12 +36,8 @@ func (p *Prompt) PauseBeforeOutage(ctx context.Context, c *client.Client, histor
 		return nil
 	}
 
-	shown, err := c.Record(ctx, history.Lineage().ID)
-	if err != nil {
+	if active, err := IsActive(ctx, c, history.Lineage().ID); err != nil || !active {
 		return err
-	}
-	if shown.Organisation == nil || shown.Organisation.Status != registry.OrgActive {
-		return nil
 	}
 
 	p.paused = true
