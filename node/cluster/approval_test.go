@@ -164,6 +164,9 @@ func TestApprovalWaitsForWritesInFlight(t *testing.T) {
 			if err := <-first; err != nil {
 				t.Error(err)
 			}
+			if leader.writes.proposer.approvalInFlight() {
+				t.Error("the refused approval still counts as in flight")
+			}
 		})
 	}
 }
@@ -208,6 +211,35 @@ func TestApprovalIsWholeOrAbsentAfterLeaderCrash(t *testing.T) {
 			t.Errorf("renamed before the retry: %v, want both outcomes", outcomes)
 		}
 		f.mustAgree()
+	})
+}
+
+// TestNodeWithApprovalInFlightWinsNoElection shows what depends on this.
+func TestApprovalIsInFlightUntilItIsCommitted(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		network := newNet()
+		f := startClusterOn(t, 3, network, inMemory, nil)
+		leader := f.waitSettled()
+		r := newRenaming(t, leader)
+
+		network.delay(leader.cfg.Name, "*", 2*batchWait)
+		sent := submitInBackground(t, leader, r.approval())
+		time.Sleep(batchWait + time.Millisecond) // it is proposed by then
+		synctest.Wait()
+		if r.renamed(t, leader) {
+			t.Fatal("the approval is applied already")
+		}
+		if !leader.writes.proposer.approvalInFlight() {
+			t.Error("the uncommitted approval does not count as in flight")
+		}
+
+		if err := <-sent; err != nil {
+			t.Fatal(err)
+		}
+		synctest.Wait()
+		if leader.writes.proposer.approvalInFlight() {
+			t.Error("the committed approval still counts as in flight")
+		}
 	})
 }
 
