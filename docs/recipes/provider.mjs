@@ -101,9 +101,13 @@ function retireKey(id, keyId) {
 
 // Prints an update for the registry's operator, who sends it at the agreed time together with the approval.
 async function rename(id, name, domain, time) {
+  if (!/(Z|[+-]\d\d:\d\d)$/.test(time)) {
+    throw new Error('the time needs a zone, as in 2030-01-31T12:00:00Z')
+  }
+
   const answer = await call(`/v1/records/${id}?consistency=linearizable`)
   const { head, seq, record } = await answer.json()
-  const iat = Date.parse(time) / 1000
+  const iat = Math.floor(Date.parse(time) / 1000)
   const renamed = { ...record, name, domain }
   console.log(await signOperation({ act: 'update', id, prev: head, seq: seq + 1, iat, record: renamed }))
 }

@@ -119,8 +119,12 @@ def retire_key(provider, key_id):
 
 def rename(provider: str, name: str, domain: str, agreed_time: str) -> None:
     """Prints an update for the registry's operator, who sends it at the agreed time together with the approval."""
+    agreed = datetime.fromisoformat(agreed_time.replace("Z", "+00:00"))  # Python reads "Z" only from 3.11 on
+    if agreed.tzinfo is None:
+        sys.exit("the time needs a zone, as in 2030-01-31T12:00:00Z")
+
     last = call("GET", f"/v1/records/{provider}?consistency=linearizable").json()
-    iat = int(datetime.fromisoformat(agreed_time).timestamp())
+    iat = int(agreed.timestamp())
     record = {**last["record"], "name": name, "domain": domain}
     print(sign_operation(act="update", id=provider, prev=last["head"], seq=last["seq"] + 1, iat=iat, record=record))
 

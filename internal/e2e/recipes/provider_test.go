@@ -86,6 +86,11 @@ func (s *fixture) rename(t *testing.T, vault string) {
 	defer site.Close()
 	domain := strings.Replace(site.URL, "http://127.0.0.1", "localhost", 1)
 
+	refusal := s.shell(t, `$program rename rotation.pem "$vault" "Vault Two" "$1" 2030-01-31T12:00:00 2>&1 || true`, domain)
+	if !strings.Contains(refusal, "needs a zone") {
+		t.Errorf("a time without a zone: got %q, want a refusal", refusal)
+	}
+
 	shown := s.shell(t, `$program rename rotation.pem "$vault" "Vault Two" "$1" "$2" > update.txt
 		dcann org accredit --accreditation-key registry/accreditation.pem --yes update.txt 2>&1
 		dcann org show "$vault"`, domain, time.Now().UTC().Format(time.RFC3339))
