@@ -2,11 +2,14 @@
 
     pip install 'pyjwt[crypto]'
     RESOLVER=URL python3 verify.py GRANT PASSPORT COMPANY
+
+GRANT is the grant's text, or a file that has it. PASSPORT and COMPANY are identifiers, did:….
 """
 import json
 import os
 import re
 import sys
+from pathlib import Path
 from urllib.parse import quote
 from urllib.request import urlopen
 
@@ -16,7 +19,14 @@ import jwt
 if "Ed25519" not in jwt.algorithms.get_default_algorithms():
     jwt.register_algorithm("Ed25519", jwt.algorithms.OKPAlgorithm())
 
+if len(sys.argv) != 4 or "RESOLVER" not in os.environ:
+    sys.exit(__doc__)
 grant, passport, company = sys.argv[1:]
+if os.path.isfile(grant):
+    grant = Path(grant).read_text(encoding="utf-8-sig").strip()
+if grant.count(".") != 2 or not passport.startswith("did:") or not company.startswith("did:"):
+    sys.exit(__doc__)
+
 records = f"{os.environ['RESOLVER']}/v1/records"
 
 # A key that the resolver has not cached may be that of her new device.

@@ -24,6 +24,8 @@ func TestRecipes(t *testing.T) {
 	tests := map[string]func(*testing.T){
 		"pages":            testPagesShowRecipes,
 		"grants":           s.testGrants,
+		"new company":      s.testNewCompanyReads,
+		"Python arguments": s.testPythonArguments,
 		"earlier recipes":  s.testEarlierRecipes,
 		"did-resolver":     s.testDIDResolver,
 		"types":            s.testTypes,

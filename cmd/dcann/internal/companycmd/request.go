@@ -32,6 +32,7 @@ as her wallet will check it: purpose, classes and bounds must lie within one acc
 and the answer must go to the accredited domain.
 
 Make a request for each person, and keep it: dcann fetch grant compares her answer with it.
+To compare it in your own code, use -o json, which prints the state and the nonce beside the link.
 
 --shape asks only for records of a known form, which dcann shape list has, and --since only for
 those from a month on. She may choose a later month. A wallet of an earlier release refuses both.
@@ -112,6 +113,7 @@ func showRequest(s *cli.Session, r *grant.Request, walletURL string) error {
 	return s.Show(struct {
 		Link    string    `json:"link"`
 		State   string    `json:"state"`
+		Nonce   string    `json:"nonce"`
 		Expires time.Time `json:"expires"`
-	}{link, r.State, r.Expires.UTC()}, func(w io.Writer) { _ = cli.PrintLine(w, "%s", link) })
+	}{link, r.State, r.Nonce, r.Expires.UTC()}, func(w io.Writer) { _ = cli.PrintLine(w, "%s", link) })
 }

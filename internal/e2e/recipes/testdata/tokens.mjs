@@ -99,6 +99,12 @@ const forged = await signToken(
   { v: 1, iss: alice.id, ...draft },
 )
 
+const afterRetirement = await signToken(
+  alice.signer('grant-retired').key,
+  { kid: `${alice.id}#grant-retired`, typ: 'dcann-grant+jwt' },
+  { v: 1, iss: alice.id, ...draft, iat: now + 61 },
+)
+
 // Each case has a name, the passport that the verifier expects, and the token.
 const good = [
   ['a grant', alice, await alice.grant('grant-1')],
@@ -122,6 +128,7 @@ const bad = [
   ['a token of an auth key, with no grant key left', onlyAuth, await onlyAuth.grant('auth-1')],
   ['a grant of a removed key', alice, await alice.grant('grant-removed')],
   ['a grant of a retired key', alice, await alice.grant('grant-retired')],
+  ['a grant after the retirement of its key', alice, afterRetirement],
   ['a grant of a deactivated passport', deactivated, await deactivated.grant('grant-1')],
 ]
 
