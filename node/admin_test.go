@@ -37,7 +37,7 @@ func TestAdminLevel(t *testing.T) {
 			"one that this release does not know",
 			fmt.Sprint(state.MaxLevel + 1),
 			registry.Invalid,
-			fmt.Sprintf("supports levels up to %d", state.MaxLevel),
+			fmt.Sprintf("supports cluster versions up to %d", state.MaxLevel),
 		},
 		{"no number", "newest", registry.Invalid, "expected a number"},
 		{"nothing", "", registry.Invalid, "expected a number"},

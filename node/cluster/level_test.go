@@ -54,7 +54,8 @@ func TestJoinRefusesReleaseBelowClusterVersion(t *testing.T) {
 		})
 		leader := f.waitSettled()
 		err := leader.Join(timeoutContext(t), calls.Peer{Name: "n4", Address: addressOf("n4")}, false)
-		want := fmt.Sprintf("version of old, which supports levels up to 0, and this registry is at level %d", state.MaxLevel)
+		want := fmt.Sprintf("release of old, which supports cluster versions up to 0, and this registry is at cluster version %d",
+			state.MaxLevel)
 		if !errors.Is(err, registry.Conflict) || !strings.Contains(err.Error(), want) {
 			t.Errorf("Join of an old release: got %v, want Conflict with %q", err, want)
 		}

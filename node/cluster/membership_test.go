@@ -320,7 +320,7 @@ func TestClusterVersionIsRaisedOnlyIfAllMembersSupportIt(t *testing.T) {
 		testkit.Eventually(t, "all know the present level", func() bool {
 			return leader.writes.checkLevel(state.MaxLevel) == nil
 		})
-		expectRefusal("a level to come", state.MaxLevel+1, " runs version ", fmt.Sprintf("levels up to %d:", state.MaxLevel))
+		expectRefusal("a level to come", state.MaxLevel+1, " runs release ", fmt.Sprintf("cluster versions up to %d:", state.MaxLevel))
 
 		f.server("n3").halt()
 		expectRefusal("n3 is silent", state.MaxLevel, "node n3 has not been heard from lately")
@@ -329,7 +329,7 @@ func TestClusterVersionIsRaisedOnlyIfAllMembersSupportIt(t *testing.T) {
 
 		// Now n3 reports an old release. The report is dated an hour ahead, so that it does not expire during the test.
 		leader.reports.Put("n3", report.Received{Report: report.Report{Version: "of old"}, At: time.Now().Add(time.Hour)})
-		expectRefusal("n3 is of old", state.MaxLevel, "node n3 runs version of old, which supports levels up to 0:")
+		expectRefusal("n3 is of old", state.MaxLevel, "node n3 runs release of old, which supports cluster versions up to 0:")
 	})
 }
 

@@ -119,7 +119,7 @@ func (s *Store) LevelProposal(level uint32) (Proposal, error) {
 	switch now := s.Level(); {
 	case level > MaxLevel:
 		return Proposal{}, registry.Errorf(registry.Invalid, "cannot upgrade to cluster version %d: "+
-			"this release supports levels up to %d", level, MaxLevel)
+			"this release supports cluster versions up to %d", level, MaxLevel)
 	case level <= now:
 		return Proposal{}, registry.Errorf(registry.Conflict, "cannot upgrade to cluster version %d: it is %d already",
 			level, now)

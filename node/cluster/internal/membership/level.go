@@ -40,12 +40,12 @@ func CheckLevel(
 
 		r, ok := reports[name]
 		if !ok || now.Sub(r.At) > report.MaxAge {
-			return registry.Errorf(registry.Conflict, "cannot upgrade to level %d: node %s has not been heard from lately, "+
+			return registry.Errorf(registry.Conflict, "cannot upgrade to cluster version %d: node %s has not been heard from lately, "+
 				"so it is not known what its release supports: bring it back, or remove it", level, name)
 		}
 		if r.MaxLevel < level {
-			return registry.Errorf(registry.Conflict, "cannot upgrade to level %d: node %s runs version %s, "+
-				"which supports levels up to %d: upgrade it first", level, name, r.Version, r.MaxLevel)
+			return registry.Errorf(registry.Conflict, "cannot upgrade to cluster version %d: node %s runs release %s, "+
+				"which supports cluster versions up to %d: upgrade it first", level, name, r.Version, r.MaxLevel)
 		}
 		if err := checkUnlogged(level, name, r.Unlogged); err != nil {
 			return err
@@ -61,5 +61,5 @@ func checkUnlogged(level uint32, name string, unlogged uint64) error {
 		return nil
 	}
 	return calls.Unavailable("node %s is still putting the journal into its log, with %d entries to go: "+
-		"the level can be raised when it has caught up, so try again later", name, unlogged)
+		"the cluster version can be raised when it has caught up, so try again later", name, unlogged)
 }

@@ -58,8 +58,8 @@ func (p *Prober) Probe(ctx context.Context, request Request) error {
 		return registry.Errorf(registry.Invalid, "node %s was left out when the cluster was recovered, "+
 			"and still has its old data: stop it, empty it (dcann cluster reset --config FILE), start it and join it", name)
 	case hello.MaxLevel < p.Level():
-		return registry.Errorf(registry.Conflict, "node %s runs version %s, which supports levels up to %d, "+
-			"and this registry is at level %d (its cluster version): "+
+		return registry.Errorf(registry.Conflict, "node %s runs release %s, which supports cluster versions up to %d, "+
+			"and this registry is at cluster version %d: "+
 			"upgrade that node first", name, hello.Version, hello.MaxLevel, p.Level())
 	case hello.Replica && !request.Replica:
 		return registry.Errorf(registry.Invalid, "node %s is a replica by its own settings: join it as one (--replica), "+
