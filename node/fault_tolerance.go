@@ -157,6 +157,9 @@ func (g serverGroup) singlePointOfFailure(ctx context.Context) string {
 	if len(machines) == 1 && len(failing) == 0 && g.together != "" {
 		return g.together
 	}
+	if len(machines) == 1 && len(machines[0]) > 1 && len(failing) > 0 {
+		return fmt.Sprintf("only %s work, and they run on one machine%s", strings.Join(machines[0], " and "), note)
+	}
 	for _, lost := range machines {
 		if !g.enough(workingWithout(lost)) {
 			return fmt.Sprintf("without the machine of %s, no %s is left%s", strings.Join(lost, " and "), g.needed, note)

@@ -25,7 +25,7 @@ func TestSinglePointOfFailureAmongVoters(t *testing.T) {
 		"10.0.0.1 10.0.0.2 10.0.0.2":   "the machine of n2 and n3,",
 		// All loopback addresses are one machine.
 		"127.0.0.2 localhost [::1]":  "all 3 voters run on one machine",
-		"127.0.0.2 localhost ![::1]": "is left (not healthy: n3)",
+		"127.0.0.2 localhost ![::1]": "only n1 and n2 work, and they run on one machine (not healthy: n3)",
 	} {
 		var o wire.Overview
 		for i, word := range strings.Fields(members) {

@@ -71,6 +71,11 @@ func TestHealthOfAllNodes(t *testing.T) {
 		expectOutput(t, nil, "health "+good+","+warning+"/below/a/proxy,", cli.ExitOK,
 			`^URL +READY +DETAILS$`, "^"+good+" +yes +-$", "/proxy +yes +no witness; little disk$")
 		expectOutput(t, nil, "health -o json "+good+" "+warning, cli.ExitOK, `"warnings": \[\]`, `^ +"no witness",$`)
+		expectOutput(t, nil, "health", cli.ExitUsage, "expects the URL of a server")
+		expectOutput(t, nil, "health --registry "+good, cli.ExitOK, " +yes +-$")
+		for _, text := range []string{"ok, but one, but two", "ok\nwarning: one\nwarning: two"} {
+			expectOutput(t, nil, "health --registry "+answering(http.StatusOK, text), cli.ExitOK, " +yes +one; two$")
+		}
 		expectOutput(t, nil, "health "+good+",127.0.0.1:1", cli.ExitUsage, "expected the URL")
 
 		withPassword := strings.Replace(good, "//", "//user:secret@", 1)

@@ -46,7 +46,7 @@ func TestVerifyGrantOffline(t *testing.T) {
 
 		verify(bundle, file).expect(cli.ExitOK, "the passport "+alice+" has signed it", "for the company "+string(shop),
 			"it allows read: Age, for Marketing", "under s/1", "until "+began.Add(24*time.Hour).UTC().Format(time.RFC3339),
-			"only the gate of her vault knows whether she has revoked", "!WARNING")
+			"only the gate of her vault knows whether she has revoked", "!WARNING", "!removed since")
 		verify(good, bundle).expect(cli.ExitOK, "has signed it")
 		verify("-o", "json", bundle, p.writeFile("fetched.json", `{"grant": "`+good+`"}`)).expect(cli.ExitOK, `"nonce": "n"`)
 
@@ -58,7 +58,7 @@ func TestVerifyGrantOffline(t *testing.T) {
 
 		// A grant that has expired since passes as of the time of an old bundle.
 		p.clockOffset = 48 * time.Hour
-		verify("--at", "seal", bundle, file).expect(cli.ExitOK, "has signed it")
+		verify("--at", "seal", bundle, file).expect(cli.ExitOK, "has signed it", "its key may have been removed since")
 		p.clockOffset = 0
 
 		// Without her bundle, the command says how to get it.

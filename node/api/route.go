@@ -190,5 +190,9 @@ func writeJSON(c echo.Context, status int, v any) error {
 
 // notFound returns the error for a path that has no route.
 func notFound(c echo.Context) error {
-	return &httpError{problem: wire.BlankProblem(http.StatusNotFound, "no such path: /openapi.yaml lists them")}
+	detail := "no such path: /openapi.yaml lists them"
+	if path := c.Request().URL.Path; path == "/health" || path == "/healthz" {
+		detail += "; the health check is " + wire.PathReady
+	}
+	return &httpError{problem: wire.BlankProblem(http.StatusNotFound, detail)}
 }

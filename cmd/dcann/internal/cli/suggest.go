@@ -27,9 +27,23 @@ func suggestConfig(c *cobra.Command, arg string) string {
 	return input.Suggest([]string{c.CommandPath() + " --config " + arg})
 }
 
+// suggestForArgument returns the end of a message for an argument of a command that takes none, or else "".
+func suggestForArgument(c *cobra.Command, arg string) string {
+	if config := suggestConfig(c, arg); config != "" {
+		return config
+	}
+	if c.HasSubCommands() && !strings.ContainsAny(arg, `./\`) {
+		return NearCommand(c, []string{arg})
+	}
+	if c.Flags().Lookup("to") != nil {
+		return input.Suggest([]string{"--to " + arg})
+	}
+	return ""
+}
+
 // otherWords are what other programs call a command.
 var otherWords = map[string][]string{
-	"delete": {"remove", "rm"}, "get": {"show"},
+	"delete": {"remove", "rm"}, "get": {"show", "resolve"},
 	"info": {"show", "status"}, "create": {"new", "init", "add"}, "new": {"create", "init", "add"}, "generate": {"new"},
 	"init": {"create", "new"}, "lookup": {"resolve"}, "upload": {"put"}, "download": {"get"},
 }
@@ -133,13 +147,35 @@ func FlagError(c *cobra.Command, err error) error {
 
 	hint := ""
 	if unknown, ok := errors.AsType[*pflag.NotExistError](err); ok && unknown.GetSpecifiedShortnames() == "" {
-		near := input.Nearest(unknown.GetSpecifiedName(), FlagNames(c.Flags()))
-		for i := range near {
-			near[i] = "--" + near[i]
-		}
-		hint = input.Suggest(near)
+		hint = nearFlag(c, unknown.GetSpecifiedName())
 	}
 	return Usagef("%v: see %s --help%s", err, c.CommandPath(), hint)
+}
+
+// operatorFlags has our flags for those of etcdctl and consul. The first that a command has is suggested.
+var operatorFlags = map[string][]string{
+	"endpoints": {"endpoint", "config", "registry"},
+	"cluster":   {"config", "registry"},
+	"data-dir":  {"data", "config", "dir"},
+}
+
+// nearFlag returns the end of a message that names the flags of c that an unknown one may mean.
+func nearFlag(c *cobra.Command, unknown string) string {
+	for _, ours := range operatorFlags[unknown] {
+		if c.Flags().Lookup(ours) == nil {
+			continue
+		}
+		if ours == "config" {
+			return input.Suggest([]string{"--config"}) + " That file has the addresses and the data directory"
+		}
+		return input.Suggest([]string{"--" + ours})
+	}
+
+	near := input.Nearest(unknown, FlagNames(c.Flags()))
+	for i := range near {
+		near[i] = "--" + near[i]
+	}
+	return input.Suggest(near)
 }
 
 // FlagNames returns the names of the flags that the help shows.

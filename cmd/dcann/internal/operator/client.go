@@ -72,8 +72,12 @@ func (o *nodeFlags) address(a *cli.Session, c *cobra.Command) (at nodeAddress, e
 	}
 
 	if o.file == "" {
-		return at, cli.Usagef("%s needs --config (the settings file that a node was started with) or --admin: see %s --help",
-			c.CommandPath(), c.CommandPath())
+		fromOutside := ""
+		if c.Name() == "status" {
+			fromOutside = ". From another machine, dcann health URL,URL,… shows which nodes are ready"
+		}
+		return at, cli.Usagef("%s needs --config (the settings file that a node was started with) or --admin: see %[1]s --help%s",
+			c.CommandPath(), fromOutside)
 	}
 	config, backups, err := serve.SettingsOf(a, o.file)
 	if err != nil {

@@ -33,11 +33,12 @@ func NewHealthCommand(s *cli.Session) *cobra.Command {
 		Long: `Requests /readyz of any DCANN server, and prints the answer with its warnings. The exit code is 3
 if a server is not ready or does not answer. With --retry, it waits.
 
-Several URLs, also with commas between, get a row each. Without a URL, it checks each node of
---registry. A single URL with a path is used as it is; in a list, a path is that of the server's base.
+Several URLs, also with commas between, get a row each. Without a URL, it checks each node that
+--registry or DCANN_REGISTRY names. A single URL with a path is used as it is; in a list, a path is
+that of the server's base.
 
 It is the health check for a container, whose image has neither a shell nor curl.`,
-		Example: `  dcann health
+		Example: `  dcann health http://127.0.0.1:7400
   dcann health https://n1.fr.example,https://n2.fr.example,https://n3.fr.example
   dcann health --retry 60s https://vault.example/dcann/readyz`,
 		Args:        cobra.ArbitraryArgs,
@@ -47,6 +48,11 @@ It is the health check for a container, whose image has neither a shell nor curl
 }
 
 func runHealth(ctx context.Context, s *cli.Session, args []string) error {
+	if len(args) == 0 && !s.Command.Flags().Changed("registry") {
+		return cli.Usagef("dcann health expects the URL of a server, such as http://127.0.0.1:7400, " +
+			"or the nodes in --registry or DCANN_REGISTRY")
+	}
+
 	list := s.Registry
 	if len(args) > 0 {
 		list = strings.Join(args, ",")
@@ -137,8 +143,21 @@ func showHealthOfAll(ctx context.Context, s *cli.Session, client *http.Client, s
 	return registry.Errorf(registry.Unavailable, "not ready: %d of %s", unready, render.Counted(len(rows), "server", "servers"))
 }
 
-// warningStart matches what stands before each warning in the answer of a server that is ready.
-var warningStart = regexp.MustCompile(`^ok(, but |\n|$)|; and |\n`)
+// warningsIn splits the answer of a server that is ready. A node has "; and " between its warnings, an organisation's
+// server has a line for each, and any other server has ", but ".
+func warningsIn(answer string) []string {
+	text := strings.TrimPrefix(answer, "ok")
+	separator := ", but "
+	switch {
+	case strings.HasPrefix(text, "\n"):
+		text = strings.ReplaceAll(text, "\nwarning: ", "\n")
+		separator = "\n"
+	case strings.Contains(text, "; and "):
+		text = strings.TrimPrefix(text, ", but ")
+		separator = "; and "
+	}
+	return slices.DeleteFunc(strings.Split(text, separator), func(warning string) bool { return warning == "" })
+}
 
 func healthOf(ctx context.Context, s *cli.Session, client *http.Client, base *url.URL) serverHealth {
 	probe := base
@@ -154,7 +173,7 @@ func healthOf(ctx context.Context, s *cli.Session, client *http.Client, base *ur
 	}
 
 	row.Ready = true
-	row.Warnings = slices.DeleteFunc(warningStart.Split(said, -1), func(text string) bool { return text == "" })
+	row.Warnings = warningsIn(said)
 	return row
 }
 

@@ -140,6 +140,20 @@ func runResolve(ctx context.Context, opts *resolveOptions) error {
 		return resolveMany(ctx, s, args, opts.Flags, p.Each(opts.keepGoing), true)
 	case !errors.Is(err, cli.ErrNoTrust):
 		return err
+	}
+
+	err = resolveUnverified(ctx, opts, one)
+	if err == nil && !opts.unverified && s.PrintsToTerminal() {
+		s.Say("nothing was verified: to check the node's answer, name the registry's trust file with --trust")
+	}
+	return err
+}
+
+// resolveUnverified prints what the node says.
+func resolveUnverified(ctx context.Context, opts *resolveOptions, one bool) error {
+	s := opts.session
+	args := opts.args
+	switch {
 	case opts.document:
 		return resolveDocument(ctx, s, args[0])
 	case one:

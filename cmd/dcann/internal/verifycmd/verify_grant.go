@@ -33,6 +33,10 @@ func verifyGrant(g *grant.Grant, bundles []verified, now time.Time, atSeal bool)
 	v := render.ProvedView{About: "grant " + string(g.Name), Grant: &g.Content, Origin: passport.Origin, Size: passport.Size,
 		AsOf: wire.Time(registry.MillisOf(passport.Time)), Quorum: passport.Quorum}
 	describeGrant(&v, g)
+	if atSeal {
+		v.AddNotProved("that it was signed before %s: its key may have been removed since, and whoever has that key can backdate a grant",
+			render.When(passport.Time))
+	}
 	if key.Retired != nil {
 		v.Warnings = append(v.Warnings, fmt.Sprintf("the key %s was retired at %s. Whoever has it can backdate a grant: "+
 			"rely on this one only if you received it before then, or from her gate", key.ID, date(*key.Retired)))
