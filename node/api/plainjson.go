@@ -27,6 +27,7 @@ const (
 type lineWriter interface {
 	write(lines []byte) error
 	withoutDeadline(work func())
+	flush() error
 	end() error
 }
 

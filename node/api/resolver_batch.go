@@ -6,6 +6,7 @@ import (
 	"runtime"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/labstack/echo/v4"
 
@@ -22,6 +23,10 @@ const (
 	batchFetches   = 64      // goroutines of a batch; with more countries than that, each country still gets one
 	countryFetches = 16      // the most goroutines for one country
 	bufferPerID    = 2 << 10 // bytes for each identifier, to buffer lines until they are written
+
+	// flushEvery is how long finished lines are collected at most. On a slow line, a client would take the wait for a full
+	// buffer for silence.
+	flushEvery = time.Second
 )
 
 // pendingLine is a line of a batch. It is ready when done is closed. If text is nil then, the buffer had no room for it.
@@ -112,6 +117,7 @@ func (b *fetchedBatch) fetch(i int) {
 func (b *fetchedBatch) writeTo(w lineWriter) error {
 	ctx := b.request.Context()
 	var out []byte
+	flushed := time.Now()
 	for i := range b.lines {
 		line := &b.lines[i]
 		w.withoutDeadline(func() {
@@ -125,13 +131,21 @@ func (b *fetchedBatch) writeTo(w lineWriter) error {
 		line.text = nil
 
 		isLast := i == len(b.lines)-1
-		if len(out) < chunkBytes/2 && !isLast { // collect more lines for one write
+		flushDue := time.Since(flushed) >= flushEvery
+		if len(out) < chunkBytes/2 && !isLast && !flushDue { // collect more lines for one write
 			continue
 		}
 		if ctx.Err() != nil || w.write(out) != nil {
 			return ctx.Err() // nil if only the write has failed: the client has disconnected
 		}
 		out = out[:0]
+
+		if flushDue {
+			if w.flush() != nil {
+				return nil
+			}
+			flushed = time.Now()
+		}
 	}
 
 	_ = w.end()

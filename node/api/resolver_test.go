@@ -34,10 +34,12 @@ type twoCountries struct {
 	ahead                  atomic.Int64                     // how far the resolver's clock is ahead
 	homeSuspended          atomic.Bool                      // lets the resolver search the other countries
 	firstSearched          atomic.Pointer[registry.Country] // the first other country that was looked up after that
+	delay                  atomic.Int64                     // of each lookup, in nanoseconds
 }
 
 // Registry tells the resolver where a country's nodes are, and injects the chosen failure.
 func (b *twoCountries) Registry(_ context.Context, c registry.Country) (resolver.Registry, error) {
+	time.Sleep(time.Duration(b.delay.Load()))
 	r := resolver.Registry{Nodes: []string{b.home.url}, Signers: b.trust.Load()}
 	if c != country && b.homeSuspended.Load() {
 		b.firstSearched.CompareAndSwap(nil, &c)
@@ -425,6 +427,35 @@ func TestResolverBatchAcrossCountriesRespectsMissLimit(t *testing.T) {
 		if n := len(ids) / 4; counts[200] != n || counts[421] != n || counts[400] != n || counts[404] < n/2-1 ||
 			counts[429] == 0 || i != 4*n {
 			t.Errorf("got the status counts %v, want %d each of 200, 400 and 421, and the rest split between 404 and 429", counts, n)
+		}
+	})
+}
+
+// Each line takes longer than the deadline of a single lookup, and all together longer than the client waits for a sign of life.
+func TestResolverSendsLinesOfSlowBatchAsTheyCome(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		b := newTwoCountries(t, noMissLimit)
+		alice, _, _ := b.home.passportWithProvider("https://a.example/")
+		b.askResolver(t, wire.RecordPath(alice.id))
+		b.delay.Store(int64(DefaultDeadline + time.Second))
+
+		var ids []registry.ID
+		for i := range 4 * countryFetches {
+			ids = append(ids, registry.NewID(country, registry.OpIDOf([32]byte{1, byte(i)})))
+		}
+		c := rogue.Must(client.New(b.resolver.url, client.Options{Transport: memnet.Transport(), Timeout: 3 * DefaultDeadline}))
+		defer c.Close()
+
+		absent := 0
+		err := c.Resolve(t.Context(), ids, func(l wire.ResolveLine) error {
+			if l.Status == http.StatusNotFound {
+				absent++
+			}
+			return nil
+		})
+		if err != nil || absent != len(ids) {
+			t.Errorf("got %d proofs of absence and %v, want %d", absent, err, len(ids))
 		}
 	})
 }

@@ -55,7 +55,7 @@ func (r *resolverRole) Add(s *server.Settings) {
 	f.IntVar(&c.HTTP.RequestsPerSecond, "requests-per-second", api.DefaultRequestsPerSecond,
 		"for each address, or never for no limit")
 	f.IntVar(&c.MissesPerSecond, "misses-per-second", api.DefaultMissesPerSecond,
-		"identifiers that are not cached, for each address; 120 times as many at once, and a tenth for one identifier; or never for no limit")
+		"lookups that miss the cache, for each address, or never for no limit. A burst may have 120 times as many. One identifier gets a tenth of both")
 	f.Var(process.Size[uint64]{Bytes: &c.MinFree}, "min-free",
 		"free disk space below which nothing new is proved, in bytes or as 256MiB (default 256MiB)")
 	f.BoolVar(&c.HTTP.LimitLoopback, "limit-loopback", false, "apply the limits to clients on this machine, too")
