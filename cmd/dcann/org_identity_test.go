@@ -98,6 +98,26 @@ func TestHandedInUpdateTakesEffectWithItsApproval(t *testing.T) {
 	})
 }
 
+// The operator has sent the update, so the organisation's wallet does not know it.
+func TestCheckAfterHandedInUpdateSaysHowToConfirmIt(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		p := newAccreditedProvider(t)
+		p.runLine("org check DID").expect(cli.ExitOK)
+		p.handIn("update", "1m", "--name Harbour --domain "+p.domain)
+		p.runLine("org accredit --accreditation-key ./safe.pem --yes --wallet ./operator ./update").expect(cli.ExitOK)
+
+		code, _, stderr := p.run(t.Context(), "org", "check", p.id)
+		_, advice, _ := strings.Cut(stderr, "type: dcann ")
+		if code != cli.ExitRefused || !strings.HasPrefix(advice, "org check") {
+			t.Fatalf("got the exit code %d and %q, want %d and a command that confirms the update", code, stderr, cli.ExitRefused)
+		}
+		p.mustRun(strings.Fields(advice)...)
+		p.runLine("org check DID").expect(cli.ExitOK)
+
+		p.runLine("org suspend DID").expect(cli.ExitUsage, "dcann org status")
+	})
+}
+
 func TestHandedInUpdateChangesNothingUnlessAllIsInOrder(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newAccreditedProvider(t)

@@ -46,6 +46,7 @@ var otherWords = map[string][]string{
 	"delete": {"remove", "rm"}, "get": {"show", "resolve"},
 	"info": {"show", "status"}, "create": {"new", "init", "add"}, "new": {"create", "init", "add"}, "generate": {"new"},
 	"init": {"create", "new"}, "lookup": {"resolve"}, "upload": {"put"}, "download": {"get"},
+	"suspend": {"status"},
 }
 
 // operatorWords has our commands for those of etcdctl and consul. Operators type these after "dcann" or "dcann cluster".

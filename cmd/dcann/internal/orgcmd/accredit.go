@@ -70,7 +70,8 @@ func newAccreditCommand(s *cli.Session) *cobra.Command {
 what the organisation asks for, what has changed since its last accreditation and which names look
 alike, asks you, and signs. You must check yourself that the name and the LEI belong to it.
 
-The domain must have a public address, unless you add --allow-private. No redirect is followed.
+The domain must have a public address, unless you add --allow-private, or it is localhost:PORT
+in a test country. No redirect is followed.
 The certificate is checked against the system's authorities and those of --ca. If you have
 confirmed the domain in another way, dcann org status --status active skips this check.
 

@@ -2,6 +2,7 @@ package recordcmd
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -15,6 +16,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/signing"
 	"github.com/dcann/dcann/internal/holder/inventory"
 	"github.com/dcann/dcann/internal/holder/monitor"
+	"github.com/dcann/dcann/internal/plumbing/fact"
 	"github.com/dcann/dcann/internal/plumbing/input"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
@@ -144,10 +146,24 @@ func (k *checker) check(ctx context.Context) error {
 		keep = w.Accept
 		k.news = nil
 	}
-	if err := keep(t); err != nil {
+	err = keep(t)
+	if errors.Is(err, fact.ChangedElsewhere) && k.of == "org" { // the usual hint is for a passport
+		return k.organisationChanged(t.News)
+	}
+	if err != nil {
 		return cli.ConfigError(err)
 	}
 	return k.session.Show(v, v.Write)
+}
+
+// organisationChanged is the error for operations that the wallet has not sent. An update that was handed in is one of them.
+func (k *checker) organisationChanged(news wallet.News) error {
+	var ops []string
+	for _, o := range news.Operations {
+		ops = append(ops, string(o.Operation.Name))
+	}
+	return registry.Errorf(registry.Conflict, "the record was changed, but not by this wallet. If you did not sign that, "+
+		"tell the registry's operator at once. If you did, as for an update that the operator has sent, type: %s", k.claiming(ops))
 }
 
 // claim notes the operations of --mine as the wallet's own, and takes them out of the news.
