@@ -234,6 +234,7 @@ func (a *answer) continues(donors []*answer) error {
 		carried := a.Openings[d.country] // the donor's part of the history, according to the new country
 		closed := d.Openings[d.country]  // the same part, according to the donor
 		closingEpoch, known := a.ClosedIn[d.country]
+
 		switch {
 		case carried == closed:
 		case known && closingEpoch < restoreEpoch && !d.knowsLaterStay(a):
@@ -253,5 +254,6 @@ func (a *answer) continues(donors []*answer) error {
 				d.country)}
 		}
 	}
+
 	return nil
 }

@@ -37,6 +37,7 @@ type resolverRole struct {
 func (r *resolverRole) Add(s *server.Settings) {
 	f := s.Flags
 	c := &r.config
+
 	s.AddNetwork()
 	r.zone.Add(f)
 	f.DurationVar(&c.ZoneRefresh, "zone-refresh", federation.DefaultRefresh, "how often the root zone is fetched: 1s to 1h")
@@ -44,6 +45,7 @@ func (r *resolverRole) Add(s *server.Settings) {
 		"trust file: without a zone, the countries to answer for; with one, the witnesses to demand for those that it names")
 	f.StringSliceVar(&r.nodes, "registry", nil,
 		"with --trust alone: URLs of the nodes to ask (DCANN_REGISTRY; default: those in the trust file)")
+
 	f.DurationVar(&c.Refresh, "refresh", resolver.DefaultRefresh, "how long an answer is used without asking again: 1s to 5m")
 	r.follow.Add(f)
 	f.DurationVar(&c.MaxStale, "max-stale", resolver.LongestStale,
@@ -52,6 +54,7 @@ func (r *resolverRole) Add(s *server.Settings) {
 		"how long a lookup waits for registries, and a batch for a silent one: 100ms to 20s")
 	f.DurationVar(&c.NodeTimeout, "node-timeout", 0,
 		"how long one node may take: 100ms to 1m (default: 2s of silence, or 30s in all)")
+
 	f.IntVar(&c.HTTP.RequestsPerSecond, "requests-per-second", api.DefaultRequestsPerSecond,
 		"for each address, or never for no limit")
 	f.IntVar(&c.MissesPerSecond, "misses-per-second", api.DefaultMissesPerSecond,
@@ -59,6 +62,7 @@ func (r *resolverRole) Add(s *server.Settings) {
 	f.Var(process.Size[uint64]{Bytes: &c.MinFree}, "min-free",
 		"free disk space below which nothing new is proved, in bytes or as 256MiB (default 256MiB)")
 	f.BoolVar(&c.HTTP.LimitLoopback, "limit-loopback", false, "apply the limits to clients on this machine, too")
+
 	process.Mark(f, process.IsPath, "zone-root", "trust")
 	cli.AllowNever(f, "-1", "requests-per-second", "misses-per-second")
 	cli.ZeroMeansDefault(f, "requests-per-second", "misses-per-second", "min-free")
