@@ -115,3 +115,13 @@ func (c *Company) Resume(ctx context.Context, g *grant.Grant) (*Access, error) {
 	}
 	return newAccess(c, conn), nil
 }
+
+// ResumeVerified is Resume without a lookup of the holder. Like a renewal of a token, it leaves the check of her keys to the
+// gate. Use it to check all your grants without a request to the registry for each. A successor is still verified.
+func (c *Company) ResumeVerified(ctx context.Context, g *grant.Grant) (*Access, error) {
+	conn, err := c.follow(ctx, g, g)
+	if err != nil {
+		return nil, err
+	}
+	return newAccess(c, conn), nil
+}

@@ -1,6 +1,7 @@
 package gate
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/dcann/dcann/registry"
@@ -99,6 +100,11 @@ type Invitation struct {
 	Until    time.Time   `json:"until"`
 	Passport registry.ID `json:"passport,omitzero"` // the customer that redeemed it
 	Redeemed time.Time   `json:"redeemed,omitzero"`
+}
+
+// Compare orders invitations by their creation, and those of one second by their id.
+func (i Invitation) Compare(other Invitation) int {
+	return cmp.Or(i.Created.Compare(other.Created), cmp.Compare(i.ID, other.ID))
 }
 
 func invitationOf(i accounts.Invitation) Invitation {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"strings"
 	"time"
 
@@ -47,15 +48,21 @@ func (cs *Customers) Invite(ctx context.Context, valid time.Duration, profile Pr
 	return code, invitationOf(added), err
 }
 
-// Invitations returns all invitations that are not cancelled, oldest first.
+// Invitations returns all invitations that are not cancelled, oldest first. EachInvitation needs less memory.
 func (cs *Customers) Invitations(ctx context.Context) ([]Invitation, error) {
-	found, err := cs.invitations.List(ctx)
-
 	var all []Invitation
-	for _, i := range found {
-		all = append(all, invitationOf(i))
-	}
+	err := cs.EachInvitation(ctx, func(i Invitation) error {
+		all = append(all, i)
+		return nil
+	})
+
+	slices.SortFunc(all, Invitation.Compare)
 	return all, err
+}
+
+// EachInvitation calls fn for each invitation that is not cancelled, in any order, and stops at the first error.
+func (cs *Customers) EachInvitation(ctx context.Context, fn func(Invitation) error) error {
+	return cs.invitations.Each(ctx, func(i accounts.Invitation) error { return fn(invitationOf(i)) })
 }
 
 // Cancel removes an open or expired invitation by its id.
@@ -63,28 +70,29 @@ func (cs *Customers) Cancel(ctx context.Context, id string) error {
 	return cs.invitations.Cancel(ctx, id)
 }
 
-// Each calls fn for each customer in the order of passports, and stops at the first error. It first asks the registries
-// which customers have closed their passports or moved away. The traffic of other gates is up to a minute old.
+// Each calls fn for each customer in the order of passports, and stops at the first error. On its way, it asks the registries
+// which customers have closed their passports or moved away, for at most 200 a second. The traffic of other gates is up to a
+// minute old.
 func (cs *Customers) Each(ctx context.Context, fn func(Customer) error) error {
-	unchecked, err := accounts.FindDepartures(ctx, cs.store, cs.parties, cs.now)
-	saveErr := cs.meter.Save(ctx)
-	if err := errors.Join(err, saveErr); err != nil {
+	return cs.EachAfter(ctx, "", fn)
+}
+
+// EachAfter is Each for the customers after a passport. It continues a list that was interrupted.
+func (cs *Customers) EachAfter(ctx context.Context, after registry.ID, fn func(Customer) error) error {
+	if err := cs.meter.Save(ctx); err != nil {
 		return err
 	}
 
-	return rows.Each(ctx, cs.store, rows.PrefixAccount, func(id string, a rows.Account) error {
-		if !a.Customer {
-			return nil
-		}
-
-		c, err := cs.read(ctx, registry.ID(id))
+	departures := accounts.Departures{Store: cs.store, Parties: cs.parties, Now: cs.now}
+	return departures.Each(ctx, after, func(id registry.ID, unchecked bool) error {
+		c, err := cs.read(ctx, id)
 		if errors.Is(err, vault.NotFound) {
 			return nil
 		} else if err != nil {
 			return err
 		}
 
-		_, c.Unchecked = unchecked.Load(c.Passport)
+		c.Unchecked = unchecked
 		return fn(c)
 	})
 }

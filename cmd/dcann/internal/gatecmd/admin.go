@@ -25,7 +25,7 @@ import (
 // The calls at the operator's socket. Each is a POST of a call as JSON. A refusal is a line of text.
 const (
 	pathInvite      = "/v1/invite"
-	pathInvitations = "/v1/invitations"
+	pathInvitations = "/v1/invitations" // answers with an array of gate.Invitation, in any order
 	pathCancel      = "/v1/invitations/cancel"
 	pathCustomers   = "/v1/customers" // answers with an array of gate.Customer
 	pathCustomer    = "/v1/customers/show"
@@ -57,6 +57,7 @@ const readerPatience = 2 * time.Minute
 // call has the arguments of all calls. Each call reads those that it needs.
 type call struct {
 	Passport     registry.ID    `json:"passport,omitzero"`
+	After        registry.ID    `json:"after,omitzero"` // where a list of customers goes on
 	ID           string         `json:"id,omitzero"`
 	Path         string         `json:"path,omitzero"`
 	ValidSeconds int64          `json:"validSeconds,omitzero"`
@@ -122,6 +123,9 @@ func adminHandler(g *gate.Gate, backup *backupServer) http.Handler {
 	change(pathRotate, func(ctx context.Context, _ call) error { return g.RotateSecret(ctx) })
 
 	route(pathCustomers, func(ctx context.Context, c call, w io.Writer) error { return listCustomers(ctx, g.Customers(), c, w) })
+	route(pathInvitations, func(ctx context.Context, _ call, w io.Writer) error {
+		return writeArray(w, func(write func(gate.Invitation) error) error { return g.Customers().EachInvitation(ctx, write) })
+	})
 	route(pathPlaces, func(ctx context.Context, c call, w io.Writer) error {
 		return g.Places(ctx, gate.PlaceFilter{Passport: c.Passport, Gone: c.Gone}, func(p gate.PlaceInfo) error {
 			line, err := json.Marshal(p)
@@ -148,7 +152,6 @@ func customerRoutes(cs *gate.Customers, reply func(string, func(context.Context,
 		code, i, err := cs.Invite(ctx, time.Duration(c.ValidSeconds)*time.Second, profile)
 		return invitation{code, i.Until, i.ID}, err
 	})
-	reply(pathInvitations, func(ctx context.Context, _ call) (any, error) { return cs.Invitations(ctx) })
 	reply(pathCancel, func(ctx context.Context, c call) (any, error) { return c, cs.Cancel(ctx, c.ID) })
 
 	reply(pathCustomer, func(ctx context.Context, c call) (any, error) { return cs.Get(ctx, c.Passport) })
@@ -180,19 +183,25 @@ func listCustomers(ctx context.Context, cs *gate.Customers, c call, w io.Writer)
 		return json.MarshalWrite(w, []gate.Customer{one})
 	}
 
+	return writeArray(w, func(write func(gate.Customer) error) error {
+		return cs.EachAfter(ctx, c.After, func(one gate.Customer) error {
+			if one.Since.Format("2006-01") > c.Month { // a bill by plan must not have her yet
+				return nil
+			}
+			one.Months = []gate.Usage{usageIn(one, c.Month)}
+			one.Status = one.StatusIn(c.Month)
+			return write(one)
+		})
+	})
+}
+
+// writeArray streams a JSON array of the values that each writes.
+func writeArray[V any](w io.Writer, each func(write func(V) error) error) error {
 	out := jsontext.NewEncoder(w)
 	if err := out.WriteToken(jsontext.BeginArray); err != nil {
 		return err
 	}
-	err := cs.Each(ctx, func(one gate.Customer) error {
-		if one.Since.Format("2006-01") > c.Month { // a bill by plan must not have her yet
-			return nil
-		}
-		one.Months = []gate.Usage{usageIn(one, c.Month)}
-		one.Status = one.StatusIn(c.Month)
-		return json.MarshalEncode(out, one)
-	})
-	if err != nil {
+	if err := each(func(v V) error { return json.MarshalEncode(out, v) }); err != nil {
 		return err
 	}
 	return out.WriteToken(jsontext.EndArray)
@@ -202,6 +211,9 @@ func listCustomers(ctx context.Context, cs *gate.Customers, c call, w io.Writer)
 func (c call) logged(route string) call {
 	if c.Passport != "" {
 		c.Passport = registry.ID(gate.Alias(c.Passport))
+	}
+	if c.After != "" {
+		c.After = registry.ID(gate.Alias(c.After))
 	}
 	if route == pathRemoveFile || !strings.HasPrefix(c.Path, "s/") || !registry.ValidPath(c.Path) { // the gate's own paths are random
 		c.Path = ""

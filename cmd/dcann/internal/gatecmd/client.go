@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/plumbing/outbound"
@@ -121,6 +122,29 @@ func (o *operator) longCall(ctx context.Context, path string, in call, out any) 
 		return cmp.Or(body.failure, err)
 	}
 	return nil
+}
+
+// readArray calls fn for each element of a JSON array, as soon as it has arrived.
+func readArray[V any](r io.Reader, fn func(V)) error {
+	in := jsontext.NewDecoder(r)
+	first, err := in.ReadToken()
+	if err != nil {
+		return err
+	}
+	if first.Kind() != '[' {
+		return errors.New("the gate's response is not a list: use the same version of dcann as the gate")
+	}
+
+	for in.PeekKind() != ']' {
+		var v V
+		if err := json.UnmarshalDecode(in, &v); err != nil {
+			return err
+		}
+		fn(v)
+	}
+
+	_, err = io.Copy(io.Discard, r) // a failure may follow in the trailer
+	return err
 }
 
 // answerBody reads an answer. If the gate failed in the midst of it, Read returns that failure instead of io.EOF.

@@ -99,7 +99,8 @@ The traffic of other gates on the same store is up to a minute old. With --upstr
 only the traffic. -o csv and -o json give exact numbers.
 
 The list leaves out customers who joined after that month. The status is "left" if a customer moved
-away or closed her passport before that month. To find out, the gate looks up each customer's passport.`,
+away or closed her passport before that month. To find out, the gate looks up each customer's passport,
+at most 200 a second. With --retry, the list goes on after a restart of the gate.`,
 		Example:     "  dcann gate customer list --config gate.yaml --month 2026-07 -o csv > july.csv",
 		Args:        cli.Exactly(),
 		Annotations: map[string]string{cli.PrintsCSV: "yes", cli.OnlyReads: "yes"},
@@ -107,27 +108,66 @@ away or closed her passport before that month. To find out, the gate looks up ea
 	var month cli.MonthFlag
 	c.Flags().Var(&month, "month", "the month of the usage, such as 2026-07 (default: this month)")
 	return atGate(a, c, func(ctx context.Context, o *operator, _ []string) error {
-		var all []gate.Customer
-		in := call{Month: cmp.Or(string(month), thisMonth())}
-		if err := o.longCall(ctx, pathCustomers, in, &all); err != nil {
+		billed := cmp.Or(string(month), thisMonth())
+		all, err := fetchCustomers(ctx, o, billed)
+		if err != nil {
 			return err
 		}
+
 		if i := slices.IndexFunc(all, func(c gate.Customer) bool { return c.Unchecked }); i >= 0 {
 			a.Say("WARNING: the gate could not look up some passports, such as %s. Those customers may have left: "+
 				"run the command again before you bill them", all[i].Passport)
 		}
+		return showCustomers(a, all, billed)
+	})
+}
+
+// fetchCustomers returns the whole list or an error, so that no bill is made from a part. A long list takes over an hour. So
+// if the answer breaks off after it has brought some customers, fetchCustomers asks for the rest.
+func fetchCustomers(ctx context.Context, o *operator, month string) ([]gate.Customer, error) {
+	progress := o.Progress("customers")
+	defer progress.End()
+
+	all := []gate.Customer{}
+	for in := (call{Month: month}); ; in.After = all[len(all)-1].Passport {
+		body, err := o.send(ctx, pathCustomers, in)
+		if err != nil {
+			return nil, err
+		}
+
+		before := len(all)
+		err = readArray(body, func(c gate.Customer) {
+			all = append(all, c)
+			progress.Count(len(all), 0)
+		})
+		body.Close()
+
+		if err == nil {
+			return all, nil
+		}
+		if body.failure == nil || len(all) == before {
+			return nil, cmp.Or(body.failure, err)
+		}
+	}
+}
+
+func showCustomers(a *cli.Session, all []gate.Customer, month string) error {
+	if a.Output == "csv" {
 		csv := [][]string{customerColumns}
-		text := [][]string{{"PASSPORT", "LABEL", "PLAN", "STATUS", "KEPT", "DELETED", "PEAK " + in.Month, "SENT", "RECEIVED"}}
 		for _, c := range all {
-			u := usageIn(c, in.Month)
-			csv = append(csv, customerCells(c, u))
+			csv = append(csv, customerCells(c, usageIn(c, month)))
+		}
+		return writeCSV(a, csv)
+	}
+
+	return a.Show(all, func(w io.Writer) {
+		text := [][]string{{"PASSPORT", "LABEL", "PLAN", "STATUS", "KEPT", "DELETED", "PEAK " + month, "SENT", "RECEIVED"}}
+		for _, c := range all {
+			u := usageIn(c, month)
 			text = append(text, append([]string{string(c.Passport), c.Label, c.Plan, describeStatus(c)},
 				byteCounts(c.Bytes, c.DeletedBytes, u.Peak, u.Sent, u.Received)...))
 		}
-		if a.Output == "csv" {
-			return writeCSV(a, csv)
-		}
-		return a.Show(all, func(w io.Writer) { cli.PrintTable(w, text) })
+		cli.PrintTable(w, text)
 	})
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
@@ -111,7 +112,11 @@ func newInvitationCommand(a *cli.Session) *cobra.Command {
 		Example: "  dcann gate invitation cancel --config gate.yaml 3f9c0a17be42",
 		Args:    cli.Exactly("ID"),
 	}, func(ctx context.Context, o *operator, args []string) error {
-		return o.change(ctx, pathCancel, call{ID: args[0]}, "cancelled the invitation %s", args[0])
+		in := call{ID: args[0]}
+		if err := o.longCall(ctx, pathCancel, in, new(call)); err != nil { // the gate may have to search for the id
+			return err
+		}
+		return o.Did(in, "cancelled the invitation %s", args[0])
 	})
 
 	c := cli.Group("invitation", "list and cancel invitations", "dcann gate invite makes an invitation.", list, cancel)
@@ -124,6 +129,7 @@ func listInvitations(ctx context.Context, o *operator, _ []string) error {
 	if err := o.longCall(ctx, pathInvitations, call{}, &all); err != nil {
 		return err
 	}
+	slices.SortFunc(all, gate.Invitation.Compare)
 
 	csv := [][]string{{"id", "label", "plan", "quota_bytes", "quota_files", "status", "created", "until", "redeemed", "passport"}}
 	text := [][]string{{"ID", "LABEL", "PLAN", "QUOTA", "UNTIL", "STATUS"}}

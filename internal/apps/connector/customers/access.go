@@ -47,13 +47,36 @@ func (s *Store) connect(ctx context.Context, p *Permission, a *company.Access) (
 		_, refusal = a.TokenSource(ctx).Token()
 	}
 
+	if refusal == nil {
+		s.accesses.put(a.Grant().Name, a)
+	}
+	if err := s.noteAnswer(ctx, p, a, refusal); err != nil {
+		return nil, err
+	}
+	return a, nil
+}
+
+// recheck is connect for a pass over all customers. It leaves the cache to the customers that are being read. It also
+// looks up no holder of an active permission, since her registry's events tell of her changes.
+func (s *Store) recheck(ctx context.Context, p *Permission) error {
+	s.accesses.put(p.Grant, nil) // the vault may allow less than before
+
+	resume := s.company.Resume
+	if p.State == Active {
+		resume = s.company.ResumeVerified
+	}
+	a, refusal := resume(ctx, p.stub())
+	return s.noteAnswer(ctx, p, a, refusal)
+}
+
+// noteAnswer stores what an access or a refusal says of a permission. It returns the refusal, or a failure of the store.
+func (s *Store) noteAnswer(ctx context.Context, p *Permission, a *company.Access, refusal error) error {
 	var note func(*account, *Permission)
 	switch why := grant.ReasonOf(refusal); {
 	case refusal == nil:
 		g := a.Grant()
-		s.accesses.put(g.Name, a)
 		if g.Name == p.Grant && p.State == Active {
-			return a, nil
+			return nil
 		}
 		note = func(c *account, p *Permission) { c.saw(p, g) }
 	case why == grant.Revoked:
@@ -61,18 +84,15 @@ func (s *Store) connect(ctx context.Context, p *Permission, a *company.Access) (
 	case why == grant.Expired:
 		note = func(c *account, p *Permission) { c.end(p, Expired, "", p.Expires()) }
 	case Passing(refusal):
-		return nil, refusal
+		return refusal
 	default:
 		note = func(c *account, p *Permission) { c.suspend(p, why) }
 	}
 
 	if err := s.db.update(ctx, func(t *tx) { t.editGrant(p.ref(), note) }); err != nil {
-		return nil, err
+		return err
 	}
-	if refusal != nil {
-		return nil, refusal
-	}
-	return a, nil
+	return refusal
 }
 
 // Passing reports whether an error is an outage, which says nothing about a permission. Only a proxy finds the request

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/dcann/dcann/registry"
@@ -32,7 +33,7 @@ const (
 // Job is stored work. It names a passport only by its hash, since it may outlast Forget until it is due.
 type Job struct {
 	Kind     JobKind     `json:"kind"`
-	Lane     string      `json:"lane"`              // the provider or the country that it waits for
+	Lane     string      `json:"lane"`              // the provider or the country that it waits for; see also Routine
 	Due      time.Time   `json:"due"`               // in whole seconds
 	FirstDue time.Time   `json:"firstDue,omitzero"` // Due of the first try, once that has failed
 	Subject  string      `json:"subject,omitzero"`  // a grant's name, a passport's subject, or where a scan goes on
@@ -48,8 +49,30 @@ type Job struct {
 // localLane is the lane of the jobs that ask no server.
 const localLane = "local"
 
+// Work on all customers has lanes of its own, so that news never wait behind it. Their names have one of these prefixes
+// before the provider or the country. The two are apart, or each page of a scan would wait for all overdue rechecks.
+const (
+	scanLanes    = "scan:"    // a scan, and the checks that it has scheduled
+	recheckLanes = "recheck:" // the repeated checks of suspended permissions
+)
+
+// in returns the job in one of the lanes for routine work.
+func (j Job) in(lanes string) Job {
+	j.Lane = lanes + j.Lane
+	return j
+}
+
+// Routine reports whether the job is part of a pass over all customers. The caller paces such jobs.
+func (j Job) Routine() bool {
+	return strings.HasPrefix(j.Lane, scanLanes) || strings.HasPrefix(j.Lane, recheckLanes)
+}
+
 func grantJob(kind JobKind, ref Ref, due time.Time) Job {
-	return Job{Kind: kind, Lane: string(ref.Provider), Due: due, Subject: string(ref.Grant), Provider: ref.Provider}
+	j := Job{Kind: kind, Lane: string(ref.Provider), Due: due, Subject: string(ref.Grant), Provider: ref.Provider}
+	if kind == CheckVault || kind == ResetVault {
+		return j.in(scanLanes)
+	}
+	return j
 }
 
 func passportJob(kind JobKind, passport registry.ID, due time.Time) Job {
@@ -148,7 +171,7 @@ func (q Jobs) Retry(ctx context.Context, j Job, after time.Duration) error {
 func (q Jobs) Do(ctx context.Context, j Job) error {
 	switch j.Kind {
 	case CheckGrant:
-		return q.checkGrant(ctx, j.Ref())
+		return q.checkGrant(ctx, j)
 	case EndGrant:
 		return q.endGrant(ctx, j)
 	case GiveUpGrant:
@@ -195,12 +218,18 @@ func (q Jobs) holding(ctx context.Context, ref Ref) (held *Permission, _ error) 
 	return held, err
 }
 
-func (q Jobs) checkGrant(ctx context.Context, ref Ref) error {
-	held, err := q.holding(ctx, ref)
+func (q Jobs) checkGrant(ctx context.Context, j Job) error {
+	held, err := q.holding(ctx, j.Ref())
 	if err != nil || held == nil {
 		return err
 	}
-	if _, err := q.store.connect(ctx, held, nil); Passing(err) {
+
+	if j.Routine() {
+		err = q.store.recheck(ctx, held)
+	} else {
+		_, err = q.store.connect(ctx, held, nil)
+	}
+	if Passing(err) {
 		return err
 	}
 	return nil
@@ -282,8 +311,8 @@ func (q Jobs) scanPage(ctx context.Context, j Job) error {
 	return nil
 }
 
-// fanOut schedules one page of checks, and then itself for the next page. The pages are a few seconds apart, so that
-// newer jobs of the lane do not wait for all of them. It returns the number of checks.
+// fanOut schedules one page of checks, and then itself for the next page. That waits behind the checks in their
+// lane, so the queue stays short. It returns the number of checks.
 func (t *tx) fanOut(j Job) int {
 	prefix := subjects
 	if j.Kind != CheckCountry {
@@ -294,12 +323,12 @@ func (t *tx) fanOut(j Job) int {
 	for _, r := range some {
 		switch ref := (Ref{j.Provider, grant.Name(r.key)}); j.Kind {
 		case CheckCountry:
-			t.schedule(passportJob(CheckPassport, r.value, t.now))
+			t.schedule(passportJob(CheckPassport, r.value, t.now).in(scanLanes))
 		case ResetVault:
 			t.editGrant(ref, (*account).changed)
 			fallthrough
 		default:
-			t.schedule(grantJob(CheckGrant, ref, t.now))
+			t.schedule(grantJob(CheckGrant, ref, t.now).in(scanLanes))
 		}
 	}
 

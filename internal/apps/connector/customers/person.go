@@ -278,7 +278,7 @@ func (c *account) suspend(p *Permission, why grant.Reason) {
 
 	if !p.Recheck.After(c.t.now) {
 		p.Recheck = c.t.now.Add(wait)
-		c.t.schedule(grantJob(CheckGrant, p.ref(), p.Recheck))
+		c.t.schedule(grantJob(CheckGrant, p.ref(), p.Recheck).in(recheckLanes))
 	}
 }
 

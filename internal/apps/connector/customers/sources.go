@@ -183,7 +183,7 @@ func (s Sources) AddFeed(ctx context.Context, country registry.Country, after wi
 func (s Sources) DropFeed(ctx context.Context, country registry.Country) error {
 	return s.db.update(ctx, func(t *tx) {
 		t.delete(feeds + string(country))
-		t.schedule(Job{Kind: CheckCountry, Lane: string(country), Due: t.now})
+		t.schedule(Job{Kind: CheckCountry, Lane: string(country), Due: t.now}.in(scanLanes))
 	})
 }
 

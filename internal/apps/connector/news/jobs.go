@@ -15,6 +15,10 @@ const (
 	laneWidth = 8 // jobs that wait for one vault or registry at a time
 	jobTime   = time.Minute
 
+	// routinePerSecond is the pace of all passes over the customers together, however many vaults there are. It is a tenth
+	// of the requests that a registry or a gate allows one address by default.
+	routinePerSecond = 100
+
 	// A failed job waits for 1, 2, 4… seconds, and at most an hour. So it is dropped after about a month of outage, or
 	// after a day of refusals.
 	maxOutages, maxRefusals = 750, 36
@@ -26,6 +30,7 @@ type runner struct {
 	offers *offers
 	counts *counts
 	all    sync.WaitGroup
+	turns  <-chan time.Time // each routine job takes one
 
 	mu      sync.Mutex
 	running map[string]map[string]bool // by lane and key
@@ -34,6 +39,8 @@ type runner struct {
 func (r *runner) run(ctx context.Context) {
 	defer r.all.Wait()
 	r.running = map[string]map[string]bool{}
+	r.turns = time.Tick(time.Second / routinePerSecond)
+
 	var store failures
 	r.config.Store.Watch(ctx, func() {
 		lanes, err := r.config.Store.Jobs().Lanes(ctx)
@@ -82,6 +89,14 @@ func (r *runner) attempt(ctx context.Context, j customers.Job) error {
 	queue := r.config.Store.Jobs()
 	if waits, err := queue.Waits(ctx, j); !waits { // it has ended since fill read it
 		return err
+	}
+
+	if j.Routine() {
+		select {
+		case <-r.turns:
+		case <-ctx.Done():
+			return ctx.Err()
+		}
 	}
 
 	err := r.do(ctx, j)

@@ -2,7 +2,6 @@ package accounts
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"sync"
 	"time"
@@ -11,7 +10,9 @@ import (
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/resolver/gate/internal/parties"
+	"github.com/dcann/dcann/resolver/gate/internal/passes"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
+	"github.com/dcann/dcann/resolver/gate/internal/tasks"
 )
 
 // This file tracks when customers have left the vault and come back, so that the provider does not bill the months between.
@@ -44,43 +45,105 @@ func MarkAwayIfNoPlaces(t *rows.Txn, holder registry.ID, at time.Time) {
 	}
 }
 
-// FindDepartures looks up every customer with a place in the registry, and updates their absences. A holder can close the
-// passport or move a strand without telling this gate. It returns the set of passports that could not be proved, whose
-// customers are left unchanged.
-func FindDepartures(ctx context.Context, s rows.Store, ps *parties.Resolver,
-	now func() time.Time) (unchecked *sync.Map, _ error) {
-	var lookups errgroup.Group
-	var unreachable sync.Map // countries whose registry did not answer; their other customers are skipped
-	unchecked = new(sync.Map)
-	lookups.SetLimit(16)
+const (
+	// departureWorkers is enough to keep the pace of passes with a registry that is 300 ms away.
+	departureWorkers = 64
 
-	err := rows.Each(ctx, s, rows.PrefixAccount, func(key string, a rows.Account) error {
-		id := registry.ID(key)
-		if a.Live.Places == 0 || a.Erasing {
+	// skipUnreachable is how long a walk skips the customers of a country whose registry has not answered.
+	skipUnreachable = time.Minute
+)
+
+// Departures walks through all customers, looks up those with a place in the registry, and updates their absences. A holder
+// can close the passport or move a strand without telling this gate.
+type Departures struct {
+	Store   rows.Store
+	Parties *parties.Resolver
+	Now     func() time.Time
+
+	unreachable sync.Map // country -> the time.Time at which its registry did not answer
+}
+
+// Each calls fn for each customer after a passport, in their order, and stops at the first error. It holds one page of
+// customers at a time. unchecked says that the passport could not be proved, and that its customer is left unchanged.
+func (d *Departures) Each(ctx context.Context, after registry.ID, fn func(id registry.ID, unchecked bool) error) error {
+	for {
+		var page []rows.KeyValue[rows.Account]
+		err := d.Store.View(ctx, func(t *rows.Txn) error {
+			page = rows.Scan[rows.Account](t, rows.PrefixAccount, string(after), rows.PageSize)
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+
+		unchecked, err := d.checkPage(ctx, page)
+		if err != nil {
+			return err
+		}
+
+		for i, e := range page {
+			after = registry.ID(e.Key)
+			if !e.Value.Customer {
+				continue
+			}
+			if err := fn(after, unchecked[i]); err != nil {
+				return err
+			}
+		}
+
+		if len(page) < rows.PageSize {
 			return nil
 		}
-		if _, skip := unreachable.Load(id.Country()); skip {
-			unchecked.Store(id, true)
-			return nil
+		if err := passes.Pause(ctx); err != nil {
+			return err
+		}
+	}
+}
+
+// checkPage updates the absences of a page of accounts. It reports for each whether its passport could not be proved.
+func (d *Departures) checkPage(ctx context.Context, page []rows.KeyValue[rows.Account]) (unchecked []bool, _ error) {
+	unchecked = make([]bool, len(page))
+	var lookups errgroup.Group
+	lookups.SetLimit(departureWorkers)
+
+	for i, e := range page {
+		if e.Value.Live.Places == 0 || e.Value.Erasing {
+			continue
+		}
+
+		id := registry.ID(e.Key)
+		if at, ok := d.unreachable.Load(id.Country()); ok && time.Since(at.(time.Time)) < skipUnreachable {
+			unchecked[i] = true
+			continue
 		}
 
 		lookups.Go(func() error {
-			holder := ps.FindWithRetries(ctx, id)
+			holder := d.lookUp(ctx, id)
 			if holder.Record != nil || holder.Closed {
-				return updateAbsence(ctx, s, holder, now())
+				return updateAbsence(ctx, d.Store, holder, d.Now())
 			}
 
-			if holder.Unproved != nil {
-				unchecked.Store(id, true)
-			}
+			unchecked[i] = holder.Unproved != nil
 			if holder.Unreachable() {
-				unreachable.Store(id.Country(), true)
+				d.unreachable.Store(id.Country(), time.Now())
 			}
-			return nil
+			return ctx.Err()
 		})
-		return nil
-	})
-	return unchecked, errors.Join(err, lookups.Wait())
+	}
+	return unchecked, lookups.Wait()
+}
+
+// lookUp asks a registry up to three times, because it may have a low rate limit.
+func (d *Departures) lookUp(ctx context.Context, id registry.ID) *parties.Resolved {
+	for try := 1; ; try++ {
+		holder := d.Parties.FindInPass(ctx, id)
+		if !holder.Unreachable() || try == 3 {
+			return holder
+		}
+		if !tasks.Sleep(ctx, min(holder.Unproved.RetryAfter, 3*time.Second)) {
+			return holder
+		}
+	}
 }
 
 // updateAbsence records whether a customer's registry record still points to this vault, by listing the strand of one of

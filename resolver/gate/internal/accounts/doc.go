@@ -3,7 +3,7 @@
 // A file uses only what is declared on its own line and on later lines:
 //
 //	customer.go     changes and blocks a customer
-//	departures.go   tracks when customers have left
+//	departures.go   Departures: tracks when customers have left
 //	invitations.go  Invitations: admits new customers
 //	meter.go        Meter: counts each customer's traffic
 //	quota.go        a customer's profile and quota

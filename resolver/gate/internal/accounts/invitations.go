@@ -3,7 +3,8 @@ package accounts
 import (
 	"context"
 	"crypto/sha256"
-	"fmt"
+	"encoding/hex"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -13,6 +14,7 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver/gate/internal/journal"
+	"github.com/dcann/dcann/resolver/gate/internal/passes"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
@@ -21,6 +23,7 @@ import (
 //
 // An invitation has two rows, both keyed by the hash of its code. The row under rows.PrefixInvitation has the expiry time, and
 // exists only until the code is redeemed. The row under rows.PrefixInvitationInfo is an InvitationRow, and stays afterwards.
+// A third row, under rows.PrefixInvitationID, leads from the invitation's id to the hash.
 
 // Invitation describes an invitation, without its code.
 type Invitation struct {
@@ -53,6 +56,10 @@ func hashOfCode(code string) string {
 // repeated after a restore. Its first 12 characters are the invitation's id.
 func InvitationAlias(hash string) string { return rows.Alias(rows.PrefixInvitation, hash) }
 
+const idLength = 12
+
+func invitationID(hash string) string { return InvitationAlias(hash)[:idLength] }
+
 func (row InvitationRow) toAPI(hash string, now time.Time) Invitation {
 	status := "open"
 	if row.By != "" {
@@ -60,26 +67,70 @@ func (row InvitationRow) toAPI(hash string, now time.Time) Invitation {
 	} else if now.Unix() >= row.Until {
 		status = "expired"
 	}
-	return Invitation{ID: InvitationAlias(hash)[:12], Profile: row.Profile, Status: status, Created: rows.TimeOrZero(row.Created),
+	return Invitation{ID: invitationID(hash), Profile: row.Profile, Status: status, Created: rows.TimeOrZero(row.Created),
 		Until: rows.TimeOrZero(row.Until), Passport: row.By, Redeemed: rows.TimeOrZero(row.Redeemed)}
 }
 
-// allInvitations returns the invitations by the hash of their code.
-func allInvitations(ctx context.Context, s rows.Store) (map[string]InvitationRow, error) {
-	all := map[string]InvitationRow{}
-	err := rows.EachReadable(ctx, s, rows.PrefixInvitation, func(hash string, until int64) error {
-		all[hash] = InvitationRow{Until: until}
-		return nil
-	})
-	if err != nil {
-		return nil, err
+// eachInvitation calls fn for each invitation in the order of the hashes, and stops at the first error. It holds one page at
+// a time.
+func eachInvitation(ctx context.Context, s rows.Store, fn func(hash string, row InvitationRow) error) error {
+	for after := ""; ; {
+		var page map[string]InvitationRow
+		err := s.View(ctx, func(t *rows.Txn) error {
+			page, after = invitationsAfter(t, after)
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+
+		for _, hash := range slices.Sorted(maps.Keys(page)) {
+			if err := fn(hash, page[hash]); err != nil {
+				return err
+			}
+		}
+
+		if after == "" {
+			return nil
+		}
+		if err := passes.Pause(ctx); err != nil {
+			return err
+		}
+	}
+}
+
+// invitationsAfter returns a page of invitations by their hash, without damaged rows. last is the hash at which the page ends,
+// or "" if no page follows.
+func invitationsAfter(t *rows.Txn, after string) (page map[string]InvitationRow, last string) {
+	// An invitation may have only one of its two rows, so the page ends where the first of the two scans has stopped.
+	infos := rows.Scan[rows.Raw](t, rows.PrefixInvitationInfo, after, rows.PageSize)
+	end := ""
+	if len(infos) == rows.PageSize {
+		last = infos[len(infos)-1].Key
+		end = last + "\x00"
+	}
+	open := rows.ScanBelow[rows.Raw](t, rows.PrefixInvitation, after, end, rows.PageSize)
+	if len(open) == rows.PageSize {
+		last = open[len(open)-1].Key
 	}
 
-	err = rows.EachReadable(ctx, s, rows.PrefixInvitationInfo, func(hash string, row InvitationRow) error {
-		all[hash] = row
-		return nil
-	})
-	return all, err
+	page = map[string]InvitationRow{}
+	for _, e := range open {
+		var until int64
+		if rows.DecodeRow("", e.Value, &until) == nil {
+			page[e.Key] = InvitationRow{Until: until}
+		}
+	}
+	for _, e := range infos {
+		if last != "" && e.Key > last {
+			break
+		}
+		var row InvitationRow
+		if rows.DecodeRow("", e.Value, &row) == nil {
+			page[e.Key] = row
+		}
+	}
+	return page, last
 }
 
 // DropInvitation permanently invalidates a code, and deletes its profile.
@@ -87,6 +138,7 @@ func DropInvitation(t *rows.Txn, hash string, now time.Time) {
 	t.Lock(registry.ID(rows.PrefixInvitation + hash))
 	t.Delete(rows.PrefixInvitation + hash)
 	t.Delete(rows.PrefixInvitationInfo + hash)
+	t.Delete(rows.PrefixInvitationID + invitationID(hash))
 	journal.QueueEntry(t, now, journal.Entry{Kind: journal.EntryCancel, Subject: InvitationAlias(hash)})
 }
 
@@ -114,44 +166,61 @@ func (is *Invitations) Add(ctx context.Context, valid time.Duration, profile Pro
 	return code, row.toAPI(hash, now), is.Store.Update(ctx, rows.PrefixInvitation, func(t *rows.Txn) error {
 		t.Put(rows.PrefixInvitation+hash, row.Until)
 		t.Put(rows.PrefixInvitationInfo+hash, row)
+		t.Put(rows.PrefixInvitationID+invitationID(hash), hash)
 		return nil
 	})
 }
 
-// List returns all invitations, oldest first.
-func (is *Invitations) List(ctx context.Context) (list []Invitation, _ error) {
-	all, err := allInvitations(ctx, is.Store)
-	for hash, row := range all {
-		list = append(list, row.toAPI(hash, is.Now()))
-	}
-
-	order := func(i Invitation) string { return fmt.Sprint(i.Created.Format(time.DateTime), i.ID) }
-	slices.SortFunc(list, func(a, b Invitation) int { return strings.Compare(order(a), order(b)) })
-	return list, err
+// Each calls fn for each invitation, in no useful order, and stops at the first error.
+func (is *Invitations) Each(ctx context.Context, fn func(Invitation) error) error {
+	return eachInvitation(ctx, is.Store, func(hash string, row InvitationRow) error { return fn(row.toAPI(hash, is.Now())) })
 }
+
+var errNoInvitation = grant.Errorf(vault.NotFound, `no invitation has this id: "dcann gate invitation list" shows the ids`)
 
 // Cancel removes the invitation with this id, unless it was redeemed.
 func (is *Invitations) Cancel(ctx context.Context, id string) error {
-	all, err := allInvitations(ctx, is.Store)
+	hash, err := is.hashOf(ctx, strings.ToLower(strings.TrimSpace(id)))
 	if err != nil {
 		return err
 	}
 
-	for hash, row := range all {
-		if !strings.EqualFold(row.toAPI(hash, is.Now()).ID, strings.TrimSpace(id)) {
-			continue
+	return is.Store.Update(ctx, registry.ID(rows.PrefixInvitation+hash), func(t *rows.Txn) error {
+		var row InvitationRow
+		hasInfo := t.Get(rows.PrefixInvitationInfo+hash, &row)
+		if !hasInfo && !t.Get(rows.PrefixInvitation+hash, new(rows.Raw)) { // an earlier release leaves the row of the id behind
+			return errNoInvitation
 		}
-		return is.Store.Update(ctx, registry.ID(rows.PrefixInvitation+hash), func(t *rows.Txn) error {
-			t.Get(rows.PrefixInvitationInfo+hash, &row)
-			if row.By != "" {
-				return grant.Errorf(vault.Conflict, "the customer %s has redeemed this invitation, so it cannot be withdrawn: "+
-					"block or erase that customer instead", row.By)
-			}
-			DropInvitation(t, hash, is.Now())
-			return nil
-		})
+		if row.By != "" {
+			return grant.Errorf(vault.Conflict, "the customer %s has redeemed this invitation, so it cannot be withdrawn: "+
+				"block or erase that customer instead", row.By)
+		}
+
+		DropInvitation(t, hash, is.Now())
+		return nil
+	})
+}
+
+// hashOf returns the hash of the invitation with this id. It has to search for one that an earlier release has made.
+func (is *Invitations) hashOf(ctx context.Context, id string) (hash string, _ error) {
+	if _, err := hex.DecodeString(id); err != nil || len(id) != idLength {
+		return "", errNoInvitation
 	}
-	return grant.Errorf(vault.NotFound, `no invitation has this id: "dcann gate invitation list" shows the ids`)
+	if found, err := is.Store.Read(ctx, rows.PrefixInvitationID+id, &hash); found || err != nil {
+		return hash, err
+	}
+
+	err := eachInvitation(ctx, is.Store, func(other string, _ InvitationRow) error {
+		if invitationID(other) != id {
+			return nil
+		}
+		hash = other
+		return rows.ErrStopIteration
+	})
+	if err == nil {
+		return "", errNoInvitation
+	}
+	return hash, rows.IgnoreStop(err)
 }
 
 // ErrRemoved is the answer to a removed customer who has no new invitation.

@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"math"
 	"sync"
 	"time"
 
@@ -19,7 +20,6 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 	"github.com/dcann/dcann/resolver"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
-	"github.com/dcann/dcann/resolver/gate/internal/tasks"
 )
 
 // This file looks up the registry records of the parties to a grant: the person who grants access to her data, the company
@@ -121,6 +121,8 @@ type Resolver struct {
 	log       *slog.Logger
 	warned    *otter.Cache[registry.Country, bool] // countries for which a warning was logged in the last minute
 	failures  sync.Map                             // country -> *resolver.Error, if its last fetch has failed
+
+	turns <-chan time.Time // each lookup of a pass takes one
 }
 
 // erasedSeq stands for the version of an erased record, which has none and must count as newer than any other.
@@ -133,10 +135,14 @@ const parsedParties = 20_000
 // second. For example, with a limit of 5 lookups a second, an address that has been idle may make 5 * 20 = 100 lookups at once.
 const lookupBurstSeconds = 20
 
+// passLookupsPerSecond is the pace of all passes over the customers together. A registry allows one address 1,000 requests a
+// second by default. A pass makes at most two for a customer, so most are left for the lookups that requests need.
+const passLookupsPerSecond = 200
+
 // The values for the argument fresh of Resolver.Find.
 const (
 	useCache    = false
-	BypassCache = true
+	bypassCache = true
 )
 
 // NewResolver returns a resolver. lookupsPerSecond limits the queries that one client address causes. The caller must call
@@ -145,6 +151,7 @@ func NewResolver(s rows.Store, trust resolver.Trust, o resolver.Options, lookups
 	ps := &Resolver{store: s,
 		lookups:  Rates(lookupsPerSecond, lookupBurstSeconds),
 		rechecks: Rates(lookupsPerSecond, lookupBurstSeconds),
+		turns:    time.Tick(time.Second / passLookupsPerSecond),
 		timeout:  cmp.Or(o.Silence, o.Timeout), now: o.Now, log: log,
 		parsed: otter.Must(&otter.Options[registry.ID, *Resolved]{MaximumSize: parsedParties}),
 		warned: otter.Must(&otter.Options[registry.Country, bool]{MaximumSize: 1000,
@@ -204,14 +211,14 @@ func (ps *Resolver) Get(ctx context.Context, id registry.ID) *Resolved {
 
 	// A fresh query makes a lagging node catch up. Concurrent requests share it.
 	result, _, _ := ps.refreshes.Do("missing "+string(id), func() (any, error) {
-		return ps.Find(context.WithoutCancel(ctx), id, BypassCache), nil
+		return ps.Find(context.WithoutCancel(ctx), id, bypassCache), nil
 	})
 	return result.(*Resolved)
 }
 
 // GetFresh asks the registry. If the registry is unreachable, it falls back to the last proof.
 func (ps *Resolver) GetFresh(ctx context.Context, id registry.ID) *Resolved {
-	p := ps.Find(ctx, id, BypassCache)
+	p := ps.Find(ctx, id, bypassCache)
 	if !p.Unreachable() {
 		return p
 	}
@@ -243,6 +250,18 @@ func (ps *Resolver) GetAtLeast(ctx context.Context, id registry.ID, a rows.Accou
 
 // Find asks the resolver, and caches the result. With fresh, the resolver bypasses its own cache.
 func (ps *Resolver) Find(ctx context.Context, id registry.ID, fresh bool) *Resolved {
+	// While the version stays the same, only the time of the proof changes. That is not worth a write for every lookup.
+	const storeEvery = 10 * time.Minute
+
+	p := ps.find(ctx, id, fresh, storeEvery)
+	if p.Record != nil {
+		ps.parsed.Set(id, p)
+	}
+	return p
+}
+
+// find asks the resolver. It stores the record's keys if they have changed, or if the stored proof is storeEvery older.
+func (ps *Resolver) find(ctx context.Context, id registry.ID, fresh bool, storeEvery time.Duration) *Resolved {
 	p := &Resolved{ID: id}
 	r, err := ps.resolve(ctx, p, fresh)
 	if errors.Is(err, resolver.Absent) {
@@ -284,28 +303,24 @@ func (ps *Resolver) Find(ctx context.Context, id registry.ID, fresh bool) *Resol
 		if r.Status == registry.Erased {
 			p.seq = erasedSeq
 		}
-		if err := ps.storeKeys(ctx, p); err != nil && ctx.Err() == nil {
+		if err := ps.storeKeys(ctx, p, storeEvery); err != nil && ctx.Err() == nil {
 			ps.log.Error("the public keys of a passport or company could not be stored", "error", err)
 		}
-	}
-
-	if p.Record != nil {
-		ps.parsed.Set(id, p)
 	}
 	return p
 }
 
-// FindWithRetries asks a registry up to three times, because many lookups in a row can hit its rate limit.
-func (ps *Resolver) FindWithRetries(ctx context.Context, id registry.ID) *Resolved {
-	for try := 1; ; try++ {
-		p := ps.Find(ctx, id, BypassCache)
-		if !p.Unreachable() || try == 3 {
-			return p
-		}
-		if !tasks.Sleep(ctx, min(p.Unproved.RetryAfter, 3*time.Second)) {
-			return p
-		}
+// FindInPass asks the registry for a pass over all customers. It first waits for its turn among the lookups of all passes.
+// An unchanged record costs no write to the store, and takes no room in the cache of those that requests use.
+func (ps *Resolver) FindInPass(ctx context.Context, id registry.ID) *Resolved {
+	select {
+	case <-ps.turns:
+	case <-ctx.Done():
+		return &Resolved{ID: id, Party: grant.Party{Unproved: unproved(grant.CountryUnreachable, id, 0)}}
 	}
+
+	const never = math.MaxInt64
+	return ps.find(ctx, id, bypassCache, never)
 }
 
 // absent returns the party for a proved absence. A record that has ended leaves a trace in its registry. So if a gate has proved
@@ -327,11 +342,10 @@ func (ps *Resolver) absent(ctx context.Context, id registry.ID) *Resolved {
 // storeKeys copies a record's keys into the party's account, if it has one. The account is the party's row in the store that
 // the provider's gates share. With these keys the owner can revoke a grant while the registry gives no proof, even after a
 // restart or at another gate.
-func (ps *Resolver) storeKeys(ctx context.Context, p *Resolved) error {
+func (ps *Resolver) storeKeys(ctx context.Context, p *Resolved, storeEvery time.Duration) error {
 	var a rows.Account
 	found, err := ps.store.Read(ctx, rows.PrefixAccount+string(p.ID), &a)
-	// While the version stays the same, only the time of the proof changes. That is not worth a write for every lookup.
-	storedRecently := p.seq == a.Seq && bytes.Equal(p.mark, a.Mark) && p.asOf.Sub(time.Unix(a.Proved, 0)) < 10*time.Minute
+	storedRecently := a.Proved != 0 && p.seq == a.Seq && bytes.Equal(p.mark, a.Mark) && p.asOf.Sub(time.Unix(a.Proved, 0)) < storeEvery
 	if !found || p.OlderThan(a) || storedRecently {
 		return err
 	}

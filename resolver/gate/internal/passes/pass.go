@@ -63,6 +63,12 @@ func RunStages(ctx context.Context, stages []Stage) error {
 	return nil
 }
 
+// Pause waits after a page of rows. It is for a walk that no Runner paces, because a client waits for its result.
+func Pause(ctx context.Context) error {
+	tasks.Sleep(ctx, passPause)
+	return ctx.Err()
+}
+
 // Walk returns a stage that calls visit for each page of the rows with a prefix.
 func Walk(s rows.Store, prefix string, visit func(context.Context, []rows.KeyValue[rows.Raw]) error) Stage {
 	return func(ctx context.Context, after string, step StepFunc) error {

@@ -15,7 +15,6 @@ import (
 	"github.com/dcann/dcann/resolver/gate/internal/parties"
 	"github.com/dcann/dcann/resolver/gate/internal/passes"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
-	"github.com/dcann/dcann/resolver/gate/internal/tasks"
 )
 
 // Reacceptor accepts the vault's public strands again after the provider has reported a sign key as stolen. That report
@@ -32,11 +31,8 @@ type Reacceptor struct {
 }
 
 const (
-	reacceptPass = "acceptances"
-
-	// At most 200 strands a second. That leaves most of a registry's rate limit for the lookups that requests need.
+	reacceptPass    = "acceptances"
 	reacceptWorkers = 8
-	reacceptPause   = 40 * time.Millisecond
 )
 
 // theftsOf returns a text that changes with each report of a stolen key, or "" if there was none.
@@ -128,8 +124,7 @@ func (r *Reacceptor) accept(ctx context.Context, path string) error {
 		return nil
 	}
 
-	tasks.Sleep(ctx, reacceptPause)
-	holder := *r.Parties.Find(ctx, p.Holder, parties.BypassCache)
+	holder := *r.Parties.FindInPass(ctx, p.Holder)
 	if err := parties.RequireProved(holder.Party); err != nil || holder.Gone() {
 		return err
 	}

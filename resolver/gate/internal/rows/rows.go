@@ -81,6 +81,7 @@ const (
 	PrefixFolder         = "z/"  // + path: the place's folder at the upstream, if that is not a valid path
 	PrefixUnaccepted     = "za/" // + passport + "/" + path: the place's strand must still be accepted again
 	PrefixFolderPath     = "zf/" // + such a folder: the path
+	PrefixInvitationID   = "zi/" // + id of an invitation: the hash of its code; earlier releases store none
 	PrefixReplayed       = "zj/" // + id of a journal: journal.Position
 	PrefixSuspect        = "zo/" // + a blob or folder whose name matches an erased customer
 	PrefixPass           = "zp/" // + name of a pass: passes.Row
