@@ -40,14 +40,17 @@ type Store struct {
 
 	views, snapshots sync.RWMutex // each View or Snapshot holds a read lock, so that Wipe can wait for them
 
-	mu   sync.Mutex
-	open *group // the group with the open transaction; not nil only while another Update waits to join it
+	mu      sync.Mutex
+	open    *group // the group with the open transaction; not nil only while another Update waits to join it
+	closing bool
 }
 
-// Open opens the file at path, and creates it if it does not exist. It reads no rows.
+// Open opens the file at path, and creates it if it does not exist. It reads no rows, unless a crash has left the file
+// without its freelist (see maxFreelist).
 func Open(path string) (*Store, error) {
+	// Without NoFreelistSync, bbolt would write a missing freelist at once, which fails on a full disk.
 	options := &bolt.Options{
-		Timeout: time.Second, FreelistType: bolt.FreelistMapType, NoStatistics: true, InitialMmapSize: mapSize(path),
+		Timeout: time.Second, FreelistType: bolt.FreelistMapType, NoFreelistSync: true, InitialMmapSize: mapSize(path),
 	}
 	db, err := bolt.Open(path, 0o600, options)
 	if errors.Is(err, syscall.ENOMEM) { // the address space of this process is limited
@@ -61,6 +64,7 @@ func Open(path string) (*Store, error) {
 		return nil, fmt.Errorf("open %s: %w", path, markFull(err))
 	}
 
+	db.NoFreelistSync = false // from here on, it says whether the last commit has left the freelist out
 	if err := prepare(db); err != nil {
 		return nil, errors.Join(fmt.Errorf("open %s: %w", path, markFull(err)), db.Close())
 	}
@@ -162,7 +166,8 @@ func (s *Store) View(ctx context.Context, fn func(storage.Reader) error) error {
 	return fn(&reader{rows: tx.Bucket(rowsBucket), ctxErr: ctx.Err})
 }
 
-// Snapshot is the same as View. While it runs, bbolt cannot reuse pages, so the file grows with every write.
+// Snapshot is the same as View. While it runs, bbolt cannot reuse pages, so each commit adds the pages that it
+// changes to the file. Later commits reuse them.
 func (s *Store) Snapshot(ctx context.Context, fn func(storage.Reader) error) error {
 	s.snapshots.RLock()
 	defer s.snapshots.RUnlock()
@@ -170,7 +175,17 @@ func (s *Store) Snapshot(ctx context.Context, fn func(storage.Reader) error) err
 }
 
 // Close waits for running transactions, and closes the file.
-func (s *Store) Close() error { return s.db.Close() }
+func (s *Store) Close() error {
+	// A last commit writes a freelist that was left out. If it fails, as on a full disk, the next Open only takes longer.
+	_ = s.Update(context.Background(), func(storage.Tx) error {
+		s.closing = true
+		if s.db.NoFreelistSync {
+			s.open.written = true
+		}
+		return nil
+	})
+	return s.db.Close()
+}
 
 // Exclusive implements storage.Exclusive: Open locks the file.
 func (*Store) Exclusive() {}

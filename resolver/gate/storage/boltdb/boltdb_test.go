@@ -140,6 +140,90 @@ func TestOpenRefusesLockedNewerOrForeignFile(t *testing.T) {
 	}
 }
 
+// pagesWritten returns how many pages n commits write, each of which changes one row.
+func pagesWritten(t *testing.T, s *Store, n int) int64 {
+	before := s.db.Stats()
+	for range n {
+		must(t, storagetest.Put(t.Context(), s, "token", "1"))
+	}
+	after := s.db.Stats()
+	return (after.TxStats.GetPageAlloc() - before.TxStats.GetPageAlloc()) / int64(s.db.Info().PageSize)
+}
+
+// inflatedFile returns a directory whose store has 8,000 free pages, and their list as earlier releases wrote it.
+func inflatedFile(t *testing.T) string {
+	dir := t.TempDir()
+	must(t, open(t, dir).Close())
+
+	db, err := bolt.Open(filepath.Join(dir, "gate.db"), 0o600, nil)
+	must(t, err)
+	for _, size := range []int{8000 * db.Info().PageSize, 0} {
+		must(t, db.Update(func(tx *bolt.Tx) error { return tx.Bucket(rowsBucket).Put([]byte("large"), make([]byte, size)) }))
+	}
+	must(t, db.Close())
+	return dir
+}
+
+func TestCommitsStayCheapDuringAndAfterSnapshot(t *testing.T) {
+	s := open(t, t.TempDir())
+	const commits = 100
+	before := pagesWritten(t, s, commits)
+
+	var during int64
+	must(t, s.Snapshot(t.Context(), func(storage.Reader) error {
+		pagesWritten(t, s, 1000)
+		during = pagesWritten(t, s, commits)
+		return nil
+	}))
+
+	if after := pagesWritten(t, s, commits); during > before || after > before {
+		t.Errorf("%d commits wrote %d pages before a Snapshot, %d during it, and %d after it: want no more than before",
+			commits, before, during, after)
+	}
+}
+
+func TestInflatedFileHasCheapCommits(t *testing.T) {
+	fresh := pagesWritten(t, open(t, t.TempDir()), 10)
+	if got := pagesWritten(t, open(t, inflatedFile(t)), 10); got > fresh {
+		t.Errorf("10 commits wrote %d pages, want at most the %d of a new file", got, fresh)
+	}
+}
+
+// A crash can leave the file without its freelist, and Close must not. Opening a file writes nothing in either case.
+func TestLongFreelistSurvivesCrashAndClose(t *testing.T) {
+	dir := inflatedFile(t)
+	s := open(t, dir)
+	must(t, storagetest.Put(t.Context(), s, "kept", "1"))
+	lastCommit := s.committing.Load().id
+	must(t, s.db.Close()) // as in a crash
+
+	s = open(t, dir)
+	must(t, storagetest.Put(t.Context(), s, "next", "2"))
+	if got := s.committing.Load().id; got != lastCommit+1 {
+		t.Errorf("Open has made %d commits, want none", got-lastCommit-1)
+	}
+	if free := s.db.Stats().FreePageN; free < 7900 {
+		t.Errorf("after a crash, %d pages are free, want about 8,000", free)
+	}
+	lastCommit = s.committing.Load().id
+	must(t, s.Close())
+
+	// With the options of earlier releases, bbolt makes a commit of its own if the freelist is missing.
+	closed := s.committing.Load().id
+	db, err := bolt.Open(filepath.Join(dir, "gate.db"), 0o600, nil)
+	must(t, err)
+	defer db.Close()
+	must(t, db.View(func(tx *bolt.Tx) error {
+		if tx.ID() != closed || closed != lastCommit+1 {
+			t.Error("Close has left the file without its freelist")
+		}
+		if got := tx.Bucket(rowsBucket).Get([]byte("kept")); string(got) != "1" {
+			t.Errorf("the row from before the crash is %q, want 1", got)
+		}
+		return <-tx.Check()
+	}))
+}
+
 // BenchmarkRows compares a million rows with a thousand, and 64 writers with one.
 func BenchmarkRows(b *testing.B) {
 	key := func(i int) string { return fmt.Sprintf("grant/%050d", i) }

@@ -17,6 +17,13 @@ import (
 // maxGroup limits the size of a group, and so how long its first Update waits for later ones.
 const maxGroup = 512
 
+// maxFreelist is the number of free pages up to which each commit writes their list, at 8 bytes a page. bbolt writes that
+// list whole, and a Snapshot keeps every copy of it, so a long list would make the file grow exponentially.
+//
+// A longer list is written only by Close. Without it, bbolt reads the whole file after a crash or a failed commit. A short
+// list is therefore worth its cost: commits fail on a full disk, when the file has no free pages left.
+const maxFreelist = 1024
+
 // group is a set of Updates that share one bbolt transaction, and so one pair of fsyncs. It consists of the Updates that
 // arrived while the previous commit was running. A lone Update commits at once.
 type group struct {
@@ -97,6 +104,9 @@ func (s *Store) commitIfLast() {
 		_ = tx.Rollback() // fails only for a closed transaction
 		return
 	}
+
+	stats := s.db.Stats()
+	s.db.NoFreelistSync = stats.FreePageN+stats.PendingPageN > maxFreelist && !s.closing
 
 	s.committing.Store(g)
 	g.err = errors.New("the database commit was interrupted") // remains if bbolt panics on a damaged file
