@@ -28,10 +28,10 @@ type News struct {
 
 	// Next is the value of after= for what follows. Up to its first ".", it is a cursor of the list of receipts.
 	Next string `json:"next"`
-	More bool   `json:"more,omitzero"` // the page is full
+	More bool   `json:"more,omitzero"` // fetch the next page at once
 
-	// Reset says that the gate has lost part of what came before the cursor, as in a restore. The page then starts from
-	// the beginning. Any grant may show something else now, without a Change.
+	// Reset says that the gate has lost part of what came before the cursor, as in a restore. The feed then goes back to
+	// before the loss, so receipts may come again. Any grant may show something else now, without a Change.
 	Reset bool `json:"reset,omitzero"`
 }
 

@@ -28,8 +28,9 @@ type News struct {
 	Next string // the cursor for what follows; store it together with what you have done about the page
 	More bool   // call again at once
 
-	// Reset says that the gate has lost part of what was read before, as in a restore. The page then starts from the
-	// beginning. Check all grants at this provider again, and take those with subscribe as changed.
+	// Reset says that the gate has lost part of what was read before, as in a restore. The feed then goes back to
+	// before the loss, so receipts may come again. Check all grants at this provider again, and take those with subscribe as
+	// changed.
 	Reset bool
 
 	// Forged is not nil if the page had a line that no key of the provider has signed. Such lines are left out.

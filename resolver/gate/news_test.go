@@ -6,6 +6,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"os"
 	"path/filepath"
 	"sync/atomic"
 	"testing"
@@ -168,6 +169,27 @@ func TestChangeFeedCountsOnlyGrantedFiles(t *testing.T) {
 	})
 }
 
+func TestRevocationWaitsForAtMostOnePageOfChanges(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newScene(t, nil)
+		var last *grant.Grant
+		for i := range 101 {
+			last = s.giveGrant(func(c *grant.Content) {
+				subscribed(c)
+				c.Nonce = fmt.Sprint(i)
+			})
+		}
+		s.noError(s.put("address/current.ndjson", "{}"))
+		s.noError(s.vault.Gate.CountChanges(t.Context()))
+
+		first := must(s.grantee().News(t.Context(), ""))
+		s.equal("changes in the first page, and more", fmt.Sprint(len(first.Changed), first.More), "100 true")
+		must(s.holder().Revoke(t.Context(), last.Name))
+		second := must(s.grantee().News(t.Context(), first.Next))
+		s.equal("changes and receipts in the second", fmt.Sprint(len(second.Changed), len(second.Receipts)), "1 1")
+	})
+}
+
 func TestChangeFeedCountsOnlyWhileGrantIsValid(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
@@ -219,14 +241,128 @@ func TestChangeFeedReportsResetAfterRestore(t *testing.T) {
 		s.wantReason(vault.WrongScope, errOf(s.holder().News(t.Context(), "")))
 
 		// So does a cursor from before a restore.
-		s.vault.Config.Rows, s.vault.Config.Blobs = nil, nil
-		s.Stores(&s.vault.Config)
-		must(gate.Restore(t.Context(), &backup, s.vault.Config.Rows, s.vault.Config.Blobs))
-		s.vault.Serve(s.vault.Sibling())
+		s.restoreFrom(backup.Bytes())
 		news := must(s.grantee().News(t.Context(), seen.Next))
 		s.equal("reset", news.Reset, true)
 		s.equal("receipt is listed again", len(news.Receipts) == 1, true)
 		s.equal("reset", must(s.grantee().News(t.Context(), news.Next)).Reset, false)
+	})
+}
+
+// readNews reads the shop's feed to its end. It returns the receipts' cursors, the next cursor, and how many pages said Reset.
+func (s *scene) readNews(after string) (receipts []string, next string, resets int) {
+	for {
+		news := must(s.grantee().News(s.Context(), after))
+		if news.Reset {
+			resets++
+		}
+		for _, line := range news.Receipts {
+			receipts = append(receipts, line.Cursor)
+		}
+
+		after = news.Next
+		if !news.More {
+			return receipts, after, resets
+		}
+	}
+}
+
+// restoreFrom replaces the gate by one that was restored from a backup.
+func (s *scene) restoreFrom(backup []byte) {
+	s.vault.Config.Rows, s.vault.Config.Blobs = nil, nil
+	s.Stores(&s.vault.Config)
+	must(gate.Restore(s.Context(), bytes.NewReader(backup), s.vault.Config.Rows, s.vault.Config.Blobs))
+	s.vault.Serve(s.vault.Sibling())
+}
+
+func TestChangeFeedGoesBackOnlyToLostSpan(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newScene(t, nil)
+		wait := func(d time.Duration) { // a restore reads the real clock, so Pass alone will not do
+			time.Sleep(d)
+			s.Pass(0)
+		}
+		backUp := func() []byte {
+			var backup bytes.Buffer
+			s.noError(s.vault.Gate.Backup(t.Context(), &backup, true))
+			return backup.Bytes()
+		}
+
+		// One receipt is older than the first backup, and two are older than the second. The last one will be lost.
+		s.giveGrant(subscribed)
+		wait(2 * time.Minute)
+		older := backUp()
+		_, behind, _ := s.readNews("")
+		s.giveGrant(nil)
+		wait(2 * time.Minute)
+		newer := backUp()
+		_, upToDate, _ := s.readNews("")
+		wait(2 * time.Minute)
+		s.giveGrant(nil)
+		s.noError(s.put("address/current.ndjson", "{}"))
+		s.noError(s.vault.Gate.CountChanges(t.Context()))
+		all, ahead, _ := s.readNews("")
+
+		// The operator first restores the older backup, and the shop reads a receipt that only this store has.
+		s.restoreFrom(older)
+		wait(2 * time.Minute)
+		s.giveGrant(nil)
+		_, astray, _ := s.readNews(behind)
+
+		s.restoreFrom(newer)
+		wait(time.Second)
+		s.giveGrant(nil)
+		now, _, _ := s.readNews("")
+		s.equal("receipts that have survived", fmt.Sprint(now[:2]), fmt.Sprint(all[:2]))
+
+		for name, c := range map[string]struct {
+			after string
+			want  []string
+		}{
+			"behind the backup":     {behind, now[1:]},
+			"at the backup":         {upToDate, now[2:]},
+			"in the lost span":      {ahead, now[2:]},
+			"after another restore": {astray, now},
+		} {
+			got, next, resets := s.readNews(c.after)
+			s.equal("receipts for a cursor "+name, fmt.Sprint(got), fmt.Sprint(c.want))
+			s.equal("resets for a cursor "+name, resets, 1)
+			_, _, resets = s.readNews(next)
+			s.equal("later resets for a cursor "+name, resets, 0)
+		}
+
+		// A client would take receipts in a page with Reset for the first of their grants.
+		s.equal("receipts beside Reset", len(must(s.grantee().News(t.Context(), ahead)).Receipts), 0)
+	})
+}
+
+func TestChangeFeedKeepsItsPlaceAfterRollbackAndMigration(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newJournalScene(t, nil)
+		s.giveGrant(nil)
+		s.Pass(time.Minute)
+		_, after, _ := s.readNews("")
+
+		s.loseAFile()
+		s.Pass(time.Second)
+		again, after, resets := s.readNews(after)
+		s.equal("receipts and resets after a rollback", fmt.Sprint(len(again), resets), "0 1")
+
+		s.restart(func(c *gate.Config) { c.ReadOnly = true })
+		var backup bytes.Buffer
+		s.noError(s.vault.Gate.Backup(t.Context(), &backup, false))
+		rows := must(boltdb.Open(filepath.Join(t.TempDir(), "rows")))
+		t.Cleanup(func() { rows.Close() })
+		time.Sleep(2 * time.Minute)
+		s.Pass(0)
+		must(gate.Migrate(t.Context(), &backup, rows, nil, bytes.NewReader(must(os.ReadFile(s.vault.Config.Revocations)))))
+
+		s.restart(func(c *gate.Config) {
+			c.ReadOnly = false
+			c.Rows = rows
+		})
+		again, _, resets = s.readNews(after)
+		s.equal("receipts and resets after a migration", fmt.Sprint(len(again), resets), "0 1")
 	})
 }
 

@@ -137,7 +137,7 @@ type ReceiptQuery struct {
 func (rl *Receipts) List(ctx context.Context, id registry.ID, q ReceiptQuery) (batch []rows.KeyValue[string], _ error) {
 	err := rl.Store.View(ctx, func(t *rows.Txn) error {
 		if q.Backwards {
-			batch = receiptsBefore(t, id, q.Before, q.Limit)
+			batch = ReceiptsBefore(t, id, q.Before, q.Limit)
 		} else {
 			batch = rows.Scan[string](t, rows.PrefixReceipt+string(id)+"/", q.After, q.Limit)
 		}
@@ -149,11 +149,11 @@ func (rl *Receipts) List(ctx context.Context, id registry.ID, q ReceiptQuery) (b
 // AfterAllTimes is the greatest possible result of rows.TimeKey.
 const AfterAllTimes = "ffffffffffffff"
 
-// receiptsBefore returns at most n receipts of a party from before the time end, in microseconds, newest first.
+// ReceiptsBefore returns at most n receipts of a party from before the time end, in microseconds, newest first.
 //
 // Stores can only scan forwards. So it scans one time window after another, going back in time, and adapts the window's size
 // to the density of receipts. Its cost grows with n and with the logarithm of the gaps, not with the length of the list.
-func receiptsBefore(t *rows.Txn, id registry.ID, end int64, n int) (found []rows.KeyValue[string]) {
+func ReceiptsBefore(t *rows.Txn, id registry.ID, end int64, n int) (found []rows.KeyValue[string]) {
 	prefix := rows.PrefixReceipt + string(id) + "/"
 	var last int64 // the time of the newest receipt, which the row with the suffix "~" keeps
 	oldest := rows.Scan[rows.Raw](t, prefix, "", 1)

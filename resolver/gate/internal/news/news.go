@@ -107,6 +107,10 @@ func ParseCursor(text string) (Cursor, error) {
 	return Cursor{m[1], m[2], m[3]}, nil
 }
 
+// maxChanges limits the changes in a page. A company stores them all before it fetches the next page, which may have a
+// revocation.
+const maxChanges = 100
+
 // List returns the page of a grantee's news that follows a cursor.
 func (nf *Feed) List(ctx context.Context, grantee registry.ID, after Cursor) (n vault.News, _ error) {
 	receipts := rows.PrefixReceipt + string(grantee)
@@ -117,15 +121,25 @@ func (nf *Feed) List(ctx context.Context, grantee registry.ID, after Cursor) (n 
 		var newest int64
 		t.Get(changed+"~", &newest) // this row has the time of the list's last entry
 
-		// A cursor from before a restore, or one that points to rows which the store lacks, starts again from the beginning.
 		restoredSince := cursor.restored != "" && cursor.restored != restored
+		receiptLost := cursor.receipt != "" && !t.Get(receipts+"/"+cursor.receipt, new(rows.Raw))
 		changeLost := cursor.change > rows.TimeKey(time.UnixMicro(newest))
-		n = vault.News{Reset: restoredSince || changeLost}
-		if !n.Reset && cursor.receipt != "" {
-			n.Reset = !t.Get(receipts+"/"+cursor.receipt, new(rows.Raw))
-		}
-		if n.Reset {
+		n = vault.News{Reset: restoredSince || receiptLost || changeLost}
+
+		switch {
+		case restoredSince:
+			cursor = rewind(t, grantee, cursor, receiptLost)
+			cursor.change = min(cursor.change, rows.TimeKey(time.UnixMicro(newest)))
+		case n.Reset: // the store has no record of what it has lost
 			cursor = Cursor{}
+		}
+
+		// Clients take a page with Reset for the beginning of each grant's receipts, and would report gaps. So a page that
+		// goes back only part of the way has nothing but the cursor.
+		if n.Reset && cursor.receipt != "" {
+			n.Next = cursor.receipt + "." + cursor.change + "." + restored
+			n.More = true
+			return nil
 		}
 
 		for _, e := range rows.Scan[string](t, receipts+"/", cursor.receipt, rows.PageSize) {
@@ -136,18 +150,47 @@ func (nf *Feed) List(ctx context.Context, grantee registry.ID, after Cursor) (n 
 			}
 		}
 
-		for _, e := range rows.Scan[vault.Change](t, changed+"/", cursor.change, rows.PageSize) {
+		for _, e := range rows.Scan[vault.Change](t, changed+"/", cursor.change, maxChanges) {
 			n.Changed = append(n.Changed, e.Value)
 			cursor.change = e.Key
 		}
 
 		n.Next = cursor.receipt + "." + cursor.change + "." + restored
-		n.More = len(n.Receipts) == rows.PageSize || len(n.Changed) == rows.PageSize
+		n.More = len(n.Receipts) == rows.PageSize || len(n.Changed) == maxChanges
 		return nil
 	}
 
 	err := nf.Guard.ReadVerified(ctx, func() error { return nf.Store.View(ctx, read) })
 	return n, err
+}
+
+// clockMargin is how far the clock that dates receipts after a restore may be behind the one that dated the lost span.
+const clockMargin = time.Minute
+
+// rewind moves a cursor from before a restore back to the last receipt before the span that the store has lost since. The
+// cursor must name a receipt that exists, or the next page would be a Reset too.
+func rewind(t *rows.Txn, grantee registry.ID, c Cursor, receiptLost bool) Cursor {
+	known, _ := strconv.ParseInt(c.restored, 10, 64)
+	from, lost := rollback.ReadHistory(t).LostAfter(known)
+	switch {
+	case !lost && !receiptLost: // a migration
+		return c
+	case receiptLost && from <= known:
+		// The restore that the cursor knows is itself lost. It may have used an older backup than this store did, so the
+		// grantee may never have seen some older receipts.
+		return Cursor{}
+	}
+
+	start := time.Unix(from, 0)
+	if receiptLost {
+		start = start.Add(-clockMargin)
+	}
+
+	back := Cursor{change: min(c.change, rows.TimeKey(start))}
+	if last := grants.ReceiptsBefore(t, grantee, start.UnixMicro(), 1); len(last) > 0 {
+		back.receipt = min(c.receipt, last[0].Key)
+	}
+	return back
 }
 
 // maxRenewals limits how many replaced grants originOf follows.

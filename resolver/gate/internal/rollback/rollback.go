@@ -60,6 +60,16 @@ func (r *History) AddLostSpan(from, to int64) {
 	}
 }
 
+// LostAfter returns the start of the first span that was lost later than the restore or rollback at the given time.
+func (r History) LostAfter(restored int64) (from int64, found bool) {
+	for _, span := range r.Lost {
+		if span[1] > restored+1 { // a span ends at most a second after its restore
+			return span[0], true
+		}
+	}
+	return 0, false
+}
+
 // ReadHistory returns what the store has lost so far.
 func ReadHistory(t *rows.Txn) (r History) {
 	t.Get(rows.KeyRollbacks, &r)
