@@ -126,6 +126,7 @@ func (s *Store) Outbox(application string) Outbox { return Outbox{s.db, applicat
 type Pending struct {
 	ID       string
 	Customer registry.ID
+	Type     EventType
 }
 
 // Time returns when the event was raised.
@@ -137,8 +138,23 @@ func (p Pending) Time() time.Time {
 // After returns a page of the pending events after an id, oldest first. An empty page is the end.
 func (o Outbox) After(ctx context.Context, id string) (some []Pending, _ error) {
 	err := o.db.view(ctx, func(t *tx) {
-		for _, r := range scan[registry.ID](t, outbox+o.application+"/", id, page) {
-			some = append(some, Pending{r.key, r.value})
+		pending := scan[registry.ID](t, outbox+o.application+"/", id, page)
+		if len(pending) == 0 {
+			return
+		}
+
+		// Pending events mostly follow one another, so one scan saves a read for each.
+		types := map[string]EventType{}
+		for _, r := range scan[Event](t, events+o.application+"/", id, len(pending)) {
+			types[r.key] = r.value.Type
+		}
+
+		for _, r := range pending {
+			e := Event{Type: types[r.key]}
+			if e.Type == "" {
+				t.get(events+o.application+"/"+r.key, &e)
+			}
+			some = append(some, Pending{r.key, r.value, e.Type})
 		}
 	})
 	return some, err

@@ -296,30 +296,50 @@ func (q Jobs) Holds(ctx context.Context, ref Ref) (held bool, _ error) {
 
 const fanOutPage = 100
 
-// scanPage does one step of a check of all customers or grants. It logs the first step, the last, and one in a hundred.
+// scanPage does one step of a check of all customers or grants. It schedules one page of checks, and then itself for the next
+// page. That waits behind the checks in their lane, so the queue stays short. It logs the first step, the last, and one in a
+// hundred.
 func (q Jobs) scanPage(ctx context.Context, j Job) error {
-	var n int
-	if err := q.store.db.update(ctx, func(t *tx) { n = t.fanOut(j) }); err != nil {
-		return err
-	}
-
-	finished := n < fanOutPage
-	if finished || j.Scanned%(100*fanOutPage) == 0 {
-		q.store.db.options.Log.Info("checking customers again",
-			"kind", j.Kind, "lane", j.Lane, "scheduled", j.Scanned+n, "finished", finished)
-	}
-	return nil
-}
-
-// fanOut schedules one page of checks, and then itself for the next page. That waits behind the checks in their
-// lane, so the queue stays short. It returns the number of checks.
-func (t *tx) fanOut(j Job) int {
 	prefix := subjects
 	if j.Kind != CheckCountry {
 		prefix = Ref{Provider: j.Provider}.key()
 	}
 
-	some := scan[registry.ID](t, prefix, j.Subject, fanOutPage)
+	db := q.store.db
+	var found []row[registry.ID]
+	if err := db.view(ctx, func(t *tx) { found = scan[registry.ID](t, prefix, j.Subject, fanOutPage) }); err != nil {
+		return err
+	}
+	for some := range slices.Chunk(found, batch) {
+		if err := db.update(ctx, func(t *tx) { t.fanOut(j, some) }); err != nil {
+			return err
+		}
+	}
+
+	finished := len(found) < fanOutPage
+	err := db.update(ctx, func(t *tx) {
+		if t.finish(j) && !finished {
+			next := j
+			next.Subject = found[len(found)-1].key
+			next.Due = t.now.Add(2 * time.Second)
+			next.Tries = 0
+			next.Scanned += len(found)
+			t.schedule(next)
+		}
+	})
+	if err != nil {
+		return err
+	}
+
+	if finished || j.Scanned%(100*fanOutPage) == 0 {
+		db.options.Log.Info("checking customers again",
+			"kind", j.Kind, "lane", j.Lane, "scheduled", j.Scanned+len(found), "finished", finished)
+	}
+	return nil
+}
+
+// fanOut schedules the checks for some rows of a scan.
+func (t *tx) fanOut(j Job, some []row[registry.ID]) {
 	for _, r := range some {
 		switch ref := (Ref{j.Provider, grant.Name(r.key)}); j.Kind {
 		case CheckCountry:
@@ -331,15 +351,6 @@ func (t *tx) fanOut(j Job) int {
 			t.schedule(grantJob(CheckGrant, ref, t.now).in(scanLanes))
 		}
 	}
-
-	if t.finish(j) && len(some) == fanOutPage {
-		j.Subject = some[len(some)-1].key
-		j.Due = t.now.Add(2 * time.Second)
-		j.Tries = 0
-		j.Scanned += len(some)
-		t.schedule(j)
-	}
-	return len(some)
 }
 
 // Passport returns the passport of a CheckPassport job, or ErrNotFound if she is no customer any more.

@@ -10,7 +10,7 @@ const (
 	// been down for months can have millions.
 	maxSkipped = 10 * page
 
-	prunePause = 20 * time.Millisecond // between pages, in which logins and webhooks get the writers' lock
+	prunePause = 5 * time.Millisecond // between batches, in which logins and webhooks get the writers' lock
 )
 
 // Prune removes the events that are older than Options.Keep, unless they wait for a webhook that is still configured. If very
@@ -34,7 +34,7 @@ func (s *Store) pruneApplication(ctx context.Context, application string) error 
 	var next string
 	for total := 0; total < maxSkipped; {
 		var skipped int
-		err := s.db.update(ctx, func(t *tx) { next, skipped = t.prunePage(application) })
+		err := s.db.update(ctx, func(t *tx) { next, skipped = t.pruneBatch(application) })
 		if err != nil || next == "" {
 			return err
 		}
@@ -50,15 +50,15 @@ func (s *Store) pruneApplication(ctx context.Context, application string) error 
 	return nil
 }
 
-// prunePage handles one page from the stored position on. It stores and returns the next position, which is empty at the end.
-func (t *tx) prunePage(application string) (next string, skipped int) {
+// pruneBatch handles one batch from the stored position on. It stores and returns the next position, which is empty at the end.
+func (t *tx) pruneBatch(application string) (next string, skipped int) {
 	a, _ := t.application(application)
 	var after, removed string
 	t.get(pruning+application, &after)
 	t.get(pruned+application, &removed)
 
 	old := 0
-	for _, r := range scan[Event](t, events+application+"/", after, page) {
+	for _, r := range scan[Event](t, events+application+"/", after, batch) {
 		if t.now.Sub(r.value.Timestamp) < t.options.Keep {
 			break
 		}
@@ -73,7 +73,7 @@ func (t *tx) prunePage(application string) (next string, skipped int) {
 		t.put(pruned+application, max(removed, r.key))
 	}
 
-	if old == page {
+	if old == batch {
 		t.put(pruning+application, next)
 		return next, skipped
 	}

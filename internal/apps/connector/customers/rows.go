@@ -207,8 +207,12 @@ func (t *tx) folders(prefix string) (names []string) {
 	}
 }
 
-// page is how many rows one transaction of background work handles, and all stands for no limit.
+// page is how many rows one view of background work reads, and all stands for no limit.
 const page, all = 500, 1 << 30
+
+// batch is how many customers or events one update of background work changes. Each costs about ten round trips to
+// PostgreSQL, during which logins, webhooks and the renewal of leases wait for the writers' lock.
+const batch = 25
 
 // DeleteBefore deletes up to 32 rows whose keys come before prefix+first, and returns their keys. The login and the API
 // expire their own rows with it.

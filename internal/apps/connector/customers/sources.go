@@ -3,6 +3,7 @@ package customers
 import (
 	"context"
 	"errors"
+	"fmt"
 	"time"
 
 	"github.com/dcann/dcann/registry"
@@ -25,6 +26,10 @@ func (s *Store) Sources() Sources { return Sources{s.db} }
 type Vault struct {
 	Cursor   string `json:"cursor,omitzero"`   // in the gate's news
 	Standing string `json:"standing,omitzero"` // see Sources.Stand
+
+	// While the page after Cursor is stored in part: what identifies it, and how many of its steps are done.
+	Applying string `json:"applying,omitzero"`
+	Applied  int    `json:"applied,omitzero"`
 }
 
 func (t *tx) addVault(provider registry.ID) {
@@ -91,38 +96,73 @@ type News struct {
 var ErrOvertaken = errors.New("another connector instance has already stored this page of changes")
 
 // Apply stores a page of a vault's news. What needs a request becomes a job.
+//
+// It takes one transaction for each batch of steps, and moves the cursor in the last. After a crash, or at another
+// connector, the same page goes on where it was left. A page that has grown meanwhile may raise EventChanged again.
 func (s Sources) Apply(ctx context.Context, provider registry.ID, n News) error {
-	return s.db.update(ctx, func(t *tx) {
-		var v Vault
-		t.get(vaults+string(provider), &v)
-		if v.Cursor != n.After {
-			t.fail(ErrOvertaken)
-		}
-		v.Cursor = n.Next
-		t.put(vaults+string(provider), v)
+	steps := n.steps(provider)
+	// The counts tell two readings of one page apart, if a receipt has become void between them.
+	id := fmt.Sprintf("%s %d %d", n.Next, len(n.Receipts), len(steps))
 
-		if n.Reset {
-			t.schedule(grantJob(ResetVault, Ref{Provider: provider}, t.now))
-		}
+	for done := 0; ; {
+		err := s.db.update(ctx, func(t *tx) {
+			var v Vault
+			t.get(vaults+string(provider), &v)
+			if v.Cursor != n.After {
+				t.fail(ErrOvertaken)
+			}
+			if v.Applying == id {
+				done = max(done, v.Applied)
+			}
 
-		origins := map[grant.Name]vault.Origin{}
-		for _, o := range n.Origins {
-			origins[o.Grant] = o
+			for end := min(done+batch, len(steps)); done < end; done++ {
+				steps[done](t)
+			}
+
+			v.Applying = id
+			v.Applied = done
+			if done >= len(steps) {
+				v.Cursor = n.Next
+				v.Applying = ""
+				v.Applied = 0
+			}
+			t.put(vaults+string(provider), v)
+		})
+		if err != nil || done >= len(steps) {
+			return err
 		}
-		for _, r := range n.Receipts {
+	}
+}
+
+// steps returns the writes that a page asks for. Those of receipts come first, since they may be revocations.
+func (n News) steps(provider registry.ID) (steps []func(*tx)) {
+	origins := map[grant.Name]vault.Origin{}
+	for _, o := range n.Origins {
+		origins[o.Grant] = o
+	}
+
+	for _, r := range n.Receipts {
+		if r.Event == grant.EventRead || r.Event == grant.EventAppended { // the company's own accesses
+			continue
+		}
+		steps = append(steps, func(t *tx) {
 			t.receipt(Ref{provider, r.Grant}, r)
 			if o, ok := origins[r.Grant]; ok && r.Event == grant.EventRevoked {
 				t.successorRevoked(o, time.Unix(min(r.Iat, t.now.Unix()), 0))
 			}
-		}
+		})
+	}
 
-		for _, name := range n.Doubted {
-			t.schedule(grantJob(CheckGrant, Ref{provider, name}, t.now))
-		}
-		for _, name := range n.Changed {
-			t.editGrant(Ref{provider, name}, (*account).changed)
-		}
-	})
+	for _, name := range n.Doubted {
+		steps = append(steps, func(t *tx) { t.schedule(grantJob(CheckGrant, Ref{provider, name}, t.now)) })
+	}
+	for _, name := range n.Changed {
+		steps = append(steps, func(t *tx) { t.editGrant(Ref{provider, name}, (*account).changed) })
+	}
+	if n.Reset {
+		steps = append(steps, func(t *tx) { t.schedule(grantJob(ResetVault, Ref{Provider: provider}, t.now)) })
+	}
+	return steps
 }
 
 func (t *tx) receipt(ref Ref, r *grant.Receipt) {

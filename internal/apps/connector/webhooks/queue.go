@@ -1,6 +1,7 @@
 package webhooks
 
 import (
+	"container/list"
 	"context"
 	"sync"
 	"time"
@@ -11,7 +12,8 @@ import (
 
 // First attempts and retries have their own workers, so failing customers take no turn from the others.
 const (
-	firstWorkers, retryWorkers = 32, 4
+	workers    = 32 // for first attempts, and as many for retries
+	minRetries = 4  // at a time. Each retry that succeeds doubles that number, and each that fails halves it
 
 	maxWait    = 5 * time.Minute        // between the retries of one event, which begin a second apart
 	retryPause = 250 * time.Millisecond // of a worker after a failed retry, so an application that is down is not flooded
@@ -29,28 +31,38 @@ type queue struct {
 
 // line is the pending events of one customer.
 type line struct {
-	customer registry.ID
-	ids      []string
-	failures int       // of the first
-	failed   time.Time // the first of those
-	timer    *time.Timer
+	customer   registry.ID
+	ids        []string
+	revocation string    // the id of the last revocation among them, if any
+	failures   int       // of the first
+	failed     time.Time // the first of those
+	timer      *time.Timer
+	place      *list.Element // in one of the lists, or nil
 }
 
-// ready is a list of lines that wait for a worker.
+// urgent reports whether a revocation waits in the line.
+func (l *line) urgent() bool { return l.ids[0] <= l.revocation }
+
+// ready is a list of lines that wait for a worker. Urgent lines go to its front.
 type ready struct {
-	lines []*line
-	added *sync.Cond
+	lines       list.List
+	busy, width int // how many workers have a line of this list, and how many may
+	changed     *sync.Cond
 }
 
 func (r *ready) push(l *line) {
-	r.lines = append(r.lines, l)
-	r.added.Signal()
+	if l.urgent() {
+		l.place = r.lines.PushFront(l)
+	} else {
+		l.place = r.lines.PushBack(l)
+	}
+	r.changed.Signal()
 }
 
 func newQueue(deliver func(context.Context, string) (bool, time.Duration)) *queue {
 	q := &queue{deliver: deliver, lines: map[registry.ID]*line{}}
-	q.first.added = sync.NewCond(&q.mu)
-	q.retry.added = sync.NewCond(&q.mu)
+	q.first = ready{width: workers, changed: sync.NewCond(&q.mu)}
+	q.retry = ready{width: minRetries, changed: sync.NewCond(&q.mu)}
 	return q
 }
 
@@ -60,29 +72,40 @@ func (q *queue) add(events []customers.Pending) {
 	for _, e := range events {
 		l := q.lines[e.Customer]
 		if l == nil {
-			l = &line{customer: e.Customer}
+			l = &line{customer: e.Customer, ids: []string{e.ID}}
 			q.lines[e.Customer] = l
 			q.first.push(l)
+		} else {
+			l.ids = append(l.ids, e.ID)
 		}
-		l.ids = append(l.ids, e.ID)
+
+		if e.Type != customers.EventRevoked {
+			continue
+		}
+		l.revocation = e.ID
+		switch {
+		case l.place == nil:
+		case l.failures == 0:
+			q.first.lines.MoveToFront(l.place)
+		default:
+			q.retry.lines.MoveToFront(l.place)
+		}
 	}
 }
 
 func (q *queue) run(ctx context.Context) {
-	var workers sync.WaitGroup
-	for range firstWorkers {
-		workers.Go(func() { q.work(ctx, &q.first, 0) })
-	}
-	for range retryWorkers {
-		workers.Go(func() { q.work(ctx, &q.retry, retryPause) })
+	var running sync.WaitGroup
+	for range workers {
+		running.Go(func() { q.work(ctx, &q.first, 0) })
+		running.Go(func() { q.work(ctx, &q.retry, retryPause) })
 	}
 
 	<-ctx.Done()
 	q.mu.Lock()
-	q.first.added.Broadcast()
-	q.retry.added.Broadcast()
+	q.first.changed.Broadcast()
+	q.retry.changed.Broadcast()
 	q.mu.Unlock()
-	workers.Wait()
+	running.Wait()
 
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -99,11 +122,16 @@ func (q *queue) work(ctx context.Context, from *ready, pause time.Duration) {
 		if l == nil {
 			return
 		}
+
 		taken, wait := q.deliver(ctx, id)
 		q.settle(l, taken, wait)
 		if !taken {
 			customers.Sleep(ctx, pause)
 		}
+
+		q.mu.Lock()
+		from.busy--
+		q.mu.Unlock()
 	}
 }
 
@@ -111,20 +139,31 @@ func (q *queue) work(ctx context.Context, from *ready, pause time.Duration) {
 func (q *queue) next(ctx context.Context, from *ready) (*line, string) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	for len(from.lines) == 0 && ctx.Err() == nil {
-		from.added.Wait()
+	for (from.lines.Len() == 0 || from.busy >= from.width) && ctx.Err() == nil {
+		from.changed.Wait()
 	}
 	if ctx.Err() != nil {
 		return nil, ""
 	}
-	l := from.lines[0]
-	from.lines = from.lines[1:]
+
+	from.busy++
+	l := from.lines.Remove(from.lines.Front()).(*line)
+	l.place = nil
 	return l, l.ids[0]
 }
 
 func (q *queue) settle(l *line, taken bool, wait time.Duration) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
+
+	switch {
+	case l.failures == 0: // a first attempt
+	case !taken:
+		q.retry.width = max(q.retry.width/2, minRetries)
+	case q.retry.width < workers:
+		q.retry.width = min(q.retry.width*2, workers)
+		q.retry.changed.Broadcast()
+	}
 
 	switch {
 	case !taken:

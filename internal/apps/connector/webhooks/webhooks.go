@@ -77,7 +77,7 @@ func NewSecret() string {
 func New(store *customers.Store, c Config) (*Sender, error) {
 	if c.Transport == nil {
 		t := outbound.New(nil)
-		t.MaxIdleConnsPerHost = firstWorkers + retryWorkers
+		t.MaxIdleConnsPerHost = 2 * workers
 		c.Transport = outbound.Failover(t)
 	}
 
@@ -140,9 +140,9 @@ func (e *endpoint) run(ctx context.Context, store *customers.Store) {
 	e.queue.Store(q)
 	defer e.queue.Store(nil)
 
-	var workers sync.WaitGroup
-	defer workers.Wait()
-	workers.Go(func() { q.run(ctx) })
+	var running sync.WaitGroup
+	defer running.Wait()
+	running.Go(func() { q.run(ctx) })
 
 	after := ""
 	store.Watch(ctx, func() {

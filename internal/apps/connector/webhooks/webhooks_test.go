@@ -36,6 +36,7 @@ type fixture struct {
 	mu         sync.Mutex
 	status     func(registry.ID) int
 	retryAfter string
+	delay      time.Duration // of each response
 	attempts   int
 	delivered  []customers.Event
 }
@@ -86,10 +87,12 @@ func (s *fixture) RoundTrip(r *http.Request) (*http.Response, error) {
 	s.attempts++
 	status := s.status(e.Data.Customer)
 	retryAfter := s.retryAfter
+	delay := s.delay
 	if status/100 == 2 {
 		s.delivered = append(s.delivered, e)
 	}
 	s.mu.Unlock()
+	time.Sleep(delay)
 	if status == hang {
 		<-r.Context().Done()
 		return nil, r.Context().Err()
@@ -190,6 +193,61 @@ func TestFailingWebhooksDoNotBlockOtherCustomers(t *testing.T) {
 			const maxAttempts = 100 + 16*121
 			if delivered := s.deliveredAfter(0); len(delivered) != 1 || s.attempts > maxAttempts {
 				s.Errorf("status %d: got %d deliveries in %d attempts, want 1 in at most %d", failure, len(delivered), s.attempts, maxAttempts)
+			}
+		})
+	}
+}
+
+// acceptSlowly lets the application take a second for each webhook.
+func (s *fixture) acceptSlowly() {
+	s.acceptAll()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.delay = time.Second
+}
+
+// 32 workers deliver 320 fresh webhooks in ten seconds. Retries may take three more, in which they widen from 4 to 32.
+func TestFailedWebhooksDrainAsFastAsFreshOnes(t *testing.T) {
+	withSender(t, func(registry.ID) int { return http.StatusBadGateway }, func(s *fixture) {
+		const n = 320
+		for i := range n {
+			s.raise(i)
+		}
+		s.deliveredAfter(2 * time.Second)
+
+		s.acceptSlowly()
+		if got := len(s.deliveredAfter(13 * time.Second)); got != n {
+			s.Errorf("got %d of %d webhooks in 13 seconds, want all", got, n)
+		}
+	})
+}
+
+// The last of 320 customers revokes, while her first event and those of the others wait, as fresh or as failed ones.
+func TestRevocationPassesOtherCustomersWebhooks(t *testing.T) {
+	for _, outage := range []bool{false, true} {
+		withSender(t, func(registry.ID) int { return http.StatusBadGateway }, func(s *fixture) {
+			if !outage {
+				s.acceptSlowly()
+			}
+			const n = 320
+			for i := range n {
+				s.raise(i)
+			}
+			s.deliveredAfter(1500 * time.Millisecond)
+			s.acceptSlowly()
+
+			revoked := &grant.Receipt{ReceiptContent: grant.ReceiptContent{Grant: grant.Name(fmt.Sprint(n)), Event: grant.EventRevoked}}
+			page := customers.News{Next: "a", Receipts: []*grant.Receipt{revoked}}
+			rogue.Must(0, s.store.Sources().Apply(s.Context(), passport(-1), page))
+
+			var got []customers.EventType
+			for _, e := range s.deliveredAfter(3 * time.Second) {
+				if e.Data.Customer == passport(n-1) {
+					got = append(got, e.Type)
+				}
+			}
+			if want := []customers.EventType{customers.EventGranted, customers.EventRevoked}; !slices.Equal(got, want) {
+				s.Errorf("outage %t: her webhooks after 3 seconds are %v, want %v", outage, got, want)
 			}
 		})
 	}
