@@ -227,7 +227,7 @@ tools_of() {
       ;;
     programs)
       [ "$form" = whole ] || return 0
-      need wrk=wrk etcd=etcd-server age=age /usr/bin/time=time
+      need wrk=wrk etcd=etcd-server age=age /usr/bin/time=time pg_createcluster=postgresql
       need_node
       need_nginx
       need_conda minio "minio-server=$minio_version"
