@@ -39,11 +39,12 @@ var secrets = map[string]struct {
 	"a company's or a coalition's sign key": {start: leakCompanyKey},
 	"an attestor's sign key":                {start: leakAttestorKey},
 
-	"a gate's token secret":    {start: leakTokenSecret},
-	"a connector's login keys": {start: leakLoginKeys},
-	"an application's secret":  {start: leakApplicationSecret},
-	"a webhook's secret":       {start: leakWebhookSecret},
-	"the age key of backups":   {start: leakBackupKey},
+	"a gate's token secret":               {start: leakTokenSecret},
+	"a connector's login keys":            {start: leakLoginKeys},
+	"an application's secret":             {start: leakApplicationSecret},
+	"a webhook's secret":                  {start: leakWebhookSecret},
+	"the age key of backups":              {start: leakBackupKey},
+	"the age key of the weekly rehearsal": {start: leakBackupKey},
 
 	"an accreditation key":                          {start: leakAccreditationKey},
 	"the link of the clerk's page":                  {start: leakDeskLink},

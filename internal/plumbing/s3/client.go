@@ -6,6 +6,7 @@ package s3
 
 import (
 	"cmp"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"net/http"
@@ -20,6 +21,7 @@ import (
 
 	"github.com/dcann/dcann/internal/plumbing/cause"
 	"github.com/dcann/dcann/internal/plumbing/outbound"
+	"github.com/dcann/dcann/internal/plumbing/pemfile"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
@@ -29,8 +31,11 @@ type Options struct {
 	Region              string
 	CredentialsFile     string // in the format of ~/.aws/credentials; no other source is tried then
 	InstanceCredentials bool   // as a last resort, ask the cloud's metadata service
+	CAFile              string // with the authorities of the server's certificate, in place of the system's
+	Proxy               string // a URL, in place of HTTPS_PROXY and HTTP_PROXY
+	SingleTry           bool   // the client repeats no request, because its caller does
 
-	// Messages name the settings Setting-region, Setting-endpoint and Setting-credentials, and the keys of Owner.
+	// Messages name the settings Setting-region, Setting-endpoint and so on, and the keys of Owner.
 	Setting, Owner string
 }
 
@@ -76,8 +81,8 @@ func isPlainURL(u *url.URL) bool {
 
 // Connect finds the credentials, and returns a client. It sends no request to the server.
 func Connect(o Options) (*Client, error) {
-	address := cmp.Or(o.Endpoint, os.Getenv("AWS_ENDPOINT_URL_S3"), os.Getenv("AWS_ENDPOINT_URL"), "https://s3.amazonaws.com")
-	endpoint, err := ParseEndpoint(address)
+	given := cmp.Or(o.Endpoint, os.Getenv("AWS_ENDPOINT_URL_S3"), os.Getenv("AWS_ENDPOINT_URL"))
+	endpoint, err := ParseEndpoint(cmp.Or(given, "https://s3.amazonaws.com"))
 	if err != nil {
 		return nil, err
 	}
@@ -86,20 +91,58 @@ func Connect(o Options) (*Client, error) {
 	if err := c.checkCredentials(); err != nil {
 		return nil, err
 	}
-
-	// S3 speaks HTTP/1.1. Compression is off, because an object must arrive exactly as it was stored.
-	c.Transport = outbound.New(nil)
-	c.Transport.ForceAttemptHTTP2 = false
-	c.Transport.DisableCompression = true
-	c.Transport.MaxIdleConnsPerHost = 256
-	c.Transport.ResponseHeaderTimeout = time.Minute
+	c.Transport, err = NewTransport(o)
+	if err != nil {
+		return nil, err
+	}
 	c.failover = outbound.Failover(c.Transport)
 
+	tries := 4
+	if o.SingleTry {
+		tries = 1
+	}
 	c.Region = cmp.Or(o.Region, os.Getenv("AWS_REGION"), os.Getenv("AWS_DEFAULT_REGION"))
 	c.Core.Client, err = minio.New(endpoint.Host, &minio.Options{
-		Creds: c.credentials, Secure: endpoint.Scheme == "https", Transport: c.failover, MaxRetries: 4, Region: c.Region,
+		Creds: c.credentials, Secure: endpoint.Scheme == "https", Transport: c.failover, MaxRetries: tries, Region: c.Region,
 	})
-	return c, err
+	if err != nil {
+		return nil, err
+	}
+
+	// By default, minio-go replaces each endpoint of Amazon by the dual-stack one, which a firewall may not allow.
+	c.SetS3EnableDualstack(given == "" || strings.Contains(endpoint.Host, ".dualstack."))
+	return c, nil
+}
+
+// NewTransport reads the file of authorities, and returns a transport for a server.
+func NewTransport(o Options) (*http.Transport, error) {
+	// S3 speaks HTTP/1.1. Compression is off, because an object must arrive exactly as it was stored.
+	t := outbound.New(nil)
+	t.ForceAttemptHTTP2 = false
+	t.DisableCompression = true
+	t.MaxIdleConnsPerHost = 256
+	t.ResponseHeaderTimeout = time.Minute
+
+	if o.CAFile != "" {
+		text, err := pemfile.Read(o.CAFile)
+		if err != nil {
+			return nil, fmt.Errorf("%s-ca: %w", o.Setting, err)
+		}
+		t.TLSClientConfig.RootCAs = x509.NewCertPool()
+		if !t.TLSClientConfig.RootCAs.AppendCertsFromPEM(text) {
+			return nil, fmt.Errorf("%s-ca %s holds no certificate: expected PEM, which begins with -----BEGIN CERTIFICATE-----",
+				o.Setting, o.CAFile)
+		}
+	}
+
+	if o.Proxy != "" {
+		proxy, err := url.Parse(strings.TrimSpace(o.Proxy))
+		if err != nil || proxy.Host == "" { // the parser's text may quote a password
+			return nil, fmt.Errorf("%s-proxy is no URL: write it as http://HOST:PORT", o.Setting)
+		}
+		t.Proxy = http.ProxyURL(proxy)
+	}
+	return t, nil
 }
 
 // CloseIdle closes the idle connections.

@@ -10,6 +10,7 @@ import (
 	"runtime"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -52,13 +53,29 @@ var ownHistory = lastbackup.NewHistory("own", time.Time{})
 
 // sourceOf returns a fake server that sends content, and then returns failure, which may be nil.
 func sourceOf(content []byte, condition Condition, failure error) Source {
+	return sourceWith(Result{Series: "a", History: ownHistory, Condition: condition}, func(w io.Writer) error {
+		_, err := w.Write(content)
+		return errors.Join(err, failure)
+	})
+}
+
+// sourceWith returns a fake server that announces all of a result but its condition, as a gate does.
+func sourceWith(result Result, copyTo func(io.Writer) error) Source {
+	stream := Stream{Closer: io.NopCloser(nil), Expected: result, Copy: func(w io.Writer) (Result, error) { return result, copyTo(w) }}
+	stream.Expected.Condition = Good
 	return Source{
-		Copy: func(w io.Writer) (Result, error) {
-			_, err := w.Write(content)
-			return Result{Series: "a", History: ownHistory, Condition: condition}, errors.Join(err, failure)
-		},
+		Open:   func() (Stream, error) { return stream, nil },
 		Report: func() error { return errors.New("an older server has no such route") },
 	}
+}
+
+func writeRows(w io.Writer) error {
+	_, err := io.WriteString(w, "rows")
+	return err
+}
+
+func changesOf(r Range) ChangeStream {
+	return ChangeStream{Closer: io.NopCloser(nil), Range: r, Copy: writeRows}
 }
 
 func newIdentity(t *testing.T) *age.X25519Identity {
@@ -129,9 +146,15 @@ func TestRetention(t *testing.T) {
 			condition: Damaged,
 			reported:  false,
 		},
-		"stale": {keep: "1", before: "1 2", after: "1 2 5.stale", condition: Stale, reported: false},
+		"stale": {keep: "2", before: "1 2", after: "1 2 5.stale", condition: Stale, reported: false},
+		"a lower --keep counts before the backup": {
+			keep:    "2",
+			before:  "1 2 3.damaged 4 8",
+			after:   "2 3.damaged 4 8",
+			failure: syscall.ENOSPC,
+		},
 		"it fails its check": {
-			keep:      "1",
+			keep:      "2",
 			before:    "1 2",
 			after:     "1 2",
 			condition: Good,
@@ -247,15 +270,14 @@ func TestEncryptionTakesConstantMemory(t *testing.T) {
 		}
 	}
 
-	from := sourceOf(nil, Good, nil)
-	from.Copy = func(w io.Writer) (Result, error) {
+	from := sourceWith(Result{}, func(w io.Writer) error {
 		for range size / len(block) {
 			_, err := w.Write(block)
 			check(t, err)
 		}
 		expectNoGrowth("encrypting")
-		return Result{}, nil
-	}
+		return nil
+	})
 	check(t, save(io.Discard, from, "--to", path, "--recipient", identity.Recipient().String()))
 
 	in := Input{identityFiles: []string{fileWith(t, identity.String())}}

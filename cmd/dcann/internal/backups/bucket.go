@@ -2,9 +2,9 @@ package backups
 
 import (
 	"context"
+	"crypto/x509"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"strings"
 	"time"
@@ -23,6 +23,8 @@ type bucket struct {
 	name    string
 	prefix  string // empty, or with a closing slash
 	session *cli.Session
+
+	retryFor time.Duration // how long an outage may last before a request fails
 }
 
 func openBucket(s *cli.Session, settings process.BackupSettings, location string) (*bucket, error) {
@@ -31,7 +33,7 @@ func openBucket(s *cli.Session, settings process.BackupSettings, location string
 		return nil, cli.Usagef("the place of the backups is neither a directory nor a bucket: %w", err)
 	}
 
-	b := &bucket{name: name, prefix: strings.TrimPrefix(prefix+"/", "/"), session: s}
+	b := &bucket{name: name, prefix: strings.TrimPrefix(prefix+"/", "/"), session: s, retryFor: retryTime(s, settings)}
 	b.client, err = settings.Connect()
 	if err != nil {
 		return nil, cli.Usagef("cannot open %s: %w. See the settings backup-endpoint and backup-credentials", b.path(""), err)
@@ -75,12 +77,14 @@ func (b *bucket) listOriginals(ctx context.Context, prefix string) ([]File, erro
 
 // listWith returns the oldest listed version of each object. S3 lists the newest first.
 func (b *bucket) listWith(ctx context.Context, options minio.ListObjectsOptions) (files []File, err error) {
-	err = b.retry(ctx, stallLimit, func(ctx context.Context) error {
+	err = b.retry(ctx, b.silenceLimit(), func(ctx context.Context, alive func()) error {
 		files = nil
 		for object := range b.client.ListObjectsIter(ctx, b.name, options) {
 			if object.Err != nil {
 				return object.Err
 			}
+			alive()
+
 			name := strings.TrimPrefix(object.Key, b.prefix)
 			if object.IsDeleteMarker || strings.Contains(name, "/") {
 				continue
@@ -101,7 +105,7 @@ func (b *bucket) listWith(ctx context.Context, options minio.ListObjectsOptions)
 }
 
 func (b *bucket) remove(ctx context.Context, name string) error {
-	err := b.retry(ctx, stallLimit, func(ctx context.Context) error {
+	err := b.retry(ctx, b.silenceLimit(), func(ctx context.Context, _ func()) error {
 		return b.client.RemoveObject(ctx, b.name, b.prefix+name, minio.RemoveObjectOptions{})
 	})
 
@@ -114,59 +118,36 @@ func (b *bucket) remove(ctx context.Context, name string) error {
 	return b.explain("DeleteObject", name, err)
 }
 
-// retry repeats a request while the server is unavailable, for as long as --retry says. Each try may take up to limit.
-func (b *bucket) retry(ctx context.Context, limit time.Duration, request func(context.Context) error) error {
-	var outage time.Time
-	for {
-		limited, cancel := context.WithTimeout(ctx, limit)
-		err := request(limited)
-		cancel()
-		if !isTransient(err) || !b.pause(ctx, &outage) {
-			return err
-		}
-	}
-}
-
-// pause waits for the next try, and reports whether --retry leaves time for one. That counts from the first failure, whose time
-// it keeps in outage: a stalled request alone can take longer.
-func (b *bucket) pause(ctx context.Context, outage *time.Time) bool {
-	const pause = time.Second
-	if outage.IsZero() {
-		*outage = time.Now()
-	}
-	if time.Since(*outage)+pause > b.session.Retry {
-		return false
-	}
-
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(pause):
-		return true
-	}
-}
-
-func isTransient(err error) bool {
-	if minio.ToErrorResponse(err).StatusCode == http.StatusNotImplemented {
-		return false
-	}
-	return s3.IsUnavailable(err) || errors.Is(err, io.ErrUnexpectedEOF)
-}
-
 // explain describes the failure of a request for a file. action is the name of the permission that the request needs.
 func (b *bucket) explain(action, name string, err error) error {
 	if err == nil || errors.Is(err, context.Canceled) {
 		return err
 	}
 
-	failed := fmt.Sprintf("%s of %s at %s failed", action, b.path(name), b.client.EndpointURL())
+	failed := fmt.Sprintf("%s of %s at %s failed: %s", action, b.path(name), b.client.EndpointURL(), reasonOf(err))
+	_, unknownAuthority := errors.AsType[x509.UnknownAuthorityError](err)
+
 	switch code := minio.ToErrorResponse(err).Code; {
 	case isTransient(err):
-		return registry.Errorf(registry.Unavailable, "%s: %v", failed, err)
-	case code == minio.AccessDenied:
-		return fmt.Errorf("%s: access is denied: give the credentials the permission s3:%s", failed, action)
+		return registry.Errorf(registry.Unavailable, "%s", failed)
+	case unknownAuthority:
+		return fmt.Errorf("%s. If a private authority has signed that certificate, name the authority's file in the setting backup-ca", failed)
+	case code == minio.AccessDenied: // also for a spending cap, a lock or a key of the service
+		return fmt.Errorf("%s. If access is denied for no other reason, give the credentials the permission s3:%s", failed, action)
 	case code == minio.NoSuchBucket:
-		return fmt.Errorf("%s: the bucket does not exist: check backup-dir and backup-endpoint, or create it", failed)
+		return fmt.Errorf("%s. The bucket does not exist: check backup-dir and backup-endpoint, or create it", failed)
 	}
-	return fmt.Errorf("%s: %w", failed, b.client.Explain(err, err))
+
+	if advice := b.client.Explain(err, err); advice.Error() != err.Error() {
+		return fmt.Errorf("%s: %w", failed, advice)
+	}
+	return errors.New(failed)
+}
+
+// reasonOf quotes the service, if it has answered.
+func reasonOf(err error) string {
+	if refusal := minio.ToErrorResponse(err); refusal.Code != "" {
+		return fmt.Sprintf("the service says %.300q (%.50s)", refusal.Error(), refusal.Code)
+	}
+	return err.Error()
 }

@@ -4,22 +4,23 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"os"
 	"time"
 
 	"github.com/minio/minio-go/v7"
+
+	"github.com/dcann/dcann/internal/plumbing/silence"
 )
 
-// downloadStall is how long a download may get no byte before its connection is given up.
-const downloadStall = time.Minute
-
-// download reads an object. After a broken connection it goes on where it was, so that a long restore need not begin again.
+// download reads an object. After a broken connection or an outage it goes on where it was, so that a long restore need not
+// begin again.
 type download struct {
 	ctx    context.Context
 	cancel context.CancelFunc
 	bucket *bucket
 	file   File
+	began  time.Time
 	offset int64
+	probes int // of the file's substitutes
 
 	body   io.ReadCloser      // of the present request, or nil
 	start  int64              // the offset that it asked for
@@ -28,7 +29,7 @@ type download struct {
 
 func (b *bucket) open(ctx context.Context, f File) (io.ReadCloser, error) {
 	ctx, cancel := context.WithCancel(ctx)
-	return &download{ctx: ctx, cancel: cancel, bucket: b, file: f}, nil
+	return &download{ctx: ctx, cancel: cancel, bucket: b, file: f, began: time.Now()}, nil
 }
 
 // Close may be called during a Read.
@@ -37,12 +38,17 @@ func (d *download) Close() error {
 	return nil
 }
 
+// Read waits for a bucket that is unavailable. But a service answers for a rotten object as it does under load. So Read gives
+// the file up if it still fails after a substitute has been readable.
 func (d *download) Read(p []byte) (int, error) {
 	if d.offset >= d.file.Size {
 		return 0, io.EOF
 	}
 
-	var outage time.Time
+	// A substitute is read from its beginning, so waiting is cheaper for as long as this download has taken.
+	grace := min(max(time.Since(d.began), 2*minPause), d.bucket.retryFor/2)
+	wait := outage{bucket: d.bucket}
+	substituteWorks := false
 	for {
 		n, err := d.readOnce(p)
 		d.offset += int64(n)
@@ -50,40 +56,83 @@ func (d *download) Read(p []byte) (int, error) {
 			return n, nil
 		}
 
-		madeProgress := d.offset > d.start
-		if isTransient(err) && (madeProgress || d.bucket.pause(d.ctx, &outage)) {
+		switch {
+		case !isTransient(err) || d.file.singleTry:
+			return 0, d.explain(err)
+		case d.offset > d.start: // the connection broke after it had made progress
+			continue
+		case substituteWorks:
+			return 0, postponedError{d.explain(err)}
+		}
+
+		if wait.pause(d.ctx, err) {
+			substituteWorks = time.Since(wait.began) >= grace && d.probeSubstitute()
 			continue
 		}
-		if d.file.version != "" {
-			return 0, d.bucket.explain("GetObjectVersion", d.file.Name, err)
+		if d.probeSubstitute() {
+			return 0, postponedError{d.explain(err)}
 		}
-		return 0, d.bucket.explain("GetObject", d.file.Name, err)
+		return 0, d.explain(err)
 	}
+}
+
+func (d *download) explain(err error) error {
+	if d.file.version != "" {
+		return d.bucket.explain("GetObjectVersion", d.file.Name, err)
+	}
+	return d.bucket.explain("GetObject", d.file.Name, err)
+}
+
+// probeSubstitute reports whether the first byte of the file's next substitute can be read now.
+func (d *download) probeSubstitute() bool {
+	if len(d.file.substitutes) == 0 {
+		return false
+	}
+	other := d.file.substitutes[d.probes%len(d.file.substitutes)]
+	other.singleTry = true
+	d.probes++
+
+	body, err := other.open(d.ctx)
+	if err != nil {
+		return false
+	}
+	defer body.Close()
+
+	_, err = io.ReadFull(body, make([]byte, 1))
+	return err == nil
 }
 
 // readOnce reads from the present request or a new one. An error ends that request.
-func (d *download) readOnce(p []byte) (int, error) {
+func (d *download) readOnce(p []byte) (n int, err error) {
+	var ctx context.Context
 	if d.body == nil {
-		if err := d.request(); err != nil {
-			return 0, err
-		}
+		ctx, d.hangUp = context.WithCancel(d.ctx)
 	}
+	limit := d.bucket.silenceLimit()
+	watchdog := time.AfterFunc(limit, d.hangUp)
 
-	watchdog := time.AfterFunc(downloadStall, d.hangUp)
-	n, err := d.body.Read(p)
+	if d.body == nil {
+		err = d.request(ctx)
+	}
+	if err == nil {
+		n, err = d.body.Read(p)
+	}
 	if !watchdog.Stop() {
-		err = os.ErrDeadlineExceeded
+		err = silence.Error(limit)
+	}
+	if err == nil {
+		return n, nil
 	}
 
-	if err != nil {
+	if d.body != nil {
 		_ = d.body.Close()
-		d.hangUp()
 		d.body = nil
 	}
+	d.hangUp()
 	return n, err
 }
 
-func (d *download) request() error {
+func (d *download) request(ctx context.Context) error {
 	options := minio.GetObjectOptions{VersionID: d.file.version}
 	if d.offset > 0 {
 		options.Set("Range", fmt.Sprintf("bytes=%d-", d.offset))
@@ -91,18 +140,14 @@ func (d *download) request() error {
 	d.start = d.offset
 
 	b := d.bucket
-	ctx, hangUp := context.WithCancel(d.ctx)
 	body, info, _, err := b.client.GetObject(ctx, b.name, b.prefix+d.file.Name, options)
-	if rest := d.file.Size - d.offset; err == nil && info.Size != rest {
-		_ = body.Close()
-		err = fmt.Errorf("the server sends %d bytes, but its listing promised %d: check what else writes to the bucket", info.Size, rest)
-	}
 	if err != nil {
-		hangUp()
 		return err
 	}
-
 	d.body = body
-	d.hangUp = hangUp
+
+	if rest := d.file.Size - d.offset; info.Size != rest {
+		return fmt.Errorf("the server sends %d bytes, but its listing promised %d: check what else writes to the bucket", info.Size, rest)
+	}
 	return nil
 }

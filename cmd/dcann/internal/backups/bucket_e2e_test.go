@@ -6,7 +6,6 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"math/rand/v2"
 	"net/http"
@@ -36,6 +35,8 @@ type bucketFixture struct {
 	identity *age.X25519Identity
 	session  *cli.Session
 	admin    *s3.Client
+	front    *storagetest.Proxy
+	said     strings.Builder // the session writes one message at a time
 
 	requests atomic.Int64
 	cutAfter atomic.Int64 // bytes of each response, unless 0
@@ -43,7 +44,7 @@ type bucketFixture struct {
 
 func newBucketFixture(t *testing.T, endpoint string) *bucketFixture {
 	f := &bucketFixture{t: t, location: "s3://vault/some/prefix", identity: newIdentity(t)}
-	f.session = &cli.Session{Stdout: io.Discard, Stderr: io.Discard, Now: time.Now}
+	f.session = &cli.Session{Stdout: io.Discard, Stderr: &f.said, Now: time.Now}
 
 	target, err := url.Parse(endpoint)
 	check(t, err)
@@ -60,7 +61,8 @@ func newBucketFixture(t *testing.T, endpoint string) *bucketFixture {
 	}
 	server := httptest.NewServer(proxy)
 	t.Cleanup(server.Close)
-	t.Setenv("AWS_ENDPOINT_URL_S3", server.URL)
+	f.front = storagetest.NewProxy(t, server.URL)
+	t.Setenv("AWS_ENDPOINT_URL_S3", f.front.URL)
 
 	f.admin, err = s3.Connect(s3.Options{Endpoint: endpoint})
 	check(t, err)
@@ -68,7 +70,6 @@ func newBucketFixture(t *testing.T, endpoint string) *bucketFixture {
 }
 
 func (f *bucketFixture) save(from Source, flags ...string) error {
-	from.Expected = func() Result { return Result{Series: "a", History: ownHistory} }
 	return saveWith(f.t.Context(), f.session, from, append(flags, "--dir", f.location, "--recipient", f.identity.Recipient().String())...)
 }
 
@@ -93,6 +94,13 @@ func (f *bucketFixture) expectContent(b Backup, want []byte) {
 	f.t.Helper()
 	if got, err := f.read(b); err != nil || !bytes.Equal(got, want) {
 		f.t.Errorf("%s: got %d bytes, %v: expected the %d that were backed up", b.Name, len(got), err, len(want))
+	}
+}
+
+func (f *bucketFixture) expectMessage(text string) {
+	f.t.Helper()
+	if !strings.Contains(f.said.String(), text) {
+		f.t.Errorf("the messages are %q: expected %q", f.said.String(), text)
 	}
 }
 
@@ -158,7 +166,7 @@ func TestLockedBucketOutlivesItsCredentials(t *testing.T) {
 	for _, content := range contents {
 		check(t, f.save(sourceOf(content, Good, nil), "--keep", "1"))
 	}
-	check(t, f.admin.Put(t.Context(), "locked", f.backups()[1].Name, partOf([]byte("garbage"))))
+	check(t, f.admin.Put(t.Context(), "locked", f.backups()[1].Name, partOf([]byte("garbage"), func() {})))
 
 	stored := f.backups()
 	for i, content := range contents {
@@ -171,9 +179,8 @@ func TestLockedBucketOutlivesItsCredentials(t *testing.T) {
 	// These credentials can neither delete nor read.
 	allow("ListBucket PutObject")
 	check(t, f.save(sourceOf([]byte("third"), Good, nil)))
-	if err := f.save(sourceOf([]byte("fourth"), Good, nil), "--keep", "1"); !strings.Contains(fmt.Sprint(err), "--keep 0") {
-		t.Errorf("got %v: expected the advice --keep 0", err)
-	}
+	check(t, f.save(sourceOf([]byte("fourth"), Good, nil), "--keep", "1"))
+	f.expectMessage("--keep 0")
 	if _, err := f.read(stored[1]); !IsUnreadable(err) || !strings.Contains(err.Error(), "permission s3:GetObject") {
 		t.Errorf("got %v: expected the missing permission", err)
 	}
@@ -182,20 +189,16 @@ func TestLockedBucketOutlivesItsCredentials(t *testing.T) {
 func TestChangeFileIsStoredDuringUpload(t *testing.T) {
 	f := newBucketFixture(t, storagetest.MinIO(t))
 	source := func(size int, meanwhile func()) Source {
-		from := sourceOf(nil, Good, nil)
-		from.Copy = func(w io.Writer) (Result, error) {
+		return sourceWith(Result{Series: "a", History: ownHistory, Index: 1}, func(w io.Writer) error {
 			_, err := w.Write(make([]byte, size))
 			meanwhile()
-			return Result{Series: "a", History: ownHistory, Index: 1}, err
-		}
-		return from
+			return err
+		})
 	}
 
 	node := ChangeSource{Series: "a", Timeline: ownHistory.ID, Manifest: func() (lastbackup.Sizes, error) { return nil, nil }}
-	node.Copy = func(w io.Writer, previous Range, r *Range) error {
-		*r = Range{After: previous.Last, Last: previous.Last + 1}
-		_, err := io.WriteString(w, "entry")
-		return err
+	node.Open = func(previous Range) (ChangeStream, error) {
+		return changesOf(Range{After: previous.Last, Last: previous.Last + 1}), nil
 	}
 	output := Output{dir: f.location, recipients: []string{f.identity.Recipient().String()}}
 	saveChanges := func(wantRange string) {

@@ -7,6 +7,9 @@ import (
 	"encoding/base64"
 	"errors"
 	"io"
+	"time"
+
+	"github.com/minio/minio-go/v7"
 
 	"github.com/dcann/dcann/internal/plumbing/s3"
 )
@@ -24,15 +27,15 @@ func partSize(number int) int64 { return firstPartSize << ((number - 1) / 1000) 
 // upload is a draft in a bucket. A file within one part takes one request. A larger file is sent while it is written, and needs
 // no disk.
 type upload struct {
-	ctx       context.Context
-	cancel    context.CancelFunc
-	bucket    *bucket
-	earlyName func() (string, error)
+	ctx    context.Context
+	cancel context.CancelFunc
+	bucket *bucket
 
-	name      string
+	name      string     // the early name, until commit gives a small file another
 	multipart *s3.Upload // nil until the first part is full, and after the commit
 	number    int        // of the part in buffer
 	buffer    []byte
+	size      int64      // of all that was written
 	underWay  []sentPart // the oldest first
 }
 
@@ -41,9 +44,9 @@ type sentPart struct {
 	done   chan error
 }
 
-func (b *bucket) create(ctx context.Context, _ string, earlyName func() (string, error)) (draft, error) {
+func (b *bucket) create(ctx context.Context, _, earlyName string) (draft, error) {
 	ctx, cancel := context.WithCancel(ctx)
-	return &upload{ctx: ctx, cancel: cancel, bucket: b, earlyName: earlyName, number: 1}, nil
+	return &upload{ctx: ctx, cancel: cancel, bucket: b, name: earlyName, number: 1}, nil
 }
 
 func (u *upload) Write(p []byte) (written int, _ error) {
@@ -58,6 +61,7 @@ func (u *upload) Write(p []byte) (written int, _ error) {
 
 		n := int(min(room, int64(len(p)-written)))
 		u.buffer = append(u.buffer, p[written:written+n]...)
+		u.size += int64(n)
 		written += n
 	}
 	return written, nil
@@ -86,18 +90,19 @@ func (u *upload) nextPart() error {
 	return err
 }
 
-func (u *upload) begin() (err error) {
-	u.name, err = u.earlyName()
-	if err != nil {
-		return err
+func (u *upload) begin() error {
+	if u.name == "" {
+		return errUnknownSeries
 	}
 
 	b := u.bucket
-	return u.request(0, func(ctx context.Context) (err error) {
+	return u.request(b.silenceLimit(), func(ctx context.Context, _ func()) (err error) {
 		u.multipart, err = b.client.BeginUpload(ctx, b.name, b.prefix+u.name)
 		return err
 	})
 }
+
+func (u *upload) hasName() bool { return u.number > 1 }
 
 // send uploads the buffer in the background.
 func (u *upload) send() {
@@ -106,8 +111,8 @@ func (u *upload) send() {
 	u.underWay = append(u.underWay, part)
 
 	go func() {
-		part.done <- u.request(len(part.buffer), func(ctx context.Context) error {
-			return u.multipart.Send(ctx, number, partOf(part.buffer))
+		part.done <- u.request(u.bucket.silenceLimit(), func(ctx context.Context, alive func()) error {
+			return u.multipart.Send(ctx, number, partOf(part.buffer, alive))
 		})
 	}()
 }
@@ -129,8 +134,8 @@ func (u *upload) commit(name string) error {
 	b := u.bucket
 	if u.multipart == nil {
 		u.name = name
-		return u.request(len(u.buffer), func(ctx context.Context) error {
-			return b.client.Put(ctx, b.name, b.prefix+name, partOf(u.buffer))
+		return u.request(b.silenceLimit(), func(ctx context.Context, alive func()) error {
+			return b.client.Put(ctx, b.name, b.prefix+name, partOf(u.buffer, alive))
 		})
 	}
 
@@ -138,11 +143,28 @@ func (u *upload) commit(name string) error {
 	if _, err := u.await(0); err != nil {
 		return err
 	}
-	if err := u.request(0, u.multipart.Complete); err != nil {
+
+	// The service may need minutes to join the parts. If its answer is lost, the next try finds no upload, but the object exists.
+	err := u.request(stallLimit, func(ctx context.Context, _ func()) error { return u.multipart.Complete(ctx) })
+	if err != nil && !u.isStored() {
 		return err
 	}
 	u.multipart = nil
 	return nil
+}
+
+// isStored reports whether the bucket has the whole object. It asks once, because the time for retries may be used up.
+func (u *upload) isStored() bool {
+	b := u.bucket
+	ctx, cancel := context.WithTimeout(u.ctx, b.silenceLimit())
+	defer cancel()
+
+	for object := range b.client.ListObjectsIter(ctx, b.name, minio.ListObjectsOptions{Prefix: b.prefix + u.name}) {
+		if object.Key == b.prefix+u.name && object.Size == u.size {
+			return true
+		}
+	}
+	return false
 }
 
 func (u *upload) discard() {
@@ -155,16 +177,26 @@ func (u *upload) discard() {
 	}
 }
 
-// request makes a request whose body has size bytes.
-func (u *upload) request(size int, do func(context.Context) error) error {
-	err := u.bucket.retry(u.ctx, syncLimit(int64(size)), do)
+func (u *upload) request(limit time.Duration, do func(_ context.Context, alive func()) error) error {
+	err := u.bucket.retry(u.ctx, limit, do)
 	return u.bucket.explain("PutObject", u.name, err)
 }
 
-func partOf(data []byte) s3.Part {
+// partOf returns a request's body, which calls alive whenever the connection takes some of it.
+func partOf(data []byte, alive func()) s3.Part {
 	sum := md5.Sum(data)
 	return s3.Part{
-		SectionReader: io.NewSectionReader(bytes.NewReader(data), 0, int64(len(data))),
+		SectionReader: io.NewSectionReader(watchedReader{bytes.NewReader(data), alive}, 0, int64(len(data))),
 		MD5:           base64.StdEncoding.EncodeToString(sum[:]),
 	}
+}
+
+type watchedReader struct {
+	next  io.ReaderAt
+	alive func()
+}
+
+func (r watchedReader) ReadAt(p []byte, offset int64) (int, error) {
+	r.alive()
+	return r.next.ReadAt(p, offset)
 }

@@ -78,7 +78,7 @@ func (c Catalog) String() string {
 // Of returns the part of the catalog whose series begin with prefix, such as "registry-" or "registry-fr-".
 func (c Catalog) Of(prefix string) Catalog {
 	c.Backups = slices.DeleteFunc(slices.Clone(c.Backups), func(b Backup) bool { return !strings.HasPrefix(b.Series, prefix) })
-	c.Changes = slices.DeleteFunc(slices.Clone(c.Changes), func(f ChangeFile) bool { return !strings.HasPrefix(f.series, prefix) })
+	c.Changes = slices.DeleteFunc(slices.Clone(c.Changes), func(f ChangeFile) bool { return !strings.HasPrefix(f.Series, prefix) })
 	c.pieces = filterPieces(c.pieces, func(p piece) bool { return strings.HasPrefix(p.Owner, prefix) })
 	return c
 }
@@ -141,7 +141,7 @@ func (c Catalog) Timelines() (all []Timeline) {
 		}
 	}
 	for _, f := range c.Changes {
-		t := add(f.File, f.Timeline, f.series, f.Time)
+		t := add(f.File, f.Timeline, f.Series, f.Time)
 		t.Index = max(t.Index, f.Last)
 		t.Term = max(t.Term, f.Term)
 		t.hasData = true

@@ -27,8 +27,7 @@ type ChangeFile struct {
 	Range
 	Time     time.Time
 	Timeline string // a lastbackup.History's ID
-
-	series string
+	Series   string // as in its node's backups
 }
 
 // changesName sorts before the names of a registry's backups, so the last name in a directory is still that of a backup.
@@ -51,7 +50,7 @@ func (s series) changesName(now time.Time, timeline string, r Range, encrypted b
 // readChanges lists the series' change files of one timeline that are dated since some time.
 func (s series) readChanges(ctx context.Context, timeline string, since time.Time) ([]ChangeFile, error) {
 	files, err := s.store.list(ctx, s.changesPrefix(), s.changesPrefix()+since.UTC().Format(timeLayout))
-	return slices.DeleteFunc(parseChanges(files), func(f ChangeFile) bool { return f.series != s.name || f.Timeline != timeline }), err
+	return slices.DeleteFunc(parseChanges(files), func(f ChangeFile) bool { return f.Series != s.name || f.Timeline != timeline }), err
 }
 
 // parseChanges returns the change files among some files, in the order of their ranges.
@@ -66,7 +65,7 @@ func parseChanges(files []File) (changes []ChangeFile) {
 			continue
 		}
 
-		c := ChangeFile{File: f, series: parts[1], Time: made, Timeline: parts[3]}
+		c := ChangeFile{File: f, Series: parts[1], Time: made, Timeline: parts[3]}
 		if _, err := fmt.Sscanf(parts[4], rangeLayout, &c.After, &c.Last, &c.Term); err == nil {
 			changes = append(changes, c)
 		}
@@ -78,13 +77,40 @@ func parseChanges(files []File) (changes []ChangeFile) {
 	return changes
 }
 
-// follow returns the change files that add entries to a state with this Raft index, up to the first gap.
-func follow(index uint64, changes []ChangeFile) (following []ChangeFile) {
-	for _, f := range changes {
-		if f.After <= index && index < f.Last {
-			following = append(following, f)
-			index = f.Last
+// Steps returns a way from a state with this Raft index to the first gap. Each step has the files that add entries to the state
+// before it, and the way takes the first of them. That is the one with the lowest cost, or else the one that reaches furthest.
+// changes must be in the order of their ranges.
+func Steps(index uint64, changes []ChangeFile, cost func(ChangeFile) int) (steps [][]ChangeFile) {
+	var choices []ChangeFile
+	for {
+		for len(changes) > 0 && changes[0].After <= index {
+			choices = append(choices, changes[0])
+			changes = changes[1:]
 		}
+		choices = slices.DeleteFunc(choices, func(f ChangeFile) bool { return f.Last <= index })
+		if len(choices) == 0 {
+			return steps
+		}
+
+		slices.SortStableFunc(choices, func(a, b ChangeFile) int {
+			return cmp.Or(cmp.Compare(cost(a), cost(b)), cmp.Compare(b.Last, a.Last))
+		})
+		steps = append(steps, slices.Clone(choices))
+		index = choices[0].Last
+	}
+}
+
+// follow returns the change files of the way that a restore tries first.
+func follow(index uint64, changes []ChangeFile) (following []ChangeFile) {
+	plainLast := func(f ChangeFile) int {
+		if f.IsEncrypted() {
+			return 0
+		}
+		return 1
+	}
+
+	for _, step := range Steps(index, changes, plainLast) {
+		following = append(following, step[0])
 	}
 	return following
 }

@@ -17,14 +17,22 @@ type ChangeSource struct {
 	Series   string // as in its backups' Result
 	Timeline string // the ID of its present lastbackup.History
 	Head     Range  // how far it is now
-	Full     Source // runs beside Copy
+	Full     Source // runs beside Open
 
-	// Copy writes the changes that follow a range to w, and verifies them on the way. It sets r to their range before it writes.
-	// The error's kind is NotFound if the node no longer has them.
-	Copy func(w io.Writer, previous Range, r *Range) error
+	// Open asks for the changes that follow a range. The error's kind is NotFound if the node no longer has them.
+	Open func(previous Range) (ChangeStream, error)
 
 	// Manifest returns what Full.Record has recorded, or nil for a node of an earlier release.
 	Manifest func() (lastbackup.Sizes, error)
+}
+
+// ChangeStream is the changes that a node is sending. Its receiver calls Close.
+type ChangeStream struct {
+	io.Closer
+	Range
+
+	// Copy writes them to w, and verifies them on the way.
+	Copy func(w io.Writer) error
 }
 
 // SavedChanges names the files that SaveChanges has written.
@@ -39,7 +47,7 @@ func (o *Output) InDir() bool { return o.dir != "" }
 // SaveChanges writes the changes since the node's last file at the destination. If there is no backup that they could follow, it
 // makes an extra one first. It removes no backup, and no change file.
 func (o *Output) SaveChanges(ctx context.Context, s *cli.Session, from ChangeSource) (saved SavedChanges, _ error) {
-	j, err := o.newJob(s, from.Full)
+	j, err := o.newJob(s, from.Full, shortRetry)
 	if err != nil {
 		return saved, err
 	}
@@ -95,9 +103,11 @@ func (j job) checkChain(c chain, from ChangeSource) error {
 	if f := c.lastUnknown(); f.Last > c.lastBase().Index {
 		// A full backup helps only once it is past that file. Until then the node says whether it lags, or has lost writes.
 		if f.Last > from.Head.Last {
-			if err := from.Copy(io.Discard, f.Range, new(Range)); err != nil {
+			stream, err := from.Open(f.Range)
+			if err != nil {
 				return err
 			}
+			_ = stream.Close()
 		}
 		return registry.Errorf(registry.NotFound, "the node has no record of %s, so it was upgraded, emptied or rolled back since",
 			f.Path())
@@ -116,31 +126,36 @@ func (j job) checkChain(c chain, from ChangeSource) error {
 	return nil
 }
 
-var errNothingNew = errors.New("these changes are stored already")
-
 // putChanges writes no file if nothing has changed since the last one, and then returns no path. But it does write an empty
 // file after a backup, so that the restore of an older backup sees the gap.
-func (j job) putChanges(ctx context.Context, c chain, from ChangeSource, previous Range) (path string, r Range, _ error) {
+func (j job) putChanges(ctx context.Context, c chain, from ChangeSource, previous Range) (path string, _ Range, _ error) {
 	began := j.session.Now()
+	stream, err := from.Open(previous)
+	if err != nil {
+		return "", Range{}, err
+	}
+	defer stream.Close()
 
-	name, err := j.put(ctx, newFile{
-		kind: "changes",
-		copy: func(w io.Writer) error {
-			err := from.Copy(w, previous, &r)
-			if err == nil && r.After == r.Last && r.Last == c.end().Last {
-				return errNothingNew
-			}
-			return err
-		},
-		name: func() (string, error) { return c.nextName(began, from.Timeline, r, j.encrypted()), nil },
-		prepare: func(name string, size int64) error {
-			j.record(name, size)
-			return nil
-		},
-	})
+	r := stream.Range
+	if r.After == r.Last && r.Last == c.end().Last {
+		return "", r, stream.Copy(io.Discard)
+	}
 
-	anotherRunWasFaster := errors.Is(err, fs.ErrExist)
-	if anotherRunWasFaster || errors.Is(err, errNothingNew) {
+	name := c.nextName(began, from.Timeline, r, j.encrypted())
+	file, err := j.store.create(ctx, "changes", name)
+	if err != nil {
+		return "", r, err
+	}
+	defer file.discard()
+
+	out := newEncoder(file, j.encryptTo)
+	if err := out.finish(stream.Copy(out)); err != nil {
+		return "", r, err
+	}
+
+	j.record(name, out.size())
+	err = file.commit(name)
+	if errors.Is(err, fs.ErrExist) { // another run was faster
 		return "", r, nil
 	}
 	if err != nil {

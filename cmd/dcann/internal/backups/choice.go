@@ -3,6 +3,7 @@ package backups
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -12,7 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/process"
+	"github.com/dcann/dcann/internal/plumbing/frames"
 	"github.com/dcann/dcann/internal/plumbing/input"
 )
 
@@ -34,7 +35,10 @@ const choiceHelp = `
 SOURCE is a directory or s3://BUCKET/PREFIX. Its default is the setting backup-dir. The command
 chooses the files there, and prints its plan; --plan stops after that. If two timelines ran side
 by side, as after a drill, it refuses until --timeline names one. SOURCE can also be a single
-backup, or - for standard input. Encrypted files need --identity.`
+backup, or - for standard input. Encrypted files need --identity.
+
+If a file is damaged or unreadable, the command takes others that reach the same recovery point. It
+waits up to 5 minutes for a bucket, or as long as --retry says, and then goes on where it was.`
 
 // AddTo gives a command the flags, the argument and their help.
 func (ch *Choice) AddTo(c *cobra.Command) {
@@ -46,8 +50,11 @@ func (ch *Choice) AddTo(c *cobra.Command) {
 	c.Flags().BoolVar(&ch.PlanOnly, "plan", false, "only print which files would be restored, by their names")
 }
 
-// Locate reads the command's arguments. An empty argument is not the default, so that an unset variable restores nothing.
-func (ch *Choice) Locate(settings process.BackupSettings, args []string) error {
+// Locate reads the command's arguments, and makes in wait for a bucket.
+// An empty argument is not the default, so that an unset variable restores nothing.
+func (ch *Choice) Locate(in *Input, args []string) error {
+	in.Settings.DefaultRetry = longRetry
+	settings := in.Settings
 	ch.Timeline = strings.ToLower(input.Token(ch.Timeline))
 
 	switch {
@@ -166,8 +173,8 @@ func (ch *Choice) Print(s *cli.Session, outline interface{ Lines() []string }) e
 
 // Plan lists the destination, and chooses among the files whose series begin with prefix. It is for servers whose backups do not
 // say which timelines they continue, so it warns of earlier ones. The caller closes the catalog, also after an error.
-func (ch *Choice) Plan(ctx context.Context, s *cli.Session, settings process.BackupSettings, prefix string) (Plan, Catalog, error) {
-	catalog, err := ReadCatalog(ctx, s, settings, ch.Destination)
+func (ch *Choice) Plan(ctx context.Context, s *cli.Session, in *Input, prefix string) (Plan, Catalog, error) {
+	catalog, err := ReadCatalog(ctx, s, in.Settings, ch.Destination)
 	if err != nil {
 		return Plan{}, catalog, err
 	}
@@ -177,13 +184,23 @@ func (ch *Choice) Plan(ctx context.Context, s *cli.Session, settings process.Bac
 		plan.warn("this is the latest timeline. If it is a drill's, or began on an empty disk, name an earlier one with --timeline: %s",
 			join(plan.Earlier))
 	}
-	plan.SayWarnings(s)
+	in.SayWarnings(s, plan)
 	return plan, catalog, err
 }
 
-// SayWarnings prints the plan's warnings.
-func (p Plan) SayWarnings(s *cli.Session) {
-	for _, warning := range p.Warnings {
-		s.Say("WARNING: %s", warning)
+// AdviseOlder adds the way out to the failure of a gate's or a connector's backup. They have no change files, so no other
+// backup reaches the same recovery point, and only the operator may choose an older one.
+func (p Plan) AdviseOlder(path string, err error) error {
+	lacksKey := errors.Is(err, errNoKey) || errors.Is(err, errWrongKey)
+	fileFailed := IsUnreadable(err) || errors.Is(err, ErrDamaged) || errors.Is(err, frames.ErrDamaged)
+	if !fileFailed || lacksKey || errors.Is(err, context.Canceled) {
+		return err
 	}
+
+	i := slices.IndexFunc(p.Backups, func(b Backup) bool { return b.Path() == path })
+	if i < 0 || i+1 == len(p.Backups) {
+		return err
+	}
+	return fmt.Errorf("%w. If %s stays unusable, --until %s restores the backup before it, and loses what has changed since",
+		err, path, p.Backups[i+1].Time.Format(time.RFC3339))
 }

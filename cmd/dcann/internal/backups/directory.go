@@ -87,7 +87,7 @@ func (d *directory) hasRoom(ctx context.Context, size int64) bool {
 }
 
 // create also clears the directory of killed backups.
-func (d *directory) create(ctx context.Context, kind string, _ func() (string, error)) (draft, error) {
+func (d *directory) create(ctx context.Context, kind, _ string) (draft, error) {
 	var file *partialFile
 	var removed []string
 	err := d.disk.do(ctx, func() (err error) {
@@ -116,6 +116,8 @@ type directoryDraft struct {
 	directory *directory
 	file      *partialFile
 }
+
+func (d *directoryDraft) hasName() bool { return false }
 
 func (d *directoryDraft) commit(name string) error {
 	path := d.directory.path(name)

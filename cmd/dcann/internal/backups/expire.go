@@ -2,13 +2,40 @@ package backups
 
 import (
 	"context"
+	"errors"
 	"slices"
+
+	"github.com/dcann/dcann/registry"
 )
 
-// This file removes what --keep lets go after a backup. Old files hold data that people have since erased.
+// This file removes what --keep lets go. Old files hold data that people have since erased. A file that cannot be removed causes
+// only a warning, so that it costs no backup.
 
-// expire returns the paths of the removed backups.
-func (j job) expire(ctx context.Context, newest savedBackup) ([]string, error) {
+// maxRefusals ends a run of removals, because a bucket that refuses so many will refuse thousands.
+const maxRefusals = 20
+
+// expireBefore makes room for a backup, and returns the paths of the removed ones. It removes what the last good backup would have
+// displaced with today's --keep, and takes that out of earlier.
+func (j job) expireBefore(ctx context.Context, earlier *series, expected Result) []string {
+	own, _ := earlier.split(expected.History)
+	last, found := lastGood(own, expected.Index, j.session.Now())
+	if !found {
+		return nil
+	}
+
+	others := slices.DeleteFunc(own, func(b Backup) bool { return b.Name == last.Name })
+	removed := j.removeBackups(ctx, expired(others, last, j.keep))
+	earlier.files = slices.DeleteFunc(earlier.files, func(b Backup) bool { return slices.Contains(removed, b.Path()) })
+
+	// The server waits meanwhile, and a bucket needs minutes for a week of small files.
+	if len(removed) > 0 && !last.isInBucket() {
+		removed = append(removed, j.expireSmallFiles(ctx, last)...)
+	}
+	return removed
+}
+
+// expireAfter removes what a new backup displaces, and returns the paths of the removed backups.
+func (j job) expireAfter(ctx context.Context, newest savedBackup) []string {
 	own, others := newest.earlier.split(newest.result.History)
 	warnings := newest.earlier.clockWarnings(j.session.Now())
 	if i := slices.IndexFunc(own, newest.isBehind); i >= 0 {
@@ -22,45 +49,82 @@ func (j job) expire(ctx context.Context, newest savedBackup) ([]string, error) {
 		j.session.Say("WARNING: %s", warning)
 	}
 
-	removed, err := j.removeBackups(ctx, expired(own, newest.Backup, j.keep))
-	switch {
-	case err != nil || j.keep == 0:
-		return removed, err
-	case j.source.SaveJournal != nil:
-		return removed, j.expirePieces(ctx, newest.Backup)
-	case newest.Index == 0:
-		return removed, nil
-	}
-
-	ofFormerMembers, err := j.expireRegistryFiles(ctx, newest.Backup)
-	return append(removed, ofFormerMembers...), err
+	removed := j.removeBackups(ctx, expired(own, newest.Backup, j.keep))
+	return append(removed, j.expireSmallFiles(ctx, newest.Backup)...)
 }
 
-func (j job) removeBackups(ctx context.Context, backups []Backup) ([]string, error) {
-	removed := []string{}
-	for _, b := range backups {
-		if err := j.store.remove(ctx, b.Name); err != nil {
-			return nil, err
-		}
-		if b.hasCompanion {
-			if err := j.store.remove(ctx, b.Name+string(b.Condition)); err != nil {
-				return nil, err
-			}
+// expireSmallFiles removes the change files or the pieces of journals that the remaining backups do not need. It returns the
+// paths of any backups that it removes with them.
+func (j job) expireSmallFiles(ctx context.Context, newest Backup) []string {
+	isGate := j.source.SaveJournal != nil
+	isRegistry := newest.Index > 0
+	if j.keep == 0 || !isGate && !isRegistry {
+		return nil
+	}
+
+	files, err := j.store.list(ctx, "", "")
+	if err != nil {
+		j.session.Say("WARNING: no further files expire in this run: %v", err)
+		return nil
+	}
+	if isRegistry {
+		return j.expireRegistryFiles(ctx, files, newest)
+	}
+
+	old := expiredPieces(parsePieces(files), parseBackups(files), newest)
+	if removed := j.remove(ctx, filesOf(old)); len(removed) > 0 {
+		j.session.Say("removed the pieces of journals from before the oldest backup: %d", len(removed))
+	}
+	return nil
+}
+
+// remove returns the paths of the files that are gone.
+func (j job) remove(ctx context.Context, files []File) (removed []string) {
+	var refusals []error
+	for _, f := range files {
+		err := j.store.remove(ctx, f.Name)
+		if err == nil {
+			removed = append(removed, f.Path())
+			continue
 		}
 
-		j.session.Say("removed the older backup %s", b.Path())
-		removed = append(removed, b.Path())
+		refusals = append(refusals, err)
+		if len(refusals) == maxRefusals || errors.Is(err, registry.Unavailable) || ctx.Err() != nil {
+			break
+		}
 	}
-	return removed, nil
+
+	if len(refusals) > 0 {
+		j.session.Say("WARNING: old files stay until a later run can remove them: %d. The first failure: %v",
+			len(files)-len(removed), refusals[0])
+	}
+	return removed
+}
+
+func (j job) removeBackups(ctx context.Context, backups []Backup) []string {
+	var files []File
+	for _, b := range backups {
+		files = append(files, b.File)
+	}
+	removed := j.remove(ctx, files)
+
+	var companions []File
+	for _, b := range backups {
+		if !slices.Contains(removed, b.Path()) {
+			continue
+		}
+		j.session.Say("removed the older backup %s", b.Path())
+		if b.hasCompanion {
+			companions = append(companions, File{Name: b.Name + string(b.Condition), store: j.store})
+		}
+	}
+	j.remove(ctx, companions)
+	return removed
 }
 
 // expireRegistryFiles removes the change files that end before this node's oldest backup. Once the node has --keep good backups,
 // it does the same with all files of nodes that have left the cluster. It returns the paths of the removed backups.
-func (j job) expireRegistryFiles(ctx context.Context, newest Backup) ([]string, error) {
-	files, err := j.store.list(ctx, "", "")
-	if err != nil {
-		return nil, err
-	}
+func (j job) expireRegistryFiles(ctx context.Context, files []File, newest Backup) []string {
 	backups := slices.DeleteFunc(parseBackups(files), func(b Backup) bool { return b.Timeline != newest.Timeline })
 	changes := slices.DeleteFunc(parseChanges(files), func(f ChangeFile) bool { return f.Timeline != newest.Timeline })
 
@@ -76,21 +140,18 @@ func (j job) expireRegistryFiles(ctx context.Context, newest Backup) ([]string, 
 		return slices.Contains(members, newest.Series) && !slices.Contains(members, series)
 	}
 
-	removed, err := j.removeBackups(ctx, slices.DeleteFunc(backups, func(b Backup) bool { return !hasLeft(b.Series) }))
-	if err != nil {
-		return nil, err
-	}
+	removed := j.removeBackups(ctx, slices.DeleteFunc(backups, func(b Backup) bool { return !hasLeft(b.Series) }))
 
-	changes = slices.DeleteFunc(changes, func(f ChangeFile) bool { return f.series != newest.Series && !hasLeft(f.series) })
+	var unneeded []File
 	for _, f := range changes {
-		if err := j.store.remove(ctx, f.Name); err != nil {
-			return nil, err
+		if f.Series == newest.Series || hasLeft(f.Series) {
+			unneeded = append(unneeded, f.File)
 		}
 	}
-	if len(changes) > 0 {
-		j.session.Say("removed the change files from before the oldest backup: %d", len(changes))
+	if gone := j.remove(ctx, unneeded); len(gone) > 0 {
+		j.session.Say("removed the change files from before the oldest backup: %d", len(gone))
 	}
-	return removed, nil
+	return removed
 }
 
 // oldestOwn returns the first backup of newest's node that change files can follow, and the number of that node's good backups.

@@ -42,12 +42,8 @@ func TestFilesOfRemovedNodeExpire(t *testing.T) {
 			check(t, os.WriteFile(pathOf(file), nil, 0o600))
 		}
 
-		from := sourceOf(nil, Good, nil)
+		from := sourceWith(Result{Series: "registry-xa-n1", History: ownHistory, Index: 50}, writeRows)
 		from.Members = func() ([]string, error) { return strings.Fields(test.members), test.failure }
-		from.Copy = func(w io.Writer) (Result, error) {
-			_, err := io.WriteString(w, "rows")
-			return Result{Series: "registry-xa-n1", History: ownHistory, Index: 50}, err
-		}
 		check(t, save(io.Discard, from, "--dir", dir, "--keep", test.keep, "--min-free", "0"))
 
 		for file, old := range mayExpire {
@@ -63,11 +59,7 @@ func TestRolledBackNodeKeepsTheBackupWithItsLostWrites(t *testing.T) {
 	further := filepath.Join(dir, "registry-xa-n1-20260103T000000Z-"+ownHistory.ID+"-30.backup")
 	check(t, os.WriteFile(further, nil, 0o600))
 
-	from := sourceOf(nil, Good, nil)
-	from.Copy = func(w io.Writer) (Result, error) {
-		_, err := io.WriteString(w, "rows")
-		return Result{Series: "registry-xa-n1", History: ownHistory, Index: 17}, err
-	}
+	from := sourceWith(Result{Series: "registry-xa-n1", History: ownHistory, Index: 17}, writeRows)
 	var messages strings.Builder
 	now := func() time.Time { return time.Date(2026, 1, 5, 0, 0, 0, 0, time.UTC) }
 	session := &cli.Session{Stdout: io.Discard, Stderr: &messages, Now: now}
@@ -82,5 +74,34 @@ func TestRolledBackNodeKeepsTheBackupWithItsLostWrites(t *testing.T) {
 	check(t, err)
 	if plan.Backups[0].Path() != further || !strings.Contains(fmt.Sprint(plan.Warnings), "rolled back") {
 		t.Errorf("a restore takes %s, and warns %q: expected %s, and a warning", plan.Backups[0].Name, plan.Warnings, further)
+	}
+}
+
+// The backup fails, so only the retention before it can have removed a file.
+func TestLowerKeepFreesRoomBeforeBackup(t *testing.T) {
+	dir := t.TempDir()
+	pathOf := func(file string) string { return filepath.Join(dir, strings.Replace(file, "ID", ownHistory.ID, 1)) }
+	expires := map[string]bool{
+		"registry-xa-n1-20260101T000000Z-ID-10.backup":               true,
+		"changes-registry-xa-n1-20260101T120000Z-ID-10-15-1.changes": true,
+		"registry-xa-n1-20260102T000000Z-ID-20.backup":               false,
+		"changes-registry-xa-n1-20260102T120000Z-ID-15-25-1.changes": false,
+		"registry-xa-n1-20260103T000000Z-ID-90.backup":               false, // it has writes that the node has lost
+	}
+	for file := range expires {
+		check(t, os.WriteFile(pathOf(file), nil, 0o600))
+	}
+
+	failure := errors.New("the node has stopped")
+	from := sourceWith(Result{Series: "registry-xa-n1", History: ownHistory, Index: 50}, func(io.Writer) error { return failure })
+	from.Members = func() ([]string, error) { return []string{"registry-xa-n1"}, nil }
+	if err := save(io.Discard, from, "--dir", dir, "--keep", "1", "--min-free", "0"); !errors.Is(err, failure) {
+		t.Fatalf("got %v: expected the source's failure", err)
+	}
+
+	for file, want := range expires {
+		if gone := !exists(pathOf(file)); gone != want {
+			t.Errorf("%s is gone: %t: expected the opposite", file, gone)
+		}
 	}
 }

@@ -20,21 +20,18 @@ func TestExtraBackupMayOutlastTheRaftLog(t *testing.T) {
 		began := time.Now()
 		history := lastbackup.NewHistory("store", began)
 		from := ChangeSource{Series: "registry", Timeline: history.ID, Head: Range{Last: 1}}
-		from.Full.Copy = func(w io.Writer) (Result, error) {
+		from.Full = sourceWith(Result{Series: from.Series, History: history, Index: 1}, func(w io.Writer) error {
 			time.Sleep(330 * time.Second)
-			_, err := io.WriteString(w, "backup")
-			return Result{Series: from.Series, History: history, Index: 1}, err
-		}
+			return writeRows(w)
+		})
 
 		from.Manifest = func() (lastbackup.Sizes, error) { return nil, nil }
-		from.Copy = func(w io.Writer, previous Range, r *Range) error {
+		from.Open = func(previous Range) (ChangeStream, error) {
 			last := 1 + uint64(time.Since(began)/time.Second)
 			if last > previous.Last+100 {
-				return registry.NotFound
+				return ChangeStream{}, registry.NotFound
 			}
-			*r = Range{After: previous.Last, Last: last}
-			_, err := io.WriteString(w, "changes")
-			return err
+			return changesOf(Range{After: previous.Last, Last: last}), nil
 		}
 
 		session := new(cli.Session)

@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"time"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/plumbing/lastbackup"
@@ -16,18 +17,28 @@ import (
 
 // This file makes a full backup.
 
-// copyInto returns a newFile.copy that keeps the source's result.
-func (j job) copyInto(result *Result) func(io.Writer) error {
-	return func(w io.Writer) (err error) {
-		*result, err = j.source.Copy(w)
-		return err
+var errUnknownSeries = errors.New("the server did not say whose backup this is: if it still runs an earlier release, restart it")
+
+// copyBackup writes a backup to its destination, and returns its size there.
+func (j job) copyBackup(destination io.Writer, stream Stream) (Result, int64, error) {
+	out := newEncoder(destination, j.encryptTo)
+	result, err := stream.Copy(out)
+	if err := out.finish(err); err != nil {
+		return Result{}, 0, err
 	}
+	return result, out.size(), nil
 }
 
 func (j job) saveToStdout(ctx context.Context) error {
-	var result Result
+	stream, err := j.source.Open()
+	if err != nil {
+		return err
+	}
+	defer stream.Close()
+
 	pipe := &disk{name: "standard output"}
-	if _, err := j.write(pipe.writer(ctx, j.session.Stdout), j.copyInto(&result)); err != nil {
+	result, _, err := j.copyBackup(pipe.writer(ctx, j.session.Stdout), stream)
+	if err != nil {
 		return err
 	}
 
@@ -36,26 +47,44 @@ func (j job) saveToStdout(ctx context.Context) error {
 }
 
 func (j job) saveToFile(ctx context.Context) error {
+	taken := cli.Usagef("--to: %s exists: choose a new file name, or give --dir for a dated one", j.to)
 	destination := &disk{name: j.to}
-	freeName := func() (string, error) {
-		return filepath.Base(j.to), destination.do(ctx, func() error {
-			_, err := os.Lstat(j.to)
-			switch {
-			case err == nil:
-				return cli.Usagef("--to: %s exists: choose a new file name, or give --dir for a dated one", j.to)
-			case errors.Is(err, fs.ErrNotExist):
-				return nil
-			}
-			return cli.Usagef("--to %s: %w", j.to, errors.Unwrap(err))
-		})
-	}
-	name, err := freeName()
+	err := destination.do(ctx, func() error {
+		_, err := os.Lstat(j.to)
+		switch {
+		case err == nil:
+			return taken
+		case errors.Is(err, fs.ErrNotExist):
+			return nil
+		}
+		return cli.Usagef("--to %s: %w", j.to, errors.Unwrap(err))
+	})
 	if err != nil {
 		return err
 	}
 
-	var result Result
-	if _, err := j.put(ctx, newFile{kind: name, copy: j.copyInto(&result), name: freeName}); err != nil {
+	name := filepath.Base(j.to)
+	file, err := j.store.create(ctx, name, name)
+	if err != nil {
+		return err
+	}
+	defer file.discard()
+
+	stream, err := j.source.Open()
+	if err != nil {
+		return err
+	}
+	defer stream.Close()
+
+	result, _, err := j.copyBackup(file, stream)
+	if err != nil {
+		return err
+	}
+	err = file.commit(name)
+	if errors.Is(err, fs.ErrExist) {
+		return taken
+	}
+	if err != nil {
 		return err
 	}
 
@@ -77,11 +106,8 @@ func (j job) saveInDir(ctx context.Context) error {
 		}
 	}
 
-	removed, err := j.expire(ctx, saved)
-	if err != nil {
-		return fmt.Errorf("the backup %s is good, but an older file cannot be removed: %w", saved.Path(), err)
-	}
-
+	removed := append([]string{}, saved.removed...)
+	removed = append(removed, j.expireAfter(ctx, saved)...)
 	return j.session.Show(map[string]any{"file": saved.Path(), "removed": removed}, func(w io.Writer) {
 		fmt.Fprintln(w, saved.Path())
 	})
@@ -90,45 +116,61 @@ func (j job) saveInDir(ctx context.Context) error {
 // savedBackup is a backup that this job has stored.
 type savedBackup struct {
 	Backup
-	result Result
+	result  Result
+	removed []string // the paths of the backups that made room for it
 
 	// earlier was listed before the backup had its name. So two backups that run at once never remove each other.
 	earlier series
 }
 
 // putDated stores a backup under a dated name. It gets the condition ifGood, unless the source gives it another.
-func (j job) putDated(ctx context.Context, ifGood Condition) (saved savedBackup, _ error) {
+func (j job) putDated(ctx context.Context, ifGood Condition) (savedBackup, error) {
 	began := j.session.Now()
 
-	name := func() (_ string, err error) {
-		result := saved.result
-		if result.Series == "" && j.source.Expected != nil {
-			result = j.source.Expected()
-		}
-		if result.Series == "" {
-			return "", errors.New("the server did not say whose backup this is: if it still runs an earlier release, restart it")
-		}
-		result.Condition = cmp.Or(result.Condition, ifGood)
-
-		saved.earlier, err = readSeries(ctx, j.store, result.Series)
-		saved.Backup = saved.earlier.next(began, result, j.encrypted())
-		return saved.Name, err
-	}
-
-	prepare := func(name string, size int64) error {
-		j.record(name, size)
-
-		condition := cmp.Or(saved.result.Condition, ifGood)
-		if condition == saved.Condition {
-			return nil
-		}
-		saved.Condition = condition
-		return j.putCompanion(ctx, name+string(condition))
-	}
-
-	_, err := j.put(ctx, newFile{kind: "backup", copy: j.copyInto(&saved.result), name: name, prepare: prepare})
+	// The destination is listed first: the server would not wait as long as this job waits for a bucket.
+	files, err := j.store.list(ctx, j.SeriesPrefix, "")
 	if err != nil {
-		return saved, err
+		return savedBackup{}, err
+	}
+	stream, err := j.source.Open()
+	if err != nil {
+		return savedBackup{}, err
+	}
+	defer stream.Close()
+
+	// A bucket takes this name for a large backup. Any other backup gets its name at the end, when its condition is known.
+	var saved savedBackup
+	expected := stream.Expected
+	expected.Condition = cmp.Or(expected.Condition, ifGood)
+	if expected.Series != "" {
+		saved.earlier = seriesIn(j.store, expected.Series, files)
+		if ifGood == Good {
+			saved.removed = j.expireBefore(ctx, &saved.earlier, expected)
+		}
+		saved.Backup = saved.earlier.next(began, expected, j.encrypted())
+	}
+
+	file, err := j.store.create(ctx, "backup", saved.Name)
+	if err != nil {
+		return savedBackup{}, err
+	}
+	defer file.discard()
+
+	result, size, err := j.copyBackup(file, stream)
+	if err != nil {
+		return savedBackup{}, err
+	}
+	saved.result = result
+	result.Condition = cmp.Or(result.Condition, ifGood)
+
+	if file.hasName() {
+		err = j.commitUnderEarlyName(ctx, file, saved.Backup, result.Condition, size)
+		saved.Condition = result.Condition
+	} else {
+		saved.Backup, saved.earlier, err = j.commitUnderFreeName(ctx, file, began, result, size)
+	}
+	if err != nil {
+		return savedBackup{}, err
 	}
 
 	// The next free second may lie ahead. A backup that began before it could take an earlier second that retention has freed.
@@ -136,14 +178,40 @@ func (j job) putDated(ctx context.Context, ifGood Condition) (saved savedBackup,
 	return saved, nil
 }
 
-// putCompanion stores the file whose name marks a backup that got its own name too early.
-func (j job) putCompanion(ctx context.Context, name string) error {
-	_, err := j.put(ctx, newFile{
-		kind: "companion",
-		copy: func(io.Writer) error { return nil },
-		name: func() (string, error) { return name, nil },
-	})
-	return err
+// commitUnderEarlyName first stores a companion, whose name marks the backup, if the early name has the wrong condition.
+func (j job) commitUnderEarlyName(ctx context.Context, file draft, b Backup, condition Condition, size int64) error {
+	j.record(b.Name, size)
+
+	if condition != b.Condition {
+		noContent := func(io.Writer) error { return nil }
+		if err := j.put(ctx, "companion", b.Name+string(condition), noContent); err != nil {
+			return err
+		}
+	}
+	return file.commit(b.Name)
+}
+
+// commitUnderFreeName names a backup anew until no other job is faster. It also returns the backups that it has listed.
+func (j job) commitUnderFreeName(ctx context.Context, file draft, began time.Time, result Result, size int64) (Backup, series, error) {
+	if result.Series == "" {
+		return Backup{}, series{}, errUnknownSeries
+	}
+
+	taken := ""
+	for {
+		earlier, err := readSeries(ctx, j.store, result.Series)
+		if err != nil {
+			return Backup{}, series{}, err
+		}
+		b := earlier.next(began, result, j.encrypted())
+
+		j.record(b.Name, size)
+		err = file.commit(b.Name)
+		if !errors.Is(err, fs.ErrExist) || b.Name == taken {
+			return b, earlier, err
+		}
+		taken = b.Name
+	}
 }
 
 // announce describes a stored backup to the operator, and reports it to the server unless it lacks data.

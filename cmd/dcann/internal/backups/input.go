@@ -2,12 +2,14 @@ package backups
 
 import (
 	"context"
+	"errors"
 	"io"
 	"os"
 	"path"
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 
 	"filippo.io/age"
 	"github.com/spf13/cobra"
@@ -22,6 +24,7 @@ type Input struct {
 
 	identityFiles []string
 	keys          []age.Identity // of those files, once they are read
+	warnedOf      sync.Map       // the paths of plain files
 }
 
 // AddTo gives a command the flags.
@@ -84,12 +87,75 @@ func (in *Input) findObject(ctx context.Context, s *cli.Session, location string
 
 // OpenFile is Open for a file of a Catalog.
 func (in *Input) OpenFile(ctx context.Context, s *cli.Session, f File) (*Reader, error) {
+	if err := in.ReadKeys(s); err != nil {
+		return nil, err
+	}
+	r, err := in.openFile(ctx, f)
+	if err != nil {
+		return nil, err
+	}
+
+	if !f.isInBucket() {
+		in.warnOfUntriedKey(s, r)
+	}
+	return r, nil
+}
+
+func (in *Input) openFile(ctx context.Context, f File) (*Reader, error) {
 	saved, err := f.open(ctx)
 	if err != nil {
 		return nil, unreadableError{err}
 	}
-	return in.openBackup(ctx, s, saved, f.Size)
+	r, err := in.newReader(ctx, saved, f.Size)
+	if err != nil || r.encrypted {
+		return r, err
+	}
+
+	in.warnOfPlainFile(f)
+	if f.IsEncrypted() && slices.ContainsFunc(f.substitutes, File.IsEncrypted) {
+		r.Close()
+		return nil, unreadableError{postponedError{errors.New("it is not encrypted, although its name says so")}}
+	}
+	return r, nil
 }
+
+// warnOfPlainFile warns once of a file in a bucket. No backup command writes a plain file there, but an operator may upload one.
+func (in *Input) warnOfPlainFile(f File) {
+	b, inBucket := f.store.(*bucket)
+	if !inBucket {
+		return
+	}
+	if _, repeated := in.warnedOf.LoadOrStore(f.Path(), true); !repeated {
+		b.session.Say("WARNING: %s is not encrypted, so no backup job has put it into the bucket: check who has", f.Path())
+	}
+}
+
+// SayWarnings prints a plan's warnings, and names its plain files in buckets.
+func (in *Input) SayWarnings(s *cli.Session, p Plan) {
+	for _, warning := range p.Warnings {
+		s.Say("WARNING: %s", warning)
+	}
+
+	for _, b := range p.Backups {
+		if !b.IsEncrypted() {
+			in.warnOfPlainFile(b.File)
+		}
+	}
+	for _, f := range p.Changes {
+		if !f.IsEncrypted() {
+			in.warnOfPlainFile(f.File)
+		}
+	}
+}
+
+func (in *Input) warnOfUntriedKey(s *cli.Session, r *Reader) {
+	if in.HasKeys() && !r.encrypted {
+		s.Say("WARNING: this file is not encrypted, so the key of --identity was not tried")
+	}
+}
+
+// HasKeys reports whether ReadKeys has found a key.
+func (in *Input) HasKeys() bool { return len(in.keys) > 0 }
 
 func (in *Input) openBackup(ctx context.Context, s *cli.Session, saved io.ReadCloser, size int64) (*Reader, error) {
 	if err := in.ReadKeys(s); err != nil {
@@ -101,19 +167,13 @@ func (in *Input) openBackup(ctx context.Context, s *cli.Session, saved io.ReadCl
 		return nil, err
 	}
 
-	if len(in.keys) > 0 && !r.encrypted {
-		s.Say("WARNING: this file is not encrypted, so the key of --identity was not tried")
-	}
+	in.warnOfUntriedKey(s, r)
 	return r, nil
 }
 
 // Read calls use with the content of a file, after Open or ReadKeys.
 func (in *Input) Read(ctx context.Context, f File, use func(io.Reader) error) error {
-	saved, err := f.open(ctx)
-	if err != nil {
-		return unreadableError{err}
-	}
-	r, err := in.newReader(ctx, saved, f.Size)
+	r, err := in.openFile(ctx, f)
 	if err != nil {
 		return err
 	}

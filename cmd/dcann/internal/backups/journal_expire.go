@@ -1,29 +1,9 @@
 package backups
 
 import (
-	"context"
 	"slices"
 	"time"
 )
-
-// expirePieces removes the old pieces of all journals of a gate's store, after its old backups are gone.
-func (j job) expirePieces(ctx context.Context, newest Backup) error {
-	files, err := j.store.list(ctx, "", "")
-	if err != nil {
-		return err
-	}
-
-	old := expiredPieces(parsePieces(files), parseBackups(files), newest)
-	for _, p := range old {
-		if err := j.store.remove(ctx, p.Name); err != nil {
-			return err
-		}
-	}
-	if len(old) > 0 {
-		j.session.Say("removed the pieces of journals from before the oldest backup: %d", len(old))
-	}
-	return nil
-}
 
 // expiredPieces returns the pieces from before the oldest backup of newest's series that no restore needs. Those of another
 // timeline go only once it has no backup, and no backup of the provider is older.

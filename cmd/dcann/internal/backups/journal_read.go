@@ -89,25 +89,77 @@ func filesOf(pieces []piece) (files []File) {
 }
 
 // Verify reads the pieces that Copies needs, and sets damaged ones aside, so that Copies then does without them. A piece that
-// cannot be read is an error, unless its branch ended long before the backup and only its key is missing: such a branch
-// never expires, so it outlives its key.
+// cannot be read is an error, unless other pieces have its bytes. It is no error either if its branch ended long before the
+// backup and only its key is missing: such a branch never expires, so it outlives its key.
 func (js Journals) Verify(ctx context.Context, s *cli.Session, in *Input) error {
 	checked := map[string]bool{}
+	var bypassed []unreadablePiece
 	for {
 		b, found := js.uncheckedBranch(checked, s.Now())
 		if !found {
-			return nil
+			break
 		}
 
-		err := js.verifyPieces(ctx, s, in, b.pieces, checked)
-		if errors.Is(err, errWrongKey) && b.tip.time.Before(js.backupTime.Add(-RetiredAfter)) {
+		failed, err := js.verifyPieces(ctx, s, in, b.pieces, checked)
+		switch {
+		case err == nil:
+		case ctx.Err() != nil || !IsUnreadable(err):
+			return err
+		case len(js.detour(failed)) > 0:
+			s.Say("WARNING: trying other pieces in place of %v", err)
+			bypassed = append(bypassed, unreadablePiece{failed, err})
+			js.replace(failed.withoutContent())
+		case errors.Is(err, errWrongKey) && b.tip.time.Before(js.backupTime.Add(-RetiredAfter)):
 			s.Say("WARNING: the old copy of the journal %s as of %s is left out, with any revocations that the backup lacks: %v",
 				b.tip.Journal, b.tip.time.Format(time.RFC3339), err)
-			js.skip(b)
-		} else if err != nil {
+			b.tip.skipped = true
+			js.replace(b.tip)
+		case errors.Is(err, errWrongKey) || errors.Is(err, errNoKey):
 			return err
+		default:
+			return fmt.Errorf("%w. If this piece stays unreadable, copy all other files to a directory, and restore from there: "+
+				"the revocations in it and after it are then lost", err)
 		}
 	}
+
+	// A detour may have turned out to be damaged. That is no reason to give up a piece that may be whole.
+	for _, p := range bypassed {
+		if len(js.detour(p.piece)) == 0 {
+			return p.err
+		}
+	}
+	return nil
+}
+
+type unreadablePiece struct {
+	piece
+	err error
+}
+
+// withoutContent returns an empty piece that says only how far the journal was at p's time.
+func (p piece) withoutContent() piece {
+	p.whole = false
+	p.previous = p.end
+	return p
+}
+
+// detour returns the files that a restore reads without p. It returns none if they lack any of the bytes that p leads to.
+func (js Journals) detour(p piece) (files []File) {
+	others := filterPieces(js.pieces, func(other piece) bool { return other.Journal == p.Journal && other.Path() != p.Path() })
+	without := linkPieces(others)
+	all := append(others, p)
+	slices.SortStableFunc(all, comparePieces)
+	with := linkPieces(all)
+
+	for _, tip := range tipsOf(with.pieces) {
+		if _, reached := without.ending[tip.end]; !reached {
+			return nil
+		}
+		for other := range without.before(tip.end) {
+			files = append(files, other.File)
+		}
+	}
+	return files
 }
 
 // uncheckedBranch returns a branch of Copies, with only the pieces whose paths are not in checked.
@@ -123,37 +175,37 @@ func (js Journals) uncheckedBranch(checked map[string]bool, now time.Time) (_ br
 	return branch{}, false
 }
 
-func (js Journals) verifyPieces(ctx context.Context, s *cli.Session, in *Input, pieces []piece, checked map[string]bool) error {
+// verifyPieces stops at a piece that it cannot read, and returns it.
+func (js Journals) verifyPieces(ctx context.Context, s *cli.Session, in *Input, pieces []piece, checked map[string]bool) (piece, error) {
 	if err := in.ReadKeys(s); err != nil {
-		return err
+		return piece{}, err
 	}
 
 	for i, f := range Prefetch(ctx, filesOf(pieces)) {
-		err := in.copyPiece(ctx, io.Discard, f, pieces[i].length())
+		p := pieces[i]
+		if f.isInBucket() && f.content == nil { // it may be rotten
+			f = f.WithSubstitutes(js.detour(p))
+		}
+
+		err := in.copyPiece(ctx, io.Discard, f, p.length())
 		if IsUnreadable(err) {
-			return err
+			return p, err
 		}
 		if err != nil {
 			s.Say("WARNING: %v", err)
-			js.markDamaged(f)
+			p.damaged = true
+			js.replace(p)
 		}
 		checked[f.Path()] = true
 	}
-	return nil
+	return piece{}, nil
 }
 
-func (js Journals) skip(b branch) {
+// replace changes what is known of a piece.
+func (js Journals) replace(changed piece) {
 	for i, p := range js.pieces {
-		if p.Path() == b.tip.Path() {
-			js.pieces[i].skipped = true
-		}
-	}
-}
-
-func (js Journals) markDamaged(f File) {
-	for i, p := range js.pieces {
-		if p.Path() == f.Path() {
-			js.pieces[i].damaged = true
+		if p.Path() == changed.Path() {
+			js.pieces[i] = changed
 		}
 	}
 }

@@ -41,7 +41,11 @@ var ErrUnknownJournal = errors.New("the first copy of a journal needs its runnin
 
 // SaveJournal stores what the destination lacks of a journal. It returns the path of the new piece, if one was needed.
 func (o *Output) SaveJournal(ctx context.Context, s *cli.Session, from JournalSource) (string, error) {
-	j, err := o.newJob(s, Source{})
+	retry := shortRetry
+	if from.Whole { // it belongs to a full backup
+		retry = longRetry
+	}
+	j, err := o.newJob(s, Source{}, retry)
 	if err != nil {
 		return "", err
 	}
@@ -144,7 +148,7 @@ func (j job) warnOfGap(last, next piece, journal *os.File) {
 	}
 }
 
-func (j job) putPiece(ctx context.Context, p piece, journal io.ReaderAt, stored []piece) (_ string, err error) {
+func (j job) putPiece(ctx context.Context, p piece, journal io.ReaderAt, stored []piece) (string, error) {
 	copyTo := func(w io.Writer) error {
 		if _, err := io.CopyN(w, io.NewSectionReader(journal, p.end.offset-p.length(), p.length()), p.length()); err != nil {
 			return fmt.Errorf("cannot read the journal: %w", err)
@@ -153,10 +157,12 @@ func (j job) putPiece(ctx context.Context, p piece, journal io.ReaderAt, stored 
 	}
 
 	// The name has the encrypted size, and a bucket needs the name before the end.
-	p.Size, err = j.write(io.Discard, copyTo)
-	if err != nil {
+	trial := newEncoder(io.Discard, j.encryptTo)
+	if err := trial.finish(copyTo(trial)); err != nil {
 		return "", err
 	}
+	p.Size = trial.size()
+
 	name := p.newName(j.encrypted())
 	if i := slices.IndexFunc(stored, func(other piece) bool { return other.Name == name }); i >= 0 {
 		if stored[i].damaged {
@@ -165,7 +171,7 @@ func (j job) putPiece(ctx context.Context, p piece, journal io.ReaderAt, stored 
 		return "", nil
 	}
 
-	_, err = j.put(ctx, newFile{kind: "changes", copy: copyTo, name: func() (string, error) { return name, nil }})
+	err := j.put(ctx, "changes", name, copyTo)
 	if anotherRunWasFaster := errors.Is(err, fs.ErrExist); err != nil && !anotherRunWasFaster {
 		return "", err
 	}

@@ -12,7 +12,6 @@ import (
 	"filippo.io/age"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/internal/plumbing/lastbackup"
 )
 
@@ -69,14 +68,13 @@ func (f *journalFixture) backUp(of JournalOrigin, entries string) (path string) 
 	result := Result{Series: of.Owner, History: lastbackup.History{ID: of.Timeline}}
 	whole := JournalSource{File: f.journal(of, entries), Origin: of, Whole: true}
 
-	check(f.t, f.output.Save(f.t.Context(), f.session, Source{
-		Copy:   func(io.Writer) (Result, error) { return result, nil },
-		Report: func() error { return nil },
-		SaveJournal: func() (err error) {
-			path, err = f.output.SaveJournal(f.t.Context(), f.session, whole)
-			return err
-		},
-	}))
+	from := sourceWith(result, writeRows)
+	from.Report = func() error { return nil }
+	from.SaveJournal = func() (err error) {
+		path, err = f.output.SaveJournal(f.t.Context(), f.session, whole)
+		return err
+	}
+	check(f.t, f.output.Save(f.t.Context(), f.session, from))
 	return path
 }
 
@@ -84,7 +82,7 @@ func (f *journalFixture) backUp(of JournalOrigin, entries string) (path string) 
 func (f *journalFixture) restore(live ...*os.File) (got []string, _ error) {
 	ctx := f.t.Context()
 	f.choice.Destination = f.output.dir
-	plan, catalog, err := f.choice.Plan(ctx, f.session, process.BackupSettings{}, "gate-a")
+	plan, catalog, err := f.choice.Plan(ctx, f.session, &f.input, "gate-a")
 	defer catalog.Close()
 	if err != nil {
 		return nil, err
@@ -196,6 +194,25 @@ func TestJournalRestoreSkipsDamageButNeedsKeys(t *testing.T) {
 
 	f.output.recipients = []string{newIdentity(t).Recipient().String()}
 	f.copy(firstGate, "1234")
+	f.expectRefusal("does not open")
+}
+
+// A whole copy for another key stands for any piece that is unreadable, but may be whole.
+func TestJournalRestoreBypassesUnreadablePiece(t *testing.T) {
+	f := newJournalFixture(t)
+	f.backUp(firstGate, "1")
+	middle := f.copy(firstGate, "12")
+	f.output.recipients = []string{newIdentity(t).Recipient().String()}
+	f.backUp(firstGate, "12")
+
+	f.expect("first 00:03 12")
+	f.expectWarning("trying other pieces")
+
+	// If the detour is damaged, the restore must not go on without those entries.
+	content, err := os.ReadFile(middle)
+	check(t, err)
+	content[len(content)-1]++
+	check(t, os.WriteFile(middle, content, 0o600))
 	f.expectRefusal("does not open")
 }
 

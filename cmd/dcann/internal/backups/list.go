@@ -37,7 +37,7 @@ func (c Catalog) List() []Listed {
 
 	last := map[string]ChangeFile{}
 	for _, f := range c.Changes {
-		if key := f.series + " " + f.Timeline; f.Last >= last[key].Last {
+		if key := f.Series + " " + f.Timeline; f.Last >= last[key].Last {
 			last[key] = f
 		}
 	}

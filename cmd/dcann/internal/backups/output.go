@@ -15,11 +15,8 @@ import (
 
 // Source is a running server.
 type Source struct {
-	// Copy writes a backup to w, and verifies it on the way. It returns no error only if the backup is whole.
-	Copy func(w io.Writer) (Result, error)
-
-	// Expected returns what is known of the result once Copy has begun to write. Only the summary and the condition may change.
-	Expected func() Result
+	// Open asks for a backup, and returns once the server has begun to send it.
+	Open func() (Stream, error)
 
 	// Report tells the server that a good backup is stored.
 	Report func() error
@@ -31,6 +28,18 @@ type Source struct {
 	// returns the series of all nodes of its cluster.
 	Record  func(name string, size int64) error
 	Members func() ([]string, error)
+}
+
+// Stream is a backup that a server is sending. Its receiver calls Close.
+type Stream struct {
+	io.Closer
+
+	// Expected is what the server has announced. The result may have another summary and condition. An older server may
+	// announce no series.
+	Expected Result
+
+	// Copy writes the backup to w, and verifies it on the way. It returns no error only if the backup is whole.
+	Copy func(w io.Writer) (Result, error)
 }
 
 // Result describes a whole backup.
@@ -62,10 +71,11 @@ The backup goes to the setting backup-dir, which is a directory or s3://BUCKET/P
 another. It gets a dated name, which the command prints. It is verified while it is written, and
 appears only when it is whole and stored. With --to -, the exit code says whether it is whole.
 
-After a good backup, --keep removes older backups of the same timeline, and never those from before
-a restore or a lost disk. The backup is encrypted to all keys of the setting backup-recipients and
-of --recipient, so this machine needs no key that opens it. A bucket takes only encrypted backups.
-The packages have a timer: see the manual's backups.md.
+Before and after the backup, --keep removes what is older than so many good backups of the same
+timeline, and never backups from before a restore or a lost disk. The backup is encrypted to all
+keys of the setting backup-recipients and of --recipient, so this machine needs no key that opens
+it. A bucket takes only encrypted backups. The command waits up to 5 minutes for a bucket, or as
+long as --retry says. The packages have a timer: see the manual's backups.md.
 
 --every is for containers, which have no timer. The command then runs until it is stopped, and
 retries a failed backup. After a start, the interval counts from the newest backup.`
@@ -115,9 +125,9 @@ func (o *Output) Configure(settings process.BackupSettings) error {
 	return o.checkSchedule(c)
 }
 
-// Save makes one backup. If that fails, it leaves no new file, and removes no backup.
+// Save makes one backup. If that fails, it leaves no new file, and the last --keep good backups stay.
 func (o *Output) Save(ctx context.Context, s *cli.Session, from Source) error {
-	j, err := o.newJob(s, from)
+	j, err := o.newJob(s, from, longRetry)
 	if err != nil {
 		return err
 	}

@@ -190,6 +190,27 @@ func (p *Plan) SortBackups() {
 // Following returns the change files that add entries to a backup, up to the first gap.
 func (p Plan) Following(b Backup) []ChangeFile { return follow(b.Index, p.Changes) }
 
+// Reach returns the Raft index to which a backup and its change files lead.
+func (p Plan) Reach(b Backup) uint64 {
+	if following := p.Following(b); len(following) > 0 {
+		return following[len(following)-1].Last
+	}
+	return b.Index
+}
+
+// PreferEncrypted puts an encrypted backup before a plain best one, if change files lead from it to the same recovery point.
+func (p *Plan) PreferEncrypted() {
+	best := p.Backups[0]
+	i := slices.IndexFunc(p.Backups, func(b Backup) bool { return b.IsEncrypted() && p.Reach(b) >= best.Index })
+	if i <= 0 || best.Index == 0 {
+		return
+	}
+
+	encrypted := p.Backups[i]
+	p.Backups = slices.Delete(p.Backups, i, i+1)
+	p.Backups = slices.Insert(p.Backups, 0, encrypted)
+}
+
 func (p *Plan) warn(format string, args ...any) {
 	p.Warnings = append(p.Warnings, fmt.Sprintf(format, args...))
 }

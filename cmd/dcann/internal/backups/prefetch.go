@@ -48,10 +48,11 @@ func Prefetch(ctx context.Context, files []File) iter.Seq2[int, File] {
 
 // fetch returns the bytes of a file in a bucket, or nil.
 func fetch(ctx context.Context, f File) []byte {
-	if _, remote := f.store.(*bucket); !remote {
+	if !f.isInBucket() {
 		return nil
 	}
 
+	f.singleTry = true
 	body, err := f.open(ctx)
 	if err != nil {
 		return nil

@@ -36,9 +36,19 @@ type unreadableError struct{ error }
 
 func (e unreadableError) Unwrap() error { return e.error }
 
+var errNoKey = cli.Usagef("the backup is encrypted: give the file with its age key as --identity")
+
 // IsUnreadable reports whether a key, a permission, a disk or the network kept a file from being read. That is no reason to give
 // up its data.
 func IsUnreadable(err error) bool { return errors.As(err, new(unreadableError)) }
+
+// postponedError says that a file was given up early, because a substitute seems better. It may still be readable.
+type postponedError struct{ error }
+
+func (e postponedError) Unwrap() error { return e.error }
+
+// IsPostponed reports whether a file is worth a second try, without substitutes, if those fail too.
+func IsPostponed(err error) bool { return errors.As(err, new(postponedError)) }
 
 // readSaved reads the bytes as they are saved. It keeps a failure, which age would call damage.
 func (r *Reader) readSaved(p []byte) (int, error) {
@@ -67,7 +77,7 @@ func (r *Reader) begin(identities []age.Identity) error {
 		return nil
 	}
 	if len(identities) == 0 {
-		return unreadableError{cli.Usagef("the backup is encrypted: give the file with its age key as --identity")}
+		return unreadableError{errNoKey}
 	}
 
 	var ciphertext io.Reader = buffered

@@ -17,32 +17,47 @@ import (
 	"github.com/dcann/dcann/node/files"
 )
 
-// Rehearsal has the flag --rehearse of a restore command.
+// Rehearsal has --rehearse and the flags that go with it.
 type Rehearsal struct {
 	command *cobra.Command
 	dir     string
 	free    func(dir string) (bytes uint64, _ error)
+
+	unattended  bool
+	maxAge      time.Duration
+	metricsFile string
+	began       time.Time // before the files were listed
 }
 
 // Findings describe a copy that a rehearsal has restored and checked.
 type Findings struct {
 	Summary string // for the operator
 	Details any    // for -o json
-	Problem error  // the copy lacks something: it stays, and the command fails
+	Problem error  // the copy lacks something, and the command fails
+	Points  []RecoveryPoint
 }
 
 const rehearsalHelp = `
 
 --rehearse DIR tests a backup, and is safe beside the running server. It restores into DIR alone,
 checks the copy, and says what it has found and how long that took. It only reads the backups, and
-writes to nothing that the settings name. The copy is not encrypted: remove it afterwards.`
+writes to nothing that the settings name. The copy is not encrypted: remove it afterwards.
 
-// AddTo gives a command the flag and its help.
+--unattended is for a timer. The rehearsal then removes its copy, and fails if the recovery point is
+older than --max-age. Run it on a machine without a server, with the key of a second recipient.`
+
+// AddTo gives a command the flags and their help. The command calls Check first, and Record last.
 func (r *Rehearsal) AddTo(c *cobra.Command) {
 	r.command = c
 	r.free = files.Free
 	c.Long += rehearsalHelp
-	c.Flags().StringVar(&r.dir, "rehearse", "", "only test the backup, in this scratch `directory`, which must be empty if it exists")
+
+	f := c.Flags()
+	f.StringVar(&r.dir, "rehearse", "", "only test the backup, in this scratch `directory`, which must be empty if it exists")
+	f.BoolVar(&r.unattended, "unattended", false, "with --rehearse: leave nothing behind, and fail if the recovery point is too old")
+	f.DurationVar(&r.maxAge, "max-age", 0,
+		"with --unattended: the oldest good recovery point (default 1h for change files and journals, 30h for other backups)")
+	f.StringVar(&r.metricsFile, "metrics-file", "", "with --unattended: write the result to this `file`, for Prometheus's node exporter")
 }
 
 // Wanted reports whether the flag was given. An empty value counts, so that an unset variable never starts a real restore.
@@ -50,13 +65,25 @@ func (r *Rehearsal) Wanted() bool { return r.command.Flags().Changed("rehearse")
 
 // Run prepares the scratch directory, calls restore with its path, and prints the findings. If restore fails, Run empties the
 // directory. data is the data directory of the real server, or empty.
-func (r *Rehearsal) Run(ctx context.Context, s *cli.Session, data string,
-	restore func(ctx context.Context, dir string) (Findings, error)) error {
-	dir, err := r.prepare(data)
+func (r *Rehearsal) Run(ctx context.Context, s *cli.Session, data string, restore restoreFunc) error {
+	if r.unattended {
+		return r.runUnattended(ctx, s, data, restore)
+	}
+
+	dir, err := r.scratchPath(data)
+	if err == nil {
+		err = makeEmptyDir(dir)
+	}
 	if err != nil {
 		return cli.Usagef("--rehearse: %w", err)
 	}
+	return r.runIn(ctx, s, dir, restore)
+}
 
+// restoreFunc restores a copy into an empty directory, and checks it.
+type restoreFunc func(ctx context.Context, dir string) (Findings, error)
+
+func (r *Rehearsal) runIn(ctx context.Context, s *cli.Session, dir string, restore restoreFunc) error {
 	if err := r.checkSpace(dir); err != nil {
 		return err
 	}
@@ -75,6 +102,10 @@ func (r *Rehearsal) Run(ctx context.Context, s *cli.Session, data string,
 	}
 	took := time.Since(began).Round(time.Millisecond)
 
+	if r.unattended && found.Problem == nil {
+		found.Problem = r.checkAges(found.Points)
+	}
+
 	verdict := "passed"
 	if found.Problem != nil {
 		verdict = "found problems"
@@ -88,7 +119,9 @@ func (r *Rehearsal) Run(ctx context.Context, s *cli.Session, data string,
 		return err
 	}
 
-	s.Say("the copy in %s is not encrypted: start no server on it, and remove it when you are done", dir)
+	if !r.unattended {
+		s.Say("the copy in %s is not encrypted: start no server on it, and remove it when you are done", dir)
+	}
 	return found.Problem
 }
 
@@ -125,8 +158,8 @@ func (r *Rehearsal) watchSpace(parent context.Context, dir string) (_ context.Co
 	}
 }
 
-// prepare returns the absolute path of an empty directory outside data.
-func (r *Rehearsal) prepare(data string) (string, error) {
+// scratchPath returns the absolute path of --rehearse, if that is outside data.
+func (r *Rehearsal) scratchPath(data string) (string, error) {
 	if r.dir == "" {
 		return "", errors.New("the value is empty: expected a scratch directory")
 	}
@@ -137,15 +170,18 @@ func (r *Rehearsal) prepare(data string) (string, error) {
 	if data != "" && (isWithin(dir, data) || isWithin(data, dir)) {
 		return "", fmt.Errorf("%s overlaps the server's data directory %s: choose a directory elsewhere", r.dir, data)
 	}
+	return dir, nil
+}
 
+func makeEmptyDir(dir string) error {
 	if err := os.Mkdir(dir, 0o700); !errors.Is(err, fs.ErrExist) {
-		return dir, err
+		return err
 	}
 	entries, err := contentOf(dir)
 	if len(entries) > 0 {
-		return "", fmt.Errorf("%s is not empty: choose a new directory", r.dir)
+		return fmt.Errorf("%s is not empty: choose a new directory", dir)
 	}
-	return dir, err
+	return err
 }
 
 // isWithin reports whether path is dir or lies below it. Neither has to exist.

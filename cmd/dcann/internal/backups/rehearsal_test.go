@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -80,5 +81,56 @@ func TestRehearsalKeepsOnlyFinishedCopy(t *testing.T) {
 	}
 	if err := rehearse(t, dir, "", damage, nil); err != damage || !exists(dir+"/copy") {
 		t.Errorf("a copy with a problem gives %v: expected that problem, and the copy", err)
+	}
+}
+
+func TestUnattendedRehearsalLeavesOnlyItsMetric(t *testing.T) {
+	now := time.Date(2026, 1, 5, 0, 0, 0, 0, time.UTC)
+	for name, test := range map[string]struct {
+		point   time.Time
+		flags   []string
+		data    string
+		failure error
+		want    string // in the error; empty for a pass
+	}{
+		"recent":          {point: now.Add(-time.Hour)},
+		"too old":         {point: now.Add(-61 * time.Minute), want: "is 1h1m0s old"},
+		"a longer limit":  {point: now.Add(-61 * time.Minute), flags: []string{"--max-age", "2h"}},
+		"in the future":   {point: now.Add(time.Hour), want: "check the clocks"},
+		"no copy":         {want: "no usable copy"},
+		"a failure":       {failure: errors.New("damaged"), want: "damaged"},
+		"beside a server": {point: now, data: filepath.Dir(fileWith(t, "state")), want: "has a server's data"},
+	} {
+		scratch := t.TempDir()
+		metrics := filepath.Join(t.TempDir(), "rehearsal.prom")
+		if test.data == "" { // a killed rehearsal has left its copy
+			check(t, os.MkdirAll(filepath.Join(scratch, unattendedDir, "copy", "state"), 0o700))
+		}
+
+		var r Rehearsal
+		c := new(cobra.Command)
+		r.AddTo(c)
+		r.free = func(string) (uint64, error) { return defaultMinFree, nil }
+		s := &cli.Session{Stdout: io.Discard, Stderr: io.Discard, Now: func() time.Time { return now }}
+		check(t, c.ParseFlags(append(test.flags, "--rehearse", scratch, "--unattended", "--metrics-file", metrics)))
+		check(t, r.Check(s))
+
+		err := r.Run(t.Context(), s, test.data, func(_ context.Context, dir string) (Findings, error) {
+			check(t, os.Mkdir(filepath.Join(dir, "state"), 0o700))
+			return Findings{Points: []RecoveryPoint{{Of: "the registry", Time: test.point, MaxAge: time.Hour}}}, test.failure
+		})
+		err = r.Record(t.Context(), s, "registry", err)
+
+		success := `dcann_rehearsal_success{server="registry"} 0`
+		if test.want == "" {
+			check(t, err)
+			success = `dcann_rehearsal_success{server="registry"} 1`
+		}
+		if text, _ := os.ReadFile(metrics); !strings.Contains(string(text), success) || !strings.Contains(fmt.Sprint(err), test.want) {
+			t.Errorf("%s: got %v, and the metrics %q: expected %q and %s", name, err, text, test.want, success)
+		}
+		if left, _ := os.ReadDir(scratch); len(left) > 0 {
+			t.Errorf("%s: it leaves %v: expected nothing", name, left)
+		}
 	}
 }

@@ -92,6 +92,17 @@ func expired(own []Backup, newest Backup, keep int) (older []Backup) {
 	return older
 }
 
+// lastGood returns the newest good backup of a timeline that is neither dated in the future, nor ahead of a node with this Raft index.
+func lastGood(own []Backup, index uint64, now time.Time) (_ Backup, found bool) {
+	for _, b := range slices.Backward(own) {
+		isAhead := index > 0 && b.Index > index
+		if b.Condition == Good && b.Timeline != "" && !b.Time.After(now) && !isAhead {
+			return b, true
+		}
+	}
+	return Backup{}, false
+}
+
 // timelineWarnings names the backups that --keep leaves alone, and the commands that remove them. After an empty backup it
 // names no command, because the others may be the only ones with data.
 func (s series) timelineWarnings(newest Result, others []Backup) (warnings []string) {

@@ -33,15 +33,13 @@ func (m *machine) now() time.Time { return time.Now().Add(m.offset) }
 // backUp returns the new file and the command's messages. meanwhile runs in the midst of the copy, and may make it fail.
 func (m *machine) backUp(keep int, condition Condition, meanwhile func() error) (path, messages string, _ error) {
 	record := lastbackup.Open(m.data)
-	from := Source{
-		Copy: func(w io.Writer) (Result, error) {
-			header := http.Header{}
-			record.Announce(header, m.history)
-			fmt.Fprint(w, "rows")
-			return Result{Series: "a", History: lastbackup.HistoryOf(header), Condition: condition}, meanwhile()
-		},
-		Report: func() error { return record.Set(m.now()) },
-	}
+	header := http.Header{}
+	record.Announce(header, m.history)
+	from := sourceWith(Result{Series: "a", History: lastbackup.HistoryOf(header), Condition: condition}, func(w io.Writer) error {
+		fmt.Fprint(w, "rows")
+		return meanwhile()
+	})
+	from.Report = func() error { return record.Set(m.now()) }
 
 	var stdout, stderr strings.Builder
 	s := &cli.Session{Stdout: &stdout, Stderr: &stderr, Now: m.now}
@@ -72,6 +70,7 @@ type retentionSimulation struct {
 	machines [2]*machine
 	owners   map[string]string // the history of each file that should exist
 	lastGood map[string]string // by history
+	running  map[string]bool   // the histories that are being backed up
 }
 
 func (n *retentionSimulation) newHistory(m *machine) {
@@ -105,6 +104,9 @@ func (n *retentionSimulation) backUp(m *machine, meanwhile func()) {
 		failure = io.ErrUnexpectedEOF
 	}
 
+	defer func(before map[string]bool) { n.running = before }(maps.Clone(n.running))
+	n.running[m.history.ID] = true
+
 	path, _, err := m.backUp(n.keep, condition, func() error {
 		meanwhile()
 		return failure
@@ -123,11 +125,23 @@ func (n *retentionSimulation) backUp(m *machine, meanwhile func()) {
 		if exists(file) {
 			continue
 		}
-		if err != nil || history != m.history.ID || n.lastGood[history] == file {
+		if !n.running[history] || !n.mayExpire(file) {
 			n.t.Fatalf("%s: the backup %q has removed %s: expected it to stay", time.Now(), path, file)
 		}
 		delete(n.owners, file)
 	}
+}
+
+// mayExpire is false for a history's last good backup, unless a wrong clock has given --keep others later dates.
+func (n *retentionSimulation) mayExpire(file string) bool {
+	later := 0
+	for other, history := range n.owners {
+		good := strings.HasSuffix(other, history+".backup")
+		if history == n.owners[file] && good && other > file && exists(other) {
+			later++
+		}
+	}
+	return n.lastGood[n.owners[file]] != file || later >= n.keep
 }
 
 func TestRetentionKeepsLastGoodBackupOfEachHistory(t *testing.T) {
@@ -141,7 +155,7 @@ func TestRetentionKeepsLastGoodBackupOfEachHistory(t *testing.T) {
 func simulateRetention(t *testing.T, seed int) {
 	dir := t.TempDir()
 	n := &retentionSimulation{t: t, random: rand.New(rand.NewPCG(uint64(seed), 0)), keep: 1 + seed%3,
-		owners: map[string]string{}, lastGood: map[string]string{}}
+		owners: map[string]string{}, lastGood: map[string]string{}, running: map[string]bool{}}
 	for i := range n.machines {
 		n.machines[i] = &machine{t: t, data: t.TempDir(), dir: dir}
 		n.newHistory(n.machines[i])

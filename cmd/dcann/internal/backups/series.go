@@ -35,7 +35,7 @@ func SeriesOf(kind string, organisation registry.ID) string {
 	return kind + "-" + string(organisation[max(0, len(organisation)-length):])
 }
 
-// HeaderSeries is a header of the response with the backup of an organisation's server. It has Result.Series, for Source.Expected.
+// HeaderSeries is a header of the response with the backup of an organisation's server. It has Result.Series, for Stream.Expected.
 const HeaderSeries = "Dcann-Backup-Series"
 
 const timeLayout = "20060102T150405Z"
@@ -76,11 +76,15 @@ func (b Backup) isBehind(earlier Backup) bool {
 
 // readSeries lists the backups of one series.
 func readSeries(ctx context.Context, from store, name string) (series, error) {
-	s := series{store: from, name: safeName(name)}
+	files, err := from.list(ctx, safeName(name)+"-", "")
+	return seriesIn(from, name, files), err
+}
 
-	files, err := from.list(ctx, s.name+"-", "")
+// seriesIn returns the backups of one series among the files of a store.
+func seriesIn(from store, name string, files []File) series {
+	s := series{store: from, name: safeName(name)}
 	s.files = slices.DeleteFunc(parseBackups(files), func(b Backup) bool { return b.Series != s.name })
-	return s, err
+	return s
 }
 
 // parseBackups returns the regular files that have exactly a dated name, the oldest first.

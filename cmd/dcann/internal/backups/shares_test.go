@@ -69,25 +69,37 @@ func TestOnlyAbandonedFilesAreRemoved(t *testing.T) {
 	}
 }
 
-func TestCommitTakesAnotherNameAfterCollision(t *testing.T) {
-	taken := fileWith(t, "theirs")
-	j := job{store: newDirectory(new(cli.Session), filepath.Dir(taken), 0)}
+// racingDraft lets another job take the first name just before its commit.
+type racingDraft struct {
+	draft
+	dir   string
+	taken string
+}
 
-	// The callback first proposes the name that is taken, and then a free one.
-	next := filepath.Base(taken)
-	name := func() (string, error) {
-		name := next
-		next += "2"
-		return name, nil
+func (d *racingDraft) commit(name string) error {
+	if d.taken == "" {
+		d.taken = filepath.Join(d.dir, name)
+		if err := os.WriteFile(d.taken, []byte("theirs"), 0o600); err != nil {
+			return err
+		}
 	}
-	_, err := j.put(t.Context(), newFile{kind: "backup", name: name, copy: func(w io.Writer) error {
-		_, err := fmt.Fprint(w, "ours")
-		return err
-	}})
+	return d.draft.commit(name)
+}
+
+func TestCommitTakesAnotherNameAfterCollision(t *testing.T) {
+	dir := t.TempDir()
+	j := job{store: newDirectory(new(cli.Session), dir, 0)}
+	file, err := j.store.create(t.Context(), "backup", "")
+	check(t, err)
+	defer file.discard()
+	check(t, writeRows(file))
+
+	racing := &racingDraft{draft: file, dir: dir}
+	ours, _, err := j.commitUnderFreeName(t.Context(), racing, time.Now(), Result{Series: "a"}, 0)
 	check(t, err)
 
-	for path, want := range map[string]string{taken: "theirs", taken + "2": "ours"} {
-		if got, err := os.ReadFile(path); string(got) != want {
+	for path, want := range map[string]string{racing.taken: "theirs", ours.Path(): "rows"} {
+		if got, err := os.ReadFile(path); string(got) != want || racing.taken == ours.Path() {
 			t.Errorf("%s has %q, %v: expected %q", path, got, err, want)
 		}
 	}
@@ -114,7 +126,7 @@ func TestHungReaderEndsBackup(t *testing.T) {
 func TestHungDirectoryEndsBackup(t *testing.T) {
 	testkit.Virtual(t, func(t *testing.T) {
 		output := Output{dir: t.TempDir()}
-		j, err := output.newJob(&cli.Session{Now: time.Now}, sourceOf([]byte("rows"), Good, nil))
+		j, err := output.newJob(&cli.Session{Now: time.Now}, sourceOf([]byte("rows"), Good, nil), 0)
 		check(t, err)
 
 		// One call hangs, as it would on a dead network share.

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"io"
+	"strings"
 	"time"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
@@ -24,9 +25,9 @@ type store interface {
 
 	open(ctx context.Context, f File) (io.ReadCloser, error)
 
-	// create begins a file. A bucket must name a large file before its end, and then calls earlyName once, within a write.
-	// A directory begins the temporary name with kind.
-	create(ctx context.Context, kind string, earlyName func() (string, error)) (draft, error)
+	// create begins a file. A bucket must name a large file before its end, and takes earlyName then. A directory begins the
+	// temporary name with kind.
+	create(ctx context.Context, kind, earlyName string) (draft, error)
 
 	// remove does not fail for a file that is gone.
 	remove(ctx context.Context, name string) error
@@ -41,7 +42,10 @@ type store interface {
 type draft interface {
 	io.Writer
 
-	// commit makes the file durable, under its early name if it has one. After fs.ErrExist, another name can be tried.
+	// hasName reports whether the file has taken its early name.
+	hasName() bool
+
+	// commit makes the file durable, under its early name if it has taken that. After fs.ErrExist, another name can be tried.
 	commit(name string) error
 	discard()
 }
@@ -56,6 +60,24 @@ type File struct {
 	special bool   // it is a link or a pipe
 	version string // of an object that was later deleted or overwritten
 	content []byte // if it is prefetched
+
+	substitutes []File // see WithSubstitutes
+	singleTry   bool   // a download does not wait for the bucket
+}
+
+// WithSubstitutes returns f with the files that a restore could take in its place. While one of them is readable, reading f
+// may fail early, with an error for which IsPostponed is true.
+func (f File) WithSubstitutes(others []File) File {
+	f.substitutes = others
+	return f
+}
+
+// IsEncrypted goes by the file's name.
+func (f File) IsEncrypted() bool { return strings.HasSuffix(f.Name, ".age") }
+
+func (f File) isInBucket() bool {
+	_, remote := f.store.(*bucket)
+	return remote
 }
 
 // Path returns the file's path or URL.

@@ -74,6 +74,11 @@ func (s *Session) tieParts() {
 	s.network.life, s.network.end = context.WithCancel(context.Background())
 }
 
+// RetryIsGiven tells --retry 0 from the default.
+func (s *Session) RetryIsGiven() bool {
+	return s.Retry > 0 || s.Command != nil && s.Command.Flags().Changed("retry")
+}
+
 // Clock returns the time that statements carry, in Unix seconds.
 func (s *Session) Clock() int64 { return s.Now().Unix() }
 

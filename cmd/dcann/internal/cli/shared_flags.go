@@ -50,7 +50,7 @@ func AddSharedFlags(s *Session, flags *pflag.FlagSet) {
 	flags.BoolVar(&s.ProxyByName, "proxy-by-name", false, ProxyByNameUsage+" (DCANN_PROXY_BY_NAME)")
 	flags.StringVarP(&s.Output, "output", "o", "text", "text for people, json for programs; csv where a command says so (DCANN_OUTPUT)")
 	flags.DurationVar(&s.Timeout, "timeout", DefaultTimeout, "how long one answer may take (DCANN_TIMEOUT)")
-	flags.DurationVar(&s.Retry, "retry", 0, "how long to try again when the registry cannot answer now (DCANN_RETRY)")
+	flags.DurationVar(&s.Retry, "retry", 0, "how long to try again when the registry or a bucket cannot answer now (DCANN_RETRY)")
 	flags.StringVar((*string)(&s.Wallet), "wallet", "", "your wallet directory (DCANN_WALLET; default: dcann/wallet in XDG_DATA_HOME or ~/.local/share)")
 	flags.StringVar(&s.OutboxDir, "outbox", "", "where what is signed is kept until it is answered (DCANN_OUTBOX; default: beside the key)")
 	flags.StringVar(&s.TrustFile, "trust", "", "`file` that says whose signatures a proof needs (DCANN_TRUST; default: trust.txt in your wallet directory)")

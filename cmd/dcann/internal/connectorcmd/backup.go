@@ -67,11 +67,9 @@ their data, and neither your sign key nor your settings.`,
 		}
 		output.SeriesPrefix = "connector-"
 
-		var expected backups.Result
 		source := backups.Source{
-			Copy:     func(w io.Writer) (backups.Result, error) { return copyBackup(ctx, o, w, &expected) },
-			Expected: func() backups.Result { return expected },
-			Report:   func() error { return o.Call(ctx, pathBackupDone, new(struct{})) },
+			Open:   func() (backups.Stream, error) { return openBackup(ctx, o) },
+			Report: func() error { return o.Call(ctx, pathBackupDone, new(struct{})) },
 		}
 		return output.Run(ctx, a, func() error { return output.Save(ctx, a, source) }, nil)
 	})
@@ -80,16 +78,20 @@ their data, and neither your sign key nor your settings.`,
 	return c
 }
 
-// copyBackup writes the connector's backup to w. It returns no error only if the backup is whole. It sets expected first.
-func copyBackup(ctx context.Context, o *server.Operator, w io.Writer, expected *backups.Result) (backups.Result, error) {
+func openBackup(ctx context.Context, o *server.Operator) (backups.Stream, error) {
 	answer, err := o.Stream(ctx, pathBackup)
 	if err != nil {
-		return backups.Result{}, err
+		return backups.Stream{}, err
 	}
-	defer answer.Body.Close()
 
-	*expected = backups.Result{Series: answer.Header.Get(backups.HeaderSeries), History: lastbackup.HistoryOf(answer.Header)}
-	copied := io.TeeReader(answer.Body, w)
+	expected := backups.Result{Series: answer.Header.Get(backups.HeaderSeries), History: lastbackup.HistoryOf(answer.Header)}
+	copyTo := func(w io.Writer) (backups.Result, error) { return copyBackup(w, answer.Body, expected.History) }
+	return backups.Stream{Closer: answer.Body, Expected: expected, Copy: copyTo}, nil
+}
+
+// copyBackup writes the connector's backup to w. It returns no error only if the backup is whole.
+func copyBackup(w io.Writer, backup io.Reader, history lastbackup.History) (backups.Result, error) {
+	copied := io.TeeReader(backup, w)
 	got, invalid := connector.VerifyBackup(copied)
 	if _, err := io.Copy(io.Discard, copied); err != nil { // a broken connection repeats its error
 		return backups.Result{}, err
@@ -99,7 +101,7 @@ func copyBackup(ctx context.Context, o *server.Operator, w io.Writer, expected *
 	}
 
 	result := backups.Result{Summary: describeBackup(got) + ", verified", Series: backups.SeriesOf("connector", got.Company),
-		History: expected.History}
+		History: history}
 	if got.Customers == 0 {
 		result.Condition = backups.Empty
 	}

@@ -30,6 +30,9 @@ type restoreOptions struct {
 	input     backups.Input
 	choice    backups.Choice
 	rehearsal backups.Rehearsal
+
+	plan   backups.Plan // zero if the operator has named the backup
+	backup string       // its path or URL
 }
 
 func newRestoreCommand(a *cli.Session) *cobra.Command {
@@ -50,12 +53,18 @@ whom you have forgotten since is back too: forget her again.`,
 	o.input.AddTo(c)
 	o.choice.AddTo(c)
 	o.rehearsal.AddTo(c)
-	c.RunE = func(c *cobra.Command, args []string) error { return runRestore(c.Context(), a, o, args) }
+	c.RunE = func(c *cobra.Command, args []string) error {
+		err := runRestore(c.Context(), a, o, args)
+		return o.rehearsal.Record(c.Context(), a, "connector", o.plan.AdviseOlder(o.backup, err))
+	}
 	return c
 }
 
 func runRestore(ctx context.Context, a *cli.Session, o *restoreOptions, args []string) error {
 	s := o.settings
+	if err := o.rehearsal.Check(a); err != nil {
+		return err
+	}
 	if err := s.Configure(); err != nil {
 		return err
 	}
@@ -64,15 +73,14 @@ func runRestore(ctx context.Context, a *cli.Session, o *restoreOptions, args []s
 	}
 
 	o.input.Settings = s.Backups
-	if err := o.choice.Locate(s.Backups, args); err != nil {
+	if err := o.choice.Locate(&o.input, args); err != nil {
 		return err
 	}
-	location, err := o.choose(ctx, a)
-	if err != nil || o.choice.PlanOnly {
+	if err := o.choose(ctx, a); err != nil || o.choice.PlanOnly {
 		return err
 	}
 
-	backup, err := o.input.Open(ctx, a, location)
+	backup, err := o.input.Open(ctx, a, o.backup)
 	if err != nil {
 		return err
 	}
@@ -94,21 +102,24 @@ func runRestore(ctx context.Context, a *cli.Session, o *restoreOptions, args []s
 	return a.Did(done, "restored the %s", describeBackup(done))
 }
 
-// choose returns the path or URL of the backup, and prints the plan unless the operator has named a file.
-func (o *restoreOptions) choose(ctx context.Context, a *cli.Session) (string, error) {
+// choose finds the backup, and prints the plan unless the operator has named a file.
+func (o *restoreOptions) choose(ctx context.Context, a *cli.Session) error {
 	if o.choice.File != "" {
-		return o.choice.File, o.choice.CheckNamedFile()
+		o.backup = o.choice.File
+		return o.choice.CheckNamedFile()
 	}
 
 	company := registry.ID(input.Token(o.settings.Flags.Lookup(Kind.Organisation).Value.String()))
-	plan, catalog, err := o.choice.Plan(ctx, a, o.input.Settings, backups.SeriesOf("connector", company))
+	plan, catalog, err := o.choice.Plan(ctx, a, &o.input, backups.SeriesOf("connector", company))
 	defer catalog.Close()
 	if err != nil {
-		return "", err
+		return err
 	}
 
 	outline := plan.Outline(a, plan.Backups[0], time.Time{})
-	return outline.Backup, o.choice.Print(a, outline)
+	o.plan = plan
+	o.backup = outline.Backup
+	return o.choice.Print(a, outline)
 }
 
 func restore(ctx context.Context, s *server.Settings, backup *backups.Reader) (none connector.Backup, err error) {
@@ -209,5 +220,6 @@ func rehearse(ctx context.Context, dir string, backup *backups.Reader) (none bac
 			describeBackup(restored), counts.Customers, counts.Permissions, counts.Events),
 		Details: map[string]any{"company": restored.Company, "created": restored.Time, "rows": restored.Rows,
 			"customers": counts.Customers, "permissions": counts.Permissions, "events": counts.Events},
+		Points: []backups.RecoveryPoint{{Of: "the connector", Time: restored.Time, MaxAge: backups.MaxFullAge}},
 	}, nil
 }

@@ -102,13 +102,9 @@ func seriesPrefix(s *server.Settings) string {
 }
 
 func (o *backupOptions) runBackup(ctx context.Context) error {
-	var expected, result backups.Result
+	var result backups.Result
 	err := o.output.Save(ctx, o.gate.Session, backups.Source{
-		Copy: func(w io.Writer) (_ backups.Result, err error) {
-			result, err = o.gate.backup(ctx, w, o.withoutFiles, &expected)
-			return result, err
-		},
-		Expected:    func() backups.Result { return expected },
+		Open:        func() (backups.Stream, error) { return o.gate.openBackup(ctx, o.withoutFiles, &result) },
 		Report:      func() error { return o.gate.call(ctx, pathBackupDone, call{}, new(call)) },
 		SaveJournal: func() error { return o.saveWholeJournal(ctx) },
 	})
@@ -123,24 +119,25 @@ func (o *backupOptions) runBackup(ctx context.Context) error {
 	return nil
 }
 
-// backup writes the gate's backup to w. It returns no error only if the backup is whole. It sets expected first.
-func (o *operator) backup(ctx context.Context, w io.Writer, withoutFiles bool, expected *backups.Result) (backups.Result, error) {
+// openBackup asks the gate for a backup. The stream's Copy also sets result.
+func (o *operator) openBackup(ctx context.Context, withoutFiles bool, result *backups.Result) (backups.Stream, error) {
 	body, err := o.send(ctx, pathBackup, call{WithoutFiles: withoutFiles})
 	if err != nil {
-		return backups.Result{}, err
+		return backups.Stream{}, err
 	}
-	defer body.Close()
-
 	header := body.answer.Header
-	*expected = backups.Result{Series: header.Get(backups.HeaderSeries), History: lastbackup.HistoryOf(header)}
+	expected := backups.Result{Series: header.Get(backups.HeaderSeries), History: lastbackup.HistoryOf(header)}
 
-	out := &countingWriter{w: w, progress: o.Progress("backup")}
-	defer out.progress.End()
+	copyTo := func(w io.Writer) (backups.Result, error) {
+		out := &countingWriter{w: w, progress: o.Progress("backup")}
+		defer out.progress.End()
 
-	got, err := verify(ctx, io.TeeReader(body, out))
-	result := backupResult(got, out.done)
-	result.History = expected.History
-	return result, cmp.Or(body.failure, err)
+		got, err := verify(ctx, io.TeeReader(body, out))
+		*result = backupResult(got, out.done)
+		result.History = expected.History
+		return *result, cmp.Or(body.failure, err)
+	}
+	return backups.Stream{Closer: body, Expected: expected, Copy: copyTo}, nil
 }
 
 func backupResult(got gate.Restored, size int64) backups.Result {

@@ -76,10 +76,11 @@ The command refuses a backup that is older than the gate's last write.`,
 	c.Flags().BoolVar(&o.migrate, "migrate", false,
 		"move to other stores without loss: the gate must have been read-only since before the backup")
 	c.RunE = func(c *cobra.Command, args []string) error {
-		if err := o.complete(c, args); err != nil {
-			return err
+		err := o.complete(c, args)
+		if err == nil {
+			err = runRestore(c.Context(), a, o)
 		}
-		return runRestore(c.Context(), a, o)
+		return o.rehearsal.Record(c.Context(), a, "gate", o.plan.chosenFrom.AdviseOlder(o.plan.Backup, err))
 	}
 	return c
 }
@@ -134,11 +135,11 @@ func runRestore(ctx context.Context, a *cli.Session, o *restoreOptions) error {
 // complete reads and checks the settings, and adds the gate's own journal to those of --replay.
 func (o *restoreOptions) complete(c *cobra.Command, args []string) (err error) {
 	s := o.settings
-	if err := cmp.Or(s.Configure(), o.role.stores.check()); err != nil {
+	if err := cmp.Or(o.rehearsal.Check(s.Session), s.Configure(), o.role.stores.check()); err != nil {
 		return err
 	}
 	o.input.Settings = s.Backups
-	if err := o.choice.Locate(s.Backups, args); err != nil {
+	if err := o.choice.Locate(&o.input, args); err != nil {
 		return err
 	}
 	o.plan.accepted, err = backups.TimeFlag(c, acceptFlag)
@@ -250,6 +251,11 @@ func (o *restoreOptions) findings(a *cli.Session, done gate.Restored) backups.Fi
 	}
 
 	found := backups.Findings{Details: done}
+	found.Points = []backups.RecoveryPoint{{Of: "the gate", Time: done.Time, MaxAge: backups.MaxFullAge}}
+	if len(o.plan.Journals) == 0 || len(o.plan.Copies) > 0 {
+		found.Points = append(found.Points,
+			backups.RecoveryPoint{Of: "the gate's journal", Time: o.plan.Accept, MaxAge: backups.MaxIncrementalAge})
+	}
 	found.Summary = fmt.Sprintf("%s; customers: %d; damaged files: %d; damaged rows: %d; later revocations replayed: %d; other acts: %d",
 		describe(done), done.Customers, done.Damaged, done.DamagedRows, done.Revoked, done.Replayed)
 	if done.Damaged > 0 || done.DamagedRows > 0 {

@@ -25,9 +25,10 @@ type restorePlan struct {
 	Copies          []backups.JournalCopy `json:"journalCopies"`
 	Accept          time.Time             `json:"acceptJournalCopy,omitzero"` // the value of acceptFlag that prevents a pause
 
-	accepted time.Time // its value as given
-	sources  backups.Journals
-	catalogs []backups.Catalog
+	accepted   time.Time // its value as given
+	chosenFrom backups.Plan
+	sources    backups.Journals
+	catalogs   []backups.Catalog
 }
 
 func (p *restorePlan) close() {
@@ -78,13 +79,14 @@ func (o *restoreOptions) chooseBackup(ctx context.Context, a *cli.Session) error
 		return o.choice.CheckNamedFile()
 	}
 
-	plan, catalog, err := o.choice.Plan(ctx, a, o.input.Settings, seriesPrefix(o.settings))
+	plan, catalog, err := o.choice.Plan(ctx, a, &o.input, seriesPrefix(o.settings))
 	o.plan.catalogs = append(o.plan.catalogs, catalog)
 	if err != nil {
 		return err
 	}
 
 	b := o.bestBackup(a, plan.Backups)
+	o.plan.chosenFrom = plan
 	o.plan.Outline = plan.Outline(a, b, time.Time{})
 	return o.choice.AddJournals(a, catalog, plan, b, &o.plan.sources)
 }

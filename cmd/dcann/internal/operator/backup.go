@@ -135,9 +135,8 @@ func warnOfStale(a *cli.Session, h archive.Header) {
 	}
 }
 
-// backup writes the node's archive to w. It returns no error only if the archive is whole. The kind of the
-// error is Unavailable if the connection broke off. It calls begun before it writes.
-func (o *admin) backup(ctx context.Context, w io.Writer, stale bool, begun func(archive.Header, lastbackup.History)) error {
+// openBackup asks the node for its archive, and reads the header. The kind of an error is Unavailable if the connection broke off.
+func (o *admin) openBackup(ctx context.Context, stale bool) (backups.Stream, archive.Header, error) {
 	path := wire.PathBackup
 	if stale {
 		path += "?stale=true"
@@ -145,31 +144,35 @@ func (o *admin) backup(ctx context.Context, w io.Writer, stale bool, begun func(
 
 	res, err := o.ask(ctx, http.MethodGet, path, nil)
 	if err != nil {
-		return err
+		return backups.Stream{}, archive.Header{}, err
 	}
-	defer res.Body.Close()
-
-	p := o.app.Progress("backup")
-	defer p.End()
-
-	h, body, err := peekHeader(p.Reader(res.Body, res.ContentLength), archive.ReadHeader)
-	if err == nil {
-		begun(h, lastbackup.HistoryOf(res.Header))
-		_, err = archive.Verify(io.TeeReader(body, w))
+	h, body, err := peekHeader(res.Body, archive.ReadHeader)
+	if err != nil {
+		_ = res.Body.Close()
+		return backups.Stream{}, h, o.backupFailed(err)
 	}
 
-	var damaged *archive.DamagedError
-	switch {
-	case errors.As(err, &damaged):
+	result := backupResult(h, lastbackup.HistoryOf(res.Header))
+	copyTo := func(w io.Writer) (backups.Result, error) {
+		p := o.app.Progress("backup")
+		defer p.End()
+
+		if _, err := archive.Verify(io.TeeReader(p.Reader(body, res.ContentLength), w)); err != nil {
+			return result, o.backupFailed(err)
+		}
+		if stale {
+			o.warnOfLaterEntries(ctx, h)
+		}
+		return result, nil
+	}
+	return backups.Stream{Closer: res.Body, Expected: result, Copy: copyTo}, h, nil
+}
+
+func (o *admin) backupFailed(err error) error {
+	if _, damaged := errors.AsType[*archive.DamagedError](err); damaged {
 		return fmt.Errorf("the backup of the node at %s failed: %w", o.address.where, err)
-	case err != nil:
-		return registry.Errorf(registry.Unavailable, "the backup of the node at %s failed: %v", o.address.where, err)
 	}
-
-	if stale {
-		o.warnOfLaterEntries(ctx, h)
-	}
-	return nil
+	return registry.Errorf(registry.Unavailable, "the backup of the node at %s failed: %v", o.address.where, err)
 }
 
 // reportBackup tells the node that its backup is verified and stored.

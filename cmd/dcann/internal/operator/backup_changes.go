@@ -22,8 +22,12 @@ func runBackupChanges(ctx context.Context, op *admin, output *backups.Output, st
 	if !output.InDir() {
 		return cli.Usagef("--changes continues the files in a directory: give --dir in place of --to")
 	}
-	head, err := op.changes(ctx, io.Discard, backups.Range{}, new(backups.Range))
+	empty, head, err := op.openChanges(ctx, backups.Range{})
 	if err != nil {
+		return err
+	}
+	defer empty.Close()
+	if err := empty.Copy(io.Discard); err != nil {
 		return err
 	}
 
@@ -34,12 +38,18 @@ func runBackupChanges(ctx context.Context, op *admin, output *backups.Output, st
 		Head:     backups.Range{Last: head.Index, Term: head.Term},
 		Full:     op.backupSource(ctx, false, new(archive.Header)),
 		Manifest: func() (lastbackup.Sizes, error) { return op.manifest(ctx) },
-		Copy: func(w io.Writer, previous backups.Range, r *backups.Range) (err error) {
-			h, err = op.changes(ctx, w, previous, r)
-			if err == nil && h.Incarnation != head.Incarnation {
-				err = registry.Errorf(registry.Unavailable, "the registry was restored meanwhile: run the command again")
+		Open: func(previous backups.Range) (backups.ChangeStream, error) {
+			stream, header, err := op.openChanges(ctx, previous)
+			if err != nil {
+				return stream, err
 			}
-			return err
+			if header.Incarnation != head.Incarnation {
+				_ = stream.Close()
+				return stream, registry.Errorf(registry.Unavailable, "the registry was restored meanwhile: run the command again")
+			}
+
+			h = header
+			return stream, nil
 		},
 	})
 	if err != nil {
@@ -87,28 +97,34 @@ func (o *admin) reportChanges(ctx context.Context, h archive.ChangesHeader, stal
 	return nil
 }
 
-// changes writes the node's changes that follow a range to w, and returns no error only if they are whole. With the zero Range,
-// it gets only a header. It sets r to their range before it writes.
-func (o *admin) changes(ctx context.Context, w io.Writer, previous backups.Range, r *backups.Range) (archive.ChangesHeader, error) {
+// openChanges asks for the node's changes that follow a range, and reads their header. For the zero Range, there is only a header.
+func (o *admin) openChanges(ctx context.Context, previous backups.Range) (backups.ChangeStream, archive.ChangesHeader, error) {
 	res, err := o.ask(ctx, http.MethodGet, fmt.Sprintf("%s?after=%d&term=%d", wire.PathChanges, previous.Last, previous.Term), nil)
 	if errors.Is(err, registry.Unverifiable) { // the plain 404 of an older release
 		err = fmt.Errorf("the node at %s does not give its changes: if it still runs an earlier release, restart it", o.address.where)
 	}
 	if err != nil {
-		return archive.ChangesHeader{}, err
+		return backups.ChangeStream{}, archive.ChangesHeader{}, err
 	}
-	defer res.Body.Close()
 
 	h, body, err := peekHeader(res.Body, archive.ReadChangesHeader)
-	if err == nil {
-		*r = backups.Range{After: h.After, Last: h.Index, Term: h.Term}
-		_, err = archive.ReadChanges(io.TeeReader(body, w), nil)
-	}
 	if err != nil {
-		return h, registry.Errorf(registry.Unavailable, "the changes of the node at %s did not arrive whole: %v: see its log",
-			o.address.where, err)
+		_ = res.Body.Close()
+		return backups.ChangeStream{}, h, o.changesFailed(err)
 	}
-	return h, nil
+
+	copyTo := func(w io.Writer) error {
+		if _, err := archive.ReadChanges(io.TeeReader(body, w), nil); err != nil {
+			return o.changesFailed(err)
+		}
+		return nil
+	}
+	return backups.ChangeStream{Closer: res.Body, Range: backups.Range{After: h.After, Last: h.Index, Term: h.Term}, Copy: copyTo}, h, nil
+}
+
+func (o *admin) changesFailed(err error) error {
+	return registry.Errorf(registry.Unavailable, "the changes of the node at %s did not arrive whole: %v: see its log",
+		o.address.where, err)
 }
 
 // showChanges is dcann backup show for a change file.

@@ -23,19 +23,15 @@ func (o *admin) backupSource(ctx context.Context, stale bool, h *archive.Header)
 	// A client is not safe for concurrent use, and a backup can run beside the changes.
 	client := func() *admin { return dial(o.app, o.address, o.http.Timeout) }
 
-	var result backups.Result
 	return backups.Source{
-		Copy: func(w io.Writer) (backups.Result, error) {
-			err := client().backup(ctx, w, stale, func(header archive.Header, history lastbackup.History) {
-				*h = header
-				result = backupResult(header, history)
-			})
-			return result, err
+		Open: func() (backups.Stream, error) {
+			stream, header, err := client().openBackup(ctx, stale)
+			*h = header
+			return stream, err
 		},
-		Expected: func() backups.Result { return result },
-		Record:   func(name string, size int64) error { return client().recordFile(ctx, name, size) },
-		Report:   func() error { return client().reportBackup(ctx) },
-		Members:  func() ([]string, error) { return client().memberSeries(ctx, h.Country) },
+		Record:  func(name string, size int64) error { return client().recordFile(ctx, name, size) },
+		Report:  func() error { return client().reportBackup(ctx) },
+		Members: func() ([]string, error) { return client().memberSeries(ctx, h.Country) },
 	}
 }
 

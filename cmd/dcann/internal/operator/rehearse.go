@@ -15,6 +15,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/serve"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/node/fsm"
+	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/state"
 )
 
@@ -45,7 +46,8 @@ func rehearse(ctx context.Context, a *cli.Session, o *restoreOptions, original n
 		if done.Files > 0 {
 			summary += "; with its changes up to " + done.Reached.String()
 		}
-		return backups.Findings{Summary: summary, Details: found}, nil
+		point := backups.RecoveryPoint{Of: "the registry", Time: registry.Millis(done.Reached).Time(), MaxAge: backups.MaxIncrementalAge}
+		return backups.Findings{Summary: summary, Details: found, Points: []backups.RecoveryPoint{point}}, nil
 	})
 }
 

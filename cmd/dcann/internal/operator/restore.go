@@ -40,9 +40,9 @@ voter, and start them. The data directory must be empty: dcann cluster reset emp
 node still has its data, see dcann cluster recover. The manual's disaster.md has all steps.
 
 The command unpacks the best full backup, replays the change files of all nodes, and checks the
-state's hash after each. It then prints the recovery point: later writes are lost. A missing or
-damaged file fails the restore, unless other files have the same writes. A failed restore leaves
-nothing behind. If you name a single backup, only the change files of --changes are replayed.
+state's hash after each. It then prints the recovery point: later writes are lost. A failed
+restore leaves nothing behind. If you name a single backup, only the change files of --changes are
+replayed.
 
 A node that is added to a running cluster needs no backup: it gets everything when it is joined.`,
 		Example: `  dcann restore --config /etc/dcann/node.yaml --identity backup-key.txt
@@ -60,22 +60,29 @@ A node that is added to a running cluster needs no backup: it gets everything wh
 	f.StringArrayVar(&o.changes, "changes", nil, "also take the files in this `directory` or bucket; can be repeated")
 
 	c.RunE = func(c *cobra.Command, args []string) error {
-		config, err := o.complete(a, c, args)
-		switch {
-		case err != nil:
-			return err
-		case o.choice.PlanOnly:
-			return o.showPlan(c.Context(), a, config.Country)
-		case o.rehearsal.Wanted():
-			return rehearse(c.Context(), a, &o, config)
-		}
-		return runRestore(c.Context(), a, &o, config)
+		return o.rehearsal.Record(c.Context(), a, "registry", o.run(a, c, args))
 	}
 	return c
 }
 
+func (o *restoreOptions) run(a *cli.Session, c *cobra.Command, args []string) error {
+	config, err := o.complete(a, c, args)
+	switch {
+	case err != nil:
+		return err
+	case o.choice.PlanOnly:
+		return o.showPlan(c.Context(), a, config.Country)
+	case o.rehearsal.Wanted():
+		return rehearse(c.Context(), a, o, config)
+	}
+	return runRestore(c.Context(), a, o, config)
+}
+
 // complete checks the flags, and returns the node's settings. They are zero for a plan or a rehearsal without --config.
 func (o *restoreOptions) complete(a *cli.Session, c *cobra.Command, args []string) (config node.Config, err error) {
+	if err := o.rehearsal.Check(a); err != nil {
+		return config, err
+	}
 	f := c.Flags()
 	if err := a.FromEnv(f.Lookup("config")); err != nil {
 		return config, err
@@ -94,7 +101,7 @@ func (o *restoreOptions) complete(a *cli.Session, c *cobra.Command, args []strin
 		return config, err
 	}
 
-	if err := o.choice.Locate(o.input.Settings, args); err != nil {
+	if err := o.choice.Locate(&o.input, args); err != nil {
 		return config, err
 	}
 	if !o.choice.Until.IsZero() && o.choice.File != "" && len(o.changes) == 0 {

@@ -34,7 +34,7 @@ func (o *restoreOptions) plan(ctx context.Context, a *cli.Session, country regis
 	}
 
 	plan, err := catalog.Of(seriesPrefix(country)).Choose(backups.Target{Timeline: o.choice.Timeline, Until: o.choice.Until, Now: a.Now()})
-	plan.SayWarnings(a)
+	o.input.SayWarnings(a, plan)
 	if err != nil {
 		return plan, catalog, err
 	}
@@ -42,8 +42,13 @@ func (o *restoreOptions) plan(ctx context.Context, a *cli.Session, country regis
 	if err := o.input.ReadKeys(a); err != nil {
 		return plan, catalog, err
 	}
-	err = o.rankStaleBackups(ctx, a, &plan)
-	return plan, catalog, err
+	if err := o.rankStaleBackups(ctx, a, &plan); err != nil {
+		return plan, catalog, err
+	}
+	if o.input.HasKeys() {
+		plan.PreferEncrypted()
+	}
+	return plan, catalog, nil
 }
 
 // rankStaleBackups reads the Raft index of each recent stale backup, which its name lacks. Such a backup is either far behind,
@@ -60,7 +65,8 @@ func (o *restoreOptions) rankStaleBackups(ctx context.Context, a *cli.Session, p
 			plan.Backups[i].Index = h.Index
 			return err
 		})
-		if backups.IsUnreadable(err) {
+		wentOn := slices.ContainsFunc(plan.Changes, func(f backups.ChangeFile) bool { return f.Series == b.Series && f.Time.After(b.Time) })
+		if backups.IsUnreadable(err) && !wentOn {
 			return fmt.Errorf("%s may have the latest writes: %w", b.Path(), err)
 		}
 		if err != nil {
@@ -80,41 +86,43 @@ func (o *restoreOptions) showPlan(ctx context.Context, a *cli.Session, country r
 		return err
 	}
 
-	if err := o.input.TryKeys(ctx, a, plan.Backups[0].File); err != nil {
-		return err
+	queue := newBackupQueue(plan)
+	for {
+		err := o.input.TryKeys(ctx, a, queue.head().File)
+		if err == nil {
+			break
+		}
+		if err := queue.replaceHead(a, err); err != nil {
+			return err
+		}
 	}
-	if oldest := plan.Backups[len(plan.Backups)-1]; !o.choice.Until.IsZero() && oldest.Time.After(o.choice.Until) {
+	chosen := queue.head()
+
+	oldest := slices.MinFunc(plan.Backups, func(a, b backups.Backup) int { return a.Time.Compare(b.Time) })
+	if !o.choice.Until.IsZero() && oldest.Time.After(o.choice.Until) {
 		return fmt.Errorf("the oldest backup, %s, is dated after --until: a restore works only if nothing was written in between",
 			oldest.Path())
 	}
 
-	outline := plan.Outline(a, plan.Backups[0], o.choice.Until)
+	outline := plan.Outline(a, chosen, o.choice.Until)
 	if err := o.choice.Print(a, outline); err != nil {
 		return err
 	}
-	if !o.choice.Until.IsZero() && plan.Backups[0].Time.After(o.choice.Until) {
+	if !o.choice.Until.IsZero() && chosen.Time.After(o.choice.Until) {
 		a.Say("this backup is dated after --until. If it has later writes, the restore will need an older one")
 	}
 	for _, t := range plan.Earlier {
 		a.Say("the restore will check that this timeline continues the earlier one, %s", t)
 	}
 
-	if reach := reachOf(plan, plan.Backups[0]); reach < plan.Timeline.Index && !outline.RecoveryPoint.Equal(o.choice.Until) {
+	if reach := plan.Reach(chosen); reach < plan.Timeline.Index && !outline.RecoveryPoint.Equal(o.choice.Until) {
 		return fmt.Errorf("the change files have a gap after Raft entry %d, and the timeline goes on to entry %d: "+
 			"add another node's directory with --changes", reach, plan.Timeline.Index)
 	}
 	return nil
 }
 
-// reachOf returns the Raft index to which a backup and its change files lead.
-func reachOf(plan backups.Plan, b backups.Backup) uint64 {
-	if following := plan.Following(b); len(following) > 0 {
-		return following[len(following)-1].Last
-	}
-	return b.Index
-}
-
-// restoreChosen restores the best backup that works. It takes an older one in place of a damaged one only if that loses nothing.
+// restoreChosen restores the best backup that works. It takes other files in place of a failed one only if that loses nothing.
 func (o *restoreOptions) restoreChosen(ctx context.Context, a *cli.Session, config node.Config) (restored, error) {
 	plan, catalog, err := o.plan(ctx, a, config.Country)
 	defer catalog.Close()
@@ -122,30 +130,35 @@ func (o *restoreOptions) restoreChosen(ctx context.Context, a *cli.Session, conf
 		return restored{}, err
 	}
 
-	for candidates := plan.Backups; ; {
-		b := candidates[0]
-		candidates = candidates[1:]
-
-		done, err := o.restoreBackup(ctx, a, config, plan, b)
-		_, badArchive := errors.AsType[*archive.DamagedError](err)
+	queue := newBackupQueue(plan)
+	for {
+		done, err := o.restoreBackup(ctx, a, config, queue.plan, queue.head())
 		unpacked := done.backup.Kind != ""
+
 		switch {
-		case errors.Is(err, replay.ErrTooLate) && len(candidates) > 0:
+		case err == nil || ctx.Err() != nil:
+			return done, err
+		case errors.Is(err, replay.ErrTooLate):
+			if !queue.skipHead() {
+				return done, fmt.Errorf("%w. %s has none", err, catalog)
+			}
 			a.Say("this backup has writes from after --until, so the restore takes an older one")
 			continue
-		case errors.Is(err, replay.ErrTooLate):
-			return done, fmt.Errorf("%w. %s has none", err, catalog)
-		case !unpacked && (badArchive || errors.Is(err, backups.ErrDamaged)):
-			candidates = slices.DeleteFunc(candidates, func(older backups.Backup) bool { return reachOf(plan, older) < b.Index })
-		default:
+		case unpacked:
+			err = queue.replaceChanges(a, done.Index, err)
+		case isFaultOfBackup(err):
+			err = queue.replaceHead(a, err)
+		}
+		if err != nil {
 			return done, err
 		}
-
-		if len(candidates) == 0 {
-			return done, fmt.Errorf("%s: %w. No other backup there leads to the same recovery point", b.Path(), err)
-		}
-		a.Say("WARNING: trying another backup in place of %s: %v", b.Path(), err)
 	}
+}
+
+// isFaultOfBackup tells a file that is unusable from a data directory that is.
+func isFaultOfBackup(err error) bool {
+	_, badArchive := errors.AsType[*archive.DamagedError](err)
+	return badArchive || errors.Is(err, backups.ErrDamaged) || backups.IsUnreadable(err)
 }
 
 func (o *restoreOptions) restoreBackup(ctx context.Context, a *cli.Session, config node.Config, plan backups.Plan,

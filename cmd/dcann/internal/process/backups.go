@@ -6,6 +6,7 @@ import (
 	"maps"
 	"os"
 	"strings"
+	"time"
 
 	"filippo.io/age"
 	"github.com/spf13/pflag"
@@ -20,6 +21,9 @@ type BackupSettings struct {
 	Dir        string // a directory, or s3://BUCKET/PREFIX
 	Recipients []string
 	server     s3.Options
+
+	// DefaultRetry is how long a command waits for an unavailable bucket without --retry. The command sets it.
+	DefaultRetry time.Duration
 }
 
 // Add adds the settings to a server's flags.
@@ -32,8 +36,10 @@ func (b *BackupSettings) Add(f *pflag.FlagSet) {
 		"`file` like ~/.aws/credentials with the keys of the backups' bucket (default: the AWS_ variables)")
 	f.BoolVar(&b.server.InstanceCredentials, "backup-instance-role", false,
 		"without other keys for the backups' bucket, use the cloud role of this machine or pod")
+	f.StringVar(&b.server.CAFile, "backup-ca", "", "PEM `file` of the authorities to verify the backups' S3 server against, instead of the system's")
+	f.StringVar(&b.server.Proxy, "backup-proxy", "", "`URL` of a proxy to the backups' S3 server (default HTTPS_PROXY)")
 
-	Mark(f, IsPath, "backup-credentials")
+	Mark(f, IsPath, "backup-credentials", "backup-ca")
 	Mark(f, isPathOrURL, "backup-dir")
 }
 
@@ -81,13 +87,30 @@ func IsURL(location string) bool {
 }
 
 // Connect returns a client of the bucket's server. It sends no request to that server.
-func (b BackupSettings) Connect() (*s3.Client, error) {
-	b.server.Setting = "backup"
-	b.server.Owner = "the bucket"
-	return s3.Connect(b.server)
+func (b BackupSettings) Connect() (*s3.Client, error) { return s3.Connect(b.serverOptions()) }
+
+func (b BackupSettings) serverOptions() s3.Options {
+	o := b.server
+	o.Setting = "backup"
+	o.Owner = "the bucket"
+	o.SingleTry = true
+	return o
 }
 
-// Check returns what is wrong with the settings and their file of credentials. It asks nobody.
+// backupWarnings returns the doubts about a server's settings. They are no errors, because the timers may have further flags.
+func backupWarnings(flags *pflag.FlagSet) []string {
+	dir := flags.Lookup("backup-dir")
+	if dir == nil || !IsURL(dir.Value.String()) {
+		return nil
+	}
+	if recipients, _ := flags.GetStringSlice("backup-recipients"); len(recipients) > 0 {
+		return nil
+	}
+	return []string{"backup-dir is a bucket, which takes only encrypted backups, but backup-recipients is not set. " +
+		"Each backup without --recipient fails: add an age public key to backup-recipients"}
+}
+
+// Check returns what is wrong with the settings and the files that they name. It asks nobody.
 func (b BackupSettings) Check() error {
 	if _, err := b.ParseRecipients(); err != nil || !IsURL(b.Dir) {
 		return err
@@ -98,6 +121,9 @@ func (b BackupSettings) Check() error {
 	}
 	if _, err := s3.ParseEndpoint(b.server.Endpoint); err != nil && b.server.Endpoint != "" {
 		return fmt.Errorf("backup-endpoint: %w", err)
+	}
+	if _, err := s3.NewTransport(b.serverOptions()); err != nil {
+		return err
 	}
 	if b.server.CredentialsFile == "" { // the backup job may have variables that this process lacks
 		return nil

@@ -32,6 +32,7 @@ type Checked struct {
 	File     string   `json:"file"`
 	Server   string   `json:"server,omitzero"` // absent if the file cannot be read
 	Problems []string `json:"problems"`
+	Warnings []string `json:"warnings,omitempty"`
 
 	Settings []Setting `json:"settings,omitempty"` // none if there is a problem, since the reading may have stopped there
 }
@@ -74,6 +75,7 @@ func Check(a *cli.Session, kinds []Kind, path string) Checked {
 	}
 	if len(result.Problems) == 0 {
 		result.Settings = inForce(settings, env, values)
+		result.Warnings = backupWarnings(settings)
 	}
 	return result
 }

@@ -35,45 +35,56 @@ type Plan struct {
 type Result struct {
 	Files    int       // how many were applied, in whole or in part
 	Reached  wire.Time // the latest time of an entry in the state
+	Index    uint64    // of the state's last entry
 	Warnings []string
 }
 
 // ErrTooLate says that the backup itself is past Plan.Until.
 var ErrTooLate = errors.New("take an earlier backup")
 
+// FileError says that a file has passed its check, but failed when it was applied. A new replay without it may succeed.
+type FileError struct {
+	Path string
+	Err  error
+}
+
+func (e *FileError) Error() string { return e.Path + ": " + e.Err.Error() }
+func (e *FileError) Unwrap() error { return e.Err }
+
 // Run applies the changes that follow a backup to its state. It needs memory for the files' names and a few entries. After an
 // error, which names the last time that can be reached, the state must be discarded.
 func Run(ctx context.Context, st *state.Store, backup archive.Header, plan Plan) (Result, error) {
-	r := &replayer{plan: plan, store: st, result: Result{Reached: wire.Time(st.LastTime())}}
+	r := &replayer{plan: plan, store: st, postponed: map[string]bool{}, suspects: map[string]bool{}}
+	r.result.Reached = wire.Time(st.LastTime())
 	if r.isTooLate(st.LastTime()) {
 		return r.result, fmt.Errorf("the backup has entries up to %s, which is after --until: %w", r.result.Reached, ErrTooLate)
 	}
 
 	own, foreign := sortOut(plan.Files, st.Incarnations(), backup.Created)
 	r.foreign = foreign
-	if err := r.applyAll(ctx, own); err != nil {
-		return r.result, err
-	}
-	if r.stopped {
-		return r.result, nil
-	}
-
-	atUntil := r.isTooLate(registry.Millis(r.result.Reached) + 1)
-	if atUntil {
-		return r.result, nil
-	}
-	if err := r.checkComplete(own); err != nil {
+	err := r.applyAll(ctx, own)
+	r.result.Index = r.applied()
+	if err != nil {
 		return r.result, err
 	}
 
-	if !plan.Until.IsZero() {
-		r.warn("the change files end before --until")
+	atUntil := r.stopped || r.isTooLate(registry.Millis(r.result.Reached)+1)
+	if !atUntil {
+		if err := r.checkComplete(own); err != nil {
+			return r.result, err
+		}
+		if !plan.Until.IsZero() {
+			r.warn("the change files end before --until")
+		}
+		if r.last.Stale {
+			r.warn("node %s was cut off when it made the last file: other nodes may have later changes", r.last.Node)
+		}
 	}
-	if r.last.Stale {
-		r.warn("node %s was cut off when it made the last file: other nodes may have later changes", r.last.Node)
-	}
+
 	for _, bad := range r.unusable {
-		r.warn("%v. Other files had its changes", bad.err)
+		if bad.last <= r.applied() || r.stopped {
+			r.warn("%v. Other files had its changes", bad.err)
+		}
 	}
 	return r.result, nil
 }
@@ -103,50 +114,16 @@ type replayer struct {
 	last     archive.ChangesHeader // of the last applied file
 	stopped  bool                  // an entry after Plan.Until was met
 	unusable []unusableFile
+
+	postponed map[string]bool // the paths of files that were given up once: see backups.IsPostponed
+	suspects  map[string]bool // the series of nodes of which a file has failed
 }
 
 // unusableFile is a file that has failed its check. Another node's file may have the same entries.
 type unusableFile struct {
+	path string
 	last uint64
 	err  error
-}
-
-// applyAll applies the files up to the first gap, or up to Plan.Until.
-func (r *replayer) applyAll(ctx context.Context, files []backups.ChangeFile) error {
-	files = slices.DeleteFunc(slices.Clone(files), func(f backups.ChangeFile) bool { return f.Last <= r.applied() })
-	var stored []backups.File
-	for _, f := range files {
-		stored = append(stored, f.File)
-	}
-
-	for i, fetched := range backups.Prefetch(ctx, stored) {
-		f := files[i]
-		if f.After > r.applied() || r.stopped {
-			break
-		}
-		if f.Last <= r.applied() {
-			continue
-		}
-
-		// An entry cannot be taken back, so the whole file is checked first.
-		err := r.plan.Read(fetched, func(in io.Reader) error { return r.verify(in, f) })
-		if ctx.Err() != nil {
-			return ctx.Err()
-		}
-		if errors.Is(err, registry.Unavailable) {
-			return r.advise(err)
-		}
-		if err != nil {
-			r.unusable = append(r.unusable, unusableFile{f.Last, fmt.Errorf("%s: %w", f.Path(), err)})
-			continue
-		}
-
-		if err := r.plan.Read(fetched, r.apply); err != nil {
-			return r.advise(fmt.Errorf("%s: %w", f.Path(), err))
-		}
-		r.plan.Progress(r.result.Files, float64(i+1)/float64(len(files)))
-	}
-	return nil
 }
 
 // checkComplete returns an error if the files show that the registry went on after the state.
@@ -179,6 +156,9 @@ func (r *replayer) checkComplete(own []backups.ChangeFile) error {
 // a later timeline is no reason for that.
 func (r *replayer) advise(err error) error {
 	switch {
+	case errors.Is(err, registry.Unavailable) && backups.IsUnreadable(err):
+		return fmt.Errorf("%w. Nothing was restored, and nothing is lost: run the command again when the bucket works. "+
+			"If only this file stays unreadable, --until %s restores without it, and loses all later changes", err, r.result.Reached)
 	case errors.Is(err, registry.Unavailable) || backups.IsUnreadable(err):
 		return fmt.Errorf("%w. Nothing was restored, and nothing is lost: remove the cause, and run the command again", err)
 	case len(r.foreign) > 0:

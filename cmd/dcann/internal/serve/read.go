@@ -42,8 +42,10 @@ func FilesOf(path string) ([]string, error) {
 	}
 
 	files := process.Reads(flags)
-	if credentials := flags.Lookup("backup-credentials").Value.String(); credentials != "" {
-		files = append(files, credentials)
+	for _, name := range []string{"backup-credentials", "backup-ca"} {
+		if file := flags.Lookup(name).Value.String(); file != "" {
+			files = append(files, file)
+		}
 	}
 	return files, nil
 }

@@ -104,6 +104,9 @@ func checkFiles(a *cli.Session, kinds []process.Kind, files []string, show bool)
 		if len(checked.Problems) > 0 {
 			wrong++
 		}
+		for _, warning := range checked.Warnings {
+			a.Say("WARNING: %s: %s", file, warning)
+		}
 	}
 
 	err := a.Show(map[string]any{"files": all}, func(w io.Writer) {

@@ -1,0 +1,201 @@
+//go:build e2e
+
+package backups
+
+import (
+	"bytes"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"filippo.io/age"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/process"
+	"github.com/dcann/dcann/internal/plumbing/lastbackup"
+	"github.com/dcann/dcann/internal/testkit/storagetest"
+	"github.com/dcann/dcann/registry"
+)
+
+func TestBackupOutlivesPassingFaults(t *testing.T) {
+	f := newBucketFixture(t, storagetest.MinIO(t))
+	content := make([]byte, firstPartSize+1)
+	isComplete := func(r *http.Request) bool { return r.Method == http.MethodPost && r.URL.Query().Has("uploadId") }
+	isPart := func(r *http.Request) bool { return r.URL.Query().Has("partNumber") }
+
+	// Each fault hits the first five requests of its kind, which is more than the S3 client would try by itself.
+	for name, test := range map[string]struct {
+		hits  func(*http.Request) bool
+		fault storagetest.Fault
+	}{
+		"an error with status 200": {isComplete, func(w http.ResponseWriter, _ *http.Request, _ http.Handler) {
+			storagetest.Refuse(w, http.StatusOK, "InternalError", "We encountered an internal error.")
+		}},
+		"a lost answer": {isComplete, func(_ http.ResponseWriter, r *http.Request, next http.Handler) {
+			next.ServeHTTP(httptest.NewRecorder(), r)
+			f.front.Inject(func(w http.ResponseWriter, r *http.Request, next http.Handler) {
+				if isComplete(r) {
+					storagetest.Refuse(w, http.StatusNotFound, "NoSuchUpload", "The specified upload does not exist.")
+					return
+				}
+				next.ServeHTTP(w, r)
+			})
+			panic(http.ErrAbortHandler)
+		}},
+		"a time-out with status 400": {isPart, func(w http.ResponseWriter, r *http.Request, _ http.Handler) {
+			_, _ = io.Copy(io.Discard, r.Body)
+			storagetest.Refuse(w, http.StatusBadRequest, "RequestTimeout", "Your socket connection was idle.")
+		}},
+	} {
+		var hits atomic.Int32
+		f.front.Inject(func(w http.ResponseWriter, r *http.Request, next http.Handler) {
+			if test.hits(r) && hits.Add(1) <= 5 {
+				test.fault(w, r, next)
+				return
+			}
+			next.ServeHTTP(w, r)
+		})
+
+		if err := f.save(sourceOf(content, Good, nil), "--keep", "1"); err != nil || hits.Load() == 0 {
+			t.Fatalf("%s: got %v after %d faults: expected a backup", name, err, hits.Load())
+		}
+		f.expectContent(f.backups()[0], content)
+	}
+}
+
+func TestRefusalQuotesTheService(t *testing.T) {
+	f := newBucketFixture(t, storagetest.MinIO(t))
+	check(t, f.save(sourceOf([]byte("rows"), Good, nil)))
+	stored := f.backups()[0]
+
+	f.front.Inject(func(w http.ResponseWriter, r *http.Request, next http.Handler) {
+		if strings.HasSuffix(r.URL.Path, stored.Name) {
+			storagetest.Refuse(w, http.StatusForbidden, "AccessDenied", "download cap exceeded")
+			return
+		}
+		next.ServeHTTP(w, r)
+	})
+	_, err := f.read(stored)
+	reason, advice, _ := strings.Cut(fmt.Sprint(err), "download cap exceeded")
+	if strings.Contains(reason, "permission") || !strings.Contains(advice, "permission s3:GetObject") {
+		t.Errorf("got %v: expected the service's reason, and then the advice", err)
+	}
+}
+
+// The service never answers. The job must give up after its 30 seconds, and so after one request.
+func TestSilentBucketGetsOneTryOfMinuteJob(t *testing.T) {
+	f := newBucketFixture(t, storagetest.MinIO(t))
+	var requests atomic.Int32
+	f.front.Inject(func(_ http.ResponseWriter, r *http.Request, _ http.Handler) {
+		requests.Add(1)
+		<-r.Context().Done()
+	})
+
+	output := Output{dir: f.location, recipients: []string{f.identity.Recipient().String()}}
+	node := ChangeSource{Series: "a", Manifest: func() (lastbackup.Sizes, error) { return nil, nil }}
+	_, err := output.SaveChanges(t.Context(), f.session, node)
+	if !errors.Is(err, registry.Unavailable) || !strings.Contains(err.Error(), "silent for 30s") || requests.Load() != 1 {
+		t.Errorf("got %v after %d requests: expected one that was silent for 30s", err, requests.Load())
+	}
+}
+
+func TestDownloadTellsRotFromThrottling(t *testing.T) {
+	f := newBucketFixture(t, storagetest.MinIO(t))
+	f.session.Retry = time.Minute
+	content := bytes.Repeat([]byte("rows"), 1<<20)
+	for range 2 {
+		check(t, f.save(sourceOf(content, Good, nil)))
+	}
+	stored := f.backups()
+	chosen := stored[1].WithSubstitutes([]File{stored[0].File})
+	read := func() (got []byte, err error) {
+		in := Input{keys: []age.Identity{f.identity}}
+		err = in.Read(t.Context(), chosen, func(r io.Reader) error {
+			got, err = io.ReadAll(r)
+			return err
+		})
+		return got, err
+	}
+
+	// The connection breaks, and then all requests fail for a while. The download must not begin anew.
+	var requests, fromStart atomic.Int32
+	f.cutAfter.Store(3 << 20)
+	f.front.Inject(func(w http.ResponseWriter, r *http.Request, next http.Handler) {
+		if n := requests.Add(1); 1 < n && n < 8 {
+			storagetest.Refuse(w, http.StatusServiceUnavailable, "SlowDown", "Please reduce your request rate.")
+			return
+		}
+		if strings.HasSuffix(r.URL.Path, chosen.Name) && r.Header.Get("Range") == "" {
+			fromStart.Add(1)
+		}
+		next.ServeHTTP(w, r)
+	})
+	if got, err := read(); err != nil || !bytes.Equal(got, content) || fromStart.Load() != 1 {
+		t.Errorf("got %d bytes, %v, in %d downloads: expected all in one", len(got), err, fromStart.Load())
+	}
+
+	f.front.Inject(func(w http.ResponseWriter, r *http.Request, next http.Handler) {
+		if strings.HasSuffix(r.URL.Path, chosen.Name) {
+			storagetest.Refuse(w, http.StatusServiceUnavailable, "SlowDownRead", "Resource requested is unreadable.")
+			return
+		}
+		next.ServeHTTP(w, r)
+	})
+	if _, err := read(); !IsPostponed(err) {
+		t.Errorf("a rotten object gives %v: expected that it is given up for its substitute", err)
+	}
+}
+
+func TestPlainObjectIsReportedWhateverItsName(t *testing.T) {
+	f := newBucketFixture(t, storagetest.MinIO(t))
+	check(t, f.save(sourceOf([]byte("rows"), Good, nil)))
+	planted := "a-20200101T000000Z-" + ownHistory.ID + ".backup.age"
+	check(t, f.admin.Put(t.Context(), "vault", "some/prefix/"+planted, partOf([]byte("planted"), func() {})))
+
+	stored := f.backups()
+	in := Input{keys: []age.Identity{f.identity}}
+	ignore := func(io.Reader) error { return nil }
+	if err := in.Read(t.Context(), stored[0].WithSubstitutes([]File{stored[1].File}), ignore); !IsPostponed(err) {
+		t.Errorf("got %v: expected that the encrypted substitute comes first", err)
+	}
+	check(t, in.Read(t.Context(), stored[0].File, ignore))
+	if got := strings.Count(f.said.String(), planted+" is not encrypted"); got != 1 {
+		t.Errorf("the messages are %q: expected one warning", f.said.String())
+	}
+}
+
+func TestSettingsNameAuthorityAndProxy(t *testing.T) {
+	endpoint := storagetest.MinIO(t)
+	target, err := url.Parse(endpoint)
+	check(t, err)
+	private := httptest.NewTLSServer(httputil.NewSingleHostReverseProxy(target))
+	defer private.Close()
+	authority := fileWith(t, string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: private.Certificate().Raw})))
+
+	list := func(text string) error {
+		s := &cli.Session{Stderr: io.Discard, Retry: time.Minute}
+		settings, err := process.ReadBackupSettings(s, fileWith(t, text))
+		check(t, err)
+		catalog, err := ReadCatalog(t.Context(), s, settings, "s3://vault")
+		catalog.Close()
+		return err
+	}
+
+	err = list("backup-endpoint: " + private.URL)
+	if errors.Is(err, registry.Unavailable) || !strings.Contains(fmt.Sprint(err), "backup-ca") {
+		t.Errorf("got %v: expected the advice backup-ca, and not to try later", err)
+	}
+	check(t, list("backup-endpoint: "+private.URL+"\nbackup-ca: "+authority))
+
+	// Nothing listens at this endpoint, so only the proxy leads to the server.
+	check(t, list("backup-endpoint: http://127.0.0.1:1\nbackup-proxy: "+storagetest.NewProxy(t, endpoint).URL))
+}

@@ -1,0 +1,120 @@
+package backups
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"io"
+	"net/http"
+	"time"
+
+	"github.com/minio/minio-go/v7"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/process"
+	"github.com/dcann/dcann/internal/plumbing/s3"
+	"github.com/dcann/dcann/internal/plumbing/silence"
+)
+
+// This file decides whether a request to a bucket is repeated, and for how long. The S3 client itself repeats none.
+
+// How long a job waits for a bucket without --retry.
+const (
+	longRetry  = 5 * time.Minute  // a full backup or a restore
+	shortRetry = 30 * time.Second // a job that runs each minute
+	minRetry   = 2 * time.Second  // any other command, and the least that --retry gives
+)
+
+// The pause between two tries doubles from the first of these to the second.
+const (
+	minPause = 250 * time.Millisecond
+	maxPause = 5 * time.Second
+)
+
+func retryTime(s *cli.Session, settings process.BackupSettings) time.Duration {
+	if s.RetryIsGiven() {
+		return max(s.Retry, minRetry)
+	}
+	return max(settings.DefaultRetry, minRetry)
+}
+
+// silenceLimit is how long a try may move no byte.
+func (b *bucket) silenceLimit() time.Duration { return min(max(b.retryFor, shortRetry), time.Minute) }
+
+// isTransient reports whether the same request may succeed later. The service's code counts before the status, because
+// S3 sends some errors with status 200 or 400.
+func isTransient(err error) bool {
+	refusal := minio.ToErrorResponse(err)
+	switch refusal.Code {
+	case "InternalError", "ServiceUnavailable", "SlowDown", "SlowDownRead", "SlowDownWrite", "RequestTimeout", "IncompleteBody",
+		"OperationAborted", "Throttling", "ThrottlingException", "RequestLimitExceeded", "RequestThrottled":
+		return true
+	}
+	switch refusal.StatusCode {
+	case http.StatusRequestTimeout:
+		return true
+	case http.StatusNotImplemented, http.StatusInsufficientStorage:
+		return false
+	}
+
+	_, badCertificate := errors.AsType[*tls.CertificateVerificationError](err)
+	if badCertificate || errors.Is(err, http.ErrSchemeMismatch) || errors.Is(err, context.Canceled) {
+		return false
+	}
+	cutOff := errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, io.EOF)
+	return cutOff || silence.Is(err) || s3.IsUnavailable(err)
+}
+
+// retry repeats a request while the service is unavailable. A try ends if it does not call alive for as long as limit.
+func (b *bucket) retry(ctx context.Context, limit time.Duration, request func(_ context.Context, alive func()) error) error {
+	wait := outage{bucket: b}
+	for {
+		watched, cancel := context.WithCancel(ctx)
+		watchdog := time.AfterFunc(limit, cancel)
+		err := request(watched, func() { watchdog.Reset(limit) })
+		if err != nil && watched.Err() != nil && ctx.Err() == nil {
+			err = silence.Error(limit)
+		}
+		watchdog.Stop()
+		cancel()
+
+		if !isTransient(err) || !wait.pause(ctx, err) {
+			return err
+		}
+	}
+}
+
+// outage is the failures of one request in a row.
+type outage struct {
+	bucket    *bucket
+	began     time.Time
+	nextPause time.Duration
+	announced bool
+}
+
+// pause waits for the next try after a failure, and reports whether there is time for one.
+func (o *outage) pause(ctx context.Context, failure error) bool {
+	if o.began.IsZero() {
+		silent, _ := errors.AsType[silence.Error](failure)
+		o.began = time.Now().Add(-time.Duration(silent))
+		o.nextPause = minPause
+	}
+
+	b := o.bucket
+	left := b.retryFor - time.Since(o.began)
+	if left <= 0 {
+		return false
+	}
+	if time.Since(o.began) > minRetry && !o.announced {
+		o.announced = true
+		b.session.Say("%s is unavailable: %s. Trying again for %s", b.path(""), reasonOf(failure), left.Round(time.Second))
+	}
+
+	select {
+	case <-ctx.Done():
+		return false
+	case <-time.After(min(o.nextPause, left)):
+	}
+	o.nextPause = min(2*o.nextPause, maxPause)
+	return true
+}

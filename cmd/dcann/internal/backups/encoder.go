@@ -1,0 +1,77 @@
+package backups
+
+import (
+	"fmt"
+	"io"
+
+	"filippo.io/age"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+)
+
+// encoder writes a file's content to its destination. It encrypts the content if there are recipients.
+type encoder struct {
+	out    *trackingWriter
+	cipher io.WriteCloser // nil without recipients
+	err    error          // of setting up the cipher
+}
+
+func newEncoder(destination io.Writer, recipients []age.Recipient) *encoder {
+	e := &encoder{out: &trackingWriter{next: destination}}
+	if len(recipients) == 0 {
+		return e
+	}
+
+	cipher, err := age.Encrypt(e.out, recipients...)
+	if err != nil {
+		e.err = cli.Usagef("cannot encrypt to these recipients: %w", err)
+		return e
+	}
+	e.cipher = cipher
+	return e
+}
+
+func (e *encoder) Write(p []byte) (int, error) {
+	switch {
+	case e.err != nil:
+		return 0, e.err
+	case e.cipher != nil:
+		return e.cipher.Write(p)
+	}
+	return e.out.Write(p)
+}
+
+// finish takes the error of whatever has written the content, and returns the cause if the file is not whole. It writes age's
+// last chunk only after a good copy. So age refuses the output of a failed backup, also if that went into a pipe.
+func (e *encoder) finish(copyErr error) error {
+	if copyErr == nil && e.cipher != nil {
+		copyErr = e.cipher.Close()
+	}
+
+	// The source mistakes a failed write for a backup that was cut off.
+	if e.out.err != nil {
+		return fmt.Errorf("cannot write the backup: %w. The latest backups are unchanged", e.out.err)
+	}
+	if e.err != nil {
+		return e.err
+	}
+	return copyErr
+}
+
+// size returns how many bytes the destination has got.
+func (e *encoder) size() int64 { return e.out.size }
+
+// trackingWriter counts the bytes of a writer, and stops at its first error.
+type trackingWriter struct {
+	next io.Writer
+	size int64
+	err  error
+}
+
+func (w *trackingWriter) Write(p []byte) (n int, _ error) {
+	if w.err == nil {
+		n, w.err = w.next.Write(p)
+		w.size += int64(n)
+	}
+	return n, w.err
+}

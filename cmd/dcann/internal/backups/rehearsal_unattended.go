@@ -1,0 +1,136 @@
+package backups
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/plumbing/lastbackup"
+	"github.com/dcann/dcann/internal/plumbing/service"
+	"github.com/dcann/dcann/registry/durable"
+)
+
+// This file is the rehearsal that a timer runs. Nobody reads its output, so it judges the result, and leaves it in a metric.
+
+// The default of --max-age for what is backed up each minute, and for what is backed up each night.
+const (
+	MaxIncrementalAge = time.Hour
+	MaxFullAge        = 30 * time.Hour
+)
+
+// unattendedDir is the only directory below --rehearse that an unattended rehearsal uses, and may empty.
+const unattendedDir = "dcann-unattended-rehearsal"
+
+// RecoveryPoint is the time up to which a restored copy has some of its server's data.
+type RecoveryPoint struct {
+	Of     string
+	Time   time.Time // zero if the copy lacks them altogether
+	MaxAge time.Duration
+}
+
+// Check refuses flags that do not go together.
+func (r *Rehearsal) Check(s *cli.Session) error {
+	r.began = s.Now()
+
+	f := r.command.Flags()
+	switch {
+	case r.unattended && (!r.Wanted() || f.Changed("plan")):
+		return cli.Usagef("--unattended works only with --rehearse, and without --plan")
+	case !r.unattended && (f.Changed("max-age") || f.Changed("metrics-file")):
+		return cli.Usagef("--max-age and --metrics-file work only with --rehearse and --unattended")
+	case f.Changed("max-age") && r.maxAge <= 0:
+		return cli.Usagef("--max-age is %s: expected a positive duration, such as 30h", r.maxAge)
+	}
+	return nil
+}
+
+// runUnattended removes the copy in the end, and at first that of a run which was killed.
+func (r *Rehearsal) runUnattended(ctx context.Context, s *cli.Session, data string, restore restoreFunc) error {
+	if own, _ := contentOf(data); len(own) > 0 {
+		return cli.Usagef("--unattended: %s has a server's data. An intruder on a server must not find a key of the backups: "+
+			"rehearse on a machine that runs no node, gate or connector", data)
+	}
+
+	scratch, err := r.scratchPath(data)
+	if err != nil {
+		return cli.Usagef("--rehearse: %w", err)
+	}
+	if os.Mkdir(scratch, 0o700) == nil {
+		defer os.Remove(scratch)
+	}
+
+	base := filepath.Join(scratch, unattendedDir)
+	lock, err := service.LockDir(base, slog.New(slog.NewTextHandler(s.Stderr, nil)))
+	if err != nil {
+		return fmt.Errorf("--rehearse: %w", err)
+	}
+	defer lock.Release()
+
+	dir := filepath.Join(base, "copy")
+	err = os.RemoveAll(dir)
+	if err == nil {
+		err = makeEmptyDir(dir)
+	}
+	if err == nil {
+		err = r.runIn(ctx, s, dir, restore)
+	}
+
+	if left := os.RemoveAll(base); left != nil {
+		return errors.Join(err, fmt.Errorf("cannot remove the copy, which is not encrypted: %w", left))
+	}
+	return err
+}
+
+// checkAges returns an error if the backups have stopped.
+func (r *Rehearsal) checkAges(points []RecoveryPoint) error {
+	for _, p := range points {
+		age := r.began.Sub(p.Time)
+		limit := cmp.Or(r.maxAge, p.MaxAge)
+		when := p.Time.UTC().Format(time.RFC3339)
+
+		switch {
+		case p.Time.IsZero():
+			return fmt.Errorf("the backups have no usable copy of %s: check its backup timers", p.Of)
+		case lastbackup.InFuture(p.Time, r.began):
+			return fmt.Errorf("the recovery point of %s, %s, is in the future: check the clocks here and on the server", p.Of, when)
+		case age > limit:
+			return fmt.Errorf("the recovery point of %s, %s, is %s old, and --max-age is %s: "+
+				"check that its backup timers run, and that they write to this place", p.Of, when, age.Round(time.Second), limit)
+		}
+	}
+	return nil
+}
+
+const metricsText = `# HELP dcann_rehearsal_success 1 if the last unattended rehearsal of a restore has passed, and otherwise 0.
+# TYPE dcann_rehearsal_success gauge
+dcann_rehearsal_success{server=%[1]q} %[2]d
+# HELP dcann_rehearsal_timestamp_seconds When that rehearsal ended.
+# TYPE dcann_rehearsal_timestamp_seconds gauge
+dcann_rehearsal_timestamp_seconds{server=%[1]q} %[3]d
+`
+
+// Record writes the outcome of the whole command to --metrics-file, and returns it. An interrupted rehearsal has no outcome.
+func (r *Rehearsal) Record(ctx context.Context, s *cli.Session, server string, outcome error) error {
+	if r.metricsFile == "" || !r.unattended || ctx.Err() != nil {
+		return outcome
+	}
+
+	success := 0
+	if outcome == nil {
+		success = 1
+	}
+	err := durable.Replace(r.metricsFile, fmt.Appendf(nil, metricsText, server, success, s.Now().Unix()), 0o644)
+	if err == nil {
+		err = os.Chmod(r.metricsFile, 0o644) // whatever the umask, because the exporter is another user
+	}
+	if err != nil {
+		return errors.Join(outcome, fmt.Errorf("--metrics-file: %w", err))
+	}
+	return outcome
+}

@@ -1,0 +1,110 @@
+package replay
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/backups"
+	"github.com/dcann/dcann/registry"
+)
+
+// This file finds a way through the change files of all nodes, and another one when a file fails.
+
+// applyAll applies the files up to the first gap, or up to Plan.Until.
+func (r *replayer) applyAll(ctx context.Context, files []backups.ChangeFile) error {
+	files = slices.Clone(files)
+	first := r.applied()
+	for {
+		steps := backups.Steps(r.applied(), files, r.cost)
+		failed, err := r.applySteps(ctx, first, steps)
+		if ctx.Err() != nil {
+			return ctx.Err()
+		}
+		if failed == nil {
+			return err
+		}
+
+		f := failed[0]
+		r.forgetFailure(f)
+		r.unusable = append(r.unusable, unusableFile{f.Path(), f.Last, fmt.Errorf("%s: %w", f.Path(), err)})
+		r.suspects[f.Series] = true
+
+		switch {
+		case backups.IsPostponed(err):
+			r.postponed[f.Path()] = true
+		case errors.Is(err, registry.Unavailable) && len(r.substitutes(failed)) > 0:
+			return nil // no substitute was readable either, for as long as the restore waits
+		default:
+			files = slices.DeleteFunc(files, func(other backups.ChangeFile) bool {
+				return other.Name == f.Name && other.Path() == f.Path()
+			})
+		}
+	}
+}
+
+// cost prefers a file that has not failed, then an encrypted one, and then that of a node whose files have not failed.
+func (r *replayer) cost(f backups.ChangeFile) (cost int) {
+	if len(r.postponed) > 0 && r.postponed[f.Path()] {
+		cost += 4
+	}
+	if !f.IsEncrypted() {
+		cost += 2
+	}
+	if r.suspects[f.Series] {
+		cost++
+	}
+	return cost
+}
+
+// substitutes returns the files for which the first of a step may be given up. A file is given up only once.
+func (r *replayer) substitutes(step []backups.ChangeFile) (files []backups.File) {
+	if r.postponed[step[0].Path()] {
+		return nil
+	}
+	for _, f := range step[1:] {
+		files = append(files, f.File)
+	}
+	return files
+}
+
+// applySteps applies the first file of each step. If such a file fails its check, it returns that step with the error.
+// first is the backup's Raft index.
+func (r *replayer) applySteps(ctx context.Context, first uint64, steps [][]backups.ChangeFile) (failed []backups.ChangeFile, _ error) {
+	var chosen []backups.File
+	last := first
+	for _, step := range steps {
+		chosen = append(chosen, step[0].File)
+		last = step[0].Last
+	}
+
+	for i, fetched := range backups.Prefetch(ctx, chosen) {
+		step := steps[i]
+		f := step[0]
+
+		// An entry cannot be taken back, so the whole file is checked first.
+		err := r.plan.Read(fetched.WithSubstitutes(r.substitutes(step)), func(in io.Reader) error { return r.verify(in, f) })
+		if err != nil {
+			return step, err
+		}
+		if err := r.plan.Read(fetched, r.apply); err != nil {
+			return nil, r.advise(&FileError{f.Path(), err})
+		}
+
+		r.forgetFailure(f)
+		r.plan.Progress(r.result.Files, float64(f.Last-first)/float64(last-first))
+		if r.stopped {
+			break
+		}
+	}
+	return nil, nil
+}
+
+// forgetFailure drops the first failure of a postponed file, once it has had its second try.
+func (r *replayer) forgetFailure(f backups.ChangeFile) {
+	if r.postponed[f.Path()] {
+		r.unusable = slices.DeleteFunc(r.unusable, func(bad unusableFile) bool { return bad.path == f.Path() })
+	}
+}
