@@ -60,7 +60,7 @@ func newArchive(o *operator, b *bucket) *archive {
 
 // save writes an encrypted backup of a node into the archive.
 func (a *archive) save(n *fleet.Node, flags ...string) error {
-	args := []string{"backup", "--config", n.ConfigFile()}
+	args := []string{"backup", "--config", n.ConfigFile(), "--retry", "0s"}
 	_, err := proc.Check(a.ctx, a.command(append(args, flags...)...))
 	return err
 }

@@ -57,10 +57,10 @@ func (a *archive) checkRefusal() {
 	a.logf("the restore refuses: %s", strings.TrimSpace(result.Stderr))
 }
 
-// restoreAll restores the country with one command on each voter.
+// restoreAll restores the country with one command on each voter, from a bucket that misbehaves.
 func (a *archive) restoreAll(lost stateVersion) {
 	for _, n := range a.VoterNodes() {
-		a.restore(n, lost)
+		a.restoreThroughFaults(n, lost)
 		a.must(n.Start())
 	}
 	for _, n := range a.VoterNodes() {
