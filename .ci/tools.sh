@@ -172,7 +172,12 @@ tools_of() {
       need_softhsm
       need_conda minio "minio-server=$minio_version"
       ;;
-    deploy) need promtool=prometheus ;;
+    deploy)
+      need promtool=prometheus
+      [ "$form" = whole ] || return 0
+      need prometheus-node-exporter=prometheus-node-exporter
+      need_conda minio "minio-server=$minio_version"
+      ;;
     containers | containers-all) need_engines ;;
     logins)
       need_modules internal/e2e/logins

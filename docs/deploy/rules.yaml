@@ -122,6 +122,13 @@ groups:
         annotations:
           summary: "The gate {{ $labels.instance }} has not backed up its journal for ten minutes. A restore could lose revocations."
           runbook: runbook.md#backups-have-stopped
+      - alert: DcannRehearsalFails
+        # The rehearsal runs each week. With abs, a time in the future silences nothing.
+        expr: dcann_rehearsal_success == 0 or abs(time() - dcann_rehearsal_timestamp_seconds) > 8 * 86400
+        labels: {severity: ticket}
+        annotations:
+          summary: "The rehearsal of the {{ $labels.server }}'s restore has failed, or has not run for eight days."
+          runbook: runbook.md#backups-have-stopped
 
   # Nodes: the cluster. Only the leader has the metrics of members.
   - name: dcann-cluster

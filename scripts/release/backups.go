@@ -5,11 +5,12 @@ import (
 	"strings"
 )
 
-// backupJob is the timers and the services that back up one server.
+// backupJob is the timers and the services that back up one server, and rehearse its restore.
 type backupJob struct {
-	server  unit
-	what    string
-	command string
+	server unit
+	what   string
+	words  string // of its commands, before backup or restore
+	config string
 
 	// increment is what a second timer backs up each minute, if anything. It names that timer, and the command's flag.
 	increment string
@@ -19,11 +20,11 @@ type backupJob struct {
 func backupOf(server unit) (backupJob, bool) {
 	switch server.name {
 	case "dcann":
-		return backupJob{server, "registry", "backup --config /etc/dcann/node.yaml", "changes"}, true
+		return backupJob{server, "registry", "", "node.yaml", "changes"}, true
 	case "dcann-gate":
-		return backupJob{server, "gate", "gate backup --config /etc/dcann/gate.yaml", "journal"}, true
+		return backupJob{server, "gate", "gate ", "gate.yaml", "journal"}, true
 	case "dcann-connector":
-		return backupJob{server, "connector", "connector backup --config /etc/dcann/connector.yaml", ""}, true
+		return backupJob{server, "connector", "connector ", "connector.yaml", ""}, true
 	}
 	return backupJob{}, false
 }
@@ -37,25 +38,28 @@ var (
 
 // backupTimer is a timer, and the service that it starts.
 type backupTimer struct {
-	name     string
-	subject  string // what it backs up
-	flags    string
-	template string
+	name           string
+	subject        string // what it backs up
+	flags          string
+	timer, service string // templates
 }
 
 func (j backupJob) timers() []backupTimer {
-	nightly := backupTimer{name: j.server.name + "-backup", subject: j.what, flags: "--keep 7 --retry 5m", template: nightlyTimer}
+	all := []backupTimer{
+		{name: j.server.name + "-backup", subject: j.what, flags: "--keep 7 --retry 5m", timer: nightlyTimer, service: backupService},
+		{name: j.server.name + "-rehearsal", subject: j.what, timer: weeklyTimer, service: rehearsalService},
+	}
 	if j.increment == "" {
-		return []backupTimer{nightly}
+		return all
 	}
 
-	eachMinute := backupTimer{
-		name:     j.server.name + "-" + j.increment,
-		subject:  j.what + "'s " + j.increment,
-		flags:    "--" + j.increment + " --retry 30s",
-		template: minuteTimer,
-	}
-	return []backupTimer{nightly, eachMinute}
+	return append(all, backupTimer{
+		name:    j.server.name + "-" + j.increment,
+		subject: j.what + "'s " + j.increment,
+		flags:   "--" + j.increment + " --retry 30s",
+		timer:   minuteTimer,
+		service: backupService,
+	})
 }
 
 // unitNames returns the names of the job's units, each timer before its service.
@@ -71,11 +75,11 @@ func (j backupJob) files() (units []file) {
 	sandbox := capability.ReplaceAllString(sandboxLines.FindString(j.server.content), "")
 
 	for _, t := range j.timers() {
-		fill := strings.NewReplacer("@SERVER@", j.server.name, "@COMMAND@", j.command, "@DIR@", j.dir(),
+		fill := strings.NewReplacer("@SERVER@", j.server.name, "@WORDS@", j.words, "@CONFIG@", j.config, "@DIR@", j.dir(),
 			"@OWN_OPTIONS@", strings.ToUpper(j.what)+"_OPTIONS", "@NAME@", t.name, "@SUBJECT@", t.subject, "@FLAGS@", t.flags)
 		units = append(units,
-			text("lib/systemd/system/"+t.name+".service", []byte(fill.Replace(backupService)+sandbox)),
-			text("lib/systemd/system/"+t.name+".timer", []byte(fill.Replace(t.template))))
+			text("lib/systemd/system/"+t.name+".service", []byte(fill.Replace(t.service)+sandbox)),
+			text("lib/systemd/system/"+t.name+".timer", []byte(fill.Replace(t.timer))))
 	}
 	return units
 }
@@ -95,7 +99,7 @@ User=@SERVER@
 # The file can set these variables to further flags. They override the flags before them.
 Environment=OPTIONS= @OWN_OPTIONS@=
 EnvironmentFile=-/etc/dcann/backup.env
-ExecStart=/usr/bin/dcann @COMMAND@ --default-dir @DIR@ @FLAGS@ $OPTIONS $@OWN_OPTIONS@
+ExecStart=/usr/bin/dcann @WORDS@backup --config /etc/dcann/@CONFIG@ --default-dir @DIR@ @FLAGS@ $OPTIONS $@OWN_OPTIONS@
 # A core dump would hold data that is not encrypted.
 LimitCORE=0
 UMask=0077
@@ -127,6 +131,46 @@ Description=DCANN, nightly backup of the @SUBJECT@
 [Timer]
 OnCalendar=*-*-* 04:00
 # So that the servers of a cluster do not all read their disks at once.
+RandomizedDelaySec=1h
+# Catches up after the machine was off.
+Persistent=true
+
+[Install]
+WantedBy=timers.target
+`
+
+const rehearsalService = `# Runs once, when its timer starts it: see /usr/share/doc/dcann/docs/reference/units.md. An upgrade replaces this file.
+[Unit]
+Description=DCANN, rehearsal of the @SUBJECT@'s restore
+After=network-online.target
+Wants=network-online.target
+# Its key opens all backups, so it must not be on a server.
+AssertPathExists=!/etc/dcann/node.yaml
+AssertPathExists=!/etc/dcann/gate.yaml
+AssertPathExists=!/etc/dcann/connector.yaml
+
+[Service]
+Type=oneshot
+User=@SERVER@
+# A drop-in can set this variable to further flags. They override the flags before them.
+Environment=OPTIONS=
+ExecStart=/usr/bin/dcann @WORDS@restore --config /etc/@NAME@/backups.yaml --identity /etc/@NAME@/key.txt \
+  --rehearse /var/tmp/rehearsal --unattended --metrics-file /var/lib/@NAME@/rehearsal.prom $OPTIONS
+# A core dump would hold data that is not encrypted.
+LimitCORE=0
+UMask=0077
+
+# Its /var/tmp is private, so systemd removes the copy even if the rehearsal is killed.
+ProtectSystem=strict
+StateDirectory=@NAME@
+`
+
+const weeklyTimer = `# To switch it on: systemctl enable --now @NAME@.timer. An upgrade replaces this file.
+[Unit]
+Description=DCANN, weekly rehearsal of the @SUBJECT@'s restore
+
+[Timer]
+OnCalendar=Tue 07:00
 RandomizedDelaySec=1h
 # Catches up after the machine was off.
 Persistent=true

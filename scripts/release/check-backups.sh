@@ -93,6 +93,7 @@ check_retention() {
 }
 
 # check_full_disk SERVER puts the backups on a full disk. One run stops at --min-free, and one at the disk's own error.
+# A lower --keep then makes room.
 check_full_disk() {
   local dir=/var/backups/$1 files time
   cp -a "$dir" /run/backups
@@ -106,13 +107,15 @@ check_full_disk() {
   fails_with failed back_up "$1"
   eventually journalctl -t dcann --grep "cannot write the backup: the disk of $dir is too full"
 
-  sed -i.saved 's/--keep 14/--keep 1 --min-free 0/' /etc/dcann/backup.env
+  sed -i.saved 's/--keep 14/--keep 14 --min-free 0/' /etc/dcann/backup.env
   fails_with failed back_up "$1"
   eventually journalctl -t dcann --grep "cannot write the backup: write $dir/.*: no space left on device"
-  mv /etc/dcann/backup.env{.saved,}
-
   [ "$(sha256sum "$dir"/*)" = "$files" ]
   [ "$(last_good_backup "$1")" = "$time" ]
+
+  sed -i 's/--keep 14/--keep 1/' /etc/dcann/backup.env
+  back_up "$1"
+  mv /etc/dcann/backup.env{.saved,}
   umount "$dir"
   rm -r /run/backups
   back_up "$1"
@@ -203,4 +206,32 @@ check_bucket() {
   undo_settings
   kill $minio
   wait $minio
+}
+
+# check_rehearsals types the page's steps for the registry, repeats them for the other servers, and runs each service in its sandbox.
+check_rehearsals() {
+  local server settings
+  block 'Weekly rehearsals'
+  edit_settings "s/^backup-recipients: .*/backup-recipients: [$(age-keygen -y /root/backup-key.txt), $(age-keygen -y /etc/dcann-rehearsal/key.txt)]/"
+  run_all_backups
+
+  for settings in dcann-gate:gate dcann-connector:connector dcann:node; do
+    server=${settings%:*}
+    [ "$server" = dcann ] || cp -r /etc/dcann-rehearsal "/etc/$server-rehearsal"
+    grep ^backup- "/etc/dcann/${settings#*:}.yaml" >"/etc/$server-rehearsal/backups.yaml"
+    chown -R "$server" "/etc/$server-rehearsal"
+    fails_with Assertion run_now "$server-rehearsal"
+
+    mkdir -p "/run/systemd/system/$server-rehearsal.service.d"
+    printf '%s\n' '[Unit]' AssertPathExists= >"/run/systemd/system/$server-rehearsal.service.d/test.conf"
+    systemctl daemon-reload
+    run_now "$server-rehearsal"
+    runuser -u nobody -- grep -q '^dcann_rehearsal_success.* 1$' "/var/lib/$server-rehearsal/rehearsal.prom"
+  done
+
+  mkdir -p /var/lib/prometheus/node-exporter
+  block 'Weekly rehearsals' 2
+  systemctl is-active --quiet dcann-rehearsal.timer
+  grep -q 'server="registry"} 1$' /var/lib/prometheus/node-exporter/dcann-rehearsal.prom
+  undo_settings
 }

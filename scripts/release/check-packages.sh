@@ -115,6 +115,10 @@ check_files() {
   local unit name example
   for unit in /usr/lib/systemd/system/dcann*.service; do
     name=$(basename "$unit" .service)
+    if [[ $name = *-rehearsal ]]; then
+      expect "$(systemctl show --value -p UnitFileState "$name.timer")" disabled
+      continue
+    fi
     if [[ $name = *-backup || $name = *-changes || $name = *-journal ]]; then
       expect "$(stat -c '%U %a' "/var/backups/${name%-*}")" "${name%-*} 700"
       continue
@@ -176,6 +180,7 @@ check_backups() {
   check_earlier_settings
   check_other_directory
   check_bucket
+  check_rehearsals
   systemctl start dcann{,-gate,-connector}-backup.timer dcann-{changes,gate-journal}.timer
 }
 

@@ -41,6 +41,17 @@ func watchPrograms(t *testing.T) prometheus {
 		jobs = append(jobs, object{"job_name": "dcann-" + name,
 			"static_configs": []object{{"targets": []string{fmt.Sprint(host, ":", port)}}}})
 	}
+	return startPrometheus(t, dir, host, append(jobs, startExporter(t, dir, host)))
+}
+
+// startExporter starts a node exporter for the metrics files in a directory, and returns its job.
+func startExporter(t *testing.T, dir, host string) object {
+	start(t, exec.Command("prometheus-node-exporter", "--collector.disable-defaults", "--collector.textfile",
+		"--collector.textfile.directory", dir, "--web.listen-address", host+":9100"))
+	return object{"job_name": "dcann-rehearsal", "static_configs": []object{{"targets": []string{host + ":9100"}}}}
+}
+
+func startPrometheus(t *testing.T, dir, host string, jobs []object) prometheus {
 	rules, err := filepath.Abs(files + "rules.yaml")
 	check(t, err)
 	writeYAML(t, filepath.Join(dir, "prometheus.yaml"), object{"scrape_configs": jobs, "rule_files": []string{rules},
@@ -151,7 +162,7 @@ var variables = strings.NewReplacer("$job", "dcann.*", "$instance", ".*", "$__ra
 // A real Prometheus scrapes one server of each kind. The alert rules and the dashboard may use only metrics and labels that
 // those servers export, and every panel must show data.
 func TestQueriesFitThePrograms(t *testing.T) {
-	needTools(t, "prometheus", "curl")
+	needTools(t, "prometheus", "prometheus-node-exporter", "curl")
 	var dashboard struct {
 		Panels []struct {
 			Title, Type string
@@ -169,7 +180,7 @@ func TestQueriesFitThePrograms(t *testing.T) {
 
 	// Every server exports these metrics: the query lists the jobs that lack one.
 	for _, metric := range []string{"dcann_build_info", "dcann_disk_free_bytes", "dcann_http_connections", "process_open_fds"} {
-		check(t, p.expectNone("up unless on (job) "+metric))
+		check(t, p.expectNone(`up{job!="dcann-rehearsal"} unless on (job) `+metric))
 	}
 	until(t, func() error { // some series appear with the first request, and a rate takes two scrapes
 		var errs []error

@@ -44,6 +44,14 @@ DcannJournalNotBackedUp:
   quiet:
     - dcann_backup_journal_last_success_timestamp_seconds 0+60x64 3840x6
     - dcann_backup_journal_last_success_timestamp_seconds _x30 0x40
+DcannRehearsalFails:
+  at: 1
+  fires:
+    - dcann_rehearsal_success 1 0 & dcann_rehearsal_timestamp_seconds 0 60
+    - dcann_rehearsal_success 1 1 & dcann_rehearsal_timestamp_seconds -700000 -700000
+    - dcann_rehearsal_success 1 1 & dcann_rehearsal_timestamp_seconds 9000000 9000000
+  quiet:
+    - dcann_rehearsal_success 0 1 & dcann_rehearsal_timestamp_seconds -600000 -600000
 DcannZoneExpires: {at: 10, fires: [dcann_zone_validity_left 0.49x10], quiet: [dcann_zone_validity_left 0 0.51x9]}
 DcannRequestsFail:
   at: 12
