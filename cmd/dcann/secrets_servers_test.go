@@ -101,11 +101,15 @@ type delivery struct {
 
 const connectorCallback = "http://localhost:3000/callback"
 
-func startConnector(t *testing.T) *runningConnector {
+func startConnector(t *testing.T) *runningConnector { return newDeployment(t).startConnector("") }
+
+// startConnector gives the flags to connector init.
+func (d *deployment) startConnector(flags string) *runningConnector {
+	t := d.t
 	short := testkit.SocketDir(t)
 
 	address := freeAddress(t)
-	c := &runningConnector{deployment: newDeployment(t), api: freeAddress(t), deliveries: make(chan delivery, 10),
+	c := &runningConnector{deployment: d, api: freeAddress(t), deliveries: make(chan delivery, 10),
 		issuer: "http://" + strings.Replace(address, "127.0.0.1", "localhost", 1), admin: "unix:" + short + "/s"}
 	application := newServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body) // the signature does not fit a part
@@ -115,7 +119,7 @@ func startConnector(t *testing.T) *runningConnector {
 
 	p := c.orgAdmin
 	p.writeFile("trust.txt", p.runLine("trust")+"\n")
-	p.runLine("connector init --dir ./c --trust ./trust.txt --name Tea --url %s --redirect-uri %s --webhook %s",
+	p.runLine("connector init --dir ./c --trust ./trust.txt --name Tea --url %s --redirect-uri %s --webhook %s "+flags,
 		c.issuer, connectorCallback, application.URL)
 	id := regexp.MustCompile(`did:\S+`).FindString(textOf(p.file("c/connector.yaml")))
 	c.setStatus(registry.ID(id), "active")
@@ -137,8 +141,13 @@ func (c *runningConnector) changeSecret(file, secret string) {
 func (c *runningConnector) signInNewCustomer() (customer *person, id, idToken string) {
 	customer = newPerson(c.t, c.address)
 	id = customer.runLine("wallet init --sheet ./sheet")
+	return customer, id, c.signIn(customer, "openid")
+}
+
+// signIn takes a customer through a login, and returns her ID token.
+func (c *runningConnector) signIn(customer *person, scopes ...string) string {
 	application := oauth2.Config{ClientID: "app", ClientSecret: c.secret("app.secret"), RedirectURL: connectorCallback,
-		Scopes: []string{"openid"}, Endpoint: oauth2.Endpoint{AuthURL: c.issuer + "/authorize", TokenURL: c.issuer + "/token"}}
+		Scopes: scopes, Endpoint: oauth2.Endpoint{AuthURL: c.issuer + "/authorize", TokenURL: c.issuer + "/token"}}
 	browser := &http.Client{Jar: rogue.Must(cookiejar.New(nil)),
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
 
@@ -157,7 +166,7 @@ func (c *runningConnector) signInNewCustomer() (customer *person, id, idToken st
 
 	tokens, err := application.Exchange(c.t.Context(), rogue.Must(toApplication.Location()).Query().Get("code"))
 	c.check(err)
-	return customer, id, tokens.Extra("id_token").(string)
+	return tokens.Extra("id_token").(string)
 }
 
 // verifyIDToken does what an application does after its restart.

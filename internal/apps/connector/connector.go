@@ -39,13 +39,20 @@ type Settings struct {
 	Poll         time.Duration // default: news.DefaultPoll
 }
 
-// Config is what a Connector needs. The caller closes Rows and Resolver.
+// Outage is how old a proof may be for reads while its registry is unreachable. A gate has the same default.
+const Outage = time.Hour
+
+// Config is what a Connector needs. The caller closes Rows and the resolvers.
 type Config struct {
 	Settings
 	Signer   grant.Signer
 	Rows     storage.Rows
 	Resolver *resolver.Resolver
 	Trust    resolver.Trust // the resolver's
+
+	// ReadResolver is for the calls to vaults under stored grants, and has Outage as its MaxStale. Sign-ins never use it.
+	// Default: Resolver.
+	ReadResolver *resolver.Resolver
 
 	Vaults http.RoundTripper // see company.Options.Transport
 	Nodes  http.RoundTripper // see resolver.Options.Transport
@@ -65,7 +72,8 @@ type Connector struct {
 	News     *news.News
 	Webhooks *webhooks.Sender
 
-	company *company.Company
+	company *company.Company // has Config.ReadResolver
+	signIns *company.Company // has Config.Resolver
 	health  *health
 }
 
@@ -95,8 +103,12 @@ func assemble(ctx context.Context, config Config) (*Connector, error) {
 	config.Log = cmp.Or(config.Log, slog.New(slog.DiscardHandler))
 	config.Epoch = cmp.Or(config.Epoch, 1)
 
-	c := &Connector{company: company.New(config.Signer, config.Resolver, company.Options{Transport: config.Vaults}),
-		health: &health{config: config}}
+	options := company.Options{Transport: config.Vaults}
+	c := &Connector{
+		company: company.New(config.Signer, cmp.Or(config.ReadResolver, config.Resolver), options),
+		signIns: company.New(config.Signer, config.Resolver, options),
+		health:  &health{config: config},
+	}
 	if err := c.join(ctx, config); err != nil {
 		c.Close()
 		return nil, err
@@ -112,7 +124,7 @@ func (c *Connector) join(ctx context.Context, config Config) (err error) {
 		return err
 	}
 
-	c.Login, err = login.New(login.Config{Issuer: config.URL, ID: id, Epoch: config.Epoch, Company: c.company, Store: c.Store,
+	c.Login, err = login.New(login.Config{Issuer: config.URL, ID: id, Epoch: config.Epoch, Company: c.signIns, Store: c.Store,
 		Rows: config.Rows, Resolver: config.Resolver, Scopes: config.Scopes, Wallets: config.Wallets, Clients: config.Clients,
 		Log: config.Log})
 	if err != nil {
@@ -162,7 +174,10 @@ func (c *Connector) Ready() (warnings []string, notReady error) {
 }
 
 // Close ends the connections to vaults.
-func (c *Connector) Close() { c.company.Close() }
+func (c *Connector) Close() {
+	c.company.Close()
+	c.signIns.Close()
+}
 
 // Check returns what Open would say of these settings. It does no I/O.
 func (s Settings) Check(id registry.ID) error {

@@ -46,8 +46,10 @@ func (r *role) Open(ctx context.Context, env *server.Env) (_ *server.Parts, err 
 	if config.Rows, err = openRows(ctx, r.store, env.Service.Data); err != nil {
 		return nil, err
 	}
+	config.ReadResolver = env.NewOutageResolver(connector.Outage)
 	defer func() {
 		if err != nil {
+			config.ReadResolver.Close()
 			err = errors.Join(err, config.Rows.Close())
 		}
 	}()
@@ -84,6 +86,7 @@ func (r *role) Open(ctx context.Context, env *server.Env) (_ *server.Parts, err 
 		},
 		Close: func() error {
 			c.Close()
+			config.ReadResolver.Close()
 			return config.Rows.Close()
 		}}, nil
 }

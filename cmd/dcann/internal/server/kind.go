@@ -84,6 +84,8 @@ type Env struct {
 	Signer     grant.Signer
 	Registries *Registries        // see OpenRegistries
 	Resolver   *resolver.Resolver // only under Proved; it keeps passports in memory
+
+	resolving resolver.Options // of Resolver
 }
 
 // Parts are an open Role. A server that listens needs Public. All else may be nil.

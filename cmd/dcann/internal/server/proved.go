@@ -64,6 +64,7 @@ func (p *proved) Open(_ context.Context, env *Env) (*Parts, error) {
 	options.Backoff = true
 	options.Silence = resolver.DefaultTimeout
 	options.Timeout = resolver.GenerousTimeout
+	env.resolving = options
 	env.Resolver = resolver.New(env.Registries.Trust, options)
 
 	p.waiting.Store(new(fmt.Errorf("the server %w", ErrStarting)))
@@ -81,6 +82,14 @@ func (p *proved) Open(_ context.Context, env *Env) (*Parts, error) {
 			}
 			return nil
 		}}, nil
+}
+
+// NewOutageResolver returns a resolver that shares the cache of env.Resolver. While a registry is unreachable, it answers with
+// proofs of up to this age. The caller closes it.
+func (env *Env) NewOutageResolver(maxStale time.Duration) *resolver.Resolver {
+	options := env.resolving
+	options.MaxStale = maxStale
+	return resolver.New(env.Registries.Trust, options)
 }
 
 // front returns a wrapper that counts requests, and limits those of each address.
