@@ -15,7 +15,6 @@ import (
 	"golang.org/x/crypto/ssh/agent"
 
 	"github.com/dcann/dcann/internal/plumbing/cause"
-	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 )
 
@@ -32,20 +31,15 @@ const (
 	ServerTimeout  = 5 * time.Second
 )
 
-const (
-	// maxAgentInput is the largest input in bytes. Above 10 KiB, OpenSSH's PKCS#11 helper exits, and all keys of its module fail.
-	maxAgentInput = 10_000
-
-	// maxAgentCalls limits the open connections for one key. An agent signs one input at a time, and a full backlog refuses.
-	maxAgentCalls = 16
-)
+// maxAgentInput is the largest input in bytes. Above 10 KiB, OpenSSH's PKCS#11 helper exits, and all keys of its module fail.
+const maxAgentInput = 10_000
 
 // AgentKey is a key that an ssh-agent holds.
 type AgentKey struct {
 	socket string
 	ssh    ssh.PublicKey
 	public jws.PublicKey
-	calls  chan struct{} // has one element for each open connection
+	queue  *agentQueue
 }
 
 // parseAgentKey reads a file that begins with agentKeyword. It does not contact the agent.
@@ -69,13 +63,13 @@ func parseAgentKey(text string) (Key, error) {
 	if err != nil {
 		return Key{}, err
 	}
-	key.Agent = &AgentKey{socket: socket, ssh: listed, public: key.Public, calls: make(chan struct{}, maxAgentCalls)}
+	key.Agent = &AgentKey{socket: socket, ssh: listed, public: key.Public, queue: newAgentQueue()}
 	key.Private = new(key.Agent.Signer(CommandTimeout))
 	return key, nil
 }
 
 // Signer returns the key. It connects anew for each signature, so it outlives a restart of the agent. An outage has the kind
-// Unavailable. No error names the socket, because strangers may see it.
+// Unavailable, and so has ErrAgentBusy. No error names the socket, because strangers may see it.
 func (k *AgentKey) Signer(timeout time.Duration) jws.PrivateKey {
 	return jws.ExternalKey(k.public, func(input []byte) ([]byte, error) {
 		if len(input) > maxAgentInput {
@@ -84,27 +78,11 @@ func (k *AgentKey) Signer(timeout time.Duration) jws.PrivateKey {
 			return nil, &jws.Error{Kind: jws.TooLarge, Msg: message}
 		}
 
-		ctx, cancel := context.WithTimeout(context.Background(), timeout)
-		defer cancel()
-		signature, err := k.sign(ctx, input)
-		if err != nil && ctx.Err() != nil {
-			return nil, registry.Errorf(registry.Unavailable, "ssh-agent gave no signature within %s", timeout)
-		}
-		if err != nil {
-			return nil, registry.Errorf(registry.Unavailable, "%v", err)
-		}
-		return signature, nil
+		return k.queue.do(timeout, func(ctx context.Context) ([]byte, error) { return k.sign(ctx, input) })
 	})
 }
 
 func (k *AgentKey) sign(ctx context.Context, input []byte) ([]byte, error) {
-	select {
-	case k.calls <- struct{}{}:
-		defer func() { <-k.calls }()
-	case <-ctx.Done():
-		return nil, ctx.Err()
-	}
-
 	conn, err := new(net.Dialer).DialContext(ctx, "unix", k.socket)
 	if err != nil {
 		return nil, fmt.Errorf("no ssh-agent answers at the socket that the key file names (%s): start the agent",

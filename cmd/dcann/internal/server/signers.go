@@ -2,10 +2,12 @@ package server
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"sync/atomic"
 	"time"
 
+	"github.com/dcann/dcann/internal/plumbing/keyfile"
 	"github.com/dcann/dcann/registry/jws"
 )
 
@@ -37,7 +39,10 @@ func (p *signerProbe) err() error {
 // probe tests each key, and logs the beginning and the end of a fault.
 func (p *signerProbe) probe() {
 	for _, key := range p.keys {
-		if _, err := key.Sign([]byte(signerProbeText)); err != nil {
+		_, err := key.Sign([]byte(signerProbeText))
+		if errors.Is(err, keyfile.ErrAgentBusy) { // it signs for others, so the server must stay in service
+			p.log.Warn("the server refuses some requests that need a signature", "error", err)
+		} else if err != nil {
 			if before := p.failure.Swap(&err); before == nil {
 				p.log.Error("the server cannot sign", "error", err)
 			}

@@ -2,8 +2,11 @@ package grants
 
 import (
 	"context"
+	"errors"
 	"strings"
 	"time"
+
+	"golang.org/x/sync/singleflight"
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
@@ -29,6 +32,8 @@ type Checker struct {
 	Now      func() time.Time
 	Outage   time.Duration // gate.Config.Outage
 	ReadOnly rows.ReadOnly
+
+	reads singleflight.Group // by grant: the read whose receipt is being signed
 }
 
 // Access is a request that has passed grant.Check, with the row and the facts that the check used.
@@ -146,8 +151,8 @@ func (ac *Checker) AuthorizeOpen(ctx context.Context, route string) (*Access, er
 	return nil, refusal
 }
 
-// Recheck repeats the check inside a transaction, since other requests may have changed the rows. The caller has locked the
-// holder's passport, so no revocation or other access can come between this check and the receipt.
+// Recheck repeats the check inside a transaction, since other requests may have changed the rows. If the caller has locked the
+// holder's passport, no revocation or other access can come between this check and the receipt.
 func (ac *Checker) Recheck(t *rows.Txn, a *Access) error {
 	a.Row = rows.Grant{}
 	a.Facts.Accesses = grant.Accesses{}
@@ -173,13 +178,46 @@ func (ac *Checker) Record(t *rows.Txn, a *Access, c grant.ReceiptContent) (strin
 }
 
 // RecordRead writes the receipt of a read. Reads in quick succession count as one access with one receipt, so it does
-// nothing while such an access is under way (Accesses.Reading). It signs the receipt before it takes the holder's lock, so
-// that the lock is held briefly.
+// nothing while such an access is under way (Accesses.Reading).
+//
+// Of the parallel reads under one grant, one at a time signs. The others then find its receipt, or sign the next one in the
+// chain if they read another strand.
 func (ac *Checker) RecordRead(ctx context.Context, a *Access) error {
-	if a.Facts.Accesses.Reading(ac.Now()) {
-		return nil
+	for !a.Facts.Accesses.Reading(ac.Now()) {
+		if err := ac.ReadOnly.Check(); err != nil { // the store is being copied, and the copy would lack the receipt
+			return err
+		}
+
+		signer := false
+		_, err, _ := ac.reads.Do(string(a.Name), func() (any, error) {
+			signer = true
+			return nil, ac.signRead(ctx, a)
+		})
+		if signer || errors.Is(err, jws.ErrExternalSigner) {
+			return err
+		}
+
+		if err := ac.refresh(ctx, a); err != nil {
+			return err
+		}
 	}
-	if err := ac.ReadOnly.Check(); err != nil { // the store is being copied, and the copy would lack the receipt
+	return nil
+}
+
+// refresh repeats the check with the rows as they are now.
+func (ac *Checker) refresh(ctx context.Context, a *Access) error {
+	return ac.Guard.ReadVerified(ctx, func() error {
+		return ac.Store.View(ctx, func(t *rows.Txn) error { return ac.Recheck(t, a) })
+	})
+}
+
+// storeReceiptTimeout limits the commit of a receipt whose reader may have gone.
+const storeReceiptTimeout = 30 * time.Second
+
+// signRead signs and stores the receipt of a read, unless another read has just done so. It signs before it takes the
+// holder's lock, so that the lock is held briefly.
+func (ac *Checker) signRead(ctx context.Context, a *Access) error {
+	if err := ac.refresh(ctx, a); err != nil || a.Facts.Accesses.Reading(a.Facts.Now) {
 		return err
 	}
 
@@ -189,6 +227,9 @@ func (ac *Checker) RecordRead(ctx context.Context, a *Access) error {
 		return err
 	}
 
+	// Other reads may wait for this receipt, so it is stored even if its own reader has gone.
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), storeReceiptTimeout)
+	defer cancel()
 	return ac.Store.Update(ctx, a.Row.Content.Iss, func(t *rows.Txn) error {
 		if err := ac.Recheck(t, a); err != nil || a.Facts.Accesses.Reading(a.Facts.Now) {
 			return err

@@ -1,0 +1,104 @@
+package keyfile
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+// slowAgent signs one input at a time, also for a client that has gone, as OpenSSH does.
+type slowAgent struct {
+	each time.Duration
+	turn chan struct{}
+	work sync.WaitGroup
+}
+
+func newSlowAgent(each time.Duration) *slowAgent {
+	return &slowAgent{each: each, turn: make(chan struct{}, 1)}
+}
+
+func (a *slowAgent) sign(ctx context.Context) ([]byte, error) {
+	signed := make(chan struct{})
+	a.work.Go(func() {
+		a.turn <- struct{}{}
+		time.Sleep(a.each)
+		<-a.turn
+		close(signed)
+	})
+
+	select {
+	case <-signed:
+		return []byte("signature"), nil
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+}
+
+// outcomes counts the results of calls.
+type outcomes struct{ signed, busy, failed atomic.Int64 }
+
+// load makes a call after each pause for some time, and returns when all have ended.
+func load(q *agentQueue, a *slowAgent, pause, length time.Duration) *outcomes {
+	o := new(outcomes)
+	var calls sync.WaitGroup
+	for range length / pause {
+		calls.Go(func() {
+			_, err := q.do(ServerTimeout, a.sign)
+			switch {
+			case err == nil:
+				o.signed.Add(1)
+			case errors.Is(err, ErrAgentBusy):
+				o.busy.Add(1)
+			default:
+				o.failed.Add(1)
+			}
+		})
+		time.Sleep(pause)
+	}
+	calls.Wait()
+	return o
+}
+
+func TestOverloadedAgentSignsAtItsSpeed(t *testing.T) {
+	for _, each := range []time.Duration{20 * time.Millisecond, 333 * time.Millisecond, 2 * time.Second, 4 * time.Second} {
+		synctest.Test(t, func(t *testing.T) {
+			q := newAgentQueue()
+			a := newSlowAgent(each)
+			defer a.work.Wait()
+
+			// It gets ten times as many calls as it can sign. The queue learns its speed in the first round.
+			load(q, a, each/10, 30*each)
+			o := load(q, a, each/10, 100*each)
+			if o.signed.Load() < 90 || o.failed.Load() > 0 {
+				t.Errorf("with %s for a signature, %d calls were answered and %d timed out, want about 100 and none",
+					each, o.signed.Load(), o.failed.Load())
+			}
+		})
+	}
+}
+
+// An agent that stops is reported as silent. Once it goes on, nothing is refused.
+func TestStoppedAgentIsNotBusy(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		q := newAgentQueue()
+		a := newSlowAgent(300 * time.Millisecond)
+		defer a.work.Wait()
+		load(q, a, time.Second, 10*time.Second)
+
+		a.turn <- struct{}{}
+		load(q, a, 100*time.Millisecond, 10*time.Second)
+		if o := load(q, a, time.Second, 10*time.Second); o.failed.Load() != 10 {
+			t.Errorf("%d of 10 calls timed out, and %d were refused as busy, want only time-outs", o.failed.Load(), o.busy.Load())
+		}
+
+		<-a.turn
+		a.work.Wait()
+		if o := load(q, a, time.Second, 10*time.Second); o.signed.Load() != 10 {
+			t.Errorf("%d of 10 calls were answered after the fault, want all", o.signed.Load())
+		}
+	})
+}
