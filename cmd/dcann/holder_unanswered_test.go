@@ -1,12 +1,16 @@
 package main
 
 import (
+	"io"
 	"net/http"
 	"os"
+	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/testkit/faultproxy"
+	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/vault"
 )
 
@@ -49,6 +53,40 @@ func TestUnansweredRevocationIsRetriedByNextCommand(t *testing.T) {
 
 		// These are the grants of the three cases, and the successor.
 		d.phone.expectGrants("revoked", "revoked", "revoked", "revoked")
+	})
+}
+
+// While the gate cannot sign, the wallet says that the grant has ended. It advises nothing against a grant that still holds.
+func TestRevocationLacksOnlyItsReceipt(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		d := newDeployment(t)
+		v := d.addVault("Vault")
+		var down atomic.Bool
+		key := v.config.Key
+		v.config.Key = jws.ExternalKey(key.Public(), func(input []byte) ([]byte, error) {
+			if down.Load() {
+				return nil, io.EOF
+			}
+			return key.Sign(input)
+		})
+		v.gate.Load().Close()
+		d.start(v)
+		p, _ := d.addHolder(v)
+		g := d.approve(p)
+
+		down.Store(true)
+		code, _, said := p.run(t.Context(), "grant", "revoke", "Corner Shop")
+		if code != cli.ExitUnavailable || !strings.Contains(said, "has ended grant "+string(g.name)+", and only its receipt") {
+			t.Errorf("got the exit code %d and %q, want an outage in which only the receipt is missing", code, said)
+		}
+		if strings.Contains(said, "NOT revoked") || strings.Contains(said, "strand remove") {
+			t.Errorf("got %q, which takes the grant for live", said)
+		}
+		d.expectShopReads(g, "revoked")
+
+		down.Store(false)
+		p.mustRun("grant", "revoke", "Corner Shop")
+		p.expectGrants("revoked")
 	})
 }
 

@@ -50,7 +50,11 @@ func (gr *Grants) settle(ctx context.Context, provider registry.ID) error {
 		if !g.unsettled() || g.held != vault.Live && g.held != string(grant.Paused) {
 			continue
 		}
-		if err := gr.repeatEnding(ctx, g); err != nil {
+		err := gr.repeatEnding(ctx, g)
+		if lacksOnlyReceipt(err) {
+			return missingReceipt(g, err)
+		}
+		if err != nil {
 			return fmt.Errorf("%w. Grant %s is still NOT revoked", err, g.Name)
 		}
 		gr.device.say("your earlier revocation of grant %s to %s is finished now", g.Name, g.Company)

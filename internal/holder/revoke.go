@@ -116,11 +116,18 @@ func (rv *Revocations) end(ctx context.Context, g *Grant) error {
 	}
 
 	if vault.Temporary(err) && rv.grants.former.behind(g) {
-		rv.device.say("WARNING: %s does not answer, so there is no receipt for revoking grant %s. "+
-			"The grant no longer gives access to any strand there, and this wallet keeps trying to revoke it", g.Vault, g.Name)
+		if lacksOnlyReceipt(err) {
+			rv.device.say("WARNING: %v", missingReceipt(g, err))
+		} else {
+			rv.device.say("WARNING: %s does not answer, so there is no receipt for revoking grant %s. "+
+				"The grant no longer gives access to any strand there, and this wallet keeps trying to revoke it", g.Vault, g.Name)
+		}
 		g.dropped = true
 		g.Status = lifecycle.Dropped
 		return rv.store.write(g)
+	}
+	if lacksOnlyReceipt(err) {
+		return missingReceipt(g, err)
 	}
 	if vault.Temporary(err) {
 		err = fmt.Errorf("%w. Grant %s is NOT revoked until its vault confirms that", err, g.Name)
@@ -133,6 +140,18 @@ func (rv *Revocations) end(ctx context.Context, g *Grant) error {
 		rv.device.say("%s: grant %s to %s", g.Status, g.Name, g.Company)
 	}
 	return err
+}
+
+// lacksOnlyReceipt reports whether a gate says that it has ended a grant, although it gives no receipt now.
+func lacksOnlyReceipt(err error) bool {
+	refusal, ok := errors.AsType[*grant.Error](err)
+	return ok && refusal.Ended
+}
+
+// missingReceipt puts such a refusal into the holder's words.
+func missingReceipt(g *Grant, refusal error) error {
+	return grant.Errorf(grant.ReasonOf(refusal), "the vault says that it has ended grant %s, and only its receipt is still missing: "+
+		"try again later to get the receipt", g.Name)
 }
 
 // endAtGate has a gate end a grant, and keeps the receipt. A gate that has lost the grant gets it again first. If it

@@ -48,6 +48,7 @@ type Error struct {
 	RetryAfter time.Duration // when to try again; 0 if unknown
 	Provider   registry.ID   // Replaced: where the successor is
 	Successor  Name          // Replaced
+	Ended      bool          // of a revocation or a replacement: the gate has ended the grant, and only the receipt is missing
 }
 
 func (e *Error) Error() string { return e.Detail }

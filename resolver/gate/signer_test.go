@@ -5,11 +5,13 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/dcann/dcann/internal/testkit/gatetest"
+	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/vault"
@@ -50,6 +52,7 @@ func TestRevocationHoldsWhileSignerIsDown(t *testing.T) {
 		_, err := s.holder().Revoke(s.Context(), g.Name)
 		s.wantReason(vault.Unavailable, err)
 		s.contains(err.Error(), "the grant has ended")
+		s.equal("the refusal says that it has ended", err.(*grant.Error).Ended, true)
 		s.wantReason(grant.Revoked, s.read(shop))
 
 		s.vault.Serve(s.vault.Sibling())
@@ -106,5 +109,48 @@ func TestSlowSignerHoldsUpNoOtherWrite(t *testing.T) {
 
 		s.equal("receipts", s.events(s.holder()), "granted read appended revoked")
 		s.equal("signatures", signatures.Load(), int64(4))
+	})
+}
+
+// Forty reads of two strands under one grant begin at once. They need one signature for each strand, or one failed attempt.
+func TestParallelReadsShareASignature(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		var module hardwareModule
+		s := newScene(t, module.configure)
+		other := s.alice.AddStrand(s.vault, "other", registry.Granted, gatetest.Purchases).Strand.Path
+		paths := []string{s.path, other}
+		shop := s.shopSession(s.alice.Give(s.vault, s.Draft(s.vault, s.shop, paths...)))
+		must(shop.Token(s.Context()))
+
+		var signatures atomic.Int64
+		slow := func() {
+			signatures.Add(1)
+			time.Sleep(time.Second)
+		}
+		module.beforeSign.Store(&slow)
+
+		readAll := func() int64 {
+			var answered atomic.Int64
+			var reads sync.WaitGroup
+			for i := range 40 {
+				reads.Go(func() {
+					if file, err := shop.Get(s.Context(), paths[i%2], "a.txt"); err == nil {
+						file.Body.Close()
+						answered.Add(1)
+					}
+				})
+			}
+			reads.Wait()
+			return answered.Load()
+		}
+
+		module.down.Store(true)
+		s.equal("answered reads", readAll(), int64(0))
+		s.equal("attempts to sign", signatures.Swap(0), int64(1))
+
+		module.down.Store(false)
+		s.equal("answered reads", readAll(), int64(40))
+		s.equal("signatures", signatures.Load(), int64(2))
+		s.equal("receipts", s.events(s.holder()), "granted read read")
 	})
 }

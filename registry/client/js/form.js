@@ -17,14 +17,16 @@ export class Refusal extends Error {
   /**
    * @param {string} reason
    * @param {string} message
-   * @param {{status?: number, retryAfter?: number}} [more]
+   * @param {{status?: number, retryAfter?: number, ended?: boolean}} [more]
    */
-  constructor(reason, message, { status, retryAfter } = {}) {
+  constructor(reason, message, { status, retryAfter, ended = false } = {}) {
     super(message)
     this.name = 'Refusal'
     this.reason = reason
     this.status = status
     this.retryAfter = retryAfter
+    /** Of a revocation: the gate has ended the grant, and only the receipt is missing. */
+    this.ended = ended
   }
 
   /** Whether the same call may succeed later without anybody's consent. */

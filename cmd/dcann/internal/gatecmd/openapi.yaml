@@ -529,6 +529,7 @@ components:
         retryAfter: {type: integer, description: "Seconds. With `quota`: until deleted versions have made room."}
         provider: {$ref: "#/components/schemas/ID"}
         successor: {$ref: "#/components/schemas/Name"}
+        ended: {type: boolean, description: "At `revoke`: the grant has ended, and only the receipt is missing. Repeat the call later to get it."}
     TokenError:
       type: object
       required: [error]

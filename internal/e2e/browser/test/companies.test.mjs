@@ -165,6 +165,26 @@ test('a company has one row; a narrower yes ends the first; she is told what rem
   await phone.page.getByText('You have taken your permission back').waitFor()
 })
 
+test('a vault that cannot sign ends the grant, and only the receipt is missing', async () => {
+  const phone = await newPhone()
+  await createPassport(phone)
+  await addFolder(phone, 'Purchases')
+  const grant = await grantOne(phone)
+
+  // The vault ends the grant, and then answers as a gate whose hardware module is down.
+  await phone.page.route(`${testbed.vault.url}/dcann/grants/*`, async (route) => {
+    if (route.request().method() !== 'DELETE') return route.continue()
+    const response = await route.fetch()
+    return route.fulfill({ response, status: 503, json: { reason: 'unavailable', ended: true } })
+  })
+
+  await visit(phone, '#/permissions', 'Permissions')
+  await press(phone, 'Take back: Corner Shop')
+  await waitForError(phone, /^The vault says that it has ended the permission\. Only its receipt is still missing/)
+  assert.equal(await phone.page.getByRole('dialog').count(), 0)
+  await assert.rejects(openAsGrantee(grant), { reason: 'revoked' })
+})
+
 test('a picture that is not shown says why', async () => {
   const phone = await newPhone()
   await createPassport(phone)

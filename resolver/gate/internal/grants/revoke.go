@@ -109,15 +109,15 @@ func (gs *Set) endFor(ctx context.Context, actor registry.ID, ending journal.End
 		if errors.Is(err, storage.ErrFull) {
 			reason = vault.Full
 		}
-		return "", grant.Errorf(reason, "the vault has recorded that the grant has ended, but cannot store the receipt now: "+
-			"try again later")
+		return "", &grant.Error{Reason: reason, Ended: true,
+			Detail: "the vault has recorded that the grant has ended, but cannot store the receipt now: try again later"}
 	}
 	return receipt, err
 }
 
 // errEndedUnsigned says that a grant has ended at all gates, and that only its receipt is missing.
-var errEndedUnsigned = grant.Errorf(vault.Unavailable, "the vault has recorded that the grant has ended, but cannot sign the receipt now: "+
-	"try again later")
+var errEndedUnsigned = &grant.Error{Reason: vault.Unavailable, Ended: true,
+	Detail: "the vault has recorded that the grant has ended, but cannot sign the receipt now: try again later"}
 
 // storeEnding ends a grant in the store, and returns its last receipt. row is the grant as last read. staleReceipt is empty, or
 // the receipt to sign again. If the signer is down, the grant ends all the same, and a job signs the receipt later.

@@ -7,7 +7,7 @@ import { maxLifeDays } from '../../../../../registry/client/js/permission.js'
 import { cachedGrants } from './endings.js'
 import { Listing } from './listing.js'
 import { day, grantsAt, listedAt, revoke } from './permissions.js'
-import { Problem } from './problem.js'
+import { isUnanswered, Problem } from './problem.js'
 import { revokeByName } from './unreadable.js'
 import { isBeingRevoked, retryRevocations, revokeWithRetry } from './unsettled.js'
 
@@ -102,6 +102,8 @@ export function isWithdrawn(session, { name, content, replaced }) {
 class WithdrawalAttempt {
   /** @type {unknown} the first failure */
   error
+  /** @type {Map<string, Refusal>} by name, the grants that their vault has ended without a receipt */
+  unreceipted = new Map()
   /** @type {Set<string>} the providers that are not asked again */
   unreachable = new Set()
   /** @type {Unreadable[]} the unreadable grants that were not revoked */
@@ -138,14 +140,14 @@ class WithdrawalAttempt {
 
     for (let start = 0; start < grants.length; start += batchSize) {
       const batch = grants.slice(start, start + batchSize)
-      await Promise.all(batch.map((grant) => this.#tryAt(grant.content.aud, () => this.#revoke(grant))))
+      await Promise.all(batch.map((grant) => this.#tryAt(grant.content.aud, grant.name, () => this.#revoke(grant))))
     }
 
     this.unreadable.push(...listed.unreadable.filter((grant) => !grant.company))
     for (const grant of listed.unreadable) {
       if (grant.company !== company) continue
       if (retried && !appliesTo(retried, grant)) continue
-      const ended = await this.#tryAt(grant.provider, () => revokeByName(session, grant))
+      const ended = await this.#tryAt(grant.provider, grant.name, () => revokeByName(session, grant))
       if (!ended) this.unreadable.push(grant)
     }
     return grants
@@ -160,16 +162,18 @@ class WithdrawalAttempt {
   /**
    * Sends a request unless the provider is unreachable, and returns whether it has succeeded.
    * @param {string} provider
+   * @param {string} name of the grant
    * @param {() => Promise<unknown>} send
    */
-  async #tryAt(provider, send) {
+  async #tryAt(provider, name, send) {
     if (this.unreachable.has(provider)) return false
     try {
       await send()
       return true
     } catch (error) {
-      this.error ??= error
-      if (error instanceof Refusal && error.temporary) this.unreachable.add(provider)
+      if (error instanceof Refusal && error.ended) this.unreceipted.set(name, error)
+      else this.error ??= error
+      if (isUnanswered(error)) this.unreachable.add(provider)
       return false
     }
   }
@@ -182,7 +186,7 @@ class WithdrawalAttempt {
  * @param {string} company
  * @param {Withdrawal} [pending] the stored withdrawal, if this is a retry
  * @returns the grants that remain (`left`, `unreadable`), the number revoked, the first error, and the unreachable
- *   vaults
+ *   vaults. A missing receipt is the error only if there is no other, and its grant does not remain
  */
 export async function withdrawAll(session, company, pending) {
   const vaults = [...new Set(session.known.map((disclosure) => disclosure.strand.provider))]
@@ -207,7 +211,8 @@ export async function withdrawAll(session, company, pending) {
   const atOtherVaults = attempt.revokeListed({ grants: companyGrants.open, unreadable: companyGrants.unreadable })
   const open = (await Promise.all([atOtherVaults, ...atFormerVaults])).flat()
 
-  const { error, unreadable } = attempt
+  const { unreadable, unreceipted } = attempt
+  const error = attempt.error ?? unreceipted.values().next().value
   const left = open.filter(({ ended }) => !ended)
   const failedGrants = [
     ...left.map(({ name, content }) => ({ name, provider: content.aud })),
@@ -225,7 +230,17 @@ export async function withdrawAll(session, company, pending) {
   // A withdrawal that was started meanwhile must not be overwritten.
   const isLatest = withdrawals(session)[company]?.time === withdrawal.time
   if (isLatest) saveWithdrawal(session, company, error ? remainingWithdrawal : undefined)
-  return { left, unreadable, count: open.length - left.length, error, unreached }
+
+  /** @param {{ name: string }} grant */
+  const mayHold = ({ name }) => !unreceipted.has(name)
+  const holding = left.filter(mayHold)
+  return {
+    left: holding,
+    unreadable: unreadable.filter(mayHold),
+    count: open.length - holding.length,
+    error,
+    unreached,
+  }
 }
 
 /**

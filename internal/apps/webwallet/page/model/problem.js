@@ -1,4 +1,5 @@
 // Errors that are shown to the user.
+import { Refusal } from '../../../../../registry/client/js/index.js'
 
 /** An error whose message is the key of a text in texts/. */
 export class Problem extends Error {
@@ -26,3 +27,9 @@ export function isOutage(error) {
   if (error?.name === 'TimeoutError') return true
   return error?.status >= 500 && error.kind !== 'unverifiable'
 }
+
+/**
+ * Whether a vault may have missed a revocation. One that has ended the grant and owes only the receipt has not.
+ * @param {unknown} error
+ */
+export const isUnanswered = (error) => error instanceof Refusal && error.temporary && !error.ended

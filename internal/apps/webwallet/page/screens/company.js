@@ -5,7 +5,7 @@ import { grantsOfCompany, withdrawAll, withdrawals } from '../model/companies.js
 import { Listing } from '../model/listing.js'
 import { nameOf } from '../model/parties.js'
 import { describeGrants } from '../model/permissions.js'
-import { Problem } from '../model/problem.js'
+import { isUnanswered, Problem } from '../model/problem.js'
 import { revokeWithRetry, unconfirmedEnds } from '../model/unsettled.js'
 import { samePlace } from '../model/vaults.js'
 import { actions, button } from '../ui/actions.js'
@@ -132,9 +132,6 @@ function revocableRow(session, grant, titleOf) {
   )
 }
 
-/** @param {unknown} error */
-const isUnreachable = (error) => error instanceof Refusal && error.temporary
-
 /**
  * If a vault is unreachable, offers to remove the grants' folders from the passport instead. Returns whether that was
  * done.
@@ -143,7 +140,7 @@ const isUnreachable = (error) => error instanceof Refusal && error.temporary
  * @param {unknown} error
  */
 async function offerTakeOutIfUnreachable(session, grants, error) {
-  if (!isUnreachable(error)) return false
+  if (!isUnanswered(error)) return false
 
   const places = grants.flatMap(({ content }) => content.paths.map((path) => ({ provider: content.aud, path })))
   const folders = session.strands
@@ -164,7 +161,7 @@ export async function revokeGrant(session, grant) {
   } catch (error) {
     const removed = await offerTakeOutIfUnreachable(session, [grant], error)
     if (removed) return
-    throw isUnreachable(error) ? new Problem('error.grant.silent') : error
+    throw isUnanswered(error) ? new Problem('error.grant.silent') : error
   }
 
   const id = grant.content.grantee.id
@@ -194,6 +191,7 @@ export async function revokeCompany(session, id, company) {
   if (revokedCount > 0 || !error) await redraw()
   if (!error && unreadable.length > 0) throw new Problem('error.company.unreadable', { company })
   if (!error) return toast(t('company.revoked', { company }))
+  if (error instanceof Refusal && error.ended && unreadable.length === 0) throw error // only receipts are missing
 
   // Some revocation failed. If all that remains is access to folders, taking those out of the passport ends it too.
   const onlyFolders = unreadable.length === 0 && remaining.every(({ content }) => content.paths.length > 0)

@@ -1,7 +1,6 @@
 // The part of a screen that lists the grants which this wallet cannot read.
-import { Refusal } from '../../../../../registry/client/js/index.js'
 import { nameOf } from '../model/parties.js'
-import { Problem } from '../model/problem.js'
+import { isUnanswered, Problem } from '../model/problem.js'
 import { revokeByName } from '../model/unreadable.js'
 import { actions, button } from '../ui/actions.js'
 import { toast } from '../ui/dialog.js'
@@ -46,7 +45,7 @@ async function unreadableRow(session, grant) {
     try {
       await revokeByName(session, grant)
     } catch (error) {
-      throw error instanceof Refusal && error.temporary ? new Problem('error.grant.silent') : error
+      throw isUnanswered(error) ? new Problem('error.grant.silent') : error
     }
 
     await redraw()

@@ -720,6 +720,8 @@ export default {
     'Diese Freigabe wurde inzwischen anderswo beendet oder verlängert. Sehen Sie unter Freigaben nach.',
   'error.grant.silent':
     'Der Tresor antwortet nicht; die Freigabe ist daher noch nicht widerrufen. Versuchen Sie es gleich noch einmal.',
+  'error.grant.unreceipted':
+    'Der Tresor meldet, dass er die Freigabe beendet hat. Nur sein Beleg fehlt noch. Versuchen Sie es später noch einmal.',
   'error.grant.unsigned':
     'Der Tresor nennt die Freigabe beendet, aber sein Beleg hat keine gültige Signatur. Löschen Sie zur Sicherheit den ' +
     'Ordner.',

@@ -656,6 +656,8 @@ export default {
   'error.grant.missing': 'None of your vaults lists this permission. Look under Permissions.',
   'error.grant.changed': 'This permission was ended or renewed elsewhere in the meantime. Look under Permissions.',
   'error.grant.silent': 'The vault does not answer, so the permission is not taken back yet. Try again in a moment.',
+  'error.grant.unreceipted':
+    'The vault says that it has ended the permission. Only its receipt is still missing. Try again later to get it.',
   'error.grant.unsigned':
     'The vault says that the permission has ended, but its receipt has no valid signature. To be sure, delete the folder.',
   'error.gate.unreachable': 'The vault does not answer. Check your connection, and try again in a moment.',

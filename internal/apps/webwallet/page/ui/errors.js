@@ -18,6 +18,7 @@ export function explain(error) {
   if (error instanceof PassportFull) return t(`error.full.${error.list}`)
 
   if (error?.reason === 'damaged' && error.file) return t('error.file.damaged', { name: error.file })
+  if (error instanceof Refusal && error.ended) return t('error.grant.unreceipted')
   if (error?.mayHaveNoGate) return t('error.gate.not-discovered')
   if (error?.reason === 'quota' && error.retryAfter > 0) {
     return t('error.gate.quota.versions', { time: dateTime(Date.now() + error.retryAfter * 1000) })
