@@ -67,8 +67,8 @@ func (q *agentQueue) do(timeout time.Duration, sign func(context.Context) ([]byt
 	}
 }
 
-// admit counts a call, unless it would get its answer only after half of its timeout. An agent that has stopped is not busy:
-// its calls are admitted, and end as an outage.
+// admit counts a call, unless the calls before it need over two fifths of its timeout. That leaves as much for its own
+// signature, and a margin. An agent that has stopped is not busy: its calls are admitted, and end as an outage.
 func (q *agentQueue) admit(timeout time.Duration) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -76,8 +76,8 @@ func (q *agentQueue) admit(timeout time.Duration) bool {
 	if q.admitted == 0 {
 		q.moved = time.Now()
 	}
-	working := q.admitted > 0 && time.Since(q.moved) < timeout
-	if working && time.Duration(q.admitted+1)*q.interval > timeout/2 {
+	working := time.Since(q.moved) < timeout
+	if working && time.Duration(q.admitted)*q.interval > timeout*2/5 {
 		return false
 	}
 

@@ -102,3 +102,16 @@ func TestStoppedAgentIsNotBusy(t *testing.T) {
 		}
 	})
 }
+
+// A node's checkpoint and the server's test signature can meet at a very slow module. Both have time.
+func TestSlowAgentTakesTwoCallsThatFit(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		q := newAgentQueue()
+		a := newSlowAgent(1800 * time.Millisecond)
+		load(q, a, 2*time.Second, time.Minute)
+
+		if o := load(q, a, time.Millisecond, 2*time.Millisecond); o.signed.Load() != 2 {
+			t.Errorf("%d of 2 calls were answered, want both", o.signed.Load())
+		}
+	})
+}
