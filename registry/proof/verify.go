@@ -148,6 +148,7 @@ func (v *verifier) all(b *Bundle) error {
 		if s.history == nil && (s.Status() == registry.Active || s.Status() == registry.Deactivated) {
 			return missing(b.Record, s)
 		}
+		v.setPolicyInForce(s)
 	}
 
 	for i := range b.Providers {
@@ -156,6 +157,22 @@ func (v *verifier) all(b *Bundle) error {
 		}
 	}
 	return v.strands(b)
+}
+
+// setPolicyInForce gives the history of a record the registry's present policy, in place of the one that judged its last entry.
+// A longer recovery window also applies to earlier changes.
+func (v *verifier) setPolicyInForce(s *Subject) {
+	if s.history == nil || v.policies == nil {
+		return
+	}
+	present := v.policies[len(v.policies)-1].Policy
+	if present.Window() == s.history.Window() {
+		return
+	}
+
+	s = s.clone() // it may be the asker's
+	s.history.SetPolicy(present)
+	v.answer.subjects[s.Key] = s
 }
 
 func (v *verifier) subject(l *Lookup) error {
