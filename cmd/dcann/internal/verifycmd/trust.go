@@ -4,13 +4,18 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/node/notary"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/wire"
 )
 
 type trustOptions struct {
@@ -29,7 +34,8 @@ no witness cosignature. Proofs are checked against such a file: the one of --tru
 in your wallet directory.
 
 Without flags, the registry is asked for its key. Compare that key with the one that the
-operator has published elsewhere. An operator makes the file from the checkpoint key itself.`,
+operator has published elsewhere. An operator makes the file from the checkpoint key itself.
+The registry must have a leader, so that a restored node does not name the log that has ended.`,
 		Example: `  dcann trust > trust.txt
   dcann trust --key checkpoint-key.pem --origin registry.example/fr`,
 		Args:        cli.Exactly(),
@@ -76,14 +82,43 @@ func logKey(ctx context.Context, s *cli.Session, keyArg, origin string) (string,
 		return key, cli.ConfigError(err)
 	}
 
-	c, err := s.Network().Client()
+	c, err := s.Network().ClientWith(client.Options{Timeout: s.Timeout, Retry: s.Retry, Consistency: wire.Linearizable})
 	if err != nil {
 		return "", err
 	}
 	defer c.Close()
-	key, err := c.CheckpointKey(ctx)
+	key, err := presentKey(ctx, c)
 	if err == nil {
 		s.Say("this key comes from the registry itself and is unverified: compare it with the one that its operator has published")
 	}
 	return key, err
+}
+
+// presentKey returns the key of the log that a registry signs now. A restored node states the key of the ended log until its
+// first leader begins the new one. A linearizable read, as c makes them, waits for that leader.
+func presentKey(ctx context.Context, c *client.Client) (string, error) {
+	key, err := c.CheckpointKey(ctx)
+	if err != nil {
+		return "", err
+	}
+
+	b, err := c.SubjectBundle(ctx, merkle.ZoneKey(), false)
+	if err != nil {
+		return "", fmt.Errorf("the registry cannot confirm that its log is still in use: %w", err)
+	}
+	present, err := b.Checkpoint()
+	if err != nil {
+		return "", err
+	}
+
+	if !strings.HasPrefix(key, present.Origin+"+") {
+		if key, err = c.CheckpointKey(ctx); err != nil {
+			return "", err
+		}
+	}
+	if !strings.HasPrefix(key, present.Origin+"+") {
+		return "", registry.Errorf(registry.Unavailable, "the registry signs the log %s, but a node still states the key of another: "+
+			"try again", present.Origin)
+	}
+	return key, nil
 }
