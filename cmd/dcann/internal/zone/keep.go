@@ -40,10 +40,14 @@ type keeper struct {
 	now     func() time.Time
 	memory  *federation.Follower  // its own copy of the zone
 	failure atomic.Pointer[error] // of the last signing
+
+	asked time.Time   // when it last asked the zone's endpoints
+	newer *servedZone // what an endpoint has served, until it is in dir
 }
 
 const (
 	keepEvery = time.Hour
+	askEvery  = time.Minute     // the zone's endpoints, for a newer zone
 	lookEvery = 5 * time.Second // for what was published, and after a failure
 )
 
@@ -58,9 +62,12 @@ func newKeepCommand(s *cli.Session) *cobra.Command {
 key can change nothing else. Without this, resolvers mark their answers after 24 hours, and
 refuse all after 7 days.
 
-It keeps a copy of the zone under --data, best on another disk. If --dir is put back from an
-older backup, it signs nothing, and says so. With --http it serves the zone at /zone/, and
-/metrics and /readyz, which warn when half of a file's validity is over.`,
+--dir may be put back from an older backup: at its start and every minute, the keeper asks the
+zone's registries, and takes a newer zone that verifies. --once does not ask. The keeper also has
+a copy under --data, best on another disk, and signs nothing that is older than that copy.
+
+With --http it serves the zone at /zone/, and /metrics and /readyz, which warn when half of a
+file's validity is over.`,
 		Example: `  dcann zone keep --dir /srv/zone --data /var/lib/dcann-zone --key online.pem --http :7480
   dcann zone keep --config /etc/dcann/keeper.yaml`,
 	})
@@ -163,6 +170,9 @@ func (k *keeper) Open(ctx context.Context, env *server.Env) (_ *server.Parts, er
 		return nil, err
 	}
 
+	if !k.once {
+		k.askEndpoints(ctx)
+	}
 	switch err := k.sign(ctx, env.Log); {
 	case k.once:
 		return &server.Parts{Run: func(context.Context) error { return err }}, nil
@@ -172,6 +182,9 @@ func (k *keeper) Open(ctx context.Context, env *server.Env) (_ *server.Parts, er
 
 	env.Metrics.MustRegister(zonewatch.Metrics(k.memory))
 	look := func() {
+		if k.now().Sub(k.asked).Abs() >= askEvery {
+			k.askEndpoints(ctx)
+		}
 		if k.due(ctx) && ctx.Err() == nil {
 			_ = k.sign(ctx, env.Log) // it is logged, and tried again
 		}
@@ -185,16 +198,47 @@ func (k *keeper) Open(ctx context.Context, env *server.Env) (_ *server.Parts, er
 		}}, nil
 }
 
+// askEndpoints looks for a zone that is newer than the one in the directory. The next signing takes it.
+func (k *keeper) askEndpoints(ctx context.Context) {
+	k.asked = k.now()
+	own, err := board.Published(federation.Dir(k.dir), k.root)
+	if err != nil { // the signing reports it
+		return
+	}
+	if newer := findNewerZone(ctx, k.root, own); newer != nil {
+		k.newer = newer
+	}
+}
+
+// takeNewer writes the zone that askEndpoints has found, if any, to the directory.
+func (k *keeper) takeNewer(log *slog.Logger) error {
+	if k.newer == nil {
+		return nil
+	}
+	if err := k.newer.writeTo(federation.Dir(k.dir)); err != nil {
+		return err
+	}
+
+	log.Warn("the directory had an old root zone, so a newer one was taken from a registry",
+		"endpoint", k.newer.url, "version", k.newer.Version.Targets.Version)
+	k.newer = nil
+	return nil
+}
+
 // due takes up what was published, and reports whether it is time to sign.
 func (k *keeper) due(ctx context.Context) bool {
-	if k.memory.RefreshFrom(ctx, federation.Dir(k.dir)) != nil || *k.failure.Load() != nil {
+	if k.memory.RefreshFrom(ctx, federation.Dir(k.dir)) != nil || *k.failure.Load() != nil || k.newer != nil {
 		return true
 	}
 	return k.memory.Zone().Timestamp().Expires.Sub(k.now()) <= federation.TimestampValidity-keepEvery
 }
 
 func (k *keeper) sign(ctx context.Context, log *slog.Logger) error {
-	err := board.Keep(ctx, federation.Dir(k.dir), k.memory, k.key, k.now())
+	err := k.takeNewer(log)
+	if err == nil {
+		err = board.Keep(ctx, federation.Dir(k.dir), k.memory, k.key, k.now())
+	}
+
 	switch before := k.failure.Swap(&err); {
 	case err == nil:
 		log.Info("signed", "valid_until", k.memory.Zone().Timestamp().Expires)
