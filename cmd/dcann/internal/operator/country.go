@@ -28,6 +28,8 @@ const (
 	backupKey    = "backup-key.txt"
 )
 
+const secondFounding = "servers that are rebuilt after the loss of all data would bootstrap a second registry, and fork its log"
+
 // NewCountryCommand returns dcann country. nodeKind checks the node's settings.
 func NewCountryCommand(s *cli.Session, nodeKind process.Kind) *cobra.Command {
 	return cli.Group("country", "set up the first country of a network, with all its servers",
@@ -42,6 +44,7 @@ type countryInit struct {
 	dir, code, domain, operator, contact string
 	checkpointKey                        string
 	members, nodes                       []string
+	manualFounding                       bool
 
 	servers []countryServer // what nodes says
 }
@@ -66,11 +69,14 @@ also answers at zone, witness, vault and wallet.DOMAIN. The nodes reach each oth
 Without --node there is one server, for a rehearsal. Its settings are in DIR/n1 and DIR/etc, and
 its node and auditor answer at registry and auditor.DOMAIN.
 
+Give --manual-founding, and run dcann cluster found once, when all nodes run. Without it the nodes
+bootstrap by themselves, and rebuilt servers would do so again, and sign a second log.
+
 More than half of the board decides. The quorum is one auditor, and one witness once there is a
 second country.
 A country such as xa makes the zone that of a test network. It needs no network.`,
 		Example: `  dcann country init --dir D --country fr --domain fr.example --operator "Registre national" \
-      --node n1 --node n2 --node n3 \
+      --node n1 --node n2 --node n3 --manual-founding \
       --contact ops@fr.example --member anna=z6Mk… --member ben=z6Mk… --member cleo=z6Mk…`,
 		Args: cli.Exactly(),
 		RunE: func(*cobra.Command, []string) error { return i.run(s) },
@@ -85,6 +91,7 @@ A country such as xa makes the zone that of a test network. It needs no network.
 	f.StringArrayVar(&i.members, "member", nil, "a member of the board, with the key of dcann zone key: `NAME=KEY`; at least three")
 	f.StringArrayVar(&i.nodes, "node", nil, "a server with a node, `NAME[=ADDRESS[,HTTP]]`; once for each")
 	f.StringVar(&i.checkpointKey, "checkpoint-key", "", checkpointKeyHelp)
+	f.BoolVar(&i.manualFounding, "manual-founding", false, "nodes without data wait for dcann cluster found, or for a restore")
 	cli.Required(c, "dir", "country", "domain", "operator", "contact", "member")
 	return c
 }
@@ -111,6 +118,9 @@ func (i *countryInit) run(s *cli.Session) error {
 	}
 	if len(i.servers) < 3 {
 		s.Say("one failed server would stop this country's registry: for production, give --node three times")
+	}
+	if !i.manualFounding {
+		s.Say("WARNING: without --manual-founding, %s", secondFounding)
 	}
 
 	plan := nodesOf(i.servers)
@@ -170,6 +180,9 @@ func (i *countryInit) addServers(d *clusterDir, backupRecipient string) (map[str
 		"shutdown-delay":    "5s",
 		"backup-dir":        "/var/backups/dcann",
 		"backup-recipients": backupRecipient,
+	}
+	if i.manualFounding {
+		d.extras.settings["manual-founding"] = "true"
 	}
 
 	paths := []string{providerKey}

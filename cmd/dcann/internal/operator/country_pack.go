@@ -15,6 +15,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
+	"github.com/dcann/dcann/cmd/dcann/internal/serve"
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/federation/board"
 	"github.com/dcann/dcann/node"
@@ -68,6 +69,8 @@ func packCountry(s *cli.Session, nodeKind process.Kind, dir string) error {
 		if c := process.Check(s, []process.Kind{nodeKind}, filepath.Join(dir, server.Name, nodeFile)); len(c.Problems) > 0 {
 			return cli.Usagef("%s: %s", c.File, strings.Join(c.Problems, "; "))
 		}
+		warnOfAutomaticFounding(s, filepath.Join(dir, server.Name, nodeFile))
+
 		paths[i] = filepath.Join(dir, server.archive())
 		if archives[i], err = packServer(s, dir, server); err != nil {
 			return cli.Usage(err)
@@ -152,6 +155,13 @@ func packServer(s *cli.Session, dir string, server countryServer) ([]byte, error
 
 	err = cmp.Or(failure, err, w.Close())
 	return archive.Bytes(), err
+}
+
+// warnOfAutomaticFounding names a node's settings that lack manual-founding, as those of earlier releases do.
+func warnOfAutomaticFounding(s *cli.Session, path string) {
+	if c, err := serve.ReadConfig(path); err == nil && !c.ManualFounding {
+		s.Say("WARNING: %s lacks the line \"manual-founding: true\", so %s", path, secondFounding)
+	}
 }
 
 // warnOfPlainBackups names a server's settings that lack a recipient, as those of early releases do.

@@ -126,8 +126,9 @@ func (d *clusterDir) readWitnesses(path string) ([]byte, error) {
 	return text, err
 }
 
-// inherit takes the zone, the witnesses, the backup settings and a shared certificate of the members, for a node that is added.
-// It leaves out members that were edited by hand alone: their operator appends the same lines to the new file.
+// inherit takes the zone, the witnesses, the backup settings, manual-founding and a shared certificate of the members, for a node
+// that is added. It leaves out members that were edited by hand alone: their operator appends the same lines to the
+// new file.
 func (x *extras) inherit(members []member) {
 	members = slices.DeleteFunc(slices.Clone(members), func(m member) bool {
 		text, _ := os.ReadFile(m.file) // it was just read
@@ -141,6 +142,9 @@ func (x *extras) inherit(members []member) {
 		c := m.config
 		if len(c.Zone) > 0 {
 			x.settings["zone"] = strings.Join(c.Zone, ",")
+		}
+		if c.ManualFounding {
+			x.settings["manual-founding"] = "true"
 		}
 		for name, path := range map[string]string{"zone-root": c.ZoneRoot, "witnesses": c.Witnesses, "ca": c.CA} {
 			x.take(m, name, path)
