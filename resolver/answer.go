@@ -31,12 +31,12 @@ type answer struct {
 	Result
 	Format   int                                 `json:"v,omitzero"`         // answerFormat; only for an organisation
 	Foreign  []loggedAcceptance                  `json:"foreign,omitempty"`  // strands with a provider in another country
-	Openings map[registry.Country]merkle.Opening `json:"openings,omitempty"` // its final count and hash in each former country
+	Openings map[registry.Country]merkle.Opening `json:"openings,omitempty"` // if it has ever moved: its count and hash in each country
 	Own      uint64                              `json:"own,omitzero"`       // sum of the counts of record and strands only
 	Keys     []uint32                            `json:"keys,omitempty"`     // hashes of the keys that were trusted at the fetch
 	Due      []dueCount                          `json:"due,omitempty"`      // counts to store after the answer; for crash recovery
 
-	// ClosedIn has, for each former country, the restore epoch of the log that closed the passport.
+	// ClosedIn has, for each country that has closed the passport, the restore epoch of the log that last did so.
 	ClosedIn map[registry.Country]uint64 `json:"closedIn,omitempty"`
 
 	Extensible *extensible `json:"follow,omitzero"` // nil if a followed log must not prolong its life

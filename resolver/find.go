@@ -17,7 +17,8 @@ import (
 // A donor is a registry that the passport has moved out of. It closes the passport's history, and answers with the status
 // Moved and a pointer (To) to the next country. It eventually purges the history, and keeps only the pointer. An answer's
 // Openings has, for each country that the passport has left, the number (Count) and the hash of the log entries that the
-// passport had there when it left. Comparing them shows whether the answers of two countries fit together.
+// passport had there when it left, and likewise for the answer's own country. Comparing them shows whether the answers
+// of two countries fit together.
 
 // Query has the settings of one call of Find. The zero Query is that of Resolve.
 type Query struct {
@@ -126,9 +127,7 @@ func (r *Resolver) follow(ctx context.Context, id registry.ID, q Query, ttl time
 		case err != nil:
 			return nil, err
 		case a.Status == registry.Moved:
-			// A passport can return to a country. A lagging node there may still show the pointer from the first stay, which
-			// leads backwards. That is so if the previous donor already knew all the entries that this answer has.
-			earlierStay := donors != nil && a.Openings[country].Count <= donors[len(donors)-1].Openings[country].Count
+			earlierStay := donors != nil && a.showsEarlierStay(donors[len(donors)-1])
 			if earlierStay || slices.ContainsFunc(donors, func(d *answer) bool { return d.country == a.To }) {
 				return nil, r.cycleError(append(donors, a))
 			}
@@ -141,7 +140,7 @@ func (r *Resolver) follow(ctx context.Context, id registry.ID, q Query, ttl time
 		case a.Head == "": // erased: no history proves that it lived here, so the country is not stored
 			return a, nil
 		default:
-			if err := a.continues(donors); err != nil {
+			if err := r.checkMoves(ctx, a, donors, q); err != nil {
 				return nil, err
 			}
 			return a, r.saveHome(id, country)
@@ -216,6 +215,39 @@ func closingEpochs(h *proof.History) map[registry.Country]uint64 {
 	return epochs
 }
 
+// closingLog returns the restore epoch of the log in which a donor closed a passport: the newest one that had begun by then. An
+// epoch is the time of its restore. If the donor has purged the history, or the present epoch lies in the future because of a
+// wrong clock, it returns the present epoch.
+func closingLog(signers *proof.Trust, c proof.Checkpoint, history *registry.Replay) (epoch uint64) {
+	country, present := proof.SplitOrigin(c.Origin)
+	if history == nil || present > uint64(registry.MillisOf(c.Time)) {
+		return present
+	}
+
+	logs := signers.Logs()
+	if zone := signers.Zone(); zone != nil && zone.Ever != nil {
+		logs = slices.Concat(logs, cmp.Or(zone.Ever(country), signers).Logs())
+	}
+
+	closed := uint64(history.Lineage().LastMove().Closed)
+	for _, log := range logs {
+		if of, began := proof.SplitOrigin(log.Origin); of == country && began <= closed {
+			epoch = max(epoch, began)
+		}
+	}
+	return epoch
+}
+
+// continuesRepeated reports whether a continues a move that the donor has lost in a restore, and has closed again in a later log.
+// The donor's history may then have any length. Its earlier log has signed the one that a continues.
+func (a *answer) continuesRepeated(donor *answer) bool {
+	closedAgainIn, known := donor.ClosedIn[donor.country]
+	if !known { // an earlier release has cached the answer
+		closedAgainIn = donor.epoch()
+	}
+	return a.Openings[donor.country].Count > 0 && a.ClosedIn[donor.country] < closedAgainIn && !donor.knowsLaterStay(a)
+}
+
 // knowsLaterStay reports whether a donor's history has a stay abroad that the new country's answer lacks. The passport has then
 // returned to the donor, and that answer is from before the return. A purged donor knows no stay.
 func (a *answer) knowsLaterStay(destination *answer) bool {
@@ -230,19 +262,11 @@ func (a *answer) knowsLaterStay(destination *answer) bool {
 // continues checks that a's history extends the history that each donor had when the passport left it.
 func (a *answer) continues(donors []*answer) error {
 	for _, d := range donors {
-		_, restoreEpoch := proof.SplitOrigin(d.Proof.Origin)
 		carried := a.Openings[d.country] // the donor's part of the history, according to the new country
 		closed := d.Openings[d.country]  // the same part, according to the donor
-		closingEpoch, known := a.ClosedIn[d.country]
 
 		switch {
-		case carried == closed:
-		case known && closingEpoch < restoreEpoch && !d.knowsLaterStay(a):
-			// The donor was restored after it had closed the passport, and the holder has repeated the lost move. The donor's
-			// history may now have any length. Its earlier log has signed the one that the new country continues.
-		case carried.Count == closed.Count && restoreEpoch > 0:
-			// The donor was restored from a backup that had the move, but not the closing entry. It wrote that entry again,
-			// so only the hash differs.
+		case carried == closed, a.continuesRepeated(d):
 		case carried.Count != closed.Count && carried.Count > 0:
 			return mismatch{errorf(Stale, "the registries of countries %s and %s show different stages of the move of passport "+
 				"%s: one of them may be behind, so try again later", d.country,

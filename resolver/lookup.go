@@ -135,20 +135,23 @@ func (l *lookup) proveAbsent(ctx context.Context, id registry.ID) (*answer, erro
 
 // answerOf builds the answer from the bundle b and its verified content a. b may be nil for an absent record.
 func (l *lookup) answerOf(id registry.ID, b *proof.Bundle, a *proof.Answer, version registry.OpID) *answer {
-	found := &answer{Result: resultOf(id, a, version), Openings: a.Record(id).Left(), country: l.country,
+	found := &answer{Result: resultOf(id, a, version), country: l.country,
 		fetched: l.options.Now(), Keys: trustedKeyHashes(l.signers, a.Origin), partial: len(l.unproved(a)) > 0,
 		past: version != ""}
 	if b != nil && b == l.prefetchedBundle {
 		found.fetched = l.prefetchedGroup.fetched
 	}
 	found.Proof = l.proofOf(a)
-	if len(found.Openings) > 0 && b != nil {
+
+	record := a.Record(id)
+	if left := record.Left(); b != nil && (len(left) > 0 || found.Status == registry.Moved) {
+		found.Openings = map[registry.Country]merkle.Opening{l.country: record.Opening}
+		maps.Copy(found.Openings, left)
 		found.ClosedIn = closingEpochs(b.Record)
 	}
 	if found.Status == registry.Moved {
 		found.To = b.Record.To
-		found.Openings = map[registry.Country]merkle.Opening{l.country: a.Record(id).Opening}
-		maps.Copy(found.Openings, a.Record(id).Left())
+		found.ClosedIn[l.country] = closingLog(l.signers, a.Checkpoint, record.History())
 	}
 
 	// Withhold the endpoints of strands that a restore has rolled back. Note the strands whose provider is in another country,
@@ -187,6 +190,9 @@ func (l *lookup) prove(ctx context.Context, id registry.ID, version registry.OpI
 		l.epoch = l.historyCache.get(policy).epoch
 	}
 	q := proof.Query{From: l.history(record).From(), PolicyFrom: l.history(policy).From(), Version: version}
+	if mayBeUndone(l.history(record), l.options.Now()) {
+		q.From = 0 // a node proves the policy only together with entries, and the recovery window may have grown
+	}
 
 	if b := l.takePrefetched(id, q); b != nil {
 		if a, err := l.verifyAndCache(ctx, b); err == nil || !classify(err).Kind.outage() { // if it is only too old, fetch anew
@@ -206,6 +212,16 @@ func (l *lookup) prove(ctx context.Context, id registry.ID, version registry.OpI
 
 	a, err := l.verifyAndCache(ctx, b)
 	return b, a, err
+}
+
+// mayBeUndone reports whether any policy could still let a stronger key undo an operation of a record. record may be nil.
+func mayBeUndone(record *proof.Subject, now time.Time) bool {
+	const longestWindow = 30 * 24 * time.Hour // that a policy may have
+	if record == nil || record.History() == nil {
+		return false
+	}
+	final, ok := record.History().Lineage().FinalAt(longestWindow)
+	return ok && final.Time().After(now)
 }
 
 // verifyAndCache verifies the bundle of a record, and adds the policy and any organisation to the historyCache.

@@ -34,7 +34,12 @@ func (r *Resolver) Mark(of *Result) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return append([]byte(country+" "), marks[len(marks)-1].Bytes()...), nil
+	return sinceOf(country, marks[len(marks)-1]), nil
+}
+
+// sinceOf returns the Query.Since that compares a record with a mark, if the record lives in this country.
+func sinceOf(country registry.Country, mark repair.Mark) []byte {
+	return append([]byte(country+" "), mark.Bytes()...)
 }
 
 // checkSince compares a proved record with Query.Since.
@@ -98,9 +103,13 @@ func (s countryStore) marks(k merkle.Key, known count) ([]repair.Mark, error) {
 // saveMark stores the mark of a proved record. changed says that its count is about to change too.
 func (s countryStore) saveMark(record *proof.Subject, c proof.Checkpoint, changed bool) error {
 	// With only a create, nothing can be lost but the whole record, which its count shows.
-	if record.Opening.Count < 2 || repair.LacksHistory(record) {
+	onlyCreated := record.Opening.Count < 2 && len(record.Left()) == 0
+	// The mark from before a purge stays, in case the next country loses the passport's return.
+	purged := record.Status() == registry.Moved && record.History() == nil
+	if onlyCreated || purged || repair.LacksHistory(record) {
 		return nil
 	}
+
 	key := s.markKey(record.Key)
 	mark := repair.MarkOf(record, c)
 	if changed {

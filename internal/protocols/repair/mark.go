@@ -96,6 +96,14 @@ func statusOf(history *registry.Replay) statusMark {
 	return statusMark{Content: digestOf(fmt.Append(nil, a.Status, a.Seq)), Iat: a.Iat, Epoch: a.Epoch}
 }
 
+// Abroad returns the mark by which to check the record in any log of a country that it has moved to since. It keeps only the last
+// operation, because each country counts its own entries. ok is false if m has no operation.
+func (m Mark) Abroad() (_ Mark, ok bool) {
+	abroad := Mark{Opening: merkle.Opening{Count: 1}, operation: m.operation} // the entry of the arrival
+	abroad.operation.Leaving = false
+	return abroad, m.operation != operationMark{}
+}
+
 // Before reports whether m is from an earlier log than other, or from earlier in the same log.
 func (m Mark) Before(other Mark) bool {
 	if m.Epoch != other.Epoch {
