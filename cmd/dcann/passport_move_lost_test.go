@@ -57,9 +57,15 @@ func newEmigrant(t *testing.T, countries ...string) *emigrant {
 	}
 	e.id = e.runLine("passport create --rotation ./safe,./phone")
 	for _, country := range countries {
-		e.runLine("backup --config ./%s/n1/node.yaml --to ./%[1]s.backup", country)
+		e.backUp(country)
 	}
 	return e
+}
+
+// backUp replaces a country's backup.
+func (e *emigrant) backUp(country string) {
+	rogue.Must(0, os.RemoveAll(e.file(country+".backup")))
+	e.runLine("backup --config ./%s/n1/node.yaml --to ./%[1]s.backup", country)
 }
 
 // entry writes a country's entry for the root zone, and returns the file.
@@ -201,8 +207,7 @@ func TestMoveLostByOldCountryIsRepeatedWithSheet(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		e := newEmigrant(t, "xa", "xb")
 		id := e.runLine("wallet init --sheet ./sheet")
-		rogue.Must(0, os.Remove(e.file("xa.backup")))
-		e.runLine("backup --config ./xa/n1/node.yaml --to ./xa.backup")
+		e.backUp("xa")
 		e.runLine("passport move --yes --to xb")
 		e.restore("xa")
 
@@ -210,5 +215,81 @@ func TestMoveLostByOldCountryIsRepeatedWithSheet(t *testing.T) {
 		e.runLine("passport move --wallet ./spare --yes --to xb")
 		e.expectStdoutContains("xb.example/xb", e.words("resolve --wallet ./reader %s", id)...)
 		e.runLine("passport check --registry %s", e.urls["xb"])
+	})
+}
+
+func TestMoveBackToRestoredCountryIsRefused(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		e := newEmigrant(t, "xa", "xb")
+		e.do("xa", "move --key ./phone --to xb")
+		e.do("xb", replacePhone)
+		e.restore("xa")
+
+		const refusal = "no longer has the entries with which the passport left it"
+		e.expectExit(1, refusal, e.in("xb", "move --key ./safe --to xa")...)
+		e.do("xa", "move --key ./safe --to xb")
+		e.expectExit(1, refusal, e.in("xb", "move --key ./safe --to xa")...)
+		e.expectFound("xb")
+	})
+}
+
+// The backup has the transfer, so the country closes the passport again, with another salt.
+func TestMoveBackAfterSecondClosingIsRefused(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		e := newEmigrant(t, "xa", "xb")
+		e.expectExit(3, "step 1 of 4 is done", e.in("xa", "move --key ./phone --to xb --wait 0")...)
+		e.backUp("xa")
+		e.do("xa", "move --key ./phone --to xb")
+		e.do("xb", replacePhone)
+		e.restore("xa")
+		e.expectExit(1, "country xa cannot take", e.in("xb", "move --key ./safe --to xa")...)
+
+		// The second closing is older than the next log, and must still be excused.
+		e.backUp("xa")
+		e.restore("xa")
+		e.expectFound("xb")
+	})
+}
+
+func TestMoveThatDestinationLacksHasNotArrived(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		e := newEmigrant(t, "xa", "xb")
+		e.do("xa", "move --key ./phone --to xb")
+		e.expectExit(3, "step 1 of 4 is done", e.in("xb", "move --key ./safe --to xa --wait 0")...)
+		e.restore("xa")
+		e.expectExit(1, "has not arrived", e.in("xb", "move --key ./safe --to xa")...)
+	})
+}
+
+func TestRepairOfLostReturnReachesReadersAbroad(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		e := newEmigrant(t, "xa", "xb")
+		e.do("xa", "move --key ./phone --to xb")
+		e.do("xb", replacePhone)
+		resolve := e.words("resolve --wallet ./company %s", e.id)
+		e.mustRun(resolve...)
+		e.do("xb", "move --key ./next --to xa")
+		e.restore("xa")
+
+		// The key that she removed abroad counts in the restored record, but it repairs nothing.
+		e.do("xa", "update --wallet ./stolen --key ./phone --grant-key ./thief")
+		time.Sleep(time.Minute) // virtual time, in which the cached answer expires
+		e.expectExit(1, "has lost it in a restore", resolve...)
+
+		e.do("xa", "repair --key ./safe")
+		e.expectStdoutContains("xa.example/xa", resolve...)
+		e.expectExit(1, "an earlier stay that the passport's history lacks", e.in("xa", "move --key ./safe --to xb")...)
+	})
+}
+
+func TestRepairDoesNotRepeatTransferThatWouldStrand(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		e := newEmigrant(t, "xa", "xb")
+		e.do("xa", "move --key ./phone --to xb")
+		e.backUp("xb")
+		e.expectExit(3, "step 1 of 4 is done", e.in("xb", "move --key ./safe --to xa --wait 0")...)
+		e.restore("xb")
+		e.restore("xa")
+		e.expectExit(1, "country xa cannot take", e.in("xb", "repair --key ./safe")...)
 	})
 }

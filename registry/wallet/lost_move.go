@@ -2,6 +2,7 @@ package wallet
 
 import (
 	"context"
+	"slices"
 
 	"github.com/dcann/dcann/internal/plumbing/fact"
 	"github.com/dcann/dcann/registry"
@@ -22,7 +23,8 @@ type lostMove struct {
 func (e lostMove) Unwrap() error { return e.error }
 
 // leftBeforeRestore compares verified proofs of a passport from two countries. If abroad shows that an earlier log of restored's
-// country has closed the stay that restored ends in, it returns the destination of that move. Either proof may be nil.
+// country has closed the stay that restored ends in, it returns the destination of the last move out of that country, which is
+// the move to repeat. Either proof may be nil.
 func leftBeforeRestore(abroad, restored *proof.Bundle) (to registry.Country, left bool) {
 	if abroad == nil || restored == nil || abroad.Country() == restored.Country() {
 		return "", false
@@ -36,10 +38,14 @@ func leftBeforeRestore(abroad, restored *proof.Bundle) (to registry.Country, lef
 		return "", false
 	}
 
-	if stay+1 < len(closings) {
-		return closedBy(closings[stay+1]), true
+	to = abroad.Country()
+	for _, closing := range slices.Backward(closings) {
+		if closedBy(closing) == restored.Country() {
+			break
+		}
+		to = closedBy(closing)
 	}
-	return abroad.Country(), true
+	return to, true
 }
 
 func closedBy(c proof.Closing) registry.Country { return (&proof.Bundle{Log: c.Log}).Country() }

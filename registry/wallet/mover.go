@@ -38,7 +38,8 @@ type mover struct {
 
 // Move takes a move as far as it can go now, and returns the donor's answer to the last step. It keeps no
 // state: the two registries say which step is next. The error's kind is Unavailable while the transfer can
-// still be undone; call Move again then. Make sure before that the recipient takes passports.
+// still be undone; call Move again then. Make sure before that the recipient takes passports. Move calls CheckDestination
+// before the transfer is signed.
 //
 // Move also repeats a finished move that either registry has lost in a restore.
 //
@@ -102,7 +103,10 @@ func (m *mover) leave(ctx context.Context) error {
 				"the passport's transfer to another country was undone"), m.ID)
 		case !l.Leaving():
 			signed = true
-			err = m.Transfer(ctx)
+			err = m.CheckDestination(ctx, m.Donor, m.Recipient, m.ID)
+			if err == nil {
+				err = m.Transfer(ctx)
+			}
 		case l.LastMove().To != m.To:
 			to := l.LastMove().To
 			return fact.TransferPending.Of(registry.Errorf(registry.Conflict, "the passport %s is moving to %s already, "+
@@ -137,20 +141,42 @@ func (m *mover) arrive(ctx context.Context, from registry.Country) (string, erro
 		return "", err
 	}
 
-	// Another run may have brought it. The recipient's proof in step 4 decides.
-	_, err = m.Recipient.SubmitWith(ctx, wire.PathArrivals, arrival, closing.Pages)
-	if errors.Is(err, registry.Conflict) || errors.Is(err, registry.Gone) {
-		if _, away := m.Recipient.Home(ctx, m.ID); away == nil {
-			err = nil
-		}
-	}
-	if err != nil {
+	if err := m.bring(ctx, closing, arrival); err != nil {
 		return arrival, m.explainRefusal(m.Recipient, err)
 	}
 
 	m.checkStrands(ctx, closing)
 	m.say("3/4: the passport has arrived in country %s", m.To)
 	return arrival, nil
+}
+
+// bring submits the arrival. It also returns nil if an earlier run, or another device, has brought the passport.
+func (m *mover) bring(ctx context.Context, closing Closing, arrival string) error {
+	_, logged, err := m.fetchOpening(ctx, m.Recipient, m.ID)
+	if err != nil {
+		return err
+	}
+	left, err := openingLeftIn(closing.Bundle, m.To)
+	if err != nil {
+		return err
+	}
+
+	// A recipient with other entries may take the passport, but could never prove it.
+	refusal := registry.Errorf(registry.Conflict, "the passport %s has not arrived: the log of country %s has other entries of it "+
+		"than its history has, as after a restore from a backup. If that country has lost an earlier arrival, repeat that move",
+		m.ID, m.To)
+	if logged == left {
+		_, refusal = m.Recipient.SubmitWith(ctx, wire.PathArrivals, arrival, closing.Pages)
+	}
+	if !errors.Is(refusal, registry.Conflict) && !errors.Is(refusal, registry.Gone) {
+		return refusal
+	}
+
+	home, err := bundleAtHome(ctx, m.Recipient, m.ID)
+	if errors.Is(err, registry.Misdirected) || err == nil && !hasMove(home, closing.Bundle) {
+		return refusal
+	}
+	return err
 }
 
 // keepArrival keeps the recipient's proof. A wallet that has taken the donor's word for its key now takes the

@@ -14,6 +14,10 @@ const linearizable = { consistency: 'linearizable' }
 
 const maxMoves = 4
 
+// A proof from a log's map begins with this byte if the subject's opening follows: its count, standing and hash.
+const subjectIsPresent = 1
+const openingBytes = 41
+
 /**
  * @param {unknown} error
  * @param {string[]} kinds
@@ -73,6 +77,79 @@ function historyIn(pages) {
 }
 
 /**
+ * What a log has of a passport, as text: the opening in a proof from its map. It is empty if the log has nothing.
+ * @param {string} mapProof
+ */
+function openingIn(mapProof) {
+  const bytes = fromBase64(mapProof)
+  return bytes[0] === subjectIsPresent ? bytes.subarray(1, 1 + openingBytes).join() : ''
+}
+
+/**
+ * What a proof says of a passport's moves. `closings` has one item for each finished move, with the country that the
+ * passport left, that log's restore epoch, and its last opening.
+ * @param {string[]} pages
+ */
+function movesIn(pages) {
+  const bundles = pages.map((page) => JSON.parse(page))
+  const history = historyIn(pages)
+  const arrivals = history.flatMap((entry) => entry.arrival ?? [])
+
+  /** @type {{ map: string, seal: { epoch: number } }[]} */
+  const proofs = bundles.at(-1).record.closings ?? []
+  const closings = arrivals.map((jws, i) => {
+    const { from } = JSON.parse(new TextDecoder().decode(fromBase64(jws.split('.')[1])))
+    return { country: from, epoch: proofs[i].seal.epoch, opening: openingIn(proofs[i].map) }
+  })
+  return { history, closings, epoch: bundles.at(-1).seal.epoch }
+}
+
+/**
+ * Whether the log of `to` has exactly the entries with which a passport left it, or none if it never lived there.
+ * @param {{ id: string, to: string }} move
+ * @param {ReturnType<typeof movesIn>} donor
+ * @param {Registries} registries
+ */
+async function fitsHistory({ id, to }, donor, registries) {
+  const { subject } = JSON.parse(await registries(to).published(id, linearizable))
+  const left = donor.closings.findLast(({ country }) => country === to)
+  return openingIn(subject.map) === (left?.opening ?? '')
+}
+
+/**
+ * Whether a passport has already left its present stay in `from`, and has reached `to` or has gone on from there. That
+ * is so after its arrival, and also if a restore of `from` has lost the move.
+ * @param {{ id: string, from: string, to: string }} move
+ * @param {ReturnType<typeof movesIn>} donor
+ * @param {Registries} registries
+ */
+async function hasArrived({ id, from, to }, donor, registries) {
+  const { country, status } = await locate(id, registries, to, linearizable)
+  if (country === from) return false
+  if (status === 'erased') return true // no history is left to compare
+
+  const abroad = movesIn(await registries(country).bundle(id, linearizable))
+  const last = donor.history.at(-1)
+  if (!last) return abroad.closings.some((closing) => closing.country === from) // the donor has purged its history
+
+  const closing = abroad.closings[donor.closings.length]
+  if (closing?.country !== from) return false
+  return closing.epoch < donor.epoch || abroad.history.some(({ operation }) => operation === last.operation)
+}
+
+/**
+ * Whether a country can take a passport. Ask before you sign a transfer, because a move's destination cannot be changed.
+ * A country cannot if a restore has left its log with other entries than the passport's history has. A move that the old
+ * country has lost may be repeated. The answer is the registries' word.
+ * @param {{ id: string, from: string, to: string }} move
+ * @param {Registries} registries
+ */
+export async function canMove(move, registries) {
+  const donor = movesIn(await registries(move.from).bundle(move.id, linearizable))
+  return (await fitsHistory(move, donor, registries)) || hasArrived(move, donor, registries)
+}
+
+/**
  * Follows a passport to its country, and verifies its history. If `closed` is true, a move is under way, and
  * finishMove is next. The error is a RegistryError of kind gone if the passport was erased.
  * @param {string} id
@@ -105,7 +182,8 @@ export async function findPassport(id, registries, { country: first = id.split('
 
 /**
  * Brings a passport that its country has closed to the next one, with all its strands, and shows the old country
- * that it has arrived. It is idempotent, and resumes after an interruption.
+ * that it has arrived. It is idempotent, and resumes after an interruption. The error is a RegistryError of kind
+ * conflict if the new country cannot take the passport: see canMove.
  * @param {Key} key in the rotation of the transfer
  * @param {{ id: string, from: string, to: string, disclosures?: import('./index.js').Disclosure[] }} move
  *   disclosures are those of strands in the transfer's record, in case the old country withholds one
@@ -116,11 +194,8 @@ export async function finishMove(key, { id, from, to, disclosures = [] }, regist
   const recipient = registries(to)
   await Promise.all([donor.info(), recipient.info()]) // sets their clocks
   let closingProof = await donor.bundle(id, linearizable)
-
-  async function hasArrived() {
-    const { country } = await locate(id, registries, from, linearizable)
-    return country !== from
-  }
+  const move = { id, from, to }
+  const closed = movesIn(closingProof)
 
   /**
    * Submits the pages of a proof, with a signed statement of arrival.
@@ -139,7 +214,7 @@ export async function finishMove(key, { id, from, to, disclosures = [] }, regist
     })
   }
 
-  if (!(await hasArrived())) {
+  if (await fitsHistory(move, closed, registries)) {
     // A strand that is left out now never reaches the recipient, so a failure of this read ends the attempt.
     const privateStrands = await donor.privateStrands(id, from, key, linearizable)
 
@@ -157,8 +232,13 @@ export async function finishMove(key, { id, from, to, disclosures = [] }, regist
     } catch (error) {
       if (!isRefusal(error, 'conflict', 'gone')) throw error
       // Another device may have been faster.
-      if (!(await hasArrived())) throw error
+      if (!(await hasArrived(move, closed, registries))) throw error
     }
+  } else if (!(await hasArrived(move, closed, registries))) {
+    throw new RegistryError(409, {
+      type: 'https://dcann.org/problems/conflict',
+      detail: `${id} has not arrived: the log of country ${to} has other entries of it than its history has`,
+    })
   }
 
   const arrivalProof = await recipient.published(id, linearizable)

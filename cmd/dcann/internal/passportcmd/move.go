@@ -11,14 +11,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/proving"
 	"github.com/dcann/dcann/cmd/dcann/internal/recordcmd"
 	"github.com/dcann/dcann/cmd/dcann/internal/signing"
 	"github.com/dcann/dcann/internal/holder"
 	"github.com/dcann/dcann/internal/plumbing/fact"
 	"github.com/dcann/dcann/internal/plumbing/input"
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/wallet"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -51,7 +49,10 @@ exit code is 3. A passport can move four times.
 
 If either registry has lost a finished move in a restore, type the same command again. If it was
 the old one, --key must be a key that the passport had at the time of the backup. The passport
-in the new country keeps all later changes, and the repetition does not count as a move.`,
+in the new country keeps all later changes, and the repetition does not count as a move.
+
+Before step 1, the command asks the new country. If a restore has lost a part of an earlier stay
+there, that country cannot take the passport back, and the command signs nothing.`,
 		Example: `  dcann passport move --key alice.pem --to de did:dcann:fr:b…
   dcann passport move --key alice.pem --to de --wait 73h did:dcann:fr:b…`,
 	}
@@ -105,13 +106,10 @@ func runMove(ctx context.Context, opts *moveOptions) (err error) {
 		return cli.Usagef("--registry and --to are both country %s: --registry must be the registry that the passport leaves", m.To)
 	}
 
-	if m.Recipient, err = findRecipient(ctx, s, m.Donor, m.To, opts.toRegistry); err != nil {
+	if m.Recipient, err = recordcmd.OpenRecipient(ctx, s, m.Donor, m.To, opts.toRegistry); err != nil {
 		return err
 	}
 	defer m.Recipient.Close()
-	if err := checkRecipient(ctx, m.Recipient, m.To); err != nil {
-		return err
-	}
 
 	result, err := signing.Wallet(s).Move(ctx, m)
 	if err != nil {
@@ -131,47 +129,6 @@ func runMove(ctx context.Context, opts *moveOptions) (err error) {
 	s.Say("4/4: country %s will purge its copy. From now on, change the passport with --registry %s", from.Country, home)
 	v := map[string]any{"id": m.ID, "country": m.To, "registry": home, "arrival": result.Op}
 	return s.Show(v, func(w io.Writer) { _ = cli.PrintLine(w, "%s", home) })
-}
-
-// findRecipient returns a client of the new country: at url if that is given, or else where the donor refers to.
-func findRecipient(ctx context.Context, s *cli.Session, donor *client.Client, to registry.Country,
-	url string) (*client.Client, error) {
-	// The root zone may have suspended the country before the nodes know it.
-	if _, _, err := proving.InZone(ctx, s, to); err != nil && !errors.Is(err, cli.ErrNoZone) {
-		return nil, err
-	}
-	if url != "" {
-		return s.Network().ClientAt(url, "--to-registry",
-			client.Options{Timeout: s.Timeout, Retry: s.Retry, Consistency: wire.Linearizable})
-	}
-
-	// The donor answers any identifier of that country with a referral.
-	_, err := donor.History(ctx, registry.NewID(to, registry.OpIDOf([32]byte{1})), nil, 1)
-	if next := donor.Follow(err); next != nil {
-		return next, nil
-	}
-	if err == nil || errors.Is(err, registry.Misdirected) {
-		err = registry.Errorf(registry.Forbidden,
-			"the registry at %s knows no active country %s: either it follows no root zone, "+
-				"or its root zone does not list the country as active",
-			donor.Base(), to)
-	}
-	return nil, err
-}
-
-// checkRecipient makes sure that the new registry takes passports. After step 2 there is no way back.
-func checkRecipient(ctx context.Context, recipient *client.Client, to registry.Country) error {
-	who, err := recipient.Registry(ctx)
-	switch {
-	case err != nil:
-		return err
-	case who.Country != to:
-		return cli.Usagef("%s is the registry of country %s: expected the registry of %s", recipient.Base(), who.Country, to)
-	case !who.Federated:
-		return registry.Errorf(registry.Forbidden, "the registry of country %s accepts no passports from other countries now: "+
-			"it is not an active member of a root zone, or has to be upgraded", to)
-	}
-	return nil
 }
 
 // transfer submits step 1. It closes the outbox, because the later steps may take days.

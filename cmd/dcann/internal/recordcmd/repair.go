@@ -106,6 +106,12 @@ func signAgain(ctx context.Context, change *signing.Change, id registry.ID, t wa
 		if err != nil {
 			return wallet.Letter{}, err
 		}
+		if d.Act == registry.Transfer {
+			if err := checkDestination(ctx, s, at.Client, id, d.To); err != nil {
+				return wallet.Letter{}, err
+			}
+		}
+
 		at.IssuedAt = iat.Unix()
 		at.Inventory = signing.Inventory(ctx, s, at.Client, t.Loss.Now, publicStrands(t.Bundle)...)
 
@@ -120,6 +126,16 @@ func signAgain(ctx context.Context, change *signing.Change, id registry.ID, t wa
 	}
 	signing.CloseOutbox(s, true)
 	return nil
+}
+
+// checkDestination asks the country of a lost transfer whether it can still take the passport.
+func checkDestination(ctx context.Context, s *cli.Session, donor *client.Client, id registry.ID, to registry.Country) error {
+	recipient, err := OpenRecipient(ctx, s, donor, to, "")
+	if err != nil {
+		return err
+	}
+	defer recipient.Close()
+	return signing.Wallet(s).CheckDestination(ctx, donor, recipient, id)
 }
 
 // sayLoss lists the lost operations in words, and warns of those that keys have signed since which the owner did not list.

@@ -63,6 +63,14 @@ test('she repeats a move that her old country has lost', async () => {
   await until('a new reader to find her in xz', async () => (await resolveAsNewReader(id)).head === before.head)
   await reopen(phone, '#/safety')
   await phone.page.getByText('Test country XZ', { exact: true }).waitFor()
+
+  // The old country's log now has other entries than her history, so it could never take her back.
+  await reopen(phone, '#/move-country')
+  await phone.page.getByLabel(/^Test country XY/).check()
+  await press(phone, 'Begin the move')
+  await answerDialog(phone, 'Begin the move')
+  await phone.page.getByText('That country cannot take your passport').waitFor()
+  assert.equal((await resolveAsNewReader(id)).head, before.head)
 })
 
 test('she repeats an arrival that her new country has lost, and her later change', async () => {

@@ -1,6 +1,6 @@
 // Moves a passport to another country. The registries know which step is next, so any of the holder's devices can go
 // on.
-import { finishMove, transfer } from '../../../../../registry/client/js/index.js'
+import { canMove, finishMove, transfer } from '../../../../../registry/client/js/index.js'
 import { Problem, isOutage } from './problem.js'
 
 /** @import { Session } from './session.js' */
@@ -15,6 +15,17 @@ const timeoutMs = 12_000
  */
 export const movesLeft = ({ passport }) =>
   maxMoves - passport.changes.filter((change) => change.to && !change.undone).length
+
+/**
+ * Throws if a country cannot take the passport. Call it before a transfer is signed.
+ * @param {Session['host']} host
+ * @param {{ id: string, country: string }} passport
+ * @param {string} to
+ */
+export async function checkDestination(host, { id, country }, to) {
+  const possible = await host.withEachNode(() => canMove({ id, from: country, to }, host.registry), isOutage)
+  if (!possible) throw new Problem('error.move.restored')
+}
 
 /**
  * Signs the transfer. A final transfer cannot be undone, so it first checks that the other country accepts passports.
@@ -32,6 +43,7 @@ export async function beginMove(session, to) {
     // An earlier attempt has already signed the transfer.
     if (passport.to === to || passport.country === to) return undefined
     if (session.state !== 'active') throw new Problem(`error.${session.state}`)
+    await checkDestination(host, passport, to)
     return transfer(session.device.rotation, passport, to, passport.record, when)
   })
 }

@@ -5,7 +5,7 @@ import { deactivate, recover, transfer, undoable, update } from '../../../../../
 import { lostDestination, sameRecord } from './loss.js'
 import { send } from './passport.js'
 import { Problem } from './problem.js'
-import { arrive } from './relocation.js'
+import { arrive, checkDestination } from './relocation.js'
 import { setStrands } from './vaults.js'
 
 /** @import { Loss } from './loss.js' */
@@ -77,7 +77,10 @@ export async function repair(session, reviewedHead) {
     if (needsBoth) await send(host, passport.country, restoreOperation)
     const head = needsBoth ? restoreOperation : passport
     if (loss.end === 'deactivate') return deactivate(key, head, when)
-    return transfer(key, head, lostDestination(passport, loss.stored) ?? '', loss.wanted, when)
+
+    const destination = lostDestination(passport, loss.stored) ?? ''
+    await checkDestination(host, passport, destination)
+    return transfer(key, head, destination, loss.wanted, when)
   }
 
   await session.operate(sign, { repairs: true })

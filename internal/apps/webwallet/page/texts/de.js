@@ -208,6 +208,8 @@ export default {
   'unfinished.move-country': 'Der Umzug Ihres Passes ist nicht abgeschlossen.',
   'error.move.recipient':
     'Dieses Land antwortet nicht oder nimmt gerade keine Pässe an; es ist nichts geschehen. Versuchen Sie es später noch einmal.',
+  'error.move.restored':
+    'Dieses Land kann Ihren Pass nicht aufnehmen: Ein früherer Umzug ging verloren, als ein Register auf eine Sicherung zurückgesetzt wurde. Ihr Pass bleibt, wo er ist, und kann in ein anderes Land umziehen.',
 
   // Leaving
   'leave.title': 'Meinen Pass stilllegen',

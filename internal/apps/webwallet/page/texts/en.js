@@ -201,6 +201,8 @@ export default {
   'unfinished.move-country': 'The move of your passport is not finished.',
   'error.move.recipient':
     'That country does not answer, or takes no passports right now, so nothing was done. Try again later.',
+  'error.move.restored':
+    'That country cannot take your passport: an earlier move was lost when a registry went back to a backup. Your passport stays where it is, and can move to another country.',
 
   // Leaving
   'leave.title': 'Close my passport',

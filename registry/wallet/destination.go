@@ -1,0 +1,143 @@
+package wallet
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/dcann/dcann/internal/plumbing/fact"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/registry/proof"
+)
+
+// A move's destination cannot be changed, so a refused arrival strands the passport for good. A country's log continues the
+// entries that it has of a passport (DESIGN 14). After a restore, these may differ from the entries in the passport's history.
+
+// CheckDestination asks the recipient whether it can take a passport from the donor. Call it before a transfer is signed, as Move
+// does. The error's kind is Conflict if the recipient cannot. A move that the donor has lost in a restore may be repeated.
+//
+// The recipient's proof is verified if the wallet trusts its log. Otherwise the node's word serves.
+func (w *Wallet) CheckDestination(ctx context.Context, donor, recipient *client.Client, id registry.ID) error {
+	here, _, err := donor.Bundle(ctx, id, proof.Query{}, true)
+	if err != nil {
+		return err
+	}
+	to, logged, err := w.fetchOpening(ctx, recipient, id)
+	if err != nil {
+		return err
+	}
+	left, err := openingLeftIn(here, to)
+	if err != nil || logged == left {
+		return err
+	}
+
+	if logged.Count > left.Count { // the passport may have arrived there by a move that the donor has lost
+		home, err := bundleAtHome(ctx, recipient, id)
+		if err != nil && !errors.Is(err, registry.Misdirected) {
+			return err
+		}
+		if _, lost := leftBeforeRestore(home, here); lost || isErased(home) {
+			return nil
+		}
+	}
+
+	cause := "its log no longer has the entries with which the passport left it"
+	if left.Count == 0 {
+		cause = "its log has an earlier stay that the passport's history lacks"
+	}
+	return registry.Errorf(registry.Conflict, "country %s cannot take %s, because a restore from a backup has lost a move: %s. "+
+		"No transfer was signed, so the passport stays in country %s, and can move to another country", to, id, cause, here.Country())
+}
+
+// fetchOpening returns a registry's country, and what its log has of a record.
+func (w *Wallet) fetchOpening(ctx context.Context, c *client.Client, id registry.ID) (registry.Country, merkle.Opening, error) {
+	b, err := c.SubjectBundle(ctx, merkle.RecordKey(string(id)), true)
+	if err != nil {
+		return "", merkle.Opening{}, err
+	}
+	opening, err := w.openingIn(ctx, b, id)
+	if err != nil {
+		err = fmt.Errorf("cannot check the proof from %s: %w", c.Base(), err)
+	}
+	return b.Country(), opening, err
+}
+
+// openingIn returns what the bundle of a record's subject says of the record.
+func (w *Wallet) openingIn(ctx context.Context, b *proof.Bundle, id registry.ID) (none merkle.Opening, _ error) {
+	if b.Subject == nil {
+		return none, registry.Errorf(registry.Unverifiable, "it is not about %s", id)
+	}
+	checkpoint, err := b.Checkpoint()
+	if err != nil {
+		return none, err
+	}
+
+	// Wallet.Trust expects the bundle of a record.
+	about := *b
+	about.Record = &proof.History{ID: id}
+	trust, err := w.demanded(ctx, &about)
+	if errors.Is(err, ErrNoTrust) {
+		trust, _ = w.Dir.pinned(id) // Prove reports a damaged file
+	} else if err != nil {
+		return none, err
+	}
+
+	if trust.Trust != nil && trust.Names(checkpoint.Origin) {
+		if _, err := proof.Verify(b, trust.Trust, nil, b.Seal.Time.Time()); err != nil {
+			return none, fact.ProofUntrusted.Of(fmt.Errorf("%w (checked against %s)", err, trust.From))
+		}
+	}
+	return openingInMap(id, b.Subject.Map, b.Seal)
+}
+
+// openingLeftIn returns the opening with which a passport last left a country. It is zero if the passport never lived there.
+func openingLeftIn(b *proof.Bundle, country registry.Country) (merkle.Opening, error) {
+	for _, closing := range slices.Backward(b.Record.Closings) {
+		if closedBy(closing) == country {
+			return openingInMap(b.Record.ID, closing.Map, closing.Seal)
+		}
+	}
+	return merkle.Opening{}, nil
+}
+
+func openingInMap(id registry.ID, mapProof proof.Bytes, seal proof.Seal) (merkle.Opening, error) {
+	return merkle.CheckSubject(mapProof, merkle.Hash(seal.Root), merkle.RecordKey(string(id)))
+}
+
+// bundleAtHome follows a passport from a registry to the country in which it lives, and returns its unverified bundle there.
+// The error's kind is Misdirected if it lives in none.
+func bundleAtHome(ctx context.Context, from *client.Client, id registry.ID) (*proof.Bundle, error) {
+	home, err := from.Home(ctx, id)
+	if err != nil {
+		return nil, err
+	}
+	b, _, err := home.Bundle(ctx, id, proof.Query{}, true)
+	return b, err
+}
+
+// isErased reports whether a bundle is of an erased record, which has no history to compare. b may be nil.
+func isErased(b *proof.Bundle) bool {
+	if b == nil {
+		return false
+	}
+	opening, err := openingOf(b)
+	return err == nil && opening.Standing.Record() == merkle.Erased
+}
+
+// hasMove reports whether the history in a passport's present country has the move that a donor has closed, or else the lost
+// move that it repeats.
+func hasMove(home, closed *proof.Bundle) bool {
+	if _, lost := leftBeforeRestore(home, closed); lost || isErased(home) {
+		return true
+	}
+
+	entries := closed.Record.Entries
+	if len(entries) == 0 { // the donor has purged the transfer
+		return slices.ContainsFunc(home.Record.Closings, func(c proof.Closing) bool { return closedBy(c) == closed.Country() })
+	}
+	transfer := entries[len(entries)-1].JWS
+	return slices.ContainsFunc(home.Record.Entries, func(e proof.Entry) bool { return e.JWS == transfer })
+}
