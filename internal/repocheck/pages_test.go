@@ -36,8 +36,8 @@ func TestFirstDayIsShort(t *testing.T) {
 		}
 	}
 
-	if count != 20 {
-		t.Errorf("%s has %d commands: it promises twenty, and must not have more", e2e.FirstDay, count)
+	if count != 21 {
+		t.Errorf("%s has %d commands: it promises twenty-one, and must not have more", e2e.FirstDay, count)
 	}
 }
 
