@@ -22,10 +22,10 @@ plan() {
 planned() { echo "$1=${address[$1]},${web[$1]}"; }
 urls() { local name list=(); for name in "$@"; do list+=("http://${web[$name]}"); done; (IFS=,; echo "${list[*]}"); }
 
-# start_member DIR NAME [flag …]
+# start_member DIR NAME
 start_member() {
   rm -f "$base/$2.ready"
-  "$bin/dcann" serve --config "$1/$2/node.yaml" --ready-file "$base/$2.ready" "${@:3}" >>"$base/$2.log" 2>&1 &
+  "$bin/dcann" serve --config "$1/$2/node.yaml" --ready-file "$base/$2.ready" >>"$base/$2.log" 2>&1 &
   pids[$2]=$!
 }
 
@@ -80,13 +80,6 @@ found() {
   ids=$1/ids
   bench_at "${web[$lead]}" fill -n "$2" --ids "$ids" --accreditation-key "$1/accreditation.pem" --accept "$((100 < $2 ? 100 : $2))" >"$base/report"
   provider=$(field provider <"$base/report")
-}
-
-# end_all NAME …: a node that is stopped first hands leadership over, so all are signalled before any is waited for
-end_all() {
-  local name
-  for name in "$@"; do kill "${pids[$name]}"; done
-  for name in "$@"; do end "$name"; done
 }
 
 # start_etcd: three members of etcd, with nothing in them. Sets etcd_urls, and pids of e1, e2 and e3

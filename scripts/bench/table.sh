@@ -7,18 +7,16 @@ small=${small:-100000}
 . "$repository/scripts/bench/members.sh"
 . "$repository/scripts/bench/kept.sh"
 . "$repository/scripts/bench/gate.sh"
-. "$repository/scripts/bench/changes.sh"
-. "$repository/scripts/bench/bucket.sh"
 
 middle() { whole "$(printf '%s\n' "$@" | median)"; }
 
 # resolves_row IDS WHAT TARGET: the node against the bare handler
 resolves_row() {
   local ours=() bare=() i
-  wrk_run "$http" "$1" uniform 32 "$probe" >/dev/null
+  wrk_run "$http" "$1" 32 "$probe" >/dev/null
   for i in $(seq "$rounds"); do
-    ours+=("$(wrk_run "$http" "$1" uniform 32 "$duration")")
-    bare+=("$(wrk_run "$echo_http" "$1" uniform 32 "$duration")")
+    ours+=("$(wrk_run "$http" "$1" 32 "$duration")")
+    bare+=("$(wrk_run "$echo_http" "$1" 32 "$duration")")
     say "  round $i: ${ours[-1]}/s, bare handler ${bare[-1]}/s"
   done
   row "$2 against a bare handler, 32 connections" "≥ $3" "$(paired ours bare)" \
@@ -66,19 +64,6 @@ measure_batch() {
   (cd "$repository" && "$bin/countries" -binary "$bin/dcann" -cold "$rounds" -n $size) >"$base/report"
   read -r took used <"$base/report"
   row "a cold batch of $size at a resolver in front of ten countries" '≤ 6 s' "$took s" "$used s of processor time, with the nodes'"
-}
-
-measure_restart() {
-  local killed
-  grown "$n"
-  serve_copy
-  restarts "$data" "$ids" KILL
-  killed=$first_read
-  restarts "$data" "$ids" TERM
-  row "restart with $n passports, to the first read" '≤ 2000 ms' "$(whole "$killed") ms" \
-    "after kill -9; $(whole "$first_read") ms after a graceful stop"
-  stop_node KILL
-  rm -rf "$base/copy"
 }
 
 # kill_under_load NAME COMMAND …: kills that member while the command writes, and sets gap to its longest pause in ms
@@ -138,7 +123,7 @@ from_afar() {
 measure_distance() { from_afar "${1:-lookups,contact,batch,loss,commands,audit,lossless,loopback}"; }
 measure_follow() { from_afar "${1:-changes,cache}"; }
 
-[ $# -gt 0 ] || set -- resolves creates gate batch restart failover
+[ $# -gt 0 ] || set -- resolves creates gate batch failover
 for wanted; do
   [[ $wanted =~ ^(distance|follow): ]] || declare -F "measure_$wanted" >/dev/null || usage
 done

@@ -5,10 +5,10 @@ small=${small:-100000}
 
 . "$repository/scripts/bench/kept.sh"
 
-[ $# -gt 0 ] || set -- writes growth erasure latency ${other:+compare}
+[ $# -gt 0 ] || set -- writes growth erasure ${other:+compare}
 for wanted; do
   case $wanted in
-    writes | growth | erasure | latency) ;;
+    writes | growth | erasure) ;;
     compare) [ -n "$other" ] || die 'the row compare needs another dcann: give it with -c' ;;
     *) usage ;;
   esac

@@ -90,15 +90,20 @@ func TestBenchmarkTools(t *testing.T) {
 
 	sample := filepath.Join(t.TempDir(), "created.http")
 	e2e.Run(t, "", nil, proc.Binary(t), "--registry", url, "bench", "write", "--presign", "1", "--sample", sample)
-	checkReference(t, url, all[0], sample)
+	created, err := os.ReadFile(sample)
+	if err != nil || !strings.HasPrefix(string(created), "HTTP/1.1 201 ") || !strings.Contains(string(created), `"position":`) {
+		t.Errorf("write --sample: got %q (%v), want the node's 201", created, err)
+	}
+
+	checkReference(t, url, all[0])
 }
 
 // checkReference starts the benchmarks' baseline, a bare Echo server that replays a node's answers, and compares the two.
-func checkReference(t *testing.T, url, id, sample string) {
+func checkReference(t *testing.T, url, id string) {
 	t.Helper()
 	echo := filepath.Join(t.TempDir(), "echo")
 	e2e.Run(t, "", nil, "go", "build", "-o", echo, "./scripts/bench/echo")
-	reference := e2e.AwaitLog(t, proc.Start(t, exec.Command(echo, "-node", url, "-id", id, "-created", sample)), `(http://\S+)\n`)[1]
+	reference := e2e.AwaitLog(t, proc.Start(t, exec.Command(echo, "-node", url, "-id", id)), `(http://\S+)\n`)[1]
 	wantHeader, want := get(t, url+"/1.0/identifiers/"+id)
 	gotHeader, got := get(t, reference+"/1.0/identifiers/"+id)
 	if got != want {
@@ -109,16 +114,6 @@ func checkReference(t *testing.T, url, id, sample string) {
 		if gotHeader.Get(name) == "" {
 			t.Errorf("the reference lacks the node's header %s", name)
 		}
-	}
-
-	answer, err := http.Post(reference+"/v1/operations", "application/sd-jwt", strings.NewReader("anything~"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer answer.Body.Close()
-
-	if body, err := io.ReadAll(answer.Body); err != nil || answer.StatusCode != 201 || !strings.Contains(string(body), `"position":`) {
-		t.Errorf("the reference answers a write with %d %s %v, want the node's 201", answer.StatusCode, body, err)
 	}
 }
 

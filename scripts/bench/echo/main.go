@@ -2,15 +2,12 @@
 // answers as a node, headers included, without looking anything up. It fetches a sample answer from the node
 // once, at its start.
 //
-//	echo -node http://127.0.0.1:7400 -id did:dcann:xz:b… -created answer.http -listen 127.0.0.1:7499
+//	echo -node http://127.0.0.1:7400 -id did:dcann:xz:b… -listen 127.0.0.1:7499
 //
-// It answers GET /1.0/identifiers/:did with that sample. It answers POST /v1/operations with the sample in
-// the file -created, after reading the body. It prints its address when it is ready, and ends with SIGTERM.
+// It answers GET /1.0/identifiers/:did with that sample. It prints its address when it is ready, and ends with SIGTERM.
 package main
 
 import (
-	"bufio"
-	"bytes"
 	"context"
 	"errors"
 	"flag"
@@ -50,27 +47,17 @@ func run(ctx context.Context, args []string) error {
 	flags := flag.NewFlagSet("echo", flag.ExitOnError)
 	node := flags.String("node", "", "base URL of the node whose answer is copied")
 	id := flags.String("id", "", "the passport whose answer is copied")
-	created := flags.String("created", "", "file with a node's answer to an operation, headers and body")
 	listen := flags.String("listen", "127.0.0.1:0", "address")
 	if err := flags.Parse(args); err != nil {
 		return err
 	}
 
+	resolved, err := fetch(ctx, *node+"/1.0/identifiers/"+*id)
+	if err != nil {
+		return err
+	}
 	e := echo.New()
-	if *id != "" {
-		resolved, err := fetch(ctx, *node+"/1.0/identifiers/"+*id)
-		if err != nil {
-			return err
-		}
-		e.GET("/1.0/identifiers/:did", resolved.serve)
-	}
-	if *created != "" {
-		written, err := read(*created)
-		if err != nil {
-			return err
-		}
-		e.POST("/v1/operations", written.swallow)
-	}
+	e.GET("/1.0/identifiers/:did", resolved.serve)
 
 	listener, err := net.Listen("tcp", *listen)
 	if err != nil {
@@ -104,14 +91,6 @@ func (s *sample) serve(c echo.Context) error {
 	return err
 }
 
-// swallow reads the whole body, as a node must to store it, and then writes the sample.
-func (s *sample) swallow(c echo.Context) error {
-	if _, err := io.ReadAll(c.Request().Body); err != nil {
-		return err
-	}
-	return s.serve(c)
-}
-
 func fetch(ctx context.Context, url string) (*sample, error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {
@@ -123,29 +102,14 @@ func fetch(ctx context.Context, url string) (*sample, error) {
 	if err != nil {
 		return nil, err
 	}
-	return take(answer, http.StatusOK)
-}
-
-func read(path string) (*sample, error) {
-	raw, err := os.ReadFile(path)
-	if err != nil {
-		return nil, err
-	}
-	answer, err := http.ReadResponse(bufio.NewReader(bytes.NewReader(raw)), nil)
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", path, err)
-	}
-	return take(answer, http.StatusCreated)
-}
-
-func take(answer *http.Response, want int) (*sample, error) {
 	defer answer.Body.Close()
+
 	body, err := io.ReadAll(answer.Body)
 	if err != nil {
 		return nil, err
 	}
-	if answer.StatusCode != want {
-		return nil, fmt.Errorf("the node answered %d, expected %d: %.300s", answer.StatusCode, want, body)
+	if answer.StatusCode != http.StatusOK {
+		return nil, fmt.Errorf("the node answered %d, expected 200: %.300s", answer.StatusCode, body)
 	}
 
 	header := http.Header{}

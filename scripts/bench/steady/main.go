@@ -207,7 +207,7 @@ func (r *run) lookupsBesideWrites() error {
 	var writing time.Duration
 	writer.Go(func() error {
 		began := time.Now()
-		_, err := r.node.SubmitAtRate(people.Size, writeRate, func(i int) []byte { return people.Passport(i).Create() })
+		err := r.node.SubmitAtRate(people.Size, writeRate, func(i int) []byte { return people.Passport(i).Create() })
 		writing = time.Since(began)
 		return err
 	})

@@ -70,11 +70,7 @@ func (r *run) erasure() error {
 // removeStrands removes strands all over the state.
 func (r *run) removeStrands() error {
 	count := min(removals, r.grown.Size/2)
-	first, err := r.reserve(count)
-	if err != nil {
-		return err
-	}
-	return r.node.SubmitAll(count, func(i int) []byte { return r.grown.Passport(first + i).Removal() })
+	return r.node.SubmitAll(count, func(i int) []byte { return r.grown.Passport(i).Removal() })
 }
 
 // scrubNow returns when no erasure waits.

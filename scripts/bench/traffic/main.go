@@ -33,16 +33,14 @@ type run struct {
 	rounds                 int
 	duration               time.Duration
 
-	node    *measure.Node
-	grown   *population.Population
-	changed int // the passports of grown below this number have had their second operation
+	node  *measure.Node
+	grown *population.Population
 }
 
 var rows = map[string]func(*run) error{
 	"writes":  (*run).singleWrites,
 	"growth":  (*run).growth,
 	"erasure": (*run).erasure,
-	"latency": (*run).latency,
 	"compare": (*run).compare,
 }
 
@@ -53,7 +51,7 @@ func main() {
 	flag.StringVar(&r.otherProgram, "other", "", "the program to compare it with")
 	flag.StringVar(&r.otherDir, "other-dir", "", "a second copy, for that program")
 	flag.IntVar(&r.rounds, "rounds", 5, "the rounds of the comparison")
-	flag.DurationVar(&r.duration, "duration", 16*time.Minute, "how long the rows writes and latency take")
+	flag.DurationVar(&r.duration, "duration", 16*time.Minute, "how long the row writes takes")
 	flag.Parse()
 	row := rows[flag.Arg(0)]
 	if r.program == "" || r.dir == "" || row == nil || r.rounds < 1 {
@@ -82,16 +80,6 @@ func (r *run) measure(row func(*run) error) (err error) {
 		return fmt.Errorf("%w\n%s", err, r.node.Process.Report())
 	}
 	return nil
-}
-
-// reserve returns the first of count passports that are not changed yet. Their rows are spread over the whole state.
-func (r *run) reserve(count int) (first int, err error) {
-	if r.changed+count > r.grown.Size {
-		return 0, fmt.Errorf("%d grown passports are too few for this duration: raise -n, or lower -d", r.grown.Size)
-	}
-	first = r.changed
-	r.changed += count
-	return first, nil
 }
 
 func report(what, target, measured, details string) {

@@ -3,27 +3,18 @@ package main
 import (
 	"fmt"
 	"syscall"
-	"time"
 )
-
-func writesIn(duration time.Duration) int { return max(1, int(writeRate*duration.Seconds())) }
-
-// changeOneByOne replaces a key of count passports, at writeRate. It returns the latencies.
-func (r *run) changeOneByOne(count int) ([]time.Duration, error) {
-	first, err := r.reserve(count)
-	if err != nil {
-		return nil, err
-	}
-	return r.node.SubmitAtRate(count, writeRate, func(i int) []byte { return r.grown.Passport(first + i).Change() })
-}
 
 // singleWrites reports the bytes that a node writes for one change. A node flushes every two minutes, and compacts after four
 // flushes. So the duration should be a multiple of eight minutes.
 func (r *run) singleWrites() error {
-	count := writesIn(r.duration)
+	count := max(1, int(writeRate*r.duration.Seconds()))
+	if count > r.grown.Size {
+		return fmt.Errorf("%d grown passports are too few for this duration: raise -n, or lower -d", r.grown.Size)
+	}
+
 	c, err := r.node.CostOf(count, func() error {
-		_, err := r.changeOneByOne(count)
-		return err
+		return r.node.SubmitAtRate(count, writeRate, func(i int) []byte { return r.grown.Passport(i).Change() })
 	})
 	if err != nil {
 		return err

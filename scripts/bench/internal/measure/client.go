@@ -81,9 +81,8 @@ func firstRefusal(answer []byte) []byte {
 	return nil
 }
 
-// SubmitAtRate sends each operation in a request of its own. It returns their latencies, from the time when each was due.
-func (c *client) SubmitAtRate(count, perSecond int, operation func(i int) []byte) ([]time.Duration, error) {
-	latencies := make([]time.Duration, count)
+// SubmitAtRate sends each operation in a request of its own.
+func (c *client) SubmitAtRate(count, perSecond int, operation func(i int) []byte) error {
 	senders, ctx := errgroup.WithContext(context.Background())
 	senders.SetLimit(maxConnections)
 
@@ -94,11 +93,10 @@ func (c *client) SubmitAtRate(count, perSecond int, operation func(i int) []byte
 		time.Sleep(time.Until(due))
 		senders.Go(func() error {
 			_, err := c.post(wire.PathOperations, wire.TypeOperation, operation(i))
-			latencies[i] = time.Since(due)
 			return err
 		})
 	}
-	return latencies, senders.Wait()
+	return senders.Wait()
 }
 
 // Metric returns the value of a metric without labels.

@@ -20,7 +20,6 @@ import (
 type Node struct {
 	program   string
 	dir       string
-	flags     []string
 	MemoryMiB int64         // 0 if there is no limit
 	group     *cgroup.Group // nil if there is no limit
 
@@ -28,10 +27,9 @@ type Node struct {
 	*client
 }
 
-// StartNode serves the registry in dir, with further flags of dcann serve. If this user cannot limit memory, it says so, and goes on
-// without a limit.
-func StartNode(program, dir string, memoryMiB int64, flags ...string) (*Node, error) {
-	n := &Node{program: program, dir: dir, flags: flags}
+// StartNode serves the registry in dir. If this user cannot limit memory, it says so, and goes on without a limit.
+func StartNode(program, dir string, memoryMiB int64) (*Node, error) {
+	n := &Node{program: program, dir: dir}
 	if err := cgroup.Evict(n.Path("data")); err != nil {
 		return nil, err
 	}
@@ -67,7 +65,7 @@ func (n *Node) Start() (err error) {
 		command = n.group.Command
 	}
 	args := []string{"serve", "--dev", "--data", n.Path("data"), "--http", "127.0.0.1:0", "--ready-file", readyFile}
-	n.Process, err = proc.Launch(command(n.program, append(args, n.flags...)...))
+	n.Process, err = proc.Launch(command(n.program, args...))
 	if err != nil {
 		return err
 	}
