@@ -31,6 +31,9 @@ from_readme() {
   "${prefix[@]}" bash -c "$command ${*:2}"
 }
 
+# packages_with PREFIX lists the packages whose tests have a function that begins with PREFIX.
+packages_with() { files '*_test.go' | xargs grep -l "^func $1" | xargs -n1 dirname | sort -u; }
+
 # isolated COMMAND... keeps the networks and mounts of a command from the suites beside it.
 isolated() { unshare --mount --net sh -c 'ip link set lo up && exec "$@"' sh "$@"; }
 
@@ -233,26 +236,38 @@ whole_programs() {
   short_programs
   suite programs
   scripts/federation.sh --once
-  small_benchmarks
 }
 
-# At this size the figures mean nothing.
-small_benchmarks() {
+# At these sizes the figures mean nothing.
+whole_benchmarks() {
+  go_benchmarks
   go run ./scripts/countries -bench -n 500 -round 1s
   local kept
   kept=$(mktemp -d)
   go build -o "$kept/dcann" ./cmd/dcann
   local tiny=(-d 1 -r 1 -b "$kept/dcann" -k "$kept")
-  scripts/bench.sh -n 2000 -s 1000 "${tiny[@]}" 2>&1 | tail -n 20
-  rm -rf "$kept"/large* "$kept/filled"
-  scripts/bench.sh --cluster -n 2000 -s 500 -l 1 "${tiny[@]}" 2>&1 | tail -n 25
-  scripts/bench.sh --table -n 1000 -s 100 -l 1 "${tiny[@]}" 2>&1 | tail -n 12
-  scripts/bench.sh --table -n 1000 -s 100 "${tiny[@]}" changes replay bucket 2>&1 | tail -n 13
+  scripts/bench.sh --table -s 100 -l 1 "${tiny[@]}" 2>&1 | tail -n 12
   scripts/bench.sh --size -n 1000 -s 100 "${tiny[@]}" 2>&1 | tail -n 8
   scripts/bench.sh --traffic -n 1000 -s 100 -c "$kept/dcann" "${tiny[@]}" 2>&1 | tail -n 14
   go test -tags e2e ./internal/e2e/programs -run '^$' -bench Customers -dcann "$kept/dcann" -customers 40 -phase 1s
   DCANN=$kept/dcann scripts/coalition.sh 4 80
   rm -rf "$kept"
+}
+
+# go_benchmarks runs each Go benchmark outside internal/e2e once. One without a setting for its size shrinks with -short.
+go_benchmarks() {
+  local package size failed=()
+  for package in $(packages_with Benchmark | grep -v ^internal/e2e/); do
+    case $package in
+      internal/apps/connector/api) size=(-customers 4 -file-kib 64) ;;
+      internal/apps/connector/news) size=(-others 100) ;;
+      node/auditor | registry/state/trees) size=(-subjects 2000) ;;
+      *) size=() ;;
+    esac
+    DCANN_BENCH_PASSPORTS=1000 go test -tags e2e "./$package" -run '^$' -bench . -benchtime 1x -short "${size[@]}" ||
+      failed+=("a benchmark of $package has failed")
+  done
+  [ ${#failed[@]} = 0 ] || fail "${failed[@]}"
 }
 
 # The release. Both forms test the last commit.
@@ -278,8 +293,6 @@ whole_fuzz_long() {
   fuzz "${FUZZTIME:-100000x}"
 }
 
-fuzzed_packages() { files '*_test.go' | xargs grep -l '^func Fuzz' | xargs -n1 dirname | sort -u; }
-
 # go test -fuzz would instrument all libraries too, and so compile them once more.
 instrumented='-gcflags=github.com/dcann/dcann/...=-dwarf=false -d=libfuzzer'
 
@@ -287,7 +300,7 @@ instrumented='-gcflags=github.com/dcann/dcann/...=-dwarf=false -d=libfuzzer'
 # One binary for each package: go test would link it again for every target.
 fuzz() {
   local package target targets=0 failed=()
-  for package in $(fuzzed_packages); do
+  for package in $(packages_with Fuzz); do
     go test -c -tags e2e "$instrumented" -o "$work/fuzz.test" "./$package"
     while read -r target; do
       if ! (cd "$package" && "${prefix[@]}" "$work/fuzz.test" -test.run '^$' -test.fuzz "^$target\$" -test.fuzztime "$1" \

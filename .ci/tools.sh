@@ -230,10 +230,9 @@ tools_of() {
       need_networks
       need_stores
       ;;
-    programs)
-      [ "$form" = whole ] || return 0
-      need wrk=wrk etcd=etcd-server age=age /usr/bin/time=time pg_createcluster=postgresql
-      need_node
+    programs) [ "$form" = short ] || need_node ;;
+    benchmarks)
+      need wrk=wrk etcd=etcd-server rclone=rclone pg_createcluster=postgresql
       need_nginx
       need_conda minio "minio-server=$minio_version"
       ;;

@@ -27,8 +27,15 @@ import (
 // BenchmarkAcceptAbroad has a provider of xa accept 1,000 strands in xz with dcann strand accept: -benchtime 1x. It counts the
 // bodies of all requests to xz, refused ones too. The reference is the size of the provider's bundle.
 func BenchmarkAcceptAbroad(b *testing.B) {
-	const strands, targetBytes = 1000, 8000
-	for _, operations := range []int{1, 300} {
+	const targetBytes = 8000
+	strands := 1000
+	histories := []int{1, 300}
+	if testing.Short() {
+		strands = 50
+		histories = []int{3}
+	}
+
+	for _, operations := range histories {
 		b.Run(fmt.Sprint("operations=", operations), func(b *testing.B) {
 			l := &listBench{B: b, dir: b.TempDir()}
 			nodes := l.startCountries("xa", "xz")
@@ -51,12 +58,12 @@ func BenchmarkAcceptAbroad(b *testing.B) {
 			defer counter.Close()
 
 			l.runLine("strand accept --registry %s --key sign.pem --id shop %s", counter.URL, list)
-			each := float64(sent.Swap(0)) / strands
+			each := float64(sent.Swap(0)) / float64(strands)
 			l.runLine("strand accept --registry %s --key sign.pem --id shop %s", counter.URL, list)
 
 			b.ReportMetric(0, "ns/op")
 			b.ReportMetric(each, "B/acceptance")
-			b.ReportMetric(float64(sent.Load())/strands, "B/unchanged-row")
+			b.ReportMetric(float64(sent.Load())/float64(strands), "B/unchanged-row")
 			b.ReportMetric(float64(len(bundle)), "B/bundle")
 			if each > targetBytes {
 				b.Errorf("an acceptance sent %.0f bytes on average, want at most %d", each, targetBytes)

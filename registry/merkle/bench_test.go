@@ -21,6 +21,7 @@ type benchMap struct {
 
 // benchMaps builds the map of each size on first use.
 var benchMaps = map[int]func() *benchMap{
+	1e4: sync.OnceValue(func() *benchMap { return newBenchMap(1e4) }),
 	1e6: sync.OnceValue(func() *benchMap { return newBenchMap(1e6) }),
 	1e7: sync.OnceValue(func() *benchMap { return newBenchMap(1e7) }),
 }
@@ -42,8 +43,13 @@ func newBenchMap(n int) *benchMap {
 	return f
 }
 
-// forEachSize runs a benchmark on a map of one million subjects and, with -ten, of ten million.
+// forEachSize runs a benchmark on a map of one million subjects and, with -ten, of ten million. With -short, it uses one small map.
 func forEachSize(b *testing.B, run func(b *testing.B, f *benchMap)) {
+	if testing.Short() {
+		run(b, benchMaps[1e4]())
+		return
+	}
+
 	for _, n := range []int{1e6, 1e7} {
 		b.Run(fmt.Sprintf("%dM", n/1e6), func(b *testing.B) {
 			if n > 1e6 && !*ten {

@@ -22,6 +22,8 @@ import (
 	"testing"
 	"time"
 
+	"golang.org/x/net/webdav"
+
 	"github.com/dcann/dcann/internal/testkit/gatetest"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
@@ -31,13 +33,21 @@ import (
 	"github.com/dcann/dcann/resolver/gate/upstream"
 )
 
-// These benchmarks ignore b.N: run them with -benchtime 1x. scripts/bench/README.md has their results.
+// These benchmarks ignore b.N: run them with -benchtime 1x. scripts/bench/README.md has their targets.
 // Clients and servers share the process, and speak HTTP over loopback.
 
 const (
 	rounds  = 7
 	clients = 64
 )
+
+// benchSize returns full, or tiny with -short. A short run only shows that a benchmark works.
+func benchSize(full, tiny int) int {
+	if testing.Short() {
+		return tiny
+	}
+	return full
+}
 
 // rate runs do(0) to do(n-1) from all clients, and returns how many it does in a second.
 func rate(n int, do func(i int)) float64 {
@@ -107,12 +117,8 @@ func plainFiles(b *testing.B, size int) string {
 	}
 	files := http.FileServer(http.Dir(dir))
 	return serve(b, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.Method == http.MethodGet {
-			r.URL.Path = "/f.json"
-			files.ServeHTTP(w, r)
-		} else if r.Method != http.MethodPut {
-			w.WriteHeader(http.StatusMethodNotAllowed)
-		}
+		r.URL.Path = "/f.json"
+		files.ServeHTTP(w, r)
 	}))
 }
 
@@ -122,10 +128,11 @@ func BenchmarkRead(b *testing.B) {
 		name           string
 		size, requests int
 	}{
-		{name: "1KB", size: 1000, requests: 20_000},
-		{name: "10MB", size: 10_000_000, requests: 128},
+		{name: "1KB", size: 1000, requests: benchSize(20_000, 20)},
+		{name: "10MB", size: 10_000_000, requests: benchSize(128, 1)},
 	} {
 		measure := func(b *testing.B, s *scene, reference string) {
+			s.noError(s.put("f.json", string(make([]byte, c.size))))
 			token := must(s.shopSession(s.giveGrant(nil)).Token(b.Context())).AccessToken
 			fromGate := func(int) { s.fetch(s.vault.URL+s.path+"/f.json", token) }
 			fromReference := func(int) { s.fetch(reference+"/f.json", "") }
@@ -136,16 +143,15 @@ func BenchmarkRead(b *testing.B) {
 
 		b.Run("files/"+c.name, func(b *testing.B) {
 			s := sceneIn(gatetest.New(b), nil)
-			s.noError(s.put("f.json", string(make([]byte, c.size))))
 			measure(b, s, plainFiles(b, c.size))
 		})
 
 		b.Run("upstream/"+c.name, func(b *testing.B) {
-			behind := plainFiles(b, c.size)
+			behind := serve(b, &webdav.Handler{FileSystem: webdav.NewMemFS(), LockSystem: webdav.NewMemLS()})
 			s := sceneIn(gatetest.New(b), func(c *gate.Config) { c.Upstream = must(upstream.New(behind+"/", upstream.Options{})) })
 			proxy := httputil.NewSingleHostReverseProxy(must(url.Parse(behind)))
 			proxy.Transport = &http.Transport{MaxIdleConnsPerHost: clients}
-			measure(b, s, serve(b, proxy))
+			measure(b, s, serve(b, proxy)+"/"+s.path)
 		})
 	}
 }
@@ -196,20 +202,22 @@ func (s *scene) readers(n int) []reader {
 
 // BenchmarkFirstRead measures the first read under each grant, which has to store a receipt.
 func BenchmarkFirstRead(b *testing.B) {
-	const n = 3000
+	n := benchSize(3000, 10)
 	s := sceneIn(gatetest.New(b), unlimited)
 	reference := plainFiles(b, 1000)
 	all := s.readers(n * (rounds + 1))
 	firstReads := func(round int) float64 {
 		return rate(n, func(i int) { s.fetch(all[round*n+i].address, all[round*n+i].token) })
 	}
-	plainReads := func(int) float64 { return rate(20_000, func(int) { s.fetch(reference+"/f.json", "") }) }
+	plainReads := func(int) float64 {
+		return rate(benchSize(20_000, 20), func(int) { s.fetch(reference+"/f.json", "") })
+	}
 	compare(b, firstReads, plainReads)
 }
 
 // BenchmarkToken counts the processor time of the handler and of its store. Requests are made beforehand.
 func BenchmarkToken(b *testing.B) {
-	const n = 3000
+	n := benchSize(3000, 200)
 	s := sceneIn(gatetest.New(b), nil)
 	scope := vault.ScopeOf(s.giveGrant(nil).Name)
 	public, private, _ := ed25519.GenerateKey(nil)
@@ -219,7 +227,7 @@ func BenchmarkToken(b *testing.B) {
 	perProcessorSecond := func(do func(int)) float64 {
 		before := processorTime(b)
 		rate(n, do)
-		return n / (processorTime(b) - before).Seconds()
+		return float64(n) / (processorTime(b) - before).Seconds()
 	}
 
 	compare(b, func(int) float64 {
@@ -251,16 +259,17 @@ func BenchmarkMillionGrants(b *testing.B) {
 		c.Rows = rows
 	})
 
-	few := small.readers(1000)
-	many := large.readers(1000)
+	deposited := benchSize(1000, 10)
+	few := small.readers(deposited)
+	many := large.readers(deposited)
 	for _, r := range many {
 		large.fetch(r.address, r.token)
 	}
-	const sample = 50_000
+	sample := benchSize(50_000, 50)
 	tokenOf := func(i int) string { return many[i%len(many)].token }
-	tokens := must(large.vault.Gate.CopyGrants(b.Context(), 1_000_000-len(many), sample, tokenOf))
+	tokens := must(large.vault.Gate.CopyGrants(b.Context(), benchSize(1_000_000, 1000)-deposited, sample, tokenOf))
 	for i, token := range tokens {
-		many = append(many, reader{many[i%1000].address, token})
+		many = append(many, reader{many[i%deposited].address, token})
 	}
 	large.noError(large.vault.Gate.Close())
 	large.noError(rows.Close())
@@ -276,7 +285,7 @@ func BenchmarkMillionGrants(b *testing.B) {
 	reading := func(s *scene, all []reader) func(int) float64 {
 		rate(len(all), func(i int) { s.fetch(all[i].address, all[i].token) })
 		return func(int) float64 {
-			return rate(20_000, func(int) {
+			return rate(benchSize(20_000, 20), func(int) {
 				r := all[rand.N(len(all))]
 				s.fetch(r.address, r.token)
 			})
@@ -298,7 +307,7 @@ func (zeros) Read(b []byte) (int, error) {
 
 // BenchmarkLargeFile reports the most anonymous memory of the process while 2 GB go in and come out.
 func BenchmarkLargeFile(b *testing.B) {
-	const size = 2_000_000_000
+	size := int64(benchSize(2_000_000_000, 2_000_000))
 	s := sceneIn(gatetest.New(b), nil)
 	shop := s.shopSession(s.giveGrant(nil))
 	debug.FreeOSMemory()

@@ -20,7 +20,7 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage/dir"
 )
 
-// These benchmarks compare two cases by turns: run them with -benchtime 1x. scripts/bench/README.md has their results.
+// These benchmarks compare two cases by turns: run them with -benchtime 1x. scripts/bench/README.md has their targets.
 
 // costs has the measurements of one case, by unit.
 type costs map[string][]float64
@@ -94,13 +94,14 @@ func (v oldVault) restore() string {
 	defer journal.Close()
 
 	done := must(gate.Restore(v.Context(), bytes.NewReader(v.backup), rows, nil, journal))
-	v.equal("replayed", done.Replayed, done.Customers/1000)
+	v.equal("replayed", done.Replayed, (done.Customers+999)/1000)
 	return path
 }
 
 // BenchmarkOldGateRestore compares the restores of two vaults, of which one is ten times as large.
 func BenchmarkOldGateRestore(b *testing.B) {
-	vaults := [2]oldVault{newOldVault(b, 10_000, 100_000), newOldVault(b, 100_000, 1_000_000)}
+	customers := benchSize(10_000, 100)
+	vaults := [2]oldVault{newOldVault(b, customers, 10*customers), newOldVault(b, 10*customers, 100*customers)}
 	cases := [2]costs{{}, {}}
 	for range 3 {
 		for i, v := range vaults {
@@ -112,7 +113,7 @@ func BenchmarkOldGateRestore(b *testing.B) {
 
 // BenchmarkOldGateFirstStart compares the first start after a restore with the next one.
 func BenchmarkOldGateFirstStart(b *testing.B) {
-	v := newOldVault(b, 1000, 1_000_000)
+	v := newOldVault(b, 1000, benchSize(1_000_000, 1000))
 	restored := must(os.ReadFile(v.restore()))
 	ordinary := costs{}
 	first := costs{}
@@ -161,7 +162,7 @@ func vaultWithFiles(b *testing.B, files int) *gate.Gate {
 
 // BenchmarkOldGateErase compares the calls of "dcann gate customer erase" at gates with 5,000 and 500,000 files.
 func BenchmarkOldGateErase(b *testing.B) {
-	gates := [2]*gate.Gate{vaultWithFiles(b, 5000), vaultWithFiles(b, 500_000)}
+	gates := [2]*gate.Gate{vaultWithFiles(b, benchSize(5000, 1000)), vaultWithFiles(b, benchSize(500_000, 2000))}
 	cases := [2]costs{{}, {}}
 	for customer := range rounds {
 		for i, g := range gates {

@@ -342,12 +342,12 @@ func BenchmarkListMonth(b *testing.B) {
 		}))
 		shop := s.shopSession(s.giveGrant(limitToShapes))
 		return func(int) float64 {
-			return rate(2000, func(i int) {
+			return rate(benchSize(2000, 20), func(i int) {
 				if n := len(must(shop.FilesWithPrefix(b.Context(), s.path, "purchase/"+month(i*7919%files)+"."))); n != 10 {
 					b.Errorf("the month has %d files, want 10", n)
 				}
 			})
 		}
 	}
-	compare(b, lister(50_000), lister(500))
+	compare(b, lister(benchSize(50_000, 1000)), lister(500))
 }

@@ -227,7 +227,12 @@ func TestLongFreelistSurvivesCrashAndClose(t *testing.T) {
 // BenchmarkRows compares a million rows with a thousand, and 64 writers with one.
 func BenchmarkRows(b *testing.B) {
 	key := func(i int) string { return fmt.Sprintf("grant/%050d", i) }
-	for _, n := range []int{1000, 1_000_000} {
+	sizes := []int{1000, 1_000_000}
+	if testing.Short() {
+		sizes = sizes[:1]
+	}
+
+	for _, n := range sizes {
 		dir := b.TempDir()
 		s := open(b, dir)
 		for from := 0; from < n; from += 20_000 {
