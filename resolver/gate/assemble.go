@@ -97,13 +97,12 @@ func (g *Gate) assembleCustomers() {
 		Deleter: deleter, Orphans: g.orphans, Cleanup: cleanup, Now: now}
 
 	g.meter = accounts.NewMeter(s, now)
-	g.customers = &Customers{store: s, invitations: invitations, meter: g.meter, parties: g.parties, trash: g.trash,
-		orphans: g.orphans, eraser: eraser, now: now, readOnly: rows.ReadOnly(c.ReadOnly)}
-
 	g.maintenance = &maintenance.Sweeper{Store: s, Deleter: deleter, Journal: g.journal, Provider: g.provider,
 		Grants: g.grants, Trash: g.trash, Places: g.places, Eraser: eraser, Meter: g.meter, Cleanup: cleanup,
 		Retention: &grants.Retention{Store: s, Now: now, Keep: c.KeepGrants}, Now: now}
-	eraser.RunJobs = g.maintenance.RunJobs
+
+	g.customers = &Customers{store: s, invitations: invitations, meter: g.meter, parties: g.parties, trash: g.trash,
+		orphans: g.orphans, eraser: eraser, maintenance: g.maintenance, now: now, readOnly: rows.ReadOnly(c.ReadOnly)}
 }
 
 func (g *Gate) assembleRouter() {

@@ -13,6 +13,7 @@ import (
 	"github.com/dcann/dcann/resolver/gate/internal/accounts"
 	"github.com/dcann/dcann/resolver/gate/internal/erase"
 	"github.com/dcann/dcann/resolver/gate/internal/files"
+	"github.com/dcann/dcann/resolver/gate/internal/maintenance"
 	"github.com/dcann/dcann/resolver/gate/internal/parties"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 	"github.com/dcann/dcann/resolver/gate/internal/trash"
@@ -34,6 +35,7 @@ type Customers struct {
 	trash       *trash.Bin
 	orphans     *files.Orphans
 	eraser      *erase.Eraser
+	maintenance *maintenance.Sweeper
 	now         func() time.Time
 	readOnly    rows.ReadOnly
 }

@@ -2,6 +2,7 @@ package gate
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/dcann/dcann/registry"
@@ -23,8 +24,7 @@ type Erased struct {
 //
 // Erase searches the whole vault before it returns. For a large vault, use BeginErase.
 func (cs *Customers) Erase(ctx context.Context, passport registry.ID) (known bool, _ error) {
-	const searchNow = true
-	done, err := cs.eraser.Erase(ctx, passport, searchNow)
+	done, err := cs.eraseAndSearch(ctx, passport)
 	if err == nil && done.Held != nil {
 		err = fmt.Errorf("the customer's files are still in the bucket: %w", done.Held)
 	}
@@ -35,11 +35,65 @@ func (cs *Customers) Erase(ctx context.Context, passport registry.ID) (known boo
 // customer's orphans, invitations and other remains to the background, where one pass serves all waiting erasures.
 func (cs *Customers) BeginErase(ctx context.Context, passport registry.ID) (Erased, error) {
 	small, _ := cs.SearchesAtOnce(ctx) // a bucket that is down must not keep her grants alive
-	done, err := cs.eraser.Erase(ctx, passport, small)
-	return Erased(done), err
+	if small {
+		return cs.eraseAndSearch(ctx, passport)
+	}
+	return cs.eraseAndQueue(ctx, passport)
 }
 
 // SearchesAtOnce reports whether the vault is so small that a search of it takes no noticeable time.
 func (cs *Customers) SearchesAtOnce(ctx context.Context) (bool, error) {
 	return cs.orphans.IsSmall(ctx)
+}
+
+// eraseAndSearch erases a customer, and searches the whole vault for her remains.
+func (cs *Customers) eraseAndSearch(ctx context.Context, passport registry.ID) (Erased, error) {
+	known, err := cs.eraser.Erase(ctx, passport)
+	if err != nil {
+		return Erased{Known: known}, err
+	}
+
+	if !known {
+		hasOrphans, err := cs.eraser.HasOrphans(ctx, passport)
+		if err != nil {
+			return Erased{}, err
+		}
+		if hasOrphans {
+			known = true
+			if err := cs.eraser.QueueOrphans(ctx, passport); err != nil {
+				return Erased{Known: true}, err
+			}
+		}
+	}
+
+	held := cs.eraser.Hold(ctx)
+
+	// Each of these steps is useful even if an earlier one has failed.
+	failures := []error{cs.parties.Forget(passport)}
+	failures = append(failures, cs.maintenance.RunJobs(ctx)) // deletes her blobs
+	if held == nil {
+		failures = append(failures, cs.eraser.CleanFiles(ctx))
+	}
+	failures = append(failures, cs.eraser.CleanRows(ctx))
+	return Erased{Known: known, Held: held}, errors.Join(failures...)
+}
+
+// eraseAndQueue erases a customer, and leaves the search for her remains to the background.
+func (cs *Customers) eraseAndQueue(ctx context.Context, passport registry.ID) (Erased, error) {
+	known, err := cs.eraser.Erase(ctx, passport)
+	if err != nil {
+		return Erased{Known: known}, err
+	}
+
+	if !known {
+		if err := cs.eraser.QueueOrphans(ctx, passport); err != nil {
+			return Erased{}, err
+		}
+	}
+
+	held := cs.eraser.Hold(ctx)
+
+	forgetErr := cs.parties.Forget(passport)
+	jobsErr := cs.maintenance.RunJobs(ctx) // deletes her blobs
+	return Erased{Known: known, Searching: true, Held: held}, errors.Join(forgetErr, jobsErr)
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/dcann/dcann/resolver/gate/internal/trash"
 )
 
-// Eraser erases customers at the provider's request, and finishes an erase that has failed.
+// Eraser has the steps of an erase, and finishes an erase that has failed. gate.Customers takes the steps in their order.
 type Eraser struct {
 	Store    rows.Store
 	Parties  *parties.Resolver
@@ -27,65 +27,20 @@ type Eraser struct {
 	Orphans  *files.Orphans
 	Cleanup  *Cleanup
 	Now      func() time.Time
-	RunJobs  func(context.Context) error // runs the jobs that are due, which delete the customer's blobs
 }
 
-// Result converts to gate.Erased, which explains its fields.
-type Result struct {
-	Known     bool
-	Searching bool
-	Held      error
-}
-
-// Erase erases a customer. Without searchNow, it leaves the search for the customer's remains to the background.
-func (er *Eraser) Erase(ctx context.Context, passport registry.ID, searchNow bool) (done Result, _ error) {
-	deleter := er.Deleter.OnRequest()
-
+// Erase blocks a customer, ends her grants, and removes her rows and her folders at an upstream. It leaves jobs that delete
+// her blobs, and queues the search for her remains. known is false if the store has no such customer.
+func (er *Eraser) Erase(ctx context.Context, passport registry.ID) (known bool, _ error) {
 	err := er.MarkErasing(ctx, passport)
-	switch {
-	case err == nil:
-		done.Known = true
-		err = er.finishErase(ctx, deleter, passport)
-	case errors.Is(err, vault.NotFound):
-		done.Known, err = er.eraseUnknown(ctx, passport, searchNow)
+	if errors.Is(err, vault.NotFound) {
+		return false, nil
 	}
 	if err != nil {
-		return done, err
+		return false, err
 	}
 
-	// Blobs are deleted by jobs, which a copy holds back. At an upstream, the operator's request deletes directly.
-	done.Held = deleter.Hold(ctx)
-	done.Searching = !searchNow
-
-	failures := []error{er.Parties.Forget(passport)}
-	failures = append(failures, er.RunJobs(ctx))
-	if searchNow && done.Held == nil {
-		failures = append(failures, er.Cleanup.with(deleter).Finish(ctx, rows.PrefixErasedFiles))
-	}
-	if searchNow {
-		failures = append(failures, er.Cleanup.Finish(ctx, rows.PrefixErasedRows))
-	}
-	return done, errors.Join(failures...)
-}
-
-// eraseUnknown queues the search for the orphans of a passport that the store does not know, as after a rollback. With
-// searchNow it reports whether there are any.
-func (er *Eraser) eraseUnknown(ctx context.Context, passport registry.ID, searchNow bool) (found bool, _ error) {
-	if searchNow {
-		orphans, err := er.Orphans.Find(ctx, files.Origin{Provider: er.Provider.ID, Customer: rows.PassportAlias(passport)}.Matches)
-		if errors.Is(err, errors.ErrUnsupported) {
-			return false, nil
-		}
-		if len(orphans) == 0 {
-			return false, err
-		}
-		found = true
-	}
-
-	return found, er.Store.Update(ctx, passport, func(t *rows.Txn) error {
-		Queue(t, rows.PrefixErasedFiles, Waiting{Customer: rows.PassportAlias(passport)}, er.Now())
-		return nil
-	})
+	return true, er.removeData(ctx, er.Deleter.OnRequest(), passport)
 }
 
 // MarkErasing blocks a customer, and writes her erase to the journal.
@@ -102,8 +57,10 @@ func (er *Eraser) MarkErasing(ctx context.Context, passport registry.ID) error {
 		if a.BlockAct != 0 {
 			journal.RecordEntry(t, passport, now, journal.Entry{Kind: journal.EntryUnblock, Subject: rows.Alias(string(passport))})
 		}
-		period := accounts.ReadCustomer(t, passport).Alias(passport)
-		counter := journal.RecordEntry(t, passport, now, journal.Entry{Kind: journal.EntryErase, Subject: period})
+
+		// This alias changes if she joins again, so a replay of the entry does not erase her new data.
+		alias := accounts.ReadCustomer(t, passport).Alias(passport)
+		counter := journal.RecordEntry(t, passport, now, journal.Entry{Kind: journal.EntryErase, Subject: alias})
 
 		a.Blocked = true
 		a.Erasing = true
@@ -115,13 +72,8 @@ func (er *Eraser) MarkErasing(ctx context.Context, passport registry.ID) error {
 	})
 }
 
-// Resume is the job that finishes an erase after a failure.
-func (er *Eraser) Resume(ctx context.Context, passport registry.ID) error {
-	return er.finishErase(ctx, er.Deleter, passport)
-}
-
-// finishErase removes the data of a customer whom Erase has marked as erasing. For any other passport it does nothing.
-func (er *Eraser) finishErase(ctx context.Context, deleter *files.Deleter, passport registry.ID) error {
+// removeData ends the grants and removes the data of a customer who is marked as erasing. For any other passport it does nothing.
+func (er *Eraser) removeData(ctx context.Context, deleter *files.Deleter, passport registry.ID) error {
 	var a rows.Account
 	var ownPlaces []rows.Place
 	err := er.Store.View(ctx, func(t *rows.Txn) error {
@@ -152,4 +104,45 @@ func (er *Eraser) finishErase(ctx context.Context, deleter *files.Deleter, passp
 		return err
 	}
 	return er.Parties.Forget(passport)
+}
+
+// HasOrphans searches the whole file storage for orphans of a passport. A storage that cannot be listed has none.
+func (er *Eraser) HasOrphans(ctx context.Context, passport registry.ID) (bool, error) {
+	origin := files.Origin{Provider: er.Provider.ID, Customer: rows.PassportAlias(passport)}
+	orphans, err := er.Orphans.Find(ctx, origin.Matches)
+	if errors.Is(err, errors.ErrUnsupported) {
+		return false, nil
+	}
+	if len(orphans) > 0 { // also if the search has failed later
+		return true, nil
+	}
+	return false, err
+}
+
+// QueueOrphans queues the deletion of a passport's orphans. A passport that the store does not know can have orphans, as
+// after a rollback.
+func (er *Eraser) QueueOrphans(ctx context.Context, passport registry.ID) error {
+	return er.Store.Update(ctx, passport, func(t *rows.Txn) error {
+		Queue(t, rows.PrefixErasedFiles, Waiting{Customer: rows.PassportAlias(passport)}, er.Now())
+		return nil
+	})
+}
+
+// Hold returns why the files of an erased customer cannot be deleted now, or nil. Blobs are deleted by jobs, which a copy of
+// the gate holds back. At an upstream, the provider's request deletes directly.
+func (er *Eraser) Hold(ctx context.Context) error { return er.Deleter.OnRequest().Hold(ctx) }
+
+// CleanFiles deletes the orphans of all erased customers now.
+func (er *Eraser) CleanFiles(ctx context.Context) error {
+	return er.Cleanup.with(er.Deleter.OnRequest()).Finish(ctx, rows.PrefixErasedFiles)
+}
+
+// CleanRows removes the remains of all erased customers from the store now.
+func (er *Eraser) CleanRows(ctx context.Context) error {
+	return er.Cleanup.Finish(ctx, rows.PrefixErasedRows)
+}
+
+// Resume is the job that finishes an erase after a failure.
+func (er *Eraser) Resume(ctx context.Context, passport registry.ID) error {
+	return er.removeData(ctx, er.Deleter, passport)
 }
