@@ -78,7 +78,7 @@ func (o *restoreOptions) run(a *cli.Session, c *cobra.Command, args []string) er
 	return runRestore(c.Context(), a, o, config)
 }
 
-// complete checks the flags, and returns the node's settings. They are zero for a plan or a rehearsal without --config.
+// complete checks the flags, and returns the node's settings. They are zero for a plan or a rehearsal without a node's file.
 func (o *restoreOptions) complete(a *cli.Session, c *cobra.Command, args []string) (config node.Config, err error) {
 	if err := o.rehearsal.Check(a); err != nil {
 		return config, err
@@ -90,8 +90,8 @@ func (o *restoreOptions) complete(a *cli.Session, c *cobra.Command, args []strin
 
 	onlyReads := o.rehearsal.Wanted() || o.choice.PlanOnly
 	switch {
-	case onlyReads && o.config == "":
-		o.input.Settings, err = process.ReadBackupSettings(a, "")
+	case onlyReads && (o.config == "" || process.HasOnlyBackupSettings(o.config)):
+		o.input.Settings, err = process.ReadBackupSettings(a, o.config)
 	case f.Changed("config"):
 		config, o.input.Settings, err = serve.SettingsOf(a, o.config)
 	default:

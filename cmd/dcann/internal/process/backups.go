@@ -69,6 +69,17 @@ func BackupSettingsIn(path string) (map[string]string, error) {
 	return texts, err
 }
 
+// HasOnlyBackupSettings tells the file of a machine that only rehearses from that of a server.
+func HasOnlyBackupSettings(path string) bool {
+	values, err := readFile(path)
+	for name := range values {
+		if !strings.HasPrefix(name, "backup") {
+			return false
+		}
+	}
+	return err == nil
+}
+
 func readBackupValues(path string) (map[string]setting, error) {
 	file, err := os.Open(path)
 	if err != nil {
