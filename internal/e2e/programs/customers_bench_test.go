@@ -93,6 +93,7 @@ func measureCrowd(b *testing.B, gateStore, connectorStore string) {
 		}
 		c.measure(p)
 	}
+	fmt.Printf("\nAfter its backups and a kill, the gate has started in %.1f s, with %d MiB.\n\n", c.crashStart.Seconds(), c.crashMemory)
 }
 
 func (c *crowd) backUpGate(ctx context.Context, length time.Duration) error {
@@ -184,11 +185,20 @@ func (c *crowd) restartWithJobs(jobs func(due time.Time) []customers.Job) {
 	time.Sleep(time.Until(due))
 }
 
+// crashGate kills the gate, and measures its next start.
+func (c *crowd) crashGate() {
+	c.gate.process.Close()
+	c.gate.start()
+	c.crashStart = c.gate.startTime
+	c.crashMemory = c.gate.counter("status", "RssAnon") / 1024
+}
+
 // restoreGate restores the embedded store from a new backup. With PostgreSQL, the gate finds that its database has lost
 // its last commits, as after a failover.
 func (c *crowd) restoreGate() {
 	c.connector.stop()
 	c.dropJobs()
+	c.crashGate()
 	c.connector.start()
 	c.warmUp()
 

@@ -60,6 +60,10 @@ type crowd struct {
 	people    []*person
 	revocable chan revocable
 	webhooks  sync.Map // by event type and permission: see arrival
+
+	// Of the gate's start after a kill.
+	crashStart  time.Duration
+	crashMemory int64 // MiB
 }
 
 // newCrowd starts the servers with their default settings.
@@ -251,7 +255,8 @@ func (s *server) storeSize() (size int64) {
 	return size
 }
 
-// otherFiles returns the inodes and the disk space of the data directory, without the store and the customers' own files.
+// otherFiles returns the number and the disk space of the files in the data directory, without the store and the customers'
+// own files. It leaves out directories, whose number does not grow with the customers.
 func (s *server) otherFiles() (files int, size int64) {
 	data := filepath.Join(s.dir, s.data)
 	must(s.b, filepath.WalkDir(data, func(path string, entry fs.DirEntry, err error) error {
@@ -260,6 +265,8 @@ func (s *server) otherFiles() (files int, size int64) {
 			return err
 		case path == filepath.Join(data, "files"):
 			return fs.SkipDir
+		case entry.IsDir():
+			return nil
 		}
 
 		if info, err := entry.Info(); err == nil { // a temporary file may be gone
