@@ -8,6 +8,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -348,9 +349,15 @@ func TestChangeFeedKeepsItsPlaceAfterRollbackAndMigration(t *testing.T) {
 		again, after, resets := s.readNews(after)
 		s.equal("receipts and resets after a rollback", fmt.Sprint(len(again), resets), "0 1")
 
+		// The migration loses the receipt of a revocation after its backup.
+		revoked := s.giveGrant(func(c *grant.Content) { c.Nonce = "r" })
+		lastWritten, after, _ := s.readNews(after)
 		s.restart(func(c *gate.Config) { c.ReadOnly = true })
 		var backup bytes.Buffer
 		s.noError(s.vault.Gate.Backup(t.Context(), &backup, false))
+		must(s.holder().Revoke(t.Context(), revoked.Name))
+		_, ahead, _ := s.readNews(after)
+
 		rows := must(boltdb.Open(filepath.Join(t.TempDir(), "rows")))
 		t.Cleanup(func() { rows.Close() })
 		time.Sleep(2 * time.Minute)
@@ -361,8 +368,12 @@ func TestChangeFeedKeepsItsPlaceAfterRollbackAndMigration(t *testing.T) {
 			c.ReadOnly = false
 			c.Rows = rows
 		})
-		again, _, resets = s.readNews(after)
-		s.equal("receipts and resets after a migration", fmt.Sprint(len(again), resets), "0 1")
+		s.noError(s.vault.Gate.Sweep(t.Context()))
+		added, _, resets := s.readNews(after)
+		s.equal("resets after a migration", resets, 1)
+		s.equal("old receipts come again", slices.Contains(added, lastWritten[0]), false)
+		again, _, _ = s.readNews(ahead)
+		s.equal("receipts for a lost cursor", fmt.Sprint(again), fmt.Sprint(slices.Concat(lastWritten, added)))
 	})
 }
 

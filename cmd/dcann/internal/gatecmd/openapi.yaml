@@ -477,8 +477,8 @@ components:
               replaces: {$ref: "#/components/schemas/Name"}
               iat: {type: integer, format: int64}
         next: {type: string, description: The value of `after` for what follows.}
-        more: {type: boolean, description: The page is full.}
-        reset: {type: boolean, description: "The gate has lost part of what came before, and the page starts from the beginning."}
+        more: {type: boolean, description: Fetch the next page at once.}
+        reset: {type: boolean, description: "The gate has lost part of what came before, and the feed goes back to before the loss."}
     Listing:
       type: object
       required: [items]

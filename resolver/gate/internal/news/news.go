@@ -172,12 +172,18 @@ const clockMargin = time.Minute
 func rewind(t *rows.Txn, grantee registry.ID, c Cursor, receiptLost bool) Cursor {
 	known, _ := strconv.ParseInt(c.restored, 10, 64)
 	from, lost := rollback.ReadHistory(t).LostAfter(known)
-	switch {
-	case !lost && !receiptLost: // a migration
+	if !lost && !receiptLost {
 		return c
-	case receiptLost && from <= known:
-		// The restore that the cursor knows is itself lost. It may have used an older backup than this store did, so the
-		// grantee may never have seen some older receipts.
+	}
+	if !lost { // a migration loses only the receipts of revocations at the read-only gate
+		var storeRow rows.Gate
+		t.Get(rows.KeyGate, &storeRow)
+		from = time.UnixMicro(storeRow.Migrated).Unix()
+	}
+
+	// The restore that the cursor knows may itself be lost. If it used an older backup than this store did, the grantee has
+	// never seen some older receipts.
+	if receiptLost && from <= known {
 		return Cursor{}
 	}
 
