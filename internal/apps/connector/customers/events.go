@@ -8,6 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/go-json-experiment/json"
+
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 )
@@ -144,20 +146,30 @@ func (o Outbox) After(ctx context.Context, id string) (some []Pending, _ error) 
 		}
 
 		// Pending events mostly follow one another, so one scan saves a read for each.
+		prefix := events + o.application + "/"
 		types := map[string]EventType{}
-		for _, r := range scan[Event](t, events+o.application+"/", id, len(pending)) {
-			types[r.key] = r.value.Type
-		}
+		t.fail(t.r.Scan(prefix, prefix+id, func(key string, value []byte) bool {
+			types[key] = typeOf(value)
+			return len(types) < len(pending)
+		}))
 
 		for _, r := range pending {
-			e := Event{Type: types[r.key]}
-			if e.Type == "" {
-				t.get(events+o.application+"/"+r.key, &e)
+			kind, scanned := types[prefix+r.key]
+			if !scanned {
+				value, _ := t.r.Get(prefix + r.key) // the delivery reports a failure
+				kind = typeOf(value)
 			}
-			some = append(some, Pending{r.key, r.value, e.Type})
+			some = append(some, Pending{r.key, r.value, kind})
 		}
 	})
 	return some, err
+}
+
+// typeOf returns the type of a stored event. It is empty for a damaged one, which must not hold up the others.
+func typeOf(value []byte) EventType {
+	var e Event
+	_ = json.Unmarshal(value, &e)
+	return e.Type
 }
 
 // Event returns a pending event. The error is ErrNotFound if it was taken, or its customer forgotten.

@@ -141,6 +141,27 @@ func TestEventsAreQueuedForApplicationOfOtherConnector(t *testing.T) {
 	}
 }
 
+// The first event is taken, so the outbox and the events are out of step. The second is damaged.
+func TestOutboxHasTypesBesideDamagedEvent(t *testing.T) {
+	ctx := t.Context()
+	rows := newRows(t)
+	shop := customers.Application{ID: "shop", WebhookURL: "https://shop.example/"}
+	s := rogue.Must(customers.Open(ctx, rows, nil, customers.Options{Applications: []customers.Application{shop}}))
+	for n := 1; n <= 3; n++ {
+		g := &grant.Grant{Name: grant.Name(fmt.Sprint(n)), Content: grant.Content{Iss: did(n), Aud: did(0), Exp: time.Now().Unix() + 1e7}}
+		rogue.Must(s.Admit(ctx, customers.Admission{Application: "shop", Passport: g.Iss, Grant: g}))
+	}
+
+	all := rogue.Must(s.Events(ctx, "shop", "", 9))
+	rogue.Must(0, s.Outbox("shop").Taken(ctx, all[0].ID))
+	rogue.Must(0, rows.Update(ctx, func(tx storage.Tx) error { return tx.Put("event/shop/"+all[1].ID, []byte(`{"id`)) }))
+
+	got, err := s.Outbox("shop").After(ctx, "")
+	if err != nil || len(got) != 2 || got[0].Type != "" || got[1].Type != customers.EventGranted {
+		t.Errorf("got %v and the error %v, want an event without a type, and then one of the type granted", got, err)
+	}
+}
+
 func TestVerifyFindsUnreadableRows(t *testing.T) {
 	tests := []struct{ key, value, wantErr string }{
 		{"connector", `{"format":2}`, "upgrade dcann"},
