@@ -32,3 +32,33 @@ func TestRestoreOfDonorExcusesOnlyTheSameStay(t *testing.T) {
 		}
 	}
 }
+
+// Country xa was restored, and shows a passport. The donor xb says that the passport has moved there after 6 entries.
+func TestRestoreOfDestinationLosesStays(t *testing.T) {
+	type openings = map[registry.Country]merkle.Opening
+	for name, test := range map[string]struct {
+		carried  uint64 // entries of xb in the history that xa shows
+		purged   bool
+		closedIn uint64 // the log of xa that closed the passport, according to xb
+		lost     int
+	}{
+		"the stay is missing":                      {lost: 1},
+		"the second stay is missing":               {carried: 3, lost: 1},
+		"the stay is missing, and purged":          {purged: true, lost: 1},
+		"the second stay is missing, and purged":   {carried: 3, purged: true},
+		"the restore was before the passport left": {closedIn: 5},
+		"nothing is missing":                       {carried: 6},
+	} {
+		shown := &answer{country: "xa", Openings: openings{"xb": {Count: test.carried}}}
+		shown.Proof.Origin = "xa.example/xa/5"
+		donor := &answer{country: "xb", Openings: openings{"xb": {Count: 6}}}
+		if !test.purged {
+			donor.Head = "transfer"
+			donor.ClosedIn = map[registry.Country]uint64{"xa": test.closedIn, "xb": 0}
+		}
+
+		if got := shown.lostStays([]*answer{donor}); got != test.lost {
+			t.Errorf("%s: %d stays count as lost, want %d", name, got, test.lost)
+		}
+	}
+}

@@ -36,11 +36,21 @@ func (a *answer) showsEarlierStay(donor *answer) bool {
 	return shown.Count <= known.Count
 }
 
+// lacksStay reports whether a's history lacks the passport's last stay in a donor. If the donor has purged that stay, the
+// resolver's mark may be from an earlier one, and would pass a history that was cut short. So all stays must be missing then.
+func (a *answer) lacksStay(donor *answer) bool {
+	carried := a.Openings[donor.country].Count
+	if donor.purged() {
+		return carried == 0
+	}
+	return carried < donor.Openings[donor.country].Count
+}
+
 // lostStays returns how many of the first donors are missing in a's history because a restore has lost the return from them.
 func (a *answer) lostStays(donors []*answer) int {
 	next := a
 	for i, d := range slices.Backward(donors) {
-		if a.Openings[d.country].Count < d.Openings[d.country].Count && next.restoredSince(d) && !a.continuesRepeated(d) {
+		if a.lacksStay(d) && next.restoredSince(d) && !a.continuesRepeated(d) {
 			return i + 1
 		}
 		next = d
