@@ -257,7 +257,7 @@ func TestMoveThatDestinationLacksHasNotArrived(t *testing.T) {
 		e.do("xa", "move --key ./phone --to xb")
 		e.expectExit(3, "step 1 of 4 is done", e.in("xb", "move --key ./safe --to xa --wait 0")...)
 		e.restore("xa")
-		e.expectExit(1, "has not arrived", e.in("xb", "move --key ./safe --to xa")...)
+		e.expectExit(1, "has not arrived: the log of country xa has other entries", e.in("xb", "move --key ./safe --to xa")...)
 	})
 }
 
