@@ -18,6 +18,7 @@ import (
 
 	"github.com/dcann/dcann/internal/apps/connector/customers"
 	"github.com/dcann/dcann/internal/testkit/rogue"
+	"github.com/dcann/dcann/internal/testkit/storagetest"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 	"github.com/dcann/dcann/resolver/gate/storage"
@@ -51,6 +52,9 @@ func (c *crowd) seed(n int) {
 				s.seeded += int64(len(clones[i].key) + len(clones[i].value))
 			}
 			s.putRows(clones)
+		}
+		if s.database != "" { // or PostgreSQL would do this by itself, during the first phases
+			must(c.b, storagetest.SQL(c.b.Context(), s.database, "vacuum analyze dcann_gate_rows"))
 		}
 		s.start()
 	}
