@@ -293,3 +293,37 @@ func TestGateRestoreChecksNamedPlainCopy(t *testing.T) {
 		restore(current, "that copy lacks entries of the timeline", backup)
 	})
 }
+
+func TestUnattendedGateRehearsalNeedsRecentJournal(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		f := newGateFixture(t, "")
+		f.start()
+		f.onboardAlice("")
+		dir := t.TempDir()
+		f.backUpTo(dir, "verified")
+		f.backUpTo(dir, "verified")
+		f.stop(os.Interrupt)
+
+		expectFailure := func(text string) {
+			t.Helper()
+			err := f.tryLine("gate restore --rehearse ./scratch --unattended %s", dir)
+			if err == nil || !strings.Contains(err.Error(), text) {
+				t.Errorf("the rehearsal ends with %v: expected %q", err, text)
+			}
+		}
+		f.runLine("gate restore --rehearse ./scratch --unattended %s", dir)
+
+		time.Sleep(2 * time.Hour)
+		expectFailure("the recovery point of the journal")
+
+		pieces, _ := filepath.Glob(dir + "/changes-journal-*")
+		for _, piece := range pieces {
+			f.check(os.Remove(piece))
+		}
+		expectFailure("no usable copy of the journal")
+
+		// The older backup has fewer files, so only the operator may choose it.
+		f.check(os.Truncate(f.mustRun("backup", "list", "--newest", dir), 200))
+		expectFailure("restores the backup before it")
+	})
+}

@@ -199,3 +199,50 @@ func TestSettingsNameAuthorityAndProxy(t *testing.T) {
 	// Nothing listens at this endpoint, so only the proxy leads to the server.
 	check(t, list("backup-endpoint: http://127.0.0.1:1\nbackup-proxy: "+storagetest.NewProxy(t, endpoint).URL))
 }
+
+// The credentials may not ask for the bucket's region, so the client first signs for the wrong one.
+func TestRegionIsLearnedFromRefusal(t *testing.T) {
+	f := newBucketFixture(t, storagetest.MinIO(t))
+	t.Setenv("AWS_REGION", "")
+	t.Setenv("AWS_DEFAULT_REGION", "")
+	f.front.Inject(func(w http.ResponseWriter, r *http.Request, next http.Handler) {
+		switch {
+		case r.URL.Query().Has("location"):
+			storagetest.Refuse(w, http.StatusForbidden, "AccessDenied", "Access Denied")
+		case !strings.Contains(r.Header.Get("Authorization"), "/eu-west-3/"):
+			w.Header().Set("X-Amz-Bucket-Region", "eu-west-3")
+			storagetest.Refuse(w, http.StatusBadRequest, "AuthorizationHeaderMalformed", "The region is wrong.")
+		default:
+			next.ServeHTTP(w, r)
+		}
+	})
+
+	check(t, f.save(sourceOf([]byte("rows"), Good, nil)))
+	f.expectContent(f.backups()[0], []byte("rows"))
+}
+
+// The server does not wait for minutes, so retention before the backup must not either.
+func TestUndeletableBackupDoesNotHoldUpTheNext(t *testing.T) {
+	f := newBucketFixture(t, storagetest.MinIO(t))
+	for range 2 {
+		check(t, f.save(sourceOf([]byte("rows"), Good, nil)))
+	}
+
+	var copied atomic.Bool
+	f.front.Inject(func(w http.ResponseWriter, r *http.Request, next http.Handler) {
+		if r.Method == http.MethodDelete && !copied.Load() {
+			storagetest.Refuse(w, http.StatusInternalServerError, "InternalError", "We encountered an internal error.")
+			return
+		}
+		next.ServeHTTP(w, r)
+	})
+	check(t, f.save(sourceWith(Result{Series: "a", History: ownHistory}, func(w io.Writer) error {
+		copied.Store(true)
+		return writeRows(w)
+	}), "--keep", "1"))
+
+	f.expectMessage("old files stay until a later run")
+	if said := f.said.String(); strings.Contains(said, "Trying again") || len(f.backups()) != 1 {
+		t.Errorf("it says %q, and leaves %v: expected no long wait, and one backup", said, f.backups())
+	}
+}

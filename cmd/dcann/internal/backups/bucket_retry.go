@@ -68,6 +68,7 @@ func isTransient(err error) bool {
 // retry repeats a request while the service is unavailable. A try ends if it does not call alive for as long as limit.
 func (b *bucket) retry(ctx context.Context, limit time.Duration, request func(_ context.Context, alive func()) error) error {
 	wait := outage{bucket: b}
+	redirected := false
 	for {
 		watched, cancel := context.WithCancel(ctx)
 		watchdog := time.AfterFunc(limit, cancel)
@@ -78,6 +79,12 @@ func (b *bucket) retry(ctx context.Context, limit time.Duration, request func(_ 
 		watchdog.Stop()
 		cancel()
 
+		// Without backup-region, the client may learn the region only from a refusal. Each command begins with a listing.
+		namesRegion := b.client.Region == "" && minio.ToErrorResponse(err).Region != ""
+		if namesRegion && !redirected && !isTransient(err) {
+			redirected = true
+			continue
+		}
 		if !isTransient(err) || !wait.pause(ctx, err) {
 			return err
 		}

@@ -7,11 +7,11 @@ import (
 	"encoding/base64"
 	"errors"
 	"io"
+	"slices"
 	"time"
 
-	"github.com/minio/minio-go/v7"
-
 	"github.com/dcann/dcann/internal/plumbing/s3"
+	"github.com/dcann/dcann/registry"
 )
 
 const (
@@ -146,25 +146,22 @@ func (u *upload) commit(name string) error {
 
 	// The service may need minutes to join the parts. If its answer is lost, the next try finds no upload, but the object exists.
 	err := u.request(stallLimit, func(ctx context.Context, _ func()) error { return u.multipart.Complete(ctx) })
-	if err != nil && !u.isStored() {
+	if err != nil && !u.isStored(err) {
 		return err
 	}
 	u.multipart = nil
 	return nil
 }
 
-// isStored reports whether the bucket has the whole object. It asks once, because the time for retries may be used up.
-func (u *upload) isStored() bool {
-	b := u.bucket
-	ctx, cancel := context.WithTimeout(u.ctx, b.silenceLimit())
-	defer cancel()
-
-	for object := range b.client.ListObjectsIter(ctx, b.name, minio.ListObjectsOptions{Prefix: b.prefix + u.name}) {
-		if object.Key == b.prefix+u.name && object.Size == u.size {
-			return true
-		}
+// isStored reports whether the bucket has the whole object after a failure.
+func (u *upload) isStored(failure error) bool {
+	b := *u.bucket
+	if errors.Is(failure, registry.Unavailable) { // the time for retries is used up
+		b.retryFor = minRetry
 	}
-	return false
+
+	files, _ := b.list(u.ctx, u.name, "") // the caller reports its own failure
+	return slices.ContainsFunc(files, func(f File) bool { return f.Name == u.name && f.Size == u.size })
 }
 
 func (u *upload) discard() {

@@ -23,11 +23,18 @@ func (j job) expireBefore(ctx context.Context, earlier *series, expected Result)
 		return nil
 	}
 
+	// The server waits meanwhile, and only for two minutes.
+	if b, inBucket := j.store.(*bucket); inBucket {
+		impatient := *b
+		impatient.retryFor = minRetry
+		j.store = &impatient
+	}
+
 	others := slices.DeleteFunc(own, func(b Backup) bool { return b.Name == last.Name })
 	removed := j.removeBackups(ctx, expired(others, last, j.keep))
 	earlier.files = slices.DeleteFunc(earlier.files, func(b Backup) bool { return slices.Contains(removed, b.Path()) })
 
-	// The server waits meanwhile, and a bucket needs minutes for a week of small files.
+	// A bucket needs minutes for a week of small files.
 	if len(removed) > 0 && !last.isInBucket() {
 		removed = append(removed, j.expireSmallFiles(ctx, last)...)
 	}

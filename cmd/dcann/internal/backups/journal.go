@@ -171,13 +171,21 @@ func linkPieces(all []piece) pieceTree {
 	byOffset := filterPieces(intact, func(p piece) bool { return p.length() > 0 })
 	slices.SortStableFunc(byOffset, func(a, b piece) int { return cmp.Compare(a.end.offset, b.end.offset) })
 	for _, p := range byOffset {
-		if connects(p) && (p.whole || !t.ending[p.end].whole) {
+		if known, found := t.ending[p.end]; connects(p) && (!found || p.displaces(known)) {
 			t.ending[p.end] = p
 		}
 	}
 
 	t.pieces = filterPieces(intact, connects)
 	return t
+}
+
+// displaces reports whether p is a better way to its end than an older piece. No job writes a plain piece to a bucket.
+func (p piece) displaces(older piece) bool {
+	if p.isInBucket() && p.IsEncrypted() != older.IsEncrypted() {
+		return p.IsEncrypted()
+	}
+	return p.whole || !older.whole
 }
 
 // before yields the pieces with all bytes before a position, the last first.

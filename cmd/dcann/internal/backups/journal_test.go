@@ -360,3 +360,15 @@ func TestTimelineSaysThatItIsDeleted(t *testing.T) {
 		}
 	}
 }
+
+func TestEncryptedPieceInBucketComesFirst(t *testing.T) {
+	end := position{offset: 10}
+	encrypted := piece{File: File{Name: "a.journal.age", store: new(bucket)}, whole: true, end: end}
+	plain := piece{File: File{Name: "b.journal", store: new(bucket)}, whole: true, end: end}
+
+	for _, pieces := range [][]piece{{encrypted, plain}, {plain, encrypted}} {
+		if got := linkPieces(pieces).ending[end]; got.Name != encrypted.Name {
+			t.Errorf("a restore reads %s: expected %s", got.Name, encrypted.Name)
+		}
+	}
+}

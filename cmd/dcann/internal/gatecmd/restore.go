@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"log/slog"
 	"os"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -252,10 +253,7 @@ func (o *restoreOptions) findings(a *cli.Session, done gate.Restored) backups.Fi
 
 	found := backups.Findings{Details: done}
 	found.Points = []backups.RecoveryPoint{{Of: "the gate", Time: done.Time, MaxAge: backups.MaxFullAge}}
-	if len(o.plan.Journals) == 0 || len(o.plan.Copies) > 0 {
-		found.Points = append(found.Points,
-			backups.RecoveryPoint{Of: "the gate's journal", Time: o.plan.Accept, MaxAge: backups.MaxIncrementalAge})
-	}
+	found.Points = append(found.Points, o.journalPoints(done)...)
 	found.Summary = fmt.Sprintf("%s; customers: %d; damaged files: %d; damaged rows: %d; later revocations replayed: %d; other acts: %d",
 		describe(done), done.Customers, done.Damaged, done.DamagedRows, done.Revoked, done.Replayed)
 	if done.Damaged > 0 || done.DamagedRows > 0 {
@@ -263,4 +261,25 @@ func (o *restoreOptions) findings(a *cli.Session, done gate.Restored) backups.Fi
 			"since they may have intact copies")
 	}
 	return found
+}
+
+// journalPoints returns how far each journal reaches that a restore needs, and that is not a live one.
+func (o *restoreOptions) journalPoints(done gate.Restored) (points []backups.RecoveryPoint) {
+	if len(done.Journals()) == 0 && len(o.plan.Journals) == 0 {
+		return []backups.RecoveryPoint{{Of: "the gate's journal", Time: o.plan.Accept, MaxAge: backups.MaxIncrementalAge}}
+	}
+
+	for _, j := range done.Journals() {
+		point := backups.RecoveryPoint{Of: "the journal " + j.ID, MaxAge: backups.MaxIncrementalAge}
+		i := slices.IndexFunc(o.plan.Copies, func(c backups.JournalCopy) bool { return c.ID == j.ID })
+
+		switch {
+		case j.State == gate.JournalMissing || j.State == gate.JournalShort:
+			points = append(points, point)
+		case i >= 0:
+			point.Time = o.plan.Copies[i].Time
+			points = append(points, point)
+		}
+	}
+	return points
 }

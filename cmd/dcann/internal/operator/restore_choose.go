@@ -60,14 +60,20 @@ func (o *restoreOptions) rankStaleBackups(ctx context.Context, a *cli.Session, p
 			continue
 		}
 
+		// If its node made change files later, they show how far that node has come.
+		wentOn := slices.ContainsFunc(plan.Changes, func(f backups.ChangeFile) bool { return f.Series == b.Series && f.Time.After(b.Time) })
+		if wentOn {
+			b.File = b.WithSubstitutes([]backups.File{best.File})
+		}
+
 		err := o.input.Read(ctx, b.File, func(in io.Reader) error {
 			h, err := archive.ReadHeader(in)
 			plan.Backups[i].Index = h.Index
 			return err
 		})
-		wentOn := slices.ContainsFunc(plan.Changes, func(f backups.ChangeFile) bool { return f.Series == b.Series && f.Time.After(b.Time) })
 		if backups.IsUnreadable(err) && !wentOn {
-			return fmt.Errorf("%s may have the latest writes: %w", b.Path(), err)
+			return fmt.Errorf("%s may have the latest writes: %w. To restore without it, name another backup, and add --changes %s",
+				b.Path(), err, o.choice.Destination)
 		}
 		if err != nil {
 			a.Say("WARNING: %s is passed over: %v", b.Path(), err)
