@@ -29,31 +29,51 @@ type publishedStrand struct {
 	last *registry.Acceptance // may be nil
 }
 
-// find returns a public strand, or a granted one whose disclosure ref has. The error's kind is NotFound if there is none.
+// errNotPublished says that the last seal does not have the strand in an active passport.
+var errNotPublished = errors.New("the strand is not published")
+
+// find returns a public strand, or a granted one whose disclosure is in ref. It follows a passport that has moved.
 func (p *publishedStrands) find(ctx context.Context, c *client.Client, id registry.ID, ref strandRef) (publishedStrand, error) {
 	if err := p.await(ctx, c); err != nil {
 		return publishedStrand{}, err
 	}
 
-	b, _, err := c.Bundle(ctx, id, proof.Query{}, false)
-	if err == nil && !showsActive(b) { // the country that a passport has left still shows its last statements
-		_, err = c.History(ctx, id, nil, 1)
-		if err == nil {
-			err = registry.NotFound
-		}
-	}
-	if next := c.Follow(err); next != nil {
-		return p.find(ctx, next, id, ref)
-	}
-
-	// Only the passport's own registry may see a granted strand, so the first request did not have it.
-	if err == nil && ref.Strand.Visibility == registry.Granted {
-		b, _, err = c.Bundle(ctx, id, proof.Query{Disclosures: []registry.Disclosure{ref.Disclosure}}, false)
+	bundle, err := activeBundle(ctx, c, id)
+	if abroad := c.Follow(err); abroad != nil {
+		return p.find(ctx, abroad, id, ref)
 	}
 	if err != nil {
 		return publishedStrand{}, err
 	}
-	return strandIn(b, ref)
+
+	// Only the passport's own registry may see a granted strand, so the first request left out the disclosure.
+	if ref.Strand.Visibility == registry.Granted {
+		query := proof.Query{Disclosures: []registry.Disclosure{ref.Disclosure}}
+		bundle, _, err = c.Bundle(ctx, id, query, false)
+		if err != nil {
+			return publishedStrand{}, err
+		}
+	}
+
+	return strandIn(bundle, ref)
+}
+
+// activeBundle returns the bundle of a passport that is active at c. If the passport has moved, the error's kind is Misdirected.
+func activeBundle(ctx context.Context, c *client.Client, id registry.ID) (*proof.Bundle, error) {
+	bundle, _, err := c.Bundle(ctx, id, proof.Query{}, false)
+	if err != nil {
+		return nil, err
+	}
+	if showsActive(bundle) {
+		return bundle, nil
+	}
+
+	// The country that a passport has left still gives a bundle, with outdated statements. Its refusal of a request for the
+	// history names the new country.
+	if _, err := c.History(ctx, id, nil, 1); err != nil {
+		return nil, err
+	}
+	return nil, errNotPublished
 }
 
 func showsActive(b *proof.Bundle) bool {
@@ -63,18 +83,18 @@ func showsActive(b *proof.Bundle) bool {
 
 func strandIn(b *proof.Bundle, ref strandRef) (publishedStrand, error) {
 	for _, placed := range b.Strands {
-		d, err := registry.ParseDisclosure(placed.Disclosure)
-		if err != nil || !ref.matches(d) {
+		disclosure, err := registry.ParseDisclosure(placed.Disclosure)
+		if err != nil || !ref.matches(disclosure) {
 			continue
 		}
-
-		found := publishedStrand{Disclosure: d}
-		if placed.Last != nil {
-			found.last, err = registry.ParseAcceptance([]byte(placed.Last.JWS))
+		if placed.Last == nil {
+			return publishedStrand{Disclosure: disclosure}, nil
 		}
-		return found, err
+
+		last, err := registry.ParseAcceptance([]byte(placed.Last.JWS))
+		return publishedStrand{Disclosure: disclosure, last: last}, err
 	}
-	return publishedStrand{}, registry.NotFound
+	return publishedStrand{}, errNotPublished
 }
 
 // publication is one wait for a registry. err is set before done is closed.
@@ -86,12 +106,12 @@ type publication struct {
 // await waits, once for each registry, until it has published all that it has stored. Otherwise a bundle could show an acceptance
 // that was withdrawn a moment ago.
 func (p *publishedStrands) await(ctx context.Context, c *client.Client) error {
-	base := c.Base()
-	stored, begun := p.publications.LoadOrStore(base, &publication{done: make(chan struct{})})
-	wait := stored.(*publication)
-	if begun {
-		<-wait.done
-		return wait.err
+	base := c.Base() // it changes if the client turns to another node
+	wait := &publication{done: make(chan struct{})}
+	if stored, begun := p.publications.LoadOrStore(base, wait); begun {
+		earlier := stored.(*publication)
+		<-earlier.done
+		return earlier.err
 	}
 	defer close(wait.done)
 
