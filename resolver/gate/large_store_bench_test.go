@@ -61,6 +61,7 @@ func reportRatios(b *testing.B, cases [2]costs) {
 type oldVault struct {
 	*scene
 	backup []byte
+	erased int // customers
 }
 
 func newOldVault(b *testing.B, customers, deletions int) oldVault {
@@ -77,12 +78,14 @@ func newOldVault(b *testing.B, customers, deletions int) oldVault {
 	for i := range deletions {
 		must(out.WriteString(gate.DeletionLine(i%customers, fmt.Sprint("old-", i))))
 	}
+	erased := 0
 	for i := 0; i < customers; i += 1000 {
 		must(out.WriteString(gate.EraseLine(i)))
+		erased++
 	}
 	s.noError(out.Flush())
 	s.noError(journal.Close())
-	return oldVault{s, backup.Bytes()}
+	return oldVault{s, backup.Bytes(), erased}
 }
 
 // restore returns the path of a new store with the backup and the journal.
@@ -94,7 +97,7 @@ func (v oldVault) restore() string {
 	defer journal.Close()
 
 	done := must(gate.Restore(v.Context(), bytes.NewReader(v.backup), rows, nil, journal))
-	v.equal("replayed", done.Replayed, (done.Customers+999)/1000)
+	v.equal("replayed", done.Replayed, v.erased)
 	return path
 }
 
