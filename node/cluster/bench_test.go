@@ -89,10 +89,10 @@ func BenchmarkApply(b *testing.B) {
 	n := startWith(b, b.TempDir(), state.Options{}, nil)
 	ops := make([]*registry.Operation, b.N)
 	sign(ops)
-	index := n.AppliedIndex()
 	if err := n.Close(); err != nil {
 		b.Fatal(err)
 	}
+	index, _ := n.st.Applied() // a running node may still apply entries of its own
 
 	var entries []state.Entry
 	for i := 0; i < len(ops); i += 64 {
