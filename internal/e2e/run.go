@@ -39,12 +39,13 @@ func Run(t *testing.T, dir string, env []string, name string, args ...string) st
 	return out
 }
 
-// Serve runs a server of dcann, and returns its base URL when it is ready. The server is stopped with the test,
-// and must exit without an error.
-func Serve(t *testing.T, dir string, env []string, args ...string) string {
+// StartServer starts a command that runs a server of dcann, and adds --ready-file to it. It returns the process and its base
+// URL when the server is ready. The process is killed with the test.
+func StartServer(t testing.TB, cmd *exec.Cmd) (p *proc.Process, url string) {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "ready.json")
-	p := proc.Start(t, Command(dir, env, proc.Binary(t), append(args, "--ready-file", file)...))
+	cmd.Args = append(cmd.Args, "--ready-file", file)
+	p = proc.Start(t, cmd)
 
 	var ready struct{ HTTP string }
 	if err := p.Await(t.Context(), func() error {
@@ -53,13 +54,20 @@ func Serve(t *testing.T, dir string, env []string, args ...string) string {
 	}); err != nil {
 		t.Fatal(err)
 	}
+	return p, ready.HTTP
+}
 
+// Serve runs a server of dcann, and returns its base URL when it is ready. The server is stopped with the test,
+// and must exit without an error.
+func Serve(t *testing.T, dir string, env []string, args ...string) string {
+	t.Helper()
+	p, url := StartServer(t, Command(dir, env, proc.Binary(t), args...))
 	t.Cleanup(func() {
 		if code := p.Stop(syscall.SIGTERM); code != 0 {
 			t.Errorf("dcann %s: exit code %d after SIGTERM: expected 0", args[0], code)
 		}
 	})
-	return ready.HTTP
+	return url
 }
 
 // StartNode serves a node to try things on, and returns its base URL and data directory.

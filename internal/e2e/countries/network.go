@@ -175,9 +175,6 @@ func (n *network) add(name, format string, args ...any) *process {
 }
 
 func (n *network) start(p *process) {
-	log, err := os.OpenFile(n.path(p.name+".log"), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600)
-	n.must(err)
-	defer log.Close()
 	argv := append([]string{n.path("dcann")}, p.args...)
 	if p.place != onHost {
 		argv = n.wires.Command(p.place, argv)
@@ -185,8 +182,9 @@ func (n *network) start(p *process) {
 	cmd := exec.Command(argv[0], argv[1:]...)
 	cmd.Dir = n.dir
 	cmd.Env = append([]string{}, n.env...)
-	cmd.Stderr = log
-	p.running, err = proc.Launch(cmd)
+
+	var err error
+	p.running, err = proc.LaunchWithLog(cmd, n.path(p.name+".log"))
 	n.must(err)
 }
 

@@ -95,12 +95,8 @@ func (r *run) command(ctx context.Context, who string, args ...string) *exec.Cmd
 
 // serve starts a server. All processes of one name write one log.
 func (r *run) serve(name string, args ...string) *proc.Process {
-	log, err := os.OpenFile(r.path(name+".log"), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
-	r.must(err)
-	defer log.Close()
 	cmd := r.command(context.Background(), "operator", args...)
-	cmd.Stdout, cmd.Stderr = log, log
-	p, err := proc.Launch(cmd)
+	p, err := proc.LaunchWithLog(cmd, r.path(name+".log"))
 	r.must(err)
 	r.t.Cleanup(p.Close)
 	return p

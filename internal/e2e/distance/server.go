@@ -88,13 +88,8 @@ func (s *Site) serve(name, url, format string, args ...any) *Server {
 
 func (s *Server) start() {
 	w := s.Site.world
-	log, err := os.OpenFile(w.path(s.name+".log"), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600)
-	w.Must(err)
-	defer log.Close()
-
-	cmd := s.Site.dcann(s.line)
-	cmd.Stderr = log
-	s.process, err = proc.Launch(cmd)
+	var err error
+	s.process, err = proc.LaunchWithLog(s.Site.dcann(s.line), w.path(s.name+".log"))
 	w.Must(err)
 }
 

@@ -5,7 +5,6 @@
 package memory
 
 import (
-	"cmp"
 	"encoding/json"
 	"io"
 	"net/http"
@@ -177,20 +176,11 @@ func start(t *testing.T, dir string, limit int64, env []string, args ...string) 
 		}
 	})
 
-	readyFile := filepath.Join(t.TempDir(), "ready.json")
-	cmd := group.Command(proc.Binary(t), append(args, "--http", "127.0.0.1:0", "--ready-file", readyFile)...)
+	cmd := group.Command(proc.Binary(t), append(args, "--http", "127.0.0.1:0")...)
 	cmd.Dir = dir
 	cmd.Env = append(os.Environ(), env...)
-	process := proc.Start(t, cmd)
-
-	var ready struct{ HTTP string }
-	if err := process.Await(t.Context(), func() error {
-		text, err := os.ReadFile(readyFile)
-		return cmp.Or(err, json.Unmarshal(text, &ready))
-	}); err != nil {
-		t.Fatal(err)
-	}
-	return &server{process, dir, ready.HTTP}
+	process, url := e2e.StartServer(t, cmd)
+	return &server{process, dir, url}
 }
 
 // report is what the tests need of the output of dcann bench.

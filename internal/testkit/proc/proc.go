@@ -61,6 +61,20 @@ func Launch(cmd *exec.Cmd) (*Process, error) {
 	return p, nil
 }
 
+// LaunchWithLog is Launch for a server that is restarted: it appends the output to a file, which all its runs share.
+// Log and Report do not show that output.
+func LaunchWithLog(cmd *exec.Cmd, path string) (*Process, error) {
+	log, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
+	if err != nil {
+		return nil, err
+	}
+	defer log.Close()
+
+	cmd.Stdout = log
+	cmd.Stderr = log
+	return Launch(cmd)
+}
+
 // Close kills the process and its descendants, and waits for the process. The log can still be read.
 func (p *Process) Close() { p.close() }
 

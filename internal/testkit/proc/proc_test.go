@@ -9,6 +9,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"strings"
 	"syscall"
 	"testing"
@@ -114,5 +115,21 @@ func TestAwaitShowsTheLogOfAProcessThatEnded(t *testing.T) {
 	err := p.Await(t.Context(), func() error { return io.EOF })
 	if !errors.Is(err, io.EOF) || !strings.Contains(err.Error(), "exit status 4") || !strings.HasSuffix(err.Error(), "no port") {
 		t.Errorf("got %v, want the last error, the exit status and the log", err)
+	}
+}
+
+func TestRunsShareALog(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "log")
+	for _, script := range []string{"echo first", "echo second >&2"} {
+		p, err := LaunchWithLog(shell(script), path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		p.Wait()
+		p.Close()
+	}
+
+	if text, err := os.ReadFile(path); err != nil || string(text) != "first\nsecond\n" {
+		t.Errorf("the log has %q (%v), want the lines of both runs", text, err)
 	}
 }
