@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 )
 
 // countMetrics are about the registry's content. Each is absent until the node has counted: a partial count would look like
@@ -59,9 +61,7 @@ func (n *Node) updateCounts(ctx context.Context) {
 		pause := countEvery
 		n.withSession(func(s *session) { pause = n.countStep(s) })
 
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
+		if !sleep.For(ctx, pause) {
 			return
 		}
 	}

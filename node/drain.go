@@ -4,6 +4,8 @@ import (
 	"context"
 	"sync"
 	"time"
+
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 )
 
 // handOverEvery is how often a draining node checks that it does not lead.
@@ -36,9 +38,7 @@ func (n *Node) runDrain(ctx context.Context) {
 // It hands over only once. Two nodes that drain at the same time would otherwise pass leadership back and forth.
 func (n *Node) avoidLeading(ctx context.Context) {
 	for !n.handOver(ctx) {
-		select {
-		case <-time.After(handOverEvery):
-		case <-ctx.Done():
+		if !sleep.For(ctx, handOverEvery) {
 			return
 		}
 	}

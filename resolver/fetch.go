@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/plumbing/silence"
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/audit"
 	"github.com/dcann/dcann/registry/proof"
@@ -298,9 +299,5 @@ func waitedForQuota(ctx context.Context, err error) bool {
 		return false
 	}
 
-	select {
-	case <-time.After(e.RetryAfter):
-	case <-ctx.Done():
-	}
-	return ctx.Err() == nil
+	return sleep.For(ctx, e.RetryAfter)
 }

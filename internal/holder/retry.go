@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 )
@@ -42,12 +43,7 @@ func (dev *Device) waitOut(ctx context.Context, refusal *grant.Error, began time
 		return false
 	}
 
-	select {
-	case <-time.After(pause):
-		return true
-	case <-ctx.Done():
-		return false
-	}
+	return sleep.For(ctx, pause)
 }
 
 // retrying is Device.Persist for each request whose body can be sent again.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/dcann/dcann/internal/holder/inventory"
 	"github.com/dcann/dcann/internal/plumbing/fact"
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
@@ -269,10 +270,7 @@ func (vs *Vaults) awaitReady(ctx context.Context, d registry.Disclosure) error {
 				d.Strand.ID)
 		}
 
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
-		}
+		sleep.For(ctx, pause)
 	}
 }
 

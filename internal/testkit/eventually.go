@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"testing"
 	"time"
+
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 )
 
 // Patience is how long Eventually and Until wait. It is long, because the machine may be busy.
@@ -58,10 +60,8 @@ func Poll(ctx context.Context, patience time.Duration, try func() error) error {
 
 		// The pause grows with the wait and with the cost of a try, so that polling leaves the processors to the servers.
 		pause := min(max(2*time.Millisecond, waited/100, time.Since(tried)), 300*time.Millisecond)
-		select {
-		case <-ctx.Done():
+		if !sleep.For(ctx, pause) {
 			return fmt.Errorf("%w: %w", context.Cause(ctx), err)
-		case <-time.After(pause):
 		}
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/dcann/dcann/internal/plumbing/cause"
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/raftlog"
 	"github.com/dcann/dcann/registry"
@@ -101,9 +102,7 @@ func (b *startup) awaitCluster(ctx context.Context, empty bool) error {
 			reported = waitingFor
 			b.cfg.OnWait(waitingFor)
 		}
-		select {
-		case <-time.After(min(Poll, b.cfg.HeartbeatTimeout/4)):
-		case <-ctx.Done():
+		if !sleep.For(ctx, min(Poll, b.cfg.HeartbeatTimeout/4)) {
 			return ctx.Err()
 		}
 	}

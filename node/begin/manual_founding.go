@@ -2,7 +2,8 @@ package begin
 
 import (
 	"context"
-	"time"
+
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 )
 
 // This file makes nodes without data wait for an operator before they found a registry. The operator's request is not stored:
@@ -23,9 +24,7 @@ func (b *startup) awaitOperator(ctx context.Context) error {
 	}
 
 	for !b.mayFound() {
-		select {
-		case <-time.After(Poll):
-		case <-ctx.Done():
+		if !sleep.For(ctx, Poll) {
 			return ctx.Err()
 		}
 	}

@@ -3,9 +3,9 @@ package begin
 import (
 	"bytes"
 	"context"
-	"time"
 
 	"github.com/dcann/dcann/internal/plumbing/cause"
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -36,9 +36,7 @@ func (b *startup) awaitRestored(ctx context.Context) error {
 			reported = waitingFor
 			b.cfg.OnWait(waitingFor)
 		}
-		select {
-		case <-time.After(Poll):
-		case <-ctx.Done():
+		if !sleep.For(ctx, Poll) {
 			return ctx.Err()
 		}
 	}

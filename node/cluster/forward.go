@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/cluster/internal/report"
 	"github.com/dcann/dcann/registry"
@@ -100,9 +101,7 @@ func (w *writes) waitForOtherLeader(ctx context.Context, leader string) {
 			return
 		}
 
-		select {
-		case <-time.After(report.Interval):
-		case <-ctx.Done():
+		if !sleep.For(ctx, report.Interval) {
 			return
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/proof"
@@ -207,10 +208,7 @@ func (ws *Witnesses) cosignWithRetries(ctx, round context.Context, w proof.Witne
 			return
 		}
 
-		select {
-		case <-time.After(retryPause):
-		case <-round.Done():
-		}
+		sleep.For(round, retryPause)
 	}
 }
 

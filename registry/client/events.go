@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -176,7 +177,8 @@ func (r *reader) resume(ctx context.Context, err error) error {
 		return nil
 	}
 	r.pause = min(2*r.pause, lastPause)
-	return sleep(ctx, wait)
+	sleep.For(ctx, wait)
+	return ctx.Err()
 }
 
 // partedAt returns the last event that was read and is still in the journal, if err names one.

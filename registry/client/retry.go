@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"time"
 
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -33,7 +34,7 @@ func (c *Client) retry(ctx context.Context, try func(*turns) error) error {
 		if time.Now().Add(wait).After(deadline) {
 			return err
 		}
-		if sleep(ctx, wait) != nil {
+		if !sleep.For(ctx, wait) {
 			return err
 		}
 	}
@@ -53,14 +54,3 @@ func retryAfter(err error) time.Duration {
 
 // jitter returns a random duration between half of pause and pause.
 func jitter(pause time.Duration) time.Duration { return pause/2 + rand.N(pause/2) }
-
-func sleep(ctx context.Context, d time.Duration) error {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
-}

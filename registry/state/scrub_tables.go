@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"github.com/cockroachdb/pebble/v2"
+
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 )
 
 // This file chooses, compacts and deletes the tables of a scrub's pass.
@@ -115,10 +117,8 @@ func (s *Store) awaitDeletions(ctx context.Context) error {
 	}
 
 	for pause := deletionPoll; len(waiting) > 0; pause = min(2*pause, time.Second) {
-		select {
-		case <-ctx.Done():
+		if !sleep.For(ctx, pause) {
 			return ctx.Err()
-		case <-time.After(pause):
 		}
 
 		if err := s.retryDeletions(); err != nil {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/dcann/dcann/internal/plumbing/fact"
 	"github.com/dcann/dcann/internal/plumbing/skew"
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/jws"
@@ -119,7 +120,7 @@ func (m *mover) leave(ctx context.Context) error {
 			waiting = true
 			m.say("1/4: the transfer is signed; waiting until it is final, at %s", wire.Time(final))
 		default:
-			pause(ctx, max(left, 200*time.Millisecond))
+			sleep.For(ctx, max(left, 200*time.Millisecond))
 		}
 		if err != nil {
 			return err

@@ -12,6 +12,7 @@ import (
 
 	"github.com/go-json-experiment/json"
 
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/durable"
 )
@@ -89,9 +90,7 @@ func (b *Outbox) open(ctx context.Context, waits func()) error {
 		if first {
 			waits()
 		}
-		select {
-		case <-time.After(outboxPoll):
-		case <-ctx.Done():
+		if !sleep.For(ctx, outboxPoll) {
 			return ctx.Err()
 		}
 	}

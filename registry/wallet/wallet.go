@@ -59,11 +59,3 @@ func (w *Wallet) explainRefusal(c *client.Client, err error) error {
 	explained.Detail = skew.Read(w.now(), c).Explain(err, "registry").Error()
 	return &explained
 }
-
-// pause returns after d, or when ctx is done.
-func pause(ctx context.Context, d time.Duration) {
-	select {
-	case <-time.After(d):
-	case <-ctx.Done():
-	}
-}

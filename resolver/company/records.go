@@ -11,6 +11,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/shape"
@@ -242,10 +243,5 @@ func waitedForRateLimit(ctx context.Context, err error) bool {
 	if !ok || refusal.Reason != vault.RateLimited {
 		return false
 	}
-	select {
-	case <-time.After(max(refusal.RetryAfter, 100*time.Millisecond)):
-		return true
-	case <-ctx.Done():
-		return false
-	}
+	return sleep.For(ctx, max(refusal.RetryAfter, 100*time.Millisecond))
 }

@@ -4,12 +4,12 @@ import (
 	"context"
 	"time"
 
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/resolver/gate/internal/damage"
 	"github.com/dcann/dcann/resolver/gate/internal/news"
 	"github.com/dcann/dcann/resolver/gate/internal/passes"
-	"github.com/dcann/dcann/resolver/gate/internal/tasks"
 )
 
 // startBackground starts the goroutines that run until ctx is cancelled. Close waits for them.
@@ -42,7 +42,7 @@ func (g *Gate) startBackground(ctx context.Context) {
 	// Count the damaged files, and look for more: the scrub slowly reads and checks all files.
 	g.stopped.Go(func() { g.every(ctx, time.Minute, g.damages.Recount) })
 	g.stopped.Go(func() {
-		if tasks.Sleep(ctx, damage.ScrubDelay) {
+		if sleep.For(ctx, damage.ScrubDelay) {
 			g.every(ctx, time.Minute, damage.NewBackgroundScrub(g.damages, g.config.ScrubEvery, g.journal.ID()).Resume)
 		}
 	})
@@ -89,7 +89,7 @@ func (g *Gate) every(ctx context.Context, pause time.Duration, work func(context
 		if err := work(ctx); err != nil && ctx.Err() == nil {
 			g.config.Log.Error("background work of the gate failed", "error", err)
 		}
-		if !tasks.Sleep(ctx, pause) {
+		if !sleep.For(ctx, pause) {
 			return
 		}
 	}

@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/internal/protocols/compare"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
@@ -102,7 +103,7 @@ func (c *Coalition) readGate(ctx context.Context, provider registry.ID) (all []r
 	// A gate that has answered for some members may only have been busy for the others.
 	for left := len(all); ; {
 		unread := c.readRest(ctx, all)
-		if unread == 0 || unread == left || !pause(ctx, time.Second) {
+		if unread == 0 || unread == left || !sleep.For(ctx, time.Second) {
 			return all, err
 		}
 		left = unread
@@ -144,7 +145,7 @@ func (c *Coalition) read(ctx context.Context, r *reading) Outcome {
 			return Counted
 		case errors.Is(err, grant.Replaced) && refusal != nil:
 			r.at = member{refusal.Provider, refusal.Successor}
-		case errors.Is(err, vault.RateLimited) && refusal != nil && pause(ctx, max(refusal.RetryAfter, time.Second)):
+		case errors.Is(err, vault.RateLimited) && refusal != nil && sleep.For(ctx, max(refusal.RetryAfter, time.Second)):
 		case errors.Is(err, grant.Revoked) || errors.Is(err, grant.Expired):
 			return Ended
 		case errors.Is(err, errBadAnswer):
@@ -165,16 +166,6 @@ func (c *Coalition) read(ctx context.Context, r *reading) Outcome {
 // mayPass reports whether err is an outage.
 func mayPass(err error) bool {
 	return err != nil && (vault.Temporary(err) || errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled))
-}
-
-// pause reports whether d has passed before ctx is done.
-func pause(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-ctx.Done():
-		return false
-	}
 }
 
 var errBadAnswer = errors.New("no good answer")

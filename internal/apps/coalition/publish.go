@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/internal/protocols/compare"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/resolver/gate/storage"
@@ -45,7 +46,7 @@ func (c *Coalition) Run(ctx context.Context) {
 		} else if left := s.Due.Sub(c.Now()); left > 0 {
 			wait = min(wait, left)
 		}
-		if !pause(ctx, wait) {
+		if !sleep.For(ctx, wait) {
 			return
 		}
 	}

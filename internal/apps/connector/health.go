@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/dcann/dcann/internal/apps/connector/customers"
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/resolver"
 	"github.com/dcann/dcann/resolver/gate/storage"
@@ -33,7 +33,7 @@ func (h *health) last() (warnings []string, notReady error) {
 }
 
 func (h *health) run(ctx context.Context) {
-	for again := true; again; again = customers.Sleep(ctx, healthEvery) {
+	for again := true; again; again = sleep.For(ctx, healthEvery) {
 		warnings, notReady := h.store(ctx)
 		if why := h.record(ctx); why != "" {
 			warnings = append(warnings, "nobody can sign in: "+why)

@@ -15,6 +15,7 @@ import (
 	"github.com/dcann/dcann/internal/e2e/chaos/fleet"
 	"github.com/dcann/dcann/internal/e2e/chaos/load"
 	"github.com/dcann/dcann/internal/e2e/chaos/nemesis"
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/internal/testkit/history"
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
@@ -113,10 +114,8 @@ func (t *trial) found(ctx context.Context) error {
 		if leader, _ := t.fleet.Leader(ctx); leader != nil {
 			break
 		}
-		select {
-		case <-ctx.Done():
+		if !sleep.For(ctx, 50*time.Millisecond) {
 			return errors.New("the registry does not start: nobody leads")
-		case <-time.After(50 * time.Millisecond):
 		}
 	}
 
@@ -195,10 +194,8 @@ const overtime = 3 * time.Minute
 // awaitEnoughFaults returns when the duration is over and every kind of fault has struck often enough.
 func (t *trial) awaitEnoughFaults(ctx context.Context) {
 	for wait := t.duration; ; wait = 100 * time.Millisecond {
-		select {
-		case <-ctx.Done():
+		if !sleep.For(ctx, wait) {
 			return
-		case <-time.After(wait):
 		}
 		t.nemesis.Finish(t.minFaults)
 		done := t.nemesis.Done()

@@ -10,6 +10,7 @@ import (
 
 	"github.com/dcann/dcann/internal/e2e/chaos/fleet"
 	"github.com/dcann/dcann/internal/e2e/chaos/nemesis"
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/history"
 	"github.com/dcann/dcann/registry/client"
@@ -114,10 +115,7 @@ func (t *trial) play(ctx context.Context, s scene) (*pauses, error) {
 
 // goesOn returns nil if another node leads, and the registry writes and proves after the sickness has lasted for -hold.
 func (t *trial) goesOn(ctx context.Context, s scene, sick *fleet.Node, p *pauses) error {
-	select {
-	case <-time.After(t.hold):
-	case <-ctx.Done():
-	}
+	sleep.For(ctx, t.hold)
 	err := testkit.Poll(ctx, sickPatience, testkit.Condition("a fit node leads", func() bool {
 		leader, _ := t.fleet.Leader(ctx)
 		return s.MayLead || leader != nil && leader != sick

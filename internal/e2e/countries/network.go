@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/e2e/chaos/fleet"
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/proc"
 	"github.com/dcann/dcann/internal/testkit/rogue"
@@ -119,10 +120,7 @@ func (n *network) must(err error) {
 }
 
 func (n *network) sleep(d time.Duration) {
-	select {
-	case <-time.After(d):
-	case <-n.ctx.Done():
-	}
+	sleep.For(n.ctx, d)
 	n.must(nil)
 }
 

@@ -20,6 +20,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 )
 
 const (
@@ -166,10 +168,7 @@ func (w *World) Must(err error) {
 
 // Sleep lets time pass.
 func (w *World) Sleep(d time.Duration) {
-	select {
-	case <-time.After(d):
-	case <-w.ctx.Done():
-	}
+	sleep.For(w.ctx, d)
 	w.Must(nil)
 }
 

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/e2e/chaos/fleet"
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/internal/testkit/proc"
 	"github.com/dcann/dcann/registry"
 )
@@ -195,10 +196,5 @@ func attack(ctx context.Context, in io.Reader, out io.Writer) error {
 
 // pause waits between two connections of a hostile client, 2 s on average. It returns false when ctx is done.
 func pause(ctx context.Context) bool {
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(time.Duration(rand.Int64N(int64(4 * time.Second)))):
-		return true
-	}
+	return sleep.For(ctx, rand.N(4*time.Second))
 }

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/e2e/chaos/fleet"
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/internal/testkit/proc"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
@@ -105,10 +106,8 @@ func prepare(ctx context.Context, f *fleet.Fleet) (*honest, []registry.ID, error
 
 	for _, n := range f.VoterNodes() {
 		for !n.Ready(ctx) {
-			select {
-			case <-ctx.Done():
+			if !sleep.For(ctx, 50*time.Millisecond) {
 				return nil, nil, fmt.Errorf("%s is not ready after %v: see %s", n.Name, startPatience, n.LogFile())
-			case <-time.After(50 * time.Millisecond):
 			}
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -152,10 +153,7 @@ func (h *hostile) ignore(ctx context.Context, request string) error {
 	if _, err := conn.Read(make([]byte, 1)); err != nil {
 		return err
 	}
-	select {
-	case <-ctx.Done():
-	case <-time.After(unreadFor):
-	}
+	sleep.For(ctx, unreadFor)
 	return nil
 }
 

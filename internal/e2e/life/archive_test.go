@@ -13,6 +13,7 @@ import (
 	"filippo.io/age"
 
 	"github.com/dcann/dcann/internal/e2e/chaos/fleet"
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
@@ -77,7 +78,7 @@ func (a *archive) startTimer(n *fleet.Node) {
 	a.t.Cleanup(t.stop)
 
 	running.Go(func() {
-		for pause(ctx, a.scrubEvery/4) {
+		for sleep.For(ctx, a.scrubEvery/4) {
 			err := a.save(n, "--changes")
 			if err == nil {
 				continue

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/e2e/chaos/fleet"
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 	"github.com/dcann/dcann/resolver"
@@ -52,7 +53,7 @@ func lookUp(ctx context.Context, c *country, people *people) error {
 
 	lookups := 0
 	var oldest time.Duration
-	for pause(ctx, lookupInterval) {
+	for sleep.For(ctx, lookupInterval) {
 		holders := people.all()
 		if len(holders) == 0 {
 			continue

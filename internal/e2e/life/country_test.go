@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/e2e/chaos/fleet"
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/proc"
 	"github.com/dcann/dcann/registry/client"
@@ -249,21 +250,12 @@ func shuffled[T any](random *rand.Rand, list []T) []T {
 	return result
 }
 
-// pause lets time pass in the story. It returns false if ctx has ended.
-func pause(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-ctx.Done():
-	case <-time.After(d):
-	}
-	return ctx.Err() == nil
-}
-
 // poll is testkit.Poll at a pace that adds little to the nodes' load.
 func poll(ctx context.Context, patience time.Duration, try func() error) error {
 	return testkit.Poll(ctx, patience, func() error {
 		err := try()
 		if err != nil {
-			pause(ctx, 100*time.Millisecond)
+			sleep.For(ctx, 100*time.Millisecond)
 		}
 		return err
 	})

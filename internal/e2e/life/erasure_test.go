@@ -11,6 +11,7 @@ import (
 
 	"github.com/dcann/dcann/internal/e2e/chaos/fleet"
 	"github.com/dcann/dcann/internal/e2e/chaos/load"
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 )
 
 // This file checks that erased keys and strands leave the nodes' files in time. A scrub is the periodic job that removes them.
@@ -28,7 +29,7 @@ func watchDeadline(ctx context.Context, c *country, all *secrets) error {
 	readsRaftLog := false
 
 	nodes := c.Nodes()
-	for turn := 0; pause(ctx, c.scrubEvery/3); turn++ {
+	for turn := 0; sleep.For(ctx, c.scrubEvery/3); turn++ {
 		began := time.Now()
 		if !c.joined.Load() {
 			joining = began

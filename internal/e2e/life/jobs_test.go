@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/e2e/chaos/fleet"
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
@@ -61,7 +62,7 @@ func (o *operator) restart(random *rand.Rand, n *fleet.Node) error {
 		}
 	}
 
-	pause(o.ctx, o.scrubEvery/5)
+	sleep.For(o.ctx, o.scrubEvery/5)
 	if err := n.Start(); err != nil {
 		return err
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/e2e/chaos/fleet"
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/internal/testkit"
 )
 
@@ -60,7 +61,7 @@ func (o *operator) disturbCopy() error {
 	}
 	o.logf("the copy is under way; the line stands still for %v", o.stall)
 	resume := o.line.stall()
-	pause(o.ctx, o.stall)
+	sleep.For(o.ctx, o.stall)
 	resume()
 
 	if err := o.awaitCarried(oldBytes / 2); err != nil {

@@ -9,6 +9,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 )
 
 // line is a TCP proxy that simulates a slow, distant link. It runs in this process, because not every kernel has netem.
@@ -99,7 +101,7 @@ func (l *line) send(ctx context.Context, from net.Conn, inFlight chan<- packet) 
 			return
 		}
 		if rate := l.rate.Load(); rate > 0 {
-			pause(ctx, time.Duration(n)*time.Second/time.Duration(rate))
+			sleep.For(ctx, time.Duration(n)*time.Second/time.Duration(rate))
 		}
 
 		select {
@@ -113,7 +115,7 @@ func (l *line) send(ctx context.Context, from net.Conn, inFlight chan<- packet) 
 // deliver writes each packet when it is due, and the line is not stalled.
 func (l *line) deliver(ctx context.Context, inFlight <-chan packet, to net.Conn) {
 	for p := range inFlight {
-		pause(ctx, time.Until(p.arrival))
+		sleep.For(ctx, time.Until(p.arrival))
 		l.stalled.RLock()
 		l.carried.Add(int64(len(p.data)))
 		l.stalled.RUnlock()

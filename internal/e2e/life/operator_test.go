@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/e2e/chaos/fleet"
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 )
 
 // operator does the routine jobs. They run in lanes: the jobs of one lane follow each other, and the lanes overlap.
@@ -79,7 +80,7 @@ func (o *operator) lane(over func() bool, jobs ...job) {
 		if len(due) == 0 {
 			due = append(due, pick(random, jobs))
 		}
-		if !pause(o.ctx, time.Duration(random.Int64N(rest))) {
+		if !sleep.For(o.ctx, time.Duration(random.Int64N(rest))) {
 			return
 		}
 

@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/wallet"
@@ -60,7 +61,7 @@ func (p *people) arrive(ctx context.Context) {
 
 	random := newRandom("people")
 	names := slices.Sorted(maps.Keys(stories))
-	for pause(ctx, arrivalInterval) {
+	for sleep.For(ctx, arrivalInterval) {
 		story := pick(random, names)
 		delay := time.Duration(random.Int64N(int64(p.country.scrubEvery)))
 		holder, err := newPerson(p, shuffled(random, p.country.Nodes()))
@@ -72,7 +73,7 @@ func (p *people) arrive(ctx context.Context) {
 		running.Go(func() {
 			err := holder.signUp()
 			if err == nil {
-				pause(ctx, delay) // so that some records are in tables by then, and others only in the Raft log
+				sleep.For(ctx, delay) // so that some records are in tables by then, and others only in the Raft log
 				err = stories[story](holder)
 			}
 			p.finish(holder, story, err)

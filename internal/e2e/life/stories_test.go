@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/e2e/chaos/fleet"
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
@@ -99,7 +100,7 @@ func (p *person) removeStrand() error {
 	}
 	p.hasStrand = false
 
-	pause(p.people.country.ctx, recoveryWindow)
+	sleep.For(p.people.country.ctx, recoveryWindow)
 	p.people.secrets.addStrand(p.id, p.strand, time.Now())
 	return nil
 }
@@ -139,7 +140,7 @@ func (p *person) erase() error {
 	if err := p.sendNext(wallet.Deactivate); err != nil {
 		return err
 	}
-	pause(p.people.country.ctx, recoveryWindow+time.Second)
+	sleep.For(p.people.country.ctx, recoveryWindow+time.Second)
 	if err := p.sendNext(wallet.Erase); err != nil {
 		return err
 	}

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/apps/connector/customers"
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/internal/testkit/proc"
 	"github.com/dcann/dcann/internal/testkit/storagetest"
 )
@@ -123,7 +124,7 @@ type slowWriter struct {
 func (w *slowWriter) Write(p []byte) (int, error) {
 	w.written += float64(len(p))
 	due := w.began.Add(time.Duration(w.written / w.perSecond * float64(time.Second)))
-	if !customers.Sleep(w.ctx, time.Until(due)) {
+	if !sleep.For(w.ctx, time.Until(due)) {
 		return 0, w.ctx.Err()
 	}
 	return len(p), nil
@@ -138,7 +139,7 @@ func (c *crowd) listCustomers(ctx context.Context, _ time.Duration) error {
 
 // cancelInvitations lists all invitations and cancels the first, once a second.
 func (c *crowd) cancelInvitations(ctx context.Context, _ time.Duration) error {
-	for again := true; again; again = customers.Sleep(ctx, time.Second) {
+	for again := true; again; again = sleep.For(ctx, time.Second) {
 		list, err := proc.Check(ctx, c.gate.operator("invitation", "list", "-o", "csv"))
 		if err != nil {
 			return err

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/dcann/dcann/internal/apps/connector/customers"
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 )
 
 // This file has the load of BenchmarkCustomers.
@@ -68,7 +68,7 @@ type usage struct {
 // watch samples the server until ctx ends.
 func (s *server) watch(ctx context.Context) (u usage) {
 	before := s.fileState()
-	for customers.Sleep(ctx, 50*time.Millisecond) {
+	for sleep.For(ctx, 50*time.Millisecond) {
 		u.memory = max(u.memory, s.counter("status", "RssAnon")/1024)
 	}
 

@@ -7,6 +7,8 @@ import (
 	"net/http"
 	"sync/atomic"
 	"time"
+
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 )
 
 // ErrStopping is why a server that drains is not ready.
@@ -24,10 +26,7 @@ func (d *Drain) Run(ctx context.Context, delay time.Duration, log *slog.Logger) 
 	}
 
 	log.Info("draining: /readyz fails, and the port closes after the delay", "shutdown_delay", delay)
-	select {
-	case <-time.After(delay):
-	case <-ctx.Done():
-	}
+	sleep.For(ctx, delay)
 }
 
 // Begun reports whether Run was called. The server must then report ErrStopping.

@@ -25,6 +25,7 @@ import (
 	"github.com/dcann/dcann/internal/plumbing/input"
 	"github.com/dcann/dcann/internal/plumbing/outbound"
 	"github.com/dcann/dcann/internal/plumbing/pemfile"
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
@@ -239,10 +240,8 @@ func (v *Vault) status(ctx context.Context, r request) (int, error) {
 			return resp.StatusCode, nil
 		}
 
-		select {
-		case <-ctx.Done():
+		if !sleep.For(ctx, pause) {
 			return 0, ctx.Err()
-		case <-time.After(pause):
 		}
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/signing"
 	"github.com/dcann/dcann/internal/holder/inventory"
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/wire"
@@ -193,9 +194,7 @@ func sleepUntil(ctx context.Context, c *client.Client, at time.Time) error {
 			return nil
 		}
 
-		select {
-		case <-time.After(min(left, time.Minute)): // a timer stands still while the machine is suspended
-		case <-ctx.Done():
+		if !sleep.For(ctx, min(left, time.Minute)) { // a timer stands still while the machine is suspended
 			return errors.New("interrupted before the agreed time: nothing was sent")
 		}
 	}

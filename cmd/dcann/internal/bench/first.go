@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -79,10 +80,8 @@ func awaitFirst(ctx context.Context, target host, path string) error {
 			last = problemOf(status, conn.body)
 		}
 
-		select {
-		case <-ctx.Done():
+		if !sleep.For(ctx, 2*time.Millisecond) {
 			return &registry.Error{Kind: registry.Unavailable, Detail: "no answer in time; the last: " + last}
-		case <-time.After(2 * time.Millisecond):
 		}
 	}
 }

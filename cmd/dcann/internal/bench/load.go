@@ -14,6 +14,7 @@ import (
 	"github.com/HdrHistogram/hdrhistogram-go"
 	"github.com/go-json-experiment/json"
 
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -156,10 +157,7 @@ func (l loadRun) waitTurn(ctx context.Context, now, start time.Time, n int) time
 		return due
 	}
 
-	select {
-	case <-ctx.Done():
-	case <-time.After(due.Sub(now)):
-	}
+	sleep.For(ctx, due.Sub(now))
 	return time.Now()
 }
 

@@ -3,6 +3,8 @@ package cli
 import (
 	"context"
 	"time"
+
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 )
 
 // pauseLength is how long Pause waits.
@@ -50,10 +52,8 @@ func (p *Prompt) Pause(ctx context.Context, consequence, alternative string) err
 	}
 
 	s.Say("going on in %v. Ctrl-C stops this; --yes skips the wait", pauseLength)
-	select {
-	case <-time.After(pauseLength):
-		return nil
-	case <-ctx.Done():
+	if !sleep.For(ctx, pauseLength) {
 		return Usagef("interrupted: nothing was changed")
 	}
+	return nil
 }

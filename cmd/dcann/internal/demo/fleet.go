@@ -20,6 +20,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
@@ -204,10 +205,8 @@ func (c *fleet) leader(ctx context.Context) (*process, error) {
 			}
 		}
 
-		select {
-		case <-ctx.Done():
+		if !sleep.For(ctx, 20*time.Millisecond) {
 			return nil, registry.Errorf(registry.Unavailable, "the cluster has no leader: %v", ctx.Err())
-		case <-time.After(20 * time.Millisecond):
 		}
 	}
 }

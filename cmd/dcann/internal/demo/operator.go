@@ -11,6 +11,7 @@ import (
 	"regexp"
 	"time"
 
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -40,13 +41,7 @@ func setOperatorAddresses(dir string, addresses []string) error {
 // confirmClock does the operator's job after the laptop has slept, until ctx ends. Where the uptime leaves out a sleep, as on
 // macOS or in a virtual machine, the node sees its clock jump. It then writes nothing until the clock is confirmed.
 func (c *fleet) confirmClock(ctx context.Context, n *process) {
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(time.Second):
-		}
-
+	for sleep.For(ctx, time.Second) {
 		if n.suspectsClock(ctx) {
 			_ = c.dcann(ctx, io.Discard, "cluster", "confirm-clock", "--config", n.config) // the next round tries again
 		}

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -51,10 +52,7 @@ func (s *story) exchange(ctx context.Context, r request) (status, tries int, err
 			s.asked = (s.asked + 1) % len(s.fleet.nodes)
 		}
 
-		select {
-		case <-time.After(20 * time.Millisecond):
-		case <-ctx.Done():
-		}
+		sleep.For(ctx, 20*time.Millisecond)
 	}
 }
 

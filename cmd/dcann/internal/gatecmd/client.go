@@ -18,6 +18,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/plumbing/outbound"
 	"github.com/dcann/dcann/internal/plumbing/silence"
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -37,9 +38,7 @@ func (o *operator) dial(ctx context.Context, _, _ string) (net.Conn, error) {
 		if err == nil || time.Now().After(end) {
 			return conn, err
 		}
-		select {
-		case <-time.After(retryPause):
-		case <-ctx.Done():
+		if !sleep.For(ctx, retryPause) {
 			return nil, ctx.Err()
 		}
 	}

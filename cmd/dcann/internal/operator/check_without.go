@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -49,9 +50,7 @@ func (o *admin) awaitMajorityWithout(ctx context.Context, name string) ([]string
 			return remaining, err
 		}
 
-		select {
-		case <-time.After(operatorPause):
-		case <-ctx.Done():
+		if !sleep.For(ctx, operatorPause) {
 			return nil, err
 		}
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/serve"
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -79,13 +80,7 @@ const joinPoll = 2 * time.Second
 
 // tellJoin reports the progress of a node that joins, until ctx is done.
 func (op *admin) tellJoin(ctx context.Context, name string) {
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(joinPoll):
-		}
-
+	for sleep.For(ctx, joinPoll) {
 		var o wire.Overview
 		if err := op.json(ctx, http.MethodGet, wire.PathCluster, nil, &o); err != nil {
 			continue

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -73,9 +74,7 @@ func (o *admin) level(ctx context.Context) (seen wire.Overview, level uint32, li
 		if err == nil || time.Now().After(end) {
 			return seen, level, limit, err
 		}
-		select {
-		case <-time.After(100 * time.Millisecond):
-		case <-ctx.Done():
+		if !sleep.For(ctx, 100*time.Millisecond) {
 			return seen, 0, "", ctx.Err()
 		}
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/lists"
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/internal/plumbing/table"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wallet"
@@ -60,9 +61,7 @@ func (s *accepting) sendWithRetry(ctx context.Context, it lists.Item, published 
 		if limited == nil || limited.Kind != registry.Quota || strandLimit(err) != nil || time.Now().After(end) {
 			return done, err
 		}
-		select {
-		case <-time.After(min(max(limited.RetryAfter, time.Second), longestQuota)):
-		case <-ctx.Done():
+		if !sleep.For(ctx, min(max(limited.RetryAfter, time.Second), longestQuota)) {
 			return done, ctx.Err()
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/plumbing/service"
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 )
 
 // slowOpening is how long a role may take to open before its supervisors are told to wait.
@@ -22,7 +23,7 @@ func (f *frame) open(ctx context.Context) (*Parts, error) {
 	defer opened()
 
 	waiting.Go(func() {
-		if sleep(opening, slowOpening) {
+		if sleep.For(opening, slowOpening) {
 			waiting.Go(func() { f.manager.Starting(opening) })
 			f.answerWhileOpening(opening)
 		}

@@ -17,6 +17,7 @@ import (
 	"github.com/dcann/dcann/internal/plumbing/outbound"
 	"github.com/dcann/dcann/internal/plumbing/service"
 	"github.com/dcann/dcann/internal/plumbing/silence"
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -77,9 +78,7 @@ func (o *Operator) Stream(ctx context.Context, path string) (*http.Response, err
 		if !errors.Is(err, registry.Unavailable) || time.Now().After(end) {
 			return answer, err
 		}
-		select {
-		case <-time.After(500 * time.Millisecond):
-		case <-ctx.Done():
+		if !sleep.For(ctx, 500*time.Millisecond) {
 			return nil, err
 		}
 	}

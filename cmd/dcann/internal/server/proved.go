@@ -15,6 +15,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/plumbing/limit"
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/resolver"
@@ -149,7 +150,7 @@ func (p *proved) ready() (warnings []string, notReady error) {
 // run opens the role as soon as its key is proved, and runs it until ctx is done.
 func (p *proved) run(ctx context.Context, env *Env) error {
 	for pause := 20 * time.Millisecond; !p.proveKey(ctx, env); pause = min(2*pause, time.Second) {
-		if !sleep(ctx, pause) {
+		if !sleep.For(ctx, pause) {
 			return nil
 		}
 	}

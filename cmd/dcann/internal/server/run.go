@@ -19,6 +19,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/internal/plumbing/caching"
 	"github.com/dcann/dcann/internal/plumbing/service"
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 )
 
 // Readiness is the content of a server's ready file.
@@ -283,7 +284,7 @@ func servePrivate(ctx context.Context, l net.Listener, handler http.Handler, log
 func (f *frame) watch(ctx context.Context) error {
 	said := ""
 	ready := false
-	for pause := 10 * time.Millisecond; sleep(ctx, pause); pause = min(pause*5/4, time.Second) {
+	for pause := 10 * time.Millisecond; sleep.For(ctx, pause); pause = min(pause*5/4, time.Second) {
 		f.Registries.checkCache()
 		switch _, err := f.health(); {
 		case errors.Is(err, service.ErrStopping): // planned, so no warning
@@ -300,15 +301,6 @@ func (f *frame) watch(ctx context.Context) error {
 		}
 	}
 	return nil
-}
-
-// sleep waits, and reports whether ctx is still alive.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-	case <-ctx.Done():
-	}
-	return ctx.Err() == nil
 }
 
 // announce logs the line "ready", and writes the ready file the first time.

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/plumbing/keyfile"
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/registry/jws"
 )
 
@@ -57,7 +58,7 @@ func (p *signerProbe) probe() {
 
 // run probes until ctx is done.
 func (p *signerProbe) run(ctx context.Context) {
-	for sleep(ctx, p.interval()) {
+	for sleep.For(ctx, p.interval()) {
 		p.probe()
 	}
 }

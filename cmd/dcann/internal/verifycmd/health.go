@@ -20,6 +20,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/render"
 	"github.com/dcann/dcann/internal/plumbing/cause"
 	"github.com/dcann/dcann/internal/plumbing/outbound"
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/registry/wire"
@@ -188,10 +189,7 @@ func awaitHealth(ctx context.Context, s *cli.Session, client *http.Client, u *ur
 		if !time.Now().Before(end) || ctx.Err() != nil {
 			return "", err
 		}
-		select {
-		case <-time.After(200 * time.Millisecond):
-		case <-ctx.Done():
-		}
+		sleep.For(ctx, 200*time.Millisecond)
 	}
 }
 

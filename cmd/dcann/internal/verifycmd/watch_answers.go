@@ -14,6 +14,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/lists"
 	"github.com/dcann/dcann/cmd/dcann/internal/proving"
 	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -110,10 +111,7 @@ func (w *watching) rounds(ctx context.Context, opts *watchOptions, p *proving.Pr
 		if opts.every > 0 {
 			pause = opts.every - time.Since(began)
 		}
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
-		}
+		sleep.For(ctx, pause)
 		if p != nil {
 			p.Waited.Clear()
 		}

@@ -15,6 +15,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/server"
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/node/auditor"
 	"github.com/dcann/dcann/node/witness"
 	"github.com/dcann/dcann/registry"
@@ -216,9 +217,7 @@ func (a *auditing) follow(ctx context.Context) error {
 			a.Session.Say("%s", a.report())
 		}
 
-		select {
-		case <-time.After(pollEvery):
-		case <-ctx.Done():
+		if !sleep.For(ctx, pollEvery) {
 			return nil
 		}
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/dcann/dcann/internal/apps/connector/customers"
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
@@ -151,7 +152,7 @@ func (c *call) patiently(ctx context.Context, do func() error) error {
 
 		wait := max(refusal.RetryAfter, 100*time.Millisecond)
 		left -= wait
-		if left < 0 || !customers.Sleep(ctx, wait) {
+		if left < 0 || !sleep.For(ctx, wait) {
 			return err
 		}
 	}

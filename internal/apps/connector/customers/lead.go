@@ -5,6 +5,8 @@ import (
 	"crypto/rand"
 	"sync"
 	"time"
+
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 )
 
 const (
@@ -73,7 +75,7 @@ func (s *Store) Lead(ctx context.Context, name string, work func(context.Context
 			s.db.hold(ctx, name, self, work)
 			s.db.claim(context.WithoutCancel(ctx), name, self, 0)
 		}
-		Sleep(ctx, time.Second)
+		sleep.For(ctx, time.Second)
 	}
 }
 
@@ -82,7 +84,7 @@ func (d *db) hold(ctx context.Context, name, self string, work func(context.Cont
 	ctx, cancel := context.WithCancel(ctx)
 	var worker sync.WaitGroup
 	worker.Go(func() { work(ctx) })
-	for Sleep(ctx, leaseTime/5) {
+	for sleep.For(ctx, leaseTime/5) {
 		late := time.AfterFunc(leaseTime/5, cancel) // a commit does not end with its context
 		if !d.claim(ctx, name, self, leaseTime) {
 			cancel()
@@ -106,13 +108,4 @@ func (d *db) claim(ctx context.Context, name, self string, life time.Duration) (
 		}
 	})
 	return held && err == nil
-}
-
-// Sleep waits for d, and reports whether ctx has outlasted that.
-func Sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-	case <-ctx.Done():
-	}
-	return ctx.Err() == nil
 }

@@ -3,6 +3,8 @@ package customers
 import (
 	"context"
 	"time"
+
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 )
 
 const (
@@ -40,7 +42,7 @@ func (s *Store) pruneApplication(ctx context.Context, application string) error 
 		}
 
 		total += skipped
-		if !Sleep(ctx, prunePause) {
+		if !sleep.For(ctx, prunePause) {
 			return ctx.Err()
 		}
 	}

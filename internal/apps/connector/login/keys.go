@@ -19,6 +19,7 @@ import (
 	"golang.org/x/sync/singleflight"
 
 	"github.com/dcann/dcann/internal/apps/connector/customers"
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
@@ -184,7 +185,7 @@ func (k *keyring) rotate(ctx context.Context) error {
 	k.cached.Store(nil)
 
 	// Wait until the other connectors' caches have expired.
-	if !customers.Sleep(ctx, rereadKeys) {
+	if !sleep.For(ctx, rereadKeys) {
 		return ctx.Err()
 	}
 	_, err = k.current(ctx)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/apps/connector/customers"
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/grant"
@@ -46,7 +47,7 @@ func (f *feeds) run(ctx context.Context) {
 }
 
 func (f *feeds) follow(ctx context.Context, country registry.Country) {
-	for pause := time.Duration(0); customers.Sleep(ctx, pause); {
+	for pause := time.Duration(0); sleep.For(ctx, pause); {
 		hour, cancel := context.WithTimeout(ctx, time.Hour) // the root zone may name other nodes by then
 		err := f.stream(hour, country)
 		if errors.Is(err, registry.Conflict) { // the registry was restored, and has other events at these positions

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/apps/connector/customers"
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/resolver/company"
 )
@@ -70,7 +71,7 @@ func (r *runner) fill(ctx context.Context, lane string) {
 		r.running[lane][j.Key()] = true
 		r.all.Go(func() {
 			if r.attempt(ctx, j) != nil {
-				customers.Sleep(ctx, time.Second) // the store fails, so the job is still due
+				sleep.For(ctx, time.Second) // the store fails, so the job is still due
 			}
 
 			r.mu.Lock()

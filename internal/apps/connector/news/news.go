@@ -20,6 +20,7 @@ import (
 	"github.com/dcann/dcann/internal/apps/connector/customers"
 	"github.com/dcann/dcann/internal/plumbing/cause"
 	"github.com/dcann/dcann/internal/plumbing/limit"
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
@@ -102,7 +103,7 @@ func (n *News) Run(ctx context.Context) {
 }
 
 func (n *News) prune(ctx context.Context) {
-	for again := true; again; again = customers.Sleep(ctx, time.Hour) {
+	for again := true; again; again = sleep.For(ctx, time.Hour) {
 		if err := n.config.Store.Prune(ctx); err != nil && ctx.Err() == nil {
 			n.config.Log.Warn("cannot remove old events", why(err))
 		}

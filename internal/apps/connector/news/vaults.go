@@ -13,6 +13,7 @@ import (
 	"github.com/dcann/dcann/internal/apps/connector/customers"
 	"github.com/dcann/dcann/internal/plumbing/cause"
 	"github.com/dcann/dcann/internal/plumbing/limit"
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/resolver"
 )
@@ -64,7 +65,7 @@ func (v *vaults) run(ctx context.Context) {
 
 // poll catches lost notices, and changes of the providers' and the company's accreditation.
 func (v *vaults) poll(ctx context.Context) {
-	for customers.Sleep(ctx, v.config.Poll) {
+	for sleep.For(ctx, v.config.Poll) {
 		providers, _ := v.sources.Vaults(ctx)
 		for _, provider := range providers {
 			v.wake(provider)
@@ -89,14 +90,14 @@ func (v *vaults) stand(ctx context.Context, provider registry.ID) {
 func (v *vaults) read(ctx context.Context, provider registry.ID, wanted <-chan struct{}) {
 	for failed := 0; ctx.Err() == nil; {
 		if wait := v.empty.Take(provider, 1, time.Now()); wait > 0 {
-			customers.Sleep(ctx, wait)
+			sleep.For(ctx, wait)
 			continue
 		}
 
 		var retry <-chan time.Time
 		switch more, err := v.fetch(ctx, provider); {
 		case err == nil && more:
-			customers.Sleep(ctx, 10*time.Millisecond) // a gate with endless news must leave the store to others
+			sleep.For(ctx, 10*time.Millisecond) // a gate with endless news must leave the store to others
 			continue
 		case err == nil:
 			failed = 0

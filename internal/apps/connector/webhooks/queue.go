@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/apps/connector/customers"
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -126,7 +127,7 @@ func (q *queue) work(ctx context.Context, from *ready, pause time.Duration) {
 		taken, wait := q.deliver(ctx, id)
 		q.settle(l, taken, wait)
 		if !taken {
-			customers.Sleep(ctx, pause)
+			sleep.For(ctx, pause)
 		}
 
 		q.mu.Lock()

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -153,10 +154,8 @@ func (f *Fleet) Well(ctx context.Context) error {
 		if missing == "" {
 			return nil
 		}
-		select {
-		case <-ctx.Done():
+		if !sleep.For(ctx, 100*time.Millisecond) {
 			return fmt.Errorf("the nodes are not well: %s", missing)
-		case <-time.After(100 * time.Millisecond):
 		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/internal/testkit/history"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -89,10 +90,8 @@ func (l *Load) lastRead(ctx context.Context, n Node, s *history.Subject, e *hist
 			return nil
 		}
 
-		select {
-		case <-ctx.Done():
+		if !sleep.For(ctx, time.Second) {
 			return context.Cause(ctx)
-		case <-time.After(time.Second):
 		}
 	}
 	return fmt.Errorf("%s: a linearizable read of %s is not answered", n.Name, s.ID)

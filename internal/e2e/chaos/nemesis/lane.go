@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/e2e/chaos/fleet"
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/internal/testkit/history"
 )
 
@@ -174,10 +175,7 @@ func (l *lane) pause(ctx context.Context, least, most int) {
 	if least < most {
 		d += time.Duration(l.random.IntN(most-least+1)) * time.Millisecond
 	}
-	select {
-	case <-ctx.Done():
-	case <-time.After(d):
-	}
+	sleep.For(ctx, d)
 }
 
 // leader claims the node that leads now.

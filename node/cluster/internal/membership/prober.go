@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/node/begin"
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/registry"
@@ -102,9 +103,7 @@ func helloWithRetry(ctx context.Context, prober calls.Prober, name, address stri
 			lastErr = err
 		}
 
-		select {
-		case <-time.After(begin.Poll):
-		case <-ctx.Done():
+		if !sleep.For(ctx, begin.Poll) {
 			return hello, lastErr
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 	"github.com/dcann/dcann/node/notary"
 	"github.com/dcann/dcann/registry"
@@ -164,10 +165,7 @@ func (c *Cosigner) waitContext(
 				return
 			}
 
-			select {
-			case <-time.After(abortCheckInterval):
-			case <-ctx.Done():
-			}
+			sleep.For(ctx, abortCheckInterval)
 		}
 	})
 	return ctx, cancel

@@ -8,11 +8,11 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/resolver/gate/internal/parties"
 	"github.com/dcann/dcann/resolver/gate/internal/passes"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
-	"github.com/dcann/dcann/resolver/gate/internal/tasks"
 )
 
 // This file tracks when customers have left the vault and come back, so that the provider does not bill the months between.
@@ -140,7 +140,7 @@ func (d *Departures) lookUp(ctx context.Context, id registry.ID) *parties.Resolv
 		if !holder.Unreachable() || try == 3 {
 			return holder
 		}
-		if !tasks.Sleep(ctx, min(holder.Unproved.RetryAfter, 3*time.Second)) {
+		if !sleep.For(ctx, min(holder.Unproved.RetryAfter, 3*time.Second)) {
 			return holder
 		}
 	}

@@ -11,9 +11,9 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
-	"github.com/dcann/dcann/resolver/gate/internal/tasks"
 )
 
 // scrubPage is the number of rows in a page, for each worker.
@@ -218,7 +218,7 @@ func (s *Scrub) addDigest(ctx context.Context, v Version, sum []byte) error {
 // pause waits for as long as the pace makes of d, a pause at the slowest pace. It returns ctx's error.
 func (s *Scrub) pause(ctx context.Context, d time.Duration) error {
 	if s.pace.pauses > 0 {
-		tasks.Sleep(ctx, time.Duration(float64(d)*s.pace.pauses))
+		sleep.For(ctx, time.Duration(float64(d)*s.pace.pauses))
 	}
 	return ctx.Err()
 }

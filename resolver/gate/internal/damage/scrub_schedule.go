@@ -7,9 +7,9 @@ import (
 	"math"
 	"time"
 
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/resolver/gate/internal/passes"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
-	"github.com/dcann/dcann/resolver/gate/internal/tasks"
 )
 
 // This file decides when the background scrub runs, and how fast.
@@ -109,7 +109,7 @@ func (s *BackgroundScrub) measure(ctx context.Context) (size rows.Usage, _ error
 				size.Add(1, a.Held)
 			}
 		}
-		tasks.Sleep(ctx, scrubPause)
+		sleep.For(ctx, scrubPause)
 		return nil
 	})
 

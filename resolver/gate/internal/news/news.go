@@ -8,13 +8,13 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver/gate/internal/grants"
 	"github.com/dcann/dcann/resolver/gate/internal/rollback"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
-	"github.com/dcann/dcann/resolver/gate/internal/tasks"
 )
 
 // Feed serves GET dcann/news, where a company polls for its new receipts and for file changes under its grants.
@@ -35,7 +35,7 @@ func (nf *Feed) CountMarked(ctx context.Context, key string, _ <-chan struct{}) 
 	if err := nf.count(ctx, key); err != nil && ctx.Err() == nil {
 		nf.Log.Error("a file change could not be recorded for its subscribers: the gate will retry", "error", err)
 	}
-	tasks.Sleep(ctx, noticeGap) // coalesces the many writes of an import
+	sleep.For(ctx, noticeGap) // coalesces the many writes of an import
 }
 
 // CountAll counts the marked changes that a crash, an outage or a repair of the store has left behind.

@@ -15,11 +15,11 @@ import (
 	"github.com/maypok86/otter/v2"
 
 	"github.com/dcann/dcann/federation/fetch"
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/registry/wire"
-	"github.com/dcann/dcann/resolver/gate/internal/tasks"
 )
 
 const (
@@ -87,7 +87,7 @@ func (n *Notifier) Deliver(ctx context.Context, company string, news <-chan stru
 
 		retryAfter, err := n.send(ctx, registry.ID(company))
 		if err == nil {
-			tasks.Sleep(ctx, noticeGap)
+			sleep.For(ctx, noticeGap)
 			return
 		}
 		if n.now().After(until) {
@@ -97,7 +97,7 @@ func (n *Notifier) Deliver(ctx context.Context, company string, news <-chan stru
 
 		// Always wait as long as the company asked for. Only the rest of the backoff can be cut short.
 		minPause := min(max(retryAfter, time.Second), longestRetry)
-		if !tasks.Sleep(ctx, minPause) {
+		if !sleep.For(ctx, minPause) {
 			return
 		}
 		select {

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
-	"github.com/dcann/dcann/resolver/gate/internal/tasks"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
@@ -57,7 +57,7 @@ func WatchMark(ctx context.Context, blobs storage.Blobs, provider registry.ID, h
 	}
 
 	for range markWatch / time.Second {
-		if !tasks.Sleep(ctx, time.Second) {
+		if !sleep.For(ctx, time.Second) {
 			return ctx.Err()
 		}
 		latest, err := ReadMark(ctx, bucket, provider)
@@ -85,7 +85,7 @@ func (o *Claim) KeepPruning(ctx context.Context) {
 	}
 
 	pause := markInterval
-	for tasks.Sleep(ctx, pause) {
+	for sleep.For(ctx, pause) {
 		if !o.hasMarked() { // a copy leaves the bucket alone
 			continue
 		}

@@ -7,10 +7,10 @@ import (
 	"sync"
 	"time"
 
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/resolver/gate/internal/rollback"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
-	"github.com/dcann/dcann/resolver/gate/internal/tasks"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
@@ -143,7 +143,7 @@ func (o *Claim) awaitListing(ctx context.Context) {
 			listed = rollback.IsOwner(t, o.Guard.StoreID(), o.Guard.JournalID())
 			return nil
 		})
-		if err != nil || listed || !tasks.Sleep(ctx, pause) {
+		if err != nil || listed || !sleep.For(ctx, pause) {
 			return
 		}
 	}
@@ -234,7 +234,7 @@ func (o *Claim) KeepMarking(ctx context.Context) {
 		if isOriginal {
 			o.renew(ctx, bucket)
 		}
-		if !tasks.Sleep(ctx, markInterval) {
+		if !sleep.For(ctx, markInterval) {
 			return
 		}
 	}

@@ -7,10 +7,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
-	"github.com/dcann/dcann/resolver/gate/internal/tasks"
 )
 
 // This file decides under which URL, or issuer, the gate answers a request. Clients take the first endpoint of the provider's
@@ -137,7 +137,7 @@ func (s *Issuers) recheck(ctx context.Context, cause string) {
 	if sameCause || s.rechecked.After(arrived) {
 		return
 	}
-	if !tasks.Sleep(ctx, time.Until(next)) {
+	if !sleep.For(ctx, time.Until(next)) {
 		return
 	}
 

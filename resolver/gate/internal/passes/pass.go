@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
-	"github.com/dcann/dcann/resolver/gate/internal/tasks"
 )
 
 // Pass is routine work that walks a whole store (DESIGN.md, "Routine work"). In the background it is paced, keeps its
@@ -65,7 +65,7 @@ func RunStages(ctx context.Context, stages []Stage) error {
 
 // Pause waits after a page of rows. It is for a walk that no Runner paces, because a client waits for its result.
 func Pause(ctx context.Context) error {
-	tasks.Sleep(ctx, passPause)
+	sleep.For(ctx, passPause)
 	return ctx.Err()
 }
 
@@ -188,7 +188,7 @@ func (r *Runner) step(ctx context.Context, after string, items int) error {
 		}
 	}
 	if r.row.Items/rows.PageSize > pagesBefore {
-		tasks.Sleep(ctx, passPause)
+		sleep.For(ctx, passPause)
 	}
 	return ctx.Err()
 }

@@ -3,7 +3,6 @@ package tasks
 import (
 	"context"
 	"sync"
-	"time"
 )
 
 // maxTasks limits the memory of a Queue. Further keys are dropped.
@@ -89,16 +88,6 @@ func (q *Queue) runAgain(key string) bool {
 		return true
 	default:
 		delete(q.pending, key)
-		return false
-	}
-}
-
-// Sleep waits for d. It returns false if ctx is cancelled first.
-func Sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-ctx.Done():
 		return false
 	}
 }

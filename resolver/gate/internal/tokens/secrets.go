@@ -7,13 +7,13 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver/gate/internal/parties"
 	"github.com/dcann/dcann/resolver/gate/internal/rollback"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
-	"github.com/dcann/dcann/resolver/gate/internal/tasks"
 )
 
 const (
@@ -220,7 +220,7 @@ func (ts *Secrets) Upgrade(ctx context.Context) error {
 
 // awaitSecretCaches waits until every gate's cached copy of the row has expired.
 func awaitSecretCaches(ctx context.Context) error {
-	tasks.Sleep(ctx, secretsCached)
+	sleep.For(ctx, secretsCached)
 	return ctx.Err()
 }
 

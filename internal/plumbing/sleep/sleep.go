@@ -1,0 +1,16 @@
+// Package sleep waits for a time, or until a context ends.
+package sleep
+
+import (
+	"context"
+	"time"
+)
+
+// For waits for d, or until ctx ends. It reports whether ctx is still live, so a loop on it ends even if d is not positive.
+func For(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-time.After(d):
+	case <-ctx.Done():
+	}
+	return ctx.Err() == nil
+}
