@@ -56,7 +56,7 @@ func (r *Rehearsal) AddTo(c *cobra.Command) {
 	f.StringVar(&r.dir, "rehearse", "", "only test the backup, in this scratch `directory`, which must be empty if it exists")
 	f.BoolVar(&r.unattended, "unattended", false, "with --rehearse: leave nothing behind, and fail if the recovery point is too old")
 	f.DurationVar(&r.maxAge, "max-age", 0,
-		"with --unattended: the oldest good recovery point (default 1h for change files and journals, 30h for other backups)")
+		"with --unattended: the oldest good recovery point (default 1h; 30h for a gate's or a connector's full backup)")
 	f.StringVar(&r.metricsFile, "metrics-file", "", "with --unattended: write the result to this `file`, for Prometheus's node exporter")
 }
 

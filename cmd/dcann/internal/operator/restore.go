@@ -49,7 +49,8 @@ A node that is added to a running cluster needs no backup: it gets everything wh
   dcann restore --config /etc/dcann/node.yaml --identity backup-key.txt --until 2026-07-01T14:30:00Z
   dcann restore --config /etc/dcann/node.yaml --plan
   dcann restore --config D/n1/node.yaml xa-2026-07-01.backup
-  dcann restore --rehearse scratch --identity backup-key.txt copies`,
+  dcann restore --rehearse scratch --identity backup-key.txt copies
+  dcann restore --config backups.yaml --identity key.txt --rehearse scratch --unattended --metrics-file rehearsal.prom`,
 	}
 
 	o.input.AddTo(c)
