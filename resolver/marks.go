@@ -53,7 +53,8 @@ func (l *lookup) checkSince(id registry.ID, a *proof.Answer, since []byte) error
 		return errorf(CacheFailed, "Query.Since: %v", err)
 	}
 
-	if mark.Epoch >= a.Epoch {
+	// A mark from abroad counts in a first log too: a thief may have moved the passport on from the restored country.
+	if mark.Epoch >= a.Epoch && !mark.IsFromAbroad() {
 		return nil
 	}
 	return lostError(id, mark.Check(a.Record(id)))
@@ -78,10 +79,43 @@ func (s countryStore) needs(record *proof.Subject, known count) (all repair.Need
 	}
 
 	marks, err := s.marks(record.Key, known)
-	for _, mark := range marks {
-		all = cmp.Or(all, mark.Check(record))
+	if err != nil {
+		return all, err
 	}
-	return all, err
+	abroad, err := s.markAtHome(record)
+	if err != nil {
+		return all, err
+	}
+
+	for _, mark := range marks {
+		needs := mark.Check(record)
+		// A passport that has returned cannot repeat the move out. Its later keys decide then.
+		if !needs.None() && mark.LeftBefore(abroad) {
+			needs = abroad.Check(record)
+		}
+		all = cmp.Or(all, needs)
+	}
+	return all, nil
+}
+
+// markAtHome returns a mark from the other country in which a passport was last proved to live. It is zero if there is none.
+func (s countryStore) markAtHome(record *proof.Subject) (none repair.Mark, _ error) {
+	if record.History() == nil {
+		return none, nil
+	}
+	key := keyOf(string(record.History().Lineage().ID))
+	home, err := s.Get(Homes, key)
+	if err != nil || home == nil || registry.Country(home) == s.country {
+		return none, cacheError(Homes, key, err)
+	}
+
+	s.country = registry.Country(home)
+	marks, err := s.marks(record.Key, count{})
+	if err != nil {
+		return none, err
+	}
+	abroad, _ := marks[0].Abroad()
+	return abroad, nil
 }
 
 // marks returns the stored mark of a record, if it has one, and then the mark of its count, if that is newer.

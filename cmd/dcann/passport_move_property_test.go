@@ -25,6 +25,7 @@ import (
 //   - A country loses an arrival, and the country that the passport came from has since purged it, or has taken it back.
 //   - A second restore loses a change from before the repairs of the first. See TestMoveLostByBothCountriesIsRepeated for one.
 //   - The holder has replaced her strongest key since the backup, or uses a wallet that has not seen her last change.
+//   - She repairs with a weaker key. That reaches only readers who last saw the keys of the backup, or her present ones.
 func TestMovesSurviveRestores(t *testing.T) { runJourney(t, 0) }
 
 // runJourney makes one of the seed's runs.

@@ -99,9 +99,20 @@ func statusOf(history *registry.Replay) statusMark {
 // Abroad returns the mark by which to check the record in any log of a country that it has moved to since. It keeps only the last
 // operation, because each country counts its own entries. ok is false if m has no operation.
 func (m Mark) Abroad() (_ Mark, ok bool) {
-	abroad := Mark{Opening: merkle.Opening{Count: 1}, operation: m.operation} // the entry of the arrival
+	abroad := Mark{Opening: arrival, operation: m.operation}
 	abroad.operation.Leaving = false
 	return abroad, m.operation != operationMark{}
+}
+
+// arrival is the opening in a mark from abroad: one entry, without a hash.
+var arrival = merkle.Opening{Count: 1}
+
+// IsFromAbroad reports whether m is a result of Abroad. Its Epoch then says nothing.
+func (m Mark) IsFromAbroad() bool { return m.Opening == arrival }
+
+// LeftBefore reports whether m ends with a move, and the history that was marked abroad has come at least as far.
+func (m Mark) LeftBefore(abroad Mark) bool {
+	return m.operation.Leaving && (abroad.operation.Name == m.operation.Name || abroad.operation.Iat > m.operation.Iat)
 }
 
 // Before reports whether m is from an earlier log than other, or from earlier in the same log.
