@@ -257,7 +257,29 @@ func TestMoveThatDestinationLacksHasNotArrived(t *testing.T) {
 		e.do("xa", "move --key ./phone --to xb")
 		e.expectExit(3, "step 1 of 4 is done", e.in("xb", "move --key ./safe --to xa --wait 0")...)
 		e.restore("xa")
-		e.expectExit(1, "has not arrived: the log of country xa has other entries", e.in("xb", "move --key ./safe --to xa")...)
+
+		const refusal = "has not arrived: the log of country xa has other entries"
+		e.expectExit(1, refusal, e.in("xb", "move --key ./safe --to xa")...)
+		e.eraseRestoredRecord("xa")
+		e.expectExit(1, refusal, e.in("xb", "move --key ./safe --to xa")...)
+	})
+}
+
+// eraseRestoredRecord erases the record that a restore has brought back. It then has more entries than the lost move had.
+func (e *emigrant) eraseRestoredRecord(country string) {
+	e.do(country, "update --wallet ./other --key ./safe --grant-key ./online")
+	e.do(country, "deactivate --wallet ./other --key ./safe --yes")
+	time.Sleep(time.Minute) // virtual time, in which the recovery window ends
+	e.do(country, "erase --wallet ./other --key ./safe --yes")
+}
+
+func TestMoveBackToErasedRecordIsRefused(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		e := newEmigrant(t, "xa", "xb")
+		e.do("xa", "move --key ./phone --to xb")
+		e.restore("xa")
+		e.eraseRestoredRecord("xa")
+		e.expectExit(1, "country xa cannot take", e.in("xb", "move --key ./safe --to xa")...)
 	})
 }
 
@@ -282,14 +304,61 @@ func TestRepairOfLostReturnReachesReadersAbroad(t *testing.T) {
 	})
 }
 
-func TestRepairDoesNotRepeatTransferThatWouldStrand(t *testing.T) {
+func TestRepairOfLostReturnWithWeakerKeyReachesReadersAbroad(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		e := newEmigrant(t, "xa", "xb")
 		e.do("xa", "move --key ./phone --to xb")
+		resolve := e.words("resolve --wallet ./company %s", e.id)
+		e.mustRun(resolve...)
+		e.do("xb", "move --key ./phone --to xa")
+		e.restore("xa")
+		time.Sleep(time.Minute) // virtual time, in which the cached answer expires
+		e.expectExit(1, "has lost it in a restore", resolve...)
+
+		e.do("xa", "repair --key ./phone")
+		e.expectStdoutContains("xa.example/xa", resolve...)
+	})
+}
+
+// The country that the thief chooses was never restored.
+func TestThiefCannotEscapeLostReturnByMovingOn(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		e := newEmigrant(t, "xa", "xb", "xc")
+		e.do("xa", "move --key ./phone --to xb")
+		e.do("xb", replacePhone)
+		resolve := e.words("resolve --wallet ./company %s", e.id)
+		e.mustRun(resolve...)
+		e.do("xb", "move --key ./next --to xa")
+		e.restore("xa")
+
+		e.do("xa", "move --wallet ./stolen --key ./phone --to xc")
+		time.Sleep(time.Minute) // virtual time, in which the cached answer expires
+		e.expectExit(1, "has lost it in a restore", resolve...)
+		e.expectExit(1, "has lost it in a restore", resolve...) // now with a cached answer from xc
+
+		e.do("xc", replacePhone+" --wallet ./spare")
+		time.Sleep(time.Minute)
+		e.expectStdoutContains("xc.example/xc", resolve...)
+	})
+}
+
+func TestRepairDoesNotRepeatTransferThatWouldStrand(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		e := newEmigrant(t, "xa", "xb", "xc")
+		e.do("xa", "move --key ./phone --to xb")
 		e.backUp("xb")
 		e.expectExit(3, "step 1 of 4 is done", e.in("xb", "move --key ./safe --to xa --wait 0")...)
+		resolve := e.words("resolve --wallet ./company %s", e.id)
+		e.mustRun(resolve...)
 		e.restore("xb")
 		e.restore("xa")
-		e.expectExit(1, "country xa cannot take", e.in("xb", "repair --key ./safe")...)
+		e.expectExit(1, "stays in country xb. To give the move up, type: dcann passport check --accept "+e.id,
+			e.in("xb", "repair --key ./safe")...)
+
+		e.do("xb", "check --accept")
+		e.do("xb", replacePhone)
+		time.Sleep(time.Minute) // virtual time, in which the cached answer expires
+		e.expectStdoutContains("xb.example/xb", resolve...)
+		e.do("xb", "move --key ./next --to xc")
 	})
 }

@@ -39,7 +39,7 @@ func (w *Wallet) CheckDestination(ctx context.Context, donor, recipient *client.
 		if err != nil && !errors.Is(err, registry.Misdirected) {
 			return err
 		}
-		if _, lost := leftBeforeRestore(home, here); lost || isErased(home) {
+		if _, lost := leftBeforeRestore(home, here); lost || erasedAfterArrival(home, here, to) {
 			return nil
 		}
 	}
@@ -49,7 +49,7 @@ func (w *Wallet) CheckDestination(ctx context.Context, donor, recipient *client.
 		cause = "its log has an earlier stay that the passport's history lacks"
 	}
 	return registry.Errorf(registry.Conflict, "country %s cannot take %s, because a restore from a backup has lost a move: %s. "+
-		"No transfer was signed, so the passport stays in country %s, and can move to another country", to, id, cause, here.Country())
+		"No transfer was signed, so the passport stays in country %s", to, id, cause, here.Country())
 }
 
 // fetchOpening returns a registry's country, and what its log has of a record.
@@ -95,12 +95,20 @@ func (w *Wallet) openingIn(ctx context.Context, b *proof.Bundle, id registry.ID)
 
 // openingLeftIn returns the opening with which a passport last left a country. It is zero if the passport never lived there.
 func openingLeftIn(b *proof.Bundle, country registry.Country) (merkle.Opening, error) {
+	closing, left := lastClosingBy(b, country)
+	if !left {
+		return merkle.Opening{}, nil
+	}
+	return openingInMap(b.Record.ID, closing.Map, closing.Seal)
+}
+
+func lastClosingBy(b *proof.Bundle, country registry.Country) (_ proof.Closing, found bool) {
 	for _, closing := range slices.Backward(b.Record.Closings) {
 		if closedBy(closing) == country {
-			return openingInMap(b.Record.ID, closing.Map, closing.Seal)
+			return closing, true
 		}
 	}
-	return merkle.Opening{}, nil
+	return proof.Closing{}, false
 }
 
 func openingInMap(id registry.ID, mapProof proof.Bytes, seal proof.Seal) (merkle.Opening, error) {
@@ -118,19 +126,26 @@ func bundleAtHome(ctx context.Context, from *client.Client, id registry.ID) (*pr
 	return b, err
 }
 
-// isErased reports whether a bundle is of an erased record, which has no history to compare. b may be nil.
-func isErased(b *proof.Bundle) bool {
-	if b == nil {
+// erasedAfterArrival reports whether a passport has reached the country to from a donor, and is erased now. No history is left to
+// compare. If that country was restored since the passport left it, the erased record may be the one of the earlier stay.
+// home may be nil.
+func erasedAfterArrival(home, donor *proof.Bundle, to registry.Country) bool {
+	if home == nil {
 		return false
 	}
-	opening, err := openingOf(b)
-	return err == nil && opening.Standing.Record() == merkle.Erased
+	opening, err := openingOf(home)
+	if err != nil || opening.Standing.Record() != merkle.Erased {
+		return false
+	}
+
+	closing, left := lastClosingBy(donor, to)
+	return !left || home.Country() == to && home.Seal.Epoch == closing.Seal.Epoch
 }
 
 // hasMove reports whether the history in a passport's present country has the move that a donor has closed, or else the lost
 // move that it repeats.
-func hasMove(home, closed *proof.Bundle) bool {
-	if _, lost := leftBeforeRestore(home, closed); lost || isErased(home) {
+func hasMove(home, closed *proof.Bundle, to registry.Country) bool {
+	if _, lost := leftBeforeRestore(home, closed); lost || erasedAfterArrival(home, closed, to) {
 		return true
 	}
 

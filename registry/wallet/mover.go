@@ -174,7 +174,7 @@ func (m *mover) bring(ctx context.Context, closing Closing, arrival string) erro
 	}
 
 	home, err := bundleAtHome(ctx, m.Recipient, m.ID)
-	if errors.Is(err, registry.Misdirected) || err == nil && !hasMove(home, closing.Bundle) {
+	if errors.Is(err, registry.Misdirected) || err == nil && !hasMove(home, closing.Bundle, m.To) {
 		return refusal
 	}
 	return err

@@ -126,7 +126,13 @@ async function fitsHistory({ id, to }, donor, registries) {
 async function hasArrived({ id, from, to }, donor, registries) {
   const { country, status } = await locate(id, registries, to, linearizable)
   if (country === from) return false
-  if (status === 'erased') return true // no history is left to compare
+  if (status === 'erased') {
+    // No history is left to compare. After a restore, the erased record may be the one of an earlier stay.
+    const left = donor.closings.findLast((closing) => closing.country === to)
+    if (!left) return true
+    const { seal } = JSON.parse(await registries(to).published(id, linearizable))
+    return country === to && seal.epoch === left.epoch
+  }
 
   const abroad = movesIn(await registries(country).bundle(id, linearizable))
   const last = donor.history.at(-1)

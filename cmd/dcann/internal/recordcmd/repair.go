@@ -135,7 +135,13 @@ func checkDestination(ctx context.Context, s *cli.Session, donor *client.Client,
 		return err
 	}
 	defer recipient.Close()
-	return signing.Wallet(s).CheckDestination(ctx, donor, recipient, id)
+
+	err = signing.Wallet(s).CheckDestination(ctx, donor, recipient, id)
+	if errors.Is(err, registry.Conflict) {
+		return fmt.Errorf("%w. To give the move up, type: dcann passport check --accept %s. Then make any change with your "+
+			"strongest key, so that readers who saw the transfer accept the passport again", err, id)
+	}
+	return err
 }
 
 // sayLoss lists the lost operations in words, and warns of those that keys have signed since which the owner did not list.

@@ -224,3 +224,26 @@ await test('verifyHistory follows a move from xz to xy, and refuses forged ones'
   await rejects(locate(await arrival(strangerKey, 'xz')), /no key of the rotation/)
   await rejects(locate(await arrival(weakKey, 'qq')), /does not follow this transfer/)
 })
+
+await test('canMove takes an erased record for an arrival only if no restore can have brought it back', async () => {
+  const encode = (value) => Buffer.from(JSON.stringify(value)).toString('base64url')
+  const jws = (typ, payload) => `${encode({ typ })}.${encode(payload)}.signature`
+  const transfer = { jws: jws('transfer', {}), time: 0 }
+  const arrival = { jws: jws('dcann-arrival+jwt', { from: 'xa' }), time: 0 }
+  const mapWith = (count) => Buffer.from([1, count]).toString('base64url')
+
+  // The passport has moved from xa to xb. The destination shows an erased record, in its log of this epoch.
+  function canMoveTo(to, epoch) {
+    const record = { entries: [transfer, arrival], closings: [{ map: mapWith(3), seal: { epoch: 0 } }] }
+    const countries = () => ({
+      bundle: async () => [JSON.stringify({ record, seal: { epoch: 9 } })],
+      published: async () => JSON.stringify({ subject: { map: mapWith(6) }, seal: { epoch } }),
+      record: async () => ({ status: 'erased' }),
+    })
+    return client.canMove({ id, from: 'xb', to }, countries)
+  }
+
+  strictEqual(await canMoveTo('xa', 5), false)
+  strictEqual(await canMoveTo('xa', 0), true)
+  strictEqual(await canMoveTo('xc', 5), true)
+})

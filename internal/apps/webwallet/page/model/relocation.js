@@ -17,14 +17,13 @@ export const movesLeft = ({ passport }) =>
   maxMoves - passport.changes.filter((change) => change.to && !change.undone).length
 
 /**
- * Throws if a country cannot take the passport. Call it before a transfer is signed.
+ * Whether a country can take the passport. Call it before a transfer is signed.
  * @param {Session['host']} host
  * @param {{ id: string, country: string }} passport
  * @param {string} to
  */
-export async function checkDestination(host, { id, country }, to) {
-  const possible = await host.withEachNode(() => canMove({ id, from: country, to }, host.registry), isOutage)
-  if (!possible) throw new Problem('error.move.restored')
+export function canMoveTo(host, { id, country }, to) {
+  return host.withEachNode(() => canMove({ id, from: country, to }, host.registry), isOutage)
 }
 
 /**
@@ -43,7 +42,7 @@ export async function beginMove(session, to) {
     // An earlier attempt has already signed the transfer.
     if (passport.to === to || passport.country === to) return undefined
     if (session.state !== 'active') throw new Problem(`error.${session.state}`)
-    await checkDestination(host, passport, to)
+    if (!(await canMoveTo(host, passport, to))) throw new Problem('error.move.restored')
     return transfer(session.device.rotation, passport, to, passport.record, when)
   })
 }

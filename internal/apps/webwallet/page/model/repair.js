@@ -5,7 +5,7 @@ import { deactivate, recover, transfer, undoable, update } from '../../../../../
 import { lostDestination, sameRecord } from './loss.js'
 import { send } from './passport.js'
 import { Problem } from './problem.js'
-import { arrive, checkDestination } from './relocation.js'
+import { arrive, canMoveTo } from './relocation.js'
 import { setStrands } from './vaults.js'
 
 /** @import { Loss } from './loss.js' */
@@ -79,7 +79,7 @@ export async function repair(session, reviewedHead) {
     if (loss.end === 'deactivate') return deactivate(key, head, when)
 
     const destination = lostDestination(passport, loss.stored) ?? ''
-    await checkDestination(host, passport, destination)
+    if (!(await canMoveTo(host, passport, destination))) throw new Problem('error.repair.destination')
     return transfer(key, head, destination, loss.wanted, when)
   }
 

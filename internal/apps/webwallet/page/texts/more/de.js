@@ -758,6 +758,9 @@ export default {
   'repair.done.lead': 'Nach einer Reparatur kann es eine Minute dauern, bis Ihre Tresore und Unternehmen das bemerken.',
   'error.repair.changed':
     'Ihr Pass wurde gerade geändert. Laden Sie diese Seite neu, und prüfen Sie sie, bevor Sie unterschreiben.',
+  'error.repair.destination':
+    'Der Umzug lässt sich nicht wiederholen, weil dieses Land Ihren Pass nicht mehr aufnehmen kann. Um zu bleiben, verwenden ' +
+    'Sie Ihr Notfallblatt, und wählen Sie dann „Ohne sie fortfahren“.',
   'error.repair.first':
     'Das Register hat Änderungen an diesem Pass verloren. Reparieren Sie ihn auf einem Gerät, das Sie schon nutzen, oder ' +
     'gehen Sie zurück, und melden Sie Ihr Gerät als verloren.',

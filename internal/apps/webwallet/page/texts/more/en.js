@@ -706,6 +706,9 @@ export default {
   'repair.done': 'Your passport is complete',
   'repair.done.lead': 'After a repair, your vaults and companies may need a minute to notice.',
   'error.repair.changed': 'Your passport has just changed. Load this page again, and check it before you sign.',
+  'error.repair.destination':
+    'The move cannot be repeated, because that country can no longer take your passport. To stay where you are, use your ' +
+    'recovery sheet, and then choose “Go on without them”.',
   'error.repair.first':
     'The registry has lost changes to this passport. Repair it on a device that you already use, or go back and say that ' +
     'you have lost your device.',
