@@ -22,6 +22,7 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -67,6 +68,8 @@ type endpointAnswer struct {
 	url string
 	who wire.Registry
 	err error
+
+	unconfirmed error // why the log that it names may have ended
 }
 
 // askEndpoints asks each endpoint whose it is.
@@ -78,13 +81,58 @@ func askEndpoints(ctx context.Context, s *cli.Session, urls []string) ([]endpoin
 	answers := make([]endpointAnswer, len(urls))
 	var work sync.WaitGroup
 	for i, url := range urls {
-		work.Go(func() {
-			who, err := describe(ctx, s, url)
-			answers[i] = endpointAnswer{url, who, err}
-		})
+		work.Go(func() { answers[i] = askEndpoint(ctx, s, url) })
 	}
 	work.Wait()
-	return answers, nil
+	return answers, checkConfirmed(answers)
+}
+
+// askEndpoint asks one endpoint. A restored node names the ended log until its first leader begins the new one.
+func askEndpoint(ctx context.Context, s *cli.Session, url string) endpointAnswer {
+	a := endpointAnswer{url: url}
+	a.who, a.err = describe(ctx, s, url)
+	if a.err != nil || a.who.LogOrigin == "" {
+		return a
+	}
+
+	present, err := presentOrigin(ctx, s, url)
+	if err == nil && present != a.who.LogOrigin {
+		a.who, a.err = describe(ctx, s, url)
+	}
+	if err == nil && present != a.who.LogOrigin {
+		err = fmt.Errorf("the registry signs the log %s, but the node still names another", present)
+	}
+	a.unconfirmed = err
+	return a
+}
+
+// presentOrigin returns the name of the log that a registry signs now. The read is linearizable, so it waits for a leader.
+func presentOrigin(ctx context.Context, s *cli.Session, url string) (string, error) {
+	c, err := s.Network().ClientAt(url, "--endpoint", client.Options{Timeout: tryWait, Retry: tryWait, Consistency: wire.Linearizable})
+	if err != nil {
+		return "", err
+	}
+	defer c.Close()
+
+	b, err := c.SubjectBundle(ctx, merkle.ZoneKey(), false)
+	if err != nil {
+		return "", err
+	}
+	checkpoint, err := b.Checkpoint()
+	return checkpoint.Origin, err
+}
+
+// checkConfirmed fails if endpoints name a log, and none of them can confirm that it is still in use.
+func checkConfirmed(answers []endpointAnswer) (err error) {
+	for _, a := range answers {
+		if a.unconfirmed != nil {
+			err = registry.Errorf(registry.Unavailable, "%s cannot confirm that its log is still in use: %v: "+
+				"try again when the cluster has a leader", a.url, a.unconfirmed)
+		} else if a.who.LogOrigin != "" {
+			return nil
+		}
+	}
+	return err
 }
 
 // epochOf returns the number in the name of the log that a registry signs, also before it has published a checkpoint.

@@ -1,10 +1,16 @@
 package zone
 
 import (
+	"context"
+	"encoding/json"
+	"errors"
 	"net/http"
 	"net/http/httptest"
+	"strings"
 	"testing"
 
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -35,5 +41,26 @@ func TestEndpointAtPrivateAddressIsDetected(t *testing.T) {
 	defer server.Close()
 	if !isGuarded(t.Context(), server.URL) {
 		t.Errorf("isGuarded(%s) is false: expected true for a loopback address", server.URL)
+	}
+}
+
+// A restored node without a leader still names the ended log, and cannot answer a linearizable read.
+func TestLogThatNoLeaderConfirmsIsRefused(t *testing.T) {
+	ctx, stopRetrying := context.WithCancel(t.Context())
+	defer stopRetrying()
+	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if strings.HasPrefix(r.URL.Path, wire.PathSubjects) {
+			w.WriteHeader(http.StatusServiceUnavailable)
+			stopRetrying()
+			return
+		}
+		w.Header().Set("Content-Type", wire.TypeJSON)
+		_ = json.NewEncoder(w).Encode(wire.Registry{Country: "xa", LogOrigin: "xa.example/xa"})
+	}))
+	defer node.Close()
+
+	answers, err := askEndpoints(ctx, new(cli.Session), []string{node.URL})
+	if !errors.Is(err, registry.Unavailable) {
+		t.Errorf("got %v and %+v: expected that the log is not confirmed", err, answers)
 	}
 }
