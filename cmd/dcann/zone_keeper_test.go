@@ -23,9 +23,13 @@ func TestRebuiltKeeperTakesNewerZoneFromNodes(t *testing.T) {
 		e.runLine("zone publish --dir ./zone --key ./online ./1.json")
 		time.Sleep(5 * time.Second) // virtual time, in which the node refreshes the zone
 
+		e.expectExit(2, "holds no certificate", e.words("zone keep --dir ./early --data ./early.data --key ./online --ca ./1.json")...)
+
+		const warning = "no registry has served a root zone"
+		var keeper backgroundCommand
 		keep := func(dir string) (url string) {
 			address := freeAddress(t)
-			startCommand(t, nil, e.words("zone keep --dir ./%s --data ./%[1]s.data --key ./online --http %s", dir, address)...)
+			keeper = startCommand(t, nil, e.words("zone keep --dir ./%s --data ./%[1]s.data --key ./online --http %s", dir, address)...)
 			e.runLine("health --retry 1m http://%s", address)
 			return "http://" + address + "/zone"
 		}
@@ -35,12 +39,18 @@ func TestRebuiltKeeperTakesNewerZoneFromNodes(t *testing.T) {
 		if !hasDecision(keep("early")) {
 			t.Error("the keeper is ready with an older zone than the node serves")
 		}
+		if strings.Contains(keeper.Log(), warning) {
+			t.Errorf("the keeper warns although the node has answered: %s", keeper.Log())
+		}
 
 		// A keeper that starts while no node answers catches up later.
 		e.nodes["xa"].Stop(os.Interrupt)
 		late := keep("late")
 		if hasDecision(late) {
 			t.Fatal("the keeper has the decision although no node runs")
+		}
+		if !strings.Contains(keeper.Log(), warning) {
+			t.Errorf("the keeper does not warn that no node has answered: %s", keeper.Log())
 		}
 		e.start("xa")
 		time.Sleep(70 * time.Second)

@@ -41,8 +41,11 @@ type keeper struct {
 	memory  *federation.Follower  // its own copy of the zone
 	failure atomic.Pointer[error] // of the last signing
 
-	asked time.Time   // when it last asked the zone's endpoints
-	newer *servedZone // what an endpoint has served, until it is in dir
+	direct, guarded http.RoundTripper // to the endpoints of a test zone, and of a real one
+
+	asked      time.Time   // when it last asked the zone's endpoints
+	unanswered bool        // none of them has served a zone then
+	newer      *servedZone // what an endpoint has served, until it is in dir
 }
 
 const (
@@ -122,6 +125,7 @@ func printUnit(s *cli.Session, c *cobra.Command) (err error) {
 func (k *keeper) Add(s *server.Settings) {
 	f := s.Flags
 	process.AddPassphrase(f)
+	s.AddNetwork()
 	f.StringVar(&k.dir, "dir", "", "the zone's directory")
 	f.StringVar(&k.keyName, "key", "", "the online key")
 	f.BoolVar(&k.once, "once", false, "sign once, and end")
@@ -158,7 +162,15 @@ func (k *keeper) Load(s *server.Settings) (err error) {
 	if k.root, err = federation.Read(context.Background(), federation.Dir(k.dir), federation.RoleFile("root", 1)); err != nil {
 		return cli.Usagef("--dir: %v: expected a directory written by dcann zone publish", err)
 	}
-	return nil
+	if k.once {
+		return nil
+	}
+
+	if k.direct, err = s.Session.Network().Transport(); err != nil {
+		return err
+	}
+	k.guarded, err = s.Session.Network().GuardedTransport()
+	return err
 }
 
 // Open signs for the first time. A key that is not the online key ends the keeper, and so does a directory that it
@@ -171,7 +183,7 @@ func (k *keeper) Open(ctx context.Context, env *server.Env) (_ *server.Parts, er
 	}
 
 	if !k.once {
-		k.askEndpoints(ctx)
+		k.askEndpoints(ctx, env.Log)
 	}
 	switch err := k.sign(ctx, env.Log); {
 	case k.once:
@@ -183,7 +195,7 @@ func (k *keeper) Open(ctx context.Context, env *server.Env) (_ *server.Parts, er
 	env.Metrics.MustRegister(zonewatch.Metrics(k.memory))
 	look := func() {
 		if k.now().Sub(k.asked).Abs() >= askEvery {
-			k.askEndpoints(ctx)
+			k.askEndpoints(ctx, env.Log)
 		}
 		if k.due(ctx) && ctx.Err() == nil {
 			_ = k.sign(ctx, env.Log) // it is logged, and tried again
@@ -199,15 +211,28 @@ func (k *keeper) Open(ctx context.Context, env *server.Env) (_ *server.Parts, er
 }
 
 // askEndpoints looks for a zone that is newer than the one in the directory. The next signing takes it.
-func (k *keeper) askEndpoints(ctx context.Context) {
+func (k *keeper) askEndpoints(ctx context.Context, log *slog.Logger) {
 	k.asked = k.now()
 	own, err := board.Published(federation.Dir(k.dir), k.root)
 	if err != nil { // the signing reports it
 		return
 	}
-	if newer := findNewerZone(ctx, k.root, own); newer != nil {
+
+	transport := k.guarded
+	if own.Test {
+		transport = k.direct
+	}
+	newer, err := findNewerZone(ctx, k.root, own, transport)
+	if newer != nil {
 		k.newer = newer
 	}
+
+	// This stays out of /readyz, because the keeper runs before the registries on the first day.
+	if err != nil && !k.unanswered && ctx.Err() == nil {
+		log.Warn("no registry has served a root zone that verifies, so the keeper cannot tell whether its own is the newest: "+
+			"if the registries run, check the settings ca and proxy-all", "error", err)
+	}
+	k.unanswered = err != nil
 }
 
 // takeNewer writes the zone that askEndpoints has found, if any, to the directory.

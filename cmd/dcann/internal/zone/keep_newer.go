@@ -3,6 +3,7 @@ package zone
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"math/rand/v2"
@@ -13,8 +14,6 @@ import (
 
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/federation/board"
-	"github.com/dcann/dcann/federation/fetch"
-	"github.com/dcann/dcann/internal/plumbing/outbound"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -41,9 +40,9 @@ func (z *servedZone) Open(ctx context.Context, name string) (io.ReadCloser, erro
 	return io.NopCloser(bytes.NewReader(text)), nil
 }
 
-// findNewerZone returns the newest zone after own that a few of its endpoints serve, or nil. root is the pinned root. An endpoint
-// that fails, or whose zone does not verify, is ignored.
-func findNewerZone(ctx context.Context, root []byte, own *federation.Zone) (newest *servedZone) {
+// findNewerZone returns the newest zone after own that a few of its endpoints serve, or nil. root is the pinned root. It fails if
+// it has asked endpoints, and none has served a zone that verifies.
+func findNewerZone(ctx context.Context, root []byte, own *federation.Zone, transport http.RoundTripper) (newest *servedZone, _ error) {
 	var urls []string
 	for _, c := range own.Countries.Countries {
 		if c.Serves() {
@@ -53,27 +52,26 @@ func findNewerZone(ctx context.Context, root []byte, own *federation.Zone) (newe
 	rand.Shuffle(len(urls), func(i, j int) { urls[i], urls[j] = urls[j], urls[i] })
 	urls = urls[:min(len(urls), maxEndpointsAsked)]
 
-	transport := fetch.NewTransport(nil)
-	if own.Test {
-		transport = outbound.NewFailover(nil)
-	}
-	defer outbound.CloseIdle(transport)
 	ctx, cancel := context.WithTimeout(ctx, federation.DefaultTimeout)
 	defer cancel()
 
 	served := make([]*servedZone, len(urls))
+	errs := make([]error, len(urls))
 	var work sync.WaitGroup
 	for i, url := range urls {
-		work.Go(func() { served[i], _ = fetchServedZone(ctx, root, url, transport) })
+		work.Go(func() { served[i], errs[i] = fetchServedZone(ctx, root, url, transport) })
 	}
 	work.Wait()
+	if !slices.Contains(errs, nil) {
+		return nil, errors.Join(errs...)
+	}
 
 	for _, z := range served {
 		if z != nil && z.Version.After(own.Version) && (newest == nil || z.Version.After(newest.Version)) {
 			newest = z
 		}
 	}
-	return newest
+	return newest, nil
 }
 
 // fetchServedZone verifies the zone at a node. That zone may have expired while no keeper ran.
