@@ -167,15 +167,13 @@ func (cl *Closing) inWords(ctx context.Context, places []source, path string) []
 
 // revokeAll revokes the grants at the vaults that have answered.
 func (cl *Closing) revokeAll(ctx context.Context) error {
-	for _, g := range cl.grants.all(ctx) {
+	return endEach(cl.grants.all(ctx), func(g *Grant) error {
 		pending := func() bool { return g.unsettled() || cl.grants.store.renewing(g) }
 		if g.atGate() || cl.grants.listed[g.Provider] && pending() {
-			if err := cl.revocations.revokeOne(ctx, g); err != nil {
-				return err
-			}
+			return cl.revocations.revokeOne(ctx, g)
 		}
-	}
-	return nil
+		return nil
+	})
 }
 
 // delete deletes a place, unless another device has written there since the copy. An earlier gate cannot freeze a

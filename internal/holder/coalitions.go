@@ -89,16 +89,20 @@ func (co *Coalitions) Answer(ctx context.Context, c *compare.Coalition, a compar
 // coalition: they are for other questions, or show a link that has expired.
 func (co *Coalitions) accepting(ctx context.Context, c *compare.Coalition, strand registry.Strand) (found *Grant, _ error) {
 	grants, err := co.grants.at(ctx, strand.Provider)
-	for _, g := range grants {
+	if err != nil {
+		return nil, err
+	}
+
+	err = endEach(grants, func(g *Grant) error {
 		switch {
-		case err != nil:
 		case g.Grantee != c.ID || !g.names(strand) || !co.grants.store.toRevoke(g):
 		case found == nil && g.Status == vault.Live && c.Counts(g.grant, co.device.now()):
 			found = g
 		default:
-			err = co.revocations.revokeOne(ctx, g)
+			return co.revocations.revokeOne(ctx, g)
 		}
-	}
+		return nil
+	})
 	return found, err
 }
 

@@ -51,8 +51,9 @@ func (gr *Grants) settle(ctx context.Context, provider registry.ID) error {
 			continue
 		}
 		err := gr.repeatEnding(ctx, g)
-		if lacksOnlyReceipt(err) {
-			return missingReceipt(g, err)
+		if LacksOnlyReceipt(err) { // that must not stop the command, which may have other grants to revoke
+			gr.device.say("WARNING: %v", missingReceipt(g, err))
+			continue
 		}
 		if err != nil {
 			return fmt.Errorf("%w. Grant %s is still NOT revoked", err, g.Name)

@@ -103,12 +103,14 @@ func (ms *Moves) endGrants(ctx context.Context, m *move) error {
 	if err != nil {
 		return err
 	}
-	for _, g := range grants {
+	err = endEach(grants, func(g *Grant) error {
 		if g.names(m.from) && ms.grants.store.toRevoke(g) {
-			if err := ms.revocations.revokeOne(ctx, g); err != nil {
-				return err
-			}
+			return ms.revocations.revokeOne(ctx, g)
 		}
+		return nil
+	})
+	if err != nil {
+		return err
 	}
 
 	there, err := ms.grants.at(ctx, m.to.Provider)

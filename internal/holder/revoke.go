@@ -95,15 +95,25 @@ func (rv *Revocations) successors(ctx context.Context, g *Grant) ([]*Grant, erro
 // revokeOne ends a grant and its renewals in flight. It leaves the successors that a vault has confirmed.
 func (rv *Revocations) revokeOne(ctx context.Context, g *Grant) error {
 	renewals := rv.store.cancelRenewals(g)
-	if err := rv.end(ctx, g); err != nil {
-		return err
-	}
-	for _, renewal := range renewals {
-		if err := rv.end(ctx, rv.grants.describe(ctx, []*Grant{renewal})[0]); err != nil {
+	return endEach(append([]*Grant{g}, renewals...), func(next *Grant) error {
+		if next != g {
+			next = rv.grants.describe(ctx, []*Grant{next})[0]
+		}
+		return rv.end(ctx, next)
+	})
+}
+
+// endEach calls end for each grant, and stops at a failure. A missing receipt does not stop it, since the other grants must
+// end too. It is the error only if there is no other.
+func endEach(grants []*Grant, end func(*Grant) error) (missing error) {
+	for _, g := range grants {
+		err := end(g)
+		if err != nil && !LacksOnlyReceipt(err) {
 			return err
 		}
+		missing = errors.Join(missing, err)
 	}
-	return nil
+	return missing
 }
 
 // end is the step of revokeOne and revokeLine for a single grant. If no answer comes, the next listing of the vault finishes it.
@@ -116,7 +126,7 @@ func (rv *Revocations) end(ctx context.Context, g *Grant) error {
 	}
 
 	if vault.Temporary(err) && rv.grants.former.behind(g) {
-		if lacksOnlyReceipt(err) {
+		if LacksOnlyReceipt(err) {
 			rv.device.say("WARNING: %v", missingReceipt(g, err))
 		} else {
 			rv.device.say("WARNING: %s does not answer, so there is no receipt for revoking grant %s. "+
@@ -126,7 +136,7 @@ func (rv *Revocations) end(ctx context.Context, g *Grant) error {
 		g.Status = lifecycle.Dropped
 		return rv.store.write(g)
 	}
-	if lacksOnlyReceipt(err) {
+	if LacksOnlyReceipt(err) {
 		return missingReceipt(g, err)
 	}
 	if vault.Temporary(err) {
@@ -142,16 +152,17 @@ func (rv *Revocations) end(ctx context.Context, g *Grant) error {
 	return err
 }
 
-// lacksOnlyReceipt reports whether a gate says that it has ended a grant, although it gives no receipt now.
-func lacksOnlyReceipt(err error) bool {
+// LacksOnlyReceipt reports whether a gate says that it has ended a grant, although it gives no receipt now.
+func LacksOnlyReceipt(err error) bool {
 	refusal, ok := errors.AsType[*grant.Error](err)
 	return ok && refusal.Ended
 }
 
 // missingReceipt puts such a refusal into the holder's words.
 func missingReceipt(g *Grant, refusal error) error {
-	return grant.Errorf(grant.ReasonOf(refusal), "the vault says that it has ended grant %s, and only its receipt is still missing: "+
+	detail := fmt.Sprintf("the vault says that it has ended grant %s, and only its receipt is still missing: "+
 		"try again later to get the receipt", g.Name)
+	return &grant.Error{Reason: grant.ReasonOf(refusal), Detail: detail, Ended: true}
 }
 
 // endAtGate has a gate end a grant, and keeps the receipt. A gate that has lost the grant gets it again first. If it
@@ -200,17 +211,15 @@ func (rv *Revocations) OfStrand(ctx context.Context, pick func(registry.Disclosu
 		return err
 	}
 
-	for _, g := range grants {
+	return endEach(grants, func(g *Grant) error {
 		if g.opaque() && g.toRevoke() {
 			rv.device.say("WARNING: another grant may give access to %s: %v", strands[at].Strand.ID, g.checkReadable())
 		}
 		if g.names(strands[at].Strand) && rv.store.toRevoke(g) {
-			if err := rv.revokeOne(ctx, g); err != nil {
-				return err
-			}
+			return rv.revokeOne(ctx, g)
 		}
-	}
-	return nil
+		return nil
+	})
 }
 
 // Postpone notes the revocations that OfStrand has not finished, so that the next listing of the vault does. It returns

@@ -147,7 +147,7 @@ func (su *Successors) replace(ctx context.Context, old *Grant, want grant.Conten
 	if step == lifecycle.Replace {
 		err := su.revocations.endAtGate(ctx, old,
 			func(s *vault.Session) (*grant.Receipt, error) { return s.Replace(ctx, old.Name, g.grant) })
-		if lacksOnlyReceipt(err) {
+		if LacksOnlyReceipt(err) {
 			return g, fmt.Errorf("grant %s replaces the grant to %s: %w", g.Name, old.Company, missingReceipt(old, err))
 		}
 		if err != nil {

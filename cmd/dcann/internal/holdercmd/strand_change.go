@@ -86,6 +86,11 @@ func (a *Access) RevokeStrand(ctx context.Context, passport string, which strand
 		return
 	}
 
+	if holder.LacksOnlyReceipt(err) {
+		s.Say("WARNING: %v", err)
+		return
+	}
+
 	s.Say("WARNING: the strand's grants are not revoked: %v", err)
 	for _, g := range left {
 		s.Say("grant %s to %s may still be in force: this wallet will retry its revocation", g.Name, g.Company)
