@@ -18,6 +18,7 @@ const (
 
 	maxWait    = 5 * time.Minute        // between the retries of one event, which begin a second apart
 	retryPause = 250 * time.Millisecond // of a worker after a failed retry, so an application that is down is not flooded
+	minOutage  = time.Minute            // of nothing but failures
 )
 
 // queue orders the pending events of one application. A customer's line is in one place at a time: with a worker, in one
@@ -28,6 +29,7 @@ type queue struct {
 	mu           sync.Mutex
 	lines        map[registry.ID]*line
 	first, retry ready
+	down         time.Time // of the first failure since the last success; zero if there is none
 }
 
 // line is the pending events of one customer.
@@ -38,26 +40,33 @@ type line struct {
 	failures   int       // of the first
 	failed     time.Time // the first of those
 	timer      *time.Timer
+	deferred   bool          // Retry-After has set the timer
 	place      *list.Element // in one of the lists, or nil
 }
 
 // urgent reports whether a revocation waits in the line.
 func (l *line) urgent() bool { return l.ids[0] <= l.revocation }
 
-// ready is a list of lines that wait for a worker. Urgent lines go to its front.
+// ready has the lines that wait for a worker. Urgent lines go first, and each list is first in, first out.
 type ready struct {
-	lines       list.List
-	busy, width int // how many workers have a line of this list, and how many may
-	changed     *sync.Cond
+	urgent, others list.List
+	busy, width    int // how many workers have a line of this list, and how many may
+	changed        *sync.Cond
 }
 
 func (r *ready) push(l *line) {
 	if l.urgent() {
-		l.place = r.lines.PushFront(l)
+		l.place = r.urgent.PushBack(l)
 	} else {
-		l.place = r.lines.PushBack(l)
+		l.place = r.others.PushBack(l)
 	}
 	r.changed.Signal()
+}
+
+// promote moves a line that has just become urgent.
+func (r *ready) promote(l *line) {
+	r.others.Remove(l.place)
+	r.push(l)
 }
 
 func newQueue(deliver func(context.Context, string) (bool, time.Duration)) *queue {
@@ -83,15 +92,43 @@ func (q *queue) add(events []customers.Pending) {
 		if e.Type != customers.EventRevoked {
 			continue
 		}
+		wasUrgent := l.urgent()
 		l.revocation = e.ID
 		switch {
 		case l.place == nil:
+			q.wake(l)
+		case wasUrgent:
 		case l.failures == 0:
-			q.first.lines.MoveToFront(l.place)
+			q.first.promote(l)
 		default:
-			q.retry.lines.MoveToFront(l.place)
+			q.retry.promote(l)
 		}
 	}
+}
+
+// wake ends the wait of a line that is behind its timer, unless the application has asked for that wait.
+func (q *queue) wake(l *line) {
+	if l.timer != nil && !l.deferred && l.timer.Stop() {
+		q.retry.push(l)
+	}
+}
+
+// noteOutcome wakes all lines at the first success after an outage. A shorter run of failures does not count, or lines that
+// keep failing would lose their backoff to each success of another.
+func (q *queue) noteOutcome(taken bool) {
+	if q.down.IsZero() {
+		q.down = time.Now()
+	}
+	if !taken {
+		return
+	}
+
+	if time.Since(q.down) >= minOutage {
+		for _, l := range q.lines {
+			q.wake(l)
+		}
+	}
+	q.down = time.Time{}
 }
 
 func (q *queue) run(ctx context.Context) {
@@ -140,7 +177,7 @@ func (q *queue) work(ctx context.Context, from *ready, pause time.Duration) {
 func (q *queue) next(ctx context.Context, from *ready) (*line, string) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	for (from.lines.Len() == 0 || from.busy >= from.width) && ctx.Err() == nil {
+	for (from.urgent.Len()+from.others.Len() == 0 || from.busy >= from.width) && ctx.Err() == nil {
 		from.changed.Wait()
 	}
 	if ctx.Err() != nil {
@@ -148,7 +185,11 @@ func (q *queue) next(ctx context.Context, from *ready) (*line, string) {
 	}
 
 	from.busy++
-	l := from.lines.Remove(from.lines.Front()).(*line)
+	lines := &from.urgent
+	if lines.Len() == 0 {
+		lines = &from.others
+	}
+	l := lines.Remove(lines.Front()).(*line)
 	l.place = nil
 	return l, l.ids[0]
 }
@@ -157,6 +198,7 @@ func (q *queue) settle(l *line, taken bool, wait time.Duration) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 
+	q.noteOutcome(taken)
 	switch {
 	case l.failures == 0: // a first attempt
 	case !taken:
@@ -172,6 +214,7 @@ func (q *queue) settle(l *line, taken bool, wait time.Duration) {
 			l.failed = time.Now()
 		}
 		backoff := min(time.Second<<min(l.failures, 10), maxWait)
+		l.deferred = wait > 0
 		l.timer = time.AfterFunc(max(wait, backoff), func() {
 			q.mu.Lock()
 			defer q.mu.Unlock()
