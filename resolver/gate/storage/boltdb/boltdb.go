@@ -43,6 +43,9 @@ type Store struct {
 	mu      sync.Mutex
 	open    *group // the group with the open transaction; not nil only while another Update waits to join it
 	closing bool
+
+	failure     error     // of the last commit that has failed without a freelist
+	pausedUntil time.Time // until then, Updates fail with it at once
 }
 
 // Open opens the file at path, and creates it if it does not exist. It reads no rows, unless a crash has left the file
@@ -176,9 +179,12 @@ func (s *Store) Snapshot(ctx context.Context, fn func(storage.Reader) error) err
 
 // Close waits for running transactions, and closes the file.
 func (s *Store) Close() error {
+	s.mu.Lock()
+	s.closing = true
+	s.mu.Unlock()
+
 	// A last commit writes a freelist that was left out. If it fails, as on a full disk, the next Open only takes longer.
 	_ = s.Update(context.Background(), func(storage.Tx) error {
-		s.closing = true
 		if s.db.NoFreelistSync {
 			s.open.written = true
 		}

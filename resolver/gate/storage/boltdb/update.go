@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 	"syscall"
+	"time"
 
 	bolt "go.etcd.io/bbolt"
 
@@ -23,6 +24,9 @@ const maxGroup = 512
 // A longer list is written only by Close. Without it, bbolt reads the whole file after a crash or a failed commit. A short
 // list is therefore worth its cost: commits fail on a full disk, when the file has no free pages left.
 const maxFreelist = 1024
+
+// failurePause is how long Updates fail at once after such a failed commit. Otherwise each would read the file under the lock.
+const failurePause = 5 * time.Second
 
 // group is a set of Updates that share one bbolt transaction, and so one pair of fsyncs. It consists of the Updates that
 // arrived while the previous commit was running. A lone Update commits at once.
@@ -62,6 +66,10 @@ func (s *Store) run(ctx context.Context, fn func(storage.Tx) error) (*group, err
 
 	if err := ctx.Err(); err != nil {
 		return nil, err
+	}
+
+	if time.Now().Before(s.pausedUntil) && !s.closing {
+		return nil, fmt.Errorf("write rows: %w", markFull(s.failure))
 	}
 
 	if s.open == nil {
@@ -112,6 +120,10 @@ func (s *Store) commitIfLast() {
 	g.err = errors.New("the database commit was interrupted") // remains if bbolt panics on a damaged file
 	defer func() { _ = tx.Rollback() }()
 	g.err = tx.Commit()
+	if g.err != nil && s.db.NoFreelistSync {
+		s.failure = g.err
+		s.pausedUntil = time.Now().Add(failurePause)
+	}
 }
 
 // markFull wraps an out-of-space error with storage.ErrFull. It compares the error's text, because bbolt wraps only some
