@@ -50,8 +50,8 @@ type Config struct {
 	Resolver *resolver.Resolver
 	Trust    resolver.Trust // the resolver's
 
-	// ReadResolver is for the calls to vaults under stored grants, and has Outage as its MaxStale. Sign-ins never use it.
-	// Default: Resolver.
+	// ReadResolver is for the calls to vaults under stored grants, and has Outage as its MaxStale. Sign-ins, offers,
+	// appends and identity links need a proof from Resolver. Default: Resolver.
 	ReadResolver *resolver.Resolver
 
 	Vaults http.RoundTripper // see company.Options.Transport
@@ -73,7 +73,7 @@ type Connector struct {
 	Webhooks *webhooks.Sender
 
 	company *company.Company // has Config.ReadResolver
-	signIns *company.Company // has Config.Resolver
+	strict  *company.Company // has Config.Resolver
 	health  *health
 }
 
@@ -106,7 +106,7 @@ func assemble(ctx context.Context, config Config) (*Connector, error) {
 	options := company.Options{Transport: config.Vaults}
 	c := &Connector{
 		company: company.New(config.Signer, cmp.Or(config.ReadResolver, config.Resolver), options),
-		signIns: company.New(config.Signer, config.Resolver, options),
+		strict:  company.New(config.Signer, config.Resolver, options),
 		health:  &health{config: config},
 	}
 	if err := c.join(ctx, config); err != nil {
@@ -124,16 +124,16 @@ func (c *Connector) join(ctx context.Context, config Config) (err error) {
 		return err
 	}
 
-	c.Login, err = login.New(login.Config{Issuer: config.URL, ID: id, Epoch: config.Epoch, Company: c.signIns, Store: c.Store,
+	c.Login, err = login.New(login.Config{Issuer: config.URL, ID: id, Epoch: config.Epoch, Company: c.strict, Store: c.Store,
 		Rows: config.Rows, Resolver: config.Resolver, Scopes: config.Scopes, Wallets: config.Wallets, Clients: config.Clients,
 		Log: config.Log})
 	if err != nil {
 		return err
 	}
 
-	c.News, err = news.New(news.Config{URL: config.URL, ID: id, Company: c.company, Store: c.Store, Resolver: config.Resolver,
-		Trust: config.Trust, Transport: config.Nodes, Poll: config.Poll, Offers: config.Offers, Clients: config.Clients,
-		Log: config.Log})
+	c.News, err = news.New(news.Config{URL: config.URL, ID: id, Company: c.company, Admissions: c.strict, Store: c.Store,
+		Resolver: config.Resolver, Trust: config.Trust, Transport: config.Nodes, Poll: config.Poll, Offers: config.Offers,
+		Clients: config.Clients, Log: config.Log})
 	if err != nil {
 		return err
 	}
@@ -145,7 +145,8 @@ func (c *Connector) join(ctx context.Context, config Config) (err error) {
 	public := http.NewServeMux()
 	c.News.Mount(public)
 	c.Public = public
-	c.API = api.New(api.Config{Store: c.Store, Rows: config.Rows, Company: c.company, Ask: config.Scopes.Ask, Log: config.Log})
+	c.API = api.New(api.Config{Store: c.Store, Rows: config.Rows, Company: c.strict, Resolver: config.Resolver,
+		Ask: config.Scopes.Ask, Log: config.Log})
 	return nil
 }
 
@@ -176,7 +177,7 @@ func (c *Connector) Ready() (warnings []string, notReady error) {
 // Close ends the connections to vaults.
 func (c *Connector) Close() {
 	c.company.Close()
-	c.signIns.Close()
+	c.strict.Close()
 }
 
 // Check returns what Open would say of these settings. It does no I/O.

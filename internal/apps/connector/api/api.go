@@ -17,6 +17,7 @@ import (
 	"github.com/dcann/dcann/internal/apps/connector/customers"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver"
 	"github.com/dcann/dcann/resolver/company"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
@@ -26,9 +27,12 @@ const DefaultStall = time.Minute
 
 // Config is what the API needs.
 type Config struct {
-	Store   *customers.Store
-	Rows    storage.Rows // of the Store, for idempotency keys
-	Company *company.Company
+	Store *customers.Store
+	Rows  storage.Rows // of the Store, for idempotency keys
+
+	// These two verify identity links, and the provider before an append. Unlike the Store's company, they take no stale proof.
+	Company  *company.Company
+	Resolver *resolver.Resolver
 
 	// Ask returns what the named scopes ask for in a login at that time.
 	Ask func(scopes []string, at time.Time) (grant.Ask, error)

@@ -242,3 +242,18 @@ func TestTruncatedResponseIsReportedAsError(t *testing.T) {
 		s.get(h.apiPath+"/records/purchase").expect(503, `"temporary":true`)
 	})
 }
+
+func TestAppendsNeedAProofOfTheProvider(t *testing.T) {
+	s := newFixture(t)
+	buyer := s.newBuyer(s.vault)
+	filer := s.newHolder(s.vault, nil)
+	s.admit(filer, "shop", "files")
+	s.get(buyer.apiPath + "/records/purchase").expect(200)
+	s.get(filer.apiPath + "/files").expect(200)
+
+	s.World.Fail(s.vault.ID, gatetest.Down)
+	outage := temporaryError("country-unreachable")
+	s.send("shop", "POST "+buyer.apiPath+"/records/purchase", purchase("c", "2021-01"), "Idempotency-Key", "1").expect(503, outage)
+	s.send("shop", "POST "+filer.apiPath+"/files", "bill", "Idempotency-Key", "2").expect(503, outage)
+	s.get(buyer.apiPath+"/records/purchase").expect(200, `!"id":"c"`)
+}

@@ -224,6 +224,10 @@ func appendFile(c *call) error {
 				s.id, strands[i].id)
 		}
 
+		if err := c.checkProvider(ctx, s.accessed); err != nil {
+			return answer, err
+		}
+
 		sum := sha256.Sum256(t.body)
 		u := vault.Upload{Size: int64(len(t.body)), Type: c.r.Header.Get("Content-Type"), SHA256: hex.EncodeToString(sum[:])}
 		answer = appended{Permission: s.ID, Strand: s.id}

@@ -117,7 +117,7 @@ func (s *fixture) start() {
 			{ID: "blog", Secret: "blog", Scopes: all},
 		},
 	}))
-	s.url = s.Server(api.New(api.Config{Store: s.store, Rows: s.rows, Company: s.company, Ask: scopes.Ask})).URL
+	s.url = s.Server(api.New(api.Config{Store: s.store, Rows: s.rows, Company: s.company, Resolver: s.Resolver(), Ask: scopes.Ask})).URL
 }
 
 // holder is a passport with one strand, and a grant for it.

@@ -2,12 +2,14 @@ package api
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"slices"
 
 	"github.com/dcann/dcann/internal/apps/connector/customers"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/shape"
+	"github.com/dcann/dcann/resolver"
 	"github.com/dcann/dcann/resolver/company"
 )
 
@@ -141,4 +143,17 @@ func (c *call) access(customer *customers.Customer, most int, what string, met n
 		return nil, refusal
 	}
 	return usable, nil
+}
+
+// checkProvider refuses to send new data to a provider that is not proved to be active now. An access may rest on an older proof.
+func (c *call) checkProvider(ctx context.Context, a accessed) error {
+	provider := a.access.Grant().Aud
+	p := resolver.Party(c.Resolver.Find(ctx, string(provider), resolver.Query{RecordOnly: true}))
+	if p.Unproved != nil {
+		return p.Unproved
+	}
+	if !p.ActiveProvider() {
+		return grant.Errorf(grant.ProviderInactive, "%s is not an active, accredited provider", provider)
+	}
+	return nil
 }

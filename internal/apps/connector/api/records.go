@@ -142,6 +142,10 @@ func appendRecords(c *call) error {
 				first, a.since())
 		}
 
+		if err := c.checkProvider(ctx, a); err != nil {
+			return answer, err
+		}
+
 		for _, month := range records { // a repetition is safe, since readers take a signed line once
 			err := c.patiently(ctx, func() error {
 				stored, err := a.access.AppendRecords(ctx, sh.Name, month...)

@@ -38,6 +38,9 @@ type Config struct {
 	ID       registry.ID // the company's
 	Resolver *resolver.Resolver
 
+	// Admissions verifies the grants that accept offers, and must take no stale proof. Default: Company.
+	Admissions *company.Company
+
 	// Trust is the resolver's. It names the nodes whose events are followed. If it is nil, none are.
 	Trust resolver.Trust
 	// Transport reaches those nodes, like resolver.Options.Transport. It may be nil.

@@ -1,6 +1,7 @@
 package news
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/http"
@@ -56,7 +57,7 @@ func newOffers(c Config, n *notices) (*offers, error) {
 		listings = append(listings, offer.Listing)
 	}
 
-	if o.published, err = c.Company.Publish(listings...); err != nil {
+	if o.published, err = cmp.Or(c.Admissions, c.Company).Publish(listings...); err != nil {
 		return nil, fmt.Errorf("offers: %w", err)
 	}
 	return o, nil
