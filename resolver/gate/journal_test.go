@@ -457,7 +457,9 @@ func TestRevocationHoldsInAFullStore(t *testing.T) {
 
 			// The revocation reaches the journal, but not the store.
 			s.rows.full.Store(true)
-			s.wantReason(vault.Full, errOf(holder.Revoke(ctx, g.Name)))
+			_, refusal := holder.Revoke(ctx, g.Name)
+			s.wantReason(vault.Full, refusal)
+			s.equal("the refusal says that it has ended, also at other gates", refusal.(*grant.Error).Ended, false)
 			s.wantReason(grant.Revoked, s.read(shop))
 			if _, err := s.vault.Gate.Ready(ctx); !errors.Is(err, storage.ErrFull) {
 				t.Errorf("restart=%t: Ready = %v, want %v", restart, err, storage.ErrFull)

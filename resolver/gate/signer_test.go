@@ -58,8 +58,9 @@ func TestRevocationHoldsWhileSignerIsDown(t *testing.T) {
 		s.vault.Serve(s.vault.Sibling())
 		s.wantReason(grant.Revoked, s.read(shop))
 
+		time.Sleep(time.Minute) // virtual time, in which the job fails
 		module.down.Store(false)
-		time.Sleep(12 * time.Minute) // virtual time, in which the failed job runs again
+		time.Sleep(time.Minute)
 		s.equal("receipts", s.events(s.holder()), "granted read revoked")
 	})
 }
@@ -152,5 +153,18 @@ func TestParallelReadsShareASignature(t *testing.T) {
 		s.equal("answered reads", readAll(), int64(40))
 		s.equal("signatures", signatures.Load(), int64(2))
 		s.equal("receipts", s.events(s.holder()), "granted read read")
+	})
+}
+
+func TestRevocationWaitsForABusySigner(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		var module hardwareModule
+		s := newScene(t, module.configure)
+		g := s.giveGrant(nil)
+
+		module.down.Store(true)
+		time.AfterFunc(2*time.Second, func() { module.down.Store(false) })
+		s.noError(errOf(s.holder().Revoke(s.Context(), g.Name)))
+		s.equal("receipts", s.events(s.holder()), "granted revoked")
 	})
 }

@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"time"
 
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
@@ -34,8 +36,22 @@ func (gs *Set) Revoke(ctx context.Context, who registry.ID, asHolder bool, endin
 			return "", err
 		}
 	}
-	return gs.endFor(context.WithoutCancel(ctx), who, ending)
+
+	// The first attempt ends the grant. But the grantee learns of that only by the receipt, which a busy signer may refuse.
+	deadline := time.Now().Add(signPatience)
+	for {
+		receipt, err := gs.endFor(context.WithoutCancel(ctx), who, ending)
+		if !errors.Is(err, errEndedUnsigned) || time.Now().After(deadline) || !sleep.For(ctx, signPause) {
+			return receipt, err
+		}
+	}
 }
+
+// Revoke asks for the signature of its receipt for signPatience, with signPause between the attempts.
+const (
+	signPatience = 3 * time.Second
+	signPause    = 100 * time.Millisecond
+)
 
 // checkSuccessor validates the grant that replaces old. A successor at another vault is left for the grantee to check.
 func (gs *Set) checkSuccessor(ctx context.Context, asHolder bool, ending journal.Ending, old *rows.Grant) error {
@@ -109,7 +125,8 @@ func (gs *Set) endFor(ctx context.Context, actor registry.ID, ending journal.End
 		if errors.Is(err, storage.ErrFull) {
 			reason = vault.Full
 		}
-		return "", &grant.Error{Reason: reason, Ended: true,
+		onlyGate := gs.Format.Exclusive // other gates on the store still honour the grant
+		return "", &grant.Error{Reason: reason, Ended: onlyGate,
 			Detail: "the vault has recorded that the grant has ended, but cannot store the receipt now: try again later"}
 	}
 	return receipt, err
@@ -124,7 +141,8 @@ var errEndedUnsigned = &grant.Error{Reason: vault.Unavailable, Ended: true,
 func (gs *Set) storeEnding(ctx context.Context, actor registry.ID, ending journal.Ending, row rows.Grant,
 	staleReceipt string) (string, error) {
 	final := row.Deposit
-	if !row.Ended() {
+	wasInForce := !row.Ended()
+	if wasInForce {
 		final = ending.ApplyTo(final)
 	}
 	presigned, signErr := gs.Receipts.presign(ending.Grant, &row, endingReceipt(final))
@@ -160,7 +178,9 @@ func (gs *Set) storeEnding(ctx context.Context, actor registry.ID, ending journa
 	})
 
 	if err == nil && signErr != nil {
-		gs.Log.Error("a grant has ended, but its receipt cannot be signed yet", "error", signErr)
+		if wasInForce {
+			gs.Log.Error("a grant has ended, but its receipt cannot be signed yet", "error", signErr)
+		}
 		return "", errEndedUnsigned
 	}
 	return signed.Ended, err

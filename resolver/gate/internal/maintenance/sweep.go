@@ -41,7 +41,7 @@ type Sweeper struct {
 	Now       func() time.Time
 }
 
-// retryJobAfter is the pause before a failed job runs again.
+// retryJobAfter is the pause before a failed job runs again. A receipt does not wait for it.
 const retryJobAfter = 10 * time.Minute
 
 // Sweep runs all maintenance that is due, at full speed. It continues after a failure.
@@ -86,7 +86,7 @@ func (m *Sweeper) DropAssertions(ctx context.Context) error {
 // RunJobs runs the jobs that are due. It continues after a failed job, and returns the last failure.
 func (m *Sweeper) RunJobs(ctx context.Context) error {
 	// The meter records each customer's traffic and stored bytes. Save it first, because purges lower the stored bytes.
-	run := &sweepRun{failure: m.Meter.Save(ctx)}
+	run := &sweepRun{failure: m.Meter.Save(ctx), unsigned: map[string]bool{}}
 
 	// A job can schedule further jobs, so repeat until none is due.
 	for {
@@ -124,6 +124,8 @@ func (m *Sweeper) FlushJournal(ctx context.Context) error {
 type sweepRun struct {
 	purgesOnHold bool  // purges are suspended, because the store has lost writes; their jobs stay for a later sweep
 	failure      error // the error of the last job that failed
+
+	unsigned map[string]bool // by key, the receipts that have failed. Their jobs stay due, since a grantee waits for each
 }
 
 // runDueJobs makes one pass over the jobs that are due now, and returns how many it ran. It returns only failures of the
@@ -137,6 +139,9 @@ func (m *Sweeper) runDueJobs(ctx context.Context, run *sweepRun) (ran int, _ err
 			return rows.ErrStopIteration // keys sort by time
 		}
 		if j.Kind == rows.JobPurge && run.purgesOnHold {
+			return nil
+		}
+		if run.unsigned[j.Key] {
 			return nil
 		}
 		if filesOnHold && m.deletesFiles(j.Kind) {
@@ -156,6 +161,10 @@ func (m *Sweeper) runDueJobs(ctx context.Context, run *sweepRun) (ran int, _ err
 		ran++
 		if jobErr != nil {
 			run.failure = fmt.Errorf("%s: %w", j.Kind, jobErr)
+		}
+		if jobErr != nil && j.Kind == rows.JobReceipt {
+			run.unsigned[j.Key] = true
+			return nil
 		}
 		return m.finishJob(ctx, j, jobErr)
 	})
