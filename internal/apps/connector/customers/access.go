@@ -59,13 +59,25 @@ func (s *Store) connect(ctx context.Context, p *Permission, a *company.Access) (
 // recheck is connect for a pass over all customers. It leaves the cache to the customers that are being read. It also
 // looks up no holder of an active permission, since her registry's events tell of her changes.
 func (s *Store) recheck(ctx context.Context, p *Permission) error {
-	s.accesses.put(p.Grant, nil) // the vault may allow less than before
+	g := p.stub()
+	cached := s.accesses.get(p.Grant)
+	if cached != nil {
+		g = cached.Grant() // reads need the whole grant
+	}
 
 	resume := s.company.Resume
 	if p.State == Active {
 		resume = s.company.ResumeVerified
 	}
-	a, refusal := resume(ctx, p.stub())
+	a, refusal := resume(ctx, g)
+
+	// The vault may allow less than before. An outage says nothing about that, and her next read needs the entry then.
+	if !Passing(refusal) {
+		s.accesses.put(p.Grant, nil)
+	}
+	if refusal == nil && cached != nil {
+		s.accesses.put(a.Grant().Name, a)
+	}
 	return s.noteAnswer(ctx, p, a, refusal)
 }
 

@@ -4,9 +4,11 @@ import (
 	"context"
 	"errors"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/dcann/dcann/internal/apps/connector/customers"
+	"github.com/dcann/dcann/internal/plumbing/keyfile"
 	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/resolver/company"
@@ -20,6 +22,9 @@ const (
 	// of the requests that a registry or a gate allows one address by default.
 	routinePerSecond = 100
 
+	// busyPause is how long the passes leave a hardware module to sign-ins and reads, once it has refused a job.
+	busyPause = 10 * time.Second
+
 	// A failed job waits for 1, 2, 4… seconds, and at most an hour. So it is dropped after about a month of outage, or
 	// after a day of refusals.
 	maxOutages, maxRefusals = 750, 36
@@ -32,6 +37,7 @@ type runner struct {
 	counts *counts
 	all    sync.WaitGroup
 	turns  <-chan time.Time // each routine job takes one
+	busyAt atomic.Int64     // when the module last refused a job, in Unix milliseconds
 
 	mu      sync.Mutex
 	running map[string]map[string]bool // by lane and key
@@ -92,15 +98,14 @@ func (r *runner) attempt(ctx context.Context, j customers.Job) error {
 		return err
 	}
 
-	if j.Routine() {
-		select {
-		case <-r.turns:
-		case <-ctx.Done():
-			return ctx.Err()
-		}
+	if j.Routine() && !r.awaitTurn(ctx) {
+		return ctx.Err()
 	}
 
 	err := r.do(ctx, j)
+	if errors.Is(err, keyfile.ErrAgentBusy) {
+		r.busyAt.Store(time.Now().UnixMilli())
+	}
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
@@ -120,6 +125,20 @@ func (r *runner) attempt(ctx context.Context, j customers.Job) error {
 		wait = max(wait, refusal.RetryAfter)
 	}
 	return queue.Retry(ctx, j, min(wait, time.Hour))
+}
+
+// awaitTurn waits until a routine job may run. It reports false if ctx ends first.
+func (r *runner) awaitTurn(ctx context.Context) bool {
+	for {
+		select {
+		case <-r.turns:
+		case <-ctx.Done():
+			return false
+		}
+		if time.Since(time.UnixMilli(r.busyAt.Load())) >= busyPause {
+			return true
+		}
+	}
 }
 
 func (r *runner) do(ctx context.Context, j customers.Job) error {

@@ -12,10 +12,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/apps/connector/customers"
+	"github.com/dcann/dcann/internal/plumbing/keyfile"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/gatetest"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/resolver/gate"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
@@ -213,6 +216,62 @@ func TestNewsDoNotWaitBehindAPass(t *testing.T) {
 		s.expectEvents(accepted, "granted")
 		if ended.Load() > 0 {
 			t.Error("the event came only after a recheck had timed out")
+		}
+	})
+}
+
+func TestPassPausesForABusyModule(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newFixture(t)
+		s.pauseAll(3)
+		s.restartAfter(time.Minute, s.rows) // the checks after the sign-ins are due
+		s.awaitJobs()
+
+		s.stop()
+		var busy atomic.Bool
+		key := s.shop.Signer.Key
+		s.shop.Signer.Key = jws.ExternalKey(key.Public(), func(input []byte) ([]byte, error) {
+			if busy.Load() {
+				return nil, keyfile.ErrAgentBusy
+			}
+			return key.Sign(input)
+		})
+		s.restartAfter(time.Hour, s.rows)
+		busy.Store(true)
+		testkit.Eventually(t, "a job fails", func() bool { return s.news.Stats().JobFailures > 0 })
+
+		time.Sleep(5 * time.Second)
+		if got := s.news.Stats().JobFailures; got != 1 {
+			t.Errorf("the module has refused %d jobs, want only the first", got)
+		}
+	})
+}
+
+// Her access stays usable without her registry, whether the pass has reached her vault or not.
+func TestPassKeepsACachedAccess(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		for _, vaultDown := range []bool{false, true} {
+			s := newFixture(t)
+			h := s.newCustomer(s.vault)
+			s.restartAfter(time.Minute, s.rows) // the check after the sign-in is due
+			s.awaitJobs()
+			s.stop()
+			s.expectReadable(h)
+
+			if vaultDown {
+				takeDown(s.vault)
+			}
+			job := customers.Job{Kind: customers.CheckGrant, Provider: s.vault.ID, Subject: string(h.grant.Name)}
+			if err := s.store.Jobs().Do(s.Context(), job); (err != nil) != vaultDown {
+				t.Fatalf("vault down %t: the check returned %v", vaultDown, err)
+			}
+
+			s.vault.Serve(s.vault.Gate)
+			before := s.Lookups(h.ID)
+			rogue.Must(s.access(h))
+			if got := s.Lookups(h.ID) - before; got != 0 {
+				t.Errorf("vault down %t: her next access took %d lookups, want none", vaultDown, got)
+			}
 		}
 	})
 }
