@@ -14,6 +14,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/internal/plumbing/s3"
 	"github.com/dcann/dcann/internal/plumbing/silence"
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 )
 
 // This file decides whether a request to a bucket is repeated, and for how long. The S3 client itself repeats none.
@@ -117,10 +118,8 @@ func (o *outage) pause(ctx context.Context, failure error) bool {
 		b.session.Say("%s is unavailable: %s. Trying again for %s", b.path(""), reasonOf(failure), left.Round(time.Second))
 	}
 
-	select {
-	case <-ctx.Done():
+	if !sleep.For(ctx, min(o.nextPause, left)) {
 		return false
-	case <-time.After(min(o.nextPause, left)):
 	}
 	o.nextPause = min(2*o.nextPause, maxPause)
 	return true

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 )
 
 // WaitUntil waits for a time that is a second or two ahead, or until ctx is done. Files are dated in whole seconds, and a restore
@@ -17,8 +18,5 @@ func WaitUntil(ctx context.Context, s *cli.Session, t time.Time) {
 		return
 	}
 
-	select {
-	case <-time.After(wait):
-	case <-ctx.Done():
-	}
+	sleep.For(ctx, wait)
 }

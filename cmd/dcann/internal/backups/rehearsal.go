@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/node/files"
 )
 
@@ -141,13 +142,8 @@ func (r *Rehearsal) watchSpace(parent context.Context, dir string) (_ context.Co
 	var watcher sync.WaitGroup
 	watcher.Go(func() {
 		defer cancel()
-		for full == nil {
-			select {
-			case <-ctx.Done():
-				return
-			case <-time.After(50 * time.Millisecond):
-				full = r.checkSpace(dir)
-			}
+		for full == nil && sleep.For(ctx, 50*time.Millisecond) {
+			full = r.checkSpace(dir)
 		}
 	})
 

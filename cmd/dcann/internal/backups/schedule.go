@@ -11,6 +11,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/plumbing/lastbackup"
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 )
 
 // The pause after a failed run doubles from the first of these to the second.
@@ -104,13 +105,7 @@ func (o *Output) lastRegular(ctx context.Context, s *cli.Session) time.Time {
 // repeat calls run after the pause, and then at each interval, until ctx ends. It retries a failed run sooner.
 func repeat(ctx context.Context, s *cli.Session, pause, interval time.Duration, run func() error) {
 	backoff := minBackoff
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(pause):
-		}
-
+	for sleep.For(ctx, pause) {
 		began := time.Now()
 		err := run()
 		switch {
