@@ -237,11 +237,11 @@ func (n *Node) backup(s *session, w http.ResponseWriter, r *http.Request) {
 		return
 	}
 
-	history, err := s.cluster.BackupHistory()
+	timeline, err := s.cluster.BackupHistory()
 	if err != nil {
 		n.log.Warn("the backup will displace no older one", "error", err)
 	}
-	n.lastBackup.Announce(w.Header(), history)
+	n.lastBackup.Announce(w.Header(), timeline)
 
 	w.Header().Set("Content-Type", "application/octet-stream")
 	w.Header().Set("Content-Length", strconv.FormatInt(snapshot.Size(), 10))

@@ -8,27 +8,27 @@ import (
 	"github.com/dcann/dcann/internal/plumbing/lastbackup"
 )
 
-// BackupHistory identifies the registry since its founding, or since its last restore or recovery. A backup displaces only
-// those of its own history.
+// BackupHistory returns the registry's timeline, which began at its founding, or at its last restore or recovery. A backup
+// displaces only those of its own timeline.
 func (c *Cluster) BackupHistory() (lastbackup.History, error) {
 	release, err := c.life.AcquireState()
 	if err != nil {
-		return lastbackup.History{}, err
+		return lastbackup.Timeline{}, err
 	}
 	defer release()
 
 	if len(c.data.State.Incarnations()) == 0 { // level 1
-		return lastbackup.NewHistory(fmt.Sprint("generation ", c.data.Generation()), time.Time{}), nil
+		return lastbackup.NewTimeline(fmt.Sprint("generation ", c.data.Generation()), time.Time{}), nil
 	}
 
 	_, _, diverged, err := c.data.Divergence()
 	if err != nil {
-		return lastbackup.History{}, err
+		return lastbackup.Timeline{}, err
 	}
 	if diverged { // the state still has the incarnation of the original
-		return lastbackup.History{}, errors.New("the registry has had no leader since it was restored or recovered")
+		return lastbackup.Timeline{}, errors.New("the registry has had no leader since it was restored or recovered")
 	}
 
 	present := c.data.State.Incarnations().Present()
-	return lastbackup.NewHistory(string(present.Name[:]), time.UnixMilli(int64(present.Number))), nil
+	return lastbackup.NewTimeline(string(present.Name[:]), time.UnixMilli(int64(present.Number))), nil
 }

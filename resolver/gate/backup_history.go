@@ -8,9 +8,9 @@ import (
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
-// History identifies the life of the gate's store, so that its backups displace no others. Gates on one store have the same
-// history. An empty, restored, migrated or rolled-back store begins a new one. So does a gate that may run on a copy of the
-// database, and it keeps that history when it is promoted. The first call at such a gate takes up to three seconds.
+// History identifies the timeline of the gate's store, so that its backups displace no others. Gates on one store have the same
+// timeline. An empty, restored, migrated or rolled-back store begins a new one. So does a gate that may run on a copy of the
+// database, and it keeps that timeline when it is promoted. The first call at such a gate takes up to three seconds.
 //
 // since is the time of the last restore, rollback or accepted loss, or zero. Older backups may have data that the store lacks.
 func (g *Gate) History(ctx context.Context) (id string, since time.Time, _ error) {

@@ -44,7 +44,7 @@ func (s storeScene) withoutOwners(c gate.Config) gate.Config {
 	return c
 }
 
-func (s storeScene) historyOf(g *gate.Gate) string {
+func (s storeScene) timelineOf(g *gate.Gate) string {
 	id, _, err := g.History(s.Context())
 	s.noError(err)
 	return id
@@ -85,17 +85,17 @@ func checkDumpLosesNoFile(s storeScene, dump func() gate.Config) {
 		s.noError(g.Sweep(ctx))
 		s.equal("stored files", s.storedFiles(), "undeleted")
 		s.wantWarning(g, "dcann gate promote", true)
-		s.equal("the copy has production's history", s.historyOf(g) == s.historyOf(s.vault.Gate), false)
+		s.equal("the copy has production's timeline", s.timelineOf(g) == s.timelineOf(s.vault.Gate), false)
 	}
 	s.wantWarning(s.vault.Gate, "bucket", false)
 	s.errorIs(copies[0].Promote(ctx), gate.ErrBucketInUse)
 
 	// One promotion serves both gates.
 	s.stop()
-	history := s.historyOf(copies[0])
+	timeline := s.timelineOf(copies[0])
 	s.noError(copies[0].Promote(ctx))
 	for _, g := range copies {
-		s.equal("history after the promotion", s.historyOf(g), history)
+		s.equal("timeline after the promotion", s.timelineOf(g), timeline)
 	}
 	s.noError(copies[1].Sweep(ctx))
 	s.wantWarning(copies[1], "dcann gate promote", false)
@@ -105,7 +105,7 @@ func checkDumpLosesNoFile(s storeScene, dump func() gate.Config) {
 	s.wantWarning(s.startIdleGate(s.vault.Config), "lacks writes", true)
 }
 
-func TestDumpOfRestoredGateHasItsOwnHistory(t *testing.T) {
+func TestDumpOfRestoredGateHasItsOwnTimeline(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		w := gatetest.InBubble(t)
 		s := storeSceneIn(w, w.Stores)
@@ -113,9 +113,9 @@ func TestDumpOfRestoredGateHasItsOwnHistory(t *testing.T) {
 		must(gate.Restore(t.Context(), bytes.NewReader(s.backup(false)), restored.Rows, nil))
 		s.start(restored)
 
-		history := s.historyOf(s.vault.Gate)
-		s.equal("history of a sibling", s.historyOf(s.startIdleGate(s.withNewJournal(restored))), history)
-		s.equal("a dump has the same history", s.historyOf(s.startIdleGate(s.withNewJournal(s.dump()))) == history, false)
+		timeline := s.timelineOf(s.vault.Gate)
+		s.equal("timeline of a sibling", s.timelineOf(s.startIdleGate(s.withNewJournal(restored))), timeline)
+		s.equal("a dump has the same timeline", s.timelineOf(s.startIdleGate(s.withNewJournal(s.dump()))) == timeline, false)
 	})
 }
 
@@ -155,7 +155,7 @@ func TestRoutineChangesNeedNoPromotion(t *testing.T) {
 			s.start(s.vault.Config)
 			added := s.withNewJournal(s.vault.Config)
 			g := s.startIdleGate(added)
-			s.equal("history of the new gate", s.historyOf(g), s.historyOf(s.vault.Gate))
+			s.equal("timeline of the new gate", s.timelineOf(g), s.timelineOf(s.vault.Gate))
 			s.wantWarning(g, "promote", false)
 			s.noError(g.Close())
 			return added

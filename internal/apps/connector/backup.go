@@ -56,7 +56,7 @@ func WriteBackup(ctx context.Context, w io.Writer, rows storage.Rows, company re
 		}
 		out.Frame(frameRow, keyFormat, format)
 		return r.Scan("", "", func(key string, value []byte) bool {
-			if key != keyFormat && key != keyHistory && !strings.HasPrefix(key, leases) {
+			if key != keyFormat && key != keyTimeline && !strings.HasPrefix(key, leases) {
 				out.Frame(frameRow, key, value)
 			}
 			return out.Err == nil
@@ -133,9 +133,9 @@ func Restore(ctx context.Context, backup io.Reader, to storage.Rows) (Backup, er
 	return b, to.Update(ctx, func(t storage.Tx) error {
 		writeErr := write(t)
 		formatErr := t.Put(keyFormat, format)
-		historyErr := new(historyRow).begin(t, time.Now())
+		timelineErr := new(timelineRow).begin(t, time.Now())
 		markErr := t.Delete(keyRestoring)
-		return errors.Join(writeErr, formatErr, historyErr, markErr)
+		return errors.Join(writeErr, formatErr, timelineErr, markErr)
 	})
 }
 

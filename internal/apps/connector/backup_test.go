@@ -32,7 +32,7 @@ func newRows(t *testing.T, content map[string]string) storage.Rows {
 	return rows
 }
 
-// contentOf returns all rows of a store, except for its history ID.
+// contentOf returns all rows of a store, except for its timeline ID.
 func contentOf(t *testing.T, rows storage.Rows) map[string]string {
 	all := map[string]string{}
 	if err := rows.View(t.Context(), func(r storage.Reader) error {
@@ -43,7 +43,7 @@ func contentOf(t *testing.T, rows storage.Rows) map[string]string {
 	}); err != nil {
 		t.Fatal(err)
 	}
-	delete(all, keyHistory) // each store has its own
+	delete(all, keyTimeline) // each store has its own
 	return all
 }
 
@@ -107,30 +107,30 @@ func TestFailedRestoreCanBeRetried(t *testing.T) {
 	}
 }
 
-func TestRestoredStoreGetsNewHistoryID(t *testing.T) {
-	historyOf := func(rows storage.Rows) string {
-		history, err := History(t.Context(), rows)
+func TestRestoredStoreGetsNewTimelineID(t *testing.T) {
+	timelineOf := func(rows storage.Rows) string {
+		timeline, err := Timeline(t.Context(), rows)
 		if err != nil {
 			t.Fatal(err)
 		}
-		return history.ID
+		return timeline.ID
 	}
 
 	original := newRows(t, map[string]string{keyFormat: "{}"})
-	first := historyOf(original)
+	first := timelineOf(original)
 	var backup bytes.Buffer
 	if err := WriteBackup(t.Context(), &backup, original, "did:dcann:xz:company"); err != nil {
 		t.Fatal(err)
 	}
 
 	restored := newRows(t, nil)
-	if _, err := History(t.Context(), restored); err == nil {
-		t.Error("a store that has lost its rows gets a history: expected that it stays empty")
+	if _, err := Timeline(t.Context(), restored); err == nil {
+		t.Error("a store that has lost its rows gets a timeline: expected that it stays empty")
 	}
 	if _, err := Restore(t.Context(), &backup, restored); err != nil {
 		t.Fatal(err)
 	}
-	if historyOf(original) != first || historyOf(restored) == first {
-		t.Errorf("the original has %s, and its copy %s, want %s for the original alone", historyOf(original), historyOf(restored), first)
+	if timelineOf(original) != first || timelineOf(restored) == first {
+		t.Errorf("the original has %s, and its copy %s, want %s for the original alone", timelineOf(original), timelineOf(restored), first)
 	}
 }

@@ -89,7 +89,7 @@ func Open(ctx context.Context, config Config) (*Connector, error) {
 	}
 
 	if unused {
-		if _, err := ensureHistory(ctx, config.Rows, time.Now()); err != nil {
+		if _, err := ensureTimeline(ctx, config.Rows, time.Now()); err != nil {
 			c.Close()
 			return nil, err
 		}

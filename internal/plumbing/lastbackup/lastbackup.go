@@ -1,5 +1,5 @@
 // Package lastbackup keeps the time of a server's last good backup, for its metrics. It also tells the backup command
-// which store a backup is of (history.go).
+// which store a backup is of (timeline.go).
 //
 // A server cannot tell whether the bytes that it sent have reached a disk. So the backup command reports back once it has
 // verified and stored them, and only that report counts.
@@ -41,7 +41,7 @@ const ReportPath = "/done"
 type Record struct {
 	path    string
 	seconds atomic.Int64
-	first   atomic.Pointer[History] // see Announce
+	first   atomic.Pointer[Timeline] // see Announce
 }
 
 // firstSuffix follows the record's path in the name of the file that has Record.first.
@@ -65,7 +65,7 @@ func open(path string) *Record {
 	}
 
 	if text, err := os.ReadFile(r.path + firstSuffix); err == nil {
-		r.first.Store(new(parseHistory(string(text))))
+		r.first.Store(new(parseTimeline(string(text))))
 	}
 	return r
 }
@@ -74,7 +74,7 @@ func open(path string) *Record {
 func (r *Record) Set(t time.Time) error {
 	if first := r.first.Load(); first != nil { // it has the time that is about to be overwritten
 		if err := durable.Replace(r.path+firstSuffix, []byte(first.encode()+"\n"), 0o600); err != nil {
-			return fmt.Errorf("cannot record the history of the backup: %w", err)
+			return fmt.Errorf("cannot record the timeline of the backup: %w", err)
 		}
 	}
 

@@ -49,11 +49,11 @@ func saveWith(ctx context.Context, s *cli.Session, from Source, flags ...string)
 	return output.Save(ctx, s, from)
 }
 
-var ownHistory = lastbackup.NewHistory("own", time.Time{})
+var ownTimeline = lastbackup.NewTimeline("own", time.Time{})
 
 // sourceOf returns a fake server that sends content, and then returns failure, which may be nil.
 func sourceOf(content []byte, condition Condition, failure error) Source {
-	return sourceWith(Result{Series: "a", History: ownHistory, Condition: condition}, func(w io.Writer) error {
+	return sourceWith(Result{Series: "a", Timeline: ownTimeline, Condition: condition}, func(w io.Writer) error {
 		_, err := w.Write(content)
 		return errors.Join(err, failure)
 	})
@@ -108,7 +108,7 @@ func TestRetention(t *testing.T) {
 	pathsOf := func(dir, days string) (paths []string) {
 		names := []string{"a-20250101T000000Z.backup.saved", "a-b-20250101T000000Z.backup", "b-a-20250101T000000Z.backup", "a.backup"}
 		for day := range strings.FieldsSeq(days) {
-			names = append(names, "a-2026010"+day[:1]+"T000000Z-"+ownHistory.ID+day[1:]+".backup")
+			names = append(names, "a-2026010"+day[:1]+"T000000Z-"+ownTimeline.ID+day[1:]+".backup")
 		}
 		for _, name := range slices.Sorted(slices.Values(names)) {
 			paths = append(paths, filepath.Join(dir, name))

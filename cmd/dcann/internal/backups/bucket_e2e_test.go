@@ -189,14 +189,14 @@ func TestLockedBucketOutlivesItsCredentials(t *testing.T) {
 func TestChangeFileIsStoredDuringUpload(t *testing.T) {
 	f := newBucketFixture(t, storagetest.MinIO(t))
 	source := func(size int, meanwhile func()) Source {
-		return sourceWith(Result{Series: "a", History: ownHistory, Index: 1}, func(w io.Writer) error {
+		return sourceWith(Result{Series: "a", Timeline: ownTimeline, Index: 1}, func(w io.Writer) error {
 			_, err := w.Write(make([]byte, size))
 			meanwhile()
 			return err
 		})
 	}
 
-	node := ChangeSource{Series: "a", Timeline: ownHistory.ID, Manifest: func() (lastbackup.Sizes, error) { return nil, nil }}
+	node := ChangeSource{Series: "a", Timeline: ownTimeline.ID, Manifest: func() (lastbackup.Sizes, error) { return nil, nil }}
 	node.Open = func(previous Range) (ChangeStream, error) {
 		return changesOf(Range{After: previous.Last, Last: previous.Last + 1}), nil
 	}

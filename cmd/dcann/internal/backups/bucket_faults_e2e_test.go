@@ -158,7 +158,7 @@ func TestDownloadTellsRotFromThrottling(t *testing.T) {
 func TestPlainObjectIsReportedWhateverItsName(t *testing.T) {
 	f := newBucketFixture(t, storagetest.MinIO(t))
 	check(t, f.save(sourceOf([]byte("rows"), Good, nil)))
-	planted := "a-20200101T000000Z-" + ownHistory.ID + ".backup.age"
+	planted := "a-20200101T000000Z-" + ownTimeline.ID + ".backup.age"
 	check(t, f.admin.Put(t.Context(), "vault", "some/prefix/"+planted, partOf([]byte("planted"), func() {})))
 
 	stored := f.backups()
@@ -236,7 +236,7 @@ func TestUndeletableBackupDoesNotHoldUpTheNext(t *testing.T) {
 		}
 		next.ServeHTTP(w, r)
 	})
-	check(t, f.save(sourceWith(Result{Series: "a", History: ownHistory}, func(w io.Writer) error {
+	check(t, f.save(sourceWith(Result{Series: "a", Timeline: ownTimeline}, func(w io.Writer) error {
 		copied.Store(true)
 		return writeRows(w)
 	}), "--keep", "1"))

@@ -85,7 +85,7 @@ func (c Catalog) Of(prefix string) Catalog {
 
 // Timeline is the life of a store from its bootstrap or restore on, as far as its files show it.
 type Timeline struct {
-	ID          string // of a lastbackup.History; empty for the files of releases that named none
+	ID          string // of a lastbackup.Timeline; empty for the files of releases that named none
 	Owner       string // such as registry-fr
 	First, Last time.Time
 	Files       int

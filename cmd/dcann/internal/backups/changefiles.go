@@ -26,7 +26,7 @@ type ChangeFile struct {
 	File
 	Range
 	Time     time.Time
-	Timeline string // a lastbackup.History's ID
+	Timeline string // a lastbackup.Timeline's ID
 	Series   string // as in its node's backups
 }
 

@@ -15,7 +15,7 @@ import (
 // ChangeSource is a running node of a registry.
 type ChangeSource struct {
 	Series   string // as in its backups' Result
-	Timeline string // the ID of its present lastbackup.History
+	Timeline string // the ID of its present lastbackup.Timeline
 	Head     Range  // how far it is now
 	Full     Source // runs beside Open
 

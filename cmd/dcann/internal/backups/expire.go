@@ -17,7 +17,7 @@ const maxRefusals = 20
 // expireBefore makes room for a backup, and returns the paths of the removed ones. It removes what the last good backup would have
 // displaced with today's --keep, and takes that out of earlier.
 func (j job) expireBefore(ctx context.Context, earlier *series, expected Result) []string {
-	own, _ := earlier.split(expected.History)
+	own, _ := earlier.split(expected.Timeline)
 	last, found := lastGood(own, expected.Index, j.session.Now())
 	if !found {
 		return nil
@@ -43,7 +43,7 @@ func (j job) expireBefore(ctx context.Context, earlier *series, expected Result)
 
 // expireAfter removes what a new backup displaces, and returns the paths of the removed backups.
 func (j job) expireAfter(ctx context.Context, newest savedBackup) []string {
-	own, others := newest.earlier.split(newest.result.History)
+	own, others := newest.earlier.split(newest.result.Timeline)
 	warnings := newest.earlier.clockWarnings(j.session.Now())
 	if i := slices.IndexFunc(own, newest.isBehind); i >= 0 {
 		warnings = append(warnings, "this backup has fewer entries than the earlier "+own[i].Path()+

@@ -37,12 +37,12 @@ func TestFilesOfRemovedNodeExpire(t *testing.T) {
 		"members are unknown":   {keep: "2", failure: errors.New("no answer")},
 	} {
 		dir := t.TempDir()
-		pathOf := func(file string) string { return filepath.Join(dir, strings.Replace(file, "ID", ownHistory.ID, 1)) }
+		pathOf := func(file string) string { return filepath.Join(dir, strings.Replace(file, "ID", ownTimeline.ID, 1)) }
 		for file := range mayExpire {
 			check(t, os.WriteFile(pathOf(file), nil, 0o600))
 		}
 
-		from := sourceWith(Result{Series: "registry-xa-n1", History: ownHistory, Index: 50}, writeRows)
+		from := sourceWith(Result{Series: "registry-xa-n1", Timeline: ownTimeline, Index: 50}, writeRows)
 		from.Members = func() ([]string, error) { return strings.Fields(test.members), test.failure }
 		check(t, save(io.Discard, from, "--dir", dir, "--keep", test.keep, "--min-free", "0"))
 
@@ -56,10 +56,10 @@ func TestFilesOfRemovedNodeExpire(t *testing.T) {
 
 func TestRolledBackNodeKeepsTheBackupWithItsLostWrites(t *testing.T) {
 	dir := t.TempDir()
-	further := filepath.Join(dir, "registry-xa-n1-20260103T000000Z-"+ownHistory.ID+"-30.backup")
+	further := filepath.Join(dir, "registry-xa-n1-20260103T000000Z-"+ownTimeline.ID+"-30.backup")
 	check(t, os.WriteFile(further, nil, 0o600))
 
-	from := sourceWith(Result{Series: "registry-xa-n1", History: ownHistory, Index: 17}, writeRows)
+	from := sourceWith(Result{Series: "registry-xa-n1", Timeline: ownTimeline, Index: 17}, writeRows)
 	var messages strings.Builder
 	now := func() time.Time { return time.Date(2026, 1, 5, 0, 0, 0, 0, time.UTC) }
 	session := &cli.Session{Stdout: io.Discard, Stderr: &messages, Now: now}
@@ -80,7 +80,7 @@ func TestRolledBackNodeKeepsTheBackupWithItsLostWrites(t *testing.T) {
 // The backup fails, so only the retention before it can have removed a file.
 func TestLowerKeepFreesRoomBeforeBackup(t *testing.T) {
 	dir := t.TempDir()
-	pathOf := func(file string) string { return filepath.Join(dir, strings.Replace(file, "ID", ownHistory.ID, 1)) }
+	pathOf := func(file string) string { return filepath.Join(dir, strings.Replace(file, "ID", ownTimeline.ID, 1)) }
 	expires := map[string]bool{
 		"registry-xa-n1-20260101T000000Z-ID-10.backup":               true,
 		"changes-registry-xa-n1-20260101T120000Z-ID-10-15-1.changes": true,
@@ -93,7 +93,7 @@ func TestLowerKeepFreesRoomBeforeBackup(t *testing.T) {
 	}
 
 	failure := errors.New("the node has stopped")
-	from := sourceWith(Result{Series: "registry-xa-n1", History: ownHistory, Index: 50}, func(io.Writer) error { return failure })
+	from := sourceWith(Result{Series: "registry-xa-n1", Timeline: ownTimeline, Index: 50}, func(io.Writer) error { return failure })
 	from.Members = func() ([]string, error) { return []string{"registry-xa-n1"}, nil }
 	if err := save(io.Discard, from, "--dir", dir, "--keep", "1", "--min-free", "0"); !errors.Is(err, failure) {
 		t.Fatalf("got %v: expected the source's failure", err)

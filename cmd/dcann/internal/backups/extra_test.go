@@ -18,9 +18,9 @@ import (
 func TestExtraBackupMayOutlastTheRaftLog(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		began := time.Now()
-		history := lastbackup.NewHistory("store", began)
-		from := ChangeSource{Series: "registry", Timeline: history.ID, Head: Range{Last: 1}}
-		from.Full = sourceWith(Result{Series: from.Series, History: history, Index: 1}, func(w io.Writer) error {
+		timeline := lastbackup.NewTimeline("store", began)
+		from := ChangeSource{Series: "registry", Timeline: timeline.ID, Head: Range{Last: 1}}
+		from.Full = sourceWith(Result{Series: from.Series, Timeline: timeline, Index: 1}, func(w io.Writer) error {
 			time.Sleep(330 * time.Second)
 			return writeRows(w)
 		})

@@ -61,7 +61,7 @@ func JournalID(journal io.ReaderAt) (string, error) {
 type JournalOrigin struct {
 	Journal  string `json:"journal"`  // see JournalID
 	Owner    string `json:"owner"`    // see SeriesOf
-	Timeline string `json:"timeline"` // a lastbackup.History's ID
+	Timeline string `json:"timeline"` // a lastbackup.Timeline's ID
 }
 
 // piece is a stored part of a journal, as its name describes it. An empty piece says that the journal had not grown.

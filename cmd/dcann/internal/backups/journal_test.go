@@ -65,7 +65,7 @@ func (f *journalFixture) save(from JournalSource, entries string) string {
 // backUp returns the path of the whole journal beside the backup.
 func (f *journalFixture) backUp(of JournalOrigin, entries string) (path string) {
 	f.now = f.now.Add(time.Minute)
-	result := Result{Series: of.Owner, History: lastbackup.History{ID: of.Timeline}}
+	result := Result{Series: of.Owner, Timeline: lastbackup.Timeline{ID: of.Timeline}}
 	whole := JournalSource{File: f.journal(of, entries), Origin: of, Whole: true}
 
 	from := sourceWith(result, writeRows)

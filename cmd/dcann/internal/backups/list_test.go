@@ -12,7 +12,7 @@ import (
 )
 
 // Newest picks the latest backup that lacks no data and is not dated after today, 5 January 2026. A file's name has the
-// country, the node, the time, and the ID of the history, which changes when a database is restored or created anew.
+// country, the node, the time, and the ID of the timeline, which changes when a database is restored or created anew.
 func TestNewestPicksLastGoodBackup(t *testing.T) {
 	const base = "registry-xa-n2-20260102T000000Z-aaaaaaaaaaaa-5.backup" // each case has this file and one other
 	tests := []struct {
@@ -27,7 +27,7 @@ func TestNewestPicksLastGoodBackup(t *testing.T) {
 		{name: "stale", other: "registry-xa-n2-20260103T000000Z-aaaaaaaaaaaa.stale.backup"},
 		{name: "later, but behind", other: "registry-xa-n1-20260103T000000Z-aaaaaaaaaaaa-4.backup"},
 		{name: "in the future", other: "registry-xa-n2-20300101T000000Z-aaaaaaaaaaaa-9.backup"},
-		{name: "new history", other: "registry-xa-n2-20260103T000000Z-bbbbbbbbbbbb-3.backup", wantOther: true, wantWarning: base},
+		{name: "new timeline", other: "registry-xa-n2-20260103T000000Z-bbbbbbbbbbbb-3.backup", wantOther: true, wantWarning: base},
 		{name: "other country", other: "registry-xb-n2-20260103T000000Z-bbbbbbbbbbbb-3.backup", wantError: "backups of both"},
 	}
 

@@ -44,10 +44,10 @@ type Stream struct {
 
 // Result describes a whole backup.
 type Result struct {
-	Summary   string             // one line for the operator
-	Series    string             // begins the dated name, and says whose backup this is; retention stays within one series
-	History   lastbackup.History // of the store; retention stays within one history too
-	Index     uint64             // optional: a registry's last Raft entry; it is part of the name
+	Summary   string              // one line for the operator
+	Series    string              // begins the dated name, and says whose backup this is; retention stays within one series
+	Timeline  lastbackup.Timeline // of the store; retention stays within one timeline too
+	Index     uint64              // optional: a registry's last Raft entry; it is part of the name
 	Condition Condition
 }
 

@@ -13,14 +13,14 @@ import (
 // This file decides which backups a new one displaces. It does no I/O. A legacy file is one whose name has no timeline.
 
 // split separates the backups of one timeline from all others. Both lists have the oldest first.
-func (s series) split(h lastbackup.History) (own, others []Backup) {
-	if h.ID == "" {
+func (s series) split(timeline lastbackup.Timeline) (own, others []Backup) {
+	if timeline.ID == "" {
 		return nil, s.files
 	}
 
-	inherited := s.inherited(h)
+	inherited := s.inherited(timeline)
 	for _, f := range s.files {
-		if f.Timeline == h.ID || inherited[f.Path()] {
+		if f.Timeline == timeline.ID || inherited[f.Path()] {
 			own = append(own, f)
 		} else {
 			others = append(others, f)
@@ -31,19 +31,19 @@ func (s series) split(h lastbackup.History) (own, others []Backup) {
 
 // inherited returns the paths of the legacy files that a timeline can show to be its own: the one that its server has recorded,
 // and those before it, back to the store's beginning or to a sign of a lost disk.
-func (s series) inherited(h lastbackup.History) map[string]bool {
-	if h.Legacy.IsZero() {
+func (s series) inherited(timeline lastbackup.Timeline) map[string]bool {
+	if timeline.Legacy.IsZero() {
 		return nil
 	}
 
 	const bumped = 5 * time.Second // series.next can date a file after its report
 	var legacy []Backup
 	for _, f := range s.files {
-		if f.Timeline == "" && !f.Time.Before(h.Began) && !f.Time.After(h.Legacy.Add(bumped)) {
+		if f.Timeline == "" && !f.Time.Before(timeline.Began) && !f.Time.After(timeline.Legacy.Add(bumped)) {
 			legacy = append(legacy, f)
 		}
 	}
-	if len(legacy) == 0 || !legacy[len(legacy)-1].finishedAt(h.Legacy) {
+	if len(legacy) == 0 || !legacy[len(legacy)-1].finishedAt(timeline.Legacy) {
 		return nil
 	}
 
@@ -106,7 +106,7 @@ func lastGood(own []Backup, index uint64, now time.Time) (_ Backup, found bool) 
 // timelineWarnings names the backups that --keep leaves alone, and the commands that remove them. After an empty backup it
 // names no command, because the others may be the only ones with data.
 func (s series) timelineWarnings(newest Result, others []Backup) (warnings []string) {
-	if newest.History.ID == "" {
+	if newest.Timeline.ID == "" {
 		return []string{"--keep has removed nothing, because the server did not say which store this backup is of. " +
 			"If it still runs an earlier release, restart it. Otherwise see its log"}
 	}

@@ -24,7 +24,7 @@ const day = 24 * time.Hour
 type machine struct {
 	t         *testing.T
 	data, dir string
-	history   lastbackup.History
+	timeline  lastbackup.Timeline
 	offset    time.Duration // of its clock
 }
 
@@ -34,8 +34,8 @@ func (m *machine) now() time.Time { return time.Now().Add(m.offset) }
 func (m *machine) backUp(keep int, condition Condition, meanwhile func() error) (path, messages string, _ error) {
 	record := lastbackup.Open(m.data)
 	header := http.Header{}
-	record.Announce(header, m.history)
-	from := sourceWith(Result{Series: "a", History: lastbackup.HistoryOf(header), Condition: condition}, func(w io.Writer) error {
+	record.Announce(header, m.timeline)
+	from := sourceWith(Result{Series: "a", Timeline: lastbackup.TimelineOf(header), Condition: condition}, func(w io.Writer) error {
 		fmt.Fprint(w, "rows")
 		return meanwhile()
 	})
@@ -62,19 +62,19 @@ func exists(path string) bool {
 }
 
 // retentionSimulation simulates nightly backups of two servers with the same name into one directory. It tracks which
-// files must survive. A history is the life of one database, between its creation or restore and its loss.
+// files must survive. A timeline is the life of one database, between its creation or restore and its loss.
 type retentionSimulation struct {
 	t        *testing.T
 	random   *rand.Rand
 	keep     int
 	machines [2]*machine
-	owners   map[string]string // the history of each file that should exist
-	lastGood map[string]string // by history
-	running  map[string]bool   // the histories that are being backed up
+	owners   map[string]string // the timeline of each file that should exist
+	lastGood map[string]string // by timeline
+	running  map[string]bool   // the timelines that are being backed up
 }
 
-func (n *retentionSimulation) newHistory(m *machine) {
-	m.history = lastbackup.NewHistory(fmt.Sprint(n.random.Uint64()), m.now())
+func (n *retentionSimulation) newTimeline(m *machine) {
+	m.timeline = lastbackup.NewTimeline(fmt.Sprint(n.random.Uint64()), m.now())
 }
 
 // injectAccident may give a machine a random accident, or a wrong clock.
@@ -82,11 +82,11 @@ func (n *retentionSimulation) injectAccident(m, other *machine) {
 	switch n.random.IntN(16) {
 	case 0: // its disk is lost
 		m.data = n.t.TempDir()
-		n.newHistory(m)
+		n.newTimeline(m)
 	case 1: // its database is restored
-		n.newHistory(m)
+		n.newTimeline(m)
 	case 2: // it moves to the other's database
-		m.history = other.history
+		m.timeline = other.timeline
 	case 3: // its clock is off by days
 		m.offset = time.Duration(n.random.IntN(11)-5) * day
 	case 4: // its clock is off by years
@@ -96,7 +96,7 @@ func (n *retentionSimulation) injectAccident(m, other *machine) {
 	}
 }
 
-// backUp makes a backup with a random result. It may prune only files of its own history, and never the last good one.
+// backUp makes a backup with a random result. It may prune only files of its own timeline, and never the last good one.
 func (n *retentionSimulation) backUp(m *machine, meanwhile func()) {
 	condition := []Condition{Good, Good, Good, Good, Good, Empty, Stale, Damaged}[n.random.IntN(8)]
 	var failure error
@@ -105,7 +105,7 @@ func (n *retentionSimulation) backUp(m *machine, meanwhile func()) {
 	}
 
 	defer func(before map[string]bool) { n.running = before }(maps.Clone(n.running))
-	n.running[m.history.ID] = true
+	n.running[m.timeline.ID] = true
 
 	path, _, err := m.backUp(n.keep, condition, func() error {
 		meanwhile()
@@ -115,36 +115,36 @@ func (n *retentionSimulation) backUp(m *machine, meanwhile func()) {
 		n.t.Fatalf("%s: the backup ends with %v: expected %v", time.Now(), err, failure)
 	}
 	if err == nil {
-		n.owners[path] = m.history.ID
+		n.owners[path] = m.timeline.ID
 		if condition == Good {
-			n.lastGood[m.history.ID] = path
+			n.lastGood[m.timeline.ID] = path
 		}
 	}
 
-	for file, history := range n.owners {
+	for file, timeline := range n.owners {
 		if exists(file) {
 			continue
 		}
-		if !n.running[history] || !n.mayExpire(file) {
+		if !n.running[timeline] || !n.mayExpire(file) {
 			n.t.Fatalf("%s: the backup %q has removed %s: expected it to stay", time.Now(), path, file)
 		}
 		delete(n.owners, file)
 	}
 }
 
-// mayExpire is false for a history's last good backup, unless a wrong clock has given --keep others later dates.
+// mayExpire is false for a timeline's last good backup, unless a wrong clock has given --keep others later dates.
 func (n *retentionSimulation) mayExpire(file string) bool {
 	later := 0
-	for other, history := range n.owners {
-		good := strings.HasSuffix(other, history+".backup")
-		if history == n.owners[file] && good && other > file && exists(other) {
+	for other, timeline := range n.owners {
+		good := strings.HasSuffix(other, timeline+".backup")
+		if timeline == n.owners[file] && good && other > file && exists(other) {
 			later++
 		}
 	}
 	return n.lastGood[n.owners[file]] != file || later >= n.keep
 }
 
-func TestRetentionKeepsLastGoodBackupOfEachHistory(t *testing.T) {
+func TestRetentionKeepsLastGoodBackupOfEachTimeline(t *testing.T) {
 	for seed := range 6 {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			testkit.Virtual(t, func(t *testing.T) { simulateRetention(t, seed) })
@@ -158,7 +158,7 @@ func simulateRetention(t *testing.T, seed int) {
 		owners: map[string]string{}, lastGood: map[string]string{}, running: map[string]bool{}}
 	for i := range n.machines {
 		n.machines[i] = &machine{t: t, data: t.TempDir(), dir: dir}
-		n.newHistory(n.machines[i])
+		n.newTimeline(n.machines[i])
 	}
 
 	// Each night, the second machine's backup runs in the middle of the first one's.
@@ -175,26 +175,26 @@ func simulateRetention(t *testing.T, seed int) {
 		t.Errorf("the directory has %q: expected only finished backups", files)
 	}
 
-	// Once all dates have passed, a living history is down to its number of backups.
+	// Once all dates have passed, a living timeline is down to its number of backups.
 	m := n.machines[0]
 	m.offset = 5000 * day
 	for range n.keep {
 		m.mustBackUp(n.keep)
 	}
-	if files, _ := filepath.Glob(dir + "/*" + m.history.ID + "*"); len(files) != n.keep {
-		t.Errorf("the living history has %q: expected %d backups", files, n.keep)
+	if files, _ := filepath.Glob(dir + "/*" + m.timeline.ID + "*"); len(files) != n.keep {
+		t.Errorf("the living timeline has %q: expected %d backups", files, n.keep)
 	}
 }
 
-// Backups of earlier releases have no history in their names. They are pruned only if the server's record of its last
+// Backups of earlier releases have no timeline in their names. They are pruned only if the server's record of its last
 // backup shows that they are its own.
 func TestLegacyBackupsExpireOnlyIfOwn(t *testing.T) {
 	// All numbers are days of January 1999. Each backup took an hour.
 	date := func(n int) time.Time { return time.Date(1999, 1, n, 0, 0, 0, 0, time.UTC) }
 	for name, test := range map[string]struct {
 		before, after   string // the legacy backups in the directory
-		began, recorded int    // when the history began, and the recorded last backup (0: none)
-		restored        bool   // after its first backup with a history
+		began, recorded int    // when the timeline began, and the recorded last backup (0: none)
+		restored        bool   // after its first backup with a timeline
 	}{
 		"own":                       {before: "1.empty 2 3.damaged 4", recorded: 4},
 		"nothing recorded":          {before: "1 2", after: "1 2"},
@@ -206,7 +206,7 @@ func TestLegacyBackupsExpireOnlyIfOwn(t *testing.T) {
 		"restored later":            {before: "1 2", recorded: 2, restored: true, after: "1 2"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			m := &machine{t: t, data: t.TempDir(), dir: t.TempDir(), history: lastbackup.NewHistory("first", date(test.began))}
+			m := &machine{t: t, data: t.TempDir(), dir: t.TempDir(), timeline: lastbackup.NewTimeline("first", date(test.began))}
 			pathOf := func(file string) string {
 				return filepath.Join(m.dir, "a-1999010"+file[:1]+"T000000Z"+file[1:]+".backup")
 			}
@@ -222,7 +222,7 @@ func TestLegacyBackupsExpireOnlyIfOwn(t *testing.T) {
 
 			m.mustBackUp(3)
 			if test.restored {
-				m.history = lastbackup.NewHistory("second", time.Time{})
+				m.timeline = lastbackup.NewTimeline("second", time.Time{})
 			}
 			var messages string
 			for range 4 {
@@ -239,12 +239,12 @@ func TestLegacyBackupsExpireOnlyIfOwn(t *testing.T) {
 	}
 }
 
-// Backups of an earlier history normally get the advice to remove them. If the server is empty, they may be all that is left.
+// Backups of an earlier timeline normally get the advice to remove them. If the server is empty, they may be all that is left.
 func TestEmptyBackupAdvisesRestoreInsteadOfRemoval(t *testing.T) {
-	m := &machine{t: t, data: t.TempDir(), dir: t.TempDir(), history: ownHistory}
+	m := &machine{t: t, data: t.TempDir(), dir: t.TempDir(), timeline: ownTimeline}
 	m.mustBackUp(1)
 
-	m.history = lastbackup.NewHistory("emptied", time.Time{})
+	m.timeline = lastbackup.NewTimeline("emptied", time.Time{})
 	_, messages, err := m.backUp(1, Empty, func() error { return nil })
 	check(t, err)
 	if strings.Contains(messages, "rm --") || !strings.Contains(messages, "restore the newest good one") {
@@ -256,8 +256,8 @@ func TestEmptyBackupAdvisesRestoreInsteadOfRemoval(t *testing.T) {
 	}
 }
 
-// This machine announces no history, so the command cannot tell which backups are its own.
-func TestBackupOfUnknownHistoryPrunesNothing(t *testing.T) {
+// This machine announces no timeline, so the command cannot tell which backups are its own.
+func TestBackupOfUnknownTimelinePrunesNothing(t *testing.T) {
 	m := &machine{t: t, data: t.TempDir(), dir: t.TempDir()}
 	m.mustBackUp(1)
 	messages := m.mustBackUp(1)
@@ -267,7 +267,7 @@ func TestBackupOfUnknownHistoryPrunesNothing(t *testing.T) {
 }
 
 func TestFutureDatedBackupWarnsAndSetsNoMetric(t *testing.T) {
-	m := &machine{t: t, data: t.TempDir(), dir: t.TempDir(), history: ownHistory, offset: 400 * day}
+	m := &machine{t: t, data: t.TempDir(), dir: t.TempDir(), timeline: ownTimeline, offset: 400 * day}
 	m.mustBackUp(1)
 	if metric := lastbackup.Open(m.data).Seconds(); metric != 0 {
 		t.Errorf("the metric is %.0f: expected 0", metric)

@@ -131,8 +131,8 @@ func (s series) next(now time.Time, result Result, encrypted bool) Backup {
 	}
 
 	name := s.name + "-" + made.Format(timeLayout)
-	if result.History.ID != "" {
-		name += "-" + result.History.ID
+	if result.Timeline.ID != "" {
+		name += "-" + result.Timeline.ID
 	}
 	if result.Index > 0 {
 		name += "-" + strconv.FormatUint(result.Index, 10)
@@ -142,6 +142,6 @@ func (s series) next(now time.Time, result Result, encrypted bool) Backup {
 		name += ".age"
 	}
 
-	return Backup{File: File{Name: name, store: s.store}, Series: s.name, Time: made, Timeline: result.History.ID,
+	return Backup{File: File{Name: name, store: s.store}, Series: s.name, Time: made, Timeline: result.Timeline.ID,
 		Index: result.Index, Condition: result.Condition}
 }

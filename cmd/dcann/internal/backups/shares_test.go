@@ -39,7 +39,7 @@ func TestOnlyAbandonedFilesAreRemoved(t *testing.T) {
 	const noProcess = "-999999999-1"
 
 	// A fast clock on this machine must not make the files seem idle.
-	clockAhead := &machine{t: t, data: t.TempDir(), dir: dir, history: ownHistory, offset: 400 * day}
+	clockAhead := &machine{t: t, data: t.TempDir(), dir: dir, timeline: ownTimeline, offset: 400 * day}
 
 	for name, test := range map[string]struct {
 		writer        string // the end of the partial file's name, which identifies the host and process that write it

@@ -32,11 +32,11 @@ func serveBackup(c connector.Config, last *lastbackup.Record) http.HandlerFunc {
 		deadlines := http.NewResponseController(w)
 		_ = errors.Join(deadlines.SetReadDeadline(time.Time{}), deadlines.SetWriteDeadline(time.Time{})) // it may take long
 
-		history, err := connector.History(r.Context(), c.Rows)
+		timeline, err := connector.Timeline(r.Context(), c.Rows)
 		if err != nil {
 			c.Log.Warn("the backup will displace no older one", "error", err)
 		}
-		last.Announce(w.Header(), history)
+		last.Announce(w.Header(), timeline)
 		w.Header().Set(backups.HeaderSeries, backups.SeriesOf("connector", c.Signer.ID))
 
 		// A failure leaves the last frame out, which the command notices.
@@ -84,13 +84,13 @@ func openBackup(ctx context.Context, o *server.Operator) (backups.Stream, error)
 		return backups.Stream{}, err
 	}
 
-	expected := backups.Result{Series: answer.Header.Get(backups.HeaderSeries), History: lastbackup.HistoryOf(answer.Header)}
-	copyTo := func(w io.Writer) (backups.Result, error) { return copyBackup(w, answer.Body, expected.History) }
+	expected := backups.Result{Series: answer.Header.Get(backups.HeaderSeries), Timeline: lastbackup.TimelineOf(answer.Header)}
+	copyTo := func(w io.Writer) (backups.Result, error) { return copyBackup(w, answer.Body, expected.Timeline) }
 	return backups.Stream{Closer: answer.Body, Expected: expected, Copy: copyTo}, nil
 }
 
 // copyBackup writes the connector's backup to w. It returns no error only if the backup is whole.
-func copyBackup(w io.Writer, backup io.Reader, history lastbackup.History) (backups.Result, error) {
+func copyBackup(w io.Writer, backup io.Reader, timeline lastbackup.Timeline) (backups.Result, error) {
 	copied := io.TeeReader(backup, w)
 	got, invalid := connector.VerifyBackup(copied)
 	if _, err := io.Copy(io.Discard, copied); err != nil { // a broken connection repeats its error
@@ -101,7 +101,7 @@ func copyBackup(w io.Writer, backup io.Reader, history lastbackup.History) (back
 	}
 
 	result := backups.Result{Summary: describeBackup(got) + ", verified", Series: backups.SeriesOf("connector", got.Company),
-		History: history}
+		Timeline: timeline}
 	if got.Customers == 0 {
 		result.Condition = backups.Empty
 	}

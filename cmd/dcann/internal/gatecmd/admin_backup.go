@@ -55,7 +55,7 @@ func (b *backupServer) serveBackup(w http.ResponseWriter, r *http.Request) {
 			return err
 		}
 
-		b.lastBackup.Announce(w.Header(), lastbackup.NewHistory(id, since))
+		b.lastBackup.Announce(w.Header(), lastbackup.NewTimeline(id, since))
 		w.Header().Set(backups.HeaderSeries, seriesOf(b.provider, b.hasFiles && !c.WithoutFiles))
 		return b.gate.Backup(ctx, out, !c.WithoutFiles)
 	})
@@ -87,7 +87,7 @@ func (b *backupServer) recordOrigin(ctx context.Context) (backups.JournalOrigin,
 		return backups.JournalOrigin{}, err
 	}
 
-	timeline := lastbackup.NewHistory(id, since).ID
+	timeline := lastbackup.NewTimeline(id, since).ID
 	origin := backups.JournalOrigin{Journal: b.journal, Owner: backups.SeriesOf("gate", b.provider), Timeline: timeline}
 	if err := b.origin.write(origin); err != nil {
 		b.origin.remove()

@@ -126,7 +126,7 @@ func (o *operator) openBackup(ctx context.Context, withoutFiles bool, result *ba
 		return backups.Stream{}, err
 	}
 	header := body.answer.Header
-	expected := backups.Result{Series: header.Get(backups.HeaderSeries), History: lastbackup.HistoryOf(header)}
+	expected := backups.Result{Series: header.Get(backups.HeaderSeries), Timeline: lastbackup.TimelineOf(header)}
 
 	copyTo := func(w io.Writer) (backups.Result, error) {
 		out := &countingWriter{w: w, progress: o.Progress("backup")}
@@ -134,7 +134,7 @@ func (o *operator) openBackup(ctx context.Context, withoutFiles bool, result *ba
 
 		got, err := verify(ctx, io.TeeReader(body, out))
 		*result = backupResult(got, out.done)
-		result.History = expected.History
+		result.Timeline = expected.Timeline
 		return *result, cmp.Or(body.failure, err)
 	}
 	return backups.Stream{Closer: body, Expected: expected, Copy: copyTo}, nil

@@ -96,11 +96,11 @@ func runBackup(ctx context.Context, op *admin, output *backups.Output, stale boo
 	return nil
 }
 
-func backupResult(h archive.Header, history lastbackup.History) backups.Result {
-	result := backups.Result{Summary: describeArchive(h) + ", verified", Series: seriesOf(h.Country, h.Node), History: history}
+func backupResult(h archive.Header, timeline lastbackup.Timeline) backups.Result {
+	result := backups.Result{Summary: describeArchive(h) + ", verified", Series: seriesOf(h.Country, h.Node), Timeline: timeline}
 	if h.AsOf != nil {
 		result.Condition = backups.Stale
-	} else if history.ID != "" {
+	} else if timeline.ID != "" {
 		result.Index = h.Index
 	}
 	return result
@@ -152,7 +152,7 @@ func (o *admin) openBackup(ctx context.Context, stale bool) (backups.Stream, arc
 		return backups.Stream{}, h, o.backupFailed(err)
 	}
 
-	result := backupResult(h, lastbackup.HistoryOf(res.Header))
+	result := backupResult(h, lastbackup.TimelineOf(res.Header))
 	copyTo := func(w io.Writer) (backups.Result, error) {
 		p := o.app.Progress("backup")
 		defer p.End()

@@ -16,7 +16,7 @@ import (
 // TimelineOf returns the ID under which the files of an incarnation are named. See archive.ChangesHeader.Incarnation.
 func TimelineOf(incarnation string) string {
 	name, _ := hex.DecodeString(incarnation) // other text gives an ID that no registry has
-	return lastbackup.NewHistory(string(name), time.Time{}).ID
+	return lastbackup.NewTimeline(string(name), time.Time{}).ID
 }
 
 // PresentTimeline returns the ID of a state's own timeline.
