@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/holder/inventory"
-	"github.com/dcann/dcann/internal/plumbing/fact"
+	"github.com/dcann/dcann/internal/plumbing/errtag"
 	"github.com/dcann/dcann/internal/plumbing/skew"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
@@ -173,7 +173,7 @@ func (dev *Device) history(ctx context.Context) (*registry.Replay, error) {
 
 // isLoss reports whether err says that a restore has lost changes of a record.
 func isLoss(err error) bool {
-	return errors.Is(err, fact.ChangesLost) || errors.Is(err, fact.LostForGood)
+	return errors.Is(err, errtag.ChangesLost) || errors.Is(err, errtag.LostForGood)
 }
 
 // keptOperations returns the operations in the kept proof of id, if cause is that its registry is out of reach, or has

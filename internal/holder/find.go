@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/holder/lifecycle"
-	"github.com/dcann/dcann/internal/plumbing/fact"
+	"github.com/dcann/dcann/internal/plumbing/errtag"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
@@ -109,7 +109,7 @@ func find(all []*Grant, unreached error, words []string, counts func(*Grant) boo
 		switch {
 		case len(named) == 0:
 			return nil, cmp.Or(unreached, checkGranteesKnown(all, nil),
-				fact.NoGrant.Of(registry.Errorf(registry.NotFound, "you have no grant %.80q", word)))
+				errtag.NoGrant.Of(registry.Errorf(registry.NotFound, "you have no grant %.80q", word)))
 		case !company && slices.ContainsFunc(named, func(g *Grant) bool { return g.Name != named[0].Name }):
 			return nil, invalid("the names of %d grants begin with %s: type more of the name", len(named), word)
 		case company:

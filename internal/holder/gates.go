@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/holder/walletfile"
-	"github.com/dcann/dcann/internal/plumbing/fact"
+	"github.com/dcann/dcann/internal/plumbing/errtag"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
@@ -128,7 +128,7 @@ func (gs *gates) active(ctx context.Context, provider registry.ID) (*vault.Sessi
 	case p.Unproved != nil:
 		return nil, p.Unproved
 	case !p.ActiveProvider():
-		return nil, fact.NoProvider.Of(grant.Errorf(grant.ProviderInactive, "%s is not an active, accredited provider", provider))
+		return nil, errtag.NoProvider.Of(grant.Errorf(grant.ProviderInactive, "%s is not an active, accredited provider", provider))
 	}
 	return gs.session(ctx, provider)
 }

@@ -5,7 +5,7 @@ import (
 	"errors"
 
 	"github.com/dcann/dcann/internal/holder/sheet"
-	"github.com/dcann/dcann/internal/plumbing/fact"
+	"github.com/dcann/dcann/internal/plumbing/errtag"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/wallet"
@@ -53,7 +53,7 @@ func (dev *Device) Init(ctx context.Context, keep func(sheet.Sheet) error) error
 		return d, nil
 	})
 	if err != nil {
-		dev.say("WARNING: %v", fact.Unfinished.Of(errNoSheet, "init"))
+		dev.say("WARNING: %v", errtag.Unfinished.Of(errNoSheet, "init"))
 		return err
 	}
 
@@ -67,9 +67,9 @@ func (dev *Device) Init(ctx context.Context, keep func(sheet.Sheet) error) error
 func (dev *Device) mayInit(o Owner) error {
 	switch {
 	case o.Ready():
-		return fact.DirectoryTaken.Of(invalid("the wallet directory %s has a passport already, %s", dev.Wallet.Dir, o.Passport))
+		return errtag.DirectoryTaken.Of(invalid("the wallet directory %s has a passport already, %s", dev.Wallet.Dir, o.Passport))
 	case o.Unfinished == "recover":
-		return fact.DirectoryTaken.Of(o.unfinished(dev.Wallet.Dir))
+		return errtag.DirectoryTaken.Of(o.unfinished(dev.Wallet.Dir))
 	}
 	return nil
 }

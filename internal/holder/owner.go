@@ -6,7 +6,7 @@ import (
 	"io/fs"
 
 	"github.com/dcann/dcann/internal/holder/walletfile"
-	"github.com/dcann/dcann/internal/plumbing/fact"
+	"github.com/dcann/dcann/internal/plumbing/errtag"
 	"github.com/dcann/dcann/internal/plumbing/keyfile"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
@@ -66,11 +66,11 @@ func (o Owner) CheckReady(dir wallet.Dir) error {
 	case o.Unfinished != "":
 		return o.unfinished(dir)
 	}
-	return fact.NoPassport.Of(invalid("the wallet directory %s has no passport", dir))
+	return errtag.NoPassport.Of(invalid("the wallet directory %s has no passport", dir))
 }
 
 func (o Owner) unfinished(dir wallet.Dir) error {
-	return fact.Unfinished.Of(invalid("the set-up of the wallet directory %s was interrupted", dir), o.Unfinished)
+	return errtag.Unfinished.Of(invalid("the set-up of the wallet directory %s was interrupted", dir), o.Unfinished)
 }
 
 // Write stores o in a wallet directory.
@@ -88,7 +88,7 @@ func (dev *Device) readKeys(n KeyNames) (k keys, err error) {
 		if errors.Is(err, keyfile.ErrPassphrase) || errors.Is(err, keyfile.ErrSealed) {
 			return k, invalid("%v", err)
 		} else if err != nil {
-			return k, fact.KeyUnreadable.Of(invalid("%v: restore the file from a backup", err))
+			return k, errtag.KeyUnreadable.Of(invalid("%v: restore the file from a backup", err))
 		}
 	}
 	return k, nil

@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"github.com/dcann/dcann/internal/holder/copyfile"
-	"github.com/dcann/dcann/internal/plumbing/fact"
+	"github.com/dcann/dcann/internal/plumbing/errtag"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/vault"
 )
@@ -46,7 +46,7 @@ func (r rescue) warnOfAbsent(ctx context.Context, files []copyfile.File) error {
 		}
 	}
 	if absent != nil {
-		r.device.say("WARNING: %v", fact.CopyHasMore.Of(fmt.Errorf("strand %s lacks these files of the exported copy: %s. "+
+		r.device.say("WARNING: %v", errtag.CopyHasMore.Of(fmt.Errorf("strand %s lacks these files of the exported copy: %s. "+
 			"They were not uploaded, since you may have deleted them on purpose", r.to.ID, someOf(absent)), r.to.ID))
 	}
 	return nil

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/dcann/dcann/internal/plumbing/fact"
+	"github.com/dcann/dcann/internal/plumbing/errtag"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/merkle"
@@ -87,7 +87,7 @@ func (w *Wallet) openingIn(ctx context.Context, b *proof.Bundle, id registry.ID)
 
 	if trust.Trust != nil && trust.Names(checkpoint.Origin) {
 		if _, err := proof.Verify(b, trust.Trust, nil, b.Seal.Time.Time()); err != nil {
-			return none, fact.ProofUntrusted.Of(fmt.Errorf("%w (checked against %s)", err, trust.From))
+			return none, errtag.ProofUntrusted.Of(fmt.Errorf("%w (checked against %s)", err, trust.From))
 		}
 	}
 	return openingInMap(id, b.Subject.Map, b.Seal)

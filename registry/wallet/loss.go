@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/dcann/dcann/internal/plumbing/fact"
+	"github.com/dcann/dcann/internal/plumbing/errtag"
 	"github.com/dcann/dcann/internal/plumbing/hostfs"
 	"github.com/dcann/dcann/internal/protocols/repair"
 	"github.com/dcann/dcann/registry"
@@ -84,13 +84,13 @@ func (l *Loss) refusal() error {
 	switch {
 	case len(l.Unsaved) > 0:
 		err := l.errorf("this wallet has no copy of the operations %v, which must be made again", l.Unsaved)
-		return fact.LostForGood.Of(err, l.noun(), l.id)
+		return errtag.LostForGood.Of(err, l.noun(), l.id)
 	case l.needs.None():
 		return nil
 	case l.needs.Owner == "" || l.Before == nil || l.Now == nil:
-		return fact.LostForGood.Of(l.errorf("%s", l.needs), l.noun(), l.id)
+		return errtag.LostForGood.Of(l.errorf("%s", l.needs), l.noun(), l.id)
 	}
-	return fact.ChangesLost.Of(l.errorf("%s", l.needs), l.noun(), l.id)
+	return errtag.ChangesLost.Of(l.errorf("%s", l.needs), l.noun(), l.id)
 }
 
 // unfinished is refusal, and also fails if the owner has signed since without repeating all that was lost. l may be nil.
@@ -101,7 +101,7 @@ func (l *Loss) unfinished() error {
 	if err := l.refusal(); err != nil || !l.Repairable() {
 		return err
 	}
-	return fact.ChangesLost.Of(l.errorf("some of them are not signed again yet"), l.noun(), l.id)
+	return errtag.ChangesLost.Of(l.errorf("some of them are not signed again yet"), l.noun(), l.id)
 }
 
 func (l *Loss) errorf(format string, args ...any) error {

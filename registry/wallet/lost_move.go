@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"github.com/dcann/dcann/internal/plumbing/fact"
+	"github.com/dcann/dcann/internal/plumbing/errtag"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/proof"
@@ -76,7 +76,7 @@ func (t Proved) checkLostMove(c *client.Client) error {
 	id := t.Bundle.Record.ID
 	err := registry.Errorf(registry.Unverifiable, "the registry of country %s was restored from a backup, and has lost the move "+
 		"of %s to %s: new readers find the passport in the old country until the move is repeated", t.Bundle.Country(), id, to)
-	return lostMove{fact.TransferLost.Of(err, c.Base(), to, id), to}
+	return lostMove{errtag.TransferLost.Of(err, c.Base(), to, id), to}
 }
 
 // checkHome checks that c is not the registry of a country that the passport has left. If the kept proof has a move, and c

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/fact"
+	"github.com/dcann/dcann/internal/plumbing/errtag"
 	"github.com/dcann/dcann/internal/plumbing/skew"
 	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/registry"
@@ -100,7 +100,7 @@ func (m *mover) leave(ctx context.Context) error {
 		left := final.Time().Sub(skew.Read(m.now(), m.Donor).Server)
 		switch {
 		case !l.Leaving() && (signed || waiting):
-			return fact.TransferUndone.Of(registry.Errorf(registry.Conflict,
+			return errtag.TransferUndone.Of(registry.Errorf(registry.Conflict,
 				"the passport's transfer to another country was undone"), m.ID)
 		case !l.Leaving():
 			signed = true
@@ -110,7 +110,7 @@ func (m *mover) leave(ctx context.Context) error {
 			}
 		case l.LastMove().To != m.To:
 			to := l.LastMove().To
-			return fact.TransferPending.Of(registry.Errorf(registry.Conflict, "the passport %s is moving to %s already, "+
+			return errtag.TransferPending.Of(registry.Errorf(registry.Conflict, "the passport %s is moving to %s already, "+
 				"so it cannot start a move to a different country", m.ID, to), to)
 		case left > m.Wait || -left > m.Overdue:
 			return registry.Errorf(registry.Unavailable,
@@ -187,7 +187,7 @@ func (m *mover) keepArrival(ctx context.Context) error {
 		return nil
 	}
 	t, err := m.prove(ctx, m.Recipient, m.ID, m.Donor, m.Recipient)
-	if errors.Is(err, fact.Emigrated) { // the move was repeated after the passport had moved on
+	if errors.Is(err, errtag.Emigrated) { // the move was repeated after the passport had moved on
 		return nil
 	}
 	if err != nil {

@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/dcann/dcann/internal/plumbing/fact"
+	"github.com/dcann/dcann/internal/plumbing/errtag"
 	"github.com/dcann/dcann/internal/plumbing/skew"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
@@ -49,9 +49,9 @@ func (w *Wallet) KeepKnown(t Proved) error {
 
 	switch w.sayNews(t); {
 	case t.News.Erasure:
-		return fact.ErasedElsewhere.Of(registry.Errorf(registry.Gone, "the record was erased, but not by this wallet"))
+		return errtag.ErasedElsewhere.Of(registry.Errorf(registry.Gone, "the record was erased, but not by this wallet"))
 	case len(t.News.Operations) > 0:
-		return fact.ChangedElsewhere.Of(registry.Errorf(registry.Conflict, "the record was changed, but not by this wallet"),
+		return errtag.ChangedElsewhere.Of(registry.Errorf(registry.Conflict, "the record was changed, but not by this wallet"),
 			t.Bundle.Record.ID)
 	}
 	return w.keep(t)
@@ -141,7 +141,7 @@ func (w *Wallet) fetchProof(ctx context.Context, c *client.Client, id registry.I
 	refusal := err
 	t.Answer, err = proof.VerifyAt(t.Kept.Home, t.Bundle, t.trust.Trust, nil, t.Bundle.Seal.Time.Time())
 	if err != nil {
-		return t, fact.ProofUntrusted.Of(fmt.Errorf("%w (checked against %s)", err, t.trust.From))
+		return t, errtag.ProofUntrusted.Of(fmt.Errorf("%w (checked against %s)", err, t.trust.From))
 	}
 	t.Untimely = clocks.Explain(refusal, "registry")
 	return t, nil
@@ -150,7 +150,7 @@ func (w *Wallet) fetchProof(ctx context.Context, c *client.Client, id registry.I
 // review compares a verified proof with the kept one, and sets its News.
 func (w *Wallet) review(ctx context.Context, c *client.Client, id registry.ID, t Proved) (_ Proved, err error) {
 	if to := t.Bundle.Record.To; to != "" {
-		return t, fact.Emigrated.Of(&registry.Error{Kind: registry.Misdirected, Country: to,
+		return t, errtag.Emigrated.Of(&registry.Error{Kind: registry.Misdirected, Country: to,
 			Detail: fmt.Sprintf("%s has moved to country %s: ask its registry", id, to)})
 	}
 	if err := t.checkLostMove(c); err != nil {
@@ -189,7 +189,7 @@ func (w *Wallet) withEvidence(id registry.ID, err error) error {
 		return err
 	}
 	file, _ := w.Dir.ProofFiles(id)
-	return fact.HistoryRewritten.Of(fmt.Errorf("%w. Keep %s as evidence. To continue with what the registry has now, "+
+	return errtag.HistoryRewritten.Of(fmt.Errorf("%w. Keep %s as evidence. To continue with what the registry has now, "+
 		"move that file away", err, file), id)
 }
 
@@ -212,9 +212,9 @@ func (w *Wallet) History(ctx context.Context, c *client.Client, id registry.ID) 
 
 	t, err := w.Prove(ctx, c, id)
 	switch {
-	case errors.Is(err, fact.ProofUntrusted): // as after a restore, with the old trust file
+	case errors.Is(err, errtag.ProofUntrusted): // as after a restore, with the old trust file
 		return history, errors.Join(lacking, err)
-	case errors.Is(err, fact.TransferLost), errors.Is(err, fact.Emigrated):
+	case errors.Is(err, errtag.TransferLost), errors.Is(err, errtag.Emigrated):
 		return history, err
 	case t.Loss == nil:
 		return history, w.withEvidence(id, lacking)
@@ -245,7 +245,7 @@ func (w *Wallet) keepProof(ctx context.Context, c *client.Client, l Letter) {
 	if err == nil {
 		err = w.checkHome(ctx, c, op.ID)
 	}
-	if errors.Is(err, fact.TransferLost) || errors.Is(err, fact.Emigrated) { // the kept history does not get this operation
+	if errors.Is(err, errtag.TransferLost) || errors.Is(err, errtag.Emigrated) { // the kept history does not get this operation
 		return
 	}
 
@@ -268,7 +268,7 @@ func (w *Wallet) keepProof(ctx context.Context, c *client.Client, l Letter) {
 		w.say("WARNING: %s: the registry accepted the change, but %v", l.ID, err)
 	case ctx.Err() != nil && w.ProofWait > 0:
 		w.say("%s: the registry accepted the change, but %v",
-			l.ID, fact.ProofLate.Of(errors.New("the registry sent no proof in time"), l.ID))
+			l.ID, errtag.ProofLate.Of(errors.New("the registry sent no proof in time"), l.ID))
 	default:
 		w.say("%s: the registry accepted the change, but no proof was saved: %v", l.ID, err)
 	}

@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"github.com/dcann/dcann/internal/holder/walletfile"
-	"github.com/dcann/dcann/internal/plumbing/fact"
+	"github.com/dcann/dcann/internal/plumbing/errtag"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/jws"
@@ -70,7 +70,7 @@ func (p Placer) othersDecoys(ctx context.Context, draft *wallet.Draft) ([]regist
 		return nil, nil
 	case !inv.Complete():
 		p.Say("WARNING: the decoys (dummy entries) that other keys added were kept, since %v",
-			fact.StrandWithheld.Of(errors.New("the registry does not have the details of one of your strands")))
+			errtag.StrandWithheld.Of(errors.New("the registry does not have the details of one of your strands")))
 		return nil, nil
 	}
 

@@ -10,7 +10,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/dcann/dcann/internal/holder/walletfile"
-	"github.com/dcann/dcann/internal/plumbing/fact"
+	"github.com/dcann/dcann/internal/plumbing/errtag"
 	"github.com/dcann/dcann/internal/plumbing/newer"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
@@ -74,7 +74,7 @@ func ParseUnsigned(name string, text []byte) (u Unsigned, err error) {
 	}
 	var f unsignedFile
 	if err := json.Unmarshal(text, &f); err != nil || f.V != walletfile.Version || f.Draft == "" {
-		return u, fact.NoUnsignedFile.Of(registry.Errorf(registry.Invalid, "%s is not a prepared change, or is incomplete",
+		return u, errtag.NoUnsignedFile.Of(registry.Errorf(registry.Invalid, "%s is not a prepared change, or is incomplete",
 			name))
 	}
 

@@ -14,7 +14,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/signing"
 	"github.com/dcann/dcann/internal/holder"
 	"github.com/dcann/dcann/internal/holder/inventory"
-	"github.com/dcann/dcann/internal/plumbing/fact"
+	"github.com/dcann/dcann/internal/plumbing/errtag"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/jws"
@@ -93,7 +93,7 @@ func (a *Access) withDevice(ctx context.Context, run func(*holder.Device) error)
 
 // retryHelps reports whether the cause of err can pass by itself, and the error does not say so yet.
 func retryHelps(err error) bool {
-	if _, told := errors.AsType[cli.Unanswered](err); told || errors.Is(err, fact.RecoveryPartial) {
+	if _, told := errors.AsType[cli.Unanswered](err); told || errors.Is(err, errtag.RecoveryPartial) {
 		return false
 	}
 	if errors.Is(err, vault.WrongGate) || errors.Is(err, grant.Unverifiable) || errors.Is(err, registry.Unverifiable) {

@@ -14,7 +14,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/recordcmd"
 	"github.com/dcann/dcann/cmd/dcann/internal/signing"
 	"github.com/dcann/dcann/internal/holder"
-	"github.com/dcann/dcann/internal/plumbing/fact"
+	"github.com/dcann/dcann/internal/plumbing/errtag"
 	"github.com/dcann/dcann/internal/plumbing/input"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wallet"
@@ -154,7 +154,7 @@ func updateRestored(ctx context.Context, s *cli.Session, m wallet.Move, restored
 	}
 	proved, err := signing.Wallet(s).Prove(ctx, home, m.ID)
 	newest := proved.Bundle
-	if errors.Is(err, fact.TransferLost) { // the new country has lost a move too
+	if errors.Is(err, errtag.TransferLost) { // the new country has lost a move too
 		newest = proved.Kept.Proof
 	} else if err != nil {
 		return err

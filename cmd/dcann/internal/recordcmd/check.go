@@ -16,7 +16,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/signing"
 	"github.com/dcann/dcann/internal/holder/inventory"
 	"github.com/dcann/dcann/internal/holder/monitor"
-	"github.com/dcann/dcann/internal/plumbing/fact"
+	"github.com/dcann/dcann/internal/plumbing/errtag"
 	"github.com/dcann/dcann/internal/plumbing/input"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
@@ -147,7 +147,7 @@ func (k *checker) check(ctx context.Context) error {
 		k.news = nil
 	}
 	err = keep(t)
-	if errors.Is(err, fact.ChangedElsewhere) && k.of == "org" { // the usual hint is for a passport
+	if errors.Is(err, errtag.ChangedElsewhere) && k.of == "org" { // the usual hint is for a passport
 		return k.organisationChanged(t.News)
 	}
 	if err != nil {

@@ -10,7 +10,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/signing"
-	"github.com/dcann/dcann/internal/plumbing/fact"
+	"github.com/dcann/dcann/internal/plumbing/errtag"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/wallet"
@@ -80,7 +80,7 @@ func runRepair(ctx context.Context, change *signing.Change) error {
 		return err
 	}
 
-	if err := w.KeepKnown(t); errors.Is(err, fact.ChangedElsewhere) {
+	if err := w.KeepKnown(t); errors.Is(err, errtag.ChangedElsewhere) {
 		s.Say("WARNING: %v", err)
 	} else if err != nil {
 		return cli.ConfigError(err)

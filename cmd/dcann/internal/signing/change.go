@@ -7,7 +7,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/holder/inventory"
-	"github.com/dcann/dcann/internal/plumbing/fact"
+	"github.com/dcann/dcann/internal/plumbing/errtag"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/jws"
@@ -80,7 +80,7 @@ func (c *Change) Submit(ctx context.Context, next Next) (wallet.Letter, client.R
 
 	sign := func(ctx context.Context, at Context) (wallet.Letter, error) {
 		history, refusal := Wallet(c.Session).History(ctx, at.Client, id)
-		at.MoveLost = errors.Is(refusal, fact.TransferLost)
+		at.MoveLost = errors.Is(refusal, errtag.TransferLost)
 		if refusal != nil && !at.MoveLost {
 			return wallet.Letter{}, refusal
 		}
