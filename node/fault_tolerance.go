@@ -12,7 +12,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/cause"
+	"github.com/dcann/dcann/internal/plumbing/errtext"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -139,7 +139,7 @@ func (g serverGroup) singlePointOfFailure(ctx context.Context) string {
 	if len(failing) > 0 {
 		note = fmt.Sprintf(" (%s: %s)", g.failing, strings.Join(failing, ", "))
 	}
-	note = cause.WithDetails(note, reasons...)
+	note = errtext.WithDetails(note, reasons...)
 
 	workingWithout := func(lost []string) map[string]bool {
 		working := map[string]bool{}

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/dcann/dcann/internal/plumbing/cause"
+	"github.com/dcann/dcann/internal/plumbing/errtext"
 	"github.com/dcann/dcann/internal/plumbing/outbound"
 	"github.com/dcann/dcann/node/api"
 	"github.com/dcann/dcann/node/calls"
@@ -29,7 +29,7 @@ func (n *Node) profile() calls.Profile {
 	if n.mesh != nil {
 		p.Certificate = new(wire.NodeCertificate(n.mesh.Certificate()))
 	}
-	printable := func(err error) string { return strings.ToValidUTF8(cause.ForOperator(err), "?") }
+	printable := func(err error) string { return strings.ToValidUTF8(errtext.ForOperator(err), "?") }
 
 	if n.config.ListedNodes != nil {
 		var err error

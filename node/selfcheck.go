@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/federation"
-	"github.com/dcann/dcann/internal/plumbing/cause"
+	"github.com/dcann/dcann/internal/plumbing/errtext"
 	"github.com/dcann/dcann/node/cluster"
 	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
@@ -176,11 +176,11 @@ func (n *Node) warnings(s *session) (all []string) {
 	case n.notary != nil && trust == nil && zoneWarning == "": // a zone that could not be fetched may list witnesses
 		all = append(all, wire.WarningNoWitness)
 	case trust != nil && !trust.IsQuorum(cosigners):
-		var missing cause.List
+		var missing errtext.List
 		for _, name := range silentWitnesses(cosigners) {
 			missing.Add(name, s.cluster.WitnessFailure(name))
 		}
-		all = append(all, "no quorum of witnesses has cosigned the published log: it lacks "+cause.Public(missing.String()))
+		all = append(all, "no quorum of witnesses has cosigned the published log: it lacks "+errtext.Public(missing.String()))
 	}
 	return all
 }
@@ -199,7 +199,7 @@ func (n *Node) publicWarnings(s *session) []string {
 	all := append(n.listenerWarnings(), n.markerWarnings()...)
 	all = append(all, n.oldDataWarnings()...)
 	for _, warning := range n.warnings(s) {
-		all = append(all, cause.Public(warning))
+		all = append(all, errtext.Public(warning))
 	}
 	if warning := s.cluster.PeerWarning(); warning != "" {
 		all = append(all, warning)

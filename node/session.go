@@ -13,7 +13,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/dcann/dcann/internal/plumbing/cause"
+	"github.com/dcann/dcann/internal/plumbing/errtext"
 	"github.com/dcann/dcann/internal/plumbing/service"
 	"github.com/dcann/dcann/node/api"
 	"github.com/dcann/dcann/node/calls"
@@ -280,7 +280,7 @@ func (n *Node) publicHandler() http.Handler {
 		}
 
 		why := n.whyNoSession()
-		why.Detail = cause.Public(why.Detail)
+		why.Detail = errtext.Public(why.Detail)
 		// All public answers have this header. Without it, a browser would hide the reason.
 		w.Header().Set("Access-Control-Allow-Origin", "*")
 
@@ -340,7 +340,7 @@ func (n *Node) whyNoSession() *registry.Error {
 	}
 	if n.mesh != nil {
 		if fault := n.mesh.Fault(); fault != nil {
-			why = cause.WithDetails(fault.Error(), why)
+			why = errtext.WithDetails(fault.Error(), why)
 		}
 	}
 	return &registry.Error{Kind: registry.Unavailable, Detail: why, RetryAfter: retryOpening}

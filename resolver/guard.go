@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/cause"
+	"github.com/dcann/dcann/internal/plumbing/errtext"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/proof"
 )
@@ -155,7 +155,7 @@ func (g *guard) recordResult(id registry.ID, signers *proof.Trust, failure *Erro
 	} else if _, again := g.records[id]; !again { // one record that always fails must not stop its country
 		g.unreached++
 		if g.unreached >= breakAfter { // the text goes to other callers, so it names no record
-			general := errorf(Unreachable, "no node of this country has returned a proof recently%s", cause.Suffix(failure))
+			general := errorf(Unreachable, "no node of this country has returned a proof recently%s", errtext.CauseSuffix(failure))
 			general.UnknownLog = failure.UnknownLog
 			g.country = g.country.prolonged(*general, now)
 		}

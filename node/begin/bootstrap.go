@@ -10,7 +10,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/dcann/dcann/internal/plumbing/cause"
+	"github.com/dcann/dcann/internal/plumbing/errtext"
 	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/raftlog"
@@ -178,7 +178,7 @@ func (b *startup) findCluster(ctx context.Context) (waitingFor string, canBootst
 
 	b.foundingAtPeer = slices.ContainsFunc(replies, func(reply Answer) bool { return reply.Hello.FoundingRequested })
 
-	var missing cause.List
+	var missing errtext.List
 	var refusals []string // of the nodes that did not admit this one
 	runningPeer := ""     // a node whose cluster has run
 	forbidden := ""       // why that cluster refuses to admit this node
@@ -218,15 +218,15 @@ func (b *startup) findCluster(ctx context.Context) (waitingFor string, canBootst
 		if missing.Len() > 0 {
 			return waitingFor + ": there is no answer from " + missing.String(), false, nil
 		}
-		return cause.WithDetails(waitingFor, refusals...), false, nil
+		return errtext.WithDetails(waitingFor, refusals...), false, nil
 	case mismatch != "":
-		return cause.WithDetails("the same setting 'node' on all founding members", mismatch), false, nil
+		return errtext.WithDetails("the same setting 'node' on all founding members", mismatch), false, nil
 	case missing.Len() > 0 && !b.isFounder():
 		return "dcann cluster join on a member, or the other nodes: " + missing.String(), false, nil
 	case missing.Len() > 0:
 		return "the other nodes: " + missing.String(), false, nil
 	case !b.isFounder():
-		return cause.WithDetails("a cluster to be begun by its founding members", fmt.Sprint(b.cfg.Nodes)), false, nil
+		return errtext.WithDetails("a cluster to be begun by its founding members", fmt.Sprint(b.cfg.Nodes)), false, nil
 	}
 	return "", true, nil
 }

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"context"
 
-	"github.com/dcann/dcann/internal/plumbing/cause"
+	"github.com/dcann/dcann/internal/plumbing/errtext"
 	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/registry"
 )
@@ -64,7 +64,7 @@ func (b *startup) checkPeersRestored(ctx context.Context,
 	}
 
 	// Otherwise every member must have been restored from the same backup, and must not have started yet.
-	var missing cause.List
+	var missing errtext.List
 	for _, reply := range replies {
 		name := reply.Peer.Name
 		other := reply.Hello

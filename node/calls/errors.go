@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/cause"
+	"github.com/dcann/dcann/internal/plumbing/errtext"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -26,7 +26,7 @@ type Unreached struct {
 
 // Error names the node, its address and the reason, each once.
 func (e *Unreached) Error() string {
-	reason := strings.TrimPrefix(cause.Once(fmt.Sprint(e.Cause)), ErrNotSent.Error()+": ")
+	reason := strings.TrimPrefix(errtext.Once(fmt.Sprint(e.Cause)), ErrNotSent.Error()+": ")
 	if where, dialled := strings.CutPrefix(reason, "dial node "+e.name); dialled {
 		return fmt.Sprintf("node %s cannot be reached%s", e.name, where)
 	}

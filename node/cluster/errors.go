@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"syscall"
 
-	"github.com/dcann/dcann/internal/plumbing/cause"
+	"github.com/dcann/dcann/internal/plumbing/errtext"
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/cluster/internal/health"
 	"github.com/dcann/dcann/node/cluster/internal/membership"
@@ -41,5 +41,5 @@ func stateWriteError(reason error) error {
 	if errors.Is(reason, syscall.EMFILE) || errors.Is(reason, syscall.ENFILE) {
 		return errTooManyFiles
 	}
-	return fmt.Errorf("%w (%s)", errDiskFailing, cause.OrLog(reason))
+	return fmt.Errorf("%w (%s)", errDiskFailing, errtext.CauseOrLog(reason))
 }

@@ -8,7 +8,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"github.com/dcann/dcann/internal/plumbing/cause"
+	"github.com/dcann/dcann/internal/plumbing/errtext"
 )
 
 // RaftLogger returns a logger for hashicorp/raft and its transport. It writes to log.
@@ -41,7 +41,7 @@ func (s slogSink) Accept(_ string, level hclog.Level, msg string, args ...any) {
 		case hclog.Format:
 			args[i] = fmt.Sprintf(a[0].(string), a[1:]...)
 		case error:
-			args[i] = cause.Once(a.Error())
+			args[i] = errtext.Once(a.Error())
 		case fmt.Stringer:
 			args[i] = a.String()
 		}

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/cause"
+	"github.com/dcann/dcann/internal/plumbing/errtext"
 	"github.com/dcann/dcann/node/begin"
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/cluster/internal/health"
@@ -64,7 +64,7 @@ func (c *Cluster) PeerWarning() string {
 
 // describeOutages lists the named nodes whose outage has lasted for at least minimum, or returns "".
 func (c *Cluster) describeOutages(names []string, minimum time.Duration) string {
-	var unreached cause.List
+	var unreached errtext.List
 	for _, name := range names {
 		if lasted, err := c.others.Outage(name); err != nil && lasted >= minimum {
 			unreached.Add(name, err)
@@ -74,7 +74,7 @@ func (c *Cluster) describeOutages(names []string, minimum time.Duration) string 
 	if unreached.Len() == 0 {
 		return ""
 	}
-	return "this node cannot reach " + cause.Public(unreached.String())
+	return "this node cannot reach " + errtext.Public(unreached.String())
 }
 
 // addOutages adds this node's failed calls to an overview. A member that is otherwise healthy must have failed for

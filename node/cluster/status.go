@@ -9,7 +9,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/dcann/dcann/internal/plumbing/cause"
+	"github.com/dcann/dcann/internal/plumbing/errtext"
 	"github.com/dcann/dcann/node/begin"
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/cluster/internal/health"
@@ -175,7 +175,7 @@ func (c *Cluster) Ready() error {
 	faults := c.health.Assess().Active
 	for _, fault := range faults {
 		if fault.Reason != err.Error() {
-			err = fmt.Errorf("%w; and this node is %s", err, cause.Public(health.Describe(fault)))
+			err = fmt.Errorf("%w; and this node is %s", err, errtext.Public(health.Describe(fault)))
 		}
 	}
 

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/cause"
+	"github.com/dcann/dcann/internal/plumbing/errtext"
 	"github.com/dcann/dcann/internal/testkit"
 )
 
@@ -35,7 +35,7 @@ func TestCertificateExpiryIsReportedOnBothSides(t *testing.T) {
 		time.Sleep(2 * time.Hour)
 		expect(n1.Fault(), "(node-cert) expired on")
 		_, err := n2.Raft().Dial(raftTarget(n1), 0)
-		expect(cause.Of(err), "its certificate has expired")
+		expect(errtext.Cause(err), "its certificate has expired")
 
 		// A renewed certificate ends the warning.
 		ca.issue(t, "n1")

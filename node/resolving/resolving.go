@@ -37,7 +37,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/collectors"
 
 	"github.com/dcann/dcann/federation"
-	"github.com/dcann/dcann/internal/plumbing/cause"
+	"github.com/dcann/dcann/internal/plumbing/errtext"
 	"github.com/dcann/dcann/internal/plumbing/followwatch"
 	"github.com/dcann/dcann/internal/plumbing/outbound"
 	"github.com/dcann/dcann/internal/plumbing/trustfile"
@@ -253,11 +253,11 @@ func (s *Server) fetched(country registry.Country, e *resolver.Error) {
 	}
 
 	s.fetches.WithLabelValues(string(country), result).Inc()
-	s.failing[country] = fmt.Sprintf("country %s was %s when it was last asked%s", country, e.Kind, cause.Suffix(e))
+	s.failing[country] = fmt.Sprintf("country %s was %s when it was last asked%s", country, e.Kind, errtext.CauseSuffix(e))
 	if time.Since(s.logged[string(country)+result]) > time.Minute {
 		s.logged[string(country)+result] = time.Now()
 		s.log.Log(context.Background(), level, message,
-			append(args, "error", cause.ForOperator(e))...)
+			append(args, "error", errtext.ForOperator(e))...)
 	}
 }
 

@@ -19,7 +19,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/bloom"
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"github.com/dcann/dcann/internal/plumbing/cause"
+	"github.com/dcann/dcann/internal/plumbing/errtext"
 	"github.com/dcann/dcann/node/files"
 	"github.com/dcann/dcann/resolver"
 )
@@ -176,7 +176,7 @@ func (s *store) checkWritable() error {
 		return err
 	}
 	if err := s.background.recent(); err != nil {
-		return errors.New("the cache cannot be written: " + cause.OrLog(err))
+		return errors.New("the cache cannot be written: " + errtext.CauseOrLog(err))
 	}
 	return nil
 }

@@ -14,7 +14,7 @@ import (
 	"golang.org/x/crypto/ssh"
 	"golang.org/x/crypto/ssh/agent"
 
-	"github.com/dcann/dcann/internal/plumbing/cause"
+	"github.com/dcann/dcann/internal/plumbing/errtext"
 	"github.com/dcann/dcann/registry/jws"
 )
 
@@ -86,7 +86,7 @@ func (k *AgentKey) sign(ctx context.Context, input []byte) ([]byte, error) {
 	conn, err := new(net.Dialer).DialContext(ctx, "unix", k.socket)
 	if err != nil {
 		return nil, fmt.Errorf("no ssh-agent answers at the socket that the key file names (%s): start the agent",
-			cmp.Or(cause.Of(err), "cannot connect"))
+			cmp.Or(errtext.Cause(err), "cannot connect"))
 	}
 	defer conn.Close()
 	stop := context.AfterFunc(ctx, func() { _ = conn.Close() })

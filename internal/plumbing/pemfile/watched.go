@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/cause"
+	"github.com/dcann/dcann/internal/plumbing/errtext"
 )
 
 // checkEvery is how often a Watched that is in use looks at its file.
@@ -61,7 +61,7 @@ func (w *Watched[T]) Warnings(setting string) []string {
 	}
 
 	// Strangers may see the warning, so it has neither the path nor the content.
-	why := cmp.Or(cause.Of(err), "its content is invalid, as dcann config check explains")
+	why := cmp.Or(errtext.Cause(err), "its content is invalid, as dcann config check explains")
 	return []string{fmt.Sprintf("the file of the setting '%s' cannot be reloaded, so its earlier content is in use: %s", setting, why)}
 }
 

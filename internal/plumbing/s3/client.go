@@ -19,7 +19,7 @@ import (
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
 
-	"github.com/dcann/dcann/internal/plumbing/cause"
+	"github.com/dcann/dcann/internal/plumbing/errtext"
 	"github.com/dcann/dcann/internal/plumbing/outbound"
 	"github.com/dcann/dcann/internal/plumbing/pemfile"
 	"github.com/dcann/dcann/resolver/gate/storage"
@@ -161,7 +161,7 @@ func (c *Client) checkCredentials() error {
 
 	// The chain of sources discards their errors. The parser's own text may quote a key.
 	_, err := file.RetrieveWithCredContext(nil)
-	reason := cmp.Or(cause.Of(err), "it has no keys for the profile")
+	reason := cmp.Or(errtext.Cause(err), "it has no keys for the profile")
 	if file.Filename != "" {
 		return fmt.Errorf("%s-credentials %s: %s: expected a file in UTF-8 that this user can read, with the lines [default], "+
 			"aws_access_key_id = … and aws_secret_access_key = …", c.options.Setting, file.Filename, reason)

@@ -13,7 +13,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/dcann/dcann/federation"
-	"github.com/dcann/dcann/internal/plumbing/cause"
+	"github.com/dcann/dcann/internal/plumbing/errtext"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -65,7 +65,7 @@ func Warning(f *federation.Follower) string {
 func RefreshWarnings(f *federation.Follower) []string {
 	warnings := sourceWarnings(f)
 	if err := f.CopyError(); err != nil {
-		warnings = append(warnings, "the copy of the root zone is damaged or cannot be written: "+cause.OrLog(err))
+		warnings = append(warnings, "the copy of the root zone is damaged or cannot be written: "+errtext.CauseOrLog(err))
 	}
 	return warnings
 }
@@ -89,7 +89,7 @@ func sourceWarnings(f *federation.Follower) (warnings []string) {
 		if len(errs) > 1 {
 			source = fmt.Sprint("address ", i+1)
 		}
-		warnings = append(warnings, source+" in the setting 'zone' gives no usable root zone: "+cause.OrLog(err))
+		warnings = append(warnings, source+" in the setting 'zone' gives no usable root zone: "+errtext.CauseOrLog(err))
 	}
 	return warnings
 }

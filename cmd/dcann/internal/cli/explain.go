@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/hint"
-	"github.com/dcann/dcann/internal/plumbing/cause"
+	"github.com/dcann/dcann/internal/plumbing/errtext"
 	"github.com/dcann/dcann/internal/plumbing/outbound"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
@@ -28,7 +28,7 @@ func Explain(s *Session, err error) {
 				text += ": try --registry " + Visible(typed.Endpoints[0])
 			}
 		}
-		fmt.Fprintf(s.Stderr, "dcann: %s: %s\n", Visible(string(kind)), VisibleLines(cause.Once(outbound.Redact(text))))
+		fmt.Fprintf(s.Stderr, "dcann: %s: %s\n", Visible(string(kind)), VisibleLines(errtext.Once(outbound.Redact(text))))
 		return
 	}
 
@@ -58,7 +58,7 @@ func Explain(s *Session, err error) {
 		problem.Head = typed.Head
 	}
 
-	problem.Detail = cause.Once(outbound.Redact(problem.Detail))
+	problem.Detail = errtext.Once(outbound.Redact(problem.Detail))
 	_ = WriteJSON(s.Stderr, map[string]any{"error": problem})
 }
 

@@ -18,7 +18,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/render"
-	"github.com/dcann/dcann/internal/plumbing/cause"
+	"github.com/dcann/dcann/internal/plumbing/errtext"
 	"github.com/dcann/dcann/internal/plumbing/outbound"
 	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/registry"
@@ -169,7 +169,7 @@ func healthOf(ctx context.Context, s *cli.Session, client *http.Client, base *ur
 	row := serverHealth{URL: outbound.Redact(base.String())}
 	said, err := awaitHealth(ctx, s, client, probe)
 	if err != nil {
-		row.Problem = strings.TrimPrefix(cause.Once(row.URL+" "+err.Error()), row.URL+" ")
+		row.Problem = strings.TrimPrefix(errtext.Once(row.URL+" "+err.Error()), row.URL+" ")
 		return row
 	}
 

@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/cause"
+	"github.com/dcann/dcann/internal/plumbing/errtext"
 	"github.com/dcann/dcann/node/witness"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/audit"
@@ -78,7 +78,7 @@ func (p *cosigning) ready() (warnings []string, _ error) {
 		dirs = append(dirs, dir)
 	}
 	if err := p.probe(dirs); err != nil {
-		return nil, errors.New("the data directory is full or cannot be written, so nothing new is cosigned: " + cause.OrLog(err))
+		return nil, errors.New("the data directory is full or cannot be written, so nothing new is cosigned: " + errtext.CauseOrLog(err))
 	}
 
 	for _, country := range slices.Sorted(maps.Keys(audits)) {
@@ -86,7 +86,7 @@ func (p *cosigning) ready() (warnings []string, _ error) {
 		if country != "" {
 			name = "country " + string(country)
 		}
-		why := cause.Suffix(audits[country].err)
+		why := errtext.CauseSuffix(audits[country].err)
 		switch audits[country].cause {
 		case unreachable:
 			warnings = append(warnings, name+" does not serve its log now"+why)

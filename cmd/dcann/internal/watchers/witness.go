@@ -16,7 +16,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/cmd/dcann/internal/server"
-	"github.com/dcann/dcann/internal/plumbing/cause"
+	"github.com/dcann/dcann/internal/plumbing/errtext"
 	"github.com/dcann/dcann/internal/plumbing/pemfile"
 	"github.com/dcann/dcann/node/witness"
 	"github.com/dcann/dcann/registry/proof"
@@ -58,7 +58,7 @@ func (r *witnessRole) Open(ctx context.Context, env *server.Env) (*server.Parts,
 	parts.Ready = func() ([]string, error) {
 		warnings, notReady := r.ready()
 		if refused := r.refused.Load(); refused != nil {
-			warnings = append(warnings, "the logs of the new trust file cannot be cosigned: "+cause.OrLog(*refused))
+			warnings = append(warnings, "the logs of the new trust file cannot be cosigned: "+errtext.CauseOrLog(*refused))
 		}
 		return append(warnings, r.file.Warnings("trust")...), notReady
 	}

@@ -19,7 +19,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/server"
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/federation/board"
-	"github.com/dcann/dcann/internal/plumbing/cause"
+	"github.com/dcann/dcann/internal/plumbing/errtext"
 	"github.com/dcann/dcann/internal/plumbing/zonewatch"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
@@ -278,7 +278,7 @@ func (k *keeper) sign(ctx context.Context, log *slog.Logger) error {
 
 func (k *keeper) ready() (warnings []string, notReady error) {
 	if err := *k.failure.Load(); err != nil {
-		return nil, errors.New("the root zone cannot be signed: " + cause.OrLog(err))
+		return nil, errors.New("the root zone cannot be signed: " + errtext.CauseOrLog(err))
 	}
 	return k.memory.Zone().Warnings(k.now()), nil
 }

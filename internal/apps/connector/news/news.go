@@ -18,7 +18,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/apps/connector/customers"
-	"github.com/dcann/dcann/internal/plumbing/cause"
+	"github.com/dcann/dcann/internal/plumbing/errtext"
 	"github.com/dcann/dcann/internal/plumbing/limit"
 	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/registry"
@@ -135,7 +135,7 @@ func (n *News) VaultCauses() string {
 	var causes []string
 	for _, stored := range n.vaults.failing.names.Range {
 		err := stored.(error)
-		causes = append(causes, cmp.Or(cause.Of(err), string(grant.ReasonOf(err)), "the log says why"))
+		causes = append(causes, cmp.Or(errtext.Cause(err), string(grant.ReasonOf(err)), "the log says why"))
 	}
 
 	slices.Sort(causes)

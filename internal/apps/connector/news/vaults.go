@@ -11,7 +11,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"github.com/dcann/dcann/internal/apps/connector/customers"
-	"github.com/dcann/dcann/internal/plumbing/cause"
+	"github.com/dcann/dcann/internal/plumbing/errtext"
 	"github.com/dcann/dcann/internal/plumbing/limit"
 	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/registry"
@@ -144,7 +144,7 @@ func (v *vaults) fetch(ctx context.Context, provider registry.ID) (more bool, er
 	}
 	switch changed := v.failing.set(string(provider), failure); {
 	case changed && failure != nil:
-		v.config.Log.Warn("cannot read a vault's change feed", "provider", provider, why(err), "cause", cause.Of(err))
+		v.config.Log.Warn("cannot read a vault's change feed", "provider", provider, why(err), "cause", errtext.Cause(err))
 	case changed && err == nil:
 		v.config.Log.Info("a vault's change feed is readable again after a failure", "provider", provider)
 	}

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/cause"
+	"github.com/dcann/dcann/internal/plumbing/errtext"
 	"github.com/dcann/dcann/node/begin"
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
@@ -101,7 +101,7 @@ func (c *Contacts) round(maxRounds int) error {
 		return nil
 	}
 
-	var problems cause.List
+	var problems errtext.List
 	for _, name := range voters {
 		if name == c.Name {
 			continue

@@ -9,7 +9,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/dcann/dcann/internal/plumbing/cause"
+	"github.com/dcann/dcann/internal/plumbing/errtext"
 	"github.com/dcann/dcann/node/begin"
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
@@ -67,7 +67,7 @@ func (c *Changer) checkNotRunning(ctx context.Context, name string, process uint
 
 	address, _ := c.Others.AddressOf(name)
 	message := "node " + name + " is already running with its data: a second node uses its name and certificate; stop one of them"
-	return registry.Errorf(registry.Forbidden, "%s", cause.WithDetails(message, "it is already running at "+address))
+	return registry.Errorf(registry.Forbidden, "%s", errtext.WithDetails(message, "it is already running at "+address))
 }
 
 // demote returns nil once the committed configuration has the member as a nonvoter.

@@ -12,7 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/cause"
+	"github.com/dcann/dcann/internal/plumbing/errtext"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 	"github.com/dcann/dcann/node/notary"
 	"github.com/dcann/dcann/registry/client"
@@ -117,7 +117,7 @@ func checkQuorum(ctx context.Context, trust *proof.Trust, host string, transport
 	probes.Wait()
 
 	reached := make(map[string]bool)
-	var failed cause.List
+	var failed errtext.List
 	for i, witness := range witnesses {
 		if errs[i] == nil {
 			reached[witness.Name] = true

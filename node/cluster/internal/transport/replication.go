@@ -8,7 +8,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/dcann/dcann/internal/plumbing/cause"
+	"github.com/dcann/dcann/internal/plumbing/errtext"
 	"github.com/dcann/dcann/node/begin"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 )
@@ -89,7 +89,7 @@ func (r *Replication) check() error {
 
 	voters := begin.VotersAmong(r.Raft.Members())
 	term := r.Raft.CurrentTerm()
-	var stalled cause.List
+	var stalled errtext.List
 	for _, name := range voters {
 		s := r.stream(raft.ServerID(name), term)
 		since := s.unansweredSince.Load()

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/cause"
+	"github.com/dcann/dcann/internal/plumbing/errtext"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/resolver"
@@ -40,5 +40,5 @@ func (ps *Resolver) WithCause(id registry.ID, err error) error {
 	if failure == nil || !lacksProof {
 		return err
 	}
-	return fmt.Errorf("%w (the cause: %s)", err, cause.ForOperator(failure))
+	return fmt.Errorf("%w (the cause: %s)", err, errtext.ForOperator(failure))
 }

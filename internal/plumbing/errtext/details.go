@@ -1,4 +1,4 @@
-package cause
+package errtext
 
 import "strings"
 
@@ -24,7 +24,7 @@ type List struct{ items, details []string }
 
 // Add adds an item, such as a node's name, with the cause of err. err may be nil.
 func (l *List) Add(item string, err error) {
-	if why := Of(err); why != "" {
+	if why := Cause(err); why != "" {
 		item += " (" + why + ")"
 	}
 	if err != nil {

@@ -1,6 +1,6 @@
-// Package cause words the cause of an error for readers who must not see all of it, such as the strangers who can ask a
+// Package errtext words the cause of an error for readers who must not see all of it, such as the strangers who can ask a
 // public /readyz.
-package cause
+package errtext
 
 import (
 	"cmp"
@@ -10,7 +10,7 @@ import (
 	"github.com/dcann/dcann/internal/plumbing/outbound"
 )
 
-// known has the causes that Of finds, the more specific first. It matches text, because most errors have lost their types
+// known has the causes that Cause finds, the more specific first. It matches text, because most errors have lost their types
 // on the way: they were formatted into a refusal, or have crossed the network.
 var known = []struct{ text, shown string }{
 	{text: "no space left on device"},
@@ -67,9 +67,9 @@ var known = []struct{ text, shown string }{
 
 var status = regexp.MustCompile(`\b(?:status|answered|sent) ([345]\d\d)\b`)
 
-// Of returns the cause of err in fixed words, which name no path, host or person. It returns "" for nil, and for a cause that
+// Cause returns the cause of err in fixed words, which name no path, host or person. It returns "" for nil, and for a cause that
 // it does not know.
-func Of(err error) string {
+func Cause(err error) string {
 	if err == nil {
 		return ""
 	}
@@ -86,12 +86,12 @@ func Of(err error) string {
 	return ""
 }
 
-// OrLog is Of for an error that was logged. For an unknown cause it refers to the log.
-func OrLog(err error) string { return cmp.Or(Of(err), "the log says why") }
+// CauseOrLog is Cause for an error that was logged. For an unknown cause it refers to the log.
+func CauseOrLog(err error) string { return cmp.Or(Cause(err), "the log says why") }
 
-// Suffix returns a colon and the cause, or "" if Of knows none.
-func Suffix(err error) string {
-	if why := Of(err); why != "" {
+// CauseSuffix returns a colon and the cause, or "" if Cause knows none.
+func CauseSuffix(err error) string {
+	if why := Cause(err); why != "" {
 		return ": " + why
 	}
 	return ""
