@@ -9,7 +9,7 @@ import (
 
 	"github.com/go-json-experiment/json"
 
-	"github.com/dcann/dcann/internal/plumbing/newer"
+	"github.com/dcann/dcann/internal/plumbing/formatversion"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/proof"
@@ -145,7 +145,7 @@ func ParseCountries(text []byte) (cs Countries, err error) {
 	if len(text) > MaxCountries {
 		return cs, invalid("countries.json has %d bytes: expected at most %d", len(text), MaxCountries)
 	}
-	if err := newer.CheckJSON("countries.json", text, 1); err != nil {
+	if err := formatversion.CheckJSON("countries.json", text, 1); err != nil {
 		return cs, invalid("%v", err)
 	}
 

@@ -3,7 +3,7 @@ package registry
 import (
 	"strings"
 
-	"github.com/dcann/dcann/internal/plumbing/newer"
+	"github.com/dcann/dcann/internal/plumbing/formatversion"
 	"github.com/dcann/dcann/registry/jws"
 )
 
@@ -40,7 +40,7 @@ func parseStatement(raw []byte, typ string, content any) (Statement, error) {
 	}
 
 	if typ == TypPolicy { // operators keep policies as files
-		if err := newer.CheckJSON("the policy", msg.Payload(), 1); err != nil {
+		if err := formatversion.CheckJSON("the policy", msg.Payload(), 1); err != nil {
 			return Statement{}, invalid("%v", err)
 		}
 	}

@@ -6,7 +6,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/dcann/dcann/internal/plumbing/newer"
+	"github.com/dcann/dcann/internal/plumbing/formatversion"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/merkle"
@@ -30,7 +30,7 @@ type removals struct {
 
 const removalsFormat = 1
 
-func (r removals) checkFormat() error { return newer.Check("it", r.V, removalsFormat) }
+func (r removals) checkFormat() error { return formatversion.Check("it", r.V, removalsFormat) }
 
 // removedKeys has the time of each key's removal.
 type removedKeys map[jws.Multikey]registry.Millis

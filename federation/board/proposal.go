@@ -25,7 +25,7 @@ import (
 	"github.com/theupdateframework/go-tuf/v2/metadata"
 
 	"github.com/dcann/dcann/federation"
-	"github.com/dcann/dcann/internal/plumbing/newer"
+	"github.com/dcann/dcann/internal/plumbing/formatversion"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 )
@@ -72,7 +72,7 @@ func ParseProposal(text []byte) (*Proposal, error) {
 		Countries jsontext.Value `json:"countries"` // its format version is also that of the proposal
 	}
 	_ = json.Unmarshal(text, &parts) // the strict reading below reports the error
-	if err := newer.CheckJSON("the proposal", parts.Countries, 1); err != nil {
+	if err := formatversion.CheckJSON("the proposal", parts.Countries, 1); err != nil {
 		return nil, invalid("%v", err)
 	}
 

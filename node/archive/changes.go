@@ -14,7 +14,7 @@ import (
 
 	"github.com/go-json-experiment/json"
 
-	"github.com/dcann/dcann/internal/plumbing/newer"
+	"github.com/dcann/dcann/internal/plumbing/formatversion"
 	"github.com/dcann/dcann/registry/state"
 )
 
@@ -147,7 +147,7 @@ func (in *changesReader) header() (h ChangesHeader, _ error) {
 	if string(start) != changesMagic {
 		var version int
 		_, _ = fmt.Sscanf(string(start), ChangesPrefix+"%d", &version) // 0 for any other text
-		if err := newer.Check("the change file", version, 1); err != nil {
+		if err := formatversion.Check("the change file", version, 1); err != nil {
 			return h, intactError{&DamagedError{Detail: err.Error()}}
 		}
 		return h, &DamagedError{Detail: fmt.Sprintf("it begins with %q: expected %q", start, changesMagic)}

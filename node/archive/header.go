@@ -12,7 +12,7 @@ import (
 
 	"github.com/go-json-experiment/json"
 
-	"github.com/dcann/dcann/internal/plumbing/newer"
+	"github.com/dcann/dcann/internal/plumbing/formatversion"
 )
 
 // This file defines the header of an archive, and encodes and decodes it. An archive is a stream that holds the files of
@@ -181,7 +181,7 @@ func decodePrefix(b []byte) (headerLen int, err error) {
 	if string(b[:len(magic)]) != magic {
 		var version int
 		_, _ = fmt.Sscanf(string(b[:len(magic)]), "dcann archive %d", &version) // 0 for any other text
-		if err := newer.Check("the archive", version, 1); err != nil {
+		if err := formatversion.Check("the archive", version, 1); err != nil {
 			return 0, intactError{&DamagedError{Detail: err.Error()}}
 		}
 		return 0, &DamagedError{Detail: fmt.Sprintf("it begins with %q: expected %q", b[:len(magic)], magic)}

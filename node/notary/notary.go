@@ -24,7 +24,7 @@ import (
 	"golang.org/x/mod/sumdb/note"
 	"golang.org/x/mod/sumdb/tlog"
 
-	"github.com/dcann/dcann/internal/plumbing/newer"
+	"github.com/dcann/dcann/internal/plumbing/formatversion"
 	"github.com/dcann/dcann/node/files"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
@@ -186,7 +186,7 @@ func (n *Notary) readGuard() (last proof.Checkpoint, members uint64, err error) 
 	_, second, _ := strings.Cut(string(text), "\n")
 	var version int
 	_, _ = fmt.Sscanf(second, membersFormat, &version, &members) // both stay 0 if the line is missing
-	if err := newer.Check(n.Guard, version, guardVersion); err != nil {
+	if err := formatversion.Check(n.Guard, version, guardVersion); err != nil {
 		return last, 0, newerGuard{err}
 	}
 	return last, members, err

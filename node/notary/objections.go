@@ -10,7 +10,7 @@ import (
 
 	"github.com/go-json-experiment/json"
 
-	"github.com/dcann/dcann/internal/plumbing/newer"
+	"github.com/dcann/dcann/internal/plumbing/formatversion"
 	"github.com/dcann/dcann/node/files"
 	"github.com/dcann/dcann/registry"
 )
@@ -103,7 +103,7 @@ func (n *Notary) OpenObjections() *Objections {
 	if errors.Is(err, fs.ErrNotExist) {
 		return s
 	}
-	s.readErr = newer.CheckJSON(s.path, text, objectionsVersion)
+	s.readErr = formatversion.CheckJSON(s.path, text, objectionsVersion)
 	if s.readErr != nil {
 		return s
 	}

@@ -7,7 +7,7 @@ import (
 
 	"golang.org/x/mod/sumdb/tlog"
 
-	"github.com/dcann/dcann/internal/plumbing/newer"
+	"github.com/dcann/dcann/internal/plumbing/formatversion"
 )
 
 // Hash is a SHA-256 hash. String returns it in base64, as checkpoints write it.
@@ -108,7 +108,7 @@ func ParseLeaf(b []byte) (Leaf, error) {
 	l := Leaf{[LeafSize]byte(b)}
 	switch {
 	case b[0] > leafVersion:
-		return Leaf{}, errorf(Invalid, "%v", newer.Check("the leaf", int(b[0]), leafVersion))
+		return Leaf{}, errorf(Invalid, "%v", formatversion.Check("the leaf", int(b[0]), leafVersion))
 	case b[0] != leafVersion:
 		return Leaf{}, errorf(Invalid, "the log entry has format version %d: expected %d", b[0], leafVersion)
 	case !l.Type().known():

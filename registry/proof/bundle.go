@@ -7,7 +7,7 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
-	"github.com/dcann/dcann/internal/plumbing/newer"
+	"github.com/dcann/dcann/internal/plumbing/formatversion"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 )
@@ -102,7 +102,7 @@ func ParseBundle(raw []byte) (*Bundle, error) {
 	b := new(Bundle)
 	err := jws.DecodeJSON(raw, b)
 	if err != nil || b.V != 1 { // a good bundle is read only once
-		if err := newer.CheckJSON("the bundle", raw, 1); err != nil {
+		if err := formatversion.CheckJSON("the bundle", raw, 1); err != nil {
 			return nil, wrong("%v", err)
 		}
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/go-json-experiment/json"
 	bolt "go.etcd.io/bbolt"
 
-	"github.com/dcann/dcann/internal/plumbing/newer"
+	"github.com/dcann/dcann/internal/plumbing/formatversion"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -42,7 +42,7 @@ func OpenAccounts(path string) (*Accounts, error) {
 			return err
 		}
 		version, _ := strconv.Atoi(string(meta.Get(formatKey))) // 0 in a new file
-		if err := newer.Check(path, version, format); err != nil {
+		if err := formatversion.Check(path, version, format); err != nil {
 			return err
 		}
 		if _, err := tx.CreateBucketIfNotExists(linksBucket); err != nil {

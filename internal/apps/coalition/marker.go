@@ -9,7 +9,7 @@ import (
 
 	"github.com/go-json-experiment/json"
 
-	"github.com/dcann/dcann/internal/plumbing/newer"
+	"github.com/dcann/dcann/internal/plumbing/formatversion"
 	"github.com/dcann/dcann/registry/durable"
 )
 
@@ -32,7 +32,7 @@ func openMarker(path string, now time.Time) (*marker, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := newer.CheckJSON("the coalition's marker", text, format); err != nil {
+	if err := formatversion.CheckJSON("the coalition's marker", text, format); err != nil {
 		return nil, err
 	}
 

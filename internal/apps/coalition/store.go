@@ -9,7 +9,7 @@ import (
 
 	"github.com/go-json-experiment/json"
 
-	"github.com/dcann/dcann/internal/plumbing/newer"
+	"github.com/dcann/dcann/internal/plumbing/formatversion"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/resolver/gate/storage"
@@ -89,7 +89,7 @@ func (s store) open(ctx context.Context, id registry.ID, now time.Time) (time.Ti
 	found := false
 	err := s.rows.View(ctx, func(r storage.Reader) (err error) {
 		text, _ := r.Get(keyHead) // get reports the error
-		if err := newer.CheckJSON("the coalition's data", text, format); err != nil {
+		if err := formatversion.CheckJSON("the coalition's data", text, format); err != nil {
 			return err
 		}
 		found, err = get(r, keyHead, &h)

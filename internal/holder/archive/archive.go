@@ -17,8 +17,8 @@ import (
 	"github.com/dcann/dcann/internal/holder"
 	"github.com/dcann/dcann/internal/holder/walletfile"
 	"github.com/dcann/dcann/internal/plumbing/errtag"
+	"github.com/dcann/dcann/internal/plumbing/formatversion"
 	"github.com/dcann/dcann/internal/plumbing/hostfs"
-	"github.com/dcann/dcann/internal/plumbing/newer"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/durable"
 	"github.com/dcann/dcann/registry/wallet"
@@ -192,7 +192,7 @@ func unpack(archive []byte, into string) (files int, err error) {
 			return 0, broken(err)
 		}
 		if files < 0 {
-			err = newer.CheckJSON("the export", content, walletfile.Version)
+			err = formatversion.CheckJSON("the export", content, walletfile.Version)
 		} else {
 			err = createFile(filepath.Join(into, h.Name), content)
 		}

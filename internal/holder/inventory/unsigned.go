@@ -11,7 +11,7 @@ import (
 
 	"github.com/dcann/dcann/internal/holder/walletfile"
 	"github.com/dcann/dcann/internal/plumbing/errtag"
-	"github.com/dcann/dcann/internal/plumbing/newer"
+	"github.com/dcann/dcann/internal/plumbing/formatversion"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/durable"
@@ -69,7 +69,7 @@ type Unsigned struct {
 
 // ParseUnsigned reads what WriteUnsigned has written. name is that of the file.
 func ParseUnsigned(name string, text []byte) (u Unsigned, err error) {
-	if err := newer.CheckJSON(name, text, walletfile.Version); err != nil {
+	if err := formatversion.CheckJSON(name, text, walletfile.Version); err != nil {
 		return u, err
 	}
 	var f unsignedFile

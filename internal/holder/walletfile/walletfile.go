@@ -7,8 +7,8 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
+	"github.com/dcann/dcann/internal/plumbing/formatversion"
 	"github.com/dcann/dcann/internal/plumbing/hostfs"
-	"github.com/dcann/dcann/internal/plumbing/newer"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/durable"
 	"github.com/dcann/dcann/registry/wallet"
@@ -23,7 +23,7 @@ func Read(path string, into any) error {
 	if err != nil {
 		return err
 	}
-	if err := newer.CheckJSON(path, text, Version); err != nil {
+	if err := formatversion.CheckJSON(path, text, Version); err != nil {
 		return err
 	}
 	if err := json.Unmarshal(text, into); err != nil {

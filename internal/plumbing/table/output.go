@@ -16,8 +16,8 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/gofrs/flock"
 
+	"github.com/dcann/dcann/internal/plumbing/formatversion"
 	"github.com/dcann/dcann/internal/plumbing/hostfs"
-	"github.com/dcann/dcann/internal/plumbing/newer"
 	"github.com/dcann/dcann/internal/plumbing/outfile"
 	"github.com/dcann/dcann/registry/durable"
 )
@@ -127,7 +127,7 @@ func (o *Output) resume(task string, next func() (Row, error)) error {
 // skip reads the progress of an earlier run, and the rows that it has results for. It takes that progress over, or
 // returns the reason not to.
 func (o *Output) skip(text []byte, size int64, next func() (Row, error)) (reason string, _ error) {
-	if err := newer.CheckJSON(o.path+".resume", text, progressVersion); err != nil {
+	if err := formatversion.CheckJSON(o.path+".resume", text, progressVersion); err != nil {
 		return "", err
 	}
 	var earlier Progress

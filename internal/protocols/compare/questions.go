@@ -15,7 +15,7 @@ import (
 
 	"github.com/go-json-experiment/json"
 
-	"github.com/dcann/dcann/internal/plumbing/newer"
+	"github.com/dcann/dcann/internal/plumbing/formatversion"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/jws"
@@ -78,7 +78,7 @@ func ParseQuestions(text []byte) (*Questions, error) {
 	if len(text) > MaxQuestions {
 		return nil, registry.Errorf(registry.TooLarge, "the file of comparison questions has more than %d bytes", MaxQuestions)
 	}
-	if err := newer.CheckJSON("the file of questions", text, 1); err != nil {
+	if err := formatversion.CheckJSON("the file of questions", text, 1); err != nil {
 		return nil, invalid("%v", err)
 	}
 

@@ -9,7 +9,7 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
-	"github.com/dcann/dcann/internal/plumbing/newer"
+	"github.com/dcann/dcann/internal/plumbing/formatversion"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/jws"
@@ -97,7 +97,7 @@ func (q *Questions) VerifyTable(text string, coalition registry.ID, record *regi
 	if err != nil {
 		return nil, err
 	}
-	if err := newer.CheckJSON("the table", m.Payload(), 1); err != nil {
+	if err := formatversion.CheckJSON("the table", m.Payload(), 1); err != nil {
 		return nil, invalid("%v", err)
 	}
 	var c tableClaims

@@ -12,7 +12,7 @@ import (
 	"hash/crc32"
 	"slices"
 
-	"github.com/dcann/dcann/internal/plumbing/newer"
+	"github.com/dcann/dcann/internal/plumbing/formatversion"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
@@ -150,7 +150,7 @@ func Parse(raw []byte) (m Mark, _ error) {
 	if end < 1 || binary.BigEndian.Uint32(raw[end:]) != crc32.ChecksumIEEE(raw[:end]) {
 		return m, ErrDamaged
 	}
-	if err := newer.Check("the stored summary of a record", int(raw[0]), format); err != nil {
+	if err := formatversion.Check("the stored summary of a record", int(raw[0]), format); err != nil {
 		return m, err
 	}
 

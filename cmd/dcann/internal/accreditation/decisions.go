@@ -12,7 +12,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/render"
-	"github.com/dcann/dcann/internal/plumbing/newer"
+	"github.com/dcann/dcann/internal/plumbing/formatversion"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/names"
@@ -145,7 +145,7 @@ func NewFile(policy registry.Policy, decisions []Decision) (*File, error) {
 
 // ParseFile reads what Bytes has returned. name is that of the file.
 func ParseFile(name string, text []byte) (*File, error) {
-	if err := newer.CheckJSON(name, text, handedInVersion); err != nil {
+	if err := formatversion.CheckJSON(name, text, handedInVersion); err != nil {
 		return nil, err
 	}
 	f := new(File)

@@ -12,7 +12,7 @@ import (
 	bolt "go.etcd.io/bbolt"
 	bolterrors "go.etcd.io/bbolt/errors"
 
-	"github.com/dcann/dcann/internal/plumbing/newer"
+	"github.com/dcann/dcann/internal/plumbing/formatversion"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/durable"
 )
@@ -60,7 +60,7 @@ func checkFormat(db *bolt.DB) error {
 
 	if b := tx.Bucket(bucket); b != nil {
 		stored, _ := strconv.Atoi(string(b.Get(versionKey)))
-		return newer.Check(db.Path(), stored, version)
+		return formatversion.Check(db.Path(), stored, version)
 	}
 	if other, _ := tx.Cursor().First(); other != nil {
 		return fmt.Errorf("%s is not a state file of dcann watch", db.Path())

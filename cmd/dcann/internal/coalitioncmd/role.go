@@ -18,8 +18,8 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/cmd/dcann/internal/server"
 	"github.com/dcann/dcann/internal/apps/coalition"
+	"github.com/dcann/dcann/internal/plumbing/formatversion"
 	"github.com/dcann/dcann/internal/plumbing/input"
-	"github.com/dcann/dcann/internal/plumbing/newer"
 	"github.com/dcann/dcann/internal/plumbing/service"
 	"github.com/dcann/dcann/internal/protocols/compare"
 	"github.com/dcann/dcann/internal/protocols/directory"
@@ -115,7 +115,7 @@ func parseQuestions(text []byte) (*compare.Questions, error) {
 	q, err := compare.ParseQuestions(text)
 	var written compare.Questions
 	if err != nil {
-		if plain := input.Unmarshal(text, &written); plain != nil && newer.CheckJSON("", text, 1) == nil {
+		if plain := input.Unmarshal(text, &written); plain != nil && formatversion.CheckJSON("", text, 1) == nil {
 			return nil, plain
 		}
 	}

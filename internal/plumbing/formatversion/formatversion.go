@@ -1,6 +1,6 @@
-// Package newer words the refusal of data that a newer release wrote. Such data is not damaged: whoever is told
-// so might delete it.
-package newer
+// Package formatversion refuses data that a newer release wrote. The error must not call such data damaged, or the user
+// might delete it.
+package formatversion
 
 import (
 	"fmt"
