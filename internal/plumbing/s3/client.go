@@ -22,7 +22,6 @@ import (
 	"github.com/dcann/dcann/internal/plumbing/errtext"
 	"github.com/dcann/dcann/internal/plumbing/outbound"
 	"github.com/dcann/dcann/internal/plumbing/pemfile"
-	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
 // Options say how to reach a server. The variables of AWS's tools stand in for empty fields.
@@ -55,7 +54,7 @@ func ParseLocation(location string) (bucket, prefix string, _ error) {
 	u, err := url.Parse(strings.TrimSpace(location))
 	valid := err == nil && u.Scheme == "s3" && isPlainURL(u)
 	if !valid || u.Port() != "" {
-		return "", "", storage.SettingError("write the bucket as s3://BUCKET or s3://BUCKET/PREFIX, " +
+		return "", "", SettingError("write the bucket as s3://BUCKET or s3://BUCKET/PREFIX, " +
 			"without credentials, server or parameters")
 	}
 	return u.Host, path.Clean("/" + u.Path)[1:], nil
@@ -66,7 +65,7 @@ func ParseEndpoint(address string) (*url.URL, error) {
 	endpoint, err := url.Parse(strings.TrimSpace(address))
 	isHTTP := err == nil && (endpoint.Scheme == "https" || endpoint.Scheme == "http")
 	if !isHTTP || !isPlainURL(endpoint) || len(endpoint.Path) > 1 {
-		return nil, storage.SettingError("write its endpoint as https://HOST or http://HOST:PORT, without credentials or a path")
+		return nil, SettingError("write its endpoint as https://HOST or http://HOST:PORT, without credentials or a path")
 	}
 	return endpoint, nil
 }

@@ -8,9 +8,12 @@ import (
 	"net/http"
 
 	"github.com/minio/minio-go/v7"
-
-	"github.com/dcann/dcann/resolver/gate/storage"
 )
+
+// SettingError says that the address of a bucket or its server is malformed or wrong, so a retry cannot help.
+type SettingError string
+
+func (e SettingError) Error() string { return string(e) }
 
 // IsUnavailable reports whether the server has not answered, or cannot serve now.
 func IsUnavailable(err error) bool {
@@ -41,10 +44,10 @@ func (c *Client) Explain(err, detailed error) error {
 
 	setting := c.options.Setting
 	if region := cmp.Or(c.OtherRegion(err), c.OtherRegion(detailed)); region != "" {
-		return storage.SettingError(fmt.Sprintf("the bucket is in the region %.40q: set %s-region to that", region, setting))
+		return SettingError(fmt.Sprintf("the bucket is in the region %.40q: set %s-region to that", region, setting))
 	}
 	if minio.ToErrorResponse(err).StatusCode == http.StatusMovedPermanently {
-		return storage.SettingError("the bucket is at another endpoint: set " + setting + "-endpoint to that of its region")
+		return SettingError("the bucket is at another endpoint: set " + setting + "-endpoint to that of its region")
 	}
 	return cmp.Or(c.checkCredentials(), detailed)
 }

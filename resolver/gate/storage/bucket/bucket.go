@@ -57,7 +57,7 @@ func newStore(bucket, prefix, tempDir string) *Store {
 func Open(ctx context.Context, location string, o Options) (*Store, error) {
 	bucket, prefix, err := s3.ParseLocation(location)
 	if err != nil {
-		return nil, err
+		return nil, asStorageError(err)
 	}
 
 	s := newStore(bucket, prefix, o.TempDir)
@@ -87,6 +87,14 @@ func Open(ctx context.Context, location string, o Options) (*Store, error) {
 func (s *Store) connect(o Options) (err error) {
 	s.client, err = s3.Connect(s3.Options{Endpoint: o.Endpoint, Region: o.Region, InstanceCredentials: o.InstanceCredentials,
 		Setting: "bucket", Owner: "the gate"})
+	return asStorageError(err)
+}
+
+// asStorageError gives a wrong setting the type that the callers of a store look for.
+func asStorageError(err error) error {
+	if wrong, ok := err.(s3.SettingError); ok {
+		return storage.SettingError(wrong)
+	}
 	return err
 }
 

@@ -87,5 +87,5 @@ func (s *Store) explain(ctx context.Context, err error) error {
 			break
 		}
 	}
-	return s.client.Explain(err, detailed)
+	return asStorageError(s.client.Explain(err, detailed))
 }
