@@ -19,7 +19,7 @@ import (
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/internal/plumbing/input"
 	"github.com/dcann/dcann/internal/plumbing/outbound"
-	"github.com/dcann/dcann/internal/plumbing/zonewatch"
+	"github.com/dcann/dcann/internal/trust/zonewatch"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/state"

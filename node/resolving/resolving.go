@@ -38,10 +38,10 @@ import (
 
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/internal/plumbing/errtext"
-	"github.com/dcann/dcann/internal/plumbing/followwatch"
 	"github.com/dcann/dcann/internal/plumbing/outbound"
-	"github.com/dcann/dcann/internal/plumbing/trustfile"
-	"github.com/dcann/dcann/internal/plumbing/zonewatch"
+	"github.com/dcann/dcann/internal/trust/followwatch"
+	"github.com/dcann/dcann/internal/trust/trustfile"
+	"github.com/dcann/dcann/internal/trust/zonewatch"
 	"github.com/dcann/dcann/node/api"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/proof"

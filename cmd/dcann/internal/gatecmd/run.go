@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/cmd/dcann/internal/server"
-	"github.com/dcann/dcann/internal/plumbing/followwatch"
+	"github.com/dcann/dcann/internal/trust/followwatch"
 	"github.com/dcann/dcann/node/files"
 	"github.com/dcann/dcann/resolver/gate"
 )

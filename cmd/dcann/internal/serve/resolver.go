@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/cmd/dcann/internal/server"
 	"github.com/dcann/dcann/federation"
-	"github.com/dcann/dcann/internal/plumbing/trustfile"
+	"github.com/dcann/dcann/internal/trust/trustfile"
 	"github.com/dcann/dcann/node/api"
 	"github.com/dcann/dcann/node/resolving"
 	"github.com/dcann/dcann/registry/proof"

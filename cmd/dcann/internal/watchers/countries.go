@@ -13,7 +13,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/server"
 	"github.com/dcann/dcann/federation"
-	"github.com/dcann/dcann/internal/plumbing/zonewatch"
+	"github.com/dcann/dcann/internal/trust/zonewatch"
 	"github.com/dcann/dcann/node/auditor"
 	"github.com/dcann/dcann/node/witness"
 	"github.com/dcann/dcann/registry/proof"

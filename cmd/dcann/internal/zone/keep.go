@@ -20,7 +20,7 @@ import (
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/federation/board"
 	"github.com/dcann/dcann/internal/plumbing/errtext"
-	"github.com/dcann/dcann/internal/plumbing/zonewatch"
+	"github.com/dcann/dcann/internal/trust/zonewatch"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
