@@ -44,7 +44,8 @@ func execute(ctx context.Context, s *cli.Session) error {
 	root := rootFor(s)
 	root.SetArgs(s.Args)
 	if c, _, err := root.Find(s.Args); err == nil {
-		cli.TakeTyped(c)
+		c.InheritedFlags() // adds the shared flags to c.Flags
+		cli.TakeTyped(c.Flags())
 	}
 	c, err := root.ExecuteContextC(ctx)
 	if cli.ExitCode(err) == cli.ExitUsage {

@@ -12,12 +12,12 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/bench"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/coalitioncmd"
+	"github.com/dcann/dcann/cmd/dcann/internal/configcmd"
 	"github.com/dcann/dcann/cmd/dcann/internal/connectorcmd"
-	"github.com/dcann/dcann/cmd/dcann/internal/demo"
+	"github.com/dcann/dcann/cmd/dcann/internal/democmd"
 	"github.com/dcann/dcann/cmd/dcann/internal/gatecmd"
 	"github.com/dcann/dcann/cmd/dcann/internal/operator"
 	"github.com/dcann/dcann/cmd/dcann/internal/serve"
-	"github.com/dcann/dcann/cmd/dcann/internal/server"
 	"github.com/dcann/dcann/cmd/dcann/internal/watchers"
 	"github.com/dcann/dcann/cmd/dcann/internal/zone"
 )
@@ -25,7 +25,7 @@ import (
 // serverCommands returns the commands that run a server or operate one. servers_windows.go has their names.
 func serverCommands(s *cli.Session) []*cobra.Command {
 	return []*cobra.Command{
-		demo.NewCommand(s, func(ctx context.Context, stdout io.Writer, args ...string) error {
+		democmd.NewCommand(s, func(ctx context.Context, stdout io.Writer, args ...string) error {
 			return again(ctx, s, stdout, args...)
 		}),
 		serve.NewCommand(s),
@@ -44,7 +44,7 @@ func serverCommands(s *cli.Session) []*cobra.Command {
 		zone.NewCommand(s, readNode),
 		operator.NewPolicyCommand(s),
 		serve.NewUnitCommand(s),
-		server.NewConfigCommand(s, serve.Resolver.Config(), serve.Node(), gatecmd.Kind.Config(), serve.Wallet.Config(),
+		configcmd.NewCommand(s, serve.Resolver.Config(), serve.Node(), gatecmd.Kind.Config(), serve.Wallet.Config(),
 			attestorcmd.Kind.Config(), coalitioncmd.Kind.Config(), connectorcmd.Kind.Config(), watchers.Witness.Config(),
 			watchers.Auditor.Config(), zone.Keeper.Config()),
 		bench.NewCommand(s),

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/signing"
 	"github.com/dcann/dcann/internal/holder/inventory"
 	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/registry"
@@ -42,7 +41,7 @@ func ReadUpdate(path string) (update *registry.Operation, found bool, _ error) {
 		return nil, false, nil
 	}
 
-	update, err = signing.ParseSigned(path, text)
+	update, err = cli.ParseSigned(path, text)
 	if err != nil {
 		return nil, true, err
 	}

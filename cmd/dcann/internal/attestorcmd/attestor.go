@@ -19,6 +19,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/cmd/dcann/internal/server"
+	"github.com/dcann/dcann/cmd/dcann/internal/serving"
 	"github.com/dcann/dcann/internal/apps/attestor"
 	"github.com/dcann/dcann/internal/plumbing/input"
 	"github.com/dcann/dcann/internal/plumbing/pemfile"
@@ -39,7 +40,7 @@ const (
 
 // NewCommand returns dcann attestor.
 func NewCommand(a *cli.Session) *cobra.Command {
-	c := Kind.Command(a, &cobra.Command{
+	c := serving.Command(Kind, a, &cobra.Command{
 		Use:   "attestor --attestor DID --sign-key FILE --data DIR --kind KIND --oidc-issuer URL --oidc-client-id ID …",
 		Short: "run a server that attests identities by OpenID Connect login",
 		Long: `Runs an attestor until it is interrupted. A wallet sends a person here, she logs in at your OpenID
@@ -58,7 +59,7 @@ passport at a time. For checks in person, see dcann attest.`,
 }
 
 func newReleaseCommand(a *cli.Session) *cobra.Command {
-	return Kind.Operating(a, &cobra.Command{
+	return serving.Operating(Kind, a, &cobra.Command{
 		Use:   "release ACCOUNT|PASSPORT",
 		Short: "unlink a customer's lost passport, so that a new one can be linked",
 		Long: `Frees an account, which is named by its sub at your provider, or all accounts of a passport.

@@ -10,8 +10,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/spf13/cobra"
-
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/plumbing/frames"
 	"github.com/dcann/dcann/internal/plumbing/input"
@@ -27,7 +25,7 @@ type Choice struct {
 	File        string // the backup that the operator has named
 	Destination string // the directory or bucket to choose from
 
-	command *cobra.Command
+	command cli.Command
 }
 
 const choiceHelp = `
@@ -40,11 +38,12 @@ backup, or - for standard input. Encrypted files need --identity.
 If a file is damaged or unreadable, the command takes others that reach the same recovery point. It
 waits up to 5 minutes for a bucket, or as long as --retry says, and then goes on where it was.`
 
-// AddTo gives a command the flags, the argument and their help.
-func (ch *Choice) AddTo(c *cobra.Command) {
+// RestoreHelp ends the help of a command with the flags of Choice and Rehearsal.
+const RestoreHelp = choiceHelp + rehearsalHelp
+
+// AddTo gives a command the flags. The command takes one argument, SOURCE, or none.
+func (ch *Choice) AddTo(c cli.Command) {
 	ch.command = c
-	c.Long += choiceHelp
-	c.Args = cli.AtMost("SOURCE")
 	c.Flags().StringVar(&ch.Timeline, "timeline", "", "restore the timeline with this `ID`, which dcann backup list shows")
 	c.Flags().String("until", "", "restore no data from after this `time`, such as 2026-07-01T14:30:00Z")
 	c.Flags().BoolVar(&ch.PlanOnly, "plan", false, "only print which files would be restored, by their names")
@@ -88,7 +87,7 @@ func (ch *Choice) CheckNamedFile() error {
 
 // TimeFlag returns the time in a flag, or zero if the flag was not given. It requires a time zone:
 // a guess could lose hours of data.
-func TimeFlag(c *cobra.Command, name string) (time.Time, error) {
+func TimeFlag(c cli.Command, name string) (time.Time, error) {
 	flag := c.Flags().Lookup(name)
 	if !flag.Changed {
 		return time.Time{}, nil

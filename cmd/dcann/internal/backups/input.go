@@ -12,7 +12,6 @@ import (
 	"sync"
 
 	"filippo.io/age"
-	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
@@ -28,7 +27,7 @@ type Input struct {
 }
 
 // AddTo gives a command the flags.
-func (in *Input) AddTo(c *cobra.Command) {
+func (in *Input) AddTo(c cli.Command) {
 	c.Flags().StringArrayVar(&in.identityFiles, "identity", nil,
 		"`file` with the age key that opens an encrypted backup, or - for standard input; can be repeated")
 }

@@ -5,8 +5,6 @@ import (
 	"context"
 	"io"
 
-	"github.com/spf13/cobra"
-
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/internal/plumbing/lastbackup"
@@ -53,7 +51,7 @@ type Result struct {
 
 // Output has the flags that say where a backup goes.
 type Output struct {
-	command                     *cobra.Command
+	command                     cli.Command
 	settings                    process.BackupSettings
 	to, dir, defaultDir         string
 	keep                        int
@@ -65,7 +63,8 @@ type Output struct {
 // defaultMinFree is twice the space below which a server on the same disk refuses writes.
 const defaultMinFree = 512 << 20
 
-const outputHelp = `
+// OutputHelp ends the help of a command with these flags.
+const OutputHelp = `
 
 The backup goes to the setting backup-dir, which is a directory or s3://BUCKET/PREFIX; --dir names
 another. It gets a dated name, which the command prints. It is verified while it is written, and
@@ -80,10 +79,9 @@ long as --retry says. The packages have a timer: see the manual's backups.md.
 --every is for containers, which have no timer. The command then runs until it is stopped, and
 retries a failed backup. After a start, the interval counts from the newest backup.`
 
-// AddTo gives a command the flags and their help. The command calls Configure before all other methods.
-func (o *Output) AddTo(c *cobra.Command) {
+// AddTo gives a command the flags. The command calls Configure before all other methods.
+func (o *Output) AddTo(c cli.Command) {
 	o.command = c
-	c.Long += outputHelp
 	o.minFree = defaultMinFree
 
 	f := c.Flags()

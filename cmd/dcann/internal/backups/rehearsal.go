@@ -11,8 +11,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/spf13/cobra"
-
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/node/files"
@@ -20,7 +18,7 @@ import (
 
 // Rehearsal has --rehearse and the flags that go with it.
 type Rehearsal struct {
-	command *cobra.Command
+	command cli.Command
 	dir     string
 	free    func(dir string) (bytes uint64, _ error)
 
@@ -47,11 +45,10 @@ writes to nothing that the settings name. The copy is not encrypted: remove it a
 --unattended is for a timer. The rehearsal then removes its copy, and fails if the recovery point is
 older than --max-age. Run it on a machine without a server, with the key of a second recipient.`
 
-// AddTo gives a command the flags and their help. The command calls Check first, and Record last.
-func (r *Rehearsal) AddTo(c *cobra.Command) {
+// AddTo gives a command the flags. The command calls Check first, and Record last.
+func (r *Rehearsal) AddTo(c cli.Command) {
 	r.command = c
 	r.free = files.Free
-	c.Long += rehearsalHelp
 
 	f := c.Flags()
 	f.StringVar(&r.dir, "rehearse", "", "only test the backup, in this scratch `directory`, which must be empty if it exists")

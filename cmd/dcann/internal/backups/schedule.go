@@ -7,8 +7,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/spf13/cobra"
-
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/plumbing/lastbackup"
 	"github.com/dcann/dcann/internal/plumbing/sleep"
@@ -33,12 +31,12 @@ type schedule struct {
 }
 
 // AddIncrementalFlag gives a command the flag with the interval of its incremental job. See Run.
-func (o *Output) AddIncrementalFlag(c *cobra.Command, name, usage string) {
+func (o *Output) AddIncrementalFlag(c cli.Command, name, usage string) {
 	o.incrementalFlag = name
 	c.Flags().DurationVar(&o.incrementalEvery, name, 0, usage)
 }
 
-func (o *Output) checkSchedule(c *cobra.Command) error {
+func (o *Output) checkSchedule(c cli.Command) error {
 	scheduled := c.Flags().Changed("every")
 	incremental := c.Flags().Changed(o.incrementalFlag)
 

@@ -3,7 +3,6 @@ package cli
 import (
 	"strings"
 
-	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 )
 
@@ -46,41 +45,26 @@ func (s *Session) FromEnv(f *pflag.Flag) error {
 	return nil
 }
 
-// ServerVariables returns the variables of c and the commands below it that have --config. Other commands read only
-// some of these, and those of SharedFlags.
-func ServerVariables(c *cobra.Command) (names []string) {
-	if c.Flags().Lookup("config") != nil {
-		c.Flags().VisitAll(func(f *pflag.Flag) { names = append(names, VariablesOf(f)...) })
-	}
-	for _, below := range c.Commands() {
-		names = append(names, ServerVariables(below)...)
-	}
-	return names
-}
-
 const choicesAnnotation = "dcann_choices"
 
-// Choices names the values that a flag takes, for the shell completion and for Set.
-func Choices(c *cobra.Command, flag string, values ...string) {
-	annotate(c.Flag(flag), choicesAnnotation, values...)
-}
+// SetChoices names the only values that Set takes for a flag.
+func SetChoices(f *pflag.Flag, values ...string) { annotate(f, choicesAnnotation, values...) }
 
-// CompleteChoices gives the shell completion the Choices of c and of the commands below it. Cobra then keeps the whole
-// tree in memory for good, so call it only to complete.
-func CompleteChoices(c *cobra.Command) {
-	c.LocalFlags().VisitAll(func(f *pflag.Flag) {
-		if values := f.Annotations[choicesAnnotation]; values != nil {
-			// It fails only if another command has the same flag, and has registered it.
-			_ = c.RegisterFlagCompletionFunc(f.Name, cobra.FixedCompletions(values, cobra.ShellCompDirectiveNoFileComp))
-		}
-	})
-	for _, below := range c.Commands() {
-		CompleteChoices(below)
-	}
-}
+// ChoicesOf returns the values of SetChoices, or nil.
+func ChoicesOf(f *pflag.Flag) []string { return f.Annotations[choicesAnnotation] }
 
 // SharedFlags returns the flags that all commands share. Each also has an environment variable.
 func SharedFlags() []string {
 	return []string{"registry", "ca", "insecure", "proxy-all", "proxy-by-name", "output", "timeout", "retry", "wallet", "outbox", "trust",
 		"proof-wait", "passphrase-file"}
+}
+
+// FlagNames returns the names of the flags that the help shows.
+func FlagNames(flags *pflag.FlagSet) (names []string) {
+	flags.VisitAll(func(f *pflag.Flag) {
+		if !f.Hidden {
+			names = append(names, f.Name)
+		}
+	})
+	return names
 }

@@ -1,12 +1,17 @@
 package cli
 
 import (
+	"bytes"
 	"fmt"
 	"io"
 	"regexp"
+	"strings"
 
 	"github.com/dcann/dcann/internal/plumbing/hostfs"
 	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/wire"
 )
 
 // ReadText reads a text file that a person may have saved, as input.ReadFile does. Its errors are usage errors.
@@ -83,4 +88,33 @@ func LastSigned(text string) string {
 		return ""
 	}
 	return all[len(all)-1]
+}
+
+// ParseSigned reads a signed operation: the output of dcann sign, as text or JSON, or that of a JWT library. It ignores line
+// breaks inside the operation. Its errors are usage errors.
+func ParseSigned(file string, text []byte) (*registry.Operation, error) {
+	if bytes.HasPrefix(bytes.TrimSpace(text), []byte("{")) {
+		var signed struct {
+			Operation string `json:"operation"`
+		}
+		if wire.Decode(text, &signed) != nil || signed.Operation == "" {
+			return nil, Usagef("%s is not signed: first sign it with dcann sign", file)
+		}
+		text = []byte(signed.Operation)
+	}
+
+	compact := strings.Join(strings.Fields(string(text)), "")
+	op, err := registry.ParseOperation(jws.Normalize([]byte(compact)))
+	if err != nil {
+		return nil, Usagef("%s is not a complete operation from dcann sign: %w", file, err)
+	}
+	return op, nil
+}
+
+// ExpectKind returns a usage error if the record is of another kind.
+func ExpectKind(history *registry.Replay, kind registry.RecordKind) error {
+	if l := history.Lineage(); l.Kind != kind {
+		return Usagef("the record %s is of kind %s: expected %s", l.ID, l.Kind, kind)
+	}
+	return nil
 }

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/dcann/dcann/internal/plumbing/input"
 	"github.com/dcann/dcann/registry"
@@ -25,8 +25,8 @@ type Session struct {
 	Version string // of this binary
 	AtEnd   func() // if set, it is called when everything is written, before the process ends
 
-	Args    []string       // as typed
-	Command *cobra.Command // the command that runs
+	Args    []string // as typed
+	Command Command  // the command that runs
 
 	Variables []string // of the environment, which this or another command reads
 
@@ -54,6 +54,14 @@ type Session struct {
 	zone    sharedZone
 	saying  sync.Mutex
 	answers *bufio.Scanner // reads Stdin for Ask
+}
+
+// Command is what the libraries see of a command line. A cobra command has these methods.
+type Command interface {
+	CommandPath() string
+	Context() context.Context
+	Flags() *pflag.FlagSet
+	LocalNonPersistentFlags() *pflag.FlagSet
 }
 
 // Keyring returns the reader of this run's keys.

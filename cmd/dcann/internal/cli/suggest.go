@@ -179,16 +179,6 @@ func nearFlag(c *cobra.Command, unknown string) string {
 	return input.Suggest(near)
 }
 
-// FlagNames returns the names of the flags that the help shows.
-func FlagNames(flags *pflag.FlagSet) (names []string) {
-	flags.VisitAll(func(f *pflag.Flag) {
-		if !f.Hidden {
-			names = append(names, f.Name)
-		}
-	})
-	return names
-}
-
 // WrongDashes returns an error for the first argument that is a flag of c but for its dashes: one too few, or what a
 // word processor makes of two. Ask only when the command line has failed, since a value may look like that.
 func WrongDashes(c *cobra.Command, args []string) error {

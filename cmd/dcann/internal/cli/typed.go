@@ -10,7 +10,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/dcann/dcann/internal/plumbing/input"
@@ -185,10 +184,9 @@ type typedList struct {
 	pflag.SliceValue
 }
 
-// TakeTyped makes all flags of a command read the command line as Set does.
-func TakeTyped(c *cobra.Command) {
-	c.InheritedFlags() // adds the shared flags to c.Flags
-	c.Flags().VisitAll(func(f *pflag.Flag) {
+// TakeTyped makes flags read the command line as Set does.
+func TakeTyped(flags *pflag.FlagSet) {
+	flags.VisitAll(func(f *pflag.Flag) {
 		if f.Value.Type() == "YAML" { // a process.Tree, which the reader of the file must recognise
 			return
 		}

@@ -15,6 +15,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/server"
+	"github.com/dcann/dcann/cmd/dcann/internal/serving"
 	"github.com/dcann/dcann/internal/apps/coalition"
 	"github.com/dcann/dcann/internal/protocols/compare"
 )
@@ -28,7 +29,7 @@ const (
 
 // NewCommand returns dcann coalition, with the operator's commands below it.
 func NewCommand(a *cli.Session) *cobra.Command {
-	c := Kind.Command(a, &cobra.Command{
+	c := serving.Command(Kind, a, &cobra.Command{
 		Use:   "coalition --coalition DID --sign-key FILE --questions FILE --class CLASS --data DIR",
 		Short: "run a server that publishes statistics for peer comparison",
 		Long: `Runs a coalition until it is interrupted. On its accredited domain it serves an offer and its
@@ -45,7 +46,7 @@ It needs --trust, or --zone and --zone-root, as a gate does.`,
 }
 
 func newStatusCommand(a *cli.Session) *cobra.Command {
-	return Kind.Operating(a, &cobra.Command{
+	return serving.Operating(Kind, a, &cobra.Command{
 		Use:   "status",
 		Short: "show the members at each vault, and when the next table is due",
 		Long: `Shows what the running coalition found when it last asked the vaults. These numbers have no
@@ -126,7 +127,7 @@ If a vault is away, nothing is published and the exit code is 3.`,
 	}
 	partial := c.Flags().Bool("partial", false, "publish without the answers that cannot be read now, and without any vault beyond max-members")
 	yes := c.Flags().BoolP("yes", "y", false, "do not ask")
-	return Kind.Operating(a, c, func(ctx context.Context, o *server.Operator, _ []string) (err error) {
+	return serving.Operating(Kind, a, c, func(ctx context.Context, o *server.Operator, _ []string) (err error) {
 		var asked bool
 		if a.Interactive() && !*yes {
 			if asked, err = askIfFew(ctx, a, o); err != nil {

@@ -13,6 +13,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/backups"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/server"
+	"github.com/dcann/dcann/cmd/dcann/internal/serving"
 	"github.com/dcann/dcann/internal/apps/connector"
 	"github.com/dcann/dcann/internal/plumbing/lastbackup"
 	"github.com/dcann/dcann/internal/plumbing/service"
@@ -51,7 +52,7 @@ func serveBackupDone(last *lastbackup.Record) http.HandlerFunc {
 
 func newBackupCommand(a *cli.Session) *cobra.Command {
 	var output backups.Output
-	c := Kind.Operating(a, &cobra.Command{
+	c := serving.Operating(Kind, a, &cobra.Command{
 		Use:   "backup --config FILE [--dir DIR | --to FILE]",
 		Short: "back up a running connector to a directory, a bucket or a file",
 		Long: `Copies customers, permissions and events as of one moment, while the connector goes on.
@@ -74,6 +75,7 @@ their data, and neither your sign key nor your settings.`,
 		return output.Run(ctx, a, func() error { return output.Save(ctx, a, source) }, nil)
 	})
 
+	c.Long += backups.OutputHelp
 	output.AddTo(c)
 	return c
 }

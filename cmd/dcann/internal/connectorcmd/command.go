@@ -9,6 +9,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/server"
+	"github.com/dcann/dcann/cmd/dcann/internal/serving"
 )
 
 // Kind is the server.
@@ -17,7 +18,7 @@ var Kind = server.Kind{Name: "connector", Organisation: "company", HTTP: "127.0.
 
 // NewCommand returns dcann connector.
 func NewCommand(a *cli.Session) *cobra.Command {
-	c := Kind.Command(a, &cobra.Command{
+	c := serving.Command(Kind, a, &cobra.Command{
 		Use:   "connector --config FILE",
 		Short: `give your web application "Sign in with your passport", an API and webhooks`,
 		Long: `Runs a connector until it is interrupted. To your applications it is an OpenID Connect provider, a

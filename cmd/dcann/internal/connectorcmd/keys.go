@@ -8,6 +8,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/server"
+	"github.com/dcann/dcann/cmd/dcann/internal/serving"
 	"github.com/dcann/dcann/internal/apps/connector/login"
 )
 
@@ -19,7 +20,7 @@ func serveRotateKeys(p *login.Provider) http.HandlerFunc {
 }
 
 func newRotateKeysCommand(a *cli.Session) *cobra.Command {
-	return Kind.Operating(a, &cobra.Command{
+	return serving.Operating(Kind, a, &cobra.Command{
 		Use:   "rotate-keys",
 		Short: "replace the login keys at once, after a leak",
 		Long: `Run this if a copy of the connector's database, or a backup, has leaked. It replaces the keys that

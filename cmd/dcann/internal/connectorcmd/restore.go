@@ -50,6 +50,8 @@ whom you have forgotten since is back too: forget her again.`,
 	}
 
 	o := &restoreOptions{settings: Kind.Share(a, c, "config", "data", "store")}
+	c.Long += backups.RestoreHelp
+	c.Args = cli.AtMost("SOURCE")
 	o.input.AddTo(c)
 	o.choice.AddTo(c)
 	o.rehearsal.AddTo(c)

@@ -12,7 +12,6 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/serve"
 	"github.com/dcann/dcann/node/fsm"
 	"github.com/dcann/dcann/registry"
 )
@@ -22,9 +21,14 @@ const forgedURL = "https://data.thief.example/"
 
 func (s *story) alteredStoreIsCaught(ctx context.Context) error {
 	n := s.killed
+	config, err := s.readConfig(n.config)
+	if err != nil {
+		return err
+	}
+
 	s.tell(fmt.Sprintf("An intruder on the machine of %s stops the node, writes another address for the vault\n"+
 		"into its store, and starts it again. A client that does not verify is sent to the thief.", n.name))
-	if err := n.alter(ctx, newVaultURL, forgedURL); err != nil {
+	if err := n.alter(ctx, config.Data, newVaultURL, forgedURL); err != nil {
 		return err
 	}
 
@@ -36,7 +40,7 @@ func (s *story) alteredStoreIsCaught(ctx context.Context) error {
 	s.tell("The operator repairs the store.")
 	mending, cancel := context.WithTimeout(context.WithoutCancel(ctx), patience) // also if the story is interrupted
 	defer cancel()
-	if err := n.alter(mending, forgedURL, newVaultURL); err != nil {
+	if err := n.alter(mending, config.Data, forgedURL, newVaultURL); err != nil {
 		return err
 	}
 
@@ -45,14 +49,10 @@ func (s *story) alteredStoreIsCaught(ctx context.Context) error {
 }
 
 // alter stops the node, replaces a text in all rows of its state, and starts it again.
-func (n *process) alter(ctx context.Context, old, forged string) error {
+func (n *process) alter(ctx context.Context, data, old, forged string) error {
 	n.signal(syscall.SIGTERM, patience)
 
-	config, err := serve.ReadConfig(n.config)
-	if err != nil {
-		return err
-	}
-	dir, err := fsm.OpenDir(vfs.Default, config.Data)
+	dir, err := fsm.OpenDir(vfs.Default, data)
 	if err != nil {
 		return err
 	}

@@ -9,8 +9,8 @@ import (
 	"github.com/go-json-experiment/json"
 )
 
-// defaultApp is where the demonstration expects the reader's own web application.
-const defaultApp = "http://localhost:3000"
+// DefaultApp is where the demonstration expects the reader's own web application.
+const DefaultApp = "http://localhost:3000"
 
 // startConnector sets up and starts a connector for the reader's application at $app. It sets $issuer, $api, $secret and
 // $webhook_secret.

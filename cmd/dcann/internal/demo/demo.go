@@ -1,4 +1,4 @@
-// Package demo is dcann demo: real servers on this machine, and a story told on them that verifies what it says.
+// Package demo is what dcann demo runs: real servers on this machine, and a story told on them that verifies what it says.
 //
 // The short story, in short.go, is that of a passport and a grant: two registries, two gates and a shop. The long one, in
 // story.go, is that of a registry under faults. It speaks plain HTTP, like the curl commands that it prints. Both
@@ -12,7 +12,6 @@ import (
 	"io"
 	"io/fs"
 	"net"
-	"net/url"
 	"os"
 	"os/signal"
 	"path/filepath"
@@ -20,110 +19,57 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/spf13/cobra"
-
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/internal/plumbing/limit"
 	"github.com/dcann/dcann/node"
 )
 
 // Dcann runs another dcann command in this process, as if it were typed, and writes its result to stdout.
-// Package main implements it. So the demonstration runs the same commands that an operator types.
+// The root command implements it. So the demonstration runs the same commands that an operator types.
 type Dcann func(ctx context.Context, stdout io.Writer, args ...string) error
 
-// NewCommand returns dcann demo.
-func NewCommand(s *cli.Session, dcann Dcann) *cobra.Command {
-	var once, full, noStory bool
-	var data, http, app string
-	c := &cobra.Command{
-		Use:   "demo",
-		Short: "run a local demo with registries, vaults and a shop",
-		Long: `Starts the registries of two countries, one on three nodes, two vaults and a shop on this
-machine. A provider registers its endpoint. A company resolves Alice's passport, and sees her
-vault and her keys. The Raft leader is killed, and her next change is still made and proved.
-The shop asks for her purchases, she says yes, and it reads them from a vault abroad. It is
-refused her health data, after she has revoked, and after it was sold. She changes her vault,
-and sees who read what. Every step verifies what it says.
+// Options are the flags of dcann demo, and what the demonstration needs of the commands.
+type Options struct {
+	Dcann      Dcann
+	ReadConfig func(path string) (node.Config, error) // reads a node's settings
 
-Then all keeps running until you interrupt it, and you can be a holder yourself. It prints links
-to the shop, the wallet and the explorer for your browser. It also prints the issuer, the client and
-the secret of a connector, for your own web application at --app. The file env in its directory
-has the settings for your shell, and a customer's grant to the shop for your own tests.
---no-story gets there in a few seconds: it skips Alice's story, and starts one node for each
-country and no attestor.
-
---full tells the story of the registry instead, on three nodes, with the curl command for each
-step: a vault provider is accredited, a person makes a passport, the leader is killed,
-a key is stolen and the passport taken back, a node is caught with an altered store. Then a
-board admits a second country, which is cut off and suspended, and a passport moves away from it.
-At last Alice accepts an offer, shows a confirmed phone number, and compares herself with
-made-up people.
-
-Nothing leaves this machine; without --data nothing stays.`,
-		Example: `  dcann demo
-  dcann demo --no-story --data demo    then, in another terminal: . demo/env
-  dcann demo --full
-  dcann demo --once && echo it works`,
-		Args: cli.Exactly(),
-	}
-
-	c.Flags().BoolVar(&once, "once", false, "end after the story; the exit code says whether it went well")
-	c.Flags().BoolVar(&full, "full", false, "tell the long story: failures, theft, proofs, federation, offers, links, comparison")
-	c.Flags().BoolVar(&noStory, "no-story", false, "only start the registries, the vaults, the shop and the wallet")
-	c.Flags().StringVar(&data, "data", "", "directory to keep the registry and the keys in (default: a temporary one)")
-	c.Flags().StringVar(&http, "http", "", "address of the first node (default "+node.DefaultHTTP+", or a free port)")
-	c.Flags().StringVar(&app, "app", defaultApp, "`URL` of your own web application, which may use /callback and /webhook below it")
-
-	c.RunE = func(c *cobra.Command, _ []string) (err error) {
-		if noStory && (once || full) {
-			return cli.Usagef("--once and --full cannot be used with --no-story")
-		}
-		app = strings.TrimSuffix(strings.TrimSpace(app), "/")
-		if !isLocalApp(app) {
-			return cli.Usagef("--app %q: expected an address on this machine, such as %s", app, defaultApp)
-		}
-
-		temporary := data == ""
-		if temporary {
-			if data, err = os.MkdirTemp("", "dcann-demo-"); err != nil {
-				return err
-			}
-			defer func() { err = errors.Join(err, os.RemoveAll(data)) }()
-		}
-		if data, err = filepath.Abs(data); err != nil {
-			return cli.Usage(err)
-		}
-
-		// Neither signal ends a node, so this process must stop the nodes. SIGPIPE comes when the reader of a
-		// pipe has ended, such as head.
-		ctx, stop := signal.NotifyContext(c.Context(), syscall.SIGHUP, syscall.SIGPIPE)
-		defer stop()
-		d := demo{Session: s, dcann: dcann, data: data, app: app, once: once, full: full, noStory: noStory, temporary: temporary}
-		return d.run(ctx, http)
-	}
-	c.AddCommand(newLoginCommand(s))
-	return c
+	Data, HTTP, App     string
+	Once, Full, NoStory bool
 }
 
-// isLocalApp reports whether app is a plain HTTP address on this machine, without a query or a fragment.
-func isLocalApp(app string) bool {
-	u, err := url.Parse(app)
-	if err != nil || u.Scheme != "http" {
-		return false
+// Run starts the servers, tells a story, and serves until ctx ends.
+func Run(ctx context.Context, s *cli.Session, o Options) (err error) {
+	data := o.Data
+	temporary := data == ""
+	if temporary {
+		if data, err = os.MkdirTemp("", "dcann-demo-"); err != nil {
+			return err
+		}
+		defer func() { err = errors.Join(err, os.RemoveAll(data)) }()
 	}
-	return limit.NamesLoopback(u.Host) && !strings.ContainsAny(app, "?#")
+	if data, err = filepath.Abs(data); err != nil {
+		return cli.Usage(err)
+	}
+
+	// Neither signal ends a node, so this process must stop the nodes. SIGPIPE comes when the reader of a
+	// pipe has ended, such as head.
+	ctx, stop := signal.NotifyContext(ctx, syscall.SIGHUP, syscall.SIGPIPE)
+	defer stop()
+	d := demo{Session: s, dcann: o.Dcann, readConfig: o.ReadConfig, data: data, app: o.App,
+		once: o.Once, full: o.Full, noStory: o.NoStory, temporary: temporary}
+	return d.run(ctx, o.HTTP)
 }
 
 // demo is one demonstration.
 type demo struct {
 	*cli.Session
-	dcann     Dcann
-	data      string // directory of the nodes and the story
-	app       string // URL of the reader's application
-	once      bool   // end after the story
-	full      bool   // tell the long story
-	noStory   bool   // only start the parties
-	temporary bool   // data is removed at the end
+	dcann      Dcann
+	readConfig func(path string) (node.Config, error)
+	data       string // directory of the nodes and the story
+	app        string // URL of the reader's application
+	once       bool   // end after the story
+	full       bool   // tell the long story
+	noStory    bool   // only start the parties
+	temporary  bool   // data is removed at the end
 }
 
 // run tells one of the stories, with its first node at the address http.
@@ -187,6 +133,7 @@ func (d *demo) runFull(ctx context.Context, http string) error {
 	if err != nil {
 		return err
 	}
+	s.readConfig = d.readConfig
 	if err := d.tellStory(ctx, s); err != nil {
 		return err
 	}

@@ -6,7 +6,6 @@ import (
 	"crypto/ed25519"
 	"crypto/rand"
 	_ "embed"
-	"fmt"
 	"html/template"
 	"net"
 	"net/http"
@@ -14,39 +13,11 @@ import (
 	"time"
 
 	"github.com/go-json-experiment/json"
-	"github.com/spf13/cobra"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/plumbing/service"
 	"github.com/dcann/dcann/internal/protocols/attest"
 	"github.com/dcann/dcann/registry/jws"
 )
-
-func newLoginCommand(s *cli.Session) *cobra.Command {
-	c := &cobra.Command{
-		Use:   "login",
-		Short: "run a mock OpenID Connect provider, to try dcann attestor",
-		Long: `Serves a login at which anybody is whoever she types, and prints its issuer. It takes any client id
-and secret, and checks nothing. So it answers only on this machine.`,
-		Example: "  dcann demo login --http localhost:7461",
-		Args:    cli.Exactly(),
-	}
-
-	address := c.Flags().String("http", "localhost:7461", "address on loopback, host:port")
-	c.RunE = func(c *cobra.Command, _ []string) error {
-		if !attest.OnLoopback("http://" + *address) {
-			return cli.Usagef("--http %q: expected localhost:PORT or 127.0.0.1:PORT", *address)
-		}
-		issuer, err := serveLogin(c.Context(), *address)
-		if err != nil {
-			return cli.Usage(err)
-		}
-		fmt.Fprintln(s.Stdout, issuer)
-		<-c.Context().Done()
-		return nil
-	}
-	return c
-}
 
 // madeUpLogin is an OpenID Connect provider without accounts. Its code is the payload of the ID token.
 type madeUpLogin struct {
@@ -54,8 +25,8 @@ type madeUpLogin struct {
 	key    ed25519.PrivateKey
 }
 
-// serveLogin serves a made-up login until ctx is done, and returns its issuer.
-func serveLogin(ctx context.Context, address string) (string, error) {
+// ServeLogin serves a made-up login until ctx is done, and returns its issuer.
+func ServeLogin(ctx context.Context, address string) (string, error) {
 	public, key, err := ed25519.GenerateKey(nil)
 	if err != nil {
 		return "", err

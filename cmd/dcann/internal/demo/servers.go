@@ -332,7 +332,7 @@ const attestorName = "Example Telecom"
 
 // startAttestor registers an attestor of all kinds, and starts it before a made-up login. It sets $telecom.
 func (s *servers) startAttestor(ctx context.Context) error {
-	issuer, err := serveLogin(ctx, "localhost:0")
+	issuer, err := ServeLogin(ctx, "localhost:0")
 	if err != nil {
 		return err
 	}

@@ -80,6 +80,7 @@ and ignores --keep.`,
 		return o.runJournal(ctx)
 	}
 
+	c.Long += backups.OutputHelp
 	o.output.AddTo(c)
 	o.output.AddIncrementalFlag(c, "journal-every",
 		"with --every: also back up the journal at this `interval`; a directory gets an unencrypted copy too")

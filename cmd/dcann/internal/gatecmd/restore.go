@@ -68,6 +68,8 @@ The command refuses a backup that is older than the gate's last write.`,
 		"bucket-instance-role")
 	o := &restoreOptions{settings: s, role: s.Role.(*role)}
 
+	c.Long += backups.RestoreHelp
+	c.Args = cli.AtMost("SOURCE")
 	o.input.AddTo(c)
 	o.choice.AddTo(c)
 	o.rehearsal.AddTo(c)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -80,7 +81,7 @@ func (a *Access) withDevice(ctx context.Context, run func(*holder.Device) error)
 		return fmt.Errorf("%w (it is safe to type the same command again)", err)
 	case errors.Is(err, vault.InvitationNeeded):
 		return fmt.Errorf("%w, and give it with --invitation", err)
-	case errors.Is(err, grant.NotYours) && a.session.Command.Parent().Name() == "vault": // elsewhere it may be about a link
+	case errors.Is(err, grant.NotYours) && isVaultCommand(a.session.Command): // elsewhere it may be about a link
 		return fmt.Errorf("%w. The vault may have lost your files: ask its provider. To restore them from an exported copy, "+
 			"repeat the dcann vault add command that created the strand, unpack the copy, "+
 			"and store its files with dcann vault put. Or go to another vault: "+
@@ -162,4 +163,10 @@ func (a *Access) send(ctx context.Context, key jws.PrivateKey, about registry.ID
 	}
 	signing.CloseOutbox(s, err == nil)
 	return err
+}
+
+// isVaultCommand reports whether c stands directly below dcann vault.
+func isVaultCommand(c cli.Command) bool {
+	words := strings.Fields(c.CommandPath())
+	return len(words) == 3 && words[1] == "vault"
 }

@@ -80,6 +80,7 @@ The accreditation key is not in it, nor are the certificates of the nodes.`,
 		return backUpChanges()
 	}
 
+	c.Long += backups.OutputHelp
 	output.AddTo(c)
 	output.AddIncrementalFlag(c, "changes-every", "with --every: also back up the changes at this `interval`, such as 1m")
 	c.AddCommand(newBackupShowCommand(a, ofGate, ofConnector), newBackupListCommand(a))

@@ -53,6 +53,8 @@ A node that is added to a running cluster needs no backup: it gets everything wh
   dcann restore --config backups.yaml --identity key.txt --rehearse scratch --unattended --metrics-file rehearsal.prom`,
 	}
 
+	c.Long += backups.RestoreHelp
+	c.Args = cli.AtMost("SOURCE")
 	o.input.AddTo(c)
 	o.choice.AddTo(c)
 	o.rehearsal.AddTo(c)

@@ -117,7 +117,7 @@ func signAtHead(ctx context.Context, at signing.Context, id registry.ID, o statu
 	if err != nil {
 		return wallet.Letter{}, err
 	}
-	if err := signing.Expect(history, registry.Organisation); err != nil {
+	if err := cli.ExpectKind(history, registry.Organisation); err != nil {
 		return wallet.Letter{}, err
 	}
 

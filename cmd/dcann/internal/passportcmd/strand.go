@@ -100,7 +100,7 @@ func runStrandAdd(ctx context.Context, opts *strandAddOptions) error {
 func editStrands(ctx context.Context, change *signing.Change,
 	edit func(context.Context, signing.Context, *wallet.Draft) error) (wallet.Letter, client.Result, error) {
 	return change.Submit(ctx, func(ctx context.Context, at signing.Context, history *registry.Replay) (*wallet.Draft, error) {
-		if err := signing.Expect(history, registry.Passport); err != nil {
+		if err := cli.ExpectKind(history, registry.Passport); err != nil {
 			return nil, err
 		}
 		d := wallet.Update(history)

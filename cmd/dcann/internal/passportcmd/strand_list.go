@@ -86,7 +86,7 @@ func strandsOf(ctx context.Context, session *cli.Session, c *client.Client, r wi
 	*inventory.Inventory, error) {
 	history, err := signing.Wallet(session).History(ctx, c, r.ID)
 	if err == nil {
-		err = signing.Expect(history, registry.Passport)
+		err = cli.ExpectKind(history, registry.Passport)
 	}
 	if err != nil {
 		return nil, nil, err

@@ -65,7 +65,7 @@ func runSubmit(ctx context.Context, prompt *signing.Prompt, file string) error {
 	if accreditation.IsFile(text) {
 		return submitDecisions(ctx, s, file, text)
 	}
-	op, err := signing.ParseSigned(file, text)
+	op, err := cli.ParseSigned(file, text)
 	if err != nil {
 		return err
 	}

@@ -1,21 +1,15 @@
 package process
 
 import (
-	"fmt"
 	"io"
 	"maps"
 	"net"
 	"os"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
 	"text/template"
 	"time"
-
-	"github.com/spf13/cobra"
-
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 )
 
 // Unit describes the systemd unit of a server.
@@ -30,56 +24,6 @@ type Unit struct {
 	Waits    bool          // it reports its start only when other servers answer
 	Founds   bool          // it notes outside its data directory that its registry was founded
 	Secrets  string        // a file with variables, or ""
-}
-
-// NewUnitCommand returns the command systemd-unit of a server. words are the command that runs the server, without
-// "dcann". describe reads the server's file, whose path is absolute. The environment does not count: a unit has none.
-func NewUnitCommand(a *cli.Session, server, words string, describe func(file string) (Unit, error)) *cobra.Command {
-	first, _, _ := strings.Cut(words, " ")
-	name := "dcann-" + first
-	parent := "dcann " + words
-	if server == "node" {
-		name = "dcann"
-		parent = "dcann"
-	}
-	c := &cobra.Command{
-		Use:   "systemd-unit --config FILE",
-		Short: "print a systemd unit that keeps the " + server + " running",
-		Long: "Prints a unit that runs dcann " + words + ` with this file, and restarts it when it ends.
-The settings decide where it may write, and whether it may listen on a port below 1024. Print the
-unit again when they change.
-
-Give each server on a machine its own user. Without --user, the unit has the user of the deb's or
-the rpm's unit on this machine, or else dcann.`,
-		Example: fmt.Sprintf("  %s systemd-unit --config /etc/dcann/%s.yaml > /etc/systemd/system/%s.service\n"+
-			"  systemctl daemon-reload && systemctl enable --now --no-block %[3]s", parent, server, name),
-		Args: cli.Exactly(),
-	}
-	config := c.Flags().String("config", "", "file for dcann "+words+" --config")
-	user := c.Flags().String("user", "dcann", "user that the "+server+" runs as")
-	c.RunE = func(*cobra.Command, []string) error {
-		a.Env = nil
-		file, err := filepath.Abs(*config)
-		if err != nil {
-			return cli.Usage(err)
-		}
-		u, err := describe(file)
-		if err != nil {
-			return err
-		}
-		u.Name = name
-		u.Reads = append([]string{file}, u.Reads...)
-		if c.Flag("user").Changed {
-			u.User = *user
-		}
-		u.Arguments = CommandQuote(append(strings.Fields(words), "--config", file)...)
-		if u.Watchdog > 0 { // scripts match the form that each unit has had
-			u.Arguments = words + " --config " + CommandQuote(file)
-		}
-		return u.Write(a.Stdout)
-	}
-	cli.Required(c, "config")
-	return c
 }
 
 // Write writes a unit that runs this program. Without a User, it has that of the package's unit, or else dcann.

@@ -11,6 +11,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/cmd/dcann/internal/server"
+	"github.com/dcann/dcann/cmd/dcann/internal/serving"
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/internal/trust/trustfile"
 	"github.com/dcann/dcann/node/api"
@@ -147,7 +148,7 @@ func partsOf(s *resolving.Server) *server.Parts {
 
 // NewResolverCommand returns dcann resolver.
 func NewResolverCommand(a *cli.Session) *cobra.Command {
-	return Resolver.Command(a, &cobra.Command{
+	return serving.Command(Resolver, a, &cobra.Command{
 		Use:   "resolver (--zone URL --zone-root FILE | --trust FILE) --data DIR",
 		Short: "run a verifying resolver for all countries",
 		Long: `Runs a validating resolver, until it is interrupted. Your programs ask it as they would ask

@@ -10,11 +10,12 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
+	"github.com/dcann/dcann/cmd/dcann/internal/serving"
 )
 
 // NewUnitCommand returns dcann systemd-unit.
 func NewUnitCommand(a *cli.Session) *cobra.Command {
-	return process.NewUnitCommand(a, "node", "serve", func(file string) (process.Unit, error) {
+	return serving.NewUnitCommand(a, "node", "serve", func(file string) (process.Unit, error) {
 		var settings *pflag.FlagSet
 		s, err := flagsFrom(func(flags *pflag.FlagSet) error {
 			settings = flags

@@ -16,6 +16,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/server"
+	"github.com/dcann/dcann/cmd/dcann/internal/serving"
 	"github.com/dcann/dcann/internal/apps/webwallet"
 	"github.com/dcann/dcann/internal/plumbing/caching"
 	"github.com/dcann/dcann/internal/protocols/offers"
@@ -77,7 +78,7 @@ func (r *walletRole) Check(s *server.Settings) error {
 
 // NewWalletCommand returns dcann wallet serve.
 func NewWalletCommand(a *cli.Session) *cobra.Command {
-	return Wallet.Command(a, &cobra.Command{
+	return serving.Command(Wallet, a, &cobra.Command{
 		Use:   "serve (--zone URL --zone-root FILE | --trust FILE) --data DIR",
 		Short: "serve the browser wallet",
 		Long: `Serves the wallet as a web page, until it is interrupted. In it a person gets a passport with a

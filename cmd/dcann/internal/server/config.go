@@ -1,17 +1,10 @@
 package server
 
 import (
-	"fmt"
-	"io"
-	"slices"
-	"strings"
-
-	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
-	"github.com/dcann/dcann/cmd/dcann/internal/render"
 )
 
 // Config describes the server's file, for dcann config check.
@@ -21,7 +14,7 @@ func (k Kind) Config() process.Kind {
 		needs = []string{k.Organisation}
 	}
 	return process.Kind{Name: k.Name, Needs: needs, New: func(a *cli.Session) (*pflag.FlagSet, func() []error) {
-		s := k.newSettings(a)
+		s := k.NewSettings(a)
 		return s.Flags, s.problems
 	}}
 }
@@ -38,109 +31,4 @@ func (s *Settings) problems() []error {
 	}
 	return []error{key, s.Role.Load(s), s.common.CheckLog(), registries, s.Backups.Check(),
 		process.CheckCertificate(s.Service.TLSCert, s.Service.TLSKey, s.Session.Now())}
-}
-
-// NewConfigCommand returns dcann config. A file that fits several kinds equally is taken for the first.
-func NewConfigCommand(a *cli.Session, kinds ...process.Kind) *cobra.Command {
-	var name string
-	var show bool
-	var flagged, names []string
-	for _, k := range kinds {
-		names = append(names, k.Name)
-	}
-	c := &cobra.Command{
-		Use:   "check [FILE…]",
-		Short: "validate a server's configuration file and the files it refers to",
-		Long: `Reads each file as its server would at a start, and the keys, certificates, policy, trust file and
-root that it names. Run it on the server's machine and as its user, before a restart. The server may
-be running. The exit code is 2 if anything is wrong.
-
-It changes nothing and asks nobody, so it does not try addresses, the data, or a gate's database and
-bucket. It does find one address in two settings. The names of the settings tell whose file it is.
-
---show lists the settings in force of each good file, with the defaults. It hides passwords and the
-queries of URLs, and shows only the names in a nested setting.
-
-The default is the file that DCANN_CONFIG names, as in a container. DCANN_* variables count for that
-file, and for no other.`,
-		Example: `  dcann config check D/*/node.yaml
-  dcann config check --show /etc/dcann/node.yaml
-  dcann config check --server gate /etc/dcann/gate.yaml`,
-		Args:        cobra.ArbitraryArgs,
-		Annotations: map[string]string{cli.OnlyReads: "yes"},
-	}
-	c.Flags().StringArrayVar(&flagged, "config", nil, "a `file` to check, as its server takes it")
-	c.Flags().StringVar(&name, "server", "", strings.Join(names, ", ")+" (default: the one that has the file's settings)")
-	c.Flags().BoolVar(&show, "show", false, "print the settings in force, without secrets")
-	cli.Choices(c, "server", names...)
-	c.RunE = func(c *cobra.Command, args []string) error {
-		files := append(args, flagged...)
-		if own := a.Env[cli.Variable("config")]; len(files) == 0 && own != "" {
-			files = []string{own}
-		}
-		if err := cli.AtLeast("FILE")(c, files); err != nil {
-			return err
-		}
-
-		if i := slices.Index(names, name); i >= 0 {
-			kinds = kinds[i : i+1]
-		} else if name != "" {
-			return cli.Usagef("--server %q: expected one of %s", name, strings.Join(names, ", "))
-		}
-		return checkFiles(a, kinds, files, show)
-	}
-	return cli.Group("config", "validate the configuration files of servers", "", c)
-}
-
-func checkFiles(a *cli.Session, kinds []process.Kind, files []string, show bool) error {
-	var all []process.Checked
-	wrong := 0
-	for _, file := range files {
-		checked := process.Check(a, kinds, file)
-		if !show {
-			checked.Settings = nil
-		}
-		all = append(all, checked)
-		if len(checked.Problems) > 0 {
-			wrong++
-		}
-		for _, warning := range checked.Warnings {
-			a.Say("WARNING: %s: %s", file, warning)
-		}
-	}
-
-	err := a.Show(map[string]any{"files": all}, func(w io.Writer) {
-		for _, c := range all {
-			verdict := "good"
-			if len(c.Problems) > 0 {
-				verdict = "WRONG"
-			}
-			_ = cli.PrintLine(w, "%s: %s%s", c.File, verdict, forKind(c.Server))
-			for _, problem := range c.Problems {
-				fmt.Fprintln(w, " ", cli.Visible(problem))
-			}
-			render.WriteTable(w, c.Settings, "  SETTING\tFROM\tVALUE", func(s process.Setting) []string {
-				return []string{"  " + s.Name, s.From, s.Value}
-			})
-		}
-	})
-
-	switch {
-	case err != nil || wrong == 0:
-		return err
-	case wrong == 1:
-		return cli.Usagef("1 file is invalid")
-	}
-	return cli.Usagef("%d files are invalid", wrong)
-}
-
-// forKind returns " for a gate" and the like, or "" for no name.
-func forKind(name string) string {
-	switch {
-	case name == "":
-		return ""
-	case strings.ContainsAny(name[:1], "aeiou"):
-		return " for an " + name
-	}
-	return " for a " + name
 }

@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
-	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
@@ -119,55 +118,39 @@ type Parts struct {
 	OwnProbes prometheus.Registerer
 }
 
-// Command completes the command that runs the server, and gives it the command systemd-unit.
-func (k Kind) Command(a *cli.Session, c *cobra.Command) *cobra.Command {
-	s := k.newSettings(a)
-	c.Flags().AddFlagSet(s.Flags)
-
+// SettingsHelp ends the help of the command that runs the server.
+func (s *Settings) SettingsHelp() string {
 	variables := s.variable("*")
-	if k.Short == nil || k.Short("data") {
+	if s.kind.Short == nil || s.kind.Short("data") {
 		variables += " or DCANN_*"
 	}
-	c.Long += "\n\nSettings come from flags, then from variables (" + variables + "), then from\n" +
+	return "\n\nSettings come from flags, then from variables (" + variables + "), then from\n" +
 		"the YAML file of --config. SIGHUP loads a renewed certificate. SIGTERM and SIGINT stop the\n" +
 		"server in good order; a second signal ends it at once."
-	if c.Args == nil {
-		c.Args = noArguments
-	}
-
-	c.RunE = func(c *cobra.Command, args []string) error {
-		hangups := make(chan os.Signal, 1)
-		signal.Notify(hangups, syscall.SIGHUP) // never undone: SIGHUP must not end a server that is stopping either
-		lines := process.QueueLog(a)
-		s.Args = args
-		s.Service.Reload = hangups
-		if err := s.read(); err != nil {
-			return err
-		}
-
-		log, err := s.common.Logger(lines)
-		if err != nil {
-			return err
-		}
-		process.SetDefaultLog(log) // some libraries use it, and would block on stderr
-		return cli.ConfigError(s.run(c.Context(), log))
-	}
-
-	unit := func(file string) (process.Unit, error) { return k.unit(a, file) }
-	c.AddCommand(process.NewUnitCommand(a, k.Name, cmp.Or(k.Words, k.Name), unit))
-	return c
 }
 
-func noArguments(c *cobra.Command, args []string) error {
-	if len(args) > 0 {
-		return cli.OnlyHolds(c, args)
+// Serve completes the settings, and runs the server until ctx ends.
+func (s *Settings) Serve(ctx context.Context, args []string) error {
+	hangups := make(chan os.Signal, 1)
+	signal.Notify(hangups, syscall.SIGHUP) // never undone: SIGHUP must not end a server that is stopping either
+	lines := process.QueueLog(s.Session)
+	s.Args = args
+	s.Service.Reload = hangups
+	if err := s.read(); err != nil {
+		return err
 	}
-	return nil
+
+	log, err := s.common.Logger(lines)
+	if err != nil {
+		return err
+	}
+	process.SetDefaultLog(log) // some libraries use it, and would block on stderr
+	return cli.ConfigError(s.run(ctx, log))
 }
 
-// unit describes the unit of a server with this file. The path is absolute.
-func (k Kind) unit(a *cli.Session, file string) (process.Unit, error) {
-	s := k.newSettings(a)
+// Unit describes the unit of a server with this file. The path is absolute.
+func (k Kind) Unit(a *cli.Session, file string) (process.Unit, error) {
+	s := k.NewSettings(a)
 	_ = s.Flags.Set("config", file) // any text is valid
 	if err := s.read(); err != nil {
 		return process.Unit{}, err

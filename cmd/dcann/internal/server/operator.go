@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/go-json-experiment/json"
-	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
@@ -30,17 +29,13 @@ type Operator struct {
 	name, socket string
 }
 
-// Operating completes a command that calls a running server.
-func (k Kind) Operating(a *cli.Session, c *cobra.Command, run func(context.Context, *Operator, []string) error) *cobra.Command {
-	s := k.Share(a, c, "config", "data", "admin")
-	c.RunE = func(c *cobra.Command, args []string) error {
-		socket, err := s.Socket()
-		if err != nil {
-			return err
-		}
-		return run(c.Context(), &Operator{s.Backups, a.Retry, a.Timeout, k.Name, socket}, args)
+// Operator completes the settings, and returns a caller of the running server. The error is a usage error.
+func (s *Settings) Operator() (*Operator, error) {
+	socket, err := s.Socket()
+	if err != nil {
+		return nil, err
 	}
-	return c
+	return &Operator{s.Backups, s.Session.Retry, s.Session.Timeout, s.kind.Name, socket}, nil
 }
 
 // Socket completes the settings, and returns the path of the running server's socket. The error is a usage error.

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
@@ -32,7 +31,8 @@ type Settings struct {
 	delay     time.Duration // of --shutdown-delay
 }
 
-func (k Kind) newSettings(a *cli.Session) *Settings {
+// NewSettings returns the flags of a server, with their defaults.
+func (k Kind) NewSettings(a *cli.Session) *Settings {
 	s := &Settings{Session: a, Flags: pflag.NewFlagSet("", pflag.ContinueOnError), Role: k.New(), kind: k}
 	f := s.Flags
 	c := &s.Service
@@ -89,8 +89,8 @@ func OnlyShared(setting string) bool {
 
 // Share gives some of the server's flags to a command below it. After Configure, the result has the values that the
 // server has with the same environment and file.
-func (k Kind) Share(a *cli.Session, c *cobra.Command, names ...string) *Settings {
-	s := k.newSettings(a)
+func (k Kind) Share(a *cli.Session, c cli.Command, names ...string) *Settings {
+	s := k.NewSettings(a)
 	for _, name := range names {
 		c.Flags().AddFlag(s.Flags.Lookup(name))
 	}

@@ -53,7 +53,7 @@ func (c *Change) Apply(ctx context.Context, next Next) error {
 func (c *Change) Update(ctx context.Context, kind registry.RecordKind,
 	edit func(Context, *registry.Replay, *registry.Record) error) error {
 	return c.Apply(ctx, func(_ context.Context, at Context, history *registry.Replay) (*wallet.Draft, error) {
-		if err := Expect(history, kind); err != nil {
+		if err := cli.ExpectKind(history, kind); err != nil {
 			return nil, err
 		}
 		d := wallet.Update(history)
@@ -168,12 +168,4 @@ func (c *Change) writeUnsigned(ctx context.Context, next Next) error {
 	}
 	return s.Did(map[string]string{"file": c.Unsigned},
 		"nothing is changed yet. On the machine with the key: dcann sign --key FILE --out signed.txt %s", c.Unsigned)
-}
-
-// Expect returns a usage error if the record is of another kind.
-func Expect(history *registry.Replay, kind registry.RecordKind) error {
-	if l := history.Lineage(); l.Kind != kind {
-		return cli.Usagef("the record %s is of kind %s: expected %s", l.ID, l.Kind, kind)
-	}
-	return nil
 }

@@ -15,6 +15,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/server"
+	"github.com/dcann/dcann/cmd/dcann/internal/serving"
 	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/node/auditor"
 	"github.com/dcann/dcann/node/witness"
@@ -30,7 +31,7 @@ var Auditor = server.Kind{Name: "auditor", Words: "audit", HTTP: "127.0.0.1:7420
 
 // NewAuditCommand returns dcann audit.
 func NewAuditCommand(s *cli.Session) *cobra.Command {
-	return Auditor.Command(s, &cobra.Command{
+	return serving.Command(Auditor, s, &cobra.Command{
 		Use:   "audit --data DIR [URL]",
 		Short: "audit a registry by replaying its log",
 		Long: `Follows the log at URL from where it left off, until it is interrupted. The trust file (--trust)

@@ -16,6 +16,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/cmd/dcann/internal/server"
+	"github.com/dcann/dcann/cmd/dcann/internal/serving"
 	"github.com/dcann/dcann/internal/plumbing/errtext"
 	"github.com/dcann/dcann/internal/plumbing/pemfile"
 	"github.com/dcann/dcann/node/witness"
@@ -97,7 +98,7 @@ func (r *witnessRole) reload(w *witness.Witness) {
 
 // NewWitnessCommand returns dcann witness.
 func NewWitnessCommand(s *cli.Session) *cobra.Command {
-	c := Witness.Command(s, &cobra.Command{
+	c := serving.Command(Witness, s, &cobra.Command{
 		Use:   "witness --data DIR --key KEY --name NAME",
 		Short: "run a witness that cosigns append-only logs",
 		Long: `Runs a witness (C2SP tlog-witness) for the logs in the trust file (--trust), until it is

@@ -17,6 +17,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/cmd/dcann/internal/server"
+	"github.com/dcann/dcann/cmd/dcann/internal/serving"
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/federation/board"
 	"github.com/dcann/dcann/internal/plumbing/errtext"
@@ -58,7 +59,7 @@ const (
 const followedDir = "followed"
 
 func newKeepCommand(s *cli.Session) *cobra.Command {
-	c := Keeper.Command(s, &cobra.Command{
+	c := serving.Command(Keeper, s, &cobra.Command{
 		Use:   "keep --dir DIR --data DIR --key ONLINE-KEY",
 		Short: "re-sign the zone periodically, so that it does not expire",
 		Long: `Signs snapshot and timestamp at its start and every hour, until it is interrupted. The online
