@@ -17,8 +17,8 @@ import (
 	"filippo.io/age"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/backups"
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/plumbing/lastbackup"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node"
 )
@@ -142,7 +142,7 @@ func TestEncryptedChangesReplayFromEachKeptBackup(t *testing.T) {
 			var output strings.Builder
 			args := n.restoreArgs("--identity", "-", "--changes", n.backups, fullBackup)
 			code := run(t.Context(), args, strings.NewReader(identity.String()), &output, &output, nil)
-			if code != cli.ExitOK || !strings.Contains(output.String(), hash) {
+			if code != program.ExitOK || !strings.Contains(output.String(), hash) {
 				t.Errorf("from %s: exit code %d, %s: expected the hash %s", fullBackup, code, &output, hash)
 			}
 		}
@@ -179,7 +179,7 @@ func TestRestoreOfBrokenChangesAdvisesLastGoodTime(t *testing.T) {
 			args := n.restoreArgs("--changes", n.dirWith(files...), fullBackup)
 			code, _, output := n.run(t.Context(), args...)
 			advice := regexp.MustCompile(`add --until (\S+)`).FindStringSubmatch(output)
-			if code != cli.ExitRefused || !strings.Contains(output, cause) || advice == nil {
+			if code != program.ExitRefused || !strings.Contains(output, cause) || advice == nil {
 				t.Errorf("exit code %d, %s: expected a refusal with %q and a time", code, output, cause)
 				continue
 			}
@@ -231,7 +231,7 @@ func TestRestoreUntilStopsWithinAFile(t *testing.T) {
 			"this is a change file":   {file},
 		} {
 			code, _, output := n.run(t.Context(), n.restoreArgs(args...)...)
-			if code == cli.ExitOK || !strings.Contains(output, want) {
+			if code == program.ExitOK || !strings.Contains(output, want) {
 				t.Errorf("restore %s: exit code %d, %s: expected a failure with %q", args, code, output, want)
 			}
 		}
@@ -261,7 +261,7 @@ func TestInterruptedReplayLeavesNothingAndCanBeRepeated(t *testing.T) {
 		var output strings.Builder
 		args := n.restoreArgs("--changes", copies, fullBackup)
 		code := run(ctx, args, strings.NewReader(""), &output, &output, nil)
-		if code == cli.ExitOK || !strings.Contains(output.String(), "interrupted: nothing was restored") {
+		if code == program.ExitOK || !strings.Contains(output.String(), "interrupted: nothing was restored") {
 			t.Fatalf("exit code %d, %s: expected an interrupted restore", code, &output)
 		}
 
@@ -326,7 +326,7 @@ func TestGapInChangesMakesFewExtraBackupsAndPrunesNothing(t *testing.T) {
 		breakChain()
 		code, _, output := n.run(t.Context(), n.backupArgs("--changes")...)
 		for _, want := range []string{"no further one", "POST /scrub", "erase-within"} {
-			if code == cli.ExitOK || !strings.Contains(output, want) {
+			if code == program.ExitOK || !strings.Contains(output, want) {
 				t.Errorf("the fourth gap: exit code %d, %s: expected a refusal with %q", code, output, want)
 			}
 		}

@@ -16,9 +16,9 @@ import (
 
 	"filippo.io/age"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/plumbing/lastbackup"
 	"github.com/dcann/dcann/internal/plumbing/outbound"
+	"github.com/dcann/dcann/internal/program"
 )
 
 // TestEncryptedBackupsOfEachServer takes three encrypted backups of each server with --keep 2, and restores the last.
@@ -54,7 +54,7 @@ func TestEncryptedBackupsOfEachServer(t *testing.T) {
 		} {
 			// The value of --min-free is appended below. No disk has 1000 TiB free, so the first backup fails.
 			backup := server.backup + " --admin $" + server.name + "Admin --dir $dir --keep 2 --recipient $recipient --min-free "
-			f.expectExit(cli.ExitRefused, "is too full", backup+"1000TiB")
+			f.expectExit(program.ExitRefused, "is too full", backup+"1000TiB")
 			if last := f.lastBackup(server.name); last != 0 {
 				t.Errorf("after a failed backup, the %s reports a last backup at %d: expected 0", server.name, last)
 			}
@@ -101,9 +101,9 @@ func (f *writerFixture) checkEncryptedRestore(restore, path string) {
 	f.vars["cut"] = f.alice.writeFile("cut", string(whole[:len(whole)-1]))
 
 	for _, command := range []string{"backup show", restore + " --rehearse $fresh", restore} {
-		f.expectExit(cli.ExitUsage, "is encrypted", command+" $backup")
-		f.expectExit(cli.ExitRefused, "does not open this backup", command+" --identity $wrongIdentity $backup")
-		f.expectExit(cli.ExitRefused, "damaged or cut off", command+" --identity $identity $cut")
+		f.expectExit(program.ExitUsage, "is encrypted", command+" $backup")
+		f.expectExit(program.ExitRefused, "does not open this backup", command+" --identity $wrongIdentity $backup")
+		f.expectExit(program.ExitRefused, "damaged or cut off", command+" --identity $identity $cut")
 		f.mustRun(command + " --identity $wrongIdentity --identity $identity $backup")
 	}
 }

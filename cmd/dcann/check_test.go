@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wallet"
 	"github.com/dcann/dcann/registry/wire"
@@ -37,7 +37,7 @@ func TestPassportCheckDetectsReplayedBundle(t *testing.T) {
 			}
 
 			code, _, output := p.run(t.Context(), "--registry", replaying.URL, "passport", "check", id)
-			if code != cli.ExitRefused || !strings.Contains(output, op+"], which the registry has acknowledged or proved before") {
+			if code != program.ExitRefused || !strings.Contains(output, op+"], which the registry has acknowledged or proved before") {
 				t.Errorf("rotation from %s: exit code %d, %s: expected a refusal that names operation %s", wallet, code, output, op)
 			}
 		}

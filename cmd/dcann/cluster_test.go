@@ -16,7 +16,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/backups"
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/node/archive"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
@@ -50,7 +50,7 @@ func TestClusterUpgradeSendsHighestCommonVersion(t *testing.T) {
 		})
 
 		code, _, stderr := runAgainstAdmin(t, mux, "cluster", "upgrade")
-		if code != cli.ExitOK || sent != "2" || !strings.Contains(stderr, "the cluster version is 2, it was 1") {
+		if code != program.ExitOK || sent != "2" || !strings.Contains(stderr, "the cluster version is 2, it was 1") {
 			t.Fatalf("exit code %d, sent level %q, %s: expected success, and a rise from version 1 to 2", code, sent, stderr)
 		}
 	})
@@ -77,22 +77,22 @@ func TestClusterRemoveHonoursRetryFlag(t *testing.T) {
 		code   int
 		calls  int
 	}{
-		{name: "retry succeeds", args: []string{"cluster", "remove", "n3", "--retry", "1m"}, code: cli.ExitOK, calls: 2},
+		{name: "retry succeeds", args: []string{"cluster", "remove", "n3", "--retry", "1m"}, code: program.ExitOK, calls: 2},
 		{
 			name:   "first attempt took effect",
 			args:   []string{"cluster", "remove", "n3", "--retry", "1m"},
 			second: registry.NotFound,
-			code:   cli.ExitOK,
+			code:   program.ExitOK,
 			calls:  2,
 		},
 		{
 			name:   "retry is refused",
 			args:   []string{"cluster", "remove", "n3", "--retry", "1m"},
 			second: registry.Conflict,
-			code:   cli.ExitRefused,
+			code:   program.ExitRefused,
 			calls:  2,
 		},
-		{name: "without --retry", args: []string{"cluster", "remove", "n3"}, code: cli.ExitUnavailable, calls: 1},
+		{name: "without --retry", args: []string{"cluster", "remove", "n3"}, code: program.ExitUnavailable, calls: 1},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			inVirtualTime(t, func(t *testing.T) {
@@ -123,9 +123,9 @@ func TestBackupOfBadResponseLeavesNoFile(t *testing.T) {
 		sent, promised int // the bytes in the body, and in Content-Length
 		code           int
 	}{
-		"connection breaks off": {100, 5000, cli.ExitUnavailable},
-		"not an archive":        {5000, 5000, cli.ExitRefused},
-		"nothing":               {0, 0, cli.ExitRefused},
+		"connection breaks off": {100, 5000, program.ExitUnavailable},
+		"not an archive":        {5000, 5000, program.ExitRefused},
+		"nothing":               {0, 0, program.ExitRefused},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inVirtualTime(t, func(t *testing.T) {
@@ -215,13 +215,13 @@ func TestBackupRejectsTruncatedArchive(t *testing.T) {
 		}
 
 		// Each number of bytes cut from the end maps to an exit code. Only the whole archive may leave a file.
-		for cut, want := range map[int]int{0: cli.ExitOK, 1: cli.ExitRefused, 2000: cli.ExitRefused} {
+		for cut, want := range map[int]int{0: program.ExitOK, 1: program.ExitRefused, 2000: program.ExitRefused} {
 			dir := t.TempDir()
 			text := whole.Bytes()[:whole.Len()-cut]
 			handler := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write(text) })
 			code, _, stderr := runAgainstAdmin(t, handler, "backup", "--to", filepath.Join(dir, "b"))
 			left, err := os.ReadDir(dir)
-			if err != nil || code != want || (len(left) == 1) != (want == cli.ExitOK) {
+			if err != nil || code != want || (len(left) == 1) != (want == program.ExitOK) {
 				t.Errorf("without %d bytes: exit code %d, %v, %v: expected exit code %d: %s", cut, code, left, err, want, stderr)
 			}
 		}
@@ -245,8 +245,8 @@ func TestBackupInterrupted(t *testing.T) {
 		dir := t.TempDir()
 		var out bytes.Buffer
 		args := []string{"backup", "--admin", strings.TrimPrefix(server.URL, "http://"), "--to", filepath.Join(dir, "b")}
-		if code := run(ctx, args, strings.NewReader(""), &out, &out, nil); code != cli.ExitUnavailable {
-			t.Errorf("exit code %d: expected %d: %s", code, cli.ExitUnavailable, &out)
+		if code := run(ctx, args, strings.NewReader(""), &out, &out, nil); code != program.ExitUnavailable {
+			t.Errorf("exit code %d: expected %d: %s", code, program.ExitUnavailable, &out)
 		}
 		if left, err := os.ReadDir(dir); err != nil || len(left) > 0 {
 			t.Errorf("the directory has %v, %v: expected it to be empty", left, err)
@@ -277,8 +277,8 @@ func TestRestoreInterrupted(t *testing.T) {
 
 	var out bytes.Buffer
 	code := run(ctx, []string{"restore", "--config", file, "-"}, silent, &out, &out, nil)
-	if code != cli.ExitUnavailable || !strings.Contains(out.String(), "interrupted") {
-		t.Errorf("exit code %d, expected %d: %s", code, cli.ExitUnavailable, &out)
+	if code != program.ExitUnavailable || !strings.Contains(out.String(), "interrupted") {
+		t.Errorf("exit code %d, expected %d: %s", code, program.ExitUnavailable, &out)
 	}
 
 	out.Reset()
@@ -297,6 +297,6 @@ func TestClusterStatusTimeoutAdvisesAnotherNode(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		stopped := newServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }))
 		defer stopped.Close()
-		expectOutput(t, nil, "cluster status --admin "+stopped.Listener.Addr().String(), cli.ExitUnavailable, "ask another node")
+		expectOutput(t, nil, "cluster status --admin "+stopped.Listener.Addr().String(), program.ExitUnavailable, "ask another node")
 	})
 }

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 )
 
 // A company appends and reads records of the shape (record format) "purchase", within the months that its grant covers.
@@ -29,7 +29,7 @@ func TestCompanyAppendsAndFetchesRecords(t *testing.T) {
 
 		// An invalid line stops the append. A BOM and CRLF are accepted.
 		writeText(t, orders, tea+"\n\n{}\n")
-		shop.expectExit(cli.ExitUsage, "line 3", d.fetchArgs("append", "--shape", "purchase", file, orders)...)
+		shop.expectExit(program.ExitUsage, "line 3", d.fetchArgs("append", "--shape", "purchase", file, orders)...)
 		writeText(t, orders, "\ufeff"+tea+"\r\n")
 
 		// Appending the record of March twice makes a duplicate.
@@ -38,7 +38,7 @@ func TestCompanyAppendsAndFetchesRecords(t *testing.T) {
 		}
 
 		// Reading skips the bad line and the duplicate, and can filter by month.
-		shop.expectExit(cli.ExitOK, "records: 2; bad lines skipped: 1; repeated lines skipped: 1",
+		shop.expectExit(program.ExitOK, "records: 2; bad lines skipped: 1; repeated lines skipped: 1",
 			d.fetchArgs("records", file, "purchase")...)
 		shop.expectStdoutMatches(`^\{"record":.*"signature":"valid","signer":"`+string(d.shop.ID)+`"\}$`,
 			d.fetchArgs("records", "--from", "2026-03", file, "purchase")...)
@@ -48,19 +48,19 @@ func TestCompanyAppendsAndFetchesRecords(t *testing.T) {
 			d.fetchArgs("records", "--to", "2020-01", "-o", "csv", file, "purchase")...)
 
 		// A mistyped shape, a malformed month and a shape outside the grant are refused.
-		shop.expectExit(cli.ExitUsage, "purchase", d.fetchArgs("records", file, "purchases")...)
-		shop.expectExit(cli.ExitUsage, "such as 2026-03", d.fetchArgs("records", "--from", "March", file, "purchase")...)
-		shop.expectExit(cli.ExitRefused, "outside-grant", d.fetchArgs("records", file, "viewing")...)
+		shop.expectExit(program.ExitUsage, "purchase", d.fetchArgs("records", file, "purchases")...)
+		shop.expectExit(program.ExitUsage, "such as 2026-03", d.fetchArgs("records", "--from", "March", file, "purchase")...)
+		shop.expectExit(program.ExitRefused, "outside-grant", d.fetchArgs("records", file, "viewing")...)
 
 		// Alice grants fewer months than the shop has asked for.
 		link = shop.mustRun(d.requestArgs("--shape", "purchase", "--since", "2026-01")...)
-		alice.expectExit(cli.ExitOK, "  1 purchase since March 2026", "grant", "approve", "--yes", "--since", "2026-03", link)
+		alice.expectExit(program.ExitOK, "  1 purchase since March 2026", "grant", "approve", "--yes", "--since", "2026-03", link)
 		link = shop.mustRun(d.requestArgs("--shape", "purchase", "--since", "2026-01")...)
 		take := d.fetchArgs("grant", link, alice.mustRun("grant", "approve", "--yes", "--since", "2026-03", link))
-		shop.expectExit(cli.ExitOK, "a later start month than you asked for: the grant covers records from 2026-03", take...)
+		shop.expectExit(program.ExitOK, "a later start month than you asked for: the grant covers records from 2026-03", take...)
 		writeText(t, file, shop.mustRun(take...))
-		shop.expectExit(cli.ExitRefused, "outside-grant",
+		shop.expectExit(program.ExitRefused, "outside-grant",
 			d.fetchArgs("records", "--from", "2026-02", "--to", "2026-02", file, "purchase")...)
-		shop.expectExit(cli.ExitOK, "earlier months are left out", d.fetchArgs("records", "--from", "2026-02", file, "purchase")...)
+		shop.expectExit(program.ExitOK, "earlier months are left out", d.fetchArgs("records", "--from", "2026-02", file, "purchase")...)
 	})
 }

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 )
@@ -53,9 +53,9 @@ func TestCompanyRequestsReadsAndFollowsMove(t *testing.T) {
 		// The shop gets a grant only from an approval of the same request.
 		link := shop.mustRun(d.requestArgs("--action", "read,append", "--pay", "2.50/EUR/P30D", "--retention", "P30D", "--frequency", "9/P1D",
 			"--terms", "https://shop.example/terms", "--terms-file", order, "--wallet-url", "https://wallet.example/")...)
-		shop.expectExit(cli.ExitRefused, "access-denied", d.fetchArgs("grant", link, alice.mustRun("grant", "deny", link))...)
+		shop.expectExit(program.ExitRefused, "access-denied", d.fetchArgs("grant", link, alice.mustRun("grant", "deny", link))...)
 		answer := alice.mustRun("grant", "approve", "--yes", link)
-		shop.expectExit(cli.ExitRefused, "wrong-answer", d.fetchArgs("grant", shop.mustRun(d.requestArgs()...), answer)...)
+		shop.expectExit(program.ExitRefused, "wrong-answer", d.fetchArgs("grant", shop.mustRun(d.requestArgs()...), answer)...)
 		text := shop.mustRun(d.fetchArgs("grant", link, answer)...)
 		if g, err := grant.Parse(text); err != nil || g.Consideration.Amount != "2.50" || g.Retention != 30 ||
 			g.Frequency.N != 9 || g.Terms == nil {
@@ -77,8 +77,8 @@ func TestCompanyRequestsReadsAndFollowsMove(t *testing.T) {
 		shop.expectStdout("shoes", d.fetchArgs("get", file, "2026.json")...)
 		shop.expectStdout("socks", d.fetchArgs("get", file, "a b#c?.txt")...)
 		shop.expectStdout("socks", d.fetchArgs("get", file, urls[1])...)
-		shop.expectExit(cli.ExitRefused, "not-found", d.fetchArgs("get", file, "none.json")...)
-		shop.expectExit(cli.ExitRefused, "outside-grant", d.fetchArgs("get", file, second.url+"s/x/2026.json")...)
+		shop.expectExit(program.ExitRefused, "not-found", d.fetchArgs("get", file, "none.json")...)
+		shop.expectExit(program.ExitRefused, "outside-grant", d.fetchArgs("get", file, second.url+"s/x/2026.json")...)
 		alice.expectStdout("hat", "vault", "get", "purchases/"+shop.mustRun(d.fetchArgs("append", file, order)...))
 
 		// The output of dcann token works with any HTTP client.
@@ -103,7 +103,7 @@ func TestCompanyRequestsReadsAndFollowsMove(t *testing.T) {
 
 		// The vault is down, and then stalls within a download.
 		second.intercept(badGateway)
-		shop.expectExit(cli.ExitUnavailable, "unreachable", d.fetchArgs("get", file, "2026.json")...)
+		shop.expectExit(program.ExitUnavailable, "unreachable", d.fetchArgs("get", file, "2026.json")...)
 		second.intercept(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
 			if !strings.HasSuffix(r.URL.Path, "2026.json") {
 				backend.ServeHTTP(w, r)
@@ -115,12 +115,12 @@ func TestCompanyRequestsReadsAndFollowsMove(t *testing.T) {
 			<-r.Context().Done()
 		})
 		// On a busy machine an earlier step may run out of time, with the same exit code.
-		shop.expectExit(cli.ExitUnavailable, "", d.fetchArgs("get", "--timeout", "1s", file, "2026.json")...)
+		shop.expectExit(program.ExitUnavailable, "", d.fetchArgs("get", "--timeout", "1s", file, "2026.json")...)
 		second.intercept(nil) // back to normal service
 
 		// The shop gives the grant up, and can still fetch its receipts.
 		shop.mustRun(d.fetchArgs("give-up", file)...)
-		shop.expectExit(cli.ExitRefused, "revoked", d.fetchArgs("get", file, "2026.json")...)
+		shop.expectExit(program.ExitRefused, "revoked", d.fetchArgs("get", file, "2026.json")...)
 		var events []string
 		for line := range strings.Lines(shop.mustRun(d.fetchArgs("receipts", "-o", "json", file)...)) {
 			var r struct{ Event string }
@@ -151,20 +151,20 @@ func TestCompanyCommandsRejectBadInput(t *testing.T) {
 			"expected 1s to 720h":                {"--valid", "721h"},
 			`--wallet-url "wallet.test"`:         {"--wallet-url", "wallet.test"},
 		} {
-			shop.expectExit(cli.ExitUsage, text, d.requestArgs(flags...)...)
+			shop.expectExit(program.ExitUsage, text, d.requestArgs(flags...)...)
 		}
 
 		// The shop is accredited only for purchases and for shop.example. The file "Corner Shop" is its rotation key.
-		shop.expectExit(cli.ExitRefused, "use-not-accredited", d.requestArgs("--class", "Health")...)
-		shop.expectExit(cli.ExitRefused, "accredited domain", d.requestArgs("--redirect-uri", "https://other.example/")...)
-		shop.expectExit(cli.ExitRefused, "is not a current sign key", d.requestArgs("--key", shop.file("Corner Shop"))...)
+		shop.expectExit(program.ExitRefused, "use-not-accredited", d.requestArgs("--class", "Health")...)
+		shop.expectExit(program.ExitRefused, "accredited domain", d.requestArgs("--redirect-uri", "https://other.example/")...)
+		shop.expectExit(program.ExitRefused, "is not a current sign key", d.requestArgs("--key", shop.file("Corner Shop"))...)
 
 		// An answer without its query, an empty grant file and a request in place of a grant are refused.
 		link := shop.mustRun(d.requestArgs()...)
-		shop.expectExit(cli.ExitUsage, "expected the whole URL", d.fetchArgs("grant", link, "https://shop.example/back")...)
+		shop.expectExit(program.ExitUsage, "expected the whole URL", d.fetchArgs("grant", link, "https://shop.example/back")...)
 		for text, content := range map[string]string{"has no grant": "\n", "header.typ": link} {
 			writeText(t, shop.file("grant"), content)
-			shop.expectExit(cli.ExitUsage, text, d.fetchArgs("ls", shop.file("grant"))...)
+			shop.expectExit(program.ExitUsage, text, d.fetchArgs("ls", shop.file("grant"))...)
 		}
 	})
 }
@@ -175,7 +175,7 @@ func TestPrivateAddressErrorNamesAllowPrivateFlag(t *testing.T) {
 		site := newTLSServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("the address was reached") }))
 		defer site.Close()
 		for command, hint := range map[string]bool{"fetch get": true, "token": true, "offer check": true, "bench members": false} {
-			s := new(cli.Session)
+			s := new(program.Session)
 			s.Command, _, _ = newRootCommand(s).Find(strings.Fields(command))
 			transport, err := s.Network().VaultTransport(false)
 			if err != nil {

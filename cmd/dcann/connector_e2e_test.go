@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/storagetest"
 )
@@ -43,7 +43,7 @@ func TestConnectorMovesToPostgres(t *testing.T) {
 	// The first connector, "own", uses its default local store.
 	keys, stop := start("own", "")
 	backup := func(name string) {
-		expectOutput(t, nil, "connector backup"+config+"--data "+f.file(name)+" --to "+f.file(name+".backup"), cli.ExitOK, "verified")
+		expectOutput(t, nil, "connector backup"+config+"--data "+f.file(name)+" --to "+f.file(name+".backup"), program.ExitOK, "verified")
 	}
 
 	backup("own")
@@ -51,9 +51,9 @@ func TestConnectorMovesToPostgres(t *testing.T) {
 
 	// A restore needs a data directory without a local store, and an unused database.
 	restore := "connector restore" + config + f.file("own.backup") + " --store " + database + " --data "
-	expectOutput(t, nil, restore+f.file("own"), cli.ExitUsage, "connector.db exists")
-	expectOutput(t, nil, restore+f.file("a"), cli.ExitOK, "restored the backup")
-	expectOutput(t, nil, restore+f.file("a"), cli.ExitRefused, "this store has been used")
+	expectOutput(t, nil, restore+f.file("own"), program.ExitUsage, "connector.db exists")
+	expectOutput(t, nil, restore+f.file("a"), program.ExitOK, "restored the backup")
+	expectOutput(t, nil, restore+f.file("a"), program.ExitRefused, "this store has been used")
 
 	// Both connectors on the shared database must have the keys from the backup.
 	for _, name := range []string{"a", "b"} {

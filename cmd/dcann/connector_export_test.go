@@ -8,10 +8,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/apps/connector"
 	"github.com/dcann/dcann/internal/apps/connector/customers"
 	"github.com/dcann/dcann/internal/apps/connector/login"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/testkit/gatetest"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
@@ -86,12 +86,12 @@ func TestConnectorExportReportsUnreachableCustomerAndResumes(t *testing.T) {
 
 	// The vault of the only customer is down.
 	f.vault.Serve(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusBadGateway) }))
-	f.expectExport(out, cli.ExitUnavailable, string(f.alice)+"  unreachable")
+	f.expectExport(out, program.ExitUnavailable, string(f.alice)+"  unreachable")
 
 	// With the vault back, the second run finishes the export. A third run must not overwrite it.
 	f.vault.Serve(f.vault.Gate)
-	f.expectExport(out, cli.ExitOK, "not read: 0; records added: 1")
-	f.expectExport(out, cli.ExitUsage, "exists")
+	f.expectExport(out, program.ExitOK, "not read: 0; records added: 1")
+	f.expectExport(out, program.ExitUsage, "exists")
 
 	text := string(rogue.Must(os.ReadFile(out)))
 	if strings.Count(text, "\n") != 2 || !strings.Contains(text, "\n"+string(f.alice)+",") {

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 )
 
 // connector init registers a company and writes its settings, and can be repeated to update the registration. The last
@@ -31,16 +31,16 @@ func TestConnectorInit(t *testing.T) {
 			"--webhook shop.example/hook": "webhook's URL",
 			"--company " + f.vault:        "either --name or --company",
 		} {
-			expectOutput(t, env, first+" "+flags, cli.ExitUsage, wantError)
+			expectOutput(t, env, first+" "+flags, program.ExitUsage, wantError)
 		}
 
-		expectOutput(t, env, again, cli.ExitUsage, "does not exist yet")
+		expectOutput(t, env, again, program.ExitUsage, "does not exist yet")
 		if listed := f.mustRun("org", "list", "--role", "recipient"); strings.Contains(listed, "Shop") {
 			t.Fatalf("wrong settings have registered a company: %s", listed)
 		}
 
 		// The first run registers the company. A repeat changes nothing.
-		expectOutput(t, env, first, cli.ExitOK, "is pending$", `^   https://shop.example/id/\*$`,
+		expectOutput(t, env, first, program.ExitOK, "is pending$", `^   https://shop.example/id/\*$`,
 			`^   use ServiceProvision:EmailAddress\+Name$`,
 			`^   https://shop.example/.well-known/dcann-notices$`)
 		saved, err := os.ReadFile(file)
@@ -50,24 +50,24 @@ func TestConnectorInit(t *testing.T) {
 		good := string(saved)
 		id := regexp.MustCompile(`did:\S+`).FindString(good)
 		f.mustRun("org", "status", "--accreditation-key", f.accreditation, "--status", "active", id)
-		expectOutput(t, env, first, cli.ExitOK, "was not changed", id+" is active$", "has accredited")
-		expectOutput(t, nil, "config check "+file, cli.ExitOK, "good for a connector$")
-		expectOutput(t, nil, "config check --show "+file, cli.ExitOK, `^  applications +file +\w+: \(hidden\)$`)
+		expectOutput(t, env, first, program.ExitOK, "was not changed", id+" is active$", "has accredited")
+		expectOutput(t, nil, "config check "+file, program.ExitOK, "good for a connector$")
+		expectOutput(t, nil, "config check --show "+file, program.ExitOK, `^  applications +file +\w+: \(hidden\)$`)
 
 		// A new scope adds a data use to the company's record. That needs the rotation key, which is moved away here.
 		writeText(t, file, strings.Replace(good, "\nscopes:\n", "\nscopes:\n  phone: {link: 'mobile:phone_number'}\n", 1))
 		if err := os.Rename(f.file("c/rotation.pem"), f.file("safe.pem")); err != nil {
 			t.Fatal(err)
 		}
-		expectOutput(t, env, again, cli.ExitUsage, "rotation key with --key")
-		expectOutput(t, env, again+" --key "+f.file("safe.pem"), cli.ExitOK, id+" is active$",
+		expectOutput(t, env, again, program.ExitUsage, "rotation key with --key")
+		expectOutput(t, env, again+" --key "+f.file("safe.pem"), program.ExitOK, id+" is active$",
 			`use ServiceProvision:.*TelephoneNumber`)
 
 		// A second connector of the same company must be on its domain.
 		other := "connector init --company " + id + " --sign-key " + f.file("c/sign.pem") +
 			" --redirect-uri https://shop.example/back --dir "
-		expectOutput(t, env, other+f.file("d")+" --url https://id.shop.example", cli.ExitOK, "has accredited")
-		expectOutput(t, env, other+f.file("e")+" --url https://other.example", cli.ExitUsage, "not on the company's domain")
+		expectOutput(t, env, other+f.file("d")+" --url https://id.shop.example", program.ExitOK, "has accredited")
+		expectOutput(t, env, other+f.file("e")+" --url https://other.example", program.ExitUsage, "not on the company's domain")
 
 		// Each row replaces a text in the generated file. config check must then print the complaint.
 		for _, c := range []struct{ old, new, complaint string }{
@@ -87,7 +87,7 @@ func TestConnectorInit(t *testing.T) {
 			{"data: data", "data: {a: b}", "expected a value or a list of values"},
 		} {
 			writeText(t, file, strings.Replace(good, c.old, c.new, 1))
-			expectOutput(t, nil, "config check "+file, cli.ExitUsage, c.complaint)
+			expectOutput(t, nil, "config check "+file, program.ExitUsage, c.complaint)
 		}
 
 		// Only the owner may read the generated secrets.

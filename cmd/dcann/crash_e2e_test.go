@@ -9,7 +9,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 )
 
 // TestNodeKilledUnderLoadKeepsAcknowledgedWrites kills a node under many writers, several times on the same data. After
@@ -60,7 +60,7 @@ func TestNodeKilledUnderLoadKeepsAcknowledgedWrites(t *testing.T) {
 	t.Logf("%d operations acknowledged in %d rounds", len(acks), rounds)
 
 	// A requested stop is clean, and loses nothing either.
-	if code := last.stop(syscall.SIGTERM); code != cli.ExitOK {
+	if code := last.stop(syscall.SIGTERM); code != program.ExitOK {
 		t.Fatalf("exit code %d after SIGTERM: expected 0", code)
 	}
 	startNode(t, data).expectOperations(acks)

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry/grant"
 )
@@ -153,20 +154,20 @@ func deploymentCSV(t *testing.T) csvOutputs {
 func gateCSV(t *testing.T) csvOutputs {
 	f := newGateFixture(t, "") // with the default data directory
 	f.start("--invitations")
-	code, _, _ := strings.Cut(f.expectGate(cli.ExitOK, "", "invite", "--label", formulaName), "\n")
+	code, _, _ := strings.Cut(f.expectGate(program.ExitOK, "", "invite", "--label", formulaName), "\n")
 	f.onboardAlice(code)
 
 	return csvOutputs{
-		"dcann gate invitation list": f.expectGate(cli.ExitOK, "", "invitation", "list", "-o", "csv"),
-		"dcann gate customer list":   f.expectGate(cli.ExitOK, "", "customer", "list", "-o", "csv"),
-		"dcann gate customer show":   f.expectGate(cli.ExitOK, "", "customer", "show", "-o", "csv", string(f.alice)),
+		"dcann gate invitation list": f.expectGate(program.ExitOK, "", "invitation", "list", "-o", "csv"),
+		"dcann gate customer list":   f.expectGate(program.ExitOK, "", "customer", "list", "-o", "csv"),
+		"dcann gate customer show":   f.expectGate(program.ExitOK, "", "customer", "show", "-o", "csv", string(f.alice)),
 	}
 }
 
 func connectorCSV(t *testing.T) csvOutputs {
 	f := newExportFixture(t, formulaPurchase)
 	out := filepath.Join(t.TempDir(), "all.csv")
-	f.expectExport(out, cli.ExitOK, "records added: 1")
+	f.expectExport(out, program.ExitOK, "records added: 1")
 	records := f.api.URL + "/v1/customers/" + string(f.alice) + "/records/purchase?format=csv"
 
 	return csvOutputs{

@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
@@ -20,7 +20,7 @@ func TestNodeRefusesToStartWithTooFewDescriptors(t *testing.T) {
 	t.Parallel()
 	const command = `ulimit -n 300 && exec dcann serve --dev --admin off --http 127.0.0.1:0 --data "$1"`
 	r := proc.Run(t, exec.Command("sh", "-c", command, "sh", t.TempDir()))
-	if r.Code != cli.ExitUsage || !strings.Contains(r.Stderr, "expected at least 512; raise the hard limit") {
+	if r.Code != program.ExitUsage || !strings.Contains(r.Stderr, "expected at least 512; raise the hard limit") {
 		t.Errorf("exit code %d, %s: expected a usage error that advises a higher limit", r.Code, r.Stderr)
 	}
 }

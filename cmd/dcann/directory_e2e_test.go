@@ -98,11 +98,11 @@ func TestFullReadOnlyOrCorruptDataDirectory(t *testing.T) {
 
 			// Start on a healthy disk of 32 MiB, and let the program store something.
 			disk := smallDisk(t, 32)
-			program := f.program(t, c.command, filepath.Join(disk, "data"))
-			program.start().expect(`200 ok|exit 0`)
+			restartable := f.restartable(t, c.command, filepath.Join(disk, "data"))
+			restartable.start().expect(`200 ok|exit 0`)
 			switch name {
 			case "witness", "auditor":
-				program.cosign()
+				restartable.cosign()
 			case "resolve": // so that it has something new to keep
 				f.mustRun("passport", "rotate", "--key", f.file("vault.pem"), "--rotation", f.file("sign.pem"), f.alice)
 			}
@@ -110,27 +110,27 @@ func TestFullReadOnlyOrCorruptDataDirectory(t *testing.T) {
 			// The disk fills up while the program runs.
 			filler := fillDisk(t, disk, c.leftFree)
 			if c.fills != "" {
-				program.expect(c.fills)
-				program.check(os.Remove(filler))
-				program.expect(`200 ok(, but no witness.*)?$`)
+				restartable.expect(c.fills)
+				restartable.check(os.Remove(filler))
+				restartable.expect(`200 ok(, but no witness.*)?$`)
 			}
-			program.stop()
+			restartable.stop()
 
 			// Start on a full disk.
 			fillDisk(t, disk, 0)
-			program.start().expect(c.startsFull).stop()
-			program.check(os.Remove(filler))
+			restartable.start().expect(c.startsFull).stop()
+			restartable.check(os.Remove(filler))
 
 			// Start on a read-only disk.
-			program.check(unix.Mount("", disk, "", unix.MS_REMOUNT|unix.MS_RDONLY, ""))
-			program.start().expect(c.readOnly).stop()
+			restartable.check(unix.Mount("", disk, "", unix.MS_REMOUNT|unix.MS_RDONLY, ""))
+			restartable.start().expect(c.readOnly).stop()
 
-			program.check(unix.Mount("", disk, "", unix.MS_REMOUNT, ""))
-			program.start().expect(`200 ok|exit 0`).stop() // the data is still intact
+			restartable.check(unix.Mount("", disk, "", unix.MS_REMOUNT, ""))
+			restartable.start().expect(`200 ok|exit 0`).stop() // the data is still intact
 
 			// Start with corrupt files.
-			program.check(overwriteAll(program.data))
-			program.start().expect(c.isDamaged).stop()
+			restartable.check(overwriteAll(restartable.data))
+			restartable.start().expect(c.isDamaged).stop()
 		})
 	}
 }
@@ -145,8 +145,8 @@ func overwriteAll(dir string) error {
 	})
 }
 
-// program is a command of the real binary that can be started again.
-type program struct {
+// restartable is a command of the real binary that can be started again.
+type restartable struct {
 	*testing.T
 	fixture       serverFixture
 	args          []string
@@ -155,22 +155,22 @@ type program struct {
 	process *proc.Process
 }
 
-// program fills in the upper-case placeholders of a command line.
-func (f serverFixture) program(t *testing.T, command, data string) *program {
-	p := &program{T: t, fixture: f, data: data, address: testkit.Address(t)}
+// restartable fills in the upper-case placeholders of a command line.
+func (f serverFixture) restartable(t *testing.T, command, data string) *restartable {
+	p := &restartable{T: t, fixture: f, data: data, address: testkit.Address(t)}
 	values := strings.NewReplacer("DATA", data, "ADDRESS", p.address, "VAULT", f.vault, "ALICE", f.alice, "REGISTRY", f.registry)
 	p.args = strings.Fields(values.Replace(command))
 	return p
 }
 
-func (p *program) check(err error) {
+func (p *restartable) check(err error) {
 	p.Helper()
 	if err != nil {
 		p.Fatal(err)
 	}
 }
 
-func (p *program) start() *program {
+func (p *restartable) start() *restartable {
 	p.Helper()
 	cmd := exec.Command("dcann", p.args...)
 	cmd.Dir = p.fixture.dir
@@ -180,7 +180,7 @@ func (p *program) start() *program {
 }
 
 // stop expects that SIGTERM ends the program, whatever its disk is like.
-func (p *program) stop() {
+func (p *restartable) stop() {
 	p.Helper()
 	p.process.Signal(syscall.SIGTERM)
 	select {
@@ -191,7 +191,7 @@ func (p *program) stop() {
 }
 
 // expect waits for an outcome.
-func (p *program) expect(outcome string) *program {
+func (p *restartable) expect(outcome string) *restartable {
 	p.Helper()
 	want := regexp.MustCompile(`(?s)^(` + strings.ReplaceAll(outcome, "DATA", regexp.QuoteMeta(p.data)) + ")")
 	got := ""
@@ -215,7 +215,7 @@ func (p *program) expect(outcome string) *program {
 }
 
 // cosign has a witness store the registry's checkpoint.
-func (p *program) cosign() {
+func (p *restartable) cosign() {
 	p.Helper()
 	checkpoint := strings.TrimPrefix(fetchStatusAndBody(http.MethodGet, p.fixture.registry+"/checkpoint", ""), "200 ")
 	got := fetchStatusAndBody(http.MethodPost, "http://"+p.address+"/add-checkpoint", "old 0\n\n"+checkpoint+"\n")

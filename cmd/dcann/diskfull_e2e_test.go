@@ -16,7 +16,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 )
@@ -108,8 +108,8 @@ func TestFullDisk(t *testing.T) {
 	var stderr strings.Builder
 	args := []string{"serve", "--dev", "--data", data, "--http", "127.0.0.1:0", "--min-free", fmt.Sprint(minFree)}
 	code := run(t.Context(), args, strings.NewReader(""), io.Discard, &stderr, nil)
-	if code != cli.ExitUnavailable || !strings.Contains(stderr.String(), "make space") {
-		t.Fatalf("started on a full disk: exit code %d, %s: expected %d, and advice to make space", code, &stderr, cli.ExitUnavailable)
+	if code != program.ExitUnavailable || !strings.Contains(stderr.String(), "make space") {
+		t.Fatalf("started on a full disk: exit code %d, %s: expected %d, and advice to make space", code, &stderr, program.ExitUnavailable)
 	}
 
 	if err := os.Truncate(filler, 0); err != nil {

@@ -5,14 +5,14 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 )
 
 // A DCANN_ variable that matches no setting gets a warning, since it is probably a typo: here ULR for URL.
 func TestMistypedEnvironmentVariableWarns(t *testing.T) {
 	for name, warns := range map[string]bool{"DCANN_WALLET_URL": false, "DCANN_ZONE_ROOT": false, "DCANN_WALLET_ULR": true} {
 		var output strings.Builder
-		s := new(cli.Session)
+		s := new(program.Session)
 		s.Stdout = &output
 		s.Stderr = &output
 		s.Env = map[string]string{name: "x"}

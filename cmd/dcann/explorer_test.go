@@ -5,7 +5,7 @@ import (
 	"net/http"
 	"testing"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 )
 
@@ -17,8 +17,8 @@ func TestExplorerShowsKeysProvidersAndHistory(t *testing.T) {
 		p.mustRun("org", "status", "--accreditation-key", p.accreditation, "--status", "active", p.id)
 
 		// Operation 1 retires the provider's first key, sign-1. Operation 2 declares its replacement, sign-2, stolen.
-		p.runLine("org update DID --key ./owner.pem --replace ./new.pem").expect(cli.ExitOK)
-		p.runLine("org update DID --key ./owner.pem --stolen sign-2").expect(cli.ExitOK)
+		p.runLine("org update DID --key ./owner.pem --replace ./new.pem").expect(program.ExitOK)
+		p.runLine("org update DID --key ./owner.pem --stolen sign-2").expect(program.ExitOK)
 
 		// This provider is never accredited.
 		impostor := p.mustRun("org", "create", "--rotation", p.file("new.pem"), "--name", "Vault Impostor",
@@ -27,9 +27,9 @@ func TestExplorerShowsKeysProvidersAndHistory(t *testing.T) {
 		// The passport has a public strand at each provider, and the private strand "diary".
 		passport := p.mustRun("passport", "create", "--rotation", p.file("owner.pem"), "--grant-key", p.file("old.pem"))
 		add := "strand add --key ./owner.pem --class Interest " + passport
-		p.runLine(add + " --id recipes --path r --visibility public --provider DID").expect(cli.ExitOK)
-		p.runLine(add + " --id films --path f --visibility public --provider " + impostor).expect(cli.ExitOK)
-		p.runLine(add + " --id diary --path d --visibility granted --provider DID").expect(cli.ExitOK)
+		p.runLine(add + " --id recipes --path r --visibility public --provider DID").expect(program.ExitOK)
+		p.runLine(add + " --id films --path f --visibility public --provider " + impostor).expect(program.ExitOK)
+		p.runLine(add + " --id diary --path d --visibility granted --provider DID").expect(program.ExitOK)
 		p.mustRun("prove", passport) // waits until the log has all of that
 
 		// Each query maps to texts that its page must have. A text after "!" must be absent.

@@ -24,10 +24,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
-// flagOfField names the global flag that each field of cli.Session holds.
+// flagOfField names the global flag that each field of program.Session holds.
 var flagOfField = map[string]string{"Registry": "registry", "CA": "ca", "Insecure": "insecure", "ProxyAll": "proxy-all",
 	"Output": "output", "Timeout": "timeout", "Retry": "retry", "Wallet": "wallet", "OutboxDir": "outbox", "TrustFile": "trust",
 	"ProofWait": "proof-wait", "PassphraseFile": "passphrase-file", "ProxyByName": "proxy-by-name"}
@@ -36,8 +37,8 @@ var flagOfField = map[string]string{"Registry": "registry", "CA": "ca", "Insecur
 // a static call graph, walks it from each command, and compares the result with internal/help/flags.txt.
 func TestGlobalFlags(t *testing.T) {
 	t.Parallel()
-	if len(flagOfField) != len(cli.SharedFlags()) {
-		t.Fatalf("flagOfField lacks one of %q", cli.SharedFlags())
+	if len(flagOfField) != len(program.SharedFlags()) {
+		t.Fatalf("flagOfField lacks one of %q", program.SharedFlags())
 	}
 
 	commands := documentedCommands()

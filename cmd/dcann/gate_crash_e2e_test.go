@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 )
@@ -104,7 +104,7 @@ func TestGateSurvivesKills(t *testing.T) {
 	f.start()
 	c := f.onboardAlice("") // without an invitation; stores "hello" in a.txt
 	random := rand.New(rand.NewPCG(1, 2))
-	f.expectGate(cli.ExitOK, "verified", "backup", "--to", f.file("backup"))
+	f.expectGate(program.ExitOK, "verified", "backup", "--to", f.file("backup"))
 
 	var mu sync.Mutex
 	var rounds []gateRound
@@ -152,7 +152,7 @@ func TestGateSurvivesKills(t *testing.T) {
 	// Lose the data directory, and restore the early backup.
 	f.stop(syscall.SIGKILL)
 	f.check(os.RemoveAll(f.file("data")))
-	f.expectGate(cli.ExitOK, "restored", "restore", f.file("backup"))
+	f.expectGate(program.ExitOK, "restored", "restore", f.file("backup"))
 	revocations, err := os.ReadFile(f.file("revocations"))
 	f.check(err)
 	for _, r := range rounds {

@@ -20,7 +20,7 @@ import (
 
 	"golang.org/x/net/webdav"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/faultproxy"
 	"github.com/dcann/dcann/internal/testkit/proc"
@@ -43,7 +43,7 @@ func TestGateMigratesToPostgres(t *testing.T) {
 	// Back up the gate while it is read-only. Revocations still work then, and must reach the new store.
 	f.stop(syscall.SIGTERM)
 	f.start("--read-only")
-	f.expectGate(cli.ExitOK, "verified", "backup", "--without-files", "--to", backup)
+	f.expectGate(program.ExitOK, "verified", "backup", "--without-files", "--to", backup)
 	if err := c.put("b.txt", "lost"); !errors.Is(err, vault.Unavailable) {
 		t.Errorf("a write to a read-only gate: %v: expected %v", err, vault.Unavailable)
 	}
@@ -53,12 +53,12 @@ func TestGateMigratesToPostgres(t *testing.T) {
 	f.stop(syscall.SIGTERM)
 
 	// The migration needs the real journal, from which it replays that revocation.
-	f.expectGate(cli.ExitUsage, "needs the gate's journal", "restore", "--migrate", "--store", store,
+	f.expectGate(program.ExitUsage, "needs the gate's journal", "restore", "--migrate", "--store", store,
 		"--revocations", f.file("new"), backup)
-	f.expectGate(cli.ExitOK, "later revocations replayed: 1", "restore", "--migrate", "--store", store, backup)
+	f.expectGate(program.ExitOK, "later revocations replayed: 1", "restore", "--migrate", "--store", store, backup)
 
 	f.start("--store", store)
-	f.expectGate(cli.ExitOK, "newest format", "upgrade")
+	f.expectGate(program.ExitOK, "newest format", "upgrade")
 	f.check(os.Remove(f.dataFile("gate.db")))
 	c.expectShopRead(kept, "") // no refusal: the read succeeds
 	c.expectShopRead(revoked, grant.Revoked)
@@ -133,7 +133,7 @@ func TestGateUnderAServiceManager(t *testing.T) {
 	awaitMessage("STOPPING=1")
 	_, err = sender.Write(make([]byte, 1<<20))
 	f.check(errors.Join(err, sender.Close(), <-stored))
-	if code := gate.Wait(); code != cli.ExitOK {
+	if code := gate.Wait(); code != program.ExitOK {
 		t.Errorf("exit code %d after SIGTERM: expected 0", code)
 	}
 	if _, err := os.Stat(f.file("ready")); err == nil {
@@ -141,7 +141,7 @@ func TestGateUnderAServiceManager(t *testing.T) {
 	}
 
 	// The watchdog sends SIGABRT. The unit forbids a restart after status 2, with which Go would end.
-	unit := f.expectGate(cli.ExitOK, "RestartPreventExitStatus=2\n", "systemd-unit")
+	unit := f.expectGate(program.ExitOK, "RestartPreventExitStatus=2\n", "systemd-unit")
 	f.env = []string{regexp.MustCompile(`(?m)^Environment=(GO.*)$`).FindStringSubmatch(unit)[1]}
 	f.check(syscall.Setrlimit(syscall.RLIMIT_CORE, new(syscall.Rlimit))) // as LimitCORE=0 does
 	f.start()
@@ -177,8 +177,8 @@ func TestGateLeaksNoStorageCredentials(t *testing.T) {
 		}
 	}()
 
-	f.expectGate(cli.ExitUsage, "--store: ", "--store", "postgres://gate@"+database.Addr().String()+"/gate?sslmode=%zz")
-	f.expectGate(cli.ExitUsage, "--bucket: ", "--bucket", "files", "--bucket-endpoint", server.URL)
+	f.expectGate(program.ExitUsage, "--store: ", "--store", "postgres://gate@"+database.Addr().String()+"/gate?sslmode=%zz")
+	f.expectGate(program.ExitUsage, "--bucket: ", "--bucket", "files", "--bucket-endpoint", server.URL)
 
 	// Each of these settings fails at the start, with the secret in a URL or in the environment.
 	user := "gate:" + secret + "@" + database.Addr().String()
@@ -200,9 +200,9 @@ func TestGateLeaksNoStorageCredentials(t *testing.T) {
 
 	// With the right credential the gate runs. The upstream echoes it when it refuses the file "refused".
 	f.check(os.WriteFile(f.file("credential"), []byte("\ufeffBearer "+secret+"\r\n"), 0o600))
-	f.expectGate(cli.ExitUsage, "no server to check", "check")
-	f.expectGate(cli.ExitRefused, "credential", "check", "--upstream", server.URL)
-	f.expectGate(cli.ExitOK, "note: it ignores If-None-Match", "check", "--upstream", server.URL,
+	f.expectGate(program.ExitUsage, "no server to check", "check")
+	f.expectGate(program.ExitRefused, "credential", "check", "--upstream", server.URL)
+	f.expectGate(program.ExitOK, "note: it ignores If-None-Match", "check", "--upstream", server.URL,
 		"--upstream-auth-file", f.file("credential"))
 
 	f.start("--upstream", server.URL, "--upstream-auth-file", f.file("credential"), "--log-level", "debug")
@@ -232,7 +232,7 @@ func TestGateErasePromptsIfOrphansCannotBeListed(t *testing.T) {
 		proxy.Set(faultproxy.Rule{Fault: shortened, Skip: listing})
 		code, output := f.try(erase)
 		sent, _ := proxy.Clear()
-		if code != cli.ExitUsage || !strings.Contains(output, "--yes") || len(sent) != listing+1 {
+		if code != program.ExitUsage || !strings.Contains(output, "--yes") || len(sent) != listing+1 {
 			t.Errorf("exit code %d after %v, %s: expected a prompt before the erase", code, sent, output)
 		}
 	})

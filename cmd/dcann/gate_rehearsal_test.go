@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 )
 
 // A rehearsal restores a backup into a scratch directory. The provider can copy a damaged file back from there.
@@ -16,7 +16,7 @@ func TestGateRehearsalRecoversDamagedFile(t *testing.T) {
 		c := f.onboardAlice("") // without an invitation; stores "hello" in a.txt
 		good := f.file("good")
 		revoked := c.mustDepositGrant()
-		f.expectGate(cli.ExitOK, "verified", "backup", "--to", good)
+		f.expectGate(program.ExitOK, "verified", "backup", "--to", good)
 		_, err := c.Revoke(t.Context(), revoked)
 		f.check(err)
 
@@ -24,25 +24,25 @@ func TestGateRehearsalRecoversDamagedFile(t *testing.T) {
 		blobs, _ := filepath.Glob(f.dataFile("files/?/*"))
 		blob := filepath.Base(blobs[0])
 		writeText(t, blobs[0], "hallo")
-		f.expectGate(cli.ExitOK, blob, "file", "damaged", "--scrub")
-		f.expectGate(cli.ExitRefused, "no good copy", "backup", "--to", f.file("bad"))
+		f.expectGate(program.ExitOK, blob, "file", "damaged", "--scrub")
+		f.expectGate(program.ExitRefused, "no good copy", "backup", "--to", f.file("bad"))
 
 		// A rehearsal reports the damage in the bad backup, and cannot be combined with --migrate.
-		f.expectGate(cli.ExitRefused, "damaged files: 1", "restore", "--rehearse", f.file("first"), f.file("bad"))
-		f.expectGate(cli.ExitUsage, "leave out --migrate", "restore", "--rehearse", f.file("scratch"), "--migrate", good)
+		f.expectGate(program.ExitRefused, "damaged files: 1", "restore", "--rehearse", f.file("first"), f.file("bad"))
+		f.expectGate(program.ExitUsage, "leave out --migrate", "restore", "--rehearse", f.file("scratch"), "--migrate", good)
 
 		// A rehearsal must not touch the real store or bucket, so it ignores even malformed settings for them.
-		f.expectGate(cli.ExitOK, "customers: 1; damaged files: 0; damaged rows: 0; later revocations replayed: 1",
+		f.expectGate(program.ExitOK, "customers: 1; damaged files: 0; damaged rows: 0; later revocations replayed: 1",
 			"restore", "--rehearse", f.file("scratch"), "--store", "malformed", "--bucket", "malformed", good)
 
 		// No gate may start on the scratch directory.
-		f.expectGate(cli.ExitRefused, "is from a rehearsal",
+		f.expectGate(program.ExitRefused, "is from a rehearsal",
 			"--data", f.file("scratch"), "--revocations", f.file("other"), "--ready-file", f.file("other-ready"))
 		f.mustRun("gate", "restore", "--rehearse", f.file("without-settings"), good)
 
 		// Moving the good copy into place repairs the gate.
 		f.check(os.Rename(filepath.Join(f.file("scratch"), "files", blob[:1], blob), blobs[0]))
-		f.expectGate(cli.ExitOK, "no damaged files", "file", "damaged", "--scrub")
+		f.expectGate(program.ExitOK, "no damaged files", "file", "damaged", "--scrub")
 		c.expectShopRead(c.mustDepositGrant(), "") // no refusal: the read succeeds
 	})
 }

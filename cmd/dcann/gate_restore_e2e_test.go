@@ -13,8 +13,8 @@ import (
 
 	"filippo.io/age"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/plumbing/lastbackup"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/testkit/storagetest"
 	"github.com/dcann/dcann/registry/grant"
 )
@@ -33,7 +33,7 @@ func TestGateIsRestoredFromBucketAlone(t *testing.T) {
 	kept := c.mustDepositGrant()
 	revoked := c.mustDepositGrant()
 
-	f.expectGate(cli.ExitRefused, "does not exist", "backup", "--journal", "--dir", "s3://missing/gate")
+	f.expectGate(program.ExitRefused, "does not exist", "backup", "--journal", "--dir", "s3://missing/gate")
 	if f.journalIsBackedUp() {
 		t.Error("the metric has moved, although the bucket has nothing")
 	}
@@ -63,7 +63,7 @@ func TestGateIsRestoredFromBucketAlone(t *testing.T) {
 
 	storagetest.LimitCredentials(t, endpoint, `{"Effect":"Allow","Action":["s3:*"],"Resource":["arn:aws:s3:::*"]},
 		{"Effect":"Deny","Action":["s3:GetObject"],"Resource":["arn:aws:s3:::vault/gate/changes-*"]}`)
-	f.expectGate(cli.ExitRefused, "s3:GetObject", "restore", "--identity", f.file("backup-key.txt"), "--data", f.file("other"))
+	f.expectGate(program.ExitRefused, "s3:GetObject", "restore", "--identity", f.file("backup-key.txt"), "--data", f.file("other"))
 }
 
 // backUpToBucket adds a destination to the gate's settings, and writes backup-key.txt.

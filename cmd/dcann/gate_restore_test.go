@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry/grant"
 )
 
@@ -37,7 +37,7 @@ func TestGateRestoreChoosesFromDirectory(t *testing.T) {
 		restore := func(text string, args ...string) {
 			t.Helper()
 			f.check(os.Remove(f.dataFile("gate.db"))) // as the warning of a pause advises
-			f.expectGate(cli.ExitOK, text, append([]string{"restore", "-o", "json"}, args...)...)
+			f.expectGate(program.ExitOK, text, append([]string{"restore", "-o", "json"}, args...)...)
 		}
 		f.check(os.RemoveAll(f.dataFile("files")))
 		restore(`"paused": 0`, dir) // with the live journal
@@ -77,20 +77,20 @@ func TestGateRestoreExplainsDoubtfulFiles(t *testing.T) {
 		backup := f.mustRun("backup", "list", "--newest", dir)
 		f.backUpTo(dir, "verified", "--without-files")
 		f.stop(os.Interrupt)
-		f.expectGate(cli.ExitOK, "is passed over, because it lacks the content of files", "restore", "--plan", dir)
+		f.expectGate(program.ExitOK, "is passed over, because it lacks the content of files", "restore", "--plan", dir)
 
 		// This directory has no pieces, but a backup with the mark of damage, and a plain copy of the journal.
 		f.check(os.Mkdir(f.file("offsite"), 0o700))
 		damaged := strings.Replace(filepath.Base(backup), ".backup", ".damaged.backup", 1)
 		f.check(os.Link(backup, f.file("offsite/"+damaged)))
 		f.copyFile("revocations", "offsite/journal-20000101T000000Z")
-		f.expectGate(cli.ExitOK, "some files were damaged when this backup was made", "restore", "--plan", f.file("offsite"))
+		f.expectGate(program.ExitOK, "some files were damaged when this backup was made", "restore", "--plan", f.file("offsite"))
 
 		f.check(os.Remove(f.file("revocations")))
-		f.expectGate(cli.ExitOK, "does not pick the plain copy", "restore", "--plan", f.file("offsite"))
+		f.expectGate(program.ExitOK, "does not pick the plain copy", "restore", "--plan", f.file("offsite"))
 
 		f.copyFile("older", "revocations")
-		f.expectGate(cli.ExitOK, "at the backup, so it counts as missing", "restore", "--data", f.file("restored"), backup)
+		f.expectGate(program.ExitOK, "at the backup, so it counts as missing", "restore", "--data", f.file("restored"), backup)
 	})
 }
 
@@ -111,11 +111,11 @@ func TestGateTimelinesDoNotOverlapAfterQuickRestore(t *testing.T) {
 		f.backUpTo(dir, "-piece-", "--journal")
 
 		f.check(os.RemoveAll(f.file("data")))
-		f.expectGate(cli.ExitOK, "restored", "restore", dir)
+		f.expectGate(program.ExitOK, "restored", "restore", dir)
 		f.start()
-		f.expectGate(cli.ExitOK, "verified", "backup", "--dir", dir, "--min-free", "0")
+		f.expectGate(program.ExitOK, "verified", "backup", "--dir", dir, "--min-free", "0")
 
-		f.expectGate(cli.ExitOK, "this is the latest timeline", "restore", "--plan", dir)
+		f.expectGate(program.ExitOK, "this is the latest timeline", "restore", "--plan", dir)
 	})
 }
 
@@ -144,7 +144,7 @@ func TestGateRestoreChoosesLastOfQuickBackups(t *testing.T) {
 func (f *gateFixture) backUpTo(dir, text string, flags ...string) {
 	f.t.Helper()
 	time.Sleep(time.Second)
-	f.expectGate(cli.ExitOK, text, append([]string{"backup", "--dir", dir, "--min-free", "0", "--retry", "0s"}, flags...)...)
+	f.expectGate(program.ExitOK, text, append([]string{"backup", "--dir", dir, "--min-free", "0", "--retry", "0s"}, flags...)...)
 }
 
 func (f *gateFixture) copyFile(from, to string) {
@@ -171,7 +171,7 @@ func TestGateRestoreIgnoresStoppedDrill(t *testing.T) {
 		f.copyFile("revocations.origin", "copied.origin")
 		data := "--data=" + f.file("drill")
 		journal := "--revocations=" + f.file("copied")
-		f.expectGate(cli.ExitOK, "restored", "restore", data, journal, dir)
+		f.expectGate(program.ExitOK, "restored", "restore", data, journal, dir)
 		f.start(data, journal)
 		f.backUpTo(dir, "-whole-", "--journal", journal)
 		time.Sleep(3 * time.Second) // a gate refuses sign-ins from the moment of its restore
@@ -184,10 +184,10 @@ func TestGateRestoreIgnoresStoppedDrill(t *testing.T) {
 		f.stop(os.Interrupt)
 		f.backUpTo(dir, "-piece-", "--journal", journal)
 
-		refusal := f.expectGate(cli.ExitRefused, "If that was a drill", "restore", "--plan", dir)
+		refusal := f.expectGate(program.ExitRefused, "If that was a drill", "restore", "--plan", dir)
 		flags := strings.Fields(refusal[strings.LastIndex(refusal, "--timeline"):])
-		f.expectGate(cli.ExitOK, "revocations replayed: 0", "restore", "--data", f.file("without"), "--timeline", flags[1], dir)
-		f.expectGate(cli.ExitOK, "revocations replayed: 1", "restore", "--data", f.file("with"), "--timeline", flags[1],
+		f.expectGate(program.ExitOK, "revocations replayed: 0", "restore", "--data", f.file("without"), "--timeline", flags[1], dir)
+		f.expectGate(program.ExitOK, "revocations replayed: 1", "restore", "--data", f.file("with"), "--timeline", flags[1],
 			"--replay", strings.Trim(flags[3], "'"), dir)
 	})
 }
@@ -222,9 +222,9 @@ func TestGateRestoreAfterSnapshotOfBothDisks(t *testing.T) {
 		f.backUpTo(dir, "revoked grants may work now", "--keep", "1")
 		f.stop(os.Interrupt)
 
-		f.expectGate(cli.ExitOK, "all grants will be paused", "restore", "--plan", dir)
-		f.expectGate(cli.ExitOK, "1 grants are paused", "restore", "--data", f.file("paused"), dir)
-		f.expectGate(cli.ExitOK, `"paused": 0`, "restore", "--data", f.file("new"), "--accept-journal-copy", copied, "-o", "json", dir)
+		f.expectGate(program.ExitOK, "all grants will be paused", "restore", "--plan", dir)
+		f.expectGate(program.ExitOK, "1 grants are paused", "restore", "--data", f.file("paused"), dir)
+		f.expectGate(program.ExitOK, `"paused": 0`, "restore", "--data", f.file("new"), "--accept-journal-copy", copied, "-o", "json", dir)
 		f.start("--data", f.file("new"))
 		time.Sleep(3 * time.Second) // a gate refuses sign-ins from the moment of its restore
 		c.expectShopRead(revived, grant.Revoked)
@@ -259,7 +259,7 @@ func TestGateRestoreChecksNamedPlainCopy(t *testing.T) {
 		restore := func(plainCopy, text string, args ...string) {
 			t.Helper()
 			f.check(os.RemoveAll(f.file("data")))
-			f.expectGate(cli.ExitOK, text, append([]string{"restore", "-o", "json", "--replay", f.file(plainCopy)}, args...)...)
+			f.expectGate(program.ExitOK, text, append([]string{"restore", "-o", "json", "--replay", f.file(plainCopy)}, args...)...)
 		}
 		restore(frozen, `"paused": 0`, backup) // with the live journal
 

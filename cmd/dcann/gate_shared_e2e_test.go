@@ -8,7 +8,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/testkit/storagetest"
 	"github.com/dcann/dcann/registry/grant"
 )
@@ -24,20 +24,20 @@ func TestGateMovesToSharedStores(t *testing.T) {
 
 	f := newGateFixture(t, "")                           // with the default data directory
 	for _, server := range []string{"store", "bucket"} { // the restore below needs an empty database, so this leaves no row
-		f.expectGate(cli.ExitOK, `"server": "`+server+`"`, append([]string{"check", "-o", "json"}, shared...)...)
+		f.expectGate(program.ExitOK, `"server": "`+server+`"`, append([]string{"check", "-o", "json"}, shared...)...)
 	}
 
 	// Back up a gate on local stores, with one file and one grant.
 	f.start()
 	c := f.onboardAlice("") // without an invitation; stores "hello" in a.txt
 	name := c.mustDepositGrant()
-	f.expectGate(cli.ExitOK, "verified", "backup", "--to", f.file("backup"))
+	f.expectGate(program.ExitOK, "verified", "backup", "--to", f.file("backup"))
 	f.stop(syscall.SIGTERM)
 
 	// The shared stores are refused while the local database has data.
-	f.expectGate(cli.ExitUsage, "gate.db has some", shared...)
+	f.expectGate(program.ExitUsage, "gate.db has some", shared...)
 	f.check(os.RemoveAll(f.file("data")))
-	f.expectGate(cli.ExitOK, "restored", append([]string{"restore", f.file("backup")}, shared...)...)
+	f.expectGate(program.ExitOK, "restored", append([]string{"restore", f.file("backup")}, shared...)...)
 
 	// Start the first of two gates, the "sibling". Clients talk to the gate whose addresses are in f.ready.
 	f.start(append(shared, "--data", f.file("sibling"), "--revocations", f.file("sibling.revocations"), "--admin", "off")...)
@@ -49,7 +49,7 @@ func TestGateMovesToSharedStores(t *testing.T) {
 
 	// A revocation at one gate must take effect at the other.
 	f.start(shared...)
-	f.expectGate(cli.ExitOK, "with the content of files", "backup", "--to", f.file("second"))
+	f.expectGate(program.ExitOK, "with the content of files", "backup", "--to", f.file("second"))
 	_, err = c.Revoke(t.Context(), name)
 	f.check(err)
 	f.ready.Store(sibling)
@@ -58,7 +58,7 @@ func TestGateMovesToSharedStores(t *testing.T) {
 	}
 
 	// A restore with the sibling's journal, which lacks the revocation, pauses the grant.
-	f.expectGate(cli.ExitOK, `"paused": 1`, "restore", "--data", f.file("third"), "--revocations", f.file("sibling.revocations"),
+	f.expectGate(program.ExitOK, `"paused": 1`, "restore", "--data", f.file("third"), "--revocations", f.file("sibling.revocations"),
 		"-o", "json", f.file("second"))
 	if strings.Contains(f.log(), storagetest.Password) {
 		t.Error("the gates' log contains the storage password")

@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 )
 
 // dcann health succeeds only if the server answers that it is ready, and prints that answer.
@@ -32,13 +32,13 @@ func TestHealth(t *testing.T) {
 			wantText string
 		}{
 			// A URL without a path means /readyz.
-			{server.URL, cli.ExitOK, "ok, but no witness"},
-			{server.URL + "/other", cli.ExitUnavailable, "no leader"},
+			{server.URL, program.ExitOK, "ok, but no witness"},
+			{server.URL + "/other", program.ExitUnavailable, "no leader"},
 			// Status 200 is not enough: this is a login page.
-			{server.URL + "/page", cli.ExitUnavailable, "Please log in"},
-			{server.URL + "/late --retry 1m", cli.ExitOK, "ok"},
+			{server.URL + "/page", program.ExitUnavailable, "Please log in"},
+			{server.URL + "/late --retry 1m", program.ExitOK, "ok"},
 			// An address without a scheme.
-			{strings.TrimPrefix(server.URL, "http://"), cli.ExitUsage, "expected the URL"},
+			{strings.TrimPrefix(server.URL, "http://"), program.ExitUsage, "expected the URL"},
 		} {
 			var out strings.Builder
 			code := run(t.Context(), append([]string{"health"}, strings.Fields(tt.args)...), strings.NewReader(""), &out, &out, nil)
@@ -68,21 +68,21 @@ func TestHealthOfAllNodes(t *testing.T) {
 		unready := answering(http.StatusServiceUnavailable, "no leader")
 		const dead = "http://127.0.0.1:1"
 
-		expectOutput(t, nil, "health "+good+","+warning+"/below/a/proxy,", cli.ExitOK,
+		expectOutput(t, nil, "health "+good+","+warning+"/below/a/proxy,", program.ExitOK,
 			`^URL +READY +DETAILS$`, "^"+good+" +yes +-$", "/proxy +yes +no witness; little disk$")
-		expectOutput(t, nil, "health -o json "+good+" "+warning, cli.ExitOK, `"warnings": \[\]`, `^ +"no witness",$`)
-		expectOutput(t, nil, "health", cli.ExitUsage, "expects the URL of a server")
-		expectOutput(t, nil, "health --registry "+good, cli.ExitOK, " +yes +-$")
+		expectOutput(t, nil, "health -o json "+good+" "+warning, program.ExitOK, `"warnings": \[\]`, `^ +"no witness",$`)
+		expectOutput(t, nil, "health", program.ExitUsage, "expects the URL of a server")
+		expectOutput(t, nil, "health --registry "+good, program.ExitOK, " +yes +-$")
 		for _, text := range []string{"ok, but one, but two", "ok\nwarning: one\nwarning: two"} {
-			expectOutput(t, nil, "health --registry "+answering(http.StatusOK, text), cli.ExitOK, " +yes +one; two$")
+			expectOutput(t, nil, "health --registry "+answering(http.StatusOK, text), program.ExitOK, " +yes +one; two$")
 		}
-		expectOutput(t, nil, "health "+good+",127.0.0.1:1", cli.ExitUsage, "expected the URL")
+		expectOutput(t, nil, "health "+good+",127.0.0.1:1", program.ExitUsage, "expected the URL")
 
 		withPassword := strings.Replace(good, "//", "//user:secret@", 1)
 		env := []string{"DCANN_REGISTRY=" + dead + ", " + withPassword + "," + unready}
 		var stdout, stderr strings.Builder
 		code := run(t.Context(), []string{"health"}, nil, &stdout, &stderr, env)
-		commandResult{t, code, stdout.String(), stderr.String()}.expect(cli.ExitUnavailable,
+		commandResult{t, code, stdout.String(), stderr.String()}.expect(program.ExitUnavailable,
 			"  no     connection refused\n", "  yes    -\n", `  no     it answers 503: "no leader"`, "not ready: 2 of 3 servers", "!secret")
 	})
 }

@@ -6,15 +6,15 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/help"
+	"github.com/dcann/dcann/internal/program"
 )
 
 // helpOf runs a command that must succeed, and returns its stdout.
 func helpOf(t *testing.T, args ...string) string {
 	t.Helper()
 	var stdout, stderr strings.Builder
-	if code := run(t.Context(), args, strings.NewReader(""), &stdout, &stderr, nil); code != cli.ExitOK {
+	if code := run(t.Context(), args, strings.NewReader(""), &stdout, &stderr, nil); code != program.ExitOK {
 		t.Fatalf("%q: exit code %d: %s", args, code, &stderr)
 	}
 	return stdout.String()

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry/vault"
 )
 
@@ -42,7 +42,7 @@ func TestVaultAddAdvisesRetryOnlyForTransientErrors(t *testing.T) {
 		} {
 			code, _, stderr := p.run(t.Context(),
 				append([]string{"vault", "add", "s", "--class", purchases, "--provider"}, c.flags...)...)
-			if code != cli.ExitUnavailable || !strings.Contains(stderr, c.wantText) ||
+			if code != program.ExitUnavailable || !strings.Contains(stderr, c.wantText) ||
 				strings.Contains(stderr, "safe to type") != c.retry {
 				t.Errorf("%q: exit code %d, %s: expected %q, and advice to retry: %v", c.flags, code, stderr, c.wantText, c.retry)
 			}
@@ -70,7 +70,7 @@ func TestVaultAddReportsMissingGate(t *testing.T) {
 				w.WriteHeader(status)
 			})
 			code, _, stderr := p.run(t.Context(), "vault", "add", "s", "--class", purchases, "--provider", plain.id)
-			if code != cli.ExitUnavailable || strings.Contains(stderr, "may run no gate") != mayHaveNoGate {
+			if code != program.ExitUnavailable || strings.Contains(stderr, "may run no gate") != mayHaveNoGate {
 				t.Errorf("status %d: exit code %d, %s: expected a word of the missing gate: %v", status, code, stderr, mayHaveNoGate)
 			}
 		}
@@ -94,7 +94,7 @@ func TestFailedWalletInitReportsMissingRecoverySheet(t *testing.T) {
 		defer noProofs.Close()
 
 		for range 2 {
-			p.expectExit(cli.ExitUnavailable, "no recovery sheet yet. Repeating the command writes it: dcann wallet init",
+			p.expectExit(program.ExitUnavailable, "no recovery sheet yet. Repeating the command writes it: dcann wallet init",
 				"wallet", "init", "--sheet", p.file("sheet"), "--registry", noProofs.URL)
 		}
 

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/testkit/faultproxy"
 	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/vault"
@@ -62,7 +62,7 @@ func (f *proxyFixture) tryWithClock(command string, a action, offset time.Durati
 	if command == "sign" { // it has no other clock to compare with
 		words = "this machine's clock says"
 	}
-	worked := got.code == cli.ExitOK && trial.done(got)
+	worked := got.code == program.ExitOK && trial.done(got)
 
 	// Beyond this offset, a fresh proof seems too old or too new.
 	stale := offset.Abs() > proof.MaxAge

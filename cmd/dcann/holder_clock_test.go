@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/wallet"
@@ -71,7 +71,7 @@ func TestWrongClockSignInAndRevocation(t *testing.T) {
 			correctable := clock.offset.Abs() < 5*time.Minute
 			signIn := d.signInAction(p)
 			if !correctable {
-				p.expectExit(cli.ExitRefused, clock.words, signIn.args...)
+				p.expectExit(program.ExitRefused, clock.words, signIn.args...)
 			} else if !signIn.tookEffect(p.mustRun(signIn.args...), "") {
 				t.Errorf("%s: the shop refuses the sign-in: expected it to be accepted", clock.words)
 			}
@@ -95,13 +95,13 @@ func TestWrongClockRevocationNeedsGateConfirmation(t *testing.T) {
 		p.clockOffset = 400 * 24 * time.Hour // the grant seems to have expired
 
 		v.intercept(badGateway)
-		p.expectExit(cli.ExitUnavailable, "NOT revoked", "grant", "revoke", "Corner Shop")
+		p.expectExit(program.ExitUnavailable, "NOT revoked", "grant", "revoke", "Corner Shop")
 		v.intercept(nil) // back to normal service
 
 		// The vault's proof is still verified: with another registry's trust file, nothing is revoked.
 		other, _ := devNode(t)
 		foreign := p.writeFile("foreign.txt", newPerson(t, other).mustRun("trust")+"\n")
-		p.expectExit(cli.ExitRefused, "trust file", "grant", "revoke", "--trust", foreign, "Corner Shop")
+		p.expectExit(program.ExitRefused, "trust file", "grant", "revoke", "--trust", foreign, "Corner Shop")
 		d.expectShopReads(g, "shoes")
 
 		p.mustRun("grant", "revoke", "Corner Shop")
@@ -135,7 +135,7 @@ func TestOfflineRevocationWithFastClockQueuesAllGrants(t *testing.T) {
 		p.clockOffset = 3 * 24 * time.Hour
 		offline.Store(true)
 		v.intercept(badGateway)
-		p.expectExit(cli.ExitUnavailable, string(short.name)+" is NOT revoked", "grant", "revoke", "Corner Shop")
+		p.expectExit(program.ExitUnavailable, string(short.name)+" is NOT revoked", "grant", "revoke", "Corner Shop")
 
 		// Back online, the next command sends both revocations.
 		p.clockOffset = 0
@@ -192,7 +192,7 @@ func TestBackdatedResponseDoesNotMakeStaleProofFresh(t *testing.T) {
 
 		for _, address := range []string{lagging, backdating} {
 			code, _, stderr := p.run(t.Context(), "vault", "get", "purchases/2026.json", "--registry", address)
-			refused := code == cli.ExitRefused && strings.Contains(stderr, " old: ")
+			refused := code == program.ExitRefused && strings.Contains(stderr, " old: ")
 			if !refused || strings.Contains(stderr, "clock") != (address == backdating) {
 				t.Errorf("backdated: %t: exit code %d, %s: expected a refusal of the old proof, which names the clock only if backdated",
 					address == backdating, code, stderr)
@@ -200,7 +200,7 @@ func TestBackdatedResponseDoesNotMakeStaleProofFresh(t *testing.T) {
 		}
 
 		// A revocation is still sent, although the proof is stale.
-		p.expectExit(cli.ExitUnavailable, "may be missing", "grant", "revoke", "Corner Shop", "--registry", lagging)
+		p.expectExit(program.ExitUnavailable, "may be missing", "grant", "revoke", "Corner Shop", "--registry", lagging)
 		d.expectShopReads(g, "revoked")
 	})
 }

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry/grant"
 )
 
@@ -31,14 +31,14 @@ func TestRevocationAfterExportEndsSuccessorGrant(t *testing.T) {
 		d.phone.mustRun("grant", "revoke", string(d.grant.name))
 
 		d.oldVault.intercept(badGateway)
-		d.phone.expectExit(cli.ExitRefused, "cannot be transferred: it is revoked", move...)
+		d.phone.expectExit(program.ExitRefused, "cannot be transferred: it is revoked", move...)
 
 		d.laptop.mustRun("strand", "remove", "--id", "purchases") // as advised for a silent vault
 		successor := d.moveAndGetSuccessor(d.laptop, move...)
 		d.expectShopReads(successor, "shoes")
 
 		d.oldVault.intercept(nil) // back to normal service
-		d.laptop.expectExit(cli.ExitOK, "so the grant that replaced it ends too", "grant", "list")
+		d.laptop.expectExit(program.ExitOK, "so the grant that replaced it ends too", "grant", "list")
 		d.expectShopReads(successor, "revoked")
 	})
 }
@@ -51,12 +51,12 @@ func TestRevokeAfterMoveFromCopy(t *testing.T) {
 		d.oldVault.intercept(badGateway)
 
 		// Only grants that --grant names are transferred.
-		d.laptop.expectExit(cli.ExitOK, "0 grants went along", d.moveFromCopyArgs(path)...)
+		d.laptop.expectExit(program.ExitOK, "0 grants went along", d.moveFromCopyArgs(path)...)
 		successor := d.moveAndGetSuccessor(d.laptop, d.moveFromCopyArgs(path, "--grant", "Corner Shop")...)
 
-		d.laptop.expectExit(cli.ExitOK, "keeps trying", "grant", "revoke", "Corner Shop")
+		d.laptop.expectExit(program.ExitOK, "keeps trying", "grant", "revoke", "Corner Shop")
 		d.expectShopReads(successor, "revoked")
-		d.laptop.expectExit(cli.ExitRefused, "cannot be transferred", d.moveFromCopyArgs(path, "--grant", string(d.grant.name))...)
+		d.laptop.expectExit(program.ExitRefused, "cannot be transferred", d.moveFromCopyArgs(path, "--grant", string(d.grant.name))...)
 
 		d.oldVault.intercept(nil)
 		d.laptop.expectGrants("revoked", "revoked")
@@ -100,7 +100,7 @@ func TestSecondMoveFromCopyRevivesNoGrant(t *testing.T) {
 
 		d.newVault.intercept(badGateway)
 		d.oldVault.intercept(nil)
-		d.laptop.expectExit(cli.ExitRefused, "had ended at your earlier vault", "strand", "move", "purchases", "--to", d.oldVault.id, "--yes",
+		d.laptop.expectExit(program.ExitRefused, "had ended at your earlier vault", "strand", "move", "purchases", "--to", d.oldVault.id, "--yes",
 			"--from-copy", d.laptop.file("copy.zip"), "--grant", string(successor.name))
 	})
 }
@@ -110,7 +110,7 @@ func TestUndeleteOfRemovedStrandRevivesNoGrant(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		d.oldVault.intercept(badGateway)
-		d.laptop.expectExit(cli.ExitUnavailable, "strand remove", "grant", "revoke", string(d.grant.name))
+		d.laptop.expectExit(program.ExitUnavailable, "strand remove", "grant", "revoke", string(d.grant.name))
 		d.laptop.mustRun("strand", "remove", "--id", "purchases")
 
 		d.oldVault.intercept(nil)
@@ -145,7 +145,7 @@ func TestIncompleteExportDoesNotReplaceCompleteOne(t *testing.T) {
 		d.tamperWithFiles(root, large, "L"+large[1:])
 		second.intercept(badGateway)
 		for _, named := range []string{"purchases/1-large is left out", "files of health are left out"} {
-			p.expectExit(cli.ExitUnavailable, named, "vault", "export", path)
+			p.expectExit(program.ExitUnavailable, named, "vault", "export", path)
 		}
 
 		incomplete, _ := filepath.Glob(filepath.Join(folder, "copy.2*"))
@@ -156,13 +156,13 @@ func TestIncompleteExportDoesNotReplaceCompleteOne(t *testing.T) {
 			t.Errorf("the worse copy has %d entries, and %q: expected 2, and boots", len(entries), entries["purchases/2026.json"])
 		}
 
-		p.expectExit(cli.ExitRefused, "copy may lack files of health", "strand", "move", "health", "--to", first.id, "--from-copy",
+		p.expectExit(program.ExitRefused, "copy may lack files of health", "strand", "move", "health", "--to", first.id, "--from-copy",
 			incomplete[0])
 
 		// The good export also stays after the holder has removed what could not be read.
 		p.mustRun("vault", "rm", "purchases/1-large")
 		p.mustRun("strand", "remove", "--id", "health")
-		p.expectExit(cli.ExitRefused, "since it has strand health", "vault", "export", path)
+		p.expectExit(program.ExitRefused, "since it has strand health", "vault", "export", path)
 		entries := d.unzip(path)
 		if entries["purchases/1-large"] != large || entries["health/pulse"] != "60" || len(entries) != 4 {
 			t.Errorf("the good copy has changed: it has %d entries: expected 4, with the original contents", len(entries))
@@ -186,7 +186,7 @@ func TestPassportCloseAbandonsNoFileOnTransientError(t *testing.T) {
 				}
 				backend.ServeHTTP(w, r)
 			})
-			d.phone.expectExit(cli.ExitUnavailable, "nothing is deleted", closeArgs...)
+			d.phone.expectExit(program.ExitUnavailable, "nothing is deleted", closeArgs...)
 		}
 
 		d.oldVault.intercept(nil)
@@ -208,7 +208,7 @@ func TestMoveFromDeactivatedProvider(t *testing.T) {
 
 		// The holder can still read, delete, revoke and move, but not upload.
 		d.phone.expectStdout("mine", "vault", "get", "purchases/kept")
-		d.phone.expectExit(cli.ExitRefused, "has closed its record", "vault", "put", "purchases", d.phone.writeFile("new", "secret"))
+		d.phone.expectExit(program.ExitRefused, "has closed its record", "vault", "put", "purchases", d.phone.writeFile("new", "secret"))
 		d.phone.mustRun("vault", "rm", "purchases/unwanted")
 		d.phone.mustRun("grant", "revoke", string(second.name))
 		d.phone.mustRun(d.moveArgs()...)
@@ -234,21 +234,21 @@ func TestCompanyFollowsMoveFromCopy(t *testing.T) {
 		good := d.export()
 
 		d.oldVault.intercept(badGateway)
-		d.laptop.expectExit(cli.ExitUnavailable, "add --from-copy FILE", d.moveArgs()...)
+		d.laptop.expectExit(program.ExitUnavailable, "add --from-copy FILE", d.moveArgs()...)
 
 		// Move from an export with one damaged file. A repeat names that file, and the command that the shop needs.
 		damaged := d.rezip(good, func(entries map[string]string) { entries["purchases/other"] = "0ther" })
 		successor := d.moveAndGetSuccessor(d.laptop, d.moveFromCopyArgs(damaged, "--abandon", "--grant", string(stored.Name))...)
 		for _, says := range []string{"purchases lacks these files of the exported copy: other. ", "dcann vault put purchases/NAME",
 			"dcann fetch successor --key FILE GRANT " + string(successor.name) + " " + d.newVault.id} {
-			d.laptop.expectExit(cli.ExitOK, says, d.moveFromCopyArgs(good)...)
+			d.laptop.expectExit(program.ExitOK, says, d.moveFromCopyArgs(good)...)
 		}
 
 		// The old vault cannot name the successor, so the shop has to enter it by hand.
 		unrelated := d.approve(d.laptop)
-		shop.expectExit(cli.ExitUsage, "NAME", d.fetchArgs("successor", file, "none", d.newVault.id)...)
-		shop.expectExit(cli.ExitRefused, "false-successor", d.fetchArgs("successor", file, string(unrelated.name), d.newVault.id)...)
-		shop.expectExit(cli.ExitUnavailable, "unreachable", d.fetchArgs("get", file, "2026.json")...)
+		shop.expectExit(program.ExitUsage, "NAME", d.fetchArgs("successor", file, "none", d.newVault.id)...)
+		shop.expectExit(program.ExitRefused, "false-successor", d.fetchArgs("successor", file, string(unrelated.name), d.newVault.id)...)
+		shop.expectExit(program.ExitUnavailable, "unreachable", d.fetchArgs("get", file, "2026.json")...)
 		for range 2 {
 			shop.mustRun(d.fetchArgs("successor", file, string(successor.name), d.newVault.id)...)
 		}
@@ -264,7 +264,7 @@ func TestRecoveryFromWipedVault(t *testing.T) {
 		wipe := func(v *testVault) {
 			d.newStores(v)
 			d.start(v)
-			d.laptop.expectExit(cli.ExitRefused, "may have lost your files", "vault", "put", "purchases", path)
+			d.laptop.expectExit(program.ExitRefused, "may have lost your files", "vault", "put", "purchases", path)
 		}
 		wipe(d.oldVault)
 		d.laptop.mustRun(d.moveFromCopyArgs(path)...)
@@ -286,20 +286,20 @@ func TestMoveFromInvalidCopyChangesNothing(t *testing.T) {
 		// Refused are another holder's export, a file that is no export, and an unknown company.
 		stranger := newPerson(t, d.address)
 		stranger.mustRun("wallet", "init")
-		stranger.expectExit(cli.ExitUsage, "a copy of another passport", d.moveFromCopyArgs(path)...)
-		stranger.expectExit(cli.ExitUsage, "not written over", "vault", "export", path)
-		d.laptop.expectExit(cli.ExitUsage, "not a ZIP file", d.moveFromCopyArgs(d.laptop.file("sheet"))...)
-		d.laptop.expectExit(cli.ExitRefused, "you have no grant", d.moveFromCopyArgs(path, "--grant", "Other Shop")...)
+		stranger.expectExit(program.ExitUsage, "a copy of another passport", d.moveFromCopyArgs(path)...)
+		stranger.expectExit(program.ExitUsage, "not written over", "vault", "export", path)
+		d.laptop.expectExit(program.ExitUsage, "not a ZIP file", d.moveFromCopyArgs(d.laptop.file("sheet"))...)
+		d.laptop.expectExit(program.ExitRefused, "you have no grant", d.moveFromCopyArgs(path, "--grant", "Other Shop")...)
 
 		// So is an export in which the grant's file has a wrong signature, or a stored file has changed.
-		d.laptop.expectExit(cli.ExitRefused, "of the copy is damaged", d.moveFromCopyArgs(d.rezip(path, func(entries map[string]string) {
+		d.laptop.expectExit(program.ExitRefused, "of the copy is damaged", d.moveFromCopyArgs(d.rezip(path, func(entries map[string]string) {
 			name := "dcann.copy/grants/" + string(d.grant.name) + ".json"
 			signature := regexp.MustCompile(`\.[\w-]{86}"`).FindAllString(entries[name], 2)
 			entries[name] = strings.Replace(entries[name], signature[0], signature[1], 1)
 		}))...)
 
 		damaged := d.rezip(path, func(entries map[string]string) { entries["purchases/other"] = "0ther" })
-		d.laptop.expectExit(cli.ExitRefused, "damaged or absent in the copy: other. Nothing has changed",
+		d.laptop.expectExit(program.ExitRefused, "damaged or absent in the copy: other. Nothing has changed",
 			d.moveFromCopyArgs(damaged)...)
 		d.expectPlaces(d.newVault, 0)
 
@@ -309,11 +309,11 @@ func TestMoveFromInvalidCopyChangesNothing(t *testing.T) {
 			d.tamperWithFiles(root, "shoes", "sh0es")
 			backend.ServeHTTP(w, r)
 		})
-		d.laptop.expectExit(cli.ExitRefused, "does not keep this file", d.moveFromCopyArgs(damaged, "--abandon")...)
+		d.laptop.expectExit(program.ExitRefused, "does not keep this file", d.moveFromCopyArgs(damaged, "--abandon")...)
 		d.laptop.expectStdoutContains("Old Vault", "vault", "ls")
 
 		d.newVault.intercept(nil)
-		d.laptop.expectExit(cli.ExitOK, "the file from the copy is saved as 2026.json.conflict-",
+		d.laptop.expectExit(program.ExitOK, "the file from the copy is saved as 2026.json.conflict-",
 			d.moveFromCopyArgs(damaged, "--abandon")...)
 	})
 }

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
@@ -72,7 +72,7 @@ func (d *twoDevices) moveAndGetSuccessor(p *person, args ...string) grantRef {
 	d.t.Helper()
 	code, _, output := p.run(d.t.Context(), args...)
 	name := regexp.MustCompile(`Corner Shop cannot discover .* Tell the company to use grant (\w+) at`).FindStringSubmatch(output)
-	if code != cli.ExitOK || name == nil {
+	if code != program.ExitOK || name == nil {
 		d.t.Fatalf("move from a copy: exit code %d, %s: expected success, and the name of a successor", code, output)
 	}
 	return grantRef{registry.ID(d.newVault.id), grant.Name(name[1])}
@@ -110,7 +110,7 @@ func TestMoveFromCopyWhileOldVaultIsDown(t *testing.T) {
 		d.phone.mustRun("vault", "rm", "purchases/a:b/CON")
 		successor := d.moveAndGetSuccessor(d.phone, move...)
 		d.expectShopReads(successor, "shoes")
-		d.phone.expectExit(cli.ExitRefused, "no such file", "vault", "get", "purchases/a:b/CON") // the repeat has stored nothing
+		d.phone.expectExit(program.ExitRefused, "no such file", "vault", "get", "purchases/a:b/CON") // the repeat has stored nothing
 
 		d.phone.mustRun("vault", "undelete", "purchases/a:b/CON")
 
@@ -118,7 +118,7 @@ func TestMoveFromCopyWhileOldVaultIsDown(t *testing.T) {
 		d.phone.expectStdoutContains("2001-09-09T01:46:40Z", "vault", "ls", "purchases/a:b")
 		d.phone.expectStdoutContains(" read ", "receipts")
 		for _, p := range []*person{d.phone, d.laptop} {
-			p.expectExit(cli.ExitOK, "Old Vault could not be checked. They have not ended yet", "grant", "list")
+			p.expectExit(program.ExitOK, "Old Vault could not be checked. They have not ended yet", "grant", "list")
 			p.expectGrants("live", "strand-gone", "strand-gone")
 		}
 
@@ -130,7 +130,7 @@ func TestMoveFromCopyWhileOldVaultIsDown(t *testing.T) {
 		d.phone.mustRun("vault", "rm", "purchases/a:b/CON")
 		d.phone.mustRun(append(d.moveArgs(), "--finish")...)
 		d.phone.expectStdout("later", "vault", "get", "purchases/later")
-		d.phone.expectExit(cli.ExitRefused, "no such file", "vault", "get", "purchases/a:b/CON")
+		d.phone.expectExit(program.ExitRefused, "no such file", "vault", "get", "purchases/a:b/CON")
 	})
 }
 
@@ -144,9 +144,9 @@ func TestPassportCloseExportsAndDeletesAllPlaces(t *testing.T) {
 		closeArgs := []string{"passport", "close", "--out", path, "--yes"}
 
 		// Closing needs --yes, which is cut off here, and an answer from every vault.
-		d.phone.expectExit(cli.ExitUsage, "It deletes purchases at Next Vault", closeArgs[:4]...)
+		d.phone.expectExit(program.ExitUsage, "It deletes purchases at Next Vault", closeArgs[:4]...)
 		d.newVault.intercept(badGateway)
-		d.phone.expectExit(cli.ExitUnavailable, "Next Vault may still have your files", closeArgs...)
+		d.phone.expectExit(program.ExitUnavailable, "Next Vault may still have your files", closeArgs...)
 		d.expectShopReads(d.grant, "shoes")
 		d.newVault.intercept(nil)
 
@@ -155,7 +155,7 @@ func TestPassportCloseExportsAndDeletesAllPlaces(t *testing.T) {
 			d.laptop.mustRun("vault", "add", "purchases", "--class", purchases) // ends the freeze
 			d.laptop.upload("purchases/late", "late")
 		})
-		d.phone.expectExit(cli.ExitUnavailable, "purchases/late has changed since the copy", closeArgs...)
+		d.phone.expectExit(program.ExitUnavailable, "purchases/late has changed since the copy", closeArgs...)
 
 		// It can be retried after each lost response.
 		d.oldVault.intercept(dropEachResponseOnce())
@@ -164,7 +164,7 @@ func TestPassportCloseExportsAndDeletesAllPlaces(t *testing.T) {
 		d.phone.expectStdoutContains("deactivated", "passport", "show")
 		d.phone.expectStdoutContains("closed", "wallet", "show")
 		for _, command := range []string{"vault ls", "vault ls purchases", "grant list", "receipts"} {
-			d.laptop.expectExit(cli.ExitRefused, "your passport is closed", strings.Fields(command)...)
+			d.laptop.expectExit(program.ExitRefused, "your passport is closed", strings.Fields(command)...)
 		}
 		if left := d.countPlaces(d.oldVault) + d.countPlaces(d.newVault); left != 0 {
 			t.Errorf("the vaults have %d places: expected 0", left)

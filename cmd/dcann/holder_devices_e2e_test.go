@@ -13,7 +13,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry/vault"
 )
 
@@ -30,11 +30,11 @@ func TestNoSuccessorOutlivesARevocation(t *testing.T) {
 	for name, scenario := range map[string]func(*twoDevices){
 		"phone revokes during a move": func(d *twoDevices) {
 			d.beforeDeposit(d.newVault, "grant", "revoke", string(d.grant.name))
-			d.laptop.expectExit(cli.ExitOK, "0 grants went along", d.moveArgs()...)
+			d.laptop.expectExit(program.ExitOK, "0 grants went along", d.moveArgs()...)
 		},
 		"phone revokes during a renewal": func(d *twoDevices) {
 			d.beforeDeposit(d.oldVault, "grant", "revoke", string(d.grant.name))
-			d.laptop.expectExit(cli.ExitRefused, "was not reissued", "grant", "renew", "--yes", "--days", "30", string(d.grant.name))
+			d.laptop.expectExit(program.ExitRefused, "was not reissued", "grant", "renew", "--yes", "--days", "30", string(d.grant.name))
 		},
 		"phone revokes while a move is interrupted": func(d *twoDevices) {
 			d.interruptAfterDeposit(d.moveArgs()...)
@@ -49,7 +49,7 @@ func TestNoSuccessorOutlivesARevocation(t *testing.T) {
 			d.oldVault.intercept(badGateway)
 			d.phone.mustRun("grant", "revoke", successor)
 			d.oldVault.intercept(nil)
-			d.laptop.expectExit(cli.ExitOK, "0 grants went along", d.moveArgs()...)
+			d.laptop.expectExit(program.ExitOK, "0 grants went along", d.moveArgs()...)
 		},
 		"phone revokes the successor of an interrupted renewal": func(d *twoDevices) {
 			d.interruptAfterDeposit("grant", "renew", "--yes", "--days", "30", string(d.grant.name))
@@ -72,7 +72,7 @@ func TestTwoDevicesRenewAtOnce(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		d.beforeDeposit(d.oldVault, "grant", "renew", "--yes", "--days", "7", string(d.grant.name))
-		d.laptop.expectExit(cli.ExitRefused, "was not reissued", "grant", "renew", "--yes", "--days", "30", string(d.grant.name))
+		d.laptop.expectExit(program.ExitRefused, "was not reissued", "grant", "renew", "--yes", "--days", "30", string(d.grant.name))
 		d.laptop.expectGrants("live", "replaced", "revoked")
 		d.expectShopReads(d.grant, "shoes")
 	})
@@ -89,7 +89,7 @@ func TestCommandsFailIfStrandListIsUnavailable(t *testing.T) {
 		d.phone.interceptPosts(badGateway) // private strands are read with a POST
 		for _, args := range [][]string{{"vault", "ls"}, {"vault", "ls", "purchases"}, {"grant", "list"},
 			{"grant", "revoke", "Corner Shop"}, {"vault", "rm", "purchases", "--yes"}} {
-			d.phone.expectExit(cli.ExitUnavailable, "from your other devices may be missing", args...)
+			d.phone.expectExit(program.ExitUnavailable, "from your other devices may be missing", args...)
 		}
 		d.phone.interceptPosts(nil)
 		d.phone.expectGrants("live", "replaced", "revoked")
@@ -123,14 +123,14 @@ func TestWalletRepeatsRevocationsThatVaultLost(t *testing.T) {
 			alive(w, r, backend)
 		})
 
-		d.phone.expectExit(cli.ExitOK, "This wallet has ended the grant again", "grant", "list")
+		d.phone.expectExit(program.ExitOK, "This wallet has ended the grant again", "grant", "list")
 		want := []string{string(d.grant.name) + "false", string(renewed.name) + "true"}
 		slices.Sort(ended)
 		if !slices.Equal(ended, slices.Sorted(slices.Values(want))) {
 			t.Errorf("the vault was asked to end %v: expected %v", ended, want)
 		}
 
-		d.phone.expectExit(cli.ExitOK, "between 2026-03-01T10:00:00Z and 2026-03-01T11:00:00Z may be lost", "grant", "list")
+		d.phone.expectExit(program.ExitOK, "between 2026-03-01T10:00:00Z and 2026-03-01T11:00:00Z may be lost", "grant", "list")
 		d.expectShopReads(renewed, "shoes")
 		d.expectShopReads(untouched, "shoes")
 	})
@@ -167,7 +167,7 @@ func (d *twoDevices) beforeDeposit(v *testVault, args ...string) {
 		if r.Method == http.MethodPost && r.URL.Path == "/"+vault.PathGrants {
 			once.Do(func() {
 				v.intercept(nil)
-				d.phone.expectExit(cli.ExitOK, "", args...)
+				d.phone.expectExit(program.ExitOK, "", args...)
 			})
 		}
 		backend.ServeHTTP(w, r)

@@ -6,7 +6,7 @@ import (
 	"net/http/httptest"
 	"testing"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 )
 
 // twoDevices is a holder with a laptop and a phone, two vaults, and one grant at the first.
@@ -44,7 +44,7 @@ func (d *twoDevices) interruptAfterDeposit(args ...string) {
 		}
 		backend.ServeHTTP(w, r)
 	})
-	d.laptop.expectExit(cli.ExitUnavailable, "To end both: dcann grant revoke "+string(d.grant.name), args...)
+	d.laptop.expectExit(program.ExitUnavailable, "To end both: dcann grant revoke "+string(d.grant.name), args...)
 	d.oldVault.intercept(nil) // back to normal service
 }
 
@@ -55,7 +55,7 @@ func (d *twoDevices) afterStrandsAreRead(args ...string) {
 		answer := httptest.NewRecorder()
 		backend.ServeHTTP(answer, r)
 		d.laptop.interceptPosts(nil)
-		d.phone.expectExit(cli.ExitOK, "", args...)
+		d.phone.expectExit(program.ExitOK, "", args...)
 		maps.Copy(w.Header(), answer.Header())
 		_, _ = answer.Body.WriteTo(w)
 	})
@@ -72,12 +72,12 @@ func TestTwoDevicesChangeAStrandAtOnce(t *testing.T) {
 
 		// Conflicting changes are refused.
 		d.afterStrandsAreRead("vault", "add", "notes", "--class", "Health")
-		d.laptop.expectExit(cli.ExitRefused, "another device has changed strand notes", "vault", "add", "notes", "--class", "Interest")
+		d.laptop.expectExit(program.ExitRefused, "another device has changed strand notes", "vault", "add", "notes", "--class", "Interest")
 		d.laptop.expectStdoutMatches(`\ASTRAND.*\nnotes .*Health\npurchases .*\z`, "vault", "ls")
 
 		// The laptop must not remove a strand that the phone has just moved.
 		d.afterStrandsAreRead("strand", "move", "notes", "--to", d.newVault.id, "--yes")
-		d.laptop.expectExit(cli.ExitRefused, "", "vault", "rm", "notes", "--yes")
+		d.laptop.expectExit(program.ExitRefused, "", "vault", "rm", "notes", "--yes")
 		d.laptop.expectStdoutMatches(`notes +Next Vault`, "vault", "ls")
 	})
 }

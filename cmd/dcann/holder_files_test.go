@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry/vault"
 )
 
@@ -35,7 +35,7 @@ func TestMoveRefusesToLoseUnlistedFiles(t *testing.T) {
 		})
 		second.intercept(badGatewayAt(http.MethodPut, vault.PathPlaces)) // the refusal comes before the new place
 
-		p.expectExit(cli.ExitRefused, "cannot list 2 of the files", "strand", "move", "purchases", "--to", second.id, "--yes")
+		p.expectExit(program.ExitRefused, "cannot list 2 of the files", "strand", "move", "purchases", "--to", second.id, "--yes")
 		p.expectStdoutContains("First Vault", "vault", "ls")
 		p.expectStdout("shoes", "vault", "get", "purchases/2026.json")
 	})
@@ -69,7 +69,7 @@ func TestStalledTransferTimesOut(t *testing.T) {
 			{"vault", "put", "purchases/2026.json", p.file("upload")},
 			{"strand", "move", "purchases", "--to", next.id, "--yes"},
 		} {
-			p.expectExit(cli.ExitUnavailable, "no data was transferred for 3s", append(args, "--timeout", "3s", "--retry", "1m")...)
+			p.expectExit(program.ExitUnavailable, "no data was transferred for 3s", append(args, "--timeout", "3s", "--retry", "1m")...)
 		}
 
 		if _, err := os.Stat(p.file("out")); err == nil {
@@ -93,7 +93,7 @@ func TestVaultAtPrivateAddressNeedsAllowPrivate(t *testing.T) {
 		v.intercept(func(http.ResponseWriter, *http.Request, http.Handler) {
 			t.Error("the vault was reached without the flag")
 		})
-		p.expectExit(cli.ExitUnavailable, "127.0.0.1", add...)
+		p.expectExit(program.ExitUnavailable, "127.0.0.1", add...)
 
 		v.intercept(nil) // back to normal service
 		p.mustRun(append(add, "--allow-private")...)

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry/vault"
 )
 
@@ -25,15 +25,15 @@ func TestFolderUploadAndDownload(t *testing.T) {
 		}
 
 		// A second upload sends only the changed file.
-		p.expectExit(cli.ExitOK, "stored 4 files; 0 unchanged", "vault", "put", "purchases", p.file("in"))
+		p.expectExit(program.ExitOK, "stored 4 files; 0 unchanged", "vault", "put", "purchases", p.file("in"))
 		p.writeFile("in/a.txt", "A")
-		p.expectExit(cli.ExitOK, "stored 1 file; 3 unchanged", "vault", "put", "purchases/in/", p.file("in")+"/.")
+		p.expectExit(program.ExitOK, "stored 1 file; 3 unchanged", "vault", "put", "purchases/in/", p.file("in")+"/.")
 
 		// A second download writes only the file that differs locally.
 		get := []string{"vault", "get", "purchases/in/", "--out", p.file("out")}
-		p.expectExit(cli.ExitOK, "wrote 4 files; 0 unchanged", get...)
+		p.expectExit(program.ExitOK, "wrote 4 files; 0 unchanged", get...)
 		p.writeFile("out/deep/b.txt", "x")
-		p.expectExit(cli.ExitOK, "wrote 1 file; 3 unchanged", get...)
+		p.expectExit(program.ExitOK, "wrote 1 file; 3 unchanged", get...)
 		files["a.txt"] = "A"
 		for name, want := range files {
 			if got, err := os.ReadFile(p.file("out/" + name)); err != nil || string(got) != want {
@@ -41,14 +41,14 @@ func TestFolderUploadAndDownload(t *testing.T) {
 			}
 		}
 
-		p.expectExit(cli.ExitRefused, "is a folder", "vault", "get", "purchases/in")
-		p.expectExit(cli.ExitRefused, "has no folder", "vault", "get", "purchases/i/", "--out", p.file("none"))
+		p.expectExit(program.ExitRefused, "is a folder", "vault", "get", "purchases/in")
+		p.expectExit(program.ExitRefused, "has no folder", "vault", "get", "purchases/i/", "--out", p.file("none"))
 
 		// A name with a control character and a symlink loop are left out. The new file is still stored.
 		p.writeFile("in/Icon\r", "")
 		p.writeFile("in/new", "new")
 		d.check(os.Symlink(p.file("in"), p.file("in/circle")))
-		p.expectExit(cli.ExitRefused, "2 files are left out", "vault", "put", "purchases", p.file("in"))
+		p.expectExit(program.ExitRefused, "2 files are left out", "vault", "put", "purchases", p.file("in"))
 		p.expectStdout("new", "vault", "get", "purchases/in/new")
 
 		// The download of a.txt has a wrong digest.
@@ -61,7 +61,7 @@ func TestFolderUploadAndDownload(t *testing.T) {
 			w.Header().Set(vault.HeaderDigest, vault.FormatDigest(make([]byte, 32)))
 			_, _ = io.WriteString(w, "A")
 		})
-		p.expectExit(cli.ExitRefused, "purchases/in/a.txt is left out", "vault", "get", "purchases", "--out", p.file("all"))
+		p.expectExit(program.ExitRefused, "purchases/in/a.txt is left out", "vault", "get", "purchases", "--out", p.file("all"))
 		if got, _ := filepath.Glob(p.file("all/in/*")); len(got) != 3 {
 			t.Errorf("the download has %v: expected deep, empty and new", got)
 		}
@@ -77,7 +77,7 @@ func TestWalletImportRejectsHugeFile(t *testing.T) {
 			if err := os.Truncate(p.writeFile("huge", start), 4<<30); err != nil {
 				t.Fatal(err)
 			}
-			p.expectExit(cli.ExitUsage, want, "wallet", "import", p.file("huge"))
+			p.expectExit(program.ExitUsage, want, "wallet", "import", p.file("huge"))
 		}
 	})
 }

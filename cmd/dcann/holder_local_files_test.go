@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/testkit"
 )
 
@@ -22,7 +22,7 @@ func TestVaultPutFailsIfNamedFileIsUnreadable(t *testing.T) {
 
 		put := []string{"vault", "put", "purchases", p.writeFile("a", "a"), p.writeFile("b", "b"), "-o", "json"}
 		p.mustRun(put...)
-		p.expectExit(cli.ExitOK, "stored purchases/a", put...)
+		p.expectExit(program.ExitOK, "stored purchases/a", put...)
 
 		// Replace the second file with a socket. The first must still be stored.
 		dir := testkit.SocketDir(t)
@@ -32,8 +32,8 @@ func TestVaultPutFailsIfNamedFileIsUnreadable(t *testing.T) {
 		defer socket.Close()
 
 		p.writeFile("a", "A")
-		if code, stdout, stderr := p.run(t.Context(), put...); code != cli.ExitUsage || stdout != "" {
-			t.Errorf("exit code %d, %q, %s: expected %d and no output", code, stdout, stderr, cli.ExitUsage)
+		if code, stdout, stderr := p.run(t.Context(), put...); code != program.ExitUsage || stdout != "" {
+			t.Errorf("exit code %d, %q, %s: expected %d and no output", code, stdout, stderr, program.ExitUsage)
 		}
 		p.expectStdout("A", "vault", "get", "purchases/a")
 	})
@@ -55,7 +55,7 @@ func TestFolderDownloadFollowsNoSymlink(t *testing.T) {
 		}
 
 		// All three uploads lead through a symlink, so only 2026.json is written. An empty content means no file.
-		p.expectExit(cli.ExitRefused, "3 files are left out", "vault", "get", "purchases", "--out", p.file("out"))
+		p.expectExit(program.ExitRefused, "3 files are left out", "vault", "get", "purchases", "--out", p.file("out"))
 		for name, want := range map[string]string{"elsewhere/notes": "hers", "elsewhere/new/file": "", "out/2026.json": "shoes"} {
 			if got, _ := os.ReadFile(p.file(name)); string(got) != want {
 				t.Errorf("%s has %q: expected %q", name, got, want)
@@ -77,11 +77,11 @@ func TestFolderDownloadOverwritesNoFileWithAnother(t *testing.T) {
 		code, _, stderr := p.run(t.Context(), "vault", "get", "purchases", "--out", p.file("out"))
 		other := map[string]string{"one": "two", "two": "one"}[textOf(p.file("out/one/a"))]
 		want := "cannot write " + p.file("out/"+other+"/a") + ": on this file system the name collides"
-		if code != cli.ExitRefused || !strings.Contains(stderr, want) {
-			t.Errorf("got exit code %d and %q, want %d and %q", code, stderr, cli.ExitRefused, want)
+		if code != program.ExitRefused || !strings.Contains(stderr, want) {
+			t.Errorf("got exit code %d and %q, want %d and %q", code, stderr, program.ExitRefused, want)
 		}
 
-		p.expectExit(cli.ExitRefused, "cannot write "+p.file("missing/a"), "vault", "get", "purchases/one/a", "--out", p.file("missing/a"))
+		p.expectExit(program.ExitRefused, "cannot write "+p.file("missing/a"), "vault", "get", "purchases/one/a", "--out", p.file("missing/a"))
 	})
 }
 

@@ -10,9 +10,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/holder"
 	"github.com/dcann/dcann/internal/holder/walletfile"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/registry/wire"
 	"github.com/dcann/dcann/resolver/gate"
@@ -64,11 +64,11 @@ func TestCancelOfMoveToDeadVaultUnfreezesStrand(t *testing.T) {
 			}
 			backend.ServeHTTP(w, r)
 		})
-		d.laptop.expectExit(cli.ExitUnavailable, "is read-only until", d.moveArgs()...)
+		d.laptop.expectExit(program.ExitUnavailable, "is read-only until", d.moveArgs()...)
 
 		d.oldVault.intercept(nil) // back to normal service
-		d.phone.expectExit(cli.ExitRefused, "is moving", "vault", "rm", "purchases/2026.json")
-		d.phone.expectExit(cli.ExitUnavailable, "--abandon", "strand", "move", "purchases", "--cancel")
+		d.phone.expectExit(program.ExitRefused, "is moving", "vault", "rm", "purchases/2026.json")
+		d.phone.expectExit(program.ExitUnavailable, "--abandon", "strand", "move", "purchases", "--cancel")
 		d.phone.upload("purchases/new", "new")
 		d.phone.mustRun("strand", "move", "purchases", "--cancel", "--abandon")
 		d.phone.expectStdout("", "strand", "move", "--list")
@@ -81,7 +81,7 @@ func TestMoveChecksQuotaAndKeepsModificationTimes(t *testing.T) {
 
 		// A quota of 4 bytes is too small for the 5 bytes of "shoes".
 		d.restartEmpty(d.newVault, func(c *gate.Config) { c.Limits.Bytes = 4 })
-		d.laptop.expectExit(cli.ExitRefused, "needs room for 1 files with 5 bytes", d.moveArgs()...)
+		d.laptop.expectExit(program.ExitRefused, "needs room for 1 files with 5 bytes", d.moveArgs()...)
 		d.laptop.expectStdout("", "strand", "move", "--list")
 
 		// With enough room the move succeeds. Unix time 1e9 is 2001-09-09T01:46:40Z.
@@ -107,7 +107,7 @@ func TestMoveVerifiesFilesBeforeSwapAndDeletion(t *testing.T) {
 			d.tamperWithFiles(root, "shoes", "sh0es")
 			backend.ServeHTTP(w, r)
 		})
-		d.laptop.expectExit(cli.ExitRefused, "purchases/2026.json: the vault Next Vault does not keep this file", d.moveArgs()...)
+		d.laptop.expectExit(program.ExitRefused, "purchases/2026.json: the vault Next Vault does not keep this file", d.moveArgs()...)
 		d.phone.expectStdoutContains("Old Vault", "vault", "ls")
 		d.phone.upload("purchases/new", "new")
 
@@ -131,8 +131,8 @@ func TestCancelOfUndoneMoveMergesNewVaultsFiles(t *testing.T) {
 		all := regexp.MustCompile(`\(operation (\w+)\)`).FindAllStringSubmatch(changes, -1)
 		p.mustRun("wallet", "recover", "--undo", all[len(all)-1][1], d.laptop.file("sheet"))
 
-		p.expectExit(cli.ExitOK, "Next Vault was undone", "vault", "undelete", "purchases")
-		p.expectExit(cli.ExitUsage, "purchases/new", "strand", "move", "purchases", "--cancel")
+		p.expectExit(program.ExitOK, "Next Vault was undone", "vault", "undelete", "purchases")
+		p.expectExit(program.ExitUsage, "purchases/new", "strand", "move", "purchases", "--cancel")
 		p.mustRun("strand", "move", "purchases", "--cancel", "--yes")
 
 		// The new vault's version of 2026.json is kept under a name with a part of its SHA-256 hash.
@@ -194,7 +194,7 @@ func TestUndeleteToTimeBeforeMove(t *testing.T) {
 		p.upload("purchases/2026.json", "thief")
 		p.mustRun("vault", "rm", "purchases/deleted")
 		for range 2 { // the second must not bring the thief's version back
-			p.expectExit(cli.ExitOK, "its oldest version", "vault", "undelete", "purchases", "--at", before)
+			p.expectExit(program.ExitOK, "its oldest version", "vault", "undelete", "purchases", "--at", before)
 			for name, want := range map[string]string{"2026.json": "shoes", "deleted": "hers", "untouched": "hers"} {
 				p.expectStdout(want, "vault", "get", "purchases/"+name)
 			}
@@ -203,8 +203,8 @@ func TestUndeleteToTimeBeforeMove(t *testing.T) {
 		// A file that did not exist at the given time is not brought back.
 		p.upload("purchases/planted", "thief")
 		p.mustRun("vault", "rm", "purchases/planted")
-		p.expectExit(cli.ExitOK, "purchases/planted was stored and deleted after", "vault", "undelete", "purchases", "--at", after)
-		p.expectExit(cli.ExitRefused, "no such file", "vault", "get", "purchases/planted")
+		p.expectExit(program.ExitOK, "purchases/planted was stored and deleted after", "vault", "undelete", "purchases", "--at", after)
+		p.expectExit(program.ExitRefused, "no such file", "vault", "get", "purchases/planted")
 	})
 }
 
@@ -218,10 +218,10 @@ func TestFailedMoveCanBeListedAndCancelled(t *testing.T) {
 			d.laptop.expectStdoutContains("copying", "strand", "move", "--list")
 			cancel = append(cancel, "--to", d.newVault.id, "--yes")
 		} else {
-			d.phone.expectExit(cli.ExitOK, "Next Vault is not finished", "vault", "ls", "purchases")
+			d.phone.expectExit(program.ExitOK, "Next Vault is not finished", "vault", "ls", "purchases")
 		}
 
-		d.phone.expectExit(cli.ExitOK, "cancelled 1 move", cancel...)
+		d.phone.expectExit(program.ExitOK, "cancelled 1 move", cancel...)
 		_, _, output := d.laptop.run(d.t.Context(), "vault", "ls", "purchases")
 		if output != "" && !d.oldVault.legacy.Load() {
 			d.t.Errorf("the laptop still says: %s: expected no warning", output)
@@ -240,7 +240,7 @@ func TestReceiptsSurviveRemovalOfLastStrand(t *testing.T) {
 		d.laptop.mustRun("vault", "rm", "purchases", "--yes")
 
 		// The receipts are for the grant, the read and the revocation. The shop pays 0.25 EUR for each access.
-		d.phone.expectExit(cli.ExitOK, "verified 3 receipts", "receipts")
+		d.phone.expectExit(program.ExitOK, "verified 3 receipts", "receipts")
 		d.oldVault.intercept(badGateway)
 		d.laptop.expectStdoutContains("0.25 EUR", "receipts")
 	})
@@ -266,7 +266,7 @@ func TestMoveMergesConcurrentChanges(t *testing.T) {
 			}
 			backend.ServeHTTP(w, r)
 		})
-		p.expectExit(cli.ExitUnavailable, "copy purchases/z", move...)
+		p.expectExit(program.ExitUnavailable, "copy purchases/z", move...)
 		p.mustRun("vault", "rm", "purchases/a-early")
 		second.intercept(nil)
 
@@ -283,14 +283,14 @@ func TestMoveMergesConcurrentChanges(t *testing.T) {
 			}
 			backend.ServeHTTP(w, r)
 		})
-		p.expectExit(cli.ExitUnavailable, "again", move...)
+		p.expectExit(program.ExitUnavailable, "again", move...)
 		first.intercept(nil)
 
 		// The laptop writes to the new place before it finishes the move.
 		p.mustRun("vault", "rm", "purchases/deleted")
 		p.upload("purchases/hers", "laptop")
 		p.upload("purchases/both", "laptop")
-		p.expectExit(cli.ExitOK, "purchases/both has changed at both vaults", move...)
+		p.expectExit(program.ExitOK, "purchases/both has changed at both vaults", move...)
 
 		// A change at one vault wins. For a change at both, the old vault's version is kept as a conflict file.
 		for name, want := range map[string]string{"2026.json": "phone", "new": "phone", "hers": "laptop", "both": "laptop",
@@ -315,7 +315,7 @@ func TestGrantsFollowTheirStrand(t *testing.T) {
 		// A strand cannot move while one of its grants also covers another strand.
 		p.mustRun("vault", "add", "returns", "--class", purchases)
 		both := d.approve(p)
-		p.expectExit(cli.ExitUsage, "also covers strand returns", "strand", "move", "purchases", "--to", other.id, "--yes")
+		p.expectExit(program.ExitUsage, "also covers strand returns", "strand", "move", "purchases", "--to", other.id, "--yes")
 		p.mustRun("grant", "revoke", string(both.name[:holder.ShortName]))
 
 		// A grant survives an interrupted edit of its strand, and can be renewed.
@@ -326,7 +326,7 @@ func TestGrantsFollowTheirStrand(t *testing.T) {
 			}
 			backend.ServeHTTP(w, r)
 		})
-		p.expectExit(cli.ExitUnavailable, "again", "strand", "edit", "purchases", "--tag", "shoes")
+		p.expectExit(program.ExitUnavailable, "again", "strand", "edit", "purchases", "--tag", "shoes")
 		p.interceptPosts(nil)
 		v.intercept(nil)
 		if strands := p.mustRun("vault", "ls", "-o", "json"); !strings.Contains(strands, `"shoes"`) {
@@ -340,7 +340,7 @@ func TestGrantsFollowTheirStrand(t *testing.T) {
 		d.expectShopReads(g, "shoes")
 
 		// An open grant, which is for anyone, needs a public strand.
-		p.expectExit(cli.ExitUsage, "is not public", "grant", "open", "--yes", "returns", "--licence", "https://licence.example/")
+		p.expectExit(program.ExitUsage, "is not public", "grant", "open", "--yes", "returns", "--licence", "https://licence.example/")
 		p.mustRun("strand", "edit", "returns", "--visibility", "public")
 		p.mustRun("grant", "open", "--yes", "returns", "--licence", "https://licence.example/")
 
@@ -349,8 +349,8 @@ func TestGrantsFollowTheirStrand(t *testing.T) {
 		p.expectGrants("live", "replaced", "revoked", "revoked")
 
 		v.intercept(badGateway)
-		p.expectExit(cli.ExitUnavailable, "NOT revoked", "grant", "revoke", "anyone")
-		p.expectExit(cli.ExitOK, "WARNING: the strand's grants are not revoked", "strand", "remove", "--id", "returns")
+		p.expectExit(program.ExitUnavailable, "NOT revoked", "grant", "revoke", "anyone")
+		p.expectExit(program.ExitOK, "WARNING: the strand's grants are not revoked", "strand", "remove", "--id", "returns")
 	})
 }
 
@@ -378,12 +378,12 @@ func TestUndeleteToPointInTime(t *testing.T) {
 		}
 		p.mustRun("vault", "rm", "purchases/deleted")
 
-		p.expectExit(cli.ExitUsage, "with its zone", "vault", "undelete", "purchases", "--at", "yesterday")
-		p.expectExit(cli.ExitOK, "purchases/planted was stored after", "vault", "undelete", "purchases", "--at", at)
-		p.expectExit(cli.ExitOK, "no file of purchases had a different version", "vault", "undelete", "purchases", "--at", at)
+		p.expectExit(program.ExitUsage, "with its zone", "vault", "undelete", "purchases", "--at", "yesterday")
+		p.expectExit(program.ExitOK, "purchases/planted was stored after", "vault", "undelete", "purchases", "--at", at)
+		p.expectExit(program.ExitOK, "no file of purchases had a different version", "vault", "undelete", "purchases", "--at", at)
 		for name, want := range map[string]string{"2026.json": "shoes", "deleted": "hers", "untouched": "hers"} {
 			p.expectStdout(want, "vault", "get", "purchases/"+name)
 		}
-		p.expectExit(cli.ExitRefused, "no such file", "vault", "get", "purchases/gone-before")
+		p.expectExit(program.ExitRefused, "no such file", "vault", "get", "purchases/gone-before")
 	})
 }

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry/vault"
 )
 
@@ -72,7 +72,7 @@ func TestUndeleteReturnsToOldVaultAfterNewVaultRollsBack(t *testing.T) {
 		restore()
 		d.phone.upload("purchases/since", "since")
 
-		d.phone.expectExit(cli.ExitOK, "points back to the old vault, Old Vault", "vault", "undelete", "purchases")
+		d.phone.expectExit(program.ExitOK, "points back to the old vault, Old Vault", "vault", "undelete", "purchases")
 		d.phone.expectStdout("z", "vault", "get", "purchases/z")
 		d.phone.mustRun(append(d.moveArgs(), "--cancel")...)
 		d.laptop.mustRun(d.moveArgs()...)
@@ -105,8 +105,8 @@ func TestMoveAfterUnfinishedMoveNeedsAbandon(t *testing.T) {
 		d.interruptAfterDeposit(d.moveArgs()...)
 		on := []string{"strand", "move", "purchases", "--to", d.addVault("Third Vault").id, "--yes"}
 
-		d.laptop.expectExit(cli.ExitRefused, "add --abandon", on...)
-		d.laptop.expectExit(cli.ExitOK, "was left unchanged at Old Vault", append(on, "--abandon")...)
+		d.laptop.expectExit(program.ExitRefused, "add --abandon", on...)
+		d.laptop.expectExit(program.ExitOK, "was left unchanged at Old Vault", append(on, "--abandon")...)
 		d.phone.expectStdout("shoes", "vault", "get", "purchases/2026.json")
 		d.expectPlaces(d.oldVault, 1)
 	})
@@ -124,9 +124,9 @@ func TestMoveDoesNotDeleteAbandonedPlace(t *testing.T) {
 		}
 
 		d.oldVault.intercept(badGateway)
-		d.laptop.expectExit(cli.ExitOK, "", d.moveArgs()...)
+		d.laptop.expectExit(program.ExitOK, "", d.moveArgs()...)
 		d.oldVault.intercept(nil) // back to normal service
-		d.laptop.expectExit(cli.ExitOK, "--finish", d.moveArgs()...)
+		d.laptop.expectExit(program.ExitOK, "--finish", d.moveArgs()...)
 		d.laptop.mustRun("strand", "move", "purchases", "--to", d.addVault("Third Vault").id, "--yes")
 		d.expectPlaces(d.oldVault, 1)
 	})
@@ -140,7 +140,7 @@ func TestMoveReportsFilesThatItCopiesAgain(t *testing.T) {
 		d.interruptAfterDeposit(d.moveArgs()...)
 		d.laptop.mustRun("vault", "rm", "purchases/2026.json")
 
-		d.phone.expectExit(cli.ExitOK, "no longer has purchases/2026.json", append(d.moveArgs(), "--finish")...)
+		d.phone.expectExit(program.ExitOK, "no longer has purchases/2026.json", append(d.moveArgs(), "--finish")...)
 		d.phone.expectStdout("shoes", "vault", "get", "purchases/2026.json")
 	})
 }
@@ -154,12 +154,12 @@ func TestResumedMoveDoesNotResurrectDeletedFile(t *testing.T) {
 		d.laptop.mustRun("vault", "rm", "purchases/2026.json")
 
 		for _, p := range []*person{d.phone, d.phone, d.laptop} {
-			p.expectExit(cli.ExitRefused, "add --keep-deleted", append(d.moveArgs(), "--abandon")...)
+			p.expectExit(program.ExitRefused, "add --keep-deleted", append(d.moveArgs(), "--abandon")...)
 		}
 		d.expectPlaces(d.oldVault, 1) // it may have the last copy
 
 		d.phone.mustRun(append(d.moveArgs(), "--keep-deleted")...)
-		d.phone.expectExit(cli.ExitRefused, "not-found", "vault", "get", "purchases/2026.json")
+		d.phone.expectExit(program.ExitRefused, "not-found", "vault", "get", "purchases/2026.json")
 		d.expectPlaces(d.oldVault, 0)
 	})
 }
@@ -186,12 +186,12 @@ func TestMoveContinuesPastUnreadableFileAtLegacyGate(t *testing.T) {
 		d.laptop.mustRun("vault", "put", "purchases/2026-missing", d.laptop.file("sheet"))
 		d.laptop.mustRun("vault", "rm", "purchases/2026.json")
 		failReads("missing") // all files: its storage is down
-		d.laptop.expectExit(cli.ExitUnavailable, "copy purchases/0-missing", append(d.moveArgs(), "--abandon")...)
+		d.laptop.expectExit(program.ExitUnavailable, "copy purchases/0-missing", append(d.moveArgs(), "--abandon")...)
 
 		d.oldVault.intercept(nil)
 		d.laptop.upload("purchases/2026.json", "shoes")
 		failReads("0-missing")
-		d.laptop.expectExit(cli.ExitRefused, "damaged at the old vault Old Vault: 0-missing.", d.moveArgs()...)
+		d.laptop.expectExit(program.ExitRefused, "damaged at the old vault Old Vault: 0-missing.", d.moveArgs()...)
 		d.expectShopReads(d.grant, "shoes")
 
 		d.oldVault.intercept(nil) // the provider restores it
@@ -243,7 +243,7 @@ func TestMoveFromEmptiedUpstreamKeepsCopiedFiles(t *testing.T) {
 		// The old vault's storage loses both files: an empty replacement deletes a file.
 		d.tamperWithFiles(root, "boots", "")
 		d.tamperWithFiles(root, "z", "")
-		p.expectExit(cli.ExitOK, "might be out of date", "strand", "move", "purchases", "--to", second.id, "--yes")
+		p.expectExit(program.ExitOK, "might be out of date", "strand", "move", "purchases", "--to", second.id, "--yes")
 		p.expectStdout("boots", "vault", "get", "purchases/2026.json.conflict-40cafc18")
 	})
 }
@@ -267,13 +267,13 @@ func TestMoveSkipsDamagedFilesWithoutDeletingThem(t *testing.T) {
 		d.tamperWithFiles(root, "missing", "")
 
 		move := []string{"strand", "move", "purchases", "--to", second.id, "--yes"}
-		p.expectExit(cli.ExitRefused, "damaged at the old vault First Vault: 0-flipped, 1-large, 2-missing.", move...)
+		p.expectExit(program.ExitRefused, "damaged at the old vault First Vault: 0-flipped, 1-large, 2-missing.", move...)
 		d.expectShopReads(g, "shoes")
 
 		d.tamperWithFiles(root, "flapped", "flipped") // the provider restores one
-		p.expectExit(cli.ExitOK, "left out of the move: 1-large, 2-missing", append(move, "--abandon")...)
+		p.expectExit(program.ExitOK, "left out of the move: 1-large, 2-missing", append(move, "--abandon")...)
 		p.expectStdout("flipped", "vault", "get", "purchases/0-flipped")
-		p.expectExit(cli.ExitRefused, "no such file", "vault", "get", "purchases/1-large")
+		p.expectExit(program.ExitRefused, "no such file", "vault", "get", "purchases/1-large")
 	})
 }
 
@@ -288,7 +288,7 @@ func TestMoveWithFailedSwapLeavesStrandWritable(t *testing.T) {
 			backend.ServeHTTP(w, r)
 		})
 
-		d.laptop.expectExit(cli.ExitUnavailable, "add --cancel", d.moveArgs()...)
+		d.laptop.expectExit(program.ExitUnavailable, "add --cancel", d.moveArgs()...)
 		d.phone.upload("purchases/new", "new")
 	})
 }

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 )
 
 // addHolder creates a holder with "shoes" in purchases/2026.json.
@@ -20,7 +20,7 @@ func (p *person) interruptMoveWhileCopying(to *testVault) {
 		}
 		backend.ServeHTTP(w, r)
 	})
-	p.expectExit(cli.ExitUnavailable, "add --cancel", "strand", "move", "purchases", "--to", to.id, "--yes")
+	p.expectExit(program.ExitUnavailable, "add --cancel", "strand", "move", "purchases", "--to", to.id, "--yes")
 	to.intercept(nil) // back to normal service
 }
 
@@ -35,7 +35,7 @@ func TestCancelledMoveRepairsDamagedFile(t *testing.T) {
 		p.interruptMoveWhileCopying(second)
 
 		d.tamperWithFiles(root, "shoes", "sh0es")
-		p.expectExit(cli.ExitRefused, "damaged", "vault", "get", "purchases/2026.json")
+		p.expectExit(program.ExitRefused, "damaged", "vault", "get", "purchases/2026.json")
 
 		p.mustRun("strand", "move", "purchases", "--cancel", "--yes")
 		p.expectStdout("shoes", "vault", "get", "purchases/2026.json")

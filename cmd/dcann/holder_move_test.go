@@ -14,8 +14,8 @@ import (
 
 	"golang.org/x/net/webdav"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/holder"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
@@ -154,15 +154,15 @@ func TestMoveCanBeFinishedOnSecondDevice(t *testing.T) {
 		d.interruptAfterDeposit(d.moveArgs()...)
 
 		d.phone.expectStdoutContains("leaving", "strand", "move", "--list")
-		d.phone.expectExit(cli.ExitRefused, "cannot be cancelled", "strand", "move", "purchases", "--cancel")
+		d.phone.expectExit(program.ExitRefused, "cannot be cancelled", "strand", "move", "purchases", "--cancel")
 
 		finish := d.moveArgs()
 		if d.oldVault.legacy.Load() { // only the laptop knows
 			finish = append(finish, "--finish")
 		} else {
-			d.phone.expectExit(cli.ExitRefused, "is not finished", "strand", "move", "purchases", "--to", d.oldVault.id)
+			d.phone.expectExit(program.ExitRefused, "is not finished", "strand", "move", "purchases", "--to", d.oldVault.id)
 		}
-		d.phone.expectExit(cli.ExitOK, "1 grant went along", finish...)
+		d.phone.expectExit(program.ExitOK, "1 grant went along", finish...)
 		d.expectShopReads(d.grant, "shoes")
 		d.phone.expectStdout("phone", "vault", "get", "purchases/during")
 		d.laptop.expectStdout("", "strand", "move", "--list")
@@ -184,9 +184,9 @@ func TestDeletionWarnsAtVaultWithoutTrash(t *testing.T) {
 		root := d.useWebDAVUpstream(first)
 		p, _ := d.addHolder(first)
 		p.upload("purchases/a", "a")
-		p.expectExit(cli.ExitOK, "keeps no deleted files", "vault", "rm", "purchases/a")
-		p.expectExit(cli.ExitRefused, "keeps no deleted files", "vault", "undelete", "purchases")
-		p.expectExit(cli.ExitUsage, "keeps no deleted files", "vault", "rm", "purchases")
+		p.expectExit(program.ExitOK, "keeps no deleted files", "vault", "rm", "purchases/a")
+		p.expectExit(program.ExitRefused, "keeps no deleted files", "vault", "undelete", "purchases")
+		p.expectExit(program.ExitUsage, "keeps no deleted files", "vault", "rm", "purchases")
 
 		// A move deletes the old place only with --yes.
 		for _, step := range []struct {
@@ -196,7 +196,7 @@ func TestDeletionWarnsAtVaultWithoutTrash(t *testing.T) {
 			{wantText: "To delete it: dcann strand move --yes", yes: "--yes=false", left: 1},
 			{wantText: "cannot be brought back", yes: "--yes", left: 0},
 		} {
-			p.expectExit(cli.ExitOK, step.wantText, "strand", "move", "purchases", "--to", second.id, step.yes)
+			p.expectExit(program.ExitOK, step.wantText, "strand", "move", "purchases", "--to", second.id, step.yes)
 			if left, _ := filepath.Glob(root + "/s/*/2026.json"); len(left) != step.left {
 				t.Errorf("after %s, the upstream has %v: expected %d files", step.yes, left, step.left)
 			}

@@ -11,7 +11,7 @@ import (
 	"testing/iotest"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry/vault"
 )
 
@@ -105,7 +105,7 @@ func TestDownloadsResume(t *testing.T) {
 		// Without a digest, a download resumes only if the file was not written just now.
 		upstream := &flakyDownload{cutAfter: 30_000, edit: withoutDigest}
 		v.intercept(upstream.serve)
-		p.expectExit(cli.ExitUnavailable, "cut off", get...) // its ETag may miss a second write in the same second
+		p.expectExit(program.ExitUnavailable, "cut off", get...) // its ETag may miss a second write in the same second
 		time.Sleep(2 * time.Second)
 		expectDownload(upstream.serve)
 		expectDownload((&flakyDownload{cutAfter: 30_000, edit: withWeakETag}).serve)
@@ -139,7 +139,7 @@ func TestDownloadsResume(t *testing.T) {
 
 		// The server ignores Range, so the download makes no progress.
 		v.intercept((&flakyDownload{cutAfter: 30_000, onResume: func(r *http.Request) { r.Header.Del("Range") }}).serve)
-		p.expectExit(cli.ExitUnavailable, "cut off", get...)
+		p.expectExit(program.ExitUnavailable, "cut off", get...)
 
 		// Exports and moves resume too.
 		v.intercept(line.serve)
@@ -181,23 +181,23 @@ func TestResumedDownloadNeverMixesVersions(t *testing.T) {
 			message        string
 		}{
 			// The file is replaced: at a plain gate, behind a compressing proxy, and at a server that ignores If-Range.
-			{change: replace, ignoresIfRange: false, code: cli.ExitUnavailable, message: "during the download"},
-			{change: replace, edit: withWeakETag, ignoresIfRange: false, code: cli.ExitUnavailable, message: "during the download"},
-			{change: replace, edit: withoutDigest, ignoresIfRange: true, code: cli.ExitUnavailable, message: "during the download"},
+			{change: replace, ignoresIfRange: false, code: program.ExitUnavailable, message: "during the download"},
+			{change: replace, edit: withWeakETag, ignoresIfRange: false, code: program.ExitUnavailable, message: "during the download"},
+			{change: replace, edit: withoutDigest, ignoresIfRange: true, code: program.ExitUnavailable, message: "during the download"},
 			// The file is deleted.
 			{
 				change:         []string{"vault", "rm", "purchases/scan"},
 				ignoresIfRange: false,
-				code:           cli.ExitUnavailable,
+				code:           program.ExitUnavailable,
 				message:        "during the download",
 			},
 			// The server repeats the old digest, so only the final check can notice the change.
-			{change: replace, edit: hidesChange, ignoresIfRange: true, code: cli.ExitRefused, message: "does not match the digest"},
+			{change: replace, edit: hidesChange, ignoresIfRange: true, code: program.ExitRefused, message: "does not match the digest"},
 		} {
 			p.upload("purchases/scan", first)
 			time.Sleep(2 * time.Second)
 			v.intercept((&flakyDownload{cutAfter: 30_000, edit: tt.edit, onResume: func(r *http.Request) {
-				laptop.expectExit(cli.ExitOK, "", tt.change...)
+				laptop.expectExit(program.ExitOK, "", tt.change...)
 				if tt.ignoresIfRange {
 					r.Header.Del("If-Range")
 				}
@@ -247,7 +247,7 @@ func TestUploadReportsChangedOrUnreadableSource(t *testing.T) {
 				backend.ServeHTTP(w, r)
 			})
 
-			p.expectExit(cli.ExitRefused, path+" changed on this machine", "vault", "put", "purchases", p.file("docs"))
+			p.expectExit(program.ExitRefused, path+" changed on this machine", "vault", "put", "purchases", p.file("docs"))
 			p.expectStdout(name, "vault", "get", "purchases/docs/other")
 			p.expectStdout("earlier", "vault", "get", "purchases/docs/scan")
 		}
@@ -256,7 +256,7 @@ func TestUploadReportsChangedOrUnreadableSource(t *testing.T) {
 		var output strings.Builder
 		args := []string{"vault", "put", "purchases/docs/scan", "-", "--wallet", p.file("wallet")}
 		code := run(t.Context(), args, iotest.TimeoutReader(strings.NewReader("half")), &output, &output, nil)
-		if code != cli.ExitUsage || !strings.Contains(output.String(), "cannot be read on this machine") {
+		if code != program.ExitUsage || !strings.Contains(output.String(), "cannot be read on this machine") {
 			t.Errorf("unreadable stdin: exit code %d, %s: expected a usage error that names this machine", code, &output)
 		}
 		p.expectStdout("earlier", "vault", "get", "purchases/docs/scan")

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver/gate"
 )
@@ -55,7 +55,7 @@ func TestWalletDoesNotRevealGranteesToRegistry(t *testing.T) {
 
 		p.expectStdoutContains("Corner Shop", "grant", "renew", "--yes", string(g.name))
 		phone.expectStdoutContains("Corner Shop", "grant", "list")
-		p.expectExit(cli.ExitOK, "does not cover the strand", "strand", "edit", "purchases", "--class", "Health")
+		p.expectExit(program.ExitOK, "does not cover the strand", "strand", "edit", "purchases", "--class", "Health")
 		if n := lookups.Load(); n != 0 {
 			t.Errorf("the shop was looked up %d times: expected 0", n)
 		}
@@ -100,12 +100,12 @@ func TestGrantsCanBeConfirmedOrRevokedAfterVaultRestore(t *testing.T) {
 
 		// Grants from before the backup are paused, and later ones are missing.
 		p.expectGrants("missing", "missing", "missing", "paused", "revoked")
-		p.expectExit(cli.ExitOK, "between numbers 0 and 2 are missing", "receipts")
+		p.expectExit(program.ExitOK, "between numbers 0 and 2 are missing", "receipts")
 
 		d.expectShopReads(kept, "paused")
 
 		// Confirming revives a paused or missing grant, but not a revoked one.
-		p.expectExit(cli.ExitRefused, "is revoked", "grant", "confirm", "--yes", string(revoked.name))
+		p.expectExit(program.ExitRefused, "is revoked", "grant", "confirm", "--yes", string(revoked.name))
 		p.mustRun("grant", "confirm", "--yes", string(kept.name), string(later.name))
 		d.expectShopReads(kept, "shoes")
 		d.expectShopReads(later, "shoes")
@@ -113,13 +113,13 @@ func TestGrantsCanBeConfirmedOrRevokedAfterVaultRestore(t *testing.T) {
 
 		// Missing grants can be revoked too. The one whose strand the vault has lost is "dropped".
 		v.intercept(badGatewayAt(http.MethodPost, vault.PathGrants))
-		p.expectExit(cli.ExitUnavailable, "NOT revoked", "grant", "revoke", string(unwanted.name))
+		p.expectExit(program.ExitUnavailable, "NOT revoked", "grant", "revoke", string(unwanted.name))
 		v.intercept(nil) // back to normal service
 		p.mustRun("grant", "revoke", string(unwanted.name), string(placeless.name), string(revoked.name))
 		d.expectShopReads(unwanted, "revoked")
 		d.expectShopReads(revoked, "revoked")
 		p.expectGrants("dropped", "live", "live", "revoked", "revoked")
-		p.expectExit(cli.ExitRefused, "is dropped", "grant", "renew", "--yes", string(placeless.name))
+		p.expectExit(program.ExitRefused, "is dropped", "grant", "renew", "--yes", string(placeless.name))
 
 		// Both the holder and the shop see the restore in the receipts.
 		p.expectStdoutContains("restored from a backup", "receipts")
@@ -147,7 +147,7 @@ func TestRevokeByCompanyName(t *testing.T) {
 		d.orgAdmin = newPerson(t, d.address)
 		d.shop = d.addOrganisation("Corner Shop", "--role", "recipient", "--domain", "shop.example", "--use", "Marketing:"+purchases)
 		d.approve(p)
-		p.expectExit(cli.ExitUsage, "2 companies are called", "grant", "revoke", "Corner Shop")
+		p.expectExit(program.ExitUsage, "2 companies are called", "grant", "revoke", "Corner Shop")
 	})
 }
 

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry/vault"
 )
 
@@ -38,7 +38,7 @@ func TestRevokingEndsTheSuccessors(t *testing.T) {
 		// The successor from an interrupted move.
 		halfMoved := d.approve(p)
 		first.intercept(badGatewayAt(http.MethodDelete, vault.PathGrants))
-		p.expectExit(cli.ExitUnavailable, "but the old grant may not have ended yet",
+		p.expectExit(program.ExitUnavailable, "but the old grant may not have ended yet",
 			"strand", "move", "purchases", "--to", second.id, "--yes")
 		first.intercept(nil) // back to normal service
 		p.mustRun("grant", "revoke", string(halfMoved.name))
@@ -52,7 +52,7 @@ func TestRevokingEndsTheSuccessors(t *testing.T) {
 		phone.mustRun("grant", "list") // it never sees the successor
 		p.mustRun("strand", "move", "purchases", "--to", first.id, "--yes")
 		first.intercept(badGateway)
-		phone.expectExit(cli.ExitUnavailable, "NOT revoked", "grant", "revoke", string(moved.name))
+		phone.expectExit(program.ExitUnavailable, "NOT revoked", "grant", "revoke", string(moved.name))
 		first.intercept(nil)
 		phone.mustRun("grant", "revoke", string(moved.name))
 		d.expectShopReads(moved, "revoked")

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry/vault"
 )
 
@@ -24,17 +24,17 @@ func TestExportKeepsOldCopyAfterVaultRollbackOrOutage(t *testing.T) {
 		d := newTwoDevices(t)
 		snapshot, restore := d.withSnapshots(d.newVault)
 		d.laptop.upload("purchases/unwanted", "unwanted")
-		d.expectExport(cli.ExitOK, "shoes")
+		d.expectExport(program.ExitOK, "shoes")
 		d.phone.mustRun("vault", "rm", "purchases/unwanted")
 		d.laptop.mustRun(d.moveArgs()...)
-		d.expectExport(cli.ExitOK, "shoes")
+		d.expectExport(program.ExitOK, "shoes")
 
 		// The vault is rolled back, and loses "boots".
 		snapshot()
 		d.phone.upload("purchases/2026.json", "boots")
-		d.expectExport(cli.ExitOK, "boots")
+		d.expectExport(program.ExitOK, "boots")
 		restore()
-		d.expectExport(cli.ExitRefused, "boots", "shoes")
+		d.expectExport(program.ExitRefused, "boots", "shoes")
 
 		// The holder gives up the unreachable vault, and starts the strand afresh at another.
 		d.laptop.mustRun("grant", "revoke", "Corner Shop")
@@ -42,9 +42,9 @@ func TestExportKeepsOldCopyAfterVaultRollbackOrOutage(t *testing.T) {
 		d.laptop.mustRun("strand", "remove", "--id", "purchases")
 		d.laptop.mustRun("vault", "add", "purchases", "--class", purchases, "--provider", d.oldVault.id)
 		d.newVault.intercept(nil) // back to normal service
-		d.expectExport(cli.ExitRefused, "boots", "")
+		d.expectExport(program.ExitRefused, "boots", "")
 		d.laptop.upload("purchases/2026.json", "anew")
-		d.expectExport(cli.ExitOK, "anew", "boots")
+		d.expectExport(program.ExitOK, "anew", "boots")
 	})
 }
 
@@ -56,15 +56,15 @@ func TestIncompleteExportIsSavedOnlyIfItHasNewData(t *testing.T) {
 
 		// These incomplete exports have nothing that the existing one lacks, so they are discarded.
 		d.oldVault.intercept(badGateway)
-		d.expectExport(cli.ExitUnavailable, "shoes")
+		d.expectExport(program.ExitUnavailable, "shoes")
 		d.oldVault.failRequests(http.MethodGet, "/other")
-		d.expectExport(cli.ExitUnavailable, "shoes")
+		d.expectExport(program.ExitUnavailable, "shoes")
 
 		// These have a file that is damaged or outdated in the existing one.
 		damaged := d.rezip(path, func(entries map[string]string) { entries["purchases/2026.json"] = "sh0es" })
-		d.laptop.expectExit(cli.ExitUnavailable, "has 1 file of", "vault", "export", damaged)
+		d.laptop.expectExit(program.ExitUnavailable, "has 1 file of", "vault", "export", damaged)
 		d.laptop.upload("purchases/2026.json", "boots")
-		d.expectExport(cli.ExitUnavailable, "shoes", "boots")
+		d.expectExport(program.ExitUnavailable, "shoes", "boots")
 	})
 }
 
@@ -73,20 +73,20 @@ func TestExportDetectsLossAtVaultWithoutTrash(t *testing.T) {
 		d := newTwoDevices(t)
 		root := d.useWebDAVUpstream(d.newVault)
 		d.laptop.mustRun(d.moveArgs()...)
-		d.expectExport(cli.ExitOK, "shoes")
+		d.expectExport(program.ExitOK, "shoes")
 
 		// The wallet knows of its own deletion, so the export may drop the file.
 		d.laptop.mustRun("vault", "rm", "purchases/2026.json")
-		d.expectExport(cli.ExitOK, "")
+		d.expectExport(program.ExitOK, "")
 
 		// A file that vanishes behind the gate's back stays in the export.
 		d.laptop.upload("purchases/2026.json", "boots")
-		d.expectExport(cli.ExitOK, "boots")
+		d.expectExport(program.ExitOK, "boots")
 		d.tamperWithFiles(root, "boots", "") // all that the upstream had
-		d.expectExport(cli.ExitRefused, "boots", "")
+		d.expectExport(program.ExitRefused, "boots", "")
 		d.laptop.upload("purchases/other", "other")
-		d.expectExport(cli.ExitOK, "", "boots")
-		d.expectExport(cli.ExitOK, "")
+		d.expectExport(program.ExitOK, "", "boots")
+		d.expectExport(program.ExitOK, "")
 	})
 }
 
@@ -101,7 +101,7 @@ func TestExportAfterUpstreamEditArchivesOnlyReplacedFiles(t *testing.T) {
 		damaged := d.rezip(path, func(entries map[string]string) { entries["purchases/2026.json"] = "sh0es" })
 
 		d.tamperWithFiles(root, "shoes", "boots")
-		d.laptop.expectExit(cli.ExitOK, "copy.replaced.", "vault", "export", path)
+		d.laptop.expectExit(program.ExitOK, "copy.replaced.", "vault", "export", path)
 		kept, _ := filepath.Glob(d.laptop.file("copy.replaced.*.zip"))
 		if len(kept) != 1 {
 			t.Fatalf("the archives of replaced files are %v: expected one", kept)
@@ -111,7 +111,7 @@ func TestExportAfterUpstreamEditArchivesOnlyReplacedFiles(t *testing.T) {
 		}
 
 		// If the old export's version is damaged, the whole old export is kept.
-		d.laptop.expectExit(cli.ExitOK, "the older copy was kept as", "vault", "export", damaged)
+		d.laptop.expectExit(program.ExitOK, "the older copy was kept as", "vault", "export", damaged)
 	})
 }
 
@@ -122,21 +122,21 @@ func TestPassportCloseKeepsConcurrentUpload(t *testing.T) {
 		put := []string{"vault", "put", "purchases", d.phone.writeFile("late", "late")}
 
 		if d.oldVault.legacy.Load() { // a legacy gate cannot freeze the place, so the wallet must notice the upload
-			d.oldVault.beforeRequest(http.MethodDelete, vault.PathPlaces, func() { d.phone.expectExit(cli.ExitOK, "", put...) })
-			d.laptop.expectExit(cli.ExitUnavailable, "has changed since the copy", closeArgs...)
+			d.oldVault.beforeRequest(http.MethodDelete, vault.PathPlaces, func() { d.phone.expectExit(program.ExitOK, "", put...) })
+			d.laptop.expectExit(program.ExitUnavailable, "has changed since the copy", closeArgs...)
 		} else {
 			// A close that fails while it exports leaves the strand writable.
 			d.oldVault.failRequests(http.MethodGet, "/2026.json")
-			d.laptop.expectExit(cli.ExitUnavailable, "nothing is deleted", closeArgs...)
+			d.laptop.expectExit(program.ExitUnavailable, "nothing is deleted", closeArgs...)
 			d.phone.upload("purchases/between", "between")
 
 			// A close that fails while it deletes leaves the strand frozen, until the holder cancels it.
 			d.oldVault.failRequests(http.MethodDelete, vault.PathPlaces)
-			d.laptop.expectExit(cli.ExitUnavailable, "dcann strand move --cancel purchases", closeArgs...)
+			d.laptop.expectExit(program.ExitUnavailable, "dcann strand move --cancel purchases", closeArgs...)
 			d.oldVault.intercept(nil)
-			d.phone.expectExit(cli.ExitRefused, "is being closed", put...)
+			d.phone.expectExit(program.ExitRefused, "is being closed", put...)
 			d.phone.expectStdout("", "strand", "move", "--list")
-			d.phone.expectExit(cli.ExitOK, "accepts writes again", "strand", "move", "--cancel", "purchases")
+			d.phone.expectExit(program.ExitOK, "accepts writes again", "strand", "move", "--cancel", "purchases")
 			d.phone.mustRun(put...)
 		}
 
@@ -158,13 +158,13 @@ func TestRetriedUndeleteRestoresSameVersion(t *testing.T) {
 		d.laptop.upload("purchases/2026.json", "trash")
 
 		d.oldVault.failRequests(http.MethodPost, vault.PathDeleted)
-		d.laptop.expectExit(cli.ExitUnavailable, "again", undelete...)
+		d.laptop.expectExit(program.ExitUnavailable, "again", undelete...)
 		d.oldVault.intercept(dropEachResponseOnce())
 		d.laptop.retryUntilSuccess(1, undelete...)
 		has("shoes")
 
 		// This undelete takes effect, but is never retried. It must not confuse a later one.
-		d.laptop.expectExit(cli.ExitUnavailable, "again", undelete...)
+		d.laptop.expectExit(program.ExitUnavailable, "again", undelete...)
 		d.oldVault.intercept(nil)
 		has("trash")
 		d.phone.upload("purchases/2026.json", "good boots")
@@ -183,7 +183,7 @@ func TestUndeleteOverwritesNoFileAtLegacyGate(t *testing.T) {
 		d.laptop.upload("purchases/2026.json", "boots")
 		d.laptop.mustRun(d.moveArgs()...)
 
-		d.laptop.expectExit(cli.ExitRefused, "delete it from the vault, and try again", "vault", "undelete", "purchases/2026.json")
+		d.laptop.expectExit(program.ExitRefused, "delete it from the vault, and try again", "vault", "undelete", "purchases/2026.json")
 		d.laptop.expectStdout("boots", "vault", "get", "purchases/2026.json")
 
 		d.laptop.mustRun("vault", "rm", "purchases/2026.json")

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver/gate/storage/boltdb"
 )
@@ -85,32 +85,32 @@ func TestExportKeepsOldVersionsAfterUpstreamRollback(t *testing.T) {
 		d.laptop.mustRun(d.moveArgs()...)
 		d.phone.upload("purchases/2026.json", "boots")
 		d.backdate(root)
-		d.expectExport(cli.ExitOK, "boots")
+		d.expectExport(program.ExitOK, "boots")
 
 		// tamperWithFiles plays the restore. The export gets "shoes", and saves "boots" in an extra archive, only once.
 		d.tamperWithFiles(root, "boots", "shoes")
-		d.expectExport(cli.ExitOK, "shoes", "boots")
-		d.expectExport(cli.ExitOK, "shoes")
+		d.expectExport(program.ExitOK, "shoes", "boots")
+		d.expectExport(program.ExitOK, "shoes")
 
 		// The version from behind the gate is saved too when an upload replaces it.
 		d.phone.upload("purchases/2026.json", "clogs")
-		d.expectExport(cli.ExitOK, "clogs", "shoes")
+		d.expectExport(program.ExitOK, "clogs", "shoes")
 		d.phone.upload("purchases/2026.json", "socks")
 		d.laptop.upload("purchases/2026.json", "laces")
-		d.expectExport(cli.ExitOK, "laces") // changes through the gate leave nothing behind
+		d.expectExport(program.ExitOK, "laces") // changes through the gate leave nothing behind
 
 		// A restore also counts if it follows an upload that was never exported.
 		d.phone.upload("purchases/2026.json", "soles") // the restore undoes this write too
 		d.tamperWithFiles(root, "soles", "clogs")
-		d.expectExport(cli.ExitOK, "clogs", "laces")
+		d.expectExport(program.ExitOK, "clogs", "laces")
 
 		d.phone.upload("purchases/2026.json", "heels")
-		d.expectExport(cli.ExitOK, "heels", "clogs")
+		d.expectExport(program.ExitOK, "heels", "clogs")
 
 		// It also counts if an upload follows it before the next export.
 		d.tamperWithFiles(root, "heels", "old clogs")
 		d.phone.upload("purchases/2026.json", "old clogs, edited") // the holder has not noticed the restore
-		d.expectExport(cli.ExitOK, "old clogs, edited", "heels")
+		d.expectExport(program.ExitOK, "old clogs, edited", "heels")
 	})
 }
 
@@ -138,7 +138,7 @@ func checkUndeleteAfterRollback(t *testing.T, n int32) (reached bool) {
 		backend.ServeHTTP(w, r)
 	})
 
-	d.laptop.expectExit(cli.ExitUnavailable, "add --cancel", d.moveArgs()...)
+	d.laptop.expectExit(program.ExitUnavailable, "add --cancel", d.moveArgs()...)
 	d.laptop.upload("purchases/2026.json", "boots")
 	d.laptop.mustRun(d.moveArgs()...)
 	d.newVault.intercept(nil) // back to normal service

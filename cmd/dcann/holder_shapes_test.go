@@ -3,7 +3,7 @@ package main
 import (
 	"testing"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry/grant"
 )
 
@@ -24,16 +24,16 @@ func TestGrantWithShapesIsRefusedAtLegacyGate(t *testing.T) {
 
 		// The approval fails at a legacy gate, which is one of an earlier release, and works at a current one.
 		old.legacy.Store(true)
-		p.expectExit(cli.ExitRefused, "Old Vault cannot limit a grant", "grant", "approve", "--yes", link)
+		p.expectExit(program.ExitRefused, "Old Vault cannot limit a grant", "grant", "approve", "--yes", link)
 
 		old.legacy.Store(false)
 		p.upload("purchases/later/current.ndjson", "{}")
-		p.expectExit(cli.ExitOK, "1 file of later, a shape that this wallet does not know", "grant", "approve", "--yes", link)
+		p.expectExit(program.ExitOK, "1 file of later, a shape that this wallet does not know", "grant", "approve", "--yes", link)
 
 		// The same holds for a move.
 		move := []string{"strand", "move", "purchases", "--to", next.id, "--yes"}
 		next.legacy.Store(true)
-		p.expectExit(cli.ExitRefused, "Next Vault cannot limit a grant", move...)
+		p.expectExit(program.ExitRefused, "Next Vault cannot limit a grant", move...)
 		p.expectGrants("live")
 
 		next.legacy.Store(false)
@@ -50,9 +50,9 @@ func TestSubscriptionIsRefusedAtLegacyGate(t *testing.T) {
 		link := d.requestLink(func(a *grant.Ask, _ *grant.Signer) { a.Actions = []grant.Action{grant.Read, grant.Subscribe} })
 
 		old.legacy.Store(true)
-		p.expectExit(cli.ExitRefused, "Old Vault cannot tell a company of changes", "grant", "approve", "--yes", link)
+		p.expectExit(program.ExitRefused, "Old Vault cannot tell a company of changes", "grant", "approve", "--yes", link)
 
 		old.legacy.Store(false)
-		p.expectExit(cli.ExitOK, "They are told whenever this data changes", "grant", "approve", "--yes", link)
+		p.expectExit(program.ExitOK, "They are told whenever this data changes", "grant", "approve", "--yes", link)
 	})
 }

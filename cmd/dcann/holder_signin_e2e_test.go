@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/holder"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry/grant"
 )
 
@@ -32,8 +32,8 @@ func TestApproveAndRevokeListCompanysOtherGrants(t *testing.T) {
 		brief := "  " + string(second.name[:holder.ShortName]) + ": purchases at Vault, until "
 
 		// This approval makes a third grant, so two remain after the first is revoked.
-		p.expectExit(cli.ExitOK, brief, "grant", "approve", "--yes", d.requestLink())
-		p.expectExit(cli.ExitOK, "Corner Shop still has 2 grants:", "grant", "revoke", string(first.name))
+		p.expectExit(program.ExitOK, brief, "grant", "approve", "--yes", d.requestLink())
+		p.expectExit(program.ExitOK, "Corner Shop still has 2 grants:", "grant", "revoke", string(first.name))
 
 		var ended []struct{ Remaining []grant.Name }
 		printed := p.mustRun("grant", "revoke", "-o", "json", string(first.name))
@@ -116,8 +116,8 @@ func TestRepeatedSignInReusesGrant(t *testing.T) {
 			a.Permission = grant.Permission{}
 			a.Life = 0
 		})
-		p.expectExit(cli.ExitOK, "All companies see the same", "grant", "approve", "--yes", alone)
-		p.expectExit(cli.ExitUsage, "only for a sign-in", "grant", "approve", "--yes", "--strand", "purchases", alone)
+		p.expectExit(program.ExitOK, "All companies see the same", "grant", "approve", "--yes", alone)
+		p.expectExit(program.ExitUsage, "only for a sign-in", "grant", "approve", "--yes", "--strand", "purchases", alone)
 		p.expectGrants()
 
 		// The second sign-in reuses the first one's grant, and cannot narrow it.
@@ -126,7 +126,7 @@ func TestRepeatedSignInReusesGrant(t *testing.T) {
 			t.Errorf("the sign-ins name %q and %q: expected the same grant", first, again)
 		}
 
-		p.expectExit(cli.ExitRefused, "revoke grant "+string(first),
+		p.expectExit(program.ExitRefused, "revoke grant "+string(first),
 			"grant", "approve", "--yes", "--since", "2026-07", since("2026-02"))
 		p.expectGrants("live")
 

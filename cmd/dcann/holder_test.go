@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/holder/sheet"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
@@ -32,10 +32,10 @@ func (p *person) retryUntilSuccess(atLeast int, args ...string) string {
 	p.t.Helper()
 	for interrupted := range 20 {
 		code, stdout, stderr := p.run(p.t.Context(), args...)
-		if code == cli.ExitOK && interrupted >= atLeast {
+		if code == program.ExitOK && interrupted >= atLeast {
 			return stdout
 		}
-		if code != cli.ExitUnavailable {
+		if code != program.ExitUnavailable {
 			p.t.Fatalf("dcann %.80s, after %d interruptions: exit code %d, %s", args, interrupted, code, stderr)
 		}
 	}
@@ -50,14 +50,14 @@ func TestInterruptedWalletInitLosesNoPassport(t *testing.T) {
 
 		// The first attempt creates the passport, but loses the registry's response.
 		p.interceptPosts(dropResponse)
-		p.expectExit(cli.ExitUnavailable, "type it again", "wallet", "init")
+		p.expectExit(program.ExitUnavailable, "type it again", "wallet", "init")
 		p.interceptPosts(nil)
-		p.expectExit(cli.ExitUsage, "wallet init is not finished", "vault", "ls")
+		p.expectExit(program.ExitUsage, "wallet init is not finished", "vault", "ls")
 
 		// The second attempt cannot print the recovery sheet.
 		var stderr bytes.Buffer
 		args := []string{"wallet", "init", "--wallet", p.file("wallet"), "--registry", address}
-		if code := run(t.Context(), args, nil, fullDiskWriter{}, &stderr, nil); code == cli.ExitOK {
+		if code := run(t.Context(), args, nil, fullDiskWriter{}, &stderr, nil); code == program.ExitOK {
 			t.Fatal("with unwritable stdout: exit code 0: expected a failure")
 		}
 
@@ -79,11 +79,11 @@ func TestInterruptedWalletInitLosesNoPassport(t *testing.T) {
 		}
 
 		// A finished wallet, or one of a newer release, is never initialised again.
-		p.expectExit(cli.ExitUsage, "has a passport already", "wallet", "init")
+		p.expectExit(program.ExitUsage, "has a passport already", "wallet", "init")
 		if err := os.WriteFile(p.file("wallet/owner.json"), []byte(`{"v":2,"keys":[]}`), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		p.expectExit(cli.ExitRefused, "owner.json has format version 2", "wallet", "init")
+		p.expectExit(program.ExitRefused, "owner.json has format version 2", "wallet", "init")
 	})
 }
 
@@ -162,29 +162,29 @@ func TestApproveRejectsInvalidRequests(t *testing.T) {
 			"use-not-accredited": func(a *grant.Ask, _ *grant.Signer) { a.Class = append(a.Class, dpv.PersonalDataPrefix+"Health") },
 			"accredited domain":  func(a *grant.Ask, _ *grant.Signer) { a.RedirectURI = "https://shop.example.evil.example/" },
 		} {
-			p.expectExit(cli.ExitRefused, reason, "grant", "approve", "--yes", d.requestLink(change))
-			p.expectExit(cli.ExitRefused, reason, "grant", "deny", d.requestLink(change))
+			p.expectExit(program.ExitRefused, reason, "grant", "approve", "--yes", d.requestLink(change))
+			p.expectExit(program.ExitRefused, reason, "grant", "deny", d.requestLink(change))
 		}
 
 		// The holder's mistakes: half a link, no --yes, more than the 90 days asked for, and a strand of another class.
-		p.expectExit(cli.ExitUsage, "copy the whole link", "grant", "approve", "https://wallet.example/")
-		p.expectExit(cli.ExitUsage, "Corner Shop (shop.example", "grant", "approve", d.requestLink())
-		p.expectExit(cli.ExitUsage, "you can give fewer", "grant", "approve", "--yes", "--days", "91", d.requestLink())
+		p.expectExit(program.ExitUsage, "copy the whole link", "grant", "approve", "https://wallet.example/")
+		p.expectExit(program.ExitUsage, "Corner Shop (shop.example", "grant", "approve", d.requestLink())
+		p.expectExit(program.ExitUsage, "you can give fewer", "grant", "approve", "--yes", "--days", "91", d.requestLink())
 		p.mustRun("vault", "add", "health", "--class", "Health")
-		p.expectExit(cli.ExitUsage, "strand health has no class, or a data class", "grant", "approve", "--yes", "--strand", "health",
+		p.expectExit(program.ExitUsage, "strand health has no class, or a data class", "grant", "approve", "--yes", "--strand", "health",
 			d.requestLink())
 		p.expectStdout("https://shop.example/back?state=s&error=access_denied", "grant", "deny", d.requestLink())
 
 		// A link that was wrapped into several arguments still works.
 		wrapped := d.requestLink()
 		p.mustRun("grant", "deny", wrapped[:80], wrapped[80:160], wrapped[160:])
-		p.expectExit(cli.ExitOK, "no grant in force: --all", "grant", "list")
+		p.expectExit(program.ExitOK, "no grant in force: --all", "grant", "list")
 		p.expectGrants()
 
 		// A suspended company gets no new grant, and --check marks its existing one.
 		d.approve(p)
 		d.setStatus(d.shop.ID, "suspended")
-		p.expectExit(cli.ExitRefused, "grantee-inactive", "grant", "approve", "--yes", d.requestLink())
+		p.expectExit(program.ExitRefused, "grantee-inactive", "grant", "approve", "--yes", d.requestLink())
 		p.expectGrants("live")
 		p.expectStdoutContains("grantee-inactive", "grant", "list", "--check")
 	})
@@ -204,7 +204,7 @@ func TestWalletDetectsForgedReceiptsAndGrants(t *testing.T) {
 		v.intercept(rewriteResponses(vault.PathReceipts, func(list string) string {
 			return regexp.MustCompile(`(?m)\A(.*\n).*\n`).ReplaceAllString(list, "$1") // without the read
 		}))
-		p.expectExit(cli.ExitRefused, "the receipts between 0 and 2 are missing", "receipts")
+		p.expectExit(program.ExitRefused, "the receipts between 0 and 2 are missing", "receipts")
 
 		// The vault puts the signature of receipt 0 on receipt 1.
 		v.intercept(rewriteResponses(vault.PathReceipts, func(list string) string {
@@ -214,7 +214,7 @@ func TestWalletDetectsForgedReceiptsAndGrants(t *testing.T) {
 			}
 			return strings.Replace(list, signatures[1], signatures[0], 1)
 		}))
-		p.expectExit(cli.ExitRefused, "receipt 1 of grant "+string(g.name)+" is not signed by", "receipts")
+		p.expectExit(program.ExitRefused, "receipt 1 of grant "+string(g.name)+" is not signed by", "receipts")
 
 		// A malformed line must not hide the receipts after it.
 		v.intercept(rewriteResponses(vault.PathReceipts, func(list string) string {
@@ -226,9 +226,9 @@ func TestWalletDetectsForgedReceiptsAndGrants(t *testing.T) {
 
 		// Once the wallet has verified the receipts, it notices if they vanish.
 		v.intercept(nil)
-		p.expectExit(cli.ExitOK, "verified 3 receipts", "receipts")
+		p.expectExit(program.ExitOK, "verified 3 receipts", "receipts")
 		v.intercept(rewriteResponses(vault.PathReceipts, func(string) string { return "" }))
-		p.expectExit(cli.ExitOK, "no longer shows receipt 0", "receipts")
+		p.expectExit(program.ExitOK, "no longer shows receipt 0", "receipts")
 
 		// It lists the revoked grant as live, and another one that it has signed itself.
 		v.intercept(rewriteResponses(vault.PathHolder, func(list string) string {
@@ -244,7 +244,7 @@ func TestWalletDetectsForgedReceiptsAndGrants(t *testing.T) {
 			d.check(err)
 			return string(text)
 		}))
-		p.expectExit(cli.ExitOK, "0 grants went along", "strand", "move", "purchases", "--to", next.id, "--yes")
+		p.expectExit(program.ExitOK, "0 grants went along", "strand", "move", "purchases", "--to", next.id, "--yes")
 		p.expectGrants("revoked")
 	})
 }
@@ -260,7 +260,7 @@ func TestRevokeWorksWhileRegistryIsDown(t *testing.T) {
 
 		p.registryProxy.Close()
 		p.expectStdout("shoes", "vault", "get", "purchases/2026.json")
-		p.expectExit(cli.ExitUnavailable, "country-unreachable", "grant", "approve", "--yes", d.requestLink())
+		p.expectExit(program.ExitUnavailable, "country-unreachable", "grant", "approve", "--yes", d.requestLink())
 		p.mustRun("grant", "revoke", string(g.name))
 		d.expectShopReads(g, "revoked")
 	})
@@ -280,14 +280,14 @@ func TestWalletRecoverUndoesDeviceTheft(t *testing.T) {
 		thief.mustRun("key", "new", "--name", "his-auth")
 		thief.mustRun("passport", "update", "--remove", "auth-1", "--auth-key", "his-auth")
 		thief.mustRun("passport", "rotate", "--rotation", "his")
-		thief.expectExit(cli.ExitRefused, "dcann wallet recover at once", "vault", "ls", "purchases")
+		thief.expectExit(program.ExitRefused, "dcann wallet recover at once", "vault", "ls", "purchases")
 		thief.mustRun("passport", "deactivate", "--key", "his", id)
 
 		// The holder recovers on a new device, with the recovery sheet.
 		p := newPerson(t, d.address)
-		p.expectExit(cli.ExitUsage, "changed the keys that own the passport", "wallet", "recover", thief.file("sheet"))
+		p.expectExit(program.ExitUsage, "changed the keys that own the passport", "wallet", "recover", thief.file("sheet"))
 		p.interceptPosts(dropEachResponseOnce())
-		p.expectExit(cli.ExitUnavailable, "type it again", "wallet", "recover", "--yes", "--keep-keys", thief.file("sheet"))
+		p.expectExit(program.ExitUnavailable, "type it again", "wallet", "recover", "--yes", "--keep-keys", thief.file("sheet"))
 		if got := p.mustRun("wallet", "recover", "--yes", thief.file("sheet")); got != id {
 			t.Errorf("recovered the passport %s: expected %s", got, id)
 		}
@@ -355,7 +355,7 @@ func TestVaultAddReplacesDecoysOfFullPassport(t *testing.T) {
 		m.check(err)
 
 		p.mustRun("wallet", "recover", "--keep-keys", "--key", p.file("safe"), string(op.ID))
-		p.expectExit(cli.ExitOK, "only these strands: old at Vault", "vault", "add", "health", "--class", "Health")
+		p.expectExit(program.ExitOK, "only these strands: old at Vault", "vault", "add", "health", "--class", "Health")
 		p.mustRun("vault", "add", "purchases", "--class", purchases)
 		p.expectStdoutMatches(`\nhealth .*\nold .*\npurchases `, "vault", "ls")
 	})

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/resolver/gate"
 )
 
@@ -42,7 +42,7 @@ func TestLastDecisionWinsOverDelayedRenewal(t *testing.T) {
 			name := string(d.approve(p).name)
 
 			arrive := v.delayDeposit(t)
-			p.expectExit(cli.ExitUnavailable, "may be in force", "grant", "renew", "--yes", name)
+			p.expectExit(program.ExitUnavailable, "may be in force", "grant", "renew", "--yes", name)
 			v.intercept(nil) // back to normal service
 
 			time.Sleep(2 * time.Second) // a grant that is signed now has another name
@@ -57,7 +57,7 @@ func TestLastDecisionWinsOverDelayedRenewal(t *testing.T) {
 			p.mustRun("strand", "add", "--id", "notes", "--provider", v.id, "--path", "notes/"+id[len(id)-8:], id) // keeps the vault
 			name := string(d.approve(p).name)
 			arrive := v.delayDeposit(t)
-			p.expectExit(cli.ExitUnavailable, "may be in force", "grant", "renew", "--yes", name)
+			p.expectExit(program.ExitUnavailable, "may be in force", "grant", "renew", "--yes", name)
 			v.intercept(nil)
 			if vaultFails {
 				v.injectFault("404", nil)
@@ -97,7 +97,7 @@ func TestConfirmAndRevokeFollowSuccessorOfLostGrant(t *testing.T) {
 
 		// The two successors are live, and the two originals are missing.
 		laptop.expectGrants("live", "live", "missing", "missing")
-		laptop.expectExit(cli.ExitOK, "the grant was replaced", "grant", "confirm", "--yes", string(kept.name))
+		laptop.expectExit(program.ExitOK, "the grant was replaced", "grant", "confirm", "--yes", string(kept.name))
 		laptop.mustRun("grant", "revoke", string(ended.name))
 		laptop.expectGrants("dropped", "dropped", "live", "revoked")
 	})
@@ -121,7 +121,7 @@ func TestLastDecisionWinsOverDelayedApproval(t *testing.T) {
 			p, _ := d.addHolder(v)
 			link := d.requestLink()
 			arrive := v.delayDeposit(t)
-			p.expectExit(cli.ExitUnavailable, "may be in force", "grant", "approve", "--yes", link)
+			p.expectExit(program.ExitUnavailable, "may be in force", "grant", "approve", "--yes", link)
 			v.intercept(nil)
 
 			p.mustRun(append(append([]string{"grant"}, c.then...), link)...)

@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/testkit/faultproxy"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/vault"
@@ -32,22 +32,22 @@ func TestUnansweredRevocationIsRetriedByNextCommand(t *testing.T) {
 
 		// The revocation never reaches the gate.
 		d.oldVault.injectFault("404", isDelete)
-		d.laptop.expectExit(cli.ExitUnavailable, "NOT revoked", "grant", "revoke", "Corner Shop")
-		d.laptop.expectExit(cli.ExitOK, "is finished now", "grant", "list")
+		d.laptop.expectExit(program.ExitUnavailable, "NOT revoked", "grant", "revoke", "Corner Shop")
+		d.laptop.expectExit(program.ExitOK, "is finished now", "grant", "list")
 		d.expectShopReads(d.grant, "revoked")
 
 		// The revocation takes effect, but its response is lost.
 		link := d.requestLink()
 		d.phone.mustRun("grant", "approve", "--yes", link)
-		d.laptop.expectExit(cli.ExitOK, "stays until you revoke it", "grant", "deny", link)
+		d.laptop.expectExit(program.ExitOK, "stays until you revoke it", "grant", "deny", link)
 		d.oldVault.injectFault("lost", isDelete)
-		d.laptop.expectExit(cli.ExitUnavailable, "NOT revoked", "grant", "revoke", "Corner Shop")
+		d.laptop.expectExit(program.ExitUnavailable, "NOT revoked", "grant", "revoke", "Corner Shop")
 		d.laptop.mustRun("grant", "revoke", "Corner Shop")
 
 		// A renewal loses its response, and the list of grants is a proxy's page. The revocation still ends the successor.
 		renewed := string(d.approve(d.laptop).name)
 		d.oldVault.injectFault("lost", isDeposit)
-		d.laptop.expectExit(cli.ExitUnavailable, "may be in force", "grant", "renew", "--yes", renewed)
+		d.laptop.expectExit(program.ExitUnavailable, "may be in force", "grant", "renew", "--yes", renewed)
 		d.oldVault.injectFault("page", func(r *http.Request) bool { return r.URL.Path == "/"+vault.PathHolder })
 		d.laptop.mustRun("grant", "revoke", renewed)
 
@@ -76,7 +76,7 @@ func TestRevocationLacksOnlyItsReceipt(t *testing.T) {
 
 		down.Store(true)
 		code, _, said := p.run(t.Context(), "grant", "revoke", "Corner Shop")
-		if code != cli.ExitUnavailable || !strings.Contains(said, "has ended grant "+string(g.name)+", and only its receipt") {
+		if code != program.ExitUnavailable || !strings.Contains(said, "has ended grant "+string(g.name)+", and only its receipt") {
 			t.Errorf("got the exit code %d and %q, want an outage in which only the receipt is missing", code, said)
 		}
 		if strings.Contains(said, "NOT revoked") || strings.Contains(said, "strand remove") {
@@ -104,7 +104,7 @@ func TestWalletAcceptsMixOfLegacyAndCurrentGates(t *testing.T) {
 
 		p, _ := d.addHolder(v)
 		p.expectStdout("shoes", "vault", "get", "purchases/2026.json")
-		p.expectExit(cli.ExitRefused, "not-found", "vault", "get", "purchases/none")
+		p.expectExit(program.ExitRefused, "not-found", "vault", "get", "purchases/none")
 	})
 }
 
@@ -119,15 +119,15 @@ func TestGrantListSkipsOnlyProvidersThatNeverHadGate(t *testing.T) {
 		p.mustRun("strand", "add", "--id", "blog", "--provider", plain.id, "--path", "alice/blog", "--class", "Interest", id)
 
 		plain.injectFault("404", nil)
-		p.expectExit(cli.ExitOK, "Plain Host runs no gate", "grant", "list")
+		p.expectExit(program.ExitOK, "Plain Host runs no gate", "grant", "list")
 		p.mustRun("grant", "list") // the wallet sees a gate there, and remembers that
 
 		plain.injectFault("404", nil)
-		p.expectExit(cli.ExitUnavailable, "404", "grant", "list")
+		p.expectExit(program.ExitUnavailable, "404", "grant", "list")
 
 		// The holder's real vault is not skipped, even if the wallet has no note of its gate.
 		d.check(os.Remove(p.file("wallet/gates.json"))) // as on a new device
 		v.injectFault("404", nil)
-		p.expectExit(cli.ExitUnavailable, "404", "grant", "list")
+		p.expectExit(program.ExitUnavailable, "404", "grant", "list")
 	})
 }

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/vault"
@@ -79,11 +79,11 @@ func TestUnreadableGrantWithANewMember(t *testing.T) {
 
 		p.expectStdoutMatches(name[:12]+` +unreadable .* Corner Shop +purchases`, "grant", "list")
 		p.expectStdoutContains("cannot read what it allows", "grant", "show", name)
-		p.expectExit(cli.ExitOK, "cannot read grant", "owed")
+		p.expectExit(program.ExitOK, "cannot read grant", "owed")
 		p.mustRun("vault", "export", p.file("copy.zip"))
-		p.expectExit(cli.ExitRefused, "conflict: this wallet cannot read", "grant", "renew", "--yes", name)
-		p.expectExit(cli.ExitRefused, "cannot be transferred", "strand", "move", "purchases", "--to", next.id, "--yes")
-		p.expectExit(cli.ExitRefused, "it is unreadable", "strand", "move", "purchases", "--to", next.id, "--yes",
+		p.expectExit(program.ExitRefused, "conflict: this wallet cannot read", "grant", "renew", "--yes", name)
+		p.expectExit(program.ExitRefused, "cannot be transferred", "strand", "move", "purchases", "--to", next.id, "--yes")
+		p.expectExit(program.ExitRefused, "it is unreadable", "strand", "move", "purchases", "--to", next.id, "--yes",
 			"--from-copy", p.file("copy.zip"), "--grant", name)
 		d.expectShopReads(g, "shoes")
 
@@ -118,7 +118,7 @@ func TestUnreadableGrantOfAnUnknownFormat(t *testing.T) {
 		p.mustRun("receipts")
 
 		// Its company is unknown, so revoking by company ends only the other grant, and says so.
-		p.expectExit(cli.ExitRefused, "may also have grant "+string(g.name), "grant", "revoke", "Corner Shop")
+		p.expectExit(program.ExitRefused, "may also have grant "+string(g.name), "grant", "revoke", "Corner Shop")
 		d.expectShopReads(other, "revoked")
 		d.expectShopReads(g, "shoes")
 
@@ -136,6 +136,6 @@ func TestUnreadableGrantOfAnUnknownFormat(t *testing.T) {
 		// Removing the strand tells the holder how to revoke such a grant.
 		left := d.approve(p)
 		obscure(left.name)
-		p.expectExit(cli.ExitOK, "dcann grant revoke "+string(left.name), "strand", "remove", "--id", "purchases", id)
+		p.expectExit(program.ExitOK, "dcann grant revoke "+string(left.name), "strand", "remove", "--id", "purchases", id)
 	})
 }

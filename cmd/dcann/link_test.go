@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/holder"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/protocols/attest"
 	"github.com/dcann/dcann/registry/grant"
 )
@@ -62,24 +62,24 @@ func TestIdentityLinkLifecycle(t *testing.T) {
 		}
 
 		// The attestor refuses a malformed date, an unknown claim, a repeated claim, and a company as the subject.
-		d.orgAdmin.expectExit(cli.ExitUsage, "1990-12-31", attestArgs(id, "--claim", "birthdate=31.12.1990")...)
-		d.orgAdmin.expectExit(cli.ExitUsage, "has no claim", attestArgs(id, "--claim", "iban=x")...)
-		d.orgAdmin.expectExit(cli.ExitUsage, "once for each", attestArgs(id, "--claim", "given_name=Eve")...)
-		d.orgAdmin.expectExit(cli.ExitRefused, "identifier of a company", attestArgs(string(bar.ID))...)
+		d.orgAdmin.expectExit(program.ExitUsage, "1990-12-31", attestArgs(id, "--claim", "birthdate=31.12.1990")...)
+		d.orgAdmin.expectExit(program.ExitUsage, "has no claim", attestArgs(id, "--claim", "iban=x")...)
+		d.orgAdmin.expectExit(program.ExitUsage, "once for each", attestArgs(id, "--claim", "given_name=Eve")...)
+		d.orgAdmin.expectExit(program.ExitRefused, "identifier of a company", attestArgs(string(bar.ID))...)
 
 		// Alice cannot add Bob's link, and cannot approve the bar's request without a link.
-		alice.expectExit(cli.ExitRefused, "and not about "+id, "link", "add", saved(d.orgAdmin.mustRun(attestArgs(bobID)...)))
-		alice.expectExit(cli.ExitRefused, "none that matches", "grant", "approve", "--yes", request())
+		alice.expectExit(program.ExitRefused, "and not about "+id, "link", "add", saved(d.orgAdmin.mustRun(attestArgs(bobID)...)))
+		alice.expectExit(program.ExitRefused, "none that matches", "grant", "approve", "--yes", request())
 
 		// A truncated link is refused. One that an editor has quoted and wrapped is accepted.
 		first := d.orgAdmin.mustRun(attestArgs(id, "--claim", "birthdate=1990-12-31", "--days", "5")...)
-		alice.expectExit(cli.ExitUsage, "does not end in ~", "link", "add", saved(first[:len(first)-9]))
+		alice.expectExit(program.ExitUsage, "does not end in ~", "link", "add", saved(first[:len(first)-9]))
 		alice.mustRun("link", "add", saved("\ufeff\""+first[:70]+"\r\n  "+first[70:]+"\"\r\n"))
 		alice.upload("identity-links/broken.sd-jwt", "no link")
-		alice.expectExit(cli.ExitOK, "WARNING: your passport link from the attestor State ends on", "link", "list")
+		alice.expectExit(program.ExitOK, "WARNING: your passport link from the attestor State ends on", "link", "list")
 
 		// A grant reveals the required claim, and an optional one only with --show.
-		alice.expectExit(cli.ExitUsage, "does not ask for the claim", "grant", "approve", "--yes", "--show", "birthdate", request())
+		alice.expectExit(program.ExitUsage, "does not ask for the claim", "grant", "approve", "--yes", "--show", "birthdate", request())
 		expectRevealed("given_name=Alice; age_over_18=yes", "grant", "approve", "--show", "given_name", request())
 		alice.mustRun("grant", "revoke", "Bar")
 		old := expectRevealed("age_over_18=yes", "grant", "approve", request())
@@ -92,8 +92,8 @@ func TestIdentityLinkLifecycle(t *testing.T) {
 
 		noSuccessor := func(why string) {
 			t.Helper()
-			alice.expectExit(cli.ExitRefused, why, "grant", "renew", "--yes", "Bar")
-			alice.expectExit(cli.ExitRefused, why, "strand", "move", "--yes", "--to", two.id, holder.LinksStrand)
+			alice.expectExit(program.ExitRefused, why, "grant", "renew", "--yes", "Bar")
+			alice.expectExit(program.ExitRefused, why, "strand", "move", "--yes", "--to", two.id, holder.LinksStrand)
 		}
 
 		// This link says that Alice is nine years old.
@@ -109,8 +109,8 @@ func TestIdentityLinkLifecycle(t *testing.T) {
 
 		// The links of a suspended attestor do not count.
 		d.setStatus(state.ID, "suspended")
-		alice.expectExit(cli.ExitRefused, "not an active, accredited attestor", "grant", "approve", "--yes", request())
-		alice.expectExit(cli.ExitRefused, "does not count now", "grant", "renew", "--yes", "Bar")
+		alice.expectExit(program.ExitRefused, "not an active, accredited attestor", "grant", "approve", "--yes", request())
+		alice.expectExit(program.ExitRefused, "does not count now", "grant", "renew", "--yes", "Bar")
 		alice.mustRun("vault", "rm", "--yes", holder.LinksStrand)
 		if left := alice.mustRun("grant", "list"); left != "" {
 			t.Errorf("a grant for links outlives their strand: %s", left)

@@ -10,8 +10,8 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/lists"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -44,7 +44,7 @@ func TestStrandAcceptListUsesCurrentStrand(t *testing.T) {
 		}))
 		defer behind.Close()
 
-		p.expectResult(cli.ExitOK, ann+"  accepted "+digest+"  new",
+		p.expectResult(program.ExitOK, ann+"  accepted "+digest+"  new",
 			"strand", "accept", "--registry", behind.URL, "--key", p.file("Vault sign"), "--id", "shop", p.writeFile("list.txt", ann))
 	})
 }
@@ -70,13 +70,13 @@ func TestInterruptedResolveListResumes(t *testing.T) {
 		}
 
 		args := []string{"resolve", p.writeFile("list.csv", list), "-o", "csv", "--out", p.file("out.csv")}
-		p.expectExit(cli.ExitUnavailable, "type the same command again", args...)
+		p.expectExit(program.ExitUnavailable, "type the same command again", args...)
 		if _, err := os.Stat(p.file("out.csv")); err == nil {
 			t.Error("out.csv exists after an interrupted run: expected no file yet")
 		}
 
 		// The second run must not ask for the first batch again.
-		p.expectExit(cli.ExitRefused, fmt.Sprintf("1 of %d identifiers were not resolved", rows), args...)
+		p.expectExit(program.ExitRefused, fmt.Sprintf("1 of %d identifiers were not resolved", rows), args...)
 		if again := asked.Load() - brokenAt; again > rows-lists.BatchItems {
 			t.Errorf("the second run asked for %d rows: expected at most %d", again, rows-lists.BatchItems)
 		}
@@ -99,9 +99,9 @@ func TestInterruptedResolveListStartsAgainWithChangedList(t *testing.T) {
 
 		for _, changed := range []string{"Anna,$A\nBob,$A\nCy,$A\n", "Ann,$A\n"} {
 			p.writeFile("list.csv", withID("name,passport\nAnn,$A\nBob,$A\n\"Cy,$A\n"))
-			p.expectExit(cli.ExitRefused, "out.csv.partial", args...)
+			p.expectExit(program.ExitRefused, "out.csv.partial", args...)
 			p.writeFile("list.csv", withID("name,passport\n"+changed))
-			p.expectExit(cli.ExitOK, "starting again from the first row", args...)
+			p.expectExit(program.ExitOK, "starting again from the first row", args...)
 
 			whole := p.mustRun(args[:4]...)
 			if text, err := os.ReadFile(p.file("out.csv")); string(text) != whole+"\n" {
@@ -118,13 +118,13 @@ func TestEmptyOrInvalidListsAreReported(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newPerson(t, listServer(t, foundLine))
 		empty := p.writeFile("empty.csv", "name;passport\r\n")
-		p.expectExit(cli.ExitOK, "standard input is empty", "resolve", "-")
-		p.expectExit(cli.ExitOK, "empty.csv is empty", "resolve", empty)
-		p.expectExit(cli.ExitUsage, "empty.csv is empty", "watch", empty)
-		p.expectExit(cli.ExitUsage, "book.xlsx: it is a workbook", "resolve", p.writeFile("book.xlsx", "PK\x03\x04\x14\x00"))
-		p.expectExit(cli.ExitUsage, "lost.csv: no such file", "resolve", p.file("lost.csv"))
-		p.expectExit(cli.ExitUsage, "is the list itself", "resolve", empty, "--out", empty)
-		p.expectExit(cli.ExitUsage, "works on a single list", "resolve", empty, empty, "-o", "csv")
-		p.expectExit(cli.ExitUsage, "expected text or json", "version", "-o", "csv")
+		p.expectExit(program.ExitOK, "standard input is empty", "resolve", "-")
+		p.expectExit(program.ExitOK, "empty.csv is empty", "resolve", empty)
+		p.expectExit(program.ExitUsage, "empty.csv is empty", "watch", empty)
+		p.expectExit(program.ExitUsage, "book.xlsx: it is a workbook", "resolve", p.writeFile("book.xlsx", "PK\x03\x04\x14\x00"))
+		p.expectExit(program.ExitUsage, "lost.csv: no such file", "resolve", p.file("lost.csv"))
+		p.expectExit(program.ExitUsage, "is the list itself", "resolve", empty, "--out", empty)
+		p.expectExit(program.ExitUsage, "works on a single list", "resolve", empty, empty, "-o", "csv")
+		p.expectExit(program.ExitUsage, "expected text or json", "version", "-o", "csv")
 	})
 }

@@ -18,10 +18,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/server"
 	"github.com/dcann/dcann/internal/apps/explorer"
 	"github.com/dcann/dcann/internal/apps/webwallet"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
@@ -33,7 +33,7 @@ func TestEveryServerSetsCacheControlAndDrains(t *testing.T) {
 	f := newServerFixture(t)
 	paths := pathsToWalk(t, f.alice)
 	servers := append(serverCases(t, f), serverCase{name: "node", command: "serve", settings: "dev: true\nmin-free: 1MiB"})
-	expectRowForEachServer(t, rootFor(&cli.Session{}), servers)
+	expectRowForEachServer(t, rootFor(&program.Session{}), servers)
 
 	walkPaths(t, f.registry, paths) // this node has the passport
 	for _, s := range servers {
@@ -77,7 +77,7 @@ func (s serverCase) startWithLongDelay(t *testing.T) (p *proc.Process, ready ser
 		"\nhttp: 127.0.0.1:0\nready-file: ready.json\nshutdown-delay: 1h\nshutdown-grace: 10s\n")
 
 	// The unit allows for the delay (3600 s), the grace period (10 s), and a margin of 30 s.
-	expectOutput(t, nil, strings.TrimPrefix(s.command, "serve")+" systemd-unit --config "+file, cli.ExitOK, `^TimeoutStopSec=3640$`)
+	expectOutput(t, nil, strings.TrimPrefix(s.command, "serve")+" systemd-unit --config "+file, program.ExitOK, `^TimeoutStopSec=3640$`)
 
 	cmd := exec.Command("dcann", append(strings.Fields(s.command), "--config", file)...)
 	cmd.Env = []string{}

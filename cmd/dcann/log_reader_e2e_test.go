@@ -8,8 +8,9 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"golang.org/x/sys/unix"
+
+	"github.com/dcann/dcann/internal/program"
 )
 
 // smallPipe returns a pipe that holds only a few lines.
@@ -53,8 +54,8 @@ func TestNodeRunsWithFullLogPipe(t *testing.T) {
 	p := &nodeProcess{t: t}
 	p.start([]string{"dcann"}, w, filepath.Join(t.TempDir(), "d"), "--log-level", "debug")
 	p.expectWritesSucceed()
-	if code := p.stop(syscall.SIGTERM); code != cli.ExitOK {
-		t.Errorf("exit code %d: expected %d", code, cli.ExitOK)
+	if code := p.stop(syscall.SIGTERM); code != program.ExitOK {
+		t.Errorf("exit code %d: expected %d", code, program.ExitOK)
 	}
 }
 
@@ -69,7 +70,7 @@ func TestNodeRunsWithClosedLogPipe(t *testing.T) {
 	p := &nodeProcess{t: t}
 	p.start([]string{"dcann"}, w, filepath.Join(t.TempDir(), "d"), "--log-level", "debug")
 	p.expectWritesSucceed()
-	if code := p.stop(syscall.SIGTERM); code != cli.ExitOK {
-		t.Errorf("exit code %d: expected %d", code, cli.ExitOK)
+	if code := p.stop(syscall.SIGTERM); code != program.ExitOK {
+		t.Errorf("exit code %d: expected %d", code, program.ExitOK)
 	}
 }

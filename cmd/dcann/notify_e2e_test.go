@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
@@ -68,7 +68,7 @@ func TestNodeNotifiesServiceManager(t *testing.T) {
 
 	node.Signal(syscall.SIGTERM)
 	awaitMessage("STOPPING=1")
-	if code := node.Wait(); code != cli.ExitOK {
+	if code := node.Wait(); code != program.ExitOK {
 		t.Fatalf("exit code %d after SIGTERM: expected 0", code)
 	}
 
@@ -85,7 +85,7 @@ func TestNotifySocketMustExist(t *testing.T) {
 	t.Parallel()
 	cmd := exec.Command("dcann", "serve", "--dev", "--data", filepath.Join(t.TempDir(), "d"))
 	cmd.Env = append(os.Environ(), "NOTIFY_SOCKET="+filepath.Join(t.TempDir(), "none"))
-	if r := proc.Run(t, cmd); r.Code != cli.ExitUsage || !strings.Contains(r.Stderr, "NOTIFY_SOCKET") {
-		t.Fatalf("exit code %d: expected %d, and what is wrong: %s", r.Code, cli.ExitUsage, r.Stderr)
+	if r := proc.Run(t, cmd); r.Code != program.ExitUsage || !strings.Contains(r.Stderr, "NOTIFY_SOCKET") {
+		t.Fatalf("exit code %d: expected %d, and what is wrong: %s", r.Code, program.ExitUsage, r.Stderr)
 	}
 }

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -27,15 +27,15 @@ func testReadFromOlderNode(t *testing.T, h keyHolder) {
 	h.interceptPosts(withoutPrivateRoute)
 	for _, command := range []string{"passport show", "strand list", "passport history"} {
 		code, out, output := h.run(t.Context(), append(strings.Fields(command), "--key", h.file("phone"), h.id)...)
-		if code != cli.ExitOK || !strings.Contains(out, "purchases") || !strings.Contains(output, "runs an older release") ||
+		if code != program.ExitOK || !strings.Contains(out, "purchases") || !strings.Contains(output, "runs an older release") ||
 			strings.Contains(output+out, "unverifiable") || strings.Contains(output+out, "key with --key") {
 			t.Errorf("%s: exit code %d: %s\n%s\nexpected the strand, and only a note about the older release",
 				command, code, output, out)
 		}
 	}
-	h.expectExit(cli.ExitRefused, "runs an older release", "strand", "remove", "--key", h.file("phone"), "--id", "other", h.id)
+	h.expectExit(program.ExitRefused, "runs an older release", "strand", "remove", "--key", h.file("phone"), "--id", "other", h.id)
 
 	// The 404 of a proxy says nothing about the node's release.
 	h.interceptPosts(func(w http.ResponseWriter, r *http.Request, _ http.Handler) { http.NotFound(w, r) })
-	h.expectExit(cli.ExitRefused, "a proxy or another web server", "strand", "list", "--key", h.file("phone"), h.id)
+	h.expectExit(program.ExitRefused, "a proxy or another web server", "strand", "list", "--key", h.file("phone"), h.id)
 }

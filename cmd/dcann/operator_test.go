@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/node"
 )
 
@@ -36,7 +36,7 @@ func TestOperatorCommandsSendAdminToken(t *testing.T) {
 		// Without the token's file, the error names that file.
 		var out bytes.Buffer
 		code := run(t.Context(), []string{"cluster", "status", "--config", file}, nil, &out, &out, nil)
-		if code != cli.ExitUnavailable || !strings.Contains(out.String(), token) {
+		if code != program.ExitUnavailable || !strings.Contains(out.String(), token) {
 			t.Errorf("without a token: exit code %d: %s: expected to be told which file is missing", code, &out)
 		}
 
@@ -47,7 +47,7 @@ func TestOperatorCommandsSendAdminToken(t *testing.T) {
 		for _, args := range [][]string{{"--config", file}, {"--config", file, "--admin", address}} {
 			shown = ""
 			code := run(t.Context(), append([]string{"cluster", "status"}, args...), nil, &out, &out, nil)
-			if code != cli.ExitOK || shown != "localhost Bearer secret" {
+			if code != program.ExitOK || shown != "localhost Bearer secret" {
 				t.Errorf("%q: exit code %d, the node is shown %q: expected the token: %s", args, code, shown, &out)
 			}
 		}
@@ -74,14 +74,14 @@ func TestClusterCommandsPrintJSON(t *testing.T) {
 			code, stdout, stderr := runAgainstAdmin(t, mux, append([]string{"-o", "json", "cluster"}, args...)...)
 			var got bytes.Buffer
 			err := json.Compact(&got, []byte(stdout))
-			if err != nil || code != cli.ExitOK || got.String() != want || stderr != "" {
+			if err != nil || code != program.ExitOK || got.String() != want || stderr != "" {
 				t.Errorf("%q: exit code %d, %v: %s%s: expected %s", args, code, err, stdout, stderr, want)
 			}
 		}
 
 		// Notes on stderr are JSON too.
 		var output bytes.Buffer
-		(&cli.Session{Stderr: &output, Output: "json"}).Say("a %s", "note")
+		(&program.Session{Stderr: &output, Output: "json"}).Say("a %s", "note")
 		if !json.Valid(output.Bytes()) || !strings.Contains(output.String(), `"message": "a note"`) {
 			t.Errorf("with -o json it says %s: expected a JSON object with the message", &output)
 		}
@@ -107,7 +107,7 @@ func TestClusterCheckDistinguishesDivergedFromDownNode(t *testing.T) {
 			})
 			code, stdout, stderr := runAgainstAdmin(t, handler, "cluster", "check")
 			rightAdvice := strings.Contains(stderr, tt.wantText) && !strings.Contains(stderr, "joined")
-			if code != cli.ExitRefused || !strings.HasSuffix(stdout, tt.prints) || !rightAdvice {
+			if code != program.ExitRefused || !strings.HasSuffix(stdout, tt.prints) || !rightAdvice {
 				t.Errorf("exit code %d:\n%s%s\nexpected\n%s%s", code, stdout, stderr, tt.prints, tt.wantText)
 			}
 		}

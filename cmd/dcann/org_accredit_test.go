@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/accreditation"
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 )
 
 // org accredit signs only if the applicant's domain lists its identifier, and only what the operator was shown.
@@ -58,17 +58,17 @@ func TestAccredit(t *testing.T) {
 		}
 
 		// The applicant stays pending if its domain's file is missing, redirected, unavailable, empty or too long.
-		accredit(http.NotFound, "--yes", cli.ExitRefused, "pending", "status 404", "Nothing is signed")
-		accredit(http.RedirectHandler("/www", http.StatusFound).ServeHTTP, "--yes", cli.ExitRefused, "pending", `redirects to "/www"`)
+		accredit(http.NotFound, "--yes", program.ExitRefused, "pending", "status 404", "Nothing is signed")
+		accredit(http.RedirectHandler("/www", http.StatusFound).ServeHTTP, "--yes", program.ExitRefused, "pending", `redirects to "/www"`)
 		accredit(func(w http.ResponseWriter, _ *http.Request) {
 			w.WriteHeader(503)
-		}, "--yes", cli.ExitUnavailable, "pending", "status 503")
-		accredit(serves("\n"), "--yes", cli.ExitRefused, "pending", "does not list")
-		accredit(serves(id+strings.Repeat("\n", accreditation.MaxDomainFile)), "--yes", cli.ExitRefused, "pending", "too long")
+		}, "--yes", program.ExitUnavailable, "pending", "status 503")
+		accredit(serves("\n"), "--yes", program.ExitRefused, "pending", "does not list")
+		accredit(serves(id+strings.Repeat("\n", accreditation.MaxDomainFile)), "--yes", program.ExitRefused, "pending", "too long")
 
 		// With a good file, the command still needs --yes.
-		accredit(serves(id), "", cli.ExitUsage, "pending", "never been accredited", `Accredit "Shop"? To answer yes, add --yes`)
-		accredit(serves(id), "--yes", cli.ExitOK, "active, epoch 1", "lists this identifier", `is now active, with name "Shop"; `, "; use Marketing:Age")
+		accredit(serves(id), "", program.ExitUsage, "pending", "never been accredited", `Accredit "Shop"? To answer yes, add --yes`)
+		accredit(serves(id), "--yes", program.ExitOK, "active, epoch 1", "lists this identifier", `is now active, with name "Shop"; `, "; use Marketing:Age")
 
 		// The applicant changes its record while the command checks the domain. That change must not be accredited.
 		update("--name", "Shop Two", "--use", "Advertising:Age")
@@ -79,11 +79,11 @@ func TestAccredit(t *testing.T) {
 			}
 		}
 
-		accredit(meanwhile("--name", "Bank"), "--yes", cli.ExitRefused, "pending", `"Shop Two"  <- CHANGED, was "Shop"`,
+		accredit(meanwhile("--name", "Bank"), "--yes", program.ExitRefused, "pending", `"Shop Two"  <- CHANGED, was "Shop"`,
 			"Advertising:Age  <- NEW", "Marketing:Age  <- DROPPED", "add --epoch 2", "conflict")
 
 		// A use that is added meanwhile does not stop the command, but is not accredited.
-		accredit(meanwhile("--use", "Advertising:Interest"), "--yes --epoch 2", cli.ExitOK, "Advertising:Interest (not accredited)",
+		accredit(meanwhile("--use", "Advertising:Interest"), "--yes --epoch 2", program.ExitOK, "Advertising:Interest (not accredited)",
 			`"Bank"  <- CHANGED, was "Shop"`, "the epoch rises to 2")
 	})
 }

@@ -16,7 +16,7 @@ import (
 	"golang.org/x/term"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/accreditation"
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry/jws"
@@ -33,43 +33,43 @@ func newAccreditedProvider(t *testing.T) accreditedProvider {
 	p := accreditedProvider{registeredProvider: registerProvider(t)}
 	p.domain = localDomain(t, func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, p.id) })
 	p.writeFile("safe.pem", textOf(p.accreditation))
-	p.runLine("org status --accreditation-key ./safe.pem --status active DID").expect(cli.ExitOK)
+	p.runLine("org status --accreditation-key ./safe.pem --status active DID").expect(program.ExitOK)
 	return p
 }
 
 // handIn signs an update for a time after delay, into the file ./NAME.
 func (p accreditedProvider) handIn(name, delay, flags string) {
 	p.t.Helper()
-	p.runLine("org update DID --unsigned ./"+name+".json "+flags).expect(cli.ExitOK, "to stay accredited")
+	p.runLine("org update DID --unsigned ./"+name+".json "+flags).expect(program.ExitOK, "to stay accredited")
 	p.runLine(fmt.Sprintf("sign --key ./owner.pem --send-in %s --out ./%s ./%[2]s.json", delay, name)).
-		expect(cli.ExitOK, "to the registry's operator")
+		expect(program.ExitOK, "to the registry's operator")
 }
 
 // approve makes the signed decision ./NAME.signed for the update in ./NAME.
 func (p accreditedProvider) approve(name string) {
 	p.t.Helper()
-	p.runLine(fmt.Sprintf("org accredit --unsigned ./%s.decision ./%[1]s", name)).expect(cli.ExitOK)
-	p.runLine(fmt.Sprintf("sign --key ./safe.pem --out ./%s.signed ./%[1]s.decision", name)).expect(cli.ExitOK)
+	p.runLine(fmt.Sprintf("org accredit --unsigned ./%s.decision ./%[1]s", name)).expect(program.ExitOK)
+	p.runLine(fmt.Sprintf("sign --key ./safe.pem --out ./%s.signed ./%[1]s.decision", name)).expect(program.ExitOK)
 }
 
 func (p accreditedProvider) expectShown(parts ...string) {
 	p.t.Helper()
-	p.runLine("org show DID").expect(cli.ExitOK, parts...)
+	p.runLine("org show DID").expect(program.ExitOK, parts...)
 }
 
 func TestHandedInUpdateTakesEffectWithItsApproval(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newAccreditedProvider(t)
-		p.runLine("org create --rotation ./new.pem --name Harbour --role recipient").expect(cli.ExitOK)
+		p.runLine("org create --rotation ./new.pem --name Harbour --role recipient").expect(program.ExitOK)
 		agreed := time.Now().Add(12 * time.Minute).Truncate(time.Second)
 		p.handIn("update", "12m", "--name Harb0ur --role provider,attestor --domain "+p.domain)
 
 		// The checks apply to the new details. The file has come by mail, broken into lines.
 		text := textOf(p.file("update"))
 		p.writeFile("mailed", "\ufeff"+text[:70]+"\r\n"+text[70:])
-		p.runLine("org accredit --unsigned ./decision ./mailed").expect(cli.ExitOK, `"Harb0ur"  <- CHANGED, was "Vault"`,
+		p.runLine("org accredit --unsigned ./decision ./mailed").expect(program.ExitOK, `"Harb0ur"  <- CHANGED, was "Vault"`,
 			"attestor, provider  <- CHANGED", "the domain is confirmed", `looks like that of "Harbour"`)
-		p.runLine("sign --key ./safe.pem --out ./signed ./decision").expect(cli.ExitOK, `"Harb0ur"`, "handed-in update", "it waits until")
+		p.runLine("sign --key ./safe.pem --out ./signed ./decision").expect(program.ExitOK, `"Harb0ur"`, "handed-in update", "it waits until")
 		p.expectShown("Vault", "active, epoch 1")
 
 		// The only write is the pair, at the agreed time. Its answer is lost.
@@ -86,14 +86,14 @@ func TestHandedInUpdateTakesEffectWithItsApproval(t *testing.T) {
 			}
 			dropResponse(w, r, registry)
 		})
-		p.runLine("submit --retry 0 ./signed").expect(cli.ExitUnavailable, "waiting until", "unanswered")
-		p.runLine("submit ./signed").expect(cli.ExitOK, "already-accredited")
+		p.runLine("submit --retry 0 ./signed").expect(program.ExitUnavailable, "waiting until", "unanswered")
+		p.runLine("submit ./signed").expect(program.ExitOK, "already-accredited")
 		p.expectShown("Harb0ur", "attestor", p.domain, "active, epoch 1")
 
 		// With the key at hand, one command does it all. This update is a sale, and also retires a key.
 		p.interceptPosts(nil)
 		p.handIn("sale", "6m", "--name Buyer --replace ./new.pem")
-		p.runLine("org accredit --accreditation-key ./safe.pem --yes --epoch 2 ./sale").expect(cli.ExitOK, "accredited  Buyer")
+		p.runLine("org accredit --accreditation-key ./safe.pem --yes --epoch 2 ./sale").expect(program.ExitOK, "accredited  Buyer")
 		p.expectShown("Buyer", "active, epoch 2")
 	})
 }
@@ -102,19 +102,19 @@ func TestHandedInUpdateTakesEffectWithItsApproval(t *testing.T) {
 func TestCheckAfterHandedInUpdateSaysHowToConfirmIt(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newAccreditedProvider(t)
-		p.runLine("org check DID").expect(cli.ExitOK)
+		p.runLine("org check DID").expect(program.ExitOK)
 		p.handIn("update", "1m", "--name Harbour --domain "+p.domain)
-		p.runLine("org accredit --accreditation-key ./safe.pem --yes --wallet ./operator ./update").expect(cli.ExitOK)
+		p.runLine("org accredit --accreditation-key ./safe.pem --yes --wallet ./operator ./update").expect(program.ExitOK)
 
 		code, _, stderr := p.run(t.Context(), "org", "check", p.id)
 		_, advice, _ := strings.Cut(stderr, "type: dcann ")
-		if code != cli.ExitRefused || !strings.HasPrefix(advice, "org check") {
-			t.Fatalf("got the exit code %d and %q, want %d and a command that confirms the update", code, stderr, cli.ExitRefused)
+		if code != program.ExitRefused || !strings.HasPrefix(advice, "org check") {
+			t.Fatalf("got the exit code %d and %q, want %d and a command that confirms the update", code, stderr, program.ExitRefused)
 		}
 		p.mustRun(strings.Fields(advice)...)
-		p.runLine("org check DID").expect(cli.ExitOK)
+		p.runLine("org check DID").expect(program.ExitOK)
 
-		p.runLine("org suspend DID").expect(cli.ExitUsage, "dcann org status")
+		p.runLine("org suspend DID").expect(program.ExitUsage, "dcann org status")
 	})
 }
 
@@ -122,43 +122,43 @@ func TestHandedInUpdateChangesNothingUnlessAllIsInOrder(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newAccreditedProvider(t)
 		p.handIn("domain", "0", "--domain "+localDomain(t, http.NotFound))
-		p.runLine("org accredit --unsigned ./none ./domain").expect(cli.ExitRefused, "status 404", "Nothing is signed")
-		p.runLine("org accredit --unsigned ./none ./domain.json").expect(cli.ExitUsage, "is not signed")
-		p.runLine("org accredit --unsigned ./none ./domain DID").expect(cli.ExitUsage, "accredit it alone")
+		p.runLine("org accredit --unsigned ./none ./domain").expect(program.ExitRefused, "status 404", "Nothing is signed")
+		p.runLine("org accredit --unsigned ./none ./domain.json").expect(program.ExitUsage, "is not signed")
+		p.runLine("org accredit --unsigned ./none ./domain DID").expect(program.ExitUsage, "accredit it alone")
 		p.handIn("far", "744h", "--name Far")
-		p.runLine("org accredit --unsigned ./none ./far").expect(cli.ExitRefused, "more than 30 days ahead")
+		p.runLine("org accredit --unsigned ./none ./far").expect(program.ExitRefused, "more than 30 days ahead")
 
 		// Another update's signature.
 		forged := textOf(p.file("domain"))
 		far := textOf(p.file("far"))
 		p.writeFile("forged", forged[:strings.LastIndex(forged, ".")]+far[strings.LastIndex(far, "."):])
-		p.runLine("org accredit --unsigned ./none ./forged").expect(cli.ExitRefused, "the registry would refuse the update")
+		p.runLine("org accredit --unsigned ./none ./forged").expect(program.ExitRefused, "the registry would refuse the update")
 
 		// The operator is late, at each step.
 		p.handIn("late", "0", "--name Late")
 		p.approve("late")
 		time.Sleep(11 * time.Minute)
-		p.runLine("org accredit --unsigned ./none ./late").expect(cli.ExitRefused, "too late")
-		p.runLine("sign --key ./safe.pem ./late.decision").expect(cli.ExitRefused, "too late")
-		p.runLine("submit ./late.signed").expect(cli.ExitRefused, "too late")
+		p.runLine("org accredit --unsigned ./none ./late").expect(program.ExitRefused, "too late")
+		p.runLine("sign --key ./safe.pem ./late.decision").expect(program.ExitRefused, "too late")
+		p.runLine("submit ./late.signed").expect(program.ExitRefused, "too late")
 
 		// The operator stops the wait. Then the organisation is suspended during the wait.
 		p.handIn("waits", "2m", "--name Waits")
 		p.approve("waits")
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
-		if code, _, stderr := p.run(ctx, "submit", p.file("waits.signed")); code == cli.ExitOK || !strings.Contains(stderr, "nothing was sent") {
+		if code, _, stderr := p.run(ctx, "submit", p.file("waits.signed")); code == program.ExitOK || !strings.Contains(stderr, "nothing was sent") {
 			t.Errorf("an interrupted submit: exit code %d, %s", code, stderr)
 		}
 		time.AfterFunc(10*time.Second, func() {
-			p.runLine("org status --accreditation-key ./safe.pem --status suspended DID").expect(cli.ExitOK)
+			p.runLine("org status --accreditation-key ./safe.pem --status suspended DID").expect(program.ExitOK)
 		})
-		p.runLine("submit ./waits.signed").expect(cli.ExitRefused, "it is suspended now")
+		p.runLine("submit ./waits.signed").expect(program.ExitRefused, "it is suspended now")
 
 		// The organisation has made another update since.
-		p.runLine("org update DID --key ./owner.pem --endpoint https://c.example/").expect(cli.ExitOK)
-		p.runLine("org accredit --unsigned ./none ./waits").expect(cli.ExitRefused, "has changed since this update was prepared")
-		p.runLine("submit ./waits.signed").expect(cli.ExitRefused, "has changed since it was read")
+		p.runLine("org update DID --key ./owner.pem --endpoint https://c.example/").expect(program.ExitOK)
+		p.runLine("org accredit --unsigned ./none ./waits").expect(program.ExitRefused, "has changed since this update was prepared")
+		p.runLine("submit ./waits.signed").expect(program.ExitRefused, "has changed since it was read")
 		p.expectShown("Vault", "suspended")
 	})
 }
@@ -168,23 +168,23 @@ func TestApprovalGetsAgreedTimeDespiteSendIn(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newAccreditedProvider(t)
 		p.handIn("update", "1m", "--name Other")
-		p.runLine("org accredit --unsigned ./decision ./update").expect(cli.ExitOK)
-		p.runLine("sign --key ./safe.pem --send-in 1h ./decision").expect(cli.ExitOK, "--send-in is ignored")
-		p.runLine("sign --key ./safe.pem --send-in 8m --out ./signed ./decision").expect(cli.ExitOK)
-		p.runLine("submit ./signed").expect(cli.ExitOK, "accredited  Other")
-		p.runLine("org status --accreditation-key ./safe.pem --status suspended DID").expect(cli.ExitOK)
+		p.runLine("org accredit --unsigned ./decision ./update").expect(program.ExitOK)
+		p.runLine("sign --key ./safe.pem --send-in 1h ./decision").expect(program.ExitOK, "--send-in is ignored")
+		p.runLine("sign --key ./safe.pem --send-in 8m --out ./signed ./decision").expect(program.ExitOK)
+		p.runLine("submit ./signed").expect(program.ExitOK, "accredited  Other")
+		p.runLine("org status --accreditation-key ./safe.pem --status suspended DID").expect(program.ExitOK)
 	})
 }
 
 func TestHandedInUpdateMayKeepDomainThatWasConfirmedInAnotherWay(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newAccreditedProvider(t)
-		p.runLine("org update DID --key ./owner.pem --domain " + localDomain(t, http.NotFound)).expect(cli.ExitOK)
-		p.runLine("org status --accreditation-key ./safe.pem --status active DID").expect(cli.ExitOK)
+		p.runLine("org update DID --key ./owner.pem --domain " + localDomain(t, http.NotFound)).expect(program.ExitOK)
+		p.runLine("org status --accreditation-key ./safe.pem --status active DID").expect(program.ExitOK)
 
 		p.handIn("update", "0", "--name Other")
 		p.runLine("org accredit --accreditation-key ./safe.pem --yes ./update").
-			expect(cli.ExitOK, "WARNING", "status 404", "!the domain is confirmed", "accredited  Other")
+			expect(program.ExitOK, "WARNING", "status 404", "!the domain is confirmed", "accredited  Other")
 	})
 }
 
@@ -200,14 +200,14 @@ func TestSubmitRefusesHopelessApprovalBeforeItWaits(t *testing.T) {
 		f.Policy.Accreditation = []jws.Multikey{former.Public().Multikey()}
 		rogue.Must(0, f.Sign(former, time.Now()))
 		p.writeFile("former.signed", string(f.Bytes()))
-		p.runLine("submit ./former.signed").expect(cli.ExitRefused, "not an accreditation key of the policy in force", "!waiting until")
+		p.runLine("submit ./former.signed").expect(program.ExitRefused, "not an accreditation key of the policy in force", "!waiting until")
 
 		// The node answers as it does for a route that it lacks.
 		p.interceptPosts(func(w http.ResponseWriter, r *http.Request, registry http.Handler) {
 			r.URL.Path = "/v1/unknown"
 			registry.ServeHTTP(w, r)
 		})
-		p.runLine("submit ./update.signed").expect(cli.ExitRefused, "upgrade the nodes first", "!waiting until")
+		p.runLine("submit ./update.signed").expect(program.ExitRefused, "upgrade the nodes first", "!waiting until")
 	})
 }
 
@@ -229,7 +229,7 @@ func TestSubmitWaitsOnIfClocksHaveDrifted(t *testing.T) {
 		drifting := newServer(proxy)
 		defer drifting.Close()
 
-		p.runLine("submit ./update.signed --registry "+drifting.URL).expect(cli.ExitOK, "accredited  Other")
+		p.runLine("submit ./update.signed --registry "+drifting.URL).expect(program.ExitOK, "accredited  Other")
 		if agreed := began.Add(2 * time.Minute).Truncate(time.Second); time.Now().Before(agreed) {
 			t.Errorf("the approval was sent by %v: expected not before %v", time.Now(), agreed)
 		}
@@ -241,14 +241,14 @@ func TestChangeOfIdentityOfPendingOrganisation(t *testing.T) {
 		// It has never been accredited.
 		p := registerProvider(t)
 		p.writeFile("safe.pem", textOf(p.accreditation))
-		p.runLine("org update DID --unsigned ./first.json --name Other").expect(cli.ExitOK, "!to stay accredited")
-		p.runLine("sign --key ./owner.pem --out ./first ./first.json").expect(cli.ExitOK, "is not active now, send it yourself")
+		p.runLine("org update DID --unsigned ./first.json --name Other").expect(program.ExitOK, "!to stay accredited")
+		p.runLine("sign --key ./owner.pem --out ./first ./first.json").expect(program.ExitOK, "is not active now, send it yourself")
 		p.runLine("org accredit --accreditation-key ./safe.pem --yes ./first").
-			expect(cli.ExitOK, `name          "Other"`, "roles         provider", "never been accredited")
+			expect(program.ExitOK, `name          "Other"`, "roles         provider", "never been accredited")
 
 		// It changes its name back.
-		p.runLine("org update DID --key ./owner.pem --name Mistake").expect(cli.ExitOK)
-		p.runLine("org update DID --unsigned ./back.json --name Other").expect(cli.ExitOK, "!to stay accredited")
+		p.runLine("org update DID --key ./owner.pem --name Mistake").expect(program.ExitOK)
+		p.runLine("org update DID --unsigned ./back.json --name Other").expect(program.ExitOK, "!to stay accredited")
 	})
 }
 
@@ -258,9 +258,9 @@ func TestApprovalFollowsUpdateThatWasSentAlone(t *testing.T) {
 		p := newAccreditedProvider(t)
 		p.handIn("update", "0", "--name Other")
 		p.approve("update")
-		p.runLine("submit ./update").expect(cli.ExitOK)
+		p.runLine("submit ./update").expect(program.ExitOK)
 		p.expectShown("Other", "pending")
-		p.runLine("submit ./update.signed").expect(cli.ExitOK, "accredited")
+		p.runLine("submit ./update.signed").expect(program.ExitOK, "accredited")
 		p.expectShown("Other", "active")
 	})
 }
@@ -309,7 +309,7 @@ func TestTerminalHasTimeToStopOutageOrRevocation(t *testing.T) {
 			status + "revoked": "--status suspended",
 		} {
 			result, _ := p.atTerminal(9*time.Second, line)
-			result.expect(cli.ExitUsage, gentler, waitNote, "nothing was changed")
+			result.expect(program.ExitUsage, gentler, waitNote, "nothing was changed")
 			p.expectShown("Vault", "active")
 			if files := p.outboxes(); len(files) > 0 {
 				t.Errorf("dcann %s has left %v", line, files)
@@ -329,7 +329,7 @@ func TestTerminalHasTimeToStopOutageOrRevocation(t *testing.T) {
 			{status + "revoked", final, true},
 		} {
 			result, took := p.atTerminal(time.Minute, c.line)
-			result.expect(cli.ExitOK, c.says)
+			result.expect(program.ExitOK, c.says)
 			if waited := took >= 10*time.Second; waited != c.waits {
 				t.Errorf("dcann %s took %v: expected a wait: %t", c.line, took, c.waits)
 			}
@@ -347,8 +347,8 @@ func TestRepeatedOrgCreateRegistersNoSecondOrganisation(t *testing.T) {
 		}
 		const same = "--endpoint https://a.example/,https://b.example/"
 
-		p.runLine("org update DID --key ./owner.pem --endpoint https://c.example/").expect(cli.ExitOK)
-		if got := again(same).expect(cli.ExitOK, "registered already", "!pending").stdout; got != p.id {
+		p.runLine("org update DID --key ./owner.pem --endpoint https://c.example/").expect(program.ExitOK)
+		if got := again(same).expect(program.ExitOK, "registered already", "!pending").stdout; got != p.id {
 			t.Errorf("the second create prints %s: expected %s", got, p.id)
 		}
 		if listed := p.mustRun("org", "list"); strings.Count(listed, "did:") != 1 {
@@ -356,8 +356,8 @@ func TestRepeatedOrgCreateRegistersNoSecondOrganisation(t *testing.T) {
 		}
 
 		// Another record is another organisation, and a revoked one must be able to register anew.
-		again("--endpoint https://d.example/").expect(cli.ExitOK, "pending", "!"+p.id)
-		p.runLine("org status DID --accreditation-key ./safe.pem --status revoked").expect(cli.ExitOK)
-		again(same).expect(cli.ExitOK, "pending", "!"+p.id)
+		again("--endpoint https://d.example/").expect(program.ExitOK, "pending", "!"+p.id)
+		p.runLine("org status DID --accreditation-key ./safe.pem --status revoked").expect(program.ExitOK)
+		again(same).expect(program.ExitOK, "pending", "!"+p.id)
 	})
 }

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 )
 
 // A strand resolves to its URL only while the provider's acceptance holds. Replacing and then removing the key that signed it
@@ -39,7 +39,7 @@ func TestUnsignedStolenKeyUpdateAdvisesAcceptingAgain(t *testing.T) {
 		p := registerProvider(t)
 		code, _, output := p.run(t.Context(), "org", "update", "--stolen", "sign-1", "--unsigned", p.file("unsigned.json"), p.id)
 		for _, want := range []string{"once this change is signed and submitted", "accept these strands again"} {
-			if code != cli.ExitOK || !strings.Contains(output, want) {
+			if code != program.ExitOK || !strings.Contains(output, want) {
 				t.Errorf("exit code %d, %s: expected success with %q", code, output, want)
 			}
 		}
@@ -59,12 +59,12 @@ func TestPassportRecoverRemovesNamedKeys(t *testing.T) {
 		p.mustRun("passport", "rotate", "--key", p.file("phone.pem"), "--rotation", p.file("phone.pem"), id)
 
 		recovery := []string{"passport", "recover", "--key", p.file("safe.pem"), "--rotation", p.file("safe.pem"), id}
-		if code, _, output := p.run(t.Context(), append(recovery, "--remove", "grant-7")...); code != cli.ExitUsage {
+		if code, _, output := p.run(t.Context(), append(recovery, "--remove", "grant-7")...); code != program.ExitUsage {
 			t.Errorf("removing an unknown key: exit code %d, %s: expected a usage error", code, output)
 		}
 
 		code, _, output := p.run(t.Context(), append(recovery, "--remove", "grant-1", "--grant-key", "next="+p.file("new.pem"))...)
-		if code != cli.ExitOK || !strings.Contains(output, "stay listed: auth-1 (auth).") {
+		if code != program.ExitOK || !strings.Contains(output, "stay listed: auth-1 (auth).") {
 			t.Errorf("removing grant-1: exit code %d, %s: expected success, and a note that auth-1 stays", code, output)
 		}
 		if record := p.mustRun("resolve", id); strings.Contains(record, "grant-1") || !strings.Contains(record, "next") {

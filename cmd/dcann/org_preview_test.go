@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
 )
@@ -53,13 +53,13 @@ func TestOrgUpdateWarnsOfDestructiveChangesAtEveryStep(t *testing.T) {
 			// A text after "!" must be absent. The registry refuses the direct update, so that the offline steps can make it.
 			preview := []string{c.want, "WARNING: to be signed", "!retired", "!no longer valid", "!b.example/ removed"}
 			p.interceptPosts(func(w http.ResponseWriter, _ *http.Request, _ http.Handler) { rogue.Refuse(w, registry.Invalid) })
-			p.runLine("org update DID --key ./owner.pem "+c.flags).expect(cli.ExitRefused, preview...)
+			p.runLine("org update DID --key ./owner.pem "+c.flags).expect(program.ExitRefused, preview...)
 			p.interceptPosts(nil)
 
-			p.runLine("org update DID --unsigned "+c.file+" "+c.flags).expect(cli.ExitOK, preview...)
-			p.runLine("sign --key ./owner.pem --out "+c.file+".signed "+c.file).expect(cli.ExitOK, preview...)
-			p.runLine("submit "+c.file+".signed").expect(cli.ExitOK, c.want)
-			p.runLine("org history DID").expect(cli.ExitOK, c.want, "!retired")
+			p.runLine("org update DID --unsigned "+c.file+" "+c.flags).expect(program.ExitOK, preview...)
+			p.runLine("sign --key ./owner.pem --out "+c.file+".signed "+c.file).expect(program.ExitOK, preview...)
+			p.runLine("submit "+c.file+".signed").expect(program.ExitOK, c.want)
+			p.runLine("org history DID").expect(program.ExitOK, c.want, "!retired")
 		}
 	})
 }
@@ -70,21 +70,21 @@ func TestKeyReplacedOfflineKeepsItsAcceptances(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := registerProvider(t)
 		p.mustRun("org", "status", "--accreditation-key", p.accreditation, "--status", "active", p.id)
-		p.runLine("org update DID --unsigned ./change --replace ./new.pem").expect(cli.ExitOK, "key sign-1 retired", "!stolen")
+		p.runLine("org update DID --unsigned ./change --replace ./new.pem").expect(program.ExitOK, "key sign-1 retired", "!stolen")
 
 		// The provider accepts a strand with the old key before the change is signed.
 		time.Sleep(2 * time.Second)
 		customer := p.mustRun("passport", "create", "--rotation", p.file("owner.pem"),
 			"--id", "p", "--provider", p.id, "--path", "p", "--visibility", "public", "--class", "Interest")
-		p.runLine("strand accept --key ./old.pem --id p " + customer).expect(cli.ExitOK)
+		p.runLine("strand accept --key ./old.pem --id p " + customer).expect(program.ExitOK)
 
 		// --send-in dates the signature ahead. The registry refuses nine minutes, and accepts five.
-		p.runLine("sign --key ./owner.pem --send-in 9m --out ./later ./change").expect(cli.ExitOK)
-		p.runLine("submit ./later").expect(cli.ExitRefused, "too early")
+		p.runLine("sign --key ./owner.pem --send-in 9m --out ./later ./change").expect(program.ExitOK)
+		p.runLine("submit ./later").expect(program.ExitRefused, "too early")
 
-		p.runLine("sign --key ./owner.pem --send-in 5m --out ./signed ./change").expect(cli.ExitOK, "key sign-1 retired", "!stolen")
-		p.runLine("submit ./signed").expect(cli.ExitOK)
-		p.runLine("resolve "+customer).expect(cli.ExitOK, "https://a.example/p/")
-		p.runLine("org history DID").expect(cli.ExitOK, "key sign-1 retired", "!stolen")
+		p.runLine("sign --key ./owner.pem --send-in 5m --out ./signed ./change").expect(program.ExitOK, "key sign-1 retired", "!stolen")
+		p.runLine("submit ./signed").expect(program.ExitOK)
+		p.runLine("resolve "+customer).expect(program.ExitOK, "https://a.example/p/")
+		p.runLine("org history DID").expect(program.ExitOK, "key sign-1 retired", "!stolen")
 	})
 }

@@ -16,7 +16,7 @@ import (
 	"testing"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/accreditation"
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/testkit"
 )
 
@@ -81,14 +81,14 @@ func TestQueue(t *testing.T) {
 		renamed := a.apply("Old")
 		settled := a.apply("Settled")
 		a.mustRun("org", "accredit", "--accreditation-key", a.key, "--yes", used, renamed, settled)
-		a.expect(cli.ExitOK, "nothing waits", "org", "queue")
-		a.expect(cli.ExitOK, "3 confirmed", "org", "recheck")
+		a.expect(program.ExitOK, "nothing waits", "org", "queue")
+		a.expect(program.ExitOK, "3 confirmed", "org", "recheck")
 
 		// Make one entry of each kind. "Firm l", with the letter l, looks like "Firm 1".
 		twin := a.apply("Firm l")
 		a.update(renamed, "--name", "=SUM(A1)")
 		a.update(used, "--use", "Marketing:Age", "--use", "Marketing:Health")
-		a.expect(cli.ExitOK, "Firm 1 .*a use waits", "org", "list")
+		a.expect(program.ExitOK, "Firm 1 .*a use waits", "org", "list")
 
 		a.domainRequests.Store(0)
 		var queue []accreditation.Entry
@@ -109,7 +109,7 @@ func TestQueue(t *testing.T) {
 				a.domainRequests.Load(), got, want)
 		}
 
-		a.expect(cli.ExitUsage, `WARNING: its name looks like that of "Firm 1" \(active`,
+		a.expect(program.ExitUsage, `WARNING: its name looks like that of "Firm 1" \(active`,
 			"org", "accredit", "--accreditation-key", a.key, twin)
 
 		csv := a.mustRun("org", "queue", "--wait", "1m", "-o", "csv")
@@ -120,18 +120,18 @@ func TestQueue(t *testing.T) {
 		// Rows that have changed since the CSV was written are refused.
 		a.update(twin, "--use", "Marketing:Health")
 		a.setStatus(renamed, "suspended")
-		a.expect(cli.ExitRefused, `refused +Firm l .*changed since.*\nrefused .*suspended.*\naccredited +Firm 1`,
+		a.expect(program.ExitRefused, `refused +Firm l .*changed since.*\nrefused .*suspended.*\naccredited +Firm 1`,
 			"org", "accredit", "--accreditation-key", a.key, "--yes", a.writeFile("queue.csv", csv))
 
 		// The domain now lists only one company.
 		a.domainFile.Store(&used)
-		a.expect(cli.ExitRefused, `(?s)1 confirmed, 1 not confirmed.*not-confirmed +Settled`, "org", "recheck")
-		a.expect(cli.ExitRefused, `refused +Firm l .*does not list`, "org", "accredit",
+		a.expect(program.ExitRefused, `(?s)1 confirmed, 1 not confirmed.*not-confirmed +Settled`, "org", "recheck")
+		a.expect(program.ExitRefused, `refused +Firm l .*does not list`, "org", "accredit",
 			"--accreditation-key", a.key, "--yes", twin, used)
 
 		// A domain that does not answer in time is reported as unchecked.
 		a.update(twin, "--domain", localDomain(t, neverAnswers))
-		a.expect(cli.ExitOK, `(?s)1 of 1 organisations are still unchecked.*Firm l .*unchecked`, "org", "queue", "--wait", "1ms")
+		a.expect(program.ExitOK, `(?s)1 of 1 organisations are still unchecked.*Firm l .*unchecked`, "org", "queue", "--wait", "1ms")
 	})
 }
 
@@ -150,22 +150,22 @@ func TestDecisionsAreSignedOffline(t *testing.T) {
 		a.setStatus(ids[3], "suspended")
 
 		// An unsigned file, a wrong key and a truncated file are refused.
-		a.expect(cli.ExitUsage, "is not signed", "submit", unsigned)
-		a.expect(cli.ExitUsage, "not an accreditation key", "sign", "--key", a.file("org.pem"), unsigned)
+		a.expect(program.ExitUsage, "is not signed", "submit", unsigned)
+		a.expect(program.ExitUsage, "not an accreditation key", "sign", "--key", a.file("org.pem"), unsigned)
 		text, _ := os.ReadFile(unsigned)
-		a.expect(cli.ExitUsage, "not a complete file", "sign", "--key", a.key, a.writeFile("cut.json", string(text[:len(text)/2])))
+		a.expect(program.ExitUsage, "not a complete file", "sign", "--key", a.key, a.writeFile("cut.json", string(text[:len(text)/2])))
 
 		// A file with a BOM and CRLF can be signed. Dated two hours ahead, it cannot be submitted yet.
 		early := a.mustRun("sign", "--key", a.key, "--send-in", "2h",
 			a.writeFile("mailed.json", "\ufeff"+strings.ReplaceAll(string(text), "\n", "\r\n")))
-		a.expect(cli.ExitRefused, "refused +Stays .*too early", "submit", a.writeFile("early.json", early))
-		a.expect(cli.ExitOK, `(?s)"Renames".*4 approvals to sign`, "sign", "--key", a.key, "--out", signed, unsigned)
+		a.expect(program.ExitRefused, "refused +Stays .*too early", "submit", a.writeFile("early.json", early))
+		a.expect(program.ExitOK, `(?s)"Renames".*4 approvals to sign`, "sign", "--key", a.key, "--out", signed, unsigned)
 
 		// The first submission loses its response. The repeat reports the outcome for each applicant.
 		a.interceptPosts(dropResponse)
-		a.expect(cli.ExitUnavailable, "unanswered +Stays", "submit", "--retry", "0", signed)
+		a.expect(program.ExitUnavailable, "unanswered +Stays", "submit", "--retry", "0", signed)
 		a.interceptPosts(nil)
-		a.expect(cli.ExitRefused, `already-accredited +Stays.*\nrefused +Renames .*has changed.*\nrefused +Adds a use .*has changed.*\n`+
+		a.expect(program.ExitRefused, `already-accredited +Stays.*\nrefused +Renames .*has changed.*\nrefused +Adds a use .*has changed.*\n`+
 			`refused +Suspended .*it is suspended now`, "submit", signed)
 		active := a.mustRun("org", "list", "--status", "active")
 		if strings.Contains(active, "\n") || !strings.Contains(active, ids[0]) {
@@ -284,7 +284,7 @@ func TestDeskAlertsWhenOutdatedDecisionsAreSubmitted(t *testing.T) {
 		expectAlerts()
 
 		// The outdated file is signed and submitted all the same.
-		a.expect(cli.ExitOK, `(?s)becomes active.*stays active.*are not signed:\n +change +NEW use Marketing:Location\n`,
+		a.expect(program.ExitOK, `(?s)becomes active.*stays active.*are not signed:\n +change +NEW use Marketing:Location\n`,
 			"sign", "--key", a.key, "--out", a.file("signed.json"), older)
 		a.mustRun("submit", a.file("signed.json"))
 		expectAlerts(fraud, grows)
@@ -314,7 +314,7 @@ func TestDesk(t *testing.T) {
 		address := freeAddress(t)
 		a.apply("Silent", "--domain", localDomain(t, neverAnswers))
 
-		a.expect(cli.ExitUsage, "expected a loopback address", "org", "desk", "--data", dir, "--http", ":0")
+		a.expect(program.ExitUsage, "expected a loopback address", "org", "desk", "--data", dir, "--http", ":0")
 		link, stop := startDesk(t, a.registryProxy.URL, dir, address)
 		browse(t, link, nil, 200, "Domain not checked yet")
 		open := func(id, verdict, note string) (string, url.Values) { return fillIn(t, link, id, verdict, note) }
@@ -355,18 +355,18 @@ func TestDesk(t *testing.T) {
 
 		browse(t, link+"?q=firm+%3Cb", nil, 200, "=1&#43;1 &lt;b&gt;")
 		csv := browse(t, link+"queue.csv", nil, 200, ",declined,'=1+1 <b>")
-		a.expect(cli.ExitUsage, "sign them with dcann sign", "org", "accredit", "--unsigned", a.file("unsigned.json"),
+		a.expect(program.ExitUsage, "sign them with dcann sign", "org", "accredit", "--unsigned", a.file("unsigned.json"),
 			a.writeFile("queue.csv", regexp.MustCompile(`.*,(Silent|declined),.*\n`).ReplaceAllString(csv, ""))) // an undecided row is left
 
 		// The signer sees the warnings that have come up since the decision.
 		a.apply("Buyer Ltd")
 		browse(t, link+"application?check&id="+sold, nil, 200, "Domain not confirmed")
-		a.expect(cli.ExitOK, `(?s)not signed, declined: "Firm 1".*since the decision: its name looks like.*`+
+		a.expect(program.ExitOK, `(?s)not signed, declined: "Firm 1".*since the decision: its name looks like.*`+
 			`since the decision: .*does not list.*epoch rises to 2`,
 			"sign", "--key", a.key, "--out", a.file("signed.json"),
 			a.writeFile("decisions.json", browse(t, link+"decisions.json", nil, 200, "")))
 		a.mustRun("submit", a.file("signed.json"))
-		a.expect(cli.ExitOK, "active, epoch 2", "org", "show", sold)
+		a.expect(program.ExitOK, "active, epoch 2", "org", "show", sold)
 
 		// A declined company that changes its record comes back to the clerk.
 		a.update(firm, "--name", "Firm 2")

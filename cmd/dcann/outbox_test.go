@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wallet"
@@ -70,7 +71,7 @@ func (p *person) loseResponseAndRetry(args ...string) string {
 	p.t.Helper()
 	p.interceptPosts(dropResponse)
 	code, _, stderr := p.run(p.t.Context(), args...)
-	if code != cli.ExitUnavailable || lastLine(stderr) != cli.CommandLine(args) {
+	if code != program.ExitUnavailable || lastLine(stderr) != cli.CommandLine(args) {
 		p.t.Fatalf("dcann %v: exit code %d, %s: expected 3, and at the end what to type", args, code, stderr)
 	}
 
@@ -101,7 +102,7 @@ func TestRetryOfSupersededWrite(t *testing.T) {
 		lost := func(args ...string) []string {
 			t.Helper()
 			p.interceptPosts(dropResponse)
-			if code, _, stderr := p.run(t.Context(), args...); code != cli.ExitUnavailable {
+			if code, _, stderr := p.run(t.Context(), args...); code != program.ExitUnavailable {
 				t.Fatalf("dcann %v: exit code %d, %s", args, code, stderr)
 			}
 			p.interceptPosts(nil)
@@ -138,7 +139,7 @@ func TestRetryOfSupersededWrite(t *testing.T) {
 		undone, _ := p.readOutbox()
 		p.mustRun("passport", "recover", "--key", p.file("safe"), alice, "--undo", string(undone.Op))
 		code, _, stderr := p.run(t.Context(), end...)
-		if code != cli.ExitRefused || !strings.Contains(stderr, "undone since") || len(p.outboxes()) > 0 {
+		if code != program.ExitRefused || !strings.Contains(stderr, "undone since") || len(p.outboxes()) > 0 {
 			t.Errorf("exit code %d, %s, %v: expected to be told that it was undone", code, stderr, p.outboxes())
 		}
 
@@ -208,9 +209,9 @@ func testSavedBeforeSending(t *testing.T, p *person) {
 	})
 
 	code, stdout, stderr := p.run(t.Context(), "passport", "create", "-o", "json", "--rotation", p.file("a"))
-	if code != cli.ExitUnavailable || stdout != "" || sent.Load() != 1 {
+	if code != program.ExitUnavailable || stdout != "" || sent.Load() != 1 {
 		t.Errorf("exit code %d, stdout %q, %d requests: expected %d, no output, and 1 request",
-			code, stdout, sent.Load(), cli.ExitUnavailable)
+			code, stdout, sent.Load(), program.ExitUnavailable)
 	}
 
 	var last struct {
@@ -238,8 +239,8 @@ func testInterruptedWrite(t *testing.T, p *person) {
 
 	create := []string{"passport", "create", "--rotation", p.file("a")}
 	code, _, stderr := p.run(ctx, create...)
-	if code != cli.ExitUnavailable || lastLine(stderr) != cli.CommandLine(create) {
-		t.Errorf("exit code %d: %s: expected %d, and the command as the last line", code, stderr, cli.ExitUnavailable)
+	if code != program.ExitUnavailable || lastLine(stderr) != cli.CommandLine(create) {
+		t.Errorf("exit code %d: %s: expected %d, and the command as the last line", code, stderr, program.ExitUnavailable)
 	}
 
 	l, _ := p.readOutbox()
@@ -280,7 +281,7 @@ func testExpiredEntry(t *testing.T, p *person) {
 	}
 
 	code, id, stderr := p.run(t.Context(), create...)
-	if code != cli.ExitOK || id == string(old.ID) || !strings.Contains(stderr, string(old.ID)) || len(p.outboxes()) > 0 {
+	if code != program.ExitOK || id == string(old.ID) || !strings.Contains(stderr, string(old.ID)) || len(p.outboxes()) > 0 {
 		t.Errorf("exit code %d, %s, %s: expected a passport that is signed anew", code, id, stderr)
 	}
 	p.mustRun("passport", "show", id)
@@ -313,7 +314,7 @@ func testPendingEntryBlocksOthers(t *testing.T, p *person) {
 	p.interceptPosts(nil)
 
 	code, _, stderr := p.run(t.Context(), "passport", "deactivate", "--key", p.file("a"), id)
-	if code != cli.ExitUsage || lastLine(stderr) != cli.CommandLine(first) {
+	if code != program.ExitUsage || lastLine(stderr) != cli.CommandLine(first) {
 		t.Errorf("exit code %d, %s: expected to be told of the command before", code, stderr)
 	}
 
@@ -349,7 +350,7 @@ func testUnwritableStdout(t *testing.T, p *person) {
 	var stderr bytes.Buffer
 	code := run(t.Context(), create, strings.NewReader(""), fullDiskWriter{}, &stderr,
 		[]string{"DCANN_REGISTRY=" + p.registryProxy.URL})
-	if code != cli.ExitRefused || !strings.Contains(stderr.String(), "no space left") {
+	if code != program.ExitRefused || !strings.Contains(stderr.String(), "no space left") {
 		t.Errorf("exit code %d: %s: expected a failure that names the full disk", code, &stderr)
 	}
 	if id := p.mustRun(create...); !strings.Contains(stderr.String(), id) {
@@ -367,7 +368,7 @@ func testLatin1KeyName(t *testing.T, p *person) {
 	p.interceptPosts(dropResponse)
 	create := []string{"passport", "create", "-o", "json", "--rotation", key}
 	code, _, stderr := p.run(t.Context(), create...)
-	if code != cli.ExitUnavailable || !strings.Contains(stderr, `"outbox"`) {
+	if code != program.ExitUnavailable || !strings.Contains(stderr, `"outbox"`) {
 		t.Errorf("exit code %d, %s: expected an error that names the outbox", code, stderr)
 	}
 
@@ -382,7 +383,7 @@ func testLatin1KeyName(t *testing.T, p *person) {
 func testPermanentRefusal(t *testing.T, p *person) {
 	id := p.mustRun("passport", "create", "--rotation", p.file("a"))
 	code, _, stderr := p.run(t.Context(), "passport", "update", "--key", p.file("b"), "--grant-key", p.file("c"), id)
-	if code != cli.ExitRefused || !strings.Contains(stderr, "forbidden") || len(p.outboxes()) > 0 {
+	if code != program.ExitRefused || !strings.Contains(stderr, "forbidden") || len(p.outboxes()) > 0 {
 		t.Errorf("exit code %d, %s, %v: expected forbidden, and no outbox", code, stderr, p.outboxes())
 	}
 }
@@ -400,7 +401,7 @@ func testQuotaRefusal(t *testing.T, p *person) {
 	}
 
 	p.interceptPosts(quota)
-	if code, _, stderr := p.run(t.Context(), update...); code != cli.ExitRefused || len(p.outboxes()) > 0 {
+	if code, _, stderr := p.run(t.Context(), update...); code != program.ExitRefused || len(p.outboxes()) > 0 {
 		t.Errorf("exit code %d, %s: expected to keep nothing", code, stderr)
 	}
 
@@ -409,7 +410,7 @@ func testQuotaRefusal(t *testing.T, p *person) {
 		dropResponse(w, r, backend)
 	})
 	code, _, stderr := p.run(t.Context(), append(update, "--retry", "1m")...)
-	if l, _ := p.readOutbox(); code != cli.ExitRefused || l.ID != registry.ID(id) {
+	if l, _ := p.readOutbox(); code != program.ExitRefused || l.ID != registry.ID(id) {
 		t.Errorf("exit code %d, %s: expected to keep what may have been taken", code, stderr)
 	}
 }
@@ -427,7 +428,7 @@ func testNonRegistryResponse(t *testing.T, p *person) {
 			fmt.Fprint(w, "<h1>Hello</h1>")
 		})
 		code, _, stderr := p.run(t.Context(), create...)
-		if code == cli.ExitOK || !strings.Contains(stderr, "not a registry") {
+		if code == program.ExitOK || !strings.Contains(stderr, "not a registry") {
 			t.Errorf("status %d: exit code %d, %s: expected a failure that says it is not a registry", status, code, stderr)
 		} else if !strings.Contains(stderr, p.outboxes()[0]+": delete that file to give it up") {
 			t.Errorf("status %d: %s: expected to be told how to give it up", status, stderr)

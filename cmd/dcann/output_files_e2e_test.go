@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 )
 
 // These are the exhaustive forms of TestOutputFilesSurviveFailures. A trial fails the test if a command damages an
@@ -54,10 +54,10 @@ func TestOutputFilesSurviveFullDisk(t *testing.T) {
 				})
 
 				// With no free byte, only a command whose file is optional, or is updated in place, may succeed.
-				if code == cli.ExitOK && free == 0 && !row.optional && row.preserves == nil { // a file may have room inside
+				if code == program.ExitOK && free == 0 && !row.optional && row.preserves == nil { // a file may have room inside
 					t.Errorf("dcann %s succeeds on a full disk: expected a failure", row.line)
 				}
-				if code == cli.ExitOK || row.slow {
+				if code == program.ExitOK || row.slow {
 					break
 				}
 			}

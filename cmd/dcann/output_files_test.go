@@ -15,8 +15,8 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/backups"
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/holder/sheet"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/testkit/faultproxy"
 )
 
@@ -105,7 +105,7 @@ func (f *writerFixture) newTrial(row writer) *writerTrial {
 	tr.good = f.readTree()
 	wroteNothing := maps.Equal(tr.start, tr.good)
 	askedNothing := row.server != "" && tr.requests == nil
-	if code != cli.ExitOK || wroteNothing || askedNothing {
+	if code != program.ExitOK || wroteNothing || askedNothing {
 		f.t.Errorf("dcann %s: exit code %d, %s: expected that it writes a file, and asks %q", row.line, code, output, row.server)
 		tr.requests = nil
 	}
@@ -115,7 +115,7 @@ func (f *writerFixture) newTrial(row writer) *writerTrial {
 	case row.preserves != nil:
 		other := tree{f.vars["out"]: "her notes\n"}
 		f.writeTree(other)
-		if code, _ := f.try(row.line); code == cli.ExitOK || !maps.Equal(f.readTree(), other) {
+		if code, _ := f.try(row.line); code == program.ExitOK || !maps.Equal(f.readTree(), other) {
 			f.t.Errorf("dcann %s does not refuse a file that is not its own", row.line)
 		}
 	case !row.replaces:
@@ -147,7 +147,7 @@ func (tr *writerTrial) replaceLeaver() {
 	if !strings.Contains(tr.row.line, "$leaver") {
 		return
 	}
-	if code, _ := tr.try("vault get --wallet $leaver purchases/2026.json"); code != cli.ExitOK {
+	if code, _ := tr.try("vault get --wallet $leaver purchases/2026.json"); code != program.ExitOK {
 		tr.vars["leaver"] = ""
 		tr.prepare()
 	} else {
@@ -178,7 +178,7 @@ func (tr *writerTrial) run(fault string, old tree, begin func() (end func())) (c
 	maps.Copy(all, tr.good)
 	warned := tr.row.optional && strings.Contains(output, "WARNING")
 	for path := range all {
-		if wrong := tr.problemWith(path, old, now, code == cli.ExitOK && !warned); wrong != "" {
+		if wrong := tr.problemWith(path, old, now, code == program.ExitOK && !warned); wrong != "" {
 			tr.t.Errorf("dcann %s, with %s: %s %s. Exit code %d: %s", tr.row.line, fault, filepath.Base(path), wrong, code, output)
 		}
 	}
@@ -223,7 +223,7 @@ func (tr *writerTrial) isComplete(path, content string) bool {
 		return content == good
 	case tr.row.check != "":
 		code, _ := tr.try(tr.row.check)
-		return code == cli.ExitOK && content != ""
+		return code == program.ExitOK && content != ""
 	case strings.HasPrefix(good, "PK\x03\x04"):
 		return maps.Equal(checksums(content), checksums(good))
 	case strings.HasPrefix(good, "dcann-recovery-"):

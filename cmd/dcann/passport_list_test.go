@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -109,9 +109,9 @@ func testStrandsOnNewDevice(t *testing.T, h keyHolder) {
 		t.Errorf("others see the strand:\n%s", public)
 	}
 
-	h.expectExit(cli.ExitOK, "name a rotation key with --key", h.onNewDevice("strand", "list", h.id)...)
+	h.expectExit(program.ExitOK, "name a rotation key with --key", h.onNewDevice("strand", "list", h.id)...)
 	h.expectStdoutMatches(`granted strand added, changed or removed`, h.onNewDevice("passport", "history", h.id)...)
-	h.expectExit(cli.ExitRefused, "forbidden", h.onNewDevice("strand", "list", "--key", h.file("grant"), h.id)...)
+	h.expectExit(program.ExitRefused, "forbidden", h.onNewDevice("strand", "list", "--key", h.file("grant"), h.id)...)
 
 	// With a rotation key, a new device can list and remove it.
 	h.expectStdoutMatches(`\npurchases +Vault One +granted`, h.onNewDevice("strand", "list", "--key", h.file("safe"), h.id)...)
@@ -127,8 +127,8 @@ func testStrandsOnNewDevice(t *testing.T, h keyHolder) {
 		t.Errorf("passport show printed %s, %v: expected no public strand, and purchases at Vault One as granted", text, err)
 	}
 
-	h.expectExit(cli.ExitRefused, "it has purchases", h.onNewDevice("strand", "remove", "--key", h.file("safe"), "--id", "x", h.id)...)
-	h.expectExit(cli.ExitOK, "WARNING: to be signed: strand purchases at Vault One removed",
+	h.expectExit(program.ExitRefused, "it has purchases", h.onNewDevice("strand", "remove", "--key", h.file("safe"), "--id", "x", h.id)...)
+	h.expectExit(program.ExitOK, "WARNING: to be signed: strand purchases at Vault One removed",
 		h.onNewDevice("strand", "remove", "--key", h.file("safe"), "--id", "purchases", h.id)...)
 	h.expectStdout("[]", "strand", "list", "-o", "json", "--key", h.file("safe"), h.id)
 	h.mustRun("passport", "deactivate", "--key", h.file("safe"), h.id)
@@ -141,7 +141,7 @@ func testRotationAddsNoDecoys(_ *testing.T, h keyHolder) {
 		phone := fmt.Sprint("phone", n)
 		h.mustRun("key", "new", "--out", h.file(phone))
 		h.mustRun("passport", "rotate", "--key", h.file("safe"), "--rotation", h.file("safe")+","+h.file(phone), h.id)
-		h.expectExit(cli.ExitOK, "purchases at Vault One", h.onNewDevice(h.addStrandArgs(fmt.Sprint("s", n), phone)...)...)
+		h.expectExit(program.ExitOK, "purchases at Vault One", h.onNewDevice(h.addStrandArgs(fmt.Sprint("s", n), phone)...)...)
 	}
 	h.expectStdoutMatches(`has 8 digests.*\n +granted +5 strands`, h.onNewDevice("passport", "show", "--key", h.file("safe"), h.id)...)
 }
@@ -152,7 +152,7 @@ func testWithheldStrandSurvives(t *testing.T, h keyHolder) {
 		h.interceptPosts(withoutStrand(t, "purchases"))
 		h.mustRun(h.onNewDevice(h.addStrandArgs(fmt.Sprint("s", n), "safe")...)...)
 	}
-	h.expectExit(cli.ExitOK, "does not have the details of one of your strands", h.addStrandArgs("health", "safe")...)
+	h.expectExit(program.ExitOK, "does not have the details of one of your strands", h.addStrandArgs("health", "safe")...)
 	h.expectStdoutMatches(`\npurchases .*unknown-to-the-registry`, "strand", "list", "--key", h.file("safe"), h.id)
 	h.interceptPosts(nil)
 	h.expectStdoutMatches(`has 16 digests.*\n +granted +5 strands`, "passport", "show", "--key", h.file("safe"), h.id)
@@ -161,14 +161,14 @@ func testWithheldStrandSurvives(t *testing.T, h keyHolder) {
 // Each command that removes a strand or a key must say so before it signs.
 func testRemovalWarnings(_ *testing.T, h keyHolder) {
 	rotation := h.file("safe") + "," + h.file("new")
-	h.expectExit(cli.ExitOK, "WARNING: to be signed: strand purchases at Vault One removed",
+	h.expectExit(program.ExitOK, "WARNING: to be signed: strand purchases at Vault One removed",
 		h.onNewDevice("passport", "recover", "--key", h.file("safe"), h.id)...)
 	h.mustRun(h.addStrandArgs("health", "phone")...)
-	h.expectExit(cli.ExitOK, "these keys stay listed: grant-1 (grant)",
+	h.expectExit(program.ExitOK, "these keys stay listed: grant-1 (grant)",
 		"passport", "rotate", "--key", h.file("safe"), "--rotation", rotation, h.id)
-	h.expectExit(cli.ExitOK, "removed: the grants that it has signed stop",
+	h.expectExit(program.ExitOK, "removed: the grants that it has signed stop",
 		"passport", "rotate", "--key", h.file("safe"), "--rotation", h.file("safe"), "--remove", "grant-1", h.id)
-	h.expectExit(cli.ExitOK, "WARNING: to be signed: strand health at Vault One ended with it",
+	h.expectExit(program.ExitOK, "WARNING: to be signed: strand health at Vault One ended with it",
 		h.onNewDevice("passport", "deactivate", "--key", h.file("safe"), h.id)...)
 }
 
@@ -178,12 +178,12 @@ func testOfflineSigning(t *testing.T, h keyHolder) {
 	change := h.file("change.json")
 	prepare := []string{"passport", "recover", "--unsigned", change, "--rotation", safe + "," + h.file("new"), h.id}
 	h.mustRun(prepare...)
-	h.expectExit(cli.ExitUsage, "never written over", prepare...)
-	h.expectExit(cli.ExitUsage, "is not signed", "submit", change)
+	h.expectExit(program.ExitUsage, "never written over", prepare...)
+	h.expectExit(program.ExitUsage, "is not signed", "submit", change)
 	sign := func(key, file string, more ...string) []string {
 		return h.onNewDevice(append([]string{"sign", "--registry", "http://127.0.0.1:1", "--key", h.file(key), file}, more...)...)
 	}
-	h.expectExit(cli.ExitRefused, "expected one stronger", sign("phone", change)...)
+	h.expectExit(program.ExitRefused, "expected one stronger", sign("phone", change)...)
 
 	text, err := os.ReadFile(change)
 	if err != nil {
@@ -197,25 +197,25 @@ func testOfflineSigning(t *testing.T, h keyHolder) {
 	}
 
 	// sign refuses a file that is from a newer release, truncated or forged.
-	h.expectExit(cli.ExitRefused, "format version 2", sign("safe", save(strings.Replace(string(text), `"v": 1`, `"v": 2`, 1)))...)
-	h.expectExit(cli.ExitUsage, "not a prepared change, or is incomplete", sign("safe", save(string(text[:len(text)/2])))...)
+	h.expectExit(program.ExitRefused, "format version 2", sign("safe", save(strings.Replace(string(text), `"v": 1`, `"v": 2`, 1)))...)
+	h.expectExit(program.ExitUsage, "not a prepared change, or is incomplete", sign("safe", save(string(text[:len(text)/2])))...)
 	forged := regexp.MustCompile(`("operation": "[^"]*\.)[\w-]{8}`).ReplaceAllString(string(text), "${1}AAAAAAAA")
-	h.expectExit(cli.ExitRefused, "unverifiable", sign("safe", save(forged))...)
+	h.expectExit(program.ExitRefused, "unverifiable", sign("safe", save(forged))...)
 
 	// A signature that is dated an hour ahead cannot be submitted yet.
-	h.expectExit(cli.ExitRefused, "it is too early",
+	h.expectExit(program.ExitRefused, "it is too early",
 		"submit", save(h.mustRun(sign("safe", change, "--send-in", time.Hour.String())...)))
 
 	outdated := h.mustRun(sign("safe", change, "--send-in", "1m")...)
-	h.expectExit(cli.ExitOK, `strand purchases at "Vault One" (`+h.vault+`) removed`,
+	h.expectExit(program.ExitOK, `strand purchases at "Vault One" (`+h.vault+`) removed`,
 		sign("safe", change, "--out", h.file("signed"))...)
 
 	// After a lost response, submit can be repeated, even with a file that an editor has wrapped.
 	h.interceptPosts(dropResponse)
-	h.expectExit(cli.ExitUnavailable, "type the same command again", "submit", h.file("signed"))
+	h.expectExit(program.ExitUnavailable, "type the same command again", "submit", h.file("signed"))
 	h.interceptPosts(nil)
 	signed, _ := os.ReadFile(h.file("signed"))
 	op := h.mustRun("submit", save("\uFEFF"+string(signed[:76])+"\r\n"+string(signed[76:])))
 	h.expectStdoutMatches(`recover +`+op+` +by `+safe, "passport", "history", h.id)
-	h.expectExit(cli.ExitRefused, "has changed since this change was prepared", "submit", save(outdated))
+	h.expectExit(program.ExitRefused, "has changed since this change was prepared", "submit", save(outdated))
 }

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry/client"
@@ -143,7 +143,7 @@ func TestMoveLostByOldCountryIsRepeated(t *testing.T) {
 		e.expectFound("xa")
 
 		code, home, said := e.run(t.Context(), e.in("xa", "move --key ./safe --to xb")...)
-		if code != cli.ExitOK || home != e.urls["xc"] || strings.Contains(said, "WARNING") {
+		if code != program.ExitOK || home != e.urls["xc"] || strings.Contains(said, "WARNING") {
 			t.Errorf("the move exits with %d, prints %q and says %s: expected the URL of xc, and no warning", code, home, said)
 		}
 		e.expectFound("xc")
@@ -179,7 +179,7 @@ func TestMoveLostByNewCountryIsRepeated(t *testing.T) {
 		e.runLine("resolve --wallet ./company %s", e.id)
 		e.restore("xb")
 
-		e.expectExit(cli.ExitOK, "dcann passport repair", e.in("xa", "move --key ./safe --to xb")...)
+		e.expectExit(program.ExitOK, "dcann passport repair", e.in("xa", "move --key ./safe --to xb")...)
 		e.do("xb", "repair --key ./safe")
 		e.expectFound("xb")
 		e.runLine("resolve --wallet ./company %s", e.id)
@@ -196,7 +196,7 @@ func TestMoveLostByBothCountriesIsRepeated(t *testing.T) {
 		e.restore("xb")
 
 		// The wallet takes no note of a repeated transfer, so she confirms it.
-		e.expectExit(cli.ExitOK, "dcann passport check --accept", e.in("xa", "move --key ./safe --to xb")...)
+		e.expectExit(program.ExitOK, "dcann passport check --accept", e.in("xa", "move --key ./safe --to xb")...)
 		e.do("xb", "check --accept")
 		e.expectFound("xb")
 	})

@@ -12,8 +12,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	processflags "github.com/dcann/dcann/cmd/dcann/internal/process"
+	"github.com/dcann/dcann/internal/program"
 )
 
 // Every path setting of every server must refuse an unexpanded ~ or $. Former bug: "data: ~/registry" made a directory named
@@ -36,7 +36,7 @@ func TestNoServerTakesAnUnexpandedPath(t *testing.T) {
 		case 0:
 			args = append(args, "--"+f.Name+"="+value)
 		case 1:
-			env = []string{cli.VariablesOf(f)[0] + "=" + value}
+			env = []string{program.VariablesOf(f)[0] + "=" + value}
 		default:
 			text = fmt.Sprintf("%s: %q\n", f.Name, value)
 		}
@@ -46,7 +46,7 @@ func TestNoServerTakesAnUnexpandedPath(t *testing.T) {
 		}
 		var output strings.Builder
 		code := run(t.Context(), args, strings.NewReader(""), io.Discard, &output, env)
-		if code != cli.ExitUsage || !strings.Contains(output.String(), "is not expanded") {
+		if code != program.ExitUsage || !strings.Contains(output.String(), "is not expanded") {
 			t.Errorf("%v with %s %s: exit code %d, %s: expected a usage error about the unexpanded path",
 				words, f.Name, value, code, &output)
 		}
@@ -70,7 +70,7 @@ func TestNoServerTakesAnUnexpandedPath(t *testing.T) {
 		})
 	}
 
-	visit(rootFor(&cli.Session{}))
+	visit(rootFor(&program.Session{}))
 	if tried < 70 {
 		t.Errorf("found %d settings with paths: expected those of ten servers", tried)
 	}

@@ -18,7 +18,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/registry/wallet"
 )
@@ -118,7 +118,7 @@ func (p *person) run(ctx context.Context, args ...string) (code int, stdout, std
 func (p *person) mustRun(args ...string) string {
 	p.t.Helper()
 	code, stdout, stderr := p.run(p.t.Context(), args...)
-	if code != cli.ExitOK {
+	if code != program.ExitOK {
 		p.t.Fatalf("dcann %s: exit code %d: %s", strings.Join(args, " "), code, stderr)
 	}
 	return stdout

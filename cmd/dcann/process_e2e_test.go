@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/proc"
 	"github.com/dcann/dcann/registry"
@@ -33,26 +33,26 @@ func startNode(t *testing.T, data string, flags ...string) *nodeProcess {
 }
 
 // startNodeWith runs a node with another program, which must run dcann with the arguments that are appended.
-func startNodeWith(t *testing.T, program []string, data string, flags ...string) *nodeProcess {
+func startNodeWith(t *testing.T, launcher []string, data string, flags ...string) *nodeProcess {
 	t.Helper()
 	p := &nodeProcess{t: t}
-	p.start(program, nil, data, flags...)
+	p.start(launcher, nil, data, flags...)
 	return p
 }
 
 // start runs a node that logs to stderr if that is not nil, and waits until it answers.
-func (p *nodeProcess) start(program []string, stderr io.Writer, data string, flags ...string) {
+func (p *nodeProcess) start(launcher []string, stderr io.Writer, data string, flags ...string) {
 	t := p.t
 	t.Helper()
 
 	ready := filepath.Join(t.TempDir(), "ready")
 	args := []string{"serve", "--dev", "--data", data, "--http", "127.0.0.1:0", "--admin", "off",
 		"--ready-file", ready, "--min-free", "1048576"}
-	cmd := exec.Command(program[0], slices.Concat(program[1:], args, flags)...)
+	cmd := exec.Command(launcher[0], slices.Concat(launcher[1:], args, flags)...)
 	cmd.Stderr = stderr
 	p.Process = proc.Start(t, cmd)
 
-	var r cli.Readiness
+	var r program.Readiness
 	if err := p.Await(t.Context(), func() error { return readJSON(ready, &r) }); err != nil {
 		t.Fatal(err)
 	}

@@ -12,7 +12,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/testkit/faultproxy"
 	"github.com/dcann/dcann/registry/vault"
 )
@@ -155,9 +155,9 @@ func (tr *actionTrial) validate(got outcome) {
 	tr.failed = nil
 
 	switch {
-	case got.code == cli.ExitUnavailable && got.hit && !tr.needsNoGate:
+	case got.code == program.ExitUnavailable && got.hit && !tr.needsNoGate:
 		tr.failed = tries
-	case got.code != cli.ExitOK && !already:
+	case got.code != program.ExitOK && !already:
 		wrong = "the wrong exit code"
 
 	// A success is false if it had no effect, or if the command's only request met the fault.

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -17,7 +17,7 @@ func TestRateLimitedLinesAreRetried(t *testing.T) {
 		first := registry.NewID("xz", registry.OpIDOf([32]byte{1}))
 		second := registry.NewID("xz", registry.OpIDOf([32]byte{2}))
 		for _, command := range [][]string{{"resolve"}, {"watch", "--unverified", "--until-now"}} {
-			for retry, want := range map[string]int{"0s": cli.ExitUnavailable, "1m": cli.ExitOK} {
+			for retry, want := range map[string]int{"0s": program.ExitUnavailable, "1m": program.ExitOK} {
 				p := newPerson(t, listServer(t, func(n int, id string) wire.ResolveLine {
 					if n == 1 {
 						return refusedLine(registry.Quota, id)
@@ -56,8 +56,8 @@ func TestRateLimitExitCodes(t *testing.T) {
 			{"org", "show", id}, {"org", "history", id}, {"org", "list"}, {"passport", "show", id}, {"trust"},
 			{"org", "signed-by", p.file("owner")}, {"org", "recheck"},
 		} {
-			p.expectExit(cli.ExitUnavailable, "too many requests", args...)
+			p.expectExit(program.ExitUnavailable, "too many requests", args...)
 		}
-		p.expectExit(cli.ExitRefused, "too many requests", "passport", "create", "--rotation", p.file("owner"))
+		p.expectExit(program.ExitRefused, "too many requests", "passport", "create", "--rotation", p.file("owner"))
 	})
 }

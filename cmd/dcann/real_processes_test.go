@@ -7,7 +7,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/testkit"
 )
 
@@ -23,7 +23,7 @@ func TestGrantLifecycleWithRealProcesses(t *testing.T) {
 		initCluster += fmt.Sprintf(" --node n%d=%s,%s", i, testkit.Address(t), address)
 		nodes = append(nodes, "http://"+address)
 	}
-	expectOutput(t, nil, initCluster, cli.ExitOK, "dcann serve")
+	expectOutput(t, nil, initCluster, program.ExitOK, "dcann serve")
 
 	var servers []backgroundCommand
 	for i := range nodes {
@@ -43,7 +43,7 @@ func TestGrantLifecycleWithRealProcesses(t *testing.T) {
 		testkit.Until(t, func() error {
 			code, out, output := p.run(t.Context(), args...)
 			stdout = out
-			if code != cli.ExitOK {
+			if code != program.ExitOK {
 				return fmt.Errorf("dcann %.80s: exit code %d: %s", args, code, output)
 			}
 			return nil
@@ -87,13 +87,13 @@ func TestGrantLifecycleWithRealProcesses(t *testing.T) {
 	runUntilOK(alice, "grant", "revoke", shop)
 	testkit.Eventually(t, "the shop gets an answer", func() bool {
 		code, out, output := orgAdmin.run(t.Context(), read...)
-		if code != cli.ExitUnavailable && (code != cli.ExitRefused || !strings.Contains(output, "revoked")) {
+		if code != program.ExitUnavailable && (code != program.ExitRefused || !strings.Contains(output, "revoked")) {
 			t.Errorf("after the revocation: exit code %d, %s%s: expected a refusal as revoked", code, out, output)
 		}
-		return code != cli.ExitUnavailable
+		return code != program.ExitUnavailable
 	})
 	for _, server := range slices.Backward(servers) {
-		if code := server.Stop(syscall.SIGTERM); code != cli.ExitOK {
+		if code := server.Stop(syscall.SIGTERM); code != program.ExitOK {
 			t.Errorf("a server ends with exit code %d: expected 0", code)
 		}
 	}

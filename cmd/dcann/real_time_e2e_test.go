@@ -17,7 +17,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
@@ -43,7 +43,7 @@ func TestAcceptResolveAndWatchCSVList(t *testing.T) {
 
 	annStrand := add("owner", ann)
 	bobStrand := add("grant", bob)
-	key, err := (&cli.Session{}).Keyring().Key(p.file("grant"))
+	key, err := (&program.Session{}).Keyring().Key(p.file("grant"))
 	d.check(err)
 
 	// The list is as a spreadsheet saves it: a title row, semicolons, Latin-1, an empty cell, and stray case and spaces.
@@ -52,8 +52,8 @@ func TestAcceptResolveAndWatchCSVList(t *testing.T) {
 			ann, annStrand, strings.ToUpper(bob)))
 
 	accept := []string{"strand", "accept", "--key", p.file("Vault sign")}
-	p.expectExit(cli.ExitUsage, "add --provider", append(accept, list)...)
-	p.expectExit(cli.ExitUsage, "does not list the key", "strand", "accept", "--key", p.file("owner"), "--provider", vault, list)
+	p.expectExit(program.ExitUsage, "add --provider", append(accept, list)...)
+	p.expectExit(program.ExitUsage, "does not list the key", "strand", "accept", "--key", p.file("owner"), "--provider", vault, list)
 
 	// The first write is rate-limited.
 	var limited atomic.Bool
@@ -66,7 +66,7 @@ func TestAcceptResolveAndWatchCSVList(t *testing.T) {
 		w.WriteHeader(http.StatusTooManyRequests)
 		_ = json.NewEncoder(w).Encode(wire.ProblemOf(registry.Errorf(registry.Quota, "too many requests")))
 	})
-	p.expectResult(cli.ExitRefused,
+	p.expectResult(program.ExitRefused,
 		fmt.Sprintf("%s  accepted %s  owner\n  invalid: there is no identifier: the cell is empty (line 4)\n%s  accepted %s  grant",
 			ann, annStrand, bob, bobStrand), append(accept, "--provider", vault, list)...)
 
@@ -75,7 +75,7 @@ func TestAcceptResolveAndWatchCSVList(t *testing.T) {
 	if annStrand[0] == '-' { // CSV output escapes what looks like a formula
 		annStrand = "'" + annStrand
 	}
-	p.expectResult(cli.ExitRefused, fmt.Sprintf("\ufeffname;passport;strand;"+
+	p.expectResult(program.ExitRefused, fmt.Sprintf("\ufeffname;passport;strand;"+
 		`dcann_status;dcann_endpoints;dcann_withheld;dcann_grant_keys;dcann_proved_as_of;dcann_detail
 '=Zoë;%s;%s;active;shop=https://a.example/owner/;;grant-1=%s;TIME;
 Nobody;;;invalid;;;;;there is no identifier: the cell is empty
@@ -85,11 +85,11 @@ Nobody;;;invalid;;;;;there is no identifier: the cell is empty
 	// The first watch prints no change. Then the vault moves and withdraws Bob's strand. A watch that cannot reach the
 	// registry must not lose these changes.
 	watch := []string{"watch", "--until-now", list}
-	p.expectResult(cli.ExitOK, "", watch...)
+	p.expectResult(program.ExitOK, "", watch...)
 	p.mustRun("org", "update", "--key", p.file("Vault"), "--endpoint", "https://b.example/", vault)
 	p.mustRun("strand", "withdraw", "--key", p.file("Vault sign"), "--id", "shop", p.writeFile("closed.txt", bob))
-	p.expectResult(cli.ExitUnavailable, "", append(watch, "--registry", "http://127.0.0.1:1")...)
-	p.expectResult(cli.ExitOK, fmt.Sprintf("TIME  %s  strand shop: https://a.example/owner/ -> https://b.example/owner/\n"+
+	p.expectResult(program.ExitUnavailable, "", append(watch, "--registry", "http://127.0.0.1:1")...)
+	p.expectResult(program.ExitOK, fmt.Sprintf("TIME  %s  strand shop: https://a.example/owner/ -> https://b.example/owner/\n"+
 		"TIME  %s  strand shop: https://a.example/grant/ -> withheld (withdrawn)", ann, bob), watch...)
 
 	// A watch that runs hears of a suspension.
@@ -108,7 +108,7 @@ Nobody;;;invalid;;;;;there is no identifier: the cell is empty
 	_, _ = io.Copy(io.Discard, out)
 	const change = `"changes":[{"what":"strand","name":"shop","was":"https://b.example/owner/","now":"withheld (provider-suspended)"}]`
 	code := <-ended
-	if code != cli.ExitOK || !strings.Contains(line, change) || !strings.Contains(line, `"line":3,"id":"`+ann) {
+	if code != program.ExitOK || !strings.Contains(line, change) || !strings.Contains(line, `"line":3,"id":"`+ann) {
 		t.Errorf("exit code %d, %s: expected %s", code, line, change)
 	}
 }
@@ -144,7 +144,7 @@ func TestWalletHonoursRetryAfter(t *testing.T) {
 	// The wallet does not wait for a day.
 	refused.Clear()
 	v.intercept(limit(86400))
-	p.expectExit(cli.ExitUnavailable, "rate", "vault", "ls", "purchases")
+	p.expectExit(program.ExitUnavailable, "rate", "vault", "ls", "purchases")
 }
 
 // A provider manages a running gate with the subcommands of dcann gate. expectGate takes the expected exit code, a part of
@@ -154,9 +154,9 @@ func TestGateProviderCommands(t *testing.T) {
 	f := newGateFixture(t, "")
 	ctx := t.Context()
 	alice := string(f.alice)
-	f.expectGate(cli.ExitUnavailable, "no gate answers", "invite")
+	f.expectGate(program.ExitUnavailable, "no gate answers", "invite")
 	f.start("--invitations", "--max-file-bytes", "1KiB")
-	f.expectGate(cli.ExitUnavailable, "is in use by process")
+	f.expectGate(program.ExitUnavailable, "is in use by process")
 	f.until(func() error {
 		if _, err := f.client().Place(ctx, "purchases", ""); !errors.Is(err, vault.InvitationNeeded) {
 			return errors.Join(errors.New("expected that an invitation is needed"), err)
@@ -165,37 +165,37 @@ func TestGateProviderCommands(t *testing.T) {
 	})
 
 	// An invitation admits Alice, who then has one file, a.txt.
-	f.expectGate(cli.ExitUsage, "a positive duration", "invite", "--valid", "0s")
-	code, _, _ := strings.Cut(f.expectGate(cli.ExitOK, "valid for one passport", "invite"), "\n")
+	f.expectGate(program.ExitUsage, "a positive duration", "invite", "--valid", "0s")
+	code, _, _ := strings.Cut(f.expectGate(program.ExitOK, "valid for one passport", "invite"), "\n")
 	c := f.onboardAlice(code)
 	if err := c.put("large", strings.Repeat("x", 1025)); !errors.Is(err, vault.TooLarge) {
 		t.Errorf("a file above --max-file-bytes: %v: expected %v", err, vault.TooLarge)
 	}
 
 	name := c.mustDepositGrant()
-	list := f.expectGate(cli.ExitOK, "", "place", "list")
+	list := f.expectGate(program.ExitOK, "", "place", "list")
 	if !regexp.MustCompile(alice + ` +purchases +` + f.path + ` +1 +5 bytes`).MatchString(list) {
 		t.Errorf("the list is\n%s\nexpected Alice's place, with 1 file of 5 bytes", list)
 	}
 
 	// The shop cannot read while Alice is blocked. The empty reason means that the read succeeds.
-	f.expectGate(cli.ExitOK, "blocked", "block", alice)
-	f.expectGate(cli.ExitOK, `"blocked": true`, "place", "list", "-o", "json")
+	f.expectGate(program.ExitOK, "blocked", "block", alice)
+	f.expectGate(program.ExitOK, `"blocked": true`, "place", "list", "-o", "json")
 	c.expectShopRead(name, grant.StrandGone)
-	f.expectGate(cli.ExitOK, "unblocked", "unblock", alice)
+	f.expectGate(program.ExitOK, "unblocked", "unblock", alice)
 	c.expectShopRead(name, "")
-	f.expectGate(cli.ExitRefused, "never had a folder", "block", string(f.shop))
+	f.expectGate(program.ExitRefused, "never had a folder", "block", string(f.shop))
 
 	// The provider removes the file, and then the whole place.
-	f.expectGate(cli.ExitOK, "removed", "file", "remove", f.path+"/a.txt")
+	f.expectGate(program.ExitOK, "removed", "file", "remove", f.path+"/a.txt")
 	c.expectShopRead(name, vault.NotFound)
-	f.expectGate(cli.ExitRefused, "no such file", "file", "remove", f.path+"/a.txt")
-	f.expectGate(cli.ExitOK, "removed", "place", "remove", f.path)
+	f.expectGate(program.ExitRefused, "no such file", "file", "remove", f.path+"/a.txt")
+	f.expectGate(program.ExitOK, "removed", "place", "remove", f.path)
 	c.expectShopRead(name, grant.Revoked)
 
 	// An account may have the name of a route for monitoring.
-	f.expectGate(cli.ExitRefused, "reserves", "place", "add", alice, "old", "dcann/readyz")
-	f.expectGate(cli.ExitOK, "has the place", "place", "add", alice, "old", "metrics")
+	f.expectGate(program.ExitRefused, "reserves", "place", "add", alice, "old", "dcann/readyz")
+	f.expectGate(program.ExitOK, "has the place", "place", "add", alice, "old", "metrics")
 	f.path = "metrics"
 	f.check(c.put("readyz", "mine"))
 	if text, err := c.readFile(c.Session, "readyz"); text != "mine" {
@@ -203,7 +203,7 @@ func TestGateProviderCommands(t *testing.T) {
 	}
 
 	// --gone lists a place once its passport is deactivated.
-	f.expectGate(cli.ExitOK, "[]", "place", "list", "--gone", "-o", "json")
+	f.expectGate(program.ExitOK, "[]", "place", "list", "--gone", "-o", "json")
 	f.mustRun("passport", "deactivate", "--key", f.file("alice.pem"), alice)
 	f.until(func() error {
 		if _, list := f.runGate("place", "list", "--gone"); !strings.Contains(list, "metrics") {

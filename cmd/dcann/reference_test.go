@@ -13,8 +13,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/help"
+	"github.com/dcann/dcann/internal/program"
 )
 
 //go:generate go test -tags e2e . -run TestGlobalFlags -update-reference
@@ -48,7 +48,7 @@ func documentedCommands() (list []*cobra.Command) {
 			}
 		}
 	}
-	add(newRootCommand(&cli.Session{Stdout: io.Discard, Stderr: io.Discard}))
+	add(newRootCommand(&program.Session{Stdout: io.Discard, Stderr: io.Discard}))
 	return list
 }
 
@@ -89,7 +89,7 @@ func referenceSection(c *cobra.Command) string {
 	if flags := c.LocalFlags().FlagUsages(); flags != "" {
 		parts = append(parts, "Flags:\n"+strings.TrimRight(flags, "\n"))
 	}
-	if global := cli.FlagNames(help.GlobalFlags(c)); global != nil {
+	if global := program.FlagNames(help.GlobalFlags(c)); global != nil {
 		parts = append(parts, "Global flags: --"+strings.Join(global, " --"))
 	}
 	section := fmt.Sprintf("\n## %s\n\n```text\n%s\n```\n", c.CommandPath(), strings.Join(parts, "\n\n"))

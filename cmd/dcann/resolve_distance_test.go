@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -26,9 +26,9 @@ func TestResolveWaitsForSlowPublication(t *testing.T) {
 			code        int
 			message     string
 		}{
-			{6 * time.Second, "30s", cli.ExitRefused, "not-found"},
-			{6 * time.Second, "4s", cli.ExitUnavailable, "late in publishing"},
-			{time.Minute, "30s", cli.ExitUnavailable, "late in publishing"},
+			{6 * time.Second, "30s", program.ExitRefused, "not-found"},
+			{6 * time.Second, "4s", program.ExitUnavailable, "late in publishing"},
+			{time.Minute, "30s", program.ExitUnavailable, "late in publishing"},
 		} {
 			slow := newServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 				if r.URL.Query().Has(wire.ParamSealed) {

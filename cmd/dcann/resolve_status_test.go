@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 )
 
@@ -88,7 +88,7 @@ func TestUnverifiedAnswersShowTheResolversCaveats(t *testing.T) {
 
 		for args, stale := range map[string]string{id: "STALE", id + " " + id: "STALE", id + " -o csv": "stale,"} {
 			runAt(t, resolver.URL, strings.Fields("resolve --unverified "+args)...).
-				expect(cli.ExitOK, stale+" as of 2000-01-01", "zoneStale", "restarted after")
+				expect(program.ExitOK, stale+" as of 2000-01-01", "zoneStale", "restarted after")
 		}
 	})
 }

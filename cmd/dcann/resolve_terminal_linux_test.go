@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 )
 
 // Without a trust file, a person is told that the answer is not verified. A script gets no such line.
@@ -28,11 +28,11 @@ func TestResolveSaysAtATerminalThatNothingWasVerified(t *testing.T) {
 			code := run(t.Context(), args, nil, terminal, &stderr, nil)
 			return commandResult{t, code, "", stderr.String()}
 		}
-		atTerminal().expect(cli.ExitOK, "nothing was verified")
-		atTerminal("--unverified").expect(cli.ExitOK, "!nothing was verified")
-		atTerminal("--trust", trust).expect(cli.ExitOK, "!nothing was verified")
+		atTerminal().expect(program.ExitOK, "nothing was verified")
+		atTerminal("--unverified").expect(program.ExitOK, "!nothing was verified")
+		atTerminal("--trust", trust).expect(program.ExitOK, "!nothing was verified")
 
 		code, stdout, stderr := p.run(t.Context(), "resolve", alice)
-		commandResult{t, code, stdout, stderr}.expect(cli.ExitOK, "!nothing was verified")
+		commandResult{t, code, stdout, stderr}.expect(program.ExitOK, "!nothing was verified")
 	})
 }

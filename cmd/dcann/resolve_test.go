@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -80,7 +80,7 @@ func TestResolveListContinuesAfterInvalidLines(t *testing.T) {
 
 	code, stdout, stderr := resolveList(t, listServer(t, foundLine), list.String(), "-o", "json")
 	want := fmt.Sprintf("%d of %d identifiers were not resolved: %d invalid", len(bad), lines, len(bad))
-	if code != cli.ExitRefused || !strings.Contains(stderr, want) {
+	if code != program.ExitRefused || !strings.Contains(stderr, want) {
 		t.Errorf("exit code %d, %s: expected 1, with %q", code, stderr, want)
 	}
 
@@ -100,7 +100,7 @@ func TestResolveListContinuesAfterInvalidLines(t *testing.T) {
 	}
 
 	code, stdout, _ = resolveList(t, listServer(t, foundLine), "\nx\x1b\n\n")
-	if code != cli.ExitRefused || !strings.HasPrefix(stdout, `x\x1b  invalid: `) || !strings.HasSuffix(stdout, "(line 2)\n") {
+	if code != program.ExitRefused || !strings.HasPrefix(stdout, `x\x1b  invalid: `) || !strings.HasSuffix(stdout, "(line 2)\n") {
 		t.Errorf("text output: exit code %d, %q: expected a refusal of line 2, with its control character escaped", code, stdout)
 	}
 }
@@ -113,11 +113,11 @@ func TestResolveListSummarisesFailures(t *testing.T) {
 		code  int
 		want  string
 	}{
-		"not there":              {[]registry.Kind{registry.NotFound}, cli.ExitRefused, "not-found: %s: 3 not-found"},
-		"the registry is broken": {[]registry.Kind{registry.Internal}, cli.ExitRefused, "internal: %s: 3 internal"},
-		"of several": {[]registry.Kind{registry.Misdirected, registry.Unavailable}, cli.ExitUnavailable,
+		"not there":              {[]registry.Kind{registry.NotFound}, program.ExitRefused, "not-found: %s: 3 not-found"},
+		"the registry is broken": {[]registry.Kind{registry.Internal}, program.ExitRefused, "internal: %s: 3 internal"},
+		"of several": {[]registry.Kind{registry.Misdirected, registry.Unavailable}, program.ExitUnavailable,
 			"unavailable: %s: 2 unavailable, 1 misdirected"},
-		"one is rate-limited": {[]registry.Kind{registry.Quota, registry.NotFound}, cli.ExitUnavailable,
+		"one is rate-limited": {[]registry.Kind{registry.Quota, registry.NotFound}, program.ExitUnavailable,
 			"quota: %s: 2 not-found, 1 quota"},
 	} {
 		// Lookups 1 and 3 are refused with the last of the case's kinds, and lookup 2 with the first.

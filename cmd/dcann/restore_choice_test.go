@@ -13,7 +13,7 @@ import (
 
 	"filippo.io/age"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 )
 
 // expectRestoreOf checks that a restore, which chooses among all backups, gives the state at the end of a change file.
@@ -29,7 +29,7 @@ func (n *backedUpNode) expectRestoreOf(changeFile string, flags ...string) {
 func (n *backedUpNode) expectRefusalWithoutLoss(cause string, args ...string) {
 	n.t.Helper()
 	code, _, output := n.run(n.t.Context(), n.restoreArgs(args...)...)
-	if code == cli.ExitOK || !strings.Contains(output, cause) || strings.Contains(output, "add --until") {
+	if code == program.ExitOK || !strings.Contains(output, cause) || strings.Contains(output, "add --until") {
 		n.t.Errorf("exit code %d, %s: expected a refusal with %q, and without --until", code, output, cause)
 	}
 }
@@ -187,7 +187,7 @@ func TestRestoreTakesAnyWayThatExists(t *testing.T) {
 			"trying a later backup":         {encrypted(older, n.read(older), own), n.forged(first, nil), newest, last},
 		} {
 			code, _, output := n.run(t.Context(), n.restoreArgs("--identity", identity, n.dirWith(files...))...)
-			if code != cli.ExitOK || !strings.Contains(output, text) || !strings.Contains(output, "state hash "+want) {
+			if code != program.ExitOK || !strings.Contains(output, text) || !strings.Contains(output, "state hash "+want) {
 				t.Errorf("exit code %d, %s: expected %q, and the hash %s", code, output, text, want)
 			}
 		}
@@ -204,7 +204,7 @@ func TestConfigCheckWarnsOfBucketWithoutRecipient(t *testing.T) {
 	const settings = "country: xz\ndev: true\ndata: data\nbackup-dir: s3://backups\n"
 	for text, warns := range map[string]bool{settings: true, settings + "backup-recipients: " + identity.Recipient().String(): false} {
 		code, _, output := p.run(t.Context(), "config", "check", p.writeFile("node.yaml", text))
-		if code != cli.ExitOK || strings.Contains(output, "backup-recipients is not set") != warns {
+		if code != program.ExitOK || strings.Contains(output, "backup-recipients is not set") != warns {
 			t.Errorf("%q: exit code %d, %s: expected a good file, and a warning: %t", text, code, output, warns)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -25,8 +26,8 @@ func TestUnansweredPassportMovePrintsRetryCommandLast(t *testing.T) {
 		p.interceptPosts(dropRequest)
 		args := []string{"passport", "move", "--key", p.file("a.pem"), "--to", "xb", "--to-registry", recipient.URL, id}
 		code, _, output := p.run(t.Context(), args...)
-		if code != cli.ExitUnavailable || lastLine(output) != cli.CommandLine(args) {
-			t.Errorf("exit code %d: %s: expected %d, and the command as the last line", code, output, cli.ExitUnavailable)
+		if code != program.ExitUnavailable || lastLine(output) != cli.CommandLine(args) {
+			t.Errorf("exit code %d: %s: expected %d, and the command as the last line", code, output, program.ExitUnavailable)
 		}
 	})
 }
@@ -39,7 +40,7 @@ func TestResolveAdvisesNoRetryForUnreadableList(t *testing.T) {
 
 		code, _, output := p.run(t.Context(), "resolve", string(id),
 			p.writeFile("book.xlsx", "PK\x03\x04\x14\x00"), "--out", p.file("out"))
-		if code != cli.ExitRefused || !strings.Contains(output, "out.partial") || strings.Contains(output, "type the same command again") {
+		if code != program.ExitRefused || !strings.Contains(output, "out.partial") || strings.Contains(output, "type the same command again") {
 			t.Errorf("exit code %d: %s: expected a refusal that names out.partial, without advice to retry", code, output)
 		}
 	})

@@ -14,16 +14,17 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/passportcmd"
 	"github.com/dcann/dcann/cmd/dcann/internal/shapecmd"
 	"github.com/dcann/dcann/cmd/dcann/internal/verifycmd"
+	"github.com/dcann/dcann/internal/program"
 )
 
 // newRootCommand builds the command tree for one run. A new command goes into clientCommands or serverCommands,
 // and into its audience's group in internal/help. A command returns its errors. It writes its result with s.Show,
 // and everything else with s.Say.
-func newRootCommand(s *cli.Session) *cobra.Command { return rootOf(s, true) }
+func newRootCommand(s *program.Session) *cobra.Command { return rootOf(s, true) }
 
 // rootFor returns a tree that can run s.Args. Building all commands takes longer than most of them run, so it builds only
 // the named commands. Groups and servers get the whole tree, to suggest commands and to check environment variables.
-func rootFor(s *cli.Session) *cobra.Command {
+func rootFor(s *program.Session) *cobra.Command {
 	root := rootOf(s, false)
 	if c, _, err := root.Find(s.Args); err == nil && !c.HasSubCommands() && c.Flags().Lookup("config") == nil {
 		return root
@@ -35,7 +36,7 @@ func rootFor(s *cli.Session) *cobra.Command {
 	return root
 }
 
-func rootOf(s *cli.Session, whole bool) *cobra.Command {
+func rootOf(s *program.Session, whole bool) *cobra.Command {
 	root := cli.Group("dcann", "data passports: a registry that people own their entries in",
 		`dcann runs and queries a registry of data passports. Each country has a Raft cluster, which
 maps a person's passport to the endpoints of her vaults and to her public keys.`)
@@ -83,7 +84,7 @@ maps a person's passport to the endpoints of her vaults and to her public keys.`
 }
 
 // clientCommands make the top-level commands that every system has.
-var clientCommands = map[string]func(*cli.Session) *cobra.Command{
+var clientCommands = map[string]func(*program.Session) *cobra.Command{
 	"wallet":     newWalletGroup,
 	"vault":      holdercmd.NewVaultCommand,
 	"grant":      holdercmd.NewGrantCommand,
@@ -114,25 +115,25 @@ var clientCommands = map[string]func(*cli.Session) *cobra.Command{
 	"version":    newVersionCommand,
 }
 
-func newWalletGroup(s *cli.Session) *cobra.Command {
+func newWalletGroup(s *program.Session) *cobra.Command {
 	c := holdercmd.NewWalletCommand(s)
 	c.AddCommand(walletHostCommands(s)...)
 	return c
 }
 
-func newOfferGroup(s *cli.Session) *cobra.Command {
+func newOfferGroup(s *program.Session) *cobra.Command {
 	c := companycmd.NewOfferCommand(s)
 	c.AddCommand(holdercmd.NewOfferFindCommand(s), holdercmd.NewOfferShowCommand(s), holdercmd.NewOfferAcceptCommand(s))
 	return c
 }
 
-func newPassportGroup(s *cli.Session) *cobra.Command {
+func newPassportGroup(s *program.Session) *cobra.Command {
 	c := passportcmd.NewPassportCommand(s)
 	c.AddCommand(holdercmd.NewPassportCloseCommand(s))
 	return c
 }
 
-func newStrandGroup(s *cli.Session) *cobra.Command {
+func newStrandGroup(s *program.Session) *cobra.Command {
 	c := passportcmd.NewStrandCommand(s)
 	c.AddCommand(holdercmd.NewStrandEditCommand(s), holdercmd.NewStrandMoveCommand(s))
 	c.AddCommand(cli.Writing(orgcmd.NewStrandAcceptCommand(s), orgcmd.NewStrandWithdrawCommand(s))...)

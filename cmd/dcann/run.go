@@ -9,6 +9,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/signing"
+	"github.com/dcann/dcann/internal/program"
 )
 
 // run executes one command line and returns its exit code. env has the form of os.Environ. Tests call run in
@@ -20,7 +21,7 @@ func run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.
 // runWithClock is run on a machine whose clock is now.
 func runWithClock(ctx context.Context, now func() time.Time, args []string, stdin io.Reader, stdout, stderr io.Writer,
 	env []string) int {
-	s := &cli.Session{Args: args, Stdin: stdin, Stdout: stdout, Stderr: stderr, Env: map[string]string{}, Now: now,
+	s := &program.Session{Args: args, Stdin: stdin, Stdout: stdout, Stderr: stderr, Env: map[string]string{}, Now: now,
 		Version: buildVersion()}
 	for _, entry := range env {
 		if name, value, ok := strings.Cut(entry, "="); ok {
@@ -35,24 +36,24 @@ func runWithClock(ctx context.Context, now func() time.Time, args []string, stdi
 	if s.AtEnd != nil {
 		s.AtEnd()
 	}
-	return cli.ExitCode(err)
+	return program.ExitCode(err)
 }
 
-func execute(ctx context.Context, s *cli.Session) error {
+func execute(ctx context.Context, s *program.Session) error {
 	defer s.Network().Close()
 
 	root := rootFor(s)
 	root.SetArgs(s.Args)
 	if c, _, err := root.Find(s.Args); err == nil {
 		c.InheritedFlags() // adds the shared flags to c.Flags
-		cli.TakeTyped(c.Flags())
+		program.TakeTyped(c.Flags())
 	}
 	c, err := root.ExecuteContextC(ctx)
-	if cli.ExitCode(err) == cli.ExitUsage {
+	if program.ExitCode(err) == program.ExitUsage {
 		err = cmp.Or(cli.WrongDashes(c, s.Args), err)
 	}
-	if c.Annotations[cli.OnlyReads] != "" {
-		err = cli.LookupError(err)
+	if c.Annotations[program.OnlyReads] != "" {
+		err = program.LookupError(err)
 	}
 	signing.CloseOutbox(s, err == nil)
 	return err
@@ -60,7 +61,7 @@ func execute(ctx context.Context, s *cli.Session) error {
 
 // again runs another command in this process, with this output and without the environment's settings. Its
 // messages are dropped, and its error is returned.
-func again(ctx context.Context, s *cli.Session, stdout io.Writer, args ...string) error {
-	return execute(ctx, &cli.Session{Args: args, Stdin: strings.NewReader(""), Stdout: stdout, Stderr: io.Discard, Now: s.Now,
+func again(ctx context.Context, s *program.Session, stdout io.Writer, args ...string) error {
+	return execute(ctx, &program.Session{Args: args, Stdin: strings.NewReader(""), Stdout: stdout, Stderr: io.Discard, Now: s.Now,
 		Version: s.Version})
 }

@@ -20,8 +20,8 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/plumbing/outbound"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/peer"
 )
@@ -87,7 +87,7 @@ func requireUsage(ts *testscript.TestScript, neg bool, ok bool, usage string) {
 
 func scriptReady(ts *testscript.TestScript, neg bool, args []string) {
 	requireUsage(ts, neg, len(args) == 1, "ready FILE")
-	var r cli.Readiness
+	var r program.Readiness
 	ts.Check(testkit.Poll(context.Background(), waitTimeout, func() error { return readJSON(ts.MkAbs(args[0]), &r) }))
 	ts.Check(os.Rename(ts.MkAbs(args[0]), ts.MkAbs(args[0])+".seen"))
 	ts.Setenv("DCANN_REGISTRY", r.HTTP)

@@ -17,7 +17,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 )
 
 // TestScripts runs the scripts in testdata/script in virtual time, with dcann in this process. They use these commands in
@@ -115,7 +115,7 @@ func (s *virtualScript) halt(ts *testscript.TestScript, neg bool, args []string)
 	requireUsage(ts, neg, len(args) == 1 && s.servers[args[0]] != nil, "halt NAME")
 	code := s.servers[args[0]].Stop(os.Interrupt)
 	fmt.Fprint(ts.Stderr(), s.servers[args[0]].Log())
-	if code != cli.ExitOK {
+	if code != program.ExitOK {
 		ts.Fatalf("exit code %d: expected 0", code)
 	}
 }

@@ -20,8 +20,8 @@ import (
 	standardwebhooks "github.com/standard-webhooks/standard-webhooks/libraries/go"
 	"golang.org/x/oauth2"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/apps/connector/webhooks"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
@@ -54,7 +54,7 @@ func leakTokenSecret(t *testing.T) leak {
 
 	return leak{
 		useOld:  func() error { return getWithToken(f.ready.Load().HTTP+"/v/"+f.path+"/a.txt", token) },
-		remedy:  func() { f.expectGate(cli.ExitOK, "replaced", "rotate-secret") },
+		remedy:  func() { f.expectGate(program.ExitOK, "replaced", "rotate-secret") },
 		refusal: "401.*has replaced its secret",
 		useNew: func() error {
 			_, err := alice.readFile(alice.Session, "a.txt") // her session still has the old token
@@ -70,7 +70,7 @@ func leakBackupKey(t *testing.T) leak {
 	backUpTo := func(keyFile string) {
 		key := rogue.Must(age.GenerateX25519Identity())
 		f.writeFile(keyFile, key.String()+"\n")
-		f.expectGate(cli.ExitOK, "", "backup", "--to", f.file("backup.age"), "--recipient", key.Recipient().String())
+		f.expectGate(program.ExitOK, "", "backup", "--to", f.file("backup.age"), "--recipient", key.Recipient().String())
 	}
 	backUpTo("old.txt")
 

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/testkit"
 )
 
@@ -120,7 +120,7 @@ func (p *person) runLine(format string, args ...any) string {
 
 // tryLine runs a command line, and returns its messages as an error if it fails.
 func (p *person) tryLine(format string, args ...any) error {
-	if code, _, stderr := p.run(p.t.Context(), p.words(format, args...)...); code != cli.ExitOK {
+	if code, _, stderr := p.run(p.t.Context(), p.words(format, args...)...); code != program.ExitOK {
 		return errors.New(stderr)
 	}
 	return nil

@@ -18,8 +18,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/server"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/pemtest"
 	"github.com/dcann/dcann/internal/testkit/proc"
@@ -112,21 +112,21 @@ func (s serverCase) file(name string) string { return filepath.Join(s.dir, name)
 // checkSettings checks dcann config check, and that http and listen are aliases.
 func (s serverCase) checkSettings(t *testing.T) {
 	line := s.command + " --config " + s.file("server.yaml")
-	expectOutput(t, nil, "config check "+s.file("server.yaml"), cli.ExitOK, "good for an? "+cmp.Or(s.detectedAs, s.name)+"$")
-	expectOutput(t, nil, "config check --server "+s.name+" "+s.file("server.yaml"), cli.ExitOK, "good for an? "+s.name+"$")
+	expectOutput(t, nil, "config check "+s.file("server.yaml"), program.ExitOK, "good for an? "+cmp.Or(s.detectedAs, s.name)+"$")
+	expectOutput(t, nil, "config check --server "+s.name+" "+s.file("server.yaml"), program.ExitOK, "good for an? "+s.name+"$")
 	for _, name := range []string{"http", "listen"} {
-		expectOutput(t, nil, line+" --"+name+" nowhere", cli.ExitUsage, `"nowhere": expected host:port`)
-		expectOutput(t, []string{cli.Variable(s.name+"-"+name) + "=nowhere"}, line, cli.ExitUsage, `"nowhere": expected host:port`)
+		expectOutput(t, nil, line+" --"+name+" nowhere", program.ExitUsage, `"nowhere": expected host:port`)
+		expectOutput(t, []string{program.Variable(s.name+"-"+name) + "=nowhere"}, line, program.ExitUsage, `"nowhere": expected host:port`)
 	}
 	writeText(t, s.file("both.yaml"), "http: :1\nlisten: :2\n")
-	expectOutput(t, nil, s.command+" --config "+s.file("both.yaml"), cli.ExitUsage, "is an alias of")
+	expectOutput(t, nil, s.command+" --config "+s.file("both.yaml"), program.ExitUsage, "is an alias of")
 }
 
 // checkUnit checks the generated systemd unit, which must take its paths from the file and not from the environment.
 func (s serverCase) checkUnit(t *testing.T) {
 	words := `"?` + strings.ReplaceAll(s.command, " ", `"? "?`) + `"?`
-	expectOutput(t, []string{cli.Variable(s.name+"-data") + "=/of-variable"},
-		s.command+" systemd-unit --user anna --config "+s.file("server.yaml"), cli.ExitOK,
+	expectOutput(t, []string{program.Variable(s.name+"-data") + "=/of-variable"},
+		s.command+" systemd-unit --user anna --config "+s.file("server.yaml"), program.ExitOK,
 		`^ExecStart=\S+ `+words+` "?--config"? "`+regexp.QuoteMeta(s.file("server.yaml"))+`"$`, `^User=anna$`,
 		`^ReadWritePaths="`+regexp.QuoteMeta(s.file("of-file"))+`" `, `^RequiresMountsFor=.*/cert.pem"`, `^ExecReload=.*HUP`)
 }
@@ -135,7 +135,7 @@ func (s serverCase) checkUnit(t *testing.T) {
 // variables, and variables the file.
 func (s serverCase) checkProcess(t *testing.T) {
 	cmd := exec.Command("dcann", append(strings.Fields(s.command), "--ready-file", "of-flag.json")...)
-	own := func(setting string) string { return cli.Variable(s.name+"-"+setting) + "=" }
+	own := func(setting string) string { return program.Variable(s.name+"-"+setting) + "=" }
 	cmd.Dir = s.dir
 	cmd.Env = []string{own("config") + "server.yaml", own("data") + "of-variable", own("ready-file") + "of-variable.json",
 		"DCANN_DATA=of-short-variable"}

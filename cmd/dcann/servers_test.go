@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 )
 
 // The Windows build has no servers, and lists their commands by name instead. Those lists must be complete.
@@ -20,7 +20,7 @@ func TestWindowsBuildListsAllServerCommands(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	s := &cli.Session{}
+	s := &program.Session{}
 	for _, commands := range [][]*cobra.Command{serverCommands(s), walletHostCommands(s)} {
 		var names []string
 		for _, c := range commands {

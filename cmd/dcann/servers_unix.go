@@ -10,7 +10,6 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/attestorcmd"
 	"github.com/dcann/dcann/cmd/dcann/internal/bench"
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/coalitioncmd"
 	"github.com/dcann/dcann/cmd/dcann/internal/configcmd"
 	"github.com/dcann/dcann/cmd/dcann/internal/connectorcmd"
@@ -20,10 +19,11 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/serve"
 	"github.com/dcann/dcann/cmd/dcann/internal/watchers"
 	"github.com/dcann/dcann/cmd/dcann/internal/zone"
+	"github.com/dcann/dcann/internal/program"
 )
 
 // serverCommands returns the commands that run a server or operate one. servers_windows.go has their names.
-func serverCommands(s *cli.Session) []*cobra.Command {
+func serverCommands(s *program.Session) []*cobra.Command {
 	return []*cobra.Command{
 		democmd.NewCommand(s, func(ctx context.Context, stdout io.Writer, args ...string) error {
 			return again(ctx, s, stdout, args...)
@@ -51,7 +51,7 @@ func serverCommands(s *cli.Session) []*cobra.Command {
 	}
 }
 
-func walletHostCommands(s *cli.Session) []*cobra.Command {
+func walletHostCommands(s *program.Session) []*cobra.Command {
 	return []*cobra.Command{serve.NewWalletCommand(s), serve.NewWalletFilesCommand(s)}
 }
 

@@ -5,7 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 )
 
 // The names of the commands in servers_unix.go. TestWindowsBuildListsAllServerCommands keeps them the same.
@@ -14,14 +14,14 @@ const (
 	walletHostNames = "files serve"
 )
 
-func serverCommands(*cli.Session) []*cobra.Command { return absent(serverNames) }
+func serverCommands(*program.Session) []*cobra.Command { return absent(serverNames) }
 
-func walletHostCommands(*cli.Session) []*cobra.Command { return absent(walletHostNames) }
+func walletHostCommands(*program.Session) []*cobra.Command { return absent(walletHostNames) }
 
 // absent returns commands that say where they can be had, whatever their arguments are.
 func absent(names string) (commands []*cobra.Command) {
 	refuse := func(c *cobra.Command, _ []string) error {
-		return cli.Usagef("%s is not in the Windows build, which has only the commands for holders and companies: "+
+		return program.Usagef("%s is not in the Windows build, which has only the commands for holders and companies: "+
 			"run it on Linux, in WSL or on macOS", c.CommandPath())
 	}
 	for name := range strings.FieldsSeq(names) {

@@ -18,12 +18,12 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/companycmd"
 	"github.com/dcann/dcann/cmd/dcann/internal/help"
 	"github.com/dcann/dcann/cmd/dcann/internal/server"
 	"github.com/dcann/dcann/internal/apps/coalition"
 	"github.com/dcann/dcann/internal/plumbing/service"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
@@ -85,7 +85,7 @@ func TestLowLevelCommandHelpNamesUsualCommand(t *testing.T) {
 		"passport create": "wallet init", "passport recover": "wallet recover", "passport rotate": "wallet recover",
 		"strand add": "vault add", "strand remove": "vault rm", "strand list": "vault ls",
 	} {
-		runAt(t, "", strings.Fields(lower+" --help")...).expect(cli.ExitOK, "The usual command is dcann "+usual)
+		runAt(t, "", strings.Fields(lower+" --help")...).expect(program.ExitOK, "The usual command is dcann "+usual)
 	}
 }
 
@@ -101,7 +101,7 @@ func TestEventsCannotControlTheTerminal(t *testing.T) {
 		}
 	})
 
-	runAt(t, node.URL, "watch", "--until-now").expect(cli.ExitOK, "forged: line", "!\x1b", "!\nforged")
+	runAt(t, node.URL, "watch", "--until-now").expect(program.ExitOK, "forged: line", "!\x1b", "!\nforged")
 }
 
 // parseAskFlags returns what a company asks for with these flags.
@@ -111,7 +111,7 @@ func parseAskFlags(t *testing.T, flags ...string) grant.Ask {
 	for _, flag := range flags {
 		name, value, _ := strings.Cut(flag, "=")
 		f.Lookup(name).Changed = true
-		if err := cli.Set(f.Lookup(name), value); err != nil {
+		if err := program.Set(f.Lookup(name), value); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -134,7 +134,7 @@ func TestRequestChecksCurrencyAndParsesDiscount(t *testing.T) {
 	for code, want := range map[string]string{"EUR": "!WARNING", "CHF": "!WARNING", "EUO": "did you mean EUR?"} {
 		// The warning comes before the key is read.
 		runAt(t, "", "request", "--key", privateFile(t, ""), "--redirect-uri", "https://shop.example/", "--link", "mobile",
-			"--purpose", "Marketing", "--life", "P1D", "--pay", "5/"+code+"/once", unregisteredID).expect(cli.ExitUsage, "empty", want)
+			"--purpose", "Marketing", "--life", "P1D", "--pay", "5/"+code+"/once", unregisteredID).expect(program.ExitUsage, "empty", want)
 	}
 	for _, typed := range []string{"15", "15%", "15 %"} {
 		if got := parseAskFlags(t, "link=mobile", "discount="+typed).Consideration.Percent; got != 15 {
@@ -147,7 +147,7 @@ func TestStolenFlagRejectsInvalidTime(t *testing.T) {
 	t.Parallel()
 	for _, typed := range []string{"sign-1=yesterday", "sign-1=1969-01-01T00:00:00Z"} {
 		runAt(t, "", "org", "update", "--key", keyFileOf(t, testkit.Key()), "--stolen", typed, unregisteredID).
-			expect(cli.ExitUsage, "expected ID=TIME")
+			expect(program.ExitUsage, "expected ID=TIME")
 	}
 }
 
@@ -166,9 +166,9 @@ func TestAttestBeforeAccreditationRefersToOperator(t *testing.T) {
 			"--sign-key", keyFileOf(t, key), "--kind", "mobile", "--claim", "phone_number=+33612345678", string(r.Alice))
 	}
 
-	attest().expect(cli.ExitRefused, "ask the operator")
+	attest().expect(program.ExitRefused, "ask the operator")
 	r.Accredit(id, registry.OrgActive, 1)
-	attest().expect(cli.ExitOK)
+	attest().expect(program.ExitOK)
 }
 
 // checkSettings runs dcann config check on the common settings of an organisation's server, plus the YAML in own.
@@ -203,10 +203,10 @@ func TestClientKeysOfAnAttestor(t *testing.T) {
 		{"a secret\n", 0o600, "key file"},
 	} {
 		file := privateFile(t, c.text)
-		code := cli.ExitOK
+		code := program.ExitOK
 		rogue.Must(0, os.Chmod(file, c.mode))
 		if c.refusal != "" {
-			code = cli.ExitUsage
+			code = program.ExitUsage
 		}
 		checkSettings(t, "attestor",
 			"kind: mobile\noidc-issuer: https://login.example\noidc-client-id: dcann\noidc-client-key: "+file).
@@ -218,7 +218,7 @@ func TestClientKeysOfAnAttestor(t *testing.T) {
 func TestMistypedQuestions(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{`{"v":1,"edge":[0]}`: "did you mean edges?", `{"v":2,"edge":[0]}`: "newer release"} {
-		checkSettings(t, "coalition", "class: Income\nquestions: "+privateFile(t, text)).expect(cli.ExitUsage, want)
+		checkSettings(t, "coalition", "class: Income\nquestions: "+privateFile(t, text)).expect(program.ExitUsage, want)
 	}
 }
 
@@ -245,12 +245,12 @@ func TestCoalitionReportsMemberCountAndLastPoll(t *testing.T) {
 		"members 5 in all members 2 at " + unregisteredID + ": ok": {Polled: at, Gates: map[registry.ID]coalition.Gate{
 			registry.ID(unregisteredID): {Members: 2}, registry.NewID("xz", registry.OpIDOf([32]byte{1})): {Members: 3}}},
 	} {
-		runAgainstCoalition(t, "status", s).expect(cli.ExitOK, want)
+		runAgainstCoalition(t, "status", s).expect(program.ExitOK, want)
 	}
 
 	// Publishing warns if fewer than 200 members were counted.
 	for members, want := range map[int]string{199: "WARNING", 200: "!WARNING"} {
 		runAgainstCoalition(t, "publish",
-			coalition.Count{Outcomes: map[coalition.Outcome]int{coalition.Counted: members}}).expect(cli.ExitOK, want)
+			coalition.Count{Outcomes: map[coalition.Outcome]int{coalition.Counted: members}}).expect(program.ExitOK, want)
 	}
 }

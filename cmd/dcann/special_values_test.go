@@ -8,8 +8,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/serve"
+	"github.com/dcann/dcann/internal/program"
 )
 
 func TestNeverSwitchesOffNodeSettings(t *testing.T) {
@@ -35,7 +35,7 @@ func TestNeverIsTakenWhereHelpOffersIt(t *testing.T) {
 				return
 			}
 			checked++
-			if err := cli.Set(f, "never"); err != nil {
+			if err := program.Set(f, "never"); err != nil {
 				t.Errorf("%s --%s never: %v", c.CommandPath(), f.Name, err)
 			}
 		})
@@ -44,7 +44,7 @@ func TestNeverIsTakenWhereHelpOffersIt(t *testing.T) {
 		}
 	}
 
-	visit(rootFor(&cli.Session{}))
+	visit(rootFor(&program.Session{}))
 	if checked < 10 {
 		t.Errorf("checked %d flags: expected those of all servers", checked)
 	}
@@ -69,7 +69,7 @@ func TestMisleadingValuesGetOneWarning(t *testing.T) {
 			if want == "" {
 				wantWarnings = 0
 			}
-			if code != cli.ExitOK || !strings.Contains(said, want) || strings.Count(said, "WARNING") != wantWarnings {
+			if code != program.ExitOK || !strings.Contains(said, want) || strings.Count(said, "WARNING") != wantWarnings {
 				t.Errorf("%s: exit code %d, %q: expected 0, and the warning %q", setting, code, said, want)
 			}
 		}
@@ -91,6 +91,6 @@ func TestSubmitRefusesHugeFileUnread(t *testing.T) {
 		if err := os.Truncate(huge, 65<<20); err != nil {
 			t.Fatal(err)
 		}
-		p.expectExit(cli.ExitUsage, "huge is too long", "submit", huge)
+		p.expectExit(program.ExitUsage, "huge is too long", "submit", huge)
 	})
 }

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 )
 
 // gatelessVault is a provider that accepts strands by hand. It has not got its customers' wallet directories.
@@ -66,19 +66,19 @@ func TestStrandAcceptChecksPath(t *testing.T) {
 			{private.ID, "--strand=" + private.Disclosure},
 			{private.ID, "--strand=" + wrapped},
 		} {
-			v.expectExit(cli.ExitRefused, `has the path "s/1", not "s/2"`, v.strand("accept", append(named, "--path=s/2")...)...)
-			v.expectExit(cli.ExitRefused, "is empty", v.strand("accept", append(named, "--path=")...)...)
+			v.expectExit(program.ExitRefused, `has the path "s/1", not "s/2"`, v.strand("accept", append(named, "--path=s/2")...)...)
+			v.expectExit(program.ExitRefused, "is empty", v.strand("accept", append(named, "--path=")...)...)
 			v.expectAcceptances(accepted)
-			v.expectExit(cli.ExitOK, "has the path s/1", v.strand("accept", append(named, "--path=/s/1/")...)...)
+			v.expectExit(program.ExitOK, "has the path s/1", v.strand("accept", append(named, "--path=/s/1/")...)...)
 			accepted++
 		}
 
 		digest := "--strand=" + private.Digest
-		v.expectExit(cli.ExitRefused, "is unknown", v.strand("accept", private.ID, digest, "--path=s/1")...)
-		v.expectExit(cli.ExitUsage, "whole disclosure", v.strand("accept", private.ID, "--strand="+private.Disclosure[:80])...)
-		v.expectExit(cli.ExitRefused, "not-found", v.strand("accept", public.ID, "--strand="+private.Disclosure, "--path=s/1")...)
+		v.expectExit(program.ExitRefused, "is unknown", v.strand("accept", private.ID, digest, "--path=s/1")...)
+		v.expectExit(program.ExitUsage, "whole disclosure", v.strand("accept", private.ID, "--strand="+private.Disclosure[:80])...)
+		v.expectExit(program.ExitRefused, "not-found", v.strand("accept", public.ID, "--strand="+private.Disclosure, "--path=s/1")...)
 		v.expectAcceptances(accepted)
-		v.expectExit(cli.ExitOK, "WARNING: the strand's path is unknown", v.strand("accept", private.ID, digest)...)
+		v.expectExit(program.ExitOK, "WARNING: the strand's path is unknown", v.strand("accept", private.ID, digest)...)
 	})
 }
 
@@ -101,11 +101,11 @@ func TestStrandAcceptListChecksPaths(t *testing.T) {
 		}
 		list := v.writeFile("list.csv", text)
 
-		v.expectExit(cli.ExitUsage, "--path-column", v.strand("accept", list, "--path=s/1")...)
-		v.expectExit(cli.ExitUsage, "no such column", v.strand("accept", list, "--path-column=path")...)
+		v.expectExit(program.ExitUsage, "--path-column", v.strand("accept", list, "--path=s/1")...)
+		v.expectExit(program.ExitUsage, "no such column", v.strand("accept", list, "--path-column=path")...)
 		code, stdout, stderr := v.run(t.Context(), v.strand("accept", list, "--path-column=folder", "-o", "csv")...)
 		answers := strings.Split(stdout, "\n")[1:]
-		if code != cli.ExitRefused || len(answers) != len(rows) {
+		if code != program.ExitRefused || len(answers) != len(rows) {
 			t.Fatalf("exit code %d, %s\n%s\nwant a refusal, and an answer for each row", code, stderr, stdout)
 		}
 		for i, row := range rows {
@@ -128,20 +128,20 @@ func TestStrandAcceptListSkipsUnchangedRows(t *testing.T) {
 
 		accept := v.strand("accept", list)
 		first := v.mustRun(accept...)
-		v.expectResult(cli.ExitOK, first, v.strand("accept", list)...)
+		v.expectResult(program.ExitOK, first, v.strand("accept", list)...)
 		v.expectAcceptances(3)
 
 		// The second withdrawal follows a seal so closely that it is not yet published when the list begins.
 		withdraw := v.strand("withdraw", "--id=shop")
 		v.mustRun(append(withdraw, byName.ID)...)
 		v.mustRun(append(withdraw, byDigest.ID)...)
-		v.expectExit(cli.ExitOK, "no new statement: 1", accept...)
+		v.expectExit(program.ExitOK, "no new statement: 1", accept...)
 		v.expectAcceptances(5)
 
 		// The statements of a stolen key are void.
 		v.mustRun("key", "new", "--out", v.file("next"))
 		v.mustRun("org", "update", "--key", v.file("Vault"), "--stolen", "sign-1", "--sign-key", v.file("next"), v.id)
-		v.expectExit(cli.ExitRefused, "3 of 3", v.strand("accept", list)...)
+		v.expectExit(program.ExitRefused, "3 of 3", v.strand("accept", list)...)
 		v.mustRun(v.strand("accept", list, "--key", v.file("next"))...)
 		v.expectAcceptances(8)
 	})
@@ -154,11 +154,11 @@ func TestStrandLimitFailsOnlyItsRow(t *testing.T) {
 		other := v.customer("public", "s/2")
 		text := fmt.Sprintf("passport,strand\n%s,%s\n", repeated.ID, repeated.Digest)
 		for range 30 {
-			v.expectExit(cli.ExitOK, "unknown path", v.strand("accept", v.writeFile("list.csv", text))...)
+			v.expectExit(program.ExitOK, "unknown path", v.strand("accept", v.writeFile("list.csv", text))...)
 		}
 
 		list := v.writeFile("list.csv", text+other.ID+",shop\n")
-		v.expectExit(cli.ExitRefused, "1 of 2 identifiers were not accepted: 1 quota", v.strand("accept", list)...)
+		v.expectExit(program.ExitRefused, "1 of 2 identifiers were not accepted: 1 quota", v.strand("accept", list)...)
 		v.expectAcceptances(31)
 		v.mustRun(v.strand("withdraw", list)...)
 	})
@@ -170,7 +170,7 @@ func TestOrgUpdateWarnsIfFirstEndpointIsNoGate(t *testing.T) {
 		v := newGatelessVault(t)
 		for endpoints, want := range map[string]bool{webDAV + ",https://a.example/": true, "https://a.example/," + webDAV: false} {
 			code, _, stderr := v.run(t.Context(), "org", "update", "--key", v.file("Vault"), "--endpoint", endpoints, v.id)
-			if code != cli.ExitOK || strings.Contains(stderr, "name its URL first") != want {
+			if code != program.ExitOK || strings.Contains(stderr, "name its URL first") != want {
 				t.Errorf("--endpoint %s: exit code %d, %s: want a warning: %t", endpoints, code, stderr, want)
 			}
 		}

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wallet"
 )
@@ -76,7 +76,7 @@ func TestGrantedStrandIsSavedBeforeItIsSent(t *testing.T) {
 				p.interceptPosts(func(http.ResponseWriter, *http.Request, http.Handler) { t.Error("the strand was sent") })
 				// The wallet directory is a file, so the wallet can keep nothing.
 				code, _, stderr := p.run(t.Context(), append(command, "--wallet", p.file("vault"))...)
-				if code != cli.ExitUsage || !strings.Contains(stderr, "nothing is sent") {
+				if code != program.ExitUsage || !strings.Contains(stderr, "nothing is sent") {
 					t.Errorf("%s: exit code %d, %s: expected to be told that nothing is sent", name, code, stderr)
 				}
 			}

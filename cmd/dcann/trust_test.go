@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 )
 
 // TestCertificateNameMismatchAdvisesOtherAddress checks the advice for a certificate of another name: use another address,
@@ -29,8 +29,8 @@ func TestCertificateNameMismatchAdvisesOtherAddress(t *testing.T) {
 		args := []string{"--ca", ca, "--registry", url, "watch"}
 		code := run(t.Context(), args, strings.NewReader(""), &out, &log, nil)
 		want := "not localhost: give --registry a name or address that the certificate is for"
-		if code != cli.ExitRefused || !strings.Contains(log.String(), want) {
-			t.Errorf("exit code %d, %q: expected %d, and %q", code, log.String(), cli.ExitRefused, want)
+		if code != program.ExitRefused || !strings.Contains(log.String(), want) {
+			t.Errorf("exit code %d, %q: expected %d, and %q", code, log.String(), program.ExitRefused, want)
 		}
 	})
 }

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
@@ -90,18 +90,18 @@ func TestRecoverChoosesOnlyIfThereIsOneOperation(t *testing.T) {
 		thief := keyFileOf(t, testkit.Key())
 		do := func(args ...string) string {
 			t.Helper()
-			return strings.TrimSpace(runAt(t, address, args...).expect(cli.ExitOK).stdout)
+			return strings.TrimSpace(runAt(t, address, args...).expect(program.ExitOK).stdout)
 		}
 
 		id := do("passport", "create", "--rotation", safe+","+daily)
 		undo := func() commandResult { return runAt(t, address, "passport", "recover", "--key", safe, id) }
 
-		undo().expect(cli.ExitRefused, "there is nothing in the last")
+		undo().expect(program.ExitRefused, "there is nothing in the last")
 		do("passport", "rotate", "--key", daily, "--rotation", thief, id)
-		undo().expect(cli.ExitOK)
+		undo().expect(program.ExitOK)
 
 		first := do("passport", "rotate", "--key", daily, "--rotation", safe+","+thief, id)
 		second := do("passport", "rotate", "--key", thief, "--rotation", safe+","+daily, id)
-		undo().expect(cli.ExitUsage, "several operations can be undone", first, second)
+		undo().expect(program.ExitUsage, "several operations can be undone", first, second)
 	})
 }

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/dpv"
@@ -44,36 +44,36 @@ func TestVerifyGrantOffline(t *testing.T) {
 		good := sign("grant.pem", began)
 		file := p.writeFile("alice.grant", good+"\r\n")
 
-		verify(bundle, file).expect(cli.ExitOK, "the passport "+alice+" has signed it", "for the company "+string(shop),
+		verify(bundle, file).expect(program.ExitOK, "the passport "+alice+" has signed it", "for the company "+string(shop),
 			"it allows read: Age, for Marketing", "under s/1", "until "+began.Add(24*time.Hour).UTC().Format(time.RFC3339),
 			"only the gate of her vault knows whether she has revoked", "!WARNING", "!removed since")
-		verify(good, bundle).expect(cli.ExitOK, "has signed it")
-		verify("-o", "json", bundle, p.writeFile("fetched.json", `{"grant": "`+good+`"}`)).expect(cli.ExitOK, `"nonce": "n"`)
+		verify(good, bundle).expect(program.ExitOK, "has signed it")
+		verify("-o", "json", bundle, p.writeFile("fetched.json", `{"grant": "`+good+`"}`)).expect(program.ExitOK, `"nonce": "n"`)
 
-		verify(bundle, sign("other.pem", began)).expect(cli.ExitRefused, "signature", "!proved")
-		verify(bundle, sign("grant.pem", began.Add(-25*time.Hour))).expect(cli.ExitRefused, "expired")
-		verify(bundle, sign("grant.pem", began.Add(time.Hour))).expect(cli.ExitRefused, "not yet valid")
-		verify(bundle, p.writeFile("cut.grant", good[:strings.LastIndex(good, ".")+9])).expect(cli.ExitRefused, "no valid grant")
-		verify(p.writeFile("notes.txt", "hello")).expect(cli.ExitRefused, "expected a bundle of dcann prove")
+		verify(bundle, sign("other.pem", began)).expect(program.ExitRefused, "signature", "!proved")
+		verify(bundle, sign("grant.pem", began.Add(-25*time.Hour))).expect(program.ExitRefused, "expired")
+		verify(bundle, sign("grant.pem", began.Add(time.Hour))).expect(program.ExitRefused, "not yet valid")
+		verify(bundle, p.writeFile("cut.grant", good[:strings.LastIndex(good, ".")+9])).expect(program.ExitRefused, "no valid grant")
+		verify(p.writeFile("notes.txt", "hello")).expect(program.ExitRefused, "expected a bundle of dcann prove")
 
 		// A grant that has expired since passes as of the time of an old bundle.
 		p.clockOffset = 48 * time.Hour
-		verify("--at", "seal", bundle, file).expect(cli.ExitOK, "has signed it", "its key may have been removed since")
+		verify("--at", "seal", bundle, file).expect(program.ExitOK, "has signed it", "its key may have been removed since")
 		p.clockOffset = 0
 
 		// Without her bundle, the command says how to get it.
-		p.expectExit(cli.ExitUsage, "dcann prove "+alice, "verify", file)
-		verify(prove(bob), file).expect(cli.ExitUsage, "dcann prove "+alice)
+		p.expectExit(program.ExitUsage, "dcann prove "+alice, "verify", file)
+		verify(prove(bob), file).expect(program.ExitUsage, "dcann prove "+alice)
 
 		// A retired key gets a warning, and cannot sign later grants. A removed key counts for nothing.
 		p.mustRun("passport", "update", "--key", p.file("owner.pem"), "--retire", "grant-1", alice)
 		time.Sleep(2 * time.Minute)
-		verify(prove(alice), file).expect(cli.ExitOK, "WARNING    the key grant-1 was retired")
-		verify(bundle, sign("grant.pem", time.Now())).expect(cli.ExitRefused, "key-gone", "was retired")
+		verify(prove(alice), file).expect(program.ExitOK, "WARNING    the key grant-1 was retired")
+		verify(bundle, sign("grant.pem", time.Now())).expect(program.ExitRefused, "key-gone", "was retired")
 		p.mustRun("passport", "update", "--key", p.file("owner.pem"), "--remove", "grant-1", alice)
-		verify(prove(alice), file).expect(cli.ExitRefused, "key-gone", "lists no grant key")
+		verify(prove(alice), file).expect(program.ExitRefused, "key-gone", "lists no grant key")
 
 		p.mustRun("passport", "deactivate", "--key", p.file("owner.pem"), alice)
-		verify(prove(alice), file).expect(cli.ExitRefused, "passport-inactive", "is deactivated")
+		verify(prove(alice), file).expect(program.ExitRefused, "passport-inactive", "is deactivated")
 	})
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 )
 
 // release is the number of the newest entry in CHANGELOG.md. A build between two releases has the number of the next.
@@ -47,7 +48,7 @@ func buildVersion() string {
 	return revision + dirty
 }
 
-func newVersionCommand(s *cli.Session) *cobra.Command {
+func newVersionCommand(s *program.Session) *cobra.Command {
 	return &cobra.Command{
 		Use:   "version",
 		Short: "print the version",
@@ -64,7 +65,7 @@ prints the number of the next one.`,
 }
 
 // addVersionFlag makes dcann --version the same as dcann version. Cobra's own flag would ignore -o json.
-func addVersionFlag(root *cobra.Command, s *cli.Session) {
+func addVersionFlag(root *cobra.Command, s *program.Session) {
 	asked := root.Flags().Bool("version", false, "print the version")
 	run := root.RunE
 	root.RunE = func(c *cobra.Command, args []string) error {
@@ -75,7 +76,7 @@ func addVersionFlag(root *cobra.Command, s *cli.Session) {
 	}
 }
 
-func showVersion(s *cli.Session) error {
+func showVersion(s *program.Session) error {
 	v := struct {
 		Version string `json:"version"`
 		Release string `json:"release"`

@@ -8,7 +8,7 @@ import (
 	"os"
 	"testing"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 )
 
 // The export has the real work factor of scrypt, which takes seconds.
@@ -30,14 +30,14 @@ func testWalletRoundTrip(t *testing.T, h keyHolder) {
 	there := "--wallet=" + h.file("there")
 
 	// An export needs a passphrase, and never overwrites a file.
-	h.expectExit(cli.ExitUsage, "no terminal to ask for the passphrase", "wallet", "export", export)
+	h.expectExit(program.ExitUsage, "no terminal to ask for the passphrase", "wallet", "export", export)
 	h.mustRun("wallet", "export", sealing, export)
-	h.expectExit(cli.ExitUsage, "never written over", "wallet", "export", sealing, export)
+	h.expectExit(program.ExitUsage, "never written over", "wallet", "export", sealing, export)
 
 	// An import needs an empty wallet directory, the passphrase, and a file that is an export.
-	h.expectExit(cli.ExitUsage, "is not empty", "wallet", "import", sealing, export)
-	h.expectExit(cli.ExitUsage, "no terminal to ask for the passphrase", "wallet", "import", there, export)
-	h.expectExit(cli.ExitUsage, "not a wallet export", "wallet", "import", there, h.file("safe"))
+	h.expectExit(program.ExitUsage, "is not empty", "wallet", "import", sealing, export)
+	h.expectExit(program.ExitUsage, "no terminal to ask for the passphrase", "wallet", "import", there, export)
+	h.expectExit(program.ExitUsage, "not a wallet export", "wallet", "import", there, h.file("safe"))
 	h.mustRun("wallet", "import", there, sealing, export)
 
 	// The new wallet has the fixture's passport with its strand "purchases", and the large file.

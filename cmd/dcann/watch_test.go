@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 )
 
 // dcann watch keeps state for each list. A list on stdin has no name, so editing it must not lose a change to a
@@ -34,20 +34,20 @@ func TestWatchKeepsChangesWhenAPipedListChanges(t *testing.T) {
 
 		// Alice's key is removed, and Bob joins the list. The removal is reported once. "-" reads the list from stdin, and a
 		// leading "!" marks a text that the output must not have.
-		watch("-", alice).expect(cli.ExitOK, "first answers: 1 active", "!--state")
+		watch("-", alice).expect(program.ExitOK, "first answers: 1 active", "!--state")
 		update("--remove", "one")
-		watch(alice+" "+carol).expect(cli.ExitOK, "first answers: 2 active") // an unrelated watch must not consume the change
-		watch("-", alice, bob).expect(cli.ExitOK, "key one is gone", "first answers: 1 active", "--state")
-		watch("-", alice, bob).expect(cli.ExitOK, "!"+alice)
+		watch(alice+" "+carol).expect(program.ExitOK, "first answers: 2 active") // an unrelated watch must not consume the change
+		watch("-", alice, bob).expect(program.ExitOK, "key one is gone", "first answers: 1 active", "--state")
+		watch("-", alice, bob).expect(program.ExitOK, "!"+alice)
 
 		// The first list may be another job's, which has not heard of the change.
-		watch("-", alice).expect(cli.ExitOK, "key one is gone")
+		watch("-", alice).expect(program.ExitOK, "key one is gone")
 
 		// A list returns to an earlier version, which has never seen the second key.
 		update("--grant-key", "two="+p.file("grant.pem"))
-		watch("-", bob, alice).expect(cli.ExitOK, "key two is new", "!key one")
+		watch("-", bob, alice).expect(program.ExitOK, "key two is new", "!key one")
 		update("--remove", "two")
-		watch("-", alice).expect(cli.ExitOK, "key two is gone")
+		watch("-", alice).expect(program.ExitOK, "key two is gone")
 
 		// The files of old versions are deleted, and no change is lost with them.
 		pattern := p.file("company/watch/unnamed/*")
@@ -59,10 +59,10 @@ func TestWatchKeepsChangesWhenAPipedListChanges(t *testing.T) {
 		}
 
 		update("--grant-key", "three="+p.file("grant.pem"))
-		watch("-", bob).expect(cli.ExitOK, "!first answers")
+		watch("-", bob).expect(program.ExitOK, "!first answers")
 		if left, _ := filepath.Glob(pattern); len(left) != 1 {
 			t.Errorf("%d of %d files are left: expected only that of the last list", len(left), len(files)+1)
 		}
-		watch("-", alice).expect(cli.ExitOK, "key three is new")
+		watch("-", alice).expect(program.ExitOK, "key three is new")
 	})
 }

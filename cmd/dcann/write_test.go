@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -54,7 +54,7 @@ func TestWriteWithKeyInReadOnlyDirectory(t *testing.T) {
 
 		p.interceptPosts(dropResponse)
 		code, _, stderr := p.run(t.Context(), create...)
-		if code != cli.ExitUnavailable || !strings.Contains(stderr, p.file("wallet/outbox")) {
+		if code != program.ExitUnavailable || !strings.Contains(stderr, p.file("wallet/outbox")) {
 			t.Fatalf("exit code %d, %s: expected the object to be kept in the wallet directory", code, stderr)
 		}
 
@@ -70,7 +70,7 @@ func TestWriteWithKeyInReadOnlyDirectory(t *testing.T) {
 		}
 
 		p.mustRun("passport", "show", id)
-		if code, _, stderr := p.run(t.Context(), append(create, "--outbox", p.file("missing"))...); code != cli.ExitUsage {
+		if code, _, stderr := p.run(t.Context(), append(create, "--outbox", p.file("missing"))...); code != program.ExitUsage {
 			t.Errorf("with a missing --outbox: exit code %d, %s: expected a usage error", code, stderr)
 		}
 	})
@@ -88,7 +88,7 @@ func TestStrandAddWarnsWithoutWalletDirectory(t *testing.T) {
 		add := []string{"strand", "add", "--key", p.file("alice"), "--id", "health", "--provider", vault, "--path", "s/1", alice}
 
 		code, _, stderr := p.run(t.Context(), append(add, "--wallet", p.file("alice"))...)
-		if code != cli.ExitUsage || !strings.Contains(stderr, "nothing is sent") {
+		if code != program.ExitUsage || !strings.Contains(stderr, "nothing is sent") {
 			t.Errorf("with an unusable --wallet: exit code %d, %s: expected a usage error, and that nothing is sent", code, stderr)
 		}
 
@@ -110,7 +110,7 @@ func TestStrandAddWarnsOfUnknownProvider(t *testing.T) {
 		for id, provider := range map[string]string{"unknown": unknown, "person": alice} {
 			code, _, stderr := p.run(t.Context(), "strand", "add", "--key", p.file("alice"), "--id", id, "--provider", provider,
 				"--path", id, alice)
-			if code != cli.ExitOK || !strings.Contains(stderr, "WARNING: --provider "+provider) {
+			if code != program.ExitOK || !strings.Contains(stderr, "WARNING: --provider "+provider) {
 				t.Errorf("%s: exit code %d, %s: expected a success with a warning", id, code, stderr)
 			}
 		}
@@ -131,7 +131,7 @@ func TestNoOpUpdateSucceedsWithWarning(t *testing.T) {
 			{"org", "update", "--key", p.file("vault"), "--domain", "", "--lei", "", "--role", "provider", vault},
 		} {
 			code, op, stderr := p.run(t.Context(), args...)
-			if code != cli.ExitOK || !strings.Contains(stderr, "WARNING: this update changes nothing") {
+			if code != program.ExitOK || !strings.Contains(stderr, "WARNING: this update changes nothing") {
 				t.Fatalf("dcann %v: exit code %d, %s: expected a success with a warning", args, code, stderr)
 			}
 			p.expectStdoutMatches(`  `+op+` .*\n +nothing changed$`, "passport", "history", args[len(args)-1])

@@ -1,5 +1,5 @@
 // Package errtag names the situations from which a user needs a way out. A library says what is wrong, and marks its
-// error with a Tag. The program that shows the error adds what to type or click: cmd/dcann/internal/hint does that for
+// error with a Tag. The program that shows the error adds what to type or click: internal/program/hint does that for
 // the command line.
 package errtag
 

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/render"
 	"github.com/dcann/dcann/internal/plumbing/outbound"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/program/render"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/names"
@@ -40,7 +40,7 @@ func fetchApplication(ctx context.Context, c *client.Client, id registry.ID) (*A
 	if err != nil {
 		return nil, nil, err
 	}
-	if err := cli.ExpectKind(history, registry.Organisation); err != nil {
+	if err := program.ExpectKind(history, registry.Organisation); err != nil {
 		return nil, nil, err
 	}
 

@@ -10,9 +10,9 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/render"
 	"github.com/dcann/dcann/internal/plumbing/formatversion"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/program/render"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/names"
@@ -154,7 +154,7 @@ func ParseFile(name string, text []byte) (*File, error) {
 		f, err = NewFile(f.Policy, f.Decisions)
 	}
 	if err != nil {
-		return nil, cli.Usagef("%s is not a complete file of decisions, so save or copy it again: %v", name, err)
+		return nil, program.Usagef("%s is not a complete file of decisions, so save or copy it again: %v", name, err)
 	}
 	return f, nil
 }
@@ -162,7 +162,7 @@ func ParseFile(name string, text []byte) (*File, error) {
 // Bytes returns the file as JSON.
 func (f *File) Bytes() []byte {
 	var b bytes.Buffer
-	_ = cli.WriteJSON(&b, f) // a File always has a JSON form
+	_ = program.WriteJSON(&b, f) // a File always has a JSON form
 	return b.Bytes()
 }
 
@@ -257,7 +257,7 @@ func (d Decision) warnings() []string {
 // Sign gives each approval its status, with this time of signing. That of a handed-in update gets the agreed time instead.
 func (f *File) Sign(key jws.PrivateKey, at time.Time) error {
 	if signer := key.Public().Multikey(); !slices.Contains(f.Policy.Accreditation, signer) {
-		return cli.Usagef("the key %s is not an accreditation key of country %s: expected one of %v", signer, f.Policy.Country,
+		return program.Usagef("the key %s is not an accreditation key of country %s: expected one of %v", signer, f.Policy.Country,
 			f.Policy.Accreditation)
 	}
 

@@ -16,9 +16,9 @@ import (
 	"code.dny.dev/ssrf"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/federation/fetch"
 	"github.com/dcann/dcann/internal/plumbing/outbound"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -65,13 +65,13 @@ func (c DomainCheck) Err() error {
 
 // Domains checks domains. It is safe for concurrent use.
 type Domains struct {
-	session *cli.Session
+	session *program.Session
 	private bool           // a domain may have a private address
 	roots   *x509.CertPool // of --ca
 }
 
 // NewDomains returns a Domains that reaches only public addresses, unless private is set.
-func NewDomains(s *cli.Session, private bool) (*Domains, error) {
+func NewDomains(s *program.Session, private bool) (*Domains, error) {
 	own, err := s.Network().TLS()
 	if err != nil {
 		return nil, err

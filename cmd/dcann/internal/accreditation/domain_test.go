@@ -8,7 +8,7 @@ import (
 	"testing"
 	"unicode/utf16"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -53,7 +53,7 @@ func TestDomainAtPrivateAddressNeedsAllowPrivate(t *testing.T) {
 	site := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, id) }))
 	defer site.Close()
 	config := site.Client().Transport.(*http.Transport).TLSClientConfig
-	opts := &Domains{session: new(cli.Session)}
+	opts := &Domains{session: new(program.Session)}
 
 	if _, err := fetchDomainFile(t.Context(), opts, id, site.URL, config); !strings.Contains(fmt.Sprint(err), "add --allow-private") {
 		t.Errorf("without the flag: %v: expected advice to add --allow-private", err)

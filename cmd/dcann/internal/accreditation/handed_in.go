@@ -9,9 +9,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/holder/inventory"
 	"github.com/dcann/dcann/internal/plumbing/sleep"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/wire"
@@ -33,7 +33,7 @@ func ReadUpdate(path string) (update *registry.Operation, found bool, _ error) {
 	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() { // a pipe cannot be read twice
 		return nil, false, nil
 	}
-	text, err := cli.ReadText(path, maxUpdateFile)
+	text, err := program.ReadText(path, maxUpdateFile)
 	text = bytes.TrimSpace(text)
 	isJWS := bytes.HasPrefix(text, []byte("eyJ")) // the base64url of {"
 	isJSON := bytes.HasPrefix(text, []byte("{")) && !IsFile(text)
@@ -41,12 +41,12 @@ func ReadUpdate(path string) (update *registry.Operation, found bool, _ error) {
 		return nil, false, nil
 	}
 
-	update, err = cli.ParseSigned(path, text)
+	update, err = program.ParseSigned(path, text)
 	if err != nil {
 		return nil, true, err
 	}
 	if update.Act != registry.Update || update.Record.Kind != registry.Organisation {
-		return nil, true, cli.Usagef("%s has a signed %s of %s: expected an update of an organisation", path, update.Act, update.ID)
+		return nil, true, program.Usagef("%s has a signed %s of %s: expected an update of an organisation", path, update.Act, update.ID)
 	}
 	return update, true, nil
 }
@@ -135,7 +135,7 @@ func (f *File) AgreedTime() (at, until time.Time, ok bool) {
 // awaitAgreedTime waits until the file's handed-in update is due. It fails at once if the approval cannot succeed.
 //
 // The registry would take the approval some minutes earlier. But a status that is dated ahead blocks a suspension until then.
-func (f *File) awaitAgreedTime(ctx context.Context, s *cli.Session, c *client.Client, status *registry.StatusStatement) error {
+func (f *File) awaitAgreedTime(ctx context.Context, s *program.Session, c *client.Client, status *registry.StatusStatement) error {
 	update := f.handedIn()
 	if done, err := f.Decisions[0].check(ctx, c, update, status); done || err != nil {
 		return err

@@ -7,10 +7,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/render"
 	"github.com/dcann/dcann/internal/plumbing/input"
 	"github.com/dcann/dcann/internal/plumbing/table"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/program/render"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/dpv"
@@ -149,7 +149,7 @@ func WriteCSV(w io.Writer, entries []*Entry, added []string, more func(*Entry) [
 
 	out := table.NewWriter(w, "", []string{"since", "waits", "id", "name", "lei", "jurisdiction", "roles", "domain", "domain_check",
 		"domain_detail", "contact", "look_alikes", "special_categories", "uses", HeadColumn}, added)
-	out.Escape = func(cell string) string { return cli.Visible(strings.ReplaceAll(cell, "\n", " ")) }
+	out.Escape = func(cell string) string { return program.Visible(strings.ReplaceAll(cell, "\n", " ")) }
 	if err := out.WriteHeader(); err != nil {
 		return err
 	}

@@ -9,8 +9,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/render"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/program/render"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/wire"
@@ -37,7 +37,7 @@ type Outcome struct {
 func (o *Outcome) Fail(err error) {
 	o.Result = Refused
 	o.Detail = err.Error()
-	if cli.ExitCode(err) == cli.ExitUnavailable || errors.Is(err, context.Canceled) {
+	if program.ExitCode(err) == program.ExitUnavailable || errors.Is(err, context.Canceled) {
 		o.Result = Unanswered
 	}
 }
@@ -47,7 +47,7 @@ const sentAtOnce = 8
 
 // Send sends the statuses of a signed file. For a handed-in update it first waits until the agreed time. It is safe to repeat.
 // explain can add advice to the refusal of a status that carries the time iat. c must read linearizably.
-func (f *File) Send(ctx context.Context, s *cli.Session, c *client.Client,
+func (f *File) Send(ctx context.Context, s *program.Session, c *client.Client,
 	explain func(iat int64, refusal error) error) ([]Outcome, error) {
 	statuses := make([]*registry.StatusStatement, len(f.Decisions))
 	for i, d := range f.Decisions {
@@ -57,7 +57,7 @@ func (f *File) Send(ctx context.Context, s *cli.Session, c *client.Client,
 		status, err := registry.ParseStatus([]byte(d.Status))
 		signed := err == nil && status.Sub == f.heads[i].ID && status.Head == f.heads[i].Name
 		if !signed || status.Status != registry.OrgActive {
-			return nil, cli.Usagef("decision %d is not signed: first sign the file with dcann sign", i+1)
+			return nil, program.Usagef("decision %d is not signed: first sign the file with dcann sign", i+1)
 		}
 		statuses[i] = status
 	}
@@ -152,7 +152,7 @@ func (d Decision) check(ctx context.Context, c *client.Client, head *registry.Op
 }
 
 // ShowOutcomes prints outcomes. It returns an error if one is refused or unanswered.
-func ShowOutcomes(s *cli.Session, outcomes []Outcome) error {
+func ShowOutcomes(s *program.Session, outcomes []Outcome) error {
 	counts := map[string]int{}
 	for _, o := range outcomes {
 		counts[o.Result]++

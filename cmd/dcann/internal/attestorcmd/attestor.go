@@ -24,6 +24,7 @@ import (
 	"github.com/dcann/dcann/internal/plumbing/input"
 	"github.com/dcann/dcann/internal/plumbing/pemfile"
 	"github.com/dcann/dcann/internal/plumbing/service"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/protocols/attest"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
@@ -39,7 +40,7 @@ const (
 )
 
 // NewCommand returns dcann attestor.
-func NewCommand(a *cli.Session) *cobra.Command {
+func NewCommand(a *program.Session) *cobra.Command {
 	c := serving.Command(Kind, a, &cobra.Command{
 		Use:   "attestor --attestor DID --sign-key FILE --data DIR --kind KIND --oidc-issuer URL --oidc-client-id ID …",
 		Short: "run a server that attests identities by OpenID Connect login",
@@ -58,7 +59,7 @@ passport at a time. For checks in person, see dcann attest.`,
 	return c
 }
 
-func newReleaseCommand(a *cli.Session) *cobra.Command {
+func newReleaseCommand(a *program.Session) *cobra.Command {
 	return serving.Operating(Kind, a, &cobra.Command{
 		Use:   "release ACCOUNT|PASSPORT",
 		Short: "unlink a customer's lost passport, so that a new one can be linked",
@@ -69,7 +70,7 @@ expires, so until then the customer has two.`,
 		Args:    cli.Exactly("ACCOUNT|PASSPORT"),
 	}, func(ctx context.Context, o *server.Operator, args []string) error {
 		var links []attestor.Link
-		if err := o.Call(ctx, pathRelease+"?"+url.Values{"who": {cli.CleanID(args[0])}}.Encode(), &links); err != nil {
+		if err := o.Call(ctx, pathRelease+"?"+url.Values{"who": {program.CleanID(args[0])}}.Encode(), &links); err != nil {
 			return err
 		}
 		return a.Show(links, func(w io.Writer) {
@@ -118,23 +119,23 @@ func (r *role) Add(s *server.Settings) {
 func (r *role) Check(*server.Settings) (err error) {
 	c := &r.config
 	if len(r.kinds) == 0 || c.Provider.Issuer == "" || c.Provider.ClientID == "" {
-		return cli.Usagef("--kind, --oidc-issuer and --oidc-client-id are required: see dcann attestor --help")
+		return program.Usagef("--kind, --oidc-issuer and --oidc-client-id are required: see dcann attestor --help")
 	}
 
 	for _, typed := range r.kinds {
 		kind, err := grant.ParseLinkKind(strings.ToLower(input.Trim(typed)))
 		if err != nil {
-			return cli.Usagef("--kind: %v", err)
+			return program.Usagef("--kind: %v", err)
 		}
 		c.Kinds = append(c.Kinds, kind)
 	}
 
 	c.Life = registry.Days(r.days)
 	if r.days < 1 || r.days > int(grant.MaxAttestationLife) {
-		return cli.Usagef("--days is %d: expected 1 to 90", r.days)
+		return program.Usagef("--days is %d: expected 1 to 90", r.days)
 	}
 	if c.Assurance, err = grant.ParseAssurance(strings.ToLower(input.Trim(r.assurance))); err != nil {
-		return cli.Usage(err)
+		return program.Usage(err)
 	}
 
 	for i, typed := range c.Wallets {
@@ -160,10 +161,10 @@ func (r *role) checkProvider() error {
 		return err
 	}
 	if r.keyFile != "" && r.secretFile != "" {
-		return cli.Usagef("--oidc-client-key and --oidc-client-secret-file are both set: expected one of them")
+		return program.Usagef("--oidc-client-key and --oidc-client-secret-file are both set: expected one of them")
 	}
 	if r.keyFile == "" && p.KeyID != "" {
-		return cli.Usagef("--oidc-client-key-id needs --oidc-client-key")
+		return program.Usagef("--oidc-client-key-id needs --oidc-client-key")
 	}
 
 	for _, pair := range r.names {
@@ -171,7 +172,7 @@ func (r *role) checkProvider() error {
 		has := func(k grant.LinkKind) bool { return slices.Contains(k.Claims(), ours) }
 		p.Names[ours] = theirs
 		if theirs == "" || !slices.ContainsFunc(r.config.Kinds, has) {
-			return cli.Usagef("--oidc-claim is %q: expected OURS=THEIRS, "+
+			return program.Usagef("--oidc-claim is %q: expected OURS=THEIRS, "+
 				"where OURS is a claim that this attestor confirms (these depend on --kind), "+
 				"and THEIRS is the login provider's name for that claim", pair)
 		}
@@ -183,7 +184,7 @@ func (r *role) Load(s *server.Settings) (err error) {
 	p := &r.config.Provider
 	if r.keyFile != "" {
 		if p.Key, err = readClientKey(s.Session.Keyring(), r.keyFile); err != nil {
-			return cli.Usagef("--oidc-client-key: %w", err)
+			return program.Usagef("--oidc-client-key: %w", err)
 		}
 	}
 
@@ -199,14 +200,14 @@ func (r *role) Load(s *server.Settings) (err error) {
 }
 
 func (r *role) readSecret() (string, error) {
-	text, err := cli.ReadText(r.secretFile, 4<<10)
+	text, err := program.ReadText(r.secretFile, 4<<10)
 	if err != nil {
-		return "", cli.Usagef("--oidc-client-secret-file: %w", err)
+		return "", program.Usagef("--oidc-client-secret-file: %w", err)
 	}
 
 	secret := strings.TrimSpace(string(text))
 	if secret == "" || strings.Contains(secret, "\n") {
-		return "", cli.Usagef("--oidc-client-secret-file: expected the secret alone in %s, on one line", r.secretFile)
+		return "", program.Usagef("--oidc-client-secret-file: expected the secret alone in %s, on one line", r.secretFile)
 	}
 	return secret, nil
 }
@@ -218,7 +219,7 @@ func webURL(setting, typed string) (*url.URL, error) {
 	plain := err == nil && u.Host != "" && u.User == nil
 	secure := plain && (u.Scheme == "https" || attest.OnLoopback(text))
 	if !secure || strings.ContainsAny(text, "?#") || len(text) >= grant.MaxURL {
-		return nil, cli.Usagef("--%s: expected https://host/…, or http on loopback, without a user name, a query or a fragment",
+		return nil, program.Usagef("--%s: expected https://host/…, or http on loopback, without a user name, a query or a fragment",
 			setting)
 	}
 	return u, nil
@@ -249,7 +250,7 @@ func (r *role) Open(ctx context.Context, env *server.Env) (*server.Parts, error)
 	c.OnLogin = func(result string) { logins.WithLabelValues(result).Inc() }
 
 	if c.Accounts, err = attestor.OpenAccounts(filepath.Join(env.Service.Data, accountsFile)); err != nil {
-		return nil, cli.Usage(err)
+		return nil, program.Usage(err)
 	}
 	handler, err := attestor.New(c)
 	if err != nil {

@@ -8,12 +8,12 @@ import (
 	"fmt"
 	"os"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 )
 
 // readClientKey reads the key of private_key_jwt: a key of dcann key new, or an RSA key, which some providers demand.
-func readClientKey(ring *cli.Keyring, file string) (crypto.Signer, error) {
-	text, _ := cli.ReadText(file, 16<<10) // ReadKey reports a file that cannot be read
+func readClientKey(ring *program.Keyring, file string) (crypto.Signer, error) {
+	text, _ := program.ReadText(file, 16<<10) // ReadKey reports a file that cannot be read
 	if key, isRSA := parseKey(text).(*rsa.PrivateKey); isRSA {
 		if key.N.BitLen() < 2048 {
 			return nil, fmt.Errorf("the RSA key in %s has %d bits: expected at least 2048", file, key.N.BitLen())

@@ -18,9 +18,9 @@ import (
 	"filippo.io/age/armor"
 	"github.com/spf13/cobra"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/internal/plumbing/lastbackup"
+	"github.com/dcann/dcann/internal/program"
 )
 
 func check(t *testing.T, err error) {
@@ -33,10 +33,10 @@ func check(t *testing.T, err error) {
 // save runs a backup command on the fifth day of 2026.
 func save(stdout io.Writer, from Source, flags ...string) error {
 	now := func() time.Time { return time.Date(2026, 1, 5, 0, 0, 0, 0, time.UTC) }
-	return saveWith(context.Background(), &cli.Session{Stdout: stdout, Stderr: io.Discard, Now: now}, from, flags...)
+	return saveWith(context.Background(), &program.Session{Stdout: stdout, Stderr: io.Discard, Now: now}, from, flags...)
 }
 
-func saveWith(ctx context.Context, s *cli.Session, from Source, flags ...string) error {
+func saveWith(ctx context.Context, s *program.Session, from Source, flags ...string) error {
 	var output Output
 	c := new(cobra.Command)
 	output.AddTo(c)
@@ -93,7 +93,7 @@ func fileWith(t *testing.T, content string) string {
 // readBack decrypts a backup.
 func readBack(t *testing.T, backup []byte, identityFile string) ([]byte, error) {
 	in := Input{identityFiles: []string{identityFile}}
-	r, err := in.Open(t.Context(), &cli.Session{Stdin: bytes.NewReader(backup)}, "-")
+	r, err := in.Open(t.Context(), &program.Session{Stdin: bytes.NewReader(backup)}, "-")
 	if err != nil {
 		return nil, err
 	}
@@ -206,7 +206,7 @@ func TestInvalidFlagsFailBeforeContactingServer(t *testing.T) {
 		"this is a secret key":    {"--to", "-", "--recipients-file", fileWith(t, secret)},
 	} {
 		err := save(io.Discard, Source{}, flags...)
-		if cli.ExitCode(err) != cli.ExitUsage || !strings.Contains(err.Error(), text) || strings.Contains(err.Error(), secret) {
+		if program.ExitCode(err) != program.ExitUsage || !strings.Contains(err.Error(), text) || strings.Contains(err.Error(), secret) {
 			t.Errorf("%q: %v: expected a usage error with %q", flags, err, text)
 		}
 	}
@@ -281,7 +281,7 @@ func TestEncryptionTakesConstantMemory(t *testing.T) {
 	check(t, save(io.Discard, from, "--to", path, "--recipient", identity.Recipient().String()))
 
 	in := Input{identityFiles: []string{fileWith(t, identity.String())}}
-	r, err := in.Open(t.Context(), new(cli.Session), path)
+	r, err := in.Open(t.Context(), new(program.Session), path)
 	check(t, err)
 	defer r.Close()
 

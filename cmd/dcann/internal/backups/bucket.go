@@ -11,9 +11,9 @@ import (
 
 	"github.com/minio/minio-go/v7"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/internal/plumbing/s3"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -22,21 +22,21 @@ type bucket struct {
 	client  *s3.Client
 	name    string
 	prefix  string // empty, or with a closing slash
-	session *cli.Session
+	session *program.Session
 
 	retryFor time.Duration // how long an outage may last before a request fails
 }
 
-func openBucket(s *cli.Session, settings process.BackupSettings, location string) (*bucket, error) {
+func openBucket(s *program.Session, settings process.BackupSettings, location string) (*bucket, error) {
 	name, prefix, err := s3.ParseLocation(location)
 	if err != nil {
-		return nil, cli.Usagef("the place of the backups is neither a directory nor a bucket: %w", err)
+		return nil, program.Usagef("the place of the backups is neither a directory nor a bucket: %w", err)
 	}
 
 	b := &bucket{name: name, prefix: strings.TrimPrefix(prefix+"/", "/"), session: s, retryFor: retryTime(s, settings)}
 	b.client, err = settings.Connect()
 	if err != nil {
-		return nil, cli.Usagef("cannot open %s: %w. See the settings backup-endpoint and backup-credentials", b.path(""), err)
+		return nil, program.Usagef("cannot open %s: %w. See the settings backup-endpoint and backup-credentials", b.path(""), err)
 	}
 	return b, nil
 }

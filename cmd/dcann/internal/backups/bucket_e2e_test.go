@@ -21,10 +21,10 @@ import (
 	"filippo.io/age"
 	"github.com/minio/minio-go/v7"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/internal/plumbing/lastbackup"
 	"github.com/dcann/dcann/internal/plumbing/s3"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/testkit/storagetest"
 )
 
@@ -33,7 +33,7 @@ type bucketFixture struct {
 	t        *testing.T
 	location string
 	identity *age.X25519Identity
-	session  *cli.Session
+	session  *program.Session
 	admin    *s3.Client
 	front    *storagetest.Proxy
 	said     strings.Builder // the session writes one message at a time
@@ -44,7 +44,7 @@ type bucketFixture struct {
 
 func newBucketFixture(t *testing.T, endpoint string) *bucketFixture {
 	f := &bucketFixture{t: t, location: "s3://vault/some/prefix", identity: newIdentity(t)}
-	f.session = &cli.Session{Stdout: io.Discard, Stderr: &f.said, Now: time.Now}
+	f.session = &program.Session{Stdout: io.Discard, Stderr: &f.said, Now: time.Now}
 
 	target, err := url.Parse(endpoint)
 	check(t, err)

@@ -19,9 +19,9 @@ import (
 
 	"filippo.io/age"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/internal/plumbing/lastbackup"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/testkit/storagetest"
 	"github.com/dcann/dcann/registry"
 )
@@ -182,7 +182,7 @@ func TestSettingsNameAuthorityAndProxy(t *testing.T) {
 	authority := fileWith(t, string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: private.Certificate().Raw})))
 
 	list := func(text string) error {
-		s := &cli.Session{Stderr: io.Discard, Retry: time.Minute}
+		s := &program.Session{Stderr: io.Discard, Retry: time.Minute}
 		settings, err := process.ReadBackupSettings(s, fileWith(t, text))
 		check(t, err)
 		catalog, err := ReadCatalog(t.Context(), s, settings, "s3://vault")

@@ -10,11 +10,11 @@ import (
 
 	"github.com/minio/minio-go/v7"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/internal/plumbing/s3"
 	"github.com/dcann/dcann/internal/plumbing/silence"
 	"github.com/dcann/dcann/internal/plumbing/sleep"
+	"github.com/dcann/dcann/internal/program"
 )
 
 // This file decides whether a request to a bucket is repeated, and for how long. The S3 client itself repeats none.
@@ -32,7 +32,7 @@ const (
 	maxPause = 5 * time.Second
 )
 
-func retryTime(s *cli.Session, settings process.BackupSettings) time.Duration {
+func retryTime(s *program.Session, settings process.BackupSettings) time.Duration {
 	if s.RetryIsGiven() {
 		return max(s.Retry, minRetry)
 	}

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
+	"github.com/dcann/dcann/internal/program"
 )
 
 // Catalog is what some directories and buckets hold, as the names of their files describe it.
@@ -36,7 +36,7 @@ func IsDestination(location string) bool {
 }
 
 // ReadCatalog lists directories and buckets. The caller calls Close once it has read the files.
-func ReadCatalog(ctx context.Context, s *cli.Session, settings process.BackupSettings, locations ...string) (c Catalog, err error) {
+func ReadCatalog(ctx context.Context, s *program.Session, settings process.BackupSettings, locations ...string) (c Catalog, err error) {
 	for _, location := range slices.Compact(slices.Sorted(slices.Values(locations))) {
 		from, err := openStore(s, settings, location, 0)
 		if err != nil {

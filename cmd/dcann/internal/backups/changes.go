@@ -7,8 +7,8 @@ import (
 	"io"
 	"io/fs"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/plumbing/lastbackup"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -46,7 +46,7 @@ func (o *Output) InDir() bool { return o.dir != "" }
 
 // SaveChanges writes the changes since the node's last file at the destination. If there is no backup that they could follow, it
 // makes an extra one first. It removes no backup, and no change file.
-func (o *Output) SaveChanges(ctx context.Context, s *cli.Session, from ChangeSource) (saved SavedChanges, _ error) {
+func (o *Output) SaveChanges(ctx context.Context, s *program.Session, from ChangeSource) (saved SavedChanges, _ error) {
 	j, err := o.newJob(s, from.Full, shortRetry)
 	if err != nil {
 		return saved, err

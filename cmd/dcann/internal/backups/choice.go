@@ -10,9 +10,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/plumbing/frames"
 	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/internal/program"
 )
 
 // Choice has the flags and the argument with which a restore command finds its files.
@@ -25,7 +25,7 @@ type Choice struct {
 	File        string // the backup that the operator has named
 	Destination string // the directory or bucket to choose from
 
-	command cli.Command
+	command program.Command
 }
 
 const choiceHelp = `
@@ -42,7 +42,7 @@ waits up to 5 minutes for a bucket, or as long as --retry says, and then goes on
 const RestoreHelp = choiceHelp + rehearsalHelp
 
 // AddTo gives a command the flags. The command takes one argument, SOURCE, or none.
-func (ch *Choice) AddTo(c cli.Command) {
+func (ch *Choice) AddTo(c program.Command) {
 	ch.command = c
 	c.Flags().StringVar(&ch.Timeline, "timeline", "", "restore the timeline with this `ID`, which dcann backup list shows")
 	c.Flags().String("until", "", "restore no data from after this `time`, such as 2026-07-01T14:30:00Z")
@@ -58,15 +58,15 @@ func (ch *Choice) Locate(in *Input, args []string) error {
 
 	switch {
 	case len(args) == 0 && settings.Dir == "":
-		return cli.Usagef("the setting backup-dir is not set: name the directory or the bucket with the backups, or one backup")
+		return program.Usagef("the setting backup-dir is not set: name the directory or the bucket with the backups, or one backup")
 	case len(args) == 0:
 		ch.Destination = settings.Dir
 	case args[0] == "":
-		return cli.Usagef("SOURCE is empty: expected a directory, a bucket or a backup")
+		return program.Usagef("SOURCE is empty: expected a directory, a bucket or a backup")
 	case IsDestination(args[0]):
 		ch.Destination = args[0]
 	case ch.PlanOnly:
-		return cli.Usagef("--plan chooses among files, but SOURCE is no directory or bucket: dcann backup show describes one backup")
+		return program.Usagef("--plan chooses among files, but SOURCE is no directory or bucket: dcann backup show describes one backup")
 	default:
 		ch.File = args[0]
 	}
@@ -80,14 +80,14 @@ func (ch *Choice) Locate(in *Input, args []string) error {
 // without change files.
 func (ch *Choice) CheckNamedFile() error {
 	if ch.File != "" && (ch.Timeline != "" || !ch.Until.IsZero()) {
-		return cli.Usagef("--timeline and --until choose among backups: name their directory or bucket in place of one backup")
+		return program.Usagef("--timeline and --until choose among backups: name their directory or bucket in place of one backup")
 	}
 	return nil
 }
 
 // TimeFlag returns the time in a flag, or zero if the flag was not given. It requires a time zone:
 // a guess could lose hours of data.
-func TimeFlag(c cli.Command, name string) (time.Time, error) {
+func TimeFlag(c program.Command, name string) (time.Time, error) {
 	flag := c.Flags().Lookup(name)
 	if !flag.Changed {
 		return time.Time{}, nil
@@ -100,7 +100,7 @@ func TimeFlag(c cli.Command, name string) (time.Time, error) {
 			return t, nil
 		}
 	}
-	return time.Time{}, cli.Usagef("--%s is %q: expected a date, a time and its zone, "+
+	return time.Time{}, program.Usagef("--%s is %q: expected a date, a time and its zone, "+
 		"such as 2026-07-01T14:30:00Z or 2026-07-01T16:30+02:00", name, flag.Value)
 }
 
@@ -113,7 +113,7 @@ type Outline struct {
 }
 
 // Outline describes the restore of one of the plan's backups. It warns of files that the bucket has only as old versions.
-func (p Plan) Outline(s *cli.Session, b Backup, until time.Time) Outline {
+func (p Plan) Outline(s *program.Session, b Backup, until time.Time) Outline {
 	o := Outline{Timeline: p.Timeline.ID, Backup: b.Path(), RecoveryPoint: b.Time}
 	files := []File{b.File}
 
@@ -137,7 +137,7 @@ func (p Plan) Outline(s *cli.Session, b Backup, until time.Time) Outline {
 	return o
 }
 
-func warnOfOldVersions(s *cli.Session, files []File) {
+func warnOfOldVersions(s *program.Session, files []File) {
 	replaced := slices.DeleteFunc(slices.Clone(files), func(f File) bool { return f.version == "" })
 	if len(replaced) > 0 {
 		s.Say("WARNING: the restore reads the first versions of files that were later deleted or overwritten: %d, such as %s",
@@ -155,11 +155,11 @@ func (o Outline) Lines() []string {
 }
 
 // Print prints an outline: as the result of --plan, and otherwise as messages.
-func (ch *Choice) Print(s *cli.Session, outline interface{ Lines() []string }) error {
+func (ch *Choice) Print(s *program.Session, outline interface{ Lines() []string }) error {
 	if ch.PlanOnly {
 		return s.Show(outline, func(w io.Writer) {
 			for _, line := range outline.Lines() {
-				_ = cli.PrintLine(w, "%s", line)
+				_ = program.PrintLine(w, "%s", line)
 			}
 		})
 	}
@@ -172,7 +172,7 @@ func (ch *Choice) Print(s *cli.Session, outline interface{ Lines() []string }) e
 
 // Plan lists the destination, and chooses among the files whose series begin with prefix. It is for servers whose backups do not
 // say which timelines they continue, so it warns of earlier ones. The caller closes the catalog, also after an error.
-func (ch *Choice) Plan(ctx context.Context, s *cli.Session, in *Input, prefix string) (Plan, Catalog, error) {
+func (ch *Choice) Plan(ctx context.Context, s *program.Session, in *Input, prefix string) (Plan, Catalog, error) {
 	catalog, err := ReadCatalog(ctx, s, in.Settings, ch.Destination)
 	if err != nil {
 		return Plan{}, catalog, err

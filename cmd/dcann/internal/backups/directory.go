@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/node/files"
 )
 
@@ -18,10 +18,10 @@ type directory struct {
 	dir     string
 	minFree uint64
 	disk    *disk
-	session *cli.Session
+	session *program.Session
 }
 
-func newDirectory(s *cli.Session, dir string, minFree uint64) *directory {
+func newDirectory(s *program.Session, dir string, minFree uint64) *directory {
 	return &directory{dir: dir, minFree: minFree, disk: &disk{name: dir}, session: s}
 }
 
@@ -33,7 +33,7 @@ func (d *directory) list(ctx context.Context, prefix, after string) ([]File, err
 	err := d.disk.do(ctx, func() error {
 		entries, err := os.ReadDir(d.dir)
 		if err != nil {
-			return cli.Usagef("cannot list the backups: %w: expected a directory that exists, and that this user can read", err)
+			return program.Usagef("cannot list the backups: %w: expected a directory that exists, and that this user can read", err)
 		}
 
 		for _, entry := range entries {
@@ -93,7 +93,7 @@ func (d *directory) create(ctx context.Context, kind, _ string) (draft, error) {
 	err := d.disk.do(ctx, func() (err error) {
 		file, err = createPartial(d.dir, kind)
 		if err != nil {
-			return cli.Usagef("cannot write the backup: %w: expected a directory that exists, and that this user can write to", err)
+			return program.Usagef("cannot write the backup: %w: expected a directory that exists, and that this user can write to", err)
 		}
 
 		removed = file.removeAbandoned()

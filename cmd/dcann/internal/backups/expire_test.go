@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
+	"github.com/dcann/dcann/internal/program"
 )
 
 // Node n1 has a backup of 3 January, and makes another. Node n2 has files from before and after that day.
@@ -62,13 +62,13 @@ func TestRolledBackNodeKeepsTheBackupWithItsLostWrites(t *testing.T) {
 	from := sourceWith(Result{Series: "registry-xa-n1", Timeline: ownTimeline, Index: 17}, writeRows)
 	var messages strings.Builder
 	now := func() time.Time { return time.Date(2026, 1, 5, 0, 0, 0, 0, time.UTC) }
-	session := &cli.Session{Stdout: io.Discard, Stderr: &messages, Now: now}
+	session := &program.Session{Stdout: io.Discard, Stderr: &messages, Now: now}
 	check(t, saveWith(t.Context(), session, from, "--dir", dir, "--keep", "1", "--min-free", "0"))
 	if advice := "it has lost writes: stop it, and run dcann restore"; !strings.Contains(messages.String(), advice) {
 		t.Errorf("the backup says %q, want the advice %q", &messages, advice)
 	}
 
-	catalog, err := ReadCatalog(t.Context(), new(cli.Session), process.BackupSettings{}, dir)
+	catalog, err := ReadCatalog(t.Context(), new(program.Session), process.BackupSettings{}, dir)
 	check(t, err)
 	plan, err := catalog.Choose(Target{})
 	check(t, err)

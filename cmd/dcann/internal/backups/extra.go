@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 )
 
 // This file makes the full backup with which the change files begin anew after a gap.
@@ -29,7 +29,7 @@ func (j job) checkExtra(ctx context.Context, c chain, timeline string) error {
 	}
 	if !j.store.hasRoom(ctx, 2*largest) {
 		return fmt.Errorf("the disk of %s lacks the room for an extra backup and the next regular one, %s each above --min-free: "+
-			"free some space, or make a backup without --changes", j.dir, cli.ByteCount(largest))
+			"free some space, or make a backup without --changes", j.dir, program.ByteCount(largest))
 	}
 	return nil
 }

@@ -8,8 +8,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/plumbing/lastbackup"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -34,7 +34,7 @@ func TestExtraBackupMayOutlastTheRaftLog(t *testing.T) {
 			return changesOf(Range{After: previous.Last, Last: last}), nil
 		}
 
-		session := new(cli.Session)
+		session := new(program.Session)
 		session.Stderr = io.Discard
 		session.Now = time.Now
 

@@ -4,13 +4,13 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 )
 
 // CheckNoRegistry returns nil only if the destination of the backups shows that no registry has existed.
-func CheckNoRegistry(ctx context.Context, s *cli.Session, settings process.BackupSettings) error {
+func CheckNoRegistry(ctx context.Context, s *program.Session, settings process.BackupSettings) error {
 	catalog, err := ReadCatalog(ctx, s, settings, settings.Dir)
 	if err != nil {
 		return fmt.Errorf("backup-dir may have the backups of a registry: %w", err)

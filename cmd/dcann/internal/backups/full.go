@@ -11,8 +11,8 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/plumbing/lastbackup"
+	"github.com/dcann/dcann/internal/program"
 )
 
 // This file makes a full backup.
@@ -47,7 +47,7 @@ func (j job) saveToStdout(ctx context.Context) error {
 }
 
 func (j job) saveToFile(ctx context.Context) error {
-	taken := cli.Usagef("--to: %s exists: choose a new file name, or give --dir for a dated one", j.to)
+	taken := program.Usagef("--to: %s exists: choose a new file name, or give --dir for a dated one", j.to)
 	destination := &disk{name: j.to}
 	err := destination.do(ctx, func() error {
 		_, err := os.Lstat(j.to)
@@ -57,7 +57,7 @@ func (j job) saveToFile(ctx context.Context) error {
 		case errors.Is(err, fs.ErrNotExist):
 			return nil
 		}
-		return cli.Usagef("--to %s: %w", j.to, errors.Unwrap(err))
+		return program.Usagef("--to %s: %w", j.to, errors.Unwrap(err))
 	})
 	if err != nil {
 		return err

@@ -13,8 +13,8 @@ import (
 
 	"filippo.io/age"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
+	"github.com/dcann/dcann/internal/program"
 )
 
 // Input has the flags of a command that reads a backup.
@@ -27,17 +27,17 @@ type Input struct {
 }
 
 // AddTo gives a command the flags.
-func (in *Input) AddTo(c cli.Command) {
+func (in *Input) AddTo(c program.Command) {
 	c.Flags().StringArrayVar(&in.identityFiles, "identity", nil,
 		"`file` with the age key that opens an encrypted backup, or - for standard input; can be repeated")
 }
 
 // Open opens the backup at a path or in a bucket, or standard input for "-". It reads the header of an encrypted backup, so a
 // wrong identity fails before a restore has written anything. Reads fail once ctx is done. The caller calls Close.
-func (in *Input) Open(ctx context.Context, s *cli.Session, location string) (*Reader, error) {
+func (in *Input) Open(ctx context.Context, s *program.Session, location string) (*Reader, error) {
 	switch {
 	case location == "-" && slices.Contains(in.identityFiles, "-"):
-		return nil, cli.Usagef("the backup and --identity cannot both come from standard input: name a file for one of them")
+		return nil, program.Usagef("the backup and --identity cannot both come from standard input: name a file for one of them")
 	case location == "-":
 		return in.openBackup(ctx, s, io.NopCloser(s.Stdin), 0)
 	case process.IsURL(location):
@@ -50,7 +50,7 @@ func (in *Input) Open(ctx context.Context, s *cli.Session, location string) (*Re
 
 	file, err := os.Open(location)
 	if err != nil {
-		return nil, cli.Usage(err)
+		return nil, program.Usage(err)
 	}
 	var size int64
 	if info, err := file.Stat(); err == nil {
@@ -67,7 +67,7 @@ func Parent(location string) string {
 	return filepath.Dir(location)
 }
 
-func (in *Input) findObject(ctx context.Context, s *cli.Session, location string) (File, error) {
+func (in *Input) findObject(ctx context.Context, s *program.Session, location string) (File, error) {
 	from, err := openBucket(s, in.Settings, Parent(location))
 	if err != nil {
 		return File{}, err
@@ -79,13 +79,13 @@ func (in *Input) findObject(ctx context.Context, s *cli.Session, location string
 		return File{}, err
 	}
 	if len(files) == 0 || files[0].Name != name {
-		return File{}, cli.Usagef("%s has no such file: dcann backup list shows what it has", from.path(""))
+		return File{}, program.Usagef("%s has no such file: dcann backup list shows what it has", from.path(""))
 	}
 	return files[0], nil
 }
 
 // OpenFile is Open for a file of a Catalog.
-func (in *Input) OpenFile(ctx context.Context, s *cli.Session, f File) (*Reader, error) {
+func (in *Input) OpenFile(ctx context.Context, s *program.Session, f File) (*Reader, error) {
 	if err := in.ReadKeys(s); err != nil {
 		return nil, err
 	}
@@ -130,7 +130,7 @@ func (in *Input) warnOfPlainFile(f File) {
 }
 
 // SayWarnings prints a plan's warnings, and names its plain files in buckets.
-func (in *Input) SayWarnings(s *cli.Session, p Plan) {
+func (in *Input) SayWarnings(s *program.Session, p Plan) {
 	for _, warning := range p.Warnings {
 		s.Say("WARNING: %s", warning)
 	}
@@ -147,7 +147,7 @@ func (in *Input) SayWarnings(s *cli.Session, p Plan) {
 	}
 }
 
-func (in *Input) warnOfUntriedKey(s *cli.Session, r *Reader) {
+func (in *Input) warnOfUntriedKey(s *program.Session, r *Reader) {
 	if in.HasKeys() && !r.encrypted {
 		s.Say("WARNING: this file is not encrypted, so the key of --identity was not tried")
 	}
@@ -156,7 +156,7 @@ func (in *Input) warnOfUntriedKey(s *cli.Session, r *Reader) {
 // HasKeys reports whether ReadKeys has found a key.
 func (in *Input) HasKeys() bool { return len(in.keys) > 0 }
 
-func (in *Input) openBackup(ctx context.Context, s *cli.Session, saved io.ReadCloser, size int64) (*Reader, error) {
+func (in *Input) openBackup(ctx context.Context, s *program.Session, saved io.ReadCloser, size int64) (*Reader, error) {
 	if err := in.ReadKeys(s); err != nil {
 		_ = saved.Close()
 		return nil, err
@@ -182,7 +182,7 @@ func (in *Input) Read(ctx context.Context, f File, use func(io.Reader) error) er
 }
 
 // TryKeys checks that the keys of --identity, if there are any, open a file. It reads only the file's beginning.
-func (in *Input) TryKeys(ctx context.Context, s *cli.Session, f File) error {
+func (in *Input) TryKeys(ctx context.Context, s *program.Session, f File) error {
 	if err := in.ReadKeys(s); err != nil || len(in.keys) == 0 {
 		return err
 	}
@@ -193,19 +193,19 @@ func (in *Input) TryKeys(ctx context.Context, s *cli.Session, f File) error {
 }
 
 // ReadKeys reads the files of --identity. It asks for a key or a passphrase only once.
-func (in *Input) ReadKeys(s *cli.Session) error {
+func (in *Input) ReadKeys(s *program.Session) error {
 	if len(in.keys) > 0 {
 		return nil
 	}
 
 	for _, name := range in.identityFiles {
 		if process.IsAgeSecret(name) {
-			return cli.Usagef("--identity is a secret key: expected the name of a file that has the key")
+			return program.Usagef("--identity is a secret key: expected the name of a file that has the key")
 		}
 
 		identities, err := readIdentities(s, name)
 		if err != nil {
-			return cli.Usagef("--identity %s: %w", name, err)
+			return program.Usagef("--identity %s: %w", name, err)
 		}
 		in.keys = append(in.keys, identities...)
 	}

@@ -8,25 +8,25 @@ import (
 
 	"filippo.io/age"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
+	"github.com/dcann/dcann/internal/program"
 )
 
 // job is one run of a backup command.
 type job struct {
 	*Output
-	session   *cli.Session
+	session   *program.Session
 	source    Source
 	encryptTo []age.Recipient
 	store     store // the caller of newJob closes it
 }
 
 // newJob reads the recipients, and opens the destination. Without --retry, the job waits for a bucket as long as retry.
-func (o *Output) newJob(s *cli.Session, from Source, retry time.Duration) (_ job, err error) {
+func (o *Output) newJob(s *program.Session, from Source, retry time.Duration) (_ job, err error) {
 	j := job{Output: o, session: s, source: from}
 	j.encryptTo, err = o.readRecipients()
 	if err != nil {
-		return j, cli.Usage(err)
+		return j, program.Usage(err)
 	}
 
 	if o.to != "" {
@@ -34,7 +34,7 @@ func (o *Output) newJob(s *cli.Session, from Source, retry time.Duration) (_ job
 		return j, nil
 	}
 	if process.IsURL(o.dir) && !j.encrypted() {
-		return j, cli.Usagef("backups in a bucket must be encrypted: add an age public key to the setting backup-recipients")
+		return j, program.Usagef("backups in a bucket must be encrypted: add an age public key to the setting backup-recipients")
 	}
 
 	settings := o.settings

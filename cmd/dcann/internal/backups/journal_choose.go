@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 )
 
 // This file chooses the stored journals that a gate's restore replays.
@@ -55,7 +55,7 @@ func IsPiece(location string) bool { return pieceName.MatchString(path.Base(loca
 func (js *Journals) AddNamed(c Catalog, location string) error {
 	i := slices.IndexFunc(c.pieces, func(p piece) bool { return p.Name == path.Base(location) })
 	if i < 0 {
-		return cli.Usagef("--replay: %s has no file %s: dcann backup list shows what it has", c, path.Base(location))
+		return program.Usagef("--replay: %s has no file %s: dcann backup list shows what it has", c, path.Base(location))
 	}
 
 	origin := c.pieces[i].JournalOrigin
@@ -71,7 +71,7 @@ func IsPlainCopy(location string) bool { return datedCopyName.MatchString(filepa
 
 // AddPiecesOf adds the pieces in c of one journal, if they are of the timeline in a backup's name. It only warns of others,
 // which may be a drill's.
-func (js *Journals) AddPiecesOf(s *cli.Session, c Catalog, id, backupPath string) {
+func (js *Journals) AddPiecesOf(s *program.Session, c Catalog, id, backupPath string) {
 	pieces := filterPieces(c.pieces, func(p piece) bool { return p.Journal == id })
 	if named := parseBackups([]File{{Name: filepath.Base(backupPath)}}); len(named) > 0 {
 		js.add(filterPieces(pieces, func(p piece) bool { return p.Timeline == named[0].Timeline }))
@@ -88,7 +88,7 @@ func (js *Journals) AddPiecesOf(s *cli.Session, c Catalog, id, backupPath string
 
 // AddJournals adds the journals of a backup's timeline to those that the operator has named. If another timeline has entries
 // since the backup, the operator must choose: names do not tell a restored gate, whose revocations count, from a drill.
-func (ch *Choice) AddJournals(s *cli.Session, c Catalog, plan Plan, b Backup, js *Journals) error {
+func (ch *Choice) AddJournals(s *program.Session, c Catalog, plan Plan, b Backup, js *Journals) error {
 	c.warnOfPlainCopies(s)
 	c = c.Of(plan.Timeline.Owner)
 	piecesOf := func(t Timeline) []piece {
@@ -168,7 +168,7 @@ func lastPieces(pieces []piece) []piece {
 
 // warnOfPlainCopies names the plain copies of journals that have no pieces, as those of 0.14.0. A restore does not pick them,
 // because they do not say whose they are.
-func (c Catalog) warnOfPlainCopies(s *cli.Session) {
+func (c Catalog) warnOfPlainCopies(s *program.Session) {
 	stored := byJournal(c.pieces)
 	for _, f := range c.files {
 		if !journalName.MatchString(f.Name) || f.special {

@@ -13,8 +13,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry/durable"
 )
 
@@ -27,7 +27,7 @@ var journalName = regexp.MustCompile(`^journal-\d{8}T\d{6}Z$`)
 const comparedBytes = 4096
 
 // CopyJournal appends what is new in the journal at path to its plain copy. A bucket gets none.
-func (o *Output) CopyJournal(ctx context.Context, s *cli.Session, path string) error {
+func (o *Output) CopyJournal(ctx context.Context, s *program.Session, path string) error {
 	if process.IsURL(o.dir) {
 		return nil
 	}

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 )
 
 // CopyJournal appends to its copy while the journal continues it. Otherwise it starts a new copy, and keeps the old ones. The
@@ -29,7 +29,7 @@ func TestJournalCopyOnlyGrows(t *testing.T) {
 
 	output := Output{dir: t.TempDir()}
 	for i, step := range steps {
-		session := &cli.Session{Now: func() time.Time { return time.Date(2026, 1, 5, 0, i, 0, 0, time.UTC) }}
+		session := &program.Session{Now: func() time.Time { return time.Date(2026, 1, 5, 0, i, 0, 0, time.UTC) }}
 		check(t, output.CopyJournal(t.Context(), session, fileWith(t, step.journal)))
 
 		paths, err := journalCopies(output.dir)

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/plumbing/lastbackup"
+	"github.com/dcann/dcann/internal/program"
 )
 
 // This file puts journals together from their pieces.
@@ -66,7 +66,7 @@ func (js Journals) Copies(now time.Time) (copies []JournalCopy) {
 }
 
 // SayWarnings warns of gaps, of rollbacks, and of pieces that the bucket has only as old versions.
-func (c JournalCopy) SayWarnings(s *cli.Session) {
+func (c JournalCopy) SayWarnings(s *program.Session) {
 	for _, p := range c.cutOff {
 		s.Say("WARNING: a piece of the journal %s is missing or damaged, so its copy may lack entries from before %s: "+
 			"look for another copy of the backups", c.ID, p.time.Format(time.RFC3339))
@@ -91,7 +91,7 @@ func filesOf(pieces []piece) (files []File) {
 // Verify reads the pieces that Copies needs, and sets damaged ones aside, so that Copies then does without them. A piece that
 // cannot be read is an error, unless other pieces have its bytes. It is no error either if its branch ended long before the
 // backup and only its key is missing: such a branch never expires, so it outlives its key.
-func (js Journals) Verify(ctx context.Context, s *cli.Session, in *Input) error {
+func (js Journals) Verify(ctx context.Context, s *program.Session, in *Input) error {
 	checked := map[string]bool{}
 	var bypassed []unreadablePiece
 	for {
@@ -176,7 +176,7 @@ func (js Journals) uncheckedBranch(checked map[string]bool, now time.Time) (_ br
 }
 
 // verifyPieces stops at a piece that it cannot read, and returns it.
-func (js Journals) verifyPieces(ctx context.Context, s *cli.Session, in *Input, pieces []piece, checked map[string]bool) (piece, error) {
+func (js Journals) verifyPieces(ctx context.Context, s *program.Session, in *Input, pieces []piece, checked map[string]bool) (piece, error) {
 	if err := in.ReadKeys(s); err != nil {
 		return piece{}, err
 	}

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 )
 
 // This file stores the next piece of a gate's journal.
@@ -40,7 +40,7 @@ type JournalSource struct {
 var ErrUnknownJournal = errors.New("the first copy of a journal needs its running gate")
 
 // SaveJournal stores what the destination lacks of a journal. It returns the path of the new piece, if one was needed.
-func (o *Output) SaveJournal(ctx context.Context, s *cli.Session, from JournalSource) (string, error) {
+func (o *Output) SaveJournal(ctx context.Context, s *program.Session, from JournalSource) (string, error) {
 	retry := shortRetry
 	if from.Whole { // it belongs to a full backup
 		retry = longRetry

@@ -11,8 +11,8 @@ import (
 
 	"filippo.io/age"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/plumbing/lastbackup"
+	"github.com/dcann/dcann/internal/program"
 )
 
 var (
@@ -25,7 +25,7 @@ var (
 type journalFixture struct {
 	t       *testing.T
 	now     time.Time
-	session *cli.Session
+	session *program.Session
 	said    strings.Builder
 	output  Output
 	input   Input
@@ -36,7 +36,7 @@ type journalFixture struct {
 func newJournalFixture(t *testing.T) *journalFixture {
 	identity := newIdentity(t)
 	f := &journalFixture{t: t, now: time.Date(2026, 1, 5, 0, 0, 0, 0, time.UTC)}
-	f.session = &cli.Session{Stdout: io.Discard, Stderr: &f.said, Now: func() time.Time { return f.now }}
+	f.session = &program.Session{Stdout: io.Discard, Stderr: &f.said, Now: func() time.Time { return f.now }}
 	f.output = Output{dir: t.TempDir(), recipients: []string{identity.Recipient().String()}}
 	f.input.keys = []age.Identity{identity}
 	return f

@@ -7,9 +7,9 @@ import (
 	"filippo.io/age"
 	"filippo.io/age/armor"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/internal/program"
 )
 
 // maxKeyFile is the size of the largest file of recipients or identities, in bytes.
@@ -57,13 +57,13 @@ func (o *Output) readRecipients() ([]age.Recipient, error) {
 }
 
 // readIdentities reads a file of age-keygen, or standard input for "-". The file may be encrypted with a passphrase.
-func readIdentities(s *cli.Session, path string) ([]age.Identity, error) {
+func readIdentities(s *program.Session, path string) ([]age.Identity, error) {
 	var saved []byte
 	var err error
 	if path == "-" {
-		saved, err = cli.ReadLimited(s.Stdin, "standard input", maxKeyFile)
+		saved, err = program.ReadLimited(s.Stdin, "standard input", maxKeyFile)
 	} else {
-		saved, err = cli.ReadAtMost(path, maxKeyFile)
+		saved, err = program.ReadAtMost(path, maxKeyFile)
 	}
 	if err != nil {
 		return nil, err

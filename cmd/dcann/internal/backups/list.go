@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/plumbing/lastbackup"
+	"github.com/dcann/dcann/internal/program"
 )
 
 // Listed is a file in a directory or a bucket with backups.
@@ -60,7 +60,7 @@ func (c Catalog) List() []Listed {
 
 // Newest returns the path of the latest timeline's best backup that lacks no data and is not dated in the future. timeline may
 // name another one.
-func (c Catalog) Newest(s *cli.Session, timeline string) (string, error) {
+func (c Catalog) Newest(s *program.Session, timeline string) (string, error) {
 	c.Backups = slices.DeleteFunc(slices.Clone(c.Backups), func(b Backup) bool {
 		usable := b.Condition == Good || b.Condition == Extra
 		return !usable || lastbackup.InFuture(b.Time, s.Now())
@@ -71,7 +71,7 @@ func (c Catalog) Newest(s *cli.Session, timeline string) (string, error) {
 
 	plan, err := c.Choose(Target{Timeline: timeline, Now: s.Now()})
 	if err != nil {
-		return "", cli.Usage(err)
+		return "", program.Usage(err)
 	}
 
 	for _, b := range slices.Backward(c.Backups) {

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
+	"github.com/dcann/dcann/internal/program"
 )
 
 // Newest picks the latest backup that lacks no data and is not dated after today, 5 January 2026. A file's name has the
@@ -43,7 +43,7 @@ func TestNewestPicksLastGoodBackup(t *testing.T) {
 
 			var warnings strings.Builder
 			now := func() time.Time { return time.Date(2026, 1, 5, 0, 0, 0, 0, time.UTC) }
-			session := &cli.Session{Stderr: &warnings, Now: now}
+			session := &program.Session{Stderr: &warnings, Now: now}
 			catalog, err := ReadCatalog(t.Context(), session, process.BackupSettings{}, dir)
 			check(t, err)
 			got, err := catalog.Newest(session, "")

@@ -5,10 +5,10 @@ import (
 	"context"
 	"io"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/internal/plumbing/lastbackup"
 	"github.com/dcann/dcann/internal/plumbing/s3"
+	"github.com/dcann/dcann/internal/program"
 )
 
 // Source is a running server.
@@ -51,7 +51,7 @@ type Result struct {
 
 // Output has the flags that say where a backup goes.
 type Output struct {
-	command                     cli.Command
+	command                     program.Command
 	settings                    process.BackupSettings
 	to, dir, defaultDir         string
 	keep                        int
@@ -80,7 +80,7 @@ long as --retry says. The packages have a timer: see the manual's backups.md.
 retries a failed backup. After a start, the interval counts from the newest backup.`
 
 // AddTo gives a command the flags. The command calls Configure before all other methods.
-func (o *Output) AddTo(c cli.Command) {
+func (o *Output) AddTo(c program.Command) {
 	o.command = c
 	o.minFree = defaultMinFree
 
@@ -103,28 +103,28 @@ func (o *Output) Configure(settings process.BackupSettings) error {
 		o.dir = cmp.Or(settings.Dir, o.defaultDir)
 	}
 	if _, _, err := s3.ParseLocation(o.dir); err != nil && process.IsURL(o.dir) { // no message may repeat it: it can have a key
-		return cli.Usagef("the place of the backups is neither a directory nor a bucket: %w", err)
+		return program.Usagef("the place of the backups is neither a directory nor a bucket: %w", err)
 	}
 
 	needsDir := c.Flags().Changed("keep") || c.Flags().Changed("min-free")
 
 	switch {
 	case o.to == "" && o.dir == "":
-		return cli.Usagef("%s needs --to or --dir, or the setting backup-dir: see %[1]s --help", c.CommandPath())
+		return program.Usagef("%s needs --to or --dir, or the setting backup-dir: see %[1]s --help", c.CommandPath())
 	case o.to != "" && o.dir != "":
-		return cli.Usagef("--to and --dir both say where the backup goes: give one of them")
+		return program.Usagef("--to and --dir both say where the backup goes: give one of them")
 	case process.IsURL(o.to):
-		return cli.Usagef("--to names a local file: give a bucket as --dir, or in the setting backup-dir")
+		return program.Usagef("--to names a local file: give a bucket as --dir, or in the setting backup-dir")
 	case needsDir && o.dir == "":
-		return cli.Usagef("--keep and --min-free work only with --dir: give it in place of --to")
+		return program.Usagef("--keep and --min-free work only with --dir: give it in place of --to")
 	case o.keep < 0:
-		return cli.Usagef("--keep is %d: expected a number of backups, or 0 to keep all", o.keep)
+		return program.Usagef("--keep is %d: expected a number of backups, or 0 to keep all", o.keep)
 	}
 	return o.checkSchedule(c)
 }
 
 // Save makes one backup. If that fails, it leaves no new file, and the last --keep good backups stay.
-func (o *Output) Save(ctx context.Context, s *cli.Session, from Source) error {
+func (o *Output) Save(ctx context.Context, s *program.Session, from Source) error {
 	j, err := o.newJob(s, from, longRetry)
 	if err != nil {
 		return err

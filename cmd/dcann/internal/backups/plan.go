@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/plumbing/lastbackup"
+	"github.com/dcann/dcann/internal/program"
 )
 
 // This file chooses the files of a restore by their names. It does no I/O.
@@ -56,7 +56,7 @@ func (c Catalog) Choose(target Target) (p Plan, err error) {
 func (p *Plan) takeTimeline(all []Timeline, id string) error {
 	i := slices.IndexFunc(all, func(t Timeline) bool { return t.ID == id })
 	if i < 0 {
-		return cli.Usagef("--timeline is %.30q, which no file has. The timelines are %s", id, join(all))
+		return program.Usagef("--timeline is %.30q, which no file has. The timelines are %s", id, join(all))
 	}
 	p.Timeline = all[i]
 	return nil

@@ -11,7 +11,7 @@ import (
 	"filippo.io/age"
 	"filippo.io/age/armor"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 )
 
 // Reader reads a backup, and decrypts it if it is encrypted.
@@ -36,7 +36,7 @@ type unreadableError struct{ error }
 
 func (e unreadableError) Unwrap() error { return e.error }
 
-var errNoKey = cli.Usagef("the backup is encrypted: give the file with its age key as --identity")
+var errNoKey = program.Usagef("the backup is encrypted: give the file with its age key as --identity")
 
 // IsUnreadable reports whether a key, a permission, a disk or the network kept a file from being read. That is no reason to give
 // up its data.

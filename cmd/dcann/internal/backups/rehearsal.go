@@ -11,14 +11,14 @@ import (
 	"sync"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/plumbing/sleep"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/node/files"
 )
 
 // Rehearsal has --rehearse and the flags that go with it.
 type Rehearsal struct {
-	command cli.Command
+	command program.Command
 	dir     string
 	free    func(dir string) (bytes uint64, _ error)
 
@@ -46,7 +46,7 @@ writes to nothing that the settings name. The copy is not encrypted: remove it a
 older than --max-age. Run it on a machine without a server, with the key of a second recipient.`
 
 // AddTo gives a command the flags. The command calls Check first, and Record last.
-func (r *Rehearsal) AddTo(c cli.Command) {
+func (r *Rehearsal) AddTo(c program.Command) {
 	r.command = c
 	r.free = files.Free
 
@@ -63,7 +63,7 @@ func (r *Rehearsal) Wanted() bool { return r.command.Flags().Changed("rehearse")
 
 // Run prepares the scratch directory, calls restore with its path, and prints the findings. If restore fails, Run empties the
 // directory. data is the data directory of the real server, or empty.
-func (r *Rehearsal) Run(ctx context.Context, s *cli.Session, data string, restore restoreFunc) error {
+func (r *Rehearsal) Run(ctx context.Context, s *program.Session, data string, restore restoreFunc) error {
 	if r.unattended {
 		return r.runUnattended(ctx, s, data, restore)
 	}
@@ -73,7 +73,7 @@ func (r *Rehearsal) Run(ctx context.Context, s *cli.Session, data string, restor
 		err = makeEmptyDir(dir)
 	}
 	if err != nil {
-		return cli.Usagef("--rehearse: %w", err)
+		return program.Usagef("--rehearse: %w", err)
 	}
 	return r.runIn(ctx, s, dir, restore)
 }
@@ -81,7 +81,7 @@ func (r *Rehearsal) Run(ctx context.Context, s *cli.Session, data string, restor
 // restoreFunc restores a copy into an empty directory, and checks it.
 type restoreFunc func(ctx context.Context, dir string) (Findings, error)
 
-func (r *Rehearsal) runIn(ctx context.Context, s *cli.Session, dir string, restore restoreFunc) error {
+func (r *Rehearsal) runIn(ctx context.Context, s *program.Session, dir string, restore restoreFunc) error {
 	if err := r.checkSpace(dir); err != nil {
 		return err
 	}
@@ -110,8 +110,8 @@ func (r *Rehearsal) runIn(ctx context.Context, s *cli.Session, dir string, resto
 	}
 	shown := map[string]any{"passed": found.Problem == nil, "directory": dir, "seconds": took.Seconds(), "found": found.Details}
 	err = s.Show(shown, func(w io.Writer) {
-		_ = cli.PrintLine(w, "%s", found.Summary)
-		_ = cli.PrintLine(w, "the rehearsal %s, and took %s", verdict, took)
+		_ = program.PrintLine(w, "%s", found.Summary)
+		_ = program.PrintLine(w, "the rehearsal %s, and took %s", verdict, took)
 	})
 	if err != nil {
 		return err
@@ -127,7 +127,7 @@ func (r *Rehearsal) runIn(ctx context.Context, s *cli.Session, dir string, resto
 func (r *Rehearsal) checkSpace(dir string) error {
 	if free, err := r.free(dir); err == nil && free < defaultMinFree {
 		return fmt.Errorf("the disk of %s is too full for the rehearsal, which leaves %s free for running servers: use another disk",
-			dir, cli.ByteCount(defaultMinFree))
+			dir, program.ByteCount(defaultMinFree))
 	}
 	return nil
 }

@@ -13,7 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 )
 
 // rehearse runs a rehearsal in dir, whose restore writes the file "copy". data is the server's own directory. problem is
@@ -28,7 +28,7 @@ func rehearse(t *testing.T, dir, data string, problem, failure error) error {
 		t.Fatalf("--rehearse %q would start a real restore", dir)
 	}
 
-	return r.Run(t.Context(), &cli.Session{Stdout: io.Discard, Stderr: io.Discard}, data,
+	return r.Run(t.Context(), &program.Session{Stdout: io.Discard, Stderr: io.Discard}, data,
 		func(_ context.Context, dir string) (Findings, error) {
 			check(t, os.WriteFile(filepath.Join(dir, "copy"), nil, 0o600))
 			return Findings{Problem: problem}, failure
@@ -46,7 +46,7 @@ func TestRehearsalRefusesUsedDirectories(t *testing.T) {
 	for dir, want := range map[string]string{"": "is empty", data: "overlaps", link + "/scratch": "overlaps",
 		filepath.Dir(file): "is not empty", file: "not a directory"} {
 		err := rehearse(t, dir, data, nil, io.ErrUnexpectedEOF)
-		if cli.ExitCode(err) != cli.ExitUsage || !strings.Contains(fmt.Sprint(err), want) || !exists(file) {
+		if program.ExitCode(err) != program.ExitUsage || !strings.Contains(fmt.Sprint(err), want) || !exists(file) {
 			t.Errorf("--rehearse %q: %v: expected a usage error with %q, and no change", dir, err, want)
 		}
 	}
@@ -63,7 +63,7 @@ func TestRehearsalStopsBeforeDiskIsFull(t *testing.T) {
 		return defaultMinFree, nil
 	}
 
-	err := r.Run(t.Context(), new(cli.Session), "", func(ctx context.Context, _ string) (Findings, error) {
+	err := r.Run(t.Context(), new(program.Session), "", func(ctx context.Context, _ string) (Findings, error) {
 		check(t, os.WriteFile(copied, nil, 0o600))
 		<-ctx.Done()
 		return Findings{}, ctx.Err()
@@ -111,7 +111,7 @@ func TestUnattendedRehearsalLeavesOnlyItsMetric(t *testing.T) {
 		c := new(cobra.Command)
 		r.AddTo(c)
 		r.free = func(string) (uint64, error) { return defaultMinFree, nil }
-		s := &cli.Session{Stdout: io.Discard, Stderr: io.Discard, Now: func() time.Time { return now }}
+		s := &program.Session{Stdout: io.Discard, Stderr: io.Discard, Now: func() time.Time { return now }}
 		check(t, c.ParseFlags(append(test.flags, "--rehearse", scratch, "--unattended", "--metrics-file", metrics)))
 		check(t, r.Check(s))
 

@@ -10,9 +10,9 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/plumbing/lastbackup"
 	"github.com/dcann/dcann/internal/plumbing/service"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry/durable"
 )
 
@@ -35,31 +35,31 @@ type RecoveryPoint struct {
 }
 
 // Check refuses flags that do not go together.
-func (r *Rehearsal) Check(s *cli.Session) error {
+func (r *Rehearsal) Check(s *program.Session) error {
 	r.began = s.Now()
 
 	f := r.command.Flags()
 	switch {
 	case r.unattended && (!r.Wanted() || f.Changed("plan")):
-		return cli.Usagef("--unattended works only with --rehearse, and without --plan")
+		return program.Usagef("--unattended works only with --rehearse, and without --plan")
 	case !r.unattended && (f.Changed("max-age") || f.Changed("metrics-file")):
-		return cli.Usagef("--max-age and --metrics-file work only with --rehearse and --unattended")
+		return program.Usagef("--max-age and --metrics-file work only with --rehearse and --unattended")
 	case f.Changed("max-age") && r.maxAge <= 0:
-		return cli.Usagef("--max-age is %s: expected a positive duration, such as 30h", r.maxAge)
+		return program.Usagef("--max-age is %s: expected a positive duration, such as 30h", r.maxAge)
 	}
 	return nil
 }
 
 // runUnattended removes the copy in the end, and at first that of a run which was killed.
-func (r *Rehearsal) runUnattended(ctx context.Context, s *cli.Session, data string, restore restoreFunc) error {
+func (r *Rehearsal) runUnattended(ctx context.Context, s *program.Session, data string, restore restoreFunc) error {
 	if own, _ := contentOf(data); len(own) > 0 {
-		return cli.Usagef("--unattended: %s has a server's data. An intruder on a server must not find a key of the backups: "+
+		return program.Usagef("--unattended: %s has a server's data. An intruder on a server must not find a key of the backups: "+
 			"rehearse on a machine that runs no node, gate or connector", data)
 	}
 
 	scratch, err := r.scratchPath(data)
 	if err != nil {
-		return cli.Usagef("--rehearse: %w", err)
+		return program.Usagef("--rehearse: %w", err)
 	}
 	if os.Mkdir(scratch, 0o700) == nil {
 		defer os.Remove(scratch)
@@ -116,7 +116,7 @@ dcann_rehearsal_timestamp_seconds{server=%[1]q} %[3]d
 `
 
 // Record writes the outcome of the whole command to --metrics-file, and returns it. An interrupted rehearsal has no outcome.
-func (r *Rehearsal) Record(ctx context.Context, s *cli.Session, server string, outcome error) error {
+func (r *Rehearsal) Record(ctx context.Context, s *program.Session, server string, outcome error) error {
 	if r.metricsFile == "" || !r.unattended || ctx.Err() != nil {
 		return outcome
 	}

@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/plumbing/lastbackup"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/testkit"
 )
 
@@ -42,7 +42,7 @@ func (m *machine) backUp(keep int, condition Condition, meanwhile func() error) 
 	from.Report = func() error { return record.Set(m.now()) }
 
 	var stdout, stderr strings.Builder
-	s := &cli.Session{Stdout: &stdout, Stderr: &stderr, Now: m.now}
+	s := &program.Session{Stdout: &stdout, Stderr: &stderr, Now: m.now}
 	err := saveWith(m.t.Context(), s, from, "--dir", m.dir, "--keep", fmt.Sprint(keep), "--min-free", "0")
 	return strings.TrimSpace(stdout.String()), stderr.String(), err
 }

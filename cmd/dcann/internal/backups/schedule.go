@@ -7,9 +7,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/plumbing/lastbackup"
 	"github.com/dcann/dcann/internal/plumbing/sleep"
+	"github.com/dcann/dcann/internal/program"
 )
 
 // The pause after a failed run doubles from the first of these to the second.
@@ -31,31 +31,31 @@ type schedule struct {
 }
 
 // AddIncrementalFlag gives a command the flag with the interval of its incremental job. See Run.
-func (o *Output) AddIncrementalFlag(c cli.Command, name, usage string) {
+func (o *Output) AddIncrementalFlag(c program.Command, name, usage string) {
 	o.incrementalFlag = name
 	c.Flags().DurationVar(&o.incrementalEvery, name, 0, usage)
 }
 
-func (o *Output) checkSchedule(c cli.Command) error {
+func (o *Output) checkSchedule(c program.Command) error {
 	scheduled := c.Flags().Changed("every")
 	incremental := c.Flags().Changed(o.incrementalFlag)
 
 	switch {
 	case scheduled && o.dir == "":
-		return cli.Usagef("--every works only with --dir: give it in place of --to")
+		return program.Usagef("--every works only with --dir: give it in place of --to")
 	case scheduled && o.every < time.Second:
-		return cli.Usagef("--every is %s: expected at least 1s", o.every)
+		return program.Usagef("--every is %s: expected at least 1s", o.every)
 	case incremental && !scheduled:
-		return cli.Usagef("--%s works only with --every, such as --every 24h", o.incrementalFlag)
+		return program.Usagef("--%s works only with --every, such as --every 24h", o.incrementalFlag)
 	case incremental && o.incrementalEvery < time.Second:
-		return cli.Usagef("--%s is %s: expected at least 1s", o.incrementalFlag, o.incrementalEvery)
+		return program.Usagef("--%s is %s: expected at least 1s", o.incrementalFlag, o.incrementalEvery)
 	}
 	return nil
 }
 
 // Run calls backUp once. With --every, it repeats backUp until ctx ends, and beside it incremental, if that has an interval.
 // A failed run then ends nothing: the exit of a container could take the server in its pod out of service.
-func (o *Output) Run(ctx context.Context, s *cli.Session, backUp, incremental func() error) error {
+func (o *Output) Run(ctx context.Context, s *program.Session, backUp, incremental func() error) error {
 	if o.every == 0 {
 		return backUp()
 	}
@@ -83,7 +83,7 @@ func (o *Output) Run(ctx context.Context, s *cli.Session, backUp, incremental fu
 }
 
 // lastRegular returns the time of this server's newest backup in --dir that was not made out of turn, or the zero time.
-func (o *Output) lastRegular(ctx context.Context, s *cli.Session) time.Time {
+func (o *Output) lastRegular(ctx context.Context, s *program.Session) time.Time {
 	destination, err := openStore(s, o.settings, o.dir, 0)
 	if err != nil {
 		return time.Time{} // the first backup reports it
@@ -101,7 +101,7 @@ func (o *Output) lastRegular(ctx context.Context, s *cli.Session) time.Time {
 }
 
 // repeat calls run after the pause, and then at each interval, until ctx ends. It retries a failed run sooner.
-func repeat(ctx context.Context, s *cli.Session, pause, interval time.Duration, run func() error) {
+func repeat(ctx context.Context, s *program.Session, pause, interval time.Duration, run func() error) {
 	backoff := minBackoff
 	for sleep.For(ctx, pause) {
 		began := time.Now()

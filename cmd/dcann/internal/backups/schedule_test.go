@@ -9,7 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 )
 
 // runDaily runs a schedule with --every 24h for a span of virtual time. It returns when each backup began, counted from the start.
@@ -17,7 +17,7 @@ import (
 func runDaily(t *testing.T, dir string, span time.Duration, backUp func(store func() error) error) (began []time.Duration) {
 	ctx, cancel := context.WithTimeout(t.Context(), span)
 	defer cancel()
-	session := &cli.Session{Stdout: io.Discard, Stderr: io.Discard, Now: time.Now}
+	session := &program.Session{Stdout: io.Discard, Stderr: io.Discard, Now: time.Now}
 	output := Output{dir: dir, schedule: schedule{every: day}}
 	store := func() error { return output.Save(ctx, session, sourceOf([]byte("data"), Good, nil)) }
 
@@ -77,7 +77,7 @@ func TestIncrementalJobRunsDuringLongBackup(t *testing.T) {
 			runs++
 			return nil
 		}
-		check(t, output.Run(ctx, &cli.Session{Stderr: io.Discard, Now: time.Now}, endlessBackup, incremental))
+		check(t, output.Run(ctx, &program.Session{Stderr: io.Discard, Now: time.Now}, endlessBackup, incremental))
 
 		if runs != 60 {
 			t.Errorf("the incremental job ran %d times in an hour, want 60", runs)

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/testkit"
 )
 
@@ -88,7 +88,7 @@ func (d *racingDraft) commit(name string) error {
 
 func TestCommitTakesAnotherNameAfterCollision(t *testing.T) {
 	dir := t.TempDir()
-	j := job{store: newDirectory(new(cli.Session), dir, 0)}
+	j := job{store: newDirectory(new(program.Session), dir, 0)}
 	file, err := j.store.create(t.Context(), "backup", "")
 	check(t, err)
 	defer file.discard()
@@ -115,7 +115,7 @@ func TestHungReaderEndsBackup(t *testing.T) {
 			defer unread.Close()
 
 			began := time.Now()
-			err := saveWith(ctx, &cli.Session{Stdout: stdout}, sourceOf([]byte("rows"), Good, nil), "--to", "-")
+			err := saveWith(ctx, &program.Session{Stdout: stdout}, sourceOf([]byte("rows"), Good, nil), "--to", "-")
 			if !strings.Contains(fmt.Sprint(err), "standard output has not responded") || time.Since(began) != want {
 				t.Errorf("after %s: %v: expected an error after %s", time.Since(began), err, want)
 			}
@@ -126,7 +126,7 @@ func TestHungReaderEndsBackup(t *testing.T) {
 func TestHungDirectoryEndsBackup(t *testing.T) {
 	testkit.Virtual(t, func(t *testing.T) {
 		output := Output{dir: t.TempDir()}
-		j, err := output.newJob(&cli.Session{Now: time.Now}, sourceOf([]byte("rows"), Good, nil), 0)
+		j, err := output.newJob(&program.Session{Now: time.Now}, sourceOf([]byte("rows"), Good, nil), 0)
 		check(t, err)
 
 		// One call hangs, as it would on a dead network share.

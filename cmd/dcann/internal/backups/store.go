@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
+	"github.com/dcann/dcann/internal/program"
 )
 
 // store is a directory or a bucket with backups. A file appears whole or not at all. All methods are safe for concurrent use, and
@@ -91,7 +91,7 @@ func (f File) open(ctx context.Context) (io.ReadCloser, error) {
 }
 
 // openStore does no I/O at the location. In a directory, a write fails rather than leave less than minFree bytes.
-func openStore(s *cli.Session, settings process.BackupSettings, location string, minFree uint64) (store, error) {
+func openStore(s *program.Session, settings process.BackupSettings, location string, minFree uint64) (store, error) {
 	if process.IsURL(location) {
 		return openBucket(s, settings, location)
 	}

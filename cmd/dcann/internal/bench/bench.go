@@ -9,11 +9,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 )
 
 // NewCommand returns dcann bench with its commands.
-func NewCommand(a *cli.Session) *cobra.Command {
+func NewCommand(a *program.Session) *cobra.Command {
 	return cli.Group("bench", "benchmark a registry",
 		`Makes passports by the million and asks for them, over HTTP, as anybody would: every
 passport is made by its own signed operation. Only answers with a status of 2xx are
@@ -24,7 +25,7 @@ counted. Point it at a registry that you run to try things on; it writes to it.`
 }
 
 // show prints a report. It returns an error if no request succeeded, so that scripts stop.
-func show(a *cli.Session, r *result) error {
+func show(a *program.Session, r *result) error {
 	if err := a.Show(r, r.text); err != nil {
 		return err
 	}

@@ -16,7 +16,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -164,7 +164,7 @@ func TestLoadCountsOnlySuccesses(t *testing.T) {
 		}
 	}))
 	t.Cleanup(server.Close)
-	target, err := parseHost(new(cli.Session), server.URL)
+	target, err := parseHost(new(program.Session), server.URL)
 	if err != nil {
 		t.Fatal(err)
 	}

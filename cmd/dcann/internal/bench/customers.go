@@ -9,18 +9,19 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 )
 
 type customersOptions struct {
-	session   *cli.Session
+	session   *program.Session
 	link      string
 	providers []string
 	count     int
 }
 
-func newCustomersCommand(s *cli.Session) *cobra.Command {
+func newCustomersCommand(s *program.Session) *cobra.Command {
 	opts := &customersOptions{session: s}
 	c := &cobra.Command{
 		Use:   "customers LINK --provider DID",
@@ -46,14 +47,14 @@ shape, identity link or sign-in.`,
 
 func runCustomers(ctx context.Context, opts *customersOptions) error {
 	if opts.count < 1 || len(opts.providers) == 0 {
-		return cli.Usagef("--provider is required, and --count must be at least 1")
+		return program.Usagef("--provider is required, and --count must be at least 1")
 	}
 	request, err := grant.ParseLink(input.Link(opts.link))
 	if err != nil {
-		return cli.Usage(err)
+		return program.Usage(err)
 	}
 	if request.SignIn || len(request.Links) > 0 || len(request.Shapes) > 0 {
-		return cli.Usagef("made-up people have no records or identity links, and do not sign in: " +
+		return program.Usagef("made-up people have no records or identity links, and do not sign in: " +
 			"make the request with --class, and without --shape, --link and --sign-in")
 	}
 
@@ -85,7 +86,7 @@ func runCustomers(ctx context.Context, opts *customersOptions) error {
 	return showCustomers(opts.session, grants)
 }
 
-func showCustomers(s *cli.Session, grants []*grant.Grant) error {
+func showCustomers(s *program.Session, grants []*grant.Grant) error {
 	type customer struct {
 		Grant    string      `json:"grant"`
 		Passport registry.ID `json:"passport"`

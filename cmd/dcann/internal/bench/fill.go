@@ -15,6 +15,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/plumbing/sleep"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -36,7 +37,7 @@ func (r *fillReport) text(w io.Writer) {
 
 // fill is one run of dcann bench fill. The fields below file are safe for concurrent use.
 type fill struct {
-	app    *cli.Session
+	app    *program.Session
 	target host
 	people *population
 	n      int // passports to create in all
@@ -48,7 +49,7 @@ type fill struct {
 	new  atomic.Int64
 }
 
-func newFillCommand(a *cli.Session) *cobra.Command {
+func newFillCommand(a *program.Session) *cobra.Command {
 	var f fill
 	var p peopleFlags
 	var conns, accept int
@@ -68,7 +69,7 @@ With --accept K the provider accepts the strands of the first K passports; that 
 			batchInRange := f.batch >= 1 && f.batch <= wire.MaxBatch
 			countsInRange := f.n >= 1 && conns >= 1 && accept <= f.n
 			if !batchInRange || !countsInRange {
-				return cli.Usagef("a flag is out of range: -n and --conns must be at least 1, --batch must be from 1 to %d, "+
+				return program.Usagef("a flag is out of range: -n and --conns must be at least 1, --batch must be from 1 to %d, "+
 					"and --accept must not exceed -n", wire.MaxBatch)
 			}
 
@@ -81,7 +82,7 @@ With --accept K the provider accepts the strands of the first K passports; that 
 			}
 
 			if f.file, err = os.OpenFile(ids, os.O_RDWR|os.O_CREATE, 0o644); err != nil {
-				return cli.Usage(err)
+				return program.Usage(err)
 			}
 			defer func() { err = errors.Join(err, f.file.Close()) }()
 			return f.run(c.Context(), conns, accept)
@@ -137,7 +138,7 @@ func (f *fill) resume() (int64, error) {
 			return 0, err
 		}
 		if at == 0 && !beginsLikeIDs(block[:n]) {
-			return 0, cli.Usagef("%s is not a file of identifiers, and was not changed: choose another file for --ids", f.file.Name())
+			return 0, program.Usagef("%s is not a file of identifiers, and was not changed: choose another file for --ids", f.file.Name())
 		}
 		if gap := bytes.IndexByte(block[:n], 0); gap >= 0 {
 			return (at + int64(gap)) / lineLen, nil

@@ -9,11 +9,12 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/plumbing/sleep"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
 
-func newFirstCommand(a *cli.Session) *cobra.Command {
+func newFirstCommand(a *program.Session) *cobra.Command {
 	var id string
 	var since int64
 	var patience time.Duration
@@ -33,7 +34,7 @@ long a node takes to come back.`,
 			path := wire.PathReady
 			if id != "" {
 				if _, err := registry.ParseID(id); err != nil {
-					return cli.Usagef("--id: %v", err)
+					return program.Usagef("--id: %v", err)
 				}
 				path = wire.PathIdentifiers + id
 			}

@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -60,7 +61,7 @@ type gap struct {
 	acked     []time.Duration // when each write was acknowledged, since the start
 }
 
-func newGapCommand(a *cli.Session) *cobra.Command {
+func newGapCommand(a *program.Session) *cobra.Command {
 	var g gap
 	var p peopleFlags
 	var nodes, read []string
@@ -78,7 +79,7 @@ time without an acknowledged write was. An interrupt ends it early, with its rep
 		RunE: func(c *cobra.Command, _ []string) (err error) {
 			badRate := g.readRate <= 0 || g.writeRate < 0
 			if g.writers < 1 || g.duration <= 0 || badRate {
-				return cli.Usagef("a flag is out of range: --conns must be at least 1, " +
+				return program.Usagef("a flag is out of range: --conns must be at least 1, " +
 					"--duration and --read-rate must be above 0, and --rate must not be negative")
 			}
 

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 )
 
 // longest finds the longest pause after an acknowledged write, in a run of 100 ms. Each row has the times of the
@@ -72,7 +72,7 @@ func checkGapFailover(t *testing.T, duration time.Duration) bool {
 	}))
 	t.Cleanup(leader.Close)
 
-	targets, err := newTargets(new(cli.Session), []string{busy.URL, leader.URL})
+	targets, err := newTargets(new(program.Session), []string{busy.URL, leader.URL})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -9,7 +9,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/grant"
@@ -23,7 +23,7 @@ const holdersAtOnce = 64
 
 // holders makes up people who each store a file in a vault, and grant it to an organisation.
 type holders struct {
-	progress *cli.Progress
+	progress *program.Progress
 	registry *client.Client
 	country  registry.Country
 	gates    []*vault.Gate
@@ -39,7 +39,7 @@ type consent struct {
 	text    func(holder int) []byte // of the file
 }
 
-func newHolders(ctx context.Context, a *cli.Session) (*holders, error) {
+func newHolders(ctx context.Context, a *program.Session) (*holders, error) {
 	c, err := a.Network().Client()
 	if err != nil {
 		return nil, err
@@ -52,9 +52,9 @@ func newHolders(ctx context.Context, a *cli.Session) (*holders, error) {
 }
 
 // findGates discovers the gates that the holders will use in turn.
-func (h *holders) findGates(ctx context.Context, a *cli.Session, providers []string) error {
+func (h *holders) findGates(ctx context.Context, a *program.Session, providers []string) error {
 	for _, typed := range providers {
-		id, err := cli.ParseID(typed)
+		id, err := program.ParseID(typed)
 		if err != nil {
 			return err
 		}
@@ -79,7 +79,7 @@ func (h *holders) findGates(ctx context.Context, a *cli.Session, providers []str
 // party returns an organisation of a test country as the registry shows it, without a proof.
 func (h *holders) party(ctx context.Context, id registry.ID) (grant.Party, error) {
 	if !id.Country().UserAssigned() || !h.country.UserAssigned() {
-		return grant.Party{}, cli.Usagef("the organisation %s or the registry belongs to a real country: "+
+		return grant.Party{}, program.Usagef("the organisation %s or the registry belongs to a real country: "+
 			"made-up people are allowed only in test countries", id)
 	}
 
@@ -88,7 +88,7 @@ func (h *holders) party(ctx context.Context, id registry.ID) (grant.Party, error
 		return grant.Party{}, err
 	}
 	if shown.Organisation == nil || shown.Record == nil {
-		return grant.Party{}, cli.Usagef("%s is not an active organisation", id)
+		return grant.Party{}, program.Usagef("%s is not an active organisation", id)
 	}
 	record, err := registry.ReplayRecord(shown.Record)
 	return grant.Party{Record: record, Standing: shown.Organisation.Status, Epoch: shown.Organisation.Epoch,

@@ -13,8 +13,8 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/plumbing/outbound"
+	"github.com/dcann/dcann/internal/program"
 )
 
 // host is one node under load: its base URL, parsed once.
@@ -25,12 +25,12 @@ type host struct {
 }
 
 // parseHost parses the base URL of one node.
-func parseHost(a *cli.Session, base string) (host, error) {
+func parseHost(a *program.Session, base string) (host, error) {
 	u, err := url.Parse(base)
 	isWeb := err == nil && (u.Scheme == "http" || u.Scheme == "https")
 	hostOnly := isWeb && u.Host != "" && (u.Path == "" || u.Path == "/")
 	if !hostOnly {
-		return host{}, cli.Usagef("--registry %q: expected one node, http://host:port or https://host:port", base)
+		return host{}, program.Usagef("--registry %q: expected one node, http://host:port or https://host:port", base)
 	}
 
 	t := host{address: u.Host, host: u.Host}

@@ -7,7 +7,7 @@ import (
 	"os"
 	"sort"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -21,13 +21,13 @@ type passports []byte
 func readBenchIDs(path string) (passports, error) {
 	b, err := os.ReadFile(path)
 	if err != nil {
-		return nil, cli.Usage(fmt.Errorf("cannot use the file of identifiers: %w", err))
+		return nil, program.Usage(fmt.Errorf("cannot use the file of identifiers: %w", err))
 	}
 	if len(b) == 0 || len(b)%lineLen != 0 {
-		return nil, cli.Usagef("%s: expected lines of %d characters, as dcann bench fill writes them", path, lineLen-1)
+		return nil, program.Usagef("%s: expected lines of %d characters, as dcann bench fill writes them", path, lineLen-1)
 	}
 	if _, err := registry.ParseID(string(b[:lineLen-1])); err != nil {
-		return nil, cli.Usagef("%s: line 1: %v", path, err)
+		return nil, program.Usagef("%s: line 1: %v", path, err)
 	}
 	return b, nil
 }
@@ -60,7 +60,7 @@ func newPicker(dist string, n, worker int) (*picker, error) {
 		p.sums = zipfSums(p.n)
 		return p, nil
 	}
-	return nil, cli.Usagef("--dist %q: expected %s or %s", dist, zipf, uniform)
+	return nil, program.Usagef("--dist %q: expected %s or %s", dist, zipf, uniform)
 }
 
 func zipfSums(n int) []float64 {

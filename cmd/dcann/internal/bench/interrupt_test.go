@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 )
 
 // A signal ends the context of a command. Each of these would otherwise go on for an hour, or until its request times out.
@@ -68,7 +68,7 @@ func interruptAtFirstRequest(t *testing.T, line string, hangs bool) error {
 		args = append(args, values.Replace(word))
 	}
 
-	command := NewCommand(&cli.Session{Registry: node.URL, Stdout: io.Discard, Stderr: io.Discard, Now: time.Now})
+	command := NewCommand(&program.Session{Registry: node.URL, Stdout: io.Discard, Stderr: io.Discard, Now: time.Now})
 	command.SetArgs(args)
 	command.SetOut(io.Discard)
 	command.SetErr(io.Discard)

@@ -10,10 +10,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/protocols/compare"
 )
 
-func newMembersCommand(a *cli.Session) *cobra.Command {
+func newMembersCommand(a *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "members DID --provider DID",
 		Short: "generate test holders who answer a coalition's questions",
@@ -30,7 +31,7 @@ no identity link.`,
 	cli.Required(c, "provider")
 	c.RunE = func(c *cobra.Command, args []string) error {
 		if *n < 1 || len(*providers) == 0 {
-			return cli.Usagef("--provider is required, and --count must be at least 1")
+			return program.Usagef("--provider is required, and --count must be at least 1")
 		}
 		if err := makeMembers(c.Context(), a, args[0], *providers, *n); err != nil {
 			return err
@@ -41,12 +42,12 @@ no identity link.`,
 }
 
 // makeMembers makes n members of a coalition.
-func makeMembers(ctx context.Context, a *cli.Session, typedID string, providers []string, n int) error {
+func makeMembers(ctx context.Context, a *program.Session, typedID string, providers []string, n int) error {
 	h, err := newHolders(ctx, a)
 	if err != nil {
 		return err
 	}
-	id, err := cli.ParseID(typedID)
+	id, err := program.ParseID(typedID)
 	if err != nil {
 		return err
 	}
@@ -64,7 +65,7 @@ func makeMembers(ctx context.Context, a *cli.Session, typedID string, providers 
 		return err
 	}
 	if len(coalition.Offer.Links) > 0 {
-		return cli.Usagef("the coalition demands an identity link, which made-up people do not have")
+		return program.Usagef("the coalition demands an identity link, which made-up people do not have")
 	}
 
 	if err := h.findGates(ctx, a, providers); err != nil {

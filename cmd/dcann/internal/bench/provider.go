@@ -11,7 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/jws"
@@ -34,11 +34,11 @@ func (f *peopleFlags) add(c *cobra.Command) {
 }
 
 // people asks the registry for the country and the provider if the flags do not name them.
-func (f *peopleFlags) people(ctx context.Context, a *cli.Session, t host) (*population, error) {
+func (f *peopleFlags) people(ctx context.Context, a *program.Session, t host) (*population, error) {
 	p := &population{seed: f.seed, country: registry.Country(f.country), provider: registry.ID(f.provider)}
 	if f.provider != "" {
 		if _, err := registry.ParseID(f.provider); err != nil {
-			return nil, cli.Usagef("--provider: %v", err)
+			return nil, program.Usagef("--provider: %v", err)
 		}
 	}
 	if f.provider != "" && f.country != "" {
@@ -66,7 +66,7 @@ const providerName = "Bench Vault"
 
 // findProvider finds the provider that holds the strands, or creates it. All runs share it, whatever their
 // seed.
-func (f *peopleFlags) findProvider(ctx context.Context, a *cli.Session, c *client.Client, p *population) (registry.ID, error) {
+func (f *peopleFlags) findProvider(ctx context.Context, a *program.Session, c *client.Client, p *population) (registry.ID, error) {
 	signer, err := providerKey('o')
 	if err != nil {
 		return "", err
@@ -116,7 +116,7 @@ func (f *peopleFlags) findProvider(ctx context.Context, a *cli.Session, c *clien
 
 // accredit makes the provider active if the accreditation key is given. Only then do records show the
 // strands' endpoints.
-func (f *peopleFlags) accredit(ctx context.Context, a *cli.Session, c *client.Client, id registry.ID, head registry.OpID, active bool) error {
+func (f *peopleFlags) accredit(ctx context.Context, a *program.Session, c *client.Client, id registry.ID, head registry.OpID, active bool) error {
 	if f.accreditation == "" || active {
 		return nil
 	}

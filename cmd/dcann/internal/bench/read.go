@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -24,14 +25,14 @@ func (f *readFlags) add(c *cobra.Command) {
 	cli.Required(c, "ids")
 }
 
-func newResolveCommand(a *cli.Session) *cobra.Command {
+func newResolveCommand(a *program.Session) *cobra.Command {
 	var f readFlags
 	c := &cobra.Command{
 		Use:         "resolve --ids FILE",
 		Short:       "benchmark single lookups",
 		Example:     `  dcann bench resolve --ids ids.txt --dist zipf --duration 10s --conns 64`,
 		Args:        cli.Exactly(),
-		Annotations: map[string]string{cli.OnlyReads: "yes"},
+		Annotations: map[string]string{program.OnlyReads: "yes"},
 		RunE: func(c *cobra.Command, _ []string) error {
 			return f.measure(c.Context(), a, func(t host, ids passports, pick *picker) sender {
 				request := t.get(wire.PathIdentifiers + string(ids.at(0)))
@@ -44,7 +45,7 @@ func newResolveCommand(a *cli.Session) *cobra.Command {
 	return c
 }
 
-func newBatchCommand(a *cli.Session) *cobra.Command {
+func newBatchCommand(a *program.Session) *cobra.Command {
 	var f readFlags
 	var size int
 	c := &cobra.Command{
@@ -54,7 +55,7 @@ func newBatchCommand(a *cli.Session) *cobra.Command {
 		Args:    cli.Exactly(),
 		RunE: func(c *cobra.Command, _ []string) error {
 			if size < 1 {
-				return cli.Usagef("--size %d: expected at least 1", size)
+				return program.Usagef("--size %d: expected at least 1", size)
 			}
 			return f.measure(c.Context(), a, func(t host, ids passports, pick *picker) sender {
 				return &batchWorker{target: t, ids: ids, pick: pick, size: size}
@@ -66,7 +67,7 @@ func newBatchCommand(a *cli.Session) *cobra.Command {
 	return c
 }
 
-func (f *readFlags) measure(ctx context.Context, a *cli.Session, worker func(host, passports, *picker) sender) error {
+func (f *readFlags) measure(ctx context.Context, a *program.Session, worker func(host, passports, *picker) sender) error {
 	target, err := f.target(a)
 	if err != nil {
 		return err

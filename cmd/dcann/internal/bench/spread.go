@@ -5,11 +5,13 @@ import (
 	"crypto/rand"
 	"sync"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 )
 
-func newSpreadCommand(a *cli.Session) *cobra.Command {
+func newSpreadCommand(a *program.Session) *cobra.Command {
 	var f loadFlags
 	var p peopleFlags
 	var presign int
@@ -30,7 +32,7 @@ and the operations in one queue for all. The figures are of all nodes together.`
 				return err
 			}
 			if f.conns < len(targets) {
-				return cli.Usagef("--conns %d is too low: each of the %d nodes needs a connection", f.conns, len(targets))
+				return program.Usagef("--conns %d is too low: each of the %d nodes needs a connection", f.conns, len(targets))
 			}
 
 			if !c.Flags().Changed("seed") {
@@ -63,9 +65,9 @@ and the operations in one queue for all. The figures are of all nodes together.`
 }
 
 // newTargets parses the base URLs of one or more nodes.
-func newTargets(a *cli.Session, urls []string) ([]host, error) {
+func newTargets(a *program.Session, urls []string) ([]host, error) {
 	if len(urls) == 0 {
-		return nil, cli.Usagef("the base URL of at least one node is required")
+		return nil, program.Usagef("the base URL of at least one node is required")
 	}
 	targets := make([]host, len(urls))
 	for i, url := range urls {

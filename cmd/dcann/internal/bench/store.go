@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry/state"
 )
 
@@ -32,7 +33,7 @@ func (r *storeReport) text(w io.Writer) {
 	fmt.Fprintf(w, "%d entries in %d bytes, %.0f each\nopened in %.1f ms, snapshot in %.1f ms\n", r.Entries, r.Bytes, r.BytesPerEntry, r.OpenMillis, r.SnapshotMillis)
 }
 
-func newStoreCommand(a *cli.Session) *cobra.Command {
+func newStoreCommand(a *program.Session) *cobra.Command {
 	var data string
 	var compact bool
 	c := &cobra.Command{
@@ -72,7 +73,7 @@ func stateUnder(data string) string {
 func measureStore(ctx context.Context, dir string, compact bool) (r *storeReport, err error) {
 	r = new(storeReport)
 	if _, err := os.Stat(dir); err != nil {
-		return nil, cli.Usage(fmt.Errorf("--data: %w", err))
+		return nil, program.Usage(fmt.Errorf("--data: %w", err))
 	}
 	if r.BytesUncompacted, err = bytesUnder(dir); err != nil {
 		return nil, err

@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/jws"
@@ -82,7 +83,7 @@ type visibility struct {
 	mu         sync.Mutex // guards Reads, ReadsRefused and FirstRefusal of report
 }
 
-func newVisibleCommand(a *cli.Session) *cobra.Command {
+func newVisibleCommand(a *program.Session) *cobra.Command {
 	var v visibility
 	var nodes []string
 	var ids, key string
@@ -97,7 +98,7 @@ provider accepted, until it shows the endpoint no more, or again.`,
 		Args:    cli.Exactly(),
 		RunE: func(c *cobra.Command, _ []string) (err error) {
 			if count < 1 || v.patience <= 0 {
-				return cli.Usagef("--count must be at least 1, and --patience above 0")
+				return program.Usagef("--count must be at least 1, and --patience above 0")
 			}
 
 			if v.nodes, err = newTargets(a, nodes); err != nil {
@@ -133,7 +134,7 @@ provider accepted, until it shows the endpoint no more, or again.`,
 }
 
 // find looks up the provider and the head of its history.
-func (v *visibility) find(ctx context.Context, a *cli.Session, key string) error {
+func (v *visibility) find(ctx context.Context, a *program.Session, key string) error {
 	target, err := parseHost(a, a.Registry)
 	if err != nil {
 		return err

@@ -14,11 +14,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry/durable"
 	"github.com/dcann/dcann/registry/wire"
 )
 
-func newWriteCommand(a *cli.Session) *cobra.Command {
+func newWriteCommand(a *program.Session) *cobra.Command {
 	var f loadFlags
 	var p peopleFlags
 	var presign int
@@ -119,7 +120,7 @@ func (q *writeQueue) keepSample(c *cobra.Command, target host, path string) erro
 		return err
 	}
 	if status != 201 {
-		return cli.Usagef("the node answered %s: expected 201", problemOf(status, conn.body))
+		return program.Usagef("the node answered %s: expected 201", problemOf(status, conn.body))
 	}
 	if !jsontext.Value(conn.body).IsValid() {
 		return fmt.Errorf("the response is not complete JSON, so %s was not written: try again", path)
@@ -145,9 +146,9 @@ func (f *loadFlags) add(c *cobra.Command) {
 	c.Flags().Float64Var(&f.rate, "rate", 0, "requests a second over all connections; 0: as fast as answers come")
 }
 
-func (f *loadFlags) target(a *cli.Session) (host, error) {
+func (f *loadFlags) target(a *program.Session) (host, error) {
 	if f.conns < 1 || f.duration <= 0 || f.rate < 0 {
-		return host{}, cli.Usagef("a flag is out of range: --conns must be at least 1, --duration must be above 0, " +
+		return host{}, program.Usagef("a flag is out of range: --conns must be at least 1, --duration must be above 0, " +
 			"and --rate must not be negative")
 	}
 	return parseHost(a, a.Registry)

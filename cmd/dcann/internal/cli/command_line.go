@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -33,7 +34,7 @@ var neverEmpty = regexp.MustCompile(`^(.*key|kid|rotation|accreditation|undo|ret
 // checkEmpty refuses an empty value for the flags of neverEmpty. Such a value usually comes from a shell
 // variable that is not set. If it counted as "not given", recover would leave a stolen key in place. dcann
 // serve accepts empty values, because they overrule the configuration file.
-func checkEmpty(s *Session, c *cobra.Command) (err error) {
+func checkEmpty(s *program.Session, c *cobra.Command) (err error) {
 	if c.Name() == "serve" {
 		return nil
 	}
@@ -44,7 +45,7 @@ func checkEmpty(s *Session, c *cobra.Command) (err error) {
 	typed.AddFlagSet(c.Flags())
 	_ = typed.ParseAll(s.Args, func(f *pflag.Flag, value string) error {
 		if value == "" && neverEmpty.MatchString(f.Name) {
-			err = Usagef("--%s is empty: check for an unset shell variable", f.Name)
+			err = program.Usagef("--%s is empty: check for an unset shell variable", f.Name)
 		}
 		return err
 	})
@@ -52,10 +53,10 @@ func checkEmpty(s *Session, c *cobra.Command) (err error) {
 }
 
 // CheckTyped cleans the identifiers among the arguments of c, in place, and warns of a doubtful country.
-func CheckTyped(s *Session, c *cobra.Command, args []string) {
+func CheckTyped(s *program.Session, c *cobra.Command, args []string) {
 	if strings.Contains(c.Use, "DID") {
 		for i, arg := range args {
-			args[i] = CleanID(arg)
+			args[i] = program.CleanID(arg)
 		}
 	}
 	if c.Name() == "serve" { // serve checks its own

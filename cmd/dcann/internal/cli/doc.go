@@ -1,6 +1,5 @@
-// Package cli has what all commands of dcann share. A Session holds the streams, the environment and the
-// shared flags of one run, and makes clients of the registry that --registry names. The package also has the
-// exit codes, usage errors, and functions that build commands.
+// Package cli has what all commands of dcann share: the checks of arguments, the global flags, suggestions, prompts, and the
+// printing of errors. The packages below it have what only some share. None of them has a command of its own audience.
 //
-// The commands are in package main and in the packages beside this one.
+// What libraries need too is in internal/program.
 package cli

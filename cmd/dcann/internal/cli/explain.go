@@ -7,28 +7,29 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/hint"
 	"github.com/dcann/dcann/internal/plumbing/errtext"
 	"github.com/dcann/dcann/internal/plumbing/outbound"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/program/hint"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/wallet"
 )
 
 // Explain writes err to stderr. The kind of the problem comes first, because users look it up.
-func Explain(s *Session, err error) {
+func Explain(s *program.Session, err error) {
 	err = hint.Add(err)
 	kind := kindOf(err)
 	var typed *registry.Error
 	if s.Output != "json" {
 		text := err.Error()
 		if errors.As(err, &typed) { // may be the registry's text: its line ends are escaped, too
-			text = strings.ReplaceAll(text, typed.Detail, Visible(typed.Detail))
+			text = strings.ReplaceAll(text, typed.Detail, program.Visible(typed.Detail))
 			if len(typed.Endpoints) > 0 {
-				text += ": try --registry " + Visible(typed.Endpoints[0])
+				text += ": try --registry " + program.Visible(typed.Endpoints[0])
 			}
 		}
-		fmt.Fprintf(s.Stderr, "dcann: %s: %s\n", Visible(string(kind)), VisibleLines(errtext.Once(outbound.Redact(text))))
+		fmt.Fprintf(s.Stderr, "dcann: %s: %s\n", program.Visible(string(kind)), program.VisibleLines(errtext.Once(outbound.Redact(text))))
 		return
 	}
 
@@ -59,12 +60,12 @@ func Explain(s *Session, err error) {
 	}
 
 	problem.Detail = errtext.Once(outbound.Redact(problem.Detail))
-	_ = WriteJSON(s.Stderr, map[string]any{"error": problem})
+	_ = program.WriteJSON(s.Stderr, map[string]any{"error": problem})
 }
 
 // kindOf returns the word by which users look an error up: that of a registry, or the reason of a gate.
 func kindOf(err error) registry.Kind {
-	if _, usage := errors.AsType[UsageError](err); usage {
+	if _, usage := errors.AsType[program.UsageError](err); usage {
 		return "usage"
 	}
 	if kind, ok := errors.AsType[registry.Kind](err); ok {

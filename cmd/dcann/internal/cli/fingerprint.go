@@ -8,12 +8,14 @@ import (
 	"strings"
 
 	"github.com/spf13/pflag"
+
+	"github.com/dcann/dcann/internal/program"
 )
 
 // Fingerprint returns a hash of the running command, its arguments and its own flags. A key file counts by its
 // public key, so the hash changes if the file holds another key. Outboxes store the hash: it must not change between
 // releases.
-func Fingerprint(s *Session) string {
+func Fingerprint(s *program.Session) string {
 	c := s.Command
 	h := sha256.New()
 	fmt.Fprintf(h, "%s %q\n", c.CommandPath(), c.Flags().Args())
@@ -39,7 +41,7 @@ func Fingerprint(s *Session) string {
 
 // keyNamed returns value, [ID=]FILE, with the public key in place of the file's name. If FILE is a pipe or
 // holds no key, it returns value unchanged.
-func keyNamed(s *Session, value string) string {
+func keyNamed(s *program.Session, value string) string {
 	id, file, named := strings.Cut(value, "=")
 	if !named {
 		id = ""

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/plumbing/sleep"
+	"github.com/dcann/dcann/internal/program"
 )
 
 // pauseLength is how long Pause waits.
@@ -12,7 +13,7 @@ const pauseLength = 10 * time.Second
 
 // Prompt asks the user of one command for confirmation. It is not safe for concurrent use.
 type Prompt struct {
-	Session  *Session
+	Session  *program.Session
 	Yes      bool // --yes: every answer is yes
 	Scripted bool // standard input counts as no terminal, even if it is one
 }
@@ -32,7 +33,7 @@ func (p *Prompt) Confirm(ctx context.Context, lines []string, question string) (
 	case p.Yes:
 		return true, nil
 	case !p.Asks():
-		return false, Usagef("there is no terminal for a prompt. %s To answer yes, add --yes", question)
+		return false, program.Usagef("there is no terminal for a prompt. %s To answer yes, add --yes", question)
 	}
 	return p.Session.Ask(ctx, question)
 }
@@ -53,7 +54,7 @@ func (p *Prompt) Pause(ctx context.Context, consequence, alternative string) err
 
 	s.Say("going on in %v. Ctrl-C stops this; --yes skips the wait", pauseLength)
 	if !sleep.For(ctx, pauseLength) {
-		return Usagef("interrupted: nothing was changed")
+		return program.Usagef("interrupted: nothing was changed")
 	}
 	return nil
 }

@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry/shape"
 )
 
@@ -21,7 +22,7 @@ func ShapeNames() (names []string) {
 func ParseShape(typed string) (shape.Shape, error) {
 	name, err := input.OneOf(typed, ShapeNames()...)
 	if err != nil {
-		return shape.Shape{}, Usagef("shape %.40q: %v", typed, err)
+		return shape.Shape{}, program.Usagef("shape %.40q: %v", typed, err)
 	}
 	s, _ := shape.Find(name)
 	return s, nil
@@ -70,7 +71,7 @@ func (f *ShapeFlags) Read() (names, classes []string, since string, _ error) {
 	}
 
 	if f.since != "" && !dated {
-		return nil, nil, "", Usagef("--since needs --shape with a record type that has dates, such as purchase")
+		return nil, nil, "", program.Usagef("--since needs --shape with a record type that has dates, such as purchase")
 	}
 	return names, classes, string(f.since), nil
 }

@@ -8,13 +8,14 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry/wallet"
 )
 
 // PrintsCSV is the annotation of a command that takes -o csv.
 const PrintsCSV = "csv"
 
-func checkOutput(s *Session, c *cobra.Command) error {
+func checkOutput(s *program.Session, c *cobra.Command) error {
 	csv := c.Annotations[PrintsCSV] != ""
 	out := c.Flags().Lookup("out")
 	outIsCSV := out != nil && strings.EqualFold(filepath.Ext(out.Value.String()), ".csv")
@@ -27,9 +28,9 @@ func checkOutput(s *Session, c *cobra.Command) error {
 	case s.Output == "text", s.Output == "json", s.Output == "csv" && csv:
 		return nil
 	case csv:
-		return Usagef("--output %q: expected text, json or csv", s.Output)
+		return program.Usagef("--output %q: expected text, json or csv", s.Output)
 	}
-	return Usagef("--output %q: expected text or json", s.Output)
+	return program.Usagef("--output %q: expected text or json", s.Output)
 }
 
 const (
@@ -39,28 +40,28 @@ const (
 )
 
 // AddSharedFlags adds the flags that all commands have.
-func AddSharedFlags(s *Session, flags *pflag.FlagSet) {
+func AddSharedFlags(s *program.Session, flags *pflag.FlagSet) {
 	flags.StringVar(&s.Registry, "registry", defaultRegistry,
 		"base URL of the registry to talk to; of several nodes, all with commas between (DCANN_REGISTRY)")
 	flags.StringVar(&s.CA, "ca", "",
 		"PEM `file` of the authorities to verify an https registry against, instead of the system's (DCANN_CA)")
 	flags.BoolVar(&s.Insecure, "insecure", false,
 		"do not check the certificate of an https registry; for trials only (DCANN_INSECURE)")
-	flags.BoolVar(&s.ProxyAll, "proxy-all", false, ProxyAllUsage+" (DCANN_PROXY_ALL)")
-	flags.BoolVar(&s.ProxyByName, "proxy-by-name", false, ProxyByNameUsage+" (DCANN_PROXY_BY_NAME)")
+	flags.BoolVar(&s.ProxyAll, "proxy-all", false, program.ProxyAllUsage+" (DCANN_PROXY_ALL)")
+	flags.BoolVar(&s.ProxyByName, "proxy-by-name", false, program.ProxyByNameUsage+" (DCANN_PROXY_BY_NAME)")
 	flags.StringVarP(&s.Output, "output", "o", "text", "text for people, json for programs; csv where a command says so (DCANN_OUTPUT)")
 	flags.DurationVar(&s.Timeout, "timeout", DefaultTimeout, "how long one answer may take (DCANN_TIMEOUT)")
 	flags.DurationVar(&s.Retry, "retry", 0, "how long to try again when the registry or a bucket cannot answer now (DCANN_RETRY)")
 	flags.StringVar((*string)(&s.Wallet), "wallet", "", "your wallet directory (DCANN_WALLET; default: dcann/wallet in XDG_DATA_HOME or ~/.local/share)")
 	flags.StringVar(&s.OutboxDir, "outbox", "", "where what is signed is kept until it is answered (DCANN_OUTBOX; default: beside the key)")
 	flags.StringVar(&s.TrustFile, "trust", "", "`file` that says whose signatures a proof needs (DCANN_TRUST; default: trust.txt in your wallet directory)")
-	flags.StringVar(&s.PassphraseFile, "passphrase-file", "", PassphraseUsage)
+	flags.StringVar(&s.PassphraseFile, "passphrase-file", "", program.PassphraseUsage)
 	flags.DurationVar(&s.ProofWait, "proof-wait", defaultProofWait, "how long an operation waits for its proof; 0 keeps none (DCANN_PROOF_WAIT)")
-	AllowNever(flags, "0s", "retry", "proof-wait")
+	program.AllowNever(flags, "0s", "retry", "proof-wait")
 }
 
 // Begin completes the shared flags from the environment, and checks them, before command c runs.
-func Begin(s *Session, c *cobra.Command) error {
+func Begin(s *program.Session, c *cobra.Command) error {
 	s.Command = c
 	if c.Flags().Lookup("config") != nil {
 		s.Variables = ServerVariables(c.Root())
@@ -69,7 +70,7 @@ func Begin(s *Session, c *cobra.Command) error {
 		return err
 	}
 
-	for _, name := range SharedFlags() {
+	for _, name := range program.SharedFlags() {
 		if err := s.FromEnv(c.Flags().Lookup(name)); err != nil {
 			return err
 		}
@@ -82,14 +83,14 @@ func Begin(s *Session, c *cobra.Command) error {
 		return err
 	}
 	if s.Insecure && s.CA != "" {
-		return Usagef("--ca is %q, but --insecure skips certificate checks: leave one of them out, "+
+		return program.Usagef("--ca is %q, but --insecure skips certificate checks: leave one of them out, "+
 			"or unset DCANN_CA or DCANN_INSECURE", s.CA)
 	}
 	if s.ProofWait < 0 {
-		return Usagef("--proof-wait is %v: expected 0 or more", s.ProofWait)
+		return program.Usagef("--proof-wait is %v: expected 0 or more", s.ProofWait)
 	}
 	if s.Timeout < 0 || s.Retry < 0 {
-		return Usagef("--timeout is %v, --retry is %v: neither may be negative", s.Timeout, s.Retry)
+		return program.Usagef("--timeout is %v, --retry is %v: neither may be negative", s.Timeout, s.Retry)
 	}
 	return nil
 }

@@ -10,12 +10,13 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/internal/program"
 )
 
 // noCommand is the error for words whose first is no command of the group c.
 func noCommand(c *cobra.Command, words []string) error {
 	suggestion := cmp.Or(suggestConfig(c, words[0]), NearCommand(c, words))
-	return Usagef("%s has no command %q: see %[1]s --help%[3]s", c.CommandPath(), words[0], suggestion)
+	return program.Usagef("%s has no command %q: see %[1]s --help%[3]s", c.CommandPath(), words[0], suggestion)
 }
 
 // suggestConfig returns the end of a message for an argument that looks like the file of c's flag --config, or else "".
@@ -143,14 +144,14 @@ func FlagError(c *cobra.Command, err error) error {
 		if !strings.HasSuffix(cause, "?") { // a suggestion says enough
 			cause += ": see " + c.CommandPath() + " --help"
 		}
-		return Usagef("--%s %q: %s", wrong.GetFlag().Name, wrong.GetValue(), cause)
+		return program.Usagef("--%s %q: %s", wrong.GetFlag().Name, wrong.GetValue(), cause)
 	}
 
 	hint := ""
 	if unknown, ok := errors.AsType[*pflag.NotExistError](err); ok && unknown.GetSpecifiedShortnames() == "" {
 		hint = nearFlag(c, unknown.GetSpecifiedName())
 	}
-	return Usagef("%v: see %s --help%s", err, c.CommandPath(), hint)
+	return program.Usagef("%v: see %s --help%s", err, c.CommandPath(), hint)
 }
 
 // operatorFlags has our flags for those of etcdctl and consul. The first that a command has is suggested.
@@ -172,7 +173,7 @@ func nearFlag(c *cobra.Command, unknown string) string {
 		return input.Suggest([]string{"--" + ours})
 	}
 
-	near := input.Nearest(unknown, FlagNames(c.Flags()))
+	near := input.Nearest(unknown, program.FlagNames(c.Flags()))
 	for i := range near {
 		near[i] = "--" + near[i]
 	}
@@ -188,7 +189,7 @@ func WrongDashes(c *cobra.Command, args []string) error {
 		if dashes := typed[:len(typed)-len(name)]; arg == "--" {
 			break
 		} else if dashes != "" && dashes != "--" && c.Flags().Lookup(name) != nil {
-			return Usagef("%s is not a flag: did you mean --%s, with two hyphens?", typed, name)
+			return program.Usagef("%s is not a flag: did you mean --%s, with two hyphens?", typed, name)
 		}
 	}
 	return nil

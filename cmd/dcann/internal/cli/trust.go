@@ -3,18 +3,20 @@ package cli
 import (
 	"errors"
 	"io/fs"
+
+	"github.com/dcann/dcann/internal/program"
 )
 
 // ErrNoTrust says that a command has no trust file.
-var ErrNoTrust = Usagef("there is no trust file: get the one that the registry's operator publishes, and name it with --trust. " +
+var ErrNoTrust = program.Usagef("there is no trust file: get the one that the registry's operator publishes, and name it with --trust. " +
 	"For a trial, dcann trust > trust.txt fetches it from the registry, unverified")
 
 // TrustText returns the file of --trust, or else the wallet's trust file, without parsing it.
-func TrustText(s *Session) (text []byte, path string, err error) {
+func TrustText(s *program.Session) (text []byte, path string, err error) {
 	if path = s.TrustFile; path == "" && s.Wallet != "" {
 		path = s.Wallet.TrustFile()
 	}
-	if text, err = ReadTrust(path); s.TrustFile == "" && errors.Is(err, fs.ErrNotExist) {
+	if text, err = program.ReadTrust(path); s.TrustFile == "" && errors.Is(err, fs.ErrNotExist) {
 		err = ErrNoTrust
 	}
 	return text, path, err

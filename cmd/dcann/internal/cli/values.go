@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry/grant"
 )
 
@@ -21,7 +22,7 @@ func Absolute(path string) string {
 
 var LinkKinds = []string{string(grant.LinkPassport), string(grant.LinkMobile), string(grant.LinkBroadband), string(grant.LinkBank)}
 
-var ErrNoWallet = Usagef("there is no wallet directory: name one with --wallet")
+var ErrNoWallet = program.Usagef("there is no wallet directory: name one with --wallet")
 
 // Expand puts base before the terms that are not full addresses, because flags may leave it out.
 func Expand(base string, terms []string) []string {

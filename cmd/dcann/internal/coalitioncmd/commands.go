@@ -17,6 +17,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/server"
 	"github.com/dcann/dcann/cmd/dcann/internal/serving"
 	"github.com/dcann/dcann/internal/apps/coalition"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/protocols/compare"
 )
 
@@ -28,7 +29,7 @@ const (
 )
 
 // NewCommand returns dcann coalition, with the operator's commands below it.
-func NewCommand(a *cli.Session) *cobra.Command {
+func NewCommand(a *program.Session) *cobra.Command {
 	c := serving.Command(Kind, a, &cobra.Command{
 		Use:   "coalition --coalition DID --sign-key FILE --questions FILE --class CLASS --data DIR",
 		Short: "run a server that publishes statistics for peer comparison",
@@ -45,7 +46,7 @@ It needs --trust, or --zone and --zone-root, as a gate does.`,
 	return c
 }
 
-func newStatusCommand(a *cli.Session) *cobra.Command {
+func newStatusCommand(a *program.Session) *cobra.Command {
 	return serving.Operating(Kind, a, &cobra.Command{
 		Use:   "status",
 		Short: "show the members at each vault, and when the next table is due",
@@ -58,7 +59,7 @@ noise: whoever gets them can tell when one person joins. Keep them to yourself.`
 		if err := o.Call(ctx, pathStatus, &s); err != nil {
 			return err
 		}
-		return a.Show(s, func(w io.Writer) { cli.PrintTable(w, statusRows(s)) })
+		return a.Show(s, func(w io.Writer) { program.PrintTable(w, statusRows(s)) })
 	})
 }
 
@@ -91,7 +92,7 @@ func membersIn(s coalition.Status) (all int) {
 }
 
 // warnIfFew warns if a table of n members is of no use, and reports whether it has.
-func warnIfFew(a *cli.Session, n int) bool {
+func warnIfFew(a *program.Session, n int) bool {
 	if n < compare.MinGroup {
 		a.Say("WARNING: a group needs %d members to be compared, and the table has only %d in all. Once this table is published, "+
 			"no larger one can replace it in the same period.",
@@ -101,7 +102,7 @@ func warnIfFew(a *cli.Session, n int) bool {
 }
 
 // askIfFew asks before a period is spent on too few members. It polls first, since many may have joined just now.
-func askIfFew(ctx context.Context, a *cli.Session, o *server.Operator) (asked bool, _ error) {
+func askIfFew(ctx context.Context, a *program.Session, o *server.Operator) (asked bool, _ error) {
 	var s coalition.Status
 	if err := o.Call(ctx, pathPoll, &s); err != nil || !warnIfFew(a, membersIn(s)) {
 		return false, err
@@ -113,7 +114,7 @@ func askIfFew(ctx context.Context, a *cli.Session, o *server.Operator) (asked bo
 	return true, err
 }
 
-func newPublishCommand(a *cli.Session) *cobra.Command {
+func newPublishCommand(a *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "publish",
 		Short: "read all answers now, and publish the table of this period",
@@ -141,7 +142,7 @@ If a vault is away, nothing is published and the exit code is 3.`,
 		if !asked {
 			warnIfFew(a, count.Outcomes[coalition.Counted])
 		}
-		return a.Show(count, func(w io.Writer) { _ = cli.PrintLine(w, "published %s", inWords(&count)) })
+		return a.Show(count, func(w io.Writer) { _ = program.PrintLine(w, "published %s", inWords(&count)) })
 	})
 }
 

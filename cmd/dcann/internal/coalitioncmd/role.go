@@ -14,13 +14,13 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/cmd/dcann/internal/server"
 	"github.com/dcann/dcann/internal/apps/coalition"
 	"github.com/dcann/dcann/internal/plumbing/formatversion"
 	"github.com/dcann/dcann/internal/plumbing/input"
 	"github.com/dcann/dcann/internal/plumbing/service"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/protocols/compare"
 	"github.com/dcann/dcann/internal/protocols/directory"
 	"github.com/dcann/dcann/registry"
@@ -100,7 +100,7 @@ func (r *role) Check(*server.Settings) (err error) {
 }
 
 func (r *role) Load(*server.Settings) error {
-	text, err := cli.ReadJSON(r.questions, 4*compare.MaxQuestions)
+	text, err := program.ReadJSON(r.questions, 4*compare.MaxQuestions)
 	if err == nil {
 		r.config.Questions, err = parseQuestions(text)
 	}
@@ -184,7 +184,7 @@ func health(s coalition.Status) (warnings []string, notReady error) {
 	}
 	for provider, gate := range s.Gates {
 		if gate.Problem != "" {
-			warnings = append(warnings, cli.Visible(fmt.Sprintf("the vault of %s: %s", provider, gate.Problem)))
+			warnings = append(warnings, program.Visible(fmt.Sprintf("the vault of %s: %s", provider, gate.Problem)))
 		}
 	}
 	return warnings, notReady

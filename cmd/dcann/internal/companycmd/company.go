@@ -9,6 +9,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/proving"
 	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/resolver"
@@ -17,7 +18,7 @@ import (
 
 // companyOptions are the options of every command that acts for a company.
 type companyOptions struct {
-	session *cli.Session
+	session *program.Session
 	keyFile string
 	private bool
 }
@@ -42,7 +43,7 @@ type grantOptions struct {
 	grantFile string
 }
 
-func newGrantOptions(s *cli.Session) grantOptions {
+func newGrantOptions(s *program.Session) grantOptions {
 	return grantOptions{companyOptions: companyOptions{session: s}}
 }
 
@@ -81,22 +82,22 @@ func (a *companyOptions) withCompany(ctx context.Context, id registry.ID, replac
 // meanwhile, its successor is added to the file.
 func (a *grantOptions) withGrant(ctx context.Context, run func(*company.Company, *grant.Grant) error) error {
 	file := a.grantFile
-	saved, err := cli.ReadText(file, 1<<20)
+	saved, err := program.ReadText(file, 1<<20)
 	if err != nil {
 		return err
 	}
 
 	text := string(saved)
-	signed := cli.LastSigned(text)
+	signed := program.LastSigned(text)
 	if signed == "" {
-		return cli.Usagef("%s has no grant: expected the output of dcann fetch grant", file)
+		return program.Usagef("%s has no grant: expected the output of dcann fetch grant", file)
 	}
 	g, err := grant.Parse(signed)
 	switch {
 	case err != nil:
-		return cli.Usagef("the file %s contains an invalid grant (expected the output of dcann fetch grant): %v", file, err)
+		return program.Usagef("the file %s contains an invalid grant (expected the output of dcann fetch grant): %v", file, err)
 	case g.Open():
-		return cli.Usagef("%s is an open grant, for everybody: read its strands with any HTTP client, without a token", file)
+		return program.Usagef("%s is an open grant, for everybody: read its strands with any HTTP client, without a token", file)
 	}
 
 	replaced := func(_, successor *grant.Grant) {
@@ -122,7 +123,7 @@ func (a *grantOptions) withAccess(ctx context.Context, run func(*company.Access)
 	})
 }
 
-func provedCompany(ctx context.Context, s *cli.Session, id registry.ID) (grant.Party, error) {
+func provedCompany(ctx context.Context, s *program.Session, id registry.ID) (grant.Party, error) {
 	p, err := proving.New(ctx, s, id)
 	if err != nil {
 		return grant.Party{}, err

@@ -3,13 +3,13 @@ package companycmd
 import (
 	"golang.org/x/text/currency"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry/grant"
 )
 
 // warnOfCurrency warns of a promise in a currency that is probably mistyped. It refuses none, since the list ages.
-func warnOfCurrency(s *cli.Session, c *grant.Consideration) {
+func warnOfCurrency(s *program.Session, c *grant.Consideration) {
 	if c == nil || len(c.Currency) != 3 { // signing refuses other lengths
 		return
 	}

@@ -9,8 +9,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/render"
 	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/program/render"
 	"github.com/dcann/dcann/internal/protocols/attest"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
@@ -18,7 +19,7 @@ import (
 )
 
 // NewFetchCommand returns dcann fetch.
-func NewFetchCommand(s *cli.Session) *cobra.Command {
+func NewFetchCommand(s *program.Session) *cobra.Command {
 	return cli.Group("fetch", "access a holder's data under a grant",
 		`These commands find the person's vault by proved records, so they need a trust file or a root zone.
 
@@ -33,7 +34,7 @@ type fetchGrantOptions struct {
 	link, answer string
 }
 
-func newFetchGrantCommand(s *cli.Session) *cobra.Command {
+func newFetchGrantCommand(s *program.Session) *cobra.Command {
 	opts := &fetchGrantOptions{companyOptions: companyOptions{session: s}}
 	return opts.addVaultFlags(&cobra.Command{
 		Use:   "grant --key FILE LINK ANSWER",
@@ -61,7 +62,7 @@ LINK only once, and only from the session that you made it for.`,
 func runFetchGrant(ctx context.Context, opts *fetchGrantOptions) error {
 	request, err := grant.ParseLink(opts.link)
 	if err != nil {
-		return cli.Usagef("LINK: %v", err)
+		return program.Usagef("LINK: %v", err)
 	}
 	answer, err := answerIn(opts.answer)
 	if err != nil {
@@ -91,22 +92,22 @@ func runFetchGrant(ctx context.Context, opts *fetchGrantOptions) error {
 func answerIn(link string) (url.Values, error) {
 	answer, err := url.Parse(input.Link(link))
 	if err != nil || answer.RawQuery == "" {
-		return nil, cli.Usagef("argument ANSWER: expected the whole URL that the person was redirected to, in quotes")
+		return nil, program.Usagef("argument ANSWER: expected the whole URL that the person was redirected to, in quotes")
 	}
 	return answer.Query(), nil
 }
 
-func showSignIn(s *cli.Session, in *company.SignIn, asks []grant.LinkAsk) error {
+func showSignIn(s *program.Session, in *company.SignIn, asks []grant.LinkAsk) error {
 	s.Say("signed in: %s", in.Passport)
 	if in.Access != nil {
 		return showGranted(s, in.Access, asks)
 	}
 	return s.Show(struct {
 		Passport registry.ID `json:"passport"`
-	}{in.Passport}, func(w io.Writer) { _ = cli.PrintLine(w, "%s", in.Passport) })
+	}{in.Passport}, func(w io.Writer) { _ = program.PrintLine(w, "%s", in.Passport) })
 }
 
-func showGranted(s *cli.Session, access *company.Access, asks []grant.LinkAsk) error {
+func showGranted(s *program.Session, access *company.Access, asks []grant.LinkAsk) error {
 	g := access.Grant()
 	expires := time.Unix(g.Exp, 0).UTC()
 	s.Say("access granted by %s until %s", g.Iss, expires.Format(time.RFC3339))
@@ -129,5 +130,5 @@ func showGranted(s *cli.Session, access *company.Access, asks []grant.LinkAsk) e
 		Grant     string           `json:"grant"`
 		Links     []grant.Attested `json:"links,omitempty"`
 	}{g.Name, g.Iss, g.Aud, expires, g.Since, access.Locations(), g.Text(), links},
-		func(w io.Writer) { _ = cli.PrintLine(w, "%s", g.Text()) })
+		func(w io.Writer) { _ = program.PrintLine(w, "%s", g.Text()) })
 }

@@ -16,6 +16,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/plumbing/hostfs"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver/company"
@@ -28,10 +29,10 @@ func fileURL(location, name string) string { return location + (&url.URL{Path: n
 func onlyLocation(access *company.Access, instead string) (string, error) {
 	all := access.Locations()
 	if access.Grant().LinksAlone() {
-		return "", cli.Usagef("the grant covers only identity links, so it has no strand to read")
+		return "", program.Usagef("the grant covers only identity links, so it has no strand to read")
 	}
 	if len(access.Grant().Paths) > 1 {
-		return "", cli.Usagef("the grant has several strands, so %s: %s", instead, strings.Join(all, " "))
+		return "", program.Usagef("the grant has several strands, so %s: %s", instead, strings.Join(all, " "))
 	}
 	return all[0], nil
 }
@@ -41,7 +42,7 @@ type listedFile struct {
 	URL string `json:"url"`
 }
 
-func newFetchListCommand(s *cli.Session) *cobra.Command {
+func newFetchListCommand(s *program.Session) *cobra.Command {
 	opts := newGrantOptions(s)
 	return opts.addVaultFlags(&cobra.Command{
 		Use:         "ls --key FILE GRANT",
@@ -49,7 +50,7 @@ func newFetchListCommand(s *cli.Session) *cobra.Command {
 		Long:        `Prints the URL of each file; -o json adds name, size and time. A listing is an access, like a read.`,
 		Example:     `  dcann fetch ls --key sign.pem alice.grant`,
 		Args:        cli.Exactly("GRANT"),
-		Annotations: map[string]string{cli.OnlyReads: "yes"},
+		Annotations: map[string]string{program.OnlyReads: "yes"},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.grantFile = args[0]
 			return runFetchList(c.Context(), &opts)
@@ -72,7 +73,7 @@ func runFetchList(ctx context.Context, opts *grantOptions) error {
 
 		return opts.session.Show(files, func(w io.Writer) {
 			for _, f := range files {
-				_ = cli.PrintLine(w, "%s", f.URL)
+				_ = program.PrintLine(w, "%s", f.URL)
 			}
 		})
 	})
@@ -83,7 +84,7 @@ type fetchGetOptions struct {
 	file string // a name or a URL
 }
 
-func newFetchGetCommand(s *cli.Session) *cobra.Command {
+func newFetchGetCommand(s *program.Session) *cobra.Command {
 	opts := &fetchGetOptions{grantOptions: newGrantOptions(s)}
 	return opts.addVaultFlags(&cobra.Command{
 		Use:   "get --key FILE GRANT NAME|URL",
@@ -115,12 +116,12 @@ func runFetchGet(ctx context.Context, opts *fetchGetOptions) error {
 }
 
 // printFile copies a file to the output. The vault may be silent for --timeout at a time.
-func printFile(ctx context.Context, s *cli.Session, access *company.Access, address string) error {
+func printFile(ctx context.Context, s *program.Session, access *company.Access, address string) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, address, nil)
 	if err != nil {
-		return cli.Usage(err)
+		return program.Usage(err)
 	}
 
 	silence := time.AfterFunc(s.Timeout, func() { cancel(fmt.Errorf("the vault was silent for %s (--timeout)", s.Timeout)) })
@@ -167,7 +168,7 @@ type fetchAppendOptions struct {
 	file, location, mediaType, shape string
 }
 
-func newFetchAppendCommand(s *cli.Session) *cobra.Command {
+func newFetchAppendCommand(s *program.Session) *cobra.Command {
 	opts := &fetchAppendOptions{grantOptions: newGrantOptions(s)}
 	c := opts.addVaultFlags(&cobra.Command{
 		Use:   "append --key FILE GRANT FILE",
@@ -203,11 +204,11 @@ func runFetchAppend(ctx context.Context, opts *fetchAppendOptions) error {
 	if opts.file != "-" {
 		file, err := hostfs.Open(opts.file)
 		if err != nil {
-			return cli.Usage(err)
+			return program.Usage(err)
 		}
 		defer file.Close()
 		if info, err := file.Stat(); err == nil && info.IsDir() {
-			return cli.Usagef("%s is a directory: name one file", opts.file)
+			return program.Usagef("%s is a directory: name one file", opts.file)
 		} else if err == nil && info.Mode().IsRegular() {
 			u.Size = info.Size()
 		}
@@ -231,6 +232,6 @@ func runFetchAppend(ctx context.Context, opts *fetchAppendOptions) error {
 			return err
 		}
 		return opts.session.Show(receiptLine{ReceiptContent: r.ReceiptContent, Receipt: r.Text()},
-			func(w io.Writer) { _ = cli.PrintLine(w, "%s", r.File) })
+			func(w io.Writer) { _ = program.PrintLine(w, "%s", r.File) })
 	})
 }

@@ -8,7 +8,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/render"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/program/render"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/resolver/company"
 )
@@ -27,7 +28,7 @@ type fetchReceiptsOptions struct {
 	after string
 }
 
-func newFetchReceiptsCommand(s *cli.Session) *cobra.Command {
+func newFetchReceiptsCommand(s *program.Session) *cobra.Command {
 	opts := &fetchReceiptsOptions{grantOptions: newGrantOptions(s)}
 	c := opts.addVaultFlags(&cobra.Command{
 		Use:   "receipts --key FILE GRANT",
@@ -38,7 +39,7 @@ is missing, out of order, or void because its key was stolen, the list goes on, 
 code is 1. With -o json, each receipt is a line.`,
 		Example:     `  dcann fetch receipts --key sign.pem alice.grant`,
 		Args:        cli.Exactly("GRANT"),
-		Annotations: map[string]string{cli.OnlyReads: "yes"},
+		Annotations: map[string]string{program.OnlyReads: "yes"},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.grantFile = args[0]
 			return runFetchReceipts(c.Context(), opts)
@@ -65,7 +66,7 @@ func runFetchReceipts(ctx context.Context, opts *fetchReceiptsOptions) error {
 	})
 }
 
-func printReceipt(s *cli.Session, r company.Receipt) error {
+func printReceipt(s *program.Session, r company.Receipt) error {
 	line := receiptLine{ReceiptContent: r.ReceiptContent, Receipt: r.Text(), Cursor: r.Cursor, Void: r.Void}
 	if r.Fault != nil {
 		line.Fault = r.Fault.Error()
@@ -83,12 +84,12 @@ func printReceipt(s *cli.Session, r company.Receipt) error {
 	if r.Event == grant.EventRestored {
 		event += ": " + render.RestoredMeans
 	}
-	return cli.PrintLine(s.Stdout, "%s  %s  %s%s%s%s%s", time.Unix(r.Iat, 0).UTC().Format(time.RFC3339), r.Grant, event,
+	return program.PrintLine(s.Stdout, "%s  %s  %s%s%s%s%s", time.Unix(r.Iat, 0).UTC().Format(time.RFC3339), r.Grant, event,
 		render.After(" ", r.Path), render.After("/", r.File), render.After(" by ", string(r.Successor)),
 		render.After("  FAULT: ", line.Fault))
 }
 
-func newFetchGiveUpCommand(s *cli.Session) *cobra.Command {
+func newFetchGiveUpCommand(s *program.Session) *cobra.Command {
 	opts := newGrantOptions(s)
 	return opts.addVaultFlags(&cobra.Command{
 		Use:     "give-up --key FILE GRANT",

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/protocols/recordtext"
 	"github.com/dcann/dcann/registry/shape"
 	"github.com/dcann/dcann/resolver/company"
@@ -21,7 +22,7 @@ type fetchRecordsOptions struct {
 	months company.Months
 }
 
-func newFetchRecordsCommand(s *cli.Session) *cobra.Command {
+func newFetchRecordsCommand(s *program.Session) *cobra.Command {
 	opts := &fetchRecordsOptions{grantOptions: newGrantOptions(s)}
 	c := opts.addVaultFlags(&cobra.Command{
 		Use:   "records --key FILE GRANT SHAPE",
@@ -55,7 +56,7 @@ func runFetchRecords(ctx context.Context, opts *fetchRecordsOptions) error {
 		return err
 	}
 	if err := opts.months.Check(); err != nil {
-		return cli.Usagef("--from and --to: %v", err)
+		return program.Usagef("--from and --to: %v", err)
 	}
 
 	s := opts.session
@@ -110,7 +111,7 @@ const maxAppended = 64 << 20
 // appendRecords is dcann fetch append with --shape.
 func appendRecords(ctx context.Context, opts *fetchAppendOptions) error {
 	if opts.location != "" || opts.mediaType != "" {
-		return cli.Usagef("--location and --type cannot be used with --shape, " +
+		return program.Usagef("--location and --type cannot be used with --shape, " +
 			"since the shape determines the strand and the media type")
 	}
 
@@ -129,7 +130,7 @@ func appendRecords(ctx context.Context, opts *fetchAppendOptions) error {
 			if opts.session.Output == "json" {
 				err = errors.Join(err, printReceipt(opts.session, company.Receipt{Receipt: r}))
 			} else {
-				err = errors.Join(err, cli.PrintLine(opts.session.Stdout, "%s", r.File))
+				err = errors.Join(err, program.PrintLine(opts.session.Stdout, "%s", r.File))
 			}
 		}
 		return err
@@ -137,12 +138,12 @@ func appendRecords(ctx context.Context, opts *fetchAppendOptions) error {
 }
 
 // readRecords returns the lines of a file, or of standard input for "-", if each has the shape.
-func readRecords(ctx context.Context, s *cli.Session, sh shape.Shape, file string) (records [][]byte, err error) {
+func readRecords(ctx context.Context, s *program.Session, sh shape.Shape, file string) (records [][]byte, err error) {
 	var text []byte
 	if file == "-" {
 		text, err = s.ReadStdin(ctx, "standard input", maxAppended)
 	} else {
-		text, err = cli.ReadText(file, maxAppended)
+		text, err = program.ReadText(file, maxAppended)
 	}
 	if err != nil {
 		return nil, err
@@ -154,12 +155,12 @@ func readRecords(ctx context.Context, s *cli.Session, sh shape.Shape, file strin
 			continue
 		}
 		if err := sh.Check(line); err != nil {
-			return nil, cli.Usagef("%s, line %d: %v. Nothing was appended; dcann shape show %s has an example", file, i+1, err, sh.Name)
+			return nil, program.Usagef("%s, line %d: %v. Nothing was appended; dcann shape show %s has an example", file, i+1, err, sh.Name)
 		}
 		records = append(records, line)
 	}
 	if records == nil {
-		return nil, cli.Usagef("%s has no records: expected one JSON object on each line", file)
+		return nil, program.Usagef("%s has no records: expected one JSON object on each line", file)
 	}
 	return records, nil
 }

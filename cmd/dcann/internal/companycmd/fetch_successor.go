@@ -7,6 +7,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/resolver/company"
 )
@@ -16,7 +17,7 @@ type fetchSuccessorOptions struct {
 	name, provider string
 }
 
-func newFetchSuccessorCommand(s *cli.Session) *cobra.Command {
+func newFetchSuccessorCommand(s *program.Session) *cobra.Command {
 	opts := &fetchSuccessorOptions{grantOptions: newGrantOptions(s)}
 	return opts.addVaultFlags(&cobra.Command{
 		Use:   "successor --key FILE GRANT NAME PROVIDER",
@@ -38,9 +39,9 @@ if she has signed it as the successor of that grant, with the same terms.`,
 func runFetchSuccessor(ctx context.Context, opts *fetchSuccessorOptions) error {
 	name, err := grant.ParseName(input.Token(opts.name))
 	if err != nil {
-		return cli.Usagef("NAME: %v", err)
+		return program.Usagef("NAME: %v", err)
 	}
-	provider, err := cli.ParseID(opts.provider)
+	provider, err := program.ParseID(opts.provider)
 	if err != nil {
 		return err
 	}

@@ -9,13 +9,14 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/render"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/program/render"
 	"github.com/dcann/dcann/internal/protocols/offers"
 	"github.com/dcann/dcann/registry/grant"
 )
 
 // NewOfferCommand returns dcann offer, with the commands of a company.
-func NewOfferCommand(s *cli.Session) *cobra.Command {
+func NewOfferCommand(s *program.Session) *cobra.Command {
 	return cli.Group("offer", "publish offers as a company, or find and accept them as a holder",
 		`An offer asks anybody for data, and says what she gets. A company keeps its offers in a file,
 and serves that at https://DOMAIN`+grant.PathOffers+`. The hosts of wallets collect these files.
@@ -35,17 +36,17 @@ func addValidFlag(c *cobra.Command, valid *time.Duration) {
 
 func checkOfferLife(valid time.Duration) error {
 	if valid < time.Second || valid > grant.MaxOfferLife {
-		return cli.Usagef("--valid %s: expected 1s to 30d; dcann offer renew extends an offer", valid)
+		return program.Usagef("--valid %s: expected 1s to 30d; dcann offer renew extends an offer", valid)
 	}
 	return nil
 }
 
 type offerListOptions struct {
-	session *cli.Session
+	session *program.Session
 	file    string
 }
 
-func newOfferListCommand(s *cli.Session) *cobra.Command {
+func newOfferListCommand(s *program.Session) *cobra.Command {
 	opts := &offerListOptions{session: s}
 	c := &cobra.Command{
 		Use:         "list",
@@ -53,7 +54,7 @@ func newOfferListCommand(s *cli.Session) *cobra.Command {
 		Long:        "Lists the offers in the file, without a network. dcann offer check says which of them wallets take.",
 		Example:     "  dcann offer list --file /srv/www" + grant.PathOffers,
 		Args:        cli.Exactly(),
-		Annotations: map[string]string{cli.OnlyReads: "yes"},
+		Annotations: map[string]string{program.OnlyReads: "yes"},
 	}
 	addFileFlag(c, &opts.file)
 	c.RunE = func(*cobra.Command, []string) error { return runOfferList(opts) }
@@ -63,18 +64,18 @@ func newOfferListCommand(s *cli.Session) *cobra.Command {
 func runOfferList(opts *offerListOptions) error {
 	f, err := offers.ReadFile(opts.file)
 	if err != nil {
-		return cli.Usage(err)
+		return program.Usage(err)
 	}
 	return showOfferFile(opts.session, f)
 }
 
 type offerWithdrawOptions struct {
-	session *cli.Session
+	session *program.Session
 	file    string
 	ids     []string
 }
 
-func newOfferWithdrawCommand(s *cli.Session) *cobra.Command {
+func newOfferWithdrawCommand(s *program.Session) *cobra.Command {
 	opts := &offerWithdrawOptions{session: s}
 	c := &cobra.Command{
 		Use:   "withdraw ID…",
@@ -98,13 +99,13 @@ func runOfferWithdraw(opts *offerWithdrawOptions) error {
 }
 
 // editOffers edits a file of offers, and lists the result.
-func editOffers(s *cli.Session, path string, edit func(*offers.File) error) error {
+func editOffers(s *program.Session, path string, edit func(*offers.File) error) error {
 	f, err := offers.EditFile(path, edit)
 	switch _, unusable := errors.AsType[offers.FileError](err); {
 	case errors.Is(err, offers.ErrFull):
-		return cli.Usagef("%w: remove an offer first, with dcann offer withdraw", err)
+		return program.Usagef("%w: remove an offer first, with dcann offer withdraw", err)
 	case unusable:
-		return cli.Usagef("--file: %w", err)
+		return program.Usagef("--file: %w", err)
 	case err != nil:
 		return err
 	}
@@ -112,9 +113,9 @@ func editOffers(s *cli.Session, path string, edit func(*offers.File) error) erro
 }
 
 // editExistingOffers is editOffers, but creates no file.
-func editExistingOffers(s *cli.Session, path string, edit func(*offers.File) error) error {
+func editExistingOffers(s *program.Session, path string, edit func(*offers.File) error) error {
 	if _, err := os.Stat(path); err != nil {
-		return cli.Usagef("--file: %v", err)
+		return program.Usagef("--file: %v", err)
 	}
 	return editOffers(s, path, edit)
 }
@@ -131,14 +132,14 @@ type shownOffer struct {
 	Expires time.Time `json:"expires,omitzero"`
 }
 
-func showOfferFile(s *cli.Session, f *offers.File) error {
+func showOfferFile(s *program.Session, f *offers.File) error {
 	if f.Lines() == nil {
 		s.Say("%s has no offers", f.Path)
 	}
 	return showOfferLines(s, f.Lines())
 }
 
-func showOfferLines(session *cli.Session, lines []grant.OfferLine) error {
+func showOfferLines(session *program.Session, lines []grant.OfferLine) error {
 	var list []shownOffer
 	for _, l := range lines {
 		s := shownOffer{Line: l.Number, Status: "live"}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/protocols/offers"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/names"
@@ -24,7 +25,7 @@ type offerAddOptions struct {
 	valid         time.Duration
 }
 
-func newOfferAddCommand(s *cli.Session) *cobra.Command {
+func newOfferAddCommand(s *program.Session) *cobra.Command {
 	opts := &offerAddOptions{companyOptions: companyOptions{session: s}}
 	c := &cobra.Command{
 		Use:   "add --key FILE --id ID --title TEXT --tag TAG --purpose PURPOSE --class CLASS --life DAYS … DID",
@@ -60,12 +61,12 @@ the languages of your customers.`,
 func runOfferAdd(ctx context.Context, opts *offerAddOptions) error {
 	s := opts.session
 	l := opts.listing
-	id, err := cli.ParseID(opts.company)
+	id, err := program.ParseID(opts.company)
 	if err != nil {
 		return err
 	}
 	if !opts.flags.Changed("class") && !opts.flags.Changed("shape") {
-		return cli.Usagef("an offer needs --class or --shape: see --help")
+		return program.Usagef("an offer needs --class or --shape: see --help")
 	}
 	if l.Ask, err = opts.ask(); err != nil {
 		return err
@@ -78,7 +79,7 @@ func runOfferAdd(ctx context.Context, opts *offerAddOptions) error {
 	return opts.withCompany(ctx, id, nil, func(shop *company.Company) error {
 		o, err := shop.Offer(ctx, tidyListing(l), opts.valid)
 		if err != nil {
-			return cli.ConfigError(err)
+			return program.ConfigError(err)
 		}
 		return editOffers(s, opts.file, func(f *offers.File) error { return f.Put(o, s.Now()) })
 	})

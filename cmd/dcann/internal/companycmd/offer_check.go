@@ -7,18 +7,19 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/protocols/offers"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 )
 
 type offerCheckOptions struct {
-	session       *cli.Session
+	session       *program.Session
 	company, file string
 	private       bool
 }
 
-func newOfferCheckCommand(s *cli.Session) *cobra.Command {
+func newOfferCheckCommand(s *program.Session) *cobra.Command {
 	opts := &offerCheckOptions{session: s}
 	c := &cobra.Command{
 		Use:   "check DID",
@@ -28,7 +29,7 @@ and judges each line. If a wallet would leave one out, it says why, and the exit
 With --file, it judges that file instead.`,
 		Example:     "  dcann offer check did:dcann:xz:b…",
 		Args:        cli.Exactly("DID"),
-		Annotations: map[string]string{cli.OnlyReads: "yes"},
+		Annotations: map[string]string{program.OnlyReads: "yes"},
 	}
 
 	c.Flags().StringVar(&opts.file, "file", "", "`file` to judge, in place of what the domain serves")
@@ -44,7 +45,7 @@ With --file, it judges that file instead.`,
 
 func runOfferCheck(ctx context.Context, opts *offerCheckOptions) error {
 	s := opts.session
-	id, err := cli.ParseID(opts.company)
+	id, err := program.ParseID(opts.company)
 	if err != nil {
 		return err
 	}
@@ -67,13 +68,13 @@ func runOfferCheck(ctx context.Context, opts *offerCheckOptions) error {
 }
 
 // servedOffers returns a company's proved record and its offers. It reads them from path, or else from its domain.
-func servedOffers(ctx context.Context, s *cli.Session, id registry.ID, path string, private bool) (grant.Party, []byte, error) {
+func servedOffers(ctx context.Context, s *program.Session, id registry.ID, path string, private bool) (grant.Party, []byte, error) {
 	party, err := provedCompany(ctx, s, id)
 	if err != nil {
 		return party, nil, err
 	}
 	if path != "" {
-		file, err := cli.ReadAtMost(path, grant.MaxOfferFile) // byte for byte, as a host gets it
+		file, err := program.ReadAtMost(path, grant.MaxOfferFile) // byte for byte, as a host gets it
 		return party, file, err
 	}
 

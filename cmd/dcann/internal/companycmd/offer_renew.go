@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/protocols/offers"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/resolver/company"
@@ -22,7 +23,7 @@ type offerRenewOptions struct {
 	valid time.Duration
 }
 
-func newOfferRenewCommand(s *cli.Session) *cobra.Command {
+func newOfferRenewCommand(s *program.Session) *cobra.Command {
 	opts := &offerRenewOptions{companyOptions: companyOptions{session: s}}
 	c := &cobra.Command{
 		Use:   "renew --key FILE [ID…]",

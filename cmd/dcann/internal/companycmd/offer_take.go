@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/protocols/offers"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/resolver/company"
@@ -16,7 +17,7 @@ type offerTakeOptions struct {
 	file, answer string
 }
 
-func newOfferTakeCommand(s *cli.Session) *cobra.Command {
+func newOfferTakeCommand(s *program.Session) *cobra.Command {
 	opts := &offerTakeOptions{companyOptions: companyOptions{session: s}}
 	c := &cobra.Command{
 		Use:   "take --key FILE ANSWER",
@@ -42,7 +43,7 @@ func runOfferTake(ctx context.Context, opts *offerTakeOptions) error {
 	s := opts.session
 	f, err := offers.ReadFile(opts.file)
 	if err != nil {
-		return cli.Usage(err)
+		return program.Usage(err)
 	}
 	all := f.Offers()
 	if all == nil {

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/resolver/company"
 )
@@ -22,7 +23,7 @@ type requestOptions struct {
 }
 
 // NewRequestCommand returns dcann request.
-func NewRequestCommand(s *cli.Session) *cobra.Command {
+func NewRequestCommand(s *program.Session) *cobra.Command {
 	opts := &requestOptions{companyOptions: companyOptions{session: s}}
 	c := &cobra.Command{
 		Use:   "request --key FILE --purpose PURPOSE --class CLASS --life DAYS --redirect-uri URL … DID",
@@ -83,7 +84,7 @@ covers the request. For a sign-in alone, leave out all flags of a permission.`,
 
 func runRequest(ctx context.Context, opts *requestOptions) error {
 	s := opts.session
-	id, err := cli.ParseID(opts.company)
+	id, err := program.ParseID(opts.company)
 	if err != nil {
 		return err
 	}
@@ -92,20 +93,20 @@ func runRequest(ctx context.Context, opts *requestOptions) error {
 		return err
 	}
 	if u := opts.walletURL; u != "" && !strings.HasPrefix(u, "https://") && !strings.HasPrefix(u, "http://") {
-		return cli.Usagef("--wallet-url %q: expected https://host/…", u)
+		return program.Usagef("--wallet-url %q: expected https://host/…", u)
 	}
 	warnOfCurrency(s, ask.Consideration)
 
 	return opts.withCompany(ctx, id, nil, func(shop *company.Company) error {
 		request, err := shop.Request(ctx, ask, opts.valid)
 		if err != nil {
-			return cli.ConfigError(err)
+			return program.ConfigError(err)
 		}
 		return showRequest(s, request, opts.walletURL)
 	})
 }
 
-func showRequest(s *cli.Session, r *grant.Request, walletURL string) error {
+func showRequest(s *program.Session, r *grant.Request, walletURL string) error {
 	link := r.Text()
 	if walletURL != "" {
 		link = r.Link(walletURL)
@@ -115,5 +116,5 @@ func showRequest(s *cli.Session, r *grant.Request, walletURL string) error {
 		State   string    `json:"state"`
 		Nonce   string    `json:"nonce"`
 		Expires time.Time `json:"expires"`
-	}{link, r.State, r.Nonce, r.Expires.UTC()}, func(w io.Writer) { _ = cli.PrintLine(w, "%s", link) })
+	}{link, r.State, r.Nonce, r.Expires.UTC()}, func(w io.Writer) { _ = program.PrintLine(w, "%s", link) })
 }

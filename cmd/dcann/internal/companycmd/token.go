@@ -9,11 +9,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/resolver/company"
 )
 
 // NewTokenCommand returns dcann token.
-func NewTokenCommand(s *cli.Session) *cobra.Command {
+func NewTokenCommand(s *program.Session) *cobra.Command {
 	opts := newGrantOptions(s)
 	return opts.addVaultFlags(&cobra.Command{
 		Use:   "token --key FILE GRANT",
@@ -41,6 +42,6 @@ func runToken(ctx context.Context, opts *grantOptions) error {
 			Expires   time.Time `json:"expires"`
 			Locations []string  `json:"locations"`
 		}{t.AccessToken, t.Expiry.UTC().Truncate(time.Second), access.Locations()},
-			func(w io.Writer) { _ = cli.PrintLine(w, "%s", t.AccessToken) })
+			func(w io.Writer) { _ = program.PrintLine(w, "%s", t.AccessToken) })
 	})
 }

@@ -6,8 +6,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -22,12 +22,12 @@ type termView struct {
 }
 
 type vocabularyOptions struct {
-	session *cli.Session
+	session *program.Session
 	words   []string
 }
 
 // NewVocabularyCommand returns dcann vocabulary.
-func NewVocabularyCommand(s *cli.Session) *cobra.Command {
+func NewVocabularyCommand(s *program.Session) *cobra.Command {
 	return &cobra.Command{
 		Use:   "vocabulary [WORD…]",
 		Short: "search the vocabulary of data classes and purposes",
@@ -76,5 +76,5 @@ func printTerms(w io.Writer, terms []termView) {
 		}
 		rows = append(rows, []string{kind, t.Name, strings.Join(broader, ", ")})
 	}
-	cli.PrintTable(w, rows)
+	program.PrintTable(w, rows)
 }

@@ -11,11 +11,12 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
-	"github.com/dcann/dcann/cmd/dcann/internal/render"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/program/render"
 )
 
 // NewCommand returns dcann config. A file that fits several kinds equally is taken for the first.
-func NewCommand(a *cli.Session, kinds ...process.Kind) *cobra.Command {
+func NewCommand(a *program.Session, kinds ...process.Kind) *cobra.Command {
 	var name string
 	var show bool
 	var flagged, names []string
@@ -41,7 +42,7 @@ file, and for no other.`,
   dcann config check --show /etc/dcann/node.yaml
   dcann config check --server gate /etc/dcann/gate.yaml`,
 		Args:        cobra.ArbitraryArgs,
-		Annotations: map[string]string{cli.OnlyReads: "yes"},
+		Annotations: map[string]string{program.OnlyReads: "yes"},
 	}
 	c.Flags().StringArrayVar(&flagged, "config", nil, "a `file` to check, as its server takes it")
 	c.Flags().StringVar(&name, "server", "", strings.Join(names, ", ")+" (default: the one that has the file's settings)")
@@ -49,7 +50,7 @@ file, and for no other.`,
 	cli.Choices(c, "server", names...)
 	c.RunE = func(c *cobra.Command, args []string) error {
 		files := append(args, flagged...)
-		if own := a.Env[cli.Variable("config")]; len(files) == 0 && own != "" {
+		if own := a.Env[program.Variable("config")]; len(files) == 0 && own != "" {
 			files = []string{own}
 		}
 		if err := cli.AtLeast("FILE")(c, files); err != nil {
@@ -59,14 +60,14 @@ file, and for no other.`,
 		if i := slices.Index(names, name); i >= 0 {
 			kinds = kinds[i : i+1]
 		} else if name != "" {
-			return cli.Usagef("--server %q: expected one of %s", name, strings.Join(names, ", "))
+			return program.Usagef("--server %q: expected one of %s", name, strings.Join(names, ", "))
 		}
 		return checkFiles(a, kinds, files, show)
 	}
 	return cli.Group("config", "validate the configuration files of servers", "", c)
 }
 
-func checkFiles(a *cli.Session, kinds []process.Kind, files []string, show bool) error {
+func checkFiles(a *program.Session, kinds []process.Kind, files []string, show bool) error {
 	var all []process.Checked
 	wrong := 0
 	for _, file := range files {
@@ -89,9 +90,9 @@ func checkFiles(a *cli.Session, kinds []process.Kind, files []string, show bool)
 			if len(c.Problems) > 0 {
 				verdict = "WRONG"
 			}
-			_ = cli.PrintLine(w, "%s: %s%s", c.File, verdict, forKind(c.Server))
+			_ = program.PrintLine(w, "%s: %s%s", c.File, verdict, forKind(c.Server))
 			for _, problem := range c.Problems {
-				fmt.Fprintln(w, " ", cli.Visible(problem))
+				fmt.Fprintln(w, " ", program.Visible(problem))
 			}
 			render.WriteTable(w, c.Settings, "  SETTING\tFROM\tVALUE", func(s process.Setting) []string {
 				return []string{"  " + s.Name, s.From, s.Value}
@@ -103,9 +104,9 @@ func checkFiles(a *cli.Session, kinds []process.Kind, files []string, show bool)
 	case err != nil || wrong == 0:
 		return err
 	case wrong == 1:
-		return cli.Usagef("1 file is invalid")
+		return program.Usagef("1 file is invalid")
 	}
-	return cli.Usagef("%d files are invalid", wrong)
+	return program.Usagef("%d files are invalid", wrong)
 }
 
 // forKind returns " for a gate" and the like, or "" for no name.

@@ -17,6 +17,7 @@ import (
 	"github.com/dcann/dcann/internal/apps/connector"
 	"github.com/dcann/dcann/internal/plumbing/lastbackup"
 	"github.com/dcann/dcann/internal/plumbing/service"
+	"github.com/dcann/dcann/internal/program"
 )
 
 const (
@@ -50,7 +51,7 @@ func serveBackupDone(last *lastbackup.Record) http.HandlerFunc {
 	return server.Answer(func(*http.Request) (struct{}, error) { return struct{}{}, last.Set(time.Now()) })
 }
 
-func newBackupCommand(a *cli.Session) *cobra.Command {
+func newBackupCommand(a *program.Session) *cobra.Command {
 	var output backups.Output
 	c := serving.Operating(Kind, a, &cobra.Command{
 		Use:   "backup --config FILE [--dir DIR | --to FILE]",
@@ -111,7 +112,7 @@ func copyBackup(w io.Writer, backup io.Reader, timeline lastbackup.Timeline) (ba
 }
 
 // ShowBackup verifies a connector's backup, and says what it holds.
-func ShowBackup(_ context.Context, a *cli.Session, backup io.Reader) error {
+func ShowBackup(_ context.Context, a *program.Session, backup io.Reader) error {
 	got, err := connector.VerifyBackup(backup)
 	if err != nil {
 		return err
@@ -119,7 +120,7 @@ func ShowBackup(_ context.Context, a *cli.Session, backup io.Reader) error {
 
 	shown := map[string]any{"kind": "connector", "company": got.Company, "created": got.Time, "rows": got.Rows,
 		"customers": got.Customers}
-	return a.Show(shown, func(w io.Writer) { _ = cli.PrintLine(w, "%s, verified", describeBackup(got)) })
+	return a.Show(shown, func(w io.Writer) { _ = program.PrintLine(w, "%s, verified", describeBackup(got)) })
 }
 
 func describeBackup(b connector.Backup) string {

@@ -7,9 +7,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/server"
 	"github.com/dcann/dcann/cmd/dcann/internal/serving"
+	"github.com/dcann/dcann/internal/program"
 )
 
 // Kind is the server.
@@ -17,7 +17,7 @@ var Kind = server.Kind{Name: "connector", Organisation: "company", HTTP: "127.0.
 	Secrets: true, Backups: true, New: func() server.Role { return server.Proved(new(role)) }}
 
 // NewCommand returns dcann connector.
-func NewCommand(a *cli.Session) *cobra.Command {
+func NewCommand(a *program.Session) *cobra.Command {
 	c := serving.Command(Kind, a, &cobra.Command{
 		Use:   "connector --config FILE",
 		Short: `give your web application "Sign in with your passport", an API and webhooks`,

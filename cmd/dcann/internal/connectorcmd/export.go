@@ -13,17 +13,18 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/apps/connector/export"
 	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 )
 
 type exportOptions struct {
-	session           *cli.Session
+	session           *program.Session
 	config            export.Config
 	secretFile, shape string
 }
 
-func newExportCommand(s *cli.Session) *cobra.Command {
+func newExportCommand(s *program.Session) *cobra.Command {
 	opts := &exportOptions{session: s}
 	c := &cobra.Command{
 		Use:   "export --secret-file FILE SHAPE OUT",
@@ -60,10 +61,10 @@ func (o *exportOptions) complete(ctx context.Context) (err error) {
 		return err
 	}
 	if err := c.Months.Check(); err != nil {
-		return cli.Usagef("--from and --to: %v", err)
+		return program.Usagef("--from and --to: %v", err)
 	}
 	if c.File == "-" {
-		return cli.Usagef("the argument OUT is - (standard output): expected a file, so that the export can be resumed")
+		return program.Usagef("the argument OUT is - (standard output): expected a file, so that the export can be resumed")
 	}
 	c.CSV = strings.EqualFold(filepath.Ext(c.File), ".csv")
 	if !c.CSV {
@@ -77,21 +78,21 @@ func (o *exportOptions) complete(ctx context.Context) (err error) {
 	u, err := url.Parse(c.API)
 	isWeb := err == nil && (u.Scheme == "http" || u.Scheme == "https")
 	if !isWeb || u.Host == "" || u.User != nil {
-		return cli.Usagef("--api: expected a URL such as http://%s", defaultAPI)
+		return program.Usagef("--api: expected a URL such as http://%s", defaultAPI)
 	}
 
 	var secret []byte
 	if o.secretFile == "-" {
 		secret, err = o.session.ReadStdin(ctx, "the secret", 4096)
 	} else {
-		secret, err = cli.ReadText(o.secretFile, 4096)
+		secret, err = program.ReadText(o.secretFile, 4096)
 	}
 	if err != nil {
 		return err
 	}
 	c.Secret = input.Trim(string(secret))
 	if c.Secret == "" || strings.ContainsAny(c.Secret, "\r\n") {
-		return cli.Usagef("--secret-file: expected the application's secret alone, on one line")
+		return program.Usagef("--secret-file: expected the application's secret alone, on one line")
 	}
 
 	c.Transport, err = o.session.Network().Transport()
@@ -113,12 +114,12 @@ func runExport(ctx context.Context, opts *exportOptions) error {
 		return grant.Errorf(vault.Unavailable, "the export was interrupted: run the same command to resume %s", file)
 	}
 	if err != nil {
-		return cli.ConfigError(err)
+		return program.ConfigError(err)
 	}
 
 	err = s.Show(result, func(w io.Writer) {
 		for _, u := range result.Unread {
-			_ = cli.PrintLine(w, "%s  %s  %s", u.Customer, u.Reason, u.Detail)
+			_ = program.PrintLine(w, "%s  %s  %s", u.Customer, u.Reason, u.Detail)
 		}
 	})
 	s.Say("customers in %s: %d; not read: %d; records added: %d; bad lines skipped: %d",

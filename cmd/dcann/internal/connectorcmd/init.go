@@ -22,10 +22,11 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/accreditation"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
-	"github.com/dcann/dcann/cmd/dcann/internal/render"
 	"github.com/dcann/dcann/cmd/dcann/internal/signing"
 	"github.com/dcann/dcann/internal/apps/connector"
 	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/program/render"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/durable"
 	"github.com/dcann/dcann/registry/grant"
@@ -42,7 +43,7 @@ const (
 )
 
 type initOptions struct {
-	session  *cli.Session
+	session  *program.Session
 	flags    *pflag.FlagSet
 	dir      string
 	name     string
@@ -50,7 +51,7 @@ type initOptions struct {
 	first    firstSettings
 }
 
-func newInitCommand(a *cli.Session) *cobra.Command {
+func newInitCommand(a *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "init --dir DIR --name NAME --url URL --redirect-uri URL",
 		Short: "generate a connector's configuration and keys, and register your company",
@@ -76,7 +77,7 @@ For a company that is registered already, give --company and --sign-key in place
 	f.StringVar(&o.rotation, "key", "", "the company's rotation key, which adds uses (default DIR/"+rotationFile+")")
 	o.first.add(f)
 	a.Zone.Add(f)
-	c.RunE = func(c *cobra.Command, _ []string) error { return cli.ConfigError(o.run(c.Context())) }
+	c.RunE = func(c *cobra.Command, _ []string) error { return program.ConfigError(o.run(c.Context())) }
 	cli.Required(c, "dir")
 	return c
 }
@@ -111,7 +112,7 @@ func (o *initOptions) run(ctx context.Context) error {
 			return err
 		}
 		if !isNew {
-			return cli.Usagef("the company is registered, but the settings do not name it yet; add this line to %s: company: %s",
+			return program.Usagef("the company is registered, but the settings do not name it yet; add this line to %s: company: %s",
 				o.path(settingsFile), id)
 		}
 		text = bytes.Replace(text, []byte(noCompany), []byte("company: "+id), 1)
@@ -156,7 +157,7 @@ func (o *initOptions) read(ctx context.Context, text []byte) (id registry.ID, no
 		err = r.settings.Check(checked)
 	}
 	if err != nil {
-		return "", none, cli.Usage(err)
+		return "", none, program.Usage(err)
 	}
 	return id, r.settings, nil
 }
@@ -200,7 +201,7 @@ func (o *initOptions) register(ctx context.Context, issuer string, uses []regist
 		r.Domain = u.Host
 	}
 	if err := names.Check(r.Name); err != nil {
-		return "", cli.Usagef("--name %q: %v", o.name, err)
+		return "", program.Usagef("--name %q: %v", o.name, err)
 	}
 	if err := signing.AddKeys(o.session, r, registry.UseSign, []string{o.path(signFile)}); err != nil {
 		return "", err
@@ -218,7 +219,7 @@ func (o *initOptions) record(ctx context.Context, id registry.ID) (wire.Record, 
 	defer c.Close()
 	r, err := c.Record(ctx, id)
 	if err == nil && (r.Organisation == nil || !slices.Contains(render.Shown(r).Roles, string(registry.RoleRecipient))) {
-		err = cli.Usagef("%s is not an organisation with the role recipient: see dcann org update --help", id)
+		err = program.Usagef("%s is not an organisation with the role recipient: see dcann org update --help", id)
 	}
 	return r, err
 }
@@ -241,7 +242,7 @@ func (o *initOptions) complete(ctx context.Context, id registry.ID, uses []regis
 	}
 
 	if _, err := os.Stat(o.rotation); err != nil {
-		return r, cli.Usagef("the scopes ask for purposes or data classes that the company's record lacks: " +
+		return r, program.Usagef("the scopes ask for purposes or data classes that the company's record lacks: " +
 			"to add them to the record, " +
 			"give the company's rotation key with --key")
 	}
@@ -268,7 +269,7 @@ func (o *initOptions) report(r wire.Record, s connector.Settings, uses []registr
 		return err
 	}
 	if host := issuer.Hostname(); issuer.Host != has.Domain && !strings.HasSuffix("."+host, "."+has.Domain) {
-		return cli.Usagef("the connector's URL %s is not on the company's domain %q: change the setting 'url' in %s",
+		return program.Usagef("the connector's URL %s is not on the company's domain %q: change the setting 'url' in %s",
 			s.URL, has.Domain, o.path(settingsFile))
 	}
 

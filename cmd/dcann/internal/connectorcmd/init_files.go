@@ -21,6 +21,7 @@ import (
 	"github.com/dcann/dcann/internal/apps/connector/login"
 	"github.com/dcann/dcann/internal/apps/connector/webhooks"
 	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry/durable"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/wallet"
@@ -64,7 +65,7 @@ func (s *firstSettings) add(to *pflag.FlagSet) {
 	f.StringArrayVar(&s.wallets, "wallet-url", nil, "`URL` of a wallet that the login page suggests; can be repeated")
 	f.StringVar(&s.Company, "company", "", "identifier of your company, if it is registered already")
 	f.StringVar(&s.SignKey, "sign-key", "", "with --company: `file` with a sign key of its record")
-	s.names = cli.FlagNames(f)
+	s.names = program.FlagNames(f)
 	to.AddFlagSet(f)
 }
 
@@ -73,10 +74,10 @@ func (o *initOptions) draft(ctx context.Context) (_ []byte, err error) {
 	s := &o.first
 	switch {
 	case s.URL == "" || len(s.RedirectURIs) == 0 || (o.name == "") == (s.Company == ""):
-		return nil, cli.Usagef("%s does not exist yet: to create it, give --url, --redirect-uri, and either --name or --company",
+		return nil, program.Usagef("%s does not exist yet: to create it, give --url, --redirect-uri, and either --name or --company",
 			o.path(settingsFile))
 	case (s.Company == "") != (s.SignKey == ""):
-		return nil, cli.Usagef("--company and --sign-key must be used together")
+		return nil, program.Usagef("--company and --sign-key must be used together")
 	}
 	if err := s.derive(); err != nil {
 		return nil, err
@@ -97,7 +98,7 @@ func (o *initOptions) draft(ctx context.Context) (_ []byte, err error) {
 	}
 
 	if err := durable.MakeDir(o.dir, 0o700); err != nil {
-		return nil, cli.Usagef("--dir: %w", err)
+		return nil, program.Usagef("--dir: %w", err)
 	}
 	for name, content := range files {
 		if err := durable.Create(o.path(name), content, 0o600); err != nil && !errors.Is(err, fs.ErrExist) {
@@ -140,18 +141,18 @@ func (s *firstSettings) derive() (err error) {
 	s.Scopes = slices.DeleteFunc(strings.Fields(strings.Join(s.Scopes, " ")), func(name string) bool { return name == "openid" })
 	for i, typed := range s.Scopes {
 		if s.Scopes[i], err = input.OneOf(typed, known...); err != nil {
-			return cli.Usagef("--scope %q: %v", typed, err)
+			return program.Usagef("--scope %q: %v", typed, err)
 		}
 	}
 	if len(s.Scopes) == 0 {
-		return cli.Usagef("at least one --scope is required, " +
+		return program.Usagef("at least one --scope is required, " +
 			"since a company is accredited only for the data uses that it declares")
 	}
 
 	for _, typed := range s.wallets {
 		u, err := url.Parse(input.Trim(typed))
 		if err != nil || u.Host == "" {
-			return cli.Usagef("--wallet-url %q: expected https://host/", typed)
+			return program.Usagef("--wallet-url %q: expected https://host/", typed)
 		}
 		s.Wallets[u.Host] = u.String()
 	}
@@ -161,7 +162,7 @@ func (s *firstSettings) derive() (err error) {
 // adopt takes the key and the epoch of a company that is registered already.
 func (o *initOptions) adopt(ctx context.Context) error {
 	s := &o.first
-	id, err := cli.ParseID(s.Company)
+	id, err := program.ParseID(s.Company)
 	if err != nil {
 		return err
 	}
@@ -190,7 +191,7 @@ func (o *initOptions) trust(files map[string][]byte) (_ map[string]any, err erro
 	}
 
 	zone, err := a.Zone.Config(a)
-	if errors.Is(err, cli.ErrNoZone) {
+	if errors.Is(err, program.ErrNoZone) {
 		settings["trust"] = "trust.txt"
 		settings["registry"] = a.Registry
 		files["trust.txt"], _, err = cli.TrustText(a)

@@ -10,6 +10,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/server"
 	"github.com/dcann/dcann/cmd/dcann/internal/serving"
 	"github.com/dcann/dcann/internal/apps/connector/login"
+	"github.com/dcann/dcann/internal/program"
 )
 
 const pathRotateKeys = "/v1/rotate-keys"
@@ -19,7 +20,7 @@ func serveRotateKeys(p *login.Provider) http.HandlerFunc {
 	return server.Answer(func(r *http.Request) (struct{}, error) { return struct{}{}, p.RotateKeys(r.Context()) })
 }
 
-func newRotateKeysCommand(a *cli.Session) *cobra.Command {
+func newRotateKeysCommand(a *program.Session) *cobra.Command {
 	return serving.Operating(Kind, a, &cobra.Command{
 		Use:   "rotate-keys",
 		Short: "replace the login keys at once, after a leak",

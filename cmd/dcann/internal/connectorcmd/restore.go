@@ -20,6 +20,7 @@ import (
 	"github.com/dcann/dcann/internal/apps/connector/login"
 	"github.com/dcann/dcann/internal/plumbing/input"
 	"github.com/dcann/dcann/internal/plumbing/service"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
@@ -35,7 +36,7 @@ type restoreOptions struct {
 	backup string       // its path or URL
 }
 
-func newRestoreCommand(a *cli.Session) *cobra.Command {
+func newRestoreCommand(a *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "restore --config FILE [--identity KEY] [SOURCE]",
 		Short: "restore a connector from a backup",
@@ -62,7 +63,7 @@ whom you have forgotten since is back too: forget her again.`,
 	return c
 }
 
-func runRestore(ctx context.Context, a *cli.Session, o *restoreOptions, args []string) error {
+func runRestore(ctx context.Context, a *program.Session, o *restoreOptions, args []string) error {
 	s := o.settings
 	if err := o.rehearsal.Check(a); err != nil {
 		return err
@@ -71,7 +72,7 @@ func runRestore(ctx context.Context, a *cli.Session, o *restoreOptions, args []s
 		return err
 	}
 	if s.Service.Data == "" && !o.rehearsal.Wanted() && !o.choice.PlanOnly {
-		return cli.Usagef("--config or --data is required to locate the connector's data")
+		return program.Usagef("--config or --data is required to locate the connector's data")
 	}
 
 	o.input.Settings = s.Backups
@@ -96,7 +97,7 @@ func runRestore(ctx context.Context, a *cli.Session, o *restoreOptions, args []s
 
 	done, err := restore(ctx, s, backup)
 	if err != nil {
-		return cli.ConfigError(backup.Cause(err))
+		return program.ConfigError(backup.Cause(err))
 	}
 
 	a.Say("the restore brought back any customers that you removed after the backup was made: remove them again")
@@ -105,7 +106,7 @@ func runRestore(ctx context.Context, a *cli.Session, o *restoreOptions, args []s
 }
 
 // choose finds the backup, and prints the plan unless the operator has named a file.
-func (o *restoreOptions) choose(ctx context.Context, a *cli.Session) error {
+func (o *restoreOptions) choose(ctx context.Context, a *program.Session) error {
 	if o.choice.File != "" {
 		o.backup = o.choice.File
 		return o.choice.CheckNamedFile()
@@ -207,7 +208,7 @@ func rehearse(ctx context.Context, dir string, backup *backups.Reader) (none bac
 
 	restored, err := connector.Restore(ctx, backup, rows)
 	if err != nil {
-		return none, cli.ConfigError(backup.Cause(err))
+		return none, program.ConfigError(backup.Cause(err))
 	}
 	counts, err := customers.Verify(ctx, rows)
 	if err == nil {

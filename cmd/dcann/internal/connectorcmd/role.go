@@ -10,7 +10,6 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/cmd/dcann/internal/server"
 	"github.com/dcann/dcann/internal/apps/connector"
@@ -18,6 +17,7 @@ import (
 	"github.com/dcann/dcann/internal/plumbing/caching"
 	"github.com/dcann/dcann/internal/plumbing/limit"
 	"github.com/dcann/dcann/internal/plumbing/service"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/resolver/gate/storage"
 	"github.com/dcann/dcann/resolver/gate/storage/boltdb"
@@ -125,14 +125,14 @@ func openRows(ctx context.Context, store, data string) (storage.Rows, error) {
 	}
 
 	if _, err := os.Stat(path); err == nil { // all its customers would seem to be gone
-		return nil, cli.Usagef("--store is set, but the local database %s exists. To migrate its customers, "+
+		return nil, program.Usagef("--store is set, but the local database %s exists. To migrate its customers, "+
 			"run the connector without --store, make a backup, move the database file away, and restore with --store. "+
 			"To start with no customers, just move the file away", path)
 	}
 
 	rows, err := postgres.Open(ctx, store)
 	if _, malformed := errors.AsType[storage.SettingError](err); malformed {
-		return nil, cli.Usagef("--store: %v", err)
+		return nil, program.Usagef("--store: %v", err)
 	} else if err != nil { // the server may only be late, so a service manager tries again
 		return nil, registry.Errorf(registry.Unavailable, "--store: %v", err)
 	}

@@ -11,7 +11,6 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/companycmd"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/cmd/dcann/internal/server"
@@ -20,6 +19,7 @@ import (
 	"github.com/dcann/dcann/internal/apps/connector/login"
 	"github.com/dcann/dcann/internal/apps/connector/news"
 	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/internal/program"
 )
 
 const (
@@ -208,7 +208,7 @@ func addSecret(f *pflag.FlagSet, name string) func() ([]string, error) {
 			return nil, fmt.Errorf("set either %s or %[1]s-file, not both", name)
 		}
 		if *file != "" {
-			saved, err := cli.ReadText(*file, 4<<10)
+			saved, err := program.ReadText(*file, 4<<10)
 			if err != nil {
 				return nil, fmt.Errorf("%s-file: %w", name, err)
 			}

@@ -19,7 +19,7 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/node"
 )
 
@@ -37,7 +37,7 @@ type Options struct {
 }
 
 // Run starts the servers, tells a story, and serves until ctx ends.
-func Run(ctx context.Context, s *cli.Session, o Options) (err error) {
+func Run(ctx context.Context, s *program.Session, o Options) (err error) {
 	data := o.Data
 	temporary := data == ""
 	if temporary {
@@ -47,7 +47,7 @@ func Run(ctx context.Context, s *cli.Session, o Options) (err error) {
 		defer func() { err = errors.Join(err, os.RemoveAll(data)) }()
 	}
 	if data, err = filepath.Abs(data); err != nil {
-		return cli.Usage(err)
+		return program.Usage(err)
 	}
 
 	// Neither signal ends a node, so this process must stop the nodes. SIGPIPE comes when the reader of a
@@ -61,7 +61,7 @@ func Run(ctx context.Context, s *cli.Session, o Options) (err error) {
 
 // demo is one demonstration.
 type demo struct {
-	*cli.Session
+	*program.Session
 	dcann      Dcann
 	readConfig func(path string) (node.Config, error)
 	data       string // directory of the nodes and the story
@@ -75,7 +75,7 @@ type demo struct {
 // run tells one of the stories, with its first node at the address http.
 func (d *demo) run(ctx context.Context, http string) error {
 	if _, err := os.Lstat(filepath.Join(d.data, "raft")); err == nil {
-		return cli.Usagef("--data: %s holds a registry of one node, which the demo cannot use: expected a new directory, "+
+		return program.Usagef("--data: %s holds a registry of one node, which the demo cannot use: expected a new directory, "+
 			"or one from an earlier dcann demo",
 			d.data)
 	}
@@ -96,7 +96,7 @@ func (d *demo) run(ctx context.Context, http string) error {
 // childEnv returns the environment of the servers. The settings of this process are not meant for them.
 func (d *demo) childEnv() (env []string) {
 	for name, value := range d.Env {
-		if !strings.HasPrefix(name, cli.VariablePrefix) && name != "NOTIFY_SOCKET" {
+		if !strings.HasPrefix(name, program.VariablePrefix) && name != "NOTIFY_SOCKET" {
 			env = append(env, name+"="+value)
 		}
 	}

@@ -8,7 +8,7 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry/durable"
 )
 
@@ -79,12 +79,12 @@ func removeOldEnv(file string) error {
 		return os.Remove(file)
 	}
 
-	old, err := cli.ReadAtMost(file, maxAnswer)
+	old, err := program.ReadAtMost(file, maxAnswer)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
 	if err != nil || !strings.HasPrefix(string(old), envHead) {
-		return cli.Usagef("--data: the file %s was not written by dcann demo: expected a new directory, "+
+		return program.Usagef("--data: the file %s was not written by dcann demo: expected a new directory, "+
 			"or one from an earlier dcann demo", file)
 	}
 	return os.Remove(file)

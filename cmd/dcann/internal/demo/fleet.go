@@ -19,8 +19,8 @@ import (
 
 	"github.com/go-json-experiment/json"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/plumbing/sleep"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
@@ -34,7 +34,7 @@ const nodeFile = "node.yaml"
 
 // fleet is the servers that a story runs. In the long story, nodes are one cluster.
 type fleet struct {
-	*cli.Session
+	*program.Session
 	dcann Dcann
 	dir   string // as dcann cluster init writes it
 	nodes []*process
@@ -57,7 +57,7 @@ func (d *demo) openFleet(ctx context.Context, http string) (*fleet, error) {
 		return nil, err
 	}
 	if len(configs) == 0 {
-		return nil, cli.Usagef("--data: %s holds no node's data: expected a new directory, or one from an earlier dcann demo",
+		return nil, program.Usagef("--data: %s holds no node's data: expected a new directory, or one from an earlier dcann demo",
 			c.dir)
 	}
 

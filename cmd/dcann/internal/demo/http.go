@@ -14,7 +14,7 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
@@ -56,7 +56,7 @@ type story struct {
 const maxAnswer = 1 << 20
 
 // newStory begins a story in a new directory under data, where earlier stories may have theirs.
-func newStory(session *cli.Session, nodes *fleet, data string) (*story, error) {
+func newStory(session *program.Session, nodes *fleet, data string) (*story, error) {
 	s := &story{
 		out: session.Stdout, fleet: nodes, country: node.DefaultDevCountry, now: session.Now,
 		keys: map[string]jws.PrivateKey{}, http: http.Client{Timeout: 10 * time.Second},

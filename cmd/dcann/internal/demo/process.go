@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -48,7 +48,7 @@ func (n *process) command() (args []string) {
 
 // start starts the process. On Linux the process ends when this one ends, even if this one is killed.
 func (n *process) start() error {
-	program, err := os.Executable()
+	executable, err := os.Executable()
 	if err != nil {
 		return err
 	}
@@ -58,7 +58,7 @@ func (n *process) start() error {
 	}
 	defer log.Close()
 
-	cmd := exec.Command(program, n.command()...)
+	cmd := exec.Command(executable, n.command()...)
 	cmd.Args[0] = "dcann" // whatever the name of this binary
 	cmd.Env = n.env
 	cmd.Stderr = log
@@ -107,7 +107,7 @@ func (n *process) wait(ctx context.Context) error {
 			return err
 		}
 
-		var r cli.Readiness
+		var r program.Readiness
 		if err := wire.Decode(text, &r); err != nil {
 			return err
 		}
@@ -131,9 +131,9 @@ func (n *process) why() error {
 	}
 
 	switch n.cmd.ProcessState.ExitCode() {
-	case cli.ExitUsage:
-		return cli.Usage(err)
-	case cli.ExitUnavailable:
+	case program.ExitUsage:
+		return program.Usage(err)
+	case program.ExitUnavailable:
 		return registry.Errorf(registry.Unavailable, "%v", err)
 	}
 	return err

@@ -6,8 +6,8 @@ import (
 	"net/http"
 	"strings"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/apps/shop"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry/grant"
 )
 
@@ -29,11 +29,11 @@ func showPage(w http.ResponseWriter, r *http.Request, p shop.Page) {
 
 	switch {
 	case p.Status() == http.StatusServiceUnavailable:
-		fmt.Fprintf(w, "%s cannot go on now: %s\n", shop.Name, cli.Visible(p.Err.Error()))
+		fmt.Fprintf(w, "%s cannot go on now: %s\n", shop.Name, program.Visible(p.Err.Error()))
 	case p.Err != nil:
-		fmt.Fprintf(w, "%s has read nothing: %s\n%s\n", shop.Name, grant.ReasonOf(p.Err), cli.Visible(p.Err.Error()))
+		fmt.Fprintf(w, "%s has read nothing: %s\n%s\n", shop.Name, grant.ReasonOf(p.Err), program.Visible(p.Err.Error()))
 	case p.Number != "":
-		fmt.Fprintln(w, cli.Visible(fmt.Sprintf("%s knows her number and nothing else, confirmed by %s: %s",
+		fmt.Fprintln(w, program.Visible(fmt.Sprintf("%s knows her number and nothing else, confirmed by %s: %s",
 			shop.Name, p.Attestor, p.Number)))
 	case p.Accepted != nil:
 		fmt.Fprintf(w, "%s has taken the grant, and pays %s\n", shop.Name, p.Accepted.Consideration)
@@ -41,13 +41,13 @@ func showPage(w http.ResponseWriter, r *http.Request, p shop.Page) {
 		fmt.Fprintf(w, "%s\n/ask   gives you a link for dcann grant approve\n/read  reads what you have granted\n"+
 			"/ask-records  is as /ask, for one year of your purchases\n", shop.Name)
 	case len(p.Purchases) > 0 || p.Since != "":
-		fmt.Fprintln(w, cli.Visible(fmt.Sprintf("%s has read %s at %s", shop.Name, p.Summary(), p.Vault)))
+		fmt.Fprintln(w, program.Visible(fmt.Sprintf("%s has read %s at %s", shop.Name, p.Summary(), p.Vault)))
 	case len(p.Files) == 0:
 		fmt.Fprintf(w, "%s may read, and finds no file\n", shop.Name)
 	}
 
 	for _, f := range p.Files[:min(len(p.Files), shownFiles)] {
 		text := bytes.TrimSpace(f.Text[:min(len(f.Text), shownBytes)])
-		fmt.Fprintln(w, cli.Visible(fmt.Sprintf("%s has read %s at %s: %s", shop.Name, f.Name, p.Vault, text)))
+		fmt.Fprintln(w, program.Visible(fmt.Sprintf("%s has read %s at %s: %s", shop.Name, f.Name, p.Vault, text)))
 	}
 }

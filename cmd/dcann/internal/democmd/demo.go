@@ -11,11 +11,12 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/demo"
 	"github.com/dcann/dcann/cmd/dcann/internal/serve"
 	"github.com/dcann/dcann/internal/plumbing/limit"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/node"
 )
 
 // NewCommand returns dcann demo.
-func NewCommand(s *cli.Session, dcann demo.Dcann) *cobra.Command {
+func NewCommand(s *program.Session, dcann demo.Dcann) *cobra.Command {
 	o := demo.Options{Dcann: dcann, ReadConfig: serve.ReadConfig}
 	c := &cobra.Command{
 		Use:   "demo",
@@ -58,11 +59,11 @@ Nothing leaves this machine; without --data nothing stays.`,
 
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		if o.NoStory && (o.Once || o.Full) {
-			return cli.Usagef("--once and --full cannot be used with --no-story")
+			return program.Usagef("--once and --full cannot be used with --no-story")
 		}
 		o.App = strings.TrimSuffix(strings.TrimSpace(o.App), "/")
 		if !isLocalApp(o.App) {
-			return cli.Usagef("--app %q: expected an address on this machine, such as %s", o.App, demo.DefaultApp)
+			return program.Usagef("--app %q: expected an address on this machine, such as %s", o.App, demo.DefaultApp)
 		}
 
 		return demo.Run(c.Context(), s, o)

@@ -7,10 +7,11 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/demo"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/protocols/attest"
 )
 
-func newLoginCommand(s *cli.Session) *cobra.Command {
+func newLoginCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "login",
 		Short: "run a mock OpenID Connect provider, to try dcann attestor",
@@ -23,11 +24,11 @@ and secret, and checks nothing. So it answers only on this machine.`,
 	address := c.Flags().String("http", "localhost:7461", "address on loopback, host:port")
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		if !attest.OnLoopback("http://" + *address) {
-			return cli.Usagef("--http %q: expected localhost:PORT or 127.0.0.1:PORT", *address)
+			return program.Usagef("--http %q: expected localhost:PORT or 127.0.0.1:PORT", *address)
 		}
 		issuer, err := demo.ServeLogin(c.Context(), *address)
 		if err != nil {
-			return cli.Usage(err)
+			return program.Usage(err)
 		}
 		fmt.Fprintln(s.Stdout, issuer)
 		<-c.Context().Done()

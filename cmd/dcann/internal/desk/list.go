@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/accreditation"
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/apps/explorer"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/names"
 )
@@ -38,7 +38,7 @@ func handle(h func(http.ResponseWriter, *http.Request) error) http.Handler {
 			status = http.StatusServiceUnavailable
 			title = "The registry does not answer"
 		}
-		_ = show(w, status, "message", title, cli.Visible(err.Error())) // this template cannot fail
+		_ = show(w, status, "message", title, program.Visible(err.Error())) // this template cannot fail
 	})
 }
 

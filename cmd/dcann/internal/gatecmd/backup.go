@@ -14,6 +14,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/server"
 	"github.com/dcann/dcann/internal/plumbing/input"
 	"github.com/dcann/dcann/internal/plumbing/lastbackup"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
@@ -30,7 +31,7 @@ type backupOptions struct {
 	journal string // its path
 }
 
-func newBackupCommand(a *cli.Session) *cobra.Command {
+func newBackupCommand(a *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "backup --config FILE [--journal] [--dir DIR | --to FILE]",
 		Short: "back up a running gate to a directory, a bucket or a file",
@@ -73,9 +74,9 @@ and ignores --keep.`,
 		case !o.onlyJournal:
 			return o.output.Run(ctx, a, func() error { return o.runBackup(ctx) }, func() error { return o.repeatJournal(ctx) })
 		case !o.output.InDir():
-			return cli.Usagef("--journal works only with a directory or a bucket: give --dir in place of --to")
+			return program.Usagef("--journal works only with a directory or a bucket: give --dir in place of --to")
 		case c.Flags().Changed("every"):
-			return cli.Usagef("--journal runs once: with --every, give --journal-every 1m in its place")
+			return program.Usagef("--journal runs once: with --every, give --journal-every 1m in its place")
 		}
 		return o.runJournal(ctx)
 	}
@@ -143,7 +144,7 @@ func (o *operator) openBackup(ctx context.Context, withoutFiles bool, result *ba
 
 func backupResult(got gate.Restored, size int64) backups.Result {
 	result := backups.Result{
-		Summary: fmt.Sprintf("%s, %s, %s", describe(got), cli.ByteCount(size), verdict(got)),
+		Summary: fmt.Sprintf("%s, %s, %s", describe(got), program.ByteCount(size), verdict(got)),
 		Series:  seriesOf(got.Provider, got.Files),
 	}
 
@@ -167,7 +168,7 @@ func describe(r gate.Restored) string {
 // countingWriter shows how much it has written.
 type countingWriter struct {
 	w        io.Writer
-	progress *cli.Progress
+	progress *program.Progress
 	done     int64
 }
 

@@ -14,10 +14,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
-func newCheckCommand(a *cli.Session) *cobra.Command {
+func newCheckCommand(a *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "check",
 		Short: "test a gate's access to its database, bucket and upstream",
@@ -30,7 +31,7 @@ The exit code is 1 if a test has failed.`,
 		Example: `  dcann gate check --config gate.yaml
   dcann gate check --upstream https://dav.internal/vault/ --upstream-auth-file credential`,
 		Args:        cli.Exactly(),
-		Annotations: map[string]string{cli.OnlyReads: "yes"},
+		Annotations: map[string]string{program.OnlyReads: "yes"},
 	}
 	s := Kind.Share(a, c, "config", "store", "bucket", "bucket-endpoint", "bucket-region", "bucket-instance-role", "upstream",
 		"upstream-auth-file")
@@ -40,10 +41,10 @@ The exit code is 1 if a test has failed.`,
 			return err
 		}
 		if err := cmp.Or(stores.check(), stores.loadUpstream("")); err != nil {
-			return cli.Usage(err)
+			return program.Usage(err)
 		}
 		if stores.store+stores.bucket+stores.upstream == "" {
-			return cli.Usagef("there is no server to check: give --store, --bucket or --upstream, or a --config that has one")
+			return program.Usagef("there is no server to check: give --store, --bucket or --upstream, or a --config that has one")
 		}
 		r := stores.try(c.Context())
 		if err := a.Show(r, r.print); err != nil {

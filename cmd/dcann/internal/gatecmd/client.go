@@ -15,10 +15,10 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/plumbing/outbound"
 	"github.com/dcann/dcann/internal/plumbing/silence"
 	"github.com/dcann/dcann/internal/plumbing/sleep"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -27,7 +27,7 @@ const retryPause = 200 * time.Millisecond
 
 // operator calls a running gate at its operator's socket.
 type operator struct {
-	*cli.Session
+	*program.Session
 	socket string
 }
 
@@ -49,7 +49,7 @@ func (o *operator) dial(ctx context.Context, _, _ string) (net.Conn, error) {
 func (o *operator) send(ctx context.Context, path string, in call) (*answerBody, error) {
 	body, err := json.Marshal(in)
 	if err != nil {
-		return nil, cli.Usage(err)
+		return nil, program.Usage(err)
 	}
 	r, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://gate"+path, bytes.NewReader(body))
 	if err != nil {
@@ -84,7 +84,7 @@ func (o *operator) send(ctx context.Context, path string, in call) (*answerBody,
 	refusal := errors.New(strings.TrimSpace(string(text)))
 	switch answer.StatusCode {
 	case http.StatusBadRequest:
-		return nil, cli.Usage(refusal)
+		return nil, program.Usage(refusal)
 	case http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusInsufficientStorage:
 		return nil, registry.Errorf(registry.Unavailable, "%v", refusal)
 	}

@@ -14,11 +14,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/resolver/gate"
 )
 
 // atGate completes a command that calls a running gate.
-func atGate(a *cli.Session, c *cobra.Command, run func(ctx context.Context, o *operator, args []string) error) *cobra.Command {
+func atGate(a *program.Session, c *cobra.Command, run func(ctx context.Context, o *operator, args []string) error) *cobra.Command {
 	s := Kind.Share(a, c, "config", "data", "admin")
 	c.RunE = func(c *cobra.Command, args []string) error {
 		socket, err := s.Socket()
@@ -38,7 +39,7 @@ func (o *operator) change(ctx context.Context, path string, in call, format stri
 	return o.Did(in, format, args...)
 }
 
-func newPlaceCommand(a *cli.Session) *cobra.Command {
+func newPlaceCommand(a *program.Session) *cobra.Command {
 	add := atGate(a, &cobra.Command{
 		Use:   "add PASSPORT ID PATH",
 		Short: "assign an existing storage account to a passport",
@@ -52,7 +53,7 @@ earlier release starts on the store afterwards; with --store, run dcann gate upg
 		Example: "  dcann gate place add --config gate.yaml did:dcann:fr:b… purchases accounts/4711",
 		Args:    cli.Exactly("PASSPORT", "ID", "PATH"),
 	}, func(ctx context.Context, o *operator, args []string) error {
-		id, err := cli.ParseID(args[0])
+		id, err := program.ParseID(args[0])
 		if err != nil {
 			return err
 		}
@@ -87,7 +88,7 @@ the place back.`,
 	return c
 }
 
-func newPlaceListCommand(a *cli.Session) *cobra.Command {
+func newPlaceListCommand(a *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "list",
 		Short: "list places and their sizes",
@@ -97,14 +98,14 @@ A gate never deletes data because a registry says that a passport is gone. --gon
 and you decide. It asks the registries about every customer.`,
 		Example:     "  dcann gate place list --config gate.yaml --gone",
 		Args:        cli.Exactly(),
-		Annotations: map[string]string{cli.OnlyReads: "yes"},
+		Annotations: map[string]string{program.OnlyReads: "yes"},
 	}
 	passport := c.Flags().String("passport", "", "only the places of this passport")
 	gone := c.Flags().Bool("gone", false, "only the places of passports that are deactivated or erased")
 	return atGate(a, c, func(ctx context.Context, o *operator, _ []string) (err error) {
 		in := call{Gone: *gone}
 		if c.Flags().Changed("passport") {
-			if in.Passport, err = cli.ParseID(*passport); err != nil {
+			if in.Passport, err = program.ParseID(*passport); err != nil {
 				return err
 			}
 		}
@@ -130,7 +131,7 @@ func printPlaces(w io.Writer, places []gate.PlaceInfo) {
 	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "PASSPORT\tID\tPATH\tFILES\tSIZE\tCREATED")
 	for _, p := range places {
-		columns := []string{string(p.Passport), p.ID, p.Path, fmt.Sprint(p.Files), cli.ByteCount(p.Bytes),
+		columns := []string{string(p.Passport), p.ID, p.Path, fmt.Sprint(p.Files), program.ByteCount(p.Bytes),
 			p.Created.Format(time.DateOnly)}
 		if p.Deleted {
 			columns = append(columns, "deleted")
@@ -139,14 +140,14 @@ func printPlaces(w io.Writer, places []gate.PlaceInfo) {
 			columns = append(columns, "blocked")
 		}
 		if p.Folder != "" {
-			columns = append(columns, "folder "+cli.Visible(p.Folder))
+			columns = append(columns, "folder "+program.Visible(p.Folder))
 		}
 		fmt.Fprintln(table, strings.Join(columns, "\t")) // the gate allows only plain characters in the others
 	}
 	_ = table.Flush() // Show returns the error of w
 }
 
-func newBlockCommand(a *cli.Session, blocked bool) *cobra.Command {
+func newBlockCommand(a *program.Session, blocked bool) *cobra.Command {
 	c := &cobra.Command{Use: "unblock PASSPORT", Short: "unblock a customer", Args: cli.Exactly("PASSPORT")}
 	if blocked {
 		c.Use = "block PASSPORT"
@@ -157,7 +158,7 @@ can still read and delete the data, and revoke. Nothing is deleted, and dcann ga
 	c.Example = "  dcann gate " + c.Name() + " --config gate.yaml did:dcann:fr:b…"
 
 	return atGate(a, c, func(ctx context.Context, o *operator, args []string) error {
-		id, err := cli.ParseID(args[0])
+		id, err := program.ParseID(args[0])
 		if err != nil {
 			return err
 		}
@@ -165,7 +166,7 @@ can still read and delete the data, and revoke. Nothing is deleted, and dcann ga
 	})
 }
 
-func newFileCommand(a *cli.Session) *cobra.Command {
+func newFileCommand(a *program.Session) *cobra.Command {
 	remove := atGate(a, &cobra.Command{
 		Use:   "remove PATH",
 		Short: "remove a file permanently",
@@ -184,7 +185,7 @@ of the place, a slash, and the name of the file. Backups that have the file keep
 	return c
 }
 
-func newUpgradeCommand(a *cli.Session) *cobra.Command {
+func newUpgradeCommand(a *program.Session) *cobra.Command {
 	return atGate(a, &cobra.Command{
 		Use:   "upgrade",
 		Short: "upgrade a shared store's format, after all its gates are upgraded",
@@ -201,7 +202,7 @@ undone. The command can be repeated. A gate without --store does not need it.`,
 	})
 }
 
-func newRotateSecretCommand(a *cli.Session) *cobra.Command {
+func newRotateSecretCommand(a *program.Session) *cobra.Command {
 	return atGate(a, &cobra.Command{
 		Use:   "rotate-secret",
 		Short: "replace the secret of access tokens at once, after a leak",

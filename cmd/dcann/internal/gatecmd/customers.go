@@ -14,11 +14,12 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/plumbing/table"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/resolver/gate"
 )
 
-func newCustomerCommand(a *cli.Session) *cobra.Command {
+func newCustomerCommand(a *program.Session) *cobra.Command {
 	c := cli.Group("customer", "list, bill and erase customers, and set their quotas",
 		"A customer is a passport that has had a place at this gate.",
 		newCustomerListCommand(a), newCustomerShowCommand(a), newCustomerSetCommand(a), newPurgeCommand(a), newEraseCommand(a))
@@ -27,11 +28,11 @@ func newCustomerCommand(a *cli.Session) *cobra.Command {
 }
 
 // ofCustomer completes a command whose argument is a passport.
-func ofCustomer(a *cli.Session, c *cobra.Command, run func(context.Context, *operator, registry.ID) error) *cobra.Command {
+func ofCustomer(a *program.Session, c *cobra.Command, run func(context.Context, *operator, registry.ID) error) *cobra.Command {
 	c.Args = cli.Exactly("PASSPORT")
 	c.Example = cmp.Or(c.Example, "  dcann gate customer "+c.Name()+" --config gate.yaml did:dcann:fr:b…")
 	return atGate(a, c, func(ctx context.Context, o *operator, args []string) error {
-		id, err := cli.ParseID(args[0])
+		id, err := program.ParseID(args[0])
 		if err != nil {
 			return err
 		}
@@ -40,10 +41,10 @@ func ofCustomer(a *cli.Session, c *cobra.Command, run func(context.Context, *ope
 }
 
 // writeCSV writes rows, of which the first is the header. No cell becomes a spreadsheet's formula.
-func writeCSV(a *cli.Session, rows [][]string) error {
+func writeCSV(a *program.Session, rows [][]string) error {
 	out := table.NewWriter(a.Stdout, "", rows[0], nil)
 	if a.PrintsToTerminal() {
-		out.Escape = cli.Visible
+		out.Escape = program.Visible
 	} else if _, err := io.WriteString(a.Stdout, table.Mark); err != nil {
 		return err
 	}
@@ -89,7 +90,7 @@ func usageIn(c gate.Customer, month string) gate.Usage {
 	return gate.Usage{Month: month}
 }
 
-func newCustomerListCommand(a *cli.Session) *cobra.Command {
+func newCustomerListCommand(a *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "list",
 		Short: "list customers and their usage in a month",
@@ -103,7 +104,7 @@ away or closed her passport before that month. To find out, the gate looks up ea
 at most 200 a second. With --retry, the list goes on after a restart of the gate.`,
 		Example:     "  dcann gate customer list --config gate.yaml --month 2026-07 -o csv > july.csv",
 		Args:        cli.Exactly(),
-		Annotations: map[string]string{cli.PrintsCSV: "yes", cli.OnlyReads: "yes"},
+		Annotations: map[string]string{cli.PrintsCSV: "yes", program.OnlyReads: "yes"},
 	}
 	var month cli.MonthFlag
 	c.Flags().Var(&month, "month", "the month of the usage, such as 2026-07 (default: this month)")
@@ -151,7 +152,7 @@ func fetchCustomers(ctx context.Context, o *operator, month string) ([]gate.Cust
 	}
 }
 
-func showCustomers(a *cli.Session, all []gate.Customer, month string) error {
+func showCustomers(a *program.Session, all []gate.Customer, month string) error {
 	if a.Output == "csv" {
 		csv := [][]string{customerColumns}
 		for _, c := range all {
@@ -167,7 +168,7 @@ func showCustomers(a *cli.Session, all []gate.Customer, month string) error {
 			text = append(text, append([]string{string(c.Passport), c.Label, c.Plan, describeStatus(c)},
 				byteCounts(c.Bytes, c.DeletedBytes, u.Peak, u.Sent, u.Received)...))
 		}
-		cli.PrintTable(w, text)
+		program.PrintTable(w, text)
 	})
 }
 
@@ -186,17 +187,17 @@ func describeStatus(c gate.Customer) string {
 
 func byteCounts(sizes ...int64) (cells []string) {
 	for _, n := range sizes {
-		cells = append(cells, cli.ByteCount(n))
+		cells = append(cells, program.ByteCount(n))
 	}
 	return cells
 }
 
-func newCustomerShowCommand(a *cli.Session) *cobra.Command {
+func newCustomerShowCommand(a *program.Session) *cobra.Command {
 	return ofCustomer(a, &cobra.Command{
 		Use:         "show PASSPORT",
 		Short:       "show a customer's details and monthly usage",
 		Long:        "Shows a customer's label, plan and quota, her data, and her usage. -o csv gives a row for each month.",
-		Annotations: map[string]string{cli.PrintsCSV: "yes", cli.OnlyReads: "yes"},
+		Annotations: map[string]string{cli.PrintsCSV: "yes", program.OnlyReads: "yes"},
 	}, func(ctx context.Context, o *operator, id registry.ID) error {
 		var c gate.Customer
 		if err := o.call(ctx, pathCustomer, call{Passport: id}, &c); err != nil {
@@ -206,7 +207,7 @@ func newCustomerShowCommand(a *cli.Session) *cobra.Command {
 	})
 }
 
-func showCustomer(a *cli.Session, c gate.Customer) error {
+func showCustomer(a *program.Session, c gate.Customer) error {
 	csv := [][]string{customerColumns}
 	text := [][]string{{"MONTH", "PEAK", "SENT", "RECEIVED"}}
 	months := c.Months
@@ -222,21 +223,21 @@ func showCustomer(a *cli.Session, c gate.Customer) error {
 		return writeCSV(a, csv)
 	}
 	return a.Show(c, func(w io.Writer) {
-		cli.PrintNamed(w, 10, slices.DeleteFunc([][]string{{"passport", string(c.Passport)}, {"in the log", c.Alias}, {"label", c.Label},
+		program.PrintNamed(w, 10, slices.DeleteFunc([][]string{{"passport", string(c.Passport)}, {"in the log", c.Alias}, {"label", c.Label},
 			{"plan", c.Plan}, {"status", describeStatus(c)}, {"since", date(c.Since)},
 			{"quota", describeQuota(c.Profile)}, {"keeps", describeData(c)},
 		}, func(row []string) bool { return row[1] == "" }))
 		fmt.Fprintln(w)
-		cli.PrintTable(w, text)
+		program.PrintTable(w, text)
 	})
 }
 
 func describeData(c gate.Customer) string {
 	return fmt.Sprintf("places: %d, live grants: %d, files: %d with %s, deleted versions: %s", c.Places, c.Grants, c.Files,
-		cli.ByteCount(c.Bytes), cli.ByteCount(c.DeletedBytes))
+		program.ByteCount(c.Bytes), program.ByteCount(c.DeletedBytes))
 }
 
-func newCustomerSetCommand(a *cli.Session) *cobra.Command {
+func newCustomerSetCommand(a *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "set PASSPORT",
 		Short: "change a customer's label, plan or quota",
@@ -250,7 +251,7 @@ keeps deletes nothing: she can add no file until she is below it.`,
 		in := call{Passport: id, Profile: profile()}
 		changed := gate.Customer{}
 		if in.Profile == (profileChanges{}) {
-			return cli.Usagef("nothing to change: give --label, --plan, --quota or --quota-files")
+			return program.Usagef("nothing to change: give --label, --plan, --quota or --quota-files")
 		}
 		if err := o.call(ctx, pathSetCustomer, in, &changed); err != nil {
 			return err
@@ -260,7 +261,7 @@ keeps deletes nothing: she can add no file until she is below it.`,
 }
 
 // confirmFlag adds --yes, and returns a function that asks before something is destroyed.
-func confirmFlag(a *cli.Session, c *cobra.Command) func(ctx context.Context, of gate.Customer, question string) error {
+func confirmFlag(a *program.Session, c *cobra.Command) func(ctx context.Context, of gate.Customer, question string) error {
 	prompt := &cli.Prompt{Session: a}
 	c.Flags().BoolVarP(&prompt.Yes, "yes", "y", false, "do not ask: needed without a terminal")
 	return func(ctx context.Context, of gate.Customer, question string) error {
@@ -280,7 +281,7 @@ func confirmFlag(a *cli.Session, c *cobra.Command) func(ctx context.Context, of 
 	}
 }
 
-func newPurgeCommand(a *cli.Session) *cobra.Command {
+func newPurgeCommand(a *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "purge PASSPORT",
 		Short: "purge a customer's deleted and overwritten file versions now",

@@ -11,7 +11,7 @@ import (
 
 	"github.com/go-json-experiment/json"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -41,7 +41,7 @@ func breakingGate(t *testing.T, answers map[registry.ID]string) *operator {
 	})}
 	go server.Serve(listener)
 	t.Cleanup(func() { server.Close() })
-	return &operator{Session: new(cli.Session), socket: socket}
+	return &operator{Session: new(program.Session), socket: socket}
 }
 
 func TestCustomerListGoesOnAfterABreak(t *testing.T) {

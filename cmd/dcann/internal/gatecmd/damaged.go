@@ -11,10 +11,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/resolver/gate"
 )
 
-func newDamagedCommand(a *cli.Session) *cobra.Command {
+func newDamagedCommand(a *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "damaged",
 		Short: "list the files whose content is missing or has changed",
@@ -43,7 +44,7 @@ The gate checks it again within an hour. With --upstream, the gate knows of no d
 				if f.Deleted {
 					f.Name += " (a deleted version)"
 				}
-				_ = cli.PrintLine(w, "%s  %-10s  %s  %s  %s/%s", f.Since.Format(time.DateOnly), f.Why, f.Blob, f.Passport, f.Path, f.Name)
+				_ = program.PrintLine(w, "%s  %-10s  %s  %s  %s/%s", f.Since.Format(time.DateOnly), f.Why, f.Blob, f.Passport, f.Path, f.Name)
 			}
 		})
 	})

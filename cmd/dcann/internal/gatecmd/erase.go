@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/resolver/gate"
 )
@@ -21,7 +21,7 @@ type erased struct {
 	Held      string `json:"held,omitzero"`
 }
 
-func newEraseCommand(a *cli.Session) *cobra.Command {
+func newEraseCommand(a *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "erase PASSPORT",
 		Short: "erase all data of a customer permanently",

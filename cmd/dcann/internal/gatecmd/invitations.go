@@ -12,6 +12,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/resolver/gate"
 )
 
@@ -62,7 +63,7 @@ func given[V any](changed bool, v *V) *V {
 func describeQuota(t gate.Profile) string {
 	var parts []string
 	if t.QuotaBytes != 0 {
-		parts = append(parts, cli.ByteCount(t.QuotaBytes))
+		parts = append(parts, program.ByteCount(t.QuotaBytes))
 	}
 	if t.QuotaFiles != 0 {
 		parts = append(parts, fmt.Sprintf("%d files", t.QuotaFiles))
@@ -70,7 +71,7 @@ func describeQuota(t gate.Profile) string {
 	return strings.Join(parts, ", ")
 }
 
-func newInviteCommand(a *cli.Session) *cobra.Command {
+func newInviteCommand(a *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "invite",
 		Short: "create an invitation code for one new customer",
@@ -95,14 +96,14 @@ its label, plan and quota.`,
 	})
 }
 
-func newInvitationCommand(a *cli.Session) *cobra.Command {
+func newInvitationCommand(a *program.Session) *cobra.Command {
 	list := atGate(a, &cobra.Command{
 		Use:         "list",
 		Short:       "list invitations, and who has redeemed them",
 		Long:        "Lists the invitations of dcann gate invite, oldest first. The gate does not know their codes.",
 		Example:     "  dcann gate invitation list --config gate.yaml -o csv",
 		Args:        cli.Exactly(),
-		Annotations: map[string]string{cli.PrintsCSV: "yes", cli.OnlyReads: "yes"},
+		Annotations: map[string]string{cli.PrintsCSV: "yes", program.OnlyReads: "yes"},
 	}, listInvitations)
 
 	cancel := atGate(a, &cobra.Command{
@@ -145,5 +146,5 @@ func listInvitations(ctx context.Context, o *operator, _ []string) error {
 	if o.Output == "csv" {
 		return writeCSV(o.Session, csv)
 	}
-	return o.Show(all, func(w io.Writer) { cli.PrintTable(w, text) })
+	return o.Show(all, func(w io.Writer) { program.PrintTable(w, text) })
 }

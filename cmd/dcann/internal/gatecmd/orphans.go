@@ -7,12 +7,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver/gate"
 )
 
-func newOrphansCommand(a *cli.Session) *cobra.Command {
+func newOrphansCommand(a *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "orphans",
 		Short: "list the stored files that are missing from the gate's index",
@@ -28,7 +29,7 @@ release or by another program: look at its content, and return or delete it your
 	return atGate(a, c, func(ctx context.Context, o *operator, _ []string) (err error) {
 		var in call
 		if c.Flags().Changed("passport") {
-			if in.Passport, err = cli.ParseID(*passport); err != nil {
+			if in.Passport, err = program.ParseID(*passport); err != nil {
 				return err
 			}
 		}
@@ -41,7 +42,7 @@ release or by another program: look at its content, and return or delete it your
 				a.Say("the gate has found no orphaned file")
 			}
 			for _, f := range all {
-				_ = cli.PrintLine(w, "%s  %s", f.Name, map[bool]string{true: "traceable", false: "untraceable"}[f.Traceable])
+				_ = program.PrintLine(w, "%s  %s", f.Name, map[bool]string{true: "traceable", false: "untraceable"}[f.Traceable])
 			}
 		})
 	})

@@ -7,9 +7,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 )
 
-func newPromoteCommand(a *cli.Session) *cobra.Command {
+func newPromoteCommand(a *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "promote",
 		Short: "confirm that a restored gate replaces the original",

@@ -18,6 +18,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/server"
 	"github.com/dcann/dcann/internal/plumbing/service"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver/gate"
@@ -36,7 +37,7 @@ type restoreOptions struct {
 	plan restorePlan
 }
 
-func newRestoreCommand(a *cli.Session) *cobra.Command {
+func newRestoreCommand(a *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "restore --config FILE [--identity KEY] [SOURCE]",
 		Short: "restore a gate from a backup",
@@ -88,7 +89,7 @@ The command refuses a backup that is older than the gate's last write.`,
 	return c
 }
 
-func runRestore(ctx context.Context, a *cli.Session, o *restoreOptions) error {
+func runRestore(ctx context.Context, a *program.Session, o *restoreOptions) error {
 	nextSecond := a.Now().Truncate(time.Second).Add(time.Second)
 
 	defer o.plan.close()
@@ -113,7 +114,7 @@ func runRestore(ctx context.Context, a *cli.Session, o *restoreOptions) error {
 			// The default stores are all below dir, whatever the gate's settings name.
 			done, err := o.restore(ctx, backup, new(storeSettings), dir)
 			if err != nil {
-				return backups.Findings{}, cli.ConfigError(backup.Cause(err))
+				return backups.Findings{}, program.ConfigError(backup.Cause(err))
 			}
 			return o.findings(a, done), nil
 		})
@@ -125,7 +126,7 @@ func runRestore(ctx context.Context, a *cli.Session, o *restoreOptions) error {
 	}
 	done, err := o.restore(ctx, backup, stores, data)
 	if err != nil {
-		return cli.ConfigError(backup.Cause(err))
+		return program.ConfigError(backup.Cause(err))
 	}
 
 	// If the restored gate's first file had the date of the old gate's last, their timelines would seem to have run side by side.
@@ -152,11 +153,11 @@ func (o *restoreOptions) complete(c *cobra.Command, args []string) (err error) {
 
 	switch {
 	case o.migrate && o.choice.File == "":
-		return cli.Usagef("--migrate needs the backup that you made while the gate was read-only: name that file")
+		return program.Usagef("--migrate needs the backup that you made while the gate was read-only: name that file")
 	case o.rehearsal.Wanted() && o.migrate:
-		return cli.Usagef("--rehearse cannot be used with --migrate: leave out --migrate to test the backup")
+		return program.Usagef("--rehearse cannot be used with --migrate: leave out --migrate to test the backup")
 	case !o.rehearsal.Wanted() && !o.choice.PlanOnly && s.Service.Data == "":
-		return cli.Usagef("the restore needs the gate's data directory: give --config or --data")
+		return program.Usagef("the restore needs the gate's data directory: give --config or --data")
 	case s.Service.Data == "" && o.role.revocations == "":
 		return nil // a plan or a rehearsal without settings
 	}
@@ -164,7 +165,7 @@ func (o *restoreOptions) complete(c *cobra.Command, args []string) (err error) {
 	journal := o.role.revocationsPath(s)
 	_, err = os.Stat(journal)
 	if o.migrate && (err != nil || len(o.replay) > 0) {
-		return cli.Usagef("--migrate cannot be used with --replay, and needs the gate's journal at %s: "+
+		return program.Usagef("--migrate cannot be used with --replay, and needs the gate's journal at %s: "+
 			"set --revocations to the journal file of the old, read-only gate", journal)
 	}
 	if !errors.Is(err, fs.ErrNotExist) {
@@ -216,7 +217,7 @@ func (o *restoreOptions) restore(ctx context.Context, backup io.Reader, stores *
 }
 
 // warn says what a restored gate lacks, and what its operator must still do.
-func (o *restoreOptions) warn(a *cli.Session, done gate.Restored) {
+func (o *restoreOptions) warn(a *program.Session, done gate.Restored) {
 	if done.Paused > 0 {
 		a.Say("WARNING: a revocation journal is missing or may be incomplete, so %d grants are paused until their holders "+
 			"confirm them. Any deletions, removals and blocks in its lost entries are undone", done.Paused)
@@ -240,7 +241,7 @@ func (o *restoreOptions) warn(a *cli.Session, done gate.Restored) {
 }
 
 // findings describes the result of a rehearsal, and warns of what it could not check.
-func (o *restoreOptions) findings(a *cli.Session, done gate.Restored) backups.Findings {
+func (o *restoreOptions) findings(a *program.Session, done gate.Restored) backups.Findings {
 	if done.Paused > 0 || len(o.replay)+len(o.plan.Copies) == 0 {
 		a.Say("WARNING: a revocation journal is missing or may be incomplete, so a restore would pause %d grants, "+
 			"and undo later deletions", done.Paused)

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/backups"
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/resolver/gate"
 )
 
@@ -42,7 +42,7 @@ func (p *restorePlan) close() {
 
 // makePlan fills o.plan, which the caller closes. Unless only the plan is wanted, it also reads the copies of journals, so that
 // their times are certain before anything is written.
-func (o *restoreOptions) makePlan(ctx context.Context, a *cli.Session) error {
+func (o *restoreOptions) makePlan(ctx context.Context, a *program.Session) error {
 	p := &o.plan
 	for _, location := range o.replay {
 		if err := o.addJournal(ctx, a, location); err != nil {
@@ -73,7 +73,7 @@ func (o *restoreOptions) makePlan(ctx context.Context, a *cli.Session) error {
 }
 
 // chooseBackup sets the plan's outline, and adds the journals that are stored with that backup.
-func (o *restoreOptions) chooseBackup(ctx context.Context, a *cli.Session) error {
+func (o *restoreOptions) chooseBackup(ctx context.Context, a *program.Session) error {
 	if o.choice.File != "" {
 		o.plan.Backup = o.choice.File
 		return o.choice.CheckNamedFile()
@@ -93,7 +93,7 @@ func (o *restoreOptions) chooseBackup(ctx context.Context, a *cli.Session) error
 
 // bestBackup takes the newest backup, also a damaged one: an older one would lose every customer's latest files. It passes over
 // backups without files if the files were on the gate's own disk.
-func (o *restoreOptions) bestBackup(a *cli.Session, newestFirst []backups.Backup) backups.Backup {
+func (o *restoreOptions) bestBackup(a *program.Session, newestFirst []backups.Backup) backups.Backup {
 	lacksFiles := func(b backups.Backup) bool { return strings.HasSuffix(b.Series, withoutFilesSuffix) }
 	withFiles := slices.DeleteFunc(slices.Clone(newestFirst), lacksFiles)
 	best := newestFirst[0]
@@ -118,7 +118,7 @@ func (o *restoreOptions) bestBackup(a *cli.Session, newestFirst []backups.Backup
 }
 
 // addJournal adds a live journal to the plan, or the journal of a piece.
-func (o *restoreOptions) addJournal(ctx context.Context, a *cli.Session, location string) error {
+func (o *restoreOptions) addJournal(ctx context.Context, a *program.Session, location string) error {
 	p := &o.plan
 	if backups.IsPiece(location) {
 		catalog, err := backups.ReadCatalog(ctx, a, o.input.Settings, backups.Parent(location))
@@ -131,7 +131,7 @@ func (o *restoreOptions) addJournal(ctx context.Context, a *cli.Session, locatio
 
 	f, err := os.Open(location)
 	if err != nil {
-		return cli.Usage(err)
+		return program.Usage(err)
 	}
 	p.sources.Live = append(p.sources.Live, f)
 	p.Journals = append(p.Journals, location)
@@ -140,7 +140,7 @@ func (o *restoreOptions) addJournal(ctx context.Context, a *cli.Session, locatio
 
 // checkPlainCopies adds the pieces beside each plain copy that stands in for a lost journal, because they may have later entries.
 // If they have none, the copy counts as complete: scripts for 0.14.0 accept a copy by naming it.
-func (o *restoreOptions) checkPlainCopies(ctx context.Context, a *cli.Session) {
+func (o *restoreOptions) checkPlainCopies(ctx context.Context, a *program.Session) {
 	p := &o.plan
 	for _, f := range p.sources.Live {
 		id, err := backups.JournalID(f) // the replay reports a file that is no journal
@@ -231,7 +231,7 @@ func (p *restorePlan) describeCopy(c backups.JournalCopy) string {
 }
 
 // explainPause names each journal for which a restore has paused the grants, and says how to avoid the pause.
-func (o *restoreOptions) explainPause(a *cli.Session, done gate.Restored) {
+func (o *restoreOptions) explainPause(a *program.Session, done gate.Restored) {
 	var unaccepted []backups.JournalCopy
 	missing := len(done.Journals()) == 0
 	for _, j := range done.Journals() {

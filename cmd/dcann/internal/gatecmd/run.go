@@ -8,10 +8,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/cmd/dcann/internal/server"
 	"github.com/dcann/dcann/cmd/dcann/internal/serving"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/trust/followwatch"
 	"github.com/dcann/dcann/node/files"
 	"github.com/dcann/dcann/resolver/gate"
@@ -23,7 +23,7 @@ var Kind = server.Kind{Name: "gate", Title: "DCANN gate", Organisation: "provide
 	New: func() server.Role { return new(role) }}
 
 // NewCommand returns dcann gate, with the provider's commands below it.
-func NewCommand(a *cli.Session) *cobra.Command {
+func NewCommand(a *program.Session) *cobra.Command {
 	c := serving.Command(Kind, a, &cobra.Command{
 		Use:   "gate --provider DID --sign-key FILE --data DIR (--trust FILE | --zone URL --zone-root FILE)",
 		Short: "run a vault server that enforces its customers' grants",

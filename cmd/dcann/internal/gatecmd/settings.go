@@ -9,9 +9,9 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/cmd/dcann/internal/server"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/resolver/gate"
 )
@@ -52,7 +52,7 @@ func (r *role) Add(s *server.Settings) {
 	f.BoolVar(&r.readOnly, "read-only", false, "take no writes, while you move to another store: holders can still read and revoke")
 	f.DurationVar(&r.keepGrants, "keep-grants", 0,
 		"remove a grant and its receipts this long after its expiry, such as 8760h for a year (default never: keep them for good)")
-	cli.AllowNever(f, "0s", "keep-grants")
+	program.AllowNever(f, "0s", "keep-grants")
 	f.DurationVar(&r.scrubEvery, "scrub-files-every", gate.DefaultScrubEvery, "how often the gate reads and checks all files: at least 24h")
 	f.Var(&r.acceptLoss, "accept-loss",
 		"serve although the stores lack data from before this time, such as 2026-07-01T12:00:00Z; the gate's error gives the value")
@@ -95,18 +95,18 @@ func (r *role) addLimits(f *pflag.FlagSet) {
 	f.Float64Var(&l.LookupsPerSecond, "lookups-per-second", l.LookupsPerSecond,
 		"limit of one address for requests that make the gate ask a registry, or never for no limit")
 	f.Var(process.Size[uint64]{Bytes: &r.minFree}, "min-free", "free disk under --data below which uploads are refused")
-	cli.AllowNever(f, "-1", "requests-per-second", "lookups-per-second")
+	program.AllowNever(f, "-1", "requests-per-second", "lookups-per-second")
 }
 
 func (r *role) Check(s *server.Settings) error {
 	if err := gate.CheckOffer(r.price, r.terms); err != nil {
-		return cli.Usagef("%v", err)
+		return program.Usagef("%v", err)
 	}
 	if r.keepGrants != 0 && r.keepGrants < 24*time.Hour {
-		return cli.Usagef("--keep-grants is %s: expected at least 24h, or 0 to keep grants forever", r.keepGrants)
+		return program.Usagef("--keep-grants is %s: expected at least 24h, or 0 to keep grants forever", r.keepGrants)
 	}
 	if r.scrubEvery < 24*time.Hour {
-		return cli.Usagef("--scrub-files-every is %s: expected at least 24h", r.scrubEvery)
+		return program.Usagef("--scrub-files-every is %s: expected at least 24h", r.scrubEvery)
 	}
 	return cmp.Or(checkLimits(s.Flags), r.stores.check(), server.Between("outage", r.outage, proof.MaxAge, 12*time.Hour))
 }
@@ -118,9 +118,9 @@ func checkLimits(flags *pflag.FlagSet) (err error) {
 		noRate := value == "0" || value == "NaN" || value == "+Inf"
 		switch {
 		case strings.HasPrefix(f.Name, "max-") && (value == "0" || value[0] == '-'):
-			err = cli.Usagef("%s is %s: expected at least 1", f.Name, value)
+			err = program.Usagef("%s is %s: expected at least 1", f.Name, value)
 		case strings.HasSuffix(f.Name, "-per-second") && noRate:
-			err = cli.Usagef("%s is %s: expected a number above 0, or never for no limit", f.Name, value)
+			err = program.Usagef("%s is %s: expected a number above 0, or never for no limit", f.Name, value)
 		}
 	})
 	return err

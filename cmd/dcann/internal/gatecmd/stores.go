@@ -10,8 +10,8 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/resolver/gate"
 	"github.com/dcann/dcann/resolver/gate/storage"
@@ -58,11 +58,11 @@ func (s *storeSettings) add(f *pflag.FlagSet) {
 func (s *storeSettings) check() error {
 	switch {
 	case s.bucket != "" && s.upstream != "":
-		return cli.Usagef("both --bucket and --upstream are set: choose one place for the files")
+		return program.Usagef("both --bucket and --upstream are set: choose one place for the files")
 	case s.bucket == "" && s.bucketOptions != bucket.Options{}:
-		return cli.Usagef("--bucket-endpoint, --bucket-region and --bucket-instance-role need --bucket")
+		return program.Usagef("--bucket-endpoint, --bucket-region and --bucket-instance-role need --bucket")
 	case s.upstream == "" && s.upstreamAuth != "":
-		return cli.Usagef("--upstream-auth-file needs --upstream")
+		return program.Usagef("--upstream-auth-file needs --upstream")
 	}
 	return nil
 }
@@ -123,7 +123,7 @@ func (s *storeSettings) checkSwitch(ctx context.Context, data string, rows stora
 	if used, err := gate.HasPlaces(ctx, own); !used {
 		return err
 	}
-	return cli.Usagef(`--store has no places, but %s has some. To take them along, run the gate with --read-only and without `+
+	return program.Usagef(`--store has no places, but %s has some. To take them along, run the gate with --read-only and without `+
 		`--store, make a backup with "dcann gate backup", and restore that with --migrate and --store. `+
 		`To begin without them, move %s away`, path, rowsFile)
 }
@@ -134,7 +134,7 @@ func (s *storeSettings) loadUpstream(data string) (err error) {
 		return nil
 	}
 	if s.vault, err = upstream.New(s.upstream, upstream.Options{AuthorizationFile: s.upstreamAuth, Spool: data}); err != nil {
-		return cli.Usagef("--upstream: %v", err)
+		return program.Usagef("--upstream: %v", err)
 	}
 	return nil
 }
@@ -165,7 +165,7 @@ func (s *storeSettings) openFiles(ctx context.Context, data string, open *stores
 // unless the setting is malformed.
 func remoteError(flag string, err error) error {
 	if _, malformed := errors.AsType[storage.SettingError](err); malformed {
-		return cli.Usagef("%s: %v", flag, err)
+		return program.Usagef("%s: %v", flag, err)
 	}
 	return registry.Errorf(registry.Unavailable, "%s: %v", flag, err)
 }

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"io"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/resolver/gate"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
@@ -56,12 +56,12 @@ func (noBlobs) Open(context.Context, string) (io.ReadSeekCloser, error) {
 func (noBlobs) Delete(context.Context, string) error { return nil }
 
 // ShowBackup verifies a gate's backup, and says what it holds.
-func ShowBackup(ctx context.Context, a *cli.Session, backup io.Reader) error {
+func ShowBackup(ctx context.Context, a *program.Session, backup io.Reader) error {
 	got, err := verify(ctx, backup)
 	if err != nil {
 		return err
 	}
 	return a.Show(map[string]any{"kind": "gate", "provider": got.Provider, "created": got.Time, "files": got.Files,
 		"damaged": got.Damaged, "customers": got.Customers},
-		func(w io.Writer) { _ = cli.PrintLine(w, "a gate's %s, %s", describe(got), verdict(got)) })
+		func(w io.Writer) { _ = program.PrintLine(w, "a gate's %s, %s", describe(got), verdict(got)) })
 }

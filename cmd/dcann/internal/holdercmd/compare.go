@@ -14,12 +14,13 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/holder"
 	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/protocols/compare"
 	"github.com/dcann/dcann/registry"
 )
 
 // NewCompareCommand returns dcann compare.
-func NewCompareCommand(s *cli.Session) *cobra.Command {
+func NewCompareCommand(s *program.Session) *cobra.Command {
 	return cli.Group("compare", "compare your answers with those of your peers",
 		`A coalition asks a few questions with fixed ranges. Your answer stays in your vault, and the
 coalition may read it until you withdraw it. After each period it publishes counts with noise.
@@ -35,11 +36,11 @@ func fetchCoalition(ctx context.Context, p *holder.Passport, typed string) (*com
 	return p.Coalitions.Fetch(ctx, id)
 }
 
-// coalitionID is cli.ParseID, with a message for whoever types the coalition's name.
+// coalitionID is program.ParseID, with a message for whoever types the coalition's name.
 func coalitionID(typed string) (registry.ID, error) {
-	id, err := cli.ParseID(typed)
+	id, err := program.ParseID(typed)
 	if err != nil && !strings.Contains(strings.ToLower(typed), "did:") {
-		err = cli.Usagef("%.60q: expected the coalition's identifier, which begins with did:dcann: (to find it, run dcann org list)",
+		err = program.Usagef("%.60q: expected the coalition's identifier, which begins with did:dcann: (to find it, run dcann org list)",
 			typed)
 	}
 	return id, err
@@ -50,7 +51,7 @@ type compareQuestionsOptions struct {
 	coalition string
 }
 
-func newCompareQuestionsCommand(s *cli.Session) *cobra.Command {
+func newCompareQuestionsCommand(s *program.Session) *cobra.Command {
 	opts := new(compareQuestionsOptions)
 	c := &cobra.Command{
 		Use:         "questions DID",
@@ -58,7 +59,7 @@ func newCompareQuestionsCommand(s *cli.Session) *cobra.Command {
 		Long:        "Shows the name of each question, its words, and the numbers at which its ranges begin.",
 		Example:     "  dcann compare questions did:dcann:xz:b…",
 		Args:        cli.Exactly("DID"),
-		Annotations: map[string]string{cli.OnlyReads: "yes"},
+		Annotations: map[string]string{program.OnlyReads: "yes"},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.coalition = args[0]
 			return withPassport(c.Context(), opts, runCompareQuestions)
@@ -75,12 +76,12 @@ func runCompareQuestions(ctx context.Context, opts *compareQuestionsOptions, p *
 	}
 	q := c.Questions
 	return opts.session.Show(q, func(w io.Writer) {
-		_ = cli.PrintLine(w, "%s asks, for a table each %s: %s", c.Party.Record.Name, q.Every, q.Texts["en"]["title"])
+		_ = program.PrintLine(w, "%s asks, for a table each %s: %s", c.Party.Record.Name, q.Every, q.Texts["en"]["title"])
 		rows := [][]string{{"NAME", "QUESTION", "RANGES FROM"}}
 		for _, name := range q.Names() {
 			rows = append(rows, []string{name, q.Texts["en"][name], strings.Trim(fmt.Sprint(q.EdgesOf(name)), "[]")})
 		}
-		cli.PrintTable(w, rows)
+		program.PrintTable(w, rows)
 	})
 }
 
@@ -106,7 +107,7 @@ func typedRanges(q *compare.Questions, names, args []string) (compare.Group, err
 		name, typed, ok := strings.Cut(arg, "=")
 		name = strings.ToLower(input.Trim(name))
 		if _, twice := all[name]; !ok || twice || !slices.Contains(names, name) {
-			return nil, cli.Usagef("%.40q: expected NAME=NUMBER, with each name only once. The names are %s", arg,
+			return nil, program.Usagef("%.40q: expected NAME=NUMBER, with each name only once. The names are %s", arg,
 				strings.Join(names, ", "))
 		}
 
@@ -120,12 +121,12 @@ func typedRanges(q *compare.Questions, names, args []string) (compare.Group, err
 			span[i] = q.EdgesOf(name).Range(n)
 			switch {
 			case err != nil:
-				return nil, cli.Usagef("%.40q: expected a number without a unit, such as 850 or 850.50", arg)
+				return nil, program.Usagef("%.40q: expected a number without a unit, such as 850 or 850.50", arg)
 			case span[i] < 0:
-				return nil, cli.Usagef("%.40q is too low: the lowest answer that this question allows is %d",
+				return nil, program.Usagef("%.40q is too low: the lowest answer that this question allows is %d",
 					arg, q.EdgesOf(name)[0])
 			case span[i] < span[0]:
-				return nil, cli.Usagef("%.40q: expected the lower number first", arg)
+				return nil, program.Usagef("%.40q: expected the lower number first", arg)
 			}
 		}
 		all[name] = span
@@ -141,7 +142,7 @@ type compareAnswerOptions struct {
 	numbers    []string
 }
 
-func newCompareAnswerCommand(s *cli.Session) *cobra.Command {
+func newCompareAnswerCommand(s *program.Session) *cobra.Command {
 	opts := new(compareAnswerOptions)
 	c := &cobra.Command{
 		Use:   "answer DID NAME=NUMBER…",
@@ -181,7 +182,7 @@ func runCompareAnswer(ctx context.Context, opts *compareAnswerOptions, p *holder
 		span, ok := typed[name]
 		answer[name] = span[0]
 		if !ok || span[0] != span[1] {
-			return cli.Usagef("an answer is missing or is a range: expected %s=NUMBER (%s), with one number",
+			return program.Usagef("an answer is missing or is a range: expected %s=NUMBER (%s), with one number",
 				name, q.Texts["en"][name])
 		}
 	}
@@ -189,7 +190,7 @@ func runCompareAnswer(ctx context.Context, opts *compareAnswerOptions, p *holder
 	for _, name := range q.Names() {
 		opts.session.Say("%s: %s", q.Texts["en"][name], q.EdgesOf(name).Words(answer[name], answer[name]))
 	}
-	g, err := p.Coalitions.Answer(ctx, c, answer, registry.ID(cli.CleanID(opts.provider)), opts.invitation)
+	g, err := p.Coalitions.Answer(ctx, c, answer, registry.ID(program.CleanID(opts.provider)), opts.invitation)
 	if err != nil {
 		return err
 	}
@@ -206,7 +207,7 @@ type compareWithdrawOptions struct {
 	coalition string
 }
 
-func newCompareWithdrawCommand(s *cli.Session) *cobra.Command {
+func newCompareWithdrawCommand(s *program.Session) *cobra.Command {
 	opts := new(compareWithdrawOptions)
 	c := &cobra.Command{
 		Use:   "withdraw DID",

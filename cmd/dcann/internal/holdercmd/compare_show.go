@@ -11,6 +11,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/holder"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/protocols/compare"
 )
 
@@ -30,7 +31,7 @@ type compareShowOptions struct {
 	ranges    []string
 }
 
-func newCompareShowCommand(s *cli.Session) *cobra.Command {
+func newCompareShowCommand(s *program.Session) *cobra.Command {
 	opts := new(compareShowOptions)
 	c := &cobra.Command{
 		Use:   "show DID [NAME=FROM..TO…]",
@@ -42,7 +43,7 @@ numbers and those between, and NAME=NUMBER takes one range.
 A group of fewer than 200 gets no chart and no rank, since the noise would hide too much.`,
 		Example:     "  dcann compare show did:dcann:xz:b… age=30..49",
 		Args:        cli.AtLeast("DID"),
-		Annotations: map[string]string{cli.OnlyReads: "yes"},
+		Annotations: map[string]string{program.OnlyReads: "yes"},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.coalition = args[0]
 			opts.ranges = args[1:]
@@ -99,12 +100,12 @@ func (s standing) print(w io.Writer, c *compare.Coalition) {
 		who = []string{"All members"}
 	}
 
-	_ = cli.PrintLine(w, "%s, %s, by %s", texts["title"], s.Period, c.Party.Record.Name)
+	_ = program.PrintLine(w, "%s, %s, by %s", texts["title"], s.Period, c.Party.Record.Name)
 	if s.Size < compare.MinGroup {
-		_ = cli.PrintLine(w, "%s. That is fewer than %d people: too few to compare.", strings.Join(who, "; "), compare.MinGroup)
+		_ = program.PrintLine(w, "%s. That is fewer than %d people: too few to compare.", strings.Join(who, "; "), compare.MinGroup)
 		return
 	}
-	_ = cli.PrintLine(w, "%s. That is %d people, ±%d.", strings.Join(who, "; "), s.Size, s.SizeError)
+	_ = program.PrintLine(w, "%s. That is %d people, ±%d.", strings.Join(who, "; "), s.Size, s.SizeError)
 
 	const width = 30 // of the longest bar
 	rows := [][]string{{texts[compare.Value], fmt.Sprintf("People, ±%d", s.CountError), ""}}
@@ -115,11 +116,11 @@ func (s standing) print(w io.Writer, c *compare.Coalition) {
 		}
 		rows = append(rows, []string{q.Edges.Words(i, i), fmt.Sprint(max(n, 0)), bar})
 	}
-	cli.PrintTable(w, rows)
+	program.PrintTable(w, rows)
 
 	if r := s.Rank; r != nil {
-		_ = cli.PrintLine(w, "About %d%% have less than you: between %d%% and %d%%.", r.Percent, r.Low, r.High)
+		_ = program.PrintLine(w, "About %d%% have less than you: between %d%% and %d%%.", r.Percent, r.Low, r.High)
 	} else {
-		_ = cli.PrintLine(w, "To see your place: dcann compare answer")
+		_ = program.PrintLine(w, "To see your place: dcann compare answer")
 	}
 }

@@ -11,12 +11,13 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/holder"
 	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 )
 
 // NewGrantCommand returns dcann grant.
-func NewGrantCommand(s *cli.Session) *cobra.Command {
+func NewGrantCommand(s *program.Session) *cobra.Command {
 	return cli.Group("grant", "approve, list and revoke permissions",
 		`A grant lets one company read, or add to, some of your strands, for a purpose and a time.
 Your vault keeps it and enforces it. No registry sees it.
@@ -42,13 +43,13 @@ func (l *lifeFlag) add(c *cobra.Command, preset int, usage string) {
 
 func (l *lifeFlag) life() (registry.Days, error) {
 	if l.flag.Changed && (l.days < 1 || l.days > int(grant.MaxLife)) {
-		return 0, cli.Usagef("--days %d: expected 1 to %d", l.days, int(grant.MaxLife))
+		return 0, program.Usagef("--days %d: expected 1 to %d", l.days, int(grant.MaxLife))
 	}
 	return registry.Days(l.days), nil
 }
 
 // readRequest returns the request in a link, or on standard input for "-". A link that was wrapped comes in parts.
-func readRequest(ctx context.Context, s *cli.Session, parts []string) (*grant.Request, error) {
+func readRequest(ctx context.Context, s *program.Session, parts []string) (*grant.Request, error) {
 	link := strings.Join(parts, "")
 	if link == "-" {
 		text, err := s.ReadStdin(ctx, "the link", 4*grant.MaxText)
@@ -59,7 +60,7 @@ func readRequest(ctx context.Context, s *cli.Session, parts []string) (*grant.Re
 	}
 	r, err := grant.ParseLink(input.Link(link))
 	if err != nil {
-		return nil, cli.Usage(err)
+		return nil, program.Usage(err)
 	}
 	return r, nil
 }
@@ -73,7 +74,7 @@ type grantApproveOptions struct {
 	link    []string
 }
 
-func newGrantApproveCommand(s *cli.Session) *cobra.Command {
+func newGrantApproveCommand(s *program.Session) *cobra.Command {
 	opts := new(grantApproveOptions)
 	c := &cobra.Command{
 		Use:   "approve LINK",
@@ -140,7 +141,7 @@ func runGrantApprove(ctx context.Context, opts *grantApproveOptions, dev *holder
 	return holder.ErrDeclined
 }
 
-func showAnswer(s *cli.Session, answer holder.Answer) error {
+func showAnswer(s *program.Session, answer holder.Answer) error {
 	if g := answer.Grant; g != nil {
 		s.Say("granted. To revoke it: dcann grant revoke %s", short(g))
 	}
@@ -149,7 +150,7 @@ func showAnswer(s *cli.Session, answer holder.Answer) error {
 	} else {
 		s.Say("to tell the company your answer, open this link:")
 	}
-	return s.Show(answer, func(w io.Writer) { _ = cli.PrintLine(w, "%s", answer.Link) })
+	return s.Show(answer, func(w io.Writer) { _ = program.PrintLine(w, "%s", answer.Link) })
 }
 
 type grantDenyOptions struct {
@@ -157,7 +158,7 @@ type grantDenyOptions struct {
 	link []string
 }
 
-func newGrantDenyCommand(s *cli.Session) *cobra.Command {
+func newGrantDenyCommand(s *program.Session) *cobra.Command {
 	opts := new(grantDenyOptions)
 	c := &cobra.Command{
 		Use:   "deny LINK",
@@ -196,7 +197,7 @@ type grantOpenOptions struct {
 	strands []string
 }
 
-func newGrantOpenCommand(s *cli.Session) *cobra.Command {
+func newGrantOpenCommand(s *program.Session) *cobra.Command {
 	opts := new(grantOpenOptions)
 	c := &cobra.Command{
 		Use:   "open STRAND… --licence URI",

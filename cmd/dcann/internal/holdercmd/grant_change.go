@@ -8,15 +8,16 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/render"
 	"github.com/dcann/dcann/internal/holder"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/program/render"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 )
 
 // eachGrant does something with each grant that words name, and lists the results. One that fails does not keep it from
 // the others. Each function of then gets all results before they are listed.
-func eachGrant(ctx context.Context, s *cli.Session, find func(context.Context, ...string) ([]*holder.Grant, error), words []string,
+func eachGrant(ctx context.Context, s *program.Session, find func(context.Context, ...string) ([]*holder.Grant, error), words []string,
 	do func(context.Context, *holder.Grant) ([]*holder.Grant, error), then ...func([]*holder.Grant)) error {
 	found, failed := find(ctx, words...)
 	var done []*holder.Grant
@@ -43,7 +44,7 @@ type grantRevokeOptions struct {
 	grants []string
 }
 
-func newGrantRevokeCommand(s *cli.Session) *cobra.Command {
+func newGrantRevokeCommand(s *program.Session) *cobra.Command {
 	opts := new(grantRevokeOptions)
 	c := &cobra.Command{
 		Use:   "revoke GRANT…",
@@ -83,7 +84,7 @@ func runGrantRevoke(ctx context.Context, opts *grantRevokeOptions, p *holder.Pas
 }
 
 // sayRemaining tells her of the grants that one company still has, and returns their names.
-func sayRemaining(s *cli.Session, held []*holder.Grant) (names []grant.Name) {
+func sayRemaining(s *program.Session, held []*holder.Grant) (names []grant.Name) {
 	if len(held) == 0 {
 		return nil
 	}
@@ -104,7 +105,7 @@ type grantRenewOptions struct {
 	grants []string
 }
 
-func newGrantRenewCommand(s *cli.Session) *cobra.Command {
+func newGrantRenewCommand(s *program.Session) *cobra.Command {
 	opts := new(grantRenewOptions)
 	c := &cobra.Command{
 		Use:   "renew GRANT…",
@@ -142,7 +143,7 @@ type grantConfirmOptions struct {
 	grants []string
 }
 
-func newGrantConfirmCommand(s *cli.Session) *cobra.Command {
+func newGrantConfirmCommand(s *program.Session) *cobra.Command {
 	opts := new(grantConfirmOptions)
 	c := &cobra.Command{
 		Use:   "confirm GRANT…",

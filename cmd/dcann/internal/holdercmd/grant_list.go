@@ -12,8 +12,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/render"
 	"github.com/dcann/dcann/internal/holder"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/program/render"
 )
 
 func short(g *holder.Grant) string { return string(g.Name[:holder.ShortName]) }
@@ -24,7 +25,7 @@ type grantListOptions struct {
 	check bool
 }
 
-func newGrantListCommand(s *cli.Session) *cobra.Command {
+func newGrantListCommand(s *program.Session) *cobra.Command {
 	opts := new(grantListOptions)
 	c := &cobra.Command{
 		Use:   "list",
@@ -43,7 +44,7 @@ as epoch-changed after a sale, show with --check.`,
 		Example: `  dcann grant list
   dcann grant list --all -o json`,
 		Args:        cli.Exactly(),
-		Annotations: map[string]string{cli.OnlyReads: "yes"},
+		Annotations: map[string]string{program.OnlyReads: "yes"},
 		RunE: func(c *cobra.Command, _ []string) error {
 			return withPassport(c.Context(), opts, runGrantList)
 		},
@@ -77,7 +78,7 @@ func runGrantList(ctx context.Context, opts *grantListOptions, p *holder.Passpor
 	return errors.Join(showGrants(opts.session, list), unreached)
 }
 
-func showGrants(s *cli.Session, list []*holder.Grant) error {
+func showGrants(s *program.Session, list []*holder.Grant) error {
 	return render.ShowTable(s, list, "GRANT\tSTATUS\tUNTIL\tTO\tSTRANDS\tVAULT", func(g *holder.Grant) []string {
 		strands := strings.Join(g.Strands, ",")
 		if len(g.Shapes) > 0 {
@@ -96,14 +97,14 @@ type grantShowOptions struct {
 	grant string
 }
 
-func newGrantShowCommand(s *cli.Session) *cobra.Command {
+func newGrantShowCommand(s *program.Session) *cobra.Command {
 	opts := new(grantShowOptions)
 	c := &cobra.Command{
 		Use:         "show GRANT",
 		Short:       "describe a grant in plain language",
 		Example:     `  dcann grant show bciqk3v5xa2m`,
 		Args:        cli.Exactly("GRANT"),
-		Annotations: map[string]string{cli.OnlyReads: "yes"},
+		Annotations: map[string]string{program.OnlyReads: "yes"},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.grant = args[0]
 			return withPassport(c.Context(), opts, runGrantShow)
@@ -121,7 +122,7 @@ func runGrantShow(ctx context.Context, opts *grantShowOptions, p *holder.Passpor
 	return errors.Join(err, opts.session.Show(found, func(w io.Writer) {
 		for _, g := range found {
 			for _, line := range append(g.Lines(), "Status: "+g.Status) {
-				_ = cli.PrintLine(w, "%s", line)
+				_ = program.PrintLine(w, "%s", line)
 			}
 		}
 	}))

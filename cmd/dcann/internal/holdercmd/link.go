@@ -8,15 +8,16 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/render"
 	"github.com/dcann/dcann/internal/holder"
 	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/program/render"
 	"github.com/dcann/dcann/internal/protocols/attest"
 	"github.com/dcann/dcann/registry/grant"
 )
 
 // NewLinkCommand returns dcann link.
-func NewLinkCommand(s *cli.Session) *cobra.Command {
+func NewLinkCommand(s *program.Session) *cobra.Command {
 	return cli.Group("link", "link your passport to your existing identities",
 		`An attestor, such as your bank or your telephone company, confirms that your passport is its
 customer's. That link counts for at most 90 days. It lies in your vault, in the strand
@@ -30,7 +31,7 @@ func addLinkPlace(c *cobra.Command, at *holder.LinkPlace) {
 	c.Flags().StringVar(&at.Invitation, "invitation", "", invitationHelp)
 }
 
-func linked(s *cli.Session, l *holder.Link) error {
+func linked(s *program.Session, l *holder.Link) error {
 	return s.Did(l, "%s confirms until %s: %s", l.By, l.Expires.Format(time.DateOnly), attest.InWords(l.Attested))
 }
 
@@ -42,7 +43,7 @@ type linkGetOptions struct {
 	attestor string
 }
 
-func newLinkGetCommand(s *cli.Session) *cobra.Command {
+func newLinkGetCommand(s *program.Session) *cobra.Command {
 	opts := new(linkGetOptions)
 	c := &cobra.Command{
 		Use:   "get ATTESTOR",
@@ -66,7 +67,7 @@ that attestor. The link is verified, and kept in your vault. The attestor learns
 }
 
 func runLinkGet(ctx context.Context, opts *linkGetOptions, p *holder.Passport) error {
-	id, err := cli.ParseID(opts.attestor)
+	id, err := program.ParseID(opts.attestor)
 	if err != nil {
 		return err
 	}
@@ -76,7 +77,7 @@ func runLinkGet(ctx context.Context, opts *linkGetOptions, p *holder.Passport) e
 		if opts.session.Output == "json" {
 			opts.session.Say("%s", url)
 		} else {
-			_ = cli.PrintLine(opts.session.Stdout, "%s", url)
+			_ = program.PrintLine(opts.session.Stdout, "%s", url)
 		}
 	})
 	if err != nil {
@@ -94,7 +95,7 @@ type linkAddOptions struct {
 	file string
 }
 
-func newLinkAddCommand(s *cli.Session) *cobra.Command {
+func newLinkAddCommand(s *program.Session) *cobra.Command {
 	opts := new(linkAddOptions)
 	c := &cobra.Command{
 		Use:   "add FILE",
@@ -114,7 +115,7 @@ func newLinkAddCommand(s *cli.Session) *cobra.Command {
 }
 
 func runLinkAdd(ctx context.Context, opts *linkAddOptions, p *holder.Passport) error {
-	read := cli.ReadText
+	read := program.ReadText
 	if opts.file == "-" {
 		read = func(_ string, limit int) ([]byte, error) { return opts.session.ReadStdin(ctx, "the link", limit) }
 	}
@@ -124,7 +125,7 @@ func runLinkAdd(ctx context.Context, opts *linkAddOptions, p *holder.Passport) e
 	}
 	attestation, err := grant.ParseAttestation(attestationText.FindString(input.Token(string(text))))
 	if err != nil {
-		return cli.Usagef("%s: expected the complete output of dcann attest: %v", opts.file, err)
+		return program.Usagef("%s: expected the complete output of dcann attest: %v", opts.file, err)
 	}
 
 	l, err := p.Links.Add(ctx, attestation, opts.at)
@@ -138,7 +139,7 @@ type linkListOptions struct {
 	Access
 }
 
-func newLinkListCommand(s *cli.Session) *cobra.Command {
+func newLinkListCommand(s *program.Session) *cobra.Command {
 	opts := new(linkListOptions)
 	c := &cobra.Command{
 		Use:   "list",
@@ -147,7 +148,7 @@ func newLinkListCommand(s *cli.Session) *cobra.Command {
 link-expired or attestor-inactive.`,
 		Example:     `  dcann link list`,
 		Args:        cli.Exactly(),
-		Annotations: map[string]string{cli.OnlyReads: "yes"},
+		Annotations: map[string]string{program.OnlyReads: "yes"},
 		RunE: func(c *cobra.Command, _ []string) error {
 			return withPassport(c.Context(), opts, runLinkList)
 		},
@@ -180,7 +181,7 @@ type linkRemoveOptions struct {
 	link string
 }
 
-func newLinkRemoveCommand(s *cli.Session) *cobra.Command {
+func newLinkRemoveCommand(s *program.Session) *cobra.Command {
 	opts := new(linkRemoveOptions)
 	c := &cobra.Command{
 		Use:   "remove LINK",

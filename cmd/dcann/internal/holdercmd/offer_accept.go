@@ -14,15 +14,16 @@ import (
 	"github.com/dcann/dcann/internal/holder"
 	"github.com/dcann/dcann/internal/plumbing/input"
 	"github.com/dcann/dcann/internal/plumbing/skew"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/protocols/offers"
 	"github.com/dcann/dcann/registry"
 )
 
 // namedOffer returns the checked offer ID@DOMAIN or ID@DID.
-func namedOffer(ctx context.Context, s *cli.Session, typed string) (offers.Listed, error) {
+func namedOffer(ctx context.Context, s *program.Session, typed string) (offers.Listed, error) {
 	name := strings.ToLower(input.Token(typed))
 	if !strings.Contains(name, "@") {
-		return offers.Listed{}, cli.Usagef("%.80q: expected ID@DOMAIN, as dcann offer find lists it", typed)
+		return offers.Listed{}, program.Usagef("%.80q: expected ID@DOMAIN, as dcann offer find lists it", typed)
 	}
 
 	host := new(skew.Clock)
@@ -42,7 +43,7 @@ func namedOffer(ctx context.Context, s *cli.Session, typed string) (offers.Liste
 	case 1:
 		return listed[0], checkOffer(s, listed[0], host)
 	}
-	return offers.Listed{}, cli.Usagef(
+	return offers.Listed{}, program.Usagef(
 		"%d companies have the offer %s: choose one by typing ID@DID, "+
 			"where DID is the field 'companyId' in the output of dcann offer find -o json",
 		len(listed), name)
@@ -72,12 +73,12 @@ func nearOffers(name string, all []offers.Listed) (near []string) {
 }
 
 type offerShowOptions struct {
-	session *cli.Session
+	session *program.Session
 	offer   string
 }
 
 // NewOfferShowCommand returns dcann offer show.
-func NewOfferShowCommand(s *cli.Session) *cobra.Command {
+func NewOfferShowCommand(s *program.Session) *cobra.Command {
 	opts := &offerShowOptions{session: s}
 	c := &cobra.Command{
 		Use:         "show OFFER",
@@ -85,7 +86,7 @@ func NewOfferShowCommand(s *cli.Session) *cobra.Command {
 		Long:        "Shows what an offer asks and promises. It fetches the whole list, so nobody learns which offer you look at.",
 		Example:     "  dcann offer show city-bike@shop.example",
 		Args:        cli.Exactly("OFFER"),
-		Annotations: map[string]string{cli.OnlyReads: "yes"},
+		Annotations: map[string]string{program.OnlyReads: "yes"},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.offer = args[0]
 			return runOfferShow(c.Context(), opts)
@@ -103,14 +104,14 @@ func runOfferShow(ctx context.Context, opts *offerShowOptions) error {
 
 	o := foundOfferOf(offers.Ranked{Listed: listed})
 	return opts.session.Show(o, func(w io.Writer) {
-		_ = cli.PrintLine(w, "%s offers until %s, in its own words: %s", o.Company, o.Expires.Format(time.DateOnly), o.Title)
-		_ = cli.PrintLine(w, "Your vault enforces:")
+		_ = program.PrintLine(w, "%s offers until %s, in its own words: %s", o.Company, o.Expires.Format(time.DateOnly), o.Title)
+		_ = program.PrintLine(w, "Your vault enforces:")
 		for _, sentence := range o.Enforced {
-			_ = cli.PrintLine(w, "  %s", sentence)
+			_ = program.PrintLine(w, "  %s", sentence)
 		}
-		_ = cli.PrintLine(w, "Promised, and beyond what a vault can enforce:")
+		_ = program.PrintLine(w, "Promised, and beyond what a vault can enforce:")
 		for _, sentence := range o.Promised {
-			_ = cli.PrintLine(w, "  %s", sentence)
+			_ = program.PrintLine(w, "  %s", sentence)
 		}
 	})
 }
@@ -124,7 +125,7 @@ type offerAcceptOptions struct {
 }
 
 // NewOfferAcceptCommand returns dcann offer accept.
-func NewOfferAcceptCommand(s *cli.Session) *cobra.Command {
+func NewOfferAcceptCommand(s *program.Session) *cobra.Command {
 	opts := new(offerAcceptOptions)
 	c := &cobra.Command{
 		Use:   "accept OFFER",

@@ -12,11 +12,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/render"
 	"github.com/dcann/dcann/internal/holder"
 	"github.com/dcann/dcann/internal/holder/wishes"
 	"github.com/dcann/dcann/internal/plumbing/input"
 	"github.com/dcann/dcann/internal/plumbing/skew"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/program/render"
 	"github.com/dcann/dcann/internal/protocols/offers"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
@@ -28,7 +29,7 @@ func walletHostFlag(c *cobra.Command) {
 }
 
 // listedOffers fetches the whole list of the host that walletHostFlag names. It sets host to that host's time.
-func listedOffers(ctx context.Context, s *cli.Session, host *skew.Clock) ([]offers.Listed, error) {
+func listedOffers(ctx context.Context, s *program.Session, host *skew.Clock) ([]offers.Listed, error) {
 	flag := s.Command.Flags().Lookup("wallet-url")
 	if err := s.FromEnv(flag); err != nil {
 		return nil, err
@@ -36,7 +37,7 @@ func listedOffers(ctx context.Context, s *cli.Session, host *skew.Clock) ([]offe
 	u, err := url.Parse(input.Link(flag.Value.String()))
 	isWeb := err == nil && (u.Scheme == "https" || u.Scheme == "http")
 	if !isWeb || u.Host == "" || u.User != nil {
-		return nil, cli.Usagef("--wallet-url: expected https://host/")
+		return nil, program.Usagef("--wallet-url: expected https://host/")
 	}
 
 	transport, err := s.Network().Transport()
@@ -53,7 +54,7 @@ func listedOffers(ctx context.Context, s *cli.Session, host *skew.Clock) ([]offe
 }
 
 // checkOffer checks a listed offer at the corrected time.
-func checkOffer(s *cli.Session, o offers.Listed, host *skew.Clock) error {
+func checkOffer(s *program.Session, o offers.Listed, host *skew.Clock) error {
 	clocks := skew.Read(s.Now(), host)
 	return clocks.Explain(o.Check(clocks.Correct()), "wallet host")
 }
@@ -112,7 +113,7 @@ type offerFindOptions struct {
 }
 
 // NewOfferFindCommand returns dcann offer find.
-func NewOfferFindCommand(s *cli.Session) *cobra.Command {
+func NewOfferFindCommand(s *program.Session) *cobra.Command {
 	opts := new(offerFindOptions)
 	c := &cobra.Command{
 		Use:   "find",
@@ -123,7 +124,7 @@ with your wishes (dcann wish) and the tags of your strands. Neither is sent anyw
 Money comes first, by its sum over the life of the grant; then discounts.`,
 		Example:     "  dcann offer find --wallet-url https://wallet.example/",
 		Args:        cli.Exactly(),
-		Annotations: map[string]string{cli.OnlyReads: "yes"},
+		Annotations: map[string]string{program.OnlyReads: "yes"},
 		RunE: func(c *cobra.Command, _ []string) error {
 			return withPassport(c.Context(), opts, runOfferFind)
 		},

@@ -16,6 +16,7 @@ import (
 	"github.com/dcann/dcann/internal/holder"
 	"github.com/dcann/dcann/internal/holder/inventory"
 	"github.com/dcann/dcann/internal/plumbing/errtag"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/jws"
@@ -26,14 +27,14 @@ import (
 
 // Access is the part of its options that every command has which acts for the wallet's passport.
 type Access struct {
-	session      *cli.Session
+	session      *program.Session
 	prompt       signing.Prompt
 	allowPrivate bool
 	revoking     bool // see holder.Device.Revoking
 }
 
 // AddFlags ties a to a session, and adds the flags of commands that reach her vaults. With asks, the command may ask a question.
-func (a *Access) AddFlags(s *cli.Session, c *cobra.Command, asks bool) {
+func (a *Access) AddFlags(s *program.Session, c *cobra.Command, asks bool) {
 	a.session = s
 	a.prompt.Session = s
 	s.Zone.Add(c.Flags())
@@ -87,9 +88,9 @@ func (a *Access) withDevice(ctx context.Context, run func(*holder.Device) error)
 			"and store its files with dcann vault put. Or go to another vault: "+
 			"dcann strand move STRAND --to PROVIDER --from-copy FILE", err)
 	case errors.Is(err, vault.Invalid):
-		return cli.Usage(err)
+		return program.Usage(err)
 	}
-	return cli.ConfigError(err)
+	return program.ConfigError(err)
 }
 
 // retryHelps reports whether the cause of err can pass by itself, and the error does not say so yet.
@@ -116,7 +117,7 @@ func (a *Access) device(ctx context.Context) (*holder.Device, error) {
 
 	owner, err := holder.ReadOwner(s.Wallet)
 	if err != nil {
-		return nil, cli.ConfigError(err)
+		return nil, program.ConfigError(err)
 	}
 	signing.UseRegistryOf(s, owner)
 	owner.Registry = s.Registry
@@ -156,7 +157,7 @@ func (a *Access) send(ctx context.Context, key jws.PrivateKey, about registry.ID
 		return at.Sign(d)
 	}
 
-	e := signing.Submission{Key: cli.Signer{PrivateKey: key, Kept: true}, About: about, Sign: sign, Same: s.Command.CommandPath()}
+	e := signing.Submission{Key: program.Signer{PrivateKey: key, Kept: true}, About: about, Sign: sign, Same: s.Command.CommandPath()}
 	l, _, err := signing.Write(ctx, s, e)
 	if err == nil {
 		err = taken(l.ID)
@@ -166,7 +167,7 @@ func (a *Access) send(ctx context.Context, key jws.PrivateKey, about registry.ID
 }
 
 // isVaultCommand reports whether c stands directly below dcann vault.
-func isVaultCommand(c cli.Command) bool {
+func isVaultCommand(c program.Command) bool {
 	words := strings.Fields(c.CommandPath())
 	return len(words) == 3 && words[1] == "vault"
 }

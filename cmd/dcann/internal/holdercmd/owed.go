@@ -9,9 +9,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/render"
 	"github.com/dcann/dcann/internal/holder"
 	"github.com/dcann/dcann/internal/holder/debts"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/program/render"
 )
 
 type owedOptions struct {
@@ -20,7 +21,7 @@ type owedOptions struct {
 }
 
 // NewOwedCommand returns dcann owed.
-func NewOwedCommand(s *cli.Session) *cobra.Command {
+func NewOwedCommand(s *program.Session) *cobra.Command {
 	opts := new(owedOptions)
 	c := &cobra.Command{
 		Use:   "owed [GRANT…]",
@@ -35,7 +36,7 @@ the wallet in a browser saves, for a spreadsheet.`,
 		Example: `  dcann owed
   dcann owed -o csv "Corner Shop" > statement.csv`,
 		Args:        cobra.ArbitraryArgs,
-		Annotations: map[string]string{cli.PrintsCSV: "yes", cli.OnlyReads: "yes"},
+		Annotations: map[string]string{cli.PrintsCSV: "yes", program.OnlyReads: "yes"},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.grants = args
 			return withPassport(c.Context(), opts, runOwed)
@@ -70,7 +71,7 @@ func runOwed(ctx context.Context, opts *owedOptions, p *holder.Passport) error {
 				l.Owed + render.After(" ", l.Promise.Currency), string(l.Grant[:holder.ShortName])}
 		})
 		for _, t := range statement.Totals {
-			_ = cli.PrintLine(w, "%s owes you %s%s %s", t.Company, map[bool]string{false: "at least "}[t.Complete], t.Owed,
+			_ = program.PrintLine(w, "%s owes you %s%s %s", t.Company, map[bool]string{false: "at least "}[t.Complete], t.Owed,
 				t.Currency)
 		}
 	}))

@@ -7,6 +7,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/holder"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -17,7 +18,7 @@ type passportCloseOptions struct {
 }
 
 // NewPassportCloseCommand returns dcann passport close.
-func NewPassportCloseCommand(s *cli.Session) *cobra.Command {
+func NewPassportCloseCommand(s *program.Session) *cobra.Command {
 	opts := new(passportCloseOptions)
 	c := &cobra.Command{
 		Use:   "close --out FILE",
@@ -32,7 +33,7 @@ type it again. After 72 hours, dcann passport erase removes the passport from it
 		Args:    cli.Exactly(),
 		RunE: func(c *cobra.Command, _ []string) error {
 			if opts.out == "-" || opts.out == "" {
-				return cli.Usagef("--out: expected the name of a file")
+				return program.Usagef("--out: expected the name of a file")
 			}
 			return opts.withDevice(c.Context(), func(dev *holder.Device) error {
 				return runPassportClose(c.Context(), opts, dev)

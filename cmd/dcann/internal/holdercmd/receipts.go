@@ -9,10 +9,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/hint"
-	"github.com/dcann/dcann/cmd/dcann/internal/render"
 	"github.com/dcann/dcann/internal/holder"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/program/hint"
+	"github.com/dcann/dcann/internal/program/render"
 	"github.com/dcann/dcann/registry/grant"
 )
 
@@ -22,7 +22,7 @@ type receiptsOptions struct {
 }
 
 // NewReceiptsCommand returns dcann receipts.
-func NewReceiptsCommand(s *cli.Session) *cobra.Command {
+func NewReceiptsCommand(s *program.Session) *cobra.Command {
 	opts := new(receiptsOptions)
 	c := &cobra.Command{
 		Use:   "receipts [GRANT…]",
@@ -36,7 +36,7 @@ After the restore of a vault from a backup, it is no fault that receipts are los
 		Example: `  dcann receipts
   dcann receipts -o json bciqk3v5xa2m`,
 		Args:        cobra.ArbitraryArgs,
-		Annotations: map[string]string{cli.OnlyReads: "yes"},
+		Annotations: map[string]string{program.OnlyReads: "yes"},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.grants = args
 			return withPassport(c.Context(), opts, runReceipts)
@@ -65,10 +65,10 @@ func runReceipts(ctx context.Context, opts *receiptsOptions, p *holder.Passport)
 				string(r.Grant[:holder.ShortName])}
 		})
 		if slices.ContainsFunc(all.Receipts, func(r holder.Receipt) bool { return r.Event == grant.EventRestored }) {
-			_ = cli.PrintLine(w, "%s: %s", grant.EventRestored, render.RestoredMeans)
+			_ = program.PrintLine(w, "%s: %s", grant.EventRestored, render.RestoredMeans)
 		}
 		for _, o := range all.Owed {
-			_ = cli.PrintLine(w, "%s has promised you %s %s so far, for grant %s", o.Company, o.Amount, o.Currency,
+			_ = program.PrintLine(w, "%s has promised you %s %s so far, for grant %s", o.Company, o.Amount, o.Currency,
 				o.Grant[:holder.ShortName])
 		}
 	})

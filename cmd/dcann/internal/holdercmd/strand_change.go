@@ -9,6 +9,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/strands"
 	"github.com/dcann/dcann/internal/holder"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/dpv"
 )
@@ -20,7 +21,7 @@ type strandEditOptions struct {
 }
 
 // NewStrandEditCommand returns dcann strand edit.
-func NewStrandEditCommand(s *cli.Session) *cobra.Command {
+func NewStrandEditCommand(s *program.Session) *cobra.Command {
 	opts := new(strandEditOptions)
 	c := &cobra.Command{
 		Use:   "edit STRAND",
@@ -43,7 +44,7 @@ grants go on. A grant stops for a strand that gets a class which the grant lacks
 func runStrandEdit(ctx context.Context, opts *strandEditOptions, p *holder.Passport) error {
 	given := opts.session.Command.Flags().Changed
 	if !given("class") && !given("tag") && !given("visibility") {
-		return cli.Usagef("nothing to change: give --class, --tag or --visibility")
+		return program.Usagef("nothing to change: give --class, --tag or --visibility")
 	}
 
 	edited, err := p.Vaults.Edit(ctx, opts.strand, func(strand *registry.Strand) {

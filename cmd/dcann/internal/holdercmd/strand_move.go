@@ -7,8 +7,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/render"
 	"github.com/dcann/dcann/internal/holder"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/program/render"
 )
 
 type strandMoveOptions struct {
@@ -22,7 +23,7 @@ type strandMoveOptions struct {
 }
 
 // NewStrandMoveCommand returns dcann strand move.
-func NewStrandMoveCommand(s *cli.Session) *cobra.Command {
+func NewStrandMoveCommand(s *program.Session) *cobra.Command {
 	opts := new(strandMoveOptions)
 	c := &cobra.Command{
 		Use:   "move STRAND… --to DID",
@@ -82,7 +83,7 @@ func (opts *strandMoveOptions) choose(c *cobra.Command) (_ func(context.Context,
 	opts.move.Final = opts.prompt.Yes
 	named := c.Flags().Changed("to")
 	if named {
-		opts.move.To, err = cli.ParseID(opts.to)
+		opts.move.To, err = program.ParseID(opts.to)
 	}
 
 	rescue := c.Flags().Changed("from-copy")
@@ -90,19 +91,19 @@ func (opts *strandMoveOptions) choose(c *cobra.Command) (_ func(context.Context,
 	unfitForList := named || opts.cancel || opts.move.Abandon
 	switch {
 	case rescue && (unfitForRescue || opts.move.KeepDeleted):
-		return nil, cli.Usagef("--from-copy cannot be used with --list, --cancel, --finish or --keep-deleted")
+		return nil, program.Usagef("--from-copy cannot be used with --list, --cancel, --finish or --keep-deleted")
 	case !rescue && opts.grants != nil:
-		return nil, cli.Usagef("--grant needs --from-copy: a normal move prompts for each grant")
+		return nil, program.Usagef("--grant needs --from-copy: a normal move prompts for each grant")
 	case opts.list && unfitForList:
-		return nil, cli.Usagef("--list cannot be used with --to, --cancel or --abandon")
+		return nil, program.Usagef("--list cannot be used with --to, --cancel or --abandon")
 	case opts.move.Finish && (opts.list || opts.cancel):
-		return nil, cli.Usagef("--finish cannot be used with --list or --cancel")
+		return nil, program.Usagef("--finish cannot be used with --list or --cancel")
 	case opts.list:
 		return runListMoves, err
 	case opts.cancel:
 		return runCancelMove, err
 	case !named:
-		return nil, cli.Usagef("%s needs --to: see %[1]s --help", c.CommandPath())
+		return nil, program.Usagef("%s needs --to: see %[1]s --help", c.CommandPath())
 	case rescue:
 		return runMoveFromCopy, err
 	}
@@ -157,7 +158,7 @@ func runListMoves(ctx context.Context, opts *strandMoveOptions, p *holder.Passpo
 }
 
 // warnOfMoves tells her of unfinished moves. It is a by-product of another command, so it ignores vaults that do not answer.
-func warnOfMoves(s *cli.Session, list []holder.Unfinished) {
+func warnOfMoves(s *program.Session, list []holder.Unfinished) {
 	for _, u := range list {
 		s.Say("WARNING: %v", u.Problem())
 	}

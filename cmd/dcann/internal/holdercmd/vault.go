@@ -10,16 +10,17 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/render"
 	"github.com/dcann/dcann/cmd/dcann/internal/strands"
 	"github.com/dcann/dcann/internal/holder"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/program/render"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/dpv"
 	"github.com/dcann/dcann/registry/vault"
 )
 
 // NewVaultCommand returns dcann vault.
-func NewVaultCommand(s *cli.Session) *cobra.Command {
+func NewVaultCommand(s *program.Session) *cobra.Command {
 	return cli.Group("vault", "store and manage your files at a provider",
 		`A vault keeps each of your strands as a folder of files. A file is named STRAND/NAME, such as
 purchases/2026/march.json. The provider can read what it keeps. Begin with dcann wallet init.`,
@@ -36,7 +37,7 @@ type vaultAddOptions struct {
 	strand     string
 }
 
-func newVaultAddCommand(s *cli.Session) *cobra.Command {
+func newVaultAddCommand(s *program.Session) *cobra.Command {
 	opts := new(vaultAddOptions)
 	c := &cobra.Command{
 		Use:   "add STRAND --class CLASS [--provider DID]",
@@ -85,7 +86,7 @@ type vaultLsOptions struct {
 	path    string
 }
 
-func newVaultLsCommand(s *cli.Session) *cobra.Command {
+func newVaultLsCommand(s *program.Session) *cobra.Command {
 	opts := new(vaultLsOptions)
 	c := &cobra.Command{
 		Use:   "ls [STRAND[/FOLDER]]",
@@ -94,7 +95,7 @@ func newVaultLsCommand(s *cli.Session) *cobra.Command {
   dcann vault ls purchases/2026
   dcann vault ls --deleted`,
 		Args:        cli.AtMost("STRAND"),
-		Annotations: map[string]string{cli.OnlyReads: "yes"},
+		Annotations: map[string]string{program.OnlyReads: "yes"},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.path = strings.Join(args, "")
 			return withPassport(c.Context(), opts, runVaultLs)
@@ -138,20 +139,20 @@ func runVaultLs(ctx context.Context, opts *vaultLsOptions, p *holder.Passport) e
 		if f.Damaged {
 			f.Name += "  (DAMAGED)"
 		}
-		return []string{cli.ByteCount(f.Size), render.When(f.Modified), f.Name}
+		return []string{program.ByteCount(f.Size), render.When(f.Modified), f.Name}
 	})
 }
 
-func showStrands(session *cli.Session, list []holder.Strand) error {
+func showStrands(session *program.Session, list []holder.Strand) error {
 	return render.ShowTable(session, list, "STRAND\tVAULT\tVISIBILITY\tCLASS", func(s holder.Strand) []string {
 		return []string{s.ID, s.Vault, string(s.Visibility),
 			strings.ReplaceAll(strings.Join(s.Class, ","), dpv.PersonalDataPrefix, "")}
 	})
 }
 
-func showDeleted(s *cli.Session, list []holder.Deleted) error {
+func showDeleted(s *program.Session, list []holder.Deleted) error {
 	return render.ShowTable(s, list, "DELETED\tKEPT UNTIL\tSIZE\tVERSION\tNAME", func(d holder.Deleted) []string {
-		return []string{render.When(d.Deleted.Deleted), render.When(d.Until), cli.ByteCount(d.Size), d.ID, d.Place + "/" + d.Name}
+		return []string{render.When(d.Deleted.Deleted), render.When(d.Until), program.ByteCount(d.Size), d.ID, d.Place + "/" + d.Name}
 	})
 }
 
@@ -160,7 +161,7 @@ type vaultRmOptions struct {
 	path string
 }
 
-func newVaultRmCommand(s *cli.Session) *cobra.Command {
+func newVaultRmCommand(s *program.Session) *cobra.Command {
 	opts := new(vaultRmOptions)
 	c := &cobra.Command{
 		Use:   "rm STRAND[/NAME]",
@@ -202,7 +203,7 @@ type vaultUndeleteOptions struct {
 	path    string
 }
 
-func newVaultUndeleteCommand(s *cli.Session) *cobra.Command {
+func newVaultUndeleteCommand(s *program.Session) *cobra.Command {
 	opts := new(vaultUndeleteOptions)
 	c := &cobra.Command{
 		Use:   "undelete STRAND[/NAME]",
@@ -236,7 +237,7 @@ func runVaultUndelete(ctx context.Context, opts *vaultUndeleteOptions, p *holder
 		var err error
 		sel.At, err = time.Parse(time.RFC3339, strings.ToUpper(strings.TrimSpace(opts.at)))
 		if err != nil || opts.version != "" {
-			return cli.Usagef("--at %.40q: expected a time with its zone, such as 2026-03-01T12:00:00Z; also, "+
+			return program.Usagef("--at %.40q: expected a time with its zone, such as 2026-03-01T12:00:00Z; also, "+
 				"--at cannot be used with --version", opts.at)
 		}
 		if time.Since(sel.At) > 4*24*time.Hour {

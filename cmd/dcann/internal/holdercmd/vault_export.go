@@ -10,8 +10,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/render"
 	"github.com/dcann/dcann/internal/holder"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/program/render"
 )
 
 type vaultExportOptions struct {
@@ -19,7 +20,7 @@ type vaultExportOptions struct {
 	file string
 }
 
-func newVaultExportCommand(s *cli.Session) *cobra.Command {
+func newVaultExportCommand(s *program.Session) *cobra.Command {
 	opts := new(vaultExportOptions)
 	c := &cobra.Command{
 		Use:   "export FILE",
@@ -40,7 +41,7 @@ files, the new copy gets that name instead, and the command fails.`,
 		Args:    cli.Exactly("FILE"),
 		RunE: func(c *cobra.Command, args []string) error {
 			if opts.file = args[0]; opts.file == "-" || opts.file == "" {
-				return cli.Usagef("the exported copy must be written to a file, so that it can be read back and verified")
+				return program.Usagef("the exported copy must be written to a file, so that it can be read back and verified")
 			}
 			return withPassport(c.Context(), opts, runVaultExport)
 		},
@@ -59,8 +60,8 @@ func runVaultExport(ctx context.Context, opts *vaultExportOptions, p *holder.Pas
 }
 
 // showProgress shows how far an export is with each strand.
-func showProgress(s *cli.Session, of *holder.Exports) {
-	var line *cli.Progress
+func showProgress(s *program.Session, of *holder.Exports) {
+	var line *program.Progress
 	of.Progress = func(strand string, copied, total int64) {
 		if line == nil {
 			line = s.Progress(strand)

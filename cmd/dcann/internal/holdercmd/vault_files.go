@@ -12,8 +12,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/render"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/program/render"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 )
@@ -42,11 +42,11 @@ const filesAtOnce = 16
 
 // batch copies files to a vault or from it, several at a time, and shows how far it is.
 type batch struct {
-	session *cli.Session
+	session *program.Session
 	files   []*transfer
 
 	mu            sync.Mutex // also guards the session's messages
-	progress      *cli.Progress
+	progress      *program.Progress
 	copied, total int64
 	left          int // files that were left out
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/dcann/dcann/internal/holder"
 	"github.com/dcann/dcann/internal/plumbing/hostfs"
 	"github.com/dcann/dcann/internal/plumbing/outfile"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 )
@@ -29,7 +30,7 @@ type vaultGetOptions struct {
 	path string
 }
 
-func newVaultGetCommand(s *cli.Session) *cobra.Command {
+func newVaultGetCommand(s *program.Session) *cobra.Command {
 	opts := new(vaultGetOptions)
 	c := &cobra.Command{
 		Use:   "get STRAND[/NAME] [--out FILE]",
@@ -64,7 +65,7 @@ func runVaultGet(ctx context.Context, opts *vaultGetOptions, p *holder.Passport)
 	strand, name := inVault(opts.path)
 	folder := name == "" || strings.HasSuffix(name, "/")
 	if folder && opts.out == "" {
-		return cli.Usagef("to get one file, give STRAND/NAME; to get a whole folder, add --out: dcann vault ls %s lists the files",
+		return program.Usagef("to get one file, give STRAND/NAME; to get a whole folder, add --out: dcann vault ls %s lists the files",
 			strand)
 	}
 
@@ -113,7 +114,7 @@ func targetOf(out, name string) (string, outfile.Existing, error) {
 	case err != nil || info.Mode().IsRegular():
 		return out, outfile.Replace, nil
 	case !info.IsDir():
-		return "", outfile.Refuse, cli.Usagef("--out %s is not a regular file: omit --out and redirect the output", out)
+		return "", outfile.Refuse, program.Usagef("--out %s is not a regular file: omit --out and redirect the output", out)
 	case !hostfs.ValidName(name):
 		return "", outfile.Refuse, fmt.Errorf("cannot write %s: %w", name, errNameInvalid)
 	}
@@ -156,10 +157,10 @@ func (d *downloads) getFolder(ctx context.Context, strand, folder, out string) e
 	}
 
 	if err := os.MkdirAll(out, 0o700); err != nil {
-		return cli.Usagef("--out: %w", err)
+		return program.Usagef("--out: %w", err)
 	}
 	if d.out.Root, err = os.OpenRoot(out); err != nil {
-		return cli.Usagef("--out: %w", err)
+		return program.Usagef("--out: %w", err)
 	}
 	defer d.out.Close()
 

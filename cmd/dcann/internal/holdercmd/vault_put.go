@@ -18,6 +18,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/holder"
 	"github.com/dcann/dcann/internal/plumbing/hostfs"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry/vault"
 )
 
@@ -27,7 +28,7 @@ type vaultPutOptions struct {
 	files []string
 }
 
-func newVaultPutCommand(s *cli.Session) *cobra.Command {
+func newVaultPutCommand(s *program.Session) *cobra.Command {
 	opts := new(vaultPutOptions)
 	c := &cobra.Command{
 		Use:   "put STRAND[/NAME] FILE…",
@@ -64,7 +65,7 @@ func runVaultPut(ctx context.Context, opts *vaultPutOptions, p *holder.Passport)
 	u := &uploads{batch: batch{session: opts.session}, strand: strand, taken: map[string]bool{}}
 	for _, file := range opts.files {
 		if err := u.plan(name, file); err != nil {
-			return cli.Usage(err)
+			return program.Usage(err)
 		}
 	}
 
@@ -100,7 +101,7 @@ type uploads struct {
 func (u *uploads) plan(name, file string) error {
 	if name == "" || strings.HasSuffix(name, "/") {
 		if file == "-" {
-			return cli.Usagef("a file read from standard input needs a name: expected %s/%sNAME", u.strand, name)
+			return program.Usagef("a file read from standard input needs a name: expected %s/%sNAME", u.strand, name)
 		}
 		if base := filepath.Base(file); base != "." && base != ".." && base != string(filepath.Separator) {
 			name += base
@@ -162,7 +163,7 @@ func (u *uploads) planEntry(t *transfer, e fs.DirEntry) error {
 func (u *uploads) add(t *transfer) error {
 	key := norm.NFC.String(t.Name)
 	if u.taken[key] {
-		return cli.Usagef("two files would both be stored as %s/%s: to store several files, end the destination with a slash, "+
+		return program.Usagef("two files would both be stored as %s/%s: to store several files, end the destination with a slash, "+
 			"and make sure that their names differ",
 			t.Strand, t.Name)
 	}
@@ -216,7 +217,7 @@ func (u *uploads) put(ctx context.Context, t *transfer) (err error) {
 	if t.File != "-" {
 		file, err := os.Open(t.File)
 		if err != nil {
-			return fileError{cli.Usage(err)}
+			return fileError{program.Usage(err)}
 		}
 		defer file.Close()
 		from = sourceOf(file)
@@ -225,7 +226,7 @@ func (u *uploads) put(ctx context.Context, t *transfer) (err error) {
 	up := vault.Upload{Body: io.TeeReader(from, &u.batch), Size: from.size(), Type: mime.TypeByExtension(path.Ext(t.Name))}
 	if up.Size >= 0 && u.vault.Gate.Has(vault.FeatureDigests) {
 		if up.SHA256, err = from.digest(); err != nil {
-			return fileError{cli.Usage(err)}
+			return fileError{program.Usage(err)}
 		}
 		t.Skipped = up.SHA256 == t.there.SHA256 && !t.there.Damaged
 		if t.Skipped {

@@ -11,12 +11,13 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/signing"
 	"github.com/dcann/dcann/internal/holder"
 	"github.com/dcann/dcann/internal/holder/sheet"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/durable"
 )
 
 // NewWalletCommand returns dcann wallet.
-func NewWalletCommand(s *cli.Session) *cobra.Command {
+func NewWalletCommand(s *program.Session) *cobra.Command {
 	return cli.Group("wallet", "create, recover, export or serve a wallet",
 		`Your wallet directory (--wallet) keeps one passport with this device's keys. Commands about
 that passport then need neither its identifier, nor --key, nor --registry.`,
@@ -29,7 +30,7 @@ type walletInitOptions struct {
 	file string
 }
 
-func newWalletInitCommand(s *cli.Session) *cobra.Command {
+func newWalletInitCommand(s *program.Session) *cobra.Command {
 	opts := &walletInitOptions{Access: Access{session: s, prompt: signing.NewPrompt(s)}}
 	c := &cobra.Command{
 		Use:   "init [--sheet FILE]",
@@ -55,13 +56,13 @@ If it is interrupted, type it again: it goes on with the same passport.`,
 func runWalletInit(ctx context.Context, opts *walletInitOptions) error {
 	return opts.withDevice(ctx, func(dev *holder.Device) error {
 		if err := cli.CheckNewFile(opts.file); err != nil && !dev.Owner.Ready() {
-			return cli.Usagef("--sheet: %w", err)
+			return program.Usagef("--sheet: %w", err)
 		}
 		return dev.Init(ctx, func(s sheet.Sheet) error { return showSheet(opts.session, s, opts.file) })
 	})
 }
 
-func showSheet(session *cli.Session, s sheet.Sheet, file string) error {
+func showSheet(session *program.Session, s sheet.Sheet, file string) error {
 	text, err := s.Text("dcann wallet recover")
 	if err != nil {
 		return err

@@ -11,10 +11,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/render"
 	"github.com/dcann/dcann/internal/holder/archive"
 	"github.com/dcann/dcann/internal/plumbing/keyfile"
 	"github.com/dcann/dcann/internal/plumbing/outfile"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/program/render"
 )
 
 // exported is the result of dcann wallet export and import.
@@ -26,12 +27,12 @@ type exported struct {
 }
 
 type walletExportOptions struct {
-	session *cli.Session
+	session *program.Session
 	plain   bool
 	file    string
 }
 
-func newWalletExportCommand(s *cli.Session) *cobra.Command {
+func newWalletExportCommand(s *program.Session) *cobra.Command {
 	opts := &walletExportOptions{session: s}
 	c := &cobra.Command{
 		Use:   "export FILE",
@@ -57,7 +58,7 @@ func runWalletExport(opts *walletExportOptions) error {
 		return cli.ErrNoWallet
 	}
 	if err := cli.CheckNewFile(opts.file); err != nil {
-		return cli.Usage(err)
+		return program.Usage(err)
 	}
 
 	content, files, err := archive.Export(opts.session.Wallet)
@@ -68,7 +69,7 @@ func runWalletExport(opts *walletExportOptions) error {
 		err = outfile.Save(opts.file, bytes.NewReader(content), outfile.Refuse)
 	}
 	if err != nil {
-		return cli.ConfigError(err)
+		return program.ConfigError(err)
 	}
 
 	care := "Nobody can open it without the passphrase, not even you"
@@ -79,7 +80,7 @@ func runWalletExport(opts *walletExportOptions) error {
 	return opts.session.Did(v, "%s has %s of %s. %s", v.File, render.Counted(files, "file", "files"), v.Wallet, care)
 }
 
-func seal(s *cli.Session, content []byte) ([]byte, error) {
+func seal(s *program.Session, content []byte) ([]byte, error) {
 	passphrase, err := s.Keyring().NewPassphrase("", false)
 	if err != nil {
 		return nil, err
@@ -88,11 +89,11 @@ func seal(s *cli.Session, content []byte) ([]byte, error) {
 }
 
 type walletImportOptions struct {
-	session *cli.Session
+	session *program.Session
 	file    string
 }
 
-func newWalletImportCommand(s *cli.Session) *cobra.Command {
+func newWalletImportCommand(s *program.Session) *cobra.Command {
 	opts := &walletImportOptions{session: s}
 	return &cobra.Command{
 		Use:   "import FILE",
@@ -118,13 +119,13 @@ func runWalletImport(opts *walletImportOptions) error {
 	}
 	v, err := importWallet(opts.session, opts.file)
 	if err != nil {
-		return cli.ConfigError(err)
+		return program.ConfigError(err)
 	}
 	return opts.session.Did(v, "%s has %s now. To see what has changed since the export: dcann passport check", v.Wallet,
 		render.Counted(v.Files, "file", "files"))
 }
 
-func importWallet(s *cli.Session, file string) (v exported, err error) {
+func importWallet(s *program.Session, file string) (v exported, err error) {
 	if err := archive.CheckEmpty(s.Wallet); err != nil { // before she types a passphrase
 		return v, err
 	}
@@ -136,7 +137,7 @@ func importWallet(s *cli.Session, file string) (v exported, err error) {
 	v = exported{File: file, Wallet: string(s.Wallet), Sealed: sealed}
 	if v.Sealed {
 		if content, err = s.Keyring().Unseal(file, content); err != nil {
-			return v, cli.Usage(fmt.Errorf("%s: %w", file, err))
+			return v, program.Usage(fmt.Errorf("%s: %w", file, err))
 		}
 	}
 	v.Files, err = archive.Import(s.Wallet, content)
@@ -148,14 +149,14 @@ func readExport(file string) (content []byte, sealed bool, _ error) {
 	const limit = archive.MaxExport / 2 * 3 // the armor of a seal adds a third
 	f, err := os.Open(file)
 	if err != nil {
-		return nil, false, cli.Usage(err)
+		return nil, false, program.Usage(err)
 	}
 	defer f.Close()
 
 	r := bufio.NewReaderSize(f, keyfile.MaxBytes)
 	start, err := r.Peek(keyfile.MaxBytes)
 	if err != nil && err != io.EOF {
-		return nil, false, cli.Usage(err)
+		return nil, false, program.Usage(err)
 	}
 	_, err = keyfile.Parse(start)
 	sealed = errors.Is(err, keyfile.ErrSealed)
@@ -165,11 +166,11 @@ func readExport(file string) (content []byte, sealed bool, _ error) {
 		}
 	}
 	if info, err := f.Stat(); err == nil && info.Size() > limit {
-		return nil, false, cli.Usagef("the file %s is too large (%s): the limit for a wallet export is %s",
-			file, cli.ByteCount(info.Size()),
-			cli.ByteCount(limit))
+		return nil, false, program.Usagef("the file %s is too large (%s): the limit for a wallet export is %s",
+			file, program.ByteCount(info.Size()),
+			program.ByteCount(limit))
 	}
 
-	content, err = cli.ReadLimited(r, file, limit)
+	content, err = program.ReadLimited(r, file, limit)
 	return content, sealed, err
 }

@@ -11,10 +11,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/render"
 	"github.com/dcann/dcann/cmd/dcann/internal/signing"
 	"github.com/dcann/dcann/internal/holder"
 	"github.com/dcann/dcann/internal/holder/sheet"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/program/render"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/jws"
@@ -28,7 +29,7 @@ type walletRecoverOptions struct {
 	arg     string
 }
 
-func newWalletRecoverCommand(s *cli.Session) *cobra.Command {
+func newWalletRecoverCommand(s *program.Session) *cobra.Command {
 	opts := new(walletRecoverOptions)
 	c := &cobra.Command{
 		Use:   "recover [SHEET | --key FILE DID]",
@@ -64,16 +65,16 @@ A silent vault does not stop the recovery: the exit code is 0, a warning names t
 
 func runWalletRecover(ctx context.Context, opts *walletRecoverOptions) error {
 	if err := readRecovery(ctx, opts.session, &opts.claim, opts.arg, opts.keyFile); err != nil {
-		return cli.ConfigError(err)
+		return program.ConfigError(err)
 	}
 	opts.claim.Choose = func(changes []holder.Change) (registry.OpID, error) { return chooseUndo(ctx, opts, changes) }
 	return opts.withDevice(ctx, func(dev *holder.Device) error { return recoverWallet(ctx, opts, dev) })
 }
 
 // readRecovery sets the passport and the key of r.
-func readRecovery(ctx context.Context, s *cli.Session, r *holder.Claim, arg, keyFile string) (err error) {
+func readRecovery(ctx context.Context, s *program.Session, r *holder.Claim, arg, keyFile string) (err error) {
 	if keyFile != "" {
-		r.Passport, err = cli.ParseID(arg)
+		r.Passport, err = program.ParseID(arg)
 		r.Key = func([]jws.Multikey) (jws.PrivateKey, error) {
 			key, err := s.Keyring().Key(keyFile)
 			return key.PrivateKey, err
@@ -88,9 +89,9 @@ func readRecovery(ctx context.Context, s *cli.Session, r *holder.Claim, arg, key
 		}
 		text, err = s.ReadStdin(ctx, "the sheet", sheet.MaxBytes)
 	} else {
-		text, err = cli.ReadAtMost(arg, sheet.MaxBytes)
+		text, err = program.ReadAtMost(arg, sheet.MaxBytes)
 		if errors.Is(err, fs.ErrNotExist) && strings.Contains(arg, " ") {
-			err = cli.Usagef("there is no such file. To type the words of your recovery sheet, " +
+			err = program.Usagef("there is no such file. To type the words of your recovery sheet, " +
 				"omit the argument and enter them at the prompt, since arguments are saved in your shell's history")
 		}
 	}
@@ -125,13 +126,13 @@ func chooseUndo(ctx context.Context, opts *walletRecoverOptions, changes []holde
 	noneSuspect := undo == "" && at < 0
 	switch {
 	case undo == "" && !opts.prompt.Yes && !asks:
-		return "", cli.Usagef("there is no terminal for a prompt: use --undo to name the first listed change that was not yours. " +
+		return "", program.Usagef("there is no terminal for a prompt: use --undo to name the first listed change that was not yours. " +
 			"Or add --undo none to keep all the changes, " +
 			"or --yes to undo everything from the first change that did more than add or remove strands")
 	case asks || undo == "none" || noneSuspect:
 		return "", nil
 	case at < 0:
-		return "", cli.Usagef("--undo %.80q: expected one of the operations listed above, or the word 'none'", undo)
+		return "", program.Usagef("--undo %.80q: expected one of the operations listed above, or the word 'none'", undo)
 	}
 	return changes[at].Op, nil
 }

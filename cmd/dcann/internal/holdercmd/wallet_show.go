@@ -9,14 +9,15 @@ import (
 	"github.com/dcann/dcann/internal/holder"
 	"github.com/dcann/dcann/internal/holder/passports"
 	"github.com/dcann/dcann/internal/plumbing/outbound"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 )
 
 type walletShowOptions struct {
-	session *cli.Session
+	session *program.Session
 }
 
-func newWalletShowCommand(s *cli.Session) *cobra.Command {
+func newWalletShowCommand(s *program.Session) *cobra.Command {
 	opts := &walletShowOptions{session: s}
 	return &cobra.Command{
 		Use:   "show",
@@ -26,7 +27,7 @@ device's keys, and the age of the last copy that dcann vault export has made her
 network. What the passport holds, dcann passport show says.`,
 		Example:     `  dcann wallet show`,
 		Args:        cli.Exactly(),
-		Annotations: map[string]string{cli.OnlyReads: "yes"},
+		Annotations: map[string]string{program.OnlyReads: "yes"},
 		RunE: func(*cobra.Command, []string) error {
 			return runWalletShow(opts)
 		},
@@ -42,7 +43,7 @@ func runWalletShow(opts *walletShowOptions) error {
 		err = o.CheckReady(opts.session.Wallet)
 	}
 	if err != nil {
-		return cli.ConfigError(err)
+		return program.ConfigError(err)
 	}
 
 	last, err := holder.LastCopy(opts.session.Wallet)
@@ -71,7 +72,7 @@ func runWalletShow(opts *walletShowOptions) error {
 	}
 
 	return opts.session.Show(v, func(w io.Writer) {
-		cli.PrintTable(w, [][]string{
+		program.PrintTable(w, [][]string{
 			{"directory", v.Directory},
 			{"passport", passport},
 			{"registry", v.Registry},

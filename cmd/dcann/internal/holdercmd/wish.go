@@ -10,27 +10,28 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/render"
 	"github.com/dcann/dcann/internal/holder/wishes"
 	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/program/render"
 	"github.com/dcann/dcann/internal/protocols/offers"
 	"github.com/dcann/dcann/registry"
 )
 
 // NewWishCommand returns dcann wish.
-func NewWishCommand(s *cli.Session) *cobra.Command {
+func NewWishCommand(s *program.Session) *cobra.Command {
 	return cli.Group("wish", "manage the wishes that offers are matched against",
 		"dcann offer find lists the offers that fit your wishes. These stay in your wallet directory.",
 		newWishAddCommand(s), newWishListCommand(s), newWishRmCommand(s))
 }
 
 type wishAddOptions struct {
-	session *cli.Session
+	session *program.Session
 	text    string
 	until   string
 }
 
-func newWishAddCommand(s *cli.Session) *cobra.Command {
+func newWishAddCommand(s *program.Session) *cobra.Command {
 	opts := &wishAddOptions{session: s}
 	c := &cobra.Command{
 		Use:     "add WORDS…",
@@ -49,29 +50,29 @@ func newWishAddCommand(s *cli.Session) *cobra.Command {
 func runWishAdd(opts *wishAddOptions) error {
 	wish, err := offers.NewWish(opts.text, input.Trim(opts.until), opts.session.Now())
 	if err != nil {
-		return cli.Usage(err)
+		return program.Usage(err)
 	}
 	return changeWishes(opts.session, func(all []offers.Wish) ([]offers.Wish, error) {
 		all = slices.DeleteFunc(all, func(old offers.Wish) bool { return strings.EqualFold(old.Text, wish.Text) })
 		if len(all) >= offers.MaxWishes {
-			return nil, cli.Usagef("you can have at most %d wishes: remove one with dcann wish rm", offers.MaxWishes)
+			return nil, program.Usagef("you can have at most %d wishes: remove one with dcann wish rm", offers.MaxWishes)
 		}
 		return append(all, wish), nil
 	})
 }
 
 type wishListOptions struct {
-	session *cli.Session
+	session *program.Session
 }
 
-func newWishListCommand(s *cli.Session) *cobra.Command {
+func newWishListCommand(s *program.Session) *cobra.Command {
 	opts := &wishListOptions{session: s}
 	return &cobra.Command{
 		Use:         "list",
 		Short:       "list your wishes",
 		Example:     `  dcann wish list`,
 		Args:        cli.Exactly(),
-		Annotations: map[string]string{cli.OnlyReads: "yes"},
+		Annotations: map[string]string{program.OnlyReads: "yes"},
 		RunE: func(*cobra.Command, []string) error {
 			return runWishList(opts)
 		},
@@ -84,17 +85,17 @@ func runWishList(opts *wishListOptions) error {
 	}
 	all, err := wishes.Read(opts.session.Wallet)
 	if err != nil {
-		return cli.ConfigError(err)
+		return program.ConfigError(err)
 	}
 	return showWishes(opts.session, all, opts.session.Now())
 }
 
 type wishRmOptions struct {
-	session *cli.Session
+	session *program.Session
 	text    string
 }
 
-func newWishRmCommand(s *cli.Session) *cobra.Command {
+func newWishRmCommand(s *program.Session) *cobra.Command {
 	opts := &wishRmOptions{session: s}
 	return &cobra.Command{
 		Use:     "rm WORDS…",
@@ -123,18 +124,18 @@ func runWishRm(opts *wishRmOptions) error {
 	})
 }
 
-func changeWishes(s *cli.Session, edit func([]offers.Wish) ([]offers.Wish, error)) error {
+func changeWishes(s *program.Session, edit func([]offers.Wish) ([]offers.Wish, error)) error {
 	if s.Wallet == "" {
 		return cli.ErrNoWallet
 	}
 	all, err := wishes.Change(s.Wallet, edit)
 	if err != nil {
-		return cli.ConfigError(err)
+		return program.ConfigError(err)
 	}
 	return showWishes(s, all, s.Now())
 }
 
-func showWishes(s *cli.Session, all []offers.Wish, today time.Time) error {
+func showWishes(s *program.Session, all []offers.Wish, today time.Time) error {
 	if len(all) == 0 {
 		s.Say("you have no wishes")
 	}

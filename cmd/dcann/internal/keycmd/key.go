@@ -7,11 +7,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry/jws"
 )
 
 // NewCommand returns dcann key.
-func NewCommand(s *cli.Session) *cobra.Command {
+func NewCommand(s *program.Session) *cobra.Command {
 	return cli.Group("key", "generate and inspect keys",
 		`A key is a file, for Ed25519 or ECDSA P-256. Its public half is written as a Multikey,
 z6Mk… or zDn…, and is what a passport lists. dcann writes PKCS#8 in PEM, with mode 0600. It also
@@ -32,50 +33,50 @@ type keyView struct {
 	Sealed    bool          `json:"sealed,omitzero"` // key list leaves Key and Algorithm empty then
 }
 
-func viewOf(k cli.KeyFile) keyView {
+func viewOf(k program.KeyFile) keyView {
 	return keyView{Key: k.Public.Multikey(), Algorithm: k.Public.Algorithm(), File: k.Path, Sealed: k.Sealed}
 }
 
-func showKey(s *cli.Session, k cli.KeyFile) error {
+func showKey(s *program.Session, k program.KeyFile) error {
 	v := viewOf(k)
 	return s.ShowName(v, "public key", string(v.Key))
 }
 
-func newShowCommand(s *cli.Session) *cobra.Command {
+func newShowCommand(s *program.Session) *cobra.Command {
 	return &cobra.Command{
 		Use:         "show KEY",
 		Short:       "print the public key of a key file or a wallet key",
 		Example:     `  dcann key show alice.pem`,
 		Args:        cli.Exactly("KEY"),
-		Annotations: map[string]string{cli.OnlyReads: "yes"},
+		Annotations: map[string]string{program.OnlyReads: "yes"},
 		RunE:        func(_ *cobra.Command, args []string) error { return runShow(s, args[0]) },
 	}
 }
 
-func runShow(s *cli.Session, name string) error {
+func runShow(s *program.Session, name string) error {
 	file, _ := s.Keyring().KeyPath(name)
-	key, err := cli.PeekKey(file)
+	key, err := program.PeekKey(file)
 	if err == nil && key.Public.Multikey() == "" { // the seal hides the public half too
 		key, err = s.Keyring().Unsealed(key)
 	}
 	if err != nil {
-		return cli.Usage(err)
+		return program.Usage(err)
 	}
 	return showKey(s, key)
 }
 
-func newListCommand(s *cli.Session) *cobra.Command {
+func newListCommand(s *program.Session) *cobra.Command {
 	return &cobra.Command{
 		Use:         "list",
 		Short:       "list the keys in your wallet directory",
 		Example:     `  dcann key list`,
 		Args:        cli.Exactly(),
-		Annotations: map[string]string{cli.OnlyReads: "yes"},
+		Annotations: map[string]string{program.OnlyReads: "yes"},
 		RunE:        func(*cobra.Command, []string) error { return runList(s) },
 	}
 }
 
-func runList(s *cli.Session) error {
+func runList(s *program.Session) error {
 	names, err := s.Wallet.Keys()
 	if err != nil {
 		return err
@@ -85,12 +86,12 @@ func runList(s *cli.Session) error {
 	var rows [][]string
 	for _, name := range names {
 		file, _ := s.Wallet.KeyFile(name)
-		key, err := cli.PeekKey(file)
+		key, err := program.PeekKey(file)
 		if err != nil {
-			return cli.Usage(err)
+			return program.Usage(err)
 		}
 		views[name] = viewOf(key)
 		rows = append(rows, []string{name, cmp.Or(string(views[name].Key), "sealed: dcann key show opens it")})
 	}
-	return s.Show(views, func(w io.Writer) { cli.PrintNamed(w, 12, rows) })
+	return s.Show(views, func(w io.Writer) { program.PrintNamed(w, 12, rows) })
 }

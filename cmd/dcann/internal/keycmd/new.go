@@ -11,18 +11,19 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/plumbing/keyfile"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry/durable"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/wallet"
 )
 
 type newOptions struct {
-	session        *cli.Session
+	session        *program.Session
 	alg, out, name string
 	seal           bool
 }
 
-func newNewCommand(s *cli.Session) *cobra.Command {
+func newNewCommand(s *program.Session) *cobra.Command {
 	opts := &newOptions{session: s}
 	c := &cobra.Command{
 		Use:   "new (--out FILE | --name NAME)",
@@ -49,10 +50,10 @@ func runNew(opts *newOptions) error {
 	s := opts.session
 	file := opts.out
 	if opts.alg != string(jws.Ed25519) && opts.alg != string(jws.ES256) {
-		return cli.Usagef("--alg %q: expected Ed25519 or ES256", opts.alg)
+		return program.Usagef("--alg %q: expected Ed25519 or ES256", opts.alg)
 	}
 	if (opts.out == "") == (opts.name == "") {
-		return cli.Usagef("dcann key new needs either --out FILE or --name NAME, but not both; " +
+		return program.Usagef("dcann key new needs either --out FILE or --name NAME, but not both; " +
 			"--name saves the key in your wallet directory")
 	}
 
@@ -69,16 +70,16 @@ func runNew(opts *newOptions) error {
 		err = wallet.CreateKey(file, key)
 	}
 	if err != nil {
-		return cli.Usage(err)
+		return program.Usage(err)
 	}
 
 	s.Say("wrote the private key to %s: keep it safe, since it cannot be recovered", file)
-	return showKey(s, cli.KeyFile{Key: keyfile.Key{Public: key.Public()}, Path: file, Sealed: opts.seal})
+	return showKey(s, program.KeyFile{Key: keyfile.Key{Public: key.Public()}, Path: file, Sealed: opts.seal})
 }
 
 // createSealed writes a new key to the file out, or under a name in the wallet directory. The key is never on disk
 // without its seal.
-func createSealed(s *cli.Session, out, name string, key jws.PrivateKey) (file string, err error) {
+func createSealed(s *program.Session, out, name string, key jws.PrivateKey) (file string, err error) {
 	file = out
 	if name != "" {
 		var ok bool

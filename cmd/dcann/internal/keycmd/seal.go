@@ -11,16 +11,17 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/plumbing/hostfs"
 	"github.com/dcann/dcann/internal/plumbing/keyfile"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry/durable"
 )
 
 type sealOptions struct {
-	session           *cli.Session
+	session           *program.Session
 	keys              []string
 	newPassphraseFile string
 }
 
-func newSealCommand(s *cli.Session) *cobra.Command {
+func newSealCommand(s *program.Session) *cobra.Command {
 	opts := &sealOptions{session: s}
 	c := &cobra.Command{
 		Use:   "seal KEY…",
@@ -47,19 +48,19 @@ func runSeal(opts *sealOptions) error {
 	s := opts.session
 	keys, sealed, err := openToRewrite(s, opts.keys)
 	if err != nil {
-		return cli.Usage(err)
+		return program.Usage(err)
 	}
 	passphrase, err := s.Keyring().NewPassphrase(opts.newPassphraseFile, sealed)
 	if err != nil {
 		return err
 	}
-	return rewriteKeys(s, keys, "sealed", func(k *cli.KeyFile) ([]byte, error) {
+	return rewriteKeys(s, keys, "sealed", func(k *program.KeyFile) ([]byte, error) {
 		k.Sealed = true
 		return keyfile.Seal(k.Plain, passphrase)
 	})
 }
 
-func newUnsealCommand(s *cli.Session) *cobra.Command {
+func newUnsealCommand(s *program.Session) *cobra.Command {
 	return &cobra.Command{
 		Use:     "unseal KEY…",
 		Short:   "remove the passphrase from keys",
@@ -70,26 +71,26 @@ func newUnsealCommand(s *cli.Session) *cobra.Command {
 	}
 }
 
-func runUnseal(s *cli.Session, names []string) error {
+func runUnseal(s *program.Session, names []string) error {
 	keys, _, err := openToRewrite(s, names)
 	if err != nil {
-		return cli.Usage(err)
+		return program.Usage(err)
 	}
-	return rewriteKeys(s, keys, "took the passphrase off", func(k *cli.KeyFile) ([]byte, error) {
+	return rewriteKeys(s, keys, "took the passphrase off", func(k *program.KeyFile) ([]byte, error) {
 		k.Sealed = false
 		return k.Plain, nil
 	})
 }
 
 // openToRewrite opens all keys before any is changed. sealed reports whether one of them has a passphrase.
-func openToRewrite(s *cli.Session, names []string) (keys []cli.KeyFile, sealed bool, _ error) {
+func openToRewrite(s *program.Session, names []string) (keys []program.KeyFile, sealed bool, _ error) {
 	for _, name := range names {
 		file, _ := s.Keyring().KeyPath(name)
 		if info, err := os.Stat(file); err == nil && !info.Mode().IsRegular() {
 			return nil, false, fmt.Errorf("%s is not a regular file", file)
 		}
 
-		k, err := cli.PeekKey(file)
+		k, err := program.PeekKey(file)
 		if err == nil && k.Sealed && k.Public.Multikey() != "" {
 			return nil, false, fmt.Errorf("%s has an OpenSSH passphrase: change it with ssh-keygen -p", file)
 		} else if err == nil {
@@ -110,7 +111,7 @@ func openToRewrite(s *cli.Session, names []string) (keys []cli.KeyFile, sealed b
 
 // rewriteKeys replaces each file whole, also behind a symbolic link. The new file has the owner of the old one, so a
 // server can still read a key that root has sealed.
-func rewriteKeys(s *cli.Session, keys []cli.KeyFile, did string, content func(*cli.KeyFile) ([]byte, error)) error {
+func rewriteKeys(s *program.Session, keys []program.KeyFile, did string, content func(*program.KeyFile) ([]byte, error)) error {
 	var views []keyView
 	for _, k := range keys {
 		text, err := content(&k)

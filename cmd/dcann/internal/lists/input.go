@@ -11,9 +11,9 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/plumbing/input"
 	"github.com/dcann/dcann/internal/plumbing/table"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -74,7 +74,7 @@ func newItem(row table.Row, column int) Item {
 // Reader reads the items that the arguments of a command name, one after the other. An identifier among the arguments
 // counts as a line, and the lines of each list are numbered on from there.
 type Reader struct {
-	session *cli.Session
+	session *program.Session
 	column  string
 	Args    []string // those that are not begun
 
@@ -89,7 +89,7 @@ type Reader struct {
 }
 
 // Open begins the first list, if the arguments begin with one. Its errors are usage errors.
-func Open(s *cli.Session, args []string, flags Flags) (*Reader, error) {
+func Open(s *program.Session, args []string, flags Flags) (*Reader, error) {
 	l := &Reader{session: s, column: flags.column, Args: args, ended: true}
 	for _, arg := range args {
 		var info fs.FileInfo
@@ -101,17 +101,17 @@ func Open(s *cli.Session, args []string, flags Flags) (*Reader, error) {
 		}
 
 		if err != nil {
-			return nil, cli.Usagef("%s: %w", arg, errors.Unwrap(err))
+			return nil, program.Usagef("%s: %w", arg, errors.Unwrap(err))
 		}
 		if out, err := os.Stat(flags.Out); err == nil && os.SameFile(info, out) {
-			return nil, cli.Usagef("--out %s is the list itself: choose another file", flags.Out)
+			return nil, program.Usagef("--out %s is the list itself: choose another file", flags.Out)
 		}
 	}
 
 	if IsList(args[0]) {
 		if err := l.begin(); err != nil {
 			l.Close()
-			return nil, cli.Usagef("%s: %v", l.Name, err)
+			return nil, program.Usagef("%s: %v", l.Name, err)
 		}
 	}
 	return l, nil

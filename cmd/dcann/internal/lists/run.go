@@ -11,15 +11,15 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/render"
 	"github.com/dcann/dcann/internal/plumbing/table"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/program/render"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
 
 // IsOne reports whether a command is about one record, so that its result is no list.
-func IsOne(s *cli.Session, args []string, flags Flags) bool {
+func IsOne(s *program.Session, args []string, flags Flags) bool {
 	return len(args) == 1 && !IsList(args[0]) && s.Output != "csv" && flags.Out == ""
 }
 
@@ -38,37 +38,37 @@ type Job struct {
 
 // listing answers a list of any length in batches, in the order of its lines.
 type listing struct {
-	session *cli.Session
+	session *program.Session
 	Job
 	list     *Reader
 	skipped  spool // the items that were read to compare them with an earlier run, if they still need answers
 	out      *bufio.Writer
 	csv      *table.Writer // nil without -o csv
 	file     *table.Output // nil without --out
-	progress *cli.Progress
+	progress *program.Progress
 	answered int
 	failed   map[string]int // by kind
 }
 
 // Run answers all items of l, to standard output or to the file out.
-func Run(ctx context.Context, s *cli.Session, l *Reader, out string, job Job) error {
+func Run(ctx context.Context, s *program.Session, l *Reader, out string, job Job) error {
 	r := &listing{session: s, Job: job, list: l, out: bufio.NewWriter(s.Stdout), failed: map[string]int{},
 		progress: s.Progress("answered")}
 	defer r.skipped.close()
 	if err := r.begin(out); err != nil {
-		return cli.Usage(err)
+		return program.Usage(err)
 	}
 
 	err := r.answerAll(ctx)
 	r.progress.End()
 	if r.Lookup {
-		err = cli.LookupError(err)
+		err = program.LookupError(err)
 	}
 
 	if r.file != nil {
 		if err != nil && r.file.Rows > 0 {
 			advice := "once the cause is fixed, the command goes on from there"
-			if cli.ExitCode(err) == cli.ExitUnavailable {
+			if program.ExitCode(err) == program.ExitUnavailable {
 				advice = "type the same command again to go on"
 			}
 			err = fmt.Errorf("%w\nThe results so far are kept in %s.partial: %s", err, out, advice)
@@ -123,7 +123,7 @@ func (r *listing) begin(out string) error {
 		return nil
 	}
 	if r.onTerminal() {
-		r.csv.Escape = cli.Visible
+		r.csv.Escape = program.Visible
 	} else {
 		_, _ = r.out.WriteString(table.Mark) // Flush returns the error
 	}
@@ -187,7 +187,7 @@ func (r *listing) answerAll(ctx context.Context) error {
 			unwritten = r.file.Save(rows, r.failed, r.session.Now())
 		}
 		if unwritten != nil {
-			return cli.ConfigError(unwritten)
+			return program.ConfigError(unwritten)
 		}
 
 		if ctx.Err() != nil && err != nil {
@@ -236,18 +236,18 @@ func (r *listing) print(it Item, found Answer) error {
 		return PrintJSONLine(r.out, found)
 	case r.csv != nil && refusal != nil:
 		return r.csv.Write(it.Cells, slices.Concat([]string{string(refusal.Kind)}, make([]string, len(r.Columns)),
-			[]string{cli.Visible(refusal.Detail)}, make([]string, len(r.LastColumns))))
+			[]string{program.Visible(refusal.Detail)}, make([]string, len(r.LastColumns))))
 	case r.csv != nil:
 		cells := r.Cells(found)
 		for i := range cells {
-			cells[i] = cli.Visible(cells[i])
+			cells[i] = program.Visible(cells[i])
 		}
 		return r.csv.Write(it.Cells, cells)
 	case refusal != nil:
-		return cli.PrintLine(r.out, "%s  %s: %s (line %d)", found.ID, refusal.Kind, refusal.Detail, found.Line)
+		return program.PrintLine(r.out, "%s  %s: %s (line %d)", found.ID, refusal.Kind, refusal.Detail, found.Line)
 	}
 	for _, line := range r.Lines(found) {
-		if err := cli.PrintLine(r.out, "%s", line); err != nil {
+		if err := program.PrintLine(r.out, "%s", line); err != nil {
 			return err
 		}
 	}
@@ -281,7 +281,7 @@ func (r *listing) failure() error {
 
 	detail := fmt.Sprintf("%d of %d identifiers were not %s: %s", total, r.answered, r.Outcome, why)
 	if r.Lookup && kind == string(registry.Quota) {
-		return cli.LookupError(registry.Errorf(registry.Quota, "%s. The server limits the rate of lookups: "+
+		return program.LookupError(registry.Errorf(registry.Quota, "%s. The server limits the rate of lookups: "+
 			"to wait for it, give --retry, or a longer time with it", detail))
 	}
 	return &registry.Error{Kind: registry.Kind(kind), Detail: detail}

@@ -13,13 +13,14 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/backups"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/plumbing/lastbackup"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/node/archive"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
 
 // NewBackupCommand returns dcann backup.
-func NewBackupCommand(a *cli.Session, ofGate, ofConnector ShowBackup) *cobra.Command {
+func NewBackupCommand(a *program.Session, ofGate, ofConnector ShowBackup) *cobra.Command {
 	var from nodeFlags
 	var output backups.Output
 	var stale, changes bool
@@ -75,7 +76,7 @@ The accreditation key is not in it, nor are the certificates of the nodes.`,
 			return output.Run(ctx, a, backUp, backUpChanges)
 		}
 		if c.Flags().Changed("every") {
-			return cli.Usagef("--changes runs once: with --every, give --changes-every 1m in its place")
+			return program.Usagef("--changes runs once: with --every, give --changes-every 1m in its place")
 		}
 		return backUpChanges()
 	}
@@ -118,11 +119,11 @@ func sizeOf(h archive.Header) (size int64) {
 
 func describeArchive(h archive.Header) string {
 	return fmt.Sprintf("%s of country %s, journal up to %d, index %d, %s, made on node %s",
-		h.Kind, h.Country, h.Position, h.Index, cli.ByteCount(sizeOf(h)), h.Node)
+		h.Kind, h.Country, h.Position, h.Index, program.ByteCount(sizeOf(h)), h.Node)
 }
 
 // warnOfStale warns when the node could not confirm that its archive had every acknowledged write.
-func warnOfStale(a *cli.Session, h archive.Header) {
+func warnOfStale(a *program.Session, h archive.Header) {
 	switch {
 	case h.AsOf == nil:
 	case h.AsOf.IsZero():

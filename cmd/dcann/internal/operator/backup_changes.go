@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/backups"
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/replay"
 	"github.com/dcann/dcann/internal/plumbing/lastbackup"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/node/archive"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
@@ -20,7 +20,7 @@ import (
 // runBackupChanges is dcann backup --changes.
 func runBackupChanges(ctx context.Context, op *admin, output *backups.Output, stale bool) error {
 	if !output.InDir() {
-		return cli.Usagef("--changes continues the files in a directory: give --dir in place of --to")
+		return program.Usagef("--changes continues the files in a directory: give --dir in place of --to")
 	}
 	empty, head, err := op.openChanges(ctx, backups.Range{})
 	if err != nil {
@@ -62,7 +62,7 @@ func runBackupChanges(ctx context.Context, op *admin, output *backups.Output, st
 	return op.reportChanges(ctx, h, stale)
 }
 
-func showSavedChanges(a *cli.Session, saved backups.SavedChanges, h archive.ChangesHeader) error {
+func showSavedChanges(a *program.Session, saved backups.SavedChanges, h archive.ChangesHeader) error {
 	if saved.File == "" {
 		a.Say("no changes on node %s since its last file, which ends at index %d", h.Node, h.Index)
 	} else {
@@ -128,7 +128,7 @@ func (o *admin) changesFailed(err error) error {
 }
 
 // showChanges is dcann backup show for a change file.
-func showChanges(a *cli.Session, in io.Reader) error {
+func showChanges(a *program.Session, in io.Reader) error {
 	h, err := archive.ReadChanges(in, nil)
 	if err != nil {
 		return err
@@ -139,7 +139,7 @@ func showChanges(a *cli.Session, in io.Reader) error {
 		archive.ChangesHeader
 	}{"changes", h}
 	return a.Show(shown, func(w io.Writer) {
-		cli.PrintTable(w, [][]string{
+		program.PrintTable(w, [][]string{
 			{"changes", "country " + h.Country},
 			{"made", fmt.Sprintf("%s on node %s", h.Created.Format(time.RFC3339), h.Node)},
 			{"release", h.Version},

@@ -12,6 +12,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/backups"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
+	"github.com/dcann/dcann/internal/program"
 )
 
 type backupListOptions struct {
@@ -19,7 +20,7 @@ type backupListOptions struct {
 	timeline string
 }
 
-func newBackupListCommand(a *cli.Session) *cobra.Command {
+func newBackupListCommand(a *program.Session) *cobra.Command {
 	var o backupListOptions
 	c := &cobra.Command{
 		Use:   "list [--config FILE] [DIR | BUCKET]",
@@ -33,7 +34,7 @@ the future. Like dcann restore, it refuses two timelines that ran side by side.`
 		Example: `  dcann backup list --config /etc/dcann/node.yaml
   dcann backup list /var/backups/dcann`,
 		Args:        cli.AtMost("DIR"),
-		Annotations: map[string]string{cli.OnlyReads: "yes"},
+		Annotations: map[string]string{program.OnlyReads: "yes"},
 	}
 
 	addAnyConfig(c)
@@ -58,7 +59,7 @@ func addAnyConfig(c *cobra.Command) {
 }
 
 // settingsToRead returns the backup settings of a command with addAnyConfig. A path among its arguments needs none.
-func settingsToRead(a *cli.Session, c *cobra.Command, args []string) (process.BackupSettings, error) {
+func settingsToRead(a *program.Session, c *cobra.Command, args []string) (process.BackupSettings, error) {
 	if len(args) > 0 && !process.IsURL(args[0]) {
 		return process.BackupSettings{}, nil
 	}
@@ -70,9 +71,9 @@ func settingsToRead(a *cli.Session, c *cobra.Command, args []string) (process.Ba
 	return process.ReadBackupSettings(a, config.Value.String())
 }
 
-func runBackupList(ctx context.Context, a *cli.Session, o backupListOptions, settings process.BackupSettings) error {
+func runBackupList(ctx context.Context, a *program.Session, o backupListOptions, settings process.BackupSettings) error {
 	if settings.Dir == "" {
-		return cli.Usagef("dcann backup list expects DIR or a bucket, or a --config with the setting backup-dir")
+		return program.Usagef("dcann backup list expects DIR or a bucket, or a --config with the setting backup-dir")
 	}
 	catalog, err := backups.ReadCatalog(ctx, a, settings, settings.Dir)
 	if err != nil {
@@ -85,7 +86,7 @@ func runBackupList(ctx context.Context, a *cli.Session, o backupListOptions, set
 		if err != nil {
 			return err
 		}
-		return a.Show(map[string]string{"file": path}, func(w io.Writer) { _ = cli.PrintLine(w, "%s", path) })
+		return a.Show(map[string]string{"file": path}, func(w io.Writer) { _ = program.PrintLine(w, "%s", path) })
 	}
 
 	files := []backups.Listed{}
@@ -102,5 +103,5 @@ func runBackupList(ctx context.Context, a *cli.Session, o backupListOptions, set
 		files = append(files, f)
 		rows = append(rows, []string{f.Kind, f.Time.Format(time.RFC3339), f.Path, cmp.Or(f.Timeline, "-"), cmp.Or(note, "-")})
 	}
-	return a.Show(map[string]any{"files": files}, func(w io.Writer) { cli.PrintTable(w, rows) })
+	return a.Show(map[string]any{"files": files}, func(w io.Writer) { program.PrintTable(w, rows) })
 }

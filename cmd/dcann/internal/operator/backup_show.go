@@ -12,14 +12,15 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/backups"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/node/archive"
 	"github.com/dcann/dcann/registry/proof"
 )
 
 // ShowBackup verifies the backup of a gate or a connector, and prints what it holds.
-type ShowBackup func(context.Context, *cli.Session, io.Reader) error
+type ShowBackup func(context.Context, *program.Session, io.Reader) error
 
-func newBackupShowCommand(a *cli.Session, ofGate, ofConnector ShowBackup) *cobra.Command {
+func newBackupShowCommand(a *program.Session, ofGate, ofConnector ShowBackup) *cobra.Command {
 	var input backups.Input
 	c := &cobra.Command{
 		Use:   "show FILE",
@@ -30,7 +31,7 @@ standard input. FILE can also be in a bucket, as dcann backup list prints it.`,
 		Example: `  dcann backup show xa-2026-07-01.backup
   dcann backup show --identity backup-key.txt xa.backup.age`,
 		Args:        cli.Exactly("FILE"),
-		Annotations: map[string]string{cli.OnlyReads: "yes"},
+		Annotations: map[string]string{program.OnlyReads: "yes"},
 		RunE: func(c *cobra.Command, args []string) (err error) {
 			input.Settings, err = settingsToRead(a, c, args)
 			if err != nil {
@@ -55,7 +56,7 @@ standard input. FILE can also be in a bucket, as dcann backup list prints it.`,
 	return c
 }
 
-func showBackup(ctx context.Context, a *cli.Session, in *bufio.Reader, size int64, ofGate, ofConnector ShowBackup) error {
+func showBackup(ctx context.Context, a *program.Session, in *bufio.Reader, size int64, ofGate, ofConnector ShowBackup) error {
 	start, _ := in.Peek(32) // the next read returns the error
 	switch {
 	case strings.HasPrefix(string(start), archive.ChangesPrefix):
@@ -100,13 +101,13 @@ func showBackup(ctx context.Context, a *cli.Session, in *bufio.Reader, size int6
 
 	warnOfStale(a, h)
 	return a.Show(shown, func(w io.Writer) {
-		cli.PrintTable(w, [][]string{
+		program.PrintTable(w, [][]string{
 			{"registry", "country " + h.Country},
 			{"made", fmt.Sprintf("%s on node %s", h.Created.Format(time.RFC3339), h.Node)},
 			{"release", fmt.Sprintf("%s, cluster version %d", h.Version, h.Level)},
 			{"journal", fmt.Sprintf("up to %d", h.Position)},
 			{"log", log},
-			{"size", cli.ByteCount(shown.Bytes) + ", verified"},
+			{"size", program.ByteCount(shown.Bytes) + ", verified"},
 		})
 	})
 }

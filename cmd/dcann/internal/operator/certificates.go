@@ -13,6 +13,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/serve"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/node/peer"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
@@ -21,7 +22,7 @@ import (
 // certificates has the certificate of each node, by the node's name.
 type certificates map[string]wire.NodeCertificate
 
-func newClusterCertificatesCommand(a *cli.Session) *cobra.Command {
+func newClusterCertificatesCommand(a *program.Session) *cobra.Command {
 	var node nodeFlags
 	var dir string
 	c := &cobra.Command{
@@ -43,7 +44,7 @@ node uses its new files, and you can take the next step.`,
 
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		if dir != "" && (node.file != "" || node.admin != "") {
-			return cli.Usagef("--dir asks no node: leave out --config and --admin, or --dir")
+			return program.Usagef("--dir asks no node: leave out --config and --admin, or --dir")
 		}
 		if dir != "" {
 			return showStoredCertificates(a, dir)
@@ -62,13 +63,13 @@ node uses its new files, and you can take the next step.`,
 func nodeFilesIn(dir string) ([]string, error) {
 	paths, err := filepath.Glob(filepath.Join(dir, "*", nodeFile))
 	if err != nil || len(paths) == 0 {
-		return nil, cli.Usagef("%s holds no NAME/%s that this user can read: expected a directory that dcann cluster init made",
+		return nil, program.Usagef("%s holds no NAME/%s that this user can read: expected a directory that dcann cluster init made",
 			dir, nodeFile)
 	}
 	return paths, nil
 }
 
-func showStoredCertificates(a *cli.Session, dir string) error {
+func showStoredCertificates(a *program.Session, dir string) error {
 	paths, err := nodeFilesIn(dir)
 	if err != nil {
 		return err
@@ -82,7 +83,7 @@ func showStoredCertificates(a *cli.Session, dir string) error {
 		}
 		certificate, err := peer.Config{Name: c.Name, Cert: c.NodeCert, Key: c.NodeKey, CA: c.NodeCA}.Certificate()
 		if err != nil {
-			return cli.Usage(err)
+			return program.Usage(err)
 		}
 		stored[c.Name] = wire.NodeCertificate(certificate)
 	}
@@ -119,7 +120,7 @@ func (all certificates) write(w io.Writer) {
 		c := all[name]
 		rows = append(rows, []string{name, abbreviate(c.Fingerprint), orDash(c.Expires), abbreviate(c.Authority), abbreviate(c.Trusted...)})
 	}
-	cli.PrintTable(w, rows)
+	program.PrintTable(w, rows)
 }
 
 func abbreviate(fingerprints ...string) string {

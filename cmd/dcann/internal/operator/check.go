@@ -10,10 +10,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry/wire"
 )
 
-func newClusterCheckCommand(a *cli.Session) *cobra.Command {
+func newClusterCheckCommand(a *program.Session) *cobra.Command {
 	var flags nodeFlags
 	var full bool
 	var without string
@@ -38,7 +39,7 @@ of a rolling upgrade, once the previous node has restarted.`,
   dcann cluster check --config D/n1/node.yaml --full -o json
   dcann cluster check --config D/n1/node.yaml --without n2 --retry 2m`,
 		Args:        cli.Exactly(),
-		Annotations: map[string]string{cli.OnlyReads: "yes"},
+		Annotations: map[string]string{program.OnlyReads: "yes"},
 	}
 
 	flags.add(c)
@@ -53,7 +54,7 @@ of a rolling upgrade, once the previous node has restarted.`,
 
 		if c.Flags().Changed("without") {
 			if full {
-				return cli.Usagef("--without reads no rows: give either --without or --full")
+				return program.Usagef("--without reads no rows: give either --without or --full")
 			}
 			return runCheckWithout(c.Context(), dial(a, address, a.Timeout), strings.TrimSpace(without))
 		}
@@ -100,7 +101,7 @@ func writeCheck(w io.Writer, r wire.CheckReport) {
 		}
 		rows = append(rows, []string{n.Name, text})
 	}
-	cli.PrintNamed(w, 12, rows)
+	program.PrintNamed(w, 12, rows)
 
 	what := "hashes"
 	if r.Full {
@@ -109,12 +110,12 @@ func writeCheck(w io.Writer, r wire.CheckReport) {
 	wrong, silent := faults(r)
 	switch {
 	case len(wrong) > 0:
-		_ = cli.PrintLine(w, "NOT IN ORDER at index %d: %s", r.Index, strings.Join(wrong, ", "))
+		_ = program.PrintLine(w, "NOT IN ORDER at index %d: %s", r.Index, strings.Join(wrong, ", "))
 	case len(silent) > 0:
-		_ = cli.PrintLine(w, "equal: %s of %d of %d nodes at index %d; no answer from %s",
+		_ = program.PrintLine(w, "equal: %s of %d of %d nodes at index %d; no answer from %s",
 			what, len(r.Nodes)-len(silent), len(r.Nodes), r.Index, strings.Join(silent, ", "))
 	default:
-		_ = cli.PrintLine(w, "equal: %s of %d nodes at index %d", what, len(r.Nodes), r.Index)
+		_ = program.PrintLine(w, "equal: %s of %d nodes at index %d", what, len(r.Nodes), r.Index)
 	}
 }
 

@@ -12,8 +12,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/plumbing/sleep"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -29,7 +29,7 @@ func runCheckWithout(ctx context.Context, op *admin, name string) error {
 	}
 
 	return op.app.Show(map[string]any{"without": name, "healthyVoters": remaining}, func(w io.Writer) {
-		_ = cli.PrintLine(w, "%s can be stopped now: a healthy majority of the voters remains (%s)",
+		_ = program.PrintLine(w, "%s can be stopped now: a healthy majority of the voters remains (%s)",
 			name, strings.Join(remaining, ", "))
 	})
 }

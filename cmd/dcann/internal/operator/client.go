@@ -17,12 +17,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/cmd/dcann/internal/serve"
 	"github.com/dcann/dcann/internal/plumbing/outbound"
 	"github.com/dcann/dcann/internal/plumbing/silence"
 	"github.com/dcann/dcann/internal/plumbing/sleep"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
@@ -51,7 +51,7 @@ type nodeAddress struct {
 }
 
 // address returns the operator's address that the flags or the environment name.
-func (o *nodeFlags) address(a *cli.Session, c *cobra.Command) (at nodeAddress, err error) {
+func (o *nodeFlags) address(a *program.Session, c *cobra.Command) (at nodeAddress, err error) {
 	for _, name := range []string{"config", "admin"} {
 		flag := c.Flags().Lookup(name)
 		if flag == nil { // a command that needs the settings has no --admin
@@ -77,7 +77,7 @@ func (o *nodeFlags) address(a *cli.Session, c *cobra.Command) (at nodeAddress, e
 		if c.Name() == "status" {
 			fromOutside = ". From another machine, dcann health URL,URL,… shows which nodes are ready"
 		}
-		return at, cli.Usagef("%s needs --config (the settings file that a node was started with) or --admin: see %[1]s --help%s",
+		return at, program.Usagef("%s needs --config (the settings file that a node was started with) or --admin: see %[1]s --help%s",
 			c.CommandPath(), fromOutside)
 	}
 	config, backups, err := serve.SettingsOf(a, o.file)
@@ -91,7 +91,7 @@ func (o *nodeFlags) address(a *cli.Session, c *cobra.Command) (at nodeAddress, e
 	switch {
 	case at.where != "":
 	case config.Admin == node.AdminOff:
-		return at, cli.Usagef("%s: the setting 'admin' is %q: this command needs a node with an admin address", o.file, config.Admin)
+		return at, program.Usagef("%s: the setting 'admin' is %q: this command needs a node with an admin address", o.file, config.Admin)
 	case config.Admin == "":
 		at.where = "unix:" + filepath.Join(config.Data, "admin.sock")
 	default:
@@ -101,7 +101,7 @@ func (o *nodeFlags) address(a *cli.Session, c *cobra.Command) (at nodeAddress, e
 }
 
 // backupSettings returns the node's settings for backups, after address.
-func (o *nodeFlags) backupSettings(a *cli.Session) (process.BackupSettings, error) {
+func (o *nodeFlags) backupSettings(a *program.Session) (process.BackupSettings, error) {
 	if o.backups != nil {
 		return *o.backups, nil
 	}
@@ -114,14 +114,14 @@ func checkOperator(address string) error {
 		return nil
 	}
 	if host, port, err := net.SplitHostPort(address); err != nil || host == "" || port == "" {
-		return cli.Usagef("--admin is %q: expected unix:PATH or host:port", address)
+		return program.Usagef("--admin is %q: expected unix:PATH or host:port", address)
 	}
 	return nil
 }
 
 // admin calls a node at its operator's address.
 type admin struct {
-	app      *cli.Session
+	app      *program.Session
 	address  nodeAddress
 	http     http.Client
 	repeated bool // a call was sent more than once, so an earlier try may have done its work
@@ -129,7 +129,7 @@ type admin struct {
 
 // dial makes a client of an operator's address. timeout limits each call. With 0, a call lasts until the node has
 // been silent for --timeout.
-func dial(a *cli.Session, address nodeAddress, timeout time.Duration) *admin {
+func dial(a *program.Session, address nodeAddress, timeout time.Duration) *admin {
 	network := "tcp"
 	where := address.where
 	if socket, ok := strings.CutPrefix(where, "unix:"); ok {
@@ -153,7 +153,7 @@ func dial(a *cli.Session, address nodeAddress, timeout time.Duration) *admin {
 
 // long returns the time limit of calls that copy or compare a whole registry: --timeout if it was given,
 // otherwise 0.
-func long(a *cli.Session, c *cobra.Command) time.Duration {
+func long(a *program.Session, c *cobra.Command) time.Duration {
 	if c.Flags().Changed("timeout") {
 		return a.Timeout
 	}
@@ -233,7 +233,7 @@ func (at nodeAddress) authorise(req *http.Request) error {
 		return registry.Errorf(registry.Unavailable, "the token for the admin address %s is missing: %v: "+
 			"has the node been started with these settings?", at.where, err)
 	case err != nil:
-		return cli.Usage(fmt.Errorf("cannot read the token for the admin address %s: %w: "+
+		return program.Usage(fmt.Errorf("cannot read the token for the admin address %s: %w: "+
 			"run this as the user that the node runs as",
 			at.where, err))
 	}

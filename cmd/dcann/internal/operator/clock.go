@@ -10,10 +10,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry/wire"
 )
 
-func newClusterConfirmClockCommand(a *cli.Session) *cobra.Command {
+func newClusterConfirmClockCommand(a *program.Session) *cobra.Command {
 	var flags nodeFlags
 	c := &cobra.Command{
 		Use:   "confirm-clock --config FILE",
@@ -41,10 +42,10 @@ refused.`,
 			}
 
 			return a.Show(r, func(w io.Writer) {
-				_ = cli.PrintLine(w, "it is %s on node %s, which takes that to be right from now on",
-					r.Time.Format(time.RFC3339), cli.Visible(r.Node))
+				_ = program.PrintLine(w, "it is %s on node %s, which takes that to be right from now on",
+					r.Time.Format(time.RFC3339), program.Visible(r.Node))
 				if r.Doubt == "" {
-					_ = cli.PrintLine(w, "nothing spoke against it")
+					_ = program.PrintLine(w, "nothing spoke against it")
 				}
 				writeAhead(w, r)
 			})
@@ -62,21 +63,21 @@ func writeAhead(w io.Writer, r wire.ClockReport) {
 	}
 
 	ahead := (time.Duration(r.Ahead) * time.Millisecond).Round(time.Second)
-	_ = cli.PrintLine(w, "registry time is %s ahead of the clock of node %s, which says %s: see \"A wrong clock\" in docs/runbook.md",
-		ahead, cli.Visible(r.Node), r.Time.Format(time.RFC3339))
+	_ = program.PrintLine(w, "registry time is %s ahead of the clock of node %s, which says %s: see \"A wrong clock\" in docs/runbook.md",
+		ahead, program.Visible(r.Node), r.Time.Format(time.RFC3339))
 	if r.Count == 0 {
-		_ = cli.PrintLine(w, "no entry of the journal is dated later than that: it was the policy")
+		_ = program.PrintLine(w, "no entry of the journal is dated later than that: it was the policy")
 		return
 	}
 
-	_ = cli.PrintLine(w, "%d entries of the journal are dated later than that:", r.Count)
+	_ = program.PrintLine(w, "%d entries of the journal are dated later than that:", r.Count)
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(t, "POSITION\tTIME\tTYPE\tRECORD")
 	for _, e := range r.Written {
-		fmt.Fprintf(t, "%d\t%s\t%s\t%s\n", e.Position, e.Time, cli.Visible(e.Type), cli.Visible(cli.About(e)))
+		fmt.Fprintf(t, "%d\t%s\t%s\t%s\n", e.Position, e.Time, program.Visible(e.Type), program.Visible(program.About(e)))
 	}
 	_ = t.Flush()
 	if more := r.Count - uint64(len(r.Written)); more > 0 {
-		_ = cli.PrintLine(w, "and %d more after these", more)
+		_ = program.PrintLine(w, "and %d more after these", more)
 	}
 }

@@ -4,9 +4,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 )
 
-func NewClusterCommand(a *cli.Session) *cobra.Command {
+func NewClusterCommand(a *program.Session) *cobra.Command {
 	return cli.Group("cluster", "create and manage a registry's cluster",
 		`Three or five nodes are one registry that goes on when a minority of them fails; read
 replicas beside them answer reads and never vote. Begin with dcann cluster init.

@@ -15,6 +15,7 @@ import (
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/federation/board"
 	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/node/notary"
 	"github.com/dcann/dcann/node/witness"
 	"github.com/dcann/dcann/registry"
@@ -31,7 +32,7 @@ const (
 const secondFounding = "servers that are rebuilt after the loss of all data would bootstrap a second registry, and fork its log"
 
 // NewCountryCommand returns dcann country. nodeKind checks the node's settings.
-func NewCountryCommand(s *cli.Session, nodeKind process.Kind) *cobra.Command {
+func NewCountryCommand(s *program.Session, nodeKind process.Kind) *cobra.Command {
 	return cli.Group("country", "set up the first country of a network, with all its servers",
 		`Sets up the servers of a registry, with a new root zone, auditors, resolvers, a witness, a gate
 and a wallet's host, for the units of the package. The manual's guides/first-day.md has all steps.
@@ -49,7 +50,7 @@ type countryInit struct {
 	servers []countryServer // what nodes says
 }
 
-func newCountryInitCommand(s *cli.Session) *cobra.Command {
+func newCountryInitCommand(s *program.Session) *cobra.Command {
 	var i countryInit
 	c := &cobra.Command{
 		Use:   "init --dir DIR --country CC --domain DOMAIN --operator NAME --contact ADDRESS --member NAME=KEY…",
@@ -96,14 +97,14 @@ A country such as xa makes the zone that of a test network. It needs no network.
 	return c
 }
 
-func (i *countryInit) run(s *cli.Session) error {
+func (i *countryInit) run(s *program.Session) error {
 	dir, err := filepath.Abs(i.dir)
 	if err != nil {
-		return cli.Usage(err)
+		return program.Usage(err)
 	}
 	code, err := input.Country(i.code)
 	if err != nil {
-		return cli.Usagef("--country: %w", err)
+		return program.Usagef("--country: %w", err)
 	}
 	if doubt := input.Doubt(code); doubt != "" {
 		s.Say("WARNING: %s", doubt)
@@ -111,7 +112,7 @@ func (i *countryInit) run(s *cli.Session) error {
 
 	i.domain = strings.TrimSuffix(strings.ToLower(input.Token(i.domain)), ".")
 	if notary.CheckHost(i.domain) != nil || !strings.Contains(i.domain, ".") {
-		return cli.Usagef("--domain %q: expected a domain name alone, such as fr.example", i.domain)
+		return program.Usagef("--domain %q: expected a domain name alone, such as fr.example", i.domain)
 	}
 	if i.servers, err = parseServers(i.nodes, i.domain); err != nil {
 		return err
@@ -152,7 +153,7 @@ func (i *countryInit) run(s *cli.Session) error {
 
 	p, err := i.propose(s, entry, keys)
 	if err != nil {
-		return cli.Usage(err)
+		return program.Usage(err)
 	}
 	if d.more[proposalFile], err = p.JSON(); err != nil {
 		return err
@@ -226,7 +227,7 @@ func addBackupKey(d *clusterDir) (recipient string, _ error) {
 }
 
 // propose returns the first proposal of a zone with this country, its witness and its auditors.
-func (i *countryInit) propose(s *cli.Session, entry federation.Country, keys map[string]jws.PrivateKey) (_ *board.Proposal, err error) {
+func (i *countryInit) propose(s *program.Session, entry federation.Country, keys map[string]jws.PrivateKey) (_ *board.Proposal, err error) {
 	p := board.Propose(nil, s.Now())
 	first := i.servers[0]
 

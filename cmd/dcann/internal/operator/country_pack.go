@@ -18,10 +18,11 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/serve"
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/federation/board"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/node"
 )
 
-func newCountryPackCommand(s *cli.Session, nodeKind process.Kind) *cobra.Command {
+func newCountryPackCommand(s *program.Session, nodeKind process.Kind) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "pack --dir DIR",
 		Short: "publish the signed zone, and write an archive for each server",
@@ -43,16 +44,16 @@ the user of its unit. It replaces the settings of Caddy and Prometheus.`,
 }
 
 // packCountry writes the archives. It writes none if the files of any server are wrong.
-func packCountry(s *cli.Session, nodeKind process.Kind, dir string) error {
+func packCountry(s *program.Session, nodeKind process.Kind, dir string) error {
 	servers := findServers(dir)
 	first := slices.IndexFunc(servers, func(server countryServer) bool { return server.First })
 	if first < 0 {
-		return cli.Usagef("no server in %s has %szone.env, a file that dcann country init writes for the first server: "+
+		return program.Usagef("no server in %s has %szone.env, a file that dcann country init writes for the first server: "+
 			"put the first server's directory back", dir, settingsDir)
 	}
 
 	if err := publishFirst(s, dir, servers[first]); err != nil {
-		return cli.ConfigError(err)
+		return program.ConfigError(err)
 	}
 	rootFile := filepath.Join(dir, publishedDir, federation.RoleFile("root", 1))
 	root, err := os.ReadFile(rootFile)
@@ -67,13 +68,13 @@ func packCountry(s *cli.Session, nodeKind process.Kind, dir string) error {
 			return err
 		}
 		if c := process.Check(s, []process.Kind{nodeKind}, filepath.Join(dir, server.Name, nodeFile)); len(c.Problems) > 0 {
-			return cli.Usagef("%s: %s", c.File, strings.Join(c.Problems, "; "))
+			return program.Usagef("%s: %s", c.File, strings.Join(c.Problems, "; "))
 		}
 		warnOfAutomaticFounding(s, filepath.Join(dir, server.Name, nodeFile))
 
 		paths[i] = filepath.Join(dir, server.archive())
 		if archives[i], err = packServer(s, dir, server); err != nil {
-			return cli.Usage(err)
+			return program.Usage(err)
 		}
 	}
 
@@ -89,10 +90,10 @@ func packCountry(s *cli.Session, nodeKind process.Kind, dir string) error {
 const publishedDir = "zone"
 
 // publishFirst publishes the first proposal with the online key of the first server, unless that is done.
-func publishFirst(s *cli.Session, dir string, first countryServer) error {
-	text, err := cli.ReadJSON(filepath.Join(dir, proposalFile), board.MaxProposal)
+func publishFirst(s *program.Session, dir string, first countryServer) error {
+	text, err := program.ReadJSON(filepath.Join(dir, proposalFile), board.MaxProposal)
 	if err != nil {
-		return cli.Usagef("%w: expected a directory that dcann country init made", err)
+		return program.Usagef("%w: expected a directory that dcann country init made", err)
 	}
 	p, err := board.ParseProposal(text)
 	if err != nil {
@@ -112,7 +113,7 @@ func publishFirst(s *cli.Session, dir string, first countryServer) error {
 
 // packServer returns the archive. It names the users, whose numbers differ from machine to machine. It has no entries for
 // directories, so that those of the packages keep their owners and modes.
-func packServer(s *cli.Session, dir string, server countryServer) ([]byte, error) {
+func packServer(s *program.Session, dir string, server countryServer) ([]byte, error) {
 	var archive bytes.Buffer
 	settings, failure := server.settings()
 	w := tar.NewWriter(&archive)
@@ -158,14 +159,14 @@ func packServer(s *cli.Session, dir string, server countryServer) ([]byte, error
 }
 
 // warnOfAutomaticFounding names a node's settings that lack manual-founding, as those of earlier releases do.
-func warnOfAutomaticFounding(s *cli.Session, path string) {
+func warnOfAutomaticFounding(s *program.Session, path string) {
 	if c, err := serve.ReadConfig(path); err == nil && !c.ManualFounding {
 		s.Say("WARNING: %s lacks the line \"manual-founding: true\", so %s", path, secondFounding)
 	}
 }
 
 // warnOfPlainBackups names a server's settings that lack a recipient, as those of early releases do.
-func warnOfPlainBackups(s *cli.Session, dir string, server countryServer) {
+func warnOfPlainBackups(s *program.Session, dir string, server countryServer) {
 	paths := []string{filepath.Join(dir, server.Name, nodeFile)}
 	if server.First {
 		paths = append(paths, filepath.Join(dir, server.path(settingsDir+"gate.yaml")))

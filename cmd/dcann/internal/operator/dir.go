@@ -14,13 +14,13 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/serve"
 	"github.com/dcann/dcann/internal/plumbing/input"
 	"github.com/dcann/dcann/internal/plumbing/keyfile"
 	"github.com/dcann/dcann/internal/plumbing/outbound"
 	"github.com/dcann/dcann/internal/plumbing/owner"
 	"github.com/dcann/dcann/internal/plumbing/pemfile"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/files"
@@ -88,10 +88,10 @@ func (d clusterDir) secrets() string {
 func (d clusterDir) write(plan []plannedNode, now time.Time) error {
 	switch held, err := os.ReadDir(d.Dir); {
 	case err == nil && len(held) > 0:
-		return cli.Usagef("the directory %s holds %s: expected a new or empty directory. To add a node to an existing registry, "+
+		return program.Usagef("the directory %s holds %s: expected a new or empty directory. To add a node to an existing registry, "+
 			"use --add", d.Dir, held[0].Name())
 	case err != nil && !errors.Is(err, fs.ErrNotExist):
-		return cli.Usage(err)
+		return program.Usage(err)
 	}
 
 	_, key, err := d.authority.PEM()
@@ -164,16 +164,16 @@ type member struct {
 
 // openClusterDir reads a directory of dcann cluster init, and the nodes in it. It takes the country and the
 // founders from the first node's file. agree checks that the other files say the same.
-func openClusterDir(a *cli.Session, dir string) (clusterDir, []member, error) {
+func openClusterDir(a *program.Session, dir string) (clusterDir, []member, error) {
 	d := newClusterDir(layout{Dir: dir})
 	var err error
 	if d.trusted, err = pemfile.Read(filepath.Join(dir, authorityCertFile)); err != nil {
-		return d, nil, cli.Usagef("%v: expected a directory that dcann cluster init made", err)
+		return d, nil, program.Usagef("%v: expected a directory that dcann cluster init made", err)
 	}
 
 	key, err := wallet.ReadSecret(filepath.Join(dir, authorityKeyFile))
 	if errors.Is(err, fs.ErrNotExist) {
-		return d, nil, cli.Usagef("%v: certificates cannot be issued without the certificate authority's key; "+
+		return d, nil, program.Usagef("%v: certificates cannot be issued without the certificate authority's key; "+
 			"put the key back temporarily", err)
 	}
 	if err != nil {
@@ -181,11 +181,11 @@ func openClusterDir(a *cli.Session, dir string) (clusterDir, []member, error) {
 	}
 	if _, err := keyfile.Parse(key); errors.Is(err, keyfile.ErrSealed) {
 		if key, err = a.Keyring().Unseal(authorityKeyFile, key); err != nil {
-			return d, nil, cli.Usagef("%s: %w", filepath.Join(dir, authorityKeyFile), err)
+			return d, nil, program.Usagef("%s: %w", filepath.Join(dir, authorityKeyFile), err)
 		}
 	}
 	if d.authority, err = peer.LoadAuthority(d.trusted, key); err != nil {
-		return d, nil, cli.Usage(fmt.Errorf("%s: %w", dir, err))
+		return d, nil, program.Usage(fmt.Errorf("%s: %w", dir, err))
 	}
 
 	found, err := filepath.Glob(filepath.Join(dir, "*", nodeFile))
@@ -202,7 +202,7 @@ func openClusterDir(a *cli.Session, dir string) (clusterDir, []member, error) {
 		members = append(members, member{plannedNode: planned, file: file, config: c})
 	}
 	if len(members) == 0 || len(members[0].config.Nodes) == 0 {
-		return d, nil, cli.Usagef("%s holds no %s that lists founding members: expected a directory that dcann cluster init made",
+		return d, nil, program.Usagef("%s holds no %s that lists founding members: expected a directory that dcann cluster init made",
 			dir, filepath.Join("NAME", nodeFile))
 	}
 
@@ -222,7 +222,7 @@ func (d *clusterDir) agree(members []member) error {
 			{"node", peerList(first.config.Nodes), peerList(m.config.Nodes)},
 		} {
 			if said.first != said.here {
-				return cli.Usagef("the setting '%s' is %q in %s and %q in %s: it must be the same in all nodes' files",
+				return program.Usagef("the setting '%s' is %q in %s and %q in %s: it must be the same in all nodes' files",
 					said.name, said.first, first.file, said.here, m.file)
 			}
 		}
@@ -234,19 +234,19 @@ func (d *clusterDir) agree(members []member) error {
 		text = append(text, '\n')
 		switch {
 		case err != nil:
-			return cli.Usage(fmt.Errorf("%s: policy: %w", m.file, err))
+			return program.Usage(fmt.Errorf("%s: policy: %w", m.file, err))
 		case policy == "":
 			policy = m.config.Policy
 			d.policy = text
 		case !bytes.Equal(d.policy, text):
-			return cli.Usagef("the nodes' settings name the policy files %s and %s, and they differ: "+
+			return program.Usagef("the nodes' settings name the policy files %s and %s, and they differ: "+
 				"all nodes must have the same initial policy",
 				policy, m.config.Policy)
 		}
 	}
 
 	if policy == "" {
-		return cli.Usagef("the setting 'policy' is missing from every %s in %s: in one of these files, "+
+		return program.Usagef("the setting 'policy' is missing from every %s in %s: in one of these files, "+
 			"set it to the path of the registry's signed first policy", nodeFile, d.Dir)
 	}
 	return nil
@@ -259,9 +259,9 @@ func (d *clusterDir) takeCheckpointKey(members []member) error {
 		return nil
 	}
 	d.LogHost = members[i].config.LogHost
-	key, err := cli.PeekKey(members[i].config.CheckpointKey)
+	key, err := program.PeekKey(members[i].config.CheckpointKey)
 	if err != nil {
-		return cli.Usagef("%s: checkpoint-key: %w", members[i].file, err)
+		return program.Usagef("%s: checkpoint-key: %w", members[i].file, err)
 	}
 	d.checkpointKey = key.Saved
 	return nil
@@ -279,7 +279,7 @@ func peerTexts(nodes []calls.Peer) (texts []string) {
 func peerList(nodes []calls.Peer) string { return strings.Join(peerTexts(nodes), ",") }
 
 // addNodes adds directories for more nodes.
-func addNodes(a *cli.Session, dir string, more []plannedNode, flags extraFlags) error {
+func addNodes(a *program.Session, dir string, more []plannedNode, flags extraFlags) error {
 	d, members, err := openClusterDir(a, dir)
 	if err != nil {
 		return err
@@ -308,7 +308,7 @@ func addNodes(a *cli.Session, dir string, more []plannedNode, flags extraFlags) 
 	all := map[string]map[string][]byte{}
 	for _, n := range more {
 		if _, err := os.Lstat(filepath.Join(dir, n.Name)); err == nil {
-			return cli.Usagef("%s exists: choose another name", filepath.Join(dir, n.Name))
+			return program.Usagef("%s exists: choose another name", filepath.Join(dir, n.Name))
 		}
 		if all[n.Name], err = d.filesOf(n, a.Now()); err != nil {
 			return err
@@ -338,11 +338,11 @@ func addNodes(a *cli.Session, dir string, more []plannedNode, flags extraFlags) 
 func writeTree(dir string, tree map[string][]byte) (err error) {
 	parent := filepath.Dir(dir)
 	if err := os.MkdirAll(parent, 0o755); err != nil {
-		return cli.Usage(err)
+		return program.Usage(err)
 	}
 	tmp, err := os.MkdirTemp(parent, "."+filepath.Base(dir)+".new-*")
 	if err != nil {
-		return cli.Usage(err)
+		return program.Usage(err)
 	}
 	defer func() {
 		if err != nil {
@@ -375,7 +375,7 @@ func writeTree(dir string, tree map[string][]byte) (err error) {
 func replaceFile(path string, content []byte, mode fs.FileMode) (err error) {
 	tmp, err := os.MkdirTemp(filepath.Dir(path), "."+filepath.Base(path)+".new-*")
 	if err != nil {
-		return cli.Usage(err)
+		return program.Usage(err)
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(tmp)) }()
 

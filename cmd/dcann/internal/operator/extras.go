@@ -12,10 +12,10 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/internal/plumbing/pemfile"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/node/notary"
 	"github.com/dcann/dcann/registry/proof"
@@ -57,7 +57,7 @@ func (e *extraFlags) add(f *pflag.FlagSet) {
 // read adds what the flags say to d.extras. d has its checkpoint key, if it is to have one.
 func (e *extraFlags) read(d *clusterDir) (err error) {
 	if (e.cert[0] == "") != (e.cert[1] == "") {
-		return cli.Usagef("--tls-cert is %q and --tls-key is %q: set both or neither", e.cert[0], e.cert[1])
+		return program.Usagef("--tls-cert is %q and --tls-key is %q: set both or neither", e.cert[0], e.cert[1])
 	}
 
 	x := &d.extras
@@ -73,17 +73,17 @@ func (e *extraFlags) read(d *clusterDir) (err error) {
 	}
 
 	if e.root != "" {
-		x.files["zone-root"], err = cli.ReadText(e.root, federation.MaxRole)
+		x.files["zone-root"], err = program.ReadText(e.root, federation.MaxRole)
 		if err == nil {
 			_, err = federation.NewFollower(federation.Config{Root: x.files["zone-root"]})
 		}
 		if err != nil {
-			return cli.Usagef("--zone-root: %w", err)
+			return program.Usagef("--zone-root: %w", err)
 		}
 	}
 	if e.witnesses != "" {
 		if x.files["witnesses"], err = d.readWitnesses(e.witnesses); err != nil {
-			return cli.Usagef("--witnesses: %w", err)
+			return program.Usagef("--witnesses: %w", err)
 		}
 	}
 
@@ -91,10 +91,10 @@ func (e *extraFlags) read(d *clusterDir) (err error) {
 		name, value, ok := strings.Cut(setting, "=")
 		name = strings.TrimLeft(strings.TrimSpace(name), "-")
 		if !ok || !settingName.MatchString(name) {
-			return cli.Usagef("--set: expected NAME=VALUE, such as trusted-proxies=10.0.0.0/8")
+			return program.Usagef("--set: expected NAME=VALUE, such as trusted-proxies=10.0.0.0/8")
 		}
 		if slices.Contains([]string{"name", "node", "country", "http", "log-host", "replica"}, name) {
-			return cli.Usagef("--set %s is not allowed: use --node, --replica, --country or --log-host for this setting", name)
+			return program.Usagef("--set %s is not allowed: use --node, --replica, --country or --log-host for this setting", name)
 		}
 		x.settings[name] = strings.TrimSpace(value)
 	}
@@ -106,7 +106,7 @@ var settingName = regexp.MustCompile(`^[A-Za-z][\w-]*$`)
 // readWitnesses returns a trust file with the line of the registry's own log. Nobody can know that line before a new
 // registry's key is made.
 func (d *clusterDir) readWitnesses(path string) ([]byte, error) {
-	text, err := cli.ReadText(path, proof.MaxTrust)
+	text, err := program.ReadText(path, proof.MaxTrust)
 	if err != nil {
 		return nil, err
 	}
@@ -193,7 +193,7 @@ func (x extras) of(n plannedNode, signs bool) (settings map[string]string, files
 		cert := strings.ReplaceAll(x.cert[0], nodeMark, n.Name)
 		key := strings.ReplaceAll(x.cert[1], nodeMark, n.Name)
 		if _, err = pemfile.LoadPair(cert, key); err != nil {
-			return nil, nil, cli.Usagef("--tls-%w", err)
+			return nil, nil, program.Usagef("--tls-%w", err)
 		}
 		if copies["tls-cert"], err = pemfile.Read(cert); err != nil {
 			return nil, nil, err

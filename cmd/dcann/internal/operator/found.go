@@ -8,11 +8,12 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/backups"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
 
-func newClusterFoundCommand(a *cli.Session) *cobra.Command {
+func newClusterFoundCommand(a *program.Session) *cobra.Command {
 	var node nodeFlags
 	c := &cobra.Command{
 		Use:   "found --config FILE",

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/notary"
@@ -52,7 +53,7 @@ type clusterInit struct {
 	extra                    extraFlags
 }
 
-func newClusterInitCommand(a *cli.Session) *cobra.Command {
+func newClusterInitCommand(a *program.Session) *cobra.Command {
 	var i clusterInit
 	c := &cobra.Command{
 		Use:   "init --dir DIR --country CC --node NAME=ADDRESS,HTTP …",
@@ -73,7 +74,7 @@ func newClusterInitCommand(a *cli.Session) *cobra.Command {
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		var err error
 		if i.dir, err = filepath.Abs(i.dir); err != nil {
-			return cli.Usage(err)
+			return program.Usage(err)
 		}
 		if err := i.check(c.Flags()); err != nil {
 			return err
@@ -92,7 +93,7 @@ func newClusterInitCommand(a *cli.Session) *cobra.Command {
 			return err
 		}
 		if len(i.nodes) == 0 {
-			return cli.Usagef("%s needs --node, once for each founding member: see %s --help", c.CommandPath(), c.CommandPath())
+			return program.Usagef("%s needs --node, once for each founding member: see %s --help", c.CommandPath(), c.CommandPath())
 		}
 		return i.foundDir(a, c.Flags(), plan)
 	}
@@ -122,22 +123,22 @@ func (i *clusterInit) adds() bool { return len(i.add)+len(i.addReplicas) > 0 }
 func (i *clusterInit) check(f *pflag.FlagSet) error {
 	for _, name := range append([]string{"node", "replica", "country", "policy", "log-host", "checkpoint-key"}, i.parts.names()...) {
 		if i.adds() && f.Changed(name) {
-			return cli.Usagef("--%s cannot be used with --add or --add-replica, since the registry already exists", name)
+			return program.Usagef("--%s cannot be used with --add or --add-replica, since the registry already exists", name)
 		}
 	}
 	for _, name := range append([]string{"country"}, i.parts.names()...) {
 		if i.policyFile != "" && f.Changed(name) {
-			return cli.Usagef("--%s cannot be used with --policy, since the signed policy sets that value", name)
+			return program.Usagef("--%s cannot be used with --policy, since the signed policy sets that value", name)
 		}
 	}
 	return nil
 }
 
 // foundDir writes the directory of a new registry.
-func (i *clusterInit) foundDir(a *cli.Session, f *pflag.FlagSet, plan []plannedNode) error {
+func (i *clusterInit) foundDir(a *program.Session, f *pflag.FlagSet, plan []plannedNode) error {
 	d := newClusterDir(layout{Dir: i.dir, Founders: founders(plan), LogHost: i.logHost})
 	if err := notary.CheckHost(d.LogHost); err != nil {
-		return cli.Usage(err)
+		return program.Usage(err)
 	}
 	warnOfLoopback(a, plan)
 	if n := len(d.Founders); n%2 == 0 {
@@ -159,7 +160,7 @@ func (i *clusterInit) foundDir(a *cli.Session, f *pflag.FlagSet, plan []plannedN
 
 	if !d.Country.UserAssigned() && !f.Changed("log-host") {
 		if i.checkpointKey != "" {
-			return cli.Usagef("--checkpoint-key needs --log-host: give your host name, such as registry.example")
+			return program.Usagef("--checkpoint-key needs --log-host: give your host name, such as registry.example")
 		}
 
 		// Clients pin the log's name for good, so a real registry must not sign under the default.
@@ -203,7 +204,7 @@ func founders(plan []plannedNode) []calls.Peer {
 // found creates the keys and the first policy of a new cluster directory. The policy is that of
 // policyFile if there is one. Otherwise change applies the flags to the default policy, and a new
 // accreditation key signs it.
-func (d *clusterDir) found(a *cli.Session, country, policyFile, checkpointKey string, change func(*registry.Policy) error) (err error) {
+func (d *clusterDir) found(a *program.Session, country, policyFile, checkpointKey string, change func(*registry.Policy) error) (err error) {
 	if policyFile != "" {
 		err = d.readPolicy(policyFile)
 	} else {
@@ -228,7 +229,7 @@ func (d *clusterDir) found(a *cli.Session, country, policyFile, checkpointKey st
 const checkpointKeyHelp = "key `file` that each voter gets to sign the log, such as one that names a key in an ssh-agent (default: a new key)"
 
 // firstCheckpointKey returns the content of the named key file or, if name is empty, of a new one.
-func firstCheckpointKey(a *cli.Session, name string) ([]byte, error) {
+func firstCheckpointKey(a *program.Session, name string) ([]byte, error) {
 	if name == "" {
 		key, err := jws.GenerateKey(jws.Ed25519)
 		if err != nil {
@@ -238,37 +239,37 @@ func firstCheckpointKey(a *cli.Session, name string) ([]byte, error) {
 	}
 
 	file, _ := a.Keyring().KeyPath(name)
-	key, err := cli.PeekKey(file)
+	key, err := program.PeekKey(file)
 	switch {
 	case err != nil:
-		return nil, cli.Usagef("--checkpoint-key: %w", err)
+		return nil, program.Usagef("--checkpoint-key: %w", err)
 	case key.Sealed:
-		return nil, cli.Usagef("--checkpoint-key: %s has a passphrase: give the key without one, and seal the voters' copies afterwards", file)
+		return nil, program.Usagef("--checkpoint-key: %s has a passphrase: give the key without one, and seal the voters' copies afterwards", file)
 	case key.Private == nil:
-		return nil, cli.Usagef("--checkpoint-key: %s has only a public key: signing needs the private key, or a line with ssh-agent", file)
+		return nil, program.Usagef("--checkpoint-key: %s has only a public key: signing needs the private key, or a line with ssh-agent", file)
 	case key.Public.Algorithm() != jws.Ed25519:
-		return nil, cli.Usagef("--checkpoint-key: %s is a P-256 key: a log needs Ed25519", file)
+		return nil, program.Usagef("--checkpoint-key: %s is a P-256 key: a log needs Ed25519", file)
 	}
 	return key.Saved, nil
 }
 
 // readPolicy takes the first policy and the country from a file.
 func (d *clusterDir) readPolicy(path string) (err error) {
-	if d.policy, err = cli.ReadStatement(path); err != nil {
+	if d.policy, err = program.ReadStatement(path); err != nil {
 		return err
 	}
 	p, err := registry.ParsePolicy(d.policy, nil)
 	if err != nil {
-		return cli.Usage(fmt.Errorf("%s: %w", path, err))
+		return program.Usage(fmt.Errorf("%s: %w", path, err))
 	}
 	d.Country = p.Country
 	return nil
 }
 
 // newPolicy makes an accreditation key, and signs the default policy with it after change has edited that.
-func (d *clusterDir) newPolicy(a *cli.Session, country string, change func(*registry.Policy) error) (err error) {
+func (d *clusterDir) newPolicy(a *program.Session, country string, change func(*registry.Policy) error) (err error) {
 	if d.Country, err = registry.ParseCountry(country); err != nil {
-		return cli.Usage(fmt.Errorf("--country: %w", err))
+		return program.Usage(fmt.Errorf("--country: %w", err))
 	}
 	key, err := jws.GenerateKey(jws.Ed25519)
 	if err != nil {
@@ -284,7 +285,7 @@ func (d *clusterDir) newPolicy(a *cli.Session, country string, change func(*regi
 
 	signed, err := p.Sign(key)
 	if err != nil {
-		return cli.Usage(err)
+		return program.Usage(err)
 	}
 	d.policy = []byte(signed.Compact())
 	d.accreditation, err = key.PEM()
@@ -292,7 +293,7 @@ func (d *clusterDir) newPolicy(a *cli.Session, country string, change func(*regi
 }
 
 // showPlan prints what was written, and the commands to type next. These ask the member with the settings in asked.
-func showPlan(a *cli.Session, d clusterDir, plan []plannedNode, asked string) error {
+func showPlan(a *program.Session, d clusterDir, plan []plannedNode, asked string) error {
 	type written struct {
 		Name    string `json:"name"`
 		Config  string `json:"config"`

@@ -12,11 +12,12 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/serve"
 	"github.com/dcann/dcann/internal/plumbing/sleep"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
 
-func newClusterJoinCommand(a *cli.Session) *cobra.Command {
+func newClusterJoinCommand(a *program.Session) *cobra.Command {
 	var node nodeFlags
 	var replica bool
 	c := &cobra.Command{
@@ -48,7 +49,7 @@ all nodes say; another is refused, since these win.`,
 	c.RunE = func(c *cobra.Command, args []string) error {
 		p, err := serve.ParsePeer(args[0])
 		if err != nil {
-			return cli.Usage(err)
+			return program.Usage(err)
 		}
 		address, err := node.address(a, c)
 		if err != nil {
@@ -94,7 +95,7 @@ func (op *admin) tellJoin(ctx context.Context, name string) {
 	}
 }
 
-func newClusterRemoveCommand(a *cli.Session) *cobra.Command {
+func newClusterRemoveCommand(a *program.Session) *cobra.Command {
 	var node nodeFlags
 	c := &cobra.Command{
 		Use:   "remove --config FILE NAME",
@@ -127,7 +128,7 @@ automatically after --remove-dead-after (dcann serve), if three voters remain.`,
 	return c
 }
 
-func newClusterTransferCommand(a *cli.Session) *cobra.Command {
+func newClusterTransferCommand(a *program.Session) *cobra.Command {
 	var node nodeFlags
 	var to string
 	c := &cobra.Command{
@@ -150,7 +151,7 @@ order does this by itself.`,
 			return err
 		}
 		if to == "" && c.Flags().Changed("to") {
-			return cli.Usagef("--to is empty: name a member, or omit --to to allow any member")
+			return program.Usagef("--to is empty: name a member, or omit --to to allow any member")
 		}
 
 		op := dial(a, address, a.Timeout)

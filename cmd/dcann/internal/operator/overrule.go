@@ -6,10 +6,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry/wire"
 )
 
-func newClusterOverruleCommand(a *cli.Session) *cobra.Command {
+func newClusterOverruleCommand(a *program.Session) *cobra.Command {
 	var node nodeFlags
 	c := &cobra.Command{
 		Use:   "overrule --config FILE WITNESS",
@@ -35,7 +36,7 @@ overruled.`,
 				return err
 			}
 			a.Say("the objection of witness %s is overruled, and no longer stops the signing of checkpoints",
-				cli.Visible(q.Witness))
+				program.Visible(q.Witness))
 			return nil
 		},
 	}

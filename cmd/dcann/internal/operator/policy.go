@@ -10,13 +10,14 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/node/files"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/proof"
 )
 
-func NewPolicyCommand(a *cli.Session) *cobra.Command {
+func NewPolicyCommand(a *program.Session) *cobra.Command {
 	return cli.Group("policy", "create and sign a registry's policy",
 		`A policy names a registry's country, the keys that accredit organisations, and the
 numbers that every node must apply alike. It is signed by an accreditation key and given
@@ -51,13 +52,13 @@ func (o *policyFlags) names() (list []string) {
 	return list
 }
 
-func (o *policyFlags) apply(a *cli.Session, p *registry.Policy, f *pflag.FlagSet) error {
+func (o *policyFlags) apply(a *program.Session, p *registry.Policy, f *pflag.FlagSet) error {
 	if f.Changed("checkpoint") {
 		p.Checkpoint = o.checkpoint
 	}
 	for _, key := range o.checkpoint {
 		if _, err := proof.TrustOnly(key); err != nil {
-			return cli.Usagef("--checkpoint %.80q: expected a log's public key, as in the 'log' line that dcann trust prints",
+			return program.Usagef("--checkpoint %.80q: expected a log's public key, as in the 'log' line that dcann trust prints",
 				key)
 		}
 	}
@@ -72,7 +73,7 @@ func (o *policyFlags) apply(a *cli.Session, p *registry.Policy, f *pflag.FlagSet
 
 	for name, d := range map[string]time.Duration{"recovery-window": o.window, "clock-skew": o.skew} {
 		if d%time.Second != 0 {
-			return cli.Usagef("--%s is %v: expected whole seconds", name, d)
+			return program.Usagef("--%s is %v: expected whole seconds", name, d)
 		}
 	}
 	if f.Changed("recovery-window") {
@@ -95,11 +96,11 @@ func (o *policyFlags) apply(a *cli.Session, p *registry.Policy, f *pflag.FlagSet
 }
 
 // signPolicy signs p with key and writes it to a new file.
-func signPolicy(a *cli.Session, p registry.Policy, key jws.PrivateKey, out string) error {
+func signPolicy(a *program.Session, p registry.Policy, key jws.PrivateKey, out string) error {
 	p.Iat = a.Clock()
 	signed, err := p.Sign(key)
 	if err != nil {
-		return cli.Usage(err)
+		return program.Usage(err)
 	}
 	if err := writeNew(out, []byte(signed.Compact()+"\n"), 0o644); err != nil {
 		return err
@@ -108,7 +109,7 @@ func signPolicy(a *cli.Session, p registry.Policy, key jws.PrivateKey, out strin
 	return nil
 }
 
-func newPolicyNewCommand(a *cli.Session) *cobra.Command {
+func newPolicyNewCommand(a *program.Session) *cobra.Command {
 	var country, keyFile, out string
 	var parts policyFlags
 	c := &cobra.Command{
@@ -149,7 +150,7 @@ key away from the nodes: its holder decides which organisations can be trusted.`
 	return c
 }
 
-func newPolicyNextCommand(a *cli.Session) *cobra.Command {
+func newPolicyNextCommand(a *program.Session) *cobra.Command {
 	var keyFile, out string
 	var parts policyFlags
 	c := &cobra.Command{
@@ -187,7 +188,7 @@ place of all accreditation keys: name the keys that stay, too.`,
 			p.Accreditation = []jws.Multikey{mine}
 			p.Checkpoint = nil
 		} else if !slices.Contains(p.Accreditation, mine) {
-			return cli.Usagef("--key %s is the key %s: expected one of the accreditation keys in force, %v", keyFile, mine, p.Accreditation)
+			return program.Usagef("--key %s is the key %s: expected one of the accreditation keys in force, %v", keyFile, mine, p.Accreditation)
 		}
 
 		p.Version++
@@ -209,10 +210,10 @@ place of all accreditation keys: name the keys that stay, too.`,
 func writeNew(path string, content []byte, mode fs.FileMode) error {
 	err := files.Create(path, content, mode)
 	if errors.Is(err, fs.ErrExist) {
-		return cli.Usagef("%s exists: choose a new file name", path)
+		return program.Usagef("%s exists: choose a new file name", path)
 	}
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) {
-		return cli.Usage(err)
+		return program.Usage(err)
 	}
 	return err
 }

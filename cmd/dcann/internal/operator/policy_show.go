@@ -9,11 +9,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 )
 
-func newPolicyShowCommand(a *cli.Session) *cobra.Command {
+func newPolicyShowCommand(a *program.Session) *cobra.Command {
 	return &cobra.Command{
 		Use:   "show FILE",
 		Short: "show the contents of a signed policy",
@@ -23,9 +24,9 @@ of the policy before, which the file does not tell. Whether it may follow the on
 the registry's to say.`,
 		Example:     `  dcann policy show fr.jwt`,
 		Args:        cli.Exactly("FILE"),
-		Annotations: map[string]string{cli.OnlyReads: "yes"},
+		Annotations: map[string]string{program.OnlyReads: "yes"},
 		RunE: func(_ *cobra.Command, args []string) error {
-			text, err := cli.ReadStatement(args[0])
+			text, err := program.ReadStatement(args[0])
 			if err != nil {
 				return err
 			}
@@ -73,7 +74,7 @@ func parsePolicy(text []byte) (*registry.Policy, jws.Multikey, error) {
 
 func writePolicy(w io.Writer, p *registry.Policy, signer jws.Multikey) {
 	line := func(name, format string, args ...any) {
-		_ = cli.PrintLine(w, "%-16s %s", name, fmt.Sprintf(format, args...))
+		_ = program.PrintLine(w, "%-16s %s", name, fmt.Sprintf(format, args...))
 	}
 
 	line("country", "%s", p.Country)
@@ -82,13 +83,13 @@ func writePolicy(w io.Writer, p *registry.Policy, signer jws.Multikey) {
 	line("clock skew", "%v", time.Duration(p.MaxClockSkew)*time.Second)
 	line("quotas", "%d an hour, %d a day, %d deactivations a day", p.PerHour, p.PerDay, p.Deactivations)
 	for i, k := range p.Accreditation {
-		line(cli.First(i, "accreditation"), "%s", k)
+		line(program.First(i, "accreditation"), "%s", k)
 	}
 	for i, k := range p.Service {
-		line(cli.First(i, "service"), "%s", k)
+		line(program.First(i, "service"), "%s", k)
 	}
 	for i, k := range p.Checkpoint {
-		line(cli.First(i, "checkpoint"), "%s", k)
+		line(program.First(i, "checkpoint"), "%s", k)
 	}
 	line("signed by", "%s", signer)
 }

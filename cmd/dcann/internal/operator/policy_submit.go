@@ -6,11 +6,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry/wire"
 )
 
 // newClusterPolicyCommand returns dcann policy submit under its other name.
-func newClusterPolicyCommand(a *cli.Session) *cobra.Command {
+func newClusterPolicyCommand(a *program.Session) *cobra.Command {
 	c := newPolicySubmitCommand(a)
 	c.Use = "policy --config FILE POLICY"
 	c.Short = "alias of dcann policy submit"
@@ -19,7 +20,7 @@ func newClusterPolicyCommand(a *cli.Session) *cobra.Command {
 	return c
 }
 
-func newPolicySubmitCommand(a *cli.Session) *cobra.Command {
+func newPolicySubmitCommand(a *program.Session) *cobra.Command {
 	var node nodeFlags
 	c := &cobra.Command{
 		Use:   "submit --config FILE POLICY",
@@ -35,7 +36,7 @@ would refuse the whole country. It says what to ask the board for.`,
   dcann policy submit --admin unix:/var/lib/dcann/admin.sock xa-2.jwt`,
 		Args: cli.Exactly("POLICY"),
 		RunE: func(c *cobra.Command, args []string) error {
-			text, err := cli.ReadStatement(args[0])
+			text, err := program.ReadStatement(args[0])
 			if err != nil {
 				return err
 			}
@@ -51,7 +52,7 @@ would refuse the whole country. It says what to ask the board for.`,
 }
 
 // submitPolicy sends a signed policy to a node at its operator's address.
-func submitPolicy(ctx context.Context, a *cli.Session, address nodeAddress, text []byte) error {
+func submitPolicy(ctx context.Context, a *program.Session, address nodeAddress, text []byte) error {
 	if err := dial(a, address, a.Timeout).post(ctx, wire.PathPolicy, text); err != nil {
 		return err
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/serve"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/registry"
 )
@@ -19,7 +20,7 @@ type recoverOptions struct {
 	force, ignoreBackups bool
 }
 
-func newClusterRecoverCommand(a *cli.Session) *cobra.Command {
+func newClusterRecoverCommand(a *program.Session) *cobra.Command {
 	var o recoverOptions
 	c := &cobra.Command{
 		Use:   "recover --config FILE",
@@ -62,7 +63,7 @@ have later writes, or cannot be listed: dcann restore may then lose less.`,
 	return c
 }
 
-func runRecover(ctx context.Context, a *cli.Session, o recoverOptions) error {
+func runRecover(ctx context.Context, a *program.Session, o recoverOptions) error {
 	config, settings, err := serve.SettingsOf(a, o.config)
 	if err != nil {
 		return err
@@ -80,7 +81,7 @@ func runRecover(ctx context.Context, a *cli.Session, o recoverOptions) error {
 		return fmt.Errorf("%w; add --force to continue anyway", err)
 	}
 	if err != nil {
-		return cli.ConfigError(err)
+		return program.ConfigError(err)
 	}
 
 	without := "as before"

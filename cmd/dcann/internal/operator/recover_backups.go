@@ -6,14 +6,14 @@ import (
 	"slices"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/backups"
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/cmd/dcann/internal/replay"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/node"
 )
 
 // compareWithBackups refuses a recovery that would drop writes which are backed up.
-func compareWithBackups(ctx context.Context, a *cli.Session, settings process.BackupSettings, name string,
+func compareWithBackups(ctx context.Context, a *program.Session, settings process.BackupSettings, name string,
 	survivor node.Survivor) error {
 	if settings.Dir == "" {
 		a.Say("WARNING: the setting backup-dir is not set, so this node was not compared with the backups. Before you start it, "+

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/cmd/dcann/internal/replay"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/registry/state"
 )
@@ -44,7 +44,7 @@ func TestRecoveryIsComparedWithBackups(t *testing.T) {
 			}
 		}
 
-		err := compareWithBackups(t.Context(), new(cli.Session), process.BackupSettings{Dir: dir}, "n1", survivor)
+		err := compareWithBackups(t.Context(), new(program.Session), process.BackupSettings{Dir: dir}, "n1", survivor)
 		if advice == "" && err != nil {
 			t.Errorf("beside %s: got %v, want no refusal", file, err)
 		}

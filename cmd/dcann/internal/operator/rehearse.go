@@ -11,8 +11,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/backups"
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/serve"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/node/fsm"
 	"github.com/dcann/dcann/registry"
@@ -21,7 +21,7 @@ import (
 
 // rehearse restores a backup into a scratch directory, and checks its state. Of the real node's settings, if any,
 // the copy gets only the country.
-func rehearse(ctx context.Context, a *cli.Session, o *restoreOptions, original node.Config) error {
+func rehearse(ctx context.Context, a *program.Session, o *restoreOptions, original node.Config) error {
 	return o.rehearsal.Run(ctx, a, original.Data, func(ctx context.Context, dir string) (none backups.Findings, _ error) {
 		scratch, err := serve.ParseConfig(strings.NewReader("data: .\nadmin: off\n"), filepath.Join(dir, "node.yaml"))
 		if err != nil {

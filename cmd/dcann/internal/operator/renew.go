@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/node/peer"
 	"github.com/dcann/dcann/registry"
 )
@@ -28,7 +29,7 @@ be a node. To replace it, take each step to all machines before the next:
   2. without either     new certificates, by the newest authority
   3. --drop-authorities all nodes trust the newest alone (DIR/NAME/ca.pem)`
 
-func newClusterRenewCommand(a *cli.Session) *cobra.Command {
+func newClusterRenewCommand(a *program.Session) *cobra.Command {
 	var dir string
 	var days int
 	var add, drop bool
@@ -47,25 +48,25 @@ func newClusterRenewCommand(a *cli.Session) *cobra.Command {
 
 	c.RunE = func(c *cobra.Command, names []string) error {
 		if add && drop {
-			return cli.Usagef("--add-authority cannot be used with --drop-authorities, " +
+			return program.Usagef("--add-authority cannot be used with --drop-authorities, " +
 				"since you must add the new certificate authority and renew the nodes' certificates " +
 				"before you drop the old authorities")
 		}
 		if (add || drop) && len(names) > 0 {
-			return cli.Usagef("a node name (%s) cannot be used with --add-authority or --drop-authorities: omit the node name, "+
+			return program.Usagef("a node name (%s) cannot be used with --add-authority or --drop-authorities: omit the node name, "+
 				"since these flags apply to all nodes", names[0])
 		}
 		if (add || drop) && c.Flags().Changed("days") {
-			return cli.Usagef("--days cannot be used with --add-authority or --drop-authorities, " +
+			return program.Usagef("--days cannot be used with --add-authority or --drop-authorities, " +
 				"which issue no node certificates")
 		}
 		if days < 1 || days > maxCertificateDays {
-			return cli.Usagef("--days %d: expected 1 to %d", days, maxCertificateDays)
+			return program.Usagef("--days %d: expected 1 to %d", days, maxCertificateDays)
 		}
 
 		dir, err := filepath.Abs(dir)
 		if err != nil {
-			return cli.Usage(err)
+			return program.Usage(err)
 		}
 		d, members, err := openClusterDir(a, dir)
 		if err != nil {
@@ -90,10 +91,10 @@ func newAuthority(country registry.Country, now time.Time) (*peer.Authority, err
 
 // renew makes new certificates for the nodes in names, or for all nodes if names is empty. They expire after
 // validity, but not later than the certificate of the authority.
-func renew(a *cli.Session, d clusterDir, members []member, names []string, validity time.Duration) error {
+func renew(a *program.Session, d clusterDir, members []member, names []string, validity time.Duration) error {
 	for _, name := range names {
 		if !slices.ContainsFunc(members, func(n member) bool { return n.Name == name }) {
-			return cli.Usagef("%s: there is no such node in %s", name, d.Dir)
+			return program.Usagef("%s: there is no such node in %s", name, d.Dir)
 		}
 	}
 
@@ -108,7 +109,7 @@ func renew(a *cli.Session, d clusterDir, members []member, names []string, valid
 		}
 		cert, key, err := d.authority.Issue(n.Name, nil, a.Now(), validity)
 		if err != nil {
-			return cli.Usage(err)
+			return program.Usage(err)
 		}
 		if err := replaceFile(d.path(n.Name, nodeKeyFile), key, 0o600); err != nil {
 			return err
@@ -124,7 +125,7 @@ func renew(a *cli.Session, d clusterDir, members []member, names []string, valid
 
 // addAuthority makes a new authority, which issues all later certificates. It writes the certificates before
 // the key: if it is interrupted, the key still belongs to one of the certificates.
-func addAuthority(a *cli.Session, d clusterDir, members []member) error {
+func addAuthority(a *program.Session, d clusterDir, members []member) error {
 	next, err := newAuthority(d.Country, a.Now())
 	if err != nil {
 		return err
@@ -148,19 +149,19 @@ func addAuthority(a *cli.Session, d clusterDir, members []member) error {
 
 // dropAuthorities removes all authorities but the newest. It refuses while a node's certificate comes from an
 // older one, because the other nodes would reject that node.
-func dropAuthorities(a *cli.Session, d clusterDir, members []member) error {
+func dropAuthorities(a *program.Session, d clusterDir, members []member) error {
 	for _, n := range members {
 		path := d.path(n.Name, nodeCertFile)
 		cert, err := os.ReadFile(path)
 		if err != nil {
-			return cli.Usage(err)
+			return program.Usage(err)
 		}
 		issued, err := d.authority.Issued(cert)
 		if err != nil {
-			return cli.Usagef("%s: %v", path, err)
+			return program.Usagef("%s: %v", path, err)
 		}
 		if !issued {
-			return cli.Usagef("the certificate %s was issued by an older authority, so the other nodes would reject node %s: "+
+			return program.Usagef("the certificate %s was issued by an older authority, so the other nodes would reject node %s: "+
 				"renew it first with dcann cluster renew --dir %s", path, n.Name, d.Dir)
 		}
 	}

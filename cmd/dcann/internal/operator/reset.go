@@ -11,12 +11,13 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/serve"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
 
-func newClusterResetCommand(a *cli.Session) *cobra.Command {
+func newClusterResetCommand(a *program.Session) *cobra.Command {
 	var from nodeFlags
 	var purge, force bool
 	c := &cobra.Command{
@@ -55,7 +56,7 @@ the content of old-data-TIME back into the data directory, and remove the empty 
 		case purge:
 			return runPurge(a, config, func() error { return checkRefilled(a, c, &from) })
 		case force:
-			return cli.Usagef("--force works only with --purge")
+			return program.Usagef("--force works only with --purge")
 		}
 		return runReset(a, config)
 	}
@@ -64,10 +65,10 @@ the content of old-data-TIME back into the data directory, and remove the empty 
 	return c
 }
 
-func runReset(a *cli.Session, config node.Config) error {
+func runReset(a *program.Session, config node.Config) error {
 	oldData, err := node.Reset(config)
 	if err != nil {
-		return cli.ConfigError(err)
+		return program.ConfigError(err)
 	}
 
 	shown := map[string]string{"oldData": oldData}
@@ -80,7 +81,7 @@ func runReset(a *cli.Session, config node.Config) error {
 }
 
 // checkRefilled returns nil once the node is a member with data, and knows a leader. It waits for as long as --retry says.
-func checkRefilled(a *cli.Session, c *cobra.Command, from *nodeFlags) error {
+func checkRefilled(a *program.Session, c *cobra.Command, from *nodeFlags) error {
 	const refusal = "nothing was deleted, because the old data may be the only copy: %w. First join or restore the node, and start it. " +
 		"If the disk is too full for that, or the node is retired, add --force"
 
@@ -106,10 +107,10 @@ func checkRefilled(a *cli.Session, c *cobra.Command, from *nodeFlags) error {
 	}
 }
 
-func runPurge(a *cli.Session, config node.Config, check func() error) error {
+func runPurge(a *program.Session, config node.Config, check func() error) error {
 	deleted, err := node.PurgeOldData(config, check)
 	if err != nil {
-		return cli.ConfigError(err)
+		return program.ConfigError(err)
 	}
 
 	if len(deleted) == 0 {

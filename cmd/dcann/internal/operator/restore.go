@@ -14,6 +14,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/cmd/dcann/internal/replay"
 	"github.com/dcann/dcann/cmd/dcann/internal/serve"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/node/archive"
 	"github.com/dcann/dcann/registry"
@@ -30,7 +31,7 @@ type restoreOptions struct {
 }
 
 // NewRestoreCommand returns dcann restore.
-func NewRestoreCommand(a *cli.Session) *cobra.Command {
+func NewRestoreCommand(a *program.Session) *cobra.Command {
 	var o restoreOptions
 	c := &cobra.Command{
 		Use:   "restore --config FILE [--identity KEY] [--until TIME] [SOURCE]",
@@ -68,7 +69,7 @@ A node that is added to a running cluster needs no backup: it gets everything wh
 	return c
 }
 
-func (o *restoreOptions) run(a *cli.Session, c *cobra.Command, args []string) error {
+func (o *restoreOptions) run(a *program.Session, c *cobra.Command, args []string) error {
 	config, err := o.complete(a, c, args)
 	switch {
 	case err != nil:
@@ -82,7 +83,7 @@ func (o *restoreOptions) run(a *cli.Session, c *cobra.Command, args []string) er
 }
 
 // complete checks the flags, and returns the node's settings. They are zero for a plan or a rehearsal without a node's file.
-func (o *restoreOptions) complete(a *cli.Session, c *cobra.Command, args []string) (config node.Config, err error) {
+func (o *restoreOptions) complete(a *program.Session, c *cobra.Command, args []string) (config node.Config, err error) {
 	if err := o.rehearsal.Check(a); err != nil {
 		return config, err
 	}
@@ -98,7 +99,7 @@ func (o *restoreOptions) complete(a *cli.Session, c *cobra.Command, args []strin
 	case f.Changed("config"):
 		config, o.input.Settings, err = serve.SettingsOf(a, o.config)
 	default:
-		err = cli.Usagef("%s needs --config: see %[1]s --help", c.CommandPath())
+		err = program.Usagef("%s needs --config: see %[1]s --help", c.CommandPath())
 	}
 	if err != nil {
 		return config, err
@@ -108,12 +109,12 @@ func (o *restoreOptions) complete(a *cli.Session, c *cobra.Command, args []strin
 		return config, err
 	}
 	if !o.choice.Until.IsZero() && o.choice.File != "" && len(o.changes) == 0 {
-		return config, cli.Usagef("for a single backup, --until works only with --changes: name the directory in place of the backup")
+		return config, program.Usagef("for a single backup, --until works only with --changes: name the directory in place of the backup")
 	}
 	return config, nil
 }
 
-func runRestore(ctx context.Context, a *cli.Session, o *restoreOptions, config node.Config) error {
+func runRestore(ctx context.Context, a *program.Session, o *restoreOptions, config node.Config) error {
 	done, err := o.restore(ctx, a, config)
 	if err != nil {
 		return err
@@ -142,7 +143,7 @@ type restored struct {
 }
 
 // restore puts a backup, and the changes that follow it, into the data directory of config.
-func (o *restoreOptions) restore(ctx context.Context, a *cli.Session, config node.Config) (done restored, err error) {
+func (o *restoreOptions) restore(ctx context.Context, a *program.Session, config node.Config) (done restored, err error) {
 	if o.choice.File != "" {
 		done, err = o.restoreNamed(ctx, a, config)
 	} else {
@@ -156,7 +157,7 @@ func (o *restoreOptions) restore(ctx context.Context, a *cli.Session, config nod
 }
 
 // install unpacks a backup, and replays the files that changesFor returns for its state.
-func (o *restoreOptions) install(ctx context.Context, a *cli.Session, config node.Config, in *backups.Reader,
+func (o *restoreOptions) install(ctx context.Context, a *program.Session, config node.Config, in *backups.Reader,
 	changesFor func(*state.Store, archive.Header) ([]backups.ChangeFile, error)) (done restored, err error) {
 	prepare := func(st *state.Store, h archive.Header) error {
 		done.backup = h
@@ -171,10 +172,10 @@ func (o *restoreOptions) install(ctx context.Context, a *cli.Session, config nod
 	p := a.Progress("restore")
 	done.state, err = node.RestoreWith(ctx, config, in, node.RestoreOptions{Progress: p.At, Prepare: prepare})
 	p.End()
-	return done, cli.ConfigError(in.Cause(err))
+	return done, program.ConfigError(in.Cause(err))
 }
 
-func (o *restoreOptions) replay(ctx context.Context, a *cli.Session, st *state.Store, h archive.Header,
+func (o *restoreOptions) replay(ctx context.Context, a *program.Session, st *state.Store, h archive.Header,
 	files []backups.ChangeFile) (replay.Result, error) {
 	p := a.Progress("change files")
 	defer p.End()
@@ -183,7 +184,7 @@ func (o *restoreOptions) replay(ctx context.Context, a *cli.Session, st *state.S
 }
 
 // sayReach says up to when the restored state has the registry's writes.
-func (o *restoreOptions) sayReach(a *cli.Session, done restored) {
+func (o *restoreOptions) sayReach(a *program.Session, done restored) {
 	if done.Files == 0 {
 		warnOfStale(a, done.backup)
 	}

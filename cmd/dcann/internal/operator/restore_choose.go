@@ -8,8 +8,8 @@ import (
 	"slices"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/backups"
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/replay"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/node/archive"
 	"github.com/dcann/dcann/registry"
@@ -27,7 +27,7 @@ func seriesPrefix(country registry.Country) string {
 }
 
 // plan chooses the files. The caller closes the catalog, also after an error.
-func (o *restoreOptions) plan(ctx context.Context, a *cli.Session, country registry.Country) (backups.Plan, backups.Catalog, error) {
+func (o *restoreOptions) plan(ctx context.Context, a *program.Session, country registry.Country) (backups.Plan, backups.Catalog, error) {
 	catalog, err := backups.ReadCatalog(ctx, a, o.input.Settings, append([]string{o.choice.Destination}, o.changes...)...)
 	if err != nil {
 		return backups.Plan{}, catalog, err
@@ -53,7 +53,7 @@ func (o *restoreOptions) plan(ctx context.Context, a *cli.Session, country regis
 
 // rankStaleBackups reads the Raft index of each recent stale backup, which its name lacks. Such a backup is either far behind,
 // or the last survivor's, and then it has more than all other files.
-func (o *restoreOptions) rankStaleBackups(ctx context.Context, a *cli.Session, plan *backups.Plan) error {
+func (o *restoreOptions) rankStaleBackups(ctx context.Context, a *program.Session, plan *backups.Plan) error {
 	best := plan.Backups[0]
 	for i, b := range plan.Backups {
 		if b.Index > 0 || best.Index > 0 && b.Time.Before(best.Time) {
@@ -85,7 +85,7 @@ func (o *restoreOptions) rankStaleBackups(ctx context.Context, a *cli.Session, p
 }
 
 // showPlan is dcann restore --plan.
-func (o *restoreOptions) showPlan(ctx context.Context, a *cli.Session, country registry.Country) error {
+func (o *restoreOptions) showPlan(ctx context.Context, a *program.Session, country registry.Country) error {
 	plan, catalog, err := o.plan(ctx, a, country)
 	defer catalog.Close()
 	if err != nil {
@@ -129,7 +129,7 @@ func (o *restoreOptions) showPlan(ctx context.Context, a *cli.Session, country r
 }
 
 // restoreChosen restores the best backup that works. It takes other files in place of a failed one only if that loses nothing.
-func (o *restoreOptions) restoreChosen(ctx context.Context, a *cli.Session, config node.Config) (restored, error) {
+func (o *restoreOptions) restoreChosen(ctx context.Context, a *program.Session, config node.Config) (restored, error) {
 	plan, catalog, err := o.plan(ctx, a, config.Country)
 	defer catalog.Close()
 	if err != nil {
@@ -167,7 +167,7 @@ func isFaultOfBackup(err error) bool {
 	return badArchive || errors.Is(err, backups.ErrDamaged) || backups.IsUnreadable(err)
 }
 
-func (o *restoreOptions) restoreBackup(ctx context.Context, a *cli.Session, config node.Config, plan backups.Plan,
+func (o *restoreOptions) restoreBackup(ctx context.Context, a *program.Session, config node.Config, plan backups.Plan,
 	b backups.Backup) (restored, error) {
 	if err := o.choice.Print(a, plan.Outline(a, b, o.choice.Until)); err != nil {
 		return restored{}, err

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/backups"
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/replay"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/node/archive"
 	"github.com/dcann/dcann/registry"
@@ -15,7 +15,7 @@ import (
 )
 
 // restoreNamed restores the backup that the operator has named, and the files of --changes.
-func (o *restoreOptions) restoreNamed(ctx context.Context, a *cli.Session, config node.Config) (restored, error) {
+func (o *restoreOptions) restoreNamed(ctx context.Context, a *program.Session, config node.Config) (restored, error) {
 	given, err := backups.ReadCatalog(ctx, a, o.input.Settings, o.changes...)
 	if err != nil {
 		return restored{}, err
@@ -23,7 +23,7 @@ func (o *restoreOptions) restoreNamed(ctx context.Context, a *cli.Session, confi
 	defer given.Close()
 
 	if len(o.changes) > 0 && len(given.Changes) == 0 {
-		return restored{}, cli.Usagef("--changes: there is no change file in %s: name the directory that has them, "+
+		return restored{}, program.Usagef("--changes: there is no change file in %s: name the directory that has them, "+
 			"or leave the flag out to restore only the backup", strings.Join(o.changes, " or "))
 	}
 
@@ -36,7 +36,7 @@ func (o *restoreOptions) restoreNamed(ctx context.Context, a *cli.Session, confi
 	return o.install(ctx, a, config, in, func(st *state.Store, h archive.Header) ([]backups.ChangeFile, error) {
 		own := replay.PresentTimeline(st.Incarnations())
 		if o.choice.Timeline != "" && o.choice.Timeline != own {
-			return nil, cli.Usagef("--timeline is %.30q, but this backup is of the timeline %s", o.choice.Timeline, own)
+			return nil, program.Usagef("--timeline is %.30q, but this backup is of the timeline %s", o.choice.Timeline, own)
 		}
 		o.warnOfOtherFiles(ctx, a, st, h, given)
 
@@ -48,7 +48,7 @@ func (o *restoreOptions) restoreNamed(ctx context.Context, a *cli.Session, confi
 }
 
 // warnOfOtherFiles warns if the files of --changes, or else those beside the backup, have writes that the restore leaves out.
-func (o *restoreOptions) warnOfOtherFiles(ctx context.Context, a *cli.Session, st *state.Store, h archive.Header,
+func (o *restoreOptions) warnOfOtherFiles(ctx context.Context, a *program.Session, st *state.Store, h archive.Header,
 	around backups.Catalog) {
 	if len(o.changes) == 0 && o.choice.File != "-" {
 		around, _ = backups.ReadCatalog(ctx, a, o.input.Settings, backups.Parent(o.choice.File)) // the restore needs no right to list

@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/backups"
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/replay"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -60,7 +60,7 @@ func (q *backupQueue) skipHead() bool {
 }
 
 // replaceHead goes on after the head has failed.
-func (q *backupQueue) replaceHead(a *cli.Session, failure error) error {
+func (q *backupQueue) replaceHead(a *program.Session, failure error) error {
 	failed := q.waiting[0]
 	substitutes := q.substitutes()
 	if q.firstErr == nil {
@@ -84,7 +84,7 @@ func (q *backupQueue) replaceHead(a *cli.Session, failure error) error {
 
 // replaceChanges goes on after the replay on the head has failed at some Raft index. It leaves out a change file that did not
 // fit, or takes a backup that begins behind the failure.
-func (q *backupQueue) replaceChanges(a *cli.Session, index uint64, failure error) error {
+func (q *backupQueue) replaceChanges(a *program.Session, index uint64, failure error) error {
 	head := q.waiting[0]
 
 	if bad, found := errors.AsType[*replay.FileError](failure); found && !errors.Is(failure, registry.Unavailable) {

@@ -14,13 +14,14 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/serve"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/node/peer"
 )
 
 // secretName is the Secret that docs/deploy/country/manifests.yaml mounts.
 const secretName = "keys"
 
-func newClusterSecretCommand(a *cli.Session) *cobra.Command {
+func newClusterSecretCommand(a *program.Session) *cobra.Command {
 	var dir string
 	c := &cobra.Command{
 		Use:   "secret --dir DIR",
@@ -44,10 +45,10 @@ The output has secret keys, unencrypted: keep it out of logs and version control
 	return c
 }
 
-func runSecret(a *cli.Session, dir string) error {
+func runSecret(a *program.Session, dir string) error {
 	dir, err := filepath.Abs(dir)
 	if err != nil {
-		return cli.Usage(err)
+		return program.Usage(err)
 	}
 	paths, err := nodeFilesIn(dir)
 	if err != nil {
@@ -72,7 +73,7 @@ type secret struct {
 }
 
 // addNode adds a node's settings file, and the files that it names.
-func (s secret) addNode(a *cli.Session, settings string) error {
+func (s secret) addNode(a *program.Session, settings string) error {
 	c, err := serve.ReadConfig(settings)
 	if err != nil {
 		return err
@@ -84,7 +85,7 @@ func (s secret) addNode(a *cli.Session, settings string) error {
 
 	identity := peer.Config{Name: c.Name, Cert: c.NodeCert, Key: c.NodeKey, CA: c.NodeCA}
 	if _, err := identity.Certificate(); err != nil {
-		return cli.Usagef("%s: %w", settings, err)
+		return program.Usagef("%s: %w", settings, err)
 	}
 
 	for _, path := range append(named, settings) {
@@ -111,10 +112,10 @@ func (s secret) addNode(a *cli.Session, settings string) error {
 func (s secret) add(name, path string) error {
 	content, err := os.ReadFile(path)
 	if err != nil {
-		return cli.Usagef("cannot read a file that the settings name: %w", err)
+		return program.Usagef("cannot read a file that the settings name: %w", err)
 	}
 	if earlier, found := s.data[name]; found && !bytes.Equal(earlier, content) {
-		return cli.Usagef("%s and %s differ, but the Secret has only one %s: make them equal, or use another name in the settings",
+		return program.Usagef("%s and %s differ, but the Secret has only one %s: make them equal, or use another name in the settings",
 			s.sources[name], path, name)
 	}
 

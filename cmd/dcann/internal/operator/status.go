@@ -13,12 +13,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/node/cluster"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
 
-func newClusterStatusCommand(a *cli.Session) *cobra.Command {
+func newClusterStatusCommand(a *program.Session) *cobra.Command {
 	var node nodeFlags
 	var check bool
 	c := &cobra.Command{
@@ -124,19 +125,19 @@ func checkOverview(o wire.Overview) error {
 func writeOverview(w io.Writer, o wire.Overview) {
 	switch {
 	case o.Removed:
-		_ = cli.PrintLine(w, "%s; ask a current member for the status", cluster.Removal(o.Node))
+		_ = program.PrintLine(w, "%s; ask a current member for the status", cluster.Removal(o.Node))
 	case o.Leader == "":
-		_ = cli.PrintLine(w, "no leader: node %s is not in contact with a majority of the voters", o.Node)
+		_ = program.PrintLine(w, "no leader: node %s is not in contact with a majority of the voters", o.Node)
 	default:
-		_ = cli.PrintLine(w, "leader: %s, commit index: %d, cluster version: %d", o.Leader, o.Commit, o.Level)
+		_ = program.PrintLine(w, "leader: %s, commit index: %d, cluster version: %d", o.Leader, o.Commit, o.Level)
 	}
 
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(t, "NAME\tADDRESS\tROLE\tLAST\tAPPLIED\tLAG\tCONTACT\tMAX-CLUSTER-VERSION\tVERSION\tHEALTHY")
 	for _, n := range o.Nodes {
 		last, applied, lag := logPositions(o, n)
-		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n", cli.Visible(n.Name), orDash(cli.Visible(n.Address)), role(n),
-			last, applied, lag, lastContact(o, n), known(uint64(n.MaxLevel)), orDash(cli.Visible(n.Version)), health(o, n))
+		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n", program.Visible(n.Name), orDash(program.Visible(n.Address)), role(n),
+			last, applied, lag, lastContact(o, n), known(uint64(n.MaxLevel)), orDash(program.Visible(n.Version)), health(o, n))
 	}
 	_ = t.Flush()
 
@@ -183,16 +184,16 @@ func writeFindings(w io.Writer, o wire.Overview) {
 		if s.Survives {
 			answer = strings.TrimSuffix("yes, "+s.Detail, ", ")
 		}
-		_ = cli.PrintLine(w, "survives the loss of any one machine: %s", cli.Visible(answer))
+		_ = program.PrintLine(w, "survives the loss of any one machine: %s", program.Visible(answer))
 	}
 
 	warnings := slices.Clone(o.Warnings) // the asked node also warns of its own sicknesses
 	for _, n := range o.Nodes {
 		if n.Unreachable != "" {
-			_ = cli.PrintLine(w, "%s", cli.Visible(n.Unreachable))
+			_ = program.PrintLine(w, "%s", program.Visible(n.Unreachable))
 		}
 		if n.Lacks.Reason != "" {
-			_ = cli.PrintLine(w, "%s", cli.Visible(n.Name+" gets no vote: "+n.Lacks.Reason))
+			_ = program.PrintLine(w, "%s", program.Visible(n.Name+" gets no vote: "+n.Lacks.Reason))
 		}
 		for _, s := range o.Sicknesses[n.Name] {
 			grade := string(s.Fitness)
@@ -201,26 +202,26 @@ func writeFindings(w io.Writer, o wire.Overview) {
 			}
 			warnings = slices.DeleteFunc(warnings, func(text string) bool { return text == "this node is "+grade+": "+s.Reason })
 			if s != n.Lacks {
-				_ = cli.PrintLine(w, "%s", cli.Visible(n.Name+" is "+grade+": "+s.Reason))
+				_ = program.PrintLine(w, "%s", program.Visible(n.Name+" is "+grade+": "+s.Reason))
 			}
 		}
 		if n.ClockDoubt != "" && n.Fitness == "" { // otherwise it is among the sicknesses
-			_ = cli.PrintLine(w, "%s", cli.Visible(n.ClockDoubt))
+			_ = program.PrintLine(w, "%s", program.Visible(n.ClockDoubt))
 		}
 	}
 
 	if slices.ContainsFunc(o.Sicknesses[o.Leader], holdsUpProofs) {
-		_ = cli.PrintLine(w, "proofs of new writes have stopped or are late, until %s recovers or a healthy node takes over",
-			cli.Visible(o.Leader))
+		_ = program.PrintLine(w, "proofs of new writes have stopped or are late, until %s recovers or a healthy node takes over",
+			program.Visible(o.Leader))
 	}
 	if len(o.SilentWitnesses) > 0 {
-		_ = cli.PrintLine(w, "silent witnesses: %s", cli.Visible(strings.Join(o.SilentWitnesses, ", ")))
+		_ = program.PrintLine(w, "silent witnesses: %s", program.Visible(strings.Join(o.SilentWitnesses, ", ")))
 	}
 	for _, warning := range warnings {
-		_ = cli.PrintLine(w, "WARNING: %s", cli.Visible(warning))
+		_ = program.PrintLine(w, "WARNING: %s", program.Visible(warning))
 	}
 	for _, note := range o.Notes {
-		_ = cli.PrintLine(w, "note: %s", cli.Visible(note))
+		_ = program.PrintLine(w, "note: %s", program.Visible(note))
 	}
 }
 

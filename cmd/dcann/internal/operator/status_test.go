@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -72,15 +72,15 @@ func TestStatusCheckAndVoters(t *testing.T) {
 		change       func(*wire.Overview)
 		code, voters int
 	}{
-		"healthy":       {func(*wire.Overview) {}, cli.ExitOK, 2},
-		"warning":       {func(o *wire.Overview) { o.Warnings[0] = "stale" }, cli.ExitRefused, 2},
-		"unhealthy":     {func(o *wire.Overview) { o.Nodes[1].Healthy = false }, cli.ExitRefused, 2},
-		"differs":       {func(o *wire.Overview) { o.Nodes[1].Differs = true }, cli.ExitRefused, 2},
-		"unreachable":   {func(o *wire.Overview) { o.Nodes[2].Unreachable = "refused" }, cli.ExitRefused, 2},
-		"joining":       {func(o *wire.Overview) { o.Nodes[2].Replica = false }, cli.ExitOK, 0},
-		"no leader":     {func(o *wire.Overview) { o.Leader = "" }, cli.ExitUnavailable, 0},
-		"silent leader": {func(o *wire.Overview) { o.Node = "n2" }, cli.ExitUnavailable, 0},
-		"removed":       {func(o *wire.Overview) { o.Removed = true }, cli.ExitUnavailable, 0},
+		"healthy":       {func(*wire.Overview) {}, program.ExitOK, 2},
+		"warning":       {func(o *wire.Overview) { o.Warnings[0] = "stale" }, program.ExitRefused, 2},
+		"unhealthy":     {func(o *wire.Overview) { o.Nodes[1].Healthy = false }, program.ExitRefused, 2},
+		"differs":       {func(o *wire.Overview) { o.Nodes[1].Differs = true }, program.ExitRefused, 2},
+		"unreachable":   {func(o *wire.Overview) { o.Nodes[2].Unreachable = "refused" }, program.ExitRefused, 2},
+		"joining":       {func(o *wire.Overview) { o.Nodes[2].Replica = false }, program.ExitOK, 0},
+		"no leader":     {func(o *wire.Overview) { o.Leader = "" }, program.ExitUnavailable, 0},
+		"silent leader": {func(o *wire.Overview) { o.Node = "n2" }, program.ExitUnavailable, 0},
+		"removed":       {func(o *wire.Overview) { o.Removed = true }, program.ExitUnavailable, 0},
 	} {
 		o := wire.Overview{Node: "n1", Leader: "n1", Warnings: []string{wire.WarningNoWitness}, Notes: []string{"a note"}}
 		o.Nodes = []wire.NodeStatus{
@@ -90,7 +90,7 @@ func TestStatusCheckAndVoters(t *testing.T) {
 		}
 		tt.change(&o)
 
-		if err := checkOverview(o); cli.ExitCode(err) != tt.code {
+		if err := checkOverview(o); program.ExitCode(err) != tt.code {
 			t.Errorf("%s: %v: expected exit code %d", name, err, tt.code)
 		}
 		if voters, err := votersOf(o); len(voters) != tt.voters || (err != nil) != (tt.voters == 0) {

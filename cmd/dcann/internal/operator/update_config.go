@@ -14,11 +14,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/cmd/dcann/internal/serve"
 	"github.com/dcann/dcann/internal/plumbing/outfile"
 	"github.com/dcann/dcann/internal/plumbing/owner"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
@@ -49,7 +49,7 @@ type updateConfig struct {
 	voters []string
 }
 
-func newClusterUpdateConfigCommand(a *cli.Session) *cobra.Command {
+func newClusterUpdateConfigCommand(a *program.Session) *cobra.Command {
 	var u updateConfig
 	c := &cobra.Command{
 		Use:   "update-config --config FILE [FILE…]",
@@ -76,7 +76,7 @@ not be valid, no file changes.`,
 	return c
 }
 
-func (u *updateConfig) run(a *cli.Session, c *cobra.Command, paths []string) error {
+func (u *updateConfig) run(a *program.Session, c *cobra.Command, paths []string) error {
 	voters, cluster, err := u.findVoters(a, c)
 	if err != nil {
 		return err
@@ -84,7 +84,7 @@ func (u *updateConfig) run(a *cli.Session, c *cobra.Command, paths []string) err
 
 	if len(paths) == 0 {
 		if u.node.file == "" {
-			return cli.Usagef("%s needs the settings files to update: see %s --help", c.CommandPath(), c.CommandPath())
+			return program.Usagef("%s needs the settings files to update: see %s --help", c.CommandPath(), c.CommandPath())
 		}
 		paths = []string{u.node.file}
 	}
@@ -96,7 +96,7 @@ func (u *updateConfig) run(a *cli.Session, c *cobra.Command, paths []string) err
 			return fmt.Errorf("%w; no file was changed", err)
 		}
 		if changed && onReadOnlyMount(path) {
-			return cli.Usagef("%s is mounted read-only: where it comes from, run %s", path, updateAtSource(peerList(voters)))
+			return program.Usagef("%s is mounted read-only: where it comes from, run %s", path, updateAtSource(peerList(voters)))
 		}
 		if changed {
 			texts[path] = text
@@ -111,22 +111,22 @@ func (u *updateConfig) run(a *cli.Session, c *cobra.Command, paths []string) err
 	}
 
 	return a.Show(map[string][]string{"voters": peerTexts(voters), "updated": updated}, func(w io.Writer) {
-		_ = cli.PrintLine(w, "voters: %s", peerList(voters))
+		_ = program.PrintLine(w, "voters: %s", peerList(voters))
 		for _, path := range paths {
 			if texts[path] != nil {
-				_ = cli.PrintLine(w, "%s: updated", path)
+				_ = program.PrintLine(w, "%s: updated", path)
 			} else {
-				_ = cli.PrintLine(w, "%s: up to date", path)
+				_ = program.PrintLine(w, "%s: up to date", path)
 			}
 		}
 	})
 }
 
 // findVoters returns the voters of --node, or else those that the leader knows. With --node, cluster is empty.
-func (u *updateConfig) findVoters(a *cli.Session, c *cobra.Command) (voters []calls.Peer, cluster wire.Overview, err error) {
+func (u *updateConfig) findVoters(a *program.Session, c *cobra.Command) (voters []calls.Peer, cluster wire.Overview, err error) {
 	if c.Flags().Changed("node") {
 		if len(u.voters) == 0 {
-			return nil, cluster, cli.Usagef("--node is empty: list all voters, or omit it to ask the cluster")
+			return nil, cluster, program.Usagef("--node is empty: list all voters, or omit it to ask the cluster")
 		}
 		voters, err = serve.ParsePeers(u.voters)
 		return voters, cluster, err
@@ -183,7 +183,7 @@ func checkListed(listed []calls.Peer, members []wire.NodeStatus) error {
 		}
 
 		if member.Voter && listed[i].Address != member.Address {
-			return cli.Usagef("it lists node %s at %s, but the leader uses %s: if the file is right, restart the leader with "+
+			return program.Usagef("it lists node %s at %s, but the leader uses %s: if the file is right, restart the leader with "+
 				"that address; otherwise give the voters with --node", member.Name, listed[i].Address, member.Address)
 		}
 		if !member.Voter && !member.Replica {
@@ -201,7 +201,7 @@ func withVoters(path string, voters []calls.Peer, cluster wire.Overview) (text [
 		return nil, false, fmt.Errorf("%s: %w", path, err)
 	}
 	if cluster.Country != "" && before.Country != "" && string(before.Country) != cluster.Country {
-		return nil, false, cli.Usagef("%s is for country %s, but the cluster is the registry of %s", path, before.Country, cluster.Country)
+		return nil, false, program.Usagef("%s is for country %s, but the cluster is the registry of %s", path, before.Country, cluster.Country)
 	}
 	if err := checkListed(before.Nodes, cluster.Nodes); err != nil {
 		return nil, false, fmt.Errorf("%s: %w", path, err)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/plumbing/sleep"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -23,7 +24,7 @@ const heardLately = 3 * time.Second
 // heardPatience is how long the command waits until the leader has heard from all members.
 const heardPatience = 3 * time.Second
 
-func newClusterUpgradeCommand(a *cli.Session) *cobra.Command {
+func newClusterUpgradeCommand(a *program.Session) *cobra.Command {
 	var node nodeFlags
 	c := &cobra.Command{
 		Use:   "upgrade --config FILE",

@@ -13,6 +13,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/lists"
 	"github.com/dcann/dcann/cmd/dcann/internal/signing"
 	"github.com/dcann/dcann/internal/plumbing/hostfs"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/wallet"
@@ -31,7 +32,7 @@ func (x *examiner) add(f *pflag.FlagSet) {
 }
 
 // open makes the client, which the caller closes.
-func (x *examiner) open(s *cli.Session) (err error) {
+func (x *examiner) open(s *program.Session) (err error) {
 	if x.domains, err = accreditation.NewDomains(s, x.private); err == nil {
 		x.client, err = s.Network().ClientThatReads(wire.Linearizable)
 	}
@@ -59,7 +60,7 @@ type accreditOptions struct {
 	unsigned string
 }
 
-func newAccreditCommand(s *cli.Session) *cobra.Command {
+func newAccreditCommand(s *program.Session) *cobra.Command {
 	opts := &accreditOptions{
 		statusOptions: statusOptions{session: s, status: string(registry.OrgActive), prompt: signing.NewPrompt(s)},
 	}
@@ -111,12 +112,12 @@ func runAccredit(ctx context.Context, o *accreditOptions, args []string) error {
 	one := handedIn || lists.IsOne(s, args, o.list)
 	switch {
 	case (o.keyFile == "") == (o.unsigned == ""):
-		return cli.Usagef("dcann org accredit needs --accreditation-key or --unsigned, but not both: see dcann org accredit --help")
+		return program.Usagef("dcann org accredit needs --accreditation-key or --unsigned, but not both: see dcann org accredit --help")
 	case o.epoch != 0 && !one:
-		return cli.Usagef("--epoch is for one organisation, not for a list")
+		return program.Usagef("--epoch is for one organisation, not for a list")
 	}
 	if err := cli.CheckNewFile(o.unsigned); err != nil {
-		return cli.Usagef("--unsigned: %w", err)
+		return program.Usagef("--unsigned: %w", err)
 	}
 
 	key, err := o.read()
@@ -143,7 +144,7 @@ func readUpdate(args []string) (update *registry.Operation, found bool, err erro
 	for _, arg := range args {
 		update, found, err = accreditation.ReadUpdate(arg)
 		if found && len(args) > 1 {
-			return nil, true, cli.Usagef("%s is a signed update, which has a time of its own: accredit it alone", arg)
+			return nil, true, program.Usagef("%s is a signed update, which has a time of its own: accredit it alone", arg)
 		}
 	}
 	return update, found, err
@@ -154,14 +155,14 @@ func fetchOne(ctx context.Context, c *client.Client, arg string, update *registr
 	if update != nil {
 		return accreditation.FetchHandedIn(ctx, c, update)
 	}
-	id, err := cli.ParseID(arg)
+	id, err := program.ParseID(arg)
 	if err != nil {
 		return nil, err
 	}
 	return accreditation.FetchApplication(ctx, c, id)
 }
 
-func accreditOne(ctx context.Context, o *accreditOptions, key cli.Signer, asked *accreditation.Application) error {
+func accreditOne(ctx context.Context, o *accreditOptions, key program.Signer, asked *accreditation.Application) error {
 	e := asked.Entry()
 	if err := o.examiner.check(ctx, e); err != nil {
 		return err
@@ -176,7 +177,7 @@ func accreditOne(ctx context.Context, o *accreditOptions, key cli.Signer, asked 
 		if err != nil || o.session.Output != "json" {
 			return err
 		}
-		return cli.WriteJSON(o.session.Stdout, map[string]string{"file": o.unsigned})
+		return program.WriteJSON(o.session.Stdout, map[string]string{"file": o.unsigned})
 	}
 
 	if decision.HandedIn {

@@ -11,9 +11,9 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/accreditation"
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/lists"
-	"github.com/dcann/dcann/cmd/dcann/internal/render"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/program/render"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/durable"
 )
@@ -27,7 +27,7 @@ type applicant struct {
 }
 
 // readApplicants reads each identifier once. A row without one fails the whole list, before anything is signed.
-func readApplicants(s *cli.Session, args []string, flags lists.Flags) (all []*applicant, _ error) {
+func readApplicants(s *program.Session, args []string, flags lists.Flags) (all []*applicant, _ error) {
 	l, err := lists.Open(s, args, flags)
 	if err != nil {
 		return nil, err
@@ -39,7 +39,7 @@ func readApplicants(s *cli.Session, args []string, flags lists.Flags) (all []*ap
 		columns = l.Table.Header.Cells
 	}
 	if slices.Contains(columns, accreditation.DecisionColumn) { // it also has undecided rows, and does not tell of a sale
-		return nil, cli.Usagef("the list has the column %q, so it looks like a spreadsheet from dcann org desk: "+
+		return nil, program.Usagef("the list has the column %q, so it looks like a spreadsheet from dcann org desk: "+
 			"save the decisions on that page instead, and sign them with dcann sign", accreditation.DecisionColumn)
 	}
 
@@ -50,9 +50,9 @@ func readApplicants(s *cli.Session, args []string, flags lists.Flags) (all []*ap
 		case err == io.EOF:
 			return all, nil
 		case err != nil:
-			return nil, cli.Usage(err)
+			return nil, program.Usage(err)
 		case item.Err != nil:
-			return nil, cli.Usagef("line %d: %w", item.Line, item.Err)
+			return nil, program.Usagef("line %d: %w", item.Line, item.Err)
 		case seen[item.ID]:
 			continue
 		}
@@ -90,7 +90,7 @@ func (a *applicant) fetch(ctx context.Context, x *examiner) (err error) {
 	return nil
 }
 
-func accreditList(ctx context.Context, o *accreditOptions, key cli.Signer, args []string) error {
+func accreditList(ctx context.Context, o *accreditOptions, key program.Signer, args []string) error {
 	all, err := readApplicants(o.session, args, o.list)
 	if err != nil {
 		return err
@@ -146,7 +146,7 @@ func accreditList(ctx context.Context, o *accreditOptions, key cli.Signer, args 
 }
 
 // finish writes approvals to the file of --unsigned. Without that flag it prompts, signs and sends them.
-func (o *accreditOptions) finish(ctx context.Context, key cli.Signer,
+func (o *accreditOptions) finish(ctx context.Context, key program.Signer,
 	approvals []accreditation.Decision) ([]accreditation.Outcome, error) {
 	s := o.session
 	c := o.examiner.client

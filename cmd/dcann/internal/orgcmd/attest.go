@@ -11,8 +11,9 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/proving"
-	"github.com/dcann/dcann/cmd/dcann/internal/render"
 	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/program/render"
 	"github.com/dcann/dcann/internal/protocols/attest"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
@@ -20,7 +21,7 @@ import (
 )
 
 type attestOptions struct {
-	session                     *cli.Session
+	session                     *program.Session
 	content                     grant.Attested // kind and assurance
 	attestor, passport, keyFile string
 	claims                      []string
@@ -28,7 +29,7 @@ type attestOptions struct {
 }
 
 // NewAttestCommand returns dcann attest.
-func NewAttestCommand(s *cli.Session) *cobra.Command {
+func NewAttestCommand(s *program.Session) *cobra.Command {
 	opts := &attestOptions{session: s}
 	c := &cobra.Command{
 		Use:   "attest --attestor DID --sign-key FILE --kind KIND --claim NAME=VALUE… PASSPORT",
@@ -68,18 +69,18 @@ func runAttest(ctx context.Context, opts *attestOptions) (err error) {
 	s := opts.session
 	content := opts.content
 	if opts.days < 1 || opts.days > int(grant.MaxAttestationLife) {
-		return cli.Usagef("--days %d: expected 1 to 90", opts.days)
+		return program.Usagef("--days %d: expected 1 to 90", opts.days)
 	}
-	if content.Iss, err = cli.ParseID(opts.attestor); err != nil {
+	if content.Iss, err = program.ParseID(opts.attestor); err != nil {
 		return err
 	}
-	if content.Sub, err = cli.ParseID(opts.passport); err != nil {
+	if content.Sub, err = program.ParseID(opts.passport); err != nil {
 		return err
 	}
 
 	now := s.Now()
 	if content.Claims, err = readClaims(content.Kind, opts.claims, now); err != nil {
-		return cli.Usage(err)
+		return program.Usage(err)
 	}
 	content.Iat = now.Unix()
 	content.Exp = now.Unix() + int64(opts.days)*24*60*60
@@ -112,11 +113,11 @@ func readClaims(kind grant.LinkKind, pairs []string, now time.Time) (map[string]
 		case !slices.Contains(kind.Claims(), name):
 			return nil, kind.CheckClaim(name, nil)
 		case inParts && (name != "address" || !slices.Contains(attest.AddressParts, part)):
-			return nil, cli.Usagef("--claim %s.%.40s: there is no such sub-field. Only the claim 'address' has sub-fields: %s",
+			return nil, program.Usagef("--claim %s.%.40s: there is no such sub-field. Only the claim 'address' has sub-fields: %s",
 				name, part,
 				strings.Join(attest.AddressParts, ", "))
 		case into[key] != nil || strings.TrimSpace(value) == "":
-			return nil, cli.Usagef("--claim %s: expected NAME=VALUE, once for each name", name)
+			return nil, program.Usagef("--claim %s: expected NAME=VALUE, once for each name", name)
 		}
 		into[key] = value
 	}
@@ -133,7 +134,7 @@ func stillPending(id registry.ID, p grant.Party) error {
 }
 
 // signAttestation proves both records, so that the link counts when she gets it.
-func signAttestation(ctx context.Context, s *cli.Session, content grant.Attested, keyFile string) error {
+func signAttestation(ctx context.Context, s *program.Session, content grant.Attested, keyFile string) error {
 	key, err := s.Keyring().Key(keyFile)
 	if err != nil {
 		return err
@@ -169,7 +170,7 @@ func signAttestation(ctx context.Context, s *cli.Session, content grant.Attested
 
 	attestation, err := content.Sign(by)
 	if err != nil {
-		return cli.Usage(err)
+		return program.Usage(err)
 	}
 	if err := attestation.Verify(resolver.Party(own, nil), content.Sub, s.Now()); err != nil {
 		return err
@@ -179,5 +180,5 @@ func signAttestation(ctx context.Context, s *cli.Session, content grant.Attested
 	return s.Show(struct {
 		grant.Attested
 		Text string `json:"attestation"`
-	}{content, attestation.Text()}, func(w io.Writer) { _ = cli.PrintLine(w, "%s", attestation.Text()) })
+	}{content, attestation.Text()}, func(w io.Writer) { _ = program.PrintLine(w, "%s", attestation.Text()) })
 }

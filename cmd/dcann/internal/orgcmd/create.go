@@ -8,17 +8,18 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/accreditation"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/signing"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 )
 
 type createOptions struct {
-	session *cli.Session
+	session *program.Session
 	orgFlags
 	rotation []string
 	keyFile  string
 }
 
-func newCreateCommand(s *cli.Session) *cobra.Command {
+func newCreateCommand(s *program.Session) *cobra.Command {
 	opts := &createOptions{session: s}
 	c := &cobra.Command{
 		Use:   "create --rotation KEY[,KEY…] --name NAME --role ROLE …",
@@ -68,7 +69,7 @@ func runCreate(ctx context.Context, opts *createOptions) error {
 }
 
 // sayHowToConfirm tells an organisation how it shows that a domain is its own.
-func sayHowToConfirm(s *cli.Session, id registry.ID, domain string) {
+func sayHowToConfirm(s *program.Session, id registry.ID, domain string) {
 	if domain != "" {
 		s.Say("to show that the domain is yours, serve a text file at %s, without a redirect, that has the line %s",
 			accreditation.DomainFileURL(domain), id)

@@ -12,6 +12,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/desk"
 	"github.com/dcann/dcann/internal/plumbing/service"
+	"github.com/dcann/dcann/internal/program"
 )
 
 type deskOptions struct {
@@ -19,7 +20,7 @@ type deskOptions struct {
 	data, http string
 }
 
-func newDeskCommand(s *cli.Session) *cobra.Command {
+func newDeskCommand(s *program.Session) *cobra.Command {
 	opts := new(deskOptions)
 	c := &cobra.Command{
 		Use:   "desk --data DIR",
@@ -43,9 +44,9 @@ For a new token, delete that file and start the command again.`,
 	return c
 }
 
-func runDesk(ctx context.Context, s *cli.Session, o *deskOptions) (err error) {
+func runDesk(ctx context.Context, s *program.Session, o *deskOptions) (err error) {
 	if host, _, _ := net.SplitHostPort(o.http); !desk.IsLoopback(host) {
-		return cli.Usagef("--http %q: expected a loopback address such as 127.0.0.1:7470; "+
+		return program.Usagef("--http %q: expected a loopback address such as 127.0.0.1:7470; "+
 			"from another machine, use an SSH tunnel", o.http)
 	}
 
@@ -55,13 +56,13 @@ func runDesk(ctx context.Context, s *cli.Session, o *deskOptions) (err error) {
 	defer o.client.Close()
 	d, err := desk.Open(o.data, o.client, o.domains, s.Now)
 	if err != nil {
-		return cli.Usagef("--data: %w", err)
+		return program.Usagef("--data: %w", err)
 	}
 	defer func() { err = errors.Join(err, d.Close()) }()
 
 	listener, err := service.ListenTCP(o.http)
 	if err != nil {
-		return cli.Usagef("--http: %w", err)
+		return program.Usagef("--http: %w", err)
 	}
 	defer listener.Close()
 	link, err := d.WriteLink(listener.Addr())

@@ -10,18 +10,19 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/render"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/program/render"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
 
-func newShowCommand(s *cli.Session) *cobra.Command {
+func newShowCommand(s *program.Session) *cobra.Command {
 	return &cobra.Command{
 		Use:         "show DID",
 		Short:       "show an organisation's record",
 		Example:     `  dcann org show did:dcann:xz:b…`,
 		Args:        cli.Exactly("DID"),
-		Annotations: map[string]string{cli.OnlyReads: "yes"},
+		Annotations: map[string]string{program.OnlyReads: "yes"},
 		RunE:        func(c *cobra.Command, args []string) error { return render.ShowRecord(c.Context(), s, args[0]) },
 	}
 }
@@ -34,14 +35,14 @@ var (
 )
 
 type listOptions struct {
-	session      *cli.Session
+	session      *program.Session
 	query        wire.OrganisationQuery
 	role, status string
 	all          bool
 	hasLimit     bool
 }
 
-func newListCommand(s *cli.Session) *cobra.Command {
+func newListCommand(s *program.Session) *cobra.Command {
 	opts := &listOptions{session: s}
 	c := &cobra.Command{
 		Use:   "list",
@@ -51,7 +52,7 @@ says how to get the next. dcann org queue lists all that waits for the registry'
 		Example: `  dcann org list --role provider --status active
   dcann org list --name vault -o json`,
 		Args:        cli.Exactly(),
-		Annotations: map[string]string{cli.OnlyReads: "yes"},
+		Annotations: map[string]string{program.OnlyReads: "yes"},
 	}
 
 	f := c.Flags()
@@ -82,11 +83,11 @@ func runList(ctx context.Context, opts *listOptions) error {
 	q.Status = registry.OrgStatus(status)
 	switch {
 	case opts.hasLimit && (q.Limit < 1 || q.Limit > wire.MaxPage):
-		return cli.Usagef("--limit %d: expected 1 to %d", q.Limit, wire.MaxPage)
+		return program.Usagef("--limit %d: expected 1 to %d", q.Limit, wire.MaxPage)
 	case role != "" && !slices.Contains(roles, role):
-		return cli.Usagef("--role %q: expected %s", role, strings.Join(roles, ", "))
+		return program.Usagef("--role %q: expected %s", role, strings.Join(roles, ", "))
 	case status != "" && !slices.Contains(append(statuses, string(registry.OrgPending)), status):
-		return cli.Usagef("--status %q: expected pending, %s", status, strings.Join(statuses, ", "))
+		return program.Usagef("--status %q: expected pending, %s", status, strings.Join(statuses, ", "))
 	}
 
 	reg, err := s.Network().Client()
@@ -116,7 +117,7 @@ func runList(ctx context.Context, opts *listOptions) error {
 			if r.Organisation != nil && r.Organisation.Status == registry.OrgActive && len(render.Shown(r).Uses) > len(r.AccreditedUses) {
 				line += "  (a use waits for accreditation)"
 			}
-			_ = cli.PrintLine(w, "%s", line)
+			_ = program.PrintLine(w, "%s", line)
 		}
 		if found.Next != "" {
 			s.Say("for more: dcann org list --after %s …", found.Next)

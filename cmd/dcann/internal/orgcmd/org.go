@@ -9,13 +9,14 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/recordcmd"
 	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/names"
 	"github.com/dcann/dcann/registry/wallet"
 )
 
 // NewOrgCommand returns dcann org.
-func NewOrgCommand(s *cli.Session) *cobra.Command {
+func NewOrgCommand(s *program.Session) *cobra.Command {
 	deactivate := recordcmd.NewEndCommand(s, &cobra.Command{
 		Use: "deactivate --key FILE DID", Short: "deactivate an organisation",
 		Example: `  dcann org deactivate --key vault.pem did:dcann:xz:b…`,
@@ -57,7 +58,7 @@ func (o *orgFlags) apply(r *registry.Record) error {
 	if f.Changed("name") {
 		r.Name = names.Normal(o.name)
 		if err := names.Check(r.Name); err != nil {
-			return cli.Usagef("--name %q: %v", o.name, err)
+			return program.Usagef("--name %q: %v", o.name, err)
 		}
 	}
 	if f.Changed("jurisdiction") {
@@ -75,7 +76,7 @@ func (o *orgFlags) apply(r *registry.Record) error {
 		for _, typed := range o.roles {
 			role, err := input.OneOf(typed, roles...)
 			if err != nil {
-				return cli.Usagef("--role %q: %v", typed, err)
+				return program.Usagef("--role %q: %v", typed, err)
 			}
 			r.Roles = append(r.Roles, registry.Role(role))
 		}

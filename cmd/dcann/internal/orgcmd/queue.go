@@ -14,7 +14,8 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/accreditation"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/render"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/program/render"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -23,7 +24,7 @@ type queueOptions struct {
 	wait time.Duration
 }
 
-func newQueueCommand(s *cli.Session) *cobra.Command {
+func newQueueCommand(s *program.Session) *cobra.Command {
 	opts := new(queueOptions)
 	c := &cobra.Command{
 		Use:   "queue",
@@ -36,7 +37,7 @@ A domain that has not answered within --wait is listed as unchecked.`,
 		Example: `  dcann org queue
   dcann org queue --wait 5m -o csv > queue.csv`,
 		Args:        cli.Exactly(),
-		Annotations: map[string]string{cli.PrintsCSV: "yes", cli.OnlyReads: "yes"},
+		Annotations: map[string]string{cli.PrintsCSV: "yes", program.OnlyReads: "yes"},
 		RunE:        func(c *cobra.Command, _ []string) error { return runQueue(c.Context(), s, opts) },
 	}
 	opts.add(c.Flags())
@@ -44,7 +45,7 @@ A domain that has not answered within --wait is listed as unchecked.`,
 	return c
 }
 
-func runQueue(ctx context.Context, s *cli.Session, o *queueOptions) error {
+func runQueue(ctx context.Context, s *program.Session, o *queueOptions) error {
 	if err := o.open(s); err != nil {
 		return err
 	}
@@ -77,7 +78,7 @@ func runQueue(ctx context.Context, s *cli.Session, o *queueOptions) error {
 	return err
 }
 
-func newRecheckCommand(s *cli.Session) *cobra.Command {
+func newRecheckCommand(s *program.Session) *cobra.Command {
 	x := new(examiner)
 	c := &cobra.Command{
 		Use:   "recheck",
@@ -87,14 +88,14 @@ nothing, so a timer can run it. The exit code is 1 if a domain answers without t
 and otherwise 3 if one cannot be reached. Suspend an organisation with dcann org status.`,
 		Example:     `  dcann org recheck -o csv > unconfirmed.csv`,
 		Args:        cli.Exactly(),
-		Annotations: map[string]string{cli.PrintsCSV: "yes", cli.OnlyReads: "yes"},
+		Annotations: map[string]string{cli.PrintsCSV: "yes", program.OnlyReads: "yes"},
 		RunE:        func(c *cobra.Command, _ []string) error { return runRecheck(c.Context(), s, x) },
 	}
 	x.add(c.Flags())
 	return c
 }
 
-func runRecheck(ctx context.Context, s *cli.Session, x *examiner) error {
+func runRecheck(ctx context.Context, s *program.Session, x *examiner) error {
 	if err := x.open(s); err != nil {
 		return err
 	}
@@ -132,7 +133,7 @@ func runRecheck(ctx context.Context, s *cli.Session, x *examiner) error {
 	return nil
 }
 
-func showEntries(s *cli.Session, entries []*accreditation.Entry, head string, row func(*accreditation.Entry) []string) error {
+func showEntries(s *program.Session, entries []*accreditation.Entry, head string, row func(*accreditation.Entry) []string) error {
 	if s.Output == "csv" {
 		return accreditation.WriteCSV(s.Stdout, entries, nil, nil)
 	}

@@ -9,14 +9,15 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/render"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/program/render"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/wire"
 )
 
-func newSignedByCommand(s *cli.Session) *cobra.Command {
+func newSignedByCommand(s *program.Session) *cobra.Command {
 	return &cobra.Command{
 		Use:   "signed-by KEY",
 		Short: "list every status that an accreditation key has signed",
@@ -30,7 +31,7 @@ so for a large country run it close to a node.`,
 		Example: `  dcann org signed-by accreditation.pem
   dcann org signed-by z6Mk… -o json`,
 		Args:        cli.Exactly("KEY"),
-		Annotations: map[string]string{cli.OnlyReads: "yes"},
+		Annotations: map[string]string{program.OnlyReads: "yes"},
 		RunE:        func(c *cobra.Command, args []string) error { return runSignedBy(c.Context(), s, args[0]) },
 	}
 }
@@ -47,7 +48,7 @@ type signedStatus struct {
 	Statement    string             `json:"statement"`
 }
 
-func runSignedBy(ctx context.Context, s *cli.Session, keyName string) error {
+func runSignedBy(ctx context.Context, s *program.Session, keyName string) error {
 	key, _, err := s.Keyring().PublicKey(keyName)
 	if err != nil {
 		return err
@@ -160,5 +161,5 @@ func printStatuses(w io.Writer, all []*signedStatus) {
 		}
 		rows = append(rows, []string{s.Time.String(), string(s.Status), effect, s.Name, string(s.Organisation), s.Reason})
 	}
-	cli.PrintTable(w, rows)
+	program.PrintTable(w, rows)
 }

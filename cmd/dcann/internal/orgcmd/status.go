@@ -11,8 +11,9 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/accreditation"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/render"
 	"github.com/dcann/dcann/cmd/dcann/internal/signing"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/program/render"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/names"
@@ -21,7 +22,7 @@ import (
 
 // statusOptions are the options of dcann org status. dcann org accredit has them too.
 type statusOptions struct {
-	session                 *cli.Session
+	session                 *program.Session
 	prompt                  signing.Prompt
 	organisation            string // the identifier, as typed
 	keyFile, status, reason string
@@ -36,7 +37,7 @@ func (o *statusOptions) add(f *pflag.FlagSet) {
 	f.Uint64Var(&o.epoch, "epoch", 0, "number of the legal identity (default: unchanged, and 1 at first)")
 }
 
-func newStatusCommand(s *cli.Session) *cobra.Command {
+func newStatusCommand(s *program.Session) *cobra.Command {
 	opts := &statusOptions{session: s, prompt: signing.NewPrompt(s)}
 	c := &cobra.Command{
 		Use:   "status --accreditation-key FILE --status suspended|revoked|active DID",
@@ -69,9 +70,9 @@ identity do not pass to the new one.`,
 // runStatus signs a status for the organisation at its head, and submits it.
 func runStatus(ctx context.Context, o *statusOptions) error {
 	if !slices.Contains(statuses, o.status) {
-		return cli.Usagef("--status %q: expected %s", o.status, strings.Join(statuses, ", "))
+		return program.Usagef("--status %q: expected %s", o.status, strings.Join(statuses, ", "))
 	}
-	id, err := cli.ParseID(o.organisation)
+	id, err := program.ParseID(o.organisation)
 	if err != nil {
 		return err
 	}
@@ -86,12 +87,12 @@ func runStatus(ctx context.Context, o *statusOptions) error {
 }
 
 // read checks the reason, and reads the key if a flag names one.
-func (o *statusOptions) read() (key cli.Signer, _ error) {
+func (o *statusOptions) read() (key program.Signer, _ error) {
 	if err := names.CheckText(o.reason); err != nil {
-		return key, cli.Usagef("--reason %q: %v", o.reason, err)
+		return key, program.Usagef("--reason %q: %v", o.reason, err)
 	}
 	if len(o.reason) > registry.MaxReason {
-		return key, cli.Usagef("--reason has %d bytes: expected at most %d", len(o.reason), registry.MaxReason)
+		return key, program.Usagef("--reason has %d bytes: expected at most %d", len(o.reason), registry.MaxReason)
 	}
 	if o.keyFile == "" {
 		return key, nil
@@ -99,7 +100,7 @@ func (o *statusOptions) read() (key cli.Signer, _ error) {
 	return o.session.Keyring().Key(o.keyFile)
 }
 
-func (o *statusOptions) send(ctx context.Context, key cli.Signer, id registry.ID,
+func (o *statusOptions) send(ctx context.Context, key program.Signer, id registry.ID,
 	sign func(context.Context, signing.Context) (wallet.Letter, error)) error {
 	s := o.session
 	_, result, err := signing.Write(ctx, s, signing.Submission{Key: key, About: id, Sign: sign})
@@ -117,7 +118,7 @@ func signAtHead(ctx context.Context, at signing.Context, id registry.ID, o statu
 	if err != nil {
 		return wallet.Letter{}, err
 	}
-	if err := cli.ExpectKind(history, registry.Organisation); err != nil {
+	if err := program.ExpectKind(history, registry.Organisation); err != nil {
 		return wallet.Letter{}, err
 	}
 

@@ -11,6 +11,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/lists"
 	"github.com/dcann/dcann/cmd/dcann/internal/signing"
 	"github.com/dcann/dcann/cmd/dcann/internal/strands"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/jws"
@@ -18,7 +19,7 @@ import (
 )
 
 // NewStrandAcceptCommand returns dcann strand accept.
-func NewStrandAcceptCommand(s *cli.Session) *cobra.Command {
+func NewStrandAcceptCommand(s *program.Session) *cobra.Command {
 	return acceptanceCommand(s, &cobra.Command{
 		Use:   "accept --key FILE [--id NAME | --strand STRAND] [--path PATH] [--provider DID] (DID… | LIST | -)",
 		Short: "confirm that you host a strand, as its provider",
@@ -40,7 +41,7 @@ The statement goes to the passport's, with the proof of the provider's record.
 }
 
 // NewStrandWithdrawCommand returns dcann strand withdraw.
-func NewStrandWithdrawCommand(s *cli.Session) *cobra.Command {
+func NewStrandWithdrawCommand(s *program.Session) *cobra.Command {
 	return acceptanceCommand(s, &cobra.Command{
 		Use:   "withdraw --key FILE [--id NAME | --strand STRAND] [--provider DID] (DID… | LIST | -)",
 		Short: "declare that you no longer host a strand, as its provider",
@@ -54,7 +55,7 @@ func NewStrandWithdrawCommand(s *cli.Session) *cobra.Command {
 
 // acceptOptions are the options of dcann strand accept and withdraw.
 type acceptOptions struct {
-	session *cli.Session
+	session *program.Session
 	args    []string // identifiers and lists
 	list    lists.Flags
 	strands.Which
@@ -73,7 +74,7 @@ func (o *acceptOptions) word() string {
 	return "withdrawn"
 }
 
-func acceptanceCommand(s *cli.Session, c *cobra.Command, accepted bool) *cobra.Command {
+func acceptanceCommand(s *program.Session, c *cobra.Command, accepted bool) *cobra.Command {
 	opts := &acceptOptions{session: s, accepted: accepted}
 	f := c.Flags()
 	f.StringVar(&opts.keyFile, "key", "", "key file of a sign key of the provider")
@@ -107,13 +108,13 @@ func runAccept(ctx context.Context, opts *acceptOptions) error {
 	}
 
 	if opts.hasPathColumn {
-		return cli.Usagef("--path-column needs a list file: for a single passport, give --path")
+		return program.Usagef("--path-column needs a list file: for a single passport, give --path")
 	}
 	ref, err := opts.strandRef()
 	if err != nil {
 		return err
 	}
-	passport, err := cli.ParseID(opts.args[0])
+	passport, err := program.ParseID(opts.args[0])
 	if err != nil {
 		return err
 	}
@@ -160,9 +161,9 @@ func (o *acceptOptions) strandRef() (strandRef, error) {
 	}
 	ref, err := parseStrandRef(o.Digest)
 	if err == nil && ref.Text == "" && o.provider == "" {
-		return ref, cli.Usagef("--strand needs --provider: a strand's digest does not name its provider")
+		return ref, program.Usagef("--strand needs --provider: a strand's digest does not name its provider")
 	}
-	return ref, cli.ConfigError(err)
+	return ref, program.ConfigError(err)
 }
 
 // checkedStrand finds the strand of a single passport, and compares its path with --path.
@@ -193,7 +194,7 @@ func (o *acceptOptions) sign(ctx context.Context, at signing.Context, passport r
 	var err error
 	provider := strand.Strand.Provider
 	if o.provider != "" {
-		if provider, err = cli.ParseID(o.provider); err != nil {
+		if provider, err = program.ParseID(o.provider); err != nil {
 			return wallet.Letter{}, err
 		}
 	}
@@ -225,7 +226,7 @@ func keyIDOf(history *registry.Replay, key jws.Multikey) (string, error) {
 	r := history.InForce()
 	at := slices.IndexFunc(r.Keys, func(k registry.Key) bool { return k.Key == key })
 	if at < 0 {
-		return "", cli.Usagef("the record of organisation %s does not list the key %s: it has %s", organisation, key, wallet.KeyIDs(r))
+		return "", program.Usagef("the record of organisation %s does not list the key %s: it has %s", organisation, key, wallet.KeyIDs(r))
 	}
 	return r.Keys[at].ID, nil
 }

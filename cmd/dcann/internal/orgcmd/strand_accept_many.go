@@ -8,9 +8,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/lists"
 	"github.com/dcann/dcann/internal/plumbing/table"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/jws"
@@ -36,7 +36,7 @@ const (
 
 // accepting signs and sends the statements for a list. It is safe for concurrent use.
 type accepting struct {
-	session   *cli.Session
+	session   *program.Session
 	opts      *acceptOptions
 	provider  registry.ID // empty: the one that each strand names
 	key       jws.PrivateKey
@@ -59,12 +59,12 @@ func (o *acceptOptions) checkListFlags() error {
 	single := len(o.args) == 1 && !lists.IsList(o.args[0])
 	switch {
 	case o.Digest != "" || o.ID != "" && o.strandColumn != "":
-		return cli.Usagef("for a list of passports, name the strands either by --id or by --strand-column, not both; " +
+		return program.Usagef("for a list of passports, name the strands either by --id or by --strand-column, not both; " +
 			"--strand works only with a single passport")
 	case o.hasPath && !single:
-		return cli.Usagef("--path works only with a single passport: for a list, name the column of the paths with --path-column")
+		return program.Usagef("--path works only with a single passport: for a list, name the column of the paths with --path-column")
 	case o.hasPathColumn && o.pathColumn == "":
-		return cli.Usagef("--path-column is empty: name the column with the paths that you gave out")
+		return program.Usagef("--path-column is empty: name the column with the paths that you gave out")
 	}
 	return nil
 }
@@ -99,7 +99,7 @@ func acceptMany(ctx context.Context, opts *acceptOptions) error {
 	}
 	defer s.client.Close()
 	if opts.provider != "" {
-		if s.provider, err = cli.ParseID(opts.provider); err != nil {
+		if s.provider, err = program.ParseID(opts.provider); err != nil {
 			return err
 		}
 		if _, err := s.keyID(ctx, s.provider); err != nil { // a wrong key would fail in every row
@@ -145,7 +145,7 @@ func (s *accepting) findStrandColumn(l *lists.Reader) (err error) {
 		return nil
 	}
 	if l.Table == nil || len(l.Args) > 0 {
-		return cli.Usagef("no strands are named: give --id, or give a single list file that has a column of strands")
+		return program.Usagef("no strands are named: give --id, or give a single list file that has a column of strands")
 	}
 	if l.Table.Empty() {
 		return nil
@@ -166,7 +166,7 @@ func (s *accepting) findStrandColumn(l *lists.Reader) (err error) {
 	}
 	for _, column := range wanted {
 		if s.column, err = l.Table.Find(column); err != nil {
-			return cli.Usagef("%s: %v", l.Name, err)
+			return program.Usagef("%s: %v", l.Name, err)
 		}
 		if s.column >= 0 {
 			break
@@ -174,7 +174,7 @@ func (s *accepting) findStrandColumn(l *lists.Reader) (err error) {
 	}
 
 	if s.column < 0 {
-		return cli.Usagef("%s has no column with strands: name the column with --strand-column, "+
+		return program.Usagef("%s has no column with strands: name the column with --strand-column, "+
 			"or use --id to name the same strand for all rows", l.Name)
 	}
 	s.session.Say("%s: the strands are in column %s", l.Name, table.Describe(l.Table.Header, s.column))
@@ -186,14 +186,14 @@ func (s *accepting) findPathColumn(l *lists.Reader) (err error) {
 		return nil
 	}
 	if l.Table == nil || len(l.Args) > 0 {
-		return cli.Usagef("--path-column needs a single list file")
+		return program.Usagef("--path-column needs a single list file")
 	}
 	if l.Table.Empty() {
 		return nil
 	}
 
 	if s.pathColumn, err = l.Table.Find(table.Column{What: "paths", Flag: "--path-column", Told: s.opts.pathColumn}); err != nil {
-		return cli.Usagef("%s: %v", l.Name, err)
+		return program.Usagef("%s: %v", l.Name, err)
 	}
 	return nil
 }

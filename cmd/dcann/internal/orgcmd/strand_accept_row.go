@@ -8,17 +8,17 @@ import (
 	"slices"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/lists"
 	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/internal/plumbing/table"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wallet"
 )
 
 // This file answers one row of a list: it finds the strand, checks its path, and sends a statement unless that is in force.
 
-var errNoProvider = cli.Usagef("the strand is given by its digest, which does not say who its provider is: add --provider")
+var errNoProvider = program.Usagef("the strand is given by its digest, which does not say who its provider is: add --provider")
 
 // answer makes the statement for one item. Its error ends the list: a refusal is an answer.
 func (s *accepting) answer(ctx context.Context, it lists.Item) (lists.Answer, error) {
@@ -36,9 +36,9 @@ func (s *accepting) answer(ctx context.Context, it lists.Item) (lists.Answer, er
 		err = strandLimit(err)
 	case errors.Is(err, registry.Quota):
 		return lists.Answer{}, registry.Errorf(registry.Unavailable, "%v", err)
-	case unknown, ctx.Err() != nil, errors.Is(err, errNoProvider), cli.ExitCode(err) == cli.ExitUnavailable:
+	case unknown, ctx.Err() != nil, errors.Is(err, errNoProvider), program.ExitCode(err) == program.ExitUnavailable:
 		return lists.Answer{}, err
-	case cli.ExitCode(err) == cli.ExitUsage: // the strand is with a provider that does not list the key
+	case program.ExitCode(err) == program.ExitUsage: // the strand is with a provider that does not list the key
 		err = registry.Errorf(registry.Forbidden, "%v", err)
 	}
 	return lists.RefusedLine(it.Text, err), nil

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/plumbing/input"
 	"github.com/dcann/dcann/internal/plumbing/table"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -42,7 +42,7 @@ func parseStrandRef(text string) (strandRef, error) {
 // findStrand finds a strand of the record in force: a public one in the verified history, a granted one in the wallet
 // directory. The holder signed the digests in the record, and each disclosure is compared with them. So a registry cannot pass
 // off one strand as another. For a digest that is in neither place, the result holds only the digest.
-func findStrand(s *cli.Session, history *registry.Replay, ref strandRef) (registry.Disclosure, error) {
+func findStrand(s *program.Session, history *registry.Replay, ref strandRef) (registry.Disclosure, error) {
 	if ref.Text != "" {
 		return ref.Disclosure, nil
 	}

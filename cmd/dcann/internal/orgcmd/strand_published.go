@@ -5,7 +5,7 @@ import (
 	"errors"
 	"sync"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/merkle"
@@ -19,7 +19,7 @@ import (
 // The bundles need not be verified. A digest is computed from its disclosure, and an acceptance counts only if the holder has
 // signed that digest. A registry that shows an outdated statement could as well drop a new one.
 type publishedStrands struct {
-	session      *cli.Session
+	session      *program.Session
 	publications sync.Map // *publication, by registry
 }
 

@@ -9,10 +9,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/recordcmd"
 	"github.com/dcann/dcann/cmd/dcann/internal/signing"
 	"github.com/dcann/dcann/cmd/dcann/internal/signkeys"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -23,7 +23,7 @@ type updateOptions struct {
 	replace, retire, stolen, remove []string // sign keys
 }
 
-func newUpdateCommand(s *cli.Session) *cobra.Command {
+func newUpdateCommand(s *program.Session) *cobra.Command {
 	opts := &updateOptions{Change: signing.NewChange(s)}
 	c := &cobra.Command{
 		Use:   "update --key FILE … DID",
@@ -74,7 +74,7 @@ func runUpdate(ctx context.Context, opts *updateOptions) error {
 	changes := []string{"rotation", "replace", "retire", "stolen", "remove",
 		"name", "jurisdiction", "role", "domain", "lei", "endpoint", "use", "sign-key"}
 	if !slices.ContainsFunc(changes, opts.flags.Changed) {
-		return cli.Usagef("nothing to change: give one of --%s", strings.Join(changes, ", --"))
+		return program.Usagef("nothing to change: give one of --%s", strings.Join(changes, ", --"))
 	}
 
 	keys, _, err := s.Keyring().Rotation(opts.rotation)
@@ -153,7 +153,7 @@ func (o *updateOptions) keyChange() (change signkeys.Change, err error) {
 			since, err := time.Parse(time.RFC3339, strings.TrimSpace(text))
 			theft.Since = since.Unix()
 			if err != nil || theft.Since < 0 {
-				return change, cli.Usagef("--stolen %s: expected ID=TIME with a time in the past, such as 2030-01-31T12:00:00Z", arg)
+				return change, program.Usagef("--stolen %s: expected ID=TIME with a time in the past, such as 2030-01-31T12:00:00Z", arg)
 			}
 		}
 		change.Stolen = append(change.Stolen, theft)
@@ -167,7 +167,7 @@ func (o *updateOptions) keyChange() (change signkeys.Change, err error) {
 }
 
 // readKeys reads values of the form [ID=]FILE or [ID=]MULTIKEY.
-func readKeys(s *cli.Session, args []string) (keys []signkeys.Key, _ error) {
+func readKeys(s *program.Session, args []string) (keys []signkeys.Key, _ error) {
 	for _, arg := range args {
 		id, file, named := strings.Cut(arg, "=")
 		if !named {

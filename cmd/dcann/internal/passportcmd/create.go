@@ -8,18 +8,19 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/signing"
 	"github.com/dcann/dcann/cmd/dcann/internal/strands"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 )
 
 type createOptions struct {
-	session          *cli.Session
+	session          *program.Session
 	rotation         []string
 	keys             listedKeys
 	keyFile, country string
 	strand           strands.Flags
 }
 
-func newCreateCommand(s *cli.Session) *cobra.Command {
+func newCreateCommand(s *program.Session) *cobra.Command {
 	opts := &createOptions{session: s}
 	c := &cobra.Command{
 		Use:   "create --rotation KEY[,KEY…]",

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/accreditation"
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry/durable"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -30,7 +30,7 @@ func signDecisions(ctx context.Context, opts *signOptions, text []byte) error {
 		s.Say("%s", line)
 	}
 	if f.Count(accreditation.Approved) == 0 {
-		return cli.Usagef("the decisions file %s approves no organisation, so there is nothing to sign", opts.file)
+		return program.Usagef("the decisions file %s approves no organisation, so there is nothing to sign", opts.file)
 	}
 	if err := opts.prompt.Agree(ctx); err != nil {
 		return err
@@ -62,11 +62,11 @@ func signDecisions(ctx context.Context, opts *signOptions, text []byte) error {
 	if opts.out != "" && s.Output != "json" {
 		return nil
 	}
-	return cli.WriteJSON(s.Stdout, f)
+	return program.WriteJSON(s.Stdout, f)
 }
 
 // submitDecisions is dcann submit for what signDecisions has written.
-func submitDecisions(ctx context.Context, s *cli.Session, file string, text []byte) error {
+func submitDecisions(ctx context.Context, s *program.Session, file string, text []byte) error {
 	f, err := accreditation.ParseFile(file, text)
 	if err != nil {
 		return err

@@ -11,8 +11,9 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/recordcmd"
-	"github.com/dcann/dcann/cmd/dcann/internal/render"
 	"github.com/dcann/dcann/cmd/dcann/internal/signing"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/program/render"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 )
@@ -43,7 +44,7 @@ type updateOptions struct {
 	retire []string
 }
 
-func newUpdateCommand(s *cli.Session) *cobra.Command {
+func newUpdateCommand(s *program.Session) *cobra.Command {
 	opts := &updateOptions{change: signing.NewChange(s)}
 	c := &cobra.Command{
 		Use:   "update --key FILE DID",
@@ -64,7 +65,7 @@ takes all that it signed with it.`,
 
 func runUpdate(ctx context.Context, opts *updateOptions) error {
 	if len(opts.keys.grant)+len(opts.keys.auth)+len(opts.keys.remove)+len(opts.retire) == 0 {
-		return cli.Usagef("nothing to change: give --grant-key, --auth-key, --retire or --remove")
+		return program.Usagef("nothing to change: give --grant-key, --auth-key, --retire or --remove")
 	}
 	s := opts.change.Session
 	edit := opts.keys.edit()
@@ -81,7 +82,7 @@ type rotateOptions struct {
 	keys     listedKeys
 }
 
-func newRotateCommand(s *cli.Session) *cobra.Command {
+func newRotateCommand(s *program.Session) *cobra.Command {
 	opts := &rotateOptions{change: signing.NewChange(s)}
 	c := &cobra.Command{
 		Use:   "rotate --key FILE --rotation KEY[,KEY…] DID",
@@ -138,7 +139,7 @@ func sayWhatBecomesFinal(change *signing.Change, at signing.Context) {
 }
 
 // sayWhichStay names the keys of before that r still lists, and that may still sign.
-func sayWhichStay(s *cli.Session, before []registry.Key, r *registry.Record) {
+func sayWhichStay(s *program.Session, before []registry.Key, r *registry.Record) {
 	var ids []string
 	for _, k := range r.Keys {
 		if k.Retired == nil && slices.ContainsFunc(before, func(b registry.Key) bool { return b.Key == k.Key }) {

@@ -9,12 +9,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/render"
 	"github.com/dcann/dcann/internal/holder/passports"
 	"github.com/dcann/dcann/internal/plumbing/outbound"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/program/render"
 )
 
-func newListCommand(s *cli.Session) *cobra.Command {
+func newListCommand(s *program.Session) *cobra.Command {
 	return &cobra.Command{
 		Use:   "list",
 		Short: "list the passports in your wallet directory",
@@ -23,12 +24,12 @@ them. It asks no registry, which would learn that they belong together. KEYS nam
 keys that are in the wallet directory. A star marks the passport of dcann wallet init.`,
 		Example:     `  dcann passport list`,
 		Args:        cli.Exactly(),
-		Annotations: map[string]string{cli.OnlyReads: "yes"},
+		Annotations: map[string]string{program.OnlyReads: "yes"},
 		RunE:        func(*cobra.Command, []string) error { return runList(s) },
 	}
 }
 
-func runList(s *cli.Session) error {
+func runList(s *program.Session) error {
 	if s.Wallet == "" {
 		return cli.ErrNoWallet
 	}
@@ -63,6 +64,6 @@ func writePassports(w io.Writer, list []*passports.Passport) {
 	}
 
 	if len(list) > 0 {
-		cli.PrintTable(w, rows)
+		program.PrintTable(w, rows)
 	}
 }

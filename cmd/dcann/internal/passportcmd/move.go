@@ -16,6 +16,7 @@ import (
 	"github.com/dcann/dcann/internal/holder"
 	"github.com/dcann/dcann/internal/plumbing/errtag"
 	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wallet"
 	"github.com/dcann/dcann/registry/wire"
@@ -28,7 +29,7 @@ type moveOptions struct {
 	discreet       bool
 }
 
-func newMoveCommand(s *cli.Session) *cobra.Command {
+func newMoveCommand(s *program.Session) *cobra.Command {
 	opts := &moveOptions{change: signing.NewChange(s)}
 	c := &cobra.Command{
 		Use:   "move --key FILE --to COUNTRY DID",
@@ -82,9 +83,9 @@ func runMove(ctx context.Context, opts *moveOptions) (err error) {
 	s := opts.change.Session
 	m := wallet.Move{Wait: opts.wait, Overdue: s.Timeout, Discreet: opts.discreet}
 	if m.To, err = input.Country(opts.to); err != nil {
-		return cli.Usagef("--to: %w", err)
+		return program.Usagef("--to: %w", err)
 	}
-	if m.ID, err = cli.ParseID(opts.change.Record); err != nil {
+	if m.ID, err = program.ParseID(opts.change.Record); err != nil {
 		return err
 	}
 	key, err := opts.change.Key()
@@ -103,7 +104,7 @@ func runMove(ctx context.Context, opts *moveOptions) (err error) {
 		return err
 	}
 	if from.Country == m.To {
-		return cli.Usagef("--registry and --to are both country %s: --registry must be the registry that the passport leaves", m.To)
+		return program.Usagef("--registry and --to are both country %s: --registry must be the registry that the passport leaves", m.To)
 	}
 
 	if m.Recipient, err = recordcmd.OpenRecipient(ctx, s, m.Donor, m.To, opts.toRegistry); err != nil {
@@ -128,7 +129,7 @@ func runMove(ctx context.Context, opts *moveOptions) (err error) {
 
 	s.Say("4/4: country %s will purge its copy. From now on, change the passport with --registry %s", from.Country, home)
 	v := map[string]any{"id": m.ID, "country": m.To, "registry": home, "arrival": result.Op}
-	return s.Show(v, func(w io.Writer) { _ = cli.PrintLine(w, "%s", home) })
+	return s.Show(v, func(w io.Writer) { _ = program.PrintLine(w, "%s", home) })
 }
 
 // transfer submits step 1. It closes the outbox, because the later steps may take days.
@@ -139,7 +140,7 @@ func transfer(ctx context.Context, change *signing.Change, m wallet.Move) error 
 			change.Session.Say("the registry has lost this move in a restore: signing the transfer again")
 			return d, updateRestored(ctx, change.Session, m, d.Record)
 		}
-		return d, cli.ExpectKind(history, registry.Passport)
+		return d, program.ExpectKind(history, registry.Passport)
 	})
 	signing.CloseOutbox(change.Session, err == nil)
 	return err
@@ -147,7 +148,7 @@ func transfer(ctx context.Context, change *signing.Change, m wallet.Move) error 
 
 // updateRestored gives the record of a repeated transfer the keys that the passport has today, and drops the strands that it no
 // longer has. The old country shows that record until the transfer is final. It learns nothing of newer strands.
-func updateRestored(ctx context.Context, s *cli.Session, m wallet.Move, restored *registry.Record) error {
+func updateRestored(ctx context.Context, s *program.Session, m wallet.Move, restored *registry.Record) error {
 	home, err := m.Recipient.Home(ctx, m.ID)
 	if err != nil {
 		return err

@@ -5,11 +5,12 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/recordcmd"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry/wallet"
 )
 
 // NewPassportCommand returns dcann passport.
-func NewPassportCommand(s *cli.Session) *cobra.Command {
+func NewPassportCommand(s *program.Session) *cobra.Command {
 	c := cli.Group("passport", "create, update and recover a data passport",
 		`A passport is an identifier that you own by its rotation keys, strongest first. Any of
 them can change it. For 72 hours, a stronger key can undo what a weaker one did.
@@ -24,7 +25,7 @@ at a terminal. Without a terminal, or with both --key and the identifier, it onl
 	return c
 }
 
-func newDeactivateCommand(s *cli.Session) *cobra.Command {
+func newDeactivateCommand(s *program.Session) *cobra.Command {
 	return recordcmd.NewEndCommand(s, &cobra.Command{
 		Use:   "deactivate --key FILE DID",
 		Short: "deactivate a passport; a stronger key can undo this for 72 hours",
@@ -37,7 +38,7 @@ reach. If you have any, type dcann passport close instead: it saves and deletes 
 	}, true, wallet.Deactivate)
 }
 
-func newEraseCommand(s *cli.Session) *cobra.Command {
+func newEraseCommand(s *program.Session) *cobra.Command {
 	return recordcmd.NewEndCommand(s, &cobra.Command{
 		Use:   "erase --key FILE DID",
 		Short: "erase a deactivated passport from the registry permanently",

@@ -9,11 +9,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/recordcmd"
 	"github.com/dcann/dcann/cmd/dcann/internal/signing"
 	"github.com/dcann/dcann/internal/holder/inventory"
 	"github.com/dcann/dcann/internal/plumbing/skew"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wallet"
 )
@@ -25,7 +25,7 @@ type recoverOptions struct {
 	keys     listedKeys
 }
 
-func newRecoverCommand(s *cli.Session) *cobra.Command {
+func newRecoverCommand(s *program.Session) *cobra.Command {
 	opts := &recoverOptions{change: signing.NewChange(s)}
 	c := &cobra.Command{
 		Use:   "recover --key FILE [--undo OPERATION] [--rotation KEY,…] DID",
@@ -80,14 +80,14 @@ func runRecover(ctx context.Context, opts *recoverOptions) error {
 
 		d, err := wallet.Recover(history, undo)
 		if err != nil {
-			return nil, cli.Usage(err)
+			return nil, program.Usage(err)
 		}
 		if rotation != nil {
 			d.Record.Rotation = rotation
 		}
 		before := slices.Clone(d.Record.Keys)
 		if err := signing.EditKeys(s, d.Record, history.Operations(), opts.keys.edit()); err != nil {
-			return nil, cli.ConfigError(err)
+			return nil, program.ConfigError(err)
 		}
 
 		explainRecovery(s, at.Inventory, d)
@@ -121,15 +121,15 @@ func onlyUndoable(inv *inventory.Inventory, able []registry.Standing) (registry.
 	var lines []string
 	for _, s := range able {
 		lines = append(lines, fmt.Sprintf("  %s  %s  %-10s by %s", s.Op, s.Time.Time().Format(time.RFC3339), s.Act, s.Signer),
-			"      "+cli.Visible(signing.InOneLine(inv.Did(s.Seq))))
+			"      "+program.Visible(signing.InOneLine(inv.Did(s.Seq))))
 	}
-	return "", cli.Usagef("several operations can be undone; choose the first that is wrong with --undo, "+
+	return "", program.Usagef("several operations can be undone; choose the first that is wrong with --undo, "+
 		"which also undoes all later ones. If all are yours, use dcann passport rotate:\n%s", strings.Join(lines, "\n"))
 }
 
 // explainRecovery lists the operations that will be undone. It warns if a key that signed one stays in the
 // rotation.
-func explainRecovery(session *cli.Session, inv *inventory.Inventory, d *wallet.Draft) {
+func explainRecovery(session *program.Session, inv *inventory.Inventory, d *wallet.Draft) {
 	stack := inv.History.Lineage().Stack
 	at := slices.IndexFunc(stack, func(s registry.Standing) bool { return s.Op == d.Undo })
 	for _, s := range stack[at:] {

@@ -8,10 +8,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/recordcmd"
-	"github.com/dcann/dcann/cmd/dcann/internal/render"
 	"github.com/dcann/dcann/cmd/dcann/internal/signing"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/program/render"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/wire"
@@ -19,7 +19,7 @@ import (
 
 // showOptions are the options of passport show and strand list.
 type showOptions struct {
-	session         *cli.Session
+	session         *program.Session
 	record, keyFile string
 }
 
@@ -37,7 +37,7 @@ func (opts *showOptions) bind(c *cobra.Command, run func(context.Context, *showO
 
 // fetch returns the public record, and the client that has fetched it. The caller closes the client.
 func (opts *showOptions) fetch(ctx context.Context, how wire.Consistency) (*client.Client, wire.Record, error) {
-	id, err := cli.ParseID(opts.record)
+	id, err := program.ParseID(opts.record)
 	if err != nil {
 		return nil, wire.Record{}, err
 	}
@@ -55,7 +55,7 @@ func (opts *showOptions) fetch(ctx context.Context, how wire.Consistency) (*clie
 	return c, r, nil
 }
 
-func newShowCommand(s *cli.Session) *cobra.Command {
+func newShowCommand(s *program.Session) *cobra.Command {
 	opts := &showOptions{session: s}
 	return opts.bind(&cobra.Command{
 		Use:   "show [--key FILE] DID",
@@ -65,7 +65,7 @@ also sees her granted strands; dcann resolve shows only what others see.
 A deactivated or erased one is shown as what is left of it.`,
 		Example: `  dcann passport show did:dcann:xz:b…
   dcann passport show --key alice.pem -o json did:dcann:xz:b…`,
-		Annotations: map[string]string{cli.OnlyReads: "yes"},
+		Annotations: map[string]string{program.OnlyReads: "yes"},
 	}, runShow)
 }
 
@@ -102,12 +102,12 @@ func runShow(ctx context.Context, opts *showOptions) error {
 
 func writeGranted(w io.Writer, list []listedStrand) {
 	if len(list) > 0 {
-		_ = cli.PrintLine(w, "  %-10s %s that no lookup shows", "granted", render.Counted(len(list), "strand", "strands"))
+		_ = program.PrintLine(w, "  %-10s %s that no lookup shows", "granted", render.Counted(len(list), "strand", "strands"))
 	}
 	var rows [][]string
 	for _, s := range list {
 		rows = append(rows, []string{"    " + s.ID, "at " + s.Vault + ", " + s.state()},
 			[]string{"", strings.Join(slices.Concat(s.Class, s.Tags), " ")})
 	}
-	cli.PrintNamed(w, 16, rows)
+	program.PrintNamed(w, 16, rows)
 }

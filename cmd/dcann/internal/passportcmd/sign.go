@@ -13,6 +13,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/signing"
 	"github.com/dcann/dcann/internal/holder/inventory"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/durable"
 )
@@ -24,7 +25,7 @@ type signOptions struct {
 }
 
 // NewSignCommand returns dcann sign.
-func NewSignCommand(s *cli.Session) *cobra.Command {
+func NewSignCommand(s *program.Session) *cobra.Command {
 	opts := &signOptions{prompt: signing.NewPrompt(s)}
 	c := &cobra.Command{
 		Use:   "sign --key FILE [--out FILE] UNSIGNED",
@@ -61,13 +62,13 @@ An organisation that hands its update to the registry's operator sets the agreed
 func runSign(ctx context.Context, opts *signOptions) error {
 	s := opts.prompt.Session
 	if opts.sendIn < 0 {
-		return cli.Usagef("--send-in is %v: expected 0 or more", opts.sendIn)
+		return program.Usagef("--send-in is %v: expected 0 or more", opts.sendIn)
 	}
 	if err := cli.CheckNewFile(opts.out); err != nil {
-		return cli.Usagef("--out: %w", err)
+		return program.Usagef("--out: %w", err)
 	}
 
-	text, err := cli.ReadText(opts.file, inventory.MaxUnsigned)
+	text, err := program.ReadText(opts.file, inventory.MaxUnsigned)
 	if err != nil {
 		return err
 	}
@@ -76,7 +77,7 @@ func runSign(ctx context.Context, opts *signOptions) error {
 	}
 	u, err := inventory.ParseUnsigned(opts.file, text)
 	if err != nil {
-		return cli.ConfigError(err)
+		return program.ConfigError(err)
 	}
 
 	key, err := s.Keyring().Key(opts.keyFile)
@@ -112,7 +113,7 @@ func runSign(ctx context.Context, opts *signOptions) error {
 }
 
 // writeSigned writes an operation to the file out, or to standard output, and says when to send it.
-func writeSigned(s *cli.Session, op *registry.Operation, u inventory.Unsigned, out string) error {
+func writeSigned(s *program.Session, op *registry.Operation, u inventory.Unsigned, out string) error {
 	from, until := operationSendingTime(op, u.Policy)
 	v := struct {
 		ID        registry.ID   `json:"id"`
@@ -140,13 +141,13 @@ func writeSigned(s *cli.Session, op *registry.Operation, u inventory.Unsigned, o
 	})
 }
 
-func saySigned(s *cli.Session, from, until time.Time, out string) {
+func saySigned(s *program.Session, from, until time.Time, out string) {
 	s.Say("signed. Send it between %s and %s: dcann submit %s", from.Format(time.RFC3339), until.Format(time.RFC3339),
 		cmp.Or(out, "FILE"))
 }
 
 // sayHandIn is saySigned for an update that changes an organisation's identity. Offline, its accreditation is not known.
-func sayHandIn(s *cli.Session, op *registry.Operation, from, until time.Time, out string) {
+func sayHandIn(s *program.Session, op *registry.Operation, from, until time.Time, out string) {
 	file := cmp.Or(out, "FILE")
 	s.Say("signed for %s. If the organisation is active now, this update alone makes it pending. To avoid that, hand %s "+
 		"to the registry's operator, who sends it at that time together with the approval. Make no other update until then",

@@ -16,13 +16,14 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/signing"
 	"github.com/dcann/dcann/cmd/dcann/internal/strands"
 	"github.com/dcann/dcann/internal/holder/inventory"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/wallet"
 )
 
 // NewStrandCommand returns dcann strand with add, remove and list. The root command adds the others.
-func NewStrandCommand(s *cli.Session) *cobra.Command {
+func NewStrandCommand(s *program.Session) *cobra.Command {
 	return cli.Group("strand", "manage strands, the pointers from a passport to its data",
 		`A strand is one stream of a person's data in one vault: "my purchases are with this
 provider, under this path". The holder adds and removes it; the provider accepts or
@@ -43,7 +44,7 @@ type strandAddOptions struct {
 	strand strands.Flags
 }
 
-func newStrandAddCommand(s *cli.Session) *cobra.Command {
+func newStrandAddCommand(s *program.Session) *cobra.Command {
 	opts := &strandAddOptions{change: signing.NewChange(s)}
 	c := &cobra.Command{
 		Use:   "add --key FILE --id NAME --provider DID --path PATH DID",
@@ -100,11 +101,11 @@ func runStrandAdd(ctx context.Context, opts *strandAddOptions) error {
 func editStrands(ctx context.Context, change *signing.Change,
 	edit func(context.Context, signing.Context, *wallet.Draft) error) (wallet.Letter, client.Result, error) {
 	return change.Submit(ctx, func(ctx context.Context, at signing.Context, history *registry.Replay) (*wallet.Draft, error) {
-		if err := cli.ExpectKind(history, registry.Passport); err != nil {
+		if err := program.ExpectKind(history, registry.Passport); err != nil {
 			return nil, err
 		}
 		d := wallet.Update(history)
-		return d, cli.ConfigError(edit(ctx, at, d))
+		return d, program.ConfigError(edit(ctx, at, d))
 	})
 }
 
@@ -114,7 +115,7 @@ type strandRemoveOptions struct {
 	vaults holdercmd.Access
 }
 
-func newStrandRemoveCommand(s *cli.Session) *cobra.Command {
+func newStrandRemoveCommand(s *program.Session) *cobra.Command {
 	opts := &strandRemoveOptions{change: signing.NewChange(s)}
 	c := &cobra.Command{
 		Use:   "remove --key FILE (--id NAME | --strand DIGEST) DID",

@@ -9,17 +9,17 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/signing"
 	"github.com/dcann/dcann/internal/holder"
 	"github.com/dcann/dcann/internal/holder/inventory"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/dpv"
 	"github.com/dcann/dcann/registry/wire"
 )
 
-func newStrandListCommand(s *cli.Session) *cobra.Command {
+func newStrandListCommand(s *program.Session) *cobra.Command {
 	opts := &showOptions{session: s}
 	return opts.bind(&cobra.Command{
 		Use:   "list [--key FILE] DID",
@@ -31,7 +31,7 @@ The registry shows the granted strands to a rotation key, so this works on a new
 Each is compared with what you have signed. Nothing proves that the registry leaves none out.`,
 		Example: `  dcann strand list
   dcann strand list --key alice.pem did:dcann:xz:b…`,
-		Annotations: map[string]string{cli.OnlyReads: "yes"},
+		Annotations: map[string]string{program.OnlyReads: "yes"},
 	}, runStrandList)
 }
 
@@ -82,11 +82,11 @@ func (s listedStrand) state() string {
 }
 
 // strandsOf returns the strands in force of a passport, of which r is the public answer.
-func strandsOf(ctx context.Context, session *cli.Session, c *client.Client, r wire.Record, keyFile string) ([]listedStrand,
+func strandsOf(ctx context.Context, session *program.Session, c *client.Client, r wire.Record, keyFile string) ([]listedStrand,
 	*inventory.Inventory, error) {
 	history, err := signing.Wallet(session).History(ctx, c, r.ID)
 	if err == nil {
-		err = cli.ExpectKind(history, registry.Passport)
+		err = program.ExpectKind(history, registry.Passport)
 	}
 	if err != nil {
 		return nil, nil, err
@@ -125,6 +125,6 @@ func writeStrands(w io.Writer, list []listedStrand) {
 			cmp.Or(strings.Join(s.Tags, ","), "-"), s.state()})
 	}
 	if len(list) > 0 {
-		cli.PrintTable(w, rows)
+		program.PrintTable(w, rows)
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/dcann/dcann/internal/holder/inventory"
 	"github.com/dcann/dcann/internal/holder/passports"
 	"github.com/dcann/dcann/internal/plumbing/skew"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/wallet"
@@ -23,7 +24,7 @@ import (
 )
 
 // NewSubmitCommand returns dcann submit.
-func NewSubmitCommand(s *cli.Session) *cobra.Command {
+func NewSubmitCommand(s *program.Session) *cobra.Command {
 	prompt := signing.NewPrompt(s)
 	c := &cobra.Command{
 		Use:   "submit FILE",
@@ -52,9 +53,9 @@ func runSubmit(ctx context.Context, prompt *signing.Prompt, file string) error {
 	var err error
 	if file != "-" {
 		if err := checkSubmittedSize(file); err != nil {
-			return cli.Usage(err)
+			return program.Usage(err)
 		}
-		text, err = cli.ReadText(file, inventory.MaxUnsigned)
+		text, err = program.ReadText(file, inventory.MaxUnsigned)
 	} else {
 		text, err = s.ReadStdin(ctx, "the operation", inventory.MaxUnsigned)
 	}
@@ -65,7 +66,7 @@ func runSubmit(ctx context.Context, prompt *signing.Prompt, file string) error {
 	if accreditation.IsFile(text) {
 		return submitDecisions(ctx, s, file, text)
 	}
-	op, err := cli.ParseSigned(file, text)
+	op, err := program.ParseSigned(file, text)
 	if err != nil {
 		return err
 	}
@@ -131,7 +132,7 @@ func explainSubmission(ctx context.Context, prompt *signing.Prompt, c *client.Cl
 }
 
 // explainTime adds advice to the refusal of an object that is sent too early or too late.
-func explainTime(s *cli.Session, c *client.Client, from, until time.Time, refusal error) error {
+func explainTime(s *program.Session, c *client.Client, from, until time.Time, refusal error) error {
 	now := skew.Read(s.Now(), c).Server
 	switch {
 	case !errors.Is(refusal, registry.Invalid):

@@ -11,9 +11,9 @@ import (
 	"filippo.io/age"
 	"github.com/spf13/pflag"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/plumbing/input"
 	"github.com/dcann/dcann/internal/plumbing/s3"
+	"github.com/dcann/dcann/internal/program"
 )
 
 // BackupSettings say where the backups of a server go. Its backup commands write there, and the server does not.
@@ -44,7 +44,7 @@ func (b *BackupSettings) Add(f *pflag.FlagSet) {
 }
 
 // ReadBackupSettings reads these settings alone, from the environment and the file of any server. path may be empty.
-func ReadBackupSettings(a *cli.Session, path string) (b BackupSettings, err error) {
+func ReadBackupSettings(a *program.Session, path string) (b BackupSettings, err error) {
 	flags := pflag.NewFlagSet("", pflag.ContinueOnError)
 	b.Add(flags)
 	if err := setFromEnv(a, flags); err != nil || path == "" {
@@ -83,7 +83,7 @@ func HasOnlyBackupSettings(path string) bool {
 func readBackupValues(path string) (map[string]setting, error) {
 	file, err := os.Open(path)
 	if err != nil {
-		return nil, cli.Usagef("--config: %w", err)
+		return nil, program.Usagef("--config: %w", err)
 	}
 	defer file.Close()
 

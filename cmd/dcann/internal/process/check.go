@@ -10,9 +10,9 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/plumbing/outbound"
 	"github.com/dcann/dcann/internal/plumbing/service"
+	"github.com/dcann/dcann/internal/program"
 )
 
 // Kind is a kind of server that has a configuration file.
@@ -24,7 +24,7 @@ type Kind struct {
 
 	// New returns the server's settings, and a function that reads and checks them once --config is set. That
 	// returns all that is wrong, and may include nil. It writes nothing, and asks nobody.
-	New func(a *cli.Session) (flags *pflag.FlagSet, check func() []error)
+	New func(a *program.Session) (flags *pflag.FlagSet, check func() []error)
 }
 
 // Checked is the result of Check.
@@ -38,7 +38,7 @@ type Checked struct {
 }
 
 // Check checks a file for the kind of server that knows most of its settings. Of equal kinds it takes the first.
-func Check(a *cli.Session, kinds []Kind, path string) Checked {
+func Check(a *program.Session, kinds []Kind, path string) Checked {
 	result := Checked{File: path}
 	values, err := readFile(path)
 	if err != nil {
@@ -47,8 +47,8 @@ func Check(a *cli.Session, kinds []Kind, path string) Checked {
 	}
 
 	// The variables count only if they are those of this file's server, as in its container.
-	env := map[string]string{cli.PassphraseVariable: a.Env[cli.PassphraseVariable]}
-	if sameFile(path, a.Env[cli.Variable("config")]) {
+	env := map[string]string{program.PassphraseVariable: a.Env[program.PassphraseVariable]}
+	if sameFile(path, a.Env[program.Variable("config")]) {
 		env = a.Env
 	}
 
@@ -57,7 +57,7 @@ func Check(a *cli.Session, kinds []Kind, path string) Checked {
 	best := math.MinInt
 	for _, kind := range kinds {
 		// The settings of this file must not reach the next file.
-		flags, own := kind.New(&cli.Session{Stdin: a.Stdin, Stdout: io.Discard, Stderr: a.Stderr, Now: a.Now, Output: a.Output,
+		flags, own := kind.New(&program.Session{Stdin: a.Stdin, Stdout: io.Discard, Stderr: a.Stderr, Now: a.Now, Output: a.Output,
 			PassphraseFile: a.PassphraseFile, Env: env})
 		_ = flags.Set("config", path) // any text is valid
 		if fit := fitOf(kind, flags, values); fit > best {
@@ -93,7 +93,7 @@ func fitOf(kind Kind, flags *pflag.FlagSet, values map[string]setting) (fit int)
 	for name := range values {
 		switch f := flags.Lookup(name); {
 		case f == nil:
-		case slices.Contains(cli.VariablesOf(f), cli.Variable(name)):
+		case slices.Contains(program.VariablesOf(f), program.Variable(name)):
 			fit += 100
 		default:
 			fit += 99

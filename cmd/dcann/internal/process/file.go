@@ -11,14 +11,14 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/internal/program"
 )
 
 // Configure sets the flags that the command line did not set: first from the environment, then from the YAML
 // file of --config. An unknown name in the file is an error. An unknown DCANN_ variable is
 // only a warning, because other programs may use that prefix.
-func Configure(a *cli.Session, flags *pflag.FlagSet) error {
+func Configure(a *program.Session, flags *pflag.FlagSet) error {
 	err := setFromEnv(a, flags)
 	if err != nil {
 		return err
@@ -36,7 +36,7 @@ func Configure(a *cli.Session, flags *pflag.FlagSet) error {
 	return err
 }
 
-func setFromEnv(a *cli.Session, flags *pflag.FlagSet) error {
+func setFromEnv(a *program.Session, flags *pflag.FlagSet) error {
 	var err error
 	flags.VisitAll(func(f *pflag.Flag) {
 		if err == nil && f.Name != "help" {
@@ -53,7 +53,7 @@ func setFromEnv(a *cli.Session, flags *pflag.FlagSet) error {
 func SetFromFile(flags *pflag.FlagSet, path string) error {
 	f, err := os.Open(path)
 	if err != nil {
-		return cli.Usage(fmt.Errorf("--config: %w", err))
+		return program.Usage(fmt.Errorf("--config: %w", err))
 	}
 	defer f.Close()
 	return SetFromYAML(flags, f, path)
@@ -75,17 +75,17 @@ func setAll(flags *pflag.FlagSet, values map[string]setting, path string) error 
 		value := values[name].text
 		line := values[name].line
 		if f == nil || isNoSetting(name) {
-			return cli.Usagef("%s: there is no setting %q (line %d): settings are named like the command's flags%s",
-				path, name, line, input.DidYouMean(name, slices.DeleteFunc(cli.FlagNames(flags), isNoSetting)))
+			return program.Usagef("%s: there is no setting %q (line %d): settings are named like the command's flags%s",
+				path, name, line, input.DidYouMean(name, slices.DeleteFunc(program.FlagNames(flags), isNoSetting)))
 		}
 		if other, both := values[f.Name]; both && f.Name != name {
-			return cli.Usagef("%s: %s (line %d) is an alias of %s (line %d): remove one of them", path, name, line, f.Name, other.line)
+			return program.Usagef("%s: %s (line %d) is an alias of %s (line %d): remove one of them", path, name, line, f.Name, other.line)
 		}
 
 		tree, nests := f.Value.(*Tree)
 		switch node := values[name].tree; {
 		case node != nil && !nests:
-			return cli.Usagef("--config %s: %s: expected a value or a list of values (line %d)", path, name, line)
+			return program.Usagef("--config %s: %s: expected a value or a list of values (line %d)", path, name, line)
 		case f.Changed:
 			continue
 		case node != nil:
@@ -94,7 +94,7 @@ func setAll(flags *pflag.FlagSet, values map[string]setting, path string) error 
 			continue
 		}
 		if err := setFrom(f, filepath.Dir(path), value); err != nil {
-			return cli.Usagef("%s: the setting '%s' has the invalid value %q: %v (line %d)", path, name, value, err, line)
+			return program.Usagef("%s: the setting '%s' has the invalid value %q: %v (line %d)", path, name, value, err, line)
 		}
 	}
 	return nil
@@ -104,13 +104,13 @@ func isNoSetting(flag string) bool { return flag == "config" || flag == "help" }
 
 // warnOfUnknown warns of DCANN_ variables that no command reads, and suggests a similar name. A server that does not
 // read DCANN_CONFIG looks only at the variables with its own prefix.
-func warnOfUnknown(a *cli.Session, flags *pflag.FlagSet) {
-	known := []string{cli.PassphraseVariable}
-	flags.VisitAll(func(f *pflag.Flag) { known = append(known, cli.VariablesOf(f)...) })
-	ofConfig := cli.VariablesOf(flags.Lookup("config"))
+func warnOfUnknown(a *program.Session, flags *pflag.FlagSet) {
+	known := []string{program.PassphraseVariable}
+	flags.VisitAll(func(f *pflag.Flag) { known = append(known, program.VariablesOf(f)...) })
+	ofConfig := program.VariablesOf(flags.Lookup("config"))
 	prefix := strings.TrimSuffix(ofConfig[len(ofConfig)-1], "CONFIG")
-	for _, name := range cli.SharedFlags() {
-		known = append(known, cli.Variable(name))
+	for _, name := range program.SharedFlags() {
+		known = append(known, program.Variable(name))
 	}
 
 	for _, name := range slices.Sorted(maps.Keys(a.Env)) {
@@ -119,11 +119,11 @@ func warnOfUnknown(a *cli.Session, flags *pflag.FlagSet) {
 		}
 		var short []string // the prefix would make all names look alike
 		for _, variable := range known {
-			short = append(short, strings.TrimPrefix(variable, cli.VariablePrefix))
+			short = append(short, strings.TrimPrefix(variable, program.VariablePrefix))
 		}
-		near := input.Nearest(strings.TrimPrefix(name, cli.VariablePrefix), short)
+		near := input.Nearest(strings.TrimPrefix(name, program.VariablePrefix), short)
 		for i := range near {
-			near[i] = cli.VariablePrefix + near[i]
+			near[i] = program.VariablePrefix + near[i]
 		}
 		a.Say("dcann: %s in the environment matches no setting%s", name, input.Suggest(near))
 	}

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 )
 
 // Former bug: settings after a line --- were ignored without a message.
@@ -34,7 +34,7 @@ func TestSettingsAreOneDocument(t *testing.T) {
 			continue
 		}
 
-		var usage cli.UsageError
+		var usage program.UsageError
 		if !errors.As(err, &usage) || !strings.Contains(err.Error(), wantError) {
 			t.Errorf("%.40q: got %v: expected a usage error with %q", text, err, wantError)
 		}

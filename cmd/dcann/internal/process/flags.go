@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 )
 
 // Flags are the flags that every server has.
@@ -30,7 +30,7 @@ func (s *Flags) TrustedProxies() (networks []netip.Prefix, _ error) {
 		text = strings.TrimSpace(text)
 		network, err := ParseNetwork(text)
 		if err != nil {
-			return nil, cli.Usagef("--trusted-proxies %q: expected a network such as 10.0.0.0/8, or an IP address", text)
+			return nil, program.Usagef("--trusted-proxies %q: expected a network such as 10.0.0.0/8, or an IP address", text)
 		}
 		networks = append(networks, network)
 	}
@@ -49,7 +49,7 @@ func ParseNetwork(text string) (netip.Prefix, error) {
 
 // AddPassphrase adds --passphrase-file as a setting of a server that has a key. It takes the place of the shared flag.
 func AddPassphrase(f *pflag.FlagSet) {
-	f.String("passphrase-file", "", cli.PassphraseUsage)
+	f.String("passphrase-file", "", program.PassphraseUsage)
 	Mark(f, IsPath, "passphrase-file")
 }
 
@@ -58,7 +58,7 @@ const aliasAnnotation = "dcann_alias_of"
 // Alias gives a setting a second name, for the command line and for files. The second name has no variable.
 func Alias(flags *pflag.FlagSet, alias, name string) {
 	f := flags.VarPF(aliasValue{flags.Lookup(name)}, alias, "", "another name of --"+name)
-	cli.SetVariables(f)
+	program.SetVariables(f)
 	f.Annotations[aliasAnnotation] = []string{name}
 }
 
@@ -75,7 +75,7 @@ type aliasValue struct{ of *pflag.Flag }
 
 func (v aliasValue) Set(text string) error {
 	v.of.Changed = true
-	return cli.Set(v.of, text)
+	return program.Set(v.of, text)
 }
 
 func (aliasValue) String() string { return "" }

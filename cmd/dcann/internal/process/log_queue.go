@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 )
 
 // maxQueuedLog is how many bytes of log lines may wait in the queue.
@@ -148,7 +148,7 @@ var SetDefaultLog = slog.SetDefault
 
 // QueueLog sends all later output to stderr through a queue. So a node neither waits for the reader of its
 // stderr, nor ends when that reader is gone.
-func QueueLog(a *cli.Session) *LogQueue {
+func QueueLog(a *program.Session) *LogQueue {
 	signal.Ignore(syscall.SIGPIPE) // otherwise a write to a closed stderr would end the process
 	q := newLogQueue(a.Stderr)
 	a.Stderr = q
@@ -160,7 +160,7 @@ func QueueLog(a *cli.Session) *LogQueue {
 func (s *Flags) Logger(to *LogQueue) (*slog.Logger, error) {
 	var level slog.Level
 	if err := level.UnmarshalText([]byte(s.logLevel)); err != nil {
-		return nil, cli.Usagef("--log-level %q: expected debug, info, warn or error", s.logLevel)
+		return nil, program.Usagef("--log-level %q: expected debug, info, warn or error", s.logLevel)
 	}
 	options := &slog.HandlerOptions{Level: level}
 	switch s.logFormat {
@@ -169,5 +169,5 @@ func (s *Flags) Logger(to *LogQueue) (*slog.Logger, error) {
 	case "json":
 		return to.logger(func(w io.Writer) slog.Handler { return slog.NewJSONHandler(w, options) }), nil
 	}
-	return nil, cli.Usagef("--log-format %q: expected text or json", s.logFormat)
+	return nil, program.Usagef("--log-format %q: expected text or json", s.logFormat)
 }

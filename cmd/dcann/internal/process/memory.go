@@ -7,13 +7,13 @@ import (
 
 	"github.com/docker/go-units"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/plumbing/memory"
+	"github.com/dcann/dcann/internal/program"
 )
 
 // LimitMemory makes the Go runtime stay within the memory limit of the process's cgroup, unless GOMEMLIMIT is set. It returns
 // the runtime's limit in bytes, or 0 if there is none.
-func LimitMemory(a *cli.Session, log *slog.Logger) int64 {
+func LimitMemory(a *program.Session, log *slog.Logger) int64 {
 	cgroupLimit, err := memory.CgroupLimit()
 	if a.Env["GOMEMLIMIT"] != "" {
 		return operatorsLimit(cgroupLimit, log)
@@ -52,7 +52,7 @@ func operatorsLimit(cgroupLimit int64, log *slog.Logger) int64 {
 // would then scan the stacks of all connections dozens of times a second. An operator who tunes it gets no ballast.
 //
 // limit is the result of LimitMemory. Ballast counts against it, so a server with little memory gets none either.
-func Ballast(a *cli.Session, bytes int, limit int64) []byte {
+func Ballast(a *program.Session, bytes int, limit int64) []byte {
 	tuned := a.Env["GOGC"] != "" || a.Env["GOMEMLIMIT"] != ""
 	tight := limit > 0 && limit < 16*int64(bytes)
 	if tuned || tight {

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 )
 
 // Notifier reports the state of this process to the service manager that started it, as sd_notify(3)
@@ -19,7 +19,7 @@ type Notifier struct {
 }
 
 // NewNotifier connects to the service manager at NOTIFY_SOCKET. It returns nil without that variable.
-func NewNotifier(a *cli.Session) (*Notifier, error) {
+func NewNotifier(a *program.Session) (*Notifier, error) {
 	socket := a.Env["NOTIFY_SOCKET"]
 	if socket == "" {
 		return nil, nil //nolint:nilnil // a nil notifier is valid

@@ -10,7 +10,7 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 )
 
 // IsPath marks a flag whose value is a path. IsSocket marks a flag whose value may be unix:PATH, and IsKey
@@ -37,7 +37,7 @@ func setFrom(f *pflag.Flag, dir, value string) error {
 	if err := checkPaths(f, dir, value); err != nil {
 		return err
 	}
-	return cli.Set(f, mapPaths(f, value, func(path string) string { return pathFrom(dir, path) }))
+	return program.Set(f, mapPaths(f, value, func(path string) string { return pathFrom(dir, path) }))
 }
 
 // mapPaths returns a flag's value with each path in it replaced.
@@ -114,7 +114,7 @@ func checkGiven(f *pflag.Flag) error {
 		value = strings.Join(list.GetSlice(), ",")
 	}
 	if err := checkPaths(f, "", value); err != nil && f.Changed {
-		return cli.Usagef("--%s: %w", f.Name, err)
+		return program.Usagef("--%s: %w", f.Name, err)
 	}
 	return nil
 }

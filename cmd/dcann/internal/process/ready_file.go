@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"syscall"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry/durable"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -48,9 +48,9 @@ func ReadyFileError(err error) error {
 	case err == nil:
 		return nil
 	case errors.Is(err, syscall.ENOSPC):
-		return cli.ConfigError(fmt.Errorf("--ready-file: %w", err))
+		return program.ConfigError(fmt.Errorf("--ready-file: %w", err))
 	}
-	return cli.Usagef("--ready-file: %w", err)
+	return program.Usagef("--ready-file: %w", err)
 }
 
 // Announce writes the ready file, completely or not at all, so that a waiting program never reads a part of

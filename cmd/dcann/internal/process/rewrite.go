@@ -8,8 +8,8 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/internal/program"
 )
 
 // ReplaceSetting returns the text of a settings file with lines in place of the named setting. The other lines stay, and so do
@@ -17,13 +17,13 @@ import (
 func ReplaceSetting(saved []byte, path, name string, lines []string) ([]byte, error) {
 	text, err := input.NewReader(bytes.NewReader(saved)).ReadAll(path, maxConfigFile)
 	if err != nil {
-		return nil, cli.Usage(err)
+		return nil, program.Usage(err)
 	}
 	old := strings.Split(string(text), "\n")
 
 	key, end, err := findSetting(text, name)
 	if err != nil {
-		return nil, cli.Usagef("%s: %w", path, err)
+		return nil, program.Usagef("%s: %w", path, err)
 	}
 
 	result := slices.Clone(old[:key.Line-1])

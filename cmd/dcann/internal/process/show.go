@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 )
 
 // Setting is the value that a server would use. It has no secret.
@@ -29,7 +29,7 @@ func inForce(flags *pflag.FlagSet, env map[string]string, values map[string]sett
 		}
 
 		s := Setting{Name: f.Name, Value: shownValue(f), From: "default"}
-		variables := cli.VariablesOf(f)
+		variables := program.VariablesOf(f)
 		set := slices.IndexFunc(variables, func(name string) bool {
 			_, ok := env[name]
 			return ok
@@ -61,7 +61,7 @@ func shownValue(f *pflag.Flag) string {
 			items = append(items, withoutSecrets(item))
 		}
 	default:
-		items = []string{withoutSecrets(cli.ValueInForce(f))}
+		items = []string{withoutSecrets(program.ValueInForce(f))}
 	}
 	return strings.Join(items, ", ")
 }

@@ -3,7 +3,7 @@ package process
 import (
 	"runtime"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 )
 
 // minProcs is the least GOMAXPROCS of a server that waits for its disk.
@@ -13,7 +13,7 @@ const minProcs = 8
 //
 // A read from an SSD usually ends before Go's scheduler notices that the thread is waiting. So the thread keeps its place among
 // the GOMAXPROCS that may run. With two places, two such reads stop the whole server, although its processors are idle.
-func OverlapDiskWaits(a *cli.Session) {
+func OverlapDiskWaits(a *program.Session) {
 	if needsMoreProcs(a.Env["GOMAXPROCS"], runtime.GOMAXPROCS(0), runtime.NumCPU()) {
 		runtime.GOMAXPROCS(minProcs)
 	}

@@ -8,8 +8,8 @@ import (
 	"github.com/spf13/pflag"
 	"go.yaml.in/yaml/v3"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/internal/program"
 )
 
 // Tree is a setting whose value is a YAML mapping, in a file or as the text of a flag or a variable. It may hold
@@ -86,7 +86,7 @@ func (t *Tree) Apply(flags *pflag.FlagSet) error {
 	for _, e := range entries {
 		f := flags.Lookup(e.Name)
 		if f == nil || f.Hidden {
-			names := slices.DeleteFunc(cli.FlagNames(flags), func(name string) bool { return flags.Lookup(name).Hidden })
+			names := slices.DeleteFunc(program.FlagNames(flags), func(name string) bool { return flags.Lookup(name).Hidden })
 			return fmt.Errorf("there is no setting %.24q (line %d)%s", e.Name, e.Line, input.DidYouMean(e.Name, names))
 		}
 

@@ -8,7 +8,7 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 )
 
 // Needs says what a server needs of its machine. All paths are absolute.
@@ -22,7 +22,7 @@ type Needs struct {
 
 // values returns the values of unitFile that depend on the machine.
 func (n Needs) values() map[string]any {
-	values := map[string]any{"User": n.User, "Usage": cli.ExitUsage, "Capability": "", "PrivateTmp": "yes"}
+	values := map[string]any{"User": n.User, "Usage": program.ExitUsage, "Capability": "", "PrivateTmp": "yes"}
 	if privileged(n.Addresses) {
 		values["Capability"] = "CAP_NET_BIND_SERVICE"
 	}

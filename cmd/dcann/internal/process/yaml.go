@@ -9,8 +9,8 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/internal/program"
 )
 
 // maxConfigFile is the largest size of a configuration file, in bytes.
@@ -35,7 +35,7 @@ var (
 func readConfig(text io.Reader, path string) (map[string]setting, error) {
 	all, err := input.NewReader(text).ReadAll("--config "+path, maxConfigFile)
 	if err != nil {
-		return nil, cli.Usage(err)
+		return nil, program.Usage(err)
 	}
 	all = beforeValue.ReplaceAllFunc(all, input.PlainSpaces)
 
@@ -49,7 +49,7 @@ func readConfig(text io.Reader, path string) (map[string]setting, error) {
 		return nil, syntaxError(all, path, err)
 	}
 	if err := documents.Decode(new(yaml.Node)); !errors.Is(err, io.EOF) {
-		return nil, cli.Usagef("--config %s: a second YAML document begins after a '---' line, but only one is allowed: "+
+		return nil, program.Usagef("--config %s: a second YAML document begins after a '---' line, but only one is allowed: "+
 			"move all settings above that line, and remove the line", path)
 	}
 
@@ -58,7 +58,7 @@ func readConfig(text io.Reader, path string) (map[string]setting, error) {
 		var items []string
 		switch {
 		case n.Kind == yaml.ScalarNode && n.Style == 0 && typographic.MatchString(n.Value):
-			return nil, cli.Usagef(`--config %s: %s: its quotes are typographic: expected straight ones, " (line %d)`,
+			return nil, program.Usagef(`--config %s: %s: its quotes are typographic: expected straight ones, " (line %d)`,
 				path, name, n.Line)
 		case n.Kind == yaml.ScalarNode && n.Tag != "!!null":
 			values[name] = setting{text: n.Value, line: n.Line}
@@ -67,7 +67,7 @@ func readConfig(text io.Reader, path string) (map[string]setting, error) {
 		case n.Kind == yaml.MappingNode, n.Kind == yaml.SequenceNode:
 			values[name] = setting{line: n.Line, tree: &n}
 		default:
-			return nil, cli.Usagef("--config %s: %s: expected a value or a list of values (line %d)", path, name, n.Line)
+			return nil, program.Usagef("--config %s: %s: expected a value or a list of values (line %d)", path, name, n.Line)
 		}
 	}
 	return values, nil
@@ -77,19 +77,19 @@ func readConfig(text io.Reader, path string) (map[string]setting, error) {
 func syntaxError(text []byte, path string, err error) error {
 	line := func(at []int) int { return 1 + bytes.Count(text[:at[0]], []byte("\n")) }
 	if at := indentedTab.FindIndex(text); at != nil {
-		return cli.Usagef("--config %s: line %d is indented with a tab: YAML allows only spaces", path, line(at))
+		return program.Usagef("--config %s: line %d is indented with a tab: YAML allows only spaces", path, line(at))
 	}
 	if at := unspaced.FindIndex(text); at != nil {
-		return cli.Usagef("--config %s: line %d: expected a name, a colon, a space and the value", path, line(at))
+		return program.Usagef("--config %s: line %d: expected a name, a colon, a space and the value", path, line(at))
 	}
 
 	wrong, ok := errors.AsType[*yaml.TypeError](err)
 	if !ok {
-		return cli.Usagef("--config %s: %w", path, err)
+		return program.Usagef("--config %s: %w", path, err)
 	}
 	if found := repeatedKey.FindStringSubmatch(wrong.Errors[0]); found != nil {
-		return cli.Usagef("--config %s: the setting %s appears twice, in lines %s and %s: remove one", path, found[2], found[3], found[1])
+		return program.Usagef("--config %s: the setting %s appears twice, in lines %s and %s: remove one", path, found[2], found[3], found[1])
 	}
 	where, _, _ := strings.Cut(wrong.Errors[0], ":")
-	return cli.Usagef("--config %s: %s: expected a name, a colon, a space and the value", path, where)
+	return program.Usagef("--config %s: %s: expected a name, a colon, a space and the value", path, where)
 }

@@ -15,8 +15,9 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/lists"
-	"github.com/dcann/dcann/cmd/dcann/internal/render"
 	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/program/render"
 	"github.com/dcann/dcann/node/api"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
@@ -26,7 +27,7 @@ import (
 )
 
 // SignKeyOf finds the id under which a company lists a key.
-func SignKeyOf(own *resolver.Result, key cli.Signer) (grant.Signer, error) {
+func SignKeyOf(own *resolver.Result, key program.Signer) (grant.Signer, error) {
 	if own.Status != registry.Active {
 		return grant.Signer{}, registry.Errorf(registry.Gone, "%s is %s", own.ID, own.Status)
 	}
@@ -42,7 +43,7 @@ func SignKeyOf(own *resolver.Result, key cli.Signer) (grant.Signer, error) {
 
 // Prover resolves records with proof, against the trust file or root zone of a command. It is safe for concurrent use.
 type Prover struct {
-	session  *cli.Session
+	session  *program.Session
 	Resolver *resolver.Resolver
 	trust    resolver.Trust
 	dir      resolver.Dir // empty without a wallet directory
@@ -60,7 +61,7 @@ func (p *Prover) resolverTrust(ctx context.Context, first []registry.ID) (resolv
 		return nil, err
 	}
 
-	if zone, err := p.followZone(ctx, first); !errors.Is(err, cli.ErrNoZone) {
+	if zone, err := p.followZone(ctx, first); !errors.Is(err, program.ErrNoZone) {
 		p.Follower = zone
 		return resolver.Demanding(zone, cmp.Or(file.Trust, new(proof.Trust))), err
 	}
@@ -75,7 +76,7 @@ func (p *Prover) resolverTrust(ctx context.Context, first []registry.ID) (resolv
 	}
 	trust, err := resolver.Pinned(file.Text, nodes...)
 	if err != nil {
-		return nil, cli.Usage(err)
+		return nil, program.Usage(err)
 	}
 	return trust, nil
 }
@@ -105,12 +106,12 @@ func (p *Prover) followZone(ctx context.Context, first []registry.ID) (*federati
 
 // New returns a Prover. first are the records that the command is about to resolve, if it knows them. The error is cli.ErrNoTrust if
 // there is neither a root zone nor a trust file. The caller closes its Resolver.
-func New(ctx context.Context, s *cli.Session, first ...registry.ID) (*Prover, error) {
+func New(ctx context.Context, s *program.Session, first ...registry.ID) (*Prover, error) {
 	return NewWithBackoff(ctx, s, false, first...)
 }
 
 // NewWithBackoff is New. With backoff, a country that does not answer is asked less and less often.
-func NewWithBackoff(ctx context.Context, s *cli.Session, backoff bool, first ...registry.ID) (p *Prover, err error) {
+func NewWithBackoff(ctx context.Context, s *program.Session, backoff bool, first ...registry.ID) (p *Prover, err error) {
 	p = &Prover{session: s, dir: s.ResolverDir()}
 	if p.trust, err = p.resolverTrust(ctx, first); err != nil {
 		return nil, err
@@ -140,7 +141,7 @@ func (p *Prover) resolveIn(ctx context.Context, batch *resolver.Batch, id regist
 		current = p.awaitSeal(ctx, country)
 		return nil
 	}}
-	r, err := cli.RetryUnreachable(ctx, retry, func() (*resolver.Result, error) { return p.Resolver.Find(ctx, string(id), q) })
+	r, err := program.RetryUnreachable(ctx, retry, func() (*resolver.Result, error) { return p.Resolver.Find(ctx, string(id), q) })
 	e, failed := errors.AsType[*resolver.Error](err)
 	if failed {
 		r = e.Result
@@ -171,7 +172,7 @@ func (p *Prover) resolveIn(ctx context.Context, batch *resolver.Batch, id regist
 
 // Show prints one record, or its DID document.
 func (p *Prover) Show(ctx context.Context, arg string, document bool) error {
-	id, err := cli.ParseID(arg)
+	id, err := program.ParseID(arg)
 	if err != nil {
 		return err
 	}
@@ -182,14 +183,14 @@ func (p *Prover) Show(ctx context.Context, arg string, document bool) error {
 
 	if document {
 		p.session.Say("proved: %s", strings.Join(proofLines(r), "; "))
-		return cli.WriteJSON(p.session.Stdout, jsontext.Value(api.Resolution(r)))
+		return program.WriteJSON(p.session.Stdout, jsontext.Value(api.Resolution(r)))
 	}
 	return p.session.Show(r, func(w io.Writer) {
 		record := recordOf(r)
 		record.Proof = nil // proofLines says more
 		render.WriteLookup(w, record)
 		for i, text := range proofLines(r) {
-			_ = cli.PrintLine(w, "  %-10s %s", cli.First(i, "proved"), text)
+			_ = program.PrintLine(w, "  %-10s %s", program.First(i, "proved"), text)
 		}
 	})
 }
@@ -208,7 +209,7 @@ func (p *Prover) Each(keepGoing bool) lists.Resolver {
 	one := func(ctx context.Context, batch *resolver.Batch, it lists.Item) (lists.Answer, error) {
 		r, err := p.resolveIn(ctx, batch, it.ID, retry)
 		switch {
-		case ctx.Err() != nil, !keepGoing && cli.ExitCode(err) == cli.ExitUnavailable:
+		case ctx.Err() != nil, !keepGoing && program.ExitCode(err) == program.ExitUnavailable:
 			return lists.Answer{}, cmp.Or(ctx.Err(), err)
 		case err != nil:
 			return lists.RefusedLine(it.Text, err), nil

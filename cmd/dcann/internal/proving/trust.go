@@ -7,6 +7,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/wallet"
@@ -15,7 +16,7 @@ import (
 
 // Trust reads the file of --trust, or else the wallet's trust file, or else the one that the wallet keeps
 // with the proof of id. id can be empty. The error is cli.ErrNoTrust if there is none of them.
-func Trust(s *cli.Session, id registry.ID) (wallet.Trusted, error) {
+func Trust(s *program.Session, id registry.ID) (wallet.Trusted, error) {
 	if s.TrustFile != "" {
 		return ReadTrust(s.TrustFile)
 	}
@@ -36,22 +37,22 @@ func Trust(s *cli.Session, id registry.ID) (wallet.Trusted, error) {
 
 // ReadTrust reads and parses a trust file.
 func ReadTrust(path string) (wallet.Trusted, error) {
-	text, err := cli.ReadTrust(path)
+	text, err := program.ReadTrust(path)
 	if err != nil {
 		return wallet.Trusted{}, err
 	}
 	trust, err := proof.ParseTrust(text)
 	if err != nil {
-		return wallet.Trusted{}, cli.Usagef("%s: %w", path, err)
+		return wallet.Trusted{}, program.Usagef("%s: %w", path, err)
 	}
 	return wallet.Trusted{Trust: trust, Text: text, From: path}, nil
 }
 
 // DemandedTrust returns what the user wants a bundle to be checked against: --trust, or else the root zone, or
 // else what trust finds for all records.
-func DemandedTrust(ctx context.Context, s *cli.Session, b *proof.Bundle) (wallet.Trusted, error) {
+func DemandedTrust(ctx context.Context, s *program.Session, b *proof.Bundle) (wallet.Trusted, error) {
 	if s.TrustFile == "" {
-		if t, err := zoneTrust(ctx, s, b); !errors.Is(err, cli.ErrNoZone) {
+		if t, err := zoneTrust(ctx, s, b); !errors.Is(err, program.ErrNoZone) {
 			return t, err
 		}
 	}
@@ -63,7 +64,7 @@ func DemandedTrust(ctx context.Context, s *cli.Session, b *proof.Bundle) (wallet
 }
 
 // BeginTrust starts to refresh the root zone if DemandedTrust will need it. Call it before the command's first request.
-func BeginTrust(s *cli.Session) {
+func BeginTrust(s *program.Session) {
 	if s.TrustFile == "" {
 		s.BeginZone()
 	}
@@ -71,7 +72,7 @@ func BeginTrust(s *cli.Session) {
 
 // zoneTrust returns what the root zone demands of a bundle. Its text also names the countries that the
 // passport has left, so that the bundle can be verified later without the zone.
-func zoneTrust(ctx context.Context, s *cli.Session, b *proof.Bundle) (wallet.Trusted, error) {
+func zoneTrust(ctx context.Context, s *program.Session, b *proof.Bundle) (wallet.Trusted, error) {
 	z, signers, err := InZone(ctx, s, b.Country())
 	if err != nil {
 		return wallet.Trusted{}, err
@@ -90,8 +91,8 @@ func zoneTrust(ctx context.Context, s *cli.Session, b *proof.Bundle) (wallet.Tru
 }
 
 // InZone returns the root zone, and the signers of a country that it has not suspended. The error can be
-// cli.ErrNoZone.
-func InZone(ctx context.Context, s *cli.Session, country registry.Country) (*federation.Zone, *proof.Trust, error) {
+// program.ErrNoZone.
+func InZone(ctx context.Context, s *program.Session, country registry.Country) (*federation.Zone, *proof.Trust, error) {
 	f, err := s.FollowZone(ctx)
 	if err != nil {
 		return nil, nil, err

@@ -9,6 +9,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/signing"
 	"github.com/dcann/dcann/internal/holder"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wallet"
 )
@@ -56,10 +57,10 @@ func completeChange(c *cobra.Command, args []string, change *signing.Change, for
 	hasKey := c.Flags().Changed("key")
 	unsigned := c.Flags().Changed("unsigned")
 	if unsigned && (hasKey || change.Unsigned == "") {
-		return cli.Usagef("give either --key, or --unsigned with the name of a new file: you then sign that file with dcann sign")
+		return program.Usagef("give either --key, or --unsigned with the name of a new file: you then sign that file with dcann sign")
 	}
 	if err := cli.CheckNewFile(change.Unsigned); unsigned && err != nil {
-		return cli.Usagef("--unsigned: %w", err)
+		return program.Usagef("--unsigned: %w", err)
 	}
 
 	// Release 0.2.0 had this form and never prompted. Its scripts must not hang when a terminal starts them.
@@ -78,14 +79,14 @@ func completeChange(c *cobra.Command, args []string, change *signing.Change, for
 		}
 		return nil
 	case form.OwnKey && err != nil:
-		return cli.ConfigError(err)
+		return program.ConfigError(err)
 	case form.OwnKey && own && o.Ready():
 		signing.UseRegistryOf(s, o)
 		file, _ := s.Wallet.KeyFile(o.Keys.Rotation)
 		change.OwnKey = true
 		return c.Flags().Set("key", file) // through the flag, so that cli.Fingerprint counts the key
 	}
-	return cli.Usagef("%s needs --key: see %[1]s --help", c.CommandPath())
+	return program.Usagef("%s needs --key: see %[1]s --help", c.CommandPath())
 }
 
 // OptionalDID makes the last argument of a command, DID, optional. Record reads it.
@@ -96,17 +97,17 @@ func OptionalDID(c *cobra.Command) *cobra.Command {
 }
 
 // Record returns the argument DID. Without one, it returns the wallet's passport, and selects that passport's registry.
-func Record(s *cli.Session, args []string) (string, error) {
+func Record(s *program.Session, args []string) (string, error) {
 	if len(args) > 0 {
 		return args[0], nil
 	}
 
 	o, err := holder.ReadOwner(s.Wallet)
 	if err != nil {
-		return "", cli.ConfigError(err)
+		return "", program.ConfigError(err)
 	}
 	if !o.Ready() {
-		return "", cli.Usagef("%s expects a DID as its argument, since your wallet has no passport: see %[1]s --help, "+
+		return "", program.Usagef("%s expects a DID as its argument, since your wallet has no passport: see %[1]s --help, "+
 			"or create a passport with dcann wallet init",
 			s.Command.CommandPath())
 	}
@@ -116,7 +117,7 @@ func Record(s *cli.Session, args []string) (string, error) {
 
 // NewEndCommand completes a command whose operation carries no record: deactivate or erase. It always needs the
 // identifier, so that nobody ends a passport while trying out a command.
-func NewEndCommand(s *cli.Session, c *cobra.Command, ownKey bool, end func(*registry.Replay) *wallet.Draft) *cobra.Command {
+func NewEndCommand(s *program.Session, c *cobra.Command, ownKey bool, end func(*registry.Replay) *wallet.Draft) *cobra.Command {
 	change := signing.NewChange(s)
 	return BindChange(c, &change, Form{OwnKey: ownKey, Unsigned: true}, func(ctx context.Context) error {
 		return change.Apply(ctx, func(_ context.Context, _ signing.Context, history *registry.Replay) (*wallet.Draft, error) {

@@ -12,12 +12,13 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/proving"
-	"github.com/dcann/dcann/cmd/dcann/internal/render"
 	"github.com/dcann/dcann/cmd/dcann/internal/signing"
 	"github.com/dcann/dcann/internal/holder/inventory"
 	"github.com/dcann/dcann/internal/holder/monitor"
 	"github.com/dcann/dcann/internal/plumbing/errtag"
 	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/program/render"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/proof"
@@ -26,7 +27,7 @@ import (
 )
 
 type checkOptions struct {
-	session *cli.Session
+	session *program.Session
 	of      string   // passport or org
 	args    []string // the identifier, unless it is the wallet's passport
 	accept  bool
@@ -46,7 +47,7 @@ type checker struct {
 }
 
 // NewCheckCommand returns dcann passport check or dcann org check. of is "passport" or "org".
-func NewCheckCommand(s *cli.Session, of string) *cobra.Command {
+func NewCheckCommand(s *program.Session, of string) *cobra.Command {
 	opts := &checkOptions{session: s, of: of}
 	c := &cobra.Command{
 		Use:   "check DID",
@@ -70,7 +71,7 @@ The exit code is 0 if all is as the wallet knows it, and 1 if not.`,
   dcann %[1]s check --hook notify-send did:dcann:xz:b…
   dcann %[1]s check --mine b… did:dcann:xz:b…`, of),
 		Args:        cli.Exactly("DID"),
-		Annotations: map[string]string{cli.OnlyReads: "yes"},
+		Annotations: map[string]string{program.OnlyReads: "yes"},
 	}
 
 	f := c.Flags()
@@ -95,11 +96,11 @@ func runCheck(ctx context.Context, opts *checkOptions) (err error) {
 	if err != nil {
 		return err
 	}
-	if k.id, err = cli.ParseID(record); err != nil {
+	if k.id, err = program.ParseID(record); err != nil {
 		return err
 	}
 	if opts.session.Wallet == "" {
-		return cli.Usagef("there is no wallet directory to compare the registry's record with: name one with --wallet")
+		return program.Usagef("there is no wallet directory to compare the registry's record with: name one with --wallet")
 	}
 
 	if opts.withHook {
@@ -151,7 +152,7 @@ func (k *checker) check(ctx context.Context) error {
 		return k.organisationChanged(t.News)
 	}
 	if err != nil {
-		return cli.ConfigError(err)
+		return program.ConfigError(err)
 	}
 	return k.session.Show(v, v.Write)
 }
@@ -178,7 +179,7 @@ func (k *checker) claim(t *wallet.Proved) error {
 		named := func(o registry.Accepted) bool { return o.Operation.Name == name }
 		at := slices.IndexFunc(all, named)
 		if at < 0 {
-			return cli.Usagef("--mine %.80q: expected the id of an operation in the record's history: see dcann %s history",
+			return program.Usagef("--mine %.80q: expected the id of an operation in the record's history: see dcann %s history",
 				typed, k.of)
 		}
 		if err := k.session.Wallet.NoteMade(all[at].Operation); err != nil {

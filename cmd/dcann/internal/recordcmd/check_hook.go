@@ -8,10 +8,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/hint"
 	"github.com/dcann/dcann/internal/holder/monitor"
 	"github.com/dcann/dcann/internal/plumbing/outbound"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/program/hint"
 )
 
 const (
@@ -50,21 +50,21 @@ func (k *checker) checkAndTell(ctx context.Context) error {
 // findHook returns the function that runs the program of --hook.
 func (k *checker) findHook(ctx context.Context) (func(monitor.Notice) error, error) {
 	if k.hook == "" {
-		return nil, cli.Usagef("--hook is required: name the program that notifies you")
+		return nil, program.Usagef("--hook is required: name the program that notifies you")
 	}
-	program, err := exec.LookPath(k.hook)
+	executable, err := exec.LookPath(k.hook)
 	if err != nil {
-		return nil, cli.Usagef("--hook: %w: expected one program without arguments; put a command line into a script, "+
+		return nil, program.Usagef("--hook: %w: expected one program without arguments; put a command line into a script, "+
 			"and make that executable", err)
 	}
-	return func(n monitor.Notice) error { return k.runHook(ctx, program, n) }, nil
+	return func(n monitor.Notice) error { return k.runHook(ctx, executable, n) }, nil
 }
 
 // runHook passes a notice as data only. Names in it are chosen by others, so control characters are escaped.
-func (k *checker) runHook(ctx context.Context, program string, n monitor.Notice) error {
+func (k *checker) runHook(ctx context.Context, executable string, n monitor.Notice) error {
 	var message strings.Builder
 	for _, line := range n.Lines {
-		_ = cli.PrintLine(&message, "%s", outbound.Redact(line))
+		_ = program.PrintLine(&message, "%s", outbound.Redact(line))
 	}
 	argument := strings.TrimSpace(message.String())
 	if len(argument) > maxHookArgument {
@@ -73,7 +73,7 @@ func (k *checker) runHook(ctx context.Context, program string, n monitor.Notice)
 
 	ctx, cancel := context.WithTimeout(ctx, hookTimeout)
 	defer cancel()
-	hook := exec.CommandContext(ctx, program, n.Subject, argument)
+	hook := exec.CommandContext(ctx, executable, n.Subject, argument)
 	for name, value := range k.session.Env {
 		hook.Env = append(hook.Env, name+"="+value)
 	}
@@ -88,7 +88,7 @@ func (k *checker) runHook(ctx context.Context, program string, n monitor.Notice)
 	hook.WaitDelay = 5 * time.Second // a mailer may leave a child behind that holds the pipes
 
 	if err := hook.Run(); err != nil && (hook.ProcessState == nil || !hook.ProcessState.Success()) {
-		return fmt.Errorf("the hook %s has failed, so you were not notified: %w", program, err)
+		return fmt.Errorf("the hook %s has failed, so you were not notified: %w", executable, err)
 	}
 	return nil
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/signing"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/wire"
@@ -26,13 +27,13 @@ type historyLine struct {
 }
 
 type historyOptions struct {
-	session *cli.Session
+	session *program.Session
 	args    []string // the identifier, unless it is the wallet's passport
 	keyFile string
 }
 
 // NewHistoryCommand returns dcann passport history or dcann org history. of is "passport" or "org".
-func NewHistoryCommand(s *cli.Session, of string) *cobra.Command {
+func NewHistoryCommand(s *program.Session, of string) *cobra.Command {
 	opts := &historyOptions{session: s}
 	c := &cobra.Command{
 		Use:   "history DID",
@@ -42,7 +43,7 @@ are listed too. This machine verifies each signature, and the chain back to the 
 whose hash is the identifier.`,
 		Example:     fmt.Sprintf("  dcann %s history did:dcann:xz:b…\n  dcann %s history -o json did:dcann:xz:b…", of, of),
 		Args:        cli.Exactly("DID"),
-		Annotations: map[string]string{cli.OnlyReads: "yes"},
+		Annotations: map[string]string{program.OnlyReads: "yes"},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.args = args
 			return runHistory(c.Context(), opts)
@@ -60,7 +61,7 @@ func runHistory(ctx context.Context, opts *historyOptions) error {
 	if err != nil {
 		return err
 	}
-	id, err := cli.ParseID(record)
+	id, err := program.ParseID(record)
 	if err != nil {
 		return err
 	}
@@ -91,9 +92,9 @@ func runHistory(ctx context.Context, opts *historyOptions) error {
 			if l.Undone {
 				note = "  (undone)"
 			}
-			_ = cli.PrintLine(w, "%3d  %s  %-10s  %s  by %s%s", l.Seq, l.Time, l.Act, l.Op, l.Signer, note)
+			_ = program.PrintLine(w, "%3d  %s  %-10s  %s  by %s%s", l.Seq, l.Time, l.Act, l.Op, l.Signer, note)
 			for _, change := range l.Changes {
-				_ = cli.PrintLine(w, "       %s", change)
+				_ = program.PrintLine(w, "       %s", change)
 			}
 		}
 	})

@@ -4,8 +4,8 @@ import (
 	"context"
 	"errors"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/proving"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/wire"
@@ -13,7 +13,7 @@ import (
 
 // OpenRecipient returns a client of the country to which a passport moves: at url if that is given, or else where the donor refers
 // to. It fails unless that registry takes passports.
-func OpenRecipient(ctx context.Context, s *cli.Session, donor *client.Client, to registry.Country,
+func OpenRecipient(ctx context.Context, s *program.Session, donor *client.Client, to registry.Country,
 	url string) (*client.Client, error) {
 	recipient, err := findRecipient(ctx, s, donor, to, url)
 	if err != nil {
@@ -26,10 +26,10 @@ func OpenRecipient(ctx context.Context, s *cli.Session, donor *client.Client, to
 	return recipient, nil
 }
 
-func findRecipient(ctx context.Context, s *cli.Session, donor *client.Client, to registry.Country,
+func findRecipient(ctx context.Context, s *program.Session, donor *client.Client, to registry.Country,
 	url string) (*client.Client, error) {
 	// The root zone may have suspended the country before the nodes know it.
-	if _, _, err := proving.InZone(ctx, s, to); err != nil && !errors.Is(err, cli.ErrNoZone) {
+	if _, _, err := proving.InZone(ctx, s, to); err != nil && !errors.Is(err, program.ErrNoZone) {
 		return nil, err
 	}
 	if url != "" {
@@ -58,7 +58,7 @@ func checkRecipient(ctx context.Context, recipient *client.Client, to registry.C
 	case err != nil:
 		return err
 	case who.Country != to:
-		return cli.Usagef("%s is the registry of country %s: expected the registry of %s", recipient.Base(), who.Country, to)
+		return program.Usagef("%s is the registry of country %s: expected the registry of %s", recipient.Base(), who.Country, to)
 	case !who.Federated:
 		return registry.Errorf(registry.Forbidden, "the registry of country %s accepts no passports from other countries now: "+
 			"it is not an active member of a root zone, or has to be upgraded", to)

@@ -8,9 +8,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/signing"
 	"github.com/dcann/dcann/internal/plumbing/errtag"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/wallet"
@@ -18,7 +18,7 @@ import (
 )
 
 // NewRepairCommand returns dcann passport repair or dcann org repair. of is "passport" or "org".
-func NewRepairCommand(s *cli.Session, of string) *cobra.Command {
+func NewRepairCommand(s *program.Session, of string) *cobra.Command {
 	change := signing.NewChange(s)
 	c := &cobra.Command{
 		Use:   "repair --key FILE DID",
@@ -46,7 +46,7 @@ const maxRepairSteps = 3
 
 func runRepair(ctx context.Context, change *signing.Change) error {
 	s := change.Session
-	id, err := cli.ParseID(change.Record)
+	id, err := program.ParseID(change.Record)
 	if err != nil {
 		return err
 	}
@@ -64,7 +64,7 @@ func runRepair(ctx context.Context, change *signing.Change) error {
 	case err != nil:
 		return err
 	case t.Kept.Proof == nil:
-		return cli.Usagef("this wallet directory has no proof of %s to compare with: name the one that made the change with --wallet", id)
+		return program.Usagef("this wallet directory has no proof of %s to compare with: name the one that made the change with --wallet", id)
 	default:
 		return s.Did(map[string]any{"id": id, "repaired": false}, "the registry has every change of %s that this wallet knows", id)
 	}
@@ -83,7 +83,7 @@ func runRepair(ctx context.Context, change *signing.Change) error {
 	if err := w.KeepKnown(t); errors.Is(err, errtag.ChangedElsewhere) {
 		s.Say("WARNING: %v", err)
 	} else if err != nil {
-		return cli.ConfigError(err)
+		return program.ConfigError(err)
 	}
 	for _, strand := range t.Answer.Strands {
 		if strand.Strand.Visibility == registry.Public && strand.Last == nil {
@@ -129,7 +129,7 @@ func signAgain(ctx context.Context, change *signing.Change, id registry.ID, t wa
 }
 
 // checkDestination asks the country of a lost transfer whether it can still take the passport.
-func checkDestination(ctx context.Context, s *cli.Session, donor *client.Client, id registry.ID, to registry.Country) error {
+func checkDestination(ctx context.Context, s *program.Session, donor *client.Client, id registry.ID, to registry.Country) error {
 	recipient, err := OpenRecipient(ctx, s, donor, to, "")
 	if err != nil {
 		return err
@@ -145,7 +145,7 @@ func checkDestination(ctx context.Context, s *cli.Session, donor *client.Client,
 }
 
 // sayLoss lists the lost operations in words, and warns of those that keys have signed since which the owner did not list.
-func sayLoss(ctx context.Context, s *cli.Session, c *client.Client, t wallet.Proved) {
+func sayLoss(ctx context.Context, s *program.Session, c *client.Client, t wallet.Proved) {
 	if t.Loss.Before == nil && t.Loss.Now != nil && len(t.Loss.Unsaved) == 0 {
 		sayLostErasure(s, t.Loss.Now)
 	}
@@ -167,7 +167,7 @@ func sayLoss(ctx context.Context, s *cli.Session, c *client.Client, t wallet.Pro
 }
 
 // sayLostErasure names the commands that erase a passport again. A repair does not run them, because nothing undoes an erasure.
-func sayLostErasure(s *cli.Session, restored *registry.Replay) {
+func sayLostErasure(s *program.Session, restored *registry.Replay) {
 	passport := restored.Lineage()
 	if passport.Status == registry.Active {
 		s.Say("lost in a restore of the registry: the deactivation. Repeat it, and wait until it can no longer be undone: "+

@@ -3,13 +3,13 @@ package serve
 import (
 	"github.com/spf13/pflag"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
+	"github.com/dcann/dcann/internal/program"
 )
 
 // Node describes the file of dcann serve, for dcann config check.
 func Node() process.Kind {
-	return process.Kind{Name: "node", New: func(a *cli.Session) (*pflag.FlagSet, func() []error) {
+	return process.Kind{Name: "node", New: func(a *program.Session) (*pflag.FlagSet, func() []error) {
 		s := new(serveFlags)
 		flags := pflag.NewFlagSet("", pflag.ContinueOnError)
 		s.add(flags)

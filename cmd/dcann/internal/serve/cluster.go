@@ -7,7 +7,7 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/node/calls"
 )
@@ -44,7 +44,7 @@ func ParsePeers(texts []string) (peers []calls.Peer, _ error) {
 	for _, text := range texts {
 		p, err := ParsePeer(text)
 		if err != nil {
-			return nil, cli.Usagef("--node %w", err)
+			return nil, program.Usagef("--node %w", err)
 		}
 		peers = append(peers, p)
 	}

@@ -6,9 +6,9 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/node/api"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -36,14 +36,14 @@ func parseNetworkLimits(values []string) (limits []api.NetworkLimit, _ error) {
 	hasNumber := func(piece string) bool { return strings.Contains(piece, "=") }
 	for _, entry := range splitEntries(values, hasNumber) {
 		key, value, _ := strings.Cut(entry, "=")
-		if cli.IsNever(value) {
+		if program.IsNever(value) {
 			value = "-1"
 		}
 
 		network, networkErr := process.ParseNetwork(key)
 		perHour, numberErr := strconv.Atoi(input.Whole(value))
 		if networkErr != nil || numberErr != nil {
-			return nil, cli.Usagef("the setting 'creations-by-network' has %q: expected a network or an address, "+
+			return nil, program.Usagef("the setting 'creations-by-network' has %q: expected a network or an address, "+
 				"and its creations per hour, such as 192.0.2.0/24=50000", entry)
 		}
 		limits = append(limits, api.NetworkLimit{Network: network.Masked(), PerHour: perHour})
@@ -57,10 +57,10 @@ func parseWithhold(values []string) (all []wire.Withholding, _ error) {
 		key, value, _ := strings.Cut(entry, "=")
 		id, err := input.ID(key)
 		if err != nil {
-			return nil, cli.Usagef("the setting 'withhold' has %q: expected DID=REFERENCE: %v", entry, err)
+			return nil, program.Usagef("the setting 'withhold' has %q: expected DID=REFERENCE: %v", entry, err)
 		}
 		if hasID(value) {
-			return nil, cli.Usagef("the setting 'withhold' has an identifier in the reference for %s: separate entries by commas", id)
+			return nil, program.Usagef("the setting 'withhold' has an identifier in the reference for %s: separate entries by commas", id)
 		}
 
 		plain := string(input.PlainSpaces([]byte(value)))

@@ -6,20 +6,20 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/node/calls"
 )
 
 // ConfigOf returns the configuration that dcann serve --config would use with this file and environment.
-func ConfigOf(a *cli.Session, file string) (node.Config, error) {
+func ConfigOf(a *program.Session, file string) (node.Config, error) {
 	config, _, err := SettingsOf(a, file)
 	return config, err
 }
 
 // SettingsOf is ConfigOf for a command that also needs the node's backups.
-func SettingsOf(a *cli.Session, file string) (node.Config, process.BackupSettings, error) {
+func SettingsOf(a *program.Session, file string) (node.Config, process.BackupSettings, error) {
 	s, err := flagsFrom(func(flags *pflag.FlagSet) error {
 		_ = flags.Set("config", file) // any text is valid
 		return process.Configure(a, flags)
@@ -69,8 +69,8 @@ func flagsFrom(set func(*pflag.FlagSet) error) (serveFlags, error) {
 }
 
 // isGiven reports whether the command line or the environment sets a flag. Call it before process.Configure.
-func isGiven(a *cli.Session, f *pflag.Flag) bool {
-	for _, variable := range cli.VariablesOf(f) {
+func isGiven(a *program.Session, f *pflag.Flag) bool {
+	for _, variable := range program.VariablesOf(f) {
 		if _, set := a.Env[variable]; set {
 			return true
 		}

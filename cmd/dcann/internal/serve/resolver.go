@@ -8,11 +8,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/cmd/dcann/internal/server"
 	"github.com/dcann/dcann/cmd/dcann/internal/serving"
 	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/trust/trustfile"
 	"github.com/dcann/dcann/node/api"
 	"github.com/dcann/dcann/node/resolving"
@@ -29,7 +29,7 @@ var Resolver = server.Kind{Name: "resolver", Title: "DCANN, validating resolver"
 // resolverRole has the resolver's own settings.
 type resolverRole struct {
 	config resolving.Config
-	zone   cli.ZoneFlags
+	zone   program.ZoneFlags
 	trust  string
 	nodes  []string
 	follow server.Follow
@@ -65,8 +65,8 @@ func (r *resolverRole) Add(s *server.Settings) {
 	f.BoolVar(&c.HTTP.LimitLoopback, "limit-loopback", false, "apply the limits to clients on this machine, too")
 
 	process.Mark(f, process.IsPath, "zone-root", "trust")
-	cli.AllowNever(f, "-1", "requests-per-second", "misses-per-second")
-	cli.ZeroMeansDefault(f, "requests-per-second", "misses-per-second", "min-free")
+	program.AllowNever(f, "-1", "requests-per-second", "misses-per-second")
+	program.ZeroMeansDefault(f, "requests-per-second", "misses-per-second", "min-free")
 }
 
 func (r *resolverRole) Check(s *server.Settings) error {
@@ -75,7 +75,7 @@ func (r *resolverRole) Check(s *server.Settings) error {
 	c.Follow = r.follow.Countries()
 	c.HTTP.TrustedProxies = s.Service.TrustedProxies
 	if r.trust == "" && s.Require("zone-root") != nil {
-		return cli.Usagef("the resolver needs --zone and --zone-root, or --trust: they say which registries the resolver trusts")
+		return program.Usagef("the resolver needs --zone and --zone-root, or --trust: they say which registries the resolver trusts")
 	}
 	return cmp.Or(server.Between("zone-refresh", c.ZoneRefresh, time.Second, time.Hour),
 		server.Between("refresh", c.Refresh, time.Second, proof.MaxAge),
@@ -89,7 +89,7 @@ func (r *resolverRole) Load(s *server.Settings) (err error) {
 	a := s.Session
 	c := &r.config
 	zone, zoneErr := server.LoadZone(a, &r.zone)
-	pinned := errors.Is(zoneErr, cli.ErrNoZone) && r.trust != ""
+	pinned := errors.Is(zoneErr, program.ErrNoZone) && r.trust != ""
 	var nodes trustfile.Nodes
 	if pinned {
 		nodes = func(*proof.Trust) []string { return r.nodes }
@@ -98,9 +98,9 @@ func (r *resolverRole) Load(s *server.Settings) (err error) {
 	file, err := trustfile.Open(r.trust, nodes)
 	switch {
 	case errors.Is(err, resolver.Invalid):
-		return cli.Usagef("--trust and --registry: %w", err)
+		return program.Usagef("--trust and --registry: %w", err)
 	case err != nil:
-		return cli.Usage(err)
+		return program.Usage(err)
 	case zoneErr != nil && !pinned:
 		return zoneErr
 	}
@@ -147,7 +147,7 @@ func partsOf(s *resolving.Server) *server.Parts {
 }
 
 // NewResolverCommand returns dcann resolver.
-func NewResolverCommand(a *cli.Session) *cobra.Command {
+func NewResolverCommand(a *program.Session) *cobra.Command {
 	return serving.Command(Resolver, a, &cobra.Command{
 		Use:   "resolver (--zone URL --zone-root FILE | --trust FILE) --data DIR",
 		Short: "run a verifying resolver for all countries",

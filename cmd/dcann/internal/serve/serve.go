@@ -20,6 +20,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/backups"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/node/clock"
 	"github.com/dcann/dcann/registry"
@@ -62,8 +63,8 @@ func (s *serveFlags) add(f *pflag.FlagSet) {
 	f.StringVar(&c.ZoneRoot, "zone-root", "", "with --zone: a root of the zone that you trust, such as 1.root.json")
 	f.DurationVar(&c.ZoneRefresh, "zone-refresh", 0, "how often the zone is fetched (default 1m)")
 	f.StringVar(&c.CA, "ca", "", "PEM file with authorities for the zone's hosts and for witnesses, beside the system's (DCANN_CA)")
-	f.BoolVar(&c.ProxyAll, "proxy-all", false, cli.ProxyAllUsage)
-	f.BoolVar(&c.ProxyByName, "proxy-by-name", false, cli.ProxyByNameUsage)
+	f.BoolVar(&c.ProxyAll, "proxy-all", false, program.ProxyAllUsage)
+	f.BoolVar(&c.ProxyByName, "proxy-by-name", false, program.ProxyByNameUsage)
 
 	f.BoolVar(&c.Dev, "dev", false, "a registry to try things on: makes its own accreditation key and policy under --data")
 	f.DurationVar(&c.RecoveryWindow, "recovery-window", 0, "with --dev: how long stronger keys can undo (default 72h)")
@@ -90,14 +91,14 @@ func (s *serveFlags) add(f *pflag.FlagSet) {
 	process.Mark(f, process.IsSocket, "admin")
 	process.Alias(f, "listen", "http")
 
-	cli.AllowNever(f, "-1s", "remove-dead-after")
-	cli.AllowNever(f, "-1", "requests-per-second", "creations-per-hour")
-	cli.AllowNever(f, "0s", "shutdown-delay")
-	cli.ZeroMeansDefault(f, "remove-dead-after", "election-timeout", "zone-refresh", "recovery-window", "min-free", "log-bytes",
+	program.AllowNever(f, "-1s", "remove-dead-after")
+	program.AllowNever(f, "-1", "requests-per-second", "creations-per-hour")
+	program.AllowNever(f, "0s", "shutdown-delay")
+	program.ZeroMeansDefault(f, "remove-dead-after", "election-timeout", "zone-refresh", "recovery-window", "min-free", "log-bytes",
 		"erase-within", "scrub-every", "shutdown-grace", "cache-bytes", "requests-per-second", "creations-per-hour")
 }
 
-func NewCommand(a *cli.Session) *cobra.Command {
+func NewCommand(a *program.Session) *cobra.Command {
 	var s serveFlags
 	c := &cobra.Command{
 		Use:   "serve --data DIR",
@@ -160,7 +161,7 @@ Several nodes are one registry: dcann cluster init writes what each needs into a
 }
 
 // checkFounding is node.Parts.CheckFounding. A new registry may start before its operator has made the directory for backups.
-func checkFounding(ctx context.Context, a *cli.Session, settings process.BackupSettings) error {
+func checkFounding(ctx context.Context, a *program.Session, settings process.BackupSettings) error {
 	err := backups.CheckNoRegistry(ctx, a, settings)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -169,11 +170,11 @@ func checkFounding(ctx context.Context, a *cli.Session, settings process.BackupS
 }
 
 // readCheckpointKey reads the key in place of the node, which takes only PKCS#8 without a seal.
-func readCheckpointKey(a *cli.Session, c *node.Config) (err error) {
+func readCheckpointKey(a *program.Session, c *node.Config) (err error) {
 	a.Keyring().SetUnattended()
 	if c.CheckpointKey != "" {
 		if c.CheckpointSigner, err = a.Keyring().ReadKey(c.CheckpointKey); err != nil {
-			return cli.Usagef("checkpoint-key: %w", err)
+			return program.Usagef("checkpoint-key: %w", err)
 		}
 	}
 	return nil
@@ -201,20 +202,20 @@ func (s *serveFlags) nodeConfig() (node.Config, error) {
 	}
 
 	if err := s.config.Validate(); err != nil {
-		return node.Config{}, cli.Usage(err)
+		return node.Config{}, program.Usage(err)
 	}
 	return s.config, nil
 }
 
 // run runs a node until ctx is done. When the node can answer, run writes the ready file and tells the
 // service manager.
-func run(ctx context.Context, a *cli.Session, config node.Config, readyFile string, log *slog.Logger) (err error) {
+func run(ctx context.Context, a *program.Session, config node.Config, readyFile string, log *slog.Logger) (err error) {
 	if err := process.ClearReadyFile(readyFile); err != nil {
 		return err
 	}
 	manager, err := process.NewNotifier(a)
 	if err != nil {
-		return cli.Usage(err)
+		return program.Usage(err)
 	}
 	defer manager.Close()
 
@@ -234,7 +235,7 @@ func run(ctx context.Context, a *cli.Session, config node.Config, readyFile stri
 	case err != nil && ctx.Err() != nil:
 		return nil // stopped before it was open
 	case err != nil:
-		return cli.ConfigError(err)
+		return program.ConfigError(err)
 	}
 	closed := make(chan struct{})
 	defer close(closed)
@@ -245,7 +246,7 @@ func run(ctx context.Context, a *cli.Session, config node.Config, readyFile stri
 		if hangs(closed, n.Broken(), ctx.Done(), config) { // all that it has acknowledged is on disk
 			log.Error("the node cannot shut down because its disk hangs: the process is ended")
 			a.AtEnd()
-			os.Exit(cli.ExitUnavailable)
+			os.Exit(program.ExitUnavailable)
 		}
 	}()
 
@@ -256,7 +257,7 @@ func run(ctx context.Context, a *cli.Session, config node.Config, readyFile stri
 		select {
 		case <-n.Ready():
 			process.OverlapDiskWaits(a) // not earlier: more threads slow down the loading of the state
-			if err := process.Announce(cli.Readiness{HTTP: n.URL(), Admin: n.Admin(), Country: n.Country()}, readyFile); err != nil {
+			if err := process.Announce(program.Readiness{HTTP: n.URL(), Admin: n.Admin(), Country: n.Country()}, readyFile); err != nil {
 				announced = fmt.Errorf("--ready-file: %w", err)
 				stop() // nobody would learn that the node is ready
 				break
@@ -272,7 +273,7 @@ func run(ctx context.Context, a *cli.Session, config node.Config, readyFile stri
 	err = n.Run(ctx)
 	stop()
 	work.Wait()
-	return errors.Join(cli.ConfigError(err), cli.ConfigError(announced), process.Unannounce(readyFile))
+	return errors.Join(program.ConfigError(err), program.ConfigError(announced), process.Unannounce(readyFile))
 }
 
 // reloadOn makes n look for new certificates at every signal, until ctx is done.

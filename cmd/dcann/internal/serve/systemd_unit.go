@@ -8,13 +8,13 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/cmd/dcann/internal/serving"
+	"github.com/dcann/dcann/internal/program"
 )
 
 // NewUnitCommand returns dcann systemd-unit.
-func NewUnitCommand(a *cli.Session) *cobra.Command {
+func NewUnitCommand(a *program.Session) *cobra.Command {
 	return serving.NewUnitCommand(a, "node", "serve", func(file string) (process.Unit, error) {
 		var settings *pflag.FlagSet
 		s, err := flagsFrom(func(flags *pflag.FlagSet) error {

@@ -19,6 +19,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/serving"
 	"github.com/dcann/dcann/internal/apps/webwallet"
 	"github.com/dcann/dcann/internal/plumbing/caching"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/protocols/offers"
 	"github.com/dcann/dcann/node/api"
 	"github.com/dcann/dcann/registry"
@@ -46,7 +47,7 @@ func (r *walletRole) Add(s *server.Settings) {
 		"identifier of the provider whose vault the page suggests to new holders; default: they choose from the list")
 	s.Flags.DurationVar(&r.offersRefresh, "offers-refresh", offers.DefaultRefresh,
 		"how often each company is asked for its offers: 1s to 24h, or never")
-	cli.AllowNever(s.Flags, "0s", "offers-refresh")
+	program.AllowNever(s.Flags, "0s", "offers-refresh")
 }
 
 // domainName matches the names that passkeys can belong to. An address is none.
@@ -57,27 +58,27 @@ func (r *walletRole) Check(s *server.Settings) error {
 		return err
 	}
 	if d := r.offersRefresh; d != 0 && (d < time.Second || d > 24*time.Hour) {
-		return cli.Usagef("the setting 'offers-refresh' is %s: expected 1s to 24h, or 0 for no offers", d)
+		return program.Usagef("the setting 'offers-refresh' is %s: expected 1s to 24h, or 0 for no offers", d)
 	}
 
 	r.suggestVault = strings.TrimSpace(r.suggestVault)
 	if r.suggestVault != "" {
 		if _, err := registry.ParseID(r.suggestVault); err != nil {
-			return cli.Usagef("the setting 'suggest-vault' is %q: expected a provider's identifier, which begins with did:dcann:",
+			return program.Usagef("the setting 'suggest-vault' is %q: expected a provider's identifier, which begins with did:dcann:",
 				r.suggestVault)
 		}
 	}
 
 	r.name = strings.ToLower(strings.TrimSpace(r.name))
 	if !domainName.MatchString(r.name) {
-		return cli.Usagef("the setting 'host-name' is %q: expected a domain name such as wallet.example, without scheme or port",
+		return program.Usagef("the setting 'host-name' is %q: expected a domain name such as wallet.example, without scheme or port",
 			r.name)
 	}
 	return nil
 }
 
 // NewWalletCommand returns dcann wallet serve.
-func NewWalletCommand(a *cli.Session) *cobra.Command {
+func NewWalletCommand(a *program.Session) *cobra.Command {
 	return serving.Command(Wallet, a, &cobra.Command{
 		Use:   "serve (--zone URL --zone-root FILE | --trust FILE) --data DIR",
 		Short: "serve the browser wallet",
@@ -141,7 +142,7 @@ func (r *walletRole) url(listener string) string {
 }
 
 // NewWalletFilesCommand returns dcann wallet files.
-func NewWalletFilesCommand(a *cli.Session) *cobra.Command {
+func NewWalletFilesCommand(a *program.Session) *cobra.Command {
 	return &cobra.Command{
 		Use:   "files",
 		Short: "print the SHA-256 of each file of the browser wallet",

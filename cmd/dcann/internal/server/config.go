@@ -3,8 +3,8 @@ package server
 import (
 	"github.com/spf13/pflag"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
+	"github.com/dcann/dcann/internal/program"
 )
 
 // Config describes the server's file, for dcann config check.
@@ -13,7 +13,7 @@ func (k Kind) Config() process.Kind {
 	if k.Organisation != "" {
 		needs = []string{k.Organisation}
 	}
-	return process.Kind{Name: k.Name, Needs: needs, New: func(a *cli.Session) (*pflag.FlagSet, func() []error) {
+	return process.Kind{Name: k.Name, Needs: needs, New: func(a *program.Session) (*pflag.FlagSet, func() []error) {
 		s := k.NewSettings(a)
 		return s.Flags, s.problems
 	}}

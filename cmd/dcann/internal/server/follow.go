@@ -9,7 +9,7 @@ import (
 // Follow is the setting follow of a resolver or a gate.
 type Follow struct{ codes []string }
 
-// Add defines the flag. cli.Set checks its values.
+// Add defines the flag. program.Set checks its values.
 func (s *Follow) Add(f *pflag.FlagSet) {
 	f.StringSliceVar(&s.codes, "follow", nil,
 		"`countries` whose logs to follow, such as de,fr: their changes count within seconds, and unchanged answers stay cached for a day")

@@ -14,9 +14,9 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/internal/plumbing/service"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/resolver"
 )
@@ -145,11 +145,11 @@ func (s *Settings) Serve(ctx context.Context, args []string) error {
 		return err
 	}
 	process.SetDefaultLog(log) // some libraries use it, and would block on stderr
-	return cli.ConfigError(s.run(ctx, log))
+	return program.ConfigError(s.run(ctx, log))
 }
 
 // Unit describes the unit of a server with this file. The path is absolute.
-func (k Kind) Unit(a *cli.Session, file string) (process.Unit, error) {
+func (k Kind) Unit(a *program.Session, file string) (process.Unit, error) {
 	s := k.NewSettings(a)
 	_ = s.Flags.Set("config", file) // any text is valid
 	if err := s.read(); err != nil {

@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/testkit"
 )
 
@@ -61,7 +61,7 @@ func TestSlowStartupExtendsTimeoutAndServesProbes(t *testing.T) {
 	// frame is the runtime that the servers share. This one has a monitoring address, and the socket above as its systemd.
 	f := &frame{Env: &Env{Settings: &Settings{kind: Kind{Name: "gate", Organisation: "provider"}}, Log: slog.New(slog.DiscardHandler)}}
 	f.org.monitor = testkit.Address(t)
-	session := new(cli.Session)
+	session := new(program.Session)
 	session.Env = map[string]string{"NOTIFY_SOCKET": manager.LocalAddr().String()}
 	f.manager, err = process.NewNotifier(session)
 	check(err)

@@ -11,12 +11,12 @@ import (
 
 	"github.com/go-json-experiment/json"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/internal/plumbing/outbound"
 	"github.com/dcann/dcann/internal/plumbing/service"
 	"github.com/dcann/dcann/internal/plumbing/silence"
 	"github.com/dcann/dcann/internal/plumbing/sleep"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -45,12 +45,12 @@ func (s *Settings) Socket() (string, error) {
 	}
 	switch err := s.checkSocket(); {
 	case s.org.admin == "" && s.Service.Data == "":
-		return "", cli.Usagef("cannot tell which server to contact: give the --config, "+
+		return "", program.Usagef("cannot tell which server to contact: give the --config, "+
 			"--data or --admin that the %s was started with", s.kind.Name)
 	case err != nil:
 		return "", err
 	case s.socket() == "":
-		return "", cli.Usagef("this command needs the server's admin socket, but the setting 'admin' is off")
+		return "", program.Usagef("this command needs the server's admin socket, but the setting 'admin' is off")
 	}
 	return s.socket(), nil
 }

@@ -7,11 +7,11 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
-	"github.com/dcann/dcann/cmd/dcann/internal/render"
 	"github.com/dcann/dcann/internal/plumbing/input"
 	"github.com/dcann/dcann/internal/plumbing/service"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/program/render"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 )
@@ -50,17 +50,17 @@ func (o *organisation) check(s *Settings) error {
 	}
 	id, err := input.ID(o.id)
 	if err != nil {
-		return cli.Usagef("--%s: %v", s.kind.Organisation, err)
+		return program.Usagef("--%s: %v", s.kind.Organisation, err)
 	}
 	o.id = string(id)
 	if _, _, err := net.SplitHostPort(o.monitor); o.monitor != "" && err != nil {
-		return cli.Usagef("the setting 'monitor' is %q: expected host:port", o.monitor)
+		return program.Usagef("the setting 'monitor' is %q: expected host:port", o.monitor)
 	}
 	return cmp.Or(s.checkSocket(), o.registries.check())
 }
 
 // signer reads the key. Its id is empty unless the setting names one.
-func (o *organisation) signer(a *cli.Session) (grant.Signer, error) {
+func (o *organisation) signer(a *program.Session) (grant.Signer, error) {
 	id, file, named := strings.Cut(o.signKey, "=")
 	if !named {
 		id = ""
@@ -68,7 +68,7 @@ func (o *organisation) signer(a *cli.Session) (grant.Signer, error) {
 	}
 	key, err := a.Keyring().ReadKey(file)
 	if err != nil {
-		return grant.Signer{}, cli.Usagef("--sign-key: %w", err)
+		return grant.Signer{}, program.Usagef("--sign-key: %w", err)
 	}
 	return grant.Signer{ID: registry.ID(o.id), KeyID: id, Key: key}, nil
 }
@@ -102,9 +102,9 @@ func (s *Settings) checkSocket() error {
 	namesSocket := unix && path != ""
 	switch {
 	case admin != "" && admin != service.AdminOff && !namesSocket:
-		return cli.Usagef("the setting 'admin' is %q: expected unix:PATH or off", admin)
+		return program.Usagef("the setting 'admin' is %q: expected unix:PATH or off", admin)
 	case len(s.socket()) > service.MaxSocketPath:
-		return cli.Usagef("the path of the operator's socket, %s, has more than %d bytes: name a shorter one with --admin unix:PATH",
+		return program.Usagef("the path of the operator's socket, %s, has more than %d bytes: name a shorter one with --admin unix:PATH",
 			s.socket(), service.MaxSocketPath)
 	}
 	return nil

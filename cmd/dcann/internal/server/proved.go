@@ -13,9 +13,9 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/plumbing/limit"
 	"github.com/dcann/dcann/internal/plumbing/sleep"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/resolver"
@@ -38,20 +38,20 @@ type proved struct {
 
 func (p *proved) Add(s *Settings) {
 	s.Flags.Float64Var(&p.rate, "requests-per-second", 20, "limit of one address, or never for no limit")
-	cli.AllowNever(s.Flags, "-1", "requests-per-second")
+	program.AllowNever(s.Flags, "-1", "requests-per-second")
 	p.Role.Add(s)
 }
 
 func (p *proved) Check(s *Settings) error {
 	if p.rate == 0 || math.IsNaN(p.rate) || math.IsInf(p.rate, 1) {
-		return cli.Usagef("the setting 'requests-per-second' is %v: expected a number above 0, or never for no limit", p.rate)
+		return program.Usagef("the setting 'requests-per-second' is %v: expected a number above 0, or never for no limit", p.rate)
 	}
 	return p.Role.Check(s)
 }
 
 func (p *proved) Load(s *Settings) error {
 	if err := p.Role.Load(s); err != nil {
-		return cli.Usage(err)
+		return program.Usage(err)
 	}
 	return nil
 }

@@ -16,9 +16,9 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/spf13/pflag"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/trust/trustfile"
 	"github.com/dcann/dcann/internal/trust/zonewatch"
 	"github.com/dcann/dcann/registry"
@@ -42,7 +42,7 @@ type registrySettings struct {
 	trust, ca            string
 	proxyAll, byName     bool
 	nodes                []string
-	zone                 cli.ZoneFlags
+	zone                 program.ZoneFlags
 	zoneRefresh, refresh time.Duration
 }
 
@@ -51,8 +51,8 @@ func (s *registrySettings) add(f *pflag.FlagSet) {
 		"trust file with the logs to believe; with --zone, its witnesses are demanded instead of the zone's")
 	f.StringSliceVar(&s.nodes, "registry", nil, "with --trust alone: URLs of the nodes to ask (default: those in the trust file)")
 	f.StringVar(&s.ca, "ca", "", caUsage)
-	f.BoolVar(&s.proxyAll, "proxy-all", false, cli.ProxyAllUsage)
-	f.BoolVar(&s.byName, "proxy-by-name", false, cli.ProxyByNameUsage)
+	f.BoolVar(&s.proxyAll, "proxy-all", false, program.ProxyAllUsage)
+	f.BoolVar(&s.byName, "proxy-by-name", false, program.ProxyByNameUsage)
 	s.zone.Add(f)
 	f.DurationVar(&s.zoneRefresh, "zone-refresh", federation.DefaultRefresh, "how often the root zone is fetched: 1s to 1h")
 	f.DurationVar(&s.refresh, "refresh", resolver.DefaultRefresh, "how long a proved record is used without asking again: 1s to 5m")
@@ -86,7 +86,7 @@ func (env *Env) OpenRegistries() (err error) {
 }
 
 // open reads the trust file, and the copy of the root zone. It asks nobody. The caller has locked data.
-func (s *registrySettings) open(a *cli.Session, data string, metrics prometheus.Registerer) (*Registries, error) {
+func (s *registrySettings) open(a *program.Session, data string, metrics prometheus.Registerer) (*Registries, error) {
 	a.CA = cmp.Or(s.ca, a.CA)
 	a.ProxyAll = s.proxyAll || a.ProxyAll
 	a.ProxyByName = s.byName || a.ProxyByName
@@ -136,9 +136,9 @@ func resultOf(e *resolver.Error) string {
 }
 
 // openTrust returns whom to believe. With a root zone, it sets r.zone.
-func (s *registrySettings) openTrust(a *cli.Session, data string, r *Registries) (resolver.Trust, error) {
+func (s *registrySettings) openTrust(a *program.Session, data string, r *Registries) (resolver.Trust, error) {
 	zone, zoneErr := s.zone.Config(a)
-	pinned := errors.Is(zoneErr, cli.ErrNoZone)
+	pinned := errors.Is(zoneErr, program.ErrNoZone)
 	var nodes trustfile.Nodes
 	if pinned {
 		nodes = s.nodesFor
@@ -148,9 +148,9 @@ func (s *registrySettings) openTrust(a *cli.Session, data string, r *Registries)
 	r.file, err = trustfile.Open(s.trust, nodes)
 	switch {
 	case err != nil:
-		return nil, cli.Usage(fmt.Errorf("--trust: %w", err))
+		return nil, program.Usage(fmt.Errorf("--trust: %w", err))
 	case pinned && s.trust == "":
-		return nil, cli.Usagef("the server needs --trust, or --zone and --zone-root: they say which registries the server trusts")
+		return nil, program.Usagef("the server needs --trust, or --zone and --zone-root: they say which registries the server trusts")
 	case pinned:
 		return r.file, nil
 	case zoneErr != nil:
@@ -159,7 +159,7 @@ func (s *registrySettings) openTrust(a *cli.Session, data string, r *Registries)
 
 	zone.Dir = federation.Dir(filepath.Join(data, zoneDir))
 	if r.zone, err = federation.NewFollower(zone); err != nil {
-		return nil, cli.Usagef("--zone-root: %v", err)
+		return nil, program.Usagef("--zone-root: %v", err)
 	}
 	return trustfile.Demanding(r.zone, r.file.Signers), r.zone.Load()
 }
@@ -216,7 +216,7 @@ func (r *Registries) Countries() (all []registry.Country) {
 }
 
 // try reads whom the server believes, with an empty directory in place of its own. It is for dcann config check.
-func (s *registrySettings) try(a *cli.Session) error {
+func (s *registrySettings) try(a *program.Session) error {
 	data, err := os.MkdirTemp("", "dcann-check-")
 	if err != nil {
 		return err
@@ -230,14 +230,14 @@ func (s *registrySettings) try(a *cli.Session) error {
 }
 
 // LoadZone is ZoneFlags.Config, and also checks that the root can be used.
-func LoadZone(a *cli.Session, flags *cli.ZoneFlags) (federation.Config, error) {
+func LoadZone(a *program.Session, flags *program.ZoneFlags) (federation.Config, error) {
 	config, err := flags.Config(a)
 	if err != nil {
 		return config, err
 	}
 	zone, err := federation.NewFollower(config)
 	if err != nil {
-		return config, cli.Usagef("--zone-root: %w", err)
+		return config, program.Usagef("--zone-root: %w", err)
 	}
 	zone.Close()
 	return config, nil

@@ -15,11 +15,11 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/internal/plumbing/caching"
 	"github.com/dcann/dcann/internal/plumbing/service"
 	"github.com/dcann/dcann/internal/plumbing/sleep"
+	"github.com/dcann/dcann/internal/program"
 )
 
 // Readiness is the content of a server's ready file.
@@ -132,7 +132,7 @@ func (f *frame) load() (err error) {
 	}
 	if f.kind.Watchdog > 0 {
 		if f.manager, err = process.NewNotifier(f.Session); err != nil {
-			return cli.Usage(err)
+			return program.Usage(err)
 		}
 	}
 	return nil

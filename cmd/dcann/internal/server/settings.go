@@ -7,14 +7,14 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/internal/plumbing/service"
+	"github.com/dcann/dcann/internal/program"
 )
 
 // Settings are the flags of a server: the frame's and its role's.
 type Settings struct {
-	Session *cli.Session
+	Session *program.Session
 	Flags   *pflag.FlagSet
 	Args    []string // of the command line
 	Role    Role
@@ -32,7 +32,7 @@ type Settings struct {
 }
 
 // NewSettings returns the flags of a server, with their defaults.
-func (k Kind) NewSettings(a *cli.Session) *Settings {
+func (k Kind) NewSettings(a *program.Session) *Settings {
 	s := &Settings{Session: a, Flags: pflag.NewFlagSet("", pflag.ContinueOnError), Role: k.New(), kind: k}
 	f := s.Flags
 	c := &s.Service
@@ -44,7 +44,7 @@ func (k Kind) NewSettings(a *cli.Session) *Settings {
 	f.StringVar(&c.TLSCert, "tls-cert", "", "PEM certificate: serve HTTPS; reloaded when it changes")
 	f.StringVar(&c.TLSKey, "tls-key", "", "PEM key of --tls-cert")
 	f.DurationVar(&s.delay, "shutdown-delay", 0, "how long to serve on at a stop while /readyz fails, for load balancers")
-	cli.AllowNever(f, "0s", "shutdown-delay")
+	program.AllowNever(f, "0s", "shutdown-delay")
 	f.DurationVar(&c.Grace, "shutdown-grace", k.Grace, "how long requests may take to end at a stop")
 	f.StringVar(&s.readyFile, "ready-file", "", "file that has the server's addresses as JSON, once it has started")
 	process.Mark(f, process.IsPath, "data", "tls-cert", "tls-key", "ready-file")
@@ -64,9 +64,9 @@ func (k Kind) NewSettings(a *cli.Session) *Settings {
 			names = append(names, s.variable(alias))
 		}
 		if k.Short == nil || k.Short(flag.Name) {
-			names = append(names, cli.Variable(flag.Name))
+			names = append(names, program.Variable(flag.Name))
 		}
-		cli.SetVariables(flag, names...)
+		program.SetVariables(flag, names...)
 	})
 	process.Alias(f, alias, address)
 	return s
@@ -80,16 +80,18 @@ func (k Kind) addressNames() (name, alias string) {
 }
 
 // variable returns the server's own variable for a setting.
-func (s *Settings) variable(setting string) string { return cli.Variable(s.kind.Name + "-" + setting) }
+func (s *Settings) variable(setting string) string {
+	return program.Variable(s.kind.Name + "-" + setting)
+}
 
 // OnlyShared is a Kind.Short for a server that reads only the short variables that clients read too.
 func OnlyShared(setting string) bool {
-	return setting == "zone" || setting == "zone-root" || slices.Contains(cli.SharedFlags(), setting)
+	return setting == "zone" || setting == "zone-root" || slices.Contains(program.SharedFlags(), setting)
 }
 
 // Share gives some of the server's flags to a command below it. After Configure, the result has the values that the
 // server has with the same environment and file.
-func (k Kind) Share(a *cli.Session, c cli.Command, names ...string) *Settings {
+func (k Kind) Share(a *program.Session, c program.Command, names ...string) *Settings {
 	s := k.NewSettings(a)
 	for _, name := range names {
 		c.Flags().AddFlag(s.Flags.Lookup(name))
@@ -103,8 +105,8 @@ func (s *Settings) Configure() error { return process.Configure(s.Session, s.Fla
 // AddNetwork makes the shared flags --ca and --proxy-… settings of the server. An organisation's has them anyway.
 func (s *Settings) AddNetwork() {
 	s.Flags.StringVar(&s.Session.CA, "ca", "", caUsage+" (DCANN_CA)")
-	s.Flags.BoolVar(&s.Session.ProxyAll, "proxy-all", false, cli.ProxyAllUsage+" (DCANN_PROXY_ALL)")
-	s.Flags.BoolVar(&s.Session.ProxyByName, "proxy-by-name", false, cli.ProxyByNameUsage+" (DCANN_PROXY_BY_NAME)")
+	s.Flags.BoolVar(&s.Session.ProxyAll, "proxy-all", false, program.ProxyAllUsage+" (DCANN_PROXY_ALL)")
+	s.Flags.BoolVar(&s.Session.ProxyByName, "proxy-by-name", false, program.ProxyByNameUsage+" (DCANN_PROXY_BY_NAME)")
 	process.Mark(s.Flags, process.IsPath, "ca")
 }
 
@@ -112,7 +114,7 @@ func (s *Settings) AddNetwork() {
 func (s *Settings) Require(names ...string) error {
 	for _, name := range names {
 		if f := s.Flags.Lookup(name); f.Value.String() == "" {
-			return cli.Usagef("missing --%s (%s): see dcann %s --help", name, f.Usage, cmp.Or(s.kind.Words, s.kind.Name))
+			return program.Usagef("missing --%s (%s): see dcann %s --help", name, f.Usage, cmp.Or(s.kind.Words, s.kind.Name))
 		}
 	}
 	return nil
@@ -140,16 +142,16 @@ func (s *Settings) read() (err error) {
 	if s.Service.TrustedProxies, err = s.common.TrustedProxies(); err != nil {
 		return err
 	}
-	err = cmp.Or(s.Require(required...), cli.ConfigError(s.Service.Validate()),
+	err = cmp.Or(s.Require(required...), program.ConfigError(s.Service.Validate()),
 		Between("shutdown-delay", s.delay, 0, time.Hour), Between("shutdown-grace", s.Service.Grace, 0, time.Hour))
 	if err != nil {
 		return err
 	}
 
 	if err := s.Role.Check(s); err != nil {
-		return cli.Usage(err)
+		return program.Usage(err)
 	}
-	return cli.ConfigError(service.CheckAddresses(s.addresses()...))
+	return program.ConfigError(service.CheckAddresses(s.addresses()...))
 }
 
 // IsAddress marks a setting of a Role whose value is a further address to listen at.
@@ -170,7 +172,7 @@ func (s *Settings) addresses() []service.Address {
 // Between returns a usage error if the setting with this name is out of its range.
 func Between(name string, d, least, most time.Duration) error {
 	if d < least || d > most {
-		return cli.Usagef("%s is %s: expected %s to %s", name, d, least, most)
+		return program.Usagef("%s is %s: expected %s to %s", name, d, least, most)
 	}
 	return nil
 }

@@ -10,10 +10,11 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/cmd/dcann/internal/server"
+	"github.com/dcann/dcann/internal/program"
 )
 
 // Command completes the command that runs a server, and gives it the command systemd-unit.
-func Command(k server.Kind, a *cli.Session, c *cobra.Command) *cobra.Command {
+func Command(k server.Kind, a *program.Session, c *cobra.Command) *cobra.Command {
 	s := k.NewSettings(a)
 	c.Flags().AddFlagSet(s.Flags)
 	c.Long += s.SettingsHelp()
@@ -35,7 +36,7 @@ func noArguments(c *cobra.Command, args []string) error {
 }
 
 // Operating completes a command that calls a running server.
-func Operating(k server.Kind, a *cli.Session, c *cobra.Command, run func(context.Context, *server.Operator, []string) error) *cobra.Command {
+func Operating(k server.Kind, a *program.Session, c *cobra.Command, run func(context.Context, *server.Operator, []string) error) *cobra.Command {
 	s := k.Share(a, c, "config", "data", "admin")
 	c.RunE = func(c *cobra.Command, args []string) error {
 		operator, err := s.Operator()

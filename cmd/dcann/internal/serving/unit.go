@@ -9,11 +9,12 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
+	"github.com/dcann/dcann/internal/program"
 )
 
 // NewUnitCommand returns the command systemd-unit of a server. words are the command that runs the server, without
 // "dcann". describe reads the server's file, whose path is absolute. The environment does not count: a unit has none.
-func NewUnitCommand(a *cli.Session, server, words string, describe func(file string) (process.Unit, error)) *cobra.Command {
+func NewUnitCommand(a *program.Session, server, words string, describe func(file string) (process.Unit, error)) *cobra.Command {
 	first, _, _ := strings.Cut(words, " ")
 	name := "dcann-" + first
 	parent := "dcann " + words
@@ -40,7 +41,7 @@ the rpm's unit on this machine, or else dcann.`,
 		a.Env = nil
 		file, err := filepath.Abs(*config)
 		if err != nil {
-			return cli.Usage(err)
+			return program.Usage(err)
 		}
 		u, err := describe(file)
 		if err != nil {

@@ -12,9 +12,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/render"
 	"github.com/dcann/dcann/internal/plumbing/hostfs"
 	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/program/render"
 	"github.com/dcann/dcann/registry/shape"
 )
 
@@ -35,7 +36,7 @@ type problem struct {
 	Reason string `json:"reason"`
 }
 
-func newCheckCommand(s *cli.Session) *cobra.Command {
+func newCheckCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "check FILE|FOLDER…",
 		Short: "validate each line of a file as a record",
@@ -48,7 +49,7 @@ must lie. For any other FILE, and for - as standard input, give --shape.`,
 		Example: `  dcann shape check purchase/2026-03.amazon.ndjson
   dcann shape check --shape purchase orders.ndjson`,
 		Args:        cli.AtLeast("FILE"),
-		Annotations: map[string]string{cli.OnlyReads: "yes"},
+		Annotations: map[string]string{program.OnlyReads: "yes"},
 	}
 	named := c.Flags().String("shape", "", "the `shape` of the records, such as purchase (default: from the path)")
 	cli.Choices(c, "shape", cli.ShapeNames()...)
@@ -58,7 +59,7 @@ must lie. For any other FILE, and for - as standard input, give --shape.`,
 	return c
 }
 
-func runCheck(s *cli.Session, named string, paths []string) error {
+func runCheck(s *program.Session, named string, paths []string) error {
 	var all []checkedFile
 	var files []string
 	var unread error
@@ -101,9 +102,9 @@ func filesAt(path string) (files []string, _ error) {
 		return err
 	})
 	if err != nil {
-		return files, cli.Usagef("%s: %v", path, err)
+		return files, program.Usagef("%s: %v", path, err)
 	} else if files == nil {
-		return nil, cli.Usagef("%s has no .ndjson file: name the files to check", path)
+		return nil, program.Usagef("%s has no .ndjson file: name the files to check", path)
 	}
 	return files, nil
 }
@@ -120,19 +121,19 @@ func shapeOf(named, file string) (sh shape.Shape, month string, err error) {
 
 	name, ok := shape.ParseName(folder + "/" + filepath.Base(file))
 	if !ok && named == "" {
-		return sh, "", cli.Usagef("cannot tell the record format (shape) of %s, "+
+		return sh, "", program.Usagef("cannot tell the record format (shape) of %s, "+
 			"since it is not named like purchase/2026-03.amazon.ndjson or name/current.ndjson: give --shape", file)
 	}
 	sh, _ = shape.Find(folder)
 	return sh, name.Month, nil
 }
 
-func checkFile(s *cli.Session, named, file string) (checkedFile, error) {
+func checkFile(s *program.Session, named, file string) (checkedFile, error) {
 	saved := s.Stdin
 	if file != "-" {
 		f, err := os.Open(file)
 		if err != nil {
-			return checkedFile{}, cli.Usage(err)
+			return checkedFile{}, program.Usage(err)
 		}
 		defer f.Close()
 		saved = f
@@ -146,7 +147,7 @@ func checkFile(s *cli.Session, named, file string) (checkedFile, error) {
 	text := input.NewReader(saved)
 	for line, err := range sh.Lines(text, month) {
 		if err != nil {
-			return c, cli.Usagef("%s: %v", file, err)
+			return c, program.Usagef("%s: %v", file, err)
 		}
 		if line.Bad == nil {
 			c.Records++
@@ -167,9 +168,9 @@ func checkFile(s *cli.Session, named, file string) (checkedFile, error) {
 func printChecked(w io.Writer, all []checkedFile) {
 	for _, c := range all {
 		for _, p := range c.Problems {
-			_ = cli.PrintLine(w, "%s:%d: %s", c.File, p.Line, p.Reason)
+			_ = program.PrintLine(w, "%s:%d: %s", c.File, p.Line, p.Reason)
 		}
-		_ = cli.PrintLine(w, "%s: %s of %s, %s", c.File, render.Counted(c.Records, "valid record", "valid records"), c.Shape,
+		_ = program.PrintLine(w, "%s: %s of %s, %s", c.File, render.Counted(c.Records, "valid record", "valid records"), c.Shape,
 			render.Counted(c.Bad, "bad line", "bad lines"))
 	}
 }

@@ -8,13 +8,14 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/render"
 	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/program/render"
 	"github.com/dcann/dcann/registry/shape"
 )
 
 // NewCommand returns dcann shape.
-func NewCommand(s *cli.Session) *cobra.Command {
+func NewCommand(s *program.Session) *cobra.Command {
 	return cli.Group("shape", "inspect record schemas (shapes), and validate files",
 		`A shape says what one record looks like, such as a purchase. A file has one record on each line,
 as JSON. A company asks for shapes with dcann request --shape, and then knows what it will read.`,
@@ -38,13 +39,13 @@ func viewOf(sh shape.Shape) shapeView {
 	return shapeView{sh.Name, sh.Title(), sh.Class, sh.Dated, name.String()}
 }
 
-func newListCommand(s *cli.Session) *cobra.Command {
+func newListCommand(s *program.Session) *cobra.Command {
 	return &cobra.Command{
 		Use:         "list",
 		Short:       "list the shapes",
 		Example:     "  dcann shape list",
 		Args:        cli.Exactly(),
-		Annotations: map[string]string{cli.OnlyReads: "yes"},
+		Annotations: map[string]string{program.OnlyReads: "yes"},
 		RunE: func(*cobra.Command, []string) error {
 			var all []shapeView
 			for _, sh := range shape.All() {
@@ -57,7 +58,7 @@ func newListCommand(s *cli.Session) *cobra.Command {
 	}
 }
 
-func newShowCommand(s *cli.Session) *cobra.Command {
+func newShowCommand(s *program.Session) *cobra.Command {
 	return &cobra.Command{
 		Use:   "show SHAPE",
 		Short: "show a shape's fields and an example, or its JSON Schema",
@@ -66,7 +67,7 @@ func newShowCommand(s *cli.Session) *cobra.Command {
   dcann shape show purchase -o json > purchase.schema.json`,
 		Args:        cli.Exactly("SHAPE"),
 		ValidArgs:   cli.ShapeNames(),
-		Annotations: map[string]string{cli.OnlyReads: "yes"},
+		Annotations: map[string]string{program.OnlyReads: "yes"},
 		RunE: func(_ *cobra.Command, args []string) error {
 			sh, err := cli.ParseShape(args[0])
 			if err != nil {
@@ -79,11 +80,11 @@ func newShowCommand(s *cli.Session) *cobra.Command {
 
 func printShape(w io.Writer, sh shape.Shape) {
 	v := viewOf(sh)
-	_ = cli.PrintLine(w, "%s. Its files are %s, in a strand of the class %s.", v.Title, v.Files, input.Name(v.Class))
-	_ = cli.PrintLine(w, "")
+	_ = program.PrintLine(w, "%s. Its files are %s, in a strand of the class %s.", v.Title, v.Files, input.Name(v.Class))
+	_ = program.PrintLine(w, "")
 	render.WriteTable(w, sh.Members(), "MEMBER\tNEEDED\tMEANING\tFORM", func(m shape.Member) []string {
 		return []string{m.Name, map[bool]string{true: "yes", false: "no"}[m.Required], m.Meaning, m.Form}
 	})
-	_ = cli.PrintLine(w, "")
-	_ = cli.PrintLine(w, "%s", sh.Example())
+	_ = program.PrintLine(w, "")
+	_ = program.PrintLine(w, "%s", sh.Example())
 }

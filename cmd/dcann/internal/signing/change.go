@@ -5,9 +5,9 @@ import (
 	"errors"
 	"reflect"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/holder/inventory"
 	"github.com/dcann/dcann/internal/plumbing/errtag"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/jws"
@@ -25,13 +25,13 @@ type Change struct {
 }
 
 // NewChange returns a Change for flags to fill.
-func NewChange(s *cli.Session) Change { return Change{Prompt: NewPrompt(s)} }
+func NewChange(s *program.Session) Change { return Change{Prompt: NewPrompt(s)} }
 
 // Next drafts the operation that follows a verified history. It is called again if the record changes meanwhile.
 type Next func(context.Context, Context, *registry.Replay) (*wallet.Draft, error)
 
 // Key reads the key that signs the change.
-func (c *Change) Key() (cli.Signer, error) {
+func (c *Change) Key() (program.Signer, error) {
 	key, err := c.Session.Keyring().Key(c.KeyFile)
 	key.Kept = key.Kept || c.OwnKey
 	return key, err
@@ -53,12 +53,12 @@ func (c *Change) Apply(ctx context.Context, next Next) error {
 func (c *Change) Update(ctx context.Context, kind registry.RecordKind,
 	edit func(Context, *registry.Replay, *registry.Record) error) error {
 	return c.Apply(ctx, func(_ context.Context, at Context, history *registry.Replay) (*wallet.Draft, error) {
-		if err := cli.ExpectKind(history, kind); err != nil {
+		if err := program.ExpectKind(history, kind); err != nil {
 			return nil, err
 		}
 		d := wallet.Update(history)
 		if err := edit(at, history, d.Record); err != nil {
-			return nil, cli.ConfigError(err)
+			return nil, program.ConfigError(err)
 		}
 		if history.Lineage().Status == registry.Active && reflect.DeepEqual(d.Record, history.InForce()) {
 			c.Session.Say("WARNING: this update changes nothing in %s. It still counts towards the quotas", d.ID)
@@ -69,7 +69,7 @@ func (c *Change) Update(ctx context.Context, kind registry.RecordKind,
 
 // Submit previews, signs and sends the operation that next drafts. The caller prints the result.
 func (c *Change) Submit(ctx context.Context, next Next) (wallet.Letter, client.Result, error) {
-	id, err := cli.ParseID(c.Record)
+	id, err := program.ParseID(c.Record)
 	if err != nil {
 		return wallet.Letter{}, client.Result{}, err
 	}
@@ -129,7 +129,7 @@ func (c *Change) Preview(ctx context.Context, at Context, d *wallet.Draft) error
 // writeUnsigned writes the operation that next drafts to a file for dcann sign, and sends nothing.
 func (c *Change) writeUnsigned(ctx context.Context, next Next) error {
 	s := c.Session
-	id, err := cli.ParseID(c.Record)
+	id, err := program.ParseID(c.Record)
 	if err != nil {
 		return err
 	}

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/render"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/program/render"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/wallet"
@@ -15,7 +15,7 @@ import (
 // Create signs and submits the create operation of record. It pads a passport with decoys. Without country it
 // uses the registry's country. An organisation without a jurisdiction gets the same country. An organisation that
 // was registered with the same record before is not registered again: the result is then the first one.
-func Create(ctx context.Context, s *cli.Session, record *registry.Record, rotate []string, keyFile, country string,
+func Create(ctx context.Context, s *program.Session, record *registry.Record, rotate []string, keyFile, country string,
 	disclosures []registry.Disclosure) (client.Result, error) {
 	keys, strongest, err := s.Keyring().Rotation(rotate)
 	if err != nil {
@@ -30,7 +30,7 @@ func Create(ctx context.Context, s *cli.Session, record *registry.Record, rotate
 		}
 		strongest = &key
 	case strongest == nil:
-		return client.Result{}, cli.Usagef("no key to sign with: give a key file in --rotation, or --key")
+		return client.Result{}, program.Usagef("no key to sign with: give a key file in --rotation, or --key")
 	}
 
 	sign := func(ctx context.Context, at Context) (wallet.Letter, error) {
@@ -73,7 +73,7 @@ func Create(ctx context.Context, s *cli.Session, record *registry.Record, rotate
 // CheckProvider asks the registry whether id is a provider. Nobody could accept a strand whose provider is
 // mistyped. It only warns, because a provider may register later, or in a country to which the registry cannot
 // refer (DESIGN 14).
-func CheckProvider(ctx context.Context, s *cli.Session, at Context, id registry.ID) error {
+func CheckProvider(ctx context.Context, s *program.Session, at Context, id registry.ID) error {
 	r, err := at.Record(ctx, id)
 	switch {
 	case registry.KindOf(err) == registry.Misdirected:

@@ -5,17 +5,17 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/render"
 	"github.com/dcann/dcann/internal/holder"
 	"github.com/dcann/dcann/internal/holder/inventory"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/program/render"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/jws"
 )
 
 // UseRegistryOf selects the registry of the wallet's passport, unless --registry is given.
-func UseRegistryOf(s *cli.Session, o holder.Owner) {
+func UseRegistryOf(s *program.Session, o holder.Owner) {
 	if !s.Command.Flags().Changed("registry") && o.Registry != "" {
 		s.Registry = o.Registry
 	}
@@ -26,7 +26,7 @@ const SeeingKeyHelp = "a rotation key, to which the registry shows the granted s
 
 // FetchGranted adds the granted strands to an inventory, by the key of --key or a rotation key in the wallet directory.
 // It returns an error only if --key fails at a node that has this read. Other failures are warnings.
-func FetchGranted(ctx context.Context, s *cli.Session, c *client.Client, inv *inventory.Inventory, keyFile string) error {
+func FetchGranted(ctx context.Context, s *program.Session, c *client.Client, inv *inventory.Inventory, keyFile string) error {
 	record := inv.History.InForce()
 	if record.Kind != registry.Passport {
 		return nil
@@ -52,7 +52,7 @@ func FetchGranted(ctx context.Context, s *cli.Session, c *client.Client, inv *in
 }
 
 // KeyAmong finds one of these keys in the wallet directory. It asks for no passphrase.
-func KeyAmong(s *cli.Session, rotation []jws.Multikey) (jws.PrivateKey, bool) {
+func KeyAmong(s *program.Session, rotation []jws.Multikey) (jws.PrivateKey, bool) {
 	names, _ := s.Wallet.Keys()
 	for _, name := range names {
 		if key, err := s.Wallet.Key(name); err == nil && slices.Contains(rotation, key.Public().Multikey()) {
@@ -63,7 +63,7 @@ func KeyAmong(s *cli.Session, rotation []jws.Multikey) (jws.PrivateKey, bool) {
 }
 
 // Inventory returns what this device knows of the strands of a record. It names providers as c does, unverified.
-func Inventory(ctx context.Context, s *cli.Session, c *client.Client, history *registry.Replay,
+func Inventory(ctx context.Context, s *program.Session, c *client.Client, history *registry.Replay,
 	more ...registry.Disclosure) *inventory.Inventory {
 	inv, err := inventory.New(history, s.Wallet, more...)
 	if err != nil { // it must not stand in the way of a recovery

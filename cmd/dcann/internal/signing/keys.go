@@ -4,19 +4,19 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/signkeys"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wallet"
 )
 
 // AddKeys adds the keys of --grant-key, --auth-key or --sign-key to a new record. Each argument is [ID=]FILE or
 // [ID=]MULTIKEY.
-func AddKeys(s *cli.Session, r *registry.Record, use registry.Use, args []string) error {
+func AddKeys(s *program.Session, r *registry.Record, use registry.Use, args []string) error {
 	return addKeys(s, r, nil, Addition{Use: use, Args: args})
 }
 
-func addKeys(s *cli.Session, r *registry.Record, past []registry.Accepted, add Addition) error {
+func addKeys(s *program.Session, r *registry.Record, past []registry.Accepted, add Addition) error {
 	for _, arg := range add.Args {
 		id, key, named := strings.Cut(arg, "=")
 		if !named {
@@ -34,7 +34,7 @@ func addKeys(s *cli.Session, r *registry.Record, past []registry.Accepted, add A
 			s.Say(signkeys.ReusedID, id)
 		}
 		if err := wallet.AddKey(r, add.Use, id, public); err != nil {
-			return cli.Usage(err)
+			return program.Usage(err)
 		}
 	}
 	return nil
@@ -60,10 +60,10 @@ type Addition struct {
 }
 
 // EditKeys applies e to the listed keys of r, the record that follows the operations past.
-func EditKeys(s *cli.Session, r *registry.Record, past []registry.Accepted, e KeyEdit) error {
+func EditKeys(s *program.Session, r *registry.Record, past []registry.Accepted, e KeyEdit) error {
 	for _, id := range e.Remove {
 		if slices.Contains(e.Retire, id) {
-			return cli.Usagef("--retire and --remove both name %q: choose one; a retired key stays listed in the record, "+
+			return program.Usagef("--retire and --remove both name %q: choose one; a retired key stays listed in the record, "+
 				"a removed one does not", id)
 		}
 		if err := wallet.RemoveKey(r, id); err != nil {

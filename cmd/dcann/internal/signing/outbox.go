@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry/wallet"
 )
 
@@ -18,14 +19,14 @@ import (
 //
 // If the outbox holds the object of another command, openOutbox returns an error. The user must finish or
 // give up that command first, because the state of the record is unknown until then.
-func openOutbox(ctx context.Context, s *cli.Session, sub Submission) (*wallet.Outbox, error) {
+func openOutbox(ctx context.Context, s *program.Session, sub Submission) (*wallet.Outbox, error) {
 	sum := sha256.Sum256([]byte(string(sub.Key.Public().Multikey()) + "\n" + cmp.Or(string(sub.About), sub.Same)))
 	b, err := findOutbox(ctx, s, sub.Key, fmt.Sprintf("%x.outbox", sum[:6]))
 	switch {
 	case err != nil && ctx.Err() != nil:
 		return nil, ctx.Err()
 	case err != nil && s.OutboxDir != "":
-		return nil, cli.Usagef("cannot save the signed change for retries: %w: name another directory with --outbox", err)
+		return nil, program.Usagef("cannot save the signed change for retries: %w: name another directory with --outbox", err)
 	case err != nil:
 		s.Say("WARNING: the signed change cannot be saved for retries (%v). If no answer comes, "+
 			"check the record before you run this again. Next time, name a directory with --outbox", err)
@@ -33,7 +34,7 @@ func openOutbox(ctx context.Context, s *cli.Session, sub Submission) (*wallet.Ou
 	}
 
 	if l, full := b.Letter(); full && l.Same != sub.Same {
-		unfinished := cli.Usagef("an earlier command about %s is not finished.\n%s", l.ID, cli.Outcome(l, b.Path()))
+		unfinished := program.Usagef("an earlier command about %s is not finished.\n%s", l.ID, cli.Outcome(l, b.Path()))
 		return nil, errors.Join(unfinished, b.Close())
 	}
 	return b, nil
@@ -41,7 +42,7 @@ func openOutbox(ctx context.Context, s *cli.Session, sub Submission) (*wallet.Ou
 
 // findOutbox opens the outbox with this name. It is in the directory of --outbox if that is given. Otherwise it
 // is beside the key's file, or in the wallet directory if the key is kept there or its directory is read-only.
-func findOutbox(ctx context.Context, s *cli.Session, key cli.Signer, name string) (*wallet.Outbox, error) {
+func findOutbox(ctx context.Context, s *program.Session, key program.Signer, name string) (*wallet.Outbox, error) {
 	open := func(path string) (*wallet.Outbox, error) {
 		return wallet.OpenOutbox(ctx, path, func() { s.Say("waiting for another dcann, which is using %s", path) })
 	}
@@ -63,7 +64,7 @@ func findOutbox(ctx context.Context, s *cli.Session, key cli.Signer, name string
 
 // CloseOutbox closes the outbox that Write opened, if any. done is true if the command has shown its result.
 // CloseOutbox then also deletes the signed object.
-func CloseOutbox(s *cli.Session, done bool) {
+func CloseOutbox(s *program.Session, done bool) {
 	if s.Outbox == nil {
 		return
 	}

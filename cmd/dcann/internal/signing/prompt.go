@@ -9,6 +9,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/holder"
 	"github.com/dcann/dcann/internal/holder/inventory"
+	"github.com/dcann/dcann/internal/program"
 )
 
 // Prompt also shows the user what she is about to sign.
@@ -20,7 +21,7 @@ type Prompt struct {
 }
 
 // NewPrompt returns the prompt of one command.
-func NewPrompt(s *cli.Session) Prompt { return Prompt{Prompt: cli.Prompt{Session: s}} }
+func NewPrompt(s *program.Session) Prompt { return Prompt{Prompt: cli.Prompt{Session: s}} }
 
 // Approve prints what is about to be signed. If the change removes anything, it prompts at a terminal and prints a
 // warning elsewhere. A change that has to be signed again is not shown again.
@@ -43,7 +44,7 @@ func (p *Prompt) Approve(ctx context.Context, e inventory.Effects) error {
 }
 
 // sayEffects prints what is about to be signed. With warn, each loss is a warning.
-func sayEffects(s *cli.Session, e inventory.Effects, warn bool) {
+func sayEffects(s *program.Session, e inventory.Effects, warn bool) {
 	for _, effect := range e {
 		if effect.Loss && warn {
 			s.Say("WARNING: to be signed: %s", effect.Text)
@@ -61,7 +62,7 @@ func (p *Prompt) Agree(ctx context.Context) error {
 	yes, err := p.Session.Ask(ctx, "Do you want that?")
 	switch {
 	case errors.Is(err, context.Canceled):
-		return cli.Usagef("no answer was typed at the prompt, so nothing was done")
+		return program.Usagef("no answer was typed at the prompt, so nothing was done")
 	case err == nil && !yes:
 		return holder.ErrDeclined
 	}

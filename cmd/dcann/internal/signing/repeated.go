@@ -5,8 +5,8 @@ import (
 	"context"
 	"slices"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/render"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/program/render"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/wallet"
@@ -15,7 +15,7 @@ import (
 
 // orEarlierCreate returns l, the create of an organisation, unless an earlier command has registered the same record. It then
 // returns that command's create. The registry answers that with the first result, and so gets no second organisation.
-func orEarlierCreate(ctx context.Context, s *cli.Session, c *client.Client, l wallet.Letter) (wallet.Letter, error) {
+func orEarlierCreate(ctx context.Context, s *program.Session, c *client.Client, l wallet.Letter) (wallet.Letter, error) {
 	create, err := registry.ParseOperation([]byte(l.Object))
 	if err != nil {
 		return l, err

@@ -9,6 +9,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/proving"
 	"github.com/dcann/dcann/internal/holder/inventory"
 	"github.com/dcann/dcann/internal/holder/passports"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/jws"
@@ -19,8 +20,8 @@ import (
 
 // Submission is one signed object that a command sends.
 type Submission struct {
-	Key   cli.Signer  // signs the object, and determines where its outbox is
-	About registry.ID // the record that is changed; empty for a new one
+	Key   program.Signer // signs the object, and determines where its outbox is
+	About registry.ID    // the record that is changed; empty for a new one
 	Sign  func(context.Context, Context) (wallet.Letter, error)
 
 	// Submit sends the object. If it is nil, the object goes to --registry.
@@ -51,12 +52,12 @@ func (at Context) Sign(d *wallet.Draft) (wallet.Letter, error) {
 	}
 
 	l, err := d.Letter(at.Key, time.Unix(at.IssuedAt, 0))
-	return l, cli.ConfigError(err)
+	return l, program.ConfigError(err)
 }
 
 // Write sends an object through its outbox (wallet.Wallet.Send). If the outcome is unknown, the error is a
 // cli.Unanswered. The outbox stays open until CloseOutbox, so a command that fails to print its result can be repeated.
-func Write(ctx context.Context, s *cli.Session, sub Submission) (wallet.Letter, client.Result, error) {
+func Write(ctx context.Context, s *program.Session, sub Submission) (wallet.Letter, client.Result, error) {
 	if s.TrustFile != "" { // a wrong file fails before anything is sent
 		if _, err := proving.ReadTrust(s.TrustFile); err != nil {
 			return wallet.Letter{}, client.Result{}, err
@@ -113,14 +114,14 @@ func hasLetter(b *wallet.Outbox) bool {
 }
 
 // beginTrust starts to refresh the root zone, if the command will verify the proof of its operation.
-func beginTrust(s *cli.Session) {
+func beginTrust(s *program.Session) {
 	if s.ProofWait > 0 {
 		proving.BeginTrust(s)
 	}
 }
 
 // Wallet returns the wallet that the shared flags describe.
-func Wallet(s *cli.Session) *wallet.Wallet {
+func Wallet(s *program.Session) *wallet.Wallet {
 	return &wallet.Wallet{
 		Dir: s.Wallet, ProofWait: s.ProofWait, Say: s.Say, Now: s.Now,
 		Trust: func(ctx context.Context, b *proof.Bundle) (wallet.Trusted, error) {
@@ -132,9 +133,9 @@ func Wallet(s *cli.Session) *wallet.Wallet {
 
 // unkept handles a granted strand that cannot be saved in the wallet directory. With --wallet, that is an error.
 // Otherwise the strand is sent, with a warning.
-func unkept(s *cli.Session, d registry.Disclosure, cause error) error {
+func unkept(s *program.Session, d registry.Disclosure, cause error) error {
 	if s.Command.Flags().Changed("wallet") {
-		return cli.Usagef("nothing is sent, because strand %s cannot be saved in the wallet directory: %w: "+
+		return program.Usagef("nothing is sent, because strand %s cannot be saved in the wallet directory: %w: "+
 			"name another directory with --wallet",
 			d.Strand.ID, cause)
 	}
@@ -144,7 +145,7 @@ func unkept(s *cli.Session, d registry.Disclosure, cause error) error {
 }
 
 // ShowChanged prints the result of an operation on an existing record.
-func ShowChanged(s *cli.Session, result client.Result) error {
+func ShowChanged(s *program.Session, result client.Result) error {
 	s.Say("changed: operation %d of %s", result.Seq, result.ID)
 	return s.ShowName(result, "operation", string(result.Op))
 }

@@ -16,18 +16,18 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/render"
 	"github.com/dcann/dcann/internal/plumbing/errtext"
 	"github.com/dcann/dcann/internal/plumbing/outbound"
 	"github.com/dcann/dcann/internal/plumbing/sleep"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/program/render"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/registry/wire"
 )
 
 // NewHealthCommand returns dcann health.
-func NewHealthCommand(s *cli.Session) *cobra.Command {
+func NewHealthCommand(s *program.Session) *cobra.Command {
 	return &cobra.Command{
 		Use:   "health [URL…]",
 		Short: "check whether a server, or each node of a registry, is ready",
@@ -43,14 +43,14 @@ It is the health check for a container, whose image has neither a shell nor curl
   dcann health https://n1.fr.example,https://n2.fr.example,https://n3.fr.example
   dcann health --retry 60s https://vault.example/dcann/readyz`,
 		Args:        cobra.ArbitraryArgs,
-		Annotations: map[string]string{cli.OnlyReads: "yes"},
+		Annotations: map[string]string{program.OnlyReads: "yes"},
 		RunE:        func(c *cobra.Command, args []string) error { return runHealth(c.Context(), s, args) },
 	}
 }
 
-func runHealth(ctx context.Context, s *cli.Session, args []string) error {
+func runHealth(ctx context.Context, s *program.Session, args []string) error {
 	if len(args) == 0 && !s.Command.Flags().Changed("registry") {
-		return cli.Usagef("dcann health expects the URL of a server, such as http://127.0.0.1:7400, " +
+		return program.Usagef("dcann health expects the URL of a server, such as http://127.0.0.1:7400, " +
 			"or the nodes in --registry or DCANN_REGISTRY")
 	}
 
@@ -79,7 +79,7 @@ func runHealth(ctx context.Context, s *cli.Session, args []string) error {
 	}
 	return s.Show(map[string]any{"ready": true, "answer": said}, func(w io.Writer) {
 		for line := range strings.SplitSeq(said, "\n") {
-			_ = cli.PrintLine(w, "%s", line)
+			_ = program.PrintLine(w, "%s", line)
 		}
 	})
 }
@@ -104,7 +104,7 @@ func parseServers(list string) (servers []*url.URL, _ error) {
 	return servers, nil
 }
 
-var errNoServer = cli.Usagef("expected the URL of a server, such as http://127.0.0.1:7400, or several with commas between")
+var errNoServer = program.Usagef("expected the URL of a server, such as http://127.0.0.1:7400, or several with commas between")
 
 // serverHealth is a row of dcann health.
 type serverHealth struct {
@@ -115,7 +115,7 @@ type serverHealth struct {
 }
 
 // showHealthOfAll asks all servers at once, so that a silent one delays no other.
-func showHealthOfAll(ctx context.Context, s *cli.Session, client *http.Client, servers []*url.URL) error {
+func showHealthOfAll(ctx context.Context, s *program.Session, client *http.Client, servers []*url.URL) error {
 	rows := make([]serverHealth, len(servers))
 	var asking sync.WaitGroup
 	for i, base := range servers {
@@ -160,7 +160,7 @@ func warningsIn(answer string) []string {
 	return slices.DeleteFunc(strings.Split(text, separator), func(warning string) bool { return warning == "" })
 }
 
-func healthOf(ctx context.Context, s *cli.Session, client *http.Client, base *url.URL) serverHealth {
+func healthOf(ctx context.Context, s *program.Session, client *http.Client, base *url.URL) serverHealth {
 	probe := base
 	if strings.Trim(base.Path, "/") != "" && !strings.HasSuffix(base.Path, wire.PathReady) {
 		probe = base.JoinPath(wire.PathReady)
@@ -180,7 +180,7 @@ func healthOf(ctx context.Context, s *cli.Session, client *http.Client, base *ur
 
 // awaitHealth asks until the server is ready, for as long as --retry says. It returns the server's text. Its error does not
 // name the server.
-func awaitHealth(ctx context.Context, s *cli.Session, client *http.Client, u *url.URL) (string, error) {
+func awaitHealth(ctx context.Context, s *program.Session, client *http.Client, u *url.URL) (string, error) {
 	for end := time.Now().Add(s.Retry); ; {
 		said, err := askServer(ctx, client, *u)
 		if err == nil {

@@ -6,18 +6,19 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/wire"
 )
 
 type proveOptions struct {
-	session     *cli.Session
+	session     *program.Session
 	id, version string
 }
 
 // NewProveCommand returns dcann prove.
-func NewProveCommand(s *cli.Session) *cobra.Command {
+func NewProveCommand(s *program.Session) *cobra.Command {
 	opts := &proveOptions{session: s}
 	c := &cobra.Command{
 		Use:   "prove DID",
@@ -31,7 +32,7 @@ prints that file. A later one refuses the proof once a checkpoint key or a witne
 		Example: `  dcann prove did:dcann:xz:b… > bundle.json
   dcann prove --version bciq… did:dcann:xz:b… | dcann verify -`,
 		Args:        cli.Exactly("DID"),
-		Annotations: map[string]string{cli.OnlyReads: "yes"},
+		Annotations: map[string]string{program.OnlyReads: "yes"},
 	}
 	c.Flags().StringVar(&opts.version, "version", "", "an operation of the record: prove the record as that operation left it")
 	c.RunE = func(c *cobra.Command, args []string) error {
@@ -43,14 +44,14 @@ prints that file. A later one refuses the proof once a checkpoint key or a witne
 
 func runProve(ctx context.Context, opts *proveOptions) error {
 	s := opts.session
-	id, err := cli.ParseID(opts.id)
+	id, err := program.ParseID(opts.id)
 	if err != nil {
 		return err
 	}
 	var q proof.Query
 	if opts.version != "" {
 		if q.Version, err = registry.ParseOpID(opts.version); err != nil {
-			return cli.Usagef("--version: %w", err)
+			return program.Usagef("--version: %w", err)
 		}
 	}
 

@@ -11,8 +11,9 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/lists"
 	"github.com/dcann/dcann/cmd/dcann/internal/proving"
-	"github.com/dcann/dcann/cmd/dcann/internal/render"
 	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/program/render"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -23,19 +24,19 @@ type resolveFlags struct {
 	hint       string
 }
 
-func (r *resolveFlags) addTrust(s *cli.Session, f *pflag.FlagSet) {
+func (r *resolveFlags) addTrust(s *program.Session, f *pflag.FlagSet) {
 	f.BoolVar(&r.unverified, "unverified", false, "do not verify the answers, although there is a trust file")
 	f.StringVar(&r.hint, "hint", "", "with --zone: `country` to ask first for a passport whose old country has left the zone")
 	s.Zone.Add(f)
 }
 
 // prover returns cli.ErrNoTrust if answers are not to be verified. first is as for proving.New.
-func (r *resolveFlags) prover(ctx context.Context, s *cli.Session, backoff bool, first ...registry.ID) (*proving.Prover, error) {
+func (r *resolveFlags) prover(ctx context.Context, s *program.Session, backoff bool, first ...registry.ID) (*proving.Prover, error) {
 	var hint registry.Country
 	if r.hint != "" {
 		var err error
 		if hint, err = input.Country(r.hint); err != nil {
-			return nil, cli.Usagef("--hint %q: expected the two letters of a country", r.hint)
+			return nil, program.Usagef("--hint %q: expected the two letters of a country", r.hint)
 		}
 	}
 	if r.unverified {
@@ -50,14 +51,14 @@ func (r *resolveFlags) prover(ctx context.Context, s *cli.Session, backoff bool,
 }
 
 type resolveOptions struct {
-	session *cli.Session
+	session *program.Session
 	resolveFlags
 	args                []string // identifiers and lists
 	document, keepGoing bool
 }
 
 // NewResolveCommand returns dcann resolve.
-func NewResolveCommand(s *cli.Session) *cobra.Command {
+func NewResolveCommand(s *program.Session) *cobra.Command {
 	opts := &resolveOptions{session: s}
 	c := &cobra.Command{
 		Use:   "resolve (DID… | FILE | -)",
@@ -96,7 +97,7 @@ may find more.`,
   dcann resolve - < identifiers.txt
   dcann resolve customers.csv -o csv --out resolved.csv`,
 		Args:        cobra.ArbitraryArgs,
-		Annotations: map[string]string{cli.PrintsCSV: "yes", cli.OnlyReads: "yes"},
+		Annotations: map[string]string{cli.PrintsCSV: "yes", program.OnlyReads: "yes"},
 	}
 	c.RunE = func(c *cobra.Command, args []string) error {
 		opts.args = args
@@ -114,15 +115,15 @@ func runResolve(ctx context.Context, opts *resolveOptions) error {
 	s := opts.session
 	args := opts.args
 	if len(args) == 0 {
-		return cli.Usagef("dcann resolve expects identifiers, a file that lists them, or - to read them from standard input")
+		return program.Usagef("dcann resolve expects identifiers, a file that lists them, or - to read them from standard input")
 	}
 	one := lists.IsOne(s, args, opts.Flags)
 	switch {
 	case opts.document && !one:
-		return cli.Usagef("--document resolves one identifier only, and prints JSON to standard output: " +
+		return program.Usagef("--document resolves one identifier only, and prints JSON to standard output: " +
 			"it cannot be used with a list, --out or CSV output")
 	case opts.document && !strings.HasPrefix(strings.ToLower(input.Token(args[0])), "did:"):
-		return cli.Usagef("--document %q: expected an identifier, did:…", args[0])
+		return program.Usagef("--document %q: expected an identifier, did:…", args[0])
 	}
 
 	var first []registry.ID
@@ -168,7 +169,7 @@ func resolveUnverified(ctx context.Context, opts *resolveOptions, one bool) erro
 	return resolveMany(ctx, s, args, opts.Flags, believing(node), false)
 }
 
-func resolveDocument(ctx context.Context, s *cli.Session, did string) error {
+func resolveDocument(ctx context.Context, s *program.Session, did string) error {
 	if id, err := input.ID(did); err == nil { // the node judges all others, such as DID URLs
 		did = string(id)
 	}
@@ -182,7 +183,7 @@ func resolveDocument(ctx context.Context, s *cli.Session, did string) error {
 	if result.Document == nil {
 		return err
 	}
-	if showErr := cli.WriteJSON(s.Stdout, result); err == nil {
+	if showErr := program.WriteJSON(s.Stdout, result); err == nil {
 		err = showErr
 	}
 	return err

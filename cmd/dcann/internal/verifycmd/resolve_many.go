@@ -5,17 +5,17 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/lists"
 	"github.com/dcann/dcann/cmd/dcann/internal/proving"
-	"github.com/dcann/dcann/cmd/dcann/internal/render"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/program/render"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/wire"
 	"github.com/dcann/dcann/resolver"
 )
 
-func resolveMany(ctx context.Context, s *cli.Session, args []string, flags lists.Flags, resolve lists.Resolver, verified bool) error {
+func resolveMany(ctx context.Context, s *program.Session, args []string, flags lists.Flags, resolve lists.Resolver, verified bool) error {
 	l, err := lists.Open(s, args, flags)
 	if err != nil {
 		return err

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/node/notary"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
@@ -19,12 +20,12 @@ import (
 )
 
 type trustOptions struct {
-	session     *cli.Session
+	session     *program.Session
 	key, origin string
 }
 
 // NewTrustCommand returns dcann trust.
-func NewTrustCommand(s *cli.Session) *cobra.Command {
+func NewTrustCommand(s *program.Session) *cobra.Command {
 	opts := &trustOptions{session: s}
 	c := &cobra.Command{
 		Use:   "trust [--key KEY --origin ORIGIN]",
@@ -39,7 +40,7 @@ The registry must have a leader, so that a restored node does not name the log t
 		Example: `  dcann trust > trust.txt
   dcann trust --key checkpoint-key.pem --origin registry.example/fr`,
 		Args:        cli.Exactly(),
-		Annotations: map[string]string{cli.OnlyReads: "yes"},
+		Annotations: map[string]string{program.OnlyReads: "yes"},
 	}
 	c.Flags().StringVar(&opts.key, "key", "", "the checkpoint key: a key file or a Multikey")
 	c.Flags().StringVar(&opts.origin, "origin", "",
@@ -56,17 +57,17 @@ func runTrust(ctx context.Context, opts *trustOptions) error {
 	}
 	text, err := proof.TrustOnly(key)
 	if err != nil {
-		return cli.ConfigError(err)
+		return program.ConfigError(err)
 	}
 	return s.Show(map[string]string{"key": key, "trust": string(text)}, func(w io.Writer) {
-		fmt.Fprint(w, cli.VisibleLines(string(text)))
+		fmt.Fprint(w, program.VisibleLines(string(text)))
 	})
 }
 
 // logKey returns the verifier key that the flags describe or, without them, the one that the registry states.
-func logKey(ctx context.Context, s *cli.Session, keyArg, origin string) (string, error) {
+func logKey(ctx context.Context, s *program.Session, keyArg, origin string) (string, error) {
 	if (keyArg == "") != (origin == "") {
-		return "", cli.Usagef("dcann trust needs both --key and --origin, or neither")
+		return "", program.Usagef("dcann trust needs both --key and --origin, or neither")
 	}
 
 	if keyArg != "" {
@@ -79,7 +80,7 @@ func logKey(ctx context.Context, s *cli.Session, keyArg, origin string) (string,
 			return "", err
 		}
 		key, err := notary.VerifierKey(origin, public)
-		return key, cli.ConfigError(err)
+		return key, program.ConfigError(err)
 	}
 
 	c, err := s.Network().ClientWith(client.Options{Timeout: s.Timeout, Retry: s.Retry, Consistency: wire.Linearizable})

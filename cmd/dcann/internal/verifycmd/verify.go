@@ -11,9 +11,10 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/proving"
-	"github.com/dcann/dcann/cmd/dcann/internal/render"
 	"github.com/dcann/dcann/internal/plumbing/hostfs"
 	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/program/render"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/merkle"
@@ -22,13 +23,13 @@ import (
 )
 
 type verifyOptions struct {
-	session *cli.Session
+	session *program.Session
 	files   []string
 	at      string
 }
 
 // NewVerifyCommand returns dcann verify.
-func NewVerifyCommand(s *cli.Session) *cobra.Command {
+func NewVerifyCommand(s *program.Session) *cobra.Command {
 	opts := &verifyOptions{session: s}
 	c := &cobra.Command{
 		Use:   "verify BUNDLE… [GRANT…]",
@@ -53,7 +54,7 @@ The exit code is 0 if all bundles and grants are good, and 1 if one is refused.`
   dcann verify --trust trust.txt alice.json alice.grant
   dcann verify --trust last-year.trust.txt --at seal last-year.json`,
 		Args:        cobra.ArbitraryArgs,
-		Annotations: map[string]string{cli.OnlyReads: "yes"},
+		Annotations: map[string]string{program.OnlyReads: "yes"},
 	}
 	c.Flags().StringVar(&opts.at, "at", "now", "the time at which the bundle must be fresh: now, or seal for its own time")
 	cli.Choices(c, "at", "now", "seal")
@@ -68,9 +69,9 @@ func runVerify(opts *verifyOptions) error {
 	s := opts.session
 	switch {
 	case len(opts.files) == 0:
-		return cli.Usagef("dcann verify expects the file of a proof bundle, or - for standard input: dcann prove DID fetches one")
+		return program.Usagef("dcann verify expects the file of a proof bundle, or - for standard input: dcann prove DID fetches one")
 	case opts.at != "now" && opts.at != "seal":
-		return cli.Usagef("--at %q: expected now or seal (the time at which the proof was signed)", opts.at)
+		return program.Usagef("--at %q: expected now or seal (the time at which the proof was signed)", opts.at)
 	}
 
 	var earlier []verified
@@ -110,7 +111,7 @@ func runVerify(opts *verifyOptions) error {
 }
 
 // verifyBundle checks one bundle. It builds on what earlier bundles of the same command have proved.
-func verifyBundle(s *cli.Session, b *proof.Bundle, earlier []verified, atSeal bool) (verified, error) {
+func verifyBundle(s *program.Session, b *proof.Bundle, earlier []verified, atSeal bool) (verified, error) {
 	var id registry.ID
 	if b.Record != nil {
 		id, _ = registry.ParseID(string(b.Record.ID))
@@ -183,15 +184,15 @@ func checkAgreement(a, b verified) error {
 }
 
 // readBundleOrGrant reads an argument, and returns either a bundle or a grant.
-func readBundleOrGrant(s *cli.Session, arg string) (_ *proof.Bundle, _ *grant.Grant, err error) {
+func readBundleOrGrant(s *program.Session, arg string) (_ *proof.Bundle, _ *grant.Grant, err error) {
 	var text []byte
 	switch token := input.Token(arg); {
 	case arg == "-":
 		text, err = s.ReadStdin(s.Command.Context(), "standard input", proof.MaxPagesBytes)
-	case strings.HasPrefix(token, "eyJ") && cli.LastSigned(token) == token:
+	case strings.HasPrefix(token, "eyJ") && program.LastSigned(token) == token:
 		text = []byte(token)
 	default:
-		text, err = cli.ReadText(arg, proof.MaxPagesBytes)
+		text, err = program.ReadText(arg, proof.MaxPagesBytes)
 	}
 	if err != nil {
 		return nil, nil, err
@@ -205,7 +206,7 @@ func readBundleOrGrant(s *cli.Session, arg string) (_ *proof.Bundle, _ *grant.Gr
 		return b, nil, nil
 	}
 
-	signed := cli.LastSigned(string(text))
+	signed := program.LastSigned(string(text))
 	g, notGrant := grant.Parse(signed)
 	switch {
 	case notGrant == nil:

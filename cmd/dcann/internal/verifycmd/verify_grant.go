@@ -5,8 +5,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/render"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/program/render"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/dpv"
 	"github.com/dcann/dcann/registry/grant"
@@ -18,7 +18,7 @@ import (
 func verifyGrant(g *grant.Grant, bundles []verified, now time.Time, atSeal bool) (render.ProvedView, error) {
 	passport := newestAbout(g.Iss, bundles)
 	if passport == nil {
-		return render.ProvedView{}, cli.Usagef("a grant is verified against the bundle of its passport. Get that with\n"+
+		return render.ProvedView{}, program.Usagef("a grant is verified against the bundle of its passport. Get that with\n"+
 			"  dcann prove %s > passport.json\nand name it too: dcann verify passport.json GRANT", g.Iss)
 	}
 	if atSeal {

@@ -7,13 +7,13 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/lists"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry/wire"
 )
 
 type watchOptions struct {
-	session  *cli.Session
+	session  *program.Session
 	args     []string               // identifiers and lists
 	given    func(flag string) bool // whether the command line has a flag
 	untilNow bool
@@ -30,7 +30,7 @@ type watchOptions struct {
 }
 
 // NewWatchCommand returns dcann watch.
-func NewWatchCommand(s *cli.Session) *cobra.Command {
+func NewWatchCommand(s *program.Session) *cobra.Command {
 	opts := &watchOptions{session: s}
 	c := &cobra.Command{
 		Use:   "watch [DID… | FILE | -]",
@@ -57,7 +57,7 @@ is from this registry. If it is, forget everything and begin with --after start.
   dcann watch --after 1795000000000.1200 -o json
   dcann watch did:dcann:xz:b…`,
 		Args:        cobra.ArbitraryArgs,
-		Annotations: map[string]string{cli.OnlyReads: "yes"},
+		Annotations: map[string]string{program.OnlyReads: "yes"},
 	}
 	f := c.Flags()
 	f.StringVar(&opts.after, "after", wire.CursorStart, "cursor after which to begin, as printed; start is the beginning of the journal")
@@ -83,7 +83,7 @@ func runWatch(ctx context.Context, opts *watchOptions) error {
 	case !opts.answers && !slices.ContainsFunc(opts.args, lists.IsList) && !slices.ContainsFunc(forAnswers, opts.given):
 		return watchJournal(ctx, opts)
 	case len(opts.args) == 0 || opts.given("after") || opts.seals:
-		return cli.Usagef("to watch lookup results, dcann watch expects identifiers or a file that lists them; " +
+		return program.Usagef("to watch lookup results, dcann watch expects identifiers or a file that lists them; " +
 			"--after and --seals cannot be used in this mode")
 	}
 	return watchAnswers(ctx, opts)

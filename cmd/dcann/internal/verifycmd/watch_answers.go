@@ -15,6 +15,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/proving"
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/internal/plumbing/sleep"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -38,7 +39,7 @@ const shortestRest = 5 * time.Second
 
 // watching reports the changes of the answers for a list.
 type watching struct {
-	session *cli.Session
+	session *program.Session
 	items   []lists.Item // each identifier once
 	resolve lists.Resolver
 	store   *changes.Store
@@ -50,7 +51,7 @@ type watching struct {
 func watchAnswers(ctx context.Context, opts *watchOptions) (err error) {
 	s := opts.session
 	if opts.every < 0 {
-		return cli.Usagef("--every is %v: expected more than 0", opts.every)
+		return program.Usagef("--every is %v: expected more than 0", opts.every)
 	}
 	w := &watching{session: s}
 	if w.items, err = watched(s, opts.args, opts.Flags); err != nil {
@@ -85,7 +86,7 @@ func watchAnswers(ctx context.Context, opts *watchOptions) (err error) {
 	}
 
 	if err := w.openStore(opts); err != nil {
-		return cli.Usagef("%w: name another file with --state", err)
+		return program.Usagef("%w: name another file with --state", err)
 	}
 	defer func() { err = errors.Join(err, w.store.Close()) }()
 	return w.rounds(ctx, opts, p)
@@ -119,7 +120,7 @@ func (w *watching) rounds(ctx context.Context, opts *watchOptions, p *proving.Pr
 }
 
 // watched reads the identifiers of a list, and warns of the rows that have none.
-func watched(s *cli.Session, args []string, flags lists.Flags) (items []lists.Item, err error) {
+func watched(s *program.Session, args []string, flags lists.Flags) (items []lists.Item, err error) {
 	l, err := lists.Open(s, args, flags)
 	if err != nil {
 		return nil, err
@@ -133,16 +134,16 @@ func watched(s *cli.Session, args []string, flags lists.Flags) (items []lists.It
 		it, err := l.Next()
 		switch {
 		case err == io.EOF && len(items) == 0 && wrong == 0:
-			return nil, cli.Usagef("%s is empty: there is nothing to watch", l.Name)
+			return nil, program.Usagef("%s is empty: there is nothing to watch", l.Name)
 		case err == io.EOF && len(items) == 0:
-			return nil, cli.Usagef("there is no identifier to watch")
+			return nil, program.Usagef("there is no identifier to watch")
 		case err == io.EOF:
 			if wrong > warnings {
 				s.Say("WARNING: a total of %d lines of the list are not watched: run dcann resolve on the list to see why", wrong)
 			}
 			return items, nil
 		case err != nil:
-			return nil, cli.Usage(err)
+			return nil, program.Usage(err)
 		case it.Err != nil:
 			wrong++
 			if wrong <= warnings {

@@ -3,7 +3,7 @@ package verifycmd
 import (
 	"context"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/wire"
@@ -14,7 +14,7 @@ func watchJournal(ctx context.Context, opts *watchOptions) error {
 	s := opts.session
 	known := map[wire.Subject]registry.ID{}
 	for _, arg := range opts.args {
-		id, err := cli.ParseID(arg)
+		id, err := program.ParseID(arg)
 		if err != nil {
 			return err
 		}
@@ -22,7 +22,7 @@ func watchJournal(ctx context.Context, opts *watchOptions) error {
 	}
 	from, err := wire.ParseCursor(opts.after)
 	if err != nil {
-		return cli.Usagef("--after %v", err)
+		return program.Usagef("--after %v", err)
 	}
 
 	reg, err := s.Network().Client()
@@ -57,16 +57,16 @@ func watchJournal(ctx context.Context, opts *watchOptions) error {
 }
 
 // parted reports that the changes printed after last are no longer in the journal.
-func parted(s *cli.Session, last wire.Cursor, why error) {
+func parted(s *program.Session, last wire.Cursor, why error) {
 	s.Say("discard the changes printed after journal position %s: the registry has lost them, "+
 		"and the changes printed next replace them (%v)", last, why)
 	if s.Output == "json" {
-		_ = cli.PrintLine(s.Stdout, `{"forgetAfter":"%s"}`, last) // if this write fails, so does the next
+		_ = program.PrintLine(s.Stdout, `{"forgetAfter":"%s"}`, last) // if this write fails, so does the next
 	}
 }
 
 // event prints one change as one line.
-func event(s *cli.Session, e wire.Event) error {
+func event(s *program.Session, e wire.Event) error {
 	if s.Output == "json" {
 		line, err := wire.Encode(e)
 		if err != nil {
@@ -75,5 +75,5 @@ func event(s *cli.Session, e wire.Event) error {
 		_, err = s.Stdout.Write(append(line, '\n'))
 		return err
 	}
-	return cli.PrintLine(s.Stdout, "%s  %s  %-10s  %s", e.Cursor, e.Time, e.Type, cli.About(e))
+	return program.PrintLine(s.Stdout, "%s  %s  %-10s  %s", e.Cursor, e.Time, e.Type, program.About(e))
 }

@@ -7,9 +7,9 @@ import (
 	"slices"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/changes"
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/lists"
-	"github.com/dcann/dcann/cmd/dcann/internal/render"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/program/render"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -23,7 +23,7 @@ func (w *watching) round(ctx context.Context) error {
 	for some := range slices.Chunk(w.items, lists.BatchItems) {
 		shared, err := w.shared.Last(idsOf(some))
 		if err != nil {
-			return cli.ConfigError(err)
+			return program.ConfigError(err)
 		}
 
 		var answers []lists.Answer
@@ -66,7 +66,7 @@ func (w *watching) round(ctx context.Context) error {
 			err = w.shared.Keep(seen)
 		}
 		if err != nil {
-			return cli.ConfigError(err)
+			return program.ConfigError(err)
 		}
 	}
 
@@ -97,7 +97,7 @@ func (w *watching) print(found lists.Answer, changed []changes.Change) error {
 	}
 	out := bufio.NewWriter(w.session.Stdout)
 	for _, c := range changed {
-		_ = cli.PrintLine(out, "%s  %s  %s", now, found.ID, c) // Flush returns the error
+		_ = program.PrintLine(out, "%s  %s  %s", now, found.ID, c) // Flush returns the error
 	}
 	return out.Flush()
 }

@@ -10,7 +10,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/changes"
 	"github.com/dcann/dcann/cmd/dcann/internal/lists"
-	"github.com/dcann/dcann/cmd/dcann/internal/render"
+	"github.com/dcann/dcann/internal/program/render"
 )
 
 // This file chooses where dcann watch keeps the last answers. Without --state, they are in watch/ in the wallet directory:

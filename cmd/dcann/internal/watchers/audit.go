@@ -13,10 +13,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/server"
 	"github.com/dcann/dcann/cmd/dcann/internal/serving"
 	"github.com/dcann/dcann/internal/plumbing/sleep"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/node/auditor"
 	"github.com/dcann/dcann/node/witness"
 	"github.com/dcann/dcann/registry"
@@ -30,7 +30,7 @@ var Auditor = server.Kind{Name: "auditor", Words: "audit", HTTP: "127.0.0.1:7420
 	Short: server.OnlyShared, LogAsOutput: true, New: func() server.Role { return new(auditorRole) }}
 
 // NewAuditCommand returns dcann audit.
-func NewAuditCommand(s *cli.Session) *cobra.Command {
+func NewAuditCommand(s *program.Session) *cobra.Command {
 	return serving.Command(Auditor, s, &cobra.Command{
 		Use:   "audit --data DIR [URL]",
 		Short: "audit a registry by replaying its log",
@@ -69,7 +69,7 @@ func (r *auditorRole) Add(s *server.Settings) {
 	s.Flags.BoolVar(&r.once, "once", false, "end when the published log is audited, or at the first error")
 }
 
-var errWhatToAudit = cli.Usagef("dcann audit expects one URL, or else --zone, --zone-root and --key: see dcann audit --help")
+var errWhatToAudit = program.Usagef("dcann audit expects one URL, or else --zone, --zone-root and --key: see dcann audit --help")
 
 func (r *auditorRole) Check(s *server.Settings) error {
 	if len(s.Args) == 1 {
@@ -81,9 +81,9 @@ func (r *auditorRole) Check(s *server.Settings) error {
 	lacksURLs := r.urls == "" && (r.key == "" || len(s.Args) == 1)
 	switch {
 	case (r.key == "") != (r.name == "") || r.key == "" && listens:
-		return cli.Usagef("to cosign, dcann audit needs both --key and --name")
+		return program.Usagef("to cosign, dcann audit needs both --key and --name")
 	case r.once && r.key != "":
-		return cli.Usagef("--once exits after one pass, but --key keeps running to answer the registry's cosigning requests: " +
+		return program.Usagef("--once exits after one pass, but --key keeps running to answer the registry's cosigning requests: " +
 			"use only one of them")
 	case len(s.Args) > 1 || lacksURLs:
 		return errWhatToAudit
@@ -96,7 +96,7 @@ func (r *auditorRole) Check(s *server.Settings) error {
 func (r *auditorRole) Load(s *server.Settings) (err error) {
 	if r.urls != "" {
 		r.trust, err = readTrust(s.Session, proof.ParseTrust)
-	} else if err = r.loadZone(s); errors.Is(err, cli.ErrNoZone) {
+	} else if err = r.loadZone(s); errors.Is(err, program.ErrNoZone) {
 		err = errWhatToAudit
 	}
 	if err != nil || r.key == "" {
@@ -165,7 +165,7 @@ func (a *auditing) nodes(urls string, transport http.RoundTripper) (nodes []*cli
 	for url := range strings.SplitSeq(urls, ",") {
 		node, err := client.New(url, o)
 		if err != nil {
-			return nil, cli.Usage(err)
+			return nil, program.Usage(err)
 		}
 		nodes = append(nodes, node)
 	}
@@ -186,7 +186,7 @@ func (a *auditing) run(ctx context.Context) error {
 	case ctx.Err() == nil && err != nil:
 		return err
 	}
-	return a.Session.Show(a.auditor.Progress(), func(w io.Writer) { _ = cli.PrintLine(w, "%s", a.report()) })
+	return a.Session.Show(a.auditor.Progress(), func(w io.Writer) { _ = program.PrintLine(w, "%s", a.report()) })
 }
 
 // follow audits each published checkpoint. It returns when trying again cannot help.
@@ -206,7 +206,7 @@ func (a *auditing) follow(ctx context.Context) error {
 		final := found && finding.Final || errors.Is(err, audit.ErrUnknownType) || errors.Is(err, registry.Invalid)
 		givesUp := final && a.country == "" // a country may get a new log
 		if a.once || ctx.Err() != nil || givesUp {
-			return cli.ConfigError(err)
+			return program.ConfigError(err)
 		}
 
 		a.readiness.setAudit(a.country, lastAudit{a.auditor.Progress().Audited, causeOf(err), err, a.loss.Entries})

@@ -7,6 +7,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/cmd/dcann/internal/server"
 	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/node/witness"
 	"github.com/dcann/dcann/registry/proof"
 )
@@ -14,7 +15,7 @@ import (
 // cosigning is what the roles of a witness and an auditor share: a key with its name, and the logs to cosign.
 type cosigning struct {
 	key, name string
-	zoneFlags cli.ZoneFlags
+	zoneFlags program.ZoneFlags
 
 	// Load sets these. With a trust file, zone is unused. Without a key, cosigner is nil.
 	cosigner *witness.Cosigner
@@ -36,29 +37,29 @@ func (p *cosigning) Add(s *server.Settings) {
 	process.Mark(f, process.IsPath, "key", "trust", "zone-root")
 }
 
-func (p *cosigning) loadKey(a *cli.Session) error {
+func (p *cosigning) loadKey(a *program.Session) error {
 	key, err := a.Keyring().Key(p.key)
 	if err == nil {
 		p.cosigner, err = witness.NewCosigner(p.name, key)
 	}
-	return cli.ConfigError(err)
+	return program.ConfigError(err)
 }
 
-// loadZone returns cli.ErrNoZone if the settings name no root zone.
+// loadZone returns program.ErrNoZone if the settings name no root zone.
 func (p *cosigning) loadZone(s *server.Settings) (err error) {
 	p.zone, err = server.LoadZone(s.Session, &p.zoneFlags)
 	return err
 }
 
 // readTrust reads the file of --trust, or else the wallet's.
-func readTrust(a *cli.Session, parse func([]byte) (*proof.Trust, error)) (*proof.Trust, error) {
+func readTrust(a *program.Session, parse func([]byte) (*proof.Trust, error)) (*proof.Trust, error) {
 	text, path, err := cli.TrustText(a)
 	if err != nil {
 		return nil, err
 	}
 	trust, err := parse(text)
 	if err != nil {
-		return nil, cli.Usagef("%s: %w", path, err)
+		return nil, program.Usagef("%s: %w", path, err)
 	}
 	return trust, nil
 }

@@ -10,12 +10,13 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry/audit"
 	"github.com/dcann/dcann/registry/proof"
 )
 
 // NewEvidenceCommand returns dcann evidence.
-func NewEvidenceCommand(s *cli.Session) *cobra.Command {
+func NewEvidenceCommand(s *program.Session) *cobra.Command {
 	return &cobra.Command{
 		Use:   "evidence FILE",
 		Short: "verify evidence of a log's misbehaviour offline",
@@ -36,18 +37,18 @@ The exit code is 0 if the lie is proved, and 1 if the file proves nothing.`,
 			}
 			f, err := os.Open(args[0])
 			if err != nil {
-				return cli.Usage(err)
+				return program.Usage(err)
 			}
 			defer f.Close()
 			if info, err := f.Stat(); err == nil && info.Size() > 100<<20 {
-				s.Say("replaying %s of log entries", cli.ByteCount(info.Size()))
+				s.Say("replaying %s of log entries", program.ByteCount(info.Size()))
 			}
 			lie, err := audit.Check(asWritten(f), trust)
 			if err != nil {
 				return fmt.Errorf("%s: %w", args[0], err)
 			}
 			proved := map[string]string{"origin": lie.Origin, "claim": string(lie.Evidence.Claim), "proved": lie.Detail}
-			return s.Show(proved, func(w io.Writer) { _ = cli.PrintLine(w, "proved: %s", lie.Detail) })
+			return s.Show(proved, func(w io.Writer) { _ = program.PrintLine(w, "proved: %s", lie.Detail) })
 		},
 	}
 }

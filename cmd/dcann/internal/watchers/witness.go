@@ -19,6 +19,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/serving"
 	"github.com/dcann/dcann/internal/plumbing/errtext"
 	"github.com/dcann/dcann/internal/plumbing/pemfile"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/node/witness"
 	"github.com/dcann/dcann/registry/proof"
 )
@@ -36,7 +37,7 @@ type witnessRole struct {
 func (r *witnessRole) Check(s *server.Settings) error { return s.Require("key", "name") }
 
 func (r *witnessRole) Load(s *server.Settings) (err error) {
-	if err = r.loadZone(s); errors.Is(err, cli.ErrNoZone) {
+	if err = r.loadZone(s); errors.Is(err, program.ErrNoZone) {
 		err = r.loadTrust(s.Session)
 	}
 	if err != nil {
@@ -66,7 +67,7 @@ func (r *witnessRole) Open(ctx context.Context, env *server.Env) (*server.Parts,
 	return parts, nil
 }
 
-func (r *witnessRole) loadTrust(a *cli.Session) (err error) {
+func (r *witnessRole) loadTrust(a *program.Session) (err error) {
 	path := cmp.Or(a.TrustFile, a.Wallet.TrustFile())
 	r.file, err = pemfile.Watch(path, func() (*proof.Trust, error) { return readTrust(a, proof.ParseLogs) })
 	if err == nil {
@@ -97,7 +98,7 @@ func (r *witnessRole) reload(w *witness.Witness) {
 }
 
 // NewWitnessCommand returns dcann witness.
-func NewWitnessCommand(s *cli.Session) *cobra.Command {
+func NewWitnessCommand(s *program.Session) *cobra.Command {
 	c := serving.Command(Witness, s, &cobra.Command{
 		Use:   "witness --data DIR --key KEY --name NAME",
 		Short: "run a witness that cosigns append-only logs",
@@ -123,7 +124,7 @@ back an older copy of --data: begin again with a new key.`,
 	return c
 }
 
-func newKeyCommand(s *cli.Session) *cobra.Command {
+func newKeyCommand(s *program.Session) *cobra.Command {
 	var p cosigning
 	c := &cobra.Command{
 		Use:   "key --key KEY --name NAME",

@@ -11,15 +11,15 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/render"
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/federation/board"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/program/render"
 )
 
 // showProposal prints what p changes in the zone base, and who must still sign. base is nil for the first proposal.
 // The text is a diff of settings; the JSON has the sentences of Proposal.Changes. path is the proposal's file.
-func showProposal(s *cli.Session, p *board.Proposal, base *federation.Zone, path string) error {
+func showProposal(s *program.Session, p *board.Proposal, base *federation.Zone, path string) error {
 	changes := p.Changes(base)
 	missing := p.Missing(base)
 
@@ -36,7 +36,7 @@ func showProposal(s *cli.Session, p *board.Proposal, base *federation.Zone, path
 
 	return s.Show(map[string][]string{"changes": changes, "missing": missing}, func(w io.Writer) {
 		for _, line := range lines {
-			_ = cli.PrintLine(w, "%s", line)
+			_ = program.PrintLine(w, "%s", line)
 		}
 	})
 }

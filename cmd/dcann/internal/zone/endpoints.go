@@ -15,10 +15,10 @@ import (
 
 	"code.dny.dev/ssrf"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/federation/fetch"
 	"github.com/dcann/dcann/internal/plumbing/pemfile"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/jws"
@@ -73,7 +73,7 @@ type endpointAnswer struct {
 }
 
 // askEndpoints asks each endpoint whose it is.
-func askEndpoints(ctx context.Context, s *cli.Session, urls []string) ([]endpointAnswer, error) {
+func askEndpoints(ctx context.Context, s *program.Session, urls []string) ([]endpointAnswer, error) {
 	if _, err := s.Network().TLS(); err != nil {
 		return nil, err
 	}
@@ -88,7 +88,7 @@ func askEndpoints(ctx context.Context, s *cli.Session, urls []string) ([]endpoin
 }
 
 // askEndpoint asks one endpoint. A restored node names the ended log until its first leader begins the new one.
-func askEndpoint(ctx context.Context, s *cli.Session, url string) endpointAnswer {
+func askEndpoint(ctx context.Context, s *program.Session, url string) endpointAnswer {
 	a := endpointAnswer{url: url}
 	a.who, a.err = describe(ctx, s, url)
 	if a.err != nil || a.who.LogOrigin == "" {
@@ -107,7 +107,7 @@ func askEndpoint(ctx context.Context, s *cli.Session, url string) endpointAnswer
 }
 
 // presentOrigin returns the name of the log that a registry signs now. The read is linearizable, so it waits for a leader.
-func presentOrigin(ctx context.Context, s *cli.Session, url string) (string, error) {
+func presentOrigin(ctx context.Context, s *program.Session, url string) (string, error) {
 	c, err := s.Network().ClientAt(url, "--endpoint", client.Options{Timeout: tryWait, Retry: tryWait, Consistency: wire.Linearizable})
 	if err != nil {
 		return "", err
@@ -148,7 +148,7 @@ func epochOf(who wire.Registry) uint64 {
 }
 
 // latestEpoch returns the highest epoch among a country's endpoints. A node from before a restore may still run.
-func latestEpoch(s *cli.Session, country registry.Country, answers []endpointAnswer) uint64 {
+func latestEpoch(s *program.Session, country registry.Country, answers []endpointAnswer) uint64 {
 	var epochs []uint64
 	for _, a := range answers {
 		if a.err == nil && a.who.Country == country {
@@ -166,7 +166,7 @@ func latestEpoch(s *cli.Session, country registry.Country, answers []endpointAns
 }
 
 // reportEndpoints says what is wrong with each endpoint. It refuses nothing: the nodes may start later.
-func reportEndpoints(ctx context.Context, s *cli.Session, entry federation.Country, answers []endpointAnswer) {
+func reportEndpoints(ctx context.Context, s *program.Session, entry federation.Country, answers []endpointAnswer) {
 	errs := make([]error, len(answers))
 	var work sync.WaitGroup
 	for i, a := range answers {
@@ -187,7 +187,7 @@ func reportEndpoints(ctx context.Context, s *cli.Session, entry federation.Count
 	}
 }
 
-func checkEndpoint(ctx context.Context, s *cli.Session, entry federation.Country, a endpointAnswer) error {
+func checkEndpoint(ctx context.Context, s *program.Session, entry federation.Country, a endpointAnswer) error {
 	if rest, plain := strings.CutPrefix(a.url, "http://"); a.err != nil && plain {
 		if _, err := describe(ctx, s, "https://"+rest); err == nil {
 			return fmt.Errorf("the endpoint uses HTTPS: expected https://%s", rest)
@@ -233,7 +233,7 @@ func isGuarded(ctx context.Context, url string) bool {
 	return err != nil && strings.Contains(err.Error(), ssrf.ErrProhibitedIP.Error()) // the client does not wrap its causes
 }
 
-func describe(ctx context.Context, s *cli.Session, url string) (wire.Registry, error) {
+func describe(ctx context.Context, s *program.Session, url string) (wire.Registry, error) {
 	c, err := s.Network().ClientAt(url, "--endpoint", client.Options{Timeout: tryWait})
 	if err != nil {
 		return wire.Registry{}, err

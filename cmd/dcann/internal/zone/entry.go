@@ -14,13 +14,14 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/node/notary"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/proof"
 )
 
-func newEntryCommand(s *cli.Session, read ReadNode) *cobra.Command {
+func newEntryCommand(s *program.Session, read ReadNode) *cobra.Command {
 	var entry federation.Country
 	c := &cobra.Command{
 		Use:   "entry --cluster DIR --operator NAME --contact ADDRESS",
@@ -53,12 +54,12 @@ file. An operator who takes over a country restores its backup, starts the nodes
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		entry.Cosigner.Key, entry.Cosigner.URL, _ = strings.Cut(*cosigner, "@")
 		if *cosigner != "" && entry.Cosigner.URL == "" {
-			return cli.Usagef("--cosigner %q: expected KEY@URL", *cosigner)
+			return program.Usagef("--cosigner %q: expected KEY@URL", *cosigner)
 		}
 
 		voter, err := readCluster(&entry, *dir, read)
 		if err != nil {
-			return cli.Usagef("--cluster %s: %w", *dir, err)
+			return program.Usagef("--cluster %s: %w", *dir, err)
 		}
 
 		var answers []endpointAnswer
@@ -69,11 +70,11 @@ file. An operator who takes over a country restores its backup, starts the nodes
 			}
 		}
 		if err := addKeys(c.Context(), s, &entry, voter, *successor, answers); err != nil {
-			return cli.ConfigError(err)
+			return program.ConfigError(err)
 		}
 
 		reportEndpoints(c.Context(), s, entry, answers)
-		return cli.WriteJSON(s.Stdout, entry)
+		return program.WriteJSON(s.Stdout, entry)
 	}
 	cli.Required(c, "cluster", "operator", "contact")
 	return c
@@ -110,19 +111,19 @@ func readCluster(entry *federation.Country, dir string, read ReadNode) (voter No
 
 // addKeys adds the keys of a registry, or those of a successor. The running registry gives only the epoch of its log: all
 // keys come from the operator's own files.
-func addKeys(ctx context.Context, s *cli.Session, entry *federation.Country, voter Node, successor string,
+func addKeys(ctx context.Context, s *program.Session, entry *federation.Country, voter Node, successor string,
 	answers []endpointAnswer) error {
 	var log federation.Log
 	var epoch uint64
 	switch {
 	case successor == "" && voter.Policy == "":
-		return cli.Usagef("the configuration of node %s lacks the setting 'policy': "+
+		return program.Usagef("the configuration of node %s lacks the setting 'policy': "+
 			"if you are taking over the country from another operator, add --successor",
 			voter.Name)
 
 	case successor == "":
 		var policy *registry.Policy
-		text, err := cli.ReadStatement(voter.Policy)
+		text, err := program.ReadStatement(voter.Policy)
 		if err == nil {
 			policy, err = registry.ParsePolicy(text, nil)
 		}
@@ -143,7 +144,7 @@ func addKeys(ctx context.Context, s *cli.Session, entry *federation.Country, vot
 			return err
 		}
 		if who.Incarnation == nil || len(who.FormerCheckpoints) == 0 {
-			return cli.Usagef("--successor is only for a registry that was restored from a backup, " +
+			return program.Usagef("--successor is only for a registry that was restored from a backup, " +
 				"but the registry at --registry reports no log from before a restore")
 		}
 		entry.Code = who.Country

@@ -14,13 +14,13 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/cmd/dcann/internal/server"
 	"github.com/dcann/dcann/cmd/dcann/internal/serving"
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/federation/board"
 	"github.com/dcann/dcann/internal/plumbing/errtext"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/trust/zonewatch"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
@@ -35,8 +35,8 @@ type keeper struct {
 	dir, keyName string
 	once         bool
 
-	key  cli.Signer // set by Load
-	root []byte     // the same
+	key  program.Signer // set by Load
+	root []byte         // the same
 
 	now     func() time.Time
 	memory  *federation.Follower  // its own copy of the zone
@@ -58,7 +58,7 @@ const (
 // followedDir is the keeper's copy of the zone, below its data.
 const followedDir = "followed"
 
-func newKeepCommand(s *cli.Session) *cobra.Command {
+func newKeepCommand(s *program.Session) *cobra.Command {
 	c := serving.Command(Keeper, s, &cobra.Command{
 		Use:   "keep --dir DIR --data DIR --key ONLINE-KEY",
 		Short: "re-sign the zone periodically, so that it does not expire",
@@ -88,12 +88,12 @@ file's validity is over.`,
 }
 
 // printUnit prints a unit that has the keeper's flags on its command line.
-func printUnit(s *cli.Session, c *cobra.Command) (err error) {
+func printUnit(s *program.Session, c *cobra.Command) (err error) {
 	value := func(name string) string { return c.Flag(name).Value.String() }
 	const needFile = "config tls-cert tls-key ready-file log-format log-level shutdown-delay shutdown-grace trusted-proxies"
 	for name := range strings.FieldsSeq(needFile) {
 		if c.Flag(name).Changed {
-			return cli.Usagef("--systemd-unit cannot be used with --%s: put the settings in a file, "+
+			return program.Usagef("--systemd-unit cannot be used with --%s: put the settings in a file, "+
 				"and use dcann zone keep systemd-unit --config FILE", name)
 		}
 	}
@@ -102,7 +102,7 @@ func printUnit(s *cli.Session, c *cobra.Command) (err error) {
 	data := value("data")
 	address := value("http")
 	if dir == "" || data == "" || value("key") == "" {
-		return cli.Usagef("--systemd-unit needs --dir, --data and --key: see dcann zone keep --help")
+		return program.Usagef("--systemd-unit needs --dir, --data and --key: see dcann zone keep --help")
 	}
 
 	s.PassphraseFile = value("passphrase-file")
@@ -144,7 +144,7 @@ func (k *keeper) Check(s *server.Settings) (err error) {
 	}
 
 	if strings.HasPrefix(filepath.Join(s.Service.Data, followedDir)+"/", k.dir+"/") {
-		return cli.Usagef("--data %s is inside --dir: choose a separate directory, "+
+		return program.Usagef("--data %s is inside --dir: choose a separate directory, "+
 			"so that restoring --dir from a backup does not also roll back --data",
 			s.Service.Data)
 	}
@@ -161,7 +161,7 @@ func (k *keeper) Load(s *server.Settings) (err error) {
 		return err
 	}
 	if k.root, err = federation.Read(context.Background(), federation.Dir(k.dir), federation.RoleFile("root", 1)); err != nil {
-		return cli.Usagef("--dir: %v: expected a directory written by dcann zone publish", err)
+		return program.Usagef("--dir: %v: expected a directory written by dcann zone publish", err)
 	}
 	if k.once {
 		return nil

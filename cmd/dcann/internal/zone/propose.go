@@ -15,6 +15,7 @@ import (
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/federation/board"
 	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/node/files"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
@@ -22,7 +23,7 @@ import (
 
 // changes are the flags that say what a proposal changes.
 type changes struct {
-	*cli.Session
+	*program.Session
 	flags *pflag.FlagSet
 	out   string
 
@@ -61,7 +62,7 @@ Third-party cosigners may have ML-DSA-44 keys. Releases before 0.3.0 refuse such
    "accreditationKeys": ["z6Mk…"],
    "cosigner": {"key": "registry.example/witness+2763e6c7+BCGn…", "url": "https://w.registry.example"}}`
 
-func newInitCommand(s *cli.Session) *cobra.Command {
+func newInitCommand(s *program.Session) *cobra.Command {
 	change := changes{Session: s}
 	c := &cobra.Command{
 		Use:   "init --member NAME=KEY… --threshold N --online-key KEY --out PROPOSAL",
@@ -80,7 +81,7 @@ what everybody pins. Countries can be in it already: see dcann zone propose --he
 	return c
 }
 
-func newProposeCommand(s *cli.Session) *cobra.Command {
+func newProposeCommand(s *program.Session) *cobra.Command {
 	var dir string
 	change := changes{Session: s}
 	c := &cobra.Command{
@@ -113,7 +114,7 @@ refuse all countries until their nodes have taken it up.
 	c.RunE = func(*cobra.Command, []string) error {
 		base, err := board.Published(federation.Dir(dir), nil)
 		if err != nil {
-			return cli.ConfigError(err)
+			return program.ConfigError(err)
 		}
 		return change.propose(base)
 	}
@@ -125,15 +126,15 @@ func (c *changes) propose(base *federation.Zone) error {
 	p := board.Propose(base, c.Now())
 	p.Countries.Test = p.Countries.Test || c.test
 	if err := cmp.Or(c.changeBoard(p, base), c.changeAuditors(&p.Countries), c.changeCountries(p)); err != nil {
-		return cli.Usage(err)
+		return program.Usage(err)
 	}
 
 	if err := p.Check(base, c.Now()); err != nil {
 		p.Countries.Test = true
 		if base == nil && p.Check(base, c.Now()) == nil {
-			return cli.Usagef("%w: to create a test network, add --test", err)
+			return program.Usagef("%w: to create a test network, add --test", err)
 		}
-		return cli.Usagef("%w: see dcann zone propose --help", err)
+		return program.Usagef("%w: see dcann zone propose --help", err)
 	}
 
 	text, err := p.JSON()
@@ -141,7 +142,7 @@ func (c *changes) propose(base *federation.Zone) error {
 		err = files.Create(c.out, text, 0o644)
 	}
 	if err != nil {
-		return cli.Usagef("--out: %w", err)
+		return program.Usagef("--out: %w", err)
 	}
 	return showProposal(c.Session, p, base, c.out)
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/federation/board"
 	"github.com/dcann/dcann/internal/plumbing/outbound"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/resolver"
 )
@@ -42,10 +43,10 @@ func statusOf(z *federation.Zone, now time.Time) status {
 	return status{Roles: z.Roles, Warnings: z.Warnings(now), Board: board.Of(z), Zone: z.Countries}
 }
 
-func (st status) show(s *cli.Session) error {
+func (st status) show(s *program.Session) error {
 	return s.Show(st, func(w io.Writer) {
 		line := func(name, format string, args ...any) {
-			_ = cli.PrintLine(w, "%-10s %s", name, fmt.Sprintf(format, args...))
+			_ = program.PrintLine(w, "%-10s %s", name, fmt.Sprintf(format, args...))
 		}
 
 		for _, r := range st.Roles {
@@ -72,7 +73,7 @@ func (st status) show(s *cli.Session) error {
 	})
 }
 
-func newStatusCommand(s *cli.Session) *cobra.Command {
+func newStatusCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "status --zone URL --zone-root FILE",
 		Short: "show the zone, and check each country against its witnesses",
@@ -84,7 +85,7 @@ and its evidence is kept for dcann evidence. With -o json it prints the whole zo
 The exit code is 1 if a registry's answer was wrong, 3 if one was missing or stale, and otherwise 0.`,
 		Example:     `  dcann zone status --zone https://zone.example --zone-root 1.root.json`,
 		Args:        cli.Exactly(),
-		Annotations: map[string]string{cli.OnlyReads: "yes"},
+		Annotations: map[string]string{program.OnlyReads: "yes"},
 	}
 
 	s.Zone.Add(c.Flags())
@@ -102,7 +103,7 @@ The exit code is 1 if a registry's answer was wrong, 3 if one was missing or sta
 }
 
 // inspect looks at all registries that serve, 16 at a time.
-func inspect(ctx context.Context, s *cli.Session, zone *federation.Follower) map[registry.Country]finding {
+func inspect(ctx context.Context, s *program.Session, zone *federation.Follower) map[registry.Country]finding {
 	r := resolver.New(zone, resolver.Options{Cache: s.ResolverDir(), Timeout: s.Timeout, Now: s.Now})
 	found := map[registry.Country]finding{}
 	turns := make(chan struct{}, 16)
@@ -115,7 +116,7 @@ func inspect(ctx context.Context, s *cli.Session, zone *federation.Follower) map
 		}
 		turns <- struct{}{}
 		work.Go(func() {
-			f, err := cli.RetryUnreachable(ctx, s.Retry, func() (finding, error) {
+			f, err := program.RetryUnreachable(ctx, s.Retry, func() (finding, error) {
 				p, followed, err := r.Inspect(ctx, c.Code)
 				return finding{Detail: fmt.Sprintf("%s has size %d and the quorum %q; it follows version %d of the zone",
 					p.Origin, p.Size, p.Quorum, followed.Targets.Version)}, err
@@ -150,8 +151,8 @@ func (st status) failure() (err error) {
 	return err
 }
 
-func newVerifyCommand(s *cli.Session) *cobra.Command {
-	var flags cli.ZoneFlags
+func newVerifyCommand(s *program.Session) *cobra.Command {
+	var flags program.ZoneFlags
 	c := &cobra.Command{
 		Use:   "verify --zone URL --zone-root FILE",
 		Short: "verify a zone's files as a new client would",
@@ -182,7 +183,7 @@ place of --zone. It asks no registry and remembers nothing, so it cannot see a r
 			}
 			all = append(all, z)
 			if err != nil {
-				return cli.ConfigError(fmt.Errorf("%s: %w", outbound.Shown(place), err))
+				return program.ConfigError(fmt.Errorf("%s: %w", outbound.Shown(place), err))
 			}
 		}
 		return statusOf(all[0], s.Now()).show(s)
@@ -190,7 +191,7 @@ place of --zone. It asks no registry and remembers nothing, so it cannot see a r
 	return c
 }
 
-func newTrustCommand(s *cli.Session) *cobra.Command {
+func newTrustCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "trust --zone URL --zone-root FILE COUNTRY",
 		Short: "print a country's trust file from the zone",
@@ -199,7 +200,7 @@ to edit. If dcann resolve has both the zone and a trust file, the file says whos
 the countries in it need.`,
 		Example:     `  dcann zone trust --zone https://zone.example --zone-root 1.root.json fr > trust.txt`,
 		Args:        cli.Exactly("COUNTRY"),
-		Annotations: map[string]string{cli.OnlyReads: "yes"},
+		Annotations: map[string]string{program.OnlyReads: "yes"},
 	}
 
 	s.Zone.Add(c.Flags())

@@ -16,6 +16,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/federation/board"
+	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/node/files"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
@@ -23,7 +24,7 @@ import (
 )
 
 // NewCommand returns dcann zone.
-func NewCommand(s *cli.Session, read ReadNode) *cobra.Command {
+func NewCommand(s *program.Session, read ReadNode) *cobra.Command {
 	return cli.Group("zone", "manage the root zone, the signed list of countries",
 		`The root zone says which countries belong to the network, where their registries are, and
 which keys they sign with. It is a directory of static files (TUF). A board signs it, and no
@@ -36,7 +37,7 @@ on a stick together with the zone's directory. Between changes, dcann zone keep 
 		newEntryCommand(s, read), newKeepCommand(s), newStatusCommand(s), newVerifyCommand(s), newTrustCommand(s))
 }
 
-func newKeyCommand(s *cli.Session) *cobra.Command {
+func newKeyCommand(s *program.Session) *cobra.Command {
 	var out string
 	c := &cobra.Command{
 		Use:   "key --out FILE",
@@ -54,7 +55,7 @@ makes it on a machine without a network, and keeps it there.`,
 			err = wallet.CreateKey(out, key)
 		}
 		if err != nil {
-			return cli.Usage(err)
+			return program.Usage(err)
 		}
 
 		public := key.Public().Multikey()
@@ -64,7 +65,7 @@ makes it on a machine without a network, and keeps it there.`,
 	return c
 }
 
-func newSignCommand(s *cli.Session) *cobra.Command {
+func newSignCommand(s *program.Session) *cobra.Command {
 	var dir, root, key string
 	var instead bool
 	c := &cobra.Command{
@@ -118,17 +119,17 @@ so KEY.signed notes the version that you signed last.`,
 
 func pinnedZone(dir, rootFile string) (*federation.Zone, error) {
 	if dir == "" || rootFile == "" {
-		return nil, cli.Usagef("to show what the proposal changes, dcann zone sign needs --dir and --zone-root: see dcann zone sign --help")
+		return nil, program.Usagef("to show what the proposal changes, dcann zone sign needs --dir and --zone-root: see dcann zone sign --help")
 	}
-	root, err := cli.ReadJSON(rootFile, federation.MaxRole)
+	root, err := program.ReadJSON(rootFile, federation.MaxRole)
 	if err != nil {
 		return nil, err
 	}
 	z, err := board.Published(federation.Dir(dir), root)
-	return z, cli.ConfigError(err)
+	return z, program.ConfigError(err)
 }
 
-func sign(s *cli.Session, p *board.Proposal, base *federation.Zone, keyName, path string, instead bool) error {
+func sign(s *program.Session, p *board.Proposal, base *federation.Zone, keyName, path string, instead bool) error {
 	key, err := s.Keyring().Key(keyName)
 	if err != nil {
 		return err
@@ -157,10 +158,10 @@ func sign(s *cli.Session, p *board.Proposal, base *federation.Zone, keyName, pat
 	if err != nil {
 		return err
 	}
-	return cli.ConfigError(files.Replace(path, text, 0o644))
+	return program.ConfigError(files.Replace(path, text, 0o644))
 }
 
-func newPublishCommand(s *cli.Session) *cobra.Command {
+func newPublishCommand(s *program.Session) *cobra.Command {
 	var dir, key string
 	c := &cobra.Command{
 		Use:   "publish --dir DIR --key ONLINE-KEY PROPOSAL…",
@@ -186,7 +187,7 @@ it again. If the proposal has a new online key, give that one, and restart dcann
 		}
 
 		if err := board.Publish(federation.Dir(dir), p, online, s.Now()); err != nil {
-			return cli.ConfigError(err)
+			return program.ConfigError(err)
 		}
 		return s.Did(map[string]int64{"version": p.Version},
 			"version %d of the zone is in %s; it stays valid for 24 hours, and for as long as dcann zone keep runs", p.Version, dir)
@@ -198,7 +199,7 @@ it again. If the proposal has a new online key, give that one, and restart dcann
 // readCopies returns the first proposal with the signatures of all. Those for another proposal do not count.
 func readCopies(paths []string) (p *board.Proposal, err error) {
 	if len(paths) == 0 {
-		return nil, cli.Usagef("dcann zone publish expects the file of a proposal")
+		return nil, program.Usagef("dcann zone publish expects the file of a proposal")
 	}
 
 	all := map[jws.Multikey]board.Signatures{}
@@ -213,13 +214,13 @@ func readCopies(paths []string) (p *board.Proposal, err error) {
 }
 
 func readProposal(path string) (*board.Proposal, error) {
-	text, err := cli.ReadJSON(path, board.MaxProposal)
+	text, err := program.ReadJSON(path, board.MaxProposal)
 	if err != nil {
 		return nil, err
 	}
 	p, err := board.ParseProposal(text)
 	if err != nil {
-		return nil, cli.Usagef("%s: %w", path, err)
+		return nil, program.Usagef("%s: %w", path, err)
 	}
 	return p, nil
 }

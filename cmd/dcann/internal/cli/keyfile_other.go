@@ -1,8 +1,0 @@
-//go:build !unix
-
-package cli
-
-import "io/fs"
-
-// othersHaveAccess is false: on these systems, a file's mode does not say who may read it.
-func othersHaveAccess(fs.FileInfo) bool { return false }

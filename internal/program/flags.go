@@ -1,0 +1,70 @@
+package program
+
+import (
+	"strings"
+
+	"github.com/spf13/pflag"
+)
+
+// VariablePrefix begins the name of every environment variable that dcann reads for a flag.
+const VariablePrefix = "DCANN_"
+
+// Variable returns the name of the environment variable for a flag.
+func Variable(flag string) string {
+	return VariablePrefix + strings.ToUpper(strings.ReplaceAll(flag, "-", "_"))
+}
+
+const variablesAnnotation = "dcann_variables"
+
+// SetVariables names the variables of a flag, in place of DCANN_<NAME>. The first one that is set counts.
+func SetVariables(f *pflag.Flag, names ...string) {
+	if f.Annotations == nil {
+		f.Annotations = map[string][]string{}
+	}
+	f.Annotations[variablesAnnotation] = names
+}
+
+// VariablesOf returns the variables of a flag.
+func VariablesOf(f *pflag.Flag) []string {
+	if names, ok := f.Annotations[variablesAnnotation]; ok {
+		return names
+	}
+	return []string{Variable(f.Name)}
+}
+
+// FromEnv sets a flag from its variable if the command line did not set it.
+func (s *Session) FromEnv(f *pflag.Flag) error {
+	for _, name := range VariablesOf(f) {
+		if value, ok := s.Env[name]; ok && !f.Changed {
+			if err := Set(f, value); err != nil {
+				return Usagef("%s=%q: %v", name, value, err)
+			}
+			f.Changed = true
+		}
+	}
+	return nil
+}
+
+const choicesAnnotation = "dcann_choices"
+
+// SetChoices names the only values that Set takes for a flag.
+func SetChoices(f *pflag.Flag, values ...string) { annotate(f, choicesAnnotation, values...) }
+
+// ChoicesOf returns the values of SetChoices, or nil.
+func ChoicesOf(f *pflag.Flag) []string { return f.Annotations[choicesAnnotation] }
+
+// SharedFlags returns the flags that all commands share. Each also has an environment variable.
+func SharedFlags() []string {
+	return []string{"registry", "ca", "insecure", "proxy-all", "proxy-by-name", "output", "timeout", "retry", "wallet", "outbox", "trust",
+		"proof-wait", "passphrase-file"}
+}
+
+// FlagNames returns the names of the flags that the help shows.
+func FlagNames(flags *pflag.FlagSet) (names []string) {
+	flags.VisitAll(func(f *pflag.Flag) {
+		if !f.Hidden {
+			names = append(names, f.Name)
+		}
+	})
+	return names
+}

@@ -1,0 +1,58 @@
+package program
+
+import (
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"net/http"
+
+	"code.dny.dev/ssrf"
+
+	"github.com/dcann/dcann/federation/fetch"
+	"github.com/dcann/dcann/registry"
+)
+
+// GateTransport returns what reaches the gate of a provider for a passport or a company. The provider has chosen
+// the address, so it must be public and https. If both are of test countries, http://localhost:PORT is allowed too.
+// With private, which is a flag's value, every address is.
+func (n *Network) GateTransport(own, provider registry.ID, private bool) (http.RoundTripper, error) {
+	t, err := n.VaultTransport(private)
+	testCountries := err == nil && own.Country().UserAssigned() && provider.Country().UserAssigned()
+	if testCountries && !private {
+		return fetch.WithLocalhost(t), nil
+	}
+	return t, err
+}
+
+// VaultTransport is GateTransport without the exception for test countries.
+func (n *Network) VaultTransport(private bool) (http.RoundTripper, error) {
+	next := n.GuardedTransport
+	if private {
+		next = n.Transport
+	}
+	t, err := next()
+	return gateTransport{t, n}, err
+}
+
+// Refused reports whether a request through a GateTransport has failed in a way that a retry does not change.
+func (n *Network) Refused() bool { return n.refused.Load() }
+
+// gateTransport notes refusals for Refused, since the clients of gates keep only the text of a transport's error.
+type gateTransport struct {
+	next    http.RoundTripper
+	network *Network
+}
+
+func (t gateTransport) RoundTrip(r *http.Request) (*http.Response, error) {
+	answer, err := t.next.RoundTrip(r)
+	_, unproved := errors.AsType[*tls.CertificateVerificationError](err)
+	_, noTLS := errors.AsType[tls.RecordHeaderError](err)
+	guarded := errors.Is(err, ssrf.ErrProhibitedIP) || errors.Is(err, fetch.ErrNotHTTPS)
+	if guarded || unproved || noTLS {
+		t.network.refused.Store(true)
+	}
+	if c := t.network.session.Command; guarded && c != nil && c.Flags().Lookup("allow-private") != nil {
+		err = fmt.Errorf("%w: only public https addresses are allowed. If you trust this one, add --allow-private", err)
+	}
+	return answer, err
+}

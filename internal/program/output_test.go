@@ -1,0 +1,69 @@
+package program
+
+import (
+	"bytes"
+	"strings"
+	"testing"
+	"time"
+)
+
+// Visible escapes all that a terminal would act on: control characters, marks of text direction, and invalid UTF-8.
+func TestVisible(t *testing.T) {
+	t.Parallel()
+	for _, tt := range []struct{ text, want string }{
+		{"Vault “Ünö” 数据 …", "Vault “Ünö” 数据 …"},
+		{"\x1b[2Jgone", `\x1b[2Jgone`},
+		{"a\r\nb\tc", `a\r\nb\tc`},
+		{"\u009b31m", `\u009b31m`},
+		{"did:\u202eevil\u2066", `did:\u202eevil\u2066`},
+		{"line\u2028end", `line\u2028end`},
+		{"\xff\x9b", `\xff\x9b`},
+	} {
+		if got := Visible(tt.text); got != tt.want {
+			t.Errorf("%q is shown as %q: expected %q", tt.text, got, tt.want)
+		}
+	}
+	if got := VisibleLines("one\ntwo\x1b"); got != "one\ntwo\\x1b" {
+		t.Errorf("VisibleLines gives %q: expected the newline unchanged, and ESC escaped", got)
+	}
+}
+
+// The column of names is at least as wide as asked, here 4, and grows for a longer name. A tab in a value is escaped.
+func TestPrintNamed(t *testing.T) {
+	t.Parallel()
+	for name, want := range map[string]string{"a": "a    x\nb    \\t\n", "four": "four x\nb    \\t\n", "longer": "longer x\nb      \\t\n"} {
+		var b strings.Builder
+		PrintNamed(&b, 4, [][]string{{name, "x"}, {"b", "\t"}})
+		if b.String() != want {
+			t.Errorf("with the name %q: got %q: expected %q", name, b.String(), want)
+		}
+	}
+}
+
+func TestByteCount(t *testing.T) {
+	t.Parallel()
+	for n, want := range map[int64]string{0: "0 bytes", 1023: "1023 bytes", 1536: "1.5 KiB", 5 << 30: "5 GiB", 2 << 40: "2 TiB"} {
+		if got := ByteCount(n); got != want {
+			t.Errorf("%d is %q: expected %q", n, got, want)
+		}
+	}
+}
+
+// TestProgress checks that progress writes at most five times a second, and clears its line at the end.
+func TestProgress(t *testing.T) {
+	t.Parallel()
+	var w bytes.Buffer
+	now := time.Unix(0, 0)
+	p := &Progress{w: &w, what: "backup", now: func() time.Time { return now }}
+
+	// Of 11 updates that are 100 ms apart, every second one is written, which makes 6.
+	for i := range 11 {
+		p.At(int64(i)<<20, 10<<20)
+		now = now.Add(100 * time.Millisecond)
+	}
+	p.End()
+	n := strings.Count(w.String(), "backup:")
+	if n != 6 || !strings.Contains(w.String(), "40 % of 10 MiB") || !strings.HasSuffix(w.String(), "\r\x1b[K") {
+		t.Errorf("%d updates in %q: expected 6, one of them at 40 %%, and a cleared line at the end", n, w.String())
+	}
+}

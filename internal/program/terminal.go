@@ -1,0 +1,119 @@
+package program
+
+import (
+	"bufio"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strconv"
+	"strings"
+	"text/tabwriter"
+	"unicode/utf8"
+
+	"golang.org/x/term"
+)
+
+// Visible escapes everything in s that a terminal would act on instead of showing it: control characters,
+// line ends, and marks that change the direction of text. Otherwise a registry, or the author of a record,
+// could move the cursor, forge a line, or make one identifier look like another.
+func Visible(s string) string {
+	at := strings.IndexFunc(s, func(r rune) bool { return !strconv.IsPrint(r) || r == utf8.RuneError })
+	if at < 0 {
+		return s
+	}
+
+	var b strings.Builder
+	b.WriteString(s[:at])
+	for rest := s[at:]; rest != ""; {
+		r, n := utf8.DecodeRuneInString(rest)
+		switch {
+		case r == utf8.RuneError && n == 1:
+			fmt.Fprintf(&b, `\x%02x`, rest[0])
+		case strconv.IsPrint(r):
+			b.WriteString(rest[:n])
+		default:
+			quoted := strconv.QuoteRuneToASCII(r)
+			b.WriteString(quoted[1 : len(quoted)-1])
+		}
+		rest = rest[n:]
+	}
+	return b.String()
+}
+
+// VisibleLines applies Visible to each line of a text that dcann wrote itself.
+func VisibleLines(text string) string {
+	lines := strings.Split(text, "\n")
+	for i, line := range lines {
+		lines[i] = Visible(line)
+	}
+	return strings.Join(lines, "\n")
+}
+
+// PrintLine writes one line of text, escaped by Visible. Text output that may contain data from a registry
+// must go through PrintLine or Visible.
+func PrintLine(w io.Writer, format string, args ...any) error {
+	_, err := io.WriteString(w, Visible(fmt.Sprintf(format, args...))+"\n")
+	return err
+}
+
+// First returns name for the first of several lines, and nothing for the others.
+func First(i int, name string) string {
+	if i > 0 {
+		return ""
+	}
+	return name
+}
+
+// PrintTable writes rows in columns. Each cell is escaped by Visible.
+func PrintTable(w io.Writer, rows [][]string) {
+	printRows(tabwriter.NewWriter(w, 0, 0, 2, ' ', 0), rows)
+}
+
+// PrintNamed is PrintTable for rows of a name and a text. The column of names is at least width wide.
+func PrintNamed(w io.Writer, width int, rows [][]string) {
+	printRows(tabwriter.NewWriter(w, width+1, 0, 1, ' ', 0), rows)
+}
+
+func printRows(table *tabwriter.Writer, rows [][]string) {
+	for _, row := range rows {
+		cells := make([]string, len(row))
+		for i, cell := range row {
+			cells[i] = Visible(cell)
+		}
+		fmt.Fprintln(table, strings.Join(cells, "\t"))
+	}
+	_ = table.Flush()
+}
+
+// PrintContent copies a stranger's file to stdout. A terminal gets it escaped by Visible, but for line ends and tabs.
+func (s *Session) PrintContent(content io.Reader) error {
+	if !isTerminal(s.Stdout) {
+		_, err := io.Copy(s.Stdout, content)
+		return err
+	}
+
+	in := bufio.NewReader(content)
+	out := bufio.NewWriter(s.Stdout)
+	for {
+		r, _, err := in.ReadRune()
+		switch {
+		case err == io.EOF:
+			return out.Flush()
+		case err != nil:
+			return errors.Join(err, out.Flush())
+		case r == '\n' || r == '\t':
+			out.WriteRune(r)
+		case r != '\r':
+			out.WriteString(Visible(string(r)))
+		}
+	}
+}
+
+// PrintsToTerminal reports whether stdout is a terminal.
+func (s *Session) PrintsToTerminal() bool { return isTerminal(s.Stdout) }
+
+func isTerminal(stream any) bool {
+	f, ok := stream.(*os.File)
+	return ok && term.IsTerminal(int(f.Fd()))
+}
