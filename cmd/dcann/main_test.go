@@ -24,10 +24,10 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
-	serverprocess "github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/cmd/dcann/internal/serve"
 	"github.com/dcann/dcann/internal/plumbing/outbound"
 	"github.com/dcann/dcann/internal/plumbing/service"
+	serverprocess "github.com/dcann/dcann/internal/server/process"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/proc"
 	"github.com/dcann/dcann/node/clock"

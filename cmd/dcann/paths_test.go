@@ -12,8 +12,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	processflags "github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/internal/program"
+	processflags "github.com/dcann/dcann/internal/server/process"
 )
 
 // Every path setting of every server must refuse an unexpanded ~ or $. Former bug: "data: ~/registry" made a directory named

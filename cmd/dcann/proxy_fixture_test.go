@@ -17,9 +17,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/server"
 	"github.com/dcann/dcann/internal/plumbing/outbound"
 	"github.com/dcann/dcann/internal/plumbing/service"
+	"github.com/dcann/dcann/internal/server"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/faultproxy"
 	"github.com/dcann/dcann/internal/testkit/proc"

@@ -20,10 +20,10 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/companycmd"
 	"github.com/dcann/dcann/cmd/dcann/internal/help"
-	"github.com/dcann/dcann/cmd/dcann/internal/server"
 	"github.com/dcann/dcann/internal/apps/coalition"
 	"github.com/dcann/dcann/internal/plumbing/service"
 	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/server"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"

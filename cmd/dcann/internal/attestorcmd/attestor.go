@@ -17,8 +17,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/process"
-	"github.com/dcann/dcann/cmd/dcann/internal/server"
 	"github.com/dcann/dcann/cmd/dcann/internal/serving"
 	"github.com/dcann/dcann/internal/apps/attestor"
 	"github.com/dcann/dcann/internal/plumbing/input"
@@ -26,6 +24,8 @@ import (
 	"github.com/dcann/dcann/internal/plumbing/service"
 	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/protocols/attest"
+	"github.com/dcann/dcann/internal/server"
+	"github.com/dcann/dcann/internal/server/process"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 )

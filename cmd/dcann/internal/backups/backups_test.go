@@ -18,9 +18,9 @@ import (
 	"filippo.io/age/armor"
 	"github.com/spf13/cobra"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/internal/plumbing/lastbackup"
 	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/server/process"
 )
 
 func check(t *testing.T, err error) {

@@ -21,10 +21,10 @@ import (
 	"filippo.io/age"
 	"github.com/minio/minio-go/v7"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/internal/plumbing/lastbackup"
 	"github.com/dcann/dcann/internal/plumbing/s3"
 	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/server/process"
 	"github.com/dcann/dcann/internal/testkit/storagetest"
 )
 

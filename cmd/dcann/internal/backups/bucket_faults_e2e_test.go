@@ -19,9 +19,9 @@ import (
 
 	"filippo.io/age"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/internal/plumbing/lastbackup"
 	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/server/process"
 	"github.com/dcann/dcann/internal/testkit/storagetest"
 	"github.com/dcann/dcann/registry"
 )

@@ -10,11 +10,11 @@ import (
 
 	"github.com/minio/minio-go/v7"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/internal/plumbing/s3"
 	"github.com/dcann/dcann/internal/plumbing/silence"
 	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/server/process"
 )
 
 // This file decides whether a request to a bucket is repeated, and for how long. The S3 client itself repeats none.

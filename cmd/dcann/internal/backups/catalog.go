@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/server/process"
 )
 
 // Catalog is what some directories and buckets hold, as the names of their files describe it.

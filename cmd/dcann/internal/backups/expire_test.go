@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/server/process"
 )
 
 // Node n1 has a backup of 3 January, and makes another. Node n2 has files from before and after that day.

@@ -13,8 +13,8 @@ import (
 
 	"filippo.io/age"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/server/process"
 )
 
 // Input has the flags of a command that reads a backup.

@@ -8,8 +8,8 @@ import (
 
 	"filippo.io/age"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/server/process"
 )
 
 // job is one run of a backup command.

@@ -13,8 +13,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/server/process"
 	"github.com/dcann/dcann/registry/durable"
 )
 

@@ -7,9 +7,9 @@ import (
 	"filippo.io/age"
 	"filippo.io/age/armor"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/internal/plumbing/input"
 	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/server/process"
 )
 
 // maxKeyFile is the size of the largest file of recipients or identities, in bytes.

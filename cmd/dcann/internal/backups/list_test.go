@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/server/process"
 )
 
 // Newest picks the latest backup that lacks no data and is not dated after today, 5 January 2026. A file's name has the

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/server/process"
 )
 
 // store is a directory or a bucket with backups. A file appears whole or not at all. All methods are safe for concurrent use, and

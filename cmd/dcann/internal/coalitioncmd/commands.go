@@ -14,11 +14,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/server"
 	"github.com/dcann/dcann/cmd/dcann/internal/serving"
 	"github.com/dcann/dcann/internal/apps/coalition"
 	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/protocols/compare"
+	"github.com/dcann/dcann/internal/server"
 )
 
 // The calls at the operator's socket.

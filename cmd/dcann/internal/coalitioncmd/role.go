@@ -14,8 +14,6 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/process"
-	"github.com/dcann/dcann/cmd/dcann/internal/server"
 	"github.com/dcann/dcann/internal/apps/coalition"
 	"github.com/dcann/dcann/internal/plumbing/formatversion"
 	"github.com/dcann/dcann/internal/plumbing/input"
@@ -23,6 +21,8 @@ import (
 	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/protocols/compare"
 	"github.com/dcann/dcann/internal/protocols/directory"
+	"github.com/dcann/dcann/internal/server"
+	"github.com/dcann/dcann/internal/server/process"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/dpv"
 	"github.com/dcann/dcann/registry/grant"

@@ -12,12 +12,12 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/backups"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/server"
 	"github.com/dcann/dcann/cmd/dcann/internal/serving"
 	"github.com/dcann/dcann/internal/apps/connector"
 	"github.com/dcann/dcann/internal/plumbing/lastbackup"
 	"github.com/dcann/dcann/internal/plumbing/service"
 	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/server"
 )
 
 const (

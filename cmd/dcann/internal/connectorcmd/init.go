@@ -21,12 +21,12 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/accreditation"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/cmd/dcann/internal/signing"
 	"github.com/dcann/dcann/internal/apps/connector"
 	"github.com/dcann/dcann/internal/plumbing/input"
 	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/program/render"
+	"github.com/dcann/dcann/internal/server/process"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/durable"
 	"github.com/dcann/dcann/registry/grant"

@@ -7,10 +7,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/server"
 	"github.com/dcann/dcann/cmd/dcann/internal/serving"
 	"github.com/dcann/dcann/internal/apps/connector/login"
 	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/server"
 )
 
 const pathRotateKeys = "/v1/rotate-keys"

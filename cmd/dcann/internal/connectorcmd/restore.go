@@ -14,13 +14,13 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/backups"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/server"
 	"github.com/dcann/dcann/internal/apps/connector"
 	"github.com/dcann/dcann/internal/apps/connector/customers"
 	"github.com/dcann/dcann/internal/apps/connector/login"
 	"github.com/dcann/dcann/internal/plumbing/input"
 	"github.com/dcann/dcann/internal/plumbing/service"
 	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/server"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )

@@ -10,14 +10,14 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/process"
-	"github.com/dcann/dcann/cmd/dcann/internal/server"
 	"github.com/dcann/dcann/internal/apps/connector"
 	"github.com/dcann/dcann/internal/apps/connector/login"
 	"github.com/dcann/dcann/internal/plumbing/caching"
 	"github.com/dcann/dcann/internal/plumbing/limit"
 	"github.com/dcann/dcann/internal/plumbing/service"
 	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/server"
+	"github.com/dcann/dcann/internal/server/process"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/resolver/gate/storage"
 	"github.com/dcann/dcann/resolver/gate/storage/boltdb"

@@ -8,10 +8,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/process"
-	"github.com/dcann/dcann/cmd/dcann/internal/server"
 	"github.com/dcann/dcann/cmd/dcann/internal/serving"
 	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/server"
+	"github.com/dcann/dcann/internal/server/process"
 	"github.com/dcann/dcann/internal/trust/followwatch"
 	"github.com/dcann/dcann/node/files"
 	"github.com/dcann/dcann/resolver/gate"

@@ -12,10 +12,10 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/internal/plumbing/pemfile"
 	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/server/process"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/node/notary"
 	"github.com/dcann/dcann/registry/proof"

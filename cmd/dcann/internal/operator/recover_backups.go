@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/backups"
-	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/cmd/dcann/internal/replay"
 	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/server/process"
 	"github.com/dcann/dcann/node"
 )
 

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/cmd/dcann/internal/replay"
 	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/server/process"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/registry/state"
 )

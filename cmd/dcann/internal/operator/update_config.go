@@ -14,11 +14,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/cmd/dcann/internal/serve"
 	"github.com/dcann/dcann/internal/plumbing/outfile"
 	"github.com/dcann/dcann/internal/plumbing/owner"
 	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/server/process"
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"

@@ -3,8 +3,8 @@ package serve
 import (
 	"github.com/spf13/pflag"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/server/process"
 )
 
 // Node describes the file of dcann serve, for dcann config check.

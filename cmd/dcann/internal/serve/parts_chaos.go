@@ -5,7 +5,7 @@ package serve
 import (
 	"os"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/faulty"
+	"github.com/dcann/dcann/internal/server/faulty"
 	"github.com/dcann/dcann/node"
 )
 

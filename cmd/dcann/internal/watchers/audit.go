@@ -13,10 +13,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/server"
 	"github.com/dcann/dcann/cmd/dcann/internal/serving"
 	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/server"
 	"github.com/dcann/dcann/node/auditor"
 	"github.com/dcann/dcann/node/witness"
 	"github.com/dcann/dcann/registry"

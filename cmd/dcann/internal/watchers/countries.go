@@ -11,8 +11,8 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/server"
 	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/internal/server"
 	"github.com/dcann/dcann/internal/trust/zonewatch"
 	"github.com/dcann/dcann/node/auditor"
 	"github.com/dcann/dcann/node/witness"

@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/server"
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/internal/plumbing/service"
+	"github.com/dcann/dcann/internal/server"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/audit"
 )

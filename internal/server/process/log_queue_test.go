@@ -32,7 +32,7 @@ func textHandler(w io.Writer) slog.Handler { return slog.NewTextHandler(w, nil) 
 
 func TestDesignDocStatesLogQueueSize(t *testing.T) {
 	t.Parallel()
-	text, err := os.ReadFile("../../../../node/DESIGN.md")
+	text, err := os.ReadFile("../../../node/DESIGN.md")
 	if err != nil {
 		t.Fatal(err)
 	}

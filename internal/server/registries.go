@@ -16,9 +16,9 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/spf13/pflag"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/server/process"
 	"github.com/dcann/dcann/internal/trust/trustfile"
 	"github.com/dcann/dcann/internal/trust/zonewatch"
 	"github.com/dcann/dcann/registry"
