@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/backups"
+	"github.com/dcann/dcann/internal/backups"
 	"github.com/dcann/dcann/internal/holder/sheet"
 	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/testkit/faultproxy"

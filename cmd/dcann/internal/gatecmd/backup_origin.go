@@ -5,7 +5,7 @@ import (
 
 	"github.com/go-json-experiment/json"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/backups"
+	"github.com/dcann/dcann/internal/backups"
 	"github.com/dcann/dcann/internal/plumbing/owner"
 	"github.com/dcann/dcann/registry/durable"
 )

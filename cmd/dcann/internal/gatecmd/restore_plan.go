@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/backups"
+	"github.com/dcann/dcann/internal/backups"
 	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/resolver/gate"
 )

@@ -8,8 +8,8 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/backups"
-	"github.com/dcann/dcann/cmd/dcann/internal/replay"
+	"github.com/dcann/dcann/internal/backups"
+	"github.com/dcann/dcann/internal/backups/replay"
 	"github.com/dcann/dcann/internal/plumbing/lastbackup"
 	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/node/archive"

@@ -10,8 +10,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/backups"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/backups"
 	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/node/archive"
 	"github.com/dcann/dcann/registry/proof"

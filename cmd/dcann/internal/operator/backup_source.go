@@ -9,7 +9,7 @@ import (
 	"net/http"
 	"net/url"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/backups"
+	"github.com/dcann/dcann/internal/backups"
 	"github.com/dcann/dcann/internal/plumbing/lastbackup"
 	"github.com/dcann/dcann/node/archive"
 	"github.com/dcann/dcann/registry"

@@ -10,8 +10,8 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/backups"
 	"github.com/dcann/dcann/cmd/dcann/internal/serve"
+	"github.com/dcann/dcann/internal/backups"
 	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/node/fsm"

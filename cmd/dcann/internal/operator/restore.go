@@ -9,10 +9,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/backups"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/replay"
 	"github.com/dcann/dcann/cmd/dcann/internal/serve"
+	"github.com/dcann/dcann/internal/backups"
+	"github.com/dcann/dcann/internal/backups/replay"
 	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/server/process"
 	"github.com/dcann/dcann/node"

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/backups"
-	"github.com/dcann/dcann/cmd/dcann/internal/replay"
+	"github.com/dcann/dcann/internal/backups"
+	"github.com/dcann/dcann/internal/backups/replay"
 	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/node/archive"

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/backups"
-	"github.com/dcann/dcann/cmd/dcann/internal/replay"
+	"github.com/dcann/dcann/internal/backups"
+	"github.com/dcann/dcann/internal/backups/replay"
 	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 )

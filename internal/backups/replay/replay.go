@@ -12,7 +12,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/backups"
+	"github.com/dcann/dcann/internal/backups"
 	"github.com/dcann/dcann/node/archive"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/state"

@@ -7,7 +7,7 @@ import (
 	"io"
 	"slices"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/backups"
+	"github.com/dcann/dcann/internal/backups"
 	"github.com/dcann/dcann/registry"
 )
 
