@@ -15,7 +15,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/accreditation"
+	"github.com/dcann/dcann/internal/accreditation"
 	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/testkit"
 )

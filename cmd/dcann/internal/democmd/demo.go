@@ -8,8 +8,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/demo"
 	"github.com/dcann/dcann/cmd/dcann/internal/serve"
+	"github.com/dcann/dcann/internal/demo"
 	"github.com/dcann/dcann/internal/plumbing/limit"
 	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/node"

@@ -8,10 +8,10 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/accreditation"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/lists"
 	"github.com/dcann/dcann/cmd/dcann/internal/signing"
+	"github.com/dcann/dcann/internal/accreditation"
 	"github.com/dcann/dcann/internal/plumbing/hostfs"
 	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"

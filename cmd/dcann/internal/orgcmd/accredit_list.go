@@ -10,8 +10,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/accreditation"
 	"github.com/dcann/dcann/cmd/dcann/internal/lists"
+	"github.com/dcann/dcann/internal/accreditation"
 	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/program/render"
 	"github.com/dcann/dcann/registry"

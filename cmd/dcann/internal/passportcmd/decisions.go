@@ -5,7 +5,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/accreditation"
+	"github.com/dcann/dcann/internal/accreditation"
 	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry/durable"
 	"github.com/dcann/dcann/registry/wire"

@@ -9,9 +9,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/accreditation"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/signing"
+	"github.com/dcann/dcann/internal/accreditation"
 	"github.com/dcann/dcann/internal/holder/inventory"
 	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"

@@ -13,7 +13,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/accreditation"
+	"github.com/dcann/dcann/internal/accreditation"
 	"github.com/dcann/dcann/internal/apps/explorer"
 	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"

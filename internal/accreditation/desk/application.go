@@ -9,7 +9,7 @@ import (
 	"net/url"
 	"strings"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/accreditation"
+	"github.com/dcann/dcann/internal/accreditation"
 	"github.com/dcann/dcann/internal/plumbing/input"
 )
 

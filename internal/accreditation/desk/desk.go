@@ -23,7 +23,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/accreditation"
+	"github.com/dcann/dcann/internal/accreditation"
 	"github.com/dcann/dcann/internal/apps/explorer"
 	"github.com/dcann/dcann/internal/plumbing/caching"
 	"github.com/dcann/dcann/internal/plumbing/service"
