@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/changes"
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/changes"
 	"github.com/dcann/dcann/internal/holder/inventory"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/api"

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/help"
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/help"
 	"github.com/dcann/dcann/internal/program"
 )
 

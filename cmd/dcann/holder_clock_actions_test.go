@@ -8,7 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/help"
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/help"
 )
 
 // nonHolderCommands are listed among the holders' commands, but are for other audiences.

@@ -10,7 +10,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/lists"
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/lists"
 	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"

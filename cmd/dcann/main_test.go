@@ -24,7 +24,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/serve"
+	"github.com/dcann/dcann/cmd/dcann/internal/commands/servecmd"
 	"github.com/dcann/dcann/internal/plumbing/outbound"
 	"github.com/dcann/dcann/internal/plumbing/service"
 	serverprocess "github.com/dcann/dcann/internal/server/process"
@@ -63,7 +63,7 @@ func prepareTests() {
 	service.Listen = inMemory.listen
 	skipDNSInVirtualTime()
 	serverprocess.SetDefaultLog = func(*slog.Logger) {}
-	serve.Clock = steadyClocks{}
+	servecmd.Clock = steadyClocks{}
 	http.DefaultTransport = unpooledTransport{}
 	// The first call makes the runtime's channels for signals, which must belong to no bubble.
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGWINCH)

@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/changes"
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/changes"
 	"github.com/dcann/dcann/registry"
 )
 

@@ -13,7 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/help"
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/help"
 	"github.com/dcann/dcann/internal/program"
 )
 

@@ -6,14 +6,14 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/companycmd"
-	"github.com/dcann/dcann/cmd/dcann/internal/help"
-	"github.com/dcann/dcann/cmd/dcann/internal/holdercmd"
-	"github.com/dcann/dcann/cmd/dcann/internal/keycmd"
-	"github.com/dcann/dcann/cmd/dcann/internal/orgcmd"
-	"github.com/dcann/dcann/cmd/dcann/internal/passportcmd"
-	"github.com/dcann/dcann/cmd/dcann/internal/shapecmd"
-	"github.com/dcann/dcann/cmd/dcann/internal/verifycmd"
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/help"
+	"github.com/dcann/dcann/cmd/dcann/internal/commands/companycmd"
+	"github.com/dcann/dcann/cmd/dcann/internal/commands/holdercmd"
+	"github.com/dcann/dcann/cmd/dcann/internal/commands/keycmd"
+	"github.com/dcann/dcann/cmd/dcann/internal/commands/orgcmd"
+	"github.com/dcann/dcann/cmd/dcann/internal/commands/passportcmd"
+	"github.com/dcann/dcann/cmd/dcann/internal/commands/shapecmd"
+	"github.com/dcann/dcann/cmd/dcann/internal/commands/verifycmd"
 	"github.com/dcann/dcann/internal/program"
 )
 

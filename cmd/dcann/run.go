@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/signing"
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/signing"
 	"github.com/dcann/dcann/internal/program"
 )
 

@@ -8,17 +8,17 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/attestorcmd"
-	"github.com/dcann/dcann/cmd/dcann/internal/bench"
-	"github.com/dcann/dcann/cmd/dcann/internal/coalitioncmd"
-	"github.com/dcann/dcann/cmd/dcann/internal/configcmd"
-	"github.com/dcann/dcann/cmd/dcann/internal/connectorcmd"
-	"github.com/dcann/dcann/cmd/dcann/internal/democmd"
-	"github.com/dcann/dcann/cmd/dcann/internal/gatecmd"
-	"github.com/dcann/dcann/cmd/dcann/internal/operator"
-	"github.com/dcann/dcann/cmd/dcann/internal/serve"
-	"github.com/dcann/dcann/cmd/dcann/internal/watchers"
-	"github.com/dcann/dcann/cmd/dcann/internal/zone"
+	"github.com/dcann/dcann/cmd/dcann/internal/commands/attestorcmd"
+	"github.com/dcann/dcann/cmd/dcann/internal/commands/benchcmd"
+	"github.com/dcann/dcann/cmd/dcann/internal/commands/coalitioncmd"
+	"github.com/dcann/dcann/cmd/dcann/internal/commands/configcmd"
+	"github.com/dcann/dcann/cmd/dcann/internal/commands/connectorcmd"
+	"github.com/dcann/dcann/cmd/dcann/internal/commands/democmd"
+	"github.com/dcann/dcann/cmd/dcann/internal/commands/gatecmd"
+	"github.com/dcann/dcann/cmd/dcann/internal/commands/operatorcmd"
+	"github.com/dcann/dcann/cmd/dcann/internal/commands/servecmd"
+	"github.com/dcann/dcann/cmd/dcann/internal/commands/watchercmd"
+	"github.com/dcann/dcann/cmd/dcann/internal/commands/zonecmd"
 	"github.com/dcann/dcann/internal/program"
 )
 
@@ -28,36 +28,36 @@ func serverCommands(s *program.Session) []*cobra.Command {
 		democmd.NewCommand(s, func(ctx context.Context, stdout io.Writer, args ...string) error {
 			return again(ctx, s, stdout, args...)
 		}),
-		serve.NewCommand(s),
-		operator.NewCountryCommand(s, serve.Node()),
-		operator.NewClusterCommand(s),
-		operator.NewBackupCommand(s, gatecmd.ShowBackup, connectorcmd.ShowBackup),
-		operator.NewRestoreCommand(s),
-		serve.NewResolverCommand(s),
+		servecmd.NewCommand(s),
+		operatorcmd.NewCountryCommand(s, servecmd.Node()),
+		operatorcmd.NewClusterCommand(s),
+		operatorcmd.NewBackupCommand(s, gatecmd.ShowBackup, connectorcmd.ShowBackup),
+		operatorcmd.NewRestoreCommand(s),
+		servecmd.NewResolverCommand(s),
 		gatecmd.NewCommand(s),
 		attestorcmd.NewCommand(s),
 		coalitioncmd.NewCommand(s),
 		connectorcmd.NewCommand(s),
-		watchers.NewWitnessCommand(s),
-		watchers.NewAuditCommand(s),
-		watchers.NewEvidenceCommand(s),
-		zone.NewCommand(s, readNode),
-		operator.NewPolicyCommand(s),
-		serve.NewUnitCommand(s),
-		configcmd.NewCommand(s, serve.Resolver.Config(), serve.Node(), gatecmd.Kind.Config(), serve.Wallet.Config(),
-			attestorcmd.Kind.Config(), coalitioncmd.Kind.Config(), connectorcmd.Kind.Config(), watchers.Witness.Config(),
-			watchers.Auditor.Config(), zone.Keeper.Config()),
-		bench.NewCommand(s),
+		watchercmd.NewWitnessCommand(s),
+		watchercmd.NewAuditCommand(s),
+		watchercmd.NewEvidenceCommand(s),
+		zonecmd.NewCommand(s, readNode),
+		operatorcmd.NewPolicyCommand(s),
+		servecmd.NewUnitCommand(s),
+		configcmd.NewCommand(s, servecmd.Resolver.Config(), servecmd.Node(), gatecmd.Kind.Config(), servecmd.Wallet.Config(),
+			attestorcmd.Kind.Config(), coalitioncmd.Kind.Config(), connectorcmd.Kind.Config(), watchercmd.Witness.Config(),
+			watchercmd.Auditor.Config(), zonecmd.Keeper.Config()),
+		benchcmd.NewCommand(s),
 	}
 }
 
 func walletHostCommands(s *program.Session) []*cobra.Command {
-	return []*cobra.Command{serve.NewWalletCommand(s), serve.NewWalletFilesCommand(s)}
+	return []*cobra.Command{servecmd.NewWalletCommand(s), servecmd.NewWalletFilesCommand(s)}
 }
 
-// readNode implements zone.ReadNode. It stands here so that the keeper of the zone does not import a node.
-func readNode(path string) (zone.Node, error) {
-	c, err := serve.ReadConfig(path)
-	return zone.Node{Name: c.Name, HTTP: c.HTTP, Address: serve.OwnAddress(c), TLSCert: c.TLSCert,
+// readNode implements zonecmd.ReadNode. It stands here so that the keeper of the zone does not import a node.
+func readNode(path string) (zonecmd.Node, error) {
+	c, err := servecmd.ReadConfig(path)
+	return zonecmd.Node{Name: c.Name, HTTP: c.HTTP, Address: servecmd.OwnAddress(c), TLSCert: c.TLSCert,
 		Policy: c.Policy, CheckpointKey: c.CheckpointKey, LogHost: c.LogHost}, err
 }

@@ -18,8 +18,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/companycmd"
-	"github.com/dcann/dcann/cmd/dcann/internal/help"
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/help"
+	"github.com/dcann/dcann/cmd/dcann/internal/commands/companycmd"
 	"github.com/dcann/dcann/internal/apps/coalition"
 	"github.com/dcann/dcann/internal/plumbing/service"
 	"github.com/dcann/dcann/internal/program"

@@ -13,9 +13,9 @@ func TestOnlyNodesImportRaft(t *testing.T) {
 	packages := readImportGraph(t, e2e.Root())
 	for _, root := range []string{
 		"internal/plumbing/service",
-		"cmd/dcann/internal/watchers",
-		"cmd/dcann/internal/zone",
-		"cmd/dcann/internal/gatecmd",
+		"cmd/dcann/internal/commands/watchercmd",
+		"cmd/dcann/internal/commands/zonecmd",
+		"cmd/dcann/internal/commands/gatecmd",
 	} {
 		if packages[root] == nil {
 			t.Fatalf("there is no package %s", root)

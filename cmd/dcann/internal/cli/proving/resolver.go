@@ -1,0 +1,241 @@
+package proving
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/lists"
+	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/program/render"
+	"github.com/dcann/dcann/node/api"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/wire"
+	"github.com/dcann/dcann/resolver"
+)
+
+// SignKeyOf finds the id under which a company lists a key.
+func SignKeyOf(own *resolver.Result, key program.Signer) (grant.Signer, error) {
+	if own.Status != registry.Active {
+		return grant.Signer{}, registry.Errorf(registry.Gone, "%s is %s", own.ID, own.Status)
+	}
+	for _, k := range own.Keys() {
+		if k.Key == key.Public().Multikey() && k.Has(registry.UseSign) && k.Retired == nil {
+			return grant.Signer{ID: own.ID, KeyID: k.ID, Key: key}, nil
+		}
+	}
+	return grant.Signer{}, registry.Errorf(registry.Forbidden,
+		"%s is not a current sign key of %s: use a current key, or add this one with dcann org update --sign-key",
+		key.File, own.ID)
+}
+
+// Prover resolves records with proof, against the trust file or root zone of a command. It is safe for concurrent use.
+type Prover struct {
+	session  *program.Session
+	Resolver *resolver.Resolver
+	trust    resolver.Trust
+	dir      resolver.Dir // empty without a wallet directory
+	Waited   sync.Map     // country -> *sealWait
+
+	Hint     registry.Country     // --hint
+	Follower *federation.Follower // nil without a root zone
+}
+
+// resolverTrust returns cli.ErrNoTrust if there is neither a root zone nor a trust file.
+func (p *Prover) resolverTrust(ctx context.Context, first []registry.ID) (resolver.Trust, error) {
+	s := p.session
+	file, err := Trust(s, "")
+	if err != nil && !errors.Is(err, cli.ErrNoTrust) {
+		return nil, err
+	}
+
+	if zone, err := p.followZone(ctx, first); !errors.Is(err, program.ErrNoZone) {
+		p.Follower = zone
+		return resolver.Demanding(zone, cmp.Or(file.Trust, new(proof.Trust))), err
+	}
+	if err != nil {
+		return nil, err
+	}
+
+	nodes := strings.Split(s.Registry, ",")
+	namesNodes := slices.ContainsFunc(file.Logs(), func(l proof.Log) bool { return len(l.URLs) > 0 })
+	if namesNodes && !s.Command.Flags().Changed("registry") {
+		nodes = nil
+	}
+	trust, err := resolver.Pinned(file.Text, nodes...)
+	if err != nil {
+		return nil, program.Usage(err)
+	}
+	return trust, nil
+}
+
+// followZone refreshes the root zone. Meanwhile it connects to the countries of the first records, by the stored copy of the
+// zone, and waits there for the next checkpoint. That request names no record, and its answer is not used.
+func (p *Prover) followZone(ctx context.Context, first []registry.ID) (*federation.Follower, error) {
+	s := p.session
+	stored := s.StoredZone()
+	if stored == nil {
+		return s.FollowZone(ctx)
+	}
+
+	version := stored.Zone().Version
+	for _, id := range first {
+		if home, err := stored.Registry(ctx, id.Country()); err == nil {
+			p.beginSealWait(id.Country(), home)
+		}
+	}
+
+	zone, err := s.FollowZone(ctx)
+	if err == nil && zone.Zone().Version != version { // the countries may have other nodes now
+		p.Waited.Clear()
+	}
+	return zone, err
+}
+
+// New returns a Prover. first are the records that the command is about to resolve, if it knows them. The error is cli.ErrNoTrust if
+// there is neither a root zone nor a trust file. The caller closes its Resolver.
+func New(ctx context.Context, s *program.Session, first ...registry.ID) (*Prover, error) {
+	return NewWithBackoff(ctx, s, false, first...)
+}
+
+// NewWithBackoff is New. With backoff, a country that does not answer is asked less and less often.
+func NewWithBackoff(ctx context.Context, s *program.Session, backoff bool, first ...registry.ID) (p *Prover, err error) {
+	p = &Prover{session: s, dir: s.ResolverDir()}
+	if p.trust, err = p.resolverTrust(ctx, first); err != nil {
+		return nil, err
+	}
+
+	o := resolver.Options{Refresh: -1, Backoff: backoff, Timeout: s.Timeout, Now: s.Now}
+	if o.Transport, err = s.Network().Transport(); err != nil {
+		return nil, err
+	}
+	if p.dir != "" {
+		o.Cache = p.dir
+	}
+	p.Resolver = resolver.New(p.trust, o)
+	return p, nil
+}
+
+// Resolve returns a proved record, also one that is gone. It tries again for so long if no node answers.
+func (p *Prover) Resolve(ctx context.Context, id registry.ID, retry time.Duration) (*resolver.Result, error) {
+	return p.resolveIn(ctx, nil, id, retry)
+}
+
+// resolveIn is Resolve for an identifier of a batch, which can be nil.
+func (p *Prover) resolveIn(ctx context.Context, batch *resolver.Batch, id registry.ID,
+	retry time.Duration) (*resolver.Result, error) {
+	var current bool
+	q := resolver.Query{Hint: p.Hint, Batch: batch, Miss: func(country registry.Country) error {
+		current = p.awaitSeal(ctx, country)
+		return nil
+	}}
+	r, err := program.RetryUnreachable(ctx, retry, func() (*resolver.Result, error) { return p.Resolver.Find(ctx, string(id), q) })
+	e, failed := errors.AsType[*resolver.Error](err)
+	if failed {
+		r = e.Result
+	}
+
+	if r != nil {
+		for _, refusal := range r.Refused {
+			p.session.Say("WARNING: a node gave an invalid answer, so another node was asked: %v", refusal)
+		}
+	}
+
+	switch {
+	case !failed || e.Kind == resolver.Gone:
+		return r, nil
+	case e.Lie != nil && p.dir != "":
+		path := p.dir.Path(resolver.Evidence, resolver.EvidenceKey(e.Lie.Origin, e.Lie.Evidence.Claim))
+		e.Detail += ". Anybody with the trust file can check that: dcann evidence " + path
+	case e.Lie != nil:
+		e.Detail += ". There is no wallet directory for the evidence, which is: " + strings.TrimSpace(string(e.Lie.Evidence.Line()))
+	case e.Kind == resolver.Absent && !current:
+		e.Kind = resolver.Stale
+		e.Detail += "; but the registry is late in publishing, so try again"
+	case e.Kind == resolver.CacheFailed:
+		return nil, registry.Errorf(registry.Unavailable, "%s (the cache is in %s)", e.Detail, p.dir)
+	}
+	return nil, e.Refusal()
+}
+
+// Show prints one record, or its DID document.
+func (p *Prover) Show(ctx context.Context, arg string, document bool) error {
+	id, err := program.ParseID(arg)
+	if err != nil {
+		return err
+	}
+	r, err := p.Resolve(ctx, id, p.session.Retry)
+	if err != nil {
+		return err
+	}
+
+	if document {
+		p.session.Say("proved: %s", strings.Join(proofLines(r), "; "))
+		return program.WriteJSON(p.session.Stdout, jsontext.Value(api.Resolution(r)))
+	}
+	return p.session.Show(r, func(w io.Writer) {
+		record := recordOf(r)
+		record.Proof = nil // proofLines says more
+		render.WriteLookup(w, record)
+		for i, text := range proofLines(r) {
+			_ = program.PrintLine(w, "  %-10s %s", program.First(i, "proved"), text)
+		}
+	})
+}
+
+// provingAtOnce is how many identifiers of a list are under way.
+const provingAtOnce = 16
+
+// Each is a lists.Resolver. With keepGoing, it tries each identifier once, and an outage is its answer. Otherwise an
+// outage ends the list.
+func (p *Prover) Each(keepGoing bool) lists.Resolver {
+	retry := max(p.session.Retry, time.Second) // nodes limit the rate
+	if keepGoing {
+		retry = p.session.Retry
+	}
+
+	one := func(ctx context.Context, batch *resolver.Batch, it lists.Item) (lists.Answer, error) {
+		r, err := p.resolveIn(ctx, batch, it.ID, retry)
+		switch {
+		case ctx.Err() != nil, !keepGoing && program.ExitCode(err) == program.ExitUnavailable:
+			return lists.Answer{}, cmp.Or(ctx.Err(), err)
+		case err != nil:
+			return lists.RefusedLine(it.Text, err), nil
+		}
+		shown := recordOf(r)
+		shown.Proof = &r.Proof
+		return lists.Answer{ID: it.Text, Status: http.StatusOK, Record: r, Shown: &shown}, nil
+	}
+
+	return func(ctx context.Context, items []lists.Item, report func(lists.Answer) error) error {
+		dids := make([]string, len(items))
+		for i, it := range items {
+			dids[i] = string(it.ID)
+		}
+		batch := p.Resolver.NewBatch(dids)
+		defer batch.Close()
+		return lists.InOrder(ctx, items, provingAtOnce,
+			func(ctx context.Context, it lists.Item) (lists.Answer, error) { return one(ctx, batch, it) }, report)
+	}
+}
+
+// recordOf returns a result in the form that is printed for people.
+func recordOf(r *resolver.Result) wire.Record {
+	return wire.Record{
+		ID: r.ID, Kind: cmp.Or(r.Kind, registry.Passport), Status: r.Status, To: r.To,
+		Head: r.Head, Seq: r.Seq, Created: r.Created, Updated: r.Updated,
+		FinalAt: r.FinalAt, Record: r.Record, Strands: r.Strands, Organisation: r.Organisation, AccreditedUses: r.AccreditedUses,
+	}
+}

@@ -1,0 +1,84 @@
+package signing
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/signkeys"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wallet"
+)
+
+// AddKeys adds the keys of --grant-key, --auth-key or --sign-key to a new record. Each argument is [ID=]FILE or
+// [ID=]MULTIKEY.
+func AddKeys(s *program.Session, r *registry.Record, use registry.Use, args []string) error {
+	return addKeys(s, r, nil, Addition{Use: use, Args: args})
+}
+
+func addKeys(s *program.Session, r *registry.Record, past []registry.Accepted, add Addition) error {
+	for _, arg := range add.Args {
+		id, key, named := strings.Cut(arg, "=")
+		if !named {
+			id = ""
+			key = arg
+		}
+		public, _, err := s.Keyring().PublicKey(key)
+		if err != nil {
+			return err
+		}
+
+		if id == "" {
+			id = wallet.KeyID(past, r, add.Use, public)
+		} else if wallet.TakenKeyIDs(past, public)[id] {
+			s.Say(signkeys.ReusedID, id)
+		}
+		if err := wallet.AddKey(r, add.Use, id, public); err != nil {
+			return program.Usage(err)
+		}
+	}
+	return nil
+}
+
+// RotationHelp is the help of --rotation.
+const RotationHelp = "keys that own it, strongest first: key files, or Multikeys (z6Mk…) of keys kept elsewhere"
+
+// KeyHelp is the help of --key.
+const KeyHelp = "key file of a rotation key to sign with"
+
+// KeyEdit is a change of the listed keys. It is applied in the order of the fields.
+type KeyEdit struct {
+	Remove, Retire []string
+	At             int64 // time of retirement
+	Add            []Addition
+}
+
+// Addition holds the arguments of AddKeys.
+type Addition struct {
+	Use  registry.Use
+	Args []string
+}
+
+// EditKeys applies e to the listed keys of r, the record that follows the operations past.
+func EditKeys(s *program.Session, r *registry.Record, past []registry.Accepted, e KeyEdit) error {
+	for _, id := range e.Remove {
+		if slices.Contains(e.Retire, id) {
+			return program.Usagef("--retire and --remove both name %q: choose one; a retired key stays listed in the record, "+
+				"a removed one does not", id)
+		}
+		if err := wallet.RemoveKey(r, id); err != nil {
+			return err
+		}
+	}
+	for _, id := range e.Retire {
+		if err := wallet.RetireKey(r, id, e.At); err != nil {
+			return err
+		}
+	}
+	for _, add := range e.Add {
+		if err := addKeys(s, r, past, add); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,151 @@
+package signing
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/proving"
+	"github.com/dcann/dcann/internal/holder/inventory"
+	"github.com/dcann/dcann/internal/holder/passports"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/wallet"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// Submission is one signed object that a command sends.
+type Submission struct {
+	Key   program.Signer // signs the object, and determines where its outbox is
+	About registry.ID    // the record that is changed; empty for a new one
+	Sign  func(context.Context, Context) (wallet.Letter, error)
+
+	// Submit sends the object. If it is nil, the object goes to --registry.
+	Submit func(*client.Client, context.Context, []byte) (client.Result, error)
+
+	// Same tells a repeated command from another one. If it is empty, cli.Fingerprint does.
+	Same string
+}
+
+// Context is what Submission.Sign works with.
+type Context struct {
+	*client.Client
+	Key      jws.PrivateKey
+	IssuedAt int64 // the time that the object must carry, in Unix seconds
+
+	Inventory *inventory.Inventory // of the record that is changed; only a Change sets it
+	MoveLost  bool                 // the passport lives abroad, and this registry has lost its move; only a Change sets it
+
+	awaitZone func() error // nil if nothing is sent
+}
+
+// Sign signs a draft with the key and the time of at. If the command refreshes the root zone, Sign first waits for that.
+func (at Context) Sign(d *wallet.Draft) (wallet.Letter, error) {
+	if at.awaitZone != nil {
+		if err := at.awaitZone(); err != nil {
+			return wallet.Letter{}, err
+		}
+	}
+
+	l, err := d.Letter(at.Key, time.Unix(at.IssuedAt, 0))
+	return l, program.ConfigError(err)
+}
+
+// Write sends an object through its outbox (wallet.Wallet.Send). If the outcome is unknown, the error is a
+// cli.Unanswered. The outbox stays open until CloseOutbox, so a command that fails to print its result can be repeated.
+func Write(ctx context.Context, s *program.Session, sub Submission) (wallet.Letter, client.Result, error) {
+	if s.TrustFile != "" { // a wrong file fails before anything is sent
+		if _, err := proving.ReadTrust(s.TrustFile); err != nil {
+			return wallet.Letter{}, client.Result{}, err
+		}
+	}
+
+	// The new object must build on the newest record, even if an earlier command wrote to another node.
+	c, err := s.Network().ClientThatReads(wire.Linearizable)
+	if err != nil {
+		return wallet.Letter{}, client.Result{}, err
+	}
+	defer c.Close()
+
+	if sub.Same == "" {
+		sub.Same = cli.Fingerprint(s)
+	}
+	if s.Outbox, err = openOutbox(ctx, s, sub); err != nil {
+		return wallet.Letter{}, client.Result{}, err
+	}
+
+	if hasLetter(s.Outbox) { // it is sent without Context.Sign, which would wait
+		if err := s.AwaitZone(ctx); err != nil {
+			return wallet.Letter{}, client.Result{}, err
+		}
+	}
+
+	sign := func(ctx context.Context, iat time.Time) (wallet.Letter, error) {
+		at := Context{Client: c, Key: sub.Key.PrivateKey, IssuedAt: iat.Unix()}
+		at.awaitZone = func() error { return s.AwaitZone(ctx) }
+
+		l, err := sub.Sign(ctx, at)
+		l.Command = cli.CommandLine(s.Args)
+		l.Same = sub.Same
+		return l, err
+	}
+	l, result, err := Wallet(s).Send(ctx, c, wallet.Submission{Sign: sign, Submit: sub.Submit, Outbox: s.Outbox})
+	if u, ok := errors.AsType[wallet.Unanswered](err); ok {
+		err = cli.Unanswered{Cause: u.Cause, Outbox: s.Outbox, Letter: u.Letter}
+	}
+
+	if err == nil {
+		_ = passports.NoteSent(s.Wallet, s.Registry, l) // only dcann passport list needs it
+	}
+	return l, result, err
+}
+
+// hasLetter reports whether an earlier run has left an object in the outbox, which may be nil.
+func hasLetter(b *wallet.Outbox) bool {
+	if b == nil {
+		return false
+	}
+	_, ok := b.Letter()
+	return ok
+}
+
+// beginTrust starts to refresh the root zone, if the command will verify the proof of its operation.
+func beginTrust(s *program.Session) {
+	if s.ProofWait > 0 {
+		proving.BeginTrust(s)
+	}
+}
+
+// Wallet returns the wallet that the shared flags describe.
+func Wallet(s *program.Session) *wallet.Wallet {
+	return &wallet.Wallet{
+		Dir: s.Wallet, ProofWait: s.ProofWait, Say: s.Say, Now: s.Now,
+		Trust: func(ctx context.Context, b *proof.Bundle) (wallet.Trusted, error) {
+			return proving.DemandedTrust(ctx, s, b)
+		},
+		Unkept: func(d registry.Disclosure, cause error) error { return unkept(s, d, cause) },
+	}
+}
+
+// unkept handles a granted strand that cannot be saved in the wallet directory. With --wallet, that is an error.
+// Otherwise the strand is sent, with a warning.
+func unkept(s *program.Session, d registry.Disclosure, cause error) error {
+	if s.Command.Flags().Changed("wallet") {
+		return program.Usagef("nothing is sent, because strand %s cannot be saved in the wallet directory: %w: "+
+			"name another directory with --wallet",
+			d.Strand.ID, cause)
+	}
+	s.Say("WARNING: strand %s was not saved on this machine (%v). Note its digest, %s: you need it to remove the strand. "+
+		"Next time, name a wallet directory with --wallet", d.Strand.ID, cause, d.Digest)
+	return nil
+}
+
+// ShowChanged prints the result of an operation on an existing record.
+func ShowChanged(s *program.Session, result client.Result) error {
+	s.Say("changed: operation %d of %s", result.Seq, result.ID)
+	return s.ShowName(result, "operation", string(result.Op))
+}

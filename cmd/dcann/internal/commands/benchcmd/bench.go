@@ -1,0 +1,36 @@
+// Package benchcmd is dcann bench: it puts load on a registry and measures how the registry performs. It makes
+// passports by the million, each by its own signed operation, and asks for them over HTTP.
+//
+// load.go has the load and its report, http.go the connections, people.go and provider.go the passports and
+// their provider, ids.go the file of identifiers. The other files have the commands.
+package benchcmd
+
+import (
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/registry"
+)
+
+// NewCommand returns dcann bench with its commands.
+func NewCommand(a *program.Session) *cobra.Command {
+	return cli.Group("bench", "benchmark a registry",
+		`Makes passports by the million and asks for them, over HTTP, as anybody would: every
+passport is made by its own signed operation. Only answers with a status of 2xx are
+counted. Point it at a registry that you run to try things on; it writes to it.`,
+		newFillCommand(a), newWriteCommand(a), newResolveCommand(a), newBatchCommand(a),
+		newFirstCommand(a), newStoreCommand(a),
+		newSpreadCommand(a), newGapCommand(a), newVisibleCommand(a), newMembersCommand(a), newCustomersCommand(a))
+}
+
+// show prints a report. It returns an error if no request succeeded, so that scripts stop.
+func show(a *program.Session, r *result) error {
+	if err := a.Show(r, r.text); err != nil {
+		return err
+	}
+	if r.Requests == 0 {
+		return registry.Errorf(registry.Unavailable, "bench: no request was answered")
+	}
+	return nil
+}

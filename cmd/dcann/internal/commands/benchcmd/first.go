@@ -1,0 +1,88 @@
+package benchcmd
+
+import (
+	"context"
+	"strconv"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/plumbing/sleep"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+func newFirstCommand(a *program.Session) *cobra.Command {
+	var id string
+	var since int64
+	var patience time.Duration
+	c := &cobra.Command{
+		Use:   "first",
+		Short: "measure the time until a node first answers",
+		Long: `Asks for one passport, or without --id whether the node is ready, over and over until
+it answers with 200, and prints the milliseconds since the start, or since --since: how
+long a node takes to come back.`,
+		Example: `  dcann bench first --id did:dcann:xz:b… --since "$(date +%s%N)"`,
+		Args:    cli.Exactly(),
+		RunE: func(c *cobra.Command, _ []string) error {
+			target, err := parseHost(a, a.Registry)
+			if err != nil {
+				return err
+			}
+			path := wire.PathReady
+			if id != "" {
+				if _, err := registry.ParseID(id); err != nil {
+					return program.Usagef("--id: %v", err)
+				}
+				path = wire.PathIdentifiers + id
+			}
+
+			start := time.Now()
+			if since > 0 {
+				start = time.Unix(0, since)
+			}
+			ctx, cancel := context.WithTimeout(c.Context(), patience)
+			defer cancel()
+			if err := awaitFirst(ctx, target, path); err != nil {
+				return err
+			}
+
+			millis := float64(time.Since(start).Microseconds()) / 1e3
+			line := strconv.AppendFloat(nil, millis, 'f', 1, 64)
+			_, err = a.Stdout.Write(append(line, '\n'))
+			return err
+		},
+	}
+
+	c.Flags().StringVar(&id, "id", "", "the passport; empty: ask whether the node is ready")
+	c.Flags().Int64Var(&since, "since", 0, "when the clock started, in nanoseconds since 1970")
+	c.Flags().DurationVar(&patience, "patience", time.Minute, "when to give up")
+	return c
+}
+
+// awaitFirst repeats a request every 2 ms until it succeeds. A node that is still starting refuses the
+// connection or answers 503.
+func awaitFirst(ctx context.Context, target host, path string) error {
+	conn := newConnection(target)
+	defer conn.close()
+	request := target.get(path)
+
+	last := "never reached"
+	for {
+		status, err := conn.do(ctx, request)
+		switch {
+		case err == nil && status == 200:
+			return nil
+		case err != nil:
+			last = err.Error()
+		default:
+			last = problemOf(status, conn.body)
+		}
+
+		if !sleep.For(ctx, 2*time.Millisecond) {
+			return &registry.Error{Kind: registry.Unavailable, Detail: "no answer in time; the last: " + last}
+		}
+	}
+}

@@ -1,0 +1,172 @@
+package benchcmd
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/HdrHistogram/hdrhistogram-go"
+	"github.com/go-json-experiment/json"
+
+	"github.com/dcann/dcann/internal/plumbing/sleep"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// sender makes the requests of one connection and counts what the answers deliver. It is for one
+// goroutine.
+type sender interface {
+	// next returns the next whole request. The request is valid until the next call. ok is false when none is
+	// left.
+	next() (request []byte, ok bool)
+	// count says how many items a 2xx answer delivered, and how many it refused. The body belongs to the
+	// connection, so count must not keep it.
+	count(body []byte) (delivered, refused int)
+}
+
+// loadRun describes a load on one node.
+type loadRun struct {
+	target   host
+	conns    int
+	duration time.Duration // 0: until the workers have no more requests
+	rate     float64       // requests per second over all connections; 0: as fast as answers come
+	worker   func(i int) sender
+}
+
+// result is the result of a run. Requests, Items, Bytes and the latencies count only answers with a
+// status of 2xx. Errors counts everything else, by kind of problem.
+type result struct {
+	Seconds    float64        `json:"seconds"`
+	Requests   int            `json:"requests"`
+	PerSecond  float64        `json:"perSecond"`
+	Items      int            `json:"items"` // delivered items: as many as Requests, except in batches
+	ItemsPerS  float64        `json:"itemsPerSecond"`
+	Bytes      int            `json:"bytes"` // of bodies
+	P50Micros  float64        `json:"p50Micros"`
+	P90Micros  float64        `json:"p90Micros"`
+	P99Micros  float64        `json:"p99Micros"`
+	P999Micros float64        `json:"p999Micros"`
+	MaxMicros  float64        `json:"maxMicros"`
+	Errors     map[string]int `json:"errors"`
+
+	latency *hdrhistogram.Histogram // in nanoseconds, exact to 1 %
+}
+
+// longestLatency is what longer ones count as.
+const longestLatency = time.Hour
+
+func newResult() *result {
+	return &result{Errors: map[string]int{}, latency: hdrhistogram.New(1, int64(longestLatency), 2)}
+}
+
+func (r *result) took(d time.Duration) {
+	_ = r.latency.RecordValue(int64(min(max(d, 0), longestLatency))) // it refuses only what is outside these bounds
+}
+
+func (r *result) text(w io.Writer) {
+	fmt.Fprintf(w, "%d answered in %.2f s: %.0f a second", r.Requests, r.Seconds, r.PerSecond)
+	if r.Items != r.Requests {
+		fmt.Fprintf(w, ", %.0f items a second", r.ItemsPerS)
+	}
+	fmt.Fprintf(w, "\nlatency p50 %.0f µs, p90 %.0f µs, p99 %.0f µs, p99.9 %.0f µs, most %.0f µs\n",
+		r.P50Micros, r.P90Micros, r.P99Micros, r.P999Micros, r.MaxMicros)
+	for _, kind := range slices.Sorted(maps.Keys(r.Errors)) {
+		fmt.Fprintf(w, "%8d errors: %s\n", r.Errors[kind], kind)
+	}
+}
+
+// run puts the load on the node. It returns when the duration is over or the workers have no more requests.
+func (l loadRun) run(ctx context.Context) *result {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	parts := make([]*result, l.conns)
+	start := time.Now()
+	var deadline time.Time
+	if l.duration > 0 {
+		deadline = start.Add(l.duration)
+	}
+
+	var all sync.WaitGroup
+	for i := range l.conns {
+		worker := l.worker(i)
+		all.Go(func() { parts[i] = l.drive(ctx, worker, i, start, deadline) })
+	}
+	all.Wait()
+
+	seconds := time.Since(start).Seconds()
+	for _, p := range parts {
+		p.Seconds = seconds
+	}
+	return sumReports(parts)
+}
+
+func (l loadRun) drive(ctx context.Context, worker sender, i int, start, deadline time.Time) *result {
+	report := newResult()
+	conn := newConnection(l.target)
+	defer conn.close()
+
+	for k := 0; ctx.Err() == nil; k++ {
+		request, ok := worker.next()
+		if !ok {
+			break
+		}
+
+		begin := time.Now()
+		if l.rate > 0 {
+			begin = l.waitTurn(ctx, begin, start, i+k*l.conns)
+		}
+		over := !deadline.IsZero() && begin.After(deadline)
+		if over || ctx.Err() != nil {
+			break
+		}
+
+		status, err := conn.do(ctx, request)
+		switch {
+		case err != nil:
+			report.Errors["network: "+err.Error()]++
+			time.Sleep(time.Millisecond) // keeps this loop from spinning while the node is down
+		case status/100 != 2:
+			report.Errors[problemOf(status, conn.body)]++
+		default:
+			delivered, refused := worker.count(conn.body)
+			report.Requests++
+			report.Items += delivered
+			report.Bytes += len(conn.body)
+			report.took(time.Since(begin))
+			if refused > 0 {
+				report.Errors["refused in a batch"] += refused
+			}
+		}
+	}
+	return report
+}
+
+// waitTurn sleeps until the n-th request of the schedule is due, or ctx ends. It returns the time from which the latency
+// of that request counts.
+//
+// If the request is already due, this is the due time. So a slow answer also counts for the requests queued
+// behind it. Otherwise it is the time when the sleep ended, because a late timer is not the node's fault.
+func (l loadRun) waitTurn(ctx context.Context, now, start time.Time, n int) time.Time {
+	due := start.Add(time.Duration(float64(n) / l.rate * float64(time.Second)))
+	if !now.Before(due) {
+		return due
+	}
+
+	sleep.For(ctx, due.Sub(now))
+	return time.Now()
+}
+
+// problemOf names an answer without success: its status and, if the body has one, the kind of problem
+// (DESIGN 10).
+func problemOf(status int, body []byte) string {
+	var problem wire.Problem
+	if json.Unmarshal(body, &problem) != nil {
+		return strconv.Itoa(status)
+	}
+	return fmt.Sprintf("%d %s", status, strings.TrimPrefix(problem.Type, wire.ProblemBase))
+}

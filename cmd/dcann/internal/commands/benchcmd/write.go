@@ -1,0 +1,155 @@
+package benchcmd
+
+import (
+	"context"
+	"crypto/rand"
+	"fmt"
+	"os"
+	"runtime"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/go-json-experiment/json/jsontext"
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/registry/durable"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+func newWriteCommand(a *program.Session) *cobra.Command {
+	var f loadFlags
+	var p peopleFlags
+	var presign int
+	var again bool
+	var sample string
+	c := &cobra.Command{
+		Use:   "write",
+		Short: "benchmark single writes",
+		Long: `Signs operations before the clock starts, then sends each in a request of its own.
+When they run out before --duration is over, the run ends early: its figures are of
+the time that it took.`,
+		Example: `  dcann bench write --duration 10s --conns 64`,
+		Args:    cli.Exactly(),
+		RunE: func(c *cobra.Command, _ []string) error {
+			target, err := f.target(a)
+			if err != nil {
+				return err
+			}
+			if !c.Flags().Changed("seed") {
+				p.seed = rand.Text() // with a known seed, the registry may already have everything
+			}
+			people, err := p.people(c.Context(), a, target)
+			if err != nil {
+				return err
+			}
+
+			requests, err := signRequests(c.Context(), people, target, presign, a.Now().Unix())
+			if err != nil {
+				return err
+			}
+			queue := &writeQueue{again: again, requests: requests}
+			a.Say("signed %d operations", presign)
+			if sample != "" {
+				return queue.keepSample(c, target, sample)
+			}
+
+			load := loadRun{target: target, conns: f.conns, duration: f.duration, rate: f.rate,
+				worker: func(int) sender { return writeWorker{queue} }}
+			return show(a, load.run(c.Context()))
+		},
+	}
+
+	f.add(c)
+	p.add(c)
+	c.Flags().IntVar(&presign, "presign", 100_000, "how many operations to sign before the clock starts; 2.5 KB each")
+	c.Flags().BoolVar(&again, "again", false, "send them again and again: for a reference that looks at nothing")
+	c.Flags().StringVar(&sample, "sample", "", "send one operation only and write the answer, headers and body, to this file")
+	return c
+}
+
+// signRequests makes n whole requests, using all processors. It fails only if ctx ends.
+func signRequests(ctx context.Context, p *population, t host, n int, iat int64) ([][]byte, error) {
+	requests := make([][]byte, n)
+	var done sync.WaitGroup
+	workers := runtime.GOMAXPROCS(0)
+	for w := range workers {
+		done.Go(func() {
+			var op []byte
+			for i := w; i < n && ctx.Err() == nil; i += workers {
+				op, _ = p.appendCreate(op[:0], uint64(i), iat)
+				requests[i] = t.appendPost(make([]byte, 0, len(op)+160), wire.PathOperations, wire.TypeOperation, op)
+			}
+		})
+	}
+	done.Wait()
+	return requests, context.Cause(ctx)
+}
+
+// writeQueue hands out each request once or, if again is set, all of them over and over. It is safe for
+// concurrent use.
+type writeQueue struct {
+	requests [][]byte
+	again    bool
+	taken    atomic.Int64
+}
+
+type writeWorker struct{ queue *writeQueue }
+
+func (w writeWorker) next() ([]byte, bool) {
+	n := int(w.queue.taken.Add(1) - 1)
+	if w.queue.again {
+		n %= len(w.queue.requests)
+	}
+	if n >= len(w.queue.requests) {
+		return nil, false
+	}
+	return w.queue.requests[n], true
+}
+
+func (writeWorker) count([]byte) (int, int) { return 1, 0 }
+
+func (q *writeQueue) keepSample(c *cobra.Command, target host, path string) error {
+	conn := newConnection(target)
+	defer conn.close()
+
+	status, err := conn.do(c.Context(), q.requests[0])
+	if err != nil {
+		return err
+	}
+	if status != 201 {
+		return program.Usagef("the node answered %s: expected 201", problemOf(status, conn.body))
+	}
+	if !jsontext.Value(conn.body).IsValid() {
+		return fmt.Errorf("the response is not complete JSON, so %s was not written: try again", path)
+	}
+
+	write := durable.Replace
+	if info, err := os.Lstat(path); err == nil && !info.Mode().IsRegular() { // such as /dev/stdout
+		write = os.WriteFile
+	}
+	return write(path, append(conn.head, conn.body...), 0o644)
+}
+
+// loadFlags are the flags of write, spread, resolve and batch.
+type loadFlags struct {
+	conns    int
+	duration time.Duration
+	rate     float64
+}
+
+func (f *loadFlags) add(c *cobra.Command) {
+	c.Flags().IntVar(&f.conns, "conns", 64, "connections")
+	c.Flags().DurationVar(&f.duration, "duration", 10*time.Second, "how long")
+	c.Flags().Float64Var(&f.rate, "rate", 0, "requests a second over all connections; 0: as fast as answers come")
+}
+
+func (f *loadFlags) target(a *program.Session) (host, error) {
+	if f.conns < 1 || f.duration <= 0 || f.rate < 0 {
+		return host{}, program.Usagef("a flag is out of range: --conns must be at least 1, --duration must be above 0, " +
+			"and --rate must not be negative")
+	}
+	return parseHost(a, a.Registry)
+}

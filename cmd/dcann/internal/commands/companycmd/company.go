@@ -1,0 +1,137 @@
+package companycmd
+
+import (
+	"context"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/proving"
+	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/resolver"
+	"github.com/dcann/dcann/resolver/company"
+)
+
+// companyOptions are the options of every command that acts for a company.
+type companyOptions struct {
+	session *program.Session
+	keyFile string
+	private bool
+}
+
+func (a *companyOptions) addKeyFlags(c *cobra.Command) {
+	c.Flags().StringVar(&a.keyFile, "key", "", "key file of a sign key that the company's record lists")
+	a.session.Zone.Add(c.Flags())
+}
+
+// addVaultFlags completes a command that reaches a vault. c must have its RunE.
+func (a *companyOptions) addVaultFlags(c *cobra.Command) *cobra.Command {
+	a.addKeyFlags(c)
+	c.Flags().BoolVar(&a.private, "allow-private", false, "reach a vault at a private or loopback address (DCANN_ALLOW_PRIVATE)")
+	c.PreRunE = func(c *cobra.Command, _ []string) error { return a.session.FromEnv(c.Flags().Lookup("allow-private")) }
+	cli.Required(c, "key")
+	return c
+}
+
+// grantOptions are the options of every command that uses a grant.
+type grantOptions struct {
+	companyOptions
+	grantFile string
+}
+
+func newGrantOptions(s *program.Session) grantOptions {
+	return grantOptions{companyOptions: companyOptions{session: s}}
+}
+
+// withCompany calls run with a client that signs as the company id. replaced is its Options.OnReplaced, and can be nil.
+func (a *companyOptions) withCompany(ctx context.Context, id registry.ID, replaced func(_, _ *grant.Grant),
+	run func(*company.Company) error) error {
+	key, err := a.session.Keyring().Key(a.keyFile)
+	if err != nil {
+		return err
+	}
+
+	p, err := proving.New(ctx, a.session, id)
+	if err != nil {
+		return err
+	}
+	defer p.Resolver.Close()
+	own, err := p.Resolve(ctx, id, a.session.Retry)
+	if err != nil {
+		return err
+	}
+	by, err := proving.SignKeyOf(own, key)
+	if err != nil {
+		return err
+	}
+
+	transport, err := a.session.Network().VaultTransport(a.private)
+	if err != nil {
+		return err
+	}
+	c := company.New(by, p.Resolver, company.Options{Transport: transport, OnReplaced: replaced})
+	defer c.Close()
+	return run(c)
+}
+
+// withGrant calls run with the newest grant in the file, and with a client of its grantee. If the grant is replaced
+// meanwhile, its successor is added to the file.
+func (a *grantOptions) withGrant(ctx context.Context, run func(*company.Company, *grant.Grant) error) error {
+	file := a.grantFile
+	saved, err := program.ReadText(file, 1<<20)
+	if err != nil {
+		return err
+	}
+
+	text := string(saved)
+	signed := program.LastSigned(text)
+	if signed == "" {
+		return program.Usagef("%s has no grant: expected the output of dcann fetch grant", file)
+	}
+	g, err := grant.Parse(signed)
+	switch {
+	case err != nil:
+		return program.Usagef("the file %s contains an invalid grant (expected the output of dcann fetch grant): %v", file, err)
+	case g.Open():
+		return program.Usagef("%s is an open grant, for everybody: read its strands with any HTTP client, without a token", file)
+	}
+
+	replaced := func(_, successor *grant.Grant) {
+		text = strings.TrimSpace(text) + "\n" + successor.Text() + "\n"
+		a.session.Say("the grant was replaced by %s at the vault %s", successor.Name, successor.Aud)
+		if err := input.Rewrite(file, text); err != nil {
+			a.session.Say("WARNING: the grant file could not be updated: %v. Save this replacement grant yourself, "+
+				"since the old vault may close: %s",
+				err, successor.Text())
+		}
+	}
+	return a.withCompany(ctx, g.Grantee.ID, replaced, func(c *company.Company) error { return run(c, g) })
+}
+
+// withAccess is withGrant for a grant that must not have ended.
+func (a *grantOptions) withAccess(ctx context.Context, run func(*company.Access) error) error {
+	return a.withGrant(ctx, func(c *company.Company, g *grant.Grant) error {
+		access, err := c.Resume(ctx, g)
+		if err != nil {
+			return err
+		}
+		return run(access)
+	})
+}
+
+func provedCompany(ctx context.Context, s *program.Session, id registry.ID) (grant.Party, error) {
+	p, err := proving.New(ctx, s, id)
+	if err != nil {
+		return grant.Party{}, err
+	}
+	defer p.Resolver.Close()
+	proved, err := p.Resolve(ctx, id, s.Retry)
+	if err != nil {
+		return grant.Party{}, err
+	}
+	return resolver.Party(proved, nil), nil
+}

@@ -1,0 +1,128 @@
+package connectorcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/serving"
+	"github.com/dcann/dcann/internal/apps/connector"
+	"github.com/dcann/dcann/internal/backups"
+	"github.com/dcann/dcann/internal/plumbing/lastbackup"
+	"github.com/dcann/dcann/internal/plumbing/service"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/server"
+)
+
+const (
+	pathBackup     = "/v1/backup"
+	pathBackupDone = pathBackup + lastbackup.ReportPath
+)
+
+// backupStallLimit is how long the reader of a backup may take nothing. The backup holds a snapshot of the store meanwhile.
+const backupStallLimit = 2 * time.Minute
+
+// serveBackup answers at the operator's socket.
+func serveBackup(c connector.Config, last *lastbackup.Record) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		deadlines := http.NewResponseController(w)
+		_ = errors.Join(deadlines.SetReadDeadline(time.Time{}), deadlines.SetWriteDeadline(time.Time{})) // it may take long
+
+		timeline, err := connector.Timeline(r.Context(), c.Rows)
+		if err != nil {
+			c.Log.Warn("the backup will displace no older one", "error", err)
+		}
+		last.Announce(w.Header(), timeline)
+		w.Header().Set(backups.HeaderSeries, backups.SeriesOf("connector", c.Signer.ID))
+
+		// A failure leaves the last frame out, which the command notices.
+		service.NoteFailure(r, connector.WriteBackup(r.Context(), service.LimitStall(w, backupStallLimit), c.Rows, c.Signer.ID))
+	}
+}
+
+// serveBackupDone takes the report that a backup is verified and stored.
+func serveBackupDone(last *lastbackup.Record) http.HandlerFunc {
+	return server.Answer(func(*http.Request) (struct{}, error) { return struct{}{}, last.Set(time.Now()) })
+}
+
+func newBackupCommand(a *program.Session) *cobra.Command {
+	var output backups.Output
+	c := serving.Operating(Kind, a, &cobra.Command{
+		Use:   "backup --config FILE [--dir DIR | --to FILE]",
+		Short: "back up a running connector to a directory, a bucket or a file",
+		Long: `Copies customers, permissions and events as of one moment, while the connector goes on.
+
+Keep it secret: it names your customers' passports, and has the keys of ID tokens. It has none of
+their data, and neither your sign key nor your settings.`,
+		Example: `  dcann connector backup --config connector.yaml --to connector-2026-07-01.backup
+  dcann connector backup --config connector.yaml --keep 7`,
+		Args: cli.Exactly(),
+	}, func(ctx context.Context, o *server.Operator, _ []string) error {
+		if err := output.Configure(o.Backups); err != nil {
+			return err
+		}
+		output.SeriesPrefix = "connector-"
+
+		source := backups.Source{
+			Open:   func() (backups.Stream, error) { return openBackup(ctx, o) },
+			Report: func() error { return o.Call(ctx, pathBackupDone, new(struct{})) },
+		}
+		return output.Run(ctx, a, func() error { return output.Save(ctx, a, source) }, nil)
+	})
+
+	c.Long += backups.OutputHelp
+	output.AddTo(c)
+	return c
+}
+
+func openBackup(ctx context.Context, o *server.Operator) (backups.Stream, error) {
+	answer, err := o.Stream(ctx, pathBackup)
+	if err != nil {
+		return backups.Stream{}, err
+	}
+
+	expected := backups.Result{Series: answer.Header.Get(backups.HeaderSeries), Timeline: lastbackup.TimelineOf(answer.Header)}
+	copyTo := func(w io.Writer) (backups.Result, error) { return copyBackup(w, answer.Body, expected.Timeline) }
+	return backups.Stream{Closer: answer.Body, Expected: expected, Copy: copyTo}, nil
+}
+
+// copyBackup writes the connector's backup to w. It returns no error only if the backup is whole.
+func copyBackup(w io.Writer, backup io.Reader, timeline lastbackup.Timeline) (backups.Result, error) {
+	copied := io.TeeReader(backup, w)
+	got, invalid := connector.VerifyBackup(copied)
+	if _, err := io.Copy(io.Discard, copied); err != nil { // a broken connection repeats its error
+		return backups.Result{}, err
+	}
+	if invalid != nil {
+		return backups.Result{}, errors.New("the connector sent an incomplete backup: see its log")
+	}
+
+	result := backups.Result{Summary: describeBackup(got) + ", verified", Series: backups.SeriesOf("connector", got.Company),
+		Timeline: timeline}
+	if got.Customers == 0 {
+		result.Condition = backups.Empty
+	}
+	return result, nil
+}
+
+// ShowBackup verifies a connector's backup, and says what it holds.
+func ShowBackup(_ context.Context, a *program.Session, backup io.Reader) error {
+	got, err := connector.VerifyBackup(backup)
+	if err != nil {
+		return err
+	}
+
+	shown := map[string]any{"kind": "connector", "company": got.Company, "created": got.Time, "rows": got.Rows,
+		"customers": got.Customers}
+	return a.Show(shown, func(w io.Writer) { _ = program.PrintLine(w, "%s, verified", describeBackup(got)) })
+}
+
+func describeBackup(b connector.Backup) string {
+	return fmt.Sprintf("backup of the connector of %s as of %s, %d rows", b.Company, b.Time.Format(time.RFC3339), b.Rows)
+}

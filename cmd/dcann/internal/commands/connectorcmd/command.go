@@ -1,0 +1,34 @@
+// Package connectorcmd is dcann connector: its settings (settings.go), its role in the servers' frame (role.go), and the
+// commands below it.
+package connectorcmd
+
+import (
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/serving"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/server"
+)
+
+// Kind is the server.
+var Kind = server.Kind{Name: "connector", Organisation: "company", HTTP: "127.0.0.1:7480", Grace: 10 * time.Second,
+	Secrets: true, Backups: true, New: func() server.Role { return server.Proved(new(role)) }}
+
+// NewCommand returns dcann connector.
+func NewCommand(a *program.Session) *cobra.Command {
+	c := serving.Command(Kind, a, &cobra.Command{
+		Use:   "connector --config FILE",
+		Short: `give your web application "Sign in with your passport", an API and webhooks`,
+		Long: `Runs a connector until it is interrupted. To your applications it is an OpenID Connect provider, a
+REST API for your customers' data, and a sender of Standard Webhooks. So they need no DCANN code.
+It keeps grants and events, and none of your customers' data.
+
+Begin with dcann connector init, which writes the settings. Browsers and vaults must reach --http
+on your accredited domain. Only your applications may reach --api.`,
+		Example: `  dcann connector --config connector/connector.yaml`,
+	})
+	c.AddCommand(newInitCommand(a), newExportCommand(a), newBackupCommand(a), newRestoreCommand(a), newRotateKeysCommand(a))
+	return c
+}

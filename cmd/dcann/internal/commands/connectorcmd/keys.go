@@ -1,0 +1,41 @@
+package connectorcmd
+
+import (
+	"context"
+	"net/http"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/serving"
+	"github.com/dcann/dcann/internal/apps/connector/login"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/server"
+)
+
+const pathRotateKeys = "/v1/rotate-keys"
+
+// serveRotateKeys answers at the operator's socket.
+func serveRotateKeys(p *login.Provider) http.HandlerFunc {
+	return server.Answer(func(r *http.Request) (struct{}, error) { return struct{}{}, p.RotateKeys(r.Context()) })
+}
+
+func newRotateKeysCommand(a *program.Session) *cobra.Command {
+	return serving.Operating(Kind, a, &cobra.Command{
+		Use:   "rotate-keys",
+		Short: "replace the login keys at once, after a leak",
+		Long: `Run this if a copy of the connector's database, or a backup, has leaked. It replaces the keys that
+sign ID tokens and seal logins, at all connectors that share --store. Customers and their
+permissions stay. A login that is under way must begin again.
+
+Your applications may have cached the old public keys, so restart them afterwards.`,
+		Example: "  dcann connector rotate-keys --config connector.yaml",
+		Args:    cli.Exactly(),
+	}, func(ctx context.Context, o *server.Operator, _ []string) error {
+		var done struct{}
+		if err := o.Call(ctx, pathRotateKeys, &done); err != nil {
+			return err
+		}
+		return a.Did(done, "replaced the login keys: restart your applications, and make a new backup")
+	})
+}

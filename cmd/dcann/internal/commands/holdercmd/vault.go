@@ -1,0 +1,267 @@
+package holdercmd
+
+import (
+	"context"
+	"errors"
+	"io"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/strands"
+	"github.com/dcann/dcann/internal/holder"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/program/render"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/dpv"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// NewVaultCommand returns dcann vault.
+func NewVaultCommand(s *program.Session) *cobra.Command {
+	return cli.Group("vault", "store and manage your files at a provider",
+		`A vault keeps each of your strands as a folder of files. A file is named STRAND/NAME, such as
+purchases/2026/march.json. The provider can read what it keeps. Begin with dcann wallet init.`,
+		newVaultAddCommand(s), newVaultPutCommand(s), newVaultGetCommand(s), newVaultLsCommand(s), newVaultRmCommand(s),
+		newVaultUndeleteCommand(s), newVaultExportCommand(s))
+}
+
+const invitationHelp = "the code that the provider has given you, if it wants one"
+
+type vaultAddOptions struct {
+	Access
+	flags      strands.Flags
+	invitation string
+	strand     string
+}
+
+func newVaultAddCommand(s *program.Session) *cobra.Command {
+	opts := new(vaultAddOptions)
+	c := &cobra.Command{
+		Use:   "add STRAND --class CLASS [--provider DID]",
+		Short: "set up storage at a provider, and add its strand to your passport",
+		Long: `Gets an empty place from a provider's gate, and adds a strand for it to your passport. Its
+classes say what kind of data it holds: a company gets a strand only if it asks for all of them.
+If it is interrupted, type it again.`,
+		Example: `  dcann vault add purchases --class PurchasesAndSpendingHabit --provider did:dcann:xz:b…
+  dcann vault add health --class Health`,
+		Args: cli.Exactly("STRAND"),
+		RunE: func(c *cobra.Command, args []string) error {
+			opts.strand = args[0]
+			return withPassport(c.Context(), opts, runVaultAdd)
+		},
+	}
+
+	opts.AddFlags(s, c, true)
+	c.Flags().StringVar(&opts.flags.Provider, "provider", "", "identifier of the provider (default: that of your other strands)")
+	c.Flags().StringVar(&opts.invitation, "invitation", "", invitationHelp)
+	opts.flags.AddDescription(c)
+	cli.Required(c, "class")
+	return c
+}
+
+func runVaultAdd(ctx context.Context, opts *vaultAddOptions, p *holder.Passport) error {
+	want := registry.Strand{ID: opts.strand, Provider: registry.ID(opts.flags.Provider),
+		Visibility: registry.Visibility(opts.flags.Visibility),
+		Class:      cli.Expand(dpv.PersonalDataPrefix, opts.flags.Class), Tags: opts.flags.Tags}
+	added, err := p.Vaults.Add(ctx, want, opts.invitation)
+	if err != nil {
+		return err
+	}
+	return opts.session.Did(added, "%s keeps your strand %s. Put files there with: dcann vault put %[2]s FILE", added.Vault,
+		added.ID)
+}
+
+// inVault splits STRAND/NAME.
+func inVault(arg string) (strand, name string) {
+	strand, name, _ = strings.Cut(arg, "/")
+	return strand, name
+}
+
+type vaultLsOptions struct {
+	Access
+	deleted bool
+	path    string
+}
+
+func newVaultLsCommand(s *program.Session) *cobra.Command {
+	opts := new(vaultLsOptions)
+	c := &cobra.Command{
+		Use:   "ls [STRAND[/FOLDER]]",
+		Short: "list your strands, or the files of one",
+		Example: `  dcann vault ls
+  dcann vault ls purchases/2026
+  dcann vault ls --deleted`,
+		Args:        cli.AtMost("STRAND"),
+		Annotations: map[string]string{program.OnlyReads: "yes"},
+		RunE: func(c *cobra.Command, args []string) error {
+			opts.path = strings.Join(args, "")
+			return withPassport(c.Context(), opts, runVaultLs)
+		},
+	}
+	opts.AddFlags(s, c, false)
+	c.Flags().BoolVar(&opts.deleted, "deleted", false, "list what was deleted or overwritten, and can be brought back")
+	return c
+}
+
+func runVaultLs(ctx context.Context, opts *vaultLsOptions, p *holder.Passport) error {
+	if err := p.Closing.Closed(); err != nil {
+		return err
+	}
+
+	strand, folder := inVault(opts.path)
+	switch {
+	case opts.deleted:
+		list, unreached := p.Trash.List(ctx, strand, folder)
+		return errors.Join(showDeleted(opts.session, list), unreached, p.Vaults.Incomplete())
+	case strand == "":
+		return errors.Join(showStrands(opts.session, p.Vaults.Strands(ctx)), p.Vaults.Incomplete())
+	}
+
+	s, path, err := p.Vaults.Place(ctx, strand)
+	if err != nil {
+		return err
+	}
+	p.Vaults.WarnOfLosses(ctx, s)
+	items, err := s.List(ctx, path, folder)
+	if err != nil {
+		return err
+	}
+
+	moves, _ := p.Moves.Announced(ctx, strand)
+	warnOfMoves(opts.session, moves)
+	return render.ShowTable(opts.session, items, "SIZE\tMODIFIED\tNAME", func(f vault.Item) []string {
+		if strings.HasSuffix(f.Name, "/") {
+			return []string{"", "", f.Name}
+		}
+		if f.Damaged {
+			f.Name += "  (DAMAGED)"
+		}
+		return []string{program.ByteCount(f.Size), render.When(f.Modified), f.Name}
+	})
+}
+
+func showStrands(session *program.Session, list []holder.Strand) error {
+	return render.ShowTable(session, list, "STRAND\tVAULT\tVISIBILITY\tCLASS", func(s holder.Strand) []string {
+		return []string{s.ID, s.Vault, string(s.Visibility),
+			strings.ReplaceAll(strings.Join(s.Class, ","), dpv.PersonalDataPrefix, "")}
+	})
+}
+
+func showDeleted(s *program.Session, list []holder.Deleted) error {
+	return render.ShowTable(s, list, "DELETED\tKEPT UNTIL\tSIZE\tVERSION\tNAME", func(d holder.Deleted) []string {
+		return []string{render.When(d.Deleted.Deleted), render.When(d.Until), program.ByteCount(d.Size), d.ID, d.Place + "/" + d.Name}
+	})
+}
+
+type vaultRmOptions struct {
+	Access
+	path string
+}
+
+func newVaultRmCommand(s *program.Session) *cobra.Command {
+	opts := new(vaultRmOptions)
+	c := &cobra.Command{
+		Use:   "rm STRAND[/NAME]",
+		Short: "delete a file, or a whole strand",
+		Long: `Deletes a file. With only a strand, it asks first, and then revokes the strand's grants,
+deletes all its files, and takes it out of your passport. For four days dcann vault undelete
+brings the files back, but no grant. A vault before another server keeps no deleted files:
+the command says so before it deletes.`,
+		Example: `  dcann vault rm purchases/2026.json
+  dcann vault rm purchases`,
+		Args: cli.Exactly("STRAND[/NAME]"),
+		RunE: func(c *cobra.Command, args []string) error {
+			opts.path = args[0]
+			return withPassport(c.Context(), opts, runVaultRm)
+		},
+	}
+	opts.AddFlags(s, c, true)
+	return c
+}
+
+func runVaultRm(ctx context.Context, opts *vaultRmOptions, p *holder.Passport) error {
+	strand, name := inVault(opts.path)
+	if strand == opts.path { // "purchases/$file" with a variable that is not set must not delete the strand
+		if err := p.Vaults.Remove(ctx, strand); err != nil {
+			return err
+		}
+		return opts.session.Did(fileView{Strand: strand}, "strand %s is deleted", strand)
+	}
+	if err := p.Trash.DeleteFile(ctx, strand, name); err != nil {
+		return err
+	}
+	return opts.session.Did(fileView{Strand: strand, Name: name}, "deleted %s", opts.path)
+}
+
+type vaultUndeleteOptions struct {
+	Access
+	version string
+	at      string
+	path    string
+}
+
+func newVaultUndeleteCommand(s *program.Session) *cobra.Command {
+	opts := new(vaultUndeleteOptions)
+	c := &cobra.Command{
+		Use:   "undelete STRAND[/NAME]",
+		Short: "restore files deleted or overwritten in the last four days",
+		Long: `Brings back the last version of a file; what has its name now is deleted in turn. With only a
+strand, it brings back the strand if that is gone, and each file that is missing in it.
+With --at, it gives each file the version that it had at that time, and names the files that
+are new since. If the strand has moved since, a file without such a version gets its oldest.
+It also finds what was deleted at the vault that the strand has moved from.
+dcann vault ls --deleted lists all versions.`,
+		Example: `  dcann vault undelete purchases/2026.json
+  dcann vault undelete purchases
+  dcann vault undelete purchases --at 2026-03-01T12:00:00Z`,
+		Args: cli.Exactly("STRAND[/NAME]"),
+		RunE: func(c *cobra.Command, args []string) error {
+			opts.path = args[0]
+			return withPassport(c.Context(), opts, runVaultUndelete)
+		},
+	}
+
+	opts.AddFlags(s, c, false)
+	c.Flags().StringVar(&opts.version, "version", "", "bring back this version, as dcann vault ls --deleted shows it")
+	c.Flags().StringVar(&opts.at, "at", "", "bring back the versions of this `time`, such as 2026-03-01T12:00:00Z")
+	return c
+}
+
+func runVaultUndelete(ctx context.Context, opts *vaultUndeleteOptions, p *holder.Passport) error {
+	strand, name := inVault(opts.path)
+	sel := holder.Selection{File: name, Version: opts.version}
+	if opts.session.Command.Flags().Changed("at") {
+		var err error
+		sel.At, err = time.Parse(time.RFC3339, strings.ToUpper(strings.TrimSpace(opts.at)))
+		if err != nil || opts.version != "" {
+			return program.Usagef("--at %.40q: expected a time with its zone, such as 2026-03-01T12:00:00Z; also, "+
+				"--at cannot be used with --version", opts.at)
+		}
+		if time.Since(sel.At) > 4*24*time.Hour {
+			opts.session.Say("WARNING: a vault keeps versions for four days, and --at is further back than that, " +
+				"so some versions from that time may be gone")
+		}
+	}
+
+	back, err := p.Trash.Undelete(ctx, strand, sel)
+	for _, d := range back {
+		opts.session.Say("brought back %s/%s", d.Place, d.Name)
+	}
+	if name == "" {
+		moves, _ := p.Moves.Unfinished(ctx, strand)
+		warnOfMoves(opts.session, moves)
+	}
+
+	switch {
+	case err != nil:
+		return err
+	case back == nil && !sel.At.IsZero():
+		opts.session.Say("nothing was restored: no file of %s had a different version at the time given with --at", strand)
+	case back == nil:
+		opts.session.Say("no file of %s was missing, so nothing was restored", strand)
+	}
+	return opts.session.Show(back, func(io.Writer) {})
+}

@@ -1,0 +1,187 @@
+package operatorcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/backups"
+	"github.com/dcann/dcann/internal/plumbing/lastbackup"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/node/archive"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// NewBackupCommand returns dcann backup.
+func NewBackupCommand(a *program.Session, ofGate, ofConnector ShowBackup) *cobra.Command {
+	var from nodeFlags
+	var output backups.Output
+	var stale, changes bool
+	c := &cobra.Command{
+		Use:   "backup --config FILE [--changes] [--dir DIR | --to FILE]",
+		Short: "back up a running registry to a directory, a bucket or a file",
+		Long: `Copies all that a running node has, as of one moment, into one file with checksums, while the
+node goes on. Any node can be asked; a read replica spares the others the reading. The node
+first reads all of its state, minutes for a large one, so that no damage gets into the backup.
+
+A node refuses if it cannot confirm that it has every acknowledged write: the cluster has no
+leader, or the node is cut off or no longer a member. Ask another node. If there is none, --stale
+takes what the node has, and says as of when that is.
+
+--changes writes a change file: only what has changed since this node's last file. Run it each
+minute. It writes a missing or truncated file again. It first makes a full backup if there is none
+to follow, if the node no longer has the changes, or if the node may have been rolled back. It
+ignores --keep: change files expire with the full backups. So do the files of removed nodes.
+
+The file holds everything, also what people share with a few only: keep it as safe as a node.
+The accreditation key is not in it, nor are the certificates of the nodes.`,
+		Example: `  dcann backup --config D/r1/node.yaml --to xa-2026-07-01.backup
+  dcann backup --config /etc/dcann/node.yaml --keep 7
+  dcann backup --config /etc/dcann/node.yaml --changes
+  dcann restore --config E/n1/node.yaml xa-2026-07-01.backup`,
+		Args: cli.Exactly(),
+	}
+
+	from.add(c)
+	c.Flags().BoolVar(&changes, "changes", false, "write only the changes since this node's last file")
+	c.Flags().BoolVar(&stale, "stale", false, "also from a node that cannot confirm that it has all that was acknowledged")
+
+	c.RunE = func(c *cobra.Command, _ []string) error {
+		address, err := from.address(a, c)
+		if err != nil {
+			return err
+		}
+
+		settings, err := from.backupSettings(a)
+		if err != nil {
+			return err
+		}
+		if err := output.Configure(settings); err != nil {
+			return err
+		}
+
+		output.SeriesPrefix = seriesPrefix("")
+		output.SeriesSuffix = address.name
+		ctx := c.Context()
+		backUp := func() error { return runBackup(ctx, dial(a, address, long(a, c)), &output, stale) }
+		backUpChanges := func() error { return runBackupChanges(ctx, dial(a, address, long(a, c)), &output, stale) }
+		if !changes {
+			return output.Run(ctx, a, backUp, backUpChanges)
+		}
+		if c.Flags().Changed("every") {
+			return program.Usagef("--changes runs once: with --every, give --changes-every 1m in its place")
+		}
+		return backUpChanges()
+	}
+
+	c.Long += backups.OutputHelp
+	output.AddTo(c)
+	output.AddIncrementalFlag(c, "changes-every", "with --every: also back up the changes at this `interval`, such as 1m")
+	c.AddCommand(newBackupShowCommand(a, ofGate, ofConnector), newBackupListCommand(a))
+	return c
+}
+
+func runBackup(ctx context.Context, op *admin, output *backups.Output, stale bool) error {
+	var h archive.Header
+	if err := output.Save(ctx, op.app, op.backupSource(ctx, stale, &h)); err != nil {
+		return err
+	}
+
+	warnOfStale(op.app, h)
+	return nil
+}
+
+func backupResult(h archive.Header, timeline lastbackup.Timeline) backups.Result {
+	result := backups.Result{Summary: describeArchive(h) + ", verified", Series: seriesOf(h.Country, h.Node), Timeline: timeline}
+	if h.AsOf != nil {
+		result.Condition = backups.Stale
+	} else if timeline.ID != "" {
+		result.Index = h.Index
+	}
+	return result
+}
+
+func seriesOf(country, node string) string { return "registry-" + country + "-" + node }
+
+func sizeOf(h archive.Header) (size int64) {
+	for _, f := range h.Files {
+		size += f.Size
+	}
+	return size
+}
+
+func describeArchive(h archive.Header) string {
+	return fmt.Sprintf("%s of country %s, journal up to %d, index %d, %s, made on node %s",
+		h.Kind, h.Country, h.Position, h.Index, program.ByteCount(sizeOf(h)), h.Node)
+}
+
+// warnOfStale warns when the node could not confirm that its archive had every acknowledged write.
+func warnOfStale(a *program.Session, h archive.Header) {
+	switch {
+	case h.AsOf == nil:
+	case h.AsOf.IsZero():
+		a.Say("WARNING: the backup is stale: node %s had no contact with a leader, "+
+			"so the backup may lack writes that other nodes acknowledged",
+			h.Node)
+	default:
+		a.Say("WARNING: the backup is stale: its data is from %s, %s before the backup was made, "+
+			"and may lack writes acknowledged since",
+			h.AsOf.Format(time.RFC3339), h.Created.Sub(*h.AsOf).Round(time.Second))
+	}
+}
+
+// openBackup asks the node for its archive, and reads the header. The kind of an error is Unavailable if the connection broke off.
+func (o *admin) openBackup(ctx context.Context, stale bool) (backups.Stream, archive.Header, error) {
+	path := wire.PathBackup
+	if stale {
+		path += "?stale=true"
+	}
+
+	res, err := o.ask(ctx, http.MethodGet, path, nil)
+	if err != nil {
+		return backups.Stream{}, archive.Header{}, err
+	}
+	h, body, err := peekHeader(res.Body, archive.ReadHeader)
+	if err != nil {
+		_ = res.Body.Close()
+		return backups.Stream{}, h, o.backupFailed(err)
+	}
+
+	result := backupResult(h, lastbackup.TimelineOf(res.Header))
+	copyTo := func(w io.Writer) (backups.Result, error) {
+		p := o.app.Progress("backup")
+		defer p.End()
+
+		if _, err := archive.Verify(io.TeeReader(p.Reader(body, res.ContentLength), w)); err != nil {
+			return result, o.backupFailed(err)
+		}
+		if stale {
+			o.warnOfLaterEntries(ctx, h)
+		}
+		return result, nil
+	}
+	return backups.Stream{Closer: res.Body, Expected: result, Copy: copyTo}, h, nil
+}
+
+func (o *admin) backupFailed(err error) error {
+	if _, damaged := errors.AsType[*archive.DamagedError](err); damaged {
+		return fmt.Errorf("the backup of the node at %s failed: %w", o.address.where, err)
+	}
+	return registry.Errorf(registry.Unavailable, "the backup of the node at %s failed: %v", o.address.where, err)
+}
+
+// reportBackup tells the node that its backup is verified and stored.
+func (o *admin) reportBackup(ctx context.Context) error {
+	err := o.post(ctx, wire.PathBackup+lastbackup.ReportPath, nil)
+	if errors.Is(err, registry.Unverifiable) { // the plain 404 of an older release, which would be blamed on a proxy
+		return errors.New("the node does not know this call")
+	}
+	return err
+}

@@ -1,0 +1,150 @@
+package operatorcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"time"
+
+	"github.com/dcann/dcann/internal/backups"
+	"github.com/dcann/dcann/internal/backups/replay"
+	"github.com/dcann/dcann/internal/plumbing/lastbackup"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/node/archive"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// runBackupChanges is dcann backup --changes.
+func runBackupChanges(ctx context.Context, op *admin, output *backups.Output, stale bool) error {
+	if !output.InDir() {
+		return program.Usagef("--changes continues the files in a directory: give --dir in place of --to")
+	}
+	empty, head, err := op.openChanges(ctx, backups.Range{})
+	if err != nil {
+		return err
+	}
+	defer empty.Close()
+	if err := empty.Copy(io.Discard); err != nil {
+		return err
+	}
+
+	var h archive.ChangesHeader
+	saved, err := output.SaveChanges(ctx, op.app, backups.ChangeSource{
+		Series:   seriesOf(head.Country, head.Node),
+		Timeline: replay.TimelineOf(head.Incarnation),
+		Head:     backups.Range{Last: head.Index, Term: head.Term},
+		Full:     op.backupSource(ctx, false, new(archive.Header)),
+		Manifest: func() (lastbackup.Sizes, error) { return op.manifest(ctx) },
+		Open: func(previous backups.Range) (backups.ChangeStream, error) {
+			stream, header, err := op.openChanges(ctx, previous)
+			if err != nil {
+				return stream, err
+			}
+			if header.Incarnation != head.Incarnation {
+				_ = stream.Close()
+				return stream, registry.Errorf(registry.Unavailable, "the registry was restored meanwhile: run the command again")
+			}
+
+			h = header
+			return stream, nil
+		},
+	})
+	if err != nil {
+		return err
+	}
+
+	if err := showSavedChanges(op.app, saved, h); err != nil {
+		return err
+	}
+	return op.reportChanges(ctx, h, stale)
+}
+
+func showSavedChanges(a *program.Session, saved backups.SavedChanges, h archive.ChangesHeader) error {
+	if saved.File == "" {
+		a.Say("no changes on node %s since its last file, which ends at index %d", h.Node, h.Index)
+	} else {
+		a.Say("changes of country %s after index %d, up to %d, made on node %s, verified", h.Country, h.After, h.Index, h.Node)
+	}
+
+	return a.Show(saved, func(w io.Writer) {
+		for _, path := range []string{saved.Backup, saved.File} {
+			if path != "" {
+				fmt.Fprintln(w, path)
+			}
+		}
+	})
+}
+
+// reportChanges tells the node that all acknowledged changes are stored. What a node that is cut off has given is worth keeping,
+// but must not silence the alert.
+func (o *admin) reportChanges(ctx context.Context, h archive.ChangesHeader, staleAllowed bool) error {
+	const mayLack = "the changes of node %s are stored, but it cannot confirm that it has all acknowledged writes: " +
+		"see dcann cluster status"
+	if h.Stale && !staleAllowed {
+		return registry.Errorf(registry.Unavailable, mayLack, h.Node)
+	}
+	if h.Stale {
+		o.app.Say("WARNING: "+mayLack, h.Node)
+		return nil
+	}
+
+	if err := o.post(ctx, wire.PathChanges+lastbackup.ReportPath, nil); err != nil {
+		o.app.Say("the changes are stored, but the node's metric %s may not show it: %v", lastbackup.ChangesMetric, err)
+	}
+	return nil
+}
+
+// openChanges asks for the node's changes that follow a range, and reads their header. For the zero Range, there is only a header.
+func (o *admin) openChanges(ctx context.Context, previous backups.Range) (backups.ChangeStream, archive.ChangesHeader, error) {
+	res, err := o.ask(ctx, http.MethodGet, fmt.Sprintf("%s?after=%d&term=%d", wire.PathChanges, previous.Last, previous.Term), nil)
+	if errors.Is(err, registry.Unverifiable) { // the plain 404 of an older release
+		err = fmt.Errorf("the node at %s does not give its changes: if it still runs an earlier release, restart it", o.address.where)
+	}
+	if err != nil {
+		return backups.ChangeStream{}, archive.ChangesHeader{}, err
+	}
+
+	h, body, err := peekHeader(res.Body, archive.ReadChangesHeader)
+	if err != nil {
+		_ = res.Body.Close()
+		return backups.ChangeStream{}, h, o.changesFailed(err)
+	}
+
+	copyTo := func(w io.Writer) error {
+		if _, err := archive.ReadChanges(io.TeeReader(body, w), nil); err != nil {
+			return o.changesFailed(err)
+		}
+		return nil
+	}
+	return backups.ChangeStream{Closer: res.Body, Range: backups.Range{After: h.After, Last: h.Index, Term: h.Term}, Copy: copyTo}, h, nil
+}
+
+func (o *admin) changesFailed(err error) error {
+	return registry.Errorf(registry.Unavailable, "the changes of the node at %s did not arrive whole: %v: see its log",
+		o.address.where, err)
+}
+
+// showChanges is dcann backup show for a change file.
+func showChanges(a *program.Session, in io.Reader) error {
+	h, err := archive.ReadChanges(in, nil)
+	if err != nil {
+		return err
+	}
+
+	shown := struct {
+		Kind string `json:"kind"`
+		archive.ChangesHeader
+	}{"changes", h}
+	return a.Show(shown, func(w io.Writer) {
+		program.PrintTable(w, [][]string{
+			{"changes", "country " + h.Country},
+			{"made", fmt.Sprintf("%s on node %s", h.Created.Format(time.RFC3339), h.Node)},
+			{"release", h.Version},
+			{"entries", fmt.Sprintf("after index %d, up to %d, verified", h.After, h.Index)},
+			{"state hash", h.StateHash},
+		})
+	})
+}

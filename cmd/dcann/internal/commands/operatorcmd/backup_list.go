@@ -1,0 +1,107 @@
+package operatorcmd
+
+import (
+	"cmp"
+	"context"
+	"io"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/backups"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/server/process"
+)
+
+type backupListOptions struct {
+	newest   bool
+	timeline string
+}
+
+func newBackupListCommand(a *program.Session) *cobra.Command {
+	var o backupListOptions
+	c := &cobra.Command{
+		Use:   "list [--config FILE] [DIR | BUCKET]",
+		Short: "list the backups in a directory or a bucket",
+		Long: `Lists the backups, each node's last change file, and the copies of a gate's journal, the oldest
+first. The default place is the setting backup-dir. The command reads only names: dcann backup
+show verifies a file. A file is "noncurrent" if a bucket has it only as an old version.
+
+--newest prints only the path of the latest backup that is not stale, damaged, empty or dated in
+the future. Like dcann restore, it refuses two timelines that ran side by side.`,
+		Example: `  dcann backup list --config /etc/dcann/node.yaml
+  dcann backup list /var/backups/dcann`,
+		Args:        cli.AtMost("DIR"),
+		Annotations: map[string]string{program.OnlyReads: "yes"},
+	}
+
+	addAnyConfig(c)
+	c.Flags().BoolVar(&o.newest, "newest", false, "print only the path of the newest good backup")
+	c.Flags().StringVar(&o.timeline, "timeline", "", "only the files of the timeline with this `ID`")
+
+	c.RunE = func(c *cobra.Command, args []string) error {
+		settings, err := settingsToRead(a, c, args)
+		if err != nil {
+			return err
+		}
+		if len(args) > 0 {
+			settings.Dir = args[0]
+		}
+		return runBackupList(c.Context(), a, o, settings)
+	}
+	return c
+}
+
+func addAnyConfig(c *cobra.Command) {
+	c.Flags().String("config", "", "settings `file` of the node, gate or connector, for its backup-dir and the keys of a bucket")
+}
+
+// settingsToRead returns the backup settings of a command with addAnyConfig. A path among its arguments needs none.
+func settingsToRead(a *program.Session, c *cobra.Command, args []string) (process.BackupSettings, error) {
+	if len(args) > 0 && !process.IsURL(args[0]) {
+		return process.BackupSettings{}, nil
+	}
+
+	config := c.Flags().Lookup("config")
+	if err := a.FromEnv(config); err != nil {
+		return process.BackupSettings{}, err
+	}
+	return process.ReadBackupSettings(a, config.Value.String())
+}
+
+func runBackupList(ctx context.Context, a *program.Session, o backupListOptions, settings process.BackupSettings) error {
+	if settings.Dir == "" {
+		return program.Usagef("dcann backup list expects DIR or a bucket, or a --config with the setting backup-dir")
+	}
+	catalog, err := backups.ReadCatalog(ctx, a, settings, settings.Dir)
+	if err != nil {
+		return err
+	}
+	defer catalog.Close()
+
+	if o.newest {
+		path, err := catalog.Newest(a, o.timeline)
+		if err != nil {
+			return err
+		}
+		return a.Show(map[string]string{"file": path}, func(w io.Writer) { _ = program.PrintLine(w, "%s", path) })
+	}
+
+	files := []backups.Listed{}
+	rows := [][]string{{"KIND", "TIME", "FILE", "TIMELINE", "NOTE"}}
+	for _, f := range catalog.List() {
+		if o.timeline != "" && f.Timeline != o.timeline {
+			continue
+		}
+
+		note := strings.TrimPrefix(string(f.Mark), ".")
+		if f.Noncurrent {
+			note = strings.TrimSpace(note + " noncurrent")
+		}
+		files = append(files, f)
+		rows = append(rows, []string{f.Kind, f.Time.Format(time.RFC3339), f.Path, cmp.Or(f.Timeline, "-"), cmp.Or(note, "-")})
+	}
+	return a.Show(map[string]any{"files": files}, func(w io.Writer) { program.PrintTable(w, rows) })
+}

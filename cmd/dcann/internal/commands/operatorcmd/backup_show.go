@@ -1,0 +1,113 @@
+package operatorcmd
+
+import (
+	"bufio"
+	"context"
+	"fmt"
+	"io"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/backups"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/node/archive"
+	"github.com/dcann/dcann/registry/proof"
+)
+
+// ShowBackup verifies the backup of a gate or a connector, and prints what it holds.
+type ShowBackup func(context.Context, *program.Session, io.Reader) error
+
+func newBackupShowCommand(a *program.Session, ofGate, ofConnector ShowBackup) *cobra.Command {
+	var input backups.Input
+	c := &cobra.Command{
+		Use:   "show FILE",
+		Short: "verify and describe a backup of a registry, a gate or a connector",
+		Long: `Reads the whole file, checks its checksums, and says whose backup it is and of when. It needs no
+node and writes nothing. The exit code is 1 if the backup is cut off or altered. FILE - reads
+standard input. FILE can also be in a bucket, as dcann backup list prints it.`,
+		Example: `  dcann backup show xa-2026-07-01.backup
+  dcann backup show --identity backup-key.txt xa.backup.age`,
+		Args:        cli.Exactly("FILE"),
+		Annotations: map[string]string{program.OnlyReads: "yes"},
+		RunE: func(c *cobra.Command, args []string) (err error) {
+			input.Settings, err = settingsToRead(a, c, args)
+			if err != nil {
+				return err
+			}
+
+			in, err := input.Open(c.Context(), a, args[0])
+			if err != nil {
+				return err
+			}
+			defer in.Close()
+
+			if err := showBackup(c.Context(), a, bufio.NewReader(in), in.Size, ofGate, ofConnector); err != nil {
+				return fmt.Errorf("%s: %w", args[0], in.Cause(err))
+			}
+			return nil
+		},
+	}
+
+	input.AddTo(c)
+	addAnyConfig(c)
+	return c
+}
+
+func showBackup(ctx context.Context, a *program.Session, in *bufio.Reader, size int64, ofGate, ofConnector ShowBackup) error {
+	start, _ := in.Peek(32) // the next read returns the error
+	switch {
+	case strings.HasPrefix(string(start), archive.ChangesPrefix):
+		return showChanges(a, in)
+	case strings.HasPrefix(string(start), "dcann-gate-backup"):
+		return ofGate(ctx, a, in)
+	case strings.HasPrefix(string(start), "dcann-connector-backup"):
+		return ofConnector(ctx, a, in)
+	}
+
+	p := a.Progress("verify")
+	h, err := archive.Verify(p.Reader(in, size))
+	p.End()
+	if err != nil {
+		return err
+	}
+
+	shown := struct {
+		Kind     string     `json:"kind"`
+		Country  string     `json:"country"`
+		Node     string     `json:"node"`
+		Created  time.Time  `json:"created"`
+		AsOf     *time.Time `json:"asOf,omitzero"` // only of a stale backup whose age is known
+		Stale    bool       `json:"stale,omitzero"`
+		Version  string     `json:"version"`
+		Level    uint32     `json:"level"`
+		Position uint64     `json:"position"`
+		Bytes    int64      `json:"bytes"`
+		Origin   string     `json:"origin,omitzero"`
+		LogSize  int64      `json:"logSize,omitzero"`
+	}{
+		Kind: "registry", Country: h.Country, Node: h.Node, Created: h.Created, AsOf: h.AsOf, Stale: h.AsOf != nil,
+		Version: h.Version, Level: h.Level, Position: h.Position, Bytes: sizeOf(h),
+	}
+
+	log := "none was published"
+	if last, err := proof.ParseCheckpoint(h.Published); err == nil {
+		shown.Origin = last.Origin
+		shown.LogSize = last.Size
+		log = fmt.Sprintf("%s, published up to size %d", last.Origin, last.Size)
+	}
+
+	warnOfStale(a, h)
+	return a.Show(shown, func(w io.Writer) {
+		program.PrintTable(w, [][]string{
+			{"registry", "country " + h.Country},
+			{"made", fmt.Sprintf("%s on node %s", h.Created.Format(time.RFC3339), h.Node)},
+			{"release", fmt.Sprintf("%s, cluster version %d", h.Version, h.Level)},
+			{"journal", fmt.Sprintf("up to %d", h.Position)},
+			{"log", log},
+			{"size", program.ByteCount(shown.Bytes) + ", verified"},
+		})
+	})
+}

@@ -1,0 +1,133 @@
+package operatorcmd
+
+import (
+	"context"
+	"io"
+	"maps"
+	"net/http"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/commands/servecmd"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/node/peer"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// certificates has the certificate of each node, by the node's name.
+type certificates map[string]wire.NodeCertificate
+
+func newClusterCertificatesCommand(a *program.Session) *cobra.Command {
+	var node nodeFlags
+	var dir string
+	c := &cobra.Command{
+		Use:   "certificates (--config FILE | --dir DIR)",
+		Short: "show the certificate and the authorities that each node has loaded",
+		Long: `Shows each member's certificate, the authority that issued it, and the authorities that the member
+trusts, by the first digits of their SHA-256 fingerprints. The exit code is 3 if a member does not
+report them.
+
+--dir prints the same table for the files of dcann cluster renew. Once both tables are equal, every
+node uses its new files, and you can take the next step.`,
+		Example: `  dcann cluster certificates --config D/n1/node.yaml
+  dcann cluster certificates --dir D`,
+		Args: cli.Exactly(),
+	}
+
+	node.add(c)
+	c.Flags().StringVar(&dir, "dir", "", "show the files in this directory of dcann cluster init, and ask no node")
+
+	c.RunE = func(c *cobra.Command, _ []string) error {
+		if dir != "" && (node.file != "" || node.admin != "") {
+			return program.Usagef("--dir asks no node: leave out --config and --admin, or --dir")
+		}
+		if dir != "" {
+			return showStoredCertificates(a, dir)
+		}
+
+		address, err := node.address(a, c)
+		if err != nil {
+			return err
+		}
+		return showLoadedCertificates(c.Context(), dial(a, address, a.Timeout))
+	}
+	return c
+}
+
+// nodeFilesIn returns the settings file of each node in a directory of dcann cluster init.
+func nodeFilesIn(dir string) ([]string, error) {
+	paths, err := filepath.Glob(filepath.Join(dir, "*", nodeFile))
+	if err != nil || len(paths) == 0 {
+		return nil, program.Usagef("%s holds no NAME/%s that this user can read: expected a directory that dcann cluster init made",
+			dir, nodeFile)
+	}
+	return paths, nil
+}
+
+func showStoredCertificates(a *program.Session, dir string) error {
+	paths, err := nodeFilesIn(dir)
+	if err != nil {
+		return err
+	}
+
+	stored := certificates{}
+	for _, path := range paths {
+		c, err := servecmd.ReadConfig(path)
+		if err != nil {
+			return err
+		}
+		certificate, err := peer.Config{Name: c.Name, Cert: c.NodeCert, Key: c.NodeKey, CA: c.NodeCA}.Certificate()
+		if err != nil {
+			return program.Usage(err)
+		}
+		stored[c.Name] = wire.NodeCertificate(certificate)
+	}
+	return a.Show(stored, stored.write)
+}
+
+func showLoadedCertificates(ctx context.Context, op *admin) error {
+	var o wire.Overview
+	if err := op.json(ctx, http.MethodGet, wire.PathCluster, nil, &o); err != nil {
+		return err
+	}
+
+	// A silent member keeps its row, so that the table never equals that of a directory which lacks the member.
+	loaded := certificates{}
+	var silent []string
+	for _, member := range o.Nodes {
+		certificate, reported := o.Certificates[member.Name]
+		loaded[member.Name] = certificate
+		if !reported {
+			silent = append(silent, member.Name)
+		}
+	}
+
+	if err := op.app.Show(loaded, loaded.write); err != nil || len(silent) == 0 {
+		return err
+	}
+	return registry.Errorf(registry.Unavailable, "no certificate is known of %s: such a node is unreachable, runs an earlier "+
+		"release, or runs alone; see dcann cluster status", strings.Join(silent, ", "))
+}
+
+func (all certificates) write(w io.Writer) {
+	rows := [][]string{{"NAME", "CERTIFICATE", "EXPIRES", "AUTHORITY", "TRUSTS"}}
+	for _, name := range slices.Sorted(maps.Keys(all)) {
+		c := all[name]
+		rows = append(rows, []string{name, abbreviate(c.Fingerprint), orDash(c.Expires), abbreviate(c.Authority), abbreviate(c.Trusted...)})
+	}
+	program.PrintTable(w, rows)
+}
+
+func abbreviate(fingerprints ...string) string {
+	const digits = 12
+	var short []string
+	for _, fingerprint := range fingerprints {
+		short = append(short, fingerprint[:min(digits, len(fingerprint))])
+	}
+	return orDash(strings.Join(short, ","))
+}

@@ -1,0 +1,146 @@
+package operatorcmd
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+func newClusterCheckCommand(a *program.Session) *cobra.Command {
+	var flags nodeFlags
+	var full bool
+	var without string
+	c := &cobra.Command{
+		Use:   "check --config FILE [--full | --without NAME]",
+		Short: "check that all nodes have the same state, or that one can be stopped",
+		Long: `Compares the running hash over everything that the nodes have applied, at one index. Nodes
+that applied the same have the same hash; the exit code is 1 if one differs or does not
+answer. --full also reads the Raft log and every row of every node, and compares the rows with
+the hash: it takes as long as reading the disk does, and finds what was damaged there. What is
+wrong with a node, and what to do, stands beside it.
+
+While registry time is ahead of the clock, because one was wrong once, it also lists what
+was written since.
+
+--without NAME compares no hashes, and says whether that node can be stopped now. It can if the
+other voters are a healthy majority, and have reported to the leader since the command began.
+The command waits for that as long as --retry says, and then exits with 3. It exits with 1 at
+once if NAME is no member, or if the cluster is too small to spare it. Run it before each stop
+of a rolling upgrade, once the previous node has restarted.`,
+		Example: `  dcann cluster check --config D/n1/node.yaml
+  dcann cluster check --config D/n1/node.yaml --full -o json
+  dcann cluster check --config D/n1/node.yaml --without n2 --retry 2m`,
+		Args:        cli.Exactly(),
+		Annotations: map[string]string{program.OnlyReads: "yes"},
+	}
+
+	flags.add(c)
+	c.Flags().BoolVar(&full, "full", false, "read every row of every node, too")
+	c.Flags().StringVar(&without, "without", "", "only check that the node with this `name` can be stopped now")
+
+	c.RunE = func(c *cobra.Command, _ []string) error {
+		address, err := flags.address(a, c)
+		if err != nil {
+			return err
+		}
+
+		if c.Flags().Changed("without") {
+			if full {
+				return program.Usagef("--without reads no rows: give either --without or --full")
+			}
+			return runCheckWithout(c.Context(), dial(a, address, a.Timeout), strings.TrimSpace(without))
+		}
+
+		var r checked
+		op := dial(a, address, long(a, c))
+		if err := op.json(c.Context(), http.MethodGet, wire.PathClock, nil, &r.Clock); err != nil {
+			return err
+		}
+		refused := op.json(c.Context(), http.MethodPost, wire.PathCheck, wire.Check{Full: full}, &r.CheckReport)
+		if refused != nil && r.Clock.Ahead == 0 {
+			return refused
+		}
+
+		err = a.Show(r, func(w io.Writer) {
+			if refused == nil {
+				writeCheck(w, r.CheckReport)
+			}
+			writeAhead(w, r.Clock)
+		})
+		if err := errors.Join(refused, err); err != nil {
+			return err
+		}
+		return unequal(r.CheckReport)
+	}
+	return c
+}
+
+// checked is the result of dcann cluster check.
+type checked struct {
+	wire.CheckReport
+	Clock wire.ClockReport `json:"clock"` // clock of the node that was asked
+}
+
+func writeCheck(w io.Writer, r wire.CheckReport) {
+	var rows [][]string
+	for _, n := range r.Nodes {
+		text := n.Hash
+		if n.Hash == "" {
+			text = "no answer"
+		}
+		if n.Problem != "" {
+			text += "  " + n.Problem
+		}
+		rows = append(rows, []string{n.Name, text})
+	}
+	program.PrintNamed(w, 12, rows)
+
+	what := "hashes"
+	if r.Full {
+		what = "hashes and all rows"
+	}
+	wrong, silent := faults(r)
+	switch {
+	case len(wrong) > 0:
+		_ = program.PrintLine(w, "NOT IN ORDER at index %d: %s", r.Index, strings.Join(wrong, ", "))
+	case len(silent) > 0:
+		_ = program.PrintLine(w, "equal: %s of %d of %d nodes at index %d; no answer from %s",
+			what, len(r.Nodes)-len(silent), len(r.Nodes), r.Index, strings.Join(silent, ", "))
+	default:
+		_ = program.PrintLine(w, "equal: %s of %d nodes at index %d", what, len(r.Nodes), r.Index)
+	}
+}
+
+// faults names the nodes that differ or are damaged (wrong), and those that did not answer (silent).
+func faults(r wire.CheckReport) (wrong, silent []string) {
+	for _, n := range r.Nodes {
+		switch {
+		case n.Hash == "":
+			silent = append(silent, n.Name)
+		case n.Problem != "":
+			wrong = append(wrong, n.Name)
+		}
+	}
+	return wrong, silent
+}
+
+// unequal returns an error unless the check found all nodes equal.
+func unequal(r wire.CheckReport) error {
+	switch wrong, silent := faults(r); {
+	case len(wrong) > 0:
+		return fmt.Errorf("the check found a problem on %s: the line of each node shows the problem and its fix",
+			strings.Join(wrong, " and "))
+	case len(silent) > 0:
+		return fmt.Errorf("%s did not answer, so it is not known whether all nodes have the same state: start it and check again",
+			strings.Join(silent, " and "))
+	}
+	return nil
+}

@@ -1,0 +1,104 @@
+package operatorcmd
+
+// This file is dcann cluster check --without. It decides from the overview alone, so it works before the nodes are upgraded.
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/internal/plumbing/sleep"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// errOldReports means that the majority depends on a voter that has not reported since the check began. The leader calls a
+// voter healthy for two seconds after its last report, so this one may have just stopped. Those two seconds settle it.
+var errOldReports = errors.New("the voters have not reported since the check began")
+
+func runCheckWithout(ctx context.Context, op *admin, name string) error {
+	remaining, err := op.awaitMajorityWithout(ctx, name)
+	if err != nil {
+		return err
+	}
+
+	return op.app.Show(map[string]any{"without": name, "healthyVoters": remaining}, func(w io.Writer) {
+		_ = program.PrintLine(w, "%s can be stopped now: a healthy majority of the voters remains (%s)",
+			name, strings.Join(remaining, ", "))
+	})
+}
+
+// awaitMajorityWithout repeats majorityWithout for as long as --retry says, and until the reports are recent enough to decide.
+func (o *admin) awaitMajorityWithout(ctx context.Context, name string) ([]string, error) {
+	began := time.Now()
+	for {
+		elapsed := time.Since(began) // before the call, so that a slow answer makes no report seem newer
+		var overview wire.Overview
+		if err := o.json(ctx, http.MethodGet, wire.PathCluster, nil, &overview); err != nil {
+			return nil, err
+		}
+
+		remaining, err := majorityWithout(overview, name, elapsed)
+		mayRetry := errors.Is(err, registry.Unavailable) && time.Since(began) < o.app.Retry
+		if !mayRetry && !errors.Is(err, errOldReports) {
+			return remaining, err
+		}
+
+		if !sleep.For(ctx, operatorPause) {
+			return nil, err
+		}
+	}
+}
+
+// majorityWithout returns the healthy voters besides name whose reports are newer than maxAge, if they are a majority of all
+// voters. Otherwise the error is errOldReports, or has the kind Unavailable if waiting can help.
+func majorityWithout(o wire.Overview, name string, maxAge time.Duration) ([]string, error) {
+	if err := checkLeaderAnswered(o); err != nil {
+		return nil, err
+	}
+
+	var members, confirmed, unconfirmed, obstacles []string
+	voters := 0
+	for _, n := range o.Nodes {
+		members = append(members, n.Name)
+		if n.Voter {
+			voters++
+		}
+
+		switch {
+		case n.Name == name, n.Replica:
+		case !n.Voter:
+			obstacles = append(obstacles, n.Name+" has no vote")
+		case n.Unreachable != "":
+			obstacles = append(obstacles, n.Name+" is unreachable")
+		case !n.Healthy, n.Differs, n.Heard == nil:
+			obstacles = append(obstacles, n.Name+" is not healthy")
+		case *n.Heard >= maxAge.Milliseconds():
+			unconfirmed = append(unconfirmed, n.Name)
+		default:
+			confirmed = append(confirmed, n.Name)
+		}
+	}
+
+	needed := voters/2 + 1
+	switch {
+	case !slices.Contains(members, name):
+		return nil, fmt.Errorf("the cluster has no member %q: expected one of %s", name, strings.Join(members, ", "))
+	case len(confirmed) >= needed:
+		return confirmed, nil
+	case len(confirmed)+len(unconfirmed) >= needed:
+		return nil, errOldReports
+	case len(obstacles) == 0:
+		return nil, fmt.Errorf("the registry pauses while %s is stopped: a cluster needs 3 voters to spare one, and this one has %d",
+			name, voters)
+	}
+	return nil, registry.Errorf(registry.Unavailable,
+		"do not stop %s now: the registry needs %d of its %d voters, and %s: see dcann cluster status --config FILE",
+		name, needed, voters, strings.Join(obstacles, ", and "))
+}

@@ -1,0 +1,50 @@
+package operatorcmd
+
+import (
+	"errors"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+func TestMajorityWithout(t *testing.T) {
+	t.Parallel()
+	for name, test := range map[string]struct {
+		without   string
+		change    func(n3 *wire.NodeStatus)
+		want      string // part of the remaining voters, or of the error
+		retryable bool
+	}{
+		"the leader":         {"n1", func(*wire.NodeStatus) {}, "n2+n3", false},
+		"the unhealthy node": {"n3", func(n *wire.NodeStatus) { n.Healthy = false }, "n1+n2", false},
+		"a replica":          {"r1", func(n *wire.NodeStatus) { n.Healthy = false }, "n1+n2", false},
+		"no member":          {"n9", func(*wire.NodeStatus) {}, "no member", false},
+		"another unhealthy":  {"n2", func(n *wire.NodeStatus) { n.Healthy = false }, "n3 is not healthy", true},
+		"another differs":    {"n2", func(n *wire.NodeStatus) { n.Differs = true }, "n3 is not healthy", true},
+		"another cut off":    {"n2", func(n *wire.NodeStatus) { n.Unreachable = "refused" }, "n3 is unreachable", true},
+		"another joining":    {"n2", func(n *wire.NodeStatus) { n.Voter = false }, "n3 has no vote", true},
+		"another just gone":  {"n2", func(n *wire.NodeStatus) { *n.Heard = 1500 }, errOldReports.Error(), false},
+		"two voters":         {"n2", func(n *wire.NodeStatus) { *n = wire.NodeStatus{Replica: true} }, "needs 3 voters", false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			o := wire.Overview{Node: "n1", Leader: "n1"}
+			for _, member := range []string{"n1", "n2", "n3", "r1"} {
+				replica := member == "r1"
+				o.Nodes = append(o.Nodes, wire.NodeStatus{Name: member, Voter: !replica, Replica: replica, Healthy: true, Heard: new(int64)})
+			}
+			test.change(&o.Nodes[2])
+
+			remaining, err := majorityWithout(o, test.without, time.Second)
+			got := strings.Join(remaining, "+")
+			if err != nil {
+				got = err.Error()
+			}
+			if !strings.Contains(got, test.want) || errors.Is(err, registry.Unavailable) != test.retryable {
+				t.Errorf("got %q, want %q, retryable: %t", got, test.want, test.retryable)
+			}
+		})
+	}
+}

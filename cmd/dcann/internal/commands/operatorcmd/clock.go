@@ -1,0 +1,83 @@
+package operatorcmd
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"text/tabwriter"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+func newClusterConfirmClockCommand(a *program.Session) *cobra.Command {
+	var flags nodeFlags
+	c := &cobra.Command{
+		Use:   "confirm-clock --config FILE",
+		Short: "confirm that a node's clock is correct after a clock warning",
+		Long: `A node writes nothing while its clock may be wrong: after the clock was set by more than 5 s
+while the machine ran, when it is behind the registry's last entry, or when nothing was
+written for 30 days and the machine has booted since. What is written at a wrong time keeps
+it for ever. So look at the clock first, and set it if it is wrong: the node then goes on by
+itself. Only if it is right, give this command. It prints the time that it confirms.
+
+It is about the clock of the node that it is given to, and no other: dcann cluster status
+says which nodes doubt theirs. A clock that is more than 5 s off those of most nodes stays
+refused.`,
+		Example: `  dcann cluster confirm-clock --config D/n1/node.yaml`,
+		Args:    cli.Exactly(),
+		RunE: func(c *cobra.Command, _ []string) error {
+			address, err := flags.address(a, c)
+			if err != nil {
+				return err
+			}
+
+			var r wire.ClockReport
+			if err := dial(a, address, a.Timeout).json(c.Context(), http.MethodPost, wire.PathClock, nil, &r); err != nil {
+				return err
+			}
+
+			return a.Show(r, func(w io.Writer) {
+				_ = program.PrintLine(w, "it is %s on node %s, which takes that to be right from now on",
+					r.Time.Format(time.RFC3339), program.Visible(r.Node))
+				if r.Doubt == "" {
+					_ = program.PrintLine(w, "nothing spoke against it")
+				}
+				writeAhead(w, r)
+			})
+		},
+	}
+	flags.add(c)
+	return c
+}
+
+// writeAhead lists the entries that the registry dates later than the node's clock. It writes nothing if
+// registry time is not ahead of this clock.
+func writeAhead(w io.Writer, r wire.ClockReport) {
+	if r.Ahead == 0 {
+		return
+	}
+
+	ahead := (time.Duration(r.Ahead) * time.Millisecond).Round(time.Second)
+	_ = program.PrintLine(w, "registry time is %s ahead of the clock of node %s, which says %s: see \"A wrong clock\" in docs/runbook.md",
+		ahead, program.Visible(r.Node), r.Time.Format(time.RFC3339))
+	if r.Count == 0 {
+		_ = program.PrintLine(w, "no entry of the journal is dated later than that: it was the policy")
+		return
+	}
+
+	_ = program.PrintLine(w, "%d entries of the journal are dated later than that:", r.Count)
+	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
+	fmt.Fprintln(t, "POSITION\tTIME\tTYPE\tRECORD")
+	for _, e := range r.Written {
+		fmt.Fprintf(t, "%d\t%s\t%s\t%s\n", e.Position, e.Time, program.Visible(e.Type), program.Visible(program.About(e)))
+	}
+	_ = t.Flush()
+	if more := r.Count - uint64(len(r.Written)); more > 0 {
+		_ = program.PrintLine(w, "and %d more after these", more)
+	}
+}

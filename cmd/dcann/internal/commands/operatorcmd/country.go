@@ -1,0 +1,271 @@
+package operatorcmd
+
+import (
+	"fmt"
+	"io"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"filippo.io/age"
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/federation/board"
+	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/server/process"
+	"github.com/dcann/dcann/node/notary"
+	"github.com/dcann/dcann/node/witness"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
+)
+
+// What a country's directory has beside the files of a cluster directory and those of serverSettings.
+const (
+	proposalFile = "proposal.json"
+	providerKey  = "provider-key.pem"
+	backupKey    = "backup-key.txt"
+)
+
+const secondFounding = "servers that are rebuilt after the loss of all data would bootstrap a second registry, and fork its log"
+
+// NewCountryCommand returns dcann country. nodeKind checks the node's settings.
+func NewCountryCommand(s *program.Session, nodeKind process.Kind) *cobra.Command {
+	return cli.Group("country", "set up the first country of a network, with all its servers",
+		`Sets up the servers of a registry, with a new root zone, auditors, resolvers, a witness, a gate
+and a wallet's host, for the units of the package. The manual's guides/first-day.md has all steps.
+To join a zone that exists, see dcann cluster init.`,
+		newCountryInitCommand(s), newCountryPackCommand(s, nodeKind))
+}
+
+// countryInit holds the flags of dcann country init.
+type countryInit struct {
+	dir, code, domain, operator, contact string
+	checkpointKey                        string
+	members, nodes                       []string
+	manualFounding                       bool
+
+	servers []countryServer // what nodes says
+}
+
+func newCountryInitCommand(s *program.Session) *cobra.Command {
+	var i countryInit
+	c := &cobra.Command{
+		Use:   "init --dir DIR --country CC --domain DOMAIN --operator NAME --contact ADDRESS --member NAME=KEY…",
+		Short: "generate all servers' keys and configuration, and the zone's first proposal",
+		Long: `Writes a directory as dcann cluster init does, and adds:
+
+  DIR/NAME/etc/          the other settings and keys of that node's server, with Caddy's and Prometheus's
+  DIR/proposal.json      founds the root zone with this country; the board signs it
+  DIR/provider-key.pem   for dcann org create: it owns the record of the vault's provider
+  DIR/backup-key.txt     the age key that opens the servers' backups; their settings have its public key
+
+Give --node three times, and the registry survives the loss of any one server. Each server runs
+a node, an auditor and a resolver, and the zone leads clients to https://NAME.DOMAIN. The first
+also answers at zone, witness, vault and wallet.DOMAIN. The nodes reach each other at ADDRESS
+(default NAME.DOMAIN:7500), and Caddy reaches its node at HTTP (default 127.0.0.1:7400).
+
+Without --node there is one server, for a rehearsal. Its settings are in DIR/n1 and DIR/etc, and
+its node and auditor answer at registry and auditor.DOMAIN.
+
+Give --manual-founding, and run dcann cluster found once, when all nodes run. Without it the nodes
+bootstrap by themselves, and rebuilt servers would do so again, and sign a second log.
+
+More than half of the board decides. The quorum is one auditor, and one witness once there is a
+second country.
+A country such as xa makes the zone that of a test network. It needs no network.`,
+		Example: `  dcann country init --dir D --country fr --domain fr.example --operator "Registre national" \
+      --node n1 --node n2 --node n3 --manual-founding \
+      --contact ops@fr.example --member anna=z6Mk… --member ben=z6Mk… --member cleo=z6Mk…`,
+		Args: cli.Exactly(),
+		RunE: func(*cobra.Command, []string) error { return i.run(s) },
+	}
+
+	f := c.Flags()
+	f.StringVar(&i.dir, "dir", "", "directory to write to: a new or empty one")
+	f.StringVar(&i.code, "country", "", "two letters, lower case")
+	f.StringVar(&i.domain, "domain", "", "the servers' names end in it, for good")
+	f.StringVar(&i.operator, "operator", "", "who runs the registry")
+	f.StringVar(&i.contact, "contact", "", "how the operator is reached")
+	f.StringArrayVar(&i.members, "member", nil, "a member of the board, with the key of dcann zone key: `NAME=KEY`; at least three")
+	f.StringArrayVar(&i.nodes, "node", nil, "a server with a node, `NAME[=ADDRESS[,HTTP]]`; once for each")
+	f.StringVar(&i.checkpointKey, "checkpoint-key", "", checkpointKeyHelp)
+	f.BoolVar(&i.manualFounding, "manual-founding", false, "nodes without data wait for dcann cluster found, or for a restore")
+	cli.Required(c, "dir", "country", "domain", "operator", "contact", "member")
+	return c
+}
+
+func (i *countryInit) run(s *program.Session) error {
+	dir, err := filepath.Abs(i.dir)
+	if err != nil {
+		return program.Usage(err)
+	}
+	code, err := input.Country(i.code)
+	if err != nil {
+		return program.Usagef("--country: %w", err)
+	}
+	if doubt := input.Doubt(code); doubt != "" {
+		s.Say("WARNING: %s", doubt)
+	}
+
+	i.domain = strings.TrimSuffix(strings.ToLower(input.Token(i.domain)), ".")
+	if notary.CheckHost(i.domain) != nil || !strings.Contains(i.domain, ".") {
+		return program.Usagef("--domain %q: expected a domain name alone, such as fr.example", i.domain)
+	}
+	if i.servers, err = parseServers(i.nodes, i.domain); err != nil {
+		return err
+	}
+	if len(i.servers) < 3 {
+		s.Say("one failed server would stop this country's registry: for production, give --node three times")
+	}
+	if !i.manualFounding {
+		s.Say("WARNING: without --manual-founding, %s", secondFounding)
+	}
+
+	plan := nodesOf(i.servers)
+	warnOfLoopback(s, plan)
+	d := newClusterDir(layout{Dir: dir, Founders: founders(plan), LogHost: "registry." + i.domain})
+	d.more = map[string][]byte{}
+	entry := federation.Country{Code: code, Operator: i.operator, Contact: i.contact}
+	err = d.found(s, string(code), "", i.checkpointKey, func(p *registry.Policy) error {
+		entry.Accreditation = p.Accreditation
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	log, err := d.logKey()
+	if err != nil {
+		return err
+	}
+	entry.Logs = []federation.Log{{Key: log}}
+
+	recipient, err := addBackupKey(&d)
+	if err != nil {
+		return err
+	}
+	keys, err := i.addServers(&d, recipient)
+	if err != nil {
+		return err
+	}
+
+	p, err := i.propose(s, entry, keys)
+	if err != nil {
+		return program.Usage(err)
+	}
+	if d.more[proposalFile], err = p.JSON(); err != nil {
+		return err
+	}
+
+	if err := d.write(plan, s.Now()); err != nil {
+		return err
+	}
+
+	proposal := filepath.Join(i.dir, proposalFile)
+	return s.Show(map[string]any{"dir": dir, "country": code, "proposal": proposal}, func(w io.Writer) {
+		fmt.Fprintf(w, "Country %s is written to %s.\n%d of the %d members must sign: dcann zone sign --key KEY %s\n",
+			code, i.dir, p.Board.Threshold, len(p.Board.Members), proposal)
+		fmt.Fprintf(w, "Then: dcann country pack --dir %s\n", i.dir)
+	})
+}
+
+// addServers adds the settings and keys of all servers to d, and returns the keys by their paths.
+func (i *countryInit) addServers(d *clusterDir, backupRecipient string) (map[string]jws.PrivateKey, error) {
+	d.extras.settings = map[string]string{
+		"data":              "/var/lib/dcann",
+		"trusted-proxies":   "127.0.0.1",
+		"zone":              i.servers[0].Zone(),
+		"zone-root":         extraFiles["zone-root"],
+		"shutdown-delay":    "5s",
+		"backup-dir":        "/var/backups/dcann",
+		"backup-recipients": backupRecipient,
+	}
+	if i.manualFounding {
+		d.extras.settings["manual-founding"] = "true"
+	}
+
+	paths := []string{providerKey}
+	keys := map[string]jws.PrivateKey{}
+	for _, server := range i.servers {
+		server.BackupRecipient = backupRecipient
+		files, err := server.settings()
+		if err != nil {
+			return nil, err
+		}
+		for _, f := range files {
+			d.more[server.path(f.Name)] = f.Data
+		}
+		for _, service := range server.keyUsers() {
+			paths = append(paths, server.path(keyOf(service)))
+		}
+	}
+
+	for _, path := range paths {
+		key, err := jws.GenerateKey(jws.Ed25519)
+		if err != nil {
+			return nil, err
+		}
+		keys[path] = key
+		if d.more[path], err = key.PEM(); err != nil {
+			return nil, err
+		}
+	}
+	return keys, nil
+}
+
+// addBackupKey adds an age identity to d, and returns its public key.
+func addBackupKey(d *clusterDir) (recipient string, _ error) {
+	identity, err := age.GenerateX25519Identity()
+	if err != nil {
+		return "", err
+	}
+
+	d.more[backupKey] = fmt.Appendf(nil, "# public key: %s\n%s\n", identity.Recipient(), identity)
+	return identity.Recipient().String(), nil
+}
+
+// propose returns the first proposal of a zone with this country, its witness and its auditors.
+func (i *countryInit) propose(s *program.Session, entry federation.Country, keys map[string]jws.PrivateKey) (_ *board.Proposal, err error) {
+	p := board.Propose(nil, s.Now())
+	first := i.servers[0]
+
+	p.Board = &board.Board{Members: map[string]jws.Multikey{}, Threshold: len(i.members)/2 + 1,
+		Online: keys[first.path(keyOf("zone"))].Public().Multikey()}
+	for _, member := range i.members {
+		name, key, _ := strings.Cut(member, "=")
+		if p.Board.Members[name], _, err = s.Keyring().PublicKey(key); err != nil {
+			return nil, fmt.Errorf("--member %q: expected NAME=KEY: %w", member, err)
+		}
+	}
+	if len(p.Board.Members) < max(3, len(i.members)) {
+		return nil, fmt.Errorf("--member names %d different members: expected at least three, with no name repeated, "+
+			"so that the board can still sign if one key is lost", len(p.Board.Members))
+	}
+
+	for _, server := range i.servers {
+		auditor, err := cosigner(server.Auditor(), server.auditorURL(), keys[server.path(keyOf("audit"))])
+		if err != nil {
+			return nil, err
+		}
+		p.Countries.Auditors = append(p.Countries.Auditors, auditor)
+		entry.Endpoints = append(entry.Endpoints, "https://"+server.Host())
+	}
+	if entry.Cosigner, err = cosigner("witness."+i.domain, "https://witness."+i.domain, keys[first.path(keyOf("witness"))]); err != nil {
+		return nil, err
+	}
+
+	p.Countries.Test = entry.Code.UserAssigned()
+	p.Countries.Quorum = federation.Quorum{Witnesses: 1, Auditors: 1} // the least that a real zone may have
+	p.SetCountry(entry, federation.Period{Since: s.Now().UTC().Truncate(time.Second), Decision: "founding", Reason: "the first country"})
+	return p, p.Check(nil, s.Now())
+}
+
+func cosigner(name, url string, key jws.PrivateKey) (federation.Cosigner, error) {
+	c, err := witness.NewCosigner(name, key)
+	if err != nil {
+		return federation.Cosigner{}, err
+	}
+	return federation.Cosigner{Key: c.Key(), URL: url}, nil
+}

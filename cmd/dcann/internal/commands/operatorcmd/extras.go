@@ -1,0 +1,237 @@
+package operatorcmd
+
+import (
+	"bytes"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/spf13/pflag"
+
+	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/internal/plumbing/pemfile"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/server/process"
+	"github.com/dcann/dcann/node"
+	"github.com/dcann/dcann/node/notary"
+	"github.com/dcann/dcann/registry/proof"
+)
+
+// extras are the settings that dcann cluster init writes beside those that every node has.
+type extras struct {
+	settings map[string]string // by name; a value may have nodeMark
+	files    map[string][]byte // by the name of their setting
+	cert     [2]string         // paths of --tls-cert and --tls-key; they may have nodeMark
+}
+
+// nodeMark stands for the name of each node.
+const nodeMark = "{node}"
+
+// extrasHeading stands above the extras in a node.yaml.
+const extrasHeading = "# Further settings: dcann serve --help explains them."
+
+// extraFiles are the names of the copies in a node's directory, by their setting.
+var extraFiles = map[string]string{"tls-cert": "tls-cert.pem", "tls-key": "tls-key.pem", "zone-root": "zone-root.json",
+	"witnesses": "witnesses.txt", "ca": "other-ca.pem"}
+
+// extraFlags are the flags from which extras are made.
+type extraFlags struct {
+	cert            [2]string
+	root, witnesses string
+	zone, settings  []string
+}
+
+func (e *extraFlags) add(f *pflag.FlagSet) {
+	f.StringVar(&e.cert[0], "tls-cert", "", "PEM certificate for HTTPS, which is copied; {node} in the path is each node's name")
+	f.StringVar(&e.cert[1], "tls-key", "", "PEM key of --tls-cert, which is copied")
+	f.StringSliceVar(&e.zone, "zone", nil, "`URL`s or directories of the root zone that the nodes follow")
+	f.StringVar(&e.root, "zone-root", "", "with --zone: a root of the zone that you trust, which is copied")
+	f.StringVar(&e.witnesses, "witnesses", "", "trust file with witnesses and their quorum, which is copied; the new log's line is added")
+	f.StringArrayVar(&e.settings, "set", nil, "`NAME=VALUE`: any other setting of dcann serve, as it is; {node} is each node's name")
+}
+
+// read adds what the flags say to d.extras. d has its checkpoint key, if it is to have one.
+func (e *extraFlags) read(d *clusterDir) (err error) {
+	if (e.cert[0] == "") != (e.cert[1] == "") {
+		return program.Usagef("--tls-cert is %q and --tls-key is %q: set both or neither", e.cert[0], e.cert[1])
+	}
+
+	x := &d.extras
+	x.cert = e.cert
+	if len(e.zone) > 0 {
+		places := slices.Clone(e.zone)
+		for i, place := range places {
+			if !strings.Contains(place, "://") {
+				places[i], _ = filepath.Abs(place) // --dir was made absolute in the same way
+			}
+		}
+		x.settings["zone"] = strings.Join(places, ",")
+	}
+
+	if e.root != "" {
+		x.files["zone-root"], err = program.ReadText(e.root, federation.MaxRole)
+		if err == nil {
+			_, err = federation.NewFollower(federation.Config{Root: x.files["zone-root"]})
+		}
+		if err != nil {
+			return program.Usagef("--zone-root: %w", err)
+		}
+	}
+	if e.witnesses != "" {
+		if x.files["witnesses"], err = d.readWitnesses(e.witnesses); err != nil {
+			return program.Usagef("--witnesses: %w", err)
+		}
+	}
+
+	for _, setting := range e.settings {
+		name, value, ok := strings.Cut(setting, "=")
+		name = strings.TrimLeft(strings.TrimSpace(name), "-")
+		if !ok || !settingName.MatchString(name) {
+			return program.Usagef("--set: expected NAME=VALUE, such as trusted-proxies=10.0.0.0/8")
+		}
+		if slices.Contains([]string{"name", "node", "country", "http", "log-host", "replica"}, name) {
+			return program.Usagef("--set %s is not allowed: use --node, --replica, --country or --log-host for this setting", name)
+		}
+		x.settings[name] = strings.TrimSpace(value)
+	}
+	return nil
+}
+
+var settingName = regexp.MustCompile(`^[A-Za-z][\w-]*$`)
+
+// readWitnesses returns a trust file with the line of the registry's own log. Nobody can know that line before a new
+// registry's key is made.
+func (d *clusterDir) readWitnesses(path string) ([]byte, error) {
+	text, err := program.ReadText(path, proof.MaxTrust)
+	if err != nil {
+		return nil, err
+	}
+	key, err := d.logKey()
+	if err != nil {
+		return nil, err
+	}
+
+	if !bytes.Contains(text, []byte(key)) { // at the end, so that errors name the lines of the file
+		text = fmt.Appendf(bytes.TrimRight(text, "\n"), "\nlog %s\n", key)
+	}
+
+	trust, err := proof.ParseTrust(text)
+	if err == nil {
+		err = notary.CheckWitnesses(trust, d.LogHost)
+	}
+	return text, err
+}
+
+// inherit takes the zone, the witnesses, the backup settings, manual-founding and a shared certificate of the members, for a node
+// that is added. It leaves out members that were edited by hand alone: their operator appends the same lines to the
+// new file.
+func (x *extras) inherit(members []member) {
+	members = slices.DeleteFunc(slices.Clone(members), func(m member) bool {
+		text, _ := os.ReadFile(m.file) // it was just read
+		return !bytes.Contains(text, []byte(extrasHeading))
+	})
+	if len(members) == 0 {
+		return
+	}
+
+	for _, m := range slices.Backward(members) {
+		c := m.config
+		if len(c.Zone) > 0 {
+			x.settings["zone"] = strings.Join(c.Zone, ",")
+		}
+		if c.ManualFounding {
+			x.settings["manual-founding"] = "true"
+		}
+		for name, path := range map[string]string{"zone-root": c.ZoneRoot, "witnesses": c.Witnesses, "ca": c.CA} {
+			x.take(m, name, path)
+		}
+	}
+
+	first := members[0]
+	ofBackups, _ := process.BackupSettingsIn(first.file) // it was just read
+	maps.Copy(x.settings, ofBackups)
+
+	shared := !slices.ContainsFunc(members, func(m member) bool { return !sameCertificate(first.config, m.config) })
+	if shared {
+		x.take(first, "tls-cert", first.config.TLSCert)
+		x.take(first, "tls-key", first.config.TLSKey)
+	}
+}
+
+func sameCertificate(a, b node.Config) bool {
+	one, err := pemfile.Read(a.TLSCert)
+	other, _ := pemfile.Read(b.TLSCert)
+	return a.TLSCert == b.TLSCert || err == nil && bytes.Equal(one, other)
+}
+
+// take copies a member's file if it is in the member's directory. Any other path is one on each node's machine.
+func (x *extras) take(m member, name, path string) {
+	if path == "" {
+		return
+	}
+	if text, err := os.ReadFile(path); err == nil && filepath.Dir(path) == filepath.Dir(m.file) {
+		x.files[name] = text
+	} else {
+		x.settings[name] = path
+	}
+}
+
+// of returns the further settings of a node, and the files that they name in its directory.
+func (x extras) of(n plannedNode, signs bool) (settings map[string]string, files map[string][]byte, err error) {
+	settings = map[string]string{}
+	files = map[string][]byte{}
+	for name, value := range x.settings {
+		settings[name] = strings.ReplaceAll(value, nodeMark, n.Name)
+	}
+
+	copies := maps.Clone(x.files)
+	if x.cert[0] != "" {
+		cert := strings.ReplaceAll(x.cert[0], nodeMark, n.Name)
+		key := strings.ReplaceAll(x.cert[1], nodeMark, n.Name)
+		if _, err = pemfile.LoadPair(cert, key); err != nil {
+			return nil, nil, program.Usagef("--tls-%w", err)
+		}
+		if copies["tls-cert"], err = pemfile.Read(cert); err != nil {
+			return nil, nil, err
+		}
+		if copies["tls-key"], err = pemfile.Read(key); err != nil {
+			return nil, nil, err
+		}
+		delete(settings, "tls-cert") // those of the members
+		delete(settings, "tls-key")
+	}
+
+	if !signs { // only a leader asks the witnesses
+		delete(settings, "witnesses")
+		delete(copies, "witnesses")
+	}
+
+	for name, text := range copies {
+		if _, set := settings[name]; !set {
+			settings[name] = extraFiles[name]
+			files[extraFiles[name]] = text
+		}
+	}
+	return settings, files, nil
+}
+
+// withSettings returns a node.yaml with these settings. One that it has already keeps its place and its comment.
+func withSettings(text []byte, settings map[string]string) []byte {
+	var more []byte
+	for _, name := range slices.Sorted(maps.Keys(settings)) {
+		line := fmt.Appendf(nil, "%s: %q", name, settings[name])
+		if old := regexp.MustCompile(`(?m)^` + name + `: .*$`); old.Match(text) {
+			text = old.ReplaceAllLiteral(text, line)
+		} else {
+			more = append(append(more, line...), '\n')
+		}
+	}
+	if more != nil {
+		text = append(append(text, "\n"+extrasHeading+"\n"...), more...)
+	}
+	return text
+}

@@ -1,0 +1,33 @@
+package operatorcmd
+
+import (
+	"context"
+	"net/http"
+
+	"github.com/dcann/dcann/node/archive"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// warnOfLaterEntries warns if the node's Raft log reaches further than its stale backup. A backup has only the state, and a
+// node that restarts after a crash applies the rest of its log only once it hears from a leader.
+func (o *admin) warnOfLaterEntries(ctx context.Context, h archive.Header) {
+	const advice = "If the majority is lost, keep this node's data, and use dcann cluster recover on it in place of a restore"
+
+	var overview wire.Overview
+	if err := o.json(ctx, http.MethodGet, wire.PathCluster, nil, &overview); err != nil {
+		o.app.Say("WARNING: cannot tell whether the Raft log of node %s has entries that the backup lacks: %v. %s",
+			h.Node, err, advice)
+		return
+	}
+
+	// AsOf alone does not decide it: earlier releases leave it out if they do not know the age.
+	if h.AsOf == nil && overview.Leader != "" {
+		return
+	}
+	for _, n := range overview.Nodes {
+		if n.Name == h.Node && n.Last > h.Index {
+			o.app.Say("WARNING: the backup ends at index %d, but the Raft log of node %s reaches index %d, "+
+				"and may have acknowledged writes that the backup lacks. %s", h.Index, h.Node, n.Last, advice)
+		}
+	}
+}

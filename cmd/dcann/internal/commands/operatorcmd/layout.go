@@ -1,0 +1,126 @@
+package operatorcmd
+
+import (
+	"fmt"
+	"net"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/commands/servecmd"
+	"github.com/dcann/dcann/internal/program"
+)
+
+// The files of a cluster directory, D, and of a node's directory in it, D/NAME.
+const (
+	authorityCertFile = "ca.pem"
+	authorityKeyFile  = "ca-key.pem"
+	nodeFile          = "node.yaml"
+	nodeCertFile      = "cert.pem"
+	nodeKeyFile       = "key.pem"
+	nodeCAFile        = "ca.pem"
+	nodePolicyFile    = "policy.jwt"
+	nodeDataDir       = "data"
+	trustFile         = "trust.txt"
+)
+
+// plannedNode is a node whose files dcann cluster init writes.
+type plannedNode struct {
+	Name    string
+	Address string // host:port for the other nodes
+	Listen  string // where it listens for them; empty: at Address
+	HTTP    string // host:port of the public listener
+	Replica bool
+}
+
+// nodeName matches the allowed names of nodes. A name is a directory here, and a DNS name in the node's
+// certificate.
+var nodeName = regexp.MustCompile(`^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$`)
+
+// parsePlannedNode reads NAME=ADDRESS,HTTP.
+func parsePlannedNode(text string, replica bool) (plannedNode, error) {
+	name, addresses, _ := strings.Cut(text, "=")
+	address, http, ok := strings.Cut(addresses, ",")
+	if !ok {
+		return plannedNode{}, program.Usagef("node %q: expected NAME=HOST:PORT,HOST:PORT, "+
+			"the address for other nodes and the public address, such as n1=10.0.0.1:7500,10.0.0.1:7400", text)
+	}
+	if !nodeName.MatchString(name) {
+		return plannedNode{}, program.Usagef("node %q: the name is %q: expected 1 to 63 of a-z, 0-9 and -", text, name)
+	}
+
+	if err := servecmd.CheckAddress(address); err != nil {
+		return plannedNode{}, program.Usage(fmt.Errorf("node %s: %w", name, err))
+	}
+	_, port, err := net.SplitHostPort(http)
+	if err != nil {
+		return plannedNode{}, program.Usagef("node %s: HTTP address %q: expected HOST:PORT, such as 10.0.0.1:7400", name, http)
+	}
+	if _, err := net.LookupPort("tcp", port); err != nil {
+		return plannedNode{}, program.Usagef("node %s: HTTP address %q: expected a port of 0 to 65535", name, http)
+	}
+
+	n := plannedNode{Name: name, Address: address, HTTP: http, Replica: replica}
+
+	// On the machine itself, its name may lead to loopback or to a router's address.
+	host, peerPort, _ := net.SplitHostPort(address)
+	if net.ParseIP(host) == nil && !isLoopback(address) {
+		n.Listen = ":" + peerPort
+	}
+	return n, nil
+}
+
+// isLoopback reports whether a HOST:PORT means the machine itself, on every machine.
+func isLoopback(address string) bool {
+	host, _, _ := net.SplitHostPort(address)
+	return host == "localhost" || strings.HasSuffix(host, ".localhost") || net.ParseIP(host).IsLoopback()
+}
+
+// warnOfLoopback warns of a plan in which only some nodes have a loopback address. That works only on one machine.
+func warnOfLoopback(a *program.Session, plan []plannedNode) {
+	local := slices.IndexFunc(plan, func(n plannedNode) bool { return isLoopback(n.Address) })
+	remote := slices.IndexFunc(plan, func(n plannedNode) bool { return !isLoopback(n.Address) })
+	if local >= 0 && remote >= 0 {
+		a.Say("WARNING: node %s is at the loopback address %s, which node %s cannot reach from another machine",
+			plan[local].Name, plan[local].Address, plan[remote].Name)
+	}
+}
+
+// checkPlan refuses a plan in which a name or an address occurs twice. The check of one node's configuration
+// cannot notice that two nodes share them.
+func checkPlan(nodes []plannedNode) error {
+	names := map[string]bool{}
+	addresses := map[string]string{}
+	for _, n := range nodes {
+		if names[n.Name] {
+			return program.Usagef("node %s is named twice: give each node its own name", n.Name)
+		}
+		names[n.Name] = true
+
+		for _, address := range []string{n.Address, n.HTTP} {
+			if strings.HasSuffix(address, ":0") {
+				continue // any free port
+			}
+			place := n.place(address)
+			if other, ok := addresses[place]; ok {
+				return program.Usagef("address %s is used by both node %s and node %s: each node needs two addresses of its own",
+					address, other, n.Name)
+			}
+			addresses[place] = n.Name
+		}
+	}
+	return nil
+}
+
+// place returns a text that is the same for addresses that collide. Each machine has a 0.0.0.0 and a loopback address
+// of its own, and the address for the other nodes tells the machine.
+func (n plannedNode) place(address string) string {
+	local := func(address string) bool {
+		host, _, _ := net.SplitHostPort(address)
+		return isLoopback(address) || host == "" || net.ParseIP(host).IsUnspecified()
+	}
+	if machine, _, _ := net.SplitHostPort(n.Address); local(address) && !local(n.Address) {
+		return machine + " " + address
+	}
+	return address
+}

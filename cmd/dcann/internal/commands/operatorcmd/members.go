@@ -1,0 +1,171 @@
+package operatorcmd
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"sync"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/commands/servecmd"
+	"github.com/dcann/dcann/internal/plumbing/sleep"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+func newClusterJoinCommand(a *program.Session) *cobra.Command {
+	var node nodeFlags
+	var replica bool
+	c := &cobra.Command{
+		Use:   "join --config FILE NAME=HOST:PORT",
+		Short: "add a running node to the cluster",
+		Long: `Makes a node that was started and waits a member of the cluster. It first gets everything
+that the others have, and votes only when it has caught up, so that a join never costs the
+others their majority. The command ends when the node votes, a replica's when it is a member;
+interrupted, the node goes on to catch up, and the same command can be given again. If the node
+is already a member, the command only waits until it votes. After a node has lost its data, wait
+in that way before you touch another node.
+
+A node gets no vote while it lacks something that the voters have for leading, such as the
+checkpoint key. The command then fails, and names what is missing.
+
+--config and --admin name a node that is a member already. HOST:PORT is where the members
+reach the new node (its node-address or node-listen). For a founding node it is what the settings of
+all nodes say; another is refused, since these win.`,
+		Example: `  dcann cluster init --dir D --add n4=127.0.0.1:7504,127.0.0.1:7404
+  dcann serve --config D/n4/node.yaml &
+  dcann cluster join --config D/n1/node.yaml n4=127.0.0.1:7504
+  dcann cluster join --config D/n1/node.yaml --replica r1=127.0.0.1:7505`,
+		Args: cli.Exactly("NAME=HOST:PORT"),
+	}
+
+	node.add(c)
+	c.Flags().BoolVar(&replica, "replica", false, "as a read replica: it never votes (its node.yaml says replica: true)")
+
+	c.RunE = func(c *cobra.Command, args []string) error {
+		p, err := servecmd.ParsePeer(args[0])
+		if err != nil {
+			return program.Usage(err)
+		}
+		address, err := node.address(a, c)
+		if err != nil {
+			return err
+		}
+
+		question := wire.Join{Name: p.Name, Address: p.Address, Replica: replica}
+		op := dial(a, address, long(a, c))
+		told, stop := context.WithCancel(c.Context())
+		var telling sync.WaitGroup
+		telling.Go(func() { op.tellJoin(told, p.Name) })
+		err = op.json(c.Context(), http.MethodPost, wire.PathJoin, question, nil)
+		stop()
+		telling.Wait()
+		if err != nil {
+			return err
+		}
+
+		if replica {
+			return a.Did(question, "%s is a read replica", p.Name)
+		}
+		return a.Did(question, "%s is a member that votes. If it is new, %s", p.Name, updateConfigHint(node.file))
+	}
+	return c
+}
+
+// joinPoll is the pause between two progress reports on a node that joins.
+const joinPoll = 2 * time.Second
+
+// tellJoin reports the progress of a node that joins, until ctx is done.
+func (op *admin) tellJoin(ctx context.Context, name string) {
+	for sleep.For(ctx, joinPoll) {
+		var o wire.Overview
+		if err := op.json(ctx, http.MethodGet, wire.PathCluster, nil, &o); err != nil {
+			continue
+		}
+		for _, n := range o.Nodes {
+			if n.Name == name && !n.Voter && n.Lacks.Reason == "" {
+				op.app.Say("node %s has joined the cluster and has applied %d of %d log entries. "+
+					"It will vote when it has caught up, even if you stop this command", name, n.Applied, o.Commit)
+			}
+		}
+	}
+}
+
+func newClusterRemoveCommand(a *program.Session) *cobra.Command {
+	var node nodeFlags
+	c := &cobra.Command{
+		Use:   "remove --config FILE NAME",
+		Short: "remove a node from the cluster permanently",
+		Long: `Takes a member out of the cluster, whether it runs or is lost. The others go on without it:
+what counts as a majority becomes less. Stop the node before or after. To bring it back, start it
+and join it again.
+
+A node that is only stopped for a while need not be removed. A voter that stays away is removed
+automatically after --remove-dead-after (dcann serve), if three voters remain.`,
+		Example: `  dcann cluster remove --config D/n1/node.yaml n3`,
+		Args:    cli.Exactly("NAME"),
+		RunE: func(c *cobra.Command, args []string) error {
+			address, err := node.address(a, c)
+			if err != nil {
+				return err
+			}
+
+			op := dial(a, address, a.Timeout)
+			err = op.json(c.Context(), http.MethodPost, wire.PathRemove, wire.Remove{Name: args[0]}, nil)
+			removedByEarlierTry := op.repeated && errors.Is(err, registry.NotFound)
+			if err != nil && !removedByEarlierTry {
+				return err
+			}
+			return a.Did(map[string]string{"removed": args[0]},
+				"%s is not a member any more. If it was a voter, %s", args[0], updateConfigHint(node.file))
+		},
+	}
+	node.add(c)
+	return c
+}
+
+func newClusterTransferCommand(a *program.Session) *cobra.Command {
+	var node nodeFlags
+	var to string
+	c := &cobra.Command{
+		Use:   "transfer --config FILE",
+		Short: "transfer leadership to another node",
+		Long: `Lets another member lead: the one named by --to, or else the healthiest. Done before the leader
+is stopped, writes pause for less than an election takes. A node that is stopped in good
+order does this by itself.`,
+		Example: `  dcann cluster transfer --config D/n1/node.yaml
+  dcann cluster transfer --config D/n1/node.yaml --to n2`,
+		Args: cli.Exactly(),
+	}
+
+	node.add(c)
+	c.Flags().StringVar(&to, "to", "", "name of the member that is to lead (default: any)")
+
+	c.RunE = func(c *cobra.Command, _ []string) error {
+		address, err := node.address(a, c)
+		if err != nil {
+			return err
+		}
+		if to == "" && c.Flags().Changed("to") {
+			return program.Usagef("--to is empty: name a member, or omit --to to allow any member")
+		}
+
+		op := dial(a, address, a.Timeout)
+		if err := op.json(c.Context(), http.MethodPost, wire.PathTransfer, wire.Transfer{To: to}, nil); err != nil {
+			return err
+		}
+
+		var o wire.Overview
+		if to != "" {
+			o.Leader = to
+		} else if err := op.json(c.Context(), http.MethodGet, wire.PathCluster, nil, &o); err != nil || o.Leader == "" {
+			return a.Did(map[string]string{}, "another node leads")
+		}
+		return a.Did(map[string]string{"leader": o.Leader}, "%s leads", o.Leader)
+	}
+	return c
+}

@@ -1,0 +1,219 @@
+package operatorcmd
+
+import (
+	"errors"
+	"io/fs"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/node/files"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/proof"
+)
+
+func NewPolicyCommand(a *program.Session) *cobra.Command {
+	return cli.Group("policy", "create and sign a registry's policy",
+		`A policy names a registry's country, the keys that accredit organisations, and the
+numbers that every node must apply alike. It is signed by an accreditation key and given
+to the first start of the first node: dcann serve --policy FILE.`,
+		newPolicyNewCommand(a), newPolicyNextCommand(a), newPolicySubmitCommand(a), newPolicyShowCommand(a))
+}
+
+// policyFlags are the parts of a policy that flags can set. apply copies the given ones into a policy.
+type policyFlags struct {
+	accreditation, service []string
+	checkpoint             []string
+	window, skew           time.Duration
+	perHour, perDay, ends  int
+}
+
+func (o *policyFlags) add(f *pflag.FlagSet) {
+	f.StringSliceVar(&o.accreditation, "accreditation", nil, "accreditation keys beside --key: key files or Multikeys")
+	f.StringSliceVar(&o.service, "service", nil, "service keys: key files or Multikeys")
+	f.StringSliceVar(&o.checkpoint, "checkpoint", nil, "all keys that may sign the log, as dcann trust prints them; needed to change the key")
+	f.DurationVar(&o.window, "recovery-window", registry.DefaultRecoveryWindow, "how long stronger keys can undo; less than 72h for test countries only")
+	f.DurationVar(&o.skew, "clock-skew", registry.DefaultClockSkew, "how far a signer's clock may be off")
+	f.IntVar(&o.perHour, "per-hour", registry.DefaultPerHour, "operations of one record in an hour")
+	f.IntVar(&o.perDay, "per-day", registry.DefaultPerDay, "operations of one record in a day")
+	f.IntVar(&o.ends, "deactivations-per-day", registry.DefaultDeactivations, "deactivations of one record in a day")
+}
+
+// names returns the names of these flags.
+func (o *policyFlags) names() (list []string) {
+	f := pflag.NewFlagSet("", pflag.ContinueOnError)
+	new(policyFlags).add(f)
+	f.VisitAll(func(f *pflag.Flag) { list = append(list, f.Name) })
+	return list
+}
+
+func (o *policyFlags) apply(a *program.Session, p *registry.Policy, f *pflag.FlagSet) error {
+	if f.Changed("checkpoint") {
+		p.Checkpoint = o.checkpoint
+	}
+	for _, key := range o.checkpoint {
+		if _, err := proof.TrustOnly(key); err != nil {
+			return program.Usagef("--checkpoint %.80q: expected a log's public key, as in the 'log' line that dcann trust prints",
+				key)
+		}
+	}
+
+	if f.Changed("service") {
+		keys, _, err := a.Keyring().Rotation(o.service)
+		if err != nil {
+			return err
+		}
+		p.Service = keys
+	}
+
+	for name, d := range map[string]time.Duration{"recovery-window": o.window, "clock-skew": o.skew} {
+		if d%time.Second != 0 {
+			return program.Usagef("--%s is %v: expected whole seconds", name, d)
+		}
+	}
+	if f.Changed("recovery-window") {
+		p.RecoveryWindow = int64(o.window / time.Second)
+	}
+	if f.Changed("clock-skew") {
+		p.MaxClockSkew = int64(o.skew / time.Second)
+	}
+
+	if f.Changed("per-hour") {
+		p.PerHour = o.perHour
+	}
+	if f.Changed("per-day") {
+		p.PerDay = o.perDay
+	}
+	if f.Changed("deactivations-per-day") {
+		p.Deactivations = o.ends
+	}
+	return nil
+}
+
+// signPolicy signs p with key and writes it to a new file.
+func signPolicy(a *program.Session, p registry.Policy, key jws.PrivateKey, out string) error {
+	p.Iat = a.Clock()
+	signed, err := p.Sign(key)
+	if err != nil {
+		return program.Usage(err)
+	}
+	if err := writeNew(out, []byte(signed.Compact()+"\n"), 0o644); err != nil {
+		return err
+	}
+	a.Say("wrote policy %d of country %s to %s, signed by %s", p.Version, p.Country, out, key.Public())
+	return nil
+}
+
+func newPolicyNewCommand(a *program.Session) *cobra.Command {
+	var country, keyFile, out string
+	var parts policyFlags
+	c := &cobra.Command{
+		Use:   "new --country CC --key FILE --out FILE",
+		Short: "create and sign a registry's first policy",
+		Long: `Makes the first policy of a country's registry, signed by its accreditation key. Keep that
+key away from the nodes: its holder decides which organisations can be trusted.`,
+		Example: `  dcann key new --out accreditation.pem
+  dcann policy new --country fr --key accreditation.pem --out fr.jwt
+  dcann serve --data /var/lib/dcann --policy fr.jwt`,
+		Args: cli.Exactly(),
+	}
+
+	f := c.Flags()
+	f.StringVar(&country, "country", "", "two letters, lower case; for tests a user-assigned one, such as xz")
+	f.StringVar(&keyFile, "key", "", "key file of the accreditation key to sign with")
+	f.StringVar(&out, "out", "", "file to write the signed policy to")
+	parts.add(f)
+
+	c.RunE = func(*cobra.Command, []string) error {
+		key, err := a.Keyring().Key(keyFile)
+		if err != nil {
+			return err
+		}
+		more, _, err := a.Keyring().Rotation(parts.accreditation)
+		if err != nil {
+			return err
+		}
+
+		p := registry.DefaultPolicy(registry.Country(country))
+		p.Accreditation = append([]jws.Multikey{key.Public().Multikey()}, more...)
+		if err := parts.apply(a, &p, f); err != nil {
+			return err
+		}
+		return signPolicy(a, p, key.PrivateKey, out)
+	}
+	cli.Required(c, "country", "key", "out")
+	return c
+}
+
+func newPolicyNextCommand(a *program.Session) *cobra.Command {
+	var keyFile, out string
+	var parts policyFlags
+	c := &cobra.Command{
+		Use:   "next --key FILE --out FILE",
+		Short: "create and sign the next version of the policy",
+		Long: `Fetches the policy in force from the registry, changes what is named, and signs the next
+with an accreditation key of the one in force. With --accreditation, those keys take the
+place of all accreditation keys: name the keys that stay, too.`,
+		Example: `  dcann policy next --key accreditation.pem --accreditation accreditation.pem,new.pem --out fr-2.jwt
+  dcann policy submit --admin unix:/var/lib/dcann/admin.sock fr-2.jwt`,
+		Args: cli.Exactly(),
+	}
+
+	f := c.Flags()
+	f.StringVar(&keyFile, "key", "", "key file of an accreditation key in force to sign with")
+	successor := f.Bool("successor", false,
+		"the root zone has given the registry to you: --key replaces the accreditation keys in force")
+	f.StringVar(&out, "out", "", "file to write the signed policy to")
+	parts.add(f)
+	f.Lookup("accreditation").Usage = "all accreditation keys from now on: key files or Multikeys"
+
+	c.RunE = func(c *cobra.Command, _ []string) error {
+		key, err := a.Keyring().Key(keyFile)
+		if err != nil {
+			return err
+		}
+		who, err := a.Network().Describe(c.Context())
+		if err != nil {
+			return err
+		}
+
+		p := who.Policy
+		mine := key.Public().Multikey()
+		if *successor {
+			p.Accreditation = []jws.Multikey{mine}
+			p.Checkpoint = nil
+		} else if !slices.Contains(p.Accreditation, mine) {
+			return program.Usagef("--key %s is the key %s: expected one of the accreditation keys in force, %v", keyFile, mine, p.Accreditation)
+		}
+
+		p.Version++
+		if f.Changed("accreditation") {
+			if p.Accreditation, _, err = a.Keyring().Rotation(parts.accreditation); err != nil {
+				return err
+			}
+		}
+		if err := parts.apply(a, &p, f); err != nil {
+			return err
+		}
+		return signPolicy(a, p, key.PrivateKey, out)
+	}
+	cli.Required(c, "key", "out")
+	return c
+}
+
+// writeNew writes a new file. It refuses to replace an existing one.
+func writeNew(path string, content []byte, mode fs.FileMode) error {
+	err := files.Create(path, content, mode)
+	if errors.Is(err, fs.ErrExist) {
+		return program.Usagef("%s exists: choose a new file name", path)
+	}
+	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) {
+		return program.Usage(err)
+	}
+	return err
+}

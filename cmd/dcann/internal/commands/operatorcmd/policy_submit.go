@@ -1,0 +1,61 @@
+package operatorcmd
+
+import (
+	"context"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// newClusterPolicyCommand returns dcann policy submit under its other name.
+func newClusterPolicyCommand(a *program.Session) *cobra.Command {
+	c := newPolicySubmitCommand(a)
+	c.Use = "policy --config FILE POLICY"
+	c.Short = "alias of dcann policy submit"
+	c.Long = "This is another name for dcann policy submit, which is the usual command."
+	c.Example = "  dcann cluster policy --config D/n1/node.yaml xa-2.jwt"
+	return c
+}
+
+func newPolicySubmitCommand(a *program.Session) *cobra.Command {
+	var node nodeFlags
+	c := &cobra.Command{
+		Use:   "submit --config FILE POLICY",
+		Short: "submit the next version of the policy to the registry",
+		Long: `Sends a signed policy to the cluster. From then on, all nodes apply it. dcann policy next makes
+the policy, and signs it with an accreditation key of the policy in force. The nodes' files of
+the first policy stay as they are.
+
+A node that follows a root zone refuses a policy with keys that the zone lacks, because resolvers
+would refuse the whole country. It says what to ask the board for.`,
+		Example: `  dcann policy next --key D/accreditation.pem --per-hour 20 --out xa-2.jwt
+  dcann policy submit --config D/n1/node.yaml xa-2.jwt
+  dcann policy submit --admin unix:/var/lib/dcann/admin.sock xa-2.jwt`,
+		Args: cli.Exactly("POLICY"),
+		RunE: func(c *cobra.Command, args []string) error {
+			text, err := program.ReadStatement(args[0])
+			if err != nil {
+				return err
+			}
+			address, err := node.address(a, c)
+			if err != nil {
+				return err
+			}
+			return submitPolicy(c.Context(), a, address, text)
+		},
+	}
+	node.add(c)
+	return c
+}
+
+// submitPolicy sends a signed policy to a node at its operator's address.
+func submitPolicy(ctx context.Context, a *program.Session, address nodeAddress, text []byte) error {
+	if err := dial(a, address, a.Timeout).post(ctx, wire.PathPolicy, text); err != nil {
+		return err
+	}
+	a.Say("the policy is in force")
+	return nil
+}

@@ -1,0 +1,86 @@
+package operatorcmd
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/dcann/dcann/internal/backups"
+	"github.com/dcann/dcann/internal/backups/replay"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/server/process"
+	"github.com/dcann/dcann/node"
+)
+
+// compareWithBackups refuses a recovery that would drop writes which are backed up.
+func compareWithBackups(ctx context.Context, a *program.Session, settings process.BackupSettings, name string,
+	survivor node.Survivor) error {
+	if settings.Dir == "" {
+		a.Say("WARNING: the setting backup-dir is not set, so this node was not compared with the backups. Before you start it, "+
+			"run dcann backup list DIR: the name of a change file ends with its last Raft index and term. "+
+			"If one is past index %d or term %d, use dcann cluster reset and dcann restore instead", survivor.Index, survivor.Term)
+		return nil
+	}
+
+	catalog, err := backups.ReadCatalog(ctx, a, settings, settings.Dir)
+	if err != nil {
+		return fmt.Errorf("nothing was changed, because the backups may have writes that this node lacks: %w. "+
+			"Remove the cause. Only if the backups are gone, add --ignore-backups", err)
+	}
+	defer catalog.Close()
+
+	files := catalog.Of(seriesPrefix(survivor.Country))
+	timelines := files.Timelines()
+	if t, found := timelineAhead(timelines, survivor); found {
+		return fmt.Errorf("nothing was changed, because %s has writes that this node lacks: the node ends at Raft index %d of term %d, "+
+			"and the timeline %s reaches index %d. Recover a node that is further, or run dcann cluster reset and dcann restore "+
+			"on each voter. To lose those writes, or if they are a drill's, add --ignore-backups",
+			catalog, survivor.Index, survivor.Term, t, t.Index)
+	}
+
+	if b, found := lastStaleBackup(files, seriesOf(string(survivor.Country), name)); found {
+		return fmt.Errorf("nothing was changed, because the stale backup %s may have writes that this node lacks. "+
+			"dcann restore --rehearse prints the index that the backups reach. If that is above %d, restore them. "+
+			"Otherwise add --ignore-backups", b.Path(), survivor.Index)
+	}
+
+	if len(timelines) == 0 {
+		a.Say("WARNING: %s has no backup of this registry, so there was nothing to compare this node with", catalog)
+	}
+	return nil
+}
+
+// lastStaleBackup looks for a stale backup of another node that no confirmed backup has followed. Its name has no index.
+func lastStaleBackup(files backups.Catalog, ownSeries string) (_ backups.Backup, found bool) {
+	for _, b := range slices.Backward(files.Backups) {
+		if b.Condition != backups.Stale {
+			break
+		}
+		if b.Series != ownSeries {
+			return b, true
+		}
+	}
+	return backups.Backup{}, false
+}
+
+// timelineAhead looks for files with entries that the survivor lacks. As in Raft, a higher term counts even with a lower index.
+// It passes over the timelines that the survivor's own has replaced or outlived.
+func timelineAhead(timelines []backups.Timeline, survivor node.Survivor) (_ backups.Timeline, found bool) {
+	own := replay.PresentTimeline(survivor.Incarnations)
+	lineage := replay.Lineage(survivor.Incarnations)
+
+	for _, t := range slices.Backward(timelines) {
+		replaced := t.ID != own && slices.Contains(lineage, t.ID)
+		further := t.Index > survivor.Index || t.Term > survivor.Term
+
+		// The state of a node that crashed early does not know its own timeline yet. Terms then decide, if the files have one.
+		incomparable := t.ID != own && t.ID != "" && t.Term == 0 && len(lineage) > 0
+		if !replaced && (further || incomparable) {
+			return t, true
+		}
+		if t.ID == own {
+			break
+		}
+	}
+	return backups.Timeline{}, false
+}

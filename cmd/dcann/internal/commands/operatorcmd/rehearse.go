@@ -1,0 +1,97 @@
+package operatorcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/commands/servecmd"
+	"github.com/dcann/dcann/internal/backups"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/node"
+	"github.com/dcann/dcann/node/fsm"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/state"
+)
+
+// rehearse restores a backup into a scratch directory, and checks its state. Of the real node's settings, if any,
+// the copy gets only the country.
+func rehearse(ctx context.Context, a *program.Session, o *restoreOptions, original node.Config) error {
+	return o.rehearsal.Run(ctx, a, original.Data, func(ctx context.Context, dir string) (none backups.Findings, _ error) {
+		scratch, err := servecmd.ParseConfig(strings.NewReader("data: .\nadmin: off\n"), filepath.Join(dir, "node.yaml"))
+		if err != nil {
+			return none, err
+		}
+		scratch.Country = original.Country
+
+		done, err := o.restore(ctx, a, scratch)
+		if err != nil {
+			return none, err
+		}
+		o.sayReach(a, done)
+
+		h := done.backup
+		found := restoredState{Country: h.Country, Created: h.Created}
+		if err := found.inspect(ctx, dir); err != nil {
+			return none, fmt.Errorf("the check of the restored state failed: %w", err)
+		}
+
+		summary := fmt.Sprintf("backup of country %s as of %s, journal up to %d; passports: %d; organisations: %d",
+			h.Country, h.Created.Format(time.RFC3339), found.Position, found.Passports, found.Organisations)
+		if done.Files > 0 {
+			summary += "; with its changes up to " + done.Reached.String()
+		}
+		point := backups.RecoveryPoint{Of: "the registry", Time: registry.Millis(done.Reached).Time(), MaxAge: backups.MaxIncrementalAge}
+		return backups.Findings{Summary: summary, Details: found, Points: []backups.RecoveryPoint{point}}, nil
+	})
+}
+
+// restoredState is what a rehearsal has found.
+type restoredState struct {
+	Country       string    `json:"country"`
+	Created       time.Time `json:"created"` // of the backup
+	Position      uint64    `json:"position"`
+	StateHash     string    `json:"stateHash"`
+	Passports     int64     `json:"passports"`
+	Organisations int64     `json:"organisations"`
+}
+
+// inspect compares all rows of a data directory with the state's hash, and counts the records.
+func (r *restoredState) inspect(ctx context.Context, data string) (err error) {
+	dir, err := fsm.OpenDir(vfs.Default, data)
+	if err != nil {
+		return err
+	}
+	store, err := state.Open(dir.Path(), state.Options{CacheBytes: 8 << 20}) // a node on this machine needs its memory
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, store.Close()) }()
+
+	if err := store.VerifyContent(ctx); err != nil {
+		return err
+	}
+	for more := true; more && ctx.Err() == nil; {
+		if more, err = store.UpdateCounts(); err != nil {
+			return err
+		}
+	}
+
+	counts := store.Counts()
+	for _, n := range counts.Passports {
+		r.Passports += n
+	}
+	for _, n := range counts.Organisations {
+		r.Organisations += n
+	}
+
+	_, hash := store.StateHash()
+	r.StateHash = fmt.Sprintf("%x", hash)
+	r.Position = store.NextPosition()
+	return ctx.Err()
+}

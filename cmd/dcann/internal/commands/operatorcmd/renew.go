@@ -1,0 +1,191 @@
+package operatorcmd
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/node/peer"
+	"github.com/dcann/dcann/registry"
+)
+
+// maxCertificateDays is the validity of an authority in days. It is the most that --days accepts.
+const maxCertificateDays = int(peer.AuthorityValidity / (24 * time.Hour))
+
+const clusterRenewLong = `Makes new certificates, with new keys, for the nodes that dcann cluster init wrote to DIR, or
+for the nodes that are named. Take DIR/NAME/cert.pem and DIR/NAME/key.pem to the node's machine: a
+running node takes them up within 2 seconds, without a restart. dcann cluster status and the
+metric dcann_certificate_expiry_timestamp_seconds say what is in use.
+
+The authority that issues them ends too, and whoever copied its key, or that of a node, could
+be a node. To replace it, take each step to all machines before the next:
+
+  1. --add-authority    makes another; all nodes trust both (DIR/NAME/ca.pem)
+  2. without either     new certificates, by the newest authority
+  3. --drop-authorities all nodes trust the newest alone (DIR/NAME/ca.pem)`
+
+func newClusterRenewCommand(a *program.Session) *cobra.Command {
+	var dir string
+	var days int
+	var add, drop bool
+	c := &cobra.Command{
+		Use:   "renew --dir DIR [NAME …]",
+		Short: "renew the certificates of a registry's nodes",
+		Long:  clusterRenewLong,
+		Example: `  dcann cluster renew --dir D --days 365 n1
+  dcann cluster renew --dir D --add-authority`,
+	}
+
+	c.Flags().StringVar(&dir, "dir", "", "directory that dcann cluster init made")
+	c.Flags().IntVar(&days, "days", maxCertificateDays, "days that the certificates are valid, if the authority is for so long")
+	c.Flags().BoolVar(&add, "add-authority", false, "make another authority, which all nodes trust too, and no certificates")
+	c.Flags().BoolVar(&drop, "drop-authorities", false, "let all nodes trust the newest authority alone, and make no certificates")
+
+	c.RunE = func(c *cobra.Command, names []string) error {
+		if add && drop {
+			return program.Usagef("--add-authority cannot be used with --drop-authorities, " +
+				"since you must add the new certificate authority and renew the nodes' certificates " +
+				"before you drop the old authorities")
+		}
+		if (add || drop) && len(names) > 0 {
+			return program.Usagef("a node name (%s) cannot be used with --add-authority or --drop-authorities: omit the node name, "+
+				"since these flags apply to all nodes", names[0])
+		}
+		if (add || drop) && c.Flags().Changed("days") {
+			return program.Usagef("--days cannot be used with --add-authority or --drop-authorities, " +
+				"which issue no node certificates")
+		}
+		if days < 1 || days > maxCertificateDays {
+			return program.Usagef("--days %d: expected 1 to %d", days, maxCertificateDays)
+		}
+
+		dir, err := filepath.Abs(dir)
+		if err != nil {
+			return program.Usage(err)
+		}
+		d, members, err := openClusterDir(a, dir)
+		if err != nil {
+			return err
+		}
+
+		switch {
+		case add:
+			return addAuthority(a, d, members)
+		case drop:
+			return dropAuthorities(a, d, members)
+		}
+		return renew(a, d, members, names, time.Duration(days)*24*time.Hour)
+	}
+	cli.Required(c, "dir")
+	return c
+}
+
+func newAuthority(country registry.Country, now time.Time) (*peer.Authority, error) {
+	return peer.NewAuthority("dcann registry of country "+string(country), now)
+}
+
+// renew makes new certificates for the nodes in names, or for all nodes if names is empty. They expire after
+// validity, but not later than the certificate of the authority.
+func renew(a *program.Session, d clusterDir, members []member, names []string, validity time.Duration) error {
+	for _, name := range names {
+		if !slices.ContainsFunc(members, func(n member) bool { return n.Name == name }) {
+			return program.Usagef("%s: there is no such node in %s", name, d.Dir)
+		}
+	}
+
+	until := a.Now().Add(validity)
+	if end := d.authority.Expires(); end.Before(until) {
+		until = end
+	}
+
+	for _, n := range members {
+		if len(names) > 0 && !slices.Contains(names, n.Name) {
+			continue
+		}
+		cert, key, err := d.authority.Issue(n.Name, nil, a.Now(), validity)
+		if err != nil {
+			return program.Usage(err)
+		}
+		if err := replaceFile(d.path(n.Name, nodeKeyFile), key, 0o600); err != nil {
+			return err
+		}
+		if err := replaceFile(d.path(n.Name, nodeCertFile), cert, 0o644); err != nil {
+			return err
+		}
+		a.Say("%s and %s were renewed, and are valid until %s",
+			d.path(n.Name, nodeCertFile), nodeKeyFile, until.UTC().Format(time.DateOnly))
+	}
+	return nil
+}
+
+// addAuthority makes a new authority, which issues all later certificates. It writes the certificates before
+// the key: if it is interrupted, the key still belongs to one of the certificates.
+func addAuthority(a *program.Session, d clusterDir, members []member) error {
+	next, err := newAuthority(d.Country, a.Now())
+	if err != nil {
+		return err
+	}
+	cert, key, err := next.PEM()
+	if err != nil {
+		return err
+	}
+
+	if err := d.trust(members, append(cert, d.trusted...)); err != nil {
+		return err
+	}
+	if err := replaceFile(filepath.Join(d.Dir, authorityKeyFile), key, 0o600); err != nil {
+		return err
+	}
+	a.Say("all nodes in %s trust an additional certificate authority, which expires on %s: copy every node's %s to its machine, "+
+		"then renew the certificates",
+		d.Dir, next.Expires().UTC().Format(time.DateOnly), nodeCAFile)
+	return nil
+}
+
+// dropAuthorities removes all authorities but the newest. It refuses while a node's certificate comes from an
+// older one, because the other nodes would reject that node.
+func dropAuthorities(a *program.Session, d clusterDir, members []member) error {
+	for _, n := range members {
+		path := d.path(n.Name, nodeCertFile)
+		cert, err := os.ReadFile(path)
+		if err != nil {
+			return program.Usage(err)
+		}
+		issued, err := d.authority.Issued(cert)
+		if err != nil {
+			return program.Usagef("%s: %v", path, err)
+		}
+		if !issued {
+			return program.Usagef("the certificate %s was issued by an older authority, so the other nodes would reject node %s: "+
+				"renew it first with dcann cluster renew --dir %s", path, n.Name, d.Dir)
+		}
+	}
+
+	cert, _, err := d.authority.PEM()
+	if err != nil {
+		return err
+	}
+	if err := d.trust(members, cert); err != nil {
+		return err
+	}
+	a.Say("all nodes in %s trust only the newest authority: copy every node's %s to its machine", d.Dir, nodeCAFile)
+	return nil
+}
+
+// trust writes the certificates of the authorities that all nodes trust.
+func (d clusterDir) trust(members []member, certs []byte) error {
+	if err := replaceFile(filepath.Join(d.Dir, authorityCertFile), certs, 0o644); err != nil {
+		return err
+	}
+	for _, n := range members {
+		if err := replaceFile(d.path(n.Name, nodeCAFile), certs, 0o644); err != nil {
+			return err
+		}
+	}
+	return nil
+}

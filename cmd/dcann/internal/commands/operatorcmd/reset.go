@@ -1,0 +1,121 @@
+package operatorcmd
+
+import (
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/commands/servecmd"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/node"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+func newClusterResetCommand(a *program.Session) *cobra.Command {
+	var from nodeFlags
+	var purge, force bool
+	c := &cobra.Command{
+		Use:   "reset --config FILE [--purge]",
+		Short: "empty a stopped node, and keep its old data aside",
+		Long: `Empties a stopped node, so that it can join its cluster again or be restored from a backup. The
+Raft log and the state move into the subdirectory old-data-TIME of the data directory. Keys and
+other files stay. The emptied node never bootstraps a new registry. If the command is interrupted,
+run it again. On a node without data it succeeds, and keeps nothing.
+
+The old data take disk space, and erasures do not reach them. So /readyz and dcann cluster status
+warn until you delete them with --purge. They may be the only copy, so --purge refuses until the
+node runs again as a member with data. It never touches the data that the node uses.
+
+To undo a reset, stop the node, and reset it again if it was started or restored since. Then move
+the content of old-data-TIME back into the data directory, and remove the empty subdirectory.`,
+		Example: `  dcann cluster reset --config D/n1/node.yaml
+  dcann cluster join --config D/n2/node.yaml n1=127.0.0.1:7501
+  dcann cluster reset --config D/n1/node.yaml --purge`,
+		Args: cli.Exactly(),
+	}
+
+	c.Flags().StringVar(&from.file, "config", "", "file that the node is started with (dcann serve --config)")
+	c.Flags().BoolVar(&purge, "purge", false, "only delete the old data of earlier resets, once the node runs again")
+	c.Flags().BoolVar(&force, "force", false, "with --purge: even before that, as for a full disk or a retired node")
+
+	c.RunE = func(c *cobra.Command, _ []string) error {
+		config, err := servecmd.ConfigOf(a, from.file)
+		if err != nil {
+			return err
+		}
+
+		switch {
+		case purge && force:
+			return runPurge(a, config, func() error { return nil })
+		case purge:
+			return runPurge(a, config, func() error { return checkRefilled(a, c, &from) })
+		case force:
+			return program.Usagef("--force works only with --purge")
+		}
+		return runReset(a, config)
+	}
+	c.PreRunE = func(c *cobra.Command, _ []string) error { return a.FromEnv(c.Flags().Lookup("config")) }
+	cli.Required(c, "config")
+	return c
+}
+
+func runReset(a *program.Session, config node.Config) error {
+	oldData, err := node.Reset(config)
+	if err != nil {
+		return program.ConfigError(err)
+	}
+
+	shown := map[string]string{"oldData": oldData}
+	if oldData == "" {
+		return a.Did(shown, "the node is empty already: there are no data in %s", config.Data)
+	}
+	return a.Did(shown, "the node is empty now, and its old data are in %s. Start it to rejoin its cluster, or run dcann restore. "+
+		"Once the registry works, delete the old data with dcann cluster reset --config FILE --purge. "+
+		"To undo the reset now, move the content of that directory back into %s", oldData, config.Data)
+}
+
+// checkRefilled returns nil once the node is a member with data, and knows a leader. It waits for as long as --retry says.
+func checkRefilled(a *program.Session, c *cobra.Command, from *nodeFlags) error {
+	const refusal = "nothing was deleted, because the old data may be the only copy: %w. First join or restore the node, and start it. " +
+		"If the disk is too full for that, or the node is retired, add --force"
+
+	address, err := from.address(a, c)
+	if err != nil {
+		return fmt.Errorf(refusal, err)
+	}
+	op := dial(a, address, a.Timeout)
+
+	for deadline := a.Now().Add(a.Retry); ; time.Sleep(operatorPause) {
+		var o wire.Overview
+		if err := op.json(c.Context(), http.MethodGet, wire.PathCluster, nil, &o); err != nil {
+			return fmt.Errorf(refusal, err)
+		}
+
+		hasData := slices.ContainsFunc(o.Nodes, func(n wire.NodeStatus) bool { return n.Name == o.Node && n.Applied > 0 })
+		if hasData && o.Leader != "" && !o.Removed {
+			return nil
+		}
+		if !a.Now().Before(deadline) {
+			return fmt.Errorf(refusal, registry.Errorf(registry.Unavailable, "the node has no new data yet, or knows no leader"))
+		}
+	}
+}
+
+func runPurge(a *program.Session, config node.Config, check func() error) error {
+	deleted, err := node.PurgeOldData(config, check)
+	if err != nil {
+		return program.ConfigError(err)
+	}
+
+	if len(deleted) == 0 {
+		return a.Did(map[string][]string{"deleted": {}},
+			"there are no old data in %s, so nothing was deleted. --purge never empties a node", config.Data)
+	}
+	return a.Did(map[string][]string{"deleted": deleted}, "deleted the old data in %s", strings.Join(deleted, " and "))
+}

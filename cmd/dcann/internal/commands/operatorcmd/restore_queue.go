@@ -1,0 +1,107 @@
+package operatorcmd
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/dcann/dcann/internal/backups"
+	"github.com/dcann/dcann/internal/backups/replay"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/registry"
+)
+
+// backupQueue has the backups that a restore has yet to try. Its methods return an error once no way is left.
+type backupQueue struct {
+	plan      backups.Plan
+	waiting   []backups.Backup // the best first; never empty
+	postponed map[string]bool  // by path: see backups.IsPostponed
+	firstErr  error
+}
+
+func newBackupQueue(plan backups.Plan) *backupQueue {
+	return &backupQueue{plan: plan, waiting: slices.Clone(plan.Backups), postponed: map[string]bool{}}
+}
+
+// head returns the backup to try next. It is given up early only once.
+func (q *backupQueue) head() backups.Backup {
+	b := q.waiting[0]
+	if q.postponed[b.Path()] {
+		return b
+	}
+
+	var files []backups.File
+	for _, other := range q.substitutes() {
+		files = append(files, other.File)
+	}
+	b.File = b.WithSubstitutes(files)
+	return b
+}
+
+// substitutes returns the backups behind the head that lead to the same recovery point.
+func (q *backupQueue) substitutes() []backups.Backup {
+	var highest uint64
+	for _, b := range q.waiting {
+		highest = max(highest, b.Index)
+	}
+	if highest == 0 { // the backups of an earlier release have no index, so nothing shows that two have the same writes
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(q.waiting[1:]), func(b backups.Backup) bool { return q.plan.Reach(b) < highest })
+}
+
+// skipHead goes on to an older backup, and reports whether there is one.
+func (q *backupQueue) skipHead() bool {
+	if len(q.waiting) == 1 {
+		return false
+	}
+	q.waiting = q.waiting[1:]
+	return true
+}
+
+// replaceHead goes on after the head has failed.
+func (q *backupQueue) replaceHead(a *program.Session, failure error) error {
+	failed := q.waiting[0]
+	substitutes := q.substitutes()
+	if q.firstErr == nil {
+		q.firstErr = fmt.Errorf("%s: %w", failed.Path(), failure)
+	}
+
+	switch {
+	case backups.IsPostponed(failure):
+		q.postponed[failed.Path()] = true
+		substitutes = append(substitutes, failed)
+	case errors.Is(failure, registry.Unavailable) && len(substitutes) > 0 && !q.postponed[failed.Path()]:
+		return fmt.Errorf("%s: %w. No other backup was readable either", failed.Path(), failure)
+	case len(substitutes) == 0:
+		return fmt.Errorf("%w. No other backup there leads to the same recovery point", q.firstErr)
+	}
+
+	a.Say("WARNING: trying another backup in place of %s: %v", failed.Path(), failure)
+	q.waiting = substitutes
+	return nil
+}
+
+// replaceChanges goes on after the replay on the head has failed at some Raft index. It leaves out a change file that did not
+// fit, or takes a backup that begins behind the failure.
+func (q *backupQueue) replaceChanges(a *program.Session, index uint64, failure error) error {
+	head := q.waiting[0]
+
+	if bad, found := errors.AsType[*replay.FileError](failure); found && !errors.Is(failure, registry.Unavailable) {
+		without := q.plan
+		without.Changes = slices.DeleteFunc(slices.Clone(without.Changes), func(f backups.ChangeFile) bool { return f.Path() == bad.Path })
+		if without.Reach(head) == q.plan.Reach(head) {
+			a.Say("WARNING: beginning anew with other change files in place of %v", bad)
+			q.plan = without
+			return nil
+		}
+	}
+
+	later := slices.DeleteFunc(q.substitutes(), func(b backups.Backup) bool { return b.Index <= index })
+	if index == 0 || len(later) == 0 { // 0: the replay has not begun
+		return failure
+	}
+	a.Say("WARNING: trying a later backup, because the change files after %s fail at Raft entry %d", head.Path(), index+1)
+	q.waiting = later
+	return nil
+}

@@ -1,0 +1,260 @@
+package operatorcmd
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+	"text/tabwriter"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/node/cluster"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+func newClusterStatusCommand(a *program.Session) *cobra.Command {
+	var node nodeFlags
+	var check bool
+	c := &cobra.Command{
+		Use:   "status --config FILE",
+		Short: "show the members of a cluster, with their role, lag and health",
+		Long: `Shows the members of a cluster as its leader sees them. Without a leader, it shows what the
+queried node knows.
+
+  role      leader, voter, replica (never votes), joining (no vote yet), or nonvoter (one of these)
+  last      the last index of the member's Raft log; without a leader, TERM/INDEX
+  applied   the last index that the member has applied to its state
+  lag       the commit index minus the applied index
+  contact   the time since the leader's last contact with it; "none" if it has had none in this term
+  max-cluster-version
+            the highest cluster version that its release supports; the one in force is above the table
+  healthy   it had contact lately, has caught up, and has no fault
+
+An unknown value is shown as -. Without a leader, a node knows only its own values, so query each.
+To choose the node for dcann cluster recover, take the highest term in the column last, and
+among equal terms the highest index.
+
+The line below the table says whether clients could still write and get proofs after the loss
+of any one machine. It counts healthy voters, the root zone's endpoints that answer, and the
+witnesses and auditors that cosign. Servers with the same IP address count as one machine.
+
+Further lines say why a node is unhealthy, unreachable or gets no vote, and which witnesses have
+not cosigned the published checkpoint. They also name certificates that expire, a setting node
+that does not list the voters, and settings that differ between voters.
+
+With --check, the exit code is for a monitor:
+
+  0   all members are healthy, and nothing needs attention
+  1   a member is unhealthy or unreachable, or there is a warning
+  3   there is no leader, or the queried node does not answer or is no member
+
+Notes, the line about the loss of a machine, and "no witness is configured" do not count.`,
+		Example: `  dcann cluster status --config D/n1/node.yaml
+  dcann cluster status --config D/n1/node.yaml --check --retry 0s
+  dcann cluster status --admin unix:/var/lib/dcann/admin.sock -o json`,
+		Args: cli.Exactly(),
+		RunE: func(c *cobra.Command, _ []string) error {
+			address, err := node.address(a, c)
+			if err != nil {
+				return err
+			}
+			var o wire.Overview
+			if err := dial(a, address, a.Timeout).json(c.Context(), http.MethodGet, wire.PathCluster, nil, &o); err != nil {
+				return err
+			}
+
+			err = a.Show(o, func(w io.Writer) { writeOverview(w, o) })
+			if err != nil || !check {
+				return err
+			}
+			return checkOverview(o)
+		},
+	}
+	node.add(c)
+	c.Flags().BoolVar(&check, "check", false, "exit with 1 if the cluster needs attention, and with 3 if it has no leader")
+	return c
+}
+
+// checkLeaderAnswered returns an error of kind Unavailable unless o is the leader's view.
+func checkLeaderAnswered(o wire.Overview) error {
+	switch {
+	case o.Removed:
+		return registry.Errorf(registry.Unavailable, "node %s is not a member any more", o.Node)
+	case o.Node != o.Leader:
+		return registry.Errorf(registry.Unavailable, "node %s reaches no leader", o.Node)
+	}
+	return nil
+}
+
+// checkOverview returns the error of --check: all that needs an operator's attention.
+func checkOverview(o wire.Overview) error {
+	if err := checkLeaderAnswered(o); err != nil {
+		return err
+	}
+
+	var findings []string
+	for _, n := range o.Nodes {
+		switch {
+		case n.Unreachable != "":
+			findings = append(findings, n.Name+" is unreachable")
+		case !n.Healthy || n.Differs:
+			findings = append(findings, n.Name+" is not healthy")
+		case n.Lacks.Reason != "":
+			findings = append(findings, n.Name+" gets no vote")
+		}
+	}
+	for _, warning := range o.Warnings {
+		if warning != wire.WarningNoWitness {
+			findings = append(findings, warning)
+		}
+	}
+
+	if len(findings) == 0 {
+		return nil
+	}
+	return fmt.Errorf("the cluster needs attention: %s", strings.Join(findings, "; and "))
+}
+
+func writeOverview(w io.Writer, o wire.Overview) {
+	switch {
+	case o.Removed:
+		_ = program.PrintLine(w, "%s; ask a current member for the status", cluster.Removal(o.Node))
+	case o.Leader == "":
+		_ = program.PrintLine(w, "no leader: node %s is not in contact with a majority of the voters", o.Node)
+	default:
+		_ = program.PrintLine(w, "leader: %s, commit index: %d, cluster version: %d", o.Leader, o.Commit, o.Level)
+	}
+
+	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
+	fmt.Fprintln(t, "NAME\tADDRESS\tROLE\tLAST\tAPPLIED\tLAG\tCONTACT\tMAX-CLUSTER-VERSION\tVERSION\tHEALTHY")
+	for _, n := range o.Nodes {
+		last, applied, lag := logPositions(o, n)
+		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n", program.Visible(n.Name), orDash(program.Visible(n.Address)), role(n),
+			last, applied, lag, lastContact(o, n), known(uint64(n.MaxLevel)), orDash(program.Visible(n.Version)), health(o, n))
+	}
+	_ = t.Flush()
+
+	writeFindings(w, o)
+}
+
+func logPositions(o wire.Overview, n wire.NodeStatus) (last, applied, lag string) {
+	if n.Heard == nil {
+		return "-", "-", "-"
+	}
+	last = strconv.FormatUint(n.Last, 10)
+	if o.Leader == "" {
+		last = fmt.Sprintf("%d/%d", n.LastTerm, n.Last)
+	}
+	return last, strconv.FormatUint(n.Applied, 10), strconv.FormatUint(n.Lag, 10)
+}
+
+func lastContact(o wire.Overview, n wire.NodeStatus) string {
+	switch {
+	case n.Leader, n.Name == o.Node, o.Leader == "":
+		return "-"
+	case n.Heard == nil:
+		return "none"
+	}
+	return (time.Duration(*n.Heard) * time.Millisecond).String() + " ago"
+}
+
+func health(o wire.Overview, n wire.NodeStatus) string {
+	switch {
+	case n.Differs:
+		return "no, its state differs (dcann cluster check)"
+	case o.Leader == "":
+		return "unknown" // only a leader has contact with the others
+	case n.Healthy:
+		return "yes"
+	}
+	return "no"
+}
+
+// writeFindings writes the lines below the table.
+func writeFindings(w io.Writer, o wire.Overview) {
+	if s := o.Survival; s != nil {
+		answer := "no: " + s.Detail
+		if s.Survives {
+			answer = strings.TrimSuffix("yes, "+s.Detail, ", ")
+		}
+		_ = program.PrintLine(w, "survives the loss of any one machine: %s", program.Visible(answer))
+	}
+
+	warnings := slices.Clone(o.Warnings) // the asked node also warns of its own sicknesses
+	for _, n := range o.Nodes {
+		if n.Unreachable != "" {
+			_ = program.PrintLine(w, "%s", program.Visible(n.Unreachable))
+		}
+		if n.Lacks.Reason != "" {
+			_ = program.PrintLine(w, "%s", program.Visible(n.Name+" gets no vote: "+n.Lacks.Reason))
+		}
+		for _, s := range o.Sicknesses[n.Name] {
+			grade := string(s.Fitness)
+			if s.Fitness == wire.Unable {
+				grade = "unable to lead"
+			}
+			warnings = slices.DeleteFunc(warnings, func(text string) bool { return text == "this node is "+grade+": "+s.Reason })
+			if s != n.Lacks {
+				_ = program.PrintLine(w, "%s", program.Visible(n.Name+" is "+grade+": "+s.Reason))
+			}
+		}
+		if n.ClockDoubt != "" && n.Fitness == "" { // otherwise it is among the sicknesses
+			_ = program.PrintLine(w, "%s", program.Visible(n.ClockDoubt))
+		}
+	}
+
+	if slices.ContainsFunc(o.Sicknesses[o.Leader], holdsUpProofs) {
+		_ = program.PrintLine(w, "proofs of new writes have stopped or are late, until %s recovers or a healthy node takes over",
+			program.Visible(o.Leader))
+	}
+	if len(o.SilentWitnesses) > 0 {
+		_ = program.PrintLine(w, "silent witnesses: %s", program.Visible(strings.Join(o.SilentWitnesses, ", ")))
+	}
+	for _, warning := range warnings {
+		_ = program.PrintLine(w, "WARNING: %s", program.Visible(warning))
+	}
+	for _, note := range o.Notes {
+		_ = program.PrintLine(w, "note: %s", program.Visible(note))
+	}
+}
+
+// holdsUpProofs reports whether a leader with this fault publishes checkpoints late, or not at all.
+func holdsUpProofs(s wire.Sickness) bool {
+	return s.Ability == wire.AbilitySign || s.Ability == wire.AbilityPublish
+}
+
+func role(n wire.NodeStatus) string {
+	switch {
+	case n.Leader:
+		return "leader"
+	case n.Voter:
+		return "voter"
+	case n.Replica:
+		return "replica"
+	case n.Heard == nil:
+		return "nonvoter" // a replica, or a joining node that has not reported yet
+	}
+	return "joining"
+}
+
+// known returns n as text, or a dash for 0, which means that nobody has reported it.
+func known(n uint64) string {
+	if n == 0 {
+		return "-"
+	}
+	return strconv.FormatUint(n, 10)
+}
+
+func orDash(s string) string {
+	if s == "" {
+		return "-"
+	}
+	return s
+}

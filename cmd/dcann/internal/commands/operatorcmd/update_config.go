@@ -1,0 +1,267 @@
+package operatorcmd
+
+import (
+	"bytes"
+	"fmt"
+	"io"
+	"maps"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"syscall"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/commands/servecmd"
+	"github.com/dcann/dcann/internal/plumbing/outfile"
+	"github.com/dcann/dcann/internal/plumbing/owner"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/server/process"
+	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// updateConfigHint ends the message of a command that changes the voters. file has the settings of the node that was asked.
+func updateConfigHint(file string) string {
+	if onReadOnlyMount(file) {
+		return "list all voters at the source of these read-only settings: " + updateAtSource("NAME=HOST:PORT,…")
+	}
+	return "run dcann cluster update-config --config FILE on every node's machine"
+}
+
+func updateAtSource(voters string) string {
+	return "dcann cluster update-config --node " + voters + " D/*/node.yaml"
+}
+
+// onReadOnlyMount is true for the settings in a container.
+func onReadOnlyMount(path string) bool {
+	const readOnly = 1 // ST_RDONLY on Linux, MNT_RDONLY on macOS
+	var mount syscall.Statfs_t
+	return syscall.Statfs(path, &mount) == nil && mount.Flags&readOnly != 0
+}
+
+// updateConfig holds the flags of dcann cluster update-config.
+type updateConfig struct {
+	node   nodeFlags
+	voters []string
+}
+
+func newClusterUpdateConfigCommand(a *program.Session) *cobra.Command {
+	var u updateConfig
+	c := &cobra.Command{
+		Use:   "update-config --config FILE [FILE…]",
+		Short: "update the list of voters in configuration files",
+		Long: `Asks the cluster for its voters, and writes them into the setting node of each FILE, or without
+arguments into the file of --config. Run it on every node's machine after a voter has joined or
+left. A node needs that list when it starts with an empty disk or from a backup. It needs no
+restart now, unless an address in the list has changed.
+
+Where no node runs, as for the directory of dcann cluster init or before a restore, give the
+voters with --node. The command prints them in that form.
+
+The other settings and their comments stay, and so do a file's mode and owner. If one file would
+not be valid, no file changes.`,
+		Example: `  dcann cluster update-config --config /etc/dcann/node.yaml
+  dcann cluster update-config --config D/n1/node.yaml D/*/node.yaml
+  dcann cluster update-config --node n1=10.0.0.1:7500,n2=10.0.0.2:7500,n4=10.0.0.4:7500 D/*/node.yaml`,
+		Args: cobra.ArbitraryArgs,
+		RunE: func(c *cobra.Command, paths []string) error { return u.run(a, c, paths) },
+	}
+
+	u.node.add(c)
+	c.Flags().StringSliceVar(&u.voters, "node", nil, "all voters, as `NAME=HOST:PORT,…`, instead of asking the cluster")
+	return c
+}
+
+func (u *updateConfig) run(a *program.Session, c *cobra.Command, paths []string) error {
+	voters, cluster, err := u.findVoters(a, c)
+	if err != nil {
+		return err
+	}
+
+	if len(paths) == 0 {
+		if u.node.file == "" {
+			return program.Usagef("%s needs the settings files to update: see %s --help", c.CommandPath(), c.CommandPath())
+		}
+		paths = []string{u.node.file}
+	}
+
+	texts := map[string][]byte{}
+	for _, path := range paths {
+		text, changed, err := withVoters(path, voters, cluster)
+		if err != nil {
+			return fmt.Errorf("%w; no file was changed", err)
+		}
+		if changed && onReadOnlyMount(path) {
+			return program.Usagef("%s is mounted read-only: where it comes from, run %s", path, updateAtSource(peerList(voters)))
+		}
+		if changed {
+			texts[path] = text
+		}
+	}
+
+	updated := slices.Sorted(maps.Keys(texts))
+	for i, path := range updated {
+		if err := replaceSettings(path, texts[path]); err != nil {
+			return fmt.Errorf("cannot write %s, after %d of %d files were updated: %w", path, i, len(updated), err)
+		}
+	}
+
+	return a.Show(map[string][]string{"voters": peerTexts(voters), "updated": updated}, func(w io.Writer) {
+		_ = program.PrintLine(w, "voters: %s", peerList(voters))
+		for _, path := range paths {
+			if texts[path] != nil {
+				_ = program.PrintLine(w, "%s: updated", path)
+			} else {
+				_ = program.PrintLine(w, "%s: up to date", path)
+			}
+		}
+	})
+}
+
+// findVoters returns the voters of --node, or else those that the leader knows. With --node, cluster is empty.
+func (u *updateConfig) findVoters(a *program.Session, c *cobra.Command) (voters []calls.Peer, cluster wire.Overview, err error) {
+	if c.Flags().Changed("node") {
+		if len(u.voters) == 0 {
+			return nil, cluster, program.Usagef("--node is empty: list all voters, or omit it to ask the cluster")
+		}
+		voters, err = servecmd.ParsePeers(u.voters)
+		return voters, cluster, err
+	}
+
+	address, err := u.node.address(a, c)
+	if err != nil {
+		return nil, cluster, err
+	}
+	op := dial(a, address, a.Timeout)
+
+	// Removing the leader causes an election, which may still be going on.
+	deadline := a.Now().Add(a.Retry)
+	for {
+		var o wire.Overview
+		if err := op.json(c.Context(), http.MethodGet, wire.PathCluster, nil, &o); err != nil {
+			return nil, cluster, err
+		}
+
+		voters, err = votersOf(o)
+		if err == nil {
+			return voters, o, nil
+		}
+		if o.Removed || !a.Now().Before(deadline) {
+			return nil, cluster, fmt.Errorf("%w, so the voters are not certain: see dcann cluster status, or give them with --node", err)
+		}
+		time.Sleep(operatorPause)
+	}
+}
+
+// votersOf returns the voters in an overview. The error's kind is Unavailable if they may be outdated, or are about to change.
+func votersOf(o wire.Overview) (voters []calls.Peer, _ error) {
+	if err := checkLeaderAnswered(o); err != nil {
+		return nil, err
+	}
+
+	for _, n := range o.Nodes {
+		if n.Voter {
+			voters = append(voters, calls.Peer{Name: n.Name, Address: n.Address})
+		} else if n.Heard != nil && !n.Replica {
+			return nil, registry.Errorf(registry.Unavailable, "node %s is still joining", n.Name)
+		}
+	}
+	return voters, nil
+}
+
+// checkListed refuses to overwrite a list that may be more current than the leader's view of the members. The leader keeps a
+// moved voter's old address until it restarts. And a voter that comes back with an empty disk has no vote at first.
+func checkListed(listed []calls.Peer, members []wire.NodeStatus) error {
+	for _, member := range members {
+		i := slices.IndexFunc(listed, func(p calls.Peer) bool { return p.Name == member.Name })
+		if i < 0 {
+			continue
+		}
+
+		if member.Voter && listed[i].Address != member.Address {
+			return program.Usagef("it lists node %s at %s, but the leader uses %s: if the file is right, restart the leader with "+
+				"that address; otherwise give the voters with --node", member.Name, listed[i].Address, member.Address)
+		}
+		if !member.Voter && !member.Replica {
+			return registry.Errorf(registry.Unavailable, "it lists node %s, which is a member without a vote: wait until it "+
+				"has joined, or remove it from the cluster", member.Name)
+		}
+	}
+	return nil
+}
+
+// withVoters returns the text of a node's settings file with these voters, checked as dcann serve would. It writes nothing.
+func withVoters(path string, voters []calls.Peer, cluster wire.Overview) (text []byte, changed bool, err error) {
+	before, err := servecmd.ReadConfig(path)
+	if err != nil {
+		return nil, false, fmt.Errorf("%s: %w", path, err)
+	}
+	if cluster.Country != "" && before.Country != "" && string(before.Country) != cluster.Country {
+		return nil, false, program.Usagef("%s is for country %s, but the cluster is the registry of %s", path, before.Country, cluster.Country)
+	}
+	if err := checkListed(before.Nodes, cluster.Nodes); err != nil {
+		return nil, false, fmt.Errorf("%s: %w", path, err)
+	}
+	if peerList(before.Nodes) == peerList(voters) {
+		return nil, false, nil
+	}
+
+	// A node that leaves the list may have had its own address only there.
+	var lines []string
+	listed := slices.ContainsFunc(voters, func(p calls.Peer) bool { return p.Name == before.Name })
+	if own := servecmd.OwnAddress(before); !listed && before.NodeAddress == "" && own != before.NodeListen {
+		lines = append(lines, fmt.Sprintf("node-address: %q", own))
+	}
+	lines = append(lines, "node:")
+	for _, voter := range peerTexts(voters) {
+		lines = append(lines, fmt.Sprintf("  - %q", voter))
+	}
+
+	saved, err := os.ReadFile(path)
+	if err != nil {
+		return nil, false, err
+	}
+	text, err = process.ReplaceSetting(saved, path, "node", lines)
+	if err != nil {
+		return nil, false, err
+	}
+
+	if _, err := servecmd.ParseConfig(bytes.NewReader(text), path); err != nil {
+		return nil, false, fmt.Errorf("%s would not be valid with these voters: %w", path, err)
+	}
+	return text, true, nil
+}
+
+// replaceSettings replaces a file, or the target of a link, whole or not at all. It keeps the mode, the owner and the group,
+// because root edits a file that the node's user must read.
+func replaceSettings(path string, text []byte) error {
+	target, err := filepath.EvalSymlinks(path)
+	if err != nil {
+		return err
+	}
+	old, err := os.Stat(target)
+	if err != nil {
+		return err
+	}
+
+	draft, err := outfile.Begin(target)
+	if err != nil {
+		return err
+	}
+	defer draft.Discard()
+	if _, err := draft.Write(text); err != nil {
+		return err
+	}
+
+	_, err = draft.Commit(func(written string) (outfile.Verdict, error) {
+		if err := os.Chmod(written, old.Mode().Perm()); err != nil {
+			return outfile.Verdict{}, err
+		}
+		return outfile.Verdict{Existing: outfile.Replace}, owner.Copy(written, old)
+	})
+	return err
+}

@@ -1,0 +1,30 @@
+package operatorcmd
+
+import (
+	"testing"
+
+	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// update-config must not overwrite a node's list of voters while the cluster may lag behind that list.
+func TestUpdateConfigKeepsAListThatMayBeMoreCurrent(t *testing.T) {
+	// listed is what the node's file says, and member is what the leader reports.
+	listed := []calls.Peer{{Name: "n1", Address: "new:7500"}}
+	for name, tt := range map[string]struct {
+		member  wire.NodeStatus
+		refused bool
+	}{
+		"the same":      {wire.NodeStatus{Name: "n1", Address: "new:7500", Voter: true}, false},
+		"replaced":      {wire.NodeStatus{Name: "n4", Address: "other:7500", Voter: true}, false},
+		"now a replica": {wire.NodeStatus{Name: "n1", Address: "new:7500", Replica: true}, false},
+		// The leader keeps a moved voter's old address until it restarts.
+		"moved": {wire.NodeStatus{Name: "n1", Address: "old:7500", Voter: true}, true},
+		// A voter that comes back with an empty disk has no vote at first.
+		"rejoining": {wire.NodeStatus{Name: "n1", Address: "new:7500"}, true},
+	} {
+		if err := checkListed(listed, []wire.NodeStatus{tt.member}); (err != nil) != tt.refused {
+			t.Errorf("%s: %v: expected a refusal: %v", name, err, tt.refused)
+		}
+	}
+}

@@ -1,0 +1,123 @@
+package operatorcmd
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/plumbing/sleep"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// heardLately is how recently the leader must have heard from a member for its reported level to count. A
+// member that is down may come back with another release.
+const heardLately = 3 * time.Second
+
+// heardPatience is how long the command waits until the leader has heard from all members.
+const heardPatience = 3 * time.Second
+
+func newClusterUpgradeCommand(a *program.Session) *cobra.Command {
+	var node nodeFlags
+	c := &cobra.Command{
+		Use:   "upgrade --config FILE",
+		Short: "raise the cluster version after all nodes are upgraded",
+		Long: `Completes a rolling upgrade. Stop, upgrade and start the nodes one at a time, then run this
+command once. It raises the cluster version to the highest that all members support, which
+enables that version's features. From then on, a release that does not support it refuses to
+start on this data.
+
+The command names the members that hold the version back. It changes nothing while a member
+is unreachable. JSON, metrics and some messages call the cluster version "level".`,
+		Example: `  dcann cluster upgrade --config D/n1/node.yaml`,
+		Args:    cli.Exactly(),
+		RunE: func(c *cobra.Command, _ []string) error {
+			address, err := node.address(a, c)
+			if err != nil {
+				return err
+			}
+
+			op := dial(a, address, a.Timeout)
+			o, level, limit, err := op.level(c.Context())
+			if err != nil {
+				return err
+			}
+
+			raised := map[string]any{"level": level, "before": o.Level, "limit": limit}
+			if level == o.Level {
+				return a.Did(raised, "the cluster version is %d already; %s", o.Level, limit)
+			}
+			if err := op.post(c.Context(), wire.PathLevel, []byte(strconv.FormatUint(uint64(level), 10))); err != nil {
+				return err
+			}
+			return a.Did(raised, "the cluster version is %d, it was %d; %s", level, o.Level, limit)
+		},
+	}
+	node.add(c)
+	return c
+}
+
+// level repeats levelFor for a while, because a new leader has not heard from all members yet.
+func (o *admin) level(ctx context.Context) (seen wire.Overview, level uint32, limit string, err error) {
+	for end := time.Now().Add(heardPatience); ; {
+		seen = wire.Overview{}
+		if err := o.json(ctx, http.MethodGet, wire.PathCluster, nil, &seen); err != nil {
+			return seen, 0, "", err
+		}
+		level, limit, err = levelFor(seen)
+		if err == nil || time.Now().After(end) {
+			return seen, level, limit, err
+		}
+		if !sleep.For(ctx, 100*time.Millisecond) {
+			return seen, 0, "", ctx.Err()
+		}
+	}
+}
+
+// levelFor returns the highest level that all members know, but never less than the present one. limit says
+// what prevents a higher level. The error's kind is Unavailable if there is no leader, or if the leader has
+// not heard from a member lately.
+func levelFor(o wire.Overview) (level uint32, limit string, err error) {
+	if o.Leader == "" || len(o.Nodes) == 0 {
+		return 0, "", registry.Errorf(registry.Unavailable, "node %s knows of no leader: start a majority of the voters, "+
+			"so that they can elect one", o.Node)
+	}
+
+	var least, newest uint32
+	var holding, silent []string
+	for _, n := range o.Nodes {
+		heardRecently := n.Heard != nil && time.Duration(*n.Heard)*time.Millisecond <= heardLately
+		heard := n.Leader || heardRecently
+		if !heard || n.MaxLevel == 0 {
+			silent = append(silent, n.Name)
+			continue
+		}
+		if least == 0 || n.MaxLevel < least {
+			least = n.MaxLevel
+			holding = nil
+		}
+		if n.MaxLevel == least {
+			holding = append(holding, fmt.Sprintf("%s (release %s)", n.Name, n.Version))
+		}
+		newest = max(newest, n.MaxLevel)
+	}
+	if len(silent) > 0 {
+		return 0, "", registry.Errorf(registry.Unavailable, "some nodes were not heard from lately: %s. "+
+			"Their releases are unknown, so the cluster stays at version %d. Start them, "+
+			"or remove each node that does not come back (dcann cluster remove --config FILE %s)",
+			strings.Join(silent, ", "), o.Level, silent[0])
+	}
+
+	limit = "all members know no higher one"
+	if newest > least {
+		limit = fmt.Sprintf("cluster version %d waits for a newer release on %s", newest, strings.Join(holding, ", "))
+	}
+	return max(least, o.Level), limit, nil
+}

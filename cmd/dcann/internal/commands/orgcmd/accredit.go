@@ -1,0 +1,243 @@
+package orgcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/lists"
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/signing"
+	"github.com/dcann/dcann/internal/accreditation"
+	"github.com/dcann/dcann/internal/plumbing/hostfs"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/wallet"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// examiner is what the commands share that read applications and check domains.
+type examiner struct {
+	private bool
+	client  *client.Client
+	domains *accreditation.Domains
+}
+
+func (x *examiner) add(f *pflag.FlagSet) {
+	f.BoolVar(&x.private, "allow-private", false, "reach a domain at a private or loopback address")
+}
+
+// open makes the client, which the caller closes.
+func (x *examiner) open(s *program.Session) (err error) {
+	if x.domains, err = accreditation.NewDomains(s, x.private); err == nil {
+		x.client, err = s.Network().ClientThatReads(wire.Linearizable)
+	}
+	return err
+}
+
+// check fills in the look-alikes and the domain checks of entries.
+func (x *examiner) check(ctx context.Context, entries ...*accreditation.Entry) error {
+	all, err := accreditation.List(ctx, x.client)
+	if err != nil {
+		return fmt.Errorf("cannot check for look-alike names: %w", err)
+	}
+	index := accreditation.NewIndex(all)
+	for _, e := range entries {
+		e.Alike = index.Alike(e)
+	}
+	x.domains.Fill(ctx, entries...)
+	return ctx.Err()
+}
+
+type accreditOptions struct {
+	statusOptions
+	examiner examiner
+	list     lists.Flags
+	unsigned string
+}
+
+func newAccreditCommand(s *program.Session) *cobra.Command {
+	opts := &accreditOptions{
+		statusOptions: statusOptions{session: s, status: string(registry.OrgActive), prompt: signing.NewPrompt(s)},
+	}
+	c := &cobra.Command{
+		Use:   "accredit --accreditation-key FILE|--unsigned FILE DID|UPDATE|LIST…",
+		Short: "review and accredit organisations, as the registry's operator",
+		Long: `Checks that https://DOMAIN` + accreditation.WellKnownOrganisation + ` lists the identifier. Then it shows
+what the organisation asks for, what has changed since its last accreditation and which names look
+alike, asks you, and signs. You must check yourself that the name and the LEI belong to it.
+
+The domain must have a public address, unless you add --allow-private, or it is localhost:PORT
+in a test country. No redirect is followed.
+The certificate is checked against the system's authorities and those of --ca. If you have
+confirmed the domain in another way, dcann org status --status active skips this check.
+
+UPDATE is the file of a signed update, with which an organisation asks to change its name, LEI,
+jurisdiction, roles or domain without an outage. The checks then apply to the new details. The
+update and your approval are sent together, at the time for which the update is signed. This
+command waits until then, or else dcann submit does.
+
+` + lists.Help + `
+Of a list, it accredits those that wait and pass the check. With the column "head" of
+dcann org queue, it refuses an application that has changed since. The exit code is 1 if one is refused.`,
+		Example: `  dcann org accredit --accreditation-key D/accreditation.pem did:dcann:xz:b…
+  dcann org accredit --unsigned decisions.json update.txt
+  dcann org queue -o csv > queue.csv
+  dcann org accredit --unsigned decisions.json queue.csv`,
+		Args: cli.AtLeast("DID"),
+		RunE: func(c *cobra.Command, args []string) error {
+			return runAccredit(c.Context(), opts, hostfs.ExpandWildcards(args))
+		},
+	}
+	f := c.Flags()
+	opts.add(f)
+	opts.examiner.add(f)
+	opts.list.AddColumn(f)
+	f.StringVar(&opts.unsigned, "unsigned", "", "new `file` for dcann sign; nothing is signed or sent")
+	f.BoolVarP(&opts.prompt.Yes, "yes", "y", false, "do not ask: needed without a terminal")
+	return c
+}
+
+func runAccredit(ctx context.Context, o *accreditOptions, args []string) error {
+	s := o.session
+	update, handedIn, err := readUpdate(args)
+	if err != nil {
+		return err
+	}
+
+	one := handedIn || lists.IsOne(s, args, o.list)
+	switch {
+	case (o.keyFile == "") == (o.unsigned == ""):
+		return program.Usagef("dcann org accredit needs --accreditation-key or --unsigned, but not both: see dcann org accredit --help")
+	case o.epoch != 0 && !one:
+		return program.Usagef("--epoch is for one organisation, not for a list")
+	}
+	if err := cli.CheckNewFile(o.unsigned); err != nil {
+		return program.Usagef("--unsigned: %w", err)
+	}
+
+	key, err := o.read()
+	if err != nil {
+		return err
+	}
+	if err := o.examiner.open(s); err != nil {
+		return err
+	}
+	defer o.examiner.client.Close()
+
+	if !one {
+		return accreditList(ctx, o, key, args)
+	}
+	asked, err := fetchOne(ctx, o.examiner.client, args[0], update)
+	if err != nil {
+		return err
+	}
+	return accreditOne(ctx, o, key, asked)
+}
+
+// readUpdate reads the handed-in update that the arguments name, if they do.
+func readUpdate(args []string) (update *registry.Operation, found bool, err error) {
+	for _, arg := range args {
+		update, found, err = accreditation.ReadUpdate(arg)
+		if found && len(args) > 1 {
+			return nil, true, program.Usagef("%s is a signed update, which has a time of its own: accredit it alone", arg)
+		}
+	}
+	return update, found, err
+}
+
+// fetchOne reads the application of a handed-in update or, if that is nil, of the identifier arg.
+func fetchOne(ctx context.Context, c *client.Client, arg string, update *registry.Operation) (*accreditation.Application, error) {
+	if update != nil {
+		return accreditation.FetchHandedIn(ctx, c, update)
+	}
+	id, err := program.ParseID(arg)
+	if err != nil {
+		return nil, err
+	}
+	return accreditation.FetchApplication(ctx, c, id)
+}
+
+func accreditOne(ctx context.Context, o *accreditOptions, key program.Signer, asked *accreditation.Application) error {
+	e := asked.Entry()
+	if err := o.examiner.check(ctx, e); err != nil {
+		return err
+	}
+	decision, err := o.approve(asked, e)
+	if err != nil {
+		return err
+	}
+
+	if o.unsigned != "" {
+		_, err := o.finish(ctx, key, []accreditation.Decision{decision})
+		if err != nil || o.session.Output != "json" {
+			return err
+		}
+		return program.WriteJSON(o.session.Stdout, map[string]string{"file": o.unsigned})
+	}
+
+	if decision.HandedIn {
+		outcomes, err := o.finish(ctx, key, []accreditation.Decision{decision})
+		if err != nil {
+			return err
+		}
+		return accreditation.ShowOutcomes(o.session, outcomes)
+	}
+
+	if err := o.confirm(ctx, fmt.Sprintf("Accredit %q?", e.Name)); err != nil {
+		return err
+	}
+	// The status names the operation that was shown. A change during the prompt is not confirmed.
+	o.epoch = decision.Epoch
+	return o.send(ctx, key, e.ID, func(_ context.Context, at signing.Context) (wallet.Letter, error) {
+		return o.sign(at, e.ID, e.Head)
+	})
+}
+
+// approve shows an application with the results of its checks. It returns an approval if it has passed them.
+func (o *accreditOptions) approve(asked *accreditation.Application, e *accreditation.Entry) (d accreditation.Decision, _ error) {
+	s := o.session
+	unreviewed := o.prompt.Yes && o.unsigned == ""
+	if unreviewed && asked.IsFirst() && !asked.HandedIn() { // there is no change to point out
+		o.confirmed = asked.Summary()
+	} else {
+		for _, line := range asked.Describe(o.epoch) {
+			s.Say("%s", line)
+		}
+	}
+
+	if err := accreditation.CheckName(e.Name); err != nil {
+		return d, err
+	}
+	switch err := e.Check.Err(); {
+	case err == nil:
+	case asked.HandedIn() && asked.KeepsDomain(): // the operator has accepted this domain before, so it is only a warning
+	case asked.HandedIn():
+		return d, fmt.Errorf("%w. Nothing is signed. The domain must confirm the organisation before you can approve its update", err)
+	default:
+		return d, fmt.Errorf("%w. Nothing is signed. If you have confirmed the domain in another way, "+
+			"use dcann org desk or dcann org status --status active", err)
+	}
+	if e.Check.Result == accreditation.Confirmed {
+		s.Say("the domain is confirmed: %s lists this identifier", accreditation.DomainFileURL(e.Domain))
+	}
+	for _, warning := range e.Warnings() {
+		s.Say("WARNING: %s", warning)
+	}
+
+	d = asked.Decide(accreditation.Approved, o.epoch, e.Warnings())
+	d.Reason = o.reason
+	return d, nil
+}
+
+func (o *accreditOptions) confirm(ctx context.Context, question string) error {
+	yes, err := o.prompt.Confirm(ctx, nil, question)
+	if err == nil && !yes {
+		return errors.New("not accredited: nothing was signed")
+	}
+	return err
+}

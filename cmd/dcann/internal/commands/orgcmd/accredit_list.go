@@ -1,0 +1,182 @@
+package orgcmd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io"
+	"slices"
+	"strings"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/lists"
+	"github.com/dcann/dcann/internal/accreditation"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/program/render"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/durable"
+)
+
+// applicant is a row of a list for dcann org accredit.
+type applicant struct {
+	accreditation.Outcome        // has a Result once nothing is left to do
+	head                  string // as the list has it; may be empty
+	asked                 *accreditation.Application
+	entry                 *accreditation.Entry
+}
+
+// readApplicants reads each identifier once. A row without one fails the whole list, before anything is signed.
+func readApplicants(s *program.Session, args []string, flags lists.Flags) (all []*applicant, _ error) {
+	l, err := lists.Open(s, args, flags)
+	if err != nil {
+		return nil, err
+	}
+	defer l.Close()
+
+	var columns []string
+	if l.Table != nil {
+		columns = l.Table.Header.Cells
+	}
+	if slices.Contains(columns, accreditation.DecisionColumn) { // it also has undecided rows, and does not tell of a sale
+		return nil, program.Usagef("the list has the column %q, so it looks like a spreadsheet from dcann org desk: "+
+			"save the decisions on that page instead, and sign them with dcann sign", accreditation.DecisionColumn)
+	}
+
+	seen := map[registry.ID]bool{}
+	for {
+		item, err := l.Next()
+		switch {
+		case err == io.EOF:
+			return all, nil
+		case err != nil:
+			return nil, program.Usage(err)
+		case item.Err != nil:
+			return nil, program.Usagef("line %d: %w", item.Line, item.Err)
+		case seen[item.ID]:
+			continue
+		}
+
+		a := &applicant{Outcome: accreditation.Outcome{ID: item.ID}}
+		if i := slices.Index(columns, accreditation.HeadColumn); i >= 0 {
+			a.head = strings.TrimSpace(item.Cell(i))
+		}
+		all = append(all, a)
+		seen[item.ID] = true
+	}
+}
+
+// fetch reads the application. It returns an error only if the registry does not answer.
+func (a *applicant) fetch(ctx context.Context, x *examiner) (err error) {
+	if a.asked, err = accreditation.FetchApplication(ctx, x.client, a.ID); err != nil {
+		a.Fail(err)
+		if a.Result == accreditation.Unanswered {
+			return err
+		}
+		return nil
+	}
+
+	a.entry = a.asked.Entry()
+	a.Name = a.entry.Name
+	switch {
+	case a.entry.Standing.Status == registry.OrgSuspended:
+		a.Fail(errors.New("the organisation is suspended: to lift the suspension, accredit it individually"))
+	case a.entry.Waits == "":
+		a.Result = accreditation.Already
+	case a.head != "" && a.head != string(a.entry.Head):
+		a.Fail(errors.New("the organisation's record has changed since the list was made: " +
+			"review the current record before you accredit it"))
+	}
+	return nil
+}
+
+func accreditList(ctx context.Context, o *accreditOptions, key program.Signer, args []string) error {
+	all, err := readApplicants(o.session, args, o.list)
+	if err != nil {
+		return err
+	}
+
+	work, fetching := errgroup.WithContext(ctx)
+	work.SetLimit(8)
+	for _, a := range all {
+		work.Go(func() error { return a.fetch(fetching, &o.examiner) })
+	}
+	if err := work.Wait(); err != nil {
+		return err
+	}
+
+	var entries []*accreditation.Entry
+	for _, a := range all {
+		if a.Result == "" {
+			entries = append(entries, a.entry)
+		}
+	}
+	if err := o.examiner.check(ctx, entries...); err != nil {
+		return err
+	}
+
+	var decisions []accreditation.Decision
+	for _, a := range all {
+		if a.Result != "" {
+			continue
+		}
+		if d, err := o.approve(a.asked, a.entry); err != nil {
+			a.Result = accreditation.Refused
+			a.Detail = cmp.Or(a.entry.Check.Detail, err.Error())
+			o.session.Say("left out: %s", a.Detail)
+		} else {
+			a.Result = accreditation.Prepared
+			decisions = append(decisions, d)
+		}
+	}
+
+	sent, err := o.finish(ctx, key, decisions)
+	if err != nil {
+		return err
+	}
+	outcomes := make([]accreditation.Outcome, len(all))
+	for i, a := range all {
+		outcomes[i] = a.Outcome
+		if len(sent) > 0 && sent[0].ID == a.ID {
+			outcomes[i] = sent[0]
+			sent = sent[1:]
+		}
+	}
+	return accreditation.ShowOutcomes(o.session, outcomes)
+}
+
+// finish writes approvals to the file of --unsigned. Without that flag it prompts, signs and sends them.
+func (o *accreditOptions) finish(ctx context.Context, key program.Signer,
+	approvals []accreditation.Decision) ([]accreditation.Outcome, error) {
+	s := o.session
+	c := o.examiner.client
+	if len(approvals) == 0 {
+		s.Say("there is nothing to sign")
+		return nil, nil
+	}
+
+	about, err := c.Registry(ctx)
+	if err != nil {
+		return nil, err
+	}
+	f, err := accreditation.NewFile(about.Policy, approvals)
+	if err != nil {
+		return nil, err
+	}
+
+	if o.unsigned != "" {
+		if err := durable.Create(o.unsigned, f.Bytes(), 0o600); err != nil {
+			return nil, err
+		}
+		s.Say("nothing is changed yet. On the machine with the key: dcann sign --key FILE --out signed.json %s", o.unsigned)
+		return nil, nil
+	}
+
+	if err := o.confirm(ctx, "Accredit "+render.Counted(len(approvals), "organisation", "organisations")+"?"); err != nil {
+		return nil, err
+	}
+	if err := f.Sign(key.PrivateKey, s.Now()); err != nil {
+		return nil, err
+	}
+	return f.Send(ctx, s, c, func(_ int64, refusal error) error { return refusal })
+}

@@ -1,0 +1,184 @@
+package orgcmd
+
+import (
+	"context"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/proving"
+	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/program/render"
+	"github.com/dcann/dcann/internal/protocols/attest"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/resolver"
+)
+
+type attestOptions struct {
+	session                     *program.Session
+	content                     grant.Attested // kind and assurance
+	attestor, passport, keyFile string
+	claims                      []string
+	days                        int
+}
+
+// NewAttestCommand returns dcann attest.
+func NewAttestCommand(s *program.Session) *cobra.Command {
+	opts := &attestOptions{session: s}
+	c := &cobra.Command{
+		Use:   "attest --attestor DID --sign-key FILE --kind KIND --claim NAME=VALUE… PASSPORT",
+		Short: "attest a holder's identity; prints the identity link",
+		Long: `Signs that PASSPORT belongs to the person with these claims. Give her the output as a file. She
+keeps it with dcann link add, or in her browser. Nothing is stored, so note in your own records
+which passport a customer has: she should have one at a time.
+
+  passport    given_name, family_name, birthdate; age_over_18 follows from birthdate
+  mobile      phone_number
+  broadband   name, address; or address.street_address, .postal_code, .locality, .region, .country
+  bank        name, iban`,
+		Example: `  dcann attest --attestor did:dcann:xz:b… --sign-key sign.pem --kind passport --assurance high \
+      --claim given_name=Alice --claim family_name=Martin --claim birthdate=1990-12-31 did:dcann:xz:b… > passport.sd-jwt`,
+		Args: cli.Exactly("PASSPORT"),
+	}
+	f := c.Flags()
+	f.StringVar(&opts.attestor, "attestor", "", "identifier of your organisation")
+	f.StringVar(&opts.keyFile, "sign-key", "", "key file of a sign key in its record")
+	f.StringVar((*string)(&opts.content.Kind), "kind", "", "passport, mobile, broadband or bank")
+	f.StringVar((*string)(&opts.content.Assurance), "assurance", cli.AssuranceLevels[0],
+		"how well you have checked her: low, substantial or high")
+	f.StringArrayVar(&opts.claims, "claim", nil, "`NAME=VALUE` that you have checked; once for each claim")
+	f.IntVar(&opts.days, "days", int(grant.MaxAttestationLife), "life of the link, at most 90")
+	s.Zone.Add(f)
+	cli.Required(c, "attestor", "sign-key", "kind", "claim")
+	cli.Choices(c, "kind", cli.LinkKinds...)
+	cli.Choices(c, "assurance", cli.AssuranceLevels...)
+	c.RunE = func(c *cobra.Command, args []string) error {
+		opts.passport = args[0]
+		return runAttest(c.Context(), opts)
+	}
+	return c
+}
+
+func runAttest(ctx context.Context, opts *attestOptions) (err error) {
+	s := opts.session
+	content := opts.content
+	if opts.days < 1 || opts.days > int(grant.MaxAttestationLife) {
+		return program.Usagef("--days %d: expected 1 to 90", opts.days)
+	}
+	if content.Iss, err = program.ParseID(opts.attestor); err != nil {
+		return err
+	}
+	if content.Sub, err = program.ParseID(opts.passport); err != nil {
+		return err
+	}
+
+	now := s.Now()
+	if content.Claims, err = readClaims(content.Kind, opts.claims, now); err != nil {
+		return program.Usage(err)
+	}
+	content.Iat = now.Unix()
+	content.Exp = now.Unix() + int64(opts.days)*24*60*60
+	return signAttestation(ctx, s, content, opts.keyFile)
+}
+
+// readClaims reads the values of --claim.
+func readClaims(kind grant.LinkKind, pairs []string, now time.Time) (map[string]any, error) {
+	if _, err := grant.ParseLinkKind(string(kind)); err != nil {
+		return nil, err
+	}
+
+	known := map[string]any{}
+	address := map[string]any{}
+	for _, pair := range pairs {
+		name, value, _ := strings.Cut(pair, "=")
+		name, part, inParts := strings.Cut(strings.ToLower(input.Trim(name)), ".")
+		into := known
+		key := name
+		if name == "address" {
+			into = address
+			key = "formatted"
+			known[name] = address
+		}
+		if inParts {
+			key = part
+		}
+
+		switch {
+		case !slices.Contains(kind.Claims(), name):
+			return nil, kind.CheckClaim(name, nil)
+		case inParts && (name != "address" || !slices.Contains(attest.AddressParts, part)):
+			return nil, program.Usagef("--claim %s.%.40s: there is no such sub-field. Only the claim 'address' has sub-fields: %s",
+				name, part,
+				strings.Join(attest.AddressParts, ", "))
+		case into[key] != nil || strings.TrimSpace(value) == "":
+			return nil, program.Usagef("--claim %s: expected NAME=VALUE, once for each name", name)
+		}
+		into[key] = value
+	}
+	return attest.Claims(kind, known, now)
+}
+
+// stillPending returns an error with advice if an organisation is not accredited yet.
+func stillPending(id registry.ID, p grant.Party) error {
+	if p.Standing != registry.OrgPending {
+		return nil
+	}
+	return grant.Errorf(grant.AttestorInactive, "the record of %s is pending: ask the operator of the registry of country %s "+
+		"to accredit it", id, id.Country())
+}
+
+// signAttestation proves both records, so that the link counts when she gets it.
+func signAttestation(ctx context.Context, s *program.Session, content grant.Attested, keyFile string) error {
+	key, err := s.Keyring().Key(keyFile)
+	if err != nil {
+		return err
+	}
+	p, err := proving.New(ctx, s, content.Iss, content.Sub)
+	if err != nil {
+		return err
+	}
+	defer p.Resolver.Close()
+
+	own, err := p.Resolve(ctx, content.Iss, s.Retry)
+	if err != nil {
+		return err
+	}
+	by, err := proving.SignKeyOf(own, key)
+	if err != nil {
+		return err
+	}
+	if err := stillPending(content.Iss, resolver.Party(own, nil)); err != nil {
+		return err
+	}
+
+	hers, err := p.Resolve(ctx, content.Sub, s.Retry)
+	if err != nil {
+		return err
+	}
+	if record := resolver.Party(hers, nil).Record; record == nil {
+		return grant.Errorf(grant.PassportInactive, "%s is not an active passport", content.Sub)
+	} else if record.Kind != registry.Passport {
+		return grant.Errorf(grant.PassportInactive, "%s is the identifier of a company or other organisation, %s: "+
+			"expected a person's passport", content.Sub, record.Name)
+	}
+
+	attestation, err := content.Sign(by)
+	if err != nil {
+		return program.Usage(err)
+	}
+	if err := attestation.Verify(resolver.Party(own, nil), content.Sub, s.Now()); err != nil {
+		return err
+	}
+
+	s.Say("identity link confirmed until %s: %s", render.When(time.Unix(content.Exp, 0)), attest.InWords(content))
+	return s.Show(struct {
+		grant.Attested
+		Text string `json:"attestation"`
+	}{content, attestation.Text()}, func(w io.Writer) { _ = program.PrintLine(w, "%s", attestation.Text()) })
+}

@@ -1,0 +1,77 @@
+package orgcmd
+
+import (
+	"context"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/signing"
+	"github.com/dcann/dcann/internal/accreditation"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/registry"
+)
+
+type createOptions struct {
+	session *program.Session
+	orgFlags
+	rotation []string
+	keyFile  string
+}
+
+func newCreateCommand(s *program.Session) *cobra.Command {
+	opts := &createOptions{session: s}
+	c := &cobra.Command{
+		Use:   "create --rotation KEY[,KEY…] --name NAME --role ROLE …",
+		Short: "register an organisation; prints its identifier",
+		Long: `Registers an organisation and prints its identifier, alone, on standard output. It is
+pending until the registry's operator accredits it. With --domain, that needs a text file at
+https://DOMAIN` + accreditation.WellKnownOrganisation + ` that has the identifier on a line.
+A further line such as "contact: anna@shop.example" tells the operator whom to ask.
+
+Give the domain now. To add or change it later is a change of identity, which the operator must
+approve. The same command again registers no second organisation, and prints the same identifier.`,
+		Example: `  dcann org create --rotation vault.pem --sign-key vault-sign.pem --name "Vault One" \
+      --role provider --domain vault.example --endpoint https://vault.example/
+  dcann org create --rotation shop.pem --name Shop --role recipient --domain shop.example \
+      --use ServicePersonalisation:PurchasesAndSpendingHabit,life=P90D,frequency=4/P30D`,
+		Args: cli.Exactly(),
+	}
+
+	f := c.Flags()
+	f.StringSliceVar(&opts.rotation, "rotation", nil, signing.RotationHelp)
+	f.StringVar(&opts.keyFile, "key", "", "rotation key to sign with (default: the first key file of --rotation)")
+	opts.add(f)
+	c.RunE = func(c *cobra.Command, _ []string) error { return runCreate(c.Context(), opts) }
+	cli.Required(c, "rotation", "name", "role")
+	return c
+}
+
+func runCreate(ctx context.Context, opts *createOptions) error {
+	s := opts.session
+	record := &registry.Record{Kind: registry.Organisation}
+	if err := opts.apply(record); err != nil {
+		return err
+	}
+	if err := signing.AddKeys(s, record, registry.UseSign, opts.signKeys); err != nil {
+		return err
+	}
+
+	result, err := signing.Create(ctx, s, record, opts.rotation, opts.keyFile, "", nil)
+	if err != nil {
+		return err
+	}
+	if !result.Known || result.Tries > 1 { // otherwise an earlier command has registered it, and it may be accredited by now
+		s.Say("registered, and pending until the registry's operator accredits it")
+	}
+	sayHowToConfirm(s, result.ID, record.Domain)
+	return s.ShowName(result, "organisation", string(result.ID))
+}
+
+// sayHowToConfirm tells an organisation how it shows that a domain is its own.
+func sayHowToConfirm(s *program.Session, id registry.ID, domain string) {
+	if domain != "" {
+		s.Say("to show that the domain is yours, serve a text file at %s, without a redirect, that has the line %s",
+			accreditation.DomainFileURL(domain), id)
+	}
+}

@@ -1,0 +1,170 @@
+package orgcmd
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/signing"
+	"github.com/dcann/dcann/internal/accreditation"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/program/render"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/names"
+	"github.com/dcann/dcann/registry/wallet"
+)
+
+// statusOptions are the options of dcann org status. dcann org accredit has them too.
+type statusOptions struct {
+	session                 *program.Session
+	prompt                  signing.Prompt
+	organisation            string // the identifier, as typed
+	keyFile, status, reason string
+	epoch                   uint64
+
+	confirmed string // the details that the status confirms, if they were not shown before
+}
+
+func (o *statusOptions) add(f *pflag.FlagSet) {
+	f.StringVar(&o.keyFile, "accreditation-key", "", "key file of an accreditation key of the registry")
+	f.StringVar(&o.reason, "reason", "", "why, for everybody to read")
+	f.Uint64Var(&o.epoch, "epoch", 0, "number of the legal identity (default: unchanged, and 1 at first)")
+}
+
+func newStatusCommand(s *program.Session) *cobra.Command {
+	opts := &statusOptions{session: s, prompt: signing.NewPrompt(s)}
+	c := &cobra.Command{
+		Use:   "status --accreditation-key FILE --status suspended|revoked|active DID",
+		Short: "suspend or revoke an organisation, as the registry's operator",
+		Long: `Suspends or revokes an organisation. A revocation is final, so a terminal waits ten seconds for Ctrl-C.
+A suspension has the same effect, and can be ended.
+
+To accredit an organisation, or to end a suspension, the usual command is dcann org accredit.
+--status active accredits too, but does not check the domain and does not prompt. It confirms
+the name, LEI, jurisdiction, roles, domain and uses that the record has now, and shows them.
+
+Raise --epoch when the legal identity changes, as in a merger or a sale. Grants to the old
+identity do not pass to the new one.`,
+		Example: `  dcann org status --accreditation-key d/accreditation.pem --status suspended --reason "lost data" did:dcann:xz:b…
+  dcann org status --accreditation-key d/accreditation.pem --status revoked did:dcann:xz:b…`,
+		Args: cli.Exactly("DID"),
+		RunE: func(c *cobra.Command, args []string) error {
+			opts.organisation = args[0]
+			return runStatus(c.Context(), opts)
+		},
+	}
+	opts.add(c.Flags())
+	c.Flags().StringVar(&opts.status, "status", "", "active, suspended or revoked")
+	c.Flags().BoolVarP(&opts.prompt.Yes, "yes", "y", false, "do not wait at a terminal before a revocation")
+	cli.Required(c, "accreditation-key", "status")
+	cli.Choices(c, "status", statuses...)
+	return c
+}
+
+// runStatus signs a status for the organisation at its head, and submits it.
+func runStatus(ctx context.Context, o *statusOptions) error {
+	if !slices.Contains(statuses, o.status) {
+		return program.Usagef("--status %q: expected %s", o.status, strings.Join(statuses, ", "))
+	}
+	id, err := program.ParseID(o.organisation)
+	if err != nil {
+		return err
+	}
+	key, err := o.read()
+	if err != nil {
+		return err
+	}
+
+	return o.send(ctx, key, id, func(ctx context.Context, at signing.Context) (wallet.Letter, error) {
+		return signAtHead(ctx, at, id, *o)
+	})
+}
+
+// read checks the reason, and reads the key if a flag names one.
+func (o *statusOptions) read() (key program.Signer, _ error) {
+	if err := names.CheckText(o.reason); err != nil {
+		return key, program.Usagef("--reason %q: %v", o.reason, err)
+	}
+	if len(o.reason) > registry.MaxReason {
+		return key, program.Usagef("--reason has %d bytes: expected at most %d", len(o.reason), registry.MaxReason)
+	}
+	if o.keyFile == "" {
+		return key, nil
+	}
+	return o.session.Keyring().Key(o.keyFile)
+}
+
+func (o *statusOptions) send(ctx context.Context, key program.Signer, id registry.ID,
+	sign func(context.Context, signing.Context) (wallet.Letter, error)) error {
+	s := o.session
+	_, result, err := signing.Write(ctx, s, signing.Submission{Key: key, About: id, Sign: sign})
+	if err != nil {
+		return err
+	}
+	s.Say("the status of organisation %s is now %s%s", id, o.status, render.After(", with ", o.confirmed))
+	return s.ShowName(result, "status statement", string(result.Op))
+}
+
+// signAtHead signs the status in o, and shows the details of the organisation that an active status confirms.
+func signAtHead(ctx context.Context, at signing.Context, id registry.ID, o statusOptions) (wallet.Letter, error) {
+	s := o.session
+	history, _, err := at.Replay(ctx, id)
+	if err != nil {
+		return wallet.Letter{}, err
+	}
+	if err := program.ExpectKind(history, registry.Organisation); err != nil {
+		return wallet.Letter{}, err
+	}
+
+	if o.epoch == 0 {
+		if o.epoch, err = epochOf(ctx, at.Client, id); err != nil {
+			return wallet.Letter{}, err
+		}
+	}
+	r := history.InForce()
+	if err := accreditation.CheckName(r.Name); err != nil && o.status == string(registry.OrgActive) {
+		return wallet.Letter{}, err
+	}
+
+	s.Say("signing the status %q for the organisation %q, jurisdiction %s, roles %v, domain %s, LEI %s",
+		o.status, r.Name, r.Jurisdiction, r.Roles, cmp.Or(r.Domain, "none"), cmp.Or(r.LEI, "none"))
+	for _, u := range r.Uses {
+		s.Say("the organisation declares this use of data: %s", render.FormatUse(u))
+	}
+
+	if o.status == string(registry.OrgRevoked) {
+		err := o.prompt.Pause(ctx, "a revocation is final. The organisation must register anew, and its customers must move their "+
+			"strands and sign new grants", "to stop it in a way that can be undone, use --status suspended")
+		if err != nil {
+			return wallet.Letter{}, err
+		}
+		at.IssuedAt = max(at.IssuedAt, s.Clock()) // the registry refuses a status that is older than one from during the pause
+	}
+	return o.sign(at, id, history.Lineage().Head)
+}
+
+// sign signs the status for the operation that was examined.
+func (o *statusOptions) sign(at signing.Context, id registry.ID, head registry.OpID) (wallet.Letter, error) {
+	statement, err := registry.StatusContent{
+		Sub: id, Head: head, Status: registry.OrgStatus(o.status), Epoch: o.epoch, Reason: o.reason, Iat: at.IssuedAt,
+	}.Sign(at.Key)
+	return wallet.Letter{ID: id, Op: registry.OpID(statement.Name()), Object: statement.Compact()}, err
+}
+
+// epochOf returns the epoch of an organisation's legal identity in the registry, or 1 if it has none yet.
+func epochOf(ctx context.Context, c *client.Client, id registry.ID) (uint64, error) {
+	standing, err := c.Record(ctx, id)
+	if err != nil {
+		return 0, err
+	}
+	if o := standing.Organisation; o != nil && o.Epoch > 0 {
+		return o.Epoch, nil
+	}
+	return 1, nil
+}

@@ -1,0 +1,241 @@
+package orgcmd
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/lists"
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/signing"
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/strands"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/wallet"
+)
+
+// NewStrandAcceptCommand returns dcann strand accept.
+func NewStrandAcceptCommand(s *program.Session) *cobra.Command {
+	return acceptanceCommand(s, &cobra.Command{
+		Use:   "accept --key FILE [--id NAME | --strand STRAND] [--path PATH] [--provider DID] (DID… | LIST | -)",
+		Short: "confirm that you host a strand, as its provider",
+		Long: `Signs, with a key that the provider's record lists, that the provider holds this strand.
+From then on, the strand resolves to the provider's endpoint. dcann gate does this by itself.
+
+The holder writes the strand's path, and could name another customer's folder. So give the path
+that you gave out, with --path, or for a list with --path-column. The command then refuses a strand
+with another path, or with an unknown one. The path of a private strand is in its disclosure.
+
+If the passport lives in another country than the provider, --registry may be that of either.
+The statement goes to the passport's, with the proof of the provider's record.
+
+` + acceptListHelp,
+		Example: `  dcann strand accept --key vault.pem --id purchases --path s/8f3c did:dcann:xz:b…
+  dcann strand accept --key vault.pem --strand WyJ… --path s/8f3c did:dcann:xz:b…
+  dcann strand accept --key vault.pem --path-column folder customers.csv -o csv --out accepted.csv`,
+	}, true)
+}
+
+// NewStrandWithdrawCommand returns dcann strand withdraw.
+func NewStrandWithdrawCommand(s *program.Session) *cobra.Command {
+	return acceptanceCommand(s, &cobra.Command{
+		Use:   "withdraw --key FILE [--id NAME | --strand STRAND] [--provider DID] (DID… | LIST | -)",
+		Short: "declare that you no longer host a strand, as its provider",
+		Long: `Takes an acceptance back: the strand leads nowhere until it is accepted again.
+
+` + acceptListHelp,
+		Example: `  dcann strand withdraw --key vault.pem --id purchases did:dcann:xz:b…
+  dcann strand withdraw --key vault.pem --id purchases closed-accounts.txt`,
+	}, false)
+}
+
+// acceptOptions are the options of dcann strand accept and withdraw.
+type acceptOptions struct {
+	session *program.Session
+	args    []string // identifiers and lists
+	list    lists.Flags
+	strands.Which
+	keyFile, kid, provider, strandColumn string
+	accepted                             bool // false for withdraw
+
+	// Each flag counts even if it is empty, so that an unset variable in a script does not turn the check off.
+	path, pathColumn       string
+	hasPath, hasPathColumn bool
+}
+
+func (o *acceptOptions) word() string {
+	if o.accepted {
+		return "accepted"
+	}
+	return "withdrawn"
+}
+
+func acceptanceCommand(s *program.Session, c *cobra.Command, accepted bool) *cobra.Command {
+	opts := &acceptOptions{session: s, accepted: accepted}
+	f := c.Flags()
+	f.StringVar(&opts.keyFile, "key", "", "key file of a sign key of the provider")
+	f.StringVar(&opts.kid, "kid", "", "id of that key in the provider's record (default: found there)")
+	f.StringVar(&opts.provider, "provider", "", "identifier of the provider (default: the one the strand names)")
+	opts.Which.Add(f)
+	f.Lookup("strand").Usage = "disclosure or digest of the strand, instead of --id"
+	opts.list.Add(f)
+	f.StringVar(&opts.strandColumn, "strand-column", "", "`name`, number or letter of the column with the strands (default: found)")
+	if accepted {
+		f.StringVar(&opts.path, "path", "", "the path that you gave the holder; a strand with another is refused")
+		f.StringVar(&opts.pathColumn, "path-column", "", "`name`, number or letter of the column with the paths that you gave out")
+	}
+
+	c.Args = cli.AtLeast("DID")
+	c.Annotations = map[string]string{cli.PrintsCSV: "yes"}
+	c.RunE = func(c *cobra.Command, args []string) error {
+		opts.args = args
+		opts.hasPath = f.Changed("path") || opts.path != ""
+		opts.hasPathColumn = f.Changed("path-column") || opts.pathColumn != ""
+		return runAccept(c.Context(), opts)
+	}
+	cli.Required(c, "key")
+	return c
+}
+
+func runAccept(ctx context.Context, opts *acceptOptions) error {
+	s := opts.session
+	if !lists.IsOne(s, opts.args, opts.list) {
+		return acceptMany(ctx, opts)
+	}
+
+	if opts.hasPathColumn {
+		return program.Usagef("--path-column needs a list file: for a single passport, give --path")
+	}
+	ref, err := opts.strandRef()
+	if err != nil {
+		return err
+	}
+	passport, err := program.ParseID(opts.args[0])
+	if err != nil {
+		return err
+	}
+	key, err := s.Keyring().Key(opts.keyFile)
+	if err != nil {
+		return err
+	}
+
+	strand := ref.Disclosure
+	sign := func(ctx context.Context, at signing.Context) (_ wallet.Letter, err error) {
+		strand, err = opts.checkedStrand(ctx, at.Client, passport, ref)
+		if err != nil {
+			return wallet.Letter{}, err
+		}
+		return opts.sign(ctx, at, passport, strand)
+	}
+	sent, result, err := signing.Write(ctx, s,
+		signing.Submission{Key: key, About: passport, Sign: sign, Submit: new(acceptanceSender).submit})
+	if err != nil {
+		return err
+	}
+
+	details := ""
+	if strand.Text != "" {
+		details = fmt.Sprintf(": it is called %s, and has the path %s", strand.Strand.ID, strand.Strand.Path)
+	}
+	s.Say("the provider has %s strand %s of passport %s%s", opts.word(), sent.Strand, passport, details)
+	return s.ShowName(acceptResult{result, strand.Strand.Path}, "statement", string(result.Op))
+}
+
+// acceptResult is the result for a single passport.
+type acceptResult struct {
+	client.Result
+	Path string `json:"path,omitzero"` // of the strand, if it is known
+}
+
+// strandRef reads --id or --strand.
+func (o *acceptOptions) strandRef() (strandRef, error) {
+	if err := o.Check(); err != nil {
+		return strandRef{}, err
+	}
+	if o.ID != "" {
+		return strandRef{name: o.ID}, nil
+	}
+	ref, err := parseStrandRef(o.Digest)
+	if err == nil && ref.Text == "" && o.provider == "" {
+		return ref, program.Usagef("--strand needs --provider: a strand's digest does not name its provider")
+	}
+	return ref, program.ConfigError(err)
+}
+
+// checkedStrand finds the strand of a single passport, and compares its path with --path.
+func (o *acceptOptions) checkedStrand(ctx context.Context, c *client.Client, passport registry.ID, ref strandRef) (registry.Disclosure, error) {
+	history, err := replayAnywhere(ctx, c, passport)
+	if err != nil {
+		return registry.Disclosure{}, err
+	}
+	strand, err := findStrand(o.session, history, ref)
+	if err != nil {
+		return registry.Disclosure{}, err
+	}
+
+	if o.hasPath {
+		if err := checkPath(strand, o.path); err != nil {
+			return registry.Disclosure{}, err
+		}
+	}
+	if strand.Text == "" && o.accepted {
+		o.session.Say("WARNING: the strand's path is unknown, and may be another customer's: %s", askForDisclosure)
+	}
+	return strand, nil
+}
+
+// sign signs the acceptance for the provider that the flags name, or else for the provider that the strand
+// names.
+func (o *acceptOptions) sign(ctx context.Context, at signing.Context, passport registry.ID, strand registry.Disclosure) (wallet.Letter, error) {
+	var err error
+	provider := strand.Strand.Provider
+	if o.provider != "" {
+		if provider, err = program.ParseID(o.provider); err != nil {
+			return wallet.Letter{}, err
+		}
+	}
+
+	kid := o.kid
+	if kid == "" {
+		history, err := replayAnywhere(ctx, at.Client, provider)
+		if err != nil {
+			return wallet.Letter{}, err
+		}
+		if kid, err = keyIDOf(history, at.Key.Public().Multikey()); err != nil {
+			return wallet.Letter{}, err
+		}
+	}
+
+	return signAcceptance(registry.AcceptanceContent{
+		Iss: provider, Sub: passport, Strand: strand.Digest, Accepted: &o.accepted, Iat: at.IssuedAt,
+	}, at.Key, kid)
+}
+
+func signAcceptance(c registry.AcceptanceContent, key jws.PrivateKey, kid string) (wallet.Letter, error) {
+	statement, err := c.Sign(key, kid)
+	return wallet.Letter{ID: c.Sub, Op: registry.OpID(statement.Name()), Strand: c.Strand, Object: statement.Compact()}, err
+}
+
+// keyIDOf returns the id under which an organisation lists a key.
+func keyIDOf(history *registry.Replay, key jws.Multikey) (string, error) {
+	organisation := history.Lineage().ID
+	r := history.InForce()
+	at := slices.IndexFunc(r.Keys, func(k registry.Key) bool { return k.Key == key })
+	if at < 0 {
+		return "", program.Usagef("the record of organisation %s does not list the key %s: it has %s", organisation, key, wallet.KeyIDs(r))
+	}
+	return r.Keys[at].ID, nil
+}
+
+// replayAnywhere fetches the history of a record from c, or from the country that c refers to.
+func replayAnywhere(ctx context.Context, c *client.Client, id registry.ID) (*registry.Replay, error) {
+	history, _, err := c.Replay(ctx, id)
+	if next := c.Follow(err); next != nil {
+		return replayAnywhere(ctx, next, id)
+	}
+	return history, err
+}

@@ -1,0 +1,199 @@
+package orgcmd
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/lists"
+	"github.com/dcann/dcann/internal/plumbing/table"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+const acceptListHelp = `Name a public strand by --id. Name any strand by --strand, with the disclosure that
+dcann strand add has printed, or with its digest and --provider.
+
+` + lists.Help + `
+
+The strand of a row is that of --id, or else the disclosure, digest or name in a column of the list;
+digests need --provider. Each row is answered as by dcann resolve, also with -o csv and --out, and
+one that is refused stops no other. For a list, nothing is kept beside the key, and it is safe to
+run the command again. It skips a row if this key's same statement is in force. It cannot tell that
+for a private strand that is given by its digest.`
+
+const (
+	acceptingAtOnce = 64                              // statements of a list that are under way
+	historiesAtOnce = wire.MaxPagesPerAddress * 3 / 4 // a node refuses more than its limit
+	longestQuota    = time.Minute                     // how long a statement waits for a node's limit on requests
+)
+
+// accepting signs and sends the statements for a list. It is safe for concurrent use.
+type accepting struct {
+	session   *program.Session
+	opts      *acceptOptions
+	provider  registry.ID // empty: the one that each strand names
+	key       jws.PrivateKey
+	client    *client.Client
+	sender    acceptanceSender
+	published publishedStrands
+	histories chan struct{} // has a value for each history that is being fetched
+
+	column     int // that names the strands; -1 if --id does
+	pathColumn int // -1 without --path-column
+
+	loadingProvider chan struct{} // the lock of providers, which is held while one is fetched
+	providers       map[registry.ID]*registry.Replay
+
+	unchanged, unknownPaths atomic.Int64 // rows
+}
+
+// checkListFlags refuses the flags that do not fit a list.
+func (o *acceptOptions) checkListFlags() error {
+	single := len(o.args) == 1 && !lists.IsList(o.args[0])
+	switch {
+	case o.Digest != "" || o.ID != "" && o.strandColumn != "":
+		return program.Usagef("for a list of passports, name the strands either by --id or by --strand-column, not both; " +
+			"--strand works only with a single passport")
+	case o.hasPath && !single:
+		return program.Usagef("--path works only with a single passport: for a list, name the column of the paths with --path-column")
+	case o.hasPathColumn && o.pathColumn == "":
+		return program.Usagef("--path-column is empty: name the column with the paths that you gave out")
+	}
+	return nil
+}
+
+func acceptMany(ctx context.Context, opts *acceptOptions) error {
+	session := opts.session
+	if err := opts.checkListFlags(); err != nil {
+		return err
+	}
+	key, err := session.Keyring().Key(opts.keyFile)
+	if err != nil {
+		return err
+	}
+
+	s := &accepting{session: session, opts: opts, column: -1, pathColumn: -1, key: key.PrivateKey,
+		published: publishedStrands{session: session}, providers: map[registry.ID]*registry.Replay{},
+		histories: make(chan struct{}, historiesAtOnce), loadingProvider: make(chan struct{}, 1)}
+	l, err := lists.Open(session, opts.args, opts.list)
+	if err != nil {
+		return err
+	}
+	defer l.Close()
+	if err := s.findStrandColumn(l); err != nil {
+		return err
+	}
+	if err := s.findPathColumn(l); err != nil {
+		return err
+	}
+
+	if s.client, err = session.Network().ClientThatReads(wire.Linearizable); err != nil {
+		return err
+	}
+	defer s.client.Close()
+	if opts.provider != "" {
+		if s.provider, err = program.ParseID(opts.provider); err != nil {
+			return err
+		}
+		if _, err := s.keyID(ctx, s.provider); err != nil { // a wrong key would fail in every row
+			return err
+		}
+	}
+
+	defer s.summarise()
+	return lists.Run(ctx, session, l, opts.list.Out, s.job())
+}
+
+func (s *accepting) job() lists.Job {
+	word := s.opts.word()
+	return lists.Job{
+		Answer: func(ctx context.Context, items []lists.Item, report func(lists.Answer) error) error {
+			return lists.InOrder(ctx, items, acceptingAtOnce, s.answer, report)
+		},
+		Task:        fmt.Sprintf("%q %q %d %q %d", s.opts.ID, s.provider, s.column, s.opts.path, s.pathColumn),
+		Outcome:     word,
+		Columns:     []string{"dcann_strand", "dcann_statement"},
+		LastColumns: []string{"dcann_path"},
+		Cells: func(found lists.Answer) []string {
+			return []string{word, string(found.Strand), string(found.Op), "", found.Path}
+		},
+		Lines: func(found lists.Answer) []string {
+			return []string{fmt.Sprintf("%s  %s %s  %s", found.ID, word, found.Strand, cmp.Or(found.Path, "(path unknown)"))}
+		},
+	}
+}
+
+func (s *accepting) summarise() {
+	if n := s.unchanged.Load(); n > 0 {
+		s.session.Say("rows that were %s already, and needed no new statement: %d", s.opts.word(), n)
+	}
+	if n := s.unknownPaths.Load(); n > 0 && s.opts.accepted {
+		s.session.Say("WARNING: strands that were accepted with an unknown path, which may be another customer's: %d. "+
+			"For each, %s", n, askForDisclosure)
+	}
+}
+
+func (s *accepting) findStrandColumn(l *lists.Reader) (err error) {
+	if s.opts.ID != "" {
+		return nil
+	}
+	if l.Table == nil || len(l.Args) > 0 {
+		return program.Usagef("no strands are named: give --id, or give a single list file that has a column of strands")
+	}
+	if l.Table.Empty() {
+		return nil
+	}
+
+	digests := table.Strands(s.opts.strandColumn)
+	disclosures := digests
+	disclosures.Names = []string{"disclosure"}
+	disclosures.Holds = func(cell string) bool {
+		ref, _ := parseStrandRef(cell)
+		return ref.Text != ""
+	}
+
+	// A list may have both. Only disclosures show all paths.
+	wanted := []table.Column{digests, disclosures}
+	if s.opts.hasPathColumn {
+		slices.Reverse(wanted)
+	}
+	for _, column := range wanted {
+		if s.column, err = l.Table.Find(column); err != nil {
+			return program.Usagef("%s: %v", l.Name, err)
+		}
+		if s.column >= 0 {
+			break
+		}
+	}
+
+	if s.column < 0 {
+		return program.Usagef("%s has no column with strands: name the column with --strand-column, "+
+			"or use --id to name the same strand for all rows", l.Name)
+	}
+	s.session.Say("%s: the strands are in column %s", l.Name, table.Describe(l.Table.Header, s.column))
+	return nil
+}
+
+func (s *accepting) findPathColumn(l *lists.Reader) (err error) {
+	if !s.opts.hasPathColumn {
+		return nil
+	}
+	if l.Table == nil || len(l.Args) > 0 {
+		return program.Usagef("--path-column needs a single list file")
+	}
+	if l.Table.Empty() {
+		return nil
+	}
+
+	if s.pathColumn, err = l.Table.Find(table.Column{What: "paths", Flag: "--path-column", Told: s.opts.pathColumn}); err != nil {
+		return program.Usagef("%s: %v", l.Name, err)
+	}
+	return nil
+}

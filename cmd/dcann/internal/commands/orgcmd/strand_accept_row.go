@@ -1,0 +1,210 @@
+package orgcmd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"net/http"
+	"slices"
+	"time"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/lists"
+	"github.com/dcann/dcann/internal/plumbing/sleep"
+	"github.com/dcann/dcann/internal/plumbing/table"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wallet"
+)
+
+// This file answers one row of a list: it finds the strand, checks its path, and sends a statement unless that is in force.
+
+var errNoProvider = program.Usagef("the strand is given by its digest, which does not say who its provider is: add --provider")
+
+// answer makes the statement for one item. Its error ends the list: a refusal is an answer.
+func (s *accepting) answer(ctx context.Context, it lists.Item) (lists.Answer, error) {
+	done, err := s.sendWithRetry(ctx, it, true)
+	if errors.Is(err, registry.NotFound) || errors.Is(err, registry.Conflict) {
+		// The strand may have changed since the last seal, or a second row for it has overtaken this one.
+		done, err = s.sendWithRetry(ctx, it, false)
+	}
+
+	_, unknown := errors.AsType[wallet.Unanswered](err)
+	switch {
+	case err == nil:
+		return done, nil
+	case strandLimit(err) != nil:
+		err = strandLimit(err)
+	case errors.Is(err, registry.Quota):
+		return lists.Answer{}, registry.Errorf(registry.Unavailable, "%v", err)
+	case unknown, ctx.Err() != nil, errors.Is(err, errNoProvider), program.ExitCode(err) == program.ExitUnavailable:
+		return lists.Answer{}, err
+	case program.ExitCode(err) == program.ExitUsage: // the strand is with a provider that does not list the key
+		err = registry.Errorf(registry.Forbidden, "%v", err)
+	}
+	return lists.RefusedLine(it.Text, err), nil
+}
+
+// strandLimit returns the refusal in err if it comes from the limit of one strand, which names the passport's head. It returns
+// nil for the limit on this client's address, and for all other errors.
+func strandLimit(err error) error {
+	if e, ok := errors.AsType[*registry.Error](err); ok && e.Kind == registry.Quota && e.Head != "" {
+		return e
+	}
+	return nil
+}
+
+// sendWithRetry is send, but retries while a node limits the requests.
+func (s *accepting) sendWithRetry(ctx context.Context, it lists.Item, published bool) (lists.Answer, error) {
+	for end := time.Now().Add(longestQuota); ; {
+		done, err := s.send(ctx, it, published)
+		limited, _ := errors.AsType[*registry.Error](err)
+		if limited == nil || limited.Kind != registry.Quota || strandLimit(err) != nil || time.Now().After(end) {
+			return done, err
+		}
+		if !sleep.For(ctx, min(max(limited.RetryAfter, time.Second), longestQuota)) {
+			return done, ctx.Err()
+		}
+	}
+}
+
+// send signs and sends the statement for an item. With published, its strand may be that of the last seal.
+func (s *accepting) send(ctx context.Context, it lists.Item, published bool) (lists.Answer, error) {
+	strand, err := s.strandOf(ctx, it, published)
+	if err != nil {
+		return lists.Answer{}, err
+	}
+	if s.checksPaths() {
+		if err := checkPath(strand.Disclosure, cmp.Or(s.opts.path, it.Cell(s.pathColumn))); err != nil {
+			return lists.Answer{}, err
+		}
+	}
+
+	content := registry.AcceptanceContent{Iss: cmp.Or(s.provider, strand.Strand.Provider), Sub: it.ID, Strand: strand.Digest,
+		Accepted: &s.opts.accepted}
+	kid, err := s.keyID(ctx, content.Iss)
+	if err != nil {
+		return lists.Answer{}, err
+	}
+
+	done := lists.Answer{ID: it.Text, Status: http.StatusOK, Strand: strand.Digest, Path: strand.Strand.Path}
+	if s.inForce(ctx, strand.last, content) {
+		s.unchanged.Add(1)
+		done.Op = strand.last.Name
+		done.Unchanged = true
+		return done, nil
+	}
+
+	sign := func(_ context.Context, iat time.Time) (wallet.Letter, error) {
+		content.Iat = iat.Unix()
+		return signAcceptance(content, s.key, kid)
+	}
+	sent, _, err := (&wallet.Wallet{Now: s.session.Now}).Send(ctx, s.client, wallet.Submission{Sign: sign, Submit: s.sender.submit})
+	if err == nil && done.Path == "" {
+		s.unknownPaths.Add(1)
+	}
+	done.Op = sent.Op
+	return done, err
+}
+
+func (s *accepting) checksPaths() bool { return s.opts.hasPath || s.opts.hasPathColumn }
+
+// inForce reports whether last says the same as content, and is signed with the command's key, which is still in use. last may
+// be nil. In doubt it reports false, so that the registry decides.
+func (s *accepting) inForce(ctx context.Context, last *registry.Acceptance, content registry.AcceptanceContent) bool {
+	if last == nil || last.Accepted != *content.Accepted {
+		return false
+	}
+	if last.Iss != content.Iss || last.Sub != content.Sub || last.Strand != content.Strand {
+		return false
+	}
+
+	provider, err := s.providerHistory(ctx, content.Iss)
+	if err != nil {
+		return false
+	}
+	key := s.key.Public().Multikey()
+	inUse := slices.ContainsFunc(provider.Keyring(), func(k registry.KeySpan) bool {
+		return k.ID == last.KeyID && k.Key == key && k.InUse()
+	})
+	return inUse && last.Verify(provider.InForce()) == nil
+}
+
+// refOf reads how an item names its strand.
+func (s *accepting) refOf(it lists.Item) (strandRef, error) {
+	const longestName = 32
+	if s.opts.ID != "" {
+		return strandRef{name: s.opts.ID}, nil
+	}
+
+	cell := table.Value(it.Cell(s.column))
+	switch {
+	case cell == "":
+		return strandRef{}, registry.Errorf(registry.Invalid, "this row names no strand: the cell is empty")
+	case len(cell) <= longestName:
+		return strandRef{name: cell}, nil
+	}
+
+	ref, err := parseStrandRef(cell)
+	if err == nil && ref.Text == "" && s.provider == "" {
+		return ref, errNoProvider
+	}
+	return ref, err
+}
+
+// strandOf returns as much of an item's strand as can be known.
+func (s *accepting) strandOf(ctx context.Context, it lists.Item, published bool) (publishedStrand, error) {
+	ref, err := s.refOf(it)
+	if err != nil {
+		return publishedStrand{}, err
+	}
+	if published {
+		found, err := s.published.find(ctx, s.client, it.ID, ref)
+		if err == nil || errors.Is(err, registry.Quota) {
+			return found, err
+		}
+	}
+
+	lacksPath := ref.Text == "" && s.checksPaths()
+	if ref.name == "" && !lacksPath {
+		return publishedStrand{Disclosure: ref.Disclosure}, nil
+	}
+
+	s.histories <- struct{}{}
+	history, err := replayAnywhere(ctx, s.client, it.ID)
+	<-s.histories
+	if err != nil {
+		return publishedStrand{}, err
+	}
+	if status := history.Lineage().Status; status != registry.Active {
+		return publishedStrand{}, registry.Errorf(registry.Gone, "%s is %s", it.ID, status)
+	}
+	found, err := findStrand(s.session, history, ref)
+	return publishedStrand{Disclosure: found}, err
+}
+
+// keyID returns the id under which a provider lists the key.
+func (s *accepting) keyID(ctx context.Context, provider registry.ID) (string, error) {
+	if s.opts.kid != "" {
+		return s.opts.kid, nil
+	}
+	history, err := s.providerHistory(ctx, provider)
+	if err != nil {
+		return "", err
+	}
+	return keyIDOf(history, s.key.Public().Multikey())
+}
+
+// providerHistory fetches the history of a provider once for all rows.
+func (s *accepting) providerHistory(ctx context.Context, provider registry.ID) (*registry.Replay, error) {
+	s.loadingProvider <- struct{}{}
+	defer func() { <-s.loadingProvider }()
+	if known := s.providers[provider]; known != nil {
+		return known, nil
+	}
+
+	history, err := replayAnywhere(ctx, s.client, provider)
+	if err == nil {
+		s.providers[provider] = history
+	}
+	return history, err
+}

@@ -1,0 +1,184 @@
+package orgcmd
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/signing"
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/signkeys"
+	"github.com/dcann/dcann/cmd/dcann/internal/commands/recordcmd"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/registry"
+)
+
+type updateOptions struct {
+	signing.Change
+	orgFlags
+	rotation                        []string
+	replace, retire, stolen, remove []string // sign keys
+}
+
+func newUpdateCommand(s *program.Session) *cobra.Command {
+	opts := &updateOptions{Change: signing.NewChange(s)}
+	c := &cobra.Command{
+		Use:   "update --key FILE … DID",
+		Short: "update an organisation's record",
+		Long: `Changes the details that the flags name, and keeps the rest.
+
+--endpoint replaces all endpoints, at once for all strands of the provider. To add one, also
+name those that stay. The command warns of each endpoint that goes. The first endpoint is the
+gate's URL. To move a gate, name the new URL first and keep the old one: it serves both for a day.
+
+--role replaces all roles, and --use all uses. A new or changed use waits for accreditation,
+and those that stay as they are remain accredited.
+
+A change of name, LEI, jurisdiction, roles or domain makes the organisation pending until it is
+accredited again, so a terminal waits ten seconds for Ctrl-C. To avoid that outage, prepare the
+change with --unsigned, sign it for an agreed time with dcann sign --send-in, and hand the file
+to the registry's operator. Make no other update until that time.
+
+--replace changes a sign key and loses nothing: the old key is retired, and what it has
+signed stays valid. When the list is full, the oldest retired key leaves it, with the same
+effect. For a gate, first list the new key with --sign-key and restart the gate with it.
+After --stolen, or --remove of a key that is not retired, accept that key's strands again. A gate
+does that by itself.`,
+		Example: `  dcann org update --key vault.pem --endpoint https://new.vault.example/ did:dcann:xz:b…
+  dcann org update --unsigned change.json --name "Vault Two" --domain two.example did:dcann:xz:b…
+  dcann org update --key vault.pem --replace next.pem did:dcann:xz:b…
+  dcann org update --key vault.pem --stolen sign-1=2030-01-31T12:00:00Z --sign-key next.pem did:dcann:xz:b…`,
+	}
+	f := c.Flags()
+	f.StringSliceVar(&opts.rotation, "rotation", nil, "new "+signing.RotationHelp)
+	f.StringSliceVar(&opts.replace, "replace", nil,
+		"retire a sign key and list its successor: [OLD-ID=]FILE or [OLD-ID=]MULTIKEY (default: the only key in use)")
+	f.StringSliceVar(&opts.retire, "retire", nil, "ids of listed keys that sign no more; what they have signed stays")
+	f.StringSliceVar(&opts.stolen, "stolen", nil,
+		"ID[=TIME]: nothing counts that this key has signed since TIME, such as 2030-01-31T12:00:00Z (default: ever)")
+	f.StringSliceVar(&opts.remove, "remove", nil, "ids of listed keys to take off; one that is not retired counts as stolen")
+	opts.add(f)
+	f.Lookup("endpoint").Usage += "; replaces all endpoints"
+	recordcmd.BindChange(c, &opts.Change, recordcmd.Form{Unsigned: true}, func(ctx context.Context) error {
+		return runUpdate(ctx, opts)
+	})
+	f.Lookup("yes").Usage = "do not wait at a terminal before a change of identity"
+	return c
+}
+
+func runUpdate(ctx context.Context, opts *updateOptions) error {
+	s := opts.Session
+	changes := []string{"rotation", "replace", "retire", "stolen", "remove",
+		"name", "jurisdiction", "role", "domain", "lei", "endpoint", "use", "sign-key"}
+	if !slices.ContainsFunc(changes, opts.flags.Changed) {
+		return program.Usagef("nothing to change: give one of --%s", strings.Join(changes, ", --"))
+	}
+
+	keys, _, err := s.Keyring().Rotation(opts.rotation)
+	if err != nil {
+		return err
+	}
+	keyChange, err := opts.keyChange()
+	if err != nil {
+		return err
+	}
+
+	var id registry.ID
+	var remedies []string
+	var endsAccreditation bool
+	var domain string  // if it changes
+	var notes []string // true only once the registry has taken the change
+	edit := func(at signing.Context, history *registry.Replay, r *registry.Record) (err error) {
+		if keys != nil {
+			r.Rotation = keys
+		}
+		if err := opts.apply(r); err != nil {
+			return fmt.Errorf("organisation: %w", err)
+		}
+		was := history.InForce()
+		if opts.Unsigned != "" && was != nil && !was.SameIdentity(r) {
+			if endsAccreditation, err = signing.IsActive(ctx, at.Client, history.Lineage().ID); err != nil {
+				return err
+			}
+		}
+		if was != nil && was.Domain != r.Domain {
+			id = history.Lineage().ID
+			domain = r.Domain
+		}
+		if opts.flags.Changed("endpoint") && len(r.Endpoints) > 0 && r.Endpoints[0].Protocol != registry.ProtocolHTTP {
+			s.Say("WARNING: wallets and companies look for a gate only at the first endpoint, and %s has the protocol %s: "+
+				"if you run a gate, name its URL first", r.Endpoints[0].URL, r.Endpoints[0].Protocol)
+		}
+		for _, keyID := range keyChange.ReusedIDs(history.Operations()) {
+			s.Say(signkeys.ReusedID, keyID)
+		}
+		remedies = keyChange.Remedies(r)
+		notes, err = keyChange.Apply(r, history.Operations(), at.IssuedAt)
+		return err
+	}
+
+	if err := opts.Update(ctx, registry.Organisation, edit); err != nil {
+		return err
+	}
+	if opts.Unsigned != "" {
+		for _, remedy := range remedies {
+			s.Say("once this change is signed and submitted, %s", remedy)
+		}
+		if endsAccreditation {
+			s.Say("to stay accredited, sign with --send-in for a time that you have agreed with the registry's operator, " +
+				"and hand the signed file to the operator")
+		}
+		sayHowToConfirm(s, id, domain)
+		return nil
+	}
+
+	for _, note := range notes {
+		s.Say("%s", note)
+	}
+	sayHowToConfirm(s, id, domain)
+	return nil
+}
+
+// keyChange reads the flags for sign keys, and the key files that they name.
+func (o *updateOptions) keyChange() (change signkeys.Change, err error) {
+	change.Remove = o.remove
+	change.Retire = o.retire
+	for _, arg := range o.stolen {
+		id, text, dated := strings.Cut(arg, "=")
+		theft := signkeys.Theft{ID: id}
+		if dated {
+			since, err := time.Parse(time.RFC3339, strings.TrimSpace(text))
+			theft.Since = since.Unix()
+			if err != nil || theft.Since < 0 {
+				return change, program.Usagef("--stolen %s: expected ID=TIME with a time in the past, such as 2030-01-31T12:00:00Z", arg)
+			}
+		}
+		change.Stolen = append(change.Stolen, theft)
+	}
+
+	if change.Replace, err = readKeys(o.Session, o.replace); err != nil {
+		return change, err
+	}
+	change.Add, err = readKeys(o.Session, o.signKeys)
+	return change, err
+}
+
+// readKeys reads values of the form [ID=]FILE or [ID=]MULTIKEY.
+func readKeys(s *program.Session, args []string) (keys []signkeys.Key, _ error) {
+	for _, arg := range args {
+		id, file, named := strings.Cut(arg, "=")
+		if !named {
+			id = ""
+			file = arg
+		}
+		key, _, err := s.Keyring().PublicKey(file)
+		if err != nil {
+			return nil, err
+		}
+		keys = append(keys, signkeys.Key{ID: id, Key: key})
+	}
+	return keys, nil
+}

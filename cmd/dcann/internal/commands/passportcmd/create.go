@@ -1,0 +1,72 @@
+package passportcmd
+
+import (
+	"context"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/signing"
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/strands"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/registry"
+)
+
+type createOptions struct {
+	session          *program.Session
+	rotation         []string
+	keys             listedKeys
+	keyFile, country string
+	strand           strands.Flags
+}
+
+func newCreateCommand(s *program.Session) *cobra.Command {
+	opts := &createOptions{session: s}
+	c := &cobra.Command{
+		Use:   "create --rotation KEY[,KEY…]",
+		Short: "create a passport; prints its identifier",
+		Long: `Makes a passport from key files, and prints its identifier on standard output.
+The usual command is dcann wallet init, which also makes the keys and a recovery sheet.
+
+The first rotation key is the strongest. Keep it in a safe: it takes the passport back from
+a thief of your everyday key. Listed keys (--grant-key, --auth-key) sign grants and logins,
+and cannot change the passport. You can add a first strand too (--id, --provider, …: see
+dcann strand add).`,
+		Example: `  dcann passport create --rotation safe.pem,daily.pem --grant-key phone.pem
+  dcann passport create --rotation z6Mk…,daily.pem --key daily.pem
+  id=$(dcann passport create --rotation alice.pem)`,
+		Args: cli.Exactly(),
+		RunE: func(c *cobra.Command, _ []string) error { return runCreate(c.Context(), opts) },
+	}
+	f := c.Flags()
+	f.StringSliceVar(&opts.rotation, "rotation", nil, signing.RotationHelp)
+	opts.keys.addFlags(f)
+	f.StringVar(&opts.keyFile, "key", "", "rotation key to sign with (default: the first key file of --rotation)")
+	f.StringVar(&opts.country, "country", "", "country of birth (default: that of the registry)")
+	opts.strand.Add(c)
+	cli.Required(c, "rotation")
+	return c
+}
+
+func runCreate(ctx context.Context, opts *createOptions) error {
+	s := opts.session
+	record := &registry.Record{Kind: registry.Passport}
+	if err := signing.EditKeys(s, record, nil, opts.keys.edit()); err != nil {
+		return err
+	}
+	var disclosures []registry.Disclosure
+	if opts.strand.Given() {
+		d, err := opts.strand.Disclosure()
+		if err != nil {
+			return err
+		}
+		disclosures = append(disclosures, d)
+	}
+
+	result, err := signing.Create(ctx, s, record, opts.rotation, opts.keyFile, opts.country, disclosures)
+	if err != nil {
+		return err
+	}
+	s.Say("the passport was created; whoever holds its keys owns it")
+	return s.ShowName(result, "passport", string(result.ID))
+}

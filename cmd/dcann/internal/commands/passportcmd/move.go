@@ -1,0 +1,177 @@
+package passportcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/signing"
+	"github.com/dcann/dcann/cmd/dcann/internal/commands/recordcmd"
+	"github.com/dcann/dcann/internal/holder"
+	"github.com/dcann/dcann/internal/plumbing/errtag"
+	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wallet"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+type moveOptions struct {
+	change         signing.Change
+	to, toRegistry string
+	wait           time.Duration
+	discreet       bool
+}
+
+func newMoveCommand(s *program.Session) *cobra.Command {
+	opts := &moveOptions{change: signing.NewChange(s)}
+	c := &cobra.Command{
+		Use:   "move --key FILE --to COUNTRY DID",
+		Short: "move a passport to the registry of another country",
+		Long: `Moves a passport, which keeps its identifier, its history and its strands. --registry is the
+registry that it leaves. There are four steps:
+
+  1. You sign a transfer. For 72 hours the passport resolves as before, and cannot be changed.
+     A key that is stronger than --key can undo it (dcann passport recover).
+  2. The old registry closes the passport. It does not resolve until step 3, so do not be late.
+  3. This command brings the proof of that to the new registry, with all granted strands, also
+     those of your other devices. What their providers have accepted stays accepted, unless they
+     declare a theft. The new log shows how many strands that are: see --discreet.
+  4. It shows the old registry that the passport has arrived. That one purges it 30 days later.
+
+Type the same command again at any time: it goes on with the next step. While step 1 lasts, the
+exit code is 3. A passport can move four times.
+
+If either registry has lost a finished move in a restore, type the same command again. If it was
+the old one, --key must be a key that the passport had at the time of the backup. The passport
+in the new country keeps all later changes, and the repetition does not count as a move.
+
+Before step 1, the command asks the new country. If a restore has lost a part of an earlier stay
+there, that country cannot take the passport back, and the command signs nothing.`,
+		Example: `  dcann passport move --key alice.pem --to de did:dcann:fr:b…
+  dcann passport move --key alice.pem --to de --wait 73h did:dcann:fr:b…`,
+	}
+	f := c.Flags()
+	f.StringVar(&opts.to, "to", "", "the country to move to: two letters")
+	f.StringVar(&opts.toRegistry, "to-registry", "",
+		"base URL of its registry (default: as the old registry has it from the root zone)")
+	f.DurationVar(&opts.wait, "wait", time.Minute, "wait for step 2 if it is at most so far away")
+	f.BoolVar(&opts.discreet, "discreet", false,
+		"granted strands leave no trace in the new log; their providers must accept them again")
+	s.Zone.Add(f)
+	recordcmd.BindChange(c, &opts.change, recordcmd.Form{OwnDID: true, OwnKey: true}, func(ctx context.Context) error {
+		err := runMove(ctx, opts)
+		if err != nil && ctx.Err() != nil {
+			err = registry.Errorf(registry.Unavailable, "interrupted")
+		}
+		if _, advised := errors.AsType[cli.Unanswered](err); !advised && errors.Is(err, registry.Unavailable) {
+			err = fmt.Errorf("%w: type the same command again to resume", err)
+		}
+		return err
+	})
+	cli.Required(c, "to")
+	return c
+}
+
+func runMove(ctx context.Context, opts *moveOptions) (err error) {
+	s := opts.change.Session
+	m := wallet.Move{Wait: opts.wait, Overdue: s.Timeout, Discreet: opts.discreet}
+	if m.To, err = input.Country(opts.to); err != nil {
+		return program.Usagef("--to: %w", err)
+	}
+	if m.ID, err = program.ParseID(opts.change.Record); err != nil {
+		return err
+	}
+	key, err := opts.change.Key()
+	if err != nil {
+		return err
+	}
+	m.Key = key.PrivateKey
+	m.Transfer = func(ctx context.Context) error { return transfer(ctx, &opts.change, m) }
+
+	if m.Donor, err = s.Network().ClientThatReads(wire.Linearizable); err != nil {
+		return err
+	}
+	defer m.Donor.Close()
+	from, err := m.Donor.Registry(ctx)
+	if err != nil {
+		return err
+	}
+	if from.Country == m.To {
+		return program.Usagef("--registry and --to are both country %s: --registry must be the registry that the passport leaves", m.To)
+	}
+
+	if m.Recipient, err = recordcmd.OpenRecipient(ctx, s, m.Donor, m.To, opts.toRegistry); err != nil {
+		return err
+	}
+	defer m.Recipient.Close()
+
+	result, err := signing.Wallet(s).Move(ctx, m)
+	if err != nil {
+		return err
+	}
+	home := m.Recipient.Base()
+	if current, err := m.Recipient.Home(ctx, m.ID); err == nil { // a repeated move need not be the last one
+		home = current.Base()
+	}
+	if o, err := holder.ReadOwner(s.Wallet); err == nil && o.Passport == m.ID {
+		o.Registry = home
+		if err := o.Write(s.Wallet); err != nil {
+			return err
+		}
+	}
+
+	s.Say("4/4: country %s will purge its copy. From now on, change the passport with --registry %s", from.Country, home)
+	v := map[string]any{"id": m.ID, "country": m.To, "registry": home, "arrival": result.Op}
+	return s.Show(v, func(w io.Writer) { _ = program.PrintLine(w, "%s", home) })
+}
+
+// transfer submits step 1. It closes the outbox, because the later steps may take days.
+func transfer(ctx context.Context, change *signing.Change, m wallet.Move) error {
+	_, _, err := change.Submit(ctx, func(ctx context.Context, at signing.Context, history *registry.Replay) (*wallet.Draft, error) {
+		d := wallet.Transfer(history, m.To)
+		if at.MoveLost {
+			change.Session.Say("the registry has lost this move in a restore: signing the transfer again")
+			return d, updateRestored(ctx, change.Session, m, d.Record)
+		}
+		return d, program.ExpectKind(history, registry.Passport)
+	})
+	signing.CloseOutbox(change.Session, err == nil)
+	return err
+}
+
+// updateRestored gives the record of a repeated transfer the keys that the passport has today, and drops the strands that it no
+// longer has. The old country shows that record until the transfer is final. It learns nothing of newer strands.
+func updateRestored(ctx context.Context, s *program.Session, m wallet.Move, restored *registry.Record) error {
+	home, err := m.Recipient.Home(ctx, m.ID)
+	if err != nil {
+		return err
+	}
+	proved, err := signing.Wallet(s).Prove(ctx, home, m.ID)
+	newest := proved.Bundle
+	if errors.Is(err, errtag.TransferLost) { // the new country has lost a move too
+		newest = proved.Kept.Proof
+	} else if err != nil {
+		return err
+	}
+
+	for _, entry := range slices.Backward(newest.Record.Entries) {
+		op, err := registry.ReplayOperation([]byte(entry.JWS + "~"))
+		if err != nil || op.Record == nil { // an arrival, or a deactivation
+			continue
+		}
+
+		removed := func(d registry.Digest) bool { return !slices.Contains(op.Record.Strands, d) }
+		restored.Rotation = op.Record.Rotation
+		restored.Keys = op.Record.Keys
+		restored.Strands = slices.DeleteFunc(restored.Strands, removed)
+		break
+	}
+	return nil
+}

@@ -1,0 +1,147 @@
+package passportcmd
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/signing"
+	"github.com/dcann/dcann/cmd/dcann/internal/commands/recordcmd"
+	"github.com/dcann/dcann/internal/holder/inventory"
+	"github.com/dcann/dcann/internal/plumbing/skew"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wallet"
+)
+
+type recoverOptions struct {
+	change   signing.Change
+	undo     string
+	rotation []string
+	keys     listedKeys
+}
+
+func newRecoverCommand(s *program.Session) *cobra.Command {
+	opts := &recoverOptions{change: signing.NewChange(s)}
+	c := &cobra.Command{
+		Use:   "recover --key FILE [--undo OPERATION] [--rotation KEY,…] DID",
+		Short: "undo changes made by weaker keys in the last 72 hours",
+		Long: `Undoes an operation and all later ones, and restores the record that was in force before.
+The usual command is dcann wallet recover, which needs only your recovery sheet.
+
+In the rotation of the restored record, --key must come before the keys that signed the undone
+operations. If only one operation can be undone, --undo is optional. If there are several, the
+command lists them, and you choose the first that is wrong.
+
+Your own later changes are undone too, strands included. So if a key is only lost, use
+dcann passport rotate, which undoes nothing. Both commands say what they remove.
+
+If a key was stolen, name new ones with --rotation, or the thief's key is restored too.
+If a device was stolen, also remove its listed keys with --remove: the grants that they have
+signed stop. The command says which listed keys stay.`,
+		Example: `  dcann passport history did:dcann:xz:b…    find the first operation that was not yours
+  dcann passport recover --key safe.pem --undo b… --rotation safe.pem,new.pem did:dcann:xz:b…
+  dcann passport recover --key safe.pem --undo b… --rotation safe.pem --remove grant-1 did:dcann:xz:b…`,
+	}
+	f := c.Flags()
+	f.StringVar(&opts.undo, "undo", "", "the first operation to undo (see dcann passport history)")
+	f.StringSliceVar(&opts.rotation, "rotation", nil, "new "+signing.RotationHelp+" (default: as before)")
+	opts.keys.addEditFlags(f)
+	form := recordcmd.Form{OwnDID: true, Unsigned: true, KeyHelp: ", stronger than the signers of what is undone"}
+	return recordcmd.BindChange(c, &opts.change, form, func(ctx context.Context) error { return runRecover(ctx, opts) })
+}
+
+func runRecover(ctx context.Context, opts *recoverOptions) error {
+	s := opts.change.Session
+	undo := registry.OpID(opts.undo)
+	rotation, _, err := s.Keyring().Rotation(opts.rotation)
+	if err != nil {
+		return err
+	}
+
+	return opts.change.Apply(ctx, func(ctx context.Context, at signing.Context, history *registry.Replay) (*wallet.Draft, error) {
+		able, err := undoable(&opts.change, at)
+		if err != nil {
+			return nil, err
+		}
+		unnamed := func(op registry.Standing) bool { return at.Inventory.Did(op.Seq).Unnamed() }
+		if slices.ContainsFunc(able, unnamed) && opts.change.Unsigned == "" {
+			_ = at.Inventory.Fetch(ctx, at.Client, at.Key) // only for names; it fails if a thief has removed the key
+		}
+		if undo == "" {
+			if undo, err = onlyUndoable(at.Inventory, able); err != nil {
+				return nil, err
+			}
+		}
+
+		d, err := wallet.Recover(history, undo)
+		if err != nil {
+			return nil, program.Usage(err)
+		}
+		if rotation != nil {
+			d.Record.Rotation = rotation
+		}
+		before := slices.Clone(d.Record.Keys)
+		if err := signing.EditKeys(s, d.Record, history.Operations(), opts.keys.edit()); err != nil {
+			return nil, program.ConfigError(err)
+		}
+
+		explainRecovery(s, at.Inventory, d)
+		sayWhichStay(s, before, d.Record)
+		return d, nil
+	})
+}
+
+// undoable returns the operations that the signer can undo now. With --unsigned, the signer may be any key.
+func undoable(change *signing.Change, at signing.Context) ([]registry.Standing, error) {
+	history := at.Inventory.History
+	now := skew.Read(change.Session.Now(), at.Client).Server // the registry's clock ends the recovery window
+	if change.Unsigned != "" {
+		return history.Lineage().Undoable(registry.MillisOf(now), history.Window()), nil
+	}
+	return wallet.Undoable(history, at.Key, now)
+}
+
+// onlyUndoable returns the only one of the operations that can be undone. If there are several, the user must choose.
+func onlyUndoable(inv *inventory.Inventory, able []registry.Standing) (registry.OpID, error) {
+	switch len(able) {
+	case 0:
+		return "", registry.Errorf(registry.Forbidden, "there is nothing in the last %v that this key can undo: "+
+			"a key can only undo changes signed by weaker rotation keys (those listed after it). To replace a lost key, "+
+			"use dcann passport rotate",
+			inv.History.Window())
+	case 1:
+		return able[0].Op, nil
+	}
+
+	var lines []string
+	for _, s := range able {
+		lines = append(lines, fmt.Sprintf("  %s  %s  %-10s by %s", s.Op, s.Time.Time().Format(time.RFC3339), s.Act, s.Signer),
+			"      "+program.Visible(signing.InOneLine(inv.Did(s.Seq))))
+	}
+	return "", program.Usagef("several operations can be undone; choose the first that is wrong with --undo, "+
+		"which also undoes all later ones. If all are yours, use dcann passport rotate:\n%s", strings.Join(lines, "\n"))
+}
+
+// explainRecovery lists the operations that will be undone. It warns if a key that signed one stays in the
+// rotation.
+func explainRecovery(session *program.Session, inv *inventory.Inventory, d *wallet.Draft) {
+	stack := inv.History.Lineage().Stack
+	at := slices.IndexFunc(stack, func(s registry.Standing) bool { return s.Op == d.Undo })
+	for _, s := range stack[at:] {
+		session.Say("to be undone: the %s operation made at %s, signed by %s: %s", s.Act, s.Time.Time().Format(time.RFC3339), s.Signer,
+			signing.InOneLine(inv.Did(s.Seq)))
+		if slices.Contains(d.Record.Rotation, s.Signer) {
+			session.Say("  note: the key that signed this operation stays in the rotation; if it was stolen, " +
+				"recover with --rotation and list only the keys to keep")
+		}
+	}
+	if d.Record.Kind == registry.Passport {
+		session.Say("if you made all these changes and have only lost a key, " +
+			"dcann passport rotate replaces the key and undoes nothing")
+	}
+}

@@ -1,0 +1,113 @@
+package passportcmd
+
+import (
+	"context"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/signing"
+	"github.com/dcann/dcann/cmd/dcann/internal/commands/recordcmd"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/program/render"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// showOptions are the options of passport show and strand list.
+type showOptions struct {
+	session         *program.Session
+	record, keyFile string
+}
+
+// bind completes a command that reads a passport as its holder.
+func (opts *showOptions) bind(c *cobra.Command, run func(context.Context, *showOptions) error) *cobra.Command {
+	c.Flags().StringVar(&opts.keyFile, "key", "", signing.SeeingKeyHelp)
+	c.RunE = func(c *cobra.Command, args []string) (err error) {
+		if opts.record, err = recordcmd.Record(opts.session, args); err != nil {
+			return err
+		}
+		return run(c.Context(), opts)
+	}
+	return recordcmd.OptionalDID(c)
+}
+
+// fetch returns the public record, and the client that has fetched it. The caller closes the client.
+func (opts *showOptions) fetch(ctx context.Context, how wire.Consistency) (*client.Client, wire.Record, error) {
+	id, err := program.ParseID(opts.record)
+	if err != nil {
+		return nil, wire.Record{}, err
+	}
+	c, err := opts.session.Network().ClientThatReads(how)
+	if err != nil {
+		return nil, wire.Record{}, err
+	}
+
+	r, err := c.Record(ctx, id)
+	if err != nil {
+		c.Close()
+		return nil, r, err
+	}
+	r.ID = id // it names files in the wallet directory, so the registry must not choose it
+	return c, r, nil
+}
+
+func newShowCommand(s *program.Session) *cobra.Command {
+	opts := &showOptions{session: s}
+	return opts.bind(&cobra.Command{
+		Use:   "show [--key FILE] DID",
+		Short: "show a passport's record",
+		Long: `Shows a record: its keys, the strands that anyone may see and where they lead. Its holder
+also sees her granted strands; dcann resolve shows only what others see.
+A deactivated or erased one is shown as what is left of it.`,
+		Example: `  dcann passport show did:dcann:xz:b…
+  dcann passport show --key alice.pem -o json did:dcann:xz:b…`,
+		Annotations: map[string]string{program.OnlyReads: "yes"},
+	}, runShow)
+}
+
+func runShow(ctx context.Context, opts *showOptions) error {
+	s := opts.session
+	c, r, err := opts.fetch(ctx, "")
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+
+	v := struct {
+		wire.Record
+		Granted []listedStrand `json:"granted,omitempty"`
+	}{Record: r}
+	kept, _ := s.Wallet.Strands(r.ID) // strandsOf reports the error
+	_, hasKey := signing.KeyAmong(s, render.Shown(r).Rotation)
+	mayKnowGranted := opts.keyFile != "" || hasKey || kept != nil
+	if r.Kind == registry.Passport && r.Status == registry.Active && mayKnowGranted {
+		list, _, err := strandsOf(ctx, s, c, r, opts.keyFile)
+		if err != nil && opts.keyFile != "" {
+			return err
+		} else if err != nil {
+			s.Say("WARNING: your granted strands are not shown: %v", err)
+		}
+		v.Granted = slices.DeleteFunc(list, func(l listedStrand) bool { return l.Visibility != registry.Granted })
+	}
+
+	return s.Show(v, func(w io.Writer) {
+		render.WriteRecord(w, r)
+		writeGranted(w, v.Granted)
+	})
+}
+
+func writeGranted(w io.Writer, list []listedStrand) {
+	if len(list) > 0 {
+		_ = program.PrintLine(w, "  %-10s %s that no lookup shows", "granted", render.Counted(len(list), "strand", "strands"))
+	}
+	var rows [][]string
+	for _, s := range list {
+		rows = append(rows, []string{"    " + s.ID, "at " + s.Vault + ", " + s.state()},
+			[]string{"", strings.Join(slices.Concat(s.Class, s.Tags), " ")})
+	}
+	program.PrintNamed(w, 16, rows)
+}

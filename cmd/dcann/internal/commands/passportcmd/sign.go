@@ -1,0 +1,171 @@
+package passportcmd
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/signing"
+	"github.com/dcann/dcann/internal/accreditation"
+	"github.com/dcann/dcann/internal/holder/inventory"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/durable"
+)
+
+type signOptions struct {
+	prompt             signing.Prompt
+	file, keyFile, out string
+	sendIn             time.Duration
+}
+
+// NewSignCommand returns dcann sign.
+func NewSignCommand(s *program.Session) *cobra.Command {
+	opts := &signOptions{prompt: signing.NewPrompt(s)}
+	c := &cobra.Command{
+		Use:   "sign --key FILE [--out FILE] UNSIGNED",
+		Short: "sign a prepared change or decisions offline",
+		Long: `Signs the change that a command with --unsigned has written. It verifies the history in that
+file, says in words what the change does to it, and prompts in a terminal. It needs no network. Take
+the result to a machine that has one, and send it with dcann submit.
+
+It also signs the decisions of dcann org desk and dcann org accredit --unsigned, all in one run.
+--key is then an accreditation key.
+
+A registry takes a signature only near the time that it carries, by default within 10 minutes.
+If you need longer for the way, say how long with --send-in. This machine's clock must be right.
+An organisation that hands its update to the registry's operator sets the agreed time with
+--send-in. The operator's approval then gets the same time.`,
+		Example: `  dcann passport rotate --unsigned change.json --rotation z6Mk…,new.pem did:dcann:xz:b…
+  dcann sign --key safe.pem --send-in 30m --out signed.txt change.json
+  dcann submit signed.txt`,
+		Args: cli.Exactly("UNSIGNED"),
+		RunE: func(c *cobra.Command, args []string) error {
+			opts.file = args[0]
+			return runSign(c.Context(), opts)
+		},
+	}
+	f := c.Flags()
+	f.StringVar(&opts.keyFile, "key", "", signing.KeyHelp+"; for decisions, of an accreditation key")
+	f.StringVar(&opts.out, "out", "", "new `file` for what is signed (default: standard output)")
+	f.DurationVar(&opts.sendIn, "send-in", 0, "how long it takes until you can send it")
+	f.BoolVarP(&opts.prompt.Yes, "yes", "y", false, "do not ask at a terminal; without one, nothing is asked")
+	cli.Required(c, "key")
+	return c
+}
+
+func runSign(ctx context.Context, opts *signOptions) error {
+	s := opts.prompt.Session
+	if opts.sendIn < 0 {
+		return program.Usagef("--send-in is %v: expected 0 or more", opts.sendIn)
+	}
+	if err := cli.CheckNewFile(opts.out); err != nil {
+		return program.Usagef("--out: %w", err)
+	}
+
+	text, err := program.ReadText(opts.file, inventory.MaxUnsigned)
+	if err != nil {
+		return err
+	}
+	if accreditation.IsFile(text) {
+		return signDecisions(ctx, opts, text)
+	}
+	u, err := inventory.ParseUnsigned(opts.file, text)
+	if err != nil {
+		return program.ConfigError(err)
+	}
+
+	key, err := s.Keyring().Key(opts.keyFile)
+	if err != nil {
+		return err
+	}
+
+	delay := opts.sendIn
+	if inventory.Retires(u.Draft.Content) { // it cannot be sent before its time, so leave room for an early arrival
+		delay = max(0, delay-time.Duration(u.Policy.MaxClockSkew)*time.Second/2)
+	}
+	op, err := u.Sign(key.PrivateKey, s.Now().Add(delay)) // a wrong key fails without a prompt
+	if err != nil {
+		return err
+	}
+
+	s.Say("%s, operation %d (%s)", u.Draft.ID, u.Draft.Seq, u.Draft.Act)
+	effects := u.Inventory.Would(op.Content)
+	if err := opts.prompt.Approve(ctx, effects); err != nil {
+		return err
+	}
+	if !effects.Loses() { // the file comes from a less trusted machine, so an added key needs confirmation too
+		if err := opts.prompt.Agree(ctx); err != nil {
+			return err
+		}
+	}
+
+	op, err = u.Sign(key.PrivateKey, s.Now().Add(delay)) // again, with the time after the prompt
+	if err != nil {
+		return err
+	}
+	return writeSigned(s, op, u, opts.out)
+}
+
+// writeSigned writes an operation to the file out, or to standard output, and says when to send it.
+func writeSigned(s *program.Session, op *registry.Operation, u inventory.Unsigned, out string) error {
+	from, until := operationSendingTime(op, u.Policy)
+	v := struct {
+		ID        registry.ID   `json:"id"`
+		Op        registry.OpID `json:"op"`
+		Operation string        `json:"operation"`
+		From      time.Time     `json:"from"`
+		Until     time.Time     `json:"until"`
+	}{op.ID, op.Name, string(op.Bytes()), from, until}
+
+	if out != "" {
+		if err := durable.Create(out, append(op.Bytes(), '\n'), 0o600); err != nil {
+			return err
+		}
+	}
+
+	if signing.ChangesIdentity(u.Inventory.History, op.Content) {
+		sayHandIn(s, op, from, until, out)
+	} else {
+		saySigned(s, from, until, out)
+	}
+	return s.Show(v, func(w io.Writer) {
+		if out == "" {
+			fmt.Fprintln(w, v.Operation)
+		}
+	})
+}
+
+func saySigned(s *program.Session, from, until time.Time, out string) {
+	s.Say("signed. Send it between %s and %s: dcann submit %s", from.Format(time.RFC3339), until.Format(time.RFC3339),
+		cmp.Or(out, "FILE"))
+}
+
+// sayHandIn is saySigned for an update that changes an organisation's identity. Offline, its accreditation is not known.
+func sayHandIn(s *program.Session, op *registry.Operation, from, until time.Time, out string) {
+	file := cmp.Or(out, "FILE")
+	s.Say("signed for %s. If the organisation is active now, this update alone makes it pending. To avoid that, hand %s "+
+		"to the registry's operator, who sends it at that time together with the approval. Make no other update until then",
+		time.Unix(op.Iat, 0).UTC().Format(time.RFC3339), file)
+	s.Say("if the organisation is not active now, send it yourself between %s and %s: dcann submit %s",
+		from.Format(time.RFC3339), until.Format(time.RFC3339), file)
+}
+
+// sendingTime returns when a registry with this policy takes an object that carries the time iat.
+func sendingTime(iat int64, p registry.Policy) (from, until time.Time) {
+	return time.Unix(iat-p.MaxClockSkew, 0).UTC(), time.Unix(iat+p.MaxClockSkew, 0).UTC()
+}
+
+// operationSendingTime is sendingTime for an operation.
+func operationSendingTime(op *registry.Operation, p registry.Policy) (from, until time.Time) {
+	from, until = sendingTime(op.Iat, p)
+	if inventory.Retires(op.Content) {
+		from = time.Unix(op.Iat, 0).UTC()
+	}
+	return from, until
+}

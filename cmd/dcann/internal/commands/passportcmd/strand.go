@@ -1,0 +1,192 @@
+package passportcmd
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/signing"
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/strands"
+	"github.com/dcann/dcann/cmd/dcann/internal/commands/holdercmd"
+	"github.com/dcann/dcann/cmd/dcann/internal/commands/recordcmd"
+	"github.com/dcann/dcann/internal/holder/inventory"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/wallet"
+)
+
+// NewStrandCommand returns dcann strand with add, remove and list. The root command adds the others.
+func NewStrandCommand(s *program.Session) *cobra.Command {
+	return cli.Group("strand", "manage strands, the pointers from a passport to its data",
+		`A strand is one stream of a person's data in one vault: "my purchases are with this
+provider, under this path". The holder adds and removes it; the provider accepts or
+withdraws. It leads to the vault once both have signed. If the provider runs a gate,
+dcann vault add does all that in one command.`,
+		append(cli.Writing(newStrandAddCommand(s), newStrandRemoveCommand(s)), newStrandListCommand(s))...)
+}
+
+// strandResult is the result of strand add and strand remove.
+type strandResult struct {
+	client.Result
+	Digest     registry.Digest `json:"digest"`
+	Disclosure string          `json:"disclosure,omitzero"`
+}
+
+type strandAddOptions struct {
+	change signing.Change
+	strand strands.Flags
+}
+
+func newStrandAddCommand(s *program.Session) *cobra.Command {
+	opts := &strandAddOptions{change: signing.NewChange(s)}
+	c := &cobra.Command{
+		Use:   "add --key FILE --id NAME --provider DID --path PATH DID",
+		Short: "add a strand to a passport; prints its digest",
+		Long: `Adds a strand to a passport, and prints its digest. Standard error has the strand's disclosure,
+from which the provider checks the path and accepts the strand.
+The usual command is dcann vault add, which also gets a place and the provider's acceptance.
+
+The record lists the digest among decoys, which hide the number of strands. A granted strand is
+known only to the registry and to the parties you permit. Your wallet directory keeps it, since
+nothing proves that a registry gives all of them back. A public strand needs --class, and may
+have none of the special categories of data.`,
+		Example: `  dcann strand add --key alice.pem --id purchases --provider did:dcann:xz:b… \
+      --path s/8f3c --visibility public --class PurchasesAndSpendingHabit did:dcann:xz:b…`,
+	}
+	opts.change.OnlyLosses = true
+	opts.strand.Add(c)
+	form := recordcmd.Form{OwnDID: true, OwnKey: true}
+	return recordcmd.BindChange(c, &opts.change, form, func(ctx context.Context) error { return runStrandAdd(ctx, opts) })
+}
+
+func runStrandAdd(ctx context.Context, opts *strandAddOptions) error {
+	s := opts.change.Session
+	disclosure, err := opts.strand.Disclosure()
+	if err != nil {
+		return err
+	}
+
+	sent, result, err := editStrands(ctx, &opts.change, func(ctx context.Context, at signing.Context, d *wallet.Draft) error {
+		if err := signing.CheckProvider(ctx, s, at, disclosure.Strand.Provider); err != nil {
+			return err
+		}
+		placer := inventory.Placer{Inventory: at.Inventory, Client: at.Client, Key: at.Key, Say: s.Say}
+		if opts.change.Attended() {
+			placer.Ask = func(lines []string, question string) (bool, error) { return opts.change.Confirm(ctx, lines, question) }
+		}
+		return placer.Add(ctx, d, disclosure)
+	})
+	if err != nil {
+		return err
+	}
+
+	op, err := registry.ParseOperation([]byte(sent.Object)) // may come from the outbox, with another salt
+	if err != nil {
+		return err
+	}
+	added := op.Disclosures[0]
+	s.Say("%s strand %s added. Its provider must now accept it, so send this to the provider alone: "+
+		"dcann strand accept --key FILE --path PATH %s --strand %s", added.Strand.Visibility, added.Strand.ID, result.ID, added.Text)
+	return s.ShowName(strandResult{result, added.Digest, added.Text}, "digest of the strand", string(added.Digest))
+}
+
+// editStrands submits an update of a passport in which edit has added or removed a strand.
+func editStrands(ctx context.Context, change *signing.Change,
+	edit func(context.Context, signing.Context, *wallet.Draft) error) (wallet.Letter, client.Result, error) {
+	return change.Submit(ctx, func(ctx context.Context, at signing.Context, history *registry.Replay) (*wallet.Draft, error) {
+		if err := program.ExpectKind(history, registry.Passport); err != nil {
+			return nil, err
+		}
+		d := wallet.Update(history)
+		return d, program.ConfigError(edit(ctx, at, d))
+	})
+}
+
+type strandRemoveOptions struct {
+	change signing.Change
+	which  strands.Which
+	vaults holdercmd.Access
+}
+
+func newStrandRemoveCommand(s *program.Session) *cobra.Command {
+	opts := &strandRemoveOptions{change: signing.NewChange(s)}
+	c := &cobra.Command{
+		Use:   "remove --key FILE (--id NAME | --strand DIGEST) DID",
+		Short: "remove a strand from a passport",
+		Long: `Removes a strand from a passport, and puts a decoy in its place. The files stay in the vault.
+The usual command is dcann vault rm, which deletes them too.
+
+With --id, it also finds the granted strands of your other devices: see dcann strand list. For
+the passport of dcann wallet init, it first revokes the strand's grants, if the vault answers.`,
+		Example: `  dcann strand remove --key alice.pem --id purchases did:dcann:xz:b…`,
+	}
+	opts.which.Add(c.Flags())
+	opts.vaults.AddFlags(s, c, false)
+	form := recordcmd.Form{OwnDID: true, OwnKey: true}
+	return recordcmd.BindChange(c, &opts.change, form, func(ctx context.Context) error { return runStrandRemove(ctx, opts) })
+}
+
+func runStrandRemove(ctx context.Context, opts *strandRemoveOptions) error {
+	s := opts.change.Session
+	change := &opts.change
+	if err := opts.which.Check(); err != nil {
+		return err
+	}
+
+	revokeGrants := sync.OnceFunc(func() { opts.vaults.RevokeStrand(ctx, change.Record, opts.which) })
+	sent, result, err := editStrands(ctx, change, func(ctx context.Context, at signing.Context, d *wallet.Draft) error {
+		digest, err := digestOf(ctx, at, opts.which)
+		if err == nil {
+			err = d.RemoveStrand(at.Key, digest)
+		}
+		if err != nil || !at.Inventory.History.InForce().Entitled(at.Key.Public().Multikey()) {
+			return err
+		}
+
+		// A revocation is final, so it needs a key that the registry will accept, and the prompt comes first.
+		if err := change.Preview(ctx, at, d); err != nil {
+			return err
+		}
+		revokeGrants()
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+
+	s.Say("strand removed: the registry forgets it once the change can no longer be undone")
+	return s.ShowName(strandResult{result, sent.Strand, ""}, "operation", string(result.Op))
+}
+
+// digestOf returns the digest of a strand in force. It asks the registry for a granted one that this device does not know.
+func digestOf(ctx context.Context, at signing.Context, w strands.Which) (registry.Digest, error) {
+	if w.Digest != "" {
+		return registry.ParseDigest(w.Digest)
+	}
+
+	inv := at.Inventory
+	named := func(d registry.Disclosure) bool { return d.Strand.ID == w.ID }
+	if !slices.ContainsFunc(inv.InForce(), named) {
+		if err := inv.Fetch(ctx, at.Client, at.Key); err != nil {
+			return "", fmt.Errorf("this device knows no strand %.40q, "+
+				"and the passport's non-public (granted) strands could not be fetched from the registry: %w", w.ID, err)
+		}
+	}
+
+	var names []string
+	for _, d := range inv.InForce() {
+		if named(d) {
+			return d.Digest, nil
+		}
+		names = append(names, d.Strand.ID)
+	}
+	return "", registry.Errorf(registry.NotFound, "the passport has no strand %.40q: it has %s", w.ID,
+		cmp.Or(strings.Join(names, ", "), "none"))
+}

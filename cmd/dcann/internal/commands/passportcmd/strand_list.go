@@ -1,0 +1,130 @@
+package passportcmd
+
+import (
+	"cmp"
+	"context"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/signing"
+	"github.com/dcann/dcann/internal/holder"
+	"github.com/dcann/dcann/internal/holder/inventory"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/dpv"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+func newStrandListCommand(s *program.Session) *cobra.Command {
+	opts := &showOptions{session: s}
+	return opts.bind(&cobra.Command{
+		Use:   "list [--key FILE] DID",
+		Short: "list your passport's strands, including unpublished ones",
+		Long: `Lists the strands of a passport with their vaults, and asks only the registry.
+The usual command is dcann vault ls, which also lists their files.
+
+The registry shows the granted strands to a rotation key, so this works on a new device too.
+Each is compared with what you have signed. Nothing proves that the registry leaves none out.`,
+		Example: `  dcann strand list
+  dcann strand list --key alice.pem did:dcann:xz:b…`,
+		Annotations: map[string]string{program.OnlyReads: "yes"},
+	}, runStrandList)
+}
+
+func runStrandList(ctx context.Context, opts *showOptions) error {
+	s := opts.session
+	c, r, err := opts.fetch(ctx, wire.Linearizable)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+
+	list, inv, err := strandsOf(ctx, s, c, r, opts.keyFile)
+	switch {
+	case err != nil:
+		return err
+	case r.Status != registry.Active:
+		s.Say("the passport is %s, so none of its strands resolves", r.Status)
+	case !inv.Fetched():
+		if _, tried := signing.KeyAmong(s, inv.History.InForce().Rotation); !tried && opts.keyFile == "" {
+			s.Say("non-public (granted) strands that this device has not seen are not listed: to fetch them, " +
+				"name a rotation key with --key")
+		}
+	case len(list) == 0:
+		s.Say("the passport has no strand")
+	}
+	return s.Show(list, func(w io.Writer) { writeStrands(w, list) })
+}
+
+// listedStrand is a strand as its holder is shown it.
+type listedStrand struct {
+	holder.Strand
+	Accepted *bool             `json:"accepted,omitzero"` // nil if the registry has not shown the granted strands
+	Endpoint []string          `json:"endpoints,omitempty"`
+	Withheld registry.Withheld `json:"withheld,omitzero"`
+}
+
+// state says where a strand leads.
+func (s listedStrand) state() string {
+	switch {
+	case s.Accepted == nil:
+		return "not known"
+	case s.Withheld == registry.NotAccepted && s.Visibility == registry.Granted:
+		return "no acceptance in the log" // a gate logs none, and needs none
+	case s.Withheld != "":
+		return "withheld: " + string(s.Withheld)
+	}
+	return strings.Join(s.Endpoint, " ")
+}
+
+// strandsOf returns the strands in force of a passport, of which r is the public answer.
+func strandsOf(ctx context.Context, session *program.Session, c *client.Client, r wire.Record, keyFile string) ([]listedStrand,
+	*inventory.Inventory, error) {
+	history, err := signing.Wallet(session).History(ctx, c, r.ID)
+	if err == nil {
+		err = program.ExpectKind(history, registry.Passport)
+	}
+	if err != nil {
+		return nil, nil, err
+	}
+	inv := signing.Inventory(ctx, session, c, history)
+	if err := signing.FetchGranted(ctx, session, c, inv, keyFile); err != nil {
+		return nil, nil, err
+	}
+
+	var list []listedStrand
+	for _, d := range inv.InForce() {
+		s := listedStrand{Strand: holder.Strand{Strand: d.Strand, Digest: d.Digest, Vault: inv.Vault(d.Strand)}}
+		stated, ok := inv.Stated(d.Digest)
+		if at := slices.IndexFunc(r.Strands, func(s wire.Strand) bool { return s.Digest == d.Digest }); at >= 0 {
+			stated = r.Strands[at]
+			ok = true
+		}
+		if ok {
+			s.Accepted = &stated.Accepted
+			s.Endpoint = stated.Endpoint
+			s.Withheld = stated.Withheld
+		} else if inv.Fetched() {
+			s.Accepted = new(bool)
+			s.Withheld = "unknown-to-the-registry"
+		}
+		list = append(list, s)
+	}
+	return list, inv, nil
+}
+
+func writeStrands(w io.Writer, list []listedStrand) {
+	rows := [][]string{{"STRAND", "VAULT", "VISIBILITY", "CLASS", "TAGS", "LEADS TO"}}
+	for _, s := range list {
+		class := strings.ReplaceAll(strings.Join(s.Class, ","), dpv.PersonalDataPrefix, "")
+		rows = append(rows, []string{s.ID, s.Vault, string(s.Visibility), cmp.Or(class, "-"),
+			cmp.Or(strings.Join(s.Tags, ","), "-"), s.state()})
+	}
+	if len(list) > 0 {
+		program.PrintTable(w, rows)
+	}
+}

@@ -1,0 +1,149 @@
+package passportcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/signing"
+	"github.com/dcann/dcann/internal/accreditation"
+	"github.com/dcann/dcann/internal/holder"
+	"github.com/dcann/dcann/internal/holder/inventory"
+	"github.com/dcann/dcann/internal/holder/passports"
+	"github.com/dcann/dcann/internal/plumbing/skew"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/wallet"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// NewSubmitCommand returns dcann submit.
+func NewSubmitCommand(s *program.Session) *cobra.Command {
+	prompt := signing.NewPrompt(s)
+	c := &cobra.Command{
+		Use:   "submit FILE",
+		Short: "submit a file that dcann sign has signed",
+		Long: `Sends a signed operation from a file, or from standard input for -, and keeps its proof.
+It is safe to send the same file again: a registry takes an operation only once.
+
+Of a file of decisions, it sends each approval whose organisation has not changed since it was
+read. It prints the outcome of each, and the exit code is 1 if one is refused. For an
+organisation's handed-in update, it waits until the time for which that is signed, and then sends
+the update and its approval together.
+
+An update alone that changes an accredited identity causes an outage, so a terminal waits ten
+seconds for Ctrl-C.`,
+		Example: `  dcann submit signed.txt`,
+		Args:    cli.Exactly("FILE"),
+		RunE:    func(c *cobra.Command, args []string) error { return runSubmit(c.Context(), &prompt, args[0]) },
+	}
+	c.Flags().BoolVarP(&prompt.Yes, "yes", "y", false, "do not wait at a terminal before a change of identity")
+	return c
+}
+
+func runSubmit(ctx context.Context, prompt *signing.Prompt, file string) error {
+	s := prompt.Session
+	var text []byte
+	var err error
+	if file != "-" {
+		if err := checkSubmittedSize(file); err != nil {
+			return program.Usage(err)
+		}
+		text, err = program.ReadText(file, inventory.MaxUnsigned)
+	} else {
+		text, err = s.ReadStdin(ctx, "the operation", inventory.MaxUnsigned)
+	}
+	if err != nil {
+		return err
+	}
+
+	if accreditation.IsFile(text) {
+		return submitDecisions(ctx, s, file, text)
+	}
+	op, err := program.ParseSigned(file, text)
+	if err != nil {
+		return err
+	}
+
+	if o, err := holder.ReadOwner(s.Wallet); err == nil && o.Passport == op.ID {
+		signing.UseRegistryOf(s, o)
+	}
+	c, err := s.Network().ClientThatReads(wire.Linearizable)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	if op.Act != registry.Create {
+		if err := explainSubmission(ctx, prompt, c, op); err != nil {
+			return err
+		}
+	}
+
+	signed := false
+	sign := func(context.Context, time.Time) (wallet.Letter, error) {
+		if signed {
+			return wallet.Letter{}, registry.Errorf(registry.Conflict, "nothing was changed: prepare and sign the change again")
+		}
+		signed = true
+		return wallet.Letter{ID: op.ID, Op: op.Name, Object: string(op.Bytes())}, nil
+	}
+	l, result, err := signing.Wallet(s).Send(ctx, c, wallet.Submission{Sign: sign})
+	if _, unknown := errors.AsType[wallet.Unanswered](err); unknown {
+		return fmt.Errorf("%w. It may have taken effect: type the same command again (repeating it is safe)", err)
+	}
+	if err != nil {
+		if about, unknown := c.Registry(ctx); unknown == nil {
+			from, until := operationSendingTime(op, about.Policy)
+			return explainTime(s, c, from, until, err)
+		}
+		return err
+	}
+
+	_ = passports.NoteSent(s.Wallet, s.Registry, l) // only dcann passport list needs it
+	return signing.ShowChanged(s, result)
+}
+
+// explainSubmission says what an operation changes, and refuses one that follows an old state of its record.
+func explainSubmission(ctx context.Context, prompt *signing.Prompt, c *client.Client, op *registry.Operation) error {
+	s := prompt.Session
+	history, err := signing.Wallet(s).History(ctx, c, op.ID)
+	switch {
+	case errors.Is(err, registry.Gone): // by this operation, perhaps
+		return nil
+	case err != nil:
+		return err
+	case slices.ContainsFunc(history.Operations(), func(o registry.Accepted) bool { return o.Operation.Name == op.Name }):
+		s.Say("the registry has already accepted this operation")
+	case op.Prev != history.Lineage().Head:
+		return registry.Errorf(registry.Conflict, "the record %s has changed since this change was prepared, so nothing is sent: "+
+			"see dcann passport history, and prepare and sign the change again", op.ID)
+	default:
+		s.Say("to be sent: %s", signing.InOneLine(signing.Inventory(ctx, s, c, history).Would(op.Content, op.Disclosures...)))
+		return prompt.PauseBeforeOutage(ctx, c, history, op.Content,
+			"the registry's operator passes this file to dcann org accredit, which sends it together with the approval")
+	}
+	return nil
+}
+
+// explainTime adds advice to the refusal of an object that is sent too early or too late.
+func explainTime(s *program.Session, c *client.Client, from, until time.Time, refusal error) error {
+	now := skew.Read(s.Now(), c).Server
+	switch {
+	case !errors.Is(refusal, registry.Invalid):
+	case now.Before(from):
+		return registry.Errorf(registry.Invalid, "it is too early: send the signed change between %s and %s. "+
+			"If you did not ask for a delay with --send-in, check the signing machine's clock",
+			from.Format(time.RFC3339), until.Format(time.RFC3339))
+	case now.After(until):
+		return registry.Errorf(registry.Invalid, "it is too late: the operation had to be sent by %s. "+
+			"Check the signing machine's clock, then sign the same file again, with --send-in set to the delay that you need",
+			until.Format(time.RFC3339))
+	}
+	return refusal
+}

@@ -1,0 +1,127 @@
+package recordcmd
+
+import (
+	"context"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/signing"
+	"github.com/dcann/dcann/internal/holder"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wallet"
+)
+
+// Form says which parts of a changing command's line are optional.
+type Form struct {
+	OwnDID   bool // the identifier defaults to the wallet's passport
+	OwnKey   bool // --key defaults to the wallet's rotation key, for the wallet's passport
+	Unsigned bool // --unsigned may replace --key
+
+	KeyHelp string // is appended to the help of --key
+}
+
+// BindChange completes a command that changes a record. It adds --key, --yes and the argument DID, which fill
+// change before run is called.
+func BindChange(c *cobra.Command, change *signing.Change, form Form, run func(context.Context) error) *cobra.Command {
+	f := c.Flags()
+	keyHelp := signing.KeyHelp + form.KeyHelp
+	if form.OwnKey {
+		c.Use = strings.Replace(c.Use, "--key FILE", "[--key FILE]", 1)
+		keyHelp += " (default: that of dcann wallet init)"
+	}
+	f.StringVar(&change.KeyFile, "key", "", keyHelp)
+	f.BoolVarP(&change.Yes, "yes", "y", false, "do not prompt; there is also no prompt without a terminal, or with both --key and DID")
+	if form.Unsigned {
+		f.StringVar(&change.Unsigned, "unsigned", "", "instead of --key: write the change to this new `file`, for dcann sign")
+	}
+
+	c.Args = cli.Exactly("DID")
+	if form.OwnDID {
+		OptionalDID(c)
+	}
+	c.RunE = func(c *cobra.Command, args []string) error {
+		if err := completeChange(c, args, change, form); err != nil {
+			return err
+		}
+		return run(c.Context())
+	}
+	return c
+}
+
+// completeChange sets the record of a change, and takes from the wallet what the command line leaves out.
+func completeChange(c *cobra.Command, args []string, change *signing.Change, form Form) (err error) {
+	s := change.Session
+	hasKey := c.Flags().Changed("key")
+	unsigned := c.Flags().Changed("unsigned")
+	if unsigned && (hasKey || change.Unsigned == "") {
+		return program.Usagef("give either --key, or --unsigned with the name of a new file: you then sign that file with dcann sign")
+	}
+	if err := cli.CheckNewFile(change.Unsigned); unsigned && err != nil {
+		return program.Usagef("--unsigned: %w", err)
+	}
+
+	// Release 0.2.0 had this form and never prompted. Its scripts must not hang when a terminal starts them.
+	change.Scripted = hasKey && len(args) > 0
+	change.Record, err = Record(s, args)
+	if err != nil || hasKey {
+		return err
+	}
+
+	o, err := holder.ReadOwner(s.Wallet)
+	own := err == nil && change.Record == string(o.Passport)
+	switch {
+	case unsigned:
+		if own {
+			signing.UseRegistryOf(s, o)
+		}
+		return nil
+	case form.OwnKey && err != nil:
+		return program.ConfigError(err)
+	case form.OwnKey && own && o.Ready():
+		signing.UseRegistryOf(s, o)
+		file, _ := s.Wallet.KeyFile(o.Keys.Rotation)
+		change.OwnKey = true
+		return c.Flags().Set("key", file) // through the flag, so that cli.Fingerprint counts the key
+	}
+	return program.Usagef("%s needs --key: see %[1]s --help", c.CommandPath())
+}
+
+// OptionalDID makes the last argument of a command, DID, optional. Record reads it.
+func OptionalDID(c *cobra.Command) *cobra.Command {
+	c.Use = strings.TrimSuffix(c.Use, "DID") + "[DID]"
+	c.Args = cli.AtMost("DID")
+	return c
+}
+
+// Record returns the argument DID. Without one, it returns the wallet's passport, and selects that passport's registry.
+func Record(s *program.Session, args []string) (string, error) {
+	if len(args) > 0 {
+		return args[0], nil
+	}
+
+	o, err := holder.ReadOwner(s.Wallet)
+	if err != nil {
+		return "", program.ConfigError(err)
+	}
+	if !o.Ready() {
+		return "", program.Usagef("%s expects a DID as its argument, since your wallet has no passport: see %[1]s --help, "+
+			"or create a passport with dcann wallet init",
+			s.Command.CommandPath())
+	}
+	signing.UseRegistryOf(s, o)
+	return string(o.Passport), nil
+}
+
+// NewEndCommand completes a command whose operation carries no record: deactivate or erase. It always needs the
+// identifier, so that nobody ends a passport while trying out a command.
+func NewEndCommand(s *program.Session, c *cobra.Command, ownKey bool, end func(*registry.Replay) *wallet.Draft) *cobra.Command {
+	change := signing.NewChange(s)
+	return BindChange(c, &change, Form{OwnKey: ownKey, Unsigned: true}, func(ctx context.Context) error {
+		return change.Apply(ctx, func(_ context.Context, _ signing.Context, history *registry.Replay) (*wallet.Draft, error) {
+			return end(history), nil
+		})
+	})
+}

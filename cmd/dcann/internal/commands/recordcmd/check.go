@@ -1,0 +1,250 @@
+package recordcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/proving"
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/signing"
+	"github.com/dcann/dcann/internal/holder/inventory"
+	"github.com/dcann/dcann/internal/holder/monitor"
+	"github.com/dcann/dcann/internal/plumbing/errtag"
+	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/program/render"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/wallet"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+type checkOptions struct {
+	session *program.Session
+	of      string   // passport or org
+	args    []string // the identifier, unless it is the wallet's passport
+	accept  bool
+	mine    []string
+
+	withHook bool // one of the following flags is given
+	hook     string
+	tryHook  bool
+	grace    time.Duration
+}
+
+// checker is one check of a record.
+type checker struct {
+	*checkOptions
+	id   registry.ID
+	news *monitor.Notice // the changes that the wallet did not know; nil if there are none
+}
+
+// NewCheckCommand returns dcann passport check or dcann org check. of is "passport" or "org".
+func NewCheckCommand(s *program.Session, of string) *cobra.Command {
+	opts := &checkOptions{session: s, of: of}
+	c := &cobra.Command{
+		Use:   "check DID",
+		Short: "check your wallet's copy of a record against the registry's proof",
+		Long: `Fetches and verifies the proof of a record, and compares it with the proof that your wallet
+directory kept at the last change or check. It finds operations that were made without this
+wallet, and a registry that has lost or rewritten what it proved. It needs no key. Run it from
+a timer with --hook: what a thief did can be undone for 72 hours only.
+
+The hook is a program, which no shell starts. It gets a subject and a message as its two
+arguments, the message also on standard input, and these variables: NOTICE_EVENT (changed,
+unchecked or test), NOTICE_ID, and NOTICE_UNDO_UNTIL if anything can be undone. It is run for
+a change that you have not confirmed, and for a check that fails. It is run again each day
+while that lasts, and at the next check if it has failed itself.
+
+Without a trust file (see dcann trust), the wallet takes the registry's word for its key
+at the first proof of each record, and demands the same key for that record from then on.
+
+The exit code is 0 if all is as the wallet knows it, and 1 if not.`,
+		Example: fmt.Sprintf(`  dcann %s check did:dcann:xz:b…
+  dcann %[1]s check --hook notify-send did:dcann:xz:b…
+  dcann %[1]s check --mine b… did:dcann:xz:b…`, of),
+		Args:        cli.Exactly("DID"),
+		Annotations: map[string]string{program.OnlyReads: "yes"},
+	}
+
+	f := c.Flags()
+	f.BoolVar(&opts.accept, "accept", false, "confirm that you made all changes that the wallet does not know, and give up those that a restore has lost")
+	f.StringSliceVar(&opts.mine, "mine", nil, "confirm that you made these `operations`; others are still reported")
+	f.StringVar(&opts.hook, "hook", "", "`program` that tells you of a change, or of checks that fail")
+	f.BoolVar(&opts.tryHook, "try-hook", false, "also run the hook with a message for a test")
+	f.DurationVar(&opts.grace, "grace", 6*time.Hour, "how long the registry may be out of reach before the hook is told")
+	s.Zone.Add(f)
+
+	c.RunE = func(c *cobra.Command, args []string) error {
+		opts.args = args
+		opts.withHook = opts.tryHook || f.Changed("hook") || f.Changed("grace")
+		return runCheck(c.Context(), opts)
+	}
+	return c
+}
+
+func runCheck(ctx context.Context, opts *checkOptions) (err error) {
+	k := &checker{checkOptions: opts}
+	record, err := Record(opts.session, opts.args)
+	if err != nil {
+		return err
+	}
+	if k.id, err = program.ParseID(record); err != nil {
+		return err
+	}
+	if opts.session.Wallet == "" {
+		return program.Usagef("there is no wallet directory to compare the registry's record with: name one with --wallet")
+	}
+
+	if opts.withHook {
+		return k.checkAndTell(ctx)
+	}
+	return k.check(ctx)
+}
+
+func (k *checker) check(ctx context.Context) error {
+	c, err := k.session.Network().ClientThatReads(wire.Linearizable)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+
+	proving.BeginTrust(k.session)
+	w := signing.Wallet(k.session)
+	t, err := w.Prove(ctx, c, k.id)
+	if t.Loss != nil { // KeepKnown repeats the error, after the news
+		sayLoss(ctx, k.session, c, t)
+	} else if err != nil {
+		return err
+	}
+	if t.Answer.Record(k.id).Status() == "" && t.Loss == nil {
+		return registry.Errorf(registry.NotFound, "the log %s proves that %s does not exist", t.Answer.Origin, k.id)
+	}
+	if err := k.claim(&t); err != nil {
+		return err
+	}
+
+	v := render.ViewOfProof(t.Bundle, t.Answer)
+	switch {
+	case t.Kept.Proof == nil:
+		v.AddNotProved("that you made all its operations: this wallet had no proof to compare with, so read its history once")
+	case !t.News.Erasure && len(t.News.Operations) == 0:
+		v.AddProved("no operation stands that this wallet does not know")
+	default:
+		k.sayNews(ctx, c, t)
+	}
+
+	w.Say = nil // sayNews has said more
+	keep := w.KeepKnown
+	if k.accept {
+		keep = w.Accept
+		k.news = nil
+	}
+	err = keep(t)
+	if errors.Is(err, errtag.ChangedElsewhere) && k.of == "org" { // the usual hint is for a passport
+		return k.organisationChanged(t.News)
+	}
+	if err != nil {
+		return program.ConfigError(err)
+	}
+	return k.session.Show(v, v.Write)
+}
+
+// organisationChanged is the error for operations that the wallet has not sent. An update that was handed in is one of them.
+func (k *checker) organisationChanged(news wallet.News) error {
+	var ops []string
+	for _, o := range news.Operations {
+		ops = append(ops, string(o.Operation.Name))
+	}
+	return registry.Errorf(registry.Conflict, "the record was changed, but not by this wallet. If you did not sign that, "+
+		"tell the registry's operator at once. If you did, as for an update that the operator has sent, type: %s", k.claiming(ops))
+}
+
+// claim notes the operations of --mine as the wallet's own, and takes them out of the news.
+func (k *checker) claim(t *wallet.Proved) error {
+	var all []registry.Accepted
+	if history := t.Answer.Record(k.id).History(); history != nil {
+		all = history.Operations()
+	}
+
+	for _, typed := range k.mine {
+		name, _ := input.OpID(typed)
+		named := func(o registry.Accepted) bool { return o.Operation.Name == name }
+		at := slices.IndexFunc(all, named)
+		if at < 0 {
+			return program.Usagef("--mine %.80q: expected the id of an operation in the record's history: see dcann %s history",
+				typed, k.of)
+		}
+		if err := k.session.Wallet.NoteMade(all[at].Operation); err != nil {
+			return err
+		}
+		t.News.Operations = slices.DeleteFunc(t.News.Operations, named)
+	}
+	return nil
+}
+
+// sayNews reports the changes that the wallet did not know, and keeps them for the hook.
+func (k *checker) sayNews(ctx context.Context, c *client.Client, t wallet.Proved) {
+	var inv *inventory.Inventory
+	if t.News.Erasure {
+		k.session.Say("%s has a change that is new to this wallet: the record was erased, which cannot be undone", k.id)
+	} else {
+		inv = signing.Inventory(ctx, k.session, c, t.Answer.Record(k.id).History(), publicStrands(t.Bundle)...)
+		_ = signing.FetchGranted(ctx, k.session, c, inv, "") // fails only for --key
+	}
+
+	for _, o := range t.News.Operations {
+		op := o.Operation
+		k.session.Say("%s has a change that is new to this wallet: operation %d (%s) %s, made at %s, signed by %s",
+			k.id, op.Seq, op.Act, op.Name,
+			wire.Time(o.Time), op.Signer)
+		lines, _ := monitor.Explain(inv, o, k.session.Now())
+		for _, line := range lines {
+			k.session.Say("%s", line)
+		}
+	}
+
+	news := monitor.NoticeOfNews(k.id, t.News, inv, k.session.Now(), k.advice)
+	k.news = &news
+}
+
+func publicStrands(b *proof.Bundle) (list []registry.Disclosure) {
+	for _, s := range b.Strands {
+		if d, err := registry.ParseDisclosure(s.Disclosure); err == nil {
+			list = append(list, d)
+		}
+	}
+	return list
+}
+
+// advice ends a notice about operations.
+func (k *checker) advice(ops []string) []string {
+	return []string{"If that was not you, recover now with your sheet, in your wallet or with dcann wallet recover. " +
+		"With a key file, see dcann passport recover --help.", "If it was you, type: " + k.claiming(ops)}
+}
+
+// claiming returns the command line with which the holder confirms ops. It names absolute paths and all settings,
+// so it works in any directory and environment.
+func (k *checker) claiming(ops []string) string {
+	args := []string{k.of, "check", "--registry", k.session.Registry, "--wallet", cli.Absolute(string(k.session.Wallet))}
+	for _, name := range []string{"ca", "trust", "zone-root"} {
+		if path := k.session.Command.Flags().Lookup(name).Value.String(); path != "" {
+			args = append(args, "--"+name, cli.Absolute(path))
+		}
+	}
+	places, _ := k.session.Command.Flags().GetStringSlice("zone")
+	for _, place := range places {
+		if !strings.Contains(place, "://") {
+			place = cli.Absolute(place)
+		}
+		args = append(args, "--zone", place)
+	}
+	return cli.CommandLine(append(args, "--mine", strings.Join(ops, ","), string(k.id)))
+}

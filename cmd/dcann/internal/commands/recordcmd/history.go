@@ -1,0 +1,101 @@
+package recordcmd
+
+import (
+	"context"
+	"fmt"
+	"io"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/signing"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// historyLine is an operation as dcann … history shows it: the registry's entry, with details from the replay
+// on this machine.
+type historyLine struct {
+	wire.HistoryEntry
+	Act    registry.Act  `json:"act"`
+	Signer jws.Multikey  `json:"signer"`
+	Undo   registry.OpID `json:"undo,omitzero"`
+
+	Changes []string `json:"changes"` // in words
+}
+
+type historyOptions struct {
+	session *program.Session
+	args    []string // the identifier, unless it is the wallet's passport
+	keyFile string
+}
+
+// NewHistoryCommand returns dcann passport history or dcann org history. of is "passport" or "org".
+func NewHistoryCommand(s *program.Session, of string) *cobra.Command {
+	opts := &historyOptions{session: s}
+	c := &cobra.Command{
+		Use:   "history DID",
+		Short: "list and verify all operations of a record",
+		Long: `Lists every operation of a record, oldest first, and says what each has changed. Undone operations
+are listed too. This machine verifies each signature, and the chain back to the first operation,
+whose hash is the identifier.`,
+		Example:     fmt.Sprintf("  dcann %s history did:dcann:xz:b…\n  dcann %s history -o json did:dcann:xz:b…", of, of),
+		Args:        cli.Exactly("DID"),
+		Annotations: map[string]string{program.OnlyReads: "yes"},
+		RunE: func(c *cobra.Command, args []string) error {
+			opts.args = args
+			return runHistory(c.Context(), opts)
+		},
+	}
+	if of == "passport" {
+		c.Flags().StringVar(&opts.keyFile, "key", "", signing.SeeingKeyHelp)
+	}
+	return c
+}
+
+func runHistory(ctx context.Context, opts *historyOptions) error {
+	s := opts.session
+	record, err := Record(s, opts.args)
+	if err != nil {
+		return err
+	}
+	id, err := program.ParseID(record)
+	if err != nil {
+		return err
+	}
+
+	reg, err := s.Network().ClientThatReads(wire.Linearizable)
+	if err != nil {
+		return err
+	}
+	defer reg.Close()
+	history, entries, err := reg.Replay(ctx, id)
+	if err != nil {
+		return err
+	}
+	inv := signing.Inventory(ctx, s, reg, history)
+	if err := signing.FetchGranted(ctx, s, reg, inv, opts.keyFile); err != nil {
+		return err
+	}
+
+	lines := make([]historyLine, len(entries))
+	for i, accepted := range history.Operations() {
+		op := accepted.Operation
+		lines[i] = historyLine{entries[i], op.Act, op.Signer, op.Undo, inv.Did(op.Seq).Texts()}
+	}
+
+	return s.Show(lines, func(w io.Writer) {
+		for _, l := range lines {
+			note := ""
+			if l.Undone {
+				note = "  (undone)"
+			}
+			_ = program.PrintLine(w, "%3d  %s  %-10s  %s  by %s%s", l.Seq, l.Time, l.Act, l.Op, l.Signer, note)
+			for _, change := range l.Changes {
+				_ = program.PrintLine(w, "       %s", change)
+			}
+		}
+	})
+}

@@ -1,0 +1,67 @@
+package recordcmd
+
+import (
+	"context"
+	"errors"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/proving"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// OpenRecipient returns a client of the country to which a passport moves: at url if that is given, or else where the donor refers
+// to. It fails unless that registry takes passports.
+func OpenRecipient(ctx context.Context, s *program.Session, donor *client.Client, to registry.Country,
+	url string) (*client.Client, error) {
+	recipient, err := findRecipient(ctx, s, donor, to, url)
+	if err != nil {
+		return nil, err
+	}
+	if err := checkRecipient(ctx, recipient, to); err != nil {
+		recipient.Close()
+		return nil, err
+	}
+	return recipient, nil
+}
+
+func findRecipient(ctx context.Context, s *program.Session, donor *client.Client, to registry.Country,
+	url string) (*client.Client, error) {
+	// The root zone may have suspended the country before the nodes know it.
+	if _, _, err := proving.InZone(ctx, s, to); err != nil && !errors.Is(err, program.ErrNoZone) {
+		return nil, err
+	}
+	if url != "" {
+		return s.Network().ClientAt(url, "--to-registry",
+			client.Options{Timeout: s.Timeout, Retry: s.Retry, Consistency: wire.Linearizable})
+	}
+
+	// The donor answers any identifier of that country with a referral.
+	_, err := donor.History(ctx, registry.NewID(to, registry.OpIDOf([32]byte{1})), nil, 1)
+	if next := donor.Follow(err); next != nil {
+		return next, nil
+	}
+	if err == nil || errors.Is(err, registry.Misdirected) {
+		err = registry.Errorf(registry.Forbidden,
+			"the registry at %s knows no active country %s: either it follows no root zone, "+
+				"or its root zone does not list the country as active",
+			donor.Base(), to)
+	}
+	return nil, err
+}
+
+// checkRecipient makes sure that the new registry takes passports. Once the donor has closed one, there is no way back.
+func checkRecipient(ctx context.Context, recipient *client.Client, to registry.Country) error {
+	who, err := recipient.Registry(ctx)
+	switch {
+	case err != nil:
+		return err
+	case who.Country != to:
+		return program.Usagef("%s is the registry of country %s: expected the registry of %s", recipient.Base(), who.Country, to)
+	case !who.Federated:
+		return registry.Errorf(registry.Forbidden, "the registry of country %s accepts no passports from other countries now: "+
+			"it is not an active member of a root zone, or has to be upgraded", to)
+	}
+	return nil
+}

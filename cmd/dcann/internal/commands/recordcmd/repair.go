@@ -1,0 +1,177 @@
+package recordcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/signing"
+	"github.com/dcann/dcann/internal/plumbing/errtag"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/wallet"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// NewRepairCommand returns dcann passport repair or dcann org repair. of is "passport" or "org".
+func NewRepairCommand(s *program.Session, of string) *cobra.Command {
+	change := signing.NewChange(s)
+	c := &cobra.Command{
+		Use:   "repair --key FILE DID",
+		Short: "resubmit changes that the registry lost in a restore",
+		Long: `A registry that is restored from a backup may lose its last changes. Resolvers and vaults that
+saw them refuse the record until its owner has signed them again.
+
+The command lists what is lost, and signs the record of the proof in your wallet directory
+again. Use the wallet that made the last change. What others have signed since the restore is
+undone if your key is stronger, and otherwise overwritten. The old proof stays in proofs/lost.
+
+If the lost change replaced your only key, run the command with the old key, then with the new.`,
+		Example: fmt.Sprintf("  dcann %s repair --key safe.pem did:dcann:xz:b…", of),
+	}
+	s.Zone.Add(c.Flags())
+	own := of == "passport"
+	if own {
+		c.Long += "\nIf a finished move to another country is lost, repeat it with dcann passport move."
+	}
+	return BindChange(c, &change, Form{OwnDID: own, OwnKey: own}, func(ctx context.Context) error { return runRepair(ctx, &change) })
+}
+
+// maxRepairSteps allows for an unanswered operation of an earlier run, the record, and a deactivation or move.
+const maxRepairSteps = 3
+
+func runRepair(ctx context.Context, change *signing.Change) error {
+	s := change.Session
+	id, err := program.ParseID(change.Record)
+	if err != nil {
+		return err
+	}
+	c, err := s.Network().ClientThatReads(wire.Linearizable)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+
+	s.ProofWait = 0 // each step is proved here
+	w := signing.Wallet(s)
+	t, err := w.Prove(ctx, c, id)
+	switch {
+	case t.Loss != nil:
+	case err != nil:
+		return err
+	case t.Kept.Proof == nil:
+		return program.Usagef("this wallet directory has no proof of %s to compare with: name the one that made the change with --wallet", id)
+	default:
+		return s.Did(map[string]any{"id": id, "repaired": false}, "the registry has every change of %s that this wallet knows", id)
+	}
+	sayLoss(ctx, s, c, t)
+
+	for step := 0; step < maxRepairSteps && t.Loss != nil && t.Loss.Repairable(); step++ {
+		if err := signAgain(ctx, change, id, t); err != nil {
+			return err
+		}
+		t, err = w.Prove(ctx, c, id)
+	}
+	if err != nil {
+		return err
+	}
+
+	if err := w.KeepKnown(t); errors.Is(err, errtag.ChangedElsewhere) {
+		s.Say("WARNING: %v", err)
+	} else if err != nil {
+		return program.ConfigError(err)
+	}
+	for _, strand := range t.Answer.Strands {
+		if strand.Strand.Visibility == registry.Public && strand.Last == nil {
+			s.Say("WARNING: strand %s has no endpoint until its provider accepts it. At a gate, repeat its dcann vault add", strand.Strand.ID)
+		}
+	}
+	return s.Did(map[string]any{"id": id, "repaired": true}, "%s is repaired", id)
+}
+
+// signAgain sends the next operation of a repair.
+func signAgain(ctx context.Context, change *signing.Change, id registry.ID, t wallet.Proved) error {
+	s := change.Session
+	key, err := change.Key()
+	if err != nil {
+		return err
+	}
+
+	sign := func(ctx context.Context, at signing.Context) (wallet.Letter, error) {
+		d, iat, err := t.Loss.Repair(at.Key, time.Unix(at.IssuedAt, 0))
+		if err != nil {
+			return wallet.Letter{}, err
+		}
+		if d.Act == registry.Transfer {
+			if err := checkDestination(ctx, s, at.Client, id, d.To); err != nil {
+				return wallet.Letter{}, err
+			}
+		}
+
+		at.IssuedAt = iat.Unix()
+		at.Inventory = signing.Inventory(ctx, s, at.Client, t.Loss.Now, publicStrands(t.Bundle)...)
+
+		l, err := at.Sign(d)
+		if err != nil {
+			return l, err
+		}
+		return l, change.Preview(ctx, at, d)
+	}
+	if _, _, err := signing.Write(ctx, s, signing.Submission{Key: key, About: id, Sign: sign}); err != nil {
+		return err
+	}
+	signing.CloseOutbox(s, true)
+	return nil
+}
+
+// checkDestination asks the country of a lost transfer whether it can still take the passport.
+func checkDestination(ctx context.Context, s *program.Session, donor *client.Client, id registry.ID, to registry.Country) error {
+	recipient, err := OpenRecipient(ctx, s, donor, to, "")
+	if err != nil {
+		return err
+	}
+	defer recipient.Close()
+
+	err = signing.Wallet(s).CheckDestination(ctx, donor, recipient, id)
+	if errors.Is(err, registry.Conflict) {
+		return fmt.Errorf("%w. To give the move up, type: dcann passport check --accept %s. Then make any change with your "+
+			"strongest key, so that readers who saw the transfer accept the passport again", err, id)
+	}
+	return err
+}
+
+// sayLoss lists the lost operations in words, and warns of those that keys have signed since which the owner did not list.
+func sayLoss(ctx context.Context, s *program.Session, c *client.Client, t wallet.Proved) {
+	if t.Loss.Before == nil && t.Loss.Now != nil && len(t.Loss.Unsaved) == 0 {
+		sayLostErasure(s, t.Loss.Now)
+	}
+	if len(t.Loss.Operations) == 0 {
+		return
+	}
+
+	inv := signing.Inventory(ctx, s, c, t.Loss.Before, publicStrands(t.Kept.Proof)...)
+	for _, o := range t.Loss.Operations {
+		s.Say("lost in a restore of the registry: operation %d, made at %s: %s", o.Operation.Seq, wire.Time(o.Time),
+			signing.InOneLine(inv.Did(o.Operation.Seq)))
+	}
+	for _, o := range t.News.Operations {
+		if op := o.Operation; !t.Loss.Before.InForce().Entitled(op.Signer) {
+			s.Say("WARNING: this may be a theft: since the restore, operation %d was signed by %s, a key that you had removed or never listed",
+				op.Seq, op.Signer)
+		}
+	}
+}
+
+// sayLostErasure names the commands that erase a passport again. A repair does not run them, because nothing undoes an erasure.
+func sayLostErasure(s *program.Session, restored *registry.Replay) {
+	passport := restored.Lineage()
+	if passport.Status == registry.Active {
+		s.Say("lost in a restore of the registry: the deactivation. Repeat it, and wait until it can no longer be undone: "+
+			"dcann passport deactivate %s", passport.ID)
+	}
+	s.Say("lost in a restore of the registry: the erasure. Repeat it: dcann passport erase %s (with key files, add --key FILE)", passport.ID)
+}

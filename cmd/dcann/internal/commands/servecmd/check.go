@@ -1,0 +1,33 @@
+package servecmd
+
+import (
+	"github.com/spf13/pflag"
+
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/server/process"
+)
+
+// Node describes the file of dcann serve, for dcann config check.
+func Node() process.Kind {
+	return process.Kind{Name: "node", New: func(a *program.Session) (*pflag.FlagSet, func() []error) {
+		s := new(serveFlags)
+		flags := pflag.NewFlagSet("", pflag.ContinueOnError)
+		s.add(flags)
+		return flags, func() []error {
+			if err := process.Configure(a, flags); err != nil {
+				return []error{err}
+			}
+			c, err := s.nodeConfig()
+			if err != nil {
+				return []error{err}
+			}
+
+			key := readCheckpointKey(a, &c)
+			if key != nil {
+				c.CheckpointKey = "" // or it is reported twice
+			}
+			return append(c.CheckFiles(), key, s.CheckLog(), s.backups.Check(),
+				process.CheckCertificate(c.TLSCert, c.TLSKey, a.Now()))
+		}
+	}}
+}

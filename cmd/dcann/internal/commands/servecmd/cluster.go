@@ -1,0 +1,81 @@
+package servecmd
+
+import (
+	"fmt"
+	"net"
+	"strings"
+
+	"github.com/spf13/pflag"
+
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/node"
+	"github.com/dcann/dcann/node/calls"
+)
+
+// addCluster adds the flags of a node in a cluster (DESIGN 9).
+func (s *serveFlags) addCluster(f *pflag.FlagSet) {
+	c := &s.config
+	f.StringVar(&c.NodeListen, "node-listen", "", "host:port for the other nodes, mutual TLS; without it this node is alone")
+	f.StringVar(&c.NodeAddress, "node-address", "", "host:port where the others reach this node (default its own entry in --node, else --node-listen)")
+	f.StringSliceVar(&s.nodes, "node", nil, "a founding member, NAME=HOST:PORT; once for each, the same on all nodes; later, each present voter")
+	f.BoolVar(&c.ManualFounding, "manual-founding", false, "without data, wait for dcann cluster found rather than found a registry")
+	f.StringVar(&c.NodeCert, "node-cert", "", "PEM certificate for the other nodes, its DNS name the node's; reloaded when it changes")
+	f.StringVar(&c.NodeKey, "node-key", "", "PEM key of --node-cert, mode 0600")
+	f.StringVar(&c.NodeCA, "node-ca", "", "PEM certificates of the authority that all nodes' certificates are of; reloaded when they change")
+	f.BoolVar(&c.Replica, "replica", false, "a read replica: has everything, answers reads, never votes")
+	f.DurationVar(&c.RemoveDeadAfter, "remove-dead-after", 0, "a voter that is silent for so long is removed if three voters remain; or never (default 10m)")
+	f.DurationVar(&c.ElectionTimeout, "election-timeout", 0, "how long the leader may be silent before another is elected (default 500ms)")
+}
+
+// ParsePeer reads NAME=HOST:PORT.
+func ParsePeer(text string) (calls.Peer, error) {
+	name, address, ok := strings.Cut(text, "=")
+	if !ok || name == "" {
+		return calls.Peer{}, fmt.Errorf("%q: expected NAME=HOST:PORT, such as n1=10.0.0.1:7500", text)
+	}
+	if err := CheckAddress(address); err != nil {
+		return calls.Peer{}, fmt.Errorf("%q: %w", text, err)
+	}
+	return calls.Peer{Name: name, Address: address}, nil
+}
+
+// ParsePeers reads the values of --node. Its errors are usage errors.
+func ParsePeers(texts []string) (peers []calls.Peer, _ error) {
+	for _, text := range texts {
+		p, err := ParsePeer(text)
+		if err != nil {
+			return nil, program.Usagef("--node %w", err)
+		}
+		peers = append(peers, p)
+	}
+	return peers, nil
+}
+
+// CheckAddress refuses addresses to which other nodes could not connect.
+func CheckAddress(address string) error {
+	host, port, err := net.SplitHostPort(address)
+	if err != nil || host == "" {
+		return fmt.Errorf("address %q: expected HOST:PORT, such as 10.0.0.1:7500", address)
+	}
+	if n, err := net.LookupPort("tcp", port); err != nil || n == 0 {
+		return fmt.Errorf("address %q: expected a port of 1 to 65535", address)
+	}
+	if ip := net.ParseIP(host); ip != nil && ip.IsUnspecified() {
+		return fmt.Errorf("address %q is a wildcard, which is allowed only in the setting 'node-listen': "+
+			"set 'node-address' to an address at which other nodes reach this one", address)
+	}
+	return nil
+}
+
+// OwnAddress returns the address at which other nodes reach the node of this configuration.
+func OwnAddress(c node.Config) string {
+	if c.NodeAddress != "" {
+		return c.NodeAddress
+	}
+	for _, p := range c.Nodes {
+		if p.Name == c.Name {
+			return p.Address
+		}
+	}
+	return c.NodeListen
+}

@@ -1,0 +1,167 @@
+package servecmd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/serving"
+	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/server"
+	"github.com/dcann/dcann/internal/server/process"
+	"github.com/dcann/dcann/internal/trust/trustfile"
+	"github.com/dcann/dcann/node/api"
+	"github.com/dcann/dcann/node/resolving"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/resolver"
+)
+
+// Resolver is the server of dcann resolver.
+var Resolver = server.Kind{Name: "resolver", Title: "DCANN, validating resolver", HTTP: "127.0.0.1:7420", Listen: true,
+	Grace: api.DefaultDeadline, Needs: []string{"zone", "trust"},
+	Short: func(setting string) bool { return setting != "shutdown-grace" && setting != "ready-file" },
+	New:   func() server.Role { return new(resolverRole) }}
+
+// resolverRole has the resolver's own settings.
+type resolverRole struct {
+	config resolving.Config
+	zone   program.ZoneFlags
+	trust  string
+	nodes  []string
+	follow server.Follow
+}
+
+func (r *resolverRole) Add(s *server.Settings) {
+	f := s.Flags
+	c := &r.config
+
+	s.AddNetwork()
+	r.zone.Add(f)
+	f.DurationVar(&c.ZoneRefresh, "zone-refresh", federation.DefaultRefresh, "how often the root zone is fetched: 1s to 1h")
+	f.StringVar(&r.trust, "trust", "",
+		"trust file: without a zone, the countries to answer for; with one, the witnesses to demand for those that it names")
+	f.StringSliceVar(&r.nodes, "registry", nil,
+		"with --trust alone: URLs of the nodes to ask (DCANN_REGISTRY; default: those in the trust file)")
+
+	f.DurationVar(&c.Refresh, "refresh", resolver.DefaultRefresh, "how long an answer is used without asking again: 1s to 5m")
+	r.follow.Add(f)
+	f.DurationVar(&c.MaxStale, "max-stale", resolver.LongestStale,
+		"greatest age of an answer while its country is unreachable: 5m to 24h")
+	f.DurationVar(&c.Deadline, "deadline", api.DefaultDeadline,
+		"how long a lookup waits for registries, and a batch for a silent one: 100ms to 20s")
+	f.DurationVar(&c.NodeTimeout, "node-timeout", 0,
+		"how long one node may take: 100ms to 1m (default: 2s of silence, or 30s in all)")
+
+	f.IntVar(&c.HTTP.RequestsPerSecond, "requests-per-second", api.DefaultRequestsPerSecond,
+		"for each address, or never for no limit")
+	f.IntVar(&c.MissesPerSecond, "misses-per-second", api.DefaultMissesPerSecond,
+		"lookups that miss the cache, for each address, or never for no limit. A burst may have 120 times as many. One identifier gets a tenth of both")
+	f.Var(process.Size[uint64]{Bytes: &c.MinFree}, "min-free",
+		"free disk space below which nothing new is proved, in bytes or as 256MiB (default 256MiB)")
+	f.BoolVar(&c.HTTP.LimitLoopback, "limit-loopback", false, "apply the limits to clients on this machine, too")
+
+	process.Mark(f, process.IsPath, "zone-root", "trust")
+	program.AllowNever(f, "-1", "requests-per-second", "misses-per-second")
+	program.ZeroMeansDefault(f, "requests-per-second", "misses-per-second", "min-free")
+}
+
+func (r *resolverRole) Check(s *server.Settings) error {
+	c := &r.config
+	c.Data = s.Service.Data
+	c.Follow = r.follow.Countries()
+	c.HTTP.TrustedProxies = s.Service.TrustedProxies
+	if r.trust == "" && s.Require("zone-root") != nil {
+		return program.Usagef("the resolver needs --zone and --zone-root, or --trust: they say which registries the resolver trusts")
+	}
+	return cmp.Or(server.Between("zone-refresh", c.ZoneRefresh, time.Second, time.Hour),
+		server.Between("refresh", c.Refresh, time.Second, proof.MaxAge),
+		server.Between("max-stale", c.MaxStale, proof.MaxAge, resolver.LongestStale),
+		server.Between("deadline", c.Deadline, 100*time.Millisecond, 20*time.Second),
+		server.Between("node-timeout", cmp.Or(c.NodeTimeout, resolver.GenerousTimeout), 100*time.Millisecond, time.Minute))
+}
+
+// Load reads the root of the zone, the trust file, or both.
+func (r *resolverRole) Load(s *server.Settings) (err error) {
+	a := s.Session
+	c := &r.config
+	zone, zoneErr := server.LoadZone(a, &r.zone)
+	pinned := errors.Is(zoneErr, program.ErrNoZone) && r.trust != ""
+	var nodes trustfile.Nodes
+	if pinned {
+		nodes = func(*proof.Trust) []string { return r.nodes }
+	}
+
+	file, err := trustfile.Open(r.trust, nodes)
+	switch {
+	case errors.Is(err, resolver.Invalid):
+		return program.Usagef("--trust and --registry: %w", err)
+	case err != nil:
+		return program.Usage(err)
+	case zoneErr != nil && !pinned:
+		return zoneErr
+	}
+
+	c.Zone = zone
+	c.CurrentTrust = file.Signers
+	if pinned {
+		c.Pinned = file
+		c.Zone.Now = a.Now
+		c.Zone.CurrentTLS, err = a.Network().CurrentTLS()
+	}
+
+	network := a.Network().Warnings()
+	c.Warnings = func() []string { return append(file.Warnings(), network()...) }
+	return err
+}
+
+func (r *resolverRole) Open(_ context.Context, env *server.Env) (*server.Parts, error) {
+	s, err := r.openResolver(env)
+	if err != nil {
+		return nil, err
+	}
+	return partsOf(s), nil
+}
+
+// openResolver opens the resolver. It answers /readyz itself, so it must know of a stop, and of the listener's certificate.
+func (r *resolverRole) openResolver(env *server.Env) (*resolving.Server, error) {
+	c := r.config
+	c.HTTP.Stopping = env.Drain.Begun
+	c.Warnings = func() []string { return append(r.config.Warnings(), env.Listener.Certificate().Warnings()...) }
+	return resolving.Open(c, env.Log)
+}
+
+// partsOf returns the parts of an open resolver. Its probes are those of a node's HTTP interface.
+func partsOf(s *resolving.Server) *server.Parts {
+	return &server.Parts{Public: s, OwnProbes: s.Metrics(), Run: server.Runs(s.Run), Close: s.Close,
+		Ready: func() ([]string, error) {
+			warning, err := s.Ready()
+			if warning == "" {
+				return nil, err
+			}
+			return []string{warning}, err
+		}}
+}
+
+// NewResolverCommand returns dcann resolver.
+func NewResolverCommand(a *program.Session) *cobra.Command {
+	return serving.Command(Resolver, a, &cobra.Command{
+		Use:   "resolver (--zone URL --zone-root FILE | --trust FILE) --data DIR",
+		Short: "run a verifying resolver for all countries",
+		Long: `Runs a validating resolver, until it is interrupted. Your programs ask it as they would ask
+a node: DID Resolution, /v1/records and /v1/resolve. It finds the country in the root zone,
+verifies what that answers, follows passports that have moved, and proves providers abroad.
+It believes only the root that you give it. Your programs believe it, so run it near them.
+With --trust and no root zone, it answers for the countries of that file.
+
+Answers are cached under --data. While a country cannot be reached, its last answers are given
+with the header Dcann-Stale. A country that is suspended (403) or gives a wrong proof (502) is
+refused. Evidence of a lie is kept in evidence/ under --data, for dcann evidence.`,
+		Example: `  dcann resolver --zone https://zone.example --zone-root 1.root.json --data ./resolver
+  dcann resolver --trust trust.txt --registry https://registry.example --data ./resolver
+  curl http://127.0.0.1:7420/v1/records/did:dcann:fr:b…`,
+	})
+}

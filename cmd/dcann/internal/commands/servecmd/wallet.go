@@ -1,0 +1,167 @@
+package servecmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/url"
+	"regexp"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/serving"
+	"github.com/dcann/dcann/internal/apps/webwallet"
+	"github.com/dcann/dcann/internal/plumbing/caching"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/protocols/offers"
+	"github.com/dcann/dcann/internal/server"
+	"github.com/dcann/dcann/node/api"
+	"github.com/dcann/dcann/registry"
+)
+
+// Wallet is the server of dcann wallet serve.
+var Wallet = server.Kind{Name: "wallet", Title: "DCANN, wallet for browsers", Words: "wallet serve", HTTP: "127.0.0.1:7440",
+	Listen: true, Grace: api.DefaultDeadline, Needs: []string{"zone", "trust"},
+	Short: func(setting string) bool { return setting != "shutdown-grace" },
+	New:   func() server.Role { return new(walletRole) }}
+
+// walletRole has the settings of the wallet's host: those of its resolver, and its own.
+type walletRole struct {
+	resolverRole
+	name          string
+	suggestVault  string
+	offersRefresh time.Duration
+}
+
+func (r *walletRole) Add(s *server.Settings) {
+	r.resolverRole.Add(s)
+	s.Flags.StringVar(&r.name, "host-name", webwallet.LocalName,
+		"name in the wallet's URL; passkeys belong to it: never change it")
+	s.Flags.StringVar(&r.suggestVault, "suggest-vault", "",
+		"identifier of the provider whose vault the page suggests to new holders; default: they choose from the list")
+	s.Flags.DurationVar(&r.offersRefresh, "offers-refresh", offers.DefaultRefresh,
+		"how often each company is asked for its offers: 1s to 24h, or never")
+	program.AllowNever(s.Flags, "0s", "offers-refresh")
+}
+
+// domainName matches the names that passkeys can belong to. An address is none.
+var domainName = regexp.MustCompile(`^([a-z0-9]([a-z0-9-]*[a-z0-9])?\.)+[a-z]([a-z0-9-]*[a-z0-9])?$`)
+
+func (r *walletRole) Check(s *server.Settings) error {
+	if err := r.resolverRole.Check(s); err != nil {
+		return err
+	}
+	if d := r.offersRefresh; d != 0 && (d < time.Second || d > 24*time.Hour) {
+		return program.Usagef("the setting 'offers-refresh' is %s: expected 1s to 24h, or 0 for no offers", d)
+	}
+
+	r.suggestVault = strings.TrimSpace(r.suggestVault)
+	if r.suggestVault != "" {
+		if _, err := registry.ParseID(r.suggestVault); err != nil {
+			return program.Usagef("the setting 'suggest-vault' is %q: expected a provider's identifier, which begins with did:dcann:",
+				r.suggestVault)
+		}
+	}
+
+	r.name = strings.ToLower(strings.TrimSpace(r.name))
+	if !domainName.MatchString(r.name) {
+		return program.Usagef("the setting 'host-name' is %q: expected a domain name such as wallet.example, without scheme or port",
+			r.name)
+	}
+	return nil
+}
+
+// NewWalletCommand returns dcann wallet serve.
+func NewWalletCommand(a *program.Session) *cobra.Command {
+	return serving.Command(Wallet, a, &cobra.Command{
+		Use:   "serve (--zone URL --zone-root FILE | --trust FILE) --data DIR",
+		Short: "serve the browser wallet",
+		Long: `Serves the wallet as a web page, until it is interrupted. In it a person gets a passport with a
+passkey, keeps data in vaults, answers companies, and sees who looked. The server holds no key
+and no account. It hands out the page's files, and proves records as dcann resolver does.
+It also collects the offers of accredited companies from their domains, for /v1/offers.
+
+Whoever serves the page can use its holders' keys: run it yourself, or use a host that you
+trust. On your own machine, open http://dcann-wallet.localhost:7440/. For others, give
+--host-name and a certificate. Requests for any other name are refused; plain localhost works
+only if all countries are test countries.`,
+		Example: `  dcann wallet serve --zone https://zone.example --zone-root 1.root.json --data ./host
+  dcann wallet serve --config wallet.yaml --host-name wallet.example --listen :443`,
+	})
+}
+
+func (r *walletRole) Open(_ context.Context, env *server.Env) (*server.Parts, error) {
+	guarded, err := env.Session.Network().GuardedTransport()
+	if err != nil {
+		return nil, err
+	}
+
+	resolver, err := r.openResolver(env)
+	if err != nil {
+		return nil, err
+	}
+	host, err := webwallet.New(r.name, resolver)
+	if err != nil {
+		return nil, errors.Join(err, resolver.Close())
+	}
+	host.SuggestedVault = registry.ID(r.suggestVault)
+
+	parts := partsOf(resolver)
+	address := r.url(env.Listener.URL())
+	parts.Public = caching.OffByDefault(host)
+	parts.Describe = func(ready *server.Readiness) { ready.Wallet = address }
+	parts.Run = server.Runs(func(ctx context.Context) {
+		var work sync.WaitGroup
+		defer work.Wait()
+		if r.offersRefresh > 0 {
+			work.Go(func() { host.CollectOffers(ctx, guarded, r.offersRefresh, env.Log) })
+		}
+		resolver.Run(ctx)
+	})
+	parts.Close = func() error {
+		host.Close()
+		return resolver.Close()
+	}
+	return parts, nil
+}
+
+// url returns the address for browsers. A public name without a certificate is behind a proxy, which has one.
+func (r *walletRole) url(listener string) string {
+	u, err := url.Parse(listener)
+	behindProxy := err == nil && u.Scheme == "http" && !strings.HasSuffix(r.name, ".localhost")
+	if err != nil || u.Port() == "443" || behindProxy {
+		return "https://" + r.name + "/"
+	}
+	return u.Scheme + "://" + net.JoinHostPort(r.name, u.Port()) + "/"
+}
+
+// NewWalletFilesCommand returns dcann wallet files.
+func NewWalletFilesCommand(a *program.Session) *cobra.Command {
+	return &cobra.Command{
+		Use:   "files",
+		Short: "print the SHA-256 of each file of the browser wallet",
+		Long: `Prints the SHA-256 and the path of each file that dcann wallet serve hands out. Every host of
+this release serves the same bytes, so you can compare what a host sends you. That shows nothing
+about what it sends to others, or later.`,
+		Example: `  dcann wallet files
+  curl -s https://wallet.example/ | sha256sum`,
+		Args: cli.Exactly(),
+		RunE: func(*cobra.Command, []string) error {
+			files, err := webwallet.Files()
+			if err != nil {
+				return err
+			}
+			return a.Show(map[string]any{"files": files}, func(w io.Writer) {
+				for _, f := range files {
+					fmt.Fprintf(w, "%s  %s\n", f.SHA256, f.Path)
+				}
+			})
+		},
+	}
+}

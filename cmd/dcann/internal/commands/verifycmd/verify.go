@@ -1,0 +1,231 @@
+package verifycmd
+
+import (
+	"bytes"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/proving"
+	"github.com/dcann/dcann/internal/plumbing/hostfs"
+	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/program/render"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/wallet"
+)
+
+type verifyOptions struct {
+	session *program.Session
+	files   []string
+	at      string
+}
+
+// NewVerifyCommand returns dcann verify.
+func NewVerifyCommand(s *program.Session) *cobra.Command {
+	opts := &verifyOptions{session: s}
+	c := &cobra.Command{
+		Use:   "verify BUNDLE… [GRANT…]",
+		Short: "verify proofs and grants offline",
+		Long: `Checks bundles against a trust file (--trust, or see dcann trust), without a network.
+A bundle comes from dcann prove, from GET /v1/records/DID/bundle, or from proofs/ in your
+wallet directory. BUNDLE - reads standard input.
+
+To prove where the strands of a passport lead, name the bundles of their providers first.
+
+GRANT is a file with a grant, or the grant itself. It is checked against the bundle of the passport
+that has signed it. The command says who has granted what to whom, and until when. A revoked grant
+still passes: only the gate of her vault knows of a revocation.
+
+A bundle that is older than 5 minutes is refused, because the record may have changed. With
+--at seal, an old one proves what was true at its time. If a key that signed it has been retired
+since, it needs the trust file of the day on which you saved it.
+
+The exit code is 0 if all bundles and grants are good, and 1 if one is refused.`,
+		Example: `  dcann verify --trust trust.txt bundle.json
+  dcann verify --trust trust.txt vault.json alice.json
+  dcann verify --trust trust.txt alice.json alice.grant
+  dcann verify --trust last-year.trust.txt --at seal last-year.json`,
+		Args:        cobra.ArbitraryArgs,
+		Annotations: map[string]string{program.OnlyReads: "yes"},
+	}
+	c.Flags().StringVar(&opts.at, "at", "now", "the time at which the bundle must be fresh: now, or seal for its own time")
+	cli.Choices(c, "at", "now", "seal")
+	c.RunE = func(_ *cobra.Command, files []string) error {
+		opts.files = hostfs.ExpandWildcards(files)
+		return runVerify(opts)
+	}
+	return c
+}
+
+func runVerify(opts *verifyOptions) error {
+	s := opts.session
+	switch {
+	case len(opts.files) == 0:
+		return program.Usagef("dcann verify expects the file of a proof bundle, or - for standard input: dcann prove DID fetches one")
+	case opts.at != "now" && opts.at != "seal":
+		return program.Usagef("--at %q: expected now or seal (the time at which the proof was signed)", opts.at)
+	}
+
+	var earlier []verified
+	var all []render.ProvedView
+	var grants []*grant.Grant
+	for _, file := range opts.files {
+		b, g, err := readBundleOrGrant(s, file)
+		if err != nil {
+			return fmt.Errorf("%.200s: %w", file, err)
+		}
+		if g != nil {
+			grants = append(grants, g)
+			continue
+		}
+
+		v, err := verifyBundle(s, b, earlier, opts.at == "seal")
+		if err != nil {
+			return fmt.Errorf("%s: %w", file, err)
+		}
+		earlier = append(earlier, v)
+		all = append(all, render.ViewOfProof(v.bundle, v.Answer))
+	}
+
+	for _, g := range grants {
+		view, err := verifyGrant(g, earlier, s.Now(), opts.at == "seal")
+		if err != nil {
+			return err
+		}
+		all = append(all, view)
+	}
+
+	return s.Show(all, func(w io.Writer) {
+		for _, v := range all {
+			v.Write(w)
+		}
+	})
+}
+
+// verifyBundle checks one bundle. It builds on what earlier bundles of the same command have proved.
+func verifyBundle(s *program.Session, b *proof.Bundle, earlier []verified, atSeal bool) (verified, error) {
+	var id registry.ID
+	if b.Record != nil {
+		id, _ = registry.ParseID(string(b.Record.ID))
+	}
+	trust, err := proving.Trust(s, id)
+	if err != nil {
+		return verified{}, err
+	}
+
+	sealed := b.Seal.Time.Time()
+	now := s.Now()
+	if atSeal && sealed.Before(now) {
+		now = sealed
+	}
+	answer, err := proof.Verify(b, trust.Trust, knownFrom(earlier), now)
+	if err != nil { // retry without the newer bundles: a bundle may lack what happened after its seal
+		older := slices.DeleteFunc(slices.Clone(earlier), func(e verified) bool { return e.Time.After(sealed) })
+		answer, err = proof.Verify(b, trust.Trust, knownFrom(older), now)
+	}
+	if err != nil {
+		if signer := unlistedSigner(b, trust.Trust, err); signer != "" {
+			return verified{}, fmt.Errorf("%w. The proof names %s, which %s does not list. If that key was retired after you "+
+				"saved the proof, give --trust the trust file of that day", err, signer, trust.From)
+		}
+		if now.Sub(sealed) > proof.MaxAge {
+			err = fmt.Errorf("%w (--at seal checks an old proof bundle as of the time when it was signed)", err)
+		}
+		return verified{}, err
+	}
+
+	v := verified{answer, b}
+	for _, e := range earlier {
+		if err := checkAgreement(e, v); err != nil {
+			return verified{}, err
+		}
+	}
+	return v, nil
+}
+
+// verified is a bundle with what it proves.
+type verified struct {
+	*proof.Answer
+	bundle *proof.Bundle
+}
+
+// whole returns the bundle's record if the bundle has its whole history, and "" otherwise.
+func (v verified) whole() registry.ID {
+	r := v.bundle.Record
+	if r == nil || r.From != 0 {
+		return ""
+	}
+	if len(r.Entries) > 0 || v.Record(r.ID).History() == nil {
+		return r.ID
+	}
+	return ""
+}
+
+// checkAgreement refuses two bundles that contradict each other, in whichever order they come.
+func checkAgreement(a, b verified) error {
+	if a.bundle.Seal.Time > b.bundle.Seal.Time {
+		a, b = b, a
+	}
+	if a.Origin == b.Origin && a.Size >= b.Size { // checking that a longer log extends a shorter one needs its tiles
+		return b.Extends(a.Checkpoint, nil)
+	}
+	if id := a.whole(); id != "" && id == b.whole() {
+		return wallet.Compare(a.bundle, b.bundle)
+	}
+	return nil
+}
+
+// readBundleOrGrant reads an argument, and returns either a bundle or a grant.
+func readBundleOrGrant(s *program.Session, arg string) (_ *proof.Bundle, _ *grant.Grant, err error) {
+	var text []byte
+	switch token := input.Token(arg); {
+	case arg == "-":
+		text, err = s.ReadStdin(s.Command.Context(), "standard input", proof.MaxPagesBytes)
+	case strings.HasPrefix(token, "eyJ") && program.LastSigned(token) == token:
+		text = []byte(token)
+	default:
+		text, err = program.ReadText(arg, proof.MaxPagesBytes)
+	}
+	if err != nil {
+		return nil, nil, err
+	}
+
+	if plain, err := input.JSON(text); err == nil { // otherwise the parser says what is wrong
+		text = plain
+	}
+	b, notBundle := proof.ParsePages(text)
+	if notBundle == nil {
+		return b, nil, nil
+	}
+
+	signed := program.LastSigned(string(text))
+	g, notGrant := grant.Parse(signed)
+	switch {
+	case notGrant == nil:
+		return nil, g, nil
+	case bytes.HasPrefix(bytes.TrimSpace(text), []byte("{")): // a broken bundle has signed texts too
+		return nil, nil, notBundle
+	case signed != "":
+		return nil, nil, fmt.Errorf("it is a signed text, but no valid grant: %w", notGrant)
+	}
+	return nil, nil, registry.Errorf(registry.KindOf(notBundle), "expected a bundle of dcann prove, which is JSON, or a grant")
+}
+
+func knownFrom(answers []verified) proof.Known {
+	return func(k merkle.Key) *proof.Subject {
+		for _, a := range slices.Backward(answers) {
+			if s := a.Subject(k); s != nil {
+				return s
+			}
+		}
+		return nil
+	}
+}

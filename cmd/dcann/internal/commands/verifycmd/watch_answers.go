@@ -1,0 +1,160 @@
+package verifycmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/changes"
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/lists"
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/proving"
+	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/internal/plumbing/sleep"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/registry"
+)
+
+const watchAnswersHelp = `With a list, or with --answers and identifiers, it reports whatever changes their verified answers:
+a vault moves or withdraws, a provider is suspended, keys change, a passport moves or ends. It
+resolves all of them in rounds, as dcann resolve does: with a trust file, or in all countries of
+a root zone. With -o json, each line has the changes of one identifier and its new answer.
+As in dcann resolve, the time of --retry starts anew for each batch or verified identifier.
+
+` + lists.Help + `
+
+The last answers are kept in --state, so a later run reports what has changed meanwhile. The
+first answer for an identifier is not reported. An outage is reported only on standard error.
+With --until-now, the exit code is then 3, or 1 if an answer failed its verification.
+
+Without --state, a list is known by the name of its file. A piped list that has changed goes on
+from the last answers of any piped list: if several jobs pipe lists, give each its own --state.`
+
+// shortestRest is the least pause between two rounds without --every.
+const shortestRest = 5 * time.Second
+
+// watching reports the changes of the answers for a list.
+type watching struct {
+	session *program.Session
+	items   []lists.Item // each identifier once
+	resolve lists.Resolver
+	store   *changes.Store
+	shared  changes.Shared // only for a list without a name
+	missing map[string]int // how many had no answer in the last round, by kind
+}
+
+// watchAnswers resolves a list in rounds, and prints how the answers change.
+func watchAnswers(ctx context.Context, opts *watchOptions) (err error) {
+	s := opts.session
+	if opts.every < 0 {
+		return program.Usagef("--every is %v: expected more than 0", opts.every)
+	}
+	w := &watching{session: s}
+	if w.items, err = watched(s, opts.args, opts.Flags); err != nil {
+		return err
+	}
+
+	var background sync.WaitGroup
+	defer background.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+
+	p, err := opts.prover(ctx, s, true)
+	switch {
+	case err == nil:
+		defer p.Resolver.Close()
+		w.resolve = p.Each(true)
+		if p.Follower != nil && !opts.untilNow {
+			// A zone that cannot be refreshed stays in use, and the answers say when it has expired.
+			background.Go(func() { p.Follower.Run(ctx, federation.DefaultRefresh, func(error) {}) })
+		}
+	case !errors.Is(err, cli.ErrNoTrust):
+		return err
+	case !opts.unverified:
+		return fmt.Errorf("%w; or add --unverified to watch without verifying the answers", err)
+	default:
+		node, err := s.Network().Client()
+		if err != nil {
+			return err
+		}
+		defer node.Close()
+		w.resolve = believing(node)
+	}
+
+	if err := w.openStore(opts); err != nil {
+		return program.Usagef("%w: name another file with --state", err)
+	}
+	defer func() { err = errors.Join(err, w.store.Close()) }()
+	return w.rounds(ctx, opts, p)
+}
+
+// rounds runs one round with --until-now, and otherwise until ctx ends. p is nil with --unverified.
+func (w *watching) rounds(ctx context.Context, opts *watchOptions, p *proving.Prover) error {
+	for {
+		began := time.Now()
+		err := w.round(ctx)
+		switch {
+		case ctx.Err() != nil && opts.untilNow:
+			return registry.Errorf(registry.Unavailable, "interrupted")
+		case ctx.Err() != nil:
+			return nil // the usual end of dcann watch
+		case err != nil:
+			return err
+		case opts.untilNow:
+			return w.failure()
+		}
+
+		pause := max(time.Since(began), shortestRest)
+		if opts.every > 0 {
+			pause = opts.every - time.Since(began)
+		}
+		sleep.For(ctx, pause)
+		if p != nil {
+			p.Waited.Clear()
+		}
+	}
+}
+
+// watched reads the identifiers of a list, and warns of the rows that have none.
+func watched(s *program.Session, args []string, flags lists.Flags) (items []lists.Item, err error) {
+	l, err := lists.Open(s, args, flags)
+	if err != nil {
+		return nil, err
+	}
+	defer l.Close()
+
+	const warnings = 10
+	seen := map[registry.ID]bool{}
+	wrong := 0
+	for {
+		it, err := l.Next()
+		switch {
+		case err == io.EOF && len(items) == 0 && wrong == 0:
+			return nil, program.Usagef("%s is empty: there is nothing to watch", l.Name)
+		case err == io.EOF && len(items) == 0:
+			return nil, program.Usagef("there is no identifier to watch")
+		case err == io.EOF:
+			if wrong > warnings {
+				s.Say("WARNING: a total of %d lines of the list are not watched: run dcann resolve on the list to see why", wrong)
+			}
+			return items, nil
+		case err != nil:
+			return nil, program.Usage(err)
+		case it.Err != nil:
+			wrong++
+			if wrong <= warnings {
+				s.Say("WARNING: line %d is not watched: %v", it.Line, it.Err)
+			}
+		case !seen[it.ID]:
+			it.ID = registry.ID(strings.Clone(it.Text)) // or the whole row stays in memory
+			it.Text = string(it.ID)
+			it.Cells = nil
+			seen[it.ID] = true
+			items = append(items, it)
+		}
+	}
+}

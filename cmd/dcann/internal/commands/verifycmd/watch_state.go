@@ -1,0 +1,124 @@
+package verifycmd
+
+import (
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/changes"
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/lists"
+	"github.com/dcann/dcann/internal/program/render"
+)
+
+// This file chooses where dcann watch keeps the last answers. Without --state, they are in watch/ in the wallet directory:
+//
+//	HASH.db          a list in files, named after their paths; from earlier releases, also a list without a name
+//	unnamed/HASH.db  a list without a name, such as a pipe, named after its identifiers
+//	shared-HASH.db   the newest answers of those lists: see changes.Shared
+
+// keepUnnamed is how long the file of one version of a list outlasts its last use. It covers a monthly job.
+const keepUnnamed = 35 * 24 * time.Hour
+
+// openStore opens --state, or its default.
+func (w *watching) openStore(opts *watchOptions) (err error) {
+	path := opts.state
+	if path == "" && w.session.Wallet == "" {
+		return errors.New("there is no wallet directory in which to save the last lookup results")
+	}
+	if path == "" {
+		path, w.shared = w.defaultState(opts)
+	}
+
+	if !exists(path) && exists(string(w.shared)) {
+		w.session.Say("this list has changed or is new, so it goes on from the last answers of earlier lists. " +
+			"If several jobs watch lists without a file name, give each its own --state")
+	} else if !exists(path) && w.shared != "" {
+		w.session.Say("no earlier answers of this list were found, so this run starts afresh")
+	}
+	if w.store, err = changes.Open(path); err != nil {
+		return err
+	}
+	w.session.Say("watching %s; the last answers are in %s", render.Counted(len(w.items), "identifier", "identifiers"), path)
+
+	if w.shared != "" {
+		now := w.session.Now()
+		_ = os.Chtimes(path, now, now) // a run without changes writes nothing
+		removeUnused(filepath.Join(string(w.session.Wallet), "watch", "unnamed"), now.Add(-keepUnnamed))
+	}
+	return nil
+}
+
+// defaultState returns the files for a list without --state.
+func (w *watching) defaultState(opts *watchOptions) (own string, shared changes.Shared) {
+	dir := filepath.Join(string(w.session.Wallet), "watch")
+	hash := sha256.New()
+	fmt.Fprintln(hash, opts.unverified)
+	if files := lastingFiles(opts.args); files != nil {
+		fmt.Fprintf(hash, "%q", files)
+		return filepath.Join(dir, fmt.Sprintf("%.8x.db", hash.Sum(nil))), ""
+	}
+
+	for _, it := range w.items {
+		fmt.Fprintln(hash, it.ID)
+	}
+	name := fmt.Sprintf("%.8x.db", hash.Sum(nil))
+	own = filepath.Join(dir, name)
+	if !exists(own) {
+		own = filepath.Join(dir, "unnamed", name)
+	}
+	return own, changes.Shared(filepath.Join(dir, sharedName(opts)))
+}
+
+// sharedName is made of what stays the same when a job's identifiers change. So a look at one typed identifier does not take
+// a change away from the nightly pipe.
+func sharedName(opts *watchOptions) string {
+	hash := sha256.New()
+	if opts.unverified { // a node and a resolver give different facts
+		fmt.Fprintln(hash, "unverified", opts.session.Registry)
+	}
+	for _, arg := range opts.args {
+		if lists.IsList(arg) {
+			fmt.Fprintf(hash, "%q", lastingFiles([]string{arg}))
+		}
+	}
+	return fmt.Sprintf("shared-%.8x.db", hash.Sum(nil))
+}
+
+// removeUnused deletes the state files in dir that were last used before a time. The shared file has their identifiers too.
+// What cannot be deleted is left to the next run.
+func removeUnused(dir string, before time.Time) {
+	entries, _ := os.ReadDir(dir)
+	for _, entry := range entries {
+		info, err := entry.Info()
+		if err != nil || info.ModTime().After(before) {
+			continue
+		}
+
+		path := filepath.Join(dir, entry.Name())
+		if store, err := changes.Open(path); err == nil { // otherwise a running command has it, or it is not ours
+			_ = store.Close()
+			_ = os.Remove(path)
+		}
+	}
+}
+
+func exists(path string) bool {
+	_, err := os.Stat(path)
+	return err == nil
+}
+
+// lastingFiles returns the absolute paths of args, if all are plain files.
+func lastingFiles(args []string) (paths []string) {
+	for _, arg := range args {
+		info, unknown := os.Stat(arg)
+		path, err := filepath.Abs(arg)
+		if unknown != nil || err != nil || !info.Mode().IsRegular() {
+			return nil
+		}
+		paths = append(paths, path)
+	}
+	return paths
+}

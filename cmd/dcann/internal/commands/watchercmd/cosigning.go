@@ -1,0 +1,80 @@
+package watchercmd
+
+import (
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/server"
+	"github.com/dcann/dcann/internal/server/process"
+	"github.com/dcann/dcann/node/witness"
+	"github.com/dcann/dcann/registry/proof"
+)
+
+// cosigning is what the roles of a witness and an auditor share: a key with its name, and the logs to cosign.
+type cosigning struct {
+	key, name string
+	zoneFlags program.ZoneFlags
+
+	// Load sets these. With a trust file, zone is unused. Without a key, cosigner is nil.
+	cosigner *witness.Cosigner
+	trust    *proof.Trust
+	zone     federation.Config
+
+	*server.Env // set by Open
+	readiness   readiness
+}
+
+func (p *cosigning) Add(s *server.Settings) {
+	f := s.Flags
+	s.AddNetwork()
+	process.AddPassphrase(f)
+	p.zoneFlags.Add(f)
+	f.StringVar(&p.key, "key", "", "Ed25519 key that cosigns, and does nothing else (dcann key new)")
+	f.StringVar(&p.name, "name", "", "name of the key: your host name and perhaps a path, such as example.org/witness")
+	f.StringVar(&s.Session.TrustFile, "trust", "", "trust `file` with the logs (DCANN_TRUST; default: the wallet's trust.txt)")
+	process.Mark(f, process.IsPath, "key", "trust", "zone-root")
+}
+
+func (p *cosigning) loadKey(a *program.Session) error {
+	key, err := a.Keyring().Key(p.key)
+	if err == nil {
+		p.cosigner, err = witness.NewCosigner(p.name, key)
+	}
+	return program.ConfigError(err)
+}
+
+// loadZone returns program.ErrNoZone if the settings name no root zone.
+func (p *cosigning) loadZone(s *server.Settings) (err error) {
+	p.zone, err = server.LoadZone(s.Session, &p.zoneFlags)
+	return err
+}
+
+// readTrust reads the file of --trust, or else the wallet's.
+func readTrust(a *program.Session, parse func([]byte) (*proof.Trust, error)) (*proof.Trust, error) {
+	text, path, err := cli.TrustText(a)
+	if err != nil {
+		return nil, err
+	}
+	trust, err := parse(text)
+	if err != nil {
+		return nil, program.Usagef("%s: %w", path, err)
+	}
+	return trust, nil
+}
+
+// open opens the witness. c needs only Trust, Approve and Untrusted.
+func (p *cosigning) open(c witness.Config) (*witness.Witness, *server.Parts, error) {
+	c.Data = p.Service.Data
+	c.Now = p.Session.Now
+	c.Log = p.Log
+	c.Cosigner = p.cosigner
+	w, err := witness.Open(c)
+	if err != nil {
+		return nil, nil, err
+	}
+	p.readiness.setLogs(c.Trust)
+	p.Metrics.MustRegister(w.Metrics(), prometheus.CollectorFunc(p.readiness.collect))
+	return w, &server.Parts{Public: w.Handler(), Ready: p.ready, Describe: func(r *server.Readiness) { r.Key = w.Key() }}, nil
+}

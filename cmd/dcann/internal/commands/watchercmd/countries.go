@@ -1,0 +1,213 @@
+package watchercmd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"net/http"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+
+	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/internal/server"
+	"github.com/dcann/dcann/internal/trust/zonewatch"
+	"github.com/dcann/dcann/node/auditor"
+	"github.com/dcann/dcann/node/witness"
+	"github.com/dcann/dcann/registry/proof"
+)
+
+// assignment returns the logs that are to be cosigned under the present zone, as a file for proof.ParseLogs.
+// key is the cosigner's own. What it starts runs in work, until ctx is done.
+type assignment func(ctx context.Context, work *sync.WaitGroup, zone *federation.Follower, key string) ([]byte, error)
+
+// witnessed is the assignment of a country's witness.
+func witnessed(_ context.Context, _ *sync.WaitGroup, zone *federation.Follower, key string) ([]byte, error) {
+	return zone.Zone().Witnessed(key), nil
+}
+
+// auditCountries opens an auditor of all countries that have not left.
+func (p *cosigning) auditCountries(ctx context.Context) (*server.Parts, error) {
+	var all sync.Map // *auditing by country
+	approve := func(ctx context.Context, signed string) error {
+		origin, _, _ := strings.Cut(signed, "\n")
+		country, _ := proof.SplitOrigin(origin)
+		a, _ := all.Load(country) // it was stored before its logs were assigned
+		return a.(*auditing).auditor.Audit(ctx, signed)
+	}
+
+	assign := func(ctx context.Context, work *sync.WaitGroup, zone *federation.Follower, _ string) (logs []byte, _ error) {
+		z := zone.Zone()
+		for _, c := range z.Countries.Countries {
+			if c.Status.Status == federation.Left {
+				continue
+			}
+			a := &auditing{cosigning: p, country: c.Code}
+			trust, err := z.Signers(&c)
+			nodes, other := a.nodes(strings.Join(c.Endpoints, ","), zone.Transport())
+			err = cmp.Or(err, other)
+			if err != nil {
+				return nil, err
+			}
+
+			a.auditor = auditor.New(auditor.Config{Data: p.Service.Data, Trust: trust, Nodes: nodes, Now: p.Session.Now})
+			if running, ok := all.LoadOrStore(c.Code, a); ok {
+				running.(*auditing).auditor.SetRegistry(trust, nodes)
+			} else {
+				work.Go(func() { _ = a.follow(ctx) }) // it reports its errors
+				work.Go(func() { a.reportRegularly(ctx) })
+			}
+			logs = append(logs, c.LogLines()...)
+		}
+		return logs, nil
+	}
+
+	parts, err := p.underZone(ctx, witness.Config{Approve: approve}, assign)
+	if err == nil {
+		parts.Close = func() error {
+			all.Range(func(_, a any) bool {
+				_ = a.(*auditing).auditor.Close() // its files are synced
+				return true
+			})
+			return nil
+		}
+	}
+	return parts, err
+}
+
+var errNoZone = errors.New("this witness has no root zone yet")
+
+// zoneWitness is a witness whose logs come from the root zone.
+type zoneWitness struct {
+	*cosigning
+	witness  *witness.Witness
+	follower *federation.Follower
+	assign   assignment
+	assigned atomic.Pointer[federation.Zone] // nil until the first zone is taken up
+	unused   atomic.Bool                     // that zone gives the key no work, though it should
+	work     sync.WaitGroup                  // what assign has started
+}
+
+// underZone opens a witness whose logs come from the root zone. It ends if it cannot take them up.
+func (p *cosigning) underZone(ctx context.Context, c witness.Config, assign assignment) (parts *server.Parts, err error) {
+	z := &zoneWitness{cosigning: p, assign: assign}
+	p.zone.Dir = federation.Dir(filepath.Join(p.Service.Data, "zone"))
+	if z.follower, err = federation.NewFollower(p.zone); err != nil {
+		return nil, err
+	}
+
+	c.Trust = new(proof.Trust)
+	c.Untrusted = z.follower.Hurry
+	if z.witness, parts, err = p.open(c); err != nil {
+		z.follower.Close()
+		return nil, err
+	}
+
+	p.Metrics.MustRegister(zonewatch.Metrics(z.follower))
+	parts.Public = z.onceAssigned(parts.Public)
+	parts.Ready = z.ready
+	parts.Run = z.start(ctx)
+	return parts, nil
+}
+
+// start takes up the stored zone before the first request comes. It returns the function that follows the zone.
+func (z *zoneWitness) start(parent context.Context) (run func(context.Context) error) {
+	ctx, end := context.WithCancel(parent)
+	var failure error
+	warned := false
+	update := func(err error) {
+		err = cmp.Or(err, errors.Join(z.follower.SourceErrors()...))
+		if err != nil && !warned {
+			z.Log.Warn("the root zone cannot be refreshed", "error", err)
+		}
+		warned = err != nil
+		if err := z.takeUp(ctx); err != nil {
+			failure = err
+			end()
+		}
+	}
+
+	update(z.follower.Load())
+	return func(context.Context) error {
+		defer z.follower.Close()
+		z.follower.Run(ctx, federation.DefaultRefresh, update)
+		end()
+		z.work.Wait()
+		return failure
+	}
+}
+
+// takeUp makes the witness cosign the logs of the present zone, if that is new.
+func (z *zoneWitness) takeUp(ctx context.Context) error {
+	zone := z.follower.Zone()
+	before := z.assigned.Load()
+	if zone == nil || before != nil && before.Version == zone.Version {
+		return nil
+	}
+
+	logs, err := z.assign(ctx, &z.work, z.follower, z.witness.Key())
+	if err != nil {
+		return err
+	}
+	if err := z.cosign(z.witness, logs); err != nil {
+		return err
+	}
+
+	unused := logs == nil && !awaitsCountries(zone.Countries, z.witness.Key())
+	z.unused.Store(unused)
+	if unused {
+		z.Log.Warn(unusedKey)
+	}
+	z.assigned.Store(zone)
+	return nil
+}
+
+const unusedKey = "the root zone has no log that this key is to cosign"
+
+// awaitsCountries reports whether key is the witness of the only country. It then has no work, and nothing is wrong.
+func awaitsCountries(cs federation.Countries, key string) bool {
+	serving := slices.DeleteFunc(slices.Clone(cs.Countries), func(c federation.Country) bool { return !c.Serves() })
+	return len(serving) == 1 && serving[0].Cosigner.Key == key
+}
+
+// onceAssigned answers 503 until there is a zone. 404 would tell a log that nothing of it was cosigned.
+func (z *zoneWitness) onceAssigned(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if z.assigned.Load() == nil {
+			server.Text(w, http.StatusServiceUnavailable, "not ready: "+errNoZone.Error())
+			return
+		}
+		next.ServeHTTP(w, r)
+	})
+}
+
+func (z *zoneWitness) ready() (warnings []string, notReady error) {
+	if z.assigned.Load() == nil {
+		return nil, zonewatch.WithCause(z.follower, errNoZone)
+	}
+	warnings, notReady = z.cosigning.ready()
+	if z.unused.Load() {
+		warnings = append(warnings, unusedKey)
+	}
+	if warning := zonewatch.Warning(z.follower); warning != "" {
+		warnings = append(warnings, warning)
+	}
+	return warnings, notReady
+}
+
+// cosign has a witness cosign these logs from now on.
+func (p *cosigning) cosign(w *witness.Witness, logs []byte) (err error) {
+	trust := new(proof.Trust)
+	if logs != nil {
+		if trust, err = proof.ParseLogs(logs); err != nil {
+			return err
+		}
+		p.Log.Info("cosigning the logs that the root zone lists", "logs", len(trust.Logs()))
+	}
+	if err = w.SetTrust(trust); err == nil {
+		p.readiness.setLogs(trust)
+	}
+	return err
+}

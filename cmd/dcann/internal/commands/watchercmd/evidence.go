@@ -1,0 +1,64 @@
+package watchercmd
+
+import (
+	"bufio"
+	"fmt"
+	"io"
+	"os"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/registry/audit"
+	"github.com/dcann/dcann/registry/proof"
+)
+
+// NewEvidenceCommand returns dcann evidence.
+func NewEvidenceCommand(s *program.Session) *cobra.Command {
+	return &cobra.Command{
+		Use:   "evidence FILE",
+		Short: "verify evidence of a log's misbehaviour offline",
+		Long: `Checks a file that a resolver, a witness or an auditor has kept, against the keys in the trust
+file (--trust). It needs nothing but these two files, and need not believe whoever sent the
+evidence: only signatures count.
+
+The claim "clock" is weaker than the others. It rests on the clocks of the witnesses that it
+names, and anybody can bring an old checkpoint to a witness that has seen no newer one.
+
+The exit code is 0 if the lie is proved, and 1 if the file proves nothing.`,
+		Example: `  dcann evidence --trust trust.txt fork.evidence`,
+		Args:    cli.Exactly("FILE"),
+		RunE: func(_ *cobra.Command, args []string) error {
+			trust, err := readTrust(s, proof.ParseLogs)
+			if err != nil {
+				return err
+			}
+			f, err := os.Open(args[0])
+			if err != nil {
+				return program.Usage(err)
+			}
+			defer f.Close()
+			if info, err := f.Stat(); err == nil && info.Size() > 100<<20 {
+				s.Say("replaying %s of log entries", program.ByteCount(info.Size()))
+			}
+			lie, err := audit.Check(asWritten(f), trust)
+			if err != nil {
+				return fmt.Errorf("%s: %w", args[0], err)
+			}
+			proved := map[string]string{"origin": lie.Origin, "claim": string(lie.Evidence.Claim), "proved": lie.Detail}
+			return s.Show(proved, func(w io.Writer) { _ = program.PrintLine(w, "proved: %s", lie.Detail) })
+		},
+	}
+}
+
+// asWritten undoes what an editor or a shell has done to evidence. Evidence that begins as it was written is left alone,
+// because leaves may follow, which are not text.
+func asWritten(file io.Reader) io.Reader {
+	r := bufio.NewReader(file)
+	if start, _ := r.Peek(2); string(start) == `{"` {
+		return r
+	}
+	return input.NewReader(r)
+}

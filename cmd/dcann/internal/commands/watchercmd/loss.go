@@ -1,0 +1,51 @@
+package watchercmd
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/dcann/dcann/node/auditor"
+	"github.com/dcann/dcann/registry/proof"
+)
+
+// reportLoss says once for each log that a restore has begun what it lacks of the log before. It follows a good audit.
+func (a *auditing) reportLoss(ctx context.Context) {
+	origin := a.auditor.Progress().Origin
+	_, epoch := proof.SplitOrigin(origin)
+	if epoch == 0 || origin == a.compared {
+		return
+	}
+
+	loss, err := a.auditor.Loss(ctx, origin)
+	if ctx.Err() != nil {
+		return
+	}
+	a.compared = origin
+	a.loss = loss
+
+	if err != nil {
+		a.Session.Say("WARNING: %s: it is unknown what a restore has lost: %v", origin, err)
+		return
+	}
+	a.Session.Say("%s", describeLoss(origin, loss))
+}
+
+func describeLoss(origin string, loss auditor.Loss) string {
+	if loss.Former == "" {
+		return origin + ": it is unknown whether a restore has lost entries: this auditor has no earlier log of the country"
+	}
+
+	former := fmt.Sprintf("%s, which was audited up to %s", loss.Former, loss.Until)
+	if len(loss.Entries) == 0 {
+		return origin + " lacks no entry of " + former
+	}
+
+	var counts []string
+	for _, t := range slices.Sorted(maps.Keys(loss.Entries)) {
+		counts = append(counts, fmt.Sprintf("%d %s", loss.Entries[t], t))
+	}
+	return fmt.Sprintf("WARNING: %s lacks entries of %s: %s. Tell the registry's operator", origin, former, strings.Join(counts, ", "))
+}

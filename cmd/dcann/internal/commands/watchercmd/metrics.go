@@ -1,0 +1,57 @@
+package watchercmd
+
+import (
+	"errors"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/dcann/dcann/internal/server"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/audit"
+)
+
+// The label country is empty for an auditor of one registry.
+var (
+	auditedMetric = prometheus.NewDesc("dcann_audit_leaves", "Leaves of a log that keep the rules.", []string{"country"}, nil)
+	failingMetric = prometheus.NewDesc("dcann_audit_failing",
+		"1 if the last audit of a log has failed for this cause: unreachable, rules, release or files.",
+		[]string{"country", "cause"}, nil)
+	lostMetric = prometheus.NewDesc("dcann_audit_lost_entries",
+		"Audited entries that the registry has lost by its last restore, by type.", []string{"country", "type"}, nil)
+)
+
+// Why an audit can fail.
+const (
+	unreachable  = "unreachable"
+	brokenRules  = "rules"
+	laterRelease = "release"
+	ownFiles     = "files"
+)
+
+// causeOf returns why an audit has failed, or "".
+func causeOf(err error) string {
+	switch {
+	case err == nil:
+		return ""
+	case errors.Is(err, registry.Unavailable):
+		return unreachable
+	case errors.Is(err, registry.Unverifiable):
+		return brokenRules
+	case errors.Is(err, audit.ErrUnknownType):
+		return laterRelease
+	}
+	return ownFiles
+}
+
+func (r *readiness) collect(ch chan<- prometheus.Metric) {
+	for country, a := range r.lastAudits() {
+		ch <- prometheus.MustNewConstMetric(auditedMetric, prometheus.GaugeValue, float64(a.leaves), string(country))
+		for _, cause := range []string{unreachable, brokenRules, laterRelease, ownFiles} {
+			ch <- prometheus.MustNewConstMetric(failingMetric, prometheus.GaugeValue, server.OneIf(a.cause == cause),
+				string(country), cause)
+		}
+		for t, count := range a.lost {
+			ch <- prometheus.MustNewConstMetric(lostMetric, prometheus.GaugeValue, float64(count), string(country), t.String())
+		}
+	}
+}

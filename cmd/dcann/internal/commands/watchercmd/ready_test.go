@@ -1,0 +1,62 @@
+package watchercmd
+
+import (
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/internal/plumbing/service"
+	"github.com/dcann/dcann/internal/server"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/audit"
+)
+
+// An audit that fails because of the registry or its log is only a warning. Trouble with its own files makes an auditor
+// unready.
+func TestAuditorIsUnreadyOnlyForItsOwnFaults(t *testing.T) {
+	for _, c := range []struct {
+		failure  error
+		ready    bool
+		wantText string
+	}{
+		{registry.Unavailable, true, "does not serve its log now"},
+		{registry.Unverifiable, true, "fails the audit"},
+		{audit.ErrUnknownType, true, "upgrade the auditor"},
+		{os.ErrPermission, false, "cannot use its files"},
+	} {
+		// cosigning is the auditor's server. Its last audit of the country xa has ended with this failure.
+		p := &cosigning{Env: &server.Env{Settings: &server.Settings{Service: service.Config{Data: t.TempDir()}}}}
+		p.readiness.setAudit("xa", lastAudit{cause: causeOf(fmt.Errorf("leaf 7: %w", c.failure))})
+		warnings, err := p.ready()
+		if got := fmt.Sprint(warnings, err); (err == nil) != c.ready || !strings.Contains(got, c.wantText) {
+			t.Errorf("%v: %s: expected ready to be %t, and %q", c.failure, got, c.ready, c.wantText)
+		}
+	}
+}
+
+// A witness with no log to cosign is normally misconfigured. The exception is the witness of the only active country.
+func TestOnlyTheWitnessOfALoneCountryMayIdle(t *testing.T) {
+	country := func(key string) federation.Country {
+		return federation.Country{Status: federation.Period{Status: federation.Active}, Cosigner: federation.Cosigner{Key: key}}
+	}
+
+	lone := federation.Countries{Countries: []federation.Country{country("ours"), {Status: federation.Period{Status: federation.Left}}}}
+	two := federation.Countries{Countries: []federation.Country{country("ours"), country("theirs")}}
+
+	for _, c := range []struct {
+		name string
+		zone federation.Countries
+		key  string
+		want bool
+	}{
+		{name: "the only country's key", zone: lone, key: "ours", want: true},
+		{name: "an unlisted key", zone: lone, key: "mistyped", want: false},
+		{name: "two countries", zone: two, key: "ours", want: false},
+	} {
+		if got := awaitsCountries(c.zone, c.key); got != c.want {
+			t.Errorf("%s: awaitsCountries is %t: expected %t", c.name, got, c.want)
+		}
+	}
+}

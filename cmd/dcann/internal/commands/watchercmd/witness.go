@@ -1,0 +1,148 @@
+// Package watchercmd has the commands of those who watch a registry: dcann witness, dcann audit and dcann
+// evidence.
+package watchercmd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"sync/atomic"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/serving"
+	"github.com/dcann/dcann/internal/plumbing/errtext"
+	"github.com/dcann/dcann/internal/plumbing/pemfile"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/server"
+	"github.com/dcann/dcann/internal/server/process"
+	"github.com/dcann/dcann/node/witness"
+	"github.com/dcann/dcann/registry/proof"
+)
+
+// Witness is the server of dcann witness.
+var Witness = server.Kind{Name: "witness", HTTP: "127.0.0.1:7410", Quiet: true, Needs: []string{"key"},
+	Short: server.OnlyShared, LogAsOutput: true, New: func() server.Role { return new(witnessRole) }}
+
+type witnessRole struct {
+	cosigning
+	file    *pemfile.Watched[*proof.Trust] // nil under a root zone
+	refused atomic.Pointer[error]          // why the file's new content is not in use
+}
+
+func (r *witnessRole) Check(s *server.Settings) error { return s.Require("key", "name") }
+
+func (r *witnessRole) Load(s *server.Settings) (err error) {
+	if err = r.loadZone(s); errors.Is(err, program.ErrNoZone) {
+		err = r.loadTrust(s.Session)
+	}
+	if err != nil {
+		return err
+	}
+	return r.loadKey(s.Session)
+}
+
+func (r *witnessRole) Open(ctx context.Context, env *server.Env) (*server.Parts, error) {
+	r.Env = env
+	if r.trust == nil {
+		return r.underZone(ctx, witness.Config{}, witnessed)
+	}
+
+	w, parts, err := r.open(witness.Config{Trust: r.trust})
+	if err != nil {
+		return nil, err
+	}
+	parts.Run = server.Runs(func(ctx context.Context) { process.Every(ctx, time.Second, func() { r.reload(w) }) })
+	parts.Ready = func() ([]string, error) {
+		warnings, notReady := r.ready()
+		if refused := r.refused.Load(); refused != nil {
+			warnings = append(warnings, "the logs of the new trust file cannot be cosigned: "+errtext.CauseOrLog(*refused))
+		}
+		return append(warnings, r.file.Warnings("trust")...), notReady
+	}
+	return parts, nil
+}
+
+func (r *witnessRole) loadTrust(a *program.Session) (err error) {
+	path := cmp.Or(a.TrustFile, a.Wallet.TrustFile())
+	r.file, err = pemfile.Watch(path, func() (*proof.Trust, error) { return readTrust(a, proof.ParseLogs) })
+	if err == nil {
+		r.trust = r.file.Value()
+	}
+	return err
+}
+
+// reload makes w cosign the logs of the trust file, if that has changed.
+func (r *witnessRole) reload(w *witness.Witness) {
+	trust := r.file.Value()
+	if trust == r.trust {
+		return
+	}
+
+	if err := w.SetTrust(trust); err != nil {
+		before := r.refused.Swap(&err)
+		if before == nil {
+			r.Log.Error("the logs of the new trust file cannot be cosigned", "error", err)
+		}
+		return
+	}
+
+	r.trust = trust
+	r.refused.Store(nil)
+	r.readiness.setLogs(trust)
+	r.Log.Info("cosigning the logs of the new trust file", "logs", len(trust.Logs()))
+}
+
+// NewWitnessCommand returns dcann witness.
+func NewWitnessCommand(s *program.Session) *cobra.Command {
+	c := serving.Command(Witness, s, &cobra.Command{
+		Use:   "witness --data DIR --key KEY --name NAME",
+		Short: "run a witness that cosigns append-only logs",
+		Long: `Runs a witness (C2SP tlog-witness) for the logs in the trust file (--trust), until it is
+interrupted. They need not be registries. A witness cosigns a checkpoint only if it extends
+the last one, which it keeps under --data. So a log cannot show two histories to clients
+that demand its cosignature. It does not look into the log: dcann audit does.
+
+Give the log's operator the output of dcann witness key and your address. They become a line
+of the trust file, "witness NAME KEY URL", which the nodes get with dcann serve --witnesses.
+
+With --zone and --zone-root it is the cosigner of a country, and needs no trust file: it
+follows the root zone, and cosigns the logs of the other countries.
+
+If a log forks, the witness logs an error, and keeps a file for dcann evidence. GET / and /metrics
+say so, and what it has cosigned. /readyz is 503 while it cannot store a checkpoint. Never put
+back an older copy of --data: begin again with a new key.`,
+		Example: `  dcann key new --out witness.pem
+  dcann witness key --key witness.pem --name example.org/witness
+  dcann witness --trust trust.txt --data ./w --key witness.pem --name example.org/witness`,
+	})
+	c.AddCommand(newKeyCommand(s))
+	return c
+}
+
+func newKeyCommand(s *program.Session) *cobra.Command {
+	var p cosigning
+	c := &cobra.Command{
+		Use:   "key --key KEY --name NAME",
+		Short: "print the public key of a witness or an auditor, for trust files",
+		Long: `Prints the key as a line "witness" of a trust file needs it. An auditor has such a line too.
+Never use one key for both: what it cosigns as a witness could be passed off as audited.`,
+		Example: `  echo "witness one $(dcann witness key --key w.pem --name example.org/w) https://w.example.org"`,
+		Args:    cli.Exactly(),
+	}
+
+	c.Flags().StringVar(&p.key, "key", "", "the key file")
+	c.Flags().StringVar(&p.name, "name", "", "name of the key, as for dcann witness")
+	c.RunE = func(*cobra.Command, []string) error {
+		if err := p.loadKey(s); err != nil {
+			return err
+		}
+		return s.Show(map[string]string{"key": p.cosigner.Key()}, func(w io.Writer) { fmt.Fprintln(w, p.cosigner.Key()) })
+	}
+	cli.Required(c, "key", "name")
+	return c
+}

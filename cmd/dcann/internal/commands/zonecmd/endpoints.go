@@ -1,0 +1,243 @@
+package zonecmd
+
+import (
+	"cmp"
+	"context"
+	"crypto/x509"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"code.dny.dev/ssrf"
+
+	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/federation/fetch"
+	"github.com/dcann/dcann/internal/plumbing/pemfile"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// endpoint returns the URL at which others reach a node. One that listens on all addresses is reached at the host that
+// the other nodes use. With TLS, it is a host that the certificate is for, if the certificate is on this machine.
+func (n Node) endpoint() string {
+	host, port, _ := net.SplitHostPort(n.HTTP) // both addresses were validated
+	peer, _, _ := net.SplitHostPort(n.Address)
+	if host == "" || net.ParseIP(host).IsUnspecified() {
+		host = cmp.Or(peer, host)
+	}
+
+	if n.TLSCert == "" {
+		return "http://" + net.JoinHostPort(host, port)
+	}
+	if cert := readCertificate(n.TLSCert); cert != nil {
+		hosts := slices.Concat([]string{host, peer}, cert.DNSNames)
+		certified := func(h string) bool { return !strings.Contains(h, "*") && cert.VerifyHostname(h) == nil }
+		if i := slices.IndexFunc(hosts, certified); i >= 0 {
+			host = hosts[i]
+		}
+	}
+	return "https://" + strings.TrimSuffix(net.JoinHostPort(host, port), ":443")
+}
+
+// readCertificate returns the first certificate of a file, or nil.
+func readCertificate(path string) *x509.Certificate {
+	rest, _ := pemfile.Read(path)
+	for block, rest := pem.Decode(rest); block != nil; block, rest = pem.Decode(rest) {
+		if cert, err := x509.ParseCertificate(block.Bytes); err == nil {
+			return cert
+		}
+	}
+	return nil
+}
+
+// tryWait is how long an endpoint may take to answer.
+const tryWait = 3 * time.Second
+
+// endpointAnswer is what an endpoint says of its registry.
+type endpointAnswer struct {
+	url string
+	who wire.Registry
+	err error
+
+	unconfirmed error // why the log that it names may have ended
+}
+
+// askEndpoints asks each endpoint whose it is.
+func askEndpoints(ctx context.Context, s *program.Session, urls []string) ([]endpointAnswer, error) {
+	if _, err := s.Network().TLS(); err != nil {
+		return nil, err
+	}
+
+	answers := make([]endpointAnswer, len(urls))
+	var work sync.WaitGroup
+	for i, url := range urls {
+		work.Go(func() { answers[i] = askEndpoint(ctx, s, url) })
+	}
+	work.Wait()
+	return answers, checkConfirmed(answers)
+}
+
+// askEndpoint asks one endpoint. A restored node names the ended log until its first leader begins the new one.
+func askEndpoint(ctx context.Context, s *program.Session, url string) endpointAnswer {
+	a := endpointAnswer{url: url}
+	a.who, a.err = describe(ctx, s, url)
+	if a.err != nil || a.who.LogOrigin == "" {
+		return a
+	}
+
+	present, err := presentOrigin(ctx, s, url)
+	if err == nil && present != a.who.LogOrigin {
+		a.who, a.err = describe(ctx, s, url)
+	}
+	if err == nil && present != a.who.LogOrigin {
+		err = fmt.Errorf("the registry signs the log %s, but the node still names another", present)
+	}
+	a.unconfirmed = err
+	return a
+}
+
+// presentOrigin returns the name of the log that a registry signs now. The read is linearizable, so it waits for a leader.
+func presentOrigin(ctx context.Context, s *program.Session, url string) (string, error) {
+	c, err := s.Network().ClientAt(url, "--endpoint", client.Options{Timeout: tryWait, Retry: tryWait, Consistency: wire.Linearizable})
+	if err != nil {
+		return "", err
+	}
+	defer c.Close()
+
+	b, err := c.SubjectBundle(ctx, merkle.ZoneKey(), false)
+	if err != nil {
+		return "", err
+	}
+	checkpoint, err := b.Checkpoint()
+	return checkpoint.Origin, err
+}
+
+// checkConfirmed fails if endpoints name a log, and none of them can confirm that it is still in use.
+func checkConfirmed(answers []endpointAnswer) (err error) {
+	for _, a := range answers {
+		if a.unconfirmed != nil {
+			err = registry.Errorf(registry.Unavailable, "%s cannot confirm that its log is still in use: %v: "+
+				"try again when the cluster has a leader", a.url, a.unconfirmed)
+		} else if a.who.LogOrigin != "" {
+			return nil
+		}
+	}
+	return err
+}
+
+// epochOf returns the number in the name of the log that a registry signs, also before it has published a checkpoint.
+func epochOf(who wire.Registry) uint64 {
+	if who.LogOrigin != "" {
+		_, epoch := proof.SplitOrigin(who.LogOrigin)
+		return epoch
+	}
+	if who.Incarnation != nil && who.Incarnation.Position > 0 {
+		return who.Incarnation.Number
+	}
+	return 0
+}
+
+// latestEpoch returns the highest epoch among a country's endpoints. A node from before a restore may still run.
+func latestEpoch(s *program.Session, country registry.Country, answers []endpointAnswer) uint64 {
+	var epochs []uint64
+	for _, a := range answers {
+		if a.err == nil && a.who.Country == country {
+			epochs = append(epochs, epochOf(a.who))
+		}
+	}
+
+	if len(epochs) > 0 {
+		return slices.Max(epochs)
+	}
+	if len(answers) > 0 {
+		s.Say("no endpoint has named its log, so the entry has the registry's first log: after a restore, that is the wrong one")
+	}
+	return 0
+}
+
+// reportEndpoints says what is wrong with each endpoint. It refuses nothing: the nodes may start later.
+func reportEndpoints(ctx context.Context, s *program.Session, entry federation.Country, answers []endpointAnswer) {
+	errs := make([]error, len(answers))
+	var work sync.WaitGroup
+	for i, a := range answers {
+		work.Go(func() { errs[i] = checkEndpoint(ctx, s, entry, a) })
+	}
+	work.Wait()
+
+	for i, a := range answers {
+		if errs[i] != nil {
+			s.Say("WARNING: %s: %v", a.url, errs[i])
+		} else {
+			s.Say("%s answers for country %s, with the expected log", a.url, entry.Code)
+		}
+	}
+	if slices.ContainsFunc(errs, func(err error) bool { return err != nil }) {
+		s.Say("fix the endpoint problems above, or name other addresses with --endpoint, " +
+			"before you send the country's entry to the board: changing it later needs another board decision")
+	}
+}
+
+func checkEndpoint(ctx context.Context, s *program.Session, entry federation.Country, a endpointAnswer) error {
+	if rest, plain := strings.CutPrefix(a.url, "http://"); a.err != nil && plain {
+		if _, err := describe(ctx, s, "https://"+rest); err == nil {
+			return fmt.Errorf("the endpoint uses HTTPS: expected https://%s", rest)
+		}
+	}
+
+	who := a.who
+	origin, _, _ := strings.Cut(entry.Logs[0].Key, "+")
+	_, epoch := proof.SplitOrigin(origin)
+	unlisted := func(k jws.Multikey) bool { return !slices.Contains(who.AccreditationKeys, string(k)) }
+	switch {
+	case a.err != nil:
+		return fmt.Errorf("no registry answers at this endpoint: %w", a.err)
+	case who.Country != entry.Code:
+		return fmt.Errorf("the endpoint answers for country %.8q: expected %s", who.Country, entry.Code)
+	case who.CheckpointKey != "" && who.CheckpointKey != entry.Logs[0].Key:
+		return fmt.Errorf("the endpoint differs from the country's entry: its log has the key %.200q, and the entry has %q",
+			who.CheckpointKey, entry.Logs[0].Key)
+	case epochOf(who) != epoch:
+		return fmt.Errorf("the endpoint does not serve the log %s: its node was not restored with the others", origin)
+	case slices.ContainsFunc(entry.Accreditation, unlisted) && entry.Logs[0].Successor == "":
+		return fmt.Errorf("the endpoint differs from the country's entry: "+
+			"the endpoint's policy has the accreditation keys %.400q, but the entry has %s",
+			who.AccreditationKeys, entry.Accreditation)
+	case !entry.Code.UserAssigned() && !strings.HasPrefix(a.url, "https://"):
+		return fmt.Errorf("the endpoint's URL must begin with https://: the root zone allows only https for country %s, "+
+			"which is not a test country", entry.Code)
+	case !entry.Code.UserAssigned() && isGuarded(ctx, a.url):
+		return errors.New("the endpoint has a private address, to which other countries and resolvers do not connect")
+	}
+	return nil
+}
+
+// isGuarded reports whether followers of a real zone refuse to connect to an endpoint.
+func isGuarded(ctx context.Context, url string) bool {
+	guarded := fetch.NewTransport(nil)
+	c, err := client.New(url, client.Options{Transport: guarded, Timeout: tryWait})
+	if err != nil {
+		return false
+	}
+	defer c.Close()
+	_, err = c.Registry(ctx)
+	return err != nil && strings.Contains(err.Error(), ssrf.ErrProhibitedIP.Error()) // the client does not wrap its causes
+}
+
+func describe(ctx context.Context, s *program.Session, url string) (wire.Registry, error) {
+	c, err := s.Network().ClientAt(url, "--endpoint", client.Options{Timeout: tryWait})
+	if err != nil {
+		return wire.Registry{}, err
+	}
+	defer c.Close()
+	return c.Registry(ctx)
+}

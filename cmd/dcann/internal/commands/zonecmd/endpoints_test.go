@@ -1,0 +1,66 @@
+package zonecmd
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// The epoch is 0 until a registry is restored from a backup. Then it is the number of the new incarnation.
+func TestEpochOfARegistry(t *testing.T) {
+	// Only a restored incarnation begins at a position above 0. A published log has the epoch as the third part of its origin.
+	founded := &wire.Incarnation{Number: 5}
+	restored := &wire.Incarnation{Number: 7, Position: 3}
+	for name, c := range map[string]struct {
+		who  wire.Registry
+		want uint64
+	}{
+		"cluster version 1":           {wire.Registry{}, 0},
+		"founded, nothing published":  {wire.Registry{Incarnation: founded}, 0},
+		"founded":                     {wire.Registry{Incarnation: founded, LogOrigin: "h/xa"}, 0},
+		"restored, nothing published": {wire.Registry{Incarnation: restored}, 7},
+		"restored":                    {wire.Registry{Incarnation: restored, LogOrigin: "h/xa/7"}, 7},
+	} {
+		if got := epochOf(c.who); got != c.want {
+			t.Errorf("%s: got %d: expected %d", name, got, c.want)
+		}
+	}
+}
+
+// isGuarded reports whether other countries would refuse to connect to an endpoint, as they do for a private address.
+func TestEndpointAtPrivateAddressIsDetected(t *testing.T) {
+	server := httptest.NewTLSServer(http.NotFoundHandler())
+	defer server.Close()
+	if !isGuarded(t.Context(), server.URL) {
+		t.Errorf("isGuarded(%s) is false: expected true for a loopback address", server.URL)
+	}
+}
+
+// A restored node without a leader still names the ended log, and cannot answer a linearizable read.
+func TestLogThatNoLeaderConfirmsIsRefused(t *testing.T) {
+	ctx, stopRetrying := context.WithCancel(t.Context())
+	defer stopRetrying()
+	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if strings.HasPrefix(r.URL.Path, wire.PathSubjects) {
+			w.WriteHeader(http.StatusServiceUnavailable)
+			stopRetrying()
+			return
+		}
+		w.Header().Set("Content-Type", wire.TypeJSON)
+		_ = json.NewEncoder(w).Encode(wire.Registry{Country: "xa", LogOrigin: "xa.example/xa"})
+	}))
+	defer node.Close()
+
+	answers, err := askEndpoints(ctx, new(program.Session), []string{node.URL})
+	if !errors.Is(err, registry.Unavailable) {
+		t.Errorf("got %v and %+v: expected that the log is not confirmed", err, answers)
+	}
+}

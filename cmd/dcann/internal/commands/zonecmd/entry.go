@@ -1,0 +1,162 @@
+package zonecmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/node/notary"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/proof"
+)
+
+func newEntryCommand(s *program.Session, read ReadNode) *cobra.Command {
+	var entry federation.Country
+	c := &cobra.Command{
+		Use:   "entry --cluster DIR --operator NAME --contact ADDRESS",
+		Short: "print a country's entry, to apply for admission to the zone",
+		Long: `Prints a country's entry for the root zone, from the directory that dcann cluster init wrote. It
+has only public keys. The board gives it to dcann zone init or propose, with --country.
+
+It asks each endpoint whose it is, and warns if this registry does not answer there. So start
+the nodes first: a wrong endpoint in the zone takes another decision of the board.
+
+After a restore or recovery, the entry names the new log, whose number the endpoints give. With
+--offline, it names the registry's first log. After a change of the accreditation keys, edit the
+file. An operator who takes over a country restores its backup, starts the nodes, and adds
+--successor and --registry.`,
+		Example: `  dcann zone entry --cluster D --operator "Registry of France" --contact ops@registry.example \
+      --endpoint https://registry.example > fr.json`,
+		Args: cli.Exactly(),
+	}
+
+	f := c.Flags()
+	dir := f.String("cluster", "", "the directory of dcann cluster init")
+	f.StringVar(&entry.Operator, "operator", "", "who runs the registry")
+	f.StringVar(&entry.Contact, "contact", "", "how the operator is reached")
+	f.StringSliceVar(&entry.Endpoints, "endpoint", nil, "base `URL`s of the nodes (default: from their addresses and certificates)")
+	cosigner := f.String("cosigner", "",
+		"the witness that the country runs for the others: `KEY@URL`, with the output of dcann witness key")
+	successor := f.String("successor", "", "your accreditation `key`, if you take the country over: a key file or a Multikey")
+	offline := f.Bool("offline", false, "do not try the endpoints")
+
+	c.RunE = func(c *cobra.Command, _ []string) error {
+		entry.Cosigner.Key, entry.Cosigner.URL, _ = strings.Cut(*cosigner, "@")
+		if *cosigner != "" && entry.Cosigner.URL == "" {
+			return program.Usagef("--cosigner %q: expected KEY@URL", *cosigner)
+		}
+
+		voter, err := readCluster(&entry, *dir, read)
+		if err != nil {
+			return program.Usagef("--cluster %s: %w", *dir, err)
+		}
+
+		var answers []endpointAnswer
+		if !*offline {
+			answers, err = askEndpoints(c.Context(), s, entry.Endpoints)
+			if err != nil {
+				return err
+			}
+		}
+		if err := addKeys(c.Context(), s, &entry, voter, *successor, answers); err != nil {
+			return program.ConfigError(err)
+		}
+
+		reportEndpoints(c.Context(), s, entry, answers)
+		return program.WriteJSON(s.Stdout, entry)
+	}
+	cli.Required(c, "cluster", "operator", "contact")
+	return c
+}
+
+// Node has the settings of a node that an entry is made from.
+type Node struct{ Name, HTTP, Address, TLSCert, Policy, CheckpointKey, LogHost string }
+
+// ReadNode reads the configuration file of a node.
+type ReadNode func(path string) (Node, error)
+
+// readCluster returns the settings of a node that signs. It adds the endpoints to an entry that has none.
+func readCluster(entry *federation.Country, dir string, read ReadNode) (voter Node, _ error) {
+	files, _ := fs.Glob(os.DirFS(dir), "*/node.yaml")
+	named := len(entry.Endpoints) > 0
+	for _, file := range files {
+		config, err := read(filepath.Join(dir, file))
+		if err != nil {
+			return voter, err
+		}
+		if config.CheckpointKey != "" {
+			voter = config
+		}
+		if url := config.endpoint(); !named && !slices.Contains(entry.Endpoints, url) {
+			entry.Endpoints = append(entry.Endpoints, url)
+		}
+	}
+
+	if voter.CheckpointKey == "" {
+		return voter, errors.New("no node in the directory has a checkpoint key")
+	}
+	return voter, nil
+}
+
+// addKeys adds the keys of a registry, or those of a successor. The running registry gives only the epoch of its log: all
+// keys come from the operator's own files.
+func addKeys(ctx context.Context, s *program.Session, entry *federation.Country, voter Node, successor string,
+	answers []endpointAnswer) error {
+	var log federation.Log
+	var epoch uint64
+	switch {
+	case successor == "" && voter.Policy == "":
+		return program.Usagef("the configuration of node %s lacks the setting 'policy': "+
+			"if you are taking over the country from another operator, add --successor",
+			voter.Name)
+
+	case successor == "":
+		var policy *registry.Policy
+		text, err := program.ReadStatement(voter.Policy)
+		if err == nil {
+			policy, err = registry.ParsePolicy(text, nil)
+		}
+		if err != nil {
+			return fmt.Errorf("the setting 'policy' of node %s: %w", voter.Name, err)
+		}
+		entry.Code = policy.Country
+		entry.Accreditation = policy.Accreditation
+		epoch = latestEpoch(s, entry.Code, answers)
+
+	default:
+		key, _, err := s.Keyring().PublicKey(successor)
+		if err != nil {
+			return err
+		}
+		who, err := s.Network().Describe(ctx)
+		if err != nil {
+			return err
+		}
+		if who.Incarnation == nil || len(who.FormerCheckpoints) == 0 {
+			return program.Usagef("--successor is only for a registry that was restored from a backup, " +
+				"but the registry at --registry reports no log from before a restore")
+		}
+		entry.Code = who.Country
+		entry.Accreditation = []jws.Multikey{key}
+		log.Successor = key
+		epoch = who.Incarnation.Number
+	}
+
+	signer, err := s.Keyring().Key(voter.CheckpointKey)
+	if err == nil {
+		log.Key, err = notary.VerifierKey(proof.Origin(voter.LogHost, entry.Code, epoch), signer.Public())
+	}
+	entry.Logs = []federation.Log{log}
+	return err
+}

@@ -1,0 +1,115 @@
+package zonecmd
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/federation/board"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// A keeper that is rebuilt from an old copy of its directory has lost the board's later decisions, and its memory of them too.
+// Clients would refuse what it signs. Every node serves the zone that it follows, so the keeper takes a newer one from there.
+
+// maxEndpointsAsked limits one round of questions. Nearly all nodes have the newest zone, so a random few are enough.
+const maxEndpointsAsked = 8
+
+// servedZone is a verified zone that a node serves. As a Source, it keeps the files that are read through it.
+type servedZone struct {
+	*federation.Zone
+	url   string
+	from  federation.Source
+	files []federation.File // in the order of reading
+}
+
+func (z *servedZone) Open(ctx context.Context, name string) (io.ReadCloser, error) {
+	text, err := federation.Read(ctx, z.from, name)
+	if err != nil {
+		return nil, err
+	}
+	z.files = append(z.files, federation.File{Name: name, Text: text})
+	return io.NopCloser(bytes.NewReader(text)), nil
+}
+
+// findNewerZone returns the newest zone after own that a few of its endpoints serve, or nil. root is the pinned root. It fails if
+// it has asked endpoints, and none has served a zone that verifies.
+func findNewerZone(ctx context.Context, root []byte, own *federation.Zone, transport http.RoundTripper) (newest *servedZone, _ error) {
+	var urls []string
+	for _, c := range own.Countries.Countries {
+		if c.Serves() {
+			urls = append(urls, c.Endpoints...)
+		}
+	}
+	rand.Shuffle(len(urls), func(i, j int) { urls[i], urls[j] = urls[j], urls[i] })
+	urls = urls[:min(len(urls), maxEndpointsAsked)]
+
+	ctx, cancel := context.WithTimeout(ctx, federation.DefaultTimeout)
+	defer cancel()
+
+	served := make([]*servedZone, len(urls))
+	errs := make([]error, len(urls))
+	var work sync.WaitGroup
+	for i, url := range urls {
+		work.Go(func() { served[i], errs[i] = fetchServedZone(ctx, root, url, transport) })
+	}
+	work.Wait()
+	if !slices.Contains(errs, nil) {
+		return nil, errors.Join(errs...)
+	}
+
+	for _, z := range served {
+		if z != nil && z.Version.After(own.Version) && (newest == nil || z.Version.After(newest.Version)) {
+			newest = z
+		}
+	}
+	return newest, nil
+}
+
+// fetchServedZone verifies the zone at a node. That zone may have expired while no keeper ran.
+func fetchServedZone(ctx context.Context, root []byte, url string, transport http.RoundTripper) (*servedZone, error) {
+	z := &servedZone{url: url, from: federation.SourceAt(strings.TrimSuffix(url, "/")+wire.PathZone, transport)}
+	roots, err := federation.Roots(ctx, root, z.from)
+	if err != nil {
+		return nil, err
+	}
+	if z.Zone, err = federation.Open(ctx, roots[len(roots)-1].Text, z); err != nil {
+		return nil, err
+	}
+
+	// The timestamp is read first and written last, because clients find the other files through it.
+	slices.Reverse(z.files)
+	z.files = slices.Concat(roots[1:], z.files)
+	return z, nil
+}
+
+// writeTo puts z in the place of an older zone. It does nothing if the directory has caught up meanwhile.
+func (z *servedZone) writeTo(dir federation.Dir) error {
+	unlock, err := dir.Lock(0o755)
+	if err != nil {
+		return err
+	}
+	defer unlock()
+
+	own, err := board.Published(dir, nil)
+	if err != nil || !z.Version.After(own.Version) {
+		return err
+	}
+
+	err = z.CheckBoardFollows(own)
+	if err == nil {
+		err = dir.Write(z.files...)
+	}
+	if err != nil {
+		return fmt.Errorf("%s serves a newer zone, which cannot replace the one in %s: %w", z.url, dir, err)
+	}
+	return nil
+}

@@ -1,0 +1,233 @@
+package zonecmd
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/federation/board"
+	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/node/files"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
+)
+
+// changes are the flags that say what a proposal changes.
+type changes struct {
+	*program.Session
+	flags *pflag.FlagSet
+	out   string
+
+	members, removed []string
+	threshold        int
+	online           string
+	test, renew      bool
+
+	countries, statuses []string
+	auditors, dropped   []string
+	quorum              federation.Quorum
+	why                 federation.Period
+}
+
+func (c *changes) add(f *pflag.FlagSet) {
+	c.flags = f
+	f.StringVar(&c.out, "out", "", "file for the proposal; it must not exist")
+	f.StringArrayVar(&c.members, "member", nil, "a member of the board, or a new key for one: `NAME=KEY`")
+	f.IntVar(&c.threshold, "threshold", 0, "how many members must sign")
+	f.StringVar(&c.online, "online-key", "", "the key of dcann zone keep")
+	f.StringArrayVar(&c.countries, "country", nil, "`file` with the entry of a country that is admitted or changed")
+	f.StringArrayVar(&c.auditors, "auditor", nil, "a recognised auditor: `KEY@URL`, with the output of dcann witness key")
+	f.IntVar(&c.quorum.Witnesses, "need-witnesses", 0, "how many other countries must cosign a log")
+	f.IntVar(&c.quorum.Auditors, "need-auditors", 0, "how many auditors must")
+	f.StringVar(&c.why.Decision, "decision", "", "the board's decision, such as the number of its minutes; for a status or a new log")
+	f.StringVar(&c.why.Reason, "reason", "", "why a country gets its status")
+}
+
+const countryHelp = `A country sends its entry as a file. The cosigner is its own dcann witness, and is optional.
+So is "witnessedBy", the codes of the countries that witness it, if not all others do.
+Third-party cosigners may have ML-DSA-44 keys. Releases before 0.3.0 refuse such a zone.
+
+  {"code": "fr", "operator": "Registre national", "contact": "ops@registry.example",
+   "endpoints": ["https://registry.example"],
+   "logs": [{"key": "registry.example/fr+d76815bd+AXZz…"}],
+   "accreditationKeys": ["z6Mk…"],
+   "cosigner": {"key": "registry.example/witness+2763e6c7+BCGn…", "url": "https://w.registry.example"}}`
+
+func newInitCommand(s *program.Session) *cobra.Command {
+	change := changes{Session: s}
+	c := &cobra.Command{
+		Use:   "init --member NAME=KEY… --threshold N --online-key KEY --out PROPOSAL",
+		Short: "create the first proposal of a zone",
+		Long: `Writes the proposal that founds a zone. Each KEY is the output of dcann zone key. The
+members then sign it, and dcann zone publish makes the zone's directory. Its 1.root.json is
+what everybody pins. Countries can be in it already: see dcann zone propose --help.`,
+		Example: `  dcann zone init --member anna=z6Mk… --member ben=z6Mk… --member cleo=z6Mk… --threshold 2 \
+    --online-key z6Mk… --out first.json`,
+		Args: cli.Exactly(),
+		RunE: func(*cobra.Command, []string) error { return change.propose(nil) },
+	}
+	change.add(c.Flags())
+	c.Flags().BoolVar(&change.test, "test", false, "a test network, for ever: countries such as xa, http, and private addresses")
+	cli.Required(c, "member", "threshold", "online-key", "out")
+	return c
+}
+
+func newProposeCommand(s *program.Session) *cobra.Command {
+	var dir string
+	change := changes{Session: s}
+	c := &cobra.Command{
+		Use:   "propose --dir DIR --out PROPOSAL",
+		Short: "create a proposal to change the zone, and show its changes",
+		Long: `Writes a proposal for the members to sign. Only one proposal can follow each version.
+
+A change of the board needs enough signatures of the present board and of the new one. So
+the others can replace a key that is lost or stolen, as long as they are still enough. What
+the board signs is valid for a year: propose --renew after half of it.
+
+Admit a witness or an auditor first, and raise the quorum once it cosigns. Otherwise clients
+refuse all countries until their nodes have taken it up.
+
+` + countryHelp,
+		Example: `  dcann zone propose --dir zone --out p.json --country fr.json --decision 2027/3 --reason admitted
+  dcann zone propose --dir zone --out p.json --status fr=suspended --decision 2027/9 --reason "its log forked"
+  dcann zone propose --dir zone --out p.json --member ben=z6Mk…      Ben has lost his key`,
+		Args: cli.Exactly(),
+	}
+
+	f := c.Flags()
+	change.add(f)
+	f.StringVar(&dir, "dir", "", "the zone's directory")
+	f.StringArrayVar(&change.statuses, "status", nil, "`CODE=STATUS`: active, suspended, leaving or left")
+	f.StringArrayVar(&change.removed, "remove-member", nil, "`name` of a member who leaves the board")
+	f.StringArrayVar(&change.dropped, "remove-auditor", nil, "`name` in the key of an auditor")
+	f.BoolVar(&change.renew, "renew", false, "sign the root for another year, too")
+
+	c.RunE = func(*cobra.Command, []string) error {
+		base, err := board.Published(federation.Dir(dir), nil)
+		if err != nil {
+			return program.ConfigError(err)
+		}
+		return change.propose(base)
+	}
+	cli.Required(c, "dir", "out")
+	return c
+}
+
+func (c *changes) propose(base *federation.Zone) error {
+	p := board.Propose(base, c.Now())
+	p.Countries.Test = p.Countries.Test || c.test
+	if err := cmp.Or(c.changeBoard(p, base), c.changeAuditors(&p.Countries), c.changeCountries(p)); err != nil {
+		return program.Usage(err)
+	}
+
+	if err := p.Check(base, c.Now()); err != nil {
+		p.Countries.Test = true
+		if base == nil && p.Check(base, c.Now()) == nil {
+			return program.Usagef("%w: to create a test network, add --test", err)
+		}
+		return program.Usagef("%w: see dcann zone propose --help", err)
+	}
+
+	text, err := p.JSON()
+	if err == nil {
+		err = files.Create(c.out, text, 0o644)
+	}
+	if err != nil {
+		return program.Usagef("--out: %w", err)
+	}
+	return showProposal(c.Session, p, base, c.out)
+}
+
+func (c *changes) changeBoard(p *board.Proposal, base *federation.Zone) (err error) {
+	if !c.renew && !slices.ContainsFunc([]string{"member", "remove-member", "threshold", "online-key"}, c.flags.Changed) {
+		return nil
+	}
+	p.Board = &board.Board{Members: map[string]jws.Multikey{}}
+	if base != nil {
+		p.Board = board.Of(base)
+	}
+
+	for _, name := range c.removed {
+		if p.Board.Members[name] == "" {
+			return fmt.Errorf("--remove-member %q: expected one of %s", name, slices.Sorted(maps.Keys(p.Board.Members)))
+		}
+		delete(p.Board.Members, name)
+	}
+	for _, member := range c.members {
+		name, key, _ := strings.Cut(member, "=")
+		if p.Board.Members[name], _, err = c.Keyring().PublicKey(key); err != nil {
+			return fmt.Errorf("--member %q: expected NAME=KEY: %w", member, err)
+		}
+	}
+
+	if c.flags.Changed("threshold") {
+		p.Board.Threshold = c.threshold
+	}
+	if c.online != "" {
+		p.Board.Online, _, err = c.Keyring().PublicKey(c.online)
+	}
+	return err
+}
+
+func (c *changes) changeAuditors(cs *federation.Countries) error {
+	drop := func(name string) (found bool) {
+		before := len(cs.Auditors)
+		cs.Auditors = slices.DeleteFunc(cs.Auditors, func(a federation.Cosigner) bool { return a.Name() == name })
+		return len(cs.Auditors) < before
+	}
+
+	for _, name := range c.dropped {
+		if !drop(name) {
+			return fmt.Errorf("--remove-auditor %q: the zone has no auditor with this name", name)
+		}
+	}
+	for _, text := range c.auditors {
+		var a federation.Cosigner
+		a.Key, a.URL, _ = strings.Cut(text, "@")
+		drop(a.Name())
+		cs.Auditors = append(cs.Auditors, a)
+	}
+
+	if c.flags.Changed("need-witnesses") {
+		cs.Quorum.Witnesses = c.quorum.Witnesses
+	}
+	if c.flags.Changed("need-auditors") {
+		cs.Quorum.Auditors = c.quorum.Auditors
+	}
+	return nil
+}
+
+func (c *changes) changeCountries(p *board.Proposal) error {
+	c.why.Since = c.Now().UTC().Truncate(time.Second)
+	for _, path := range c.countries {
+		var country federation.Country
+		if err := c.ReadWritten(path, federation.MaxRole, &country); err != nil {
+			return fmt.Errorf("--country (see dcann zone propose --help): %w", err)
+		}
+		if code, err := input.Country(string(country.Code)); err == nil {
+			country.Code = code
+			if input.Doubt(code) != "" {
+				c.Say("WARNING: %s: %s", path, input.Doubt(code))
+			}
+		}
+		p.SetCountry(country, c.why)
+	}
+
+	for _, text := range c.statuses {
+		code, status, _ := strings.Cut(strings.ToLower(input.Token(text)), "=")
+		c.why.Status = federation.Status(status)
+		if err := p.SetStatus(registry.Country(code), c.why); err != nil {
+			return fmt.Errorf("--status: %w", err)
+		}
+	}
+	return nil
+}

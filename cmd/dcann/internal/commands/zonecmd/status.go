@@ -1,0 +1,226 @@
+package zonecmd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/federation/board"
+	"github.com/dcann/dcann/internal/plumbing/outbound"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/resolver"
+)
+
+// status is what dcann zone status and verify print.
+type status struct {
+	Roles     [4]federation.Role           `json:"roles"`
+	Warnings  []string                     `json:"warnings"`
+	Board     *board.Board                 `json:"board"`
+	Zone      federation.Countries         `json:"zone"`
+	Inspected map[registry.Country]finding `json:"inspected,omitempty"`
+}
+
+// finding is what a look at one registry has shown.
+type finding struct {
+	Kind     resolver.Kind `json:"kind,omitzero"` // empty if all is well
+	Detail   string        `json:"detail"`
+	Evidence string        `json:"evidence,omitzero"` // path of a file for dcann evidence
+}
+
+func statusOf(z *federation.Zone, now time.Time) status {
+	return status{Roles: z.Roles, Warnings: z.Warnings(now), Board: board.Of(z), Zone: z.Countries}
+}
+
+func (st status) show(s *program.Session) error {
+	return s.Show(st, func(w io.Writer) {
+		line := func(name, format string, args ...any) {
+			_ = program.PrintLine(w, "%-10s %s", name, fmt.Sprintf(format, args...))
+		}
+
+		for _, r := range st.Roles {
+			line(r.Name, "version %d, %s left, until %s",
+				r.Version, federation.Countdown(max(0, r.Expires.Sub(s.Now()))), r.Expires.Format(time.RFC3339))
+		}
+		line("board", "%d of %s", st.Board.Threshold, strings.Join(slices.Sorted(maps.Keys(st.Board.Members)), ", "))
+		line("quorum", "other countries: %d; auditors: %d of %d",
+			st.Zone.Quorum.Witnesses, st.Zone.Quorum.Auditors, len(st.Zone.Auditors))
+
+		for _, c := range st.Zone.Countries {
+			line(string(c.Code), "%s: %s", c.Operator, c.Status)
+			if f, ok := st.Inspected[c.Code]; ok {
+				line("", "%s: %s", cmp.Or(f.Kind, "proved"), f.Detail)
+				if f.Evidence != "" {
+					line("", "evidence: %s", f.Evidence)
+				}
+			}
+		}
+
+		for _, warning := range st.Warnings {
+			line("WARNING", "%s", warning)
+		}
+	})
+}
+
+func newStatusCommand(s *program.Session) *cobra.Command {
+	c := &cobra.Command{
+		Use:   "status --zone URL --zone-root FILE",
+		Short: "show the zone, and check each country against its witnesses",
+		Long: `Refreshes the copy of the zone in your wallet directory, and shows how long its files are valid
+and which countries it has. It has each registry prove its checkpoint and the zone that it
+follows, and compares that with what the other countries have cosigned. So a split view shows,
+and its evidence is kept for dcann evidence. With -o json it prints the whole zone.
+
+The exit code is 1 if a registry's answer was wrong, 3 if one was missing or stale, and otherwise 0.`,
+		Example:     `  dcann zone status --zone https://zone.example --zone-root 1.root.json`,
+		Args:        cli.Exactly(),
+		Annotations: map[string]string{program.OnlyReads: "yes"},
+	}
+
+	s.Zone.Add(c.Flags())
+	c.RunE = func(c *cobra.Command, _ []string) error {
+		f, err := s.FollowZone(c.Context())
+		if err != nil {
+			return err
+		}
+
+		st := statusOf(f.Zone(), s.Now())
+		st.Inspected = inspect(c.Context(), s, f)
+		return cmp.Or(st.show(s), st.failure())
+	}
+	return c
+}
+
+// inspect looks at all registries that serve, 16 at a time.
+func inspect(ctx context.Context, s *program.Session, zone *federation.Follower) map[registry.Country]finding {
+	r := resolver.New(zone, resolver.Options{Cache: s.ResolverDir(), Timeout: s.Timeout, Now: s.Now})
+	found := map[registry.Country]finding{}
+	turns := make(chan struct{}, 16)
+	var mu sync.Mutex
+	var work sync.WaitGroup
+
+	for _, c := range zone.Zone().Countries.Countries {
+		if !c.Serves() {
+			continue
+		}
+		turns <- struct{}{}
+		work.Go(func() {
+			f, err := program.RetryUnreachable(ctx, s.Retry, func() (finding, error) {
+				p, followed, err := r.Inspect(ctx, c.Code)
+				return finding{Detail: fmt.Sprintf("%s has size %d and the quorum %q; it follows version %d of the zone",
+					p.Origin, p.Size, p.Quorum, followed.Targets.Version)}, err
+			})
+			if e, failed := errors.AsType[*resolver.Error](err); failed {
+				f.Kind = e.Kind
+				f.Detail = e.Detail
+				if e.Lie != nil {
+					f.Evidence = s.ResolverDir().Path(resolver.Evidence, resolver.EvidenceKey(e.Lie.Origin, e.Lie.Evidence.Claim))
+				}
+			}
+
+			<-turns
+			mu.Lock()
+			defer mu.Unlock()
+			found[c.Code] = f
+		})
+	}
+	work.Wait()
+	return found
+}
+
+func (st status) failure() (err error) {
+	for _, code := range slices.Sorted(maps.Keys(st.Inspected)) {
+		switch kind := st.Inspected[code].Kind; {
+		case kind == resolver.Unverifiable:
+			return registry.Errorf(registry.Unverifiable, "country %s returned an invalid answer", code)
+		case kind != "":
+			err = registry.Errorf(registry.Unavailable, "the check of the registry of country %s failed: %s", code, kind)
+		}
+	}
+	return err
+}
+
+func newVerifyCommand(s *program.Session) *cobra.Command {
+	var flags program.ZoneFlags
+	c := &cobra.Command{
+		Use:   "verify --zone URL --zone-root FILE",
+		Short: "verify a zone's files as a new client would",
+		Long: `Checks all signatures from the pinned root on, the times, and the rules for countries, at each
+place of --zone. It asks no registry and remembers nothing, so it cannot see a rollback.`,
+		Example: `  dcann zone verify --zone /srv/zone --zone-root 1.root.json`,
+		Args:    cli.Exactly(),
+	}
+
+	flags.Add(c.Flags())
+	c.RunE = func(c *cobra.Command, _ []string) error {
+		config, err := flags.Config(s)
+		if err != nil {
+			return err
+		}
+
+		transport, _ := s.Network().Transport() // Config has read the same settings
+		ctx, cancel := context.WithTimeout(c.Context(), cmp.Or(s.Timeout, time.Minute))
+		defer cancel()
+
+		var all []*federation.Zone
+		for _, place := range config.Sources {
+			z, err := federation.Verify(ctx, config.Root, federation.SourceAt(place, transport), s.Now())
+			for _, other := range all {
+				if err == nil && z.Version.Contradicts(other.Version) {
+					err = z.CheckBoardFollows(other)
+				}
+			}
+			all = append(all, z)
+			if err != nil {
+				return program.ConfigError(fmt.Errorf("%s: %w", outbound.Shown(place), err))
+			}
+		}
+		return statusOf(all[0], s.Now()).show(s)
+	}
+	return c
+}
+
+func newTrustCommand(s *program.Session) *cobra.Command {
+	c := &cobra.Command{
+		Use:   "trust --zone URL --zone-root FILE COUNTRY",
+		Short: "print a country's trust file from the zone",
+		Long: `Prints what clients demand of a country by default: for dcann verify and evidence, or
+to edit. If dcann resolve has both the zone and a trust file, the file says whose signatures
+the countries in it need.`,
+		Example:     `  dcann zone trust --zone https://zone.example --zone-root 1.root.json fr > trust.txt`,
+		Args:        cli.Exactly("COUNTRY"),
+		Annotations: map[string]string{program.OnlyReads: "yes"},
+	}
+
+	s.Zone.Add(c.Flags())
+	c.RunE = func(c *cobra.Command, args []string) error {
+		f, err := s.FollowZone(c.Context())
+		if err != nil {
+			return err
+		}
+
+		code := registry.Country(args[0])
+		_, err = f.Registry(c.Context(), code)
+		if f.Zone().Find(code) == nil {
+			return registry.Errorf(registry.NotFound, "the root zone has no country %.8q", code)
+		}
+		if err != nil { // evidence against a suspended country must still be checked
+			s.Say("WARNING: %v", err)
+		}
+
+		text := string(f.Zone().TrustFile(f.Zone().Find(code)))
+		return s.Show(map[string]string{"trust": text}, func(w io.Writer) { fmt.Fprint(w, text) })
+	}
+	return c
+}

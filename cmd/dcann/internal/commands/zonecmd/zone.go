@@ -1,0 +1,226 @@
+// Package zonecmd is dcann zone: the commands of the board that signs the root zone, and of everybody who looks
+// at it.
+package zonecmd
+
+import (
+	"fmt"
+	"io"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/gofrs/flock"
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/federation/board"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/node/files"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/wallet"
+)
+
+// NewCommand returns dcann zone.
+func NewCommand(s *program.Session, read ReadNode) *cobra.Command {
+	return cli.Group("zone", "manage the root zone, the signed list of countries",
+		`The root zone says which countries belong to the network, where their registries are, and
+which keys they sign with. It is a directory of static files (TUF). A board signs it, and no
+member can do that alone.
+
+Each change takes three steps: somebody writes a proposal (init the first time, then propose),
+enough members sign it, and somebody publishes it. The proposal is one file, which can travel
+on a stick together with the zone's directory. Between changes, dcann zone keep must run.`,
+		newKeyCommand(s), newInitCommand(s), newProposeCommand(s), newSignCommand(s), newPublishCommand(s),
+		newEntryCommand(s, read), newKeepCommand(s), newStatusCommand(s), newVerifyCommand(s), newTrustCommand(s))
+}
+
+func newKeyCommand(s *program.Session) *cobra.Command {
+	var out string
+	c := &cobra.Command{
+		Use:   "key --out FILE",
+		Short: "generate a board member's key, or the online key",
+		Long: `Makes an Ed25519 key, and prints its public half for dcann zone init or propose. A member
+makes it on a machine without a network, and keeps it there.`,
+		Example: `  dcann zone key --out anna.pem`,
+		Args:    cli.Exactly(),
+	}
+
+	c.Flags().StringVar(&out, "out", "", "file for the private key; it must not exist")
+	c.RunE = func(*cobra.Command, []string) error {
+		key, err := jws.GenerateKey(jws.Ed25519)
+		if err == nil {
+			err = wallet.CreateKey(out, key)
+		}
+		if err != nil {
+			return program.Usage(err)
+		}
+
+		public := key.Public().Multikey()
+		return s.Show(map[string]jws.Multikey{"key": public}, func(w io.Writer) { fmt.Fprintln(w, public) })
+	}
+	cli.Required(c, "out")
+	return c
+}
+
+func newSignCommand(s *program.Session) *cobra.Command {
+	var dir, root, key string
+	var instead bool
+	c := &cobra.Command{
+		Use:   "sign [--dir DIR --zone-root FILE] [--key KEY] PROPOSAL",
+		Short: "review and sign a proposal, as a board member",
+		Long: `Shows the settings that a proposal removes (-) and adds (+), and whose signatures it still needs.
+With --key, it adds yours to the file. Read it without --key first. It needs no network.
+
+The changes are found by comparing with the zone in --dir. Whoever brought that directory
+could have forged it, so it is checked against --zone-root: keep 1.root.json beside your key.
+Only the first proposal of a zone needs neither flag. The directory could also be an old one,
+so KEY.signed notes the version that you signed last.`,
+		Example: `  dcann zone sign --dir /stick/zone --zone-root 1.root.json /stick/proposal.json
+  dcann zone sign --dir /stick/zone --zone-root 1.root.json --key anna.pem /stick/proposal.json`,
+		Args: cli.Exactly("PROPOSAL"),
+	}
+
+	c.Flags().StringVar(&dir, "dir", "", "a copy of the zone as it is published now")
+	c.Flags().StringVar(&root, "zone-root", "", "your own copy of a root of the zone")
+	c.Flags().StringVar(&key, "key", "", "your key; without it, nothing is signed")
+	c.Flags().BoolVar(&instead, "instead", false, "the proposal that you signed last was given up: sign this one for the same version")
+
+	c.RunE = func(_ *cobra.Command, args []string) error {
+		beside := flock.New(filepath.Dir(args[0]), flock.SetFlag(os.O_RDONLY))
+		defer beside.Close()
+		_ = beside.Lock() // or one of two signers at a time is lost
+
+		p, err := readProposal(args[0])
+		if err != nil {
+			return err
+		}
+		var base *federation.Zone
+		if p.Version != 1 || dir != "" {
+			if base, err = pinnedZone(dir, root); err != nil {
+				return err
+			}
+		}
+
+		if err := p.Check(base, s.Now()); err != nil {
+			return err
+		}
+		if key != "" {
+			if err := sign(s, p, base, key, args[0], instead); err != nil {
+				return err
+			}
+		}
+		return showProposal(s, p, base, args[0])
+	}
+	return c
+}
+
+func pinnedZone(dir, rootFile string) (*federation.Zone, error) {
+	if dir == "" || rootFile == "" {
+		return nil, program.Usagef("to show what the proposal changes, dcann zone sign needs --dir and --zone-root: see dcann zone sign --help")
+	}
+	root, err := program.ReadJSON(rootFile, federation.MaxRole)
+	if err != nil {
+		return nil, err
+	}
+	z, err := board.Published(federation.Dir(dir), root)
+	return z, program.ConfigError(err)
+}
+
+func sign(s *program.Session, p *board.Proposal, base *federation.Zone, keyName, path string, instead bool) error {
+	key, err := s.Keyring().Key(keyName)
+	if err != nil {
+		return err
+	}
+	if err := p.Sign(base, key, s.Now()); err != nil {
+		return err
+	}
+
+	// Two signed proposals of one version are a split zone.
+	var version int64
+	var digest string
+	note := key.File + ".signed"
+	last, _ := os.ReadFile(note)
+	_, _ = fmt.Sscan(string(last), &version, &digest) // a new key has no note
+	conflicts := p.Version == version && p.Digest(base) != digest
+	if p.Version < version || (conflicts && !instead) {
+		return registry.Errorf(registry.Conflict, "the file %s says that you have signed another proposal, for version %d, "+
+			"and this proposal is for version %d. Get the newest files of the zone; or, "+
+			"if the other proposal was abandoned and will never be published, add --instead", note, version, p.Version)
+	}
+	if err := files.Replace(note, fmt.Appendln(nil, p.Version, p.Digest(base)), 0o600); err != nil {
+		s.Say("WARNING: cannot save the note that you have signed version %d, so keep your own record of it: %v", p.Version, err)
+	}
+
+	text, err := p.JSON()
+	if err != nil {
+		return err
+	}
+	return program.ConfigError(files.Replace(path, text, 0o644))
+}
+
+func newPublishCommand(s *program.Session) *cobra.Command {
+	var dir, key string
+	c := &cobra.Command{
+		Use:   "publish --dir DIR --key ONLINE-KEY PROPOSAL…",
+		Short: "publish a proposal that enough board members have signed",
+		Long: `Writes the files of a proposal into the zone's directory, which any web server can serve.
+If members have signed copies of the proposal, name them all. If the command is cut off, type
+it again. If the proposal has a new online key, give that one, and restart dcann zone keep.`,
+		Example: `  dcann zone publish --dir /srv/zone --key online.pem proposal.json`,
+		Args:    cobra.ArbitraryArgs,
+	}
+
+	c.Flags().StringVar(&dir, "dir", "", "the zone's directory")
+	c.Flags().StringVar(&key, "key", "", "the online key")
+
+	c.RunE = func(_ *cobra.Command, args []string) error {
+		p, err := readCopies(args)
+		if err != nil {
+			return err
+		}
+		online, err := s.Keyring().Key(key)
+		if err != nil {
+			return err
+		}
+
+		if err := board.Publish(federation.Dir(dir), p, online, s.Now()); err != nil {
+			return program.ConfigError(err)
+		}
+		return s.Did(map[string]int64{"version": p.Version},
+			"version %d of the zone is in %s; it stays valid for 24 hours, and for as long as dcann zone keep runs", p.Version, dir)
+	}
+	cli.Required(c, "dir", "key")
+	return c
+}
+
+// readCopies returns the first proposal with the signatures of all. Those for another proposal do not count.
+func readCopies(paths []string) (p *board.Proposal, err error) {
+	if len(paths) == 0 {
+		return nil, program.Usagef("dcann zone publish expects the file of a proposal")
+	}
+
+	all := map[jws.Multikey]board.Signatures{}
+	for _, path := range slices.Backward(paths) {
+		if p, err = readProposal(path); err != nil {
+			return nil, err
+		}
+		maps.Copy(all, p.Signatures)
+	}
+	p.Signatures = all
+	return p, nil
+}
+
+func readProposal(path string) (*board.Proposal, error) {
+	text, err := program.ReadJSON(path, board.MaxProposal)
+	if err != nil {
+		return nil, err
+	}
+	p, err := board.ParseProposal(text)
+	if err != nil {
+		return nil, program.Usagef("%s: %w", path, err)
+	}
+	return p, nil
+}
