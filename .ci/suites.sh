@@ -69,7 +69,7 @@ race() {
 slow_under_race='TestScrubTakesBoundedStepsAndResumesAfterCrashes|TestAcceptancesSurviveHundredKeyRotations|TestFollowLog'
 slow_under_race+='|TestJoinNeedsOneSnapshotDespiteScrubsAndLeaderChange'
 
-# The product's packages that start a goroutine, or have a lock or an atomic value. Only the whole form has cmd/dcann,
+# The product's packages that start a goroutine, or have a lock or an atomic value. Only the whole form has cmd/dcann/internal/root,
 # whose tests run all commands.
 short_race() {
   local packages shares='^\s*go (func|[A-Za-z_.]+\()|\.Go\(|sync\.(RW)?Mutex|atomic\.'

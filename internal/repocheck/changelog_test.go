@@ -40,9 +40,9 @@ func TestChangelogListsEveryRelease(t *testing.T) {
 		t.Errorf("CHANGELOG.md has the entries %v, want those of its table: %v", entries, rows)
 	}
 
-	printed := firstGroups(`const release = "(.*)"`, e2e.ReadFile(t, "cmd/dcann/version.go"))
+	printed := firstGroups(`const release = "(.*)"`, e2e.ReadFile(t, "cmd/dcann/internal/root/version.go"))
 	if !slices.Equal(printed, rows[:1]) {
-		t.Errorf("cmd/dcann/version.go has the release %v, want the changelog's newest, %s", printed, rows[0])
+		t.Errorf("cmd/dcann/internal/root/version.go has the release %v, want the changelog's newest, %s", printed, rows[0])
 	}
 }
 

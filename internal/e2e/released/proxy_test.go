@@ -11,7 +11,7 @@ import (
 )
 
 // An older gate does not mark its responses with a header. The current commands must still tell them from those of nginx.
-// This runs a test of cmd/dcann against the last such release.
+// This runs a test of cmd/dcann/internal/root against the last such release.
 func TestClientDistinguishesReleasedGateFromNginx(t *testing.T) {
 	t.Parallel()
 	program, err := unmarked.Binary(t.Context())
@@ -19,7 +19,7 @@ func TestClientDistinguishesReleasedGateFromNginx(t *testing.T) {
 		t.Fatal(err)
 	}
 	const test = "TestNoFalseSuccessBehindNginx"
-	out, err := proc.Check(t.Context(), exec.Command("go", "test", "-tags", "e2e", "../../../cmd/dcann", "-v", "-timeout", "50m",
+	out, err := proc.Check(t.Context(), exec.Command("go", "test", "-tags", "e2e", "../../../cmd/dcann/internal/root", "-v", "-timeout", "50m",
 		"-run", "^"+test+"$", "-gate-program", program))
 	if err != nil || !strings.Contains(out, "--- PASS: "+test) {
 		t.Fatalf("the test against the released gate did not pass: %v\n%s", err, out)

@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/pflag"
 )
 
-// flagsRead has a line "COMMAND: FLAG…" for each command that does something. TestGlobalFlags in cmd/dcann derives
+// flagsRead has a line "COMMAND: FLAG…" for each command that does something. TestGlobalFlags in cmd/dcann/internal/root derives
 // it from the call graph.
 //
 //go:embed flags.txt

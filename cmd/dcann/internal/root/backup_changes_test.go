@@ -1,0 +1,351 @@
+package root
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"filippo.io/age"
+
+	"github.com/dcann/dcann/internal/backups"
+	"github.com/dcann/dcann/internal/plumbing/lastbackup"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/node"
+)
+
+// backedUpNode is a registry of one node, its operator, and a directory for its backups.
+type backedUpNode struct {
+	*person
+	data, backups string
+	flags         []string // of each backup
+}
+
+func newBackedUpNode(t *testing.T) *backedUpNode {
+	sockets := testkit.SocketDir(t)
+
+	admin := "unix:" + sockets + "/node"
+	address, accreditation := devNode(t, func(c *node.Config) { c.Admin = admin })
+	return &backedUpNode{
+		person: newPerson(t, address, "key"), data: filepath.Dir(accreditation), backups: t.TempDir(),
+		flags: []string{"--admin", admin, "--min-free", "0"},
+	}
+}
+
+func (n *backedUpNode) check(err error) {
+	n.t.Helper()
+	if err != nil {
+		n.t.Fatal(err)
+	}
+}
+
+func (n *backedUpNode) backupArgs(flags ...string) []string {
+	return slices.Concat([]string{"backup", "--dir", n.backups}, n.flags, flags)
+}
+
+// backup runs dcann backup, and returns the path that it prints.
+func (n *backedUpNode) backup(flags ...string) string {
+	n.t.Helper()
+	return n.mustRun(n.backupArgs(flags...)...)
+}
+
+// writeAndBackUpChanges creates a passport, and backs up the changes.
+func (n *backedUpNode) writeAndBackUpChanges() (saved backups.SavedChanges) {
+	n.t.Helper()
+	time.Sleep(time.Second)
+	n.mustRun("passport", "create", "--rotation", n.file("key"))
+	n.check(json.Unmarshal([]byte(n.backup("--changes", "--keep", "1", "-o", "json")), &saved))
+	return saved
+}
+
+// stateHash runs a command with -o json, and returns the state hash in its output.
+func (n *backedUpNode) stateHash(args ...string) string {
+	n.t.Helper()
+	var shown struct{ StateHash string }
+	printed := n.mustRun(append(args, "-o", "json")...)
+	n.check(json.Unmarshal([]byte(printed), &shown))
+	if shown.StateHash == "" {
+		n.t.Fatalf("dcann %s gives no state hash", args)
+	}
+	return shown.StateHash
+}
+
+// restoreArgs returns a command that restores into a new directory.
+func (n *backedUpNode) restoreArgs(args ...string) []string {
+	config := filepath.Join(n.t.TempDir(), "node.yaml")
+	writeText(n.t, config, "data: data\nadmin: off\n")
+	return append([]string{"restore", "--config", config}, args...)
+}
+
+func (n *backedUpNode) read(path string) []byte {
+	content, err := os.ReadFile(path)
+	n.check(err)
+	return content
+}
+
+// dirWith returns a new directory with copies of some files.
+func (n *backedUpNode) dirWith(paths ...string) string {
+	dir := n.t.TempDir()
+	for _, path := range paths {
+		n.check(os.WriteFile(filepath.Join(dir, filepath.Base(path)), n.read(path), 0o600))
+	}
+	return dir
+}
+
+// forged returns a file with the name of path, and another content.
+func (n *backedUpNode) forged(path string, content []byte) string {
+	forged := filepath.Join(n.t.TempDir(), filepath.Base(path))
+	n.check(os.WriteFile(forged, content, 0o600))
+	return forged
+}
+
+// Each kept backup, with the changes after it, must restore to the same state. The test makes three rounds of an encrypted
+// full backup and a change file, with --keep 2.
+func TestEncryptedChangesReplayFromEachKeptBackup(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		n := newBackedUpNode(t)
+		identity, err := age.GenerateX25519Identity()
+		n.check(err)
+		n.flags = append(n.flags, "--recipient", identity.Recipient().String())
+
+		var fullBackups, changeFiles []string
+		for range 3 {
+			n.mustRun("passport", "create", "--rotation", n.file("key"))
+			fullBackups = append(fullBackups, n.backup("--keep", "2"))
+			changeFiles = append(changeFiles, n.writeAndBackUpChanges().File)
+		}
+
+		// The first round is pruned. The other files are encrypted, and the node has recorded the time of the last.
+		want := slices.Concat(changeFiles[1:], fullBackups[1:])
+		if got, _ := filepath.Glob(n.backups + "/*"); !slices.Equal(got, want) {
+			t.Errorf("the directory has %q: expected %q", got, want)
+		}
+		if !bytes.HasPrefix(n.read(changeFiles[2]), []byte("age-encryption")) {
+			t.Errorf("%s is not encrypted", changeFiles[2])
+		}
+		if last := lastbackup.OpenChanges(n.data).Seconds(); int64(last) != time.Now().Unix() {
+			t.Errorf("the node has recorded the time %.0f: expected %d", last, time.Now().Unix())
+		}
+
+		// Both remaining backups must reach the state hash of the last change file.
+		hash := n.stateHash("backup", "show", "--identity", n.writeFile("identity", identity.String()), changeFiles[2])
+		for _, fullBackup := range fullBackups[1:] {
+			var output strings.Builder
+			args := n.restoreArgs("--identity", "-", "--changes", n.backups, fullBackup)
+			code := run(t.Context(), args, strings.NewReader(identity.String()), &output, &output, nil)
+			if code != program.ExitOK || !strings.Contains(output.String(), hash) {
+				t.Errorf("from %s: exit code %d, %s: expected the hash %s", fullBackup, code, &output, hash)
+			}
+		}
+	})
+}
+
+// If the chain of changes is broken, restore must refuse it, and advise a time for --until that restores the good part.
+func TestRestoreOfBrokenChangesAdvisesLastGoodTime(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		n := newBackedUpNode(t)
+		fullBackup := n.backup()
+		first := n.writeAndBackUpChanges().File
+		second := n.writeAndBackUpChanges().File
+		third := n.writeAndBackUpChanges().File
+		foreign := newBackedUpNode(t).writeAndBackUpChanges().File
+
+		// Make two bad versions of the second file: one truncated, and one with a wrong state hash but a valid checksum.
+		whole := n.read(second)
+		cut := n.forged(second, whole[:len(whole)-1])
+		body := bytes.Replace(whole[:len(whole)-sha256.Size], []byte(n.stateHash("backup", "show", second)),
+			bytes.Repeat([]byte("0"), 64), 1)
+		sum := sha256.Sum256(body)
+
+		want := n.stateHash("backup", "show", first)
+
+		// Each expected error text maps to change files in which only the first is usable.
+		for cause, files := range map[string][]string{
+			"have a gap":               {first, third},
+			"damaged":                  {first, cut},
+			"it is of another":         {first, n.forged(second, n.read(foreign)), third},
+			"it was renamed":           {first, n.forged(second, n.read(third))},
+			"not continue this backup": {first, n.forged(second, append(body, sum[:]...)), third},
+		} {
+			args := n.restoreArgs("--changes", n.dirWith(files...), fullBackup)
+			code, _, output := n.run(t.Context(), args...)
+			advice := regexp.MustCompile(`add --until (\S+)`).FindStringSubmatch(output)
+			if code != program.ExitRefused || !strings.Contains(output, cause) || advice == nil {
+				t.Errorf("exit code %d, %s: expected a refusal with %q and a time", code, output, cause)
+				continue
+			}
+			if got := n.stateHash(append(args, "--until", advice[1])...); got != want {
+				t.Errorf("%s: the advised time gives the hash %s: expected %s, of the last good file", cause, got, want)
+			}
+		}
+
+		// One file of another directory overlaps all three, and makes up for the cut one.
+		n.backups = n.dirWith(fullBackup)
+		want = n.stateHash("backup", "show", n.writeAndBackUpChanges().File)
+		got := n.stateHash(n.restoreArgs("--changes", n.dirWith(first, cut), "--changes", n.backups, fullBackup)...)
+		if got != want {
+			t.Errorf("overlapping files give the hash %s: expected %s", got, want)
+		}
+	})
+}
+
+// restore --until may stop in the middle of a change file, and must give the state that the node had at that time.
+func TestRestoreUntilStopsWithinAFile(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		n := newBackedUpNode(t)
+		fullBackup := n.backup()
+		n.mustRun("passport", "create", "--rotation", n.file("key"))
+		time.Sleep(5 * time.Second)
+
+		// Take a reference backup between two writes. n.flags[1] is the node's admin address.
+		n.mustRun("backup", "--admin", n.flags[1], "--to", n.file("then"))
+		then := time.Now().In(time.FixedZone("", 2*60*60))
+		file := n.writeAndBackUpChanges().File
+
+		want := n.stateHash(n.restoreArgs(n.file("then"))...)
+		got := n.stateHash(n.restoreArgs("--changes", n.backups,
+			"--until", then.Format("2006-01-02 15:04:05.000 -0700"), fullBackup)...)
+		if got != want {
+			t.Errorf("got the hash %s: expected %s, of a backup at that time", got, want)
+		}
+
+		if _, _, output := n.run(t.Context(), n.restoreArgs(fullBackup)...); !strings.Contains(output, "again with --changes") {
+			t.Errorf("a restore without --changes says %s: expected a warning of the later changes", output)
+		}
+
+		// Each expected error text maps to the wrong arguments that cause it.
+		for want, args := range map[string][]string{
+			"take an earlier backup":  {"--changes", n.backups, "--until", "1999-01-01 12:00 UTC", fullBackup},
+			"a time and its zone":     {"--changes", n.backups, "--until", "2026-07-01 14:30", fullBackup},
+			"only with --changes":     {"--until", "2026-07-01T14:30:00Z", fullBackup},
+			"there is no change file": {"--changes", t.TempDir(), fullBackup},
+			"this is a change file":   {file},
+		} {
+			code, _, output := n.run(t.Context(), n.restoreArgs(args...)...)
+			if code == program.ExitOK || !strings.Contains(output, want) {
+				t.Errorf("restore %s: exit code %d, %s: expected a failure with %q", args, code, output, want)
+			}
+		}
+	})
+}
+
+func TestInterruptedReplayLeavesNothingAndCanBeRepeated(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		n := newBackedUpNode(t)
+		fullBackup := n.backup()
+		copies := n.dirWith(n.writeAndBackUpChanges().File)
+		second := n.writeAndBackUpChanges().File
+
+		// The second file is a named pipe, so the interrupt comes when the first one has been applied.
+		pipe := filepath.Join(copies, filepath.Base(second))
+		n.check(syscall.Mkfifo(pipe, 0o600))
+		ctx, interrupt := context.WithCancel(t.Context())
+		defer interrupt()
+		go func() {
+			if writer, err := os.OpenFile(pipe, os.O_WRONLY, 0); err == nil {
+				interrupt()
+				writer.Close()
+			}
+		}()
+
+		// n.types would sleep, and virtual time stands still while the pipe waits for its reader.
+		var output strings.Builder
+		args := n.restoreArgs("--changes", copies, fullBackup)
+		code := run(ctx, args, strings.NewReader(""), &output, &output, nil)
+		if code == program.ExitOK || !strings.Contains(output.String(), "interrupted: nothing was restored") {
+			t.Fatalf("exit code %d, %s: expected an interrupted restore", code, &output)
+		}
+
+		// The data directory, which is beside the file of --config, must hold no data.
+		config := args[2]
+		n.check(filepath.Walk(filepath.Join(filepath.Dir(config), "data"), func(path string, info os.FileInfo, err error) error {
+			if err == nil && !info.IsDir() && info.Name() != "LOCK" && info.Size() > 0 {
+				t.Errorf("%s has %d bytes: expected no data after the interrupt", path, info.Size())
+			}
+			return err
+		}))
+
+		// With the real file in place of the pipe, the same command succeeds.
+		want := n.stateHash("backup", "show", second)
+		n.check(os.Rename(second, pipe))
+		if got := n.stateHash(args...); got != want {
+			t.Errorf("the repeated restore gives the hash %s: expected %s", got, want)
+		}
+	})
+}
+
+func TestBackupRefetchesDeletedChanges(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		n := newBackedUpNode(t)
+		fullBackup := n.backup()
+		deleted := n.writeAndBackUpChanges().File
+		n.writeAndBackUpChanges()
+		n.check(os.Remove(deleted))
+
+		want := n.stateHash("backup", "show", n.backup("--changes"))
+		if got := n.stateHash(n.restoreArgs("--changes", n.backups, fullBackup)...); got != want {
+			t.Errorf("got the hash %s: expected %s", got, want)
+		}
+	})
+}
+
+// A gap in the chain of changes triggers an extra full backup, at most three times between regular backups.
+func TestGapInChangesMakesFewExtraBackupsAndPrunesNothing(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		n := newBackedUpNode(t)
+		fullBackup := n.backup()
+		last := n.writeAndBackUpChanges()
+
+		// breakChain appends a digit to the Raft term in the last file's name, so that the node cannot continue that file.
+		breakChain := func() {
+			n.check(os.Rename(last.File, strings.TrimSuffix(last.File, ".changes")+"9.changes"))
+		}
+
+		for range 3 {
+			breakChain()
+			last = n.writeAndBackUpChanges()
+			if !strings.HasSuffix(last.Backup, ".extra.backup") || last.File == "" {
+				t.Fatalf("after a gap, the command wrote %+v: expected an extra backup, and a file that follows it", last)
+			}
+			last = n.writeAndBackUpChanges()
+			if last.Backup != "" {
+				t.Fatalf("one gap has led to a second backup, %s", last.Backup)
+			}
+		}
+
+		// The fourth gap gets no extra backup.
+		breakChain()
+		code, _, output := n.run(t.Context(), n.backupArgs("--changes")...)
+		for _, want := range []string{"no further one", "POST /scrub", "erase-within"} {
+			if code == program.ExitOK || !strings.Contains(output, want) {
+				t.Errorf("the fourth gap: exit code %d, %s: expected a refusal with %q", code, output, want)
+			}
+		}
+
+		_, _, output = n.run(t.Context(), n.restoreArgs("--changes", n.backups, fullBackup)...)
+		if !strings.Contains(output, "take a later backup") {
+			t.Errorf("the restore of the first backup says %s: expected that it finds the gap", output)
+		}
+
+		// The next regular backup prunes all earlier files.
+		n.mustRun("passport", "create", "--rotation", n.file("key"))
+		time.Sleep(5 * time.Second)
+		fullBackup = n.backup("--keep", "1")
+		want := []string{n.backup("--changes"), fullBackup}
+		if again := n.backup("--changes"); again != "" {
+			t.Errorf("without a change, the command wrote %s: expected no file", again)
+		}
+		if got, _ := filepath.Glob(n.backups + "/*"); !slices.Equal(got, want) {
+			t.Errorf("after the next regular backup, the directory has %q: expected %q", got, want)
+		}
+	})
+}

@@ -1,0 +1,88 @@
+package root
+
+import (
+	"fmt"
+	"net/http"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"github.com/dcann/dcann/internal/program"
+)
+
+// dcann health succeeds only if the server answers that it is ready, and prints that answer.
+func TestHealth(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		var asked atomic.Int32
+		server := newServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			switch path := r.URL.Path; {
+			case path == "/readyz", path == "/late" && asked.Add(1) > 1: // /late is ready from the second request on
+				fmt.Fprintln(w, "ok, but no witness is configured")
+			case path == "/page":
+				fmt.Fprintln(w, "<html>Please log in")
+			default:
+				http.Error(w, "not ready: no leader", http.StatusServiceUnavailable)
+			}
+		}))
+		defer server.Close()
+
+		for _, tt := range []struct {
+			args     string
+			code     int
+			wantText string
+		}{
+			// A URL without a path means /readyz.
+			{server.URL, program.ExitOK, "ok, but no witness"},
+			{server.URL + "/other", program.ExitUnavailable, "no leader"},
+			// Status 200 is not enough: this is a login page.
+			{server.URL + "/page", program.ExitUnavailable, "Please log in"},
+			{server.URL + "/late --retry 1m", program.ExitOK, "ok"},
+			// An address without a scheme.
+			{strings.TrimPrefix(server.URL, "http://"), program.ExitUsage, "expected the URL"},
+		} {
+			var out strings.Builder
+			code := run(t.Context(), append([]string{"health"}, strings.Fields(tt.args)...), strings.NewReader(""), &out, &out, nil)
+			if code != tt.code || !strings.Contains(out.String(), tt.wantText) {
+				t.Errorf("%s: exit code %d, %q: expected %d, %q", tt.args, code, out.String(), tt.code, tt.wantText)
+			}
+		}
+	})
+}
+
+// With the list of DCANN_REGISTRY, each node gets a row, and one that is not ready fails the command.
+func TestHealthOfAllNodes(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		answering := func(status int, text string) string {
+			server := newServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+				if !strings.HasSuffix(r.URL.Path, "/readyz") {
+					http.NotFound(w, r)
+					return
+				}
+				http.Error(w, text, status)
+			}))
+			t.Cleanup(server.Close)
+			return server.URL
+		}
+		good := answering(http.StatusOK, "ok")
+		warning := answering(http.StatusOK, "ok, but no witness; and little disk")
+		unready := answering(http.StatusServiceUnavailable, "no leader")
+		const dead = "http://127.0.0.1:1"
+
+		expectOutput(t, nil, "health "+good+","+warning+"/below/a/proxy,", program.ExitOK,
+			`^URL +READY +DETAILS$`, "^"+good+" +yes +-$", "/proxy +yes +no witness; little disk$")
+		expectOutput(t, nil, "health -o json "+good+" "+warning, program.ExitOK, `"warnings": \[\]`, `^ +"no witness",$`)
+		expectOutput(t, nil, "health", program.ExitUsage, "expects the URL of a server")
+		expectOutput(t, nil, "health --registry "+good, program.ExitOK, " +yes +-$")
+		for _, text := range []string{"ok, but one, but two", "ok\nwarning: one\nwarning: two"} {
+			expectOutput(t, nil, "health --registry "+answering(http.StatusOK, text), program.ExitOK, " +yes +one; two$")
+		}
+		expectOutput(t, nil, "health "+good+",127.0.0.1:1", program.ExitUsage, "expected the URL")
+
+		withPassword := strings.Replace(good, "//", "//user:secret@", 1)
+		env := []string{"DCANN_REGISTRY=" + dead + ", " + withPassword + "," + unready}
+		var stdout, stderr strings.Builder
+		code := run(t.Context(), []string{"health"}, nil, &stdout, &stderr, env)
+		commandResult{t, code, stdout.String(), stderr.String()}.expect(program.ExitUnavailable,
+			"  no     connection refused\n", "  yes    -\n", `  no     it answers 503: "no leader"`, "not ready: 2 of 3 servers", "!secret")
+	})
+}

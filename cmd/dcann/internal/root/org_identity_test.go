@@ -1,0 +1,363 @@
+package root
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httputil"
+	"net/url"
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	"golang.org/x/term"
+
+	"github.com/dcann/dcann/internal/accreditation"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/rogue"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// accreditedProvider is registerProvider, and accredits it. The domain in the field confirms it, but is not in its record.
+type accreditedProvider struct {
+	registeredProvider
+	domain string
+}
+
+func newAccreditedProvider(t *testing.T) accreditedProvider {
+	p := accreditedProvider{registeredProvider: registerProvider(t)}
+	p.domain = localDomain(t, func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, p.id) })
+	p.writeFile("safe.pem", textOf(p.accreditation))
+	p.runLine("org status --accreditation-key ./safe.pem --status active DID").expect(program.ExitOK)
+	return p
+}
+
+// handIn signs an update for a time after delay, into the file ./NAME.
+func (p accreditedProvider) handIn(name, delay, flags string) {
+	p.t.Helper()
+	p.runLine("org update DID --unsigned ./"+name+".json "+flags).expect(program.ExitOK, "to stay accredited")
+	p.runLine(fmt.Sprintf("sign --key ./owner.pem --send-in %s --out ./%s ./%[2]s.json", delay, name)).
+		expect(program.ExitOK, "to the registry's operator")
+}
+
+// approve makes the signed decision ./NAME.signed for the update in ./NAME.
+func (p accreditedProvider) approve(name string) {
+	p.t.Helper()
+	p.runLine(fmt.Sprintf("org accredit --unsigned ./%s.decision ./%[1]s", name)).expect(program.ExitOK)
+	p.runLine(fmt.Sprintf("sign --key ./safe.pem --out ./%s.signed ./%[1]s.decision", name)).expect(program.ExitOK)
+}
+
+func (p accreditedProvider) expectShown(parts ...string) {
+	p.t.Helper()
+	p.runLine("org show DID").expect(program.ExitOK, parts...)
+}
+
+func TestHandedInUpdateTakesEffectWithItsApproval(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		p := newAccreditedProvider(t)
+		p.runLine("org create --rotation ./new.pem --name Harbour --role recipient").expect(program.ExitOK)
+		agreed := time.Now().Add(12 * time.Minute).Truncate(time.Second)
+		p.handIn("update", "12m", "--name Harb0ur --role provider,attestor --domain "+p.domain)
+
+		// The checks apply to the new details. The file has come by mail, broken into lines.
+		text := textOf(p.file("update"))
+		p.writeFile("mailed", "\ufeff"+text[:70]+"\r\n"+text[70:])
+		p.runLine("org accredit --unsigned ./decision ./mailed").expect(program.ExitOK, `"Harb0ur"  <- CHANGED, was "Vault"`,
+			"attestor, provider  <- CHANGED", "the domain is confirmed", `looks like that of "Harbour"`)
+		p.runLine("sign --key ./safe.pem --out ./signed ./decision").expect(program.ExitOK, `"Harb0ur"`, "handed-in update", "it waits until")
+		p.expectShown("Vault", "active, epoch 1")
+
+		// The only write is the pair, at the agreed time. Its answer is lost.
+		p.interceptPosts(func(w http.ResponseWriter, r *http.Request, registry http.Handler) {
+			body := rogue.Must(io.ReadAll(r.Body))
+			r.Body = io.NopCloser(bytes.NewReader(body))
+			if bytes.Equal(body, rogue.Must(wire.Encode(wire.Approval{}))) { // it only asks whether the node has the route
+				registry.ServeHTTP(w, r)
+				return
+			}
+
+			if r.URL.Path != wire.PathApprovals || time.Now().Before(agreed) {
+				t.Errorf("POST %s at %v: expected the approval at %v", r.URL.Path, time.Now(), agreed)
+			}
+			dropResponse(w, r, registry)
+		})
+		p.runLine("submit --retry 0 ./signed").expect(program.ExitUnavailable, "waiting until", "unanswered")
+		p.runLine("submit ./signed").expect(program.ExitOK, "already-accredited")
+		p.expectShown("Harb0ur", "attestor", p.domain, "active, epoch 1")
+
+		// With the key at hand, one command does it all. This update is a sale, and also retires a key.
+		p.interceptPosts(nil)
+		p.handIn("sale", "6m", "--name Buyer --replace ./new.pem")
+		p.runLine("org accredit --accreditation-key ./safe.pem --yes --epoch 2 ./sale").expect(program.ExitOK, "accredited  Buyer")
+		p.expectShown("Buyer", "active, epoch 2")
+	})
+}
+
+// The operator has sent the update, so the organisation's wallet does not know it.
+func TestCheckAfterHandedInUpdateSaysHowToConfirmIt(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		p := newAccreditedProvider(t)
+		p.runLine("org check DID").expect(program.ExitOK)
+		p.handIn("update", "1m", "--name Harbour --domain "+p.domain)
+		p.runLine("org accredit --accreditation-key ./safe.pem --yes --wallet ./operator ./update").expect(program.ExitOK)
+
+		code, _, stderr := p.run(t.Context(), "org", "check", p.id)
+		_, advice, _ := strings.Cut(stderr, "type: dcann ")
+		if code != program.ExitRefused || !strings.HasPrefix(advice, "org check") {
+			t.Fatalf("got the exit code %d and %q, want %d and a command that confirms the update", code, stderr, program.ExitRefused)
+		}
+		p.mustRun(strings.Fields(advice)...)
+		p.runLine("org check DID").expect(program.ExitOK)
+
+		p.runLine("org suspend DID").expect(program.ExitUsage, "dcann org status")
+	})
+}
+
+func TestHandedInUpdateChangesNothingUnlessAllIsInOrder(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		p := newAccreditedProvider(t)
+		p.handIn("domain", "0", "--domain "+localDomain(t, http.NotFound))
+		p.runLine("org accredit --unsigned ./none ./domain").expect(program.ExitRefused, "status 404", "Nothing is signed")
+		p.runLine("org accredit --unsigned ./none ./domain.json").expect(program.ExitUsage, "is not signed")
+		p.runLine("org accredit --unsigned ./none ./domain DID").expect(program.ExitUsage, "accredit it alone")
+		p.handIn("far", "744h", "--name Far")
+		p.runLine("org accredit --unsigned ./none ./far").expect(program.ExitRefused, "more than 30 days ahead")
+
+		// Another update's signature.
+		forged := textOf(p.file("domain"))
+		far := textOf(p.file("far"))
+		p.writeFile("forged", forged[:strings.LastIndex(forged, ".")]+far[strings.LastIndex(far, "."):])
+		p.runLine("org accredit --unsigned ./none ./forged").expect(program.ExitRefused, "the registry would refuse the update")
+
+		// The operator is late, at each step.
+		p.handIn("late", "0", "--name Late")
+		p.approve("late")
+		time.Sleep(11 * time.Minute)
+		p.runLine("org accredit --unsigned ./none ./late").expect(program.ExitRefused, "too late")
+		p.runLine("sign --key ./safe.pem ./late.decision").expect(program.ExitRefused, "too late")
+		p.runLine("submit ./late.signed").expect(program.ExitRefused, "too late")
+
+		// The operator stops the wait. Then the organisation is suspended during the wait.
+		p.handIn("waits", "2m", "--name Waits")
+		p.approve("waits")
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		if code, _, stderr := p.run(ctx, "submit", p.file("waits.signed")); code == program.ExitOK || !strings.Contains(stderr, "nothing was sent") {
+			t.Errorf("an interrupted submit: exit code %d, %s", code, stderr)
+		}
+		time.AfterFunc(10*time.Second, func() {
+			p.runLine("org status --accreditation-key ./safe.pem --status suspended DID").expect(program.ExitOK)
+		})
+		p.runLine("submit ./waits.signed").expect(program.ExitRefused, "it is suspended now")
+
+		// The organisation has made another update since.
+		p.runLine("org update DID --key ./owner.pem --endpoint https://c.example/").expect(program.ExitOK)
+		p.runLine("org accredit --unsigned ./none ./waits").expect(program.ExitRefused, "has changed since this update was prepared")
+		p.runLine("submit ./waits.signed").expect(program.ExitRefused, "has changed since it was read")
+		p.expectShown("Vault", "suspended")
+	})
+}
+
+// A status that is dated ahead would block a suspension.
+func TestApprovalGetsAgreedTimeDespiteSendIn(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		p := newAccreditedProvider(t)
+		p.handIn("update", "1m", "--name Other")
+		p.runLine("org accredit --unsigned ./decision ./update").expect(program.ExitOK)
+		p.runLine("sign --key ./safe.pem --send-in 1h ./decision").expect(program.ExitOK, "--send-in is ignored")
+		p.runLine("sign --key ./safe.pem --send-in 8m --out ./signed ./decision").expect(program.ExitOK)
+		p.runLine("submit ./signed").expect(program.ExitOK, "accredited  Other")
+		p.runLine("org status --accreditation-key ./safe.pem --status suspended DID").expect(program.ExitOK)
+	})
+}
+
+func TestHandedInUpdateMayKeepDomainThatWasConfirmedInAnotherWay(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		p := newAccreditedProvider(t)
+		p.runLine("org update DID --key ./owner.pem --domain " + localDomain(t, http.NotFound)).expect(program.ExitOK)
+		p.runLine("org status --accreditation-key ./safe.pem --status active DID").expect(program.ExitOK)
+
+		p.handIn("update", "0", "--name Other")
+		p.runLine("org accredit --accreditation-key ./safe.pem --yes ./update").
+			expect(program.ExitOK, "WARNING", "status 404", "!the domain is confirmed", "accredited  Other")
+	})
+}
+
+func TestSubmitRefusesHopelessApprovalBeforeItWaits(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		p := newAccreditedProvider(t)
+		p.handIn("update", "2m", "--name Other")
+		p.approve("update")
+
+		// The file's policy has a key that the policy in force lacks.
+		former := testkit.Key()
+		f := rogue.Must(accreditation.ParseFile("decision", []byte(textOf(p.file("update.decision")))))
+		f.Policy.Accreditation = []jws.Multikey{former.Public().Multikey()}
+		rogue.Must(0, f.Sign(former, time.Now()))
+		p.writeFile("former.signed", string(f.Bytes()))
+		p.runLine("submit ./former.signed").expect(program.ExitRefused, "not an accreditation key of the policy in force", "!waiting until")
+
+		// The node answers as it does for a route that it lacks.
+		p.interceptPosts(func(w http.ResponseWriter, r *http.Request, registry http.Handler) {
+			r.URL.Path = "/v1/unknown"
+			registry.ServeHTTP(w, r)
+		})
+		p.runLine("submit ./update.signed").expect(program.ExitRefused, "upgrade the nodes first", "!waiting until")
+	})
+}
+
+func TestSubmitWaitsOnIfClocksHaveDrifted(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		p := newAccreditedProvider(t)
+		began := time.Now()
+		p.handIn("update", "2m", "--name Other")
+		p.approve("update")
+
+		// The registry's clock is a minute ahead when the wait begins, and no longer when it ends.
+		proxy := httputil.NewSingleHostReverseProxy(rogue.Must(url.Parse(p.registryProxy.URL)))
+		proxy.ModifyResponse = func(res *http.Response) error {
+			if time.Since(began) < 30*time.Second {
+				res.Header.Set("Date", time.Now().Add(time.Minute).UTC().Format(http.TimeFormat))
+			}
+			return nil
+		}
+		drifting := newServer(proxy)
+		defer drifting.Close()
+
+		p.runLine("submit ./update.signed --registry "+drifting.URL).expect(program.ExitOK, "accredited  Other")
+		if agreed := began.Add(2 * time.Minute).Truncate(time.Second); time.Now().Before(agreed) {
+			t.Errorf("the approval was sent by %v: expected not before %v", time.Now(), agreed)
+		}
+	})
+}
+
+func TestChangeOfIdentityOfPendingOrganisation(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		// It has never been accredited.
+		p := registerProvider(t)
+		p.writeFile("safe.pem", textOf(p.accreditation))
+		p.runLine("org update DID --unsigned ./first.json --name Other").expect(program.ExitOK, "!to stay accredited")
+		p.runLine("sign --key ./owner.pem --out ./first ./first.json").expect(program.ExitOK, "is not active now, send it yourself")
+		p.runLine("org accredit --accreditation-key ./safe.pem --yes ./first").
+			expect(program.ExitOK, `name          "Other"`, "roles         provider", "never been accredited")
+
+		// It changes its name back.
+		p.runLine("org update DID --key ./owner.pem --name Mistake").expect(program.ExitOK)
+		p.runLine("org update DID --unsigned ./back.json --name Other").expect(program.ExitOK, "!to stay accredited")
+	})
+}
+
+// Whoever has the signed update can send it alone. The approval then ends the outage.
+func TestApprovalFollowsUpdateThatWasSentAlone(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		p := newAccreditedProvider(t)
+		p.handIn("update", "0", "--name Other")
+		p.approve("update")
+		p.runLine("submit ./update").expect(program.ExitOK)
+		p.expectShown("Other", "pending")
+		p.runLine("submit ./update.signed").expect(program.ExitOK, "accredited")
+		p.expectShown("Other", "active")
+	})
+}
+
+// atTerminal is runLine with a terminal as standard input. It interrupts the command after limit, and returns how long it took.
+func (p accreditedProvider) atTerminal(limit time.Duration, line string) (commandResult, time.Duration) {
+	terminal, err := os.OpenFile("/dev/ptmx", os.O_RDWR, 0)
+	if err == nil {
+		defer terminal.Close()
+	}
+	if err != nil || !term.IsTerminal(int(terminal.Fd())) {
+		p.t.Skip("/dev/ptmx is no terminal on this system")
+	}
+
+	args := strings.Fields(strings.ReplaceAll(line, " DID", " "+p.id))
+	for i, arg := range args {
+		if strings.HasPrefix(arg, "./") {
+			args[i] = p.file(arg)
+		}
+	}
+	env := []string{"DCANN_REGISTRY=" + p.registryProxy.URL, "DCANN_WALLET=" + p.file("wallet"), "DCANN_PROOF_WAIT=0"}
+	ctx, cancel := context.WithTimeout(p.t.Context(), limit)
+	defer cancel()
+
+	var stdout, stderr strings.Builder
+	began := time.Now()
+	code := run(ctx, args, terminal, &stdout, &stderr, env)
+	return commandResult{t: p.t, code: code, stdout: stdout.String(), stderr: stderr.String()}, time.Since(began)
+}
+
+func TestTerminalHasTimeToStopOutageOrRevocation(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		p := newAccreditedProvider(t)
+		p.handIn("update", "0", "--name Other")
+		const (
+			rename   = "org update DID --key ./owner.pem --name "
+			status   = "org status DID --accreditation-key ./safe.pem --status "
+			outage   = "ends the organisation's accreditation"
+			final    = "a revocation is final"
+			waitNote = "Ctrl-C stops this; --yes skips the wait"
+		)
+
+		for line, gentler := range map[string]string{
+			rename + "Other":   "--unsigned",
+			"submit ./update":  "dcann org accredit",
+			status + "revoked": "--status suspended",
+		} {
+			result, _ := p.atTerminal(9*time.Second, line)
+			result.expect(program.ExitUsage, gentler, waitNote, "nothing was changed")
+			p.expectShown("Vault", "active")
+			if files := p.outboxes(); len(files) > 0 {
+				t.Errorf("dcann %s has left %v", line, files)
+			}
+		}
+
+		// The rows build on each other.
+		for _, c := range []struct {
+			line, says string
+			waits      bool
+		}{
+			{"org update DID --key ./owner.pem --endpoint https://c.example/", "!" + outage, false},
+			{rename + "Other", outage, true},
+			{rename + "Vault", "!" + outage, false}, // it is pending, and becomes active
+			{rename + "Other --yes", outage, false},
+			{status + "suspended", "!" + final, false},
+			{status + "revoked", final, true},
+		} {
+			result, took := p.atTerminal(time.Minute, c.line)
+			result.expect(program.ExitOK, c.says)
+			if waited := took >= 10*time.Second; waited != c.waits {
+				t.Errorf("dcann %s took %v: expected a wait: %t", c.line, took, c.waits)
+			}
+		}
+		p.expectShown("Other", "revoked")
+	})
+}
+
+func TestRepeatedOrgCreateRegistersNoSecondOrganisation(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		p := newAccreditedProvider(t)
+		again := func(flags string) commandResult {
+			time.Sleep(time.Second) // within one second, the same create is signed
+			return p.runLine("org create --rotation ./owner.pem --sign-key ./old.pem --name Vault --role provider " + flags)
+		}
+		const same = "--endpoint https://a.example/,https://b.example/"
+
+		p.runLine("org update DID --key ./owner.pem --endpoint https://c.example/").expect(program.ExitOK)
+		if got := again(same).expect(program.ExitOK, "registered already", "!pending").stdout; got != p.id {
+			t.Errorf("the second create prints %s: expected %s", got, p.id)
+		}
+		if listed := p.mustRun("org", "list"); strings.Count(listed, "did:") != 1 {
+			t.Errorf("expected one organisation in\n%s", listed)
+		}
+
+		// Another record is another organisation, and a revoked one must be able to register anew.
+		again("--endpoint https://d.example/").expect(program.ExitOK, "pending", "!"+p.id)
+		p.runLine("org status DID --accreditation-key ./safe.pem --status revoked").expect(program.ExitOK)
+		again(same).expect(program.ExitOK, "pending", "!"+p.id)
+	})
+}

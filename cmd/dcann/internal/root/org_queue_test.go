@@ -1,0 +1,376 @@
+package root
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+
+	"github.com/dcann/dcann/internal/accreditation"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/testkit"
+)
+
+// applicants is a registry with companies that apply for accreditation. They share one domain, which lists them all.
+type applicants struct {
+	*person
+	key, domain    string
+	domainFile     atomic.Pointer[string]
+	domainRequests atomic.Int32
+}
+
+func newApplicants(t *testing.T) *applicants {
+	address, key := devNode(t)
+	a := &applicants{person: newPerson(t, address, "org.pem"), key: key}
+	a.domainFile.Store(new("contact: anna@firm.example"))
+	a.domain = localDomain(t, func(w http.ResponseWriter, _ *http.Request) {
+		a.domainRequests.Add(1)
+		fmt.Fprint(w, *a.domainFile.Load())
+	})
+	return a
+}
+
+// localDomain starts a web server, and returns its domain as localhost:PORT.
+func localDomain(t testing.TB, h http.HandlerFunc) string {
+	site := newServer(h)
+	t.Cleanup(site.Close)
+	return strings.Replace(site.URL, "http://127.0.0.1", "localhost", 1)
+}
+
+func neverAnswers(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }
+
+// apply registers a company, and lists it at the domain.
+func (a *applicants) apply(name string, flags ...string) string {
+	id := a.mustRun(append([]string{"org", "create", "--rotation", a.file("org.pem"), "--name", name, "--role", "recipient",
+		"--domain", a.domain, "--use", "Marketing:Age"}, flags...)...)
+	a.domainFile.Store(new(*a.domainFile.Load() + "\n" + id))
+	return id
+}
+
+func (a *applicants) update(id string, flags ...string) {
+	a.mustRun(append([]string{"org", "update", "--key", a.file("org.pem"), id}, flags...)...)
+}
+
+func (a *applicants) setStatus(id, status string) {
+	a.mustRun("org", "status", "--accreditation-key", a.key, "--status", status, id)
+}
+
+// expect runs a command, whose output must match the pattern.
+func (a *applicants) expect(code int, pattern string, args ...string) {
+	a.t.Helper()
+	got, stdout, stderr := a.run(a.t.Context(), args...)
+	if got != code || !regexp.MustCompile(pattern).MatchString(stderr+"\n"+stdout) {
+		a.t.Errorf("dcann %s: exit code %d: expected %d, and %s in\n%s\n%s", args, got, code, pattern, stderr, stdout)
+	}
+}
+
+// org queue lists what waits for accreditation: new companies, changed names and new uses, each with its warnings.
+func TestQueue(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		a := newApplicants(t)
+		used := a.apply("Firm 1")
+		renamed := a.apply("Old")
+		settled := a.apply("Settled")
+		a.mustRun("org", "accredit", "--accreditation-key", a.key, "--yes", used, renamed, settled)
+		a.expect(program.ExitOK, "nothing waits", "org", "queue")
+		a.expect(program.ExitOK, "3 confirmed", "org", "recheck")
+
+		// Make one entry of each kind. "Firm l", with the letter l, looks like "Firm 1".
+		twin := a.apply("Firm l")
+		a.update(renamed, "--name", "=SUM(A1)")
+		a.update(used, "--use", "Marketing:Age", "--use", "Marketing:Health")
+		a.expect(program.ExitOK, "Firm 1 .*a use waits", "org", "list")
+
+		a.domainRequests.Store(0)
+		var queue []accreditation.Entry
+		if err := json.Unmarshal([]byte(a.mustRun("org", "queue", "--wait", "1m", "-o", "json")), &queue); err != nil {
+			t.Fatal(err)
+		}
+		var got []string
+		for _, e := range queue {
+			got = append(got, fmt.Sprintln(e.Waits, e.Name, e.Check.Result, e.Check.Contact, len(e.Alike), e.Special, e.Uses))
+		}
+
+		// The columns are: what waits, name, domain check, contact, number of look-alikes, special data classes, and uses.
+		const want = "new Firm l confirmed anna@firm.example 1 [] [Marketing:Age]\n" +
+			"changed =SUM(A1) confirmed anna@firm.example 0 [] [Marketing:Age]\n" +
+			"uses Firm 1 confirmed anna@firm.example 1 [Health] [Marketing:Health]\n"
+		if strings.Join(got, "") != want || a.domainRequests.Load() != 1 {
+			t.Errorf("after %d requests to the domain, the queue is\n%s\nexpected 1 request, and\n%s",
+				a.domainRequests.Load(), got, want)
+		}
+
+		a.expect(program.ExitUsage, `WARNING: its name looks like that of "Firm 1" \(active`,
+			"org", "accredit", "--accreditation-key", a.key, twin)
+
+		csv := a.mustRun("org", "queue", "--wait", "1m", "-o", "csv")
+		if !strings.Contains(csv, ",'=SUM(A1),") {
+			t.Errorf("a name is a formula in\n%s", csv)
+		}
+
+		// Rows that have changed since the CSV was written are refused.
+		a.update(twin, "--use", "Marketing:Health")
+		a.setStatus(renamed, "suspended")
+		a.expect(program.ExitRefused, `refused +Firm l .*changed since.*\nrefused .*suspended.*\naccredited +Firm 1`,
+			"org", "accredit", "--accreditation-key", a.key, "--yes", a.writeFile("queue.csv", csv))
+
+		// The domain now lists only one company.
+		a.domainFile.Store(&used)
+		a.expect(program.ExitRefused, `(?s)1 confirmed, 1 not confirmed.*not-confirmed +Settled`, "org", "recheck")
+		a.expect(program.ExitRefused, `refused +Firm l .*does not list`, "org", "accredit",
+			"--accreditation-key", a.key, "--yes", twin, used)
+
+		// A domain that does not answer in time is reported as unchecked.
+		a.update(twin, "--domain", localDomain(t, neverAnswers))
+		a.expect(program.ExitOK, `(?s)1 of 1 organisations are still unchecked.*Firm l .*unchecked`, "org", "queue", "--wait", "1ms")
+	})
+}
+
+// Approvals are prepared in a file, signed offline, and submitted. Each holds only if its applicant has not changed since.
+func TestDecisionsAreSignedOffline(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		a := newApplicants(t)
+		ids := []string{a.apply("Stays"), a.apply("Renames"), a.apply("Adds a use"), a.apply("Suspended")}
+		unsigned := a.file("decisions.json")
+		signed := a.file("signed.json")
+		a.mustRun(append([]string{"org", "accredit", "--unsigned", unsigned}, ids...)...)
+
+		// Three of the four applicants change after the file is prepared.
+		a.update(ids[1], "--name", "Bank")
+		a.update(ids[2], "--use", "Marketing:Age", "--use", "Marketing:Health")
+		a.setStatus(ids[3], "suspended")
+
+		// An unsigned file, a wrong key and a truncated file are refused.
+		a.expect(program.ExitUsage, "is not signed", "submit", unsigned)
+		a.expect(program.ExitUsage, "not an accreditation key", "sign", "--key", a.file("org.pem"), unsigned)
+		text, _ := os.ReadFile(unsigned)
+		a.expect(program.ExitUsage, "not a complete file", "sign", "--key", a.key, a.writeFile("cut.json", string(text[:len(text)/2])))
+
+		// A file with a BOM and CRLF can be signed. Dated two hours ahead, it cannot be submitted yet.
+		early := a.mustRun("sign", "--key", a.key, "--send-in", "2h",
+			a.writeFile("mailed.json", "\ufeff"+strings.ReplaceAll(string(text), "\n", "\r\n")))
+		a.expect(program.ExitRefused, "refused +Stays .*too early", "submit", a.writeFile("early.json", early))
+		a.expect(program.ExitOK, `(?s)"Renames".*4 approvals to sign`, "sign", "--key", a.key, "--out", signed, unsigned)
+
+		// The first submission loses its response. The repeat reports the outcome for each applicant.
+		a.interceptPosts(dropResponse)
+		a.expect(program.ExitUnavailable, "unanswered +Stays", "submit", "--retry", "0", signed)
+		a.interceptPosts(nil)
+		a.expect(program.ExitRefused, `already-accredited +Stays.*\nrefused +Renames .*has changed.*\nrefused +Adds a use .*has changed.*\n`+
+			`refused +Suspended .*it is suspended now`, "submit", signed)
+		active := a.mustRun("org", "list", "--status", "active")
+		if strings.Contains(active, "\n") || !strings.Contains(active, ids[0]) {
+			t.Errorf("the active organisations are\n%s\nexpected only %s", active, ids[0])
+		}
+	})
+}
+
+// startDesk runs dcann org desk, and returns its link.
+func startDesk(t testing.TB, registry, dir, address string) (link string, stop func()) {
+	ctx, cancel := context.WithCancel(t.Context())
+	ended := make(chan string)
+	go func() {
+		var output strings.Builder
+		run(ctx, []string{"org", "desk", "--registry", registry, "--data", dir, "--http", address}, nil, &output, &output, nil)
+		ended <- output.String()
+	}()
+
+	stop = sync.OnceFunc(func() {
+		cancel()
+		if output := <-ended; output != "open the link in "+dir+"/link.txt\n" {
+			t.Errorf("the desk has said %q: expected only where its link is", output)
+		}
+	})
+	t.Cleanup(stop)
+
+	testkit.Until(t, func() error {
+		text, _ := os.ReadFile(dir + "/link.txt")
+		link = strings.TrimSpace(string(text))
+		res, err := http.Get(link + "desk.css")
+		if err == nil {
+			res.Body.Close()
+		}
+		return err
+	})
+	return link, stop
+}
+
+// browse gets a page, or posts a form to it, and expects a status and a text. header alternates names and values.
+func browse(t testing.TB, address string, form url.Values, status int, want string, header ...string) string {
+	t.Helper()
+	req, _ := http.NewRequest(http.MethodGet, address, strings.NewReader(form.Encode()))
+	if form != nil {
+		req.Method = http.MethodPost
+		req.Header.Set("Content-Type", "application/x-www-form-urlencoded")
+	}
+	for i := 0; i < len(header); i += 2 {
+		req.Header.Set(header[i], header[i+1])
+	}
+
+	req.Host = req.Header.Get("Host")
+	req.Close = true
+
+	res, err := http.DefaultClient.Do(req)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer res.Body.Close()
+	body, _ := io.ReadAll(res.Body)
+	if res.StatusCode != status || !strings.Contains(string(body), want) {
+		t.Errorf("%s: status %d: expected %d, and %q in\n%s", address, res.StatusCode, status, want, body)
+	}
+	return string(body)
+}
+
+// fillIn opens an application, and returns its address and its form with a decision.
+func fillIn(t *testing.T, link, id, verdict, note string) (string, url.Values) {
+	page := link + "application?id=" + id
+	form := url.Values{"verdict": {verdict}, "note": {note}}
+	hidden := regexp.MustCompile(`name="(read|warned)" value="(\w+)"`)
+	for _, field := range hidden.FindAllStringSubmatch(browse(t, page, nil, 200, ""), -1) {
+		form.Set(field[1], field[2])
+	}
+	return page, form
+}
+
+// The operator downloads a file of approvals from the desk (the web UI for accreditation), and then withdraws them. If
+// the file is submitted anyway, the desk must raise an alert.
+func TestDeskAlertsWhenOutdatedDecisionsAreSubmitted(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		a := newApplicants(t)
+		fraud := a.apply("Evergreen")
+		grows := a.apply("Falcon")
+		a.setStatus(grows, "active")
+		a.update(grows, "--use", "Marketing:Age", "--use", "Marketing:Location")
+		link, _ := startDesk(t, a.registryProxy.URL, a.file("desk"), freeAddress(t))
+
+		// decide posts a verdict; an empty one withdraws the last. inFile says whether the desk must warn that a downloaded
+		// file still approves the applicant.
+		decide := func(id, verdict string, inFile bool) {
+			t.Helper()
+			page, form := fillIn(t, link, id, verdict, "fraud")
+			if got := browse(t, page, form, 200, ""); strings.Contains(got, "still approves") != inFile {
+				t.Errorf("expected that a file still approves it: %t, in\n%s", inFile, got)
+			}
+		}
+
+		expectAlerts := func(ids ...string) {
+			t.Helper()
+			got := browse(t, link, nil, 200, "")
+			for _, id := range []string{fraud, grows} {
+				if strings.Contains(got, "--status suspended "+id) != slices.Contains(ids, id) {
+					t.Fatalf("expected alerts for %q in\n%s", ids, got)
+				}
+			}
+		}
+
+		decide(fraud, "approved", false)
+		decide(fraud, "declined", false)
+		decide(fraud, "approved", false)
+		decide(grows, "approved", false)
+
+		older := a.writeFile("decisions.json", browse(t, link+"decisions.json", nil, 200, ""))
+		decide(fraud, "declined", true)
+		decide(grows, "", true)
+		expectAlerts()
+
+		// The outdated file is signed and submitted all the same.
+		a.expect(program.ExitOK, `(?s)becomes active.*stays active.*are not signed:\n +change +NEW use Marketing:Location\n`,
+			"sign", "--key", a.key, "--out", a.file("signed.json"), older)
+		a.mustRun("submit", a.file("signed.json"))
+		expectAlerts(fraud, grows)
+		browse(t, link, nil, 200, "Declined (1)")
+		browse(t, link+"queue.csv", nil, 200, ",declined,fraud,accredited without your approval")
+
+		// An alert ends when the clerk approves the company, or when it is suspended.
+		a.update(fraud, "--use", "Marketing:Age", "--use", "Marketing:Location") // a new application does not end the alert
+		decide(fraud, "approved", false)
+		decide(fraud, "declined", false)
+		decide(grows, "approved", false)
+		expectAlerts(fraud)
+		a.setStatus(fraud, "suspended")
+		expectAlerts()
+	})
+}
+
+// The desk is the web page on which a clerk decides applications. The test goes from there to the signed decisions.
+func TestDesk(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		a := newApplicants(t)
+		sold := a.apply("Seller")
+		a.setStatus(sold, "active")
+		a.update(sold, "--name", "Buyer")
+		firm := a.apply("Firm 1")
+		dir := a.file("desk")
+		address := freeAddress(t)
+		a.apply("Silent", "--domain", localDomain(t, neverAnswers))
+
+		a.expect(program.ExitUsage, "expected a loopback address", "org", "desk", "--data", dir, "--http", ":0")
+		link, stop := startDesk(t, a.registryProxy.URL, dir, address)
+		browse(t, link, nil, 200, "Domain not checked yet")
+		open := func(id, verdict, note string) (string, url.Values) { return fillIn(t, link, id, verdict, note) }
+
+		// The desk refuses requests without its secret link, or from another site.
+		page, form := open(firm, "approved", "seen")
+		browse(t, "http://"+address+"/", nil, 403, "full link")
+		browse(t, "http://"+address+"/"+strings.Repeat("A", 26)+"/application?id="+firm, form, 403, "full link")
+		browse(t, link, nil, 403, "loopback", "Host", "rebound.example")
+		browse(t, page, form, 403, "", "Sec-Fetch-Site", "same-site")
+		browse(t, page, form, 403, "", "Origin", "https://other.example")
+
+		// A decision is refused if the application has changed, or has got a new warning, since the clerk opened it.
+		a.update(firm, "--use", "Marketing:Location")
+		browse(t, page, form, 409, "has changed since you opened it")
+		page, form = open(firm, "approved", "")
+		a.apply("Firm 1", "--use", "Marketing:Location") // the same record, signed in the same second, would be the same organisation
+		browse(t, link, nil, 200, "To decide (4)")
+		browse(t, page, form, 409, "Look into each warning")
+
+		// Declining needs a reason. This one must later be escaped in HTML and in CSV.
+		page, form = open(firm, "declined", "")
+		browse(t, page, form, 409, "Write the reason")
+		form.Set("note", "=1+1 <b>")
+		browse(t, page, form, 200, "Declined (1)")
+
+		// Approving a company as sold raises its epoch, the version of its legal identity.
+		page, form = open(sold, "approved", "")
+		form.Set("sold", "on")
+		browse(t, page, form, 200, "Approved (1)")
+
+		// The link and the decisions survive a restart.
+		stop()
+		a.domainFile.Store(&firm)
+		if again, _ := startDesk(t, a.registryProxy.URL, dir, address); again != link {
+			t.Errorf("the link has changed to %s: expected %s", again, link)
+		}
+
+		browse(t, link+"?q=firm+%3Cb", nil, 200, "=1&#43;1 &lt;b&gt;")
+		csv := browse(t, link+"queue.csv", nil, 200, ",declined,'=1+1 <b>")
+		a.expect(program.ExitUsage, "sign them with dcann sign", "org", "accredit", "--unsigned", a.file("unsigned.json"),
+			a.writeFile("queue.csv", regexp.MustCompile(`.*,(Silent|declined),.*\n`).ReplaceAllString(csv, ""))) // an undecided row is left
+
+		// The signer sees the warnings that have come up since the decision.
+		a.apply("Buyer Ltd")
+		browse(t, link+"application?check&id="+sold, nil, 200, "Domain not confirmed")
+		a.expect(program.ExitOK, `(?s)not signed, declined: "Firm 1".*since the decision: its name looks like.*`+
+			`since the decision: .*does not list.*epoch rises to 2`,
+			"sign", "--key", a.key, "--out", a.file("signed.json"),
+			a.writeFile("decisions.json", browse(t, link+"decisions.json", nil, 200, "")))
+		a.mustRun("submit", a.file("signed.json"))
+		a.expect(program.ExitOK, "active, epoch 2", "org", "show", sold)
+
+		// A declined company that changes its record comes back to the clerk.
+		a.update(firm, "--name", "Firm 2")
+		browse(t, link, nil, 200, "Changed since your decision")
+		browse(t, link+"application?id="+firm, nil, 200, "CHANGED, was &#34;Firm 1")
+	})
+}

@@ -1,0 +1,67 @@
+package root
+
+import (
+	"cmp"
+	"context"
+	"io"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/signing"
+	"github.com/dcann/dcann/internal/program"
+)
+
+// run executes one command line and returns its exit code. env has the form of os.Environ. Tests call run in
+// place of Main.
+func run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.Writer, env []string) int {
+	return runWithClock(ctx, time.Now, args, stdin, stdout, stderr, env)
+}
+
+// runWithClock is run on a machine whose clock is now.
+func runWithClock(ctx context.Context, now func() time.Time, args []string, stdin io.Reader, stdout, stderr io.Writer,
+	env []string) int {
+	s := &program.Session{Args: args, Stdin: stdin, Stdout: stdout, Stderr: stderr, Env: map[string]string{}, Now: now,
+		Version: buildVersion()}
+	for _, entry := range env {
+		if name, value, ok := strings.Cut(entry, "="); ok {
+			s.Env[name] = value
+		}
+	}
+
+	err := execute(ctx, s)
+	if err != nil {
+		cli.Explain(s, err)
+	}
+	if s.AtEnd != nil {
+		s.AtEnd()
+	}
+	return program.ExitCode(err)
+}
+
+func execute(ctx context.Context, s *program.Session) error {
+	defer s.Network().Close()
+
+	root := rootFor(s)
+	root.SetArgs(s.Args)
+	if c, _, err := root.Find(s.Args); err == nil {
+		c.InheritedFlags() // adds the shared flags to c.Flags
+		program.TakeTyped(c.Flags())
+	}
+	c, err := root.ExecuteContextC(ctx)
+	if program.ExitCode(err) == program.ExitUsage {
+		err = cmp.Or(cli.WrongDashes(c, s.Args), err)
+	}
+	if c.Annotations[program.OnlyReads] != "" {
+		err = program.LookupError(err)
+	}
+	signing.CloseOutbox(s, err == nil)
+	return err
+}
+
+// again runs another command in this process, with this output and without the environment's settings. Its
+// messages are dropped, and its error is returned.
+func again(ctx context.Context, s *program.Session, stdout io.Writer, args ...string) error {
+	return execute(ctx, &program.Session{Args: args, Stdin: strings.NewReader(""), Stdout: stdout, Stderr: io.Discard, Now: s.Now,
+		Version: s.Version})
+}

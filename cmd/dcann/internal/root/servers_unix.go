@@ -1,0 +1,63 @@
+//go:build unix
+
+package root
+
+import (
+	"context"
+	"io"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/commands/attestorcmd"
+	"github.com/dcann/dcann/cmd/dcann/internal/commands/benchcmd"
+	"github.com/dcann/dcann/cmd/dcann/internal/commands/coalitioncmd"
+	"github.com/dcann/dcann/cmd/dcann/internal/commands/configcmd"
+	"github.com/dcann/dcann/cmd/dcann/internal/commands/connectorcmd"
+	"github.com/dcann/dcann/cmd/dcann/internal/commands/democmd"
+	"github.com/dcann/dcann/cmd/dcann/internal/commands/gatecmd"
+	"github.com/dcann/dcann/cmd/dcann/internal/commands/operatorcmd"
+	"github.com/dcann/dcann/cmd/dcann/internal/commands/servecmd"
+	"github.com/dcann/dcann/cmd/dcann/internal/commands/watchercmd"
+	"github.com/dcann/dcann/cmd/dcann/internal/commands/zonecmd"
+	"github.com/dcann/dcann/internal/program"
+)
+
+// serverCommands returns the commands that run a server or operate one. servers_windows.go has their names.
+func serverCommands(s *program.Session) []*cobra.Command {
+	return []*cobra.Command{
+		democmd.NewCommand(s, func(ctx context.Context, stdout io.Writer, args ...string) error {
+			return again(ctx, s, stdout, args...)
+		}),
+		servecmd.NewCommand(s),
+		operatorcmd.NewCountryCommand(s, servecmd.Node()),
+		operatorcmd.NewClusterCommand(s),
+		operatorcmd.NewBackupCommand(s, gatecmd.ShowBackup, connectorcmd.ShowBackup),
+		operatorcmd.NewRestoreCommand(s),
+		servecmd.NewResolverCommand(s),
+		gatecmd.NewCommand(s),
+		attestorcmd.NewCommand(s),
+		coalitioncmd.NewCommand(s),
+		connectorcmd.NewCommand(s),
+		watchercmd.NewWitnessCommand(s),
+		watchercmd.NewAuditCommand(s),
+		watchercmd.NewEvidenceCommand(s),
+		zonecmd.NewCommand(s, readNode),
+		operatorcmd.NewPolicyCommand(s),
+		servecmd.NewUnitCommand(s),
+		configcmd.NewCommand(s, servecmd.Resolver.Config(), servecmd.Node(), gatecmd.Kind.Config(), servecmd.Wallet.Config(),
+			attestorcmd.Kind.Config(), coalitioncmd.Kind.Config(), connectorcmd.Kind.Config(), watchercmd.Witness.Config(),
+			watchercmd.Auditor.Config(), zonecmd.Keeper.Config()),
+		benchcmd.NewCommand(s),
+	}
+}
+
+func walletHostCommands(s *program.Session) []*cobra.Command {
+	return []*cobra.Command{servecmd.NewWalletCommand(s), servecmd.NewWalletFilesCommand(s)}
+}
+
+// readNode implements zonecmd.ReadNode. It stands here so that the keeper of the zone does not import a node.
+func readNode(path string) (zonecmd.Node, error) {
+	c, err := servecmd.ReadConfig(path)
+	return zonecmd.Node{Name: c.Name, HTTP: c.HTTP, Address: servecmd.OwnAddress(c), TLSCert: c.TLSCert,
+		Policy: c.Policy, CheckpointKey: c.CheckpointKey, LogHost: c.LogHost}, err
+}

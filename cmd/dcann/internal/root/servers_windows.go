@@ -1,0 +1,32 @@
+package root
+
+import (
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/internal/program"
+)
+
+// The names of the commands in servers_unix.go. TestWindowsBuildListsAllServerCommands keeps them the same.
+const (
+	serverNames     = "attestor audit backup bench cluster coalition config connector country demo evidence gate policy resolver restore serve systemd-unit witness zone"
+	walletHostNames = "files serve"
+)
+
+func serverCommands(*program.Session) []*cobra.Command { return absent(serverNames) }
+
+func walletHostCommands(*program.Session) []*cobra.Command { return absent(walletHostNames) }
+
+// absent returns commands that say where they can be had, whatever their arguments are.
+func absent(names string) (commands []*cobra.Command) {
+	refuse := func(c *cobra.Command, _ []string) error {
+		return program.Usagef("%s is not in the Windows build, which has only the commands for holders and companies: "+
+			"run it on Linux, in WSL or on macOS", c.CommandPath())
+	}
+	for name := range strings.FieldsSeq(names) {
+		commands = append(commands, &cobra.Command{Use: name, Short: "(only on Linux and macOS)",
+			DisableFlagParsing: true, PersistentPreRunE: refuse, RunE: refuse})
+	}
+	return commands
+}

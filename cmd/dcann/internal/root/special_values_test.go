@@ -1,0 +1,96 @@
+package root
+
+import (
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/commands/servecmd"
+	"github.com/dcann/dcann/internal/program"
+)
+
+func TestNeverSwitchesOffNodeSettings(t *testing.T) {
+	const settings = "data: d\ndev: true\ncountry: xz\nadmin: off\nremove-dead-after: never\nrequests-per-second: Never\ncreations-per-hour: off\n"
+	c, err := servecmd.ParseConfig(strings.NewReader(settings), "node.yaml")
+	if err != nil || c.RemoveDeadAfter >= 0 || c.RequestsPerSecond >= 0 || c.CreationsPerHour >= 0 {
+		t.Errorf("got %v, %d and %d, %v: expected three negative values", c.RemoveDeadAfter, c.RequestsPerSecond, c.CreationsPerHour, err)
+	}
+
+	if _, err := servecmd.ParseConfig(strings.NewReader(settings+"erase-within: never\n"), "node.yaml"); err == nil {
+		t.Error("erase-within took never: expected a refusal, since erasure cannot be switched off")
+	}
+}
+
+// A flag whose help offers a way to switch it off must take never.
+func TestNeverIsTakenWhereHelpOffersIt(t *testing.T) {
+	checked := 0
+	var visit func(c *cobra.Command)
+	visit = func(c *cobra.Command) {
+		c.Flags().VisitAll(func(f *pflag.Flag) {
+			offered := strings.Contains(f.Usage, "never") || strings.Contains(f.Usage, "negative:")
+			if !offered || f.Value.Type() == "bool" || f.Value.Type() == "string" {
+				return
+			}
+			checked++
+			if err := program.Set(f, "never"); err != nil {
+				t.Errorf("%s --%s never: %v", c.CommandPath(), f.Name, err)
+			}
+		})
+		for _, below := range c.Commands() {
+			visit(below)
+		}
+	}
+
+	visit(rootFor(&program.Session{}))
+	if checked < 10 {
+		t.Errorf("checked %d flags: expected those of all servers", checked)
+	}
+}
+
+func TestMisleadingValuesGetOneWarning(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		p := newPerson(t, listServer(t, foundLine))
+		for setting, want := range map[string]string{
+			"remove-dead-after: 0":     "means its default: 10m. To switch it off, write never",
+			"requests-per-second: 0":   "means its default: 1000. To switch",
+			"min-free: 0":              "means its default: 256MiB",
+			"min-free: 512":            "is only 512 bytes",
+			"min-free: 512B":           "",
+			"min-free: 1048576":        "",
+			"remove-dead-after: never": "",
+			"shutdown-delay: 0":        "",
+		} {
+			file := p.writeFile("node.yaml", "data: d\ndev: true\ncountry: xz\nadmin: off\n"+setting)
+			code, _, said := p.run(t.Context(), "config", "check", file)
+			wantWarnings := 1
+			if want == "" {
+				wantWarnings = 0
+			}
+			if code != program.ExitOK || !strings.Contains(said, want) || strings.Count(said, "WARNING") != wantWarnings {
+				t.Errorf("%s: exit code %d, %q: expected 0, and the warning %q", setting, code, said, want)
+			}
+		}
+
+		// These commands end after the warning, because they lack other flags.
+		for _, line := range []string{"serve --remove-dead-after 0", "backup --min-free 5"} {
+			if _, _, said := p.run(t.Context(), strings.Fields(line)...); strings.Count(said, "WARNING") != 1 {
+				t.Errorf("dcann %s: %q: expected one warning", line, said)
+			}
+		}
+	})
+}
+
+// The file has only zeros, so a command that reads it would complain about those.
+func TestSubmitRefusesHugeFileUnread(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		p := newPerson(t, listServer(t, foundLine))
+		huge := p.writeFile("huge", "")
+		if err := os.Truncate(huge, 65<<20); err != nil {
+			t.Fatal(err)
+		}
+		p.expectExit(program.ExitUsage, "huge is too long", "submit", huge)
+	})
+}

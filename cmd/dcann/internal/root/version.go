@@ -1,0 +1,86 @@
+package root
+
+import (
+	"fmt"
+	"io"
+	"runtime"
+	"runtime/debug"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/program"
+)
+
+// release is the number of the newest entry in CHANGELOG.md. A build between two releases has the number of the next.
+const release = "0.16.0"
+
+// version is what the packager of a release has set, or empty.
+var version string
+
+// buildVersion returns the version of this binary: what the packager set, or else the module version or
+// commit that the Go toolchain recorded.
+func buildVersion() string {
+	if version != "" {
+		return version
+	}
+
+	info, ok := debug.ReadBuildInfo()
+	if !ok {
+		return "unknown"
+	}
+	if v := info.Main.Version; v != "" && v != "(devel)" {
+		return v
+	}
+
+	revision := "devel"
+	dirty := ""
+	for _, s := range info.Settings {
+		switch s.Key {
+		case "vcs.revision":
+			revision = s.Value[:min(12, len(s.Value))]
+		case "vcs.modified":
+			if s.Value == "true" {
+				dirty = "+dirty"
+			}
+		}
+	}
+	return revision + dirty
+}
+
+func newVersionCommand(s *program.Session) *cobra.Command {
+	return &cobra.Command{
+		Use:   "version",
+		Short: "print the version",
+		Long: `Prints the build's version, the release number and the version of Go. The build's version is
+a tag, or else ends with the time and the hash of the commit.
+
+CHANGELOG.md lists each release with its number, date and commit. A build between two releases
+prints the number of the next one.`,
+		Example: `  dcann version
+  dcann version -o json`,
+		Args: cli.Exactly(),
+		RunE: func(*cobra.Command, []string) error { return showVersion(s) },
+	}
+}
+
+// addVersionFlag makes dcann --version the same as dcann version. Cobra's own flag would ignore -o json.
+func addVersionFlag(root *cobra.Command, s *program.Session) {
+	asked := root.Flags().Bool("version", false, "print the version")
+	run := root.RunE
+	root.RunE = func(c *cobra.Command, args []string) error {
+		if *asked {
+			return showVersion(s)
+		}
+		return run(c, args)
+	}
+}
+
+func showVersion(s *program.Session) error {
+	v := struct {
+		Version string `json:"version"`
+		Release string `json:"release"`
+		Go      string `json:"go"`
+	}{buildVersion(), release, runtime.Version()}
+	return s.Show(v, func(w io.Writer) { fmt.Fprintf(w, "dcann %s (release %s, %s)\n", v.Version, v.Release, v.Go) })
+}
