@@ -36,20 +36,18 @@ type importGraph map[string]*pkg
 
 // pkg is what was read of a package.
 type pkg struct {
-	imports []string // paths below the root for packages of this module, full import paths for others
+	imports   []string // paths below the root for packages of this module, full import paths for others
+	described bool     // one of its files has a package comment
 }
 
-// TestImportsFollowPackageTable compares the table of packages with the code: each package has a row, each row has a package, and
-// imports go only to rows above.
-func TestImportsFollowPackageTable(t *testing.T) {
+// TestPackagesAreNamedAndLight checks the names of all packages, and what third parties get with theirs.
+func TestPackagesAreNamedAndLight(t *testing.T) {
 	t.Parallel()
 	packages := readImportGraph(t, e2e.Root())
-	table := readPackageTable(t)
 	if len(packages) < 10 {
 		t.Fatalf("found %d packages, want at least 10", len(packages))
 	}
 
-	table.check(t, packages)
 	for _, name := range slices.Sorted(maps.Keys(packages)) {
 		for part := range strings.SplitSeq(name, "/") {
 			if slices.Contains(badNames, part) {
@@ -63,14 +61,17 @@ func TestImportsFollowPackageTable(t *testing.T) {
 	}
 }
 
+// below reports whether a package is dir, or lies in it.
+func below(name, dir string) bool { return strings.HasPrefix(name+"/", dir+"/") }
+
+func isHarness(name string) bool {
+	return below(name, "scripts") || below(name, "internal/e2e") || below(name, "internal/repocheck")
+}
+
 // TestProductDoesNotImportTestCode keeps the test kit out of the product, and the suites and scripts/ out of the product's tests.
 func TestProductDoesNotImportTestCode(t *testing.T) {
 	t.Parallel()
 	const kit = "internal/testkit"
-	below := func(name, dir string) bool { return strings.HasPrefix(name+"/", dir+"/") }
-	isHarness := func(name string) bool {
-		return below(name, "scripts") || below(name, "internal/e2e") || name == "internal/repocheck"
-	}
 
 	for name, p := range readPackages(t, e2e.Root(), func(string) bool { return true }) {
 		for _, imported := range p.imports {
@@ -154,11 +155,14 @@ func (p *pkg) add(file string) error {
 	if err != nil {
 		return err
 	}
-	parsed, err := parser.ParseFile(token.NewFileSet(), file, src, parser.ImportsOnly)
+	parsed, err := parser.ParseFile(token.NewFileSet(), file, src, parser.ImportsOnly|parser.ParseComments)
 	if err != nil {
 		return err
 	}
 
+	if parsed.Doc != nil {
+		p.described = true
+	}
 	for _, spec := range parsed.Imports {
 		imported, err := strconv.Unquote(spec.Path.Value)
 		if err != nil {

@@ -1,0 +1,92 @@
+package repocheck
+
+import (
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/dcann/dcann/internal/e2e"
+)
+
+// layer is a box of the picture in ARCHITECTURE.md.
+type layer struct {
+	name  string
+	depth int // 0 for the top one
+}
+
+// layers has the layer of each path in that picture.
+type layers map[string]layer
+
+func readLayers(t *testing.T) layers {
+	t.Helper()
+	_, section, _ := strings.Cut(e2e.ReadFile(t, "ARCHITECTURE.md"), "\n## The layers\n")
+	_, picture, _ := strings.Cut(section, "```text\n")
+	picture, _, _ = strings.Cut(picture, "```")
+
+	all := layers{}
+	current := layer{depth: -1}
+	for line := range strings.Lines(picture) {
+		cells := strings.Split(line, "|")
+		if len(cells) < 3 {
+			continue
+		}
+		if name := strings.TrimSpace(cells[1]); name != "" {
+			current = layer{name, current.depth + 1}
+		}
+		for path := range strings.FieldsSeq(cells[2]) {
+			all[path] = current
+		}
+	}
+
+	if current.depth < 5 {
+		t.Fatalf("ARCHITECTURE.md has %d layers, want its picture of about eight", current.depth+1)
+	}
+	return all
+}
+
+// of returns the longest path that contains a package, or "".
+func (l layers) of(name string) (longest string) {
+	for path := range l {
+		if below(name, path) && len(path) > len(longest) {
+			longest = path
+		}
+	}
+	return longest
+}
+
+func TestImportsFollowLayers(t *testing.T) {
+	t.Parallel()
+	packages := readImportGraph(t, e2e.Root())
+	picture := readLayers(t)
+
+	unused := maps.Clone(picture)
+	for _, name := range slices.Sorted(maps.Keys(packages)) {
+		if isHarness(name) || below(name, "internal/testkit") || below(name, "docs") {
+			continue
+		}
+		path := picture.of(name)
+		if path == "" {
+			t.Errorf("%s is in no layer: move it below a path of the picture in ARCHITECTURE.md", name)
+			continue
+		}
+		delete(unused, path)
+
+		if !packages[name].described {
+			t.Errorf("%s has no package comment that says its job", name)
+		}
+		own := picture[path]
+		for _, imported := range packages[name].imports {
+			if other := picture[picture.of(imported)]; packages[imported] != nil && other.depth < own.depth {
+				t.Errorf("%s (%s) imports %s, which is in the higher layer %s", name, own.name, imported, other.name)
+			}
+			if imported == "github.com/spf13/cobra" && own.depth > 0 {
+				t.Errorf("%s imports cobra: only the commands in cmd may", name)
+			}
+		}
+	}
+
+	for path := range unused {
+		t.Errorf("the picture in ARCHITECTURE.md has %s, which contains no package", path)
+	}
+}
