@@ -26,7 +26,7 @@ import (
 // node.Config, from which it is generated. It also checks that each field of node.Config has a flag.
 func TestConfigReference(t *testing.T) {
 	t.Parallel()
-	docs, err := fieldDocs(filepath.Join("..", "..", "node", "config.go"))
+	docs, err := fieldDocs(filepath.Join("..", "..", "..", "..", "node", "config.go"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -35,7 +35,7 @@ func TestConfigReference(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	file := filepath.Join("..", "..", "docs", "reference", "configuration.md")
+	file := filepath.Join("..", "..", "..", "..", "docs", "reference", "configuration.md")
 	got, err := os.ReadFile(file)
 	if err != nil {
 		t.Fatal(err)
