@@ -20,7 +20,7 @@ import (
 
 // Config has all settings of a node. A field with its zero value has its default, unless noted. These
 // comments are the manual; `dcann serve --help` is a short form of them. A new setting also needs a flag in
-// cmd/dcann/internal/commands/servecmd. If it is for the cluster, Config.cluster passes it on (mesh.go).
+// internal/server/nodeconfig. If it is for the cluster, Config.cluster passes it on (mesh.go).
 type Config struct {
 	// Data is the directory for everything that the node must not lose. It should be on a disk of its own.
 	// The node creates it if necessary, with mode 0700. Required.

@@ -12,6 +12,7 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/dcann/dcann/internal/server/nodeconfig"
 	"github.com/dcann/dcann/node/fsm"
 	"github.com/dcann/dcann/registry"
 )
@@ -21,7 +22,7 @@ const forgedURL = "https://data.thief.example/"
 
 func (s *story) alteredStoreIsCaught(ctx context.Context) error {
 	n := s.killed
-	config, err := s.readConfig(n.config)
+	config, err := nodeconfig.ReadConfig(n.config)
 	if err != nil {
 		return err
 	}

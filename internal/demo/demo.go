@@ -29,8 +29,7 @@ type Dcann func(ctx context.Context, stdout io.Writer, args ...string) error
 
 // Options are the flags of dcann demo, and what the demonstration needs of the commands.
 type Options struct {
-	Dcann      Dcann
-	ReadConfig func(path string) (node.Config, error) // reads a node's settings
+	Dcann Dcann
 
 	Data, HTTP, App     string
 	Once, Full, NoStory bool
@@ -54,7 +53,7 @@ func Run(ctx context.Context, s *program.Session, o Options) (err error) {
 	// pipe has ended, such as head.
 	ctx, stop := signal.NotifyContext(ctx, syscall.SIGHUP, syscall.SIGPIPE)
 	defer stop()
-	d := demo{Session: s, dcann: o.Dcann, readConfig: o.ReadConfig, data: data, app: o.App,
+	d := demo{Session: s, dcann: o.Dcann, data: data, app: o.App,
 		once: o.Once, full: o.Full, noStory: o.NoStory, temporary: temporary}
 	return d.run(ctx, o.HTTP)
 }
@@ -62,14 +61,13 @@ func Run(ctx context.Context, s *program.Session, o Options) (err error) {
 // demo is one demonstration.
 type demo struct {
 	*program.Session
-	dcann      Dcann
-	readConfig func(path string) (node.Config, error)
-	data       string // directory of the nodes and the story
-	app        string // URL of the reader's application
-	once       bool   // end after the story
-	full       bool   // tell the long story
-	noStory    bool   // only start the parties
-	temporary  bool   // data is removed at the end
+	dcann     Dcann
+	data      string // directory of the nodes and the story
+	app       string // URL of the reader's application
+	once      bool   // end after the story
+	full      bool   // tell the long story
+	noStory   bool   // only start the parties
+	temporary bool   // data is removed at the end
 }
 
 // run tells one of the stories, with its first node at the address http.
@@ -133,7 +131,6 @@ func (d *demo) runFull(ctx context.Context, http string) error {
 	if err != nil {
 		return err
 	}
-	s.readConfig = d.readConfig
 	if err := d.tellStory(ctx, s); err != nil {
 		return err
 	}

@@ -33,8 +33,6 @@ type story struct {
 	now     func() time.Time
 	http    http.Client
 
-	readConfig func(path string) (node.Config, error) // see Options
-
 	number int // of the current scene
 	files  int // signed objects written so far
 	title  string

@@ -24,9 +24,9 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/commands/servecmd"
 	"github.com/dcann/dcann/internal/plumbing/outbound"
 	"github.com/dcann/dcann/internal/plumbing/service"
+	"github.com/dcann/dcann/internal/server/nodeconfig"
 	serverprocess "github.com/dcann/dcann/internal/server/process"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/proc"
@@ -63,7 +63,7 @@ func prepareTests() {
 	service.Listen = inMemory.listen
 	skipDNSInVirtualTime()
 	serverprocess.SetDefaultLog = func(*slog.Logger) {}
-	servecmd.Clock = steadyClocks{}
+	nodeconfig.Clock = steadyClocks{}
 	http.DefaultTransport = unpooledTransport{}
 	// The first call makes the runtime's channels for signals, which must belong to no bubble.
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGWINCH)

@@ -20,6 +20,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/commands/watchercmd"
 	"github.com/dcann/dcann/cmd/dcann/internal/commands/zonecmd"
 	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/server/nodeconfig"
 )
 
 // serverCommands returns the commands that run a server or operate one. servers_windows.go has their names.
@@ -57,7 +58,7 @@ func walletHostCommands(s *program.Session) []*cobra.Command {
 
 // readNode implements zonecmd.ReadNode. It stands here so that the keeper of the zone does not import a node.
 func readNode(path string) (zonecmd.Node, error) {
-	c, err := servecmd.ReadConfig(path)
-	return zonecmd.Node{Name: c.Name, HTTP: c.HTTP, Address: servecmd.OwnAddress(c), TLSCert: c.TLSCert,
+	c, err := nodeconfig.ReadConfig(path)
+	return zonecmd.Node{Name: c.Name, HTTP: c.HTTP, Address: nodeconfig.OwnAddress(c), TLSCert: c.TLSCert,
 		Policy: c.Policy, CheckpointKey: c.CheckpointKey, LogHost: c.LogHost}, err
 }

@@ -8,7 +8,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/commands/servecmd"
 	"github.com/dcann/dcann/internal/demo"
 	"github.com/dcann/dcann/internal/plumbing/limit"
 	"github.com/dcann/dcann/internal/program"
@@ -17,7 +16,7 @@ import (
 
 // NewCommand returns dcann demo.
 func NewCommand(s *program.Session, dcann demo.Dcann) *cobra.Command {
-	o := demo.Options{Dcann: dcann, ReadConfig: servecmd.ReadConfig}
+	o := demo.Options{Dcann: dcann}
 	c := &cobra.Command{
 		Use:   "demo",
 		Short: "run a local demo with registries, vaults and a shop",

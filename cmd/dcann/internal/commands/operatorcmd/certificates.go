@@ -12,8 +12,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/commands/servecmd"
 	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/server/nodeconfig"
 	"github.com/dcann/dcann/node/peer"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
@@ -77,7 +77,7 @@ func showStoredCertificates(a *program.Session, dir string) error {
 
 	stored := certificates{}
 	for _, path := range paths {
-		c, err := servecmd.ReadConfig(path)
+		c, err := nodeconfig.ReadConfig(path)
 		if err != nil {
 			return err
 		}

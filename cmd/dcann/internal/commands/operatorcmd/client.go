@@ -17,11 +17,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/commands/servecmd"
 	"github.com/dcann/dcann/internal/plumbing/outbound"
 	"github.com/dcann/dcann/internal/plumbing/silence"
 	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/server/nodeconfig"
 	"github.com/dcann/dcann/internal/server/process"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/registry"
@@ -80,7 +80,7 @@ func (o *nodeFlags) address(a *program.Session, c *cobra.Command) (at nodeAddres
 		return at, program.Usagef("%s needs --config (the settings file that a node was started with) or --admin: see %[1]s --help%s",
 			c.CommandPath(), fromOutside)
 	}
-	config, backups, err := servecmd.SettingsOf(a, o.file)
+	config, backups, err := nodeconfig.SettingsOf(a, o.file)
 	if err != nil {
 		return at, err
 	}

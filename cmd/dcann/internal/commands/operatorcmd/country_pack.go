@@ -14,10 +14,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/commands/servecmd"
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/federation/board"
 	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/server/nodeconfig"
 	"github.com/dcann/dcann/internal/server/process"
 	"github.com/dcann/dcann/node"
 )
@@ -160,7 +160,7 @@ func packServer(s *program.Session, dir string, server countryServer) ([]byte, e
 
 // warnOfAutomaticFounding names a node's settings that lack manual-founding, as those of earlier releases do.
 func warnOfAutomaticFounding(s *program.Session, path string) {
-	if c, err := servecmd.ReadConfig(path); err == nil && !c.ManualFounding {
+	if c, err := nodeconfig.ReadConfig(path); err == nil && !c.ManualFounding {
 		s.Say("WARNING: %s lacks the line \"manual-founding: true\", so %s", path, secondFounding)
 	}
 }

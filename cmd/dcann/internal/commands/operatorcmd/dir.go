@@ -14,13 +14,13 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/commands/servecmd"
 	"github.com/dcann/dcann/internal/plumbing/input"
 	"github.com/dcann/dcann/internal/plumbing/keyfile"
 	"github.com/dcann/dcann/internal/plumbing/outbound"
 	"github.com/dcann/dcann/internal/plumbing/owner"
 	"github.com/dcann/dcann/internal/plumbing/pemfile"
 	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/server/nodeconfig"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/files"
@@ -149,7 +149,7 @@ func (d clusterDir) filesOf(n plannedNode, now time.Time) (map[string][]byte, er
 
 // checkYAML reads a configuration as dcann serve will, to report its mistakes now.
 func (d clusterDir) checkYAML(n plannedNode, text []byte) error {
-	if _, err := servecmd.ParseConfig(bytes.NewReader(text), d.path(n.Name, nodeFile)); err != nil {
+	if _, err := nodeconfig.ParseConfig(bytes.NewReader(text), d.path(n.Name, nodeFile)); err != nil {
 		return fmt.Errorf("node %s: %w", n.Name, err)
 	}
 	return nil
@@ -194,11 +194,11 @@ func openClusterDir(a *program.Session, dir string) (clusterDir, []member, error
 	}
 	var members []member
 	for _, file := range found {
-		c, err := servecmd.ReadConfig(file)
+		c, err := nodeconfig.ReadConfig(file)
 		if err != nil {
 			return d, nil, err
 		}
-		planned := plannedNode{Name: c.Name, Address: servecmd.OwnAddress(c), HTTP: c.HTTP, Replica: c.Replica}
+		planned := plannedNode{Name: c.Name, Address: nodeconfig.OwnAddress(c), HTTP: c.HTTP, Replica: c.Replica}
 		members = append(members, member{plannedNode: planned, file: file, config: c})
 	}
 	if len(members) == 0 || len(members[0].config.Nodes) == 0 {

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/commands/servecmd"
 	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/server/nodeconfig"
 )
 
 // The files of a cluster directory, D, and of a node's directory in it, D/NAME.
@@ -49,7 +49,7 @@ func parsePlannedNode(text string, replica bool) (plannedNode, error) {
 		return plannedNode{}, program.Usagef("node %q: the name is %q: expected 1 to 63 of a-z, 0-9 and -", text, name)
 	}
 
-	if err := servecmd.CheckAddress(address); err != nil {
+	if err := nodeconfig.CheckAddress(address); err != nil {
 		return plannedNode{}, program.Usage(fmt.Errorf("node %s: %w", name, err))
 	}
 	_, port, err := net.SplitHostPort(http)

@@ -10,9 +10,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/commands/servecmd"
 	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/server/nodeconfig"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -47,7 +47,7 @@ all nodes say; another is refused, since these win.`,
 	c.Flags().BoolVar(&replica, "replica", false, "as a read replica: it never votes (its node.yaml says replica: true)")
 
 	c.RunE = func(c *cobra.Command, args []string) error {
-		p, err := servecmd.ParsePeer(args[0])
+		p, err := nodeconfig.ParsePeer(args[0])
 		if err != nil {
 			return program.Usage(err)
 		}

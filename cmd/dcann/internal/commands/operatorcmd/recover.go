@@ -9,8 +9,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/commands/servecmd"
 	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/server/nodeconfig"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/registry"
 )
@@ -64,7 +64,7 @@ have later writes, or cannot be listed: dcann restore may then lose less.`,
 }
 
 func runRecover(ctx context.Context, a *program.Session, o recoverOptions) error {
-	config, settings, err := servecmd.SettingsOf(a, o.config)
+	config, settings, err := nodeconfig.SettingsOf(a, o.config)
 	if err != nil {
 		return err
 	}

@@ -10,9 +10,9 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/commands/servecmd"
 	"github.com/dcann/dcann/internal/backups"
 	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/server/nodeconfig"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/node/fsm"
 	"github.com/dcann/dcann/registry"
@@ -23,7 +23,7 @@ import (
 // the copy gets only the country.
 func rehearse(ctx context.Context, a *program.Session, o *restoreOptions, original node.Config) error {
 	return o.rehearsal.Run(ctx, a, original.Data, func(ctx context.Context, dir string) (none backups.Findings, _ error) {
-		scratch, err := servecmd.ParseConfig(strings.NewReader("data: .\nadmin: off\n"), filepath.Join(dir, "node.yaml"))
+		scratch, err := nodeconfig.ParseConfig(strings.NewReader("data: .\nadmin: off\n"), filepath.Join(dir, "node.yaml"))
 		if err != nil {
 			return none, err
 		}

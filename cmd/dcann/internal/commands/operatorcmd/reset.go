@@ -10,8 +10,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/commands/servecmd"
 	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/server/nodeconfig"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
@@ -45,7 +45,7 @@ the content of old-data-TIME back into the data directory, and remove the empty 
 	c.Flags().BoolVar(&force, "force", false, "with --purge: even before that, as for a full disk or a retired node")
 
 	c.RunE = func(c *cobra.Command, _ []string) error {
-		config, err := servecmd.ConfigOf(a, from.file)
+		config, err := nodeconfig.ConfigOf(a, from.file)
 		if err != nil {
 			return err
 		}

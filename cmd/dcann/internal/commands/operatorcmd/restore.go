@@ -10,10 +10,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/commands/servecmd"
 	"github.com/dcann/dcann/internal/backups"
 	"github.com/dcann/dcann/internal/backups/replay"
 	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/server/nodeconfig"
 	"github.com/dcann/dcann/internal/server/process"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/node/archive"
@@ -97,7 +97,7 @@ func (o *restoreOptions) complete(a *program.Session, c *cobra.Command, args []s
 	case onlyReads && (o.config == "" || process.HasOnlyBackupSettings(o.config)):
 		o.input.Settings, err = process.ReadBackupSettings(a, o.config)
 	case f.Changed("config"):
-		config, o.input.Settings, err = servecmd.SettingsOf(a, o.config)
+		config, o.input.Settings, err = nodeconfig.SettingsOf(a, o.config)
 	default:
 		err = program.Usagef("%s needs --config: see %[1]s --help", c.CommandPath())
 	}

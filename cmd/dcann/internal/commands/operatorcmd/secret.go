@@ -13,8 +13,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/commands/servecmd"
 	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/server/nodeconfig"
 	"github.com/dcann/dcann/node/peer"
 )
 
@@ -74,11 +74,11 @@ type secret struct {
 
 // addNode adds a node's settings file, and the files that it names.
 func (s secret) addNode(a *program.Session, settings string) error {
-	c, err := servecmd.ReadConfig(settings)
+	c, err := nodeconfig.ReadConfig(settings)
 	if err != nil {
 		return err
 	}
-	named, err := servecmd.FilesOf(settings)
+	named, err := nodeconfig.FilesOf(settings)
 	if err != nil {
 		return err
 	}

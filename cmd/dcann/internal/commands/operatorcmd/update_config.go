@@ -14,10 +14,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/commands/servecmd"
 	"github.com/dcann/dcann/internal/plumbing/outfile"
 	"github.com/dcann/dcann/internal/plumbing/owner"
 	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/server/nodeconfig"
 	"github.com/dcann/dcann/internal/server/process"
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/registry"
@@ -128,7 +128,7 @@ func (u *updateConfig) findVoters(a *program.Session, c *cobra.Command) (voters 
 		if len(u.voters) == 0 {
 			return nil, cluster, program.Usagef("--node is empty: list all voters, or omit it to ask the cluster")
 		}
-		voters, err = servecmd.ParsePeers(u.voters)
+		voters, err = nodeconfig.ParsePeers(u.voters)
 		return voters, cluster, err
 	}
 
@@ -196,7 +196,7 @@ func checkListed(listed []calls.Peer, members []wire.NodeStatus) error {
 
 // withVoters returns the text of a node's settings file with these voters, checked as dcann serve would. It writes nothing.
 func withVoters(path string, voters []calls.Peer, cluster wire.Overview) (text []byte, changed bool, err error) {
-	before, err := servecmd.ReadConfig(path)
+	before, err := nodeconfig.ReadConfig(path)
 	if err != nil {
 		return nil, false, fmt.Errorf("%s: %w", path, err)
 	}
@@ -213,7 +213,7 @@ func withVoters(path string, voters []calls.Peer, cluster wire.Overview) (text [
 	// A node that leaves the list may have had its own address only there.
 	var lines []string
 	listed := slices.ContainsFunc(voters, func(p calls.Peer) bool { return p.Name == before.Name })
-	if own := servecmd.OwnAddress(before); !listed && before.NodeAddress == "" && own != before.NodeListen {
+	if own := nodeconfig.OwnAddress(before); !listed && before.NodeAddress == "" && own != before.NodeListen {
 		lines = append(lines, fmt.Sprintf("node-address: %q", own))
 	}
 	lines = append(lines, "node:")
@@ -230,7 +230,7 @@ func withVoters(path string, voters []calls.Peer, cluster wire.Overview) (text [
 		return nil, false, err
 	}
 
-	if _, err := servecmd.ParseConfig(bytes.NewReader(text), path); err != nil {
+	if _, err := nodeconfig.ParseConfig(bytes.NewReader(text), path); err != nil {
 		return nil, false, fmt.Errorf("%s would not be valid with these voters: %w", path, err)
 	}
 	return text, true, nil

@@ -4,20 +4,21 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/server/nodeconfig"
 	"github.com/dcann/dcann/internal/server/process"
 )
 
 // Node describes the file of dcann serve, for dcann config check.
 func Node() process.Kind {
 	return process.Kind{Name: "node", New: func(a *program.Session) (*pflag.FlagSet, func() []error) {
-		s := new(serveFlags)
+		s := new(nodeconfig.Settings)
 		flags := pflag.NewFlagSet("", pflag.ContinueOnError)
-		s.add(flags)
+		s.Add(flags)
 		return flags, func() []error {
 			if err := process.Configure(a, flags); err != nil {
 				return []error{err}
 			}
-			c, err := s.nodeConfig()
+			c, err := s.NodeConfig()
 			if err != nil {
 				return []error{err}
 			}
@@ -26,7 +27,7 @@ func Node() process.Kind {
 			if key != nil {
 				c.CheckpointKey = "" // or it is reported twice
 			}
-			return append(c.CheckFiles(), key, s.CheckLog(), s.backups.Check(),
+			return append(c.CheckFiles(), key, s.CheckLog(), s.Backups.Check(),
 				process.CheckCertificate(c.TLSCert, c.TLSKey, a.Now()))
 		}
 	}}

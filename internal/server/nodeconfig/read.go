@@ -1,4 +1,4 @@
-package servecmd
+package nodeconfig
 
 import (
 	"io"
@@ -20,23 +20,23 @@ func ConfigOf(a *program.Session, file string) (node.Config, error) {
 
 // SettingsOf is ConfigOf for a command that also needs the node's backups.
 func SettingsOf(a *program.Session, file string) (node.Config, process.BackupSettings, error) {
-	s, err := flagsFrom(func(flags *pflag.FlagSet) error {
+	s, err := SettingsFrom(func(flags *pflag.FlagSet) error {
 		_ = flags.Set("config", file) // any text is valid
 		return process.Configure(a, flags)
 	})
-	return s.config, s.backups, err
+	return s.Config, s.Backups, err
 }
 
 // ReadConfig returns the configuration that a file alone describes, without flags or environment.
 func ReadConfig(path string) (node.Config, error) {
-	s, err := flagsFrom(func(flags *pflag.FlagSet) error { return process.SetFromFile(flags, path) })
-	return s.config, err
+	s, err := SettingsFrom(func(flags *pflag.FlagSet) error { return process.SetFromFile(flags, path) })
+	return s.Config, err
 }
 
 // FilesOf returns the files that the settings in a file name for reading. path must be absolute.
 func FilesOf(path string) ([]string, error) {
 	flags := pflag.NewFlagSet("serve", pflag.ContinueOnError)
-	new(serveFlags).add(flags)
+	new(Settings).Add(flags)
 	if err := process.SetFromFile(flags, path); err != nil {
 		return nil, err
 	}
@@ -52,24 +52,25 @@ func FilesOf(path string) ([]string, error) {
 
 // ParseConfig is ReadConfig for the text of a file that may not be at path yet.
 func ParseConfig(text io.Reader, path string) (node.Config, error) {
-	s, err := flagsFrom(func(flags *pflag.FlagSet) error { return process.SetFromYAML(flags, text, path) })
-	return s.config, err
+	s, err := SettingsFrom(func(flags *pflag.FlagSet) error { return process.SetFromYAML(flags, text, path) })
+	return s.Config, err
 }
 
-func flagsFrom(set func(*pflag.FlagSet) error) (serveFlags, error) {
-	var s serveFlags
+// SettingsFrom returns the checked settings, after set has given their flags values.
+func SettingsFrom(set func(*pflag.FlagSet) error) (Settings, error) {
+	var s Settings
 	flags := pflag.NewFlagSet("serve", pflag.ContinueOnError)
-	s.add(flags)
+	s.Add(flags)
 	if err := set(flags); err != nil {
 		return s, err
 	}
-	config, err := s.nodeConfig()
-	s.config = config
+	config, err := s.NodeConfig()
+	s.Config = config
 	return s, err
 }
 
-// isGiven reports whether the command line or the environment sets a flag. Call it before process.Configure.
-func isGiven(a *program.Session, f *pflag.Flag) bool {
+// IsGiven reports whether the command line or the environment sets a flag. Call it before process.Configure.
+func IsGiven(a *program.Session, f *pflag.Flag) bool {
 	for _, variable := range program.VariablesOf(f) {
 		if _, set := a.Env[variable]; set {
 			return true
@@ -78,16 +79,16 @@ func isGiven(a *program.Session, f *pflag.Flag) bool {
 	return f.Changed
 }
 
-// nodesReader returns node.Parts.ListedNodes for a settings file, or nil for a pipe, which can be read only once.
-func nodesReader(path string) func() ([]calls.Peer, error) {
+// NodesReader returns node.Parts.ListedNodes for a settings file, or nil for a pipe, which can be read only once.
+func NodesReader(path string) func() ([]calls.Peer, error) {
 	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
 		return nil
 	}
 
 	return func() ([]calls.Peer, error) {
-		var s serveFlags
+		var s Settings
 		flags := pflag.NewFlagSet("serve", pflag.ContinueOnError)
-		s.add(flags)
+		s.Add(flags)
 		if err := process.SetFromFile(flags, path); err != nil {
 			return nil, err
 		}

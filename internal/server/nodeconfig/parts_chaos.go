@@ -1,6 +1,6 @@
 //go:build chaos
 
-package servecmd
+package nodeconfig
 
 import (
 	"os"

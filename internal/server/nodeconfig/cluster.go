@@ -1,4 +1,4 @@
-package servecmd
+package nodeconfig
 
 import (
 	"fmt"
@@ -13,8 +13,8 @@ import (
 )
 
 // addCluster adds the flags of a node in a cluster (DESIGN 9).
-func (s *serveFlags) addCluster(f *pflag.FlagSet) {
-	c := &s.config
+func (s *Settings) addCluster(f *pflag.FlagSet) {
+	c := &s.Config
 	f.StringVar(&c.NodeListen, "node-listen", "", "host:port for the other nodes, mutual TLS; without it this node is alone")
 	f.StringVar(&c.NodeAddress, "node-address", "", "host:port where the others reach this node (default its own entry in --node, else --node-listen)")
 	f.StringSliceVar(&s.nodes, "node", nil, "a founding member, NAME=HOST:PORT; once for each, the same on all nodes; later, each present voter")

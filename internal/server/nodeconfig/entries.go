@@ -1,4 +1,4 @@
-package servecmd
+package nodeconfig
 
 // This file reads the settings of a node that are lists of KEY=VALUE.
 

@@ -1,4 +1,4 @@
-package servecmd
+package nodeconfig
 
 import (
 	"fmt"
@@ -31,14 +31,14 @@ func TestNetworkLimitsAndWithholdAsTyped(t *testing.T) {
 		{withhold, a + "=" + strings.Repeat("x", 201), "1 to 200 bytes"},
 		{withhold, "Firm=1", "expected DID=REFERENCE"},
 	} {
-		var s serveFlags
+		var s Settings
 		flags := pflag.NewFlagSet("serve", pflag.ContinueOnError)
-		s.add(flags)
+		s.Add(flags)
 		if err := flags.Parse([]string{"--data", "/d", "--" + test.flag, test.typed}); err != nil {
 			t.Fatal(err)
 		}
 
-		c, err := s.nodeConfig()
+		c, err := s.NodeConfig()
 		if got := fmt.Sprint(c.CreationsByNetwork, c.Withhold, err); !strings.Contains(got, test.want) {
 			t.Errorf("--%s %q: got %s, want %s", test.flag, test.typed, got, test.want)
 		}
