@@ -1,5 +1,5 @@
 // Package holder is what the owner of a passport does with her vaults and her grants. It knows no command and no flag. Its
-// errors and warnings state facts, and the program adds the way out (package errtag).
+// errors and warnings carry tags (package errtag), and the program adds the way out.
 //
 // A Device opens a Passport, whose parts do the work. Calls go only downwards:
 //

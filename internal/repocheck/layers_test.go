@@ -80,6 +80,9 @@ func TestImportsFollowLayers(t *testing.T) {
 			if other := picture[picture.of(imported)]; packages[imported] != nil && other.depth < own.depth {
 				t.Errorf("%s (%s) imports %s, which is in the higher layer %s", name, own.name, imported, other.name)
 			}
+			if below(name, "cmd/dcann/internal/cli") && below(imported, "cmd/dcann/internal/commands") {
+				t.Errorf("%s imports %s: what commands share must not know a command", name, imported)
+			}
 			if imported == "github.com/spf13/cobra" && own.depth > 0 {
 				t.Errorf("%s imports cobra: only the commands in cmd may", name)
 			}
@@ -88,5 +91,28 @@ func TestImportsFollowLayers(t *testing.T) {
 
 	for path := range unused {
 		t.Errorf("the picture in ARCHITECTURE.md has %s, which contains no package", path)
+	}
+}
+
+// TestGateImportsFollowItsDesign checks the order of the gate's own packages, which the table in its DESIGN.md gives.
+func TestGateImportsFollowItsDesign(t *testing.T) {
+	t.Parallel()
+	const dir = "resolver/gate/internal/"
+	_, table, _ := strings.Cut(e2e.ReadFile(t, "resolver/gate/DESIGN.md"), "\n| layer | packages |\n")
+	table, _, _ = strings.Cut(table, "\n\n")
+	position := func(name string) int { return strings.Index(table, "`"+strings.TrimPrefix(name, dir)+"`") }
+
+	for name, p := range readImportGraph(t, e2e.Root()) {
+		if !strings.HasPrefix(name, dir) {
+			continue
+		}
+		if position(name) < 0 {
+			t.Errorf("the table in resolver/gate/DESIGN.md lacks %s", name)
+		}
+		for _, imported := range p.imports {
+			if strings.HasPrefix(imported, dir) && position(imported) < position(name) {
+				t.Errorf("%s imports %s, which comes before it in resolver/gate/DESIGN.md", name, imported)
+			}
+		}
 	}
 }

@@ -101,7 +101,8 @@ func csvPages(t *testing.T) (names []string) {
 		return err
 	}
 
-	for _, dir := range []string{"cmd", "federation", "internal/accreditation", "internal/apps", "node", "resolver"} {
+	for _, dir := range []string{"cmd", "federation", "internal/accreditation", "internal/apps", "internal/backups", "internal/demo",
+		"internal/program", "internal/server", "node", "resolver"} {
 		if err := fs.WalkDir(source, dir, visit); err != nil {
 			t.Fatal(err)
 		}

@@ -26,7 +26,7 @@ func TestEveryCommandHasAnAudience(t *testing.T) {
 	groups := help.Groups(documentedCommands()[0])
 	for _, c := range groups[len(groups)-1].Commands {
 		if !slices.Contains([]string{"completion", "demo", "help", "version"}, c.Name()) {
-			t.Errorf("%s is in no group: add it to internal/help/audiences.go", c.CommandPath())
+			t.Errorf("%s is in no group: add it to cli/help/audiences.go", c.CommandPath())
 		}
 	}
 }

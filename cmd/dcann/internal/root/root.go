@@ -18,7 +18,7 @@ import (
 )
 
 // newRootCommand builds the command tree for one run. A new command goes into clientCommands or serverCommands,
-// and into its audience's group in internal/help. A command returns its errors. It writes its result with s.Show,
+// and into its audience's group in cli/help. A command returns its errors. It writes its result with s.Show,
 // and everything else with s.Say.
 func newRootCommand(s *program.Session) *cobra.Command { return rootOf(s, true) }
 
