@@ -38,6 +38,12 @@ func (a *slowAgent) sign(ctx context.Context) ([]byte, error) {
 	}
 }
 
+// drain waits until the agent has signed all that it was asked for, also by calls that have timed out.
+func (a *slowAgent) drain() {
+	synctest.Wait()
+	a.work.Wait()
+}
+
 // outcomes counts the results of calls.
 type outcomes struct{ signed, busy, failed atomic.Int64 }
 
@@ -68,7 +74,7 @@ func TestOverloadedAgentSignsAtItsSpeed(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			q := newAgentQueue()
 			a := newSlowAgent(each)
-			defer a.work.Wait()
+			defer a.drain()
 
 			// It gets ten times as many calls as it can sign. The queue learns its speed in the first round.
 			load(q, a, each/10, 30*each)
@@ -86,7 +92,7 @@ func TestStoppedAgentIsNotBusy(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		q := newAgentQueue()
 		a := newSlowAgent(300 * time.Millisecond)
-		defer a.work.Wait()
+		defer a.drain()
 		load(q, a, time.Second, 10*time.Second)
 
 		a.turn <- struct{}{}
@@ -96,7 +102,7 @@ func TestStoppedAgentIsNotBusy(t *testing.T) {
 		}
 
 		<-a.turn
-		a.work.Wait()
+		a.drain()
 		if o := load(q, a, time.Second, 10*time.Second); o.signed.Load() != 10 {
 			t.Errorf("%d of 10 calls were answered after the fault, want all", o.signed.Load())
 		}
