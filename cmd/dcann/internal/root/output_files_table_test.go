@@ -138,6 +138,7 @@ var notWriters = map[string]string{
 		"evidence, link add, offer check, offer list, offer take, org signed-by, " +
 		"policy show, key show, request, shape check, submit, vault put, wallet import, " +
 		"fetch receipts, bench batch, bench gap, bench resolve, bench visible",
+	"replaces only its own metrics, in one step": "restore, gate restore, connector restore",
 }
 
 var (

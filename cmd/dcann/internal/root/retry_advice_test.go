@@ -2,11 +2,14 @@ package root
 
 import (
 	"net/http"
+	"net/http/httputil"
+	"net/url"
 	"strings"
 	"testing"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -15,7 +18,18 @@ import (
 func TestUnansweredPassportMovePrintsRetryCommandLast(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
-		recipient := newServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+
+		// The recipient is a real registry, which says that it is federated.
+		abroad, _ := devNode(t, func(c *node.Config) { c.Country = "xb" })
+		target, err := url.Parse(abroad)
+		if err != nil {
+			t.Fatal(err)
+		}
+		recipient := newServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if r.URL.Path != wire.PathRegistry {
+				httputil.NewSingleHostReverseProxy(target).ServeHTTP(w, r)
+				return
+			}
 			w.Header().Set("Content-Type", wire.TypeJSON)
 			_, _ = w.Write([]byte(`{"country":"xb","federated":true}`))
 		}))
