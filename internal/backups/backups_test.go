@@ -153,6 +153,12 @@ func TestRetention(t *testing.T) {
 			after:   "2 3.damaged 4 8",
 			failure: syscall.ENOSPC,
 		},
+		"also at a server without customers": {
+			keep:    "1",
+			before:  "1 2.empty 3.empty",
+			after:   "1 3.empty",
+			failure: syscall.ENOSPC,
+		},
 		"it fails its check": {
 			keep:      "2",
 			before:    "1 2",

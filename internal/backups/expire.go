@@ -14,11 +14,11 @@ import (
 // maxRefusals ends a run of removals, because a bucket that refuses so many will refuse thousands.
 const maxRefusals = 20
 
-// expireBefore makes room for a backup, and returns the paths of the removed ones. It removes what the last good backup would have
+// expireBefore makes room for a backup, and returns the paths of the removed ones. It removes what the last backup would have
 // displaced with today's --keep, and takes that out of earlier.
 func (j job) expireBefore(ctx context.Context, earlier *series, expected Result) []string {
 	own, _ := earlier.split(expected.Timeline)
-	last, found := lastGood(own, expected.Index, j.session.Now())
+	last, found := lastComplete(own, expected.Index, j.session.Now())
 	if !found {
 		return nil
 	}

@@ -92,11 +92,12 @@ func expired(own []Backup, newest Backup, keep int) (older []Backup) {
 	return older
 }
 
-// lastGood returns the newest good backup of a timeline that is neither dated in the future, nor ahead of a node with this Raft index.
-func lastGood(own []Backup, index uint64, now time.Time) (_ Backup, found bool) {
+// lastComplete returns the newest good or empty backup of a timeline that is neither dated in the future, nor ahead of a node with
+// this Raft index.
+func lastComplete(own []Backup, index uint64, now time.Time) (_ Backup, found bool) {
 	for _, b := range slices.Backward(own) {
 		isAhead := index > 0 && b.Index > index
-		if b.Condition == Good && b.Timeline != "" && !b.Time.After(now) && !isAhead {
+		if b.Condition.complete() && b.Timeline != "" && !b.Time.After(now) && !isAhead {
 			return b, true
 		}
 	}
