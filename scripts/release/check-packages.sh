@@ -176,11 +176,11 @@ check_backups() {
     check_full_disk "$server"
   done
 
+  check_rehearsals # before the restores, after which a gate needs its former journal for an hour
   check_restores
   check_earlier_settings
   check_other_directory
   check_bucket
-  check_rehearsals
   systemctl start dcann{,-gate,-connector}-backup.timer dcann-{changes,gate-journal}.timer
 }
 
