@@ -73,7 +73,7 @@ func (cs *Customers) Cancel(ctx context.Context, id string) error {
 }
 
 // Each calls fn for each customer in the order of passports, and stops at the first error. On its way, it asks the registries
-// which customers have closed their passports or moved away, for at most 200 a second. The traffic of other gates is up to a
+// which customers have closed their passports or moved away, for at most 100 a second. The traffic of other gates is up to a
 // minute old.
 func (cs *Customers) Each(ctx context.Context, fn func(Customer) error) error {
 	return cs.EachAfter(ctx, "", fn)

@@ -83,7 +83,7 @@ func (s *scene) atMost(what string, got, most int64) {
 	}
 }
 
-// Two lists at once share one pace of 200 lookups a second. They write nothing for customers who have not changed.
+// Two lists at once share one pace of 100 lookups a second. They write nothing for customers who have not changed.
 func TestCustomerListsShareOnePace(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s, counter := countedScene(t)
@@ -116,7 +116,7 @@ func TestCustomerListsShareOnePace(t *testing.T) {
 
 		const burst = 2
 		s.equal("lookups", lookups()-before, 40)
-		s.atMost("lookups in that time", 40, burst+int64(200*time.Since(began).Seconds()))
+		s.atMost("lookups in that time", 40, burst+int64(100*time.Since(began).Seconds()))
 		s.equal("updates", counter.updates.Load(), int64(0))
 		s.atMost("rows read", counter.read.Load(), 40*12)
 	})

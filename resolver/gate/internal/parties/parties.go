@@ -136,8 +136,9 @@ const parsedParties = 20_000
 const lookupBurstSeconds = 20
 
 // passLookupsPerSecond is the pace of all passes over the customers together. A registry allows one address 1,000 requests a
-// second by default. A pass makes at most two for a customer, so most are left for the lookups that requests need.
-const passLookupsPerSecond = 200
+// second by default. A pass makes at most two for a customer, so most are left for the lookups that requests need. At twice this
+// pace, the list of customers saturates two processors if the store is PostgreSQL.
+const passLookupsPerSecond = 100
 
 // The values for the argument fresh of Resolver.Find.
 const (

@@ -101,7 +101,7 @@ only the traffic. -o csv and -o json give exact numbers.
 
 The list leaves out customers who joined after that month. The status is "left" if a customer moved
 away or closed her passport before that month. To find out, the gate looks up each customer's passport,
-at most 200 a second. With --retry, the list goes on after a restart of the gate.`,
+at most 100 a second. With --retry, the list goes on after a restart of the gate.`,
 		Example:     "  dcann gate customer list --config gate.yaml --month 2026-07 -o csv > july.csv",
 		Args:        cli.Exactly(),
 		Annotations: map[string]string{cli.PrintsCSV: "yes", program.OnlyReads: "yes"},
