@@ -24,6 +24,10 @@ type Config struct {
 	// Stopping reports whether the server is about to close its port. /readyz then fails. It may be nil.
 	Stopping func() bool
 
+	// ExpectWrite is called before a write waits for its signature check, and parsed after the check. It may be nil.
+	// See cluster.Cluster.ExpectWrite.
+	ExpectWrite func() (parsed func())
+
 	// ZoneFile opens a file of the root zone (the signed list of all countries' registries), or returns fs.ErrNotExist.
 	// Default: there is none.
 	ZoneFile func(ctx context.Context, name string) (io.ReadCloser, error)

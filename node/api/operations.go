@@ -133,6 +133,11 @@ func (s *writeHandlers) submitWithBundle(c echo.Context, how wire.Submission) (s
 // parse parses a signed object and verifies its signature, on at most one goroutine for each processor. A bad signature is
 // only recorded here. Cluster.Submit refuses it later, because other errors take precedence (DESIGN 6).
 func (s *writeHandlers) parse(command state.CommandType, raw []byte) (registry.Signed, error) {
+	if s.config.ExpectWrite != nil {
+		parsed := s.config.ExpectWrite()
+		defer parsed()
+	}
+
 	s.parseTokens <- struct{}{}
 	defer func() { <-s.parseTokens }()
 	return state.Parse(command, normalize(raw))

@@ -105,6 +105,14 @@ func (c *Cluster) Submit(ctx context.Context, o registry.Signed) (state.Result, 
 	return result, c.withNetworkCause(err)
 }
 
+// ExpectWrite announces a write that is about to be parsed, which includes the check of its signature. While many writes are
+// announced, the leader lets its next batch fill. Call parsed exactly once, before Submit, and also if the write is invalid.
+func (c *Cluster) ExpectWrite() (parsed func()) {
+	backlog := c.writes.proposer.backlog
+	backlog.add()
+	return backlog.done
+}
+
 // SubmitLevel raises the level (the cluster version), so that newer commands may be proposed (DESIGN 8). It works like Submit.
 // The error's kind is Conflict if a member's release does not support the level, or if a member has not reported recently.
 func (c *Cluster) SubmitLevel(ctx context.Context, level uint32) (state.Result, error) {

@@ -155,6 +155,8 @@ func (w *writes) parseSubmission(request submitRequest) (submission, error) {
 		return w.levelSubmission(binary.BigEndian.Uint32(request.Bytes)), nil
 	}
 
+	w.proposer.backlog.add()
+	defer w.proposer.backlog.done()
 	object, err := state.Parse(request.Kind, request.Bytes)
 	if err != nil {
 		return submission{}, err

@@ -247,6 +247,7 @@ func (c *Cluster) newWrites() *writes {
 }
 
 func (c *Cluster) newProposer() *proposer {
+	queue := make(chan proposal, queueLength)
 	return &proposer{
 		cfg:        c.cfg,
 		life:       c.life,
@@ -254,7 +255,8 @@ func (c *Cluster) newProposer() *proposer {
 		state:      c.data.State,
 		leadership: c.leadership,
 		clocks:     c.clocks,
-		queue:      make(chan proposal, queueLength),
+		backlog:    newBacklog(func() int { return len(queue) }, c.cfg.BatchCommands),
+		queue:      queue,
 		slots:      make(chan struct{}, c.cfg.Pipeline),
 		finished:   make(chan struct{}, 1),
 		closing:    make(chan struct{}),

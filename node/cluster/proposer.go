@@ -28,8 +28,8 @@ const (
 // proposer packs the commands of many submitters into batches, and has Raft append each batch at once. That matters because
 // an append costs every node two fsyncs and a message, which take as much processor time as applying several commands.
 //
-// A batch is sent at once if no other is in flight, and otherwise fills for a moment. So batches are small under a light load
-// and large under a heavy one. At most Config.Pipeline batches are in flight.
+// A batch fills for a moment if another is in flight, or if many writes wait for their signature check. Otherwise it is sent at
+// once. So batches are small under a light load and large under a heavy one. At most Config.Pipeline batches are in flight.
 type proposer struct {
 	cfg        *Config
 	life       *lifecycle.Lifetime
@@ -38,6 +38,7 @@ type proposer struct {
 	leadership *leadership
 	clocks     *health.Clocks
 
+	backlog  *backlog
 	queue    chan proposal
 	slots    chan struct{}  // a semaphore: each batch in flight holds one value
 	finished chan struct{}  // signals run's goroutine that a batch has finished
@@ -80,7 +81,10 @@ func (p *proposer) run() {
 			case <-p.closing:
 				return
 			}
+
+			began := time.Now()
 			p.awaitCommands()
+			p.backlog.await(began, p.closing)
 		}
 
 		select {

@@ -1,0 +1,51 @@
+package api
+
+import (
+	"net/http"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// A write that stayed announced would delay all later batches.
+func TestWriteIsAnnouncedUntilItIsParsed(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		var announced atomic.Int32
+		expect := func() func() {
+			announced.Add(1)
+			return func() { announced.Add(-1) }
+		}
+		f := newFixture(t, fixtureOptions{api: func(c *Config) { c.ExpectWrite = expect }})
+		f.passport()
+
+		for range cap(f.parseTokens) {
+			f.parseTokens <- struct{}{}
+		}
+		var clients sync.WaitGroup
+		for range 3 {
+			clients.Go(func() {
+				header := http.Header{"Content-Type": {wire.TypeOperation}}
+				if _, err := f.exchange(http.MethodPost, wire.PathOperations, []byte("no operation"), header); err != nil {
+					t.Error(err)
+				}
+			})
+		}
+		synctest.Wait()
+		if got := announced.Load(); got != 3 {
+			t.Errorf("%d writes are announced while 3 wait for their check", got)
+		}
+
+		for range cap(f.parseTokens) {
+			<-f.parseTokens
+		}
+		clients.Wait()
+		if got := announced.Load(); got != 0 {
+			t.Errorf("%d writes are announced after all were answered", got)
+		}
+	})
+}

@@ -1,0 +1,62 @@
+package cluster
+
+import (
+	"sync/atomic"
+	"time"
+)
+
+// This file lets a batch wait for the writes whose signatures are still to be checked. On a busy leader most writes wait for
+// that check, and not in the proposer's queue. Without the wait, batches would stay small under the heaviest load.
+
+// While more than smallBacklog writes wait for their check, a batch fills up to backlogBatch commands, for at most backlogWait.
+// That limit in time also bounds the delay that a flood of invalid writes can cause.
+const (
+	smallBacklog = 4
+	backlogBatch = 96
+	backlogWait  = 50 * time.Millisecond
+)
+
+// backlog counts the writes that have reached this node, and are not parsed yet.
+type backlog struct {
+	writes atomic.Int32
+	queued func() int // the commands in the proposer's queue
+	enough int        // with so many queued commands, a batch waits no longer
+
+	changed chan struct{} // wakes await
+}
+
+func newBacklog(queued func() int, batchCommands int) *backlog {
+	// The proposer has taken the batch's first command from the queue already.
+	enough := min(backlogBatch, batchCommands) - 1
+	return &backlog{queued: queued, enough: enough, changed: make(chan struct{}, 1)}
+}
+
+// add counts a write until the caller calls done.
+func (b *backlog) add() { b.writes.Add(1) }
+
+func (b *backlog) done() {
+	b.writes.Add(-1)
+	if b.worthWaiting() {
+		return
+	}
+
+	select {
+	case b.changed <- struct{}{}:
+	default:
+	}
+}
+
+func (b *backlog) worthWaiting() bool { return b.writes.Load() > smallBacklog && b.queued() < b.enough }
+
+// await lets the queue grow while the backlog is long. began is when the batch got its first command.
+func (b *backlog) await(began time.Time, closing <-chan struct{}) {
+	for b.worthWaiting() {
+		select {
+		case <-b.changed:
+		case <-time.After(backlogWait - time.Since(began)):
+			return
+		case <-closing:
+			return
+		}
+	}
+}

@@ -1,0 +1,97 @@
+package cluster
+
+import (
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/dcann/dcann/registry/state"
+)
+
+func TestWriteWaitsOnlyForLongBacklog(t *testing.T) {
+	tests := []struct {
+		name      string
+		expected  int
+		parseTime time.Duration // of the expected writes, which all turn out to be invalid
+		want      time.Duration
+	}{
+		{"a lone write", 0, 0, 0},
+		{"a few others", smallBacklog, time.Hour, 0},
+		{"a backlog that ends", smallBacklog + 1, 7 * time.Millisecond, 7 * time.Millisecond},
+		{"a backlog that stays", smallBacklog + 1, time.Hour, backlogWait},
+	}
+	inBubble(t, func(t *testing.T) {
+		for _, test := range tests {
+			n := startIdle(t)
+			for range test.expected {
+				defer time.AfterFunc(test.parseTime, n.ExpectWrite()).Stop()
+			}
+
+			_, op := newPassport()
+			began := time.Now()
+			if _, err := n.Submit(t.Context(), op); err != nil {
+				t.Fatal(err)
+			}
+			const appendTime = time.Millisecond // of quickFile
+			if waited := time.Since(began) - appendTime; waited != test.want {
+				t.Errorf("%s: the write waited %v, want %v", test.name, waited, test.want)
+			}
+		}
+	})
+}
+
+// The writes come from their signature checks one by one, and Raft is faster than they are.
+func TestBatchFillsFromBacklog(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		n := startIdle(t)
+		var checks []func()
+		for range 2 * backlogBatch {
+			checks = append(checks, n.ExpectWrite())
+		}
+
+		before := n.Status()
+		var writers sync.WaitGroup
+		defer writers.Wait()
+		for _, parsed := range checks[:backlogBatch] {
+			parsed()
+			_, op := newPassport()
+			writers.Go(func() {
+				if _, err := n.Submit(t.Context(), op); err != nil {
+					t.Error(err)
+				}
+			})
+			synctest.Wait()
+		}
+		checks[backlogBatch]()
+		synctest.Wait()
+
+		after := n.Status()
+		batches := after.Batches - before.Batches
+		commands := after.Commands - before.Commands
+		if batches != 1 || commands != backlogBatch {
+			t.Errorf("%d commands went out at once in %d batches, want %d in one", commands, batches, backlogBatch)
+		}
+	})
+}
+
+func TestInvalidForwardedWriteLeavesBacklog(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		n := startIdle(t)
+		request := submitRequest{Kind: state.OperationCommand, Bytes: []byte("no operation"), Left: time.Second}
+		if _, err := n.writes.handleSubmit(t.Context(), request); err == nil {
+			t.Fatal("the leader has taken an invalid write")
+		}
+		if left := n.writes.proposer.backlog.writes.Load(); left != 0 {
+			t.Errorf("the backlog has %d writes, want none", left)
+		}
+	})
+}
+
+// startIdle starts a leader, and lets the bubble's clock pass the times of its first entries.
+func startIdle(t *testing.T) *Cluster {
+	n := start(t, t.TempDir(), nil)
+	time.Sleep(time.Second)
+	synctest.Wait()
+	return n.Cluster
+}
