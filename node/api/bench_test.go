@@ -408,23 +408,24 @@ func BenchmarkRender(b *testing.B) {
 		}
 	})
 
+	buffer := new(renderBuffer)
 	b.Run("record", func(b *testing.B) {
 		b.ReportAllocs()
 		for b.Loop() {
-			newRendered(200, valueJSON, nil, appendRecord(make([]byte, 0, sizeHint(v)), v, 1), v, 1)
+			newRendered(200, valueJSON, nil, appendRecord(buffer[:0], v, 1), v, 1)
 		}
 	})
 
 	b.Run("resolution", func(b *testing.B) {
 		b.ReportAllocs()
 		for b.Loop() {
-			renderResolution(asResolution, v, 1)
+			renderResolution(buffer[:0], asResolution, v, 1)
 		}
 	})
 
 	b.Run("cached", func(b *testing.B) {
 		b.ReportAllocs()
-		a := renderResolution(asResolution, v, 1)
+		a := renderResolution(nil, asResolution, v, 1)
 		f.resolves.putCached(holder.id, asResolution, a)
 		for b.Loop() {
 			if _, ok := f.resolves.cached(holder.id, asResolution, false); !ok {

@@ -246,7 +246,7 @@ func (s *resolveHandlers) shouldCache(id registry.ID, as representation) bool {
 }
 
 // putCached caches a for id. It copies id, which would otherwise pin the whole request in memory. It also copies the body,
-// because the render buffer is larger than its content.
+// because the next request reuses its renderBuffer.
 func (s *resolveHandlers) putCached(id registry.ID, as representation, a *rendered) {
 	kept := *a
 	kept.body = bytes.Clone(a.body)

@@ -40,8 +40,8 @@ func (s *resolveHandlers) jwks(c echo.Context) error {
 	if fresh.level == wire.Stale { // a node that is cut off may have missed a revocation
 		fresh.level = wire.Bounded
 	}
-	return s.serveRecord(c, q, fresh, as, func(v *state.View, now registry.Millis) (*rendered, error) {
-		return renderAccreditedSet(v, role, now)
+	return s.serveRecord(c, q, fresh, as, func(buffer []byte, v *state.View, now registry.Millis) (*rendered, error) {
+		return renderAccreditedSet(buffer, v, role, now)
 	})
 }
 
@@ -53,7 +53,7 @@ var accreditedSets = map[registry.Role]representation{
 
 // renderAccreditedSet is renderJWKSet for a client that trusts only an organisation that is active in a role. The set of any
 // other record is empty. A JOSE library ignores the header Dcann-Stale, so a stale answer becomes an error.
-func renderAccreditedSet(v *state.View, role registry.Role, now registry.Millis) (*rendered, error) {
+func renderAccreditedSet(buffer []byte, v *state.View, role registry.Role, now registry.Millis) (*rendered, error) {
 	if v.Proof != nil && v.Proof.Stale {
 		return nil, &registry.Error{Kind: registry.Unavailable, RetryAfter: time.Second,
 			Detail: fmt.Sprintf("there is no current proof that %s is accredited, because its registry gives none now: try again", v.ID)}
@@ -63,16 +63,16 @@ func renderAccreditedSet(v *state.View, role registry.Role, now registry.Millis)
 	if o == nil || o.Standing != registry.OrgActive || !o.Record.HasRole(role) {
 		v.Keys = nil
 	}
-	return renderJWKSet(v, now)
+	return renderJWKSet(buffer, v, now)
 }
 
 // renderJWKSet is a recordRenderer. A passport that has moved is an error, not an empty set: it has keys in its new country.
-func renderJWKSet(v *state.View, now registry.Millis) (*rendered, error) {
+func renderJWKSet(buffer []byte, v *state.View, now registry.Millis) (*rendered, error) {
 	if v.Status == registry.Moved {
 		return nil, movedAway(v)
 	}
 
-	body := append(make([]byte, 0, 16+256*len(v.Keys)), `{"keys":[`...)
+	body := append(buffer, `{"keys":[`...)
 	first := true
 	for i := range v.Keys {
 		key := &v.Keys[i]

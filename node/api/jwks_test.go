@@ -138,7 +138,7 @@ func TestJWKSetHasTheHeadersAndErrorsOfTheRecord(t *testing.T) {
 
 func TestJWKSetOfMovedPassportNamesNewCountry(t *testing.T) {
 	t.Parallel()
-	_, err := renderJWKSet(&state.View{ID: testID, Status: registry.Moved, To: "xb"}, testTime)
+	_, err := renderJWKSet(nil, &state.View{ID: testID, Status: registry.Moved, To: "xb"}, testTime)
 	if p := wire.ProblemOf(err); p.Status != http.StatusMisdirectedRequest || p.Country != "xb" {
 		t.Errorf("got %+v, want 421 with the country", p)
 	}

@@ -20,11 +20,11 @@ func (s *resolveHandlers) record(c echo.Context) error {
 	return s.serveRecord(c, q, fresh, asRecord, renderRecord)
 }
 
-// recordRenderer renders a record in one representation, for the time now.
-type recordRenderer func(v *state.View, now registry.Millis) (*rendered, error)
+// recordRenderer renders a record in one representation, for the time now. It appends the body to the empty buffer.
+type recordRenderer func(buffer []byte, v *state.View, now registry.Millis) (*rendered, error)
 
-func renderRecord(v *state.View, now registry.Millis) (*rendered, error) {
-	body := appendRecord(make([]byte, 0, sizeHint(v)), v, now)
+func renderRecord(buffer []byte, v *state.View, now registry.Millis) (*rendered, error) {
+	body := appendRecord(buffer, v, now)
 	return newRendered(http.StatusOK, valueJSON, nil, body, v, now), nil
 }
 
@@ -62,7 +62,9 @@ func (s *resolveHandlers) serveRecord(c echo.Context, q url.Values, fresh freshn
 	}
 	s.metrics.misses.Inc()
 
-	a, err := render(v, s.records.now())
+	buffer := takeRenderBuffer()
+	defer buffer.release()
+	a, err := render(buffer[:0], v, s.records.now())
 	if err != nil {
 		return err
 	}
@@ -70,12 +72,6 @@ func (s *resolveHandlers) serveRecord(c echo.Context, q url.Values, fresh freshn
 		s.putCached(id, as, a)
 	}
 	return s.send(c, a, at)
-}
-
-// sizeHint estimates the length of the rendered v, so that rendering allocates only once.
-func sizeHint(v *state.View) int {
-	const fixedBytes, keyBytes, strandBytes = 640, 300, 640 // a strand is an entry that points to data in a vault
-	return fixedBytes + len(v.RecordJSON) + keyBytes*len(v.Keys) + strandBytes*len(v.Strands)
 }
 
 // idParam returns the identifier in the path. The error's kind is Invalid.

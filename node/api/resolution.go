@@ -154,7 +154,9 @@ func (s *resolveHandlers) answer(c echo.Context, req *resolution) (err error) {
 		return at.markNotFound(c, err)
 	}
 
-	a := renderResolution(req.as, v, now)
+	buffer := takeRenderBuffer()
+	defer buffer.release()
+	a := renderResolution(buffer[:0], req.as, v, now)
 	if req.cacheable() {
 		s.metrics.misses.Inc()
 		if s.shouldCache(req.id, req.as) {
@@ -169,10 +171,9 @@ func movedAway(v *state.View) error {
 	return &registry.Error{Kind: registry.Misdirected, Country: v.To, Detail: fmt.Sprintf("%s has moved to country %s", v.ID, v.To)}
 }
 
-// renderResolution renders the document of v.
-func renderResolution(as representation, v *state.View, now registry.Millis) *rendered {
+// renderResolution renders the document of v. It appends to body, which is empty.
+func renderResolution(body []byte, as representation, v *state.View, now registry.Millis) *rendered {
 	form := &representations[as]
-	body := make([]byte, 0, sizeHint(v))
 	switch as {
 	case asResolution:
 		body = appendDocument(append(body, `{"didDocument":`...), v, form.context, "")

@@ -226,18 +226,9 @@ func addMembers(options url.Values, body []byte) (err error) {
 }
 
 func (r *resolution) parseOptions(o url.Values) *resolutionError {
-	r.service = serviceFragment(r.id, o.Get("service"))
-	switch {
-	case r.service != "":
-	case o.Has("service"):
-		return refused(wire.InvalidDIDURL, "service is "+quoted(o.Get("service"))+": expected the id of a service")
-	case o.Has("relativeRef"):
-		return refused(wire.InvalidDIDURL, "relativeRef without service")
+	if rerr := r.parseService(o); rerr != nil {
+		return rerr
 	}
-	if _, err := parseReference(r.relativeRef, r.fragment); err != nil {
-		return refused(wire.InvalidDIDURL, err.Error())
-	}
-
 	if rerr := r.parseVersion(o); rerr != nil {
 		return rerr
 	}
@@ -259,6 +250,24 @@ func (r *resolution) parseOptions(o url.Values) *resolutionError {
 	}
 	if r.noCache && !consistencyGiven {
 		r.fresh.level = wire.Linearizable // noCache asks for the newest version, which a lagging node may lack
+	}
+	return nil
+}
+
+func (r *resolution) parseService(o url.Values) *resolutionError {
+	if !o.Has("service") {
+		if o.Has("relativeRef") {
+			return refused(wire.InvalidDIDURL, "relativeRef without service")
+		}
+		return nil
+	}
+
+	r.service = serviceFragment(r.id, o.Get("service"))
+	if r.service == "" {
+		return refused(wire.InvalidDIDURL, "service is "+quoted(o.Get("service"))+": expected the id of a service")
+	}
+	if _, err := parseReference(r.relativeRef, r.fragment); err != nil {
+		return refused(wire.InvalidDIDURL, err.Error())
 	}
 	return nil
 }

@@ -251,5 +251,5 @@ func Resolution(r *resolver.Result) []byte {
 	if r.Status != registry.Active {
 		return deactivated(new(resolution), viewOf(r), r.Proof.AsOf.Millis()).body
 	}
-	return renderResolution(asResolution, viewOf(r), r.Proof.AsOf.Millis()).body
+	return renderResolution(nil, asResolution, viewOf(r), r.Proof.AsOf.Millis()).body
 }

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/registry/jws"
 )
 
 // This file reads a record, its operations and its disclosures. Validation, ApplyBatch and lookups share these functions.
@@ -114,7 +113,7 @@ func (rec *record) strand(d registry.Digest) *strandRow {
 	return nil
 }
 
-func (s *strandRow) digest() registry.Digest { return digestOf(jws.EncodeBase64(s.Plain)) }
+func (s *strandRow) digest() registry.Digest { return digestOf(s.appendText(nil)) }
 
 // findOperation returns the seq of the record's operation with the name (hash) op. The record's row knows the names of
 // the first operation, the newest one, and the one with the current version. An index has the others.

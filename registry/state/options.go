@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// The defaults of Options. With 10 million passports, Bloom filters and index blocks take about 80 MiB of the cache.
+// The defaults of Options. With 10 million passports, Bloom filters and index blocks take about 100 MiB of the cache.
 // A larger cache gains little: within a node's 1 GiB it could hold only a few per cent of the data blocks, and the
 // operating system caches the files in free memory anyway.
 const (
@@ -88,10 +88,10 @@ func (o Options) withDefaults() Options {
 	return o
 }
 
-// The layout of SSTables. Blocks are large enough for compression to find what records have in common, and small
-// enough for random reads. The sizes were measured; see BenchmarkDisk.
+// The layout of SSTables. A block has about three passports. Larger blocks compress better, but without cgo each block that
+// a lookup reads becomes garbage twice: compressed and decompressed. The sizes were measured; see BenchmarkDisk.
 const (
-	blockSize      = 8 << 10
+	blockSize      = 4 << 10
 	lastLevelFiles = int64(32 << 20) // kept small, so that scrubbing an erased row rewrites little
 )
 

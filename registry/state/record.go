@@ -3,6 +3,7 @@ package state
 import (
 	"bytes"
 	"crypto/sha256"
+	"encoding/base64"
 	"fmt"
 	"slices"
 
@@ -279,8 +280,15 @@ func newStrandRow(d registry.Disclosure) (strandRow, error) {
 }
 
 func (s *strandRow) disclosure() registry.Disclosure {
-	text := jws.EncodeBase64(s.Plain)
-	return registry.Disclosure{Text: text, Digest: digestOf(text), Strand: *s.Strand.strand()}
+	text := s.appendText(make([]byte, 0, usualDisclosure))
+	return registry.Disclosure{Text: string(text), Digest: digestOf(text), Strand: *s.Strand.strand()}
+}
+
+// usualDisclosure is room for the text of most disclosures. A buffer of a constant size stays on the stack, and leaves no garbage.
+const usualDisclosure = 512
+
+func (s *strandRow) appendText(dst []byte) []byte {
+	return base64.RawURLEncoding.AppendEncode(dst, s.Plain)
 }
 
 func (v *strandValue) strand() *registry.Strand {
@@ -291,7 +299,7 @@ func (v *strandValue) strand() *registry.Strand {
 func (s *strandRow) public() bool { return s.Strand.Visibility == registry.Public }
 
 // digestOf returns the digest of a disclosure (RFC 9901, section 4.2.3).
-func digestOf(text string) registry.Digest { return registry.DigestOf(sha256.Sum256([]byte(text))) }
+func digestOf(text []byte) registry.Digest { return registry.DigestOf(sha256.Sum256(text)) }
 
 func (a *acceptedRow) state() *registry.AcceptanceState {
 	if a == nil {

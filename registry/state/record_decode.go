@@ -18,7 +18,7 @@ import (
 
 // readRecordRow decodes value into row. If it returns false, row is unchanged and the caller must use the library.
 func readRecordRow(value []byte, row *recordRow) bool {
-	r := &rowReader{raw: bytes.Clone(value), text: string(value)}
+	r := &rowReader{raw: value}
 	r.fields(8)
 	read := recordRow{
 		Lineage:  readLineage(r),
@@ -134,11 +134,8 @@ func readStanding(r *rowReader) standingRow {
 
 // rowReader reads CBOR data items (RFC 8949). Errors are sticky: once failed is set, all results are meaningless.
 type rowReader struct {
-	// The input, as bytes and as a string. Results are slices of these two copies, which saves allocations.
-	raw  []byte
-	text string
-
-	at     int // offset of the next byte
+	raw    []byte // the input; Pebble owns it, so each result is a copy
+	at     int    // offset of the next byte
 	failed bool
 }
 
@@ -222,13 +219,13 @@ func (r *rowReader) bytes() []byte {
 		return nil
 	}
 	from, to := r.take(r.head(cborBytes, maxRow))
-	return r.raw[from:to:to]
+	return bytes.Clone(r.raw[from:to])
 }
 
 func readText[T ~string](r *rowReader) T {
 	from, to := r.take(r.head(cborText, maxRow))
-	r.expect(utf8.ValidString(r.text[from:to]))
-	return T(r.text[from:to])
+	r.expect(utf8.Valid(r.raw[from:to]))
+	return T(r.raw[from:to])
 }
 
 // longestList limits the length of a list, and so the allocation for it. Longer lists are left to the library.

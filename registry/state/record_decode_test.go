@@ -86,6 +86,23 @@ func TestRecordRowDecoderMatchesCBORLibrary(t *testing.T) {
 	}
 }
 
+// Pebble reuses the memory of a value after the read.
+func TestRecordRowSharesNoMemoryWithItsInput(t *testing.T) {
+	t.Parallel()
+	r := rand.New(rand.NewPCG(3, 4))
+	for range 20 {
+		value := randomRow(t, r)
+		var got, want recordRow
+		must(t, modes.dec.Unmarshal(value, &want))
+		readRecordRow(value, &got)
+
+		clear(value)
+		if !reflect.DeepEqual(got, want) {
+			t.Fatalf("the row is %+v after its input was overwritten, want %+v", got, want)
+		}
+	}
+}
+
 func FuzzRecordRow(f *testing.F) {
 	f.Add(randomRow(f, rand.New(rand.NewPCG(1, 2))))
 	f.Fuzz(func(t *testing.T, value []byte) { checkFastDecoder(t, value) })
