@@ -54,9 +54,22 @@ func operatorsLimit(cgroupLimit int64, log *slog.Logger) int64 {
 // limit is the result of LimitMemory. Ballast counts against it, so a server with little memory gets none either.
 func Ballast(a *program.Session, bytes int, limit int64) []byte {
 	tuned := a.Env["GOGC"] != "" || a.Env["GOMEMLIMIT"] != ""
-	tight := limit > 0 && limit < 16*int64(bytes)
-	if tuned || tight {
+	if tuned || tooTightForBallast(bytes, limit) {
 		return nil
 	}
 	return make([]byte, bytes)
 }
+
+// tightGCPercent lets the heap grow to three times its live size.
+const tightGCPercent = 200
+
+// CollectLessOften takes the place of a Ballast of these bytes, if the limit is too tight for one. A collection occupies a small
+// machine, and so causes its slowest answers. Unlike ballast, this setting gives way when the live heap needs the memory: the
+// runtime still keeps to the limit.
+func CollectLessOften(a *program.Session, ballastBytes int, limit int64) {
+	if a.Env["GOGC"] == "" && tooTightForBallast(ballastBytes, limit) {
+		debug.SetGCPercent(tightGCPercent)
+	}
+}
+
+func tooTightForBallast(bytes int, limit int64) bool { return limit > 0 && limit < 16*int64(bytes) }

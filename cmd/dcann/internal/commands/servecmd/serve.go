@@ -79,8 +79,10 @@ Several nodes are one registry: dcann cluster init writes what each needs into a
 		}
 		process.SetDefaultLog(log) // some libraries use it, and would block on stderr
 
+		const ballastBytes = 64 << 20
 		config.MemoryLimit = process.LimitMemory(a, log)
-		defer runtime.KeepAlive(process.Ballast(a, 64<<20, config.MemoryLimit))
+		process.CollectLessOften(a, ballastBytes, config.MemoryLimit)
+		defer runtime.KeepAlive(process.Ballast(a, ballastBytes, config.MemoryLimit))
 		return run(c.Context(), a, config, s.ReadyFile, log)
 	}
 	return c
