@@ -246,9 +246,9 @@ whole_benchmarks() {
   kept=$(mktemp -d)
   go build -o "$kept/dcann" ./cmd/dcann
   local tiny=(-d 1 -r 1 -b "$kept/dcann" -k "$kept")
-  scripts/bench.sh --table -s 100 -l 1 "${tiny[@]}" 2>&1 | tail -n 12
+  scripts/bench.sh --table -s 100 -l 1 -c "$kept/dcann" "${tiny[@]}" 2>&1 | tail -n 15
   scripts/bench.sh --size -n 1000 -s 100 "${tiny[@]}" 2>&1 | tail -n 8
-  scripts/bench.sh --traffic -n 1000 -s 100 -c "$kept/dcann" "${tiny[@]}" 2>&1 | tail -n 14
+  scripts/bench.sh --traffic -n 1000 -s 100 -c "$kept/dcann" "${tiny[@]}" 2>&1 | tail -n 21
   go test -tags e2e ./internal/e2e/programs -run '^$' -bench Customers -dcann "$kept/dcann" -customers 40 -phase 1s
   DCANN=$kept/dcann scripts/coalition.sh 4 80
   rm -rf "$kept"

@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
-# Measures a registry, and prints a table that compares each figure with its target (DESIGN 15).
+# Measures a registry, and prints a table that has each figure beside its reference (DESIGN 15).
 #
-#   scripts/bench.sh MODE [-n PASSPORTS] [-s PASSPORTS] [-d SECONDS] [-r ROUNDS] [-l KILLS] [-m MIB] [-w SECONDS] [-b BINARY] [-c BINARY] [-k DIR | -u DIR] [ROW…]
+#   scripts/bench.sh MODE [-n PASSPORTS] [-s PASSPORTS] [-d SECONDS] [-r ROUNDS] [-l KILLS] [-m MIB] [-w SECONDS] [-b BINARY] [-c BINARY] [-o DIR] [-k DIR | -u DIR] [ROW…]
 #
-#   --table    measure the main figures of docs/reference/performance.md, each row against a peer or a limit. ROW is
-#              resolves, creates, gate, batch or failover; the default is all of them. The rows distance and follow need
-#              root, and run only when named. For some of their parts, write
+#   --table    measure the main figures of docs/reference/performance.md, each row against its reference. ROW is
+#              resolves, creates, gate, batch, failover or compare; the default is all of them, but compare only with -c.
+#              The rows distance and follow need root, and run only when named. For some of their parts, write
 #              distance:lookups,contact,batch,loss,commands,audit,lossless,loopback or follow:changes,cache without the others
 #   --size     measure the costs of sustained load at each power of ten from -s to -n passports, and draw DIR/size.svg
 #   --traffic  measure single writes and erasure. ROW is writes, growth, erasure or compare; the default is
@@ -17,11 +17,12 @@
 #       takes a hundredth for each round)
 #   -r  rounds (default 5; with --size 3); each figure is the median of them, but with --size the mean for creates
 #   -l  in the row failover: how often the leader is killed (default 5)
-#   -m  with --size: the node's memory limit in MiB, which needs root; 0: none. The default is a fifth of its state, but
-#       at least 512; below a million passports it is 2048
+#   -m  with --size or --traffic: the node's memory limit in MiB, which needs root; 0: none. With --size, the default is a
+#       fifth of its state, but at least 512; below a million passports it is 2048
 #   -w  in the row follow: seconds for which nobody asks the resolver (default 600)
 #   -b  measure this dcann, instead of building one
-#   -c  the other dcann of the row compare of --traffic, and of the row distance, whose default is the last release
+#   -c  the other dcann of the rows compare, and of the row distance, whose default is the last release
+#   -o  with --traffic: the other dcann gets its registry from DIR, which the bench.sh of its own release has kept
 #   -k  keep everything in DIR, to be used again
 #   -u  use DIR, which an earlier run kept: its registries are not filled again
 #
@@ -35,7 +36,7 @@ set -euo pipefail
 
 usage() { sed -n '2,/^set/{/^set/d;s/^# \{0,1\}//;p}' "$0"; exit 2; }
 
-n=1000000 small='' rounds=5 kills=5 idle=600 keep='' reuse='' given='' other='' memory_limit=''
+n=1000000 small='' rounds=5 kills=5 idle=600 keep='' reuse='' given='' other='' other_base='' memory_limit=''
 case ${1:-} in
   --table) kind=table duration=3 ;;
   --size) kind=size duration=10 n=10000000 rounds=3 ;;
@@ -43,7 +44,7 @@ case ${1:-} in
   *) usage ;;
 esac
 shift
-while getopts 'n:s:d:r:l:m:w:b:c:k:u:h' option; do
+while getopts 'n:s:d:r:l:m:w:b:c:o:k:u:h' option; do
   case $option in
     n) n=$OPTARG ;;
     s) small=$OPTARG ;;
@@ -54,6 +55,7 @@ while getopts 'n:s:d:r:l:m:w:b:c:k:u:h' option; do
     w) idle=${OPTARG%s} ;;
     b) given=$(realpath -e "$OPTARG") ;;
     c) other=$(realpath -e "$OPTARG") ;;
+    o) other_base=$(realpath -e "$OPTARG") ;;
     k) keep=$OPTARG ;;
     u) reuse=$OPTARG ;;
     *) usage ;;
@@ -166,7 +168,7 @@ wrk_run() {
 }
 
 rows=()
-row() { # what, reach, measured, detail
+row() { # what, threshold, measured, detail
   rows+=("| $1 | $2 | $3 | $4 |")
   say "$1: $3 ($4)"
 }
@@ -175,7 +177,7 @@ row() { # what, reach, measured, detail
 table() {
   {
     printf '\n%s, %s rounds of %s s, %s, %s processors\n\n' "$1" "$rounds" "$duration" "$(go version | cut -d' ' -f3)" "$(nproc)"
-    printf '| what | reach | measured | medians |\n| --- | --- | --- | --- |\n'
+    printf '| what | threshold | measured | medians |\n| --- | --- | --- | --- |\n'
     printf '%s\n' "${rows[@]}"
   } | tee "$base/table.md"
 }

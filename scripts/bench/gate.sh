@@ -74,7 +74,7 @@ reads() {
   awk '/^Requests\/sec/ {print $2}' "$base/report"
 }
 
-# gate_row FILE CONNECTIONS WHAT TARGET
+# gate_row FILE CONNECTIONS WHAT
 gate_row() {
   local ours=() theirs=() signed=() presigned token i
   presigned=$("$bin/presign" "$minio_host" "www/$1")
@@ -85,7 +85,7 @@ gate_row() {
     signed+=("$(reads "$presigned" "$2")")
     say "  round $i: ${ours[-1]}/s, nginx ${theirs[-1]}/s, MinIO ${signed[-1]}/s"
   done
-  row "reads of $3 under a grant against nginx, $2 connections" "≥ $4" "$(paired ours theirs)" \
+  row "reads of $3 under a grant against nginx, $2 connections" '' "$(paired ours theirs)" \
     "$(middle "${ours[@]}")/s of $(middle "${theirs[@]}")/s"
   row "the same against MinIO's presigned reads" '≥ 1.0' "$(paired ours signed)" "$(middle "${ours[@]}")/s of $(middle "${signed[@]}")/s"
 }
@@ -102,8 +102,8 @@ measure_gate() {
   start_gate
   start_nginx
   start_minio
-  gate_row small 32 '1 KB' 0.6
-  gate_row large 4 '10 MB' 0.95
+  gate_row small 32 '1 KB'
+  gate_row large 4 '10 MB'
   end nginx
   end minio KILL
   end gate

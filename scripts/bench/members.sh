@@ -22,10 +22,10 @@ plan() {
 planned() { echo "$1=${address[$1]},${web[$1]}"; }
 urls() { local name list=(); for name in "$@"; do list+=("http://${web[$name]}"); done; (IFS=,; echo "${list[*]}"); }
 
-# start_member DIR NAME
+# start_member DIR NAME: the variable member_program can name another dcann
 start_member() {
   rm -f "$base/$2.ready"
-  "$bin/dcann" serve --config "$1/$2/node.yaml" --ready-file "$base/$2.ready" >>"$base/$2.log" 2>&1 &
+  "${member_program:-$bin/dcann}" serve --config "$1/$2/node.yaml" --ready-file "$base/$2.ready" >>"$base/$2.log" 2>&1 &
   pids[$2]=$!
 }
 
@@ -73,7 +73,7 @@ found() {
     plan "$name" "$1/$name/data"
     nodes+=(--node "$(planned "$name")")
   done
-  "$bin/dcann" cluster init --dir "$1" --country xz "${nodes[@]}" >/dev/null
+  "${member_program:-$bin/dcann}" cluster init --dir "$1" --country xz "${nodes[@]}" >/dev/null
   for name in "${@:3}"; do start_member "$1" "$name"; done
   for name in "${@:3}"; do await_member "$name"; done
   whole_cluster "${@:3}"

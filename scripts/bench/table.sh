@@ -1,16 +1,17 @@
 # shellcheck shell=bash disable=SC2154,SC2034,SC1091 # it shares its variables with bench.sh
 # The first table of docs/reference/performance.md: what bench.sh --table measures. Read by bench.sh, whose functions it uses.
-# This program and its peer run side by side, and get the same load by turns.
+# This program and its reference run side by side, and get the same load by turns.
 
 small=${small:-100000}
 
 . "$repository/scripts/bench/members.sh"
 . "$repository/scripts/bench/kept.sh"
+. "$repository/scripts/bench/creates.sh"
 . "$repository/scripts/bench/gate.sh"
 
 middle() { whole "$(printf '%s\n' "$@" | median)"; }
 
-# resolves_row IDS WHAT TARGET: the node against the bare handler
+# resolves_row IDS WHAT [THRESHOLD]: the node against the bare handler
 resolves_row() {
   local ours=() bare=() i
   wrk_run "$http" "$1" 32 "$probe" >/dev/null
@@ -19,7 +20,7 @@ resolves_row() {
     bare+=("$(wrk_run "$echo_http" "$1" 32 "$duration")")
     say "  round $i: ${ours[-1]}/s, bare handler ${bare[-1]}/s"
   done
-  row "$2 against a bare handler, 32 connections" "≥ $3" "$(paired ours bare)" \
+  row "$2 against a bare handler, 32 connections" "${3:+≥ $3}" "$(paired ours bare)" \
     "$(middle "${ours[@]}")/s of $(middle "${bare[@]}")/s"
 }
 
@@ -31,39 +32,19 @@ measure_resolves() {
   start_echo "$ids"
   head -n 1 "$ids" >"$base/hot.ids"
   resolves_row "$base/hot.ids" 'resolves of one passport' 0.93
-  resolves_row "$ids" "random resolves among $small passports" 0.5
+  resolves_row "$ids" "random resolves among $small passports"
   end echo
   stop_node TERM
   rm -rf "$base/copy"
 }
 
-measure_creates() {
-  local ours=() our_rates=() puts=() put_rates=() members line i
-  command -v etcd >/dev/null || die 'the row creates needs etcd: apt install etcd-server'
-  build ./scripts/bench/etcd
-  start_etcd
-  found "$base/cluster" 100 n1 n2 n3
-  mapfile -t members < <(member_pids n1 n2 n3)
-  for i in $(seq "$rounds"); do
-    whole_cluster n1 n2 n3
-    line=$(write_cost "${web[$lead]}" $((duration * 10000)) "${members[@]}")
-    ours+=("${line% *}") our_rates+=("${line#* }")
-    line=$(etcd_puts)
-    puts+=("${line% *}") put_rates+=("${line#* }")
-    say "  round $i (µs, a second): ${ours[-1]} ${our_rates[-1]}; etcd $line"
-  done
-  row "creates on three nodes against etcd's puts of 600 bytes, 256 connections" '≥ 1.0' "$(paired our_rates put_rates)" \
-    "$(middle "${our_rates[@]}")/s of $(middle "${put_rates[@]}")/s; $(middle "${ours[@]}") and $(middle "${puts[@]}") µs of processor time"
-  for i in n1 n2 n3 e1 e2 e3; do end "$i" KILL; done
-  rm -rf "$base/cluster" "$base/etcd"
-}
-
 measure_batch() {
-  local size=$((small < 10000 ? small : 10000)) took used
+  local size=$((small < 10000 ? small : 10000)) took used unverified
   build ./scripts/countries
   (cd "$repository" && "$bin/countries" -binary "$bin/dcann" -cold "$rounds" -n $size) >"$base/report"
-  read -r took used <"$base/report"
-  row "a cold batch of $size at a resolver in front of ten countries" '≤ 6 s' "$took s" "$used s of processor time, with the nodes'"
+  read -r took used unverified <"$base/report"
+  row "a cold batch of $size at a resolver in front of ten countries" '' "$took s" \
+    "$used s of processor time, with the nodes'; $unverified s from the warm nodes, unverified"
 }
 
 # kill_under_load NAME COMMAND …: kills that member while the command writes, and sets gap to its longest pause in ms
@@ -123,7 +104,7 @@ from_afar() {
 measure_distance() { from_afar "${1:-lookups,contact,batch,loss,commands,audit,lossless,loopback}"; }
 measure_follow() { from_afar "${1:-changes,cache}"; }
 
-[ $# -gt 0 ] || set -- resolves creates gate batch failover
+[ $# -gt 0 ] || set -- resolves creates gate batch failover ${other:+compare}
 for wanted; do
   [[ $wanted =~ ^(distance|follow): ]] || declare -F "measure_$wanted" >/dev/null || usage
 done

@@ -19,12 +19,16 @@ for wanted; do
   if [ "$wanted" = growth ]; then grown "$small"; else grown "$n"; fi
   say "$wanted"
   clone "$kept" "$base/copy"
-  [ "$wanted" != compare ] || clone "$kept" "$base/other"
+  if [ "$wanted" = compare ]; then
+    # Linked files would share their pages in the system's cache, so one node would read from the other's memory.
+    rm -rf "$base/other"
+    cp -a "${other_base:-$base}/grown-$n/." "$base/other"
+  fi
 
   "$bin/traffic" -dcann "$bin/dcann" -dir "$base/copy" -other "$other" -other-dir "$base/other" \
-    -rounds "$rounds" -duration "${duration}s" "$wanted" >"$base/report"
+    -memory "${memory_limit:-0}" -rounds "$rounds" -duration "${duration}s" "$wanted" >"$base/report"
   cat "$base/report" >&2
   mapfile -t -O "${#rows[@]}" rows <"$base/report"
   rm -rf "$base/copy" "$base/other"
 done
-table "the traffic of people, $n passports"
+table "the traffic of people, $n passports${memory_limit:+, a limit of $memory_limit MiB}"

@@ -40,8 +40,8 @@ func bench(n *network, passports int, round time.Duration) {
 		atResolver = append(atResolver, n.timed(n.resolver, id))
 	}
 	row("cold resolve, median", "%.2f ms; at the node %.2f ms", median(atResolver), median(atNode))
-	row(fmt.Sprintf("batch of %d of ten countries", len(batch)), "cold %s; from the disk %s; warm %s", n.batch(batch),
-		n.batch(batch), n.batch(batch))
+	row(fmt.Sprintf("batch of %d of ten countries", len(batch)), "cold %s; from the disk %s; warm %s", n.batch(n.resolver, batch),
+		n.batch(n.resolver, batch), n.batch(n.resolver, batch))
 
 	var hot []registry.ID
 	for i := 0; i < len(batch); i += 10 {
@@ -67,8 +67,8 @@ func bench(n *network, passports int, round time.Duration) {
 	row("one country hangs: time of the others' answers", "warm %.2f ×; past the cache %.2f ×", median(warm), median(fetched))
 
 	for some := range slices.Chunk(ids, wire.MaxResolve) {
-		n.batch(some)
-		n.batch(some) // the second time, it is also kept rendered
+		n.batch(n.resolver, some)
+		n.batch(n.resolver, some) // the second time, it is also kept rendered
 	}
 	status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", n.resolver.running.Pid()))
 	if peak := regexp.MustCompile(`VmHWM:\s*(\d+)`).FindSubmatch(status); peak != nil {
@@ -131,9 +131,9 @@ func (n *network) timed(at *process, did registry.ID) float64 {
 	return time.Since(began).Seconds() * 1000
 }
 
-func (n *network) batch(ids []registry.ID) time.Duration {
+func (n *network) batch(at *process, ids []registry.ID) time.Duration {
 	began := time.Now()
-	_, body, err := read(direct.Post(n.resolver.url()+wire.PathResolve, wire.TypeJSON,
+	_, body, err := read(direct.Post(at.url()+wire.PathResolve, wire.TypeJSON,
 		bytes.NewReader(rogue.Must(wire.Encode(ids)))))
 	n.must(err)
 	if failed := len(ids) - bytes.Count(body, []byte(`"status":200`)); failed != 0 {

@@ -11,15 +11,32 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// coldBatches prints the medians of the time and the processor time of a cold batch.
+// coldBatches prints the medians of the time and the processor time of a cold batch, and of the time without verification.
 func coldBatches(n *network, passports, rounds int) {
 	ids := n.tenCountries(min(passports, wire.MaxResolve))
 	took := make([]float64, rounds)
 	used := make([]float64, rounds)
+	unverified := make([]float64, rounds)
 	for i := range rounds {
 		took[i], used[i] = n.coldBatch(ids)
+		unverified[i] = n.unverifiedBatches(ids)
 	}
-	fmt.Printf("%.2f %.2f\n", median(took), median(used))
+	fmt.Printf("%.2f %.2f %.2f\n", median(took), median(used), median(unverified))
+}
+
+// unverifiedBatches asks each country's node for its own passports, without proofs. It returns the seconds until all have answered.
+func (n *network) unverifiedBatches(ids []registry.ID) float64 {
+	byCountry := make(map[registry.Country][]registry.ID)
+	for _, id := range ids {
+		byCountry[id.Country()] = append(byCountry[id.Country()], id)
+	}
+
+	began := time.Now()
+	n.atOnce(len(n.countries), func(i int) {
+		c := n.countries[i]
+		n.batch(c.nodes[0], byCountry[c.code])
+	})
+	return time.Since(began).Seconds()
 }
 
 // coldBatch starts the resolver again with an empty directory, and sends it a batch. It returns the time until the
@@ -30,7 +47,7 @@ func (n *network) coldBatch(ids []registry.ID) (took, used float64) {
 	n.start(n.resolver)
 	n.shows(n.countries[0].vault.id, n.countries[0].vault.url)
 	before := n.processorTime()
-	return n.batch(ids).Seconds(), (n.processorTime() - before).Seconds()
+	return n.batch(n.resolver, ids).Seconds(), (n.processorTime() - before).Seconds()
 }
 
 // processorTime returns what all servers have used since they started.

@@ -29,6 +29,7 @@ func Bench(ctx context.Context, binary string, passports int, round time.Duratio
 }
 
 // ColdBatches prints the medians of the time and the processor time of batches that find the resolver's cache empty.
+// The third figure is the time of the same lookups straight at the nodes.
 func ColdBatches(ctx context.Context, binary string, passports, batches int) error {
 	return withNetwork(ctx, false, binary, func(n *network) { coldBatches(n, max(passports, 10), batches) })
 }

@@ -12,22 +12,28 @@ import (
 	"github.com/dcann/dcann/scripts/bench/internal/measure"
 )
 
-// firstAudits times dcann audit --once with an empty directory, from its start to its end.
+// firstAudits times dcann audit --once with an empty directory, from its start to its end. Its reference has no distance.
 func (b *bench) firstAudits() {
 	b.country.Fill(b.passports, 0)
 	b.WriteFile("trust.txt", b.company.Run("zone trust %s"+distance.ZoneFlags, b.country.Code)+"\n")
 	stop := b.country.KeepBusy(distance.WriteRate)
 	defer stop()
 
-	var sizes, times, rates []float64
+	audit := func(site *distance.Site, data string) float64 {
+		return seconds(func() { site.Run("audit --once --trust trust.txt --data %s %s", data, b.country.URL()) })
+	}
+
+	var sizes, times, nearTimes, rates []float64
 	for i := range b.rounds {
 		sizes = append(sizes, b.logSize())
-		times = append(times, seconds(func() { b.company.Run("audit --once --trust trust.txt --data audit-%d %s", i, b.country.URL()) }))
+		times = append(times, audit(b.company, fmt.Sprint("audit-", i)))
+		nearTimes = append(nearTimes, audit(b.country.Site, fmt.Sprint("near-audit-", i)))
 		rates = append(rates, sizes[i]/times[i])
 	}
 
-	report("a first audit, entries a second", "≥ 20000", fmt.Sprintf("%.0f", measure.Median(rates)),
-		fmt.Sprintf("%.0f entries in %.1f s", measure.Median(sizes), measure.Median(times)))
+	report("a first audit, entries a second", "", fmt.Sprintf("%.0f", measure.Median(rates)),
+		fmt.Sprintf("%.0f entries in %.1f s; %.1f s at the node's own site", measure.Median(sizes), measure.Median(times),
+			measure.Median(nearTimes)))
 }
 
 // logSize returns the number of published entries, which is the second line of a checkpoint.

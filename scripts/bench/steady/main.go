@@ -21,8 +21,6 @@ import (
 	"strings"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
 	"github.com/dcann/dcann/scripts/bench/internal/measure"
 	"github.com/dcann/dcann/scripts/bench/internal/population"
 )
@@ -30,10 +28,6 @@ import (
 const (
 	maxRound  = 100_000 // writes
 	maxSeries = 5       // of rounds of creates
-
-	// The rates, per second, at which the latency of lookups is measured.
-	lookupRate = 2000
-	writeRate  = 400
 )
 
 // run is one measurement of a registry.
@@ -154,7 +148,7 @@ func (r *run) createSeries() (total measure.Cost, err error) {
 		if err != nil {
 			return measure.Cost{}, err
 		}
-		c, err := r.node.Write(people.Size, func(i int) []byte { return people.Passport(i).Create() })
+		c, err := r.node.Write(people.Size, people.Create)
 		if err != nil {
 			return measure.Cost{}, err
 		}
@@ -179,48 +173,39 @@ func (r *run) changes() error {
 
 // lookups resolves random passports as fast as the node answers.
 func (r *run) lookups() error {
-	var rates, micros []float64
+	var rates, micros, allocated []float64
 	for range r.rounds {
-		rate, cost, err := r.node.Lookups(r.duration)
+		cost, err := r.node.Lookups(r.duration)
 		if err != nil {
 			return err
 		}
-		rates = append(rates, rate)
-		micros = append(micros, cost)
+		rates = append(rates, cost.PerSecond)
+		micros = append(micros, cost.Micros)
+		allocated = append(allocated, cost.Allocated)
 	}
 
 	r.report("lookups a second", measure.Median(rates))
 	r.report("lookup, µs", measure.Median(micros))
+	r.report("lookup, bytes allocated", measure.Median(allocated))
 	return nil
 }
 
-// lookupsBesideWrites measures latency in one long round. At this rate of writes, a node compacts about every 40 s, so the
-// default of 90 s sees that twice.
+// lookupsBesideWrites measures latency at half of the load that the node can serve. It takes one long round, so that the node
+// compacts meanwhile.
 func (r *run) lookupsBesideWrites() error {
-	duration := 3 * time.Duration(r.rounds) * r.duration
-	people, err := population.New(r.grown.Country, r.grown.Provider, int(writeRate*duration.Seconds()))
+	writeRate, err := r.node.HalfLoad(r.grown, r.duration)
+	if err != nil {
+		return err
+	}
+	mixed, err := r.node.LookupsBesideWrites(r.grown, writeRate, 3*time.Duration(r.rounds)*r.duration)
 	if err != nil {
 		return err
 	}
 
-	var writer errgroup.Group
-	var writing time.Duration
-	writer.Go(func() error {
-		began := time.Now()
-		err := r.node.SubmitAtRate(people.Size, writeRate, func(i int) []byte { return people.Passport(i).Create() })
-		writing = time.Since(began)
-		return err
-	})
-
-	result, err := r.node.Bench("resolve", "--ids", r.node.Path("ids"), "--rate", lookupRate, "--duration", duration)
-	writeErr := writer.Wait()
-	if err := errors.Join(err, writeErr); err != nil {
-		return err
-	}
-
-	r.report("writes beside lookups, a second", float64(people.Size)/writing.Seconds())
-	r.report("lookup beside writes, median µs", result.P50Micros)
-	r.report("lookup beside writes, p99 µs", result.P99Micros)
+	r.report("half load, lookups a second", mixed.Lookups.PerSecond)
+	r.report("half load, writes a second", mixed.WritesPerSecond)
+	r.report("lookup beside writes, median µs", mixed.Lookups.P50Micros)
+	r.report("lookup beside writes, p99 µs", mixed.Lookups.P99Micros)
 	return nil
 }
 

@@ -1,7 +1,7 @@
 // Traffic measures one node under the traffic of people: single writes, and removals that the node must erase.
 // scripts/bench.sh --traffic runs it for each row.
 //
-//	traffic -dcann PROGRAM -dir DIR [-other PROGRAM -other-dir DIR] [-rounds N] [-duration TIME] ROW
+//	traffic -dcann PROGRAM -dir DIR [-other PROGRAM -other-dir DIR] [-memory MIB] [-rounds N] [-duration TIME] ROW
 //
 // Each DIR is a copy of a registry that scripts/bench/kept.sh has grown; the run changes it. Traffic prints rows of a Markdown table.
 package main
@@ -30,11 +30,13 @@ const (
 type run struct {
 	program, dir           string
 	otherProgram, otherDir string
+	memoryMiB              int64
 	rounds                 int
 	duration               time.Duration
 
-	node  *measure.Node
-	grown *population.Population
+	node       *measure.Node
+	grown      *population.Population
+	otherGrown *population.Population // only in the row compare
 }
 
 var rows = map[string]func(*run) error{
@@ -50,6 +52,7 @@ func main() {
 	flag.StringVar(&r.dir, "dir", "", "a copy of a grown registry")
 	flag.StringVar(&r.otherProgram, "other", "", "the program to compare it with")
 	flag.StringVar(&r.otherDir, "other-dir", "", "a second copy, for that program")
+	flag.Int64Var(&r.memoryMiB, "memory", 0, "each node's memory limit in MiB; 0: none")
 	flag.IntVar(&r.rounds, "rounds", 5, "the rounds of the comparison")
 	flag.DurationVar(&r.duration, "duration", 16*time.Minute, "how long the row writes takes")
 	flag.Parse()
@@ -70,7 +73,7 @@ func (r *run) measure(row func(*run) error) (err error) {
 	if err != nil {
 		return fmt.Errorf("%w: grow the registry anew, in an empty directory", err)
 	}
-	r.node, err = measure.StartNode(r.program, r.dir, 0)
+	r.node, err = measure.StartNode(r.program, r.dir, r.memoryMiB)
 	if err != nil {
 		return err
 	}

@@ -118,6 +118,13 @@ func (n *Node) watchTables(load func() error, meanwhile func()) (written int64, 
 	return written, ended, nil
 }
 
+// AwaitCompactions waits until the state's files stop growing.
+func (n *Node) AwaitCompactions() error {
+	noLoad := func() error { return nil }
+	_, _, err := n.watchTables(noLoad, func() {})
+	return err
+}
+
 // tableSizes returns the sizes of the state's files, by name.
 func (n *Node) tableSizes() (map[string]int64, error) {
 	files, err := os.ReadDir(n.Path("data/state"))

@@ -7,29 +7,53 @@ import (
 	"github.com/dcann/dcann/scripts/bench/internal/population"
 )
 
-// Lookups resolves random passports as fast as the node answers. It returns their rate, and the processor time of one in µs.
-func (n *Node) Lookups(duration time.Duration) (perSecond, micros float64, err error) {
+// LookupCost is the result of Lookups.
+type LookupCost struct {
+	PerSecond float64
+	Micros    float64 // of the node's processor time, for each lookup
+	Allocated float64 // bytes on the node's heap, for each lookup
+}
+
+const allocatedMetric = "go_memstats_alloc_bytes_total"
+
+// Lookups resolves random passports as fast as the node answers.
+func (n *Node) Lookups(duration time.Duration) (LookupCost, error) {
+	allocatedBefore, err := n.Metric(allocatedMetric)
+	if err != nil {
+		return LookupCost{}, err
+	}
 	before, err := n.Usage()
 	if err != nil {
-		return 0, 0, err
+		return LookupCost{}, err
 	}
+
 	result, err := n.Bench("resolve", "--ids", n.Path("ids"), "--conns", 32, "--duration", duration)
 	if err != nil {
-		return 0, 0, err
+		return LookupCost{}, err
 	}
+
 	after, err := n.Usage()
 	if err != nil {
-		return 0, 0, err
+		return LookupCost{}, err
+	}
+	allocatedAfter, err := n.Metric(allocatedMetric)
+	if err != nil {
+		return LookupCost{}, err
 	}
 
 	used := after.Processor - before.Processor
-	return result.PerSecond, float64(used.Microseconds()) / max(result.Requests, 1), nil
+	count := max(result.Requests, 1)
+	return LookupCost{
+		PerSecond: result.PerSecond,
+		Micros:    float64(used.Microseconds()) / count,
+		Allocated: (allocatedAfter - allocatedBefore) / count,
+	}, nil
 }
 
 // Restart creates these passports, so that the node has writes to replay. Then it kills the node, and returns the time until it
 // serves again.
 func (n *Node) Restart(people *population.Population) (time.Duration, error) {
-	if err := n.SubmitAll(people.Size, func(i int) []byte { return people.Passport(i).Create() }); err != nil {
+	if err := n.SubmitAll(people.Size, people.Create); err != nil {
 		return 0, err
 	}
 

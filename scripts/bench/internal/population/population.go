@@ -131,6 +131,9 @@ func (p *Population) Passport(number int) *Passport {
 	return passport
 }
 
+// Create returns the operation that creates the passport with this number.
+func (p *Population) Create(number int) []byte { return p.Passport(number).Create() }
+
 func (p *Passport) sortDigests() {
 	slices.SortFunc(p.digests[:], func(a, b [43]byte) int { return bytes.Compare(a[:], b[:]) })
 }
