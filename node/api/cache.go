@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 	"sync/atomic"
+	"time"
 
 	"github.com/labstack/echo/v4"
 	"github.com/maypok86/otter/v2"
@@ -199,14 +200,24 @@ func (a *rendered) weight() uint32 {
 	return uint32(len(a.body) + entryOverhead)
 }
 
-func newCache(maxBytes int64) (*cache, error) {
+// nodeCacheIdleTime is how long a node keeps a response that nobody asks for. Each collection of garbage visits every entry, so an
+// idle one soon costs more than rendering it again. Random lookups in a large registry would fill the whole cache with such entries.
+const nodeCacheIdleTime = 30 * time.Second
+
+// newCache returns a cache that drops an entry after idleTime without a request, or only for lack of room if that is 0.
+func newCache(maxBytes int64, idleTime time.Duration) (*cache, error) {
 	if maxBytes == 0 {
 		return nil, nil
 	}
-	answers, err := otter.New(&otter.Options[cacheKey, *rendered]{
+
+	options := &otter.Options[cacheKey, *rendered]{
 		MaximumWeight: uint64(maxBytes),
 		Weigher:       func(_ cacheKey, a *rendered) uint32 { return a.weight() },
-	})
+	}
+	if idleTime > 0 {
+		options.ExpiryCalculator = otter.ExpiryAccessing[cacheKey, *rendered](idleTime)
+	}
+	answers, err := otter.New(options)
 	if err != nil {
 		return nil, err
 	}

@@ -138,6 +138,32 @@ func TestCachedFinalAtExpires(t *testing.T) {
 	})
 }
 
+func TestNodeDropsOnlyIdleAnswers(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		f := newFixture(t, fixtureOptions{})
+		idle, _ := f.passport()
+		popular, _ := f.passport()
+		for range 2 {
+			f.get(wire.RecordPath(idle.id)).want(t, 200)
+			f.get(wire.RecordPath(popular.id)).want(t, 200)
+		}
+
+		for range 3 {
+			time.Sleep(nodeCacheIdleTime / 2) // on the bubble's clock
+			f.get(wire.RecordPath(popular.id)).want(t, 200)
+		}
+
+		if size := f.resolves.cache.answers.EstimatedSize(); size != 1 {
+			t.Errorf("the cache has %d answers, want only the popular one", size)
+		}
+		const allHits = `dcann_http_rendered_total{result="hit"} 3` + "\n"
+		if !strings.Contains(string(f.get(wire.PathMetrics).body), allHits) {
+			t.Error("the popular answer was rendered again")
+		}
+	})
+}
+
 // TestCacheIsUsed checks that an answer is kept after the second request, and that noCache renders it anew.
 func TestCacheIsUsed(t *testing.T) {
 	t.Parallel()

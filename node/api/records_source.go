@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"time"
 
 	"github.com/labstack/echo/v4"
 
@@ -35,6 +36,9 @@ type recordSource interface {
 
 	// current reports whether a cached response is still valid.
 	current(*rendered) bool
+
+	// cacheIdleTime returns how long a cached response is kept without a request. 0: as long as there is room.
+	cacheIdleTime() time.Duration
 
 	// lines looks up a batch of ids, and writes a line of NDJSON for each to w. In how, only the fields fresh and hint are set.
 	// An error means that the response is incomplete.
@@ -110,6 +114,8 @@ func (o nodeRecords) version(want lookup) (*state.View, error) {
 }
 
 func (o nodeRecords) current(a *rendered) bool { return o.state.Current(a.stamp) }
+
+func (nodeRecords) cacheIdleTime() time.Duration { return nodeCacheIdleTime }
 
 func (o nodeRecords) lines(b batchResolver, c echo.Context, ids []string, _ lookup, w lineWriter, _ *limit.Hold) error {
 	return b.resolveAll(c.Request().Context(), ids, w, requestID(c))

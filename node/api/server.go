@@ -43,7 +43,7 @@ func New(config Config, cl Cluster, st *state.Store, log *slog.Logger) (*Server,
 
 // newBase returns a server with the routes of both nodes and resolvers.
 func newBase(shared *sharedState, from recordSource, ready echo.HandlerFunc) (*Server, error) {
-	cache, err := newCache(shared.config.CacheBytes)
+	cache, err := newCache(shared.config.CacheBytes, from.cacheIdleTime())
 	if err != nil {
 		return nil, err
 	}
