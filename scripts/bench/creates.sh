@@ -1,6 +1,7 @@
 # shellcheck shell=bash disable=SC2154,SC2034 # it shares its variables with bench.sh
 # The rows of creates on three nodes: beside etcd, beside their own cryptography, and beside another dcann. Read by table.sh.
 
+round_size=$((duration * 2000)) # a count, so that two clusters flush and compact in the same rounds
 declare -A provider_of=() # by the letter with which the names of a cluster's nodes begin
 
 # start_three LETTER PROGRAM: founds a cluster of the nodes LETTER1 to LETTER3
@@ -9,13 +10,12 @@ start_three() {
   provider_of[$1]=$provider
 }
 
-# busy_creates LETTER: prints what write_cost does, for that cluster. Each round has the same number of creates, so that two
-# clusters flush and compact in the same rounds.
+# busy_creates LETTER: prints what write_cost does, for that cluster.
 busy_creates() {
-  local members count=$((duration * 2000))
+  local members
   whole_cluster "$1"{1,2,3}
   mapfile -t members < <(member_pids "$1"{1,2,3})
-  provider=${provider_of[$1]} duration=$((duration * 10)) write_cost "${web[$lead]}" $count "${members[@]}"
+  provider=${provider_of[$1]} duration=$((duration * 10)) write_cost "${web[$lead]}" $round_size "${members[@]}"
 }
 
 # lone_create LETTER: prints the median latency in µs of creates that come one at a time
@@ -27,19 +27,19 @@ lone_create() {
   field p50Micros <"$base/report"
 }
 
-# cryptography_share LETTER: profiles that cluster during a further round. Prints the share of its processor time that
-# signatures, the checks of keys, and hashes take. The encryption between the nodes does not count.
-cryptography_share() {
-  local name pid profiles=()
+# profiled_creates LETTER: is busy_creates, but also prints the µs that a create's signature, keys and hashes take on all three
+# nodes, according to their profiles. The encryption between the nodes does not count.
+profiled_creates() {
+  local name pid cost profiles=()
   for name in "$1"{1,2,3}; do
     curl -sf --unix-socket "${socket[$name]}" -o "$base/$name.pprof" "http://node/debug/pprof/profile?seconds=$((2 * duration + 4))" &
     profiles+=($!)
   done
-  busy_creates "$1" >/dev/null
+  cost=$(busy_creates "$1") || exit
   for pid in "${profiles[@]}"; do wait "$pid" || die 'a node gives no profile'; done
 
-  go tool pprof -top -nodefraction 0 -symbolize none -focus '25519|nistec|sha256|sha512' "$base/$1"{1,2,3}.pprof |
-    awk '/^Showing nodes/ {print $6 / 100}'
+  go tool pprof -top -nodefraction 0 -symbolize none -unit us -focus '25519|nistec|sha256|sha512' "$base/$1"{1,2,3}.pprof |
+    awk -v cost="$cost" -v count=$round_size '/^Showing nodes/ {print cost, $5 / count; found = 1} END {exit !found}'
 }
 
 measure_compare() {
@@ -68,14 +68,15 @@ measure_compare() {
 }
 
 measure_creates() {
-  local ours=() our_rates=() puts=() put_rates=() line share micros i
+  local ours=() our_rates=() puts=() put_rates=() cryptography=() line micros rate part i
   command -v etcd >/dev/null || die 'the row creates needs etcd: apt install etcd-server'
   build ./scripts/bench/etcd
   start_etcd
   start_three n "$bin/dcann"
   for i in $(seq "$rounds"); do
-    line=$(busy_creates n)
-    ours+=("${line% *}") our_rates+=("${line#* }")
+    line=$(profiled_creates n)
+    read -r micros rate part <<<"$line"
+    ours+=("$micros") our_rates+=("$rate") cryptography+=("$part")
     line=$(etcd_puts)
     puts+=("${line% *}") put_rates+=("${line#* }")
     say "  round $i (µs, a second): ${ours[-1]} ${our_rates[-1]}; etcd $line"
@@ -84,10 +85,8 @@ measure_creates() {
   micros=$(middle "${ours[@]}")
   row "creates on three nodes against etcd's puts of 600 bytes, 256 connections" '' "$(paired our_rates put_rates)" \
     "$(middle "${our_rates[@]}")/s of $(middle "${put_rates[@]}")/s; $micros and $(middle "${puts[@]}") µs of processor time"
-  share=$(cryptography_share n)
-  [ -n "$share" ] || die 'go tool pprof has printed no share'
-  row "the share of cryptography in a create's processor time" '' "$share" \
-    "$(awk -v share="$share" -v micros="$micros" 'BEGIN {printf "%.0f", share * micros}') of $micros µs"
+  row "the share of cryptography in a create's processor time" '' "$(paired cryptography ours)" \
+    "$(middle "${cryptography[@]}") of $micros µs"
 
   for i in {n,e}{1,2,3}; do end "$i" KILL; done
   rm -rf "$base/cluster-n" "$base/etcd"
