@@ -125,6 +125,7 @@ func (p *resolverRecords) asOf() asOf               { return asOf{} }
 func (p *resolverRecords) now() registry.Millis {
 	return registry.MillisOf(p.sharedState.config.Clock.Now())
 }
+
 // A resolver keeps its responses, because it may have to read and decode a stored proof to render one again.
 func (*resolverRecords) cacheIdleTime() time.Duration { return 0 }
 
