@@ -231,3 +231,18 @@ func BenchmarkAppendCreate(b *testing.B) {
 	}
 	b.ReportMetric(float64(len(op)), "bytes/op")
 }
+
+// At a low rate, most connections have their next turn long after the run's end. The target has no address, so each request
+// fails at once.
+func TestSlowLoadEndsOnTimeAndWastesNoRequest(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		queue := &writeQueue{requests: make([][]byte, 100)}
+		load := loadRun{conns: 64, rate: 2, duration: 2 * time.Second, worker: func(int) sender { return writeWorker{queue} }}
+
+		r := load.run(t.Context())
+		if taken := queue.taken.Load(); r.Seconds != 2 || taken != 4 {
+			t.Errorf("the run took %v s and %d requests, want 2 s and 4", r.Seconds, taken)
+		}
+	})
+}

@@ -111,6 +111,12 @@ func (l loadRun) drive(ctx context.Context, worker sender, i int, start, deadlin
 	defer conn.close()
 
 	for k := 0; ctx.Err() == nil; k++ {
+		turn := i + k*l.conns
+		if l.rate > 0 && l.duration > 0 && l.dueAfter(turn) >= l.duration {
+			sleep.For(ctx, time.Until(deadline)) // the reported rate is that of the whole duration
+			break
+		}
+
 		request, ok := worker.next()
 		if !ok {
 			break
@@ -118,7 +124,7 @@ func (l loadRun) drive(ctx context.Context, worker sender, i int, start, deadlin
 
 		begin := time.Now()
 		if l.rate > 0 {
-			begin = l.waitTurn(ctx, begin, start, i+k*l.conns)
+			begin = l.waitTurn(ctx, begin, start, turn)
 		}
 		over := !deadline.IsZero() && begin.After(deadline)
 		if over || ctx.Err() != nil {
@@ -146,13 +152,18 @@ func (l loadRun) drive(ctx context.Context, worker sender, i int, start, deadlin
 	return report
 }
 
+// dueAfter returns the time from the start until the n-th request of the schedule.
+func (l loadRun) dueAfter(n int) time.Duration {
+	return time.Duration(float64(n) / l.rate * float64(time.Second))
+}
+
 // waitTurn sleeps until the n-th request of the schedule is due, or ctx ends. It returns the time from which the latency
 // of that request counts.
 //
 // If the request is already due, this is the due time. So a slow answer also counts for the requests queued
 // behind it. Otherwise it is the time when the sleep ended, because a late timer is not the node's fault.
 func (l loadRun) waitTurn(ctx context.Context, now, start time.Time, n int) time.Time {
-	due := start.Add(time.Duration(float64(n) / l.rate * float64(time.Second)))
+	due := start.Add(l.dueAfter(n))
 	if !now.Before(due) {
 		return due
 	}
