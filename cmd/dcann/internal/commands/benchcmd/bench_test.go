@@ -246,3 +246,29 @@ func TestSlowLoadEndsOnTimeAndWastesNoRequest(t *testing.T) {
 		}
 	})
 }
+
+// Six operations at two a second last for three seconds. The other connections must not wait for their turns, or for the duration.
+func TestSlowLoadEndsWithItsOperations(t *testing.T) {
+	t.Parallel()
+	for _, nodes := range []int{1, 3} {
+		synctest.Test(t, func(t *testing.T) {
+			queue := &writeQueue{requests: make([][]byte, 6)}
+			flags := loadFlags{conns: 64, rate: 2, duration: 20 * time.Second}
+
+			r := flags.spread(t.Context(), make([]host, nodes), queue)
+			if taken := queue.taken.Load(); r.Seconds != 3 || taken != 6 {
+				t.Errorf("with %d nodes the run took %v s and %d requests, want 3 s and 6", nodes, r.Seconds, taken)
+			}
+		})
+	}
+}
+
+func TestWritesNeedAnOperation(t *testing.T) {
+	t.Parallel()
+	for _, n := range []int{0, -1} {
+		_, err := signRequests(t.Context(), new(population), host{}, n, 0)
+		if err == nil || !strings.Contains(err.Error(), "--presign") {
+			t.Fatalf("%d operations: got %v, want an error that names --presign", n, err)
+		}
+	}
+}

@@ -35,6 +35,7 @@ type loadRun struct {
 	conns    int
 	duration time.Duration // 0: until the workers have no more requests
 	rate     float64       // requests per second over all connections; 0: as fast as answers come
+	requests int           // how many the workers have; 0: unknown
 	worker   func(i int) sender
 }
 
@@ -110,10 +111,11 @@ func (l loadRun) drive(ctx context.Context, worker sender, i int, start, deadlin
 	conn := newConnection(l.target)
 	defer conn.close()
 
+	length := l.scheduleLength()
 	for k := 0; ctx.Err() == nil; k++ {
 		turn := i + k*l.conns
-		if l.rate > 0 && l.duration > 0 && l.dueAfter(turn) >= l.duration {
-			sleep.For(ctx, time.Until(deadline)) // the reported rate is that of the whole duration
+		if length > 0 && l.dueAfter(turn) >= length {
+			sleep.For(ctx, length-time.Since(start)) // the reported rate is that of the whole schedule
 			break
 		}
 
@@ -150,6 +152,17 @@ func (l loadRun) drive(ctx context.Context, worker sender, i int, start, deadlin
 		}
 	}
 	return report
+}
+
+// scheduleLength returns how long a run takes if it keeps its rate. It returns 0 for a run without a rate, or without a duration.
+func (l loadRun) scheduleLength() time.Duration {
+	if l.rate == 0 {
+		return 0
+	}
+	if l.requests > 0 && float64(l.requests) < l.rate*l.duration.Seconds() {
+		return l.dueAfter(l.requests)
+	}
+	return l.duration
 }
 
 // dueAfter returns the time from the start until the n-th request of the schedule.

@@ -89,7 +89,7 @@ func (f *loadFlags) spread(ctx context.Context, targets []host, queue *writeQueu
 			conns++
 		}
 		load := loadRun{target: target, conns: conns, duration: f.duration, rate: f.rate / float64(len(targets)),
-			worker: func(int) sender { return writeWorker{queue} }}
+			requests: queue.share(len(targets)), worker: func(int) sender { return writeWorker{queue} }}
 		all.Go(func() { parts[i] = load.run(ctx) })
 	}
 	all.Wait()

@@ -56,9 +56,7 @@ the time that it took.`,
 				return queue.keepSample(c, target, sample)
 			}
 
-			load := loadRun{target: target, conns: f.conns, duration: f.duration, rate: f.rate,
-				worker: func(int) sender { return writeWorker{queue} }}
-			return show(a, load.run(c.Context()))
+			return show(a, f.spread(c.Context(), []host{target}, queue))
 		},
 	}
 
@@ -70,8 +68,12 @@ the time that it took.`,
 	return c
 }
 
-// signRequests makes n whole requests, using all processors. It fails only if ctx ends.
+// signRequests makes n whole requests, using all processors.
 func signRequests(ctx context.Context, p *population, t host, n int, iat int64) ([][]byte, error) {
+	if n < 1 {
+		return nil, program.Usagef("--presign %d: expected at least 1", n)
+	}
+
 	requests := make([][]byte, n)
 	var done sync.WaitGroup
 	workers := runtime.GOMAXPROCS(0)
@@ -94,6 +96,14 @@ type writeQueue struct {
 	requests [][]byte
 	again    bool
 	taken    atomic.Int64
+}
+
+// share returns the requests for each of these nodes, rounded up. It returns 0 if they never run out.
+func (q *writeQueue) share(nodes int) int {
+	if q.again {
+		return 0
+	}
+	return (len(q.requests) + nodes - 1) / nodes
 }
 
 type writeWorker struct{ queue *writeQueue }
