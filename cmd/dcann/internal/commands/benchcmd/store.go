@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"strings"
@@ -14,6 +15,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/plumbing/service"
 	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry/state"
 )
@@ -31,6 +33,9 @@ type storeReport struct {
 
 func (r *storeReport) text(w io.Writer) {
 	fmt.Fprintf(w, "%d entries in %d bytes, %.0f each\nopened in %.1f ms, snapshot in %.1f ms\n", r.Entries, r.Bytes, r.BytesPerEntry, r.OpenMillis, r.SnapshotMillis)
+	if r.CompactMillis > 0 {
+		fmt.Fprintf(w, "compacted in %.1f ms, from %d bytes\n", r.CompactMillis, r.BytesUncompacted)
+	}
 }
 
 func newStoreCommand(a *program.Session) *cobra.Command {
@@ -45,7 +50,8 @@ how long that takes.`,
 		Example: `  dcann bench store --data ./d --compact`,
 		Args:    cli.Exactly(),
 		RunE: func(c *cobra.Command, _ []string) error {
-			r, err := measureStore(c.Context(), stateUnder(data), compact)
+			log := slog.New(slog.NewTextHandler(a.Stderr, nil))
+			r, err := measureData(c.Context(), data, compact, log)
 			if err != nil {
 				return err
 			}
@@ -54,7 +60,7 @@ how long that takes.`,
 	}
 
 	c.Flags().StringVar(&data, "data", "", "the node's data directory")
-	c.Flags().BoolVar(&compact, "compact", false, "rewrite everything first; takes minutes for a million passports")
+	c.Flags().BoolVar(&compact, "compact", false, "also rewrite the state; takes minutes for a million passports")
 	cli.Required(c, "data")
 	return c
 }
@@ -70,11 +76,22 @@ func stateUnder(data string) string {
 	return filepath.Join(data, "state")
 }
 
-func measureStore(ctx context.Context, dir string, compact bool) (r *storeReport, err error) {
-	r = new(storeReport)
-	if _, err := os.Stat(dir); err != nil {
+// measureData locks the data directory as a node does, because opening the state writes to it.
+func measureData(ctx context.Context, data string, compact bool, log *slog.Logger) (*storeReport, error) {
+	if _, err := os.Stat(stateUnder(data)); err != nil {
 		return nil, program.Usage(fmt.Errorf("--data: %w", err))
 	}
+
+	lock, err := service.LockDir(data, log)
+	if err != nil {
+		return nil, err
+	}
+	report, err := measureStore(ctx, stateUnder(data), compact)
+	return report, errors.Join(err, lock.Release())
+}
+
+func measureStore(ctx context.Context, dir string, compact bool) (r *storeReport, err error) {
+	r = new(storeReport)
 	if r.BytesUncompacted, err = bytesUnder(dir); err != nil {
 		return nil, err
 	}
