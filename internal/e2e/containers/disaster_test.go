@@ -18,7 +18,7 @@ func found(o *operator) {
 	o.follow("Start the nodes")
 	o.wantNodesWaiting()
 
-	o.wantRefusal(o.commandsOf("Bootstrap the registry"), "the bucket does not exist")
+	o.wantRefusal(o.commandsOf("Bootstrap the registry"), "The bucket does not exist")
 	o.createBucket()
 
 	o.follow("Bootstrap the registry")
