@@ -26,6 +26,10 @@ const (
 	laneLoad   = 2
 	spreadLoad = 8
 
+	// So many lanes after the first carry no bulk request. So small requests keep the connections that they have opened there,
+	// and need no new handshake on a line that bulk requests have filled.
+	smallLanes = 3
+
 	// A lane counts as open for this long after its last request. That is less than the idle timeout of its connection.
 	laneLife = 45 * time.Second
 
@@ -124,7 +128,7 @@ func (s *spreader) acquire(to *url.URL, bulk Bulk, now time.Time) (*http.Transpo
 	host := s.hostOf(to.Host)
 	number := 0
 	if to.Scheme == "https" && bulk.Spread && !now.Before(host.oneLaneUntil) { // plain HTTP is HTTP/1.1
-		number = host.choose(now)
+		number = host.choose(bulk, now)
 	}
 	for len(s.transports) <= number {
 		s.transports = append(s.transports, s.transports[0].Clone())
@@ -160,10 +164,15 @@ func (h *hostLoad) add(to *lane, weight int, now time.Time) {
 
 // choose returns the number of the lane for a new request. Of lanes with equal load it takes the first, so that the last ones
 // fall idle.
-func (h *hostLoad) choose(now time.Time) int {
+func (h *hostLoad) choose(bulk Bulk, now time.Time) int {
+	second := 1
+	if bulk.Weight > 1 {
+		second += smallLanes
+	}
+
 	best := 0
 	firstClosed := 0
-	for number := 1; number < maxLanes; number++ {
+	for number := second; number < maxLanes; number++ {
 		l := &h.lanes[number]
 		switch {
 		case !l.isOpen(now):

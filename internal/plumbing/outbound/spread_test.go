@@ -149,6 +149,27 @@ func TestSmallAnswerDoesNotShareConnectionOfLargeOne(t *testing.T) {
 	})
 }
 
+// On a line that the large answers fill, a new connection would take seconds.
+func TestLargeAnswersLeaveOpenConnectionToSmallOnes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h := startRemoteHost(t, roundTrip)
+		smallBeside := func(large int) string {
+			var requests sync.WaitGroup
+			defer requests.Wait()
+			for range large {
+				requests.Go(func() { h.get(WithBulk(t.Context(), Bulk{Weight: 64, Spread: true}), "/") })
+				synctest.Wait()
+			}
+			return h.get(t.Context(), "/")
+		}
+
+		first := smallBeside(1)
+		if second := smallBeside(4); second == "" || second != first {
+			t.Errorf("got the connection %q, want still %q", second, first)
+		}
+	})
+}
+
 // A NAT has forgotten the connection. A status 503 says nothing about that.
 func TestIPAddressGetsNewConnectionAfterSilence(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
