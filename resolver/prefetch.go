@@ -22,15 +22,13 @@ import (
 // starts the request for the next run of identifiers, called a group. Each miss earns credit, and each prefetched bundle costs
 // credit. So groups start small, and grow only while the caller really consumes them.
 //
-// While lookups have to wait, several groups are under way. On a slow line they shrink, so that each arrives long before
-// Options.Timeout. Each then has its own connection, because lost packets limit a connection and not the line.
+// While lookups have to wait, several groups are under way. On a slow line they are fewer and smaller (pace.go), so that each
+// arrives long before Options.Timeout.
 
 const (
 	groupsKept    = 3                // per country and batch: the next group, the current one, and one for slow lookups
 	groupsAtOnce  = 18               // per country, over all batches; a group has at most wire.MaxPageBytes
 	groupsAhead   = groupsAtOnce / 2 // a batch gets more than groupsKept only while the country has fewer than this
-	groupTime     = 2 * time.Second  // how long a group should take
-	smallestGroup = 4                // the size to which groups shrink at most
 	groupMaxAge   = 10 * time.Second // for how long a bundle may be used after its arrival; Options.Refresh limits it too
 	groupPause    = time.Second      // backoff after a failed request; nodes of earlier releases lack the route
 	creditPerMiss = 2                // prefetch credit, in bundles, that each cache miss earns
@@ -58,18 +56,18 @@ type position struct {
 
 // queue has the identifiers of one country, in the order of the batch.
 type queue struct {
+	pace
 	country registry.Country
 	ids     []registry.ID
 	groups  []*group // oldest first
 	credit  int      // how many bundles may still be prefetched
-	size    int      // of a full group
 	pause   period   // no request starts during this backoff
 }
 
 // group is one prefetch request, for the identifiers queue.ids[from:to].
 type group struct {
 	from, to int
-	spread   bool // the line has proved slow, so the group gets a connection of its own
+	pace     pace // of its queue when the request began
 	node     string
 	signers  *proof.Trust
 	fetched  time.Time       // when the request began
@@ -102,7 +100,7 @@ func positionsOf(dids []string) map[registry.ID]position {
 
 		q := queues[id.Country()]
 		if q == nil {
-			q = &queue{country: id.Country(), size: wire.MaxBundles}
+			q = &queue{country: id.Country(), pace: pace{size: wire.MaxBundles}}
 			queues[q.country] = q
 		}
 
@@ -183,12 +181,23 @@ func (r *prefetcher) advanceTo(at position, home Registry, fresh bool) (covering
 
 	// Further groups must be full, and start only if the line is slower than the caller.
 	hasToWait := covering != nil && !covering.isDone()
-	for hasToWait && q.credit >= q.size {
+	for hasToWait && q.credit >= q.size && !q.fillsLine() {
 		if !r.startGroup(at, q.groups[len(q.groups)-1].to, home, fresh) {
 			break
 		}
 	}
 	return covering
+}
+
+// fillsLine reports whether the line is slow, and has enough groups under way. Those at a silent node do not count.
+func (q *queue) fillsLine() bool {
+	underWay := 0
+	for _, g := range q.groups {
+		if g.waiting.Err() == nil {
+			underWay++
+		}
+	}
+	return q.slow && underWay >= slowGroups
 }
 
 // startGroup starts the request for the identifiers from an index on, and reports whether it could. The caller holds r.mu.
@@ -204,7 +213,7 @@ func (r *prefetcher) startGroup(at position, from int, home Registry, fresh bool
 	}
 
 	g := &group{from: from, to: from + size, node: home.Nodes[r.firstOf(q.country, home.Nodes)], signers: home.Signers,
-		spread: q.size < wire.MaxBundles, fetched: now, done: make(chan struct{})}
+		pace: q.pace, fetched: now, done: make(chan struct{})}
 	var stopWaiting func()
 	g.waiting, stopWaiting = r.untilSilence(r.life, r.patience(home), g.node)
 	q.groups = append(q.groups, g)
@@ -261,25 +270,17 @@ func (r *prefetcher) fill(q *queue, g *group, home Registry, fresh bool) {
 	defer r.mu.Unlock()
 	q.credit += g.to - g.from - len(ids)
 	if len(ids) > 1 {
-		q.resize(len(ids), g.arrived.Sub(g.fetched))
+		q.observe(len(g.parts), g.pace.delivered, g.arrived.Sub(g.fetched))
 	}
 	if err != nil {
 		q.pause = period{g.arrived, g.arrived.Add(groupPause)}
 	}
 }
 
-// resize sets the size of later groups, after a request for so many bundles has ended. A quick request lowers nothing: the time
-// of a small one is mostly the round trip.
-func (q *queue) resize(bundles int, took time.Duration) {
-	fitting := int(time.Duration(bundles) * groupTime / max(took, time.Millisecond))
-	if took > groupTime || fitting > q.size {
-		q.size = min(max(fitting, smallestGroup), wire.MaxBundles)
-	}
-}
-
 // request sends the request for a group, within the country's concurrency limit, and stores the response in g.
 func (r *prefetcher) request(country registry.Country, g *group, home Registry, ids []registry.ID) error {
 	remote := r.remote(country, home, g.node)
+	remote.compress = g.pace.slow
 	node, err := remote.client("")
 	if err != nil {
 		return err
@@ -299,7 +300,7 @@ func (r *prefetcher) request(country registry.Country, g *group, home Registry, 
 		g.policyFrom = policy.From()
 	}
 
-	ctx := outbound.WithBulk(r.life, outbound.Bulk{Weight: len(ids), Spread: g.spread})
+	ctx := outbound.WithBulk(r.life, outbound.Bulk{Weight: len(ids), Spread: g.pace.slow})
 	var texts [][]byte
 	if g.head, texts, err = node.Bundles(ctx, ids, g.policyFrom); err != nil {
 		return err

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/klauspost/compress/gzhttp"
+
 	"github.com/dcann/dcann/internal/plumbing/silence"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
@@ -17,8 +19,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// remote is one node of a country, with the keys that are trusted for it. It is immutable, so the work that lookups share can use
-// it after they have ended.
+// remote is one node of a country, with the keys that are trusted for it. It does not change once it is in use, so the work that
+// lookups share can use it after they have ended.
 type remote struct {
 	*fetcher
 	country    registry.Country
@@ -27,6 +29,7 @@ type remote struct {
 	signers    *proof.Trust
 	zone       *Zone // the root zone, which lists each country's keys; may be nil
 	trustsFile bool  // the signers are those of a trust file
+	compress   bool  // the line is so slow that even bundles are worth compressing
 }
 
 func (f *fetcher) remote(country registry.Country, home Registry, url string) *remote {
@@ -57,7 +60,15 @@ func (r *remote) RoundTrip(request *http.Request) (*http.Response, error) {
 		request.Header.Set(wire.HeaderKnownSize, strconv.FormatInt(r.store.forCountry(r.country, nil).knownSize(), 10))
 	}
 
-	response, err := silence.Timeout{Next: r.transport, Limit: limit, Server: r.activityOf(r.url)}.RoundTrip(request)
+	var transport http.RoundTripper = silence.Timeout{Next: r.transport, Limit: limit, Server: r.activityOf(r.url)}
+	if r.compress {
+		// A decoder returns whole blocks. Below the timeout, as in net/http, it would make a slow answer look like silence.
+		transport = gzhttp.Transport(transport, gzhttp.TransportEnableZstd(false))
+		request = request.Clone(request.Context())
+		request.Header.Del("Accept-Encoding")
+	}
+
+	response, err := transport.RoundTrip(request)
 	if err != nil {
 		return nil, err
 	}

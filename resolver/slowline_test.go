@@ -1,6 +1,8 @@
 package resolver
 
 import (
+	"bytes"
+	"compress/gzip"
 	"errors"
 	"io"
 	"net/http"
@@ -46,6 +48,11 @@ func (l *slowLine) RoundTrip(r *http.Request) (*http.Response, error) {
 		l.proofs.Add(1)
 	}
 
+	if strings.Contains(r.Header.Get("Accept-Encoding"), "gzip") {
+		text = gzipped(text)
+		response.Header.Set("Content-Encoding", "gzip")
+	}
+
 	// The header arrives with the first bytes.
 	body, pipe := io.Pipe()
 	begun := make(chan error, 1)
@@ -55,6 +62,14 @@ func (l *slowLine) RoundTrip(r *http.Request) (*http.Response, error) {
 	}
 	response.Body = body
 	return response, nil
+}
+
+func gzipped(text []byte) []byte {
+	var out bytes.Buffer
+	w, _ := gzip.NewWriterLevel(&out, gzip.HuffmanOnly) // the proofs of a tiny registry would shrink far more than real ones
+	w.Write(text)
+	w.Close()
+	return out.Bytes()
 }
 
 func (l *slowLine) carry(r *http.Request, text []byte, to io.Writer, begun chan<- error) (err error) {

@@ -13,7 +13,7 @@ import (
 	"github.com/dcann/dcann/internal/plumbing/limit"
 )
 
-// Long responses are compressed if the client asks for it (RFC 9110, section 12.5.3): batches, histories, organisations,
+// Long responses are compressed if the client asks for it (RFC 9110, section 12.5.3): batches, bundles, histories, organisations,
 // events that are not live, and openapi.yaml. All of these are public. Never compress a response that has a secret next to
 // text that others control: its length would leak the secret (the BREACH attack).
 const (

@@ -176,3 +176,20 @@ func TestNoMemoryToCompress(t *testing.T) {
 		}
 	})
 }
+
+// A resolver relies on this over a slow line.
+func TestBundlesAreCompressed(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		f := newSigningFixture(t)
+		holder, _, _ := f.passportWithProvider("https://vault.example/")
+		f.trust()
+
+		ids := []byte(`["` + holder.id + `"]`)
+		plain := f.post(wire.PathBundles, wire.TypeJSON, ids).want(t, http.StatusOK)
+		a := f.doUnchecked(http.MethodPost, wire.PathBundles, ids, "Content-Type", wire.TypeJSON, "Accept-Encoding", "gzip")
+		if a.Header.Get("Content-Encoding") != "gzip" || !bytes.Equal(a.decompressed(t), plain.body) {
+			t.Errorf("got %v and %d bytes, want the %d bytes of the plain response in gzip", a.Header, len(a.body), len(plain.body))
+		}
+	})
+}

@@ -65,7 +65,7 @@ info:
     `GET` already. An answer to `GET` without `ETag` matches only `*`. Where only `POST` is answered, there is
     nothing to match: `If-Match` is always 412, and `If-None-Match` is always met.
 
-    An error has `Vary` where the good answer has it. Batches, histories, organisations, pages of events, events as NDJSON with
+    An error has `Vary` where the good answer has it. Batches, lists of bundles, histories, organisations, pages of events, events as NDJSON with
     `follow=false`, and this file come compressed if `Accept-Encoding` names gzip or zstd: `Content-Encoding` says
     so. Answers of less than 1 KiB are never compressed, and others are not while the node is short of memory.
   license:

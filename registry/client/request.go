@@ -28,7 +28,7 @@ type call struct {
 	tries  *atomic.Int32 // counts the tries; may be nil
 	writes bool          // the request changes the registry
 	waits  *wire.Cursor  // the min_index in path; nil: none
-	plain  bool          // the answer is mostly hashes and signatures: compressing it takes more time than it saves
+	plain  bool          // the answer is mostly hashes and signatures: on a quick line, compressing it takes more time than it saves
 	live   bool          // the stream has heartbeats
 	opened func()        // called when a stream begins, before its first line; may be nil
 }

@@ -1,0 +1,154 @@
+package resolver
+
+import (
+	"io"
+	"net/http"
+	"slices"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// groupLog is a transport that records the requests for groups.
+type groupLog struct {
+	next http.RoundTripper
+
+	mu     sync.Mutex
+	groups []loggedGroup // in the order in which they have ended
+}
+
+type loggedGroup struct {
+	began, ended time.Time
+	compressed   bool
+}
+
+func (l *groupLog) RoundTrip(r *http.Request) (*http.Response, error) {
+	began := time.Now()
+	response, err := l.next.RoundTrip(r)
+	if err != nil || r.URL.Path != wire.PathBundles {
+		return response, err
+	}
+
+	compressed := response.Header.Get("Content-Encoding") == "gzip"
+	response.Body = reportingBody{response.Body, func() {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		l.groups = append(l.groups, loggedGroup{began, time.Now(), compressed})
+	}}
+	return response, nil
+}
+
+type reportingBody struct {
+	io.ReadCloser
+	closed func()
+}
+
+func (b reportingBody) Close() error {
+	b.closed()
+	return b.ReadCloser.Close()
+}
+
+// logBatch resolves a batch over a line of so many bytes a second.
+func (d *distant) logBatch(passports, perSecond int) *groupLog {
+	dids := d.passports(passports)
+	line := d.useSlowLine(perSecond, 1000)
+	log := &groupLog{next: line}
+	d.options.Transport = log
+	d.restart()
+
+	if err := d.resolveBatch(dids); err != nil {
+		d.Fatalf("the batch: %.500v", err)
+	}
+	if got := line.proofs.Load(); got > int64(passports) {
+		d.Errorf("the node has sent %d proofs for %d passports", got, passports)
+	}
+	return log
+}
+
+// underWay counts the groups that had begun and not ended at a moment.
+func (l *groupLog) underWay(at time.Time) (n int) {
+	for _, g := range l.groups {
+		if !g.began.After(at) && g.ended.After(at) {
+			n++
+		}
+	}
+	return n
+}
+
+func TestBatchLeavesRoomOnSlowLine(t *testing.T) {
+	atDistance(t, func(d *distant) {
+		log := d.logBatch(500, 30_000)
+		firstSlow := slices.IndexFunc(log.groups, func(g loggedGroup) bool { return g.ended.Sub(g.began) > groupTime })
+		if firstSlow < 0 {
+			d.Fatal("no group was slow")
+		}
+
+		var underWay []int
+		for _, g := range log.groups {
+			if !g.began.After(log.groups[firstSlow].ended) {
+				continue
+			}
+
+			underWay = append(underWay, log.underWay(g.began))
+			if !g.compressed {
+				d.Errorf("the group of %s was not compressed", g.began.Format(time.TimeOnly))
+			}
+		}
+
+		// There are more while the groups are so small that the waiting lookups span all of them.
+		slices.Sort(underWay)
+		if median := underWay[len(underWay)/2]; median < 2 || median > 4 {
+			d.Errorf("got %v groups under way, want mostly 2 to 4", underWay)
+		}
+	})
+}
+
+// A decoder returns nothing until it has a whole block, which takes longer than Options.Silence on this line.
+func TestCompressedGroupIsNotTakenForSilence(t *testing.T) {
+	atDistance(t, func(d *distant) {
+		log := d.logBatch(200, 5000)
+		if last := log.groups[len(log.groups)-1]; !last.compressed {
+			d.Error("the last group was not compressed")
+		}
+	})
+}
+
+func TestBatchOverQuickLineIsNotCompressed(t *testing.T) {
+	atDistance(t, func(d *distant) {
+		log := d.logBatch(100, 10_000_000)
+		if len(log.groups) == 0 {
+			d.Fatal("the batch has fetched no group")
+		}
+
+		for i, g := range log.groups {
+			if g.compressed {
+				d.Errorf("group %d was compressed", i)
+			}
+		}
+	})
+}
+
+func TestGroupsShareWhatSlowLineDelivers(t *testing.T) {
+	p := pace{size: wire.MaxBundles}
+	for _, step := range []struct {
+		what            string
+		bundles, before int
+		took            time.Duration
+		size            int
+		slow            bool
+	}{
+		{"a small and quick group", 2, 0, roundTrip, 64, false},
+		{"a silent node", 0, 2, 3 * time.Second, 4, false},
+		{"a slow group alone", 64, 2, 4 * time.Second, 8, true},
+		{"a group beside that one", 64, 2, 4 * time.Second, 16, true},
+		{"a timeout", 0, 130, 10 * time.Second, 4, true},
+		{"a quick group", 64, 130, roundTrip, 64, true},
+	} {
+		p.observe(step.bundles, step.before, step.took)
+		if p.size != step.size || p.slow != step.slow {
+			t.Errorf("after %s: got %+v, want the size %d, and slow: %t", step.what, p, step.size, step.slow)
+		}
+	}
+}
