@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/dcann/dcann/internal/plumbing/outbound"
 	"github.com/dcann/dcann/internal/plumbing/silence"
 	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/registry"
@@ -52,6 +53,12 @@ func (f *fetcher) fetch(ctx context.Context, country registry.Country, id regist
 		ahead.Store(&prefetch)
 		if prefetch.group != nil { // only a lookup at the node that has sent the proof can use it
 			home.startAt = prefetch.node
+		}
+
+		// The first lookups of a batch come all at once, and many precede its groups. They share one connection: each new one
+		// would cost a handshake for a single proof, and a handshake that loses packets looks like a silent node.
+		if q.Batch.ahead.isStarting(id) {
+			ctx = outbound.WithBulk(ctx, outbound.Bulk{Weight: 1})
 		}
 	}
 

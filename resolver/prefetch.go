@@ -60,6 +60,7 @@ type queue struct {
 	country registry.Country
 	ids     []registry.ID
 	groups  []*group // oldest first
+	misses  int      // lookups that have missed the cache
 	credit  int      // how many bundles may still be prefetched
 	pause   period   // no request starts during this backoff
 }
@@ -149,6 +150,18 @@ func (r *prefetcher) take(ctx context.Context, country registry.Country, id regi
 	return p
 }
 
+// isStarting reports whether id is in a queue that has just begun: no group has arrived, and few lookups have missed the cache.
+func (r *prefetcher) isStarting(id registry.ID) bool {
+	at, listed := r.positions()[id]
+	if !listed {
+		return false
+	}
+
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return at.delivered == 0 && at.misses <= wire.MaxBundles
+}
+
 func (g *group) isDone() bool {
 	select {
 	case <-g.done:
@@ -164,6 +177,7 @@ func (r *prefetcher) advanceTo(at position, home Registry, fresh bool) (covering
 	defer r.mu.Unlock()
 
 	q := at.queue
+	q.misses++
 	q.credit += creditPerMiss
 	next := at.index + 1
 	for _, g := range q.groups {
