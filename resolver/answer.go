@@ -39,6 +39,9 @@ type answer struct {
 	// ClosedIn has, for each country that has closed the passport, the restore epoch of the log that last did so.
 	ClosedIn map[registry.Country]uint64 `json:"closedIn,omitempty"`
 
+	// Transfers names the transfer operations of a passport that has moved, including undone ones.
+	Transfers []registry.OpID `json:"transfers,omitempty"`
+
 	Extensible *extensible `json:"follow,omitzero"` // nil if a followed log must not prolong its life
 
 	country     registry.Country // the country that gave the answer
@@ -56,7 +59,12 @@ const answerFormat = 1
 
 // outdated reports whether an earlier release stored the answer, without members that this release needs. Such an answer is
 // fetched again, and serves only as a fallback during an outage.
-func (a *answer) outdated() bool { return a.Organisation != nil && a.Format < answerFormat }
+func (a *answer) outdated() bool {
+	if a.Organisation != nil {
+		return a.Format < answerFormat
+	}
+	return a.Openings != nil && !a.purged() && a.Transfers == nil
+}
 
 // deriveUses fills in AccreditedUses, the uses of data that an organisation is accredited for, in an outdated answer.
 //
@@ -203,7 +211,7 @@ func parseAnswer(raw []byte, country registry.Country, id registry.ID) *answer {
 		return nil
 	}
 
-	if a.outdated() {
+	if a.Organisation != nil && a.outdated() {
 		a.deriveUses()
 	}
 	return a

@@ -215,6 +215,20 @@ func closingEpochs(h *proof.History) map[registry.Country]uint64 {
 	return epochs
 }
 
+// transfersOf returns answer.Transfers. history is nil after a purge.
+func transfersOf(history *registry.Replay) (transfers []registry.OpID) {
+	if history == nil {
+		return nil
+	}
+
+	for _, accepted := range history.Operations() {
+		if accepted.Operation.Act == registry.Transfer {
+			transfers = append(transfers, accepted.Operation.Name)
+		}
+	}
+	return transfers
+}
+
 // closingLog returns the restore epoch of the log in which a donor closed a passport: the newest one that had begun by then. An
 // epoch is the time of its restore. If the donor has purged the history, or the present epoch lies in the future because of a
 // wrong clock, it returns the present epoch.
@@ -248,6 +262,15 @@ func (a *answer) continuesRepeated(donor *answer) bool {
 	return a.Openings[donor.country].Count > 0 && a.ClosedIn[donor.country] < closedAgainIn && !donor.knowsLaterStay(a)
 }
 
+// continuesReclosed reports whether a restored donor has closed a transfer that a's history contains. That happens if the backup
+// has the transfer but not its closing. The restored leader closes it before it begins the new log, so closingLog names the old one.
+//
+// An operation's name covers all earlier operations. So a has everything that the holder signed in the donor's history.
+func (a *answer) continuesReclosed(donor *answer) bool {
+	closedIn, livedThere := a.ClosedIn[donor.country]
+	return livedThere && closedIn < donor.epoch() && slices.Contains(a.Transfers, donor.Head)
+}
+
 // knowsLaterStay reports whether a donor's history has a stay abroad that the new country's answer lacks. The passport has then
 // returned to the donor, and that answer is from before the return. A purged donor knows no stay.
 func (a *answer) knowsLaterStay(destination *answer) bool {
@@ -266,7 +289,7 @@ func (a *answer) continues(donors []*answer) error {
 		closed := d.Openings[d.country]  // the same part, according to the donor
 
 		switch {
-		case carried == closed, a.continuesRepeated(d):
+		case carried == closed, a.continuesRepeated(d), a.continuesReclosed(d):
 		case carried.Count != closed.Count && carried.Count > 0:
 			return mismatch{errorf(Stale, "the registries of countries %s and %s show different stages of the move of passport "+
 				"%s: one of them may be behind, so try again later", d.country,

@@ -62,3 +62,47 @@ func TestRestoreOfDestinationLosesStays(t *testing.T) {
 		}
 	}
 }
+
+// The donor's closing differs from the one that xb shows, and is dated before any restore.
+func TestRestoredDonorMayCloseTheSameTransferAgain(t *testing.T) {
+	type openings = map[registry.Country]merkle.Opening
+	shown := &answer{country: "xb", Openings: openings{"xa": {Count: 5}}, ClosedIn: map[registry.Country]uint64{"xa": 0},
+		Transfers: []registry.OpID{"undone", "final"}}
+
+	for name, test := range map[string]struct {
+		origin   string
+		head     registry.OpID
+		count    uint64
+		accepted bool
+	}{
+		"the same transfer":                  {"xa.example/xa/5", "final", 5, true},
+		"a transfer that was undone later":   {"xa.example/xa/5", "undone", 3, true},
+		"another history of the same length": {"xa.example/xa/5", "forked", 5, false},
+		"there was no restore":               {"xa.example/xa", "final", 5, false},
+	} {
+		donor := &answer{country: "xa", Openings: openings{"xa": {Count: test.count, Chain: merkle.Hash{1}}}}
+		donor.Head = test.head
+		donor.Proof.Origin = test.origin
+		donor.ClosedIn = map[registry.Country]uint64{"xa": 0}
+		if err := shown.continues([]*answer{donor}); (err == nil) != test.accepted {
+			t.Errorf("%s: got %v, want it accepted: %t", name, err, test.accepted)
+		}
+	}
+}
+
+func TestCachedMoveWithoutTransfersIsOutdated(t *testing.T) {
+	cached := &answer{Openings: map[registry.Country]merkle.Opening{"xa": {Count: 3}}}
+	if cached.outdated() {
+		t.Error("a purged donor's result is outdated, although it can have no transfers")
+	}
+
+	cached.Head = "transfer"
+	if !cached.outdated() {
+		t.Error("a result that was cached without its transfers is not fetched again")
+	}
+
+	cached.Transfers = []registry.OpID{cached.Head}
+	if cached.outdated() {
+		t.Error("a result with its transfers is outdated")
+	}
+}

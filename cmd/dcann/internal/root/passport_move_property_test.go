@@ -21,12 +21,26 @@ import (
 //
 // The runs exclude these situations, which the holder cannot always repair:
 //   - The passport was made after the recovery point.
-//   - A backup or a restore falls between a transfer and its arrival.
+//   - A restore falls between a transfer and its arrival.
+//   - A country loses the closing of a transfer, and also the passport's return.
 //   - A country loses an arrival, and the country that the passport came from has since purged it, or has taken it back.
 //   - A second restore loses a change from before the repairs of the first. See TestMoveLostByBothCountriesIsRepeated for one.
 //   - The holder has replaced her strongest key since the backup, or uses a wallet that has not seen her last change.
 //   - She repairs with a weaker key. That reaches only readers who last saw the keys of the backup, or her present ones.
 func TestMovesSurviveRestores(t *testing.T) { runJourney(t, 0) }
+
+func TestMoveSurvivesRestoreThatLosesItsClosing(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		j := newJourney(t)
+		j.addReader()
+		j.backUpDuringTransfer("xb")
+		j.moveTo("xb")
+		j.changeKey()
+
+		j.restoreAndRepair("xa")
+		j.expectReadersFindHer()
+	})
+}
 
 // runJourney makes one of the seed's runs.
 func runJourney(t *testing.T, run uint64) {
@@ -64,6 +78,7 @@ type journey struct {
 type unsavedChange struct {
 	stay      int // index in the route
 	isArrival bool
+	isClosing bool // the backup has the transfer
 }
 
 func newJourney(t *testing.T) *journey {
@@ -79,7 +94,11 @@ func (j *journey) change(random *rand.Rand) {
 	others := slices.DeleteFunc(slices.Clone(j.countries), func(c string) bool { return c == j.home() })
 	switch n := random.IntN(10); {
 	case n < 6 && len(j.route) <= registry.MaxMoves:
-		j.moveTo(others[random.IntN(len(others))])
+		to := others[random.IntN(len(others))]
+		if n < 2 && !j.unable[to] {
+			j.backUpDuringTransfer(to)
+		}
+		j.moveTo(to)
 	case n < 8:
 		j.changeKey()
 	default:
@@ -109,8 +128,16 @@ func (j *journey) chooseRestore(random *rand.Rand) (country string, ok bool) {
 // noteChange notes a change of the present stay.
 func (j *journey) noteChange(isArrival bool) {
 	if _, noted := j.unsaved[j.home()]; !noted {
-		j.unsaved[j.home()] = unsavedChange{len(j.route) - 1, isArrival}
+		j.unsaved[j.home()] = unsavedChange{stay: len(j.route) - 1, isArrival: isArrival}
 	}
+}
+
+// backUpDuringTransfer begins a move, and backs up the old country before it closes the passport.
+func (j *journey) backUpDuringTransfer(to string) {
+	j.t.Logf("%s is backed up during a transfer", j.home())
+	j.expectExit(3, "step 1 of 4 is done", j.in(j.home(), "move --key ./safe --wait 0 --to "+to)...)
+	j.backUp(j.home())
+	j.unsaved[j.home()] = unsavedChange{stay: len(j.route) - 1, isClosing: true}
 }
 
 func (j *journey) moveTo(to string) {
@@ -137,9 +164,13 @@ func (j *journey) changeKey() {
 	j.addReader()
 }
 
-// isBeyondRepair reports whether a restore would lose an arrival from a country that has taken her back since.
+// isBeyondRepair reports whether a restore would lose an arrival from, or a closing in, a country that has taken the
+// passport back since.
 func (j *journey) isBeyondRepair(country string) bool {
 	lost := j.unsaved[country]
+	if lost.isClosing {
+		return slices.Contains(j.route[lost.stay+1:], country)
+	}
 	return lost.isArrival && slices.Contains(j.route[lost.stay:], j.route[lost.stay-1])
 }
 
@@ -153,6 +184,8 @@ func (j *journey) restoreAndRepair(country string) {
 	}
 	switch {
 	case !hasLost:
+	case lost.isClosing: // the country closes the transfer again by itself
+		j.unable[country] = true
 	case country == j.home(): // her history goes on from the backup, without the later stays
 		j.do(country, "repair --key ./safe")
 		for _, abroad := range j.route[lost.stay:] {
