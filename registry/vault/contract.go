@@ -74,6 +74,7 @@ const (
 	FeatureMark    Feature = "mark"    // each of its answers has HeaderGate
 
 	FeatureNews      Feature = "news"      // it answers PathNews
+	FeatureRewind    Feature = "rewind"    // on request, its news feed goes back only to the span that a restore has lost
 	FeatureNotices   Feature = "notices"   // it posts notices to companies
 	FeatureSubscribe Feature = "subscribe" // it takes grants with that action, and counts their changes
 )

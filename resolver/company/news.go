@@ -28,8 +28,8 @@ type News struct {
 	Next string // the cursor for what follows; store it together with what you have done about the page
 	More bool   // call again at once
 
-	// Reset says that the gate has lost part of what was read before, as in a restore. The feed then goes back to
-	// before the loss, so receipts may come again. Check all grants at this provider again, and take those with subscribe as
+	// Reset says that the gate has lost part of what was read before, as in a restore. The page then starts from the
+	// beginning, except with ChangesWithShortRewind. Check all grants at this provider again, and take those with subscribe as
 	// changed.
 	Reset bool
 
@@ -45,6 +45,19 @@ type News struct {
 // has only the receipt's grant as Name and the provider as Aud. Then grant.Grant.Succeeds tells whether the verified grant
 // replaces a stored one.
 func (c *Company) Changes(ctx context.Context, provider registry.ID, after string) (News, error) {
+	const shortRewind = false
+	return c.changes(ctx, provider, after, shortRewind)
+}
+
+// ChangesWithShortRewind is Changes for a caller that keeps its receipts after a Reset. A gate with vault.FeatureRewind then
+// goes back only to the span that it may have lost, so a new revocation does not wait behind all old receipts. Some receipts,
+// or all, may still come again.
+func (c *Company) ChangesWithShortRewind(ctx context.Context, provider registry.ID, after string) (News, error) {
+	const shortRewind = true
+	return c.changes(ctx, provider, after, shortRewind)
+}
+
+func (c *Company) changes(ctx context.Context, provider registry.ID, after string, shortRewind bool) (News, error) {
 	life := func(g *vault.Gate) time.Duration {
 		if g.Has(vault.FeatureNews) {
 			return 24 * time.Hour // cache the gate's metadata for long, so that polling costs no extra requests
@@ -54,7 +67,11 @@ func (c *Company) Changes(ctx context.Context, provider registry.ID, after strin
 
 	var page vault.News
 	err := c.atGate(ctx, provider, life, func(d discovered) (err error) {
-		page, err = d.grantee.News(ctx, after)
+		if shortRewind {
+			page, err = d.grantee.NewsWithShortRewind(ctx, after)
+		} else {
+			page, err = d.grantee.News(ctx, after)
+		}
 		if err != nil {
 			c.gates.CompareAndDelete(provider, d) // its clock or its features may have changed
 		}

@@ -103,3 +103,20 @@ func TestChangesContinuesAfterForgedReceipt(t *testing.T) {
 	editResponses(s.vault, vault.PathNews, replaceText(`"next":`, `"more":true,"next":`))
 	s.wantReason(vault.WrongGate, errOf(s.company.Changes(t.Context(), s.vault.ID, news.Next)))
 }
+
+// A gate of 0.16.0 goes back only part of the way, whatever the client asks for.
+func TestChangesStartsFromBeginningAfterShortRewind(t *testing.T) {
+	s := newScene(t)
+	s.alice.Give(s.vault, s.approval())
+	cursor := s.changes("").Next
+	editResponses(s.vault, vault.PathNews, replaceText(`"receipts":[]`, `"receipts":[],"reset":true,"more":true`))
+
+	if news := s.changes(cursor); !news.Reset || len(news.Receipts) != 1 {
+		t.Errorf("Changes: got %+v, want a reset with the first receipt", news)
+	}
+
+	news := rogue.Must(s.company.ChangesWithShortRewind(t.Context(), s.vault.ID, cursor))
+	if !news.Reset || len(news.Receipts) != 0 {
+		t.Errorf("ChangesWithShortRewind: got %+v, want a reset without receipts", news)
+	}
+}

@@ -133,7 +133,7 @@ func (g *Gate) features() (all []vault.Feature) {
 	if g.config.Revocations != "" {
 		all = append(all, vault.FeatureJournal)
 	}
-	all = append(all, vault.FeatureMark, vault.FeatureMoves, vault.FeatureNews)
+	all = append(all, vault.FeatureMark, vault.FeatureMoves, vault.FeatureNews, vault.FeatureRewind)
 	if !g.config.NoNotices {
 		all = append(all, vault.FeatureNotices)
 	}

@@ -308,7 +308,12 @@ func (h *handlers) listNews(c *call) error {
 		return err
 	}
 
-	news, err := h.news.List(c.r.Context(), who.ID, after)
+	rewind := c.r.URL.Query().Get("rewind")
+	if rewind != "" && rewind != "short" {
+		return grant.Errorf(vault.Invalid, "the query parameter 'rewind' is invalid: expected 'short', or no such parameter")
+	}
+
+	news, err := h.news.List(c.r.Context(), who.ID, after, rewind == "short")
 	if err != nil {
 		return err
 	}

@@ -2,6 +2,7 @@ package gate_test
 
 import (
 	"bytes"
+	"encoding/json"
 	"fmt"
 	"io"
 	"net/http"
@@ -253,7 +254,7 @@ func TestChangeFeedReportsResetAfterRestore(t *testing.T) {
 // readNews reads the shop's feed to its end. It returns the receipts' cursors, the next cursor, and how many pages said Reset.
 func (s *scene) readNews(after string) (receipts []string, next string, resets int) {
 	for {
-		news := must(s.grantee().News(s.Context(), after))
+		news := must(s.grantee().NewsWithShortRewind(s.Context(), after))
 		if news.Reset {
 			resets++
 		}
@@ -330,10 +331,16 @@ func TestChangeFeedGoesBackOnlyToLostSpan(t *testing.T) {
 			s.equal("resets for a cursor "+name, resets, 1)
 			_, _, resets = s.readNews(next)
 			s.equal("later resets for a cursor "+name, resets, 0)
+
+			// A client that does not opt in gets everything. Session.News would hide a short rewind, so this is a plain request.
+			_, body := s.send(s.grantee(), http.MethodGet, vault.PathNews+"?after="+c.after, "")
+			var page vault.News
+			s.noError(json.Unmarshal([]byte(body), &page))
+			s.equal("full rewind for a cursor "+name, fmt.Sprint(page.Reset, len(page.Receipts)), fmt.Sprint(true, len(now)))
 		}
 
 		// A client would take receipts in a page with Reset for the first of their grants.
-		s.equal("receipts beside Reset", len(must(s.grantee().News(t.Context(), ahead)).Receipts), 0)
+		s.equal("receipts beside Reset", len(must(s.grantee().NewsWithShortRewind(t.Context(), ahead)).Receipts), 0)
 	})
 }
 

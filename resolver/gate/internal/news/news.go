@@ -111,8 +111,9 @@ func ParseCursor(text string) (Cursor, error) {
 // revocation.
 const maxChanges = 100
 
-// List returns the page of a grantee's news that follows a cursor.
-func (nf *Feed) List(ctx context.Context, grantee registry.ID, after Cursor) (n vault.News, _ error) {
+// List returns the page of a grantee's news that follows a cursor. After a loss the feed starts from the beginning, because
+// a client may then drop its copy. With shortRewind, it goes back only to the span that may be lost, if the store knows that span.
+func (nf *Feed) List(ctx context.Context, grantee registry.ID, after Cursor, shortRewind bool) (n vault.News, _ error) {
 	receipts := rows.PrefixReceipt + string(grantee)
 	changed := rows.PrefixChangeList + string(grantee)
 	read := func(t *rows.Txn) error {
@@ -127,10 +128,10 @@ func (nf *Feed) List(ctx context.Context, grantee registry.ID, after Cursor) (n 
 		n = vault.News{Reset: restoredSince || receiptLost || changeLost}
 
 		switch {
-		case restoredSince:
+		case restoredSince && shortRewind:
 			cursor = rewind(t, grantee, cursor, receiptLost)
 			cursor.change = min(cursor.change, rows.TimeKey(time.UnixMicro(newest)))
-		case n.Reset: // the store has no record of what it has lost
+		case n.Reset:
 			cursor = Cursor{}
 		}
 

@@ -170,7 +170,14 @@ paths:
         It needs the feature `news`, and is no access. A gate with the feature `notices` says when there is more: it posts
         `{"provider":"<DID>"}` to `/.well-known/dcann-notices` on the company's accredited domain.
       security: [{token: [grantee]}]
-      parameters: [{$ref: "#/components/parameters/after"}]
+      parameters:
+        - {$ref: "#/components/parameters/after"}
+        - name: rewind
+          in: query
+          description: |
+            After a `reset`, go back only to the span that may be lost. Unless that is the beginning, the page with `reset` has
+            only `next` and `more`. A gate without the feature `rewind` ignores this parameter.
+          schema: {type: string, enum: [short]}
       responses:
         "200": {description: Oldest first, content: {application/json: {schema: {$ref: "#/components/schemas/News"}}}}
         default: {$ref: "#/components/responses/Problem"}
@@ -478,7 +485,7 @@ components:
               iat: {type: integer, format: int64}
         next: {type: string, description: The value of `after` for what follows.}
         more: {type: boolean, description: Fetch the next page at once.}
-        reset: {type: boolean, description: "The gate has lost part of what came before, and the feed goes back to before the loss."}
+        reset: {type: boolean, description: "The gate has lost part of what came before. Without `rewind`, the page starts from the beginning."}
     Listing:
       type: object
       required: [items]
