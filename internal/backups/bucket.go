@@ -76,9 +76,14 @@ func (b *bucket) listOriginals(ctx context.Context, prefix string) ([]File, erro
 }
 
 // listWith returns the oldest listed version of each object. S3 lists the newest first.
+//
+// After a failure it resumes with the last object that it has seen, because the failed page may have older versions of that object.
 func (b *bucket) listWith(ctx context.Context, options minio.ListObjectsOptions) (files []File, err error) {
-	err = b.retry(ctx, b.silenceLimit(), func(ctx context.Context, alive func()) error {
-		files = nil
+	lastKey := options.StartAfter
+	wait := outage{bucket: b}
+
+	err = wait.retry(ctx, b.silenceLimit(), func(ctx context.Context, alive func()) error {
+		startAfter := options.StartAfter
 		for object := range b.client.ListObjectsIter(ctx, b.name, options) {
 			if object.Err != nil {
 				return object.Err
@@ -86,7 +91,15 @@ func (b *bucket) listWith(ctx context.Context, options minio.ListObjectsOptions)
 			alive()
 
 			name := strings.TrimPrefix(object.Key, b.prefix)
-			if object.IsDeleteMarker || strings.Contains(name, "/") {
+			if strings.Contains(name, "/") || object.Key <= startAfter {
+				continue
+			}
+			if object.Key > lastKey {
+				options.StartAfter = lastKey
+				lastKey = object.Key
+				wait.end()
+			}
+			if object.IsDeleteMarker {
 				continue
 			}
 

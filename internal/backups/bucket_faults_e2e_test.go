@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"filippo.io/age"
+	"github.com/minio/minio-go/v7"
 
 	"github.com/dcann/dcann/internal/plumbing/lastbackup"
 	"github.com/dcann/dcann/internal/program"
@@ -244,5 +245,44 @@ func TestUndeletableBackupDoesNotHoldUpTheNext(t *testing.T) {
 	f.expectMessage("old files stay until a later run")
 	if said := f.said.String(); strings.Contains(said, "Trying again") || len(f.backups()) != 1 {
 		t.Errorf("it says %q, and leaves %v: expected no long wait, and one backup", said, f.backups())
+	}
+}
+
+// Every second request fails, for longer than the retry time in all. A page ends in the middle of an object's versions.
+func TestListingResumesAtFailedPage(t *testing.T) {
+	f := newBucketFixture(t, storagetest.MinIO(t))
+	check(t, f.admin.EnableVersioning(t.Context(), "vault"))
+	const objects = 24
+	for i := range objects {
+		for _, content := range []string{"original", "new"} {
+			_, err := f.admin.Client.PutObject(t.Context(), "vault", fmt.Sprintf("some/prefix/%02d", i),
+				strings.NewReader(content), int64(len(content)), minio.PutObjectOptions{})
+			check(t, err)
+		}
+	}
+
+	b, err := openBucket(f.session, process.BackupSettings{}, f.location)
+	check(t, err)
+	defer b.close()
+
+	var requests atomic.Int32
+	f.front.Inject(func(w http.ResponseWriter, r *http.Request, next http.Handler) {
+		if r.URL.Query().Has("prefix") && requests.Add(1)%2 == 0 {
+			storagetest.Refuse(w, http.StatusServiceUnavailable, "SlowDown", "Please reduce your request rate.")
+			return
+		}
+		next.ServeHTTP(w, r)
+	})
+
+	for withVersions, content := range map[bool]string{true: "original", false: "new"} {
+		files, err := b.listWith(t.Context(), minio.ListObjectsOptions{Prefix: b.prefix, MaxKeys: 5, WithVersions: withVersions})
+		if err != nil || len(files) != objects {
+			t.Fatalf("with versions: %t: got %d files, %v: expected %d", withVersions, len(files), err, objects)
+		}
+		for i, file := range files {
+			if file.Name != fmt.Sprintf("%02d", i) || file.Size != int64(len(content)) {
+				t.Errorf("file %d is %s with %d bytes: expected the %s version", i, file.Name, file.Size, content)
+			}
+		}
 	}
 }

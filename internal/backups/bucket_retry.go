@@ -69,6 +69,11 @@ func isTransient(err error) bool {
 // retry repeats a request while the service is unavailable. A try ends if it does not call alive for as long as limit.
 func (b *bucket) retry(ctx context.Context, limit time.Duration, request func(_ context.Context, alive func()) error) error {
 	wait := outage{bucket: b}
+	return wait.retry(ctx, limit, request)
+}
+
+// retry is bucket.retry for a request that can end the outage by making progress.
+func (o *outage) retry(ctx context.Context, limit time.Duration, request func(_ context.Context, alive func()) error) error {
 	redirected := false
 	for {
 		watched, cancel := context.WithCancel(ctx)
@@ -81,12 +86,12 @@ func (b *bucket) retry(ctx context.Context, limit time.Duration, request func(_ 
 		cancel()
 
 		// Without backup-region, the client may learn the region only from a refusal. Each command begins with a listing.
-		namesRegion := b.client.Region == "" && minio.ToErrorResponse(err).Region != ""
+		namesRegion := o.bucket.client.Region == "" && minio.ToErrorResponse(err).Region != ""
 		if namesRegion && !redirected && !isTransient(err) {
 			redirected = true
 			continue
 		}
-		if !isTransient(err) || !wait.pause(ctx, err) {
+		if !isTransient(err) || !o.pause(ctx, err) {
 			return err
 		}
 	}
@@ -99,6 +104,9 @@ type outage struct {
 	nextPause time.Duration
 	announced bool
 }
+
+// end gives the next failure the whole retry time again.
+func (o *outage) end() { o.began = time.Time{} }
 
 // pause waits for the next try after a failure, and reports whether there is time for one.
 func (o *outage) pause(ctx context.Context, failure error) bool {
