@@ -155,8 +155,8 @@ func TestRetention(t *testing.T) {
 		},
 		"also at a server without customers": {
 			keep:    "1",
-			before:  "1 2.empty 3.empty",
-			after:   "1 3.empty",
+			before:  "1 2.empty 3.empty 4.empty",
+			after:   "1 3.empty 4.empty",
 			failure: syscall.ENOSPC,
 		},
 		"it fails its check": {

@@ -14,12 +14,15 @@ import (
 // maxRefusals ends a run of removals, because a bucket that refuses so many will refuse thousands.
 const maxRefusals = 20
 
+// minKeepBefore is how many backups stay until a new one is complete. Retention reads only names, so the newest may be corrupt.
+const minKeepBefore = 2
+
 // expireBefore makes room for a backup, and returns the paths of the removed ones. It removes what the last backup would have
 // displaced with today's --keep, and takes that out of earlier.
 func (j job) expireBefore(ctx context.Context, earlier *series, expected Result) []string {
 	own, _ := earlier.split(expected.Timeline)
 	last, found := lastComplete(own, expected.Index, j.session.Now())
-	if !found {
+	if !found || j.keep == 0 {
 		return nil
 	}
 
@@ -31,7 +34,7 @@ func (j job) expireBefore(ctx context.Context, earlier *series, expected Result)
 	}
 
 	others := slices.DeleteFunc(own, func(b Backup) bool { return b.Name == last.Name })
-	removed := j.removeBackups(ctx, expired(others, last, j.keep))
+	removed := j.removeBackups(ctx, expired(others, last, max(j.keep, minKeepBefore)))
 	earlier.files = slices.DeleteFunc(earlier.files, func(b Backup) bool { return slices.Contains(removed, b.Path()) })
 
 	// A bucket needs minutes for a week of small files.

@@ -77,7 +77,7 @@ func TestRolledBackNodeKeepsTheBackupWithItsLostWrites(t *testing.T) {
 	}
 }
 
-// The backup fails, so only the retention before it can have removed a file.
+// The backup fails, so only the retention before it can have removed a file. Two backups stay despite --keep 1.
 func TestLowerKeepFreesRoomBeforeBackup(t *testing.T) {
 	dir := t.TempDir()
 	pathOf := func(file string) string { return filepath.Join(dir, strings.Replace(file, "ID", ownTimeline.ID, 1)) }
@@ -86,6 +86,7 @@ func TestLowerKeepFreesRoomBeforeBackup(t *testing.T) {
 		"changes-registry-xa-n1-20260101T120000Z-ID-10-15-1.changes": true,
 		"registry-xa-n1-20260102T000000Z-ID-20.backup":               false,
 		"changes-registry-xa-n1-20260102T120000Z-ID-15-25-1.changes": false,
+		"registry-xa-n1-20260102T180000Z-ID-30.backup":               false,
 		"registry-xa-n1-20260103T000000Z-ID-90.backup":               false, // it has writes that the node has lost
 	}
 	for file := range expires {
