@@ -62,6 +62,43 @@ func TestGateRestoreChoosesFromDirectory(t *testing.T) {
 	})
 }
 
+// A gate with a bucket restores the newest backup, and any other gate the newest with files.
+func TestGateRehearsalReadsWhatRestoreWould(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		f := newGateFixture(t, "")
+		f.start()
+		f.onboardAlice("")
+
+		dir := t.TempDir()
+		f.backUpTo(dir, "verified")
+		withFiles := f.mustRun("backup", "list", "--newest", dir)
+		f.backUpTo(dir, "verified", "--without-files")
+		withoutFiles, err := filepath.Glob(dir + "/*-without-files-*.backup")
+		f.check(err)
+		f.stop(os.Interrupt)
+
+		expect := func(passes bool, settings ...string) {
+			t.Helper()
+			args := append([]string{"gate", "restore", "--rehearse", t.TempDir(), "--unattended", dir}, settings...)
+			if code, _, said := f.run(t.Context(), args...); (code == program.ExitOK) != passes {
+				t.Errorf("settings %q: exit code %d, want it to pass: %t\n%s", settings, code, passes, said)
+			}
+		}
+		expect(true)
+
+		for _, damaged := range []string{withFiles, withoutFiles[0]} {
+			content, err := os.ReadFile(damaged)
+			f.check(err)
+			f.check(os.WriteFile(damaged, content[:len(content)-200], 0o600))
+
+			expect(false)
+			expect(damaged != withFiles, "--data", f.file("absent"))
+			expect(damaged == withFiles, "--data", f.file("absent"), "--bucket", "s3://files", "--bucket-endpoint", "http://127.0.0.1:1")
+			f.check(os.WriteFile(damaged, content, 0o600))
+		}
+	})
+}
+
 // The manual leaves these cases to the restore's own words.
 func TestGateRestoreExplainsDoubtfulFiles(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {

@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"log/slog"
 	"os"
+	"path/filepath"
 	"slices"
 	"time"
 
@@ -116,7 +117,12 @@ func runRestore(ctx context.Context, a *program.Session, o *restoreOptions) erro
 			if err != nil {
 				return backups.Findings{}, program.ConfigError(backup.Cause(err))
 			}
-			return o.findings(a, done), nil
+
+			found := o.findings(a, done)
+			if err := o.testAlternative(ctx, a, dir); err != nil {
+				return found, fmt.Errorf("%s, which a gate without a bucket would restore: %w; %s", o.plan.alternative, err, settingsAdvice)
+			}
+			return found, nil
 		})
 	}
 
@@ -134,6 +140,32 @@ func runRestore(ctx context.Context, a *program.Session, o *restoreOptions) erro
 
 	o.warn(a, done)
 	return a.Did(done, "restored the %s; later revocations replayed: %d; other acts: %d", describe(done), done.Revoked, done.Replayed)
+}
+
+// testAlternative restores the plan's second backup below dir, if there is one, and removes that copy.
+func (o *restoreOptions) testAlternative(ctx context.Context, a *program.Session, dir string) (err error) {
+	if o.plan.alternative == "" {
+		return nil
+	}
+
+	backup, err := o.input.Open(ctx, a, o.plan.alternative)
+	if err != nil {
+		return err
+	}
+	defer backup.Close()
+
+	dir = filepath.Join(dir, "alternative")
+	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
+
+	withoutJournals := restoreOptions{settings: o.settings, role: o.role, rehearsal: o.rehearsal}
+	done, err := withoutJournals.restore(ctx, backup, new(storeSettings), dir)
+	if err != nil {
+		return backup.Cause(err)
+	}
+	if done.Damaged > 0 || done.DamagedRows > 0 {
+		return grant.Errorf(vault.Damaged, "some of its files or rows are damaged")
+	}
+	return nil
 }
 
 // complete reads and checks the settings, and adds the gate's own journal to those of --replay.

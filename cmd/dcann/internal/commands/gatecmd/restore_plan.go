@@ -18,6 +18,8 @@ import (
 
 const acceptFlag = "accept-journal-copy"
 
+const settingsAdvice = "to test only the right backup, give the gate's settings data and bucket"
+
 // restorePlan is what a restore reads.
 type restorePlan struct {
 	backups.Outline                       // only its Backup is set if the operator has named that file
@@ -25,10 +27,11 @@ type restorePlan struct {
 	Copies          []backups.JournalCopy `json:"journalCopies"`
 	Accept          time.Time             `json:"acceptJournalCopy,omitzero"` // the value of acceptFlag that prevents a pause
 
-	accepted   time.Time // its value as given
-	chosenFrom backups.Plan
-	sources    backups.Journals
-	catalogs   []backups.Catalog
+	accepted    time.Time // its value as given
+	alternative string    // a second backup that a test restore reads, because the real one might choose it
+	chosenFrom  backups.Plan
+	sources     backups.Journals
+	catalogs    []backups.Catalog
 }
 
 func (p *restorePlan) close() {
@@ -92,7 +95,8 @@ func (o *restoreOptions) chooseBackup(ctx context.Context, a *program.Session) e
 }
 
 // bestBackup takes the newest backup, also a damaged one: an older one would lose every customer's latest files. It passes over
-// backups without files if the files were on the gate's own disk.
+// backups without files if the files were on the gate's own disk. A test restore without the gate's settings cannot know that, so
+// its plan gets both backups.
 func (o *restoreOptions) bestBackup(a *program.Session, newestFirst []backups.Backup) backups.Backup {
 	lacksFiles := func(b backups.Backup) bool { return strings.HasSuffix(b.Series, withoutFilesSuffix) }
 	withFiles := slices.DeleteFunc(slices.Clone(newestFirst), lacksFiles)
@@ -105,6 +109,10 @@ func (o *restoreOptions) bestBackup(a *program.Session, newestFirst []backups.Ba
 	case stores.bucket != "":
 		a.Say("WARNING: the newest backup lacks the content of files. If the gate's bucket is lost too, give --until %s",
 			withFiles[0].Time.Format(time.RFC3339))
+	case o.rehearsal.Wanted() && o.settings.Service.Data == "":
+		o.plan.alternative = withFiles[0].Path()
+		a.Say("WARNING: the newest backup lacks the content of files, so a gate without a bucket would restore %s. "+
+			"Both are tested: %s", o.plan.alternative, settingsAdvice)
 	default:
 		a.Say("WARNING: the newer backup %s is passed over, because it lacks the content of files", best.Path())
 		best = withFiles[0]
