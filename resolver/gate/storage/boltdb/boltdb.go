@@ -34,9 +34,11 @@ var (
 
 // Store is a storage.Rows. Concurrent Updates form a group, which shares one bbolt transaction and one commit (update.go).
 type Store struct {
-	db         *bolt.DB
-	committing atomic.Pointer[group] // the latest group whose commit has begun
-	waiting    atomic.Int64          // the number of Updates that wait for mu
+	db            *bolt.DB
+	committing    atomic.Pointer[group] // the latest group whose commit has begun
+	waiting       atomic.Int64          // the number of Updates that wait for mu
+	snapshotCount atomic.Int64          // the number of running Snapshots
+	lacksFreelist atomic.Bool           // the file's last commit has left the freelist out; written under mu
 
 	views, snapshots sync.RWMutex // each View or Snapshot holds a read lock, so that Wipe can wait for them
 
@@ -44,13 +46,18 @@ type Store struct {
 	open    *group // the group with the open transaction; not nil only while another Update waits to join it
 	closing bool
 
-	failure     error     // of the last commit that has failed without a freelist
-	pausedUntil time.Time // until then, Updates fail with it at once
+	failure  error // of the last commit that has failed
+	failedAt time.Time
 }
 
 // Open opens the file at path, and creates it if it does not exist. It reads no rows, unless a crash has left the file
-// without its freelist (see maxFreelist).
+// without its freelist (see freelist.go).
 func Open(path string) (*Store, error) {
+	lacksFreelist, err := preloadWithoutFreelist(path)
+	if err != nil {
+		return nil, fmt.Errorf("%s is damaged (%w): move it away, and restore a backup", path, err)
+	}
+
 	// Without NoFreelistSync, bbolt would write a missing freelist at once, which fails on a full disk.
 	options := &bolt.Options{
 		Timeout: time.Second, FreelistType: bolt.FreelistMapType, NoFreelistSync: true, InitialMmapSize: mapSize(path),
@@ -67,11 +74,14 @@ func Open(path string) (*Store, error) {
 		return nil, fmt.Errorf("open %s: %w", path, markFull(err))
 	}
 
-	db.NoFreelistSync = false // from here on, it says whether the last commit has left the freelist out
+	db.NoFreelistSync = false // a new file gets its freelist
 	if err := prepare(db); err != nil {
 		return nil, errors.Join(fmt.Errorf("open %s: %w", path, markFull(err)), db.Close())
 	}
-	return &Store{db: db}, nil
+
+	s := &Store{db: db}
+	s.lacksFreelist.Store(lacksFreelist)
+	return s, nil
 }
 
 // mapSize returns the initial size of bbolt's memory mapping of the file. To grow a mapping, bbolt must wait for all
@@ -174,6 +184,14 @@ func (s *Store) View(ctx context.Context, fn func(storage.Reader) error) error {
 func (s *Store) Snapshot(ctx context.Context, fn func(storage.Reader) error) error {
 	s.snapshots.RLock()
 	defer s.snapshots.RUnlock()
+
+	s.snapshotCount.Add(1)
+	defer func() {
+		s.snapshotCount.Add(-1)
+		if s.lacksFreelist.Load() { // otherwise a Snapshot waits for no writer
+			s.writeMissingFreelist()
+		}
+	}()
 	return s.View(ctx, fn)
 }
 
@@ -183,13 +201,7 @@ func (s *Store) Close() error {
 	s.closing = true
 	s.mu.Unlock()
 
-	// A last commit writes a freelist that was left out. If it fails, as on a full disk, the next Open only takes longer.
-	_ = s.Update(context.Background(), func(storage.Tx) error {
-		if s.db.NoFreelistSync {
-			s.open.written = true
-		}
-		return nil
-	})
+	s.writeMissingFreelist()
 	return s.db.Close()
 }
 

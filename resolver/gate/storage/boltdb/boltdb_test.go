@@ -150,14 +150,14 @@ func pagesWritten(t *testing.T, s *Store, n int) int64 {
 	return (after.TxStats.GetPageAlloc() - before.TxStats.GetPageAlloc()) / int64(s.db.Info().PageSize)
 }
 
-// inflatedFile returns a directory whose store has 8,000 free pages, and their list as earlier releases wrote it.
+// inflatedFile returns a directory whose store has 8,500 free pages, and their list as earlier releases wrote it.
 func inflatedFile(t *testing.T) string {
 	dir := t.TempDir()
 	must(t, open(t, dir).Close())
 
 	db, err := bolt.Open(filepath.Join(dir, "gate.db"), 0o600, nil)
 	must(t, err)
-	for _, size := range []int{8000 * db.Info().PageSize, 0} {
+	for _, size := range []int{8500 * db.Info().PageSize, 0} {
 		must(t, db.Update(func(tx *bolt.Tx) error { return tx.Bucket(rowsBucket).Put([]byte("large"), make([]byte, size)) }))
 	}
 	must(t, db.Close())
@@ -176,8 +176,9 @@ func TestCommitsStayCheapDuringAndAfterSnapshot(t *testing.T) {
 		return nil
 	}))
 
-	if after := pagesWritten(t, s, commits); during > before || after > before {
-		t.Errorf("%d commits wrote %d pages before a Snapshot, %d during it, and %d after it: want no more than before",
+	if after := pagesWritten(t, s, commits); during > before || after > 4*before {
+		t.Errorf("%d commits wrote %d pages before a Snapshot, %d during it, and %d after it: "+
+			"want no more during it, and at most four times as many after it",
 			commits, before, during, after)
 	}
 }
@@ -202,8 +203,8 @@ func TestLongFreelistSurvivesCrashAndClose(t *testing.T) {
 	if got := s.committing.Load().id; got != lastCommit+1 {
 		t.Errorf("Open has made %d commits, want none", got-lastCommit-1)
 	}
-	if free := s.db.Stats().FreePageN; free < 7900 {
-		t.Errorf("after a crash, %d pages are free, want about 8,000", free)
+	if free := s.db.Stats().FreePageN; free < 8400 {
+		t.Errorf("after a crash, %d pages are free, want about 8,500", free)
 	}
 	lastCommit = s.committing.Load().id
 	must(t, s.Close())

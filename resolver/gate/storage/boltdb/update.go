@@ -18,14 +18,8 @@ import (
 // maxGroup limits the size of a group, and so how long its first Update waits for later ones.
 const maxGroup = 512
 
-// maxFreelist is the number of free pages up to which each commit writes their list, at 8 bytes a page. bbolt writes that
-// list whole, and a Snapshot keeps every copy of it, so a long list would make the file grow exponentially.
-//
-// A longer list is written only by Close. Without it, bbolt reads the whole file after a crash or a failed commit. A short
-// list is therefore worth its cost: commits fail on a full disk, when the file has no free pages left.
-const maxFreelist = 1024
-
-// failurePause is how long Updates fail at once after such a failed commit. Otherwise each would read the file under the lock.
+// failurePause is how long Updates fail at once after a failed commit to a file without its freelist. Otherwise each would
+// read the whole file under the lock.
 const failurePause = 5 * time.Second
 
 // group is a set of Updates that share one bbolt transaction, and so one pair of fsyncs. It consists of the Updates that
@@ -68,7 +62,7 @@ func (s *Store) run(ctx context.Context, fn func(storage.Tx) error) (*group, err
 		return nil, err
 	}
 
-	if time.Now().Before(s.pausedUntil) && !s.closing {
+	if s.lacksFreelist.Load() && time.Since(s.failedAt) < failurePause && !s.closing {
 		return nil, fmt.Errorf("write rows: %w", markFull(s.failure))
 	}
 
@@ -113,17 +107,18 @@ func (s *Store) commitIfLast() {
 		return
 	}
 
-	stats := s.db.Stats()
-	s.db.NoFreelistSync = stats.FreePageN+stats.PendingPageN > maxFreelist && !s.closing
+	s.db.NoFreelistSync = !s.wantsFreelist()
 
 	s.committing.Store(g)
 	g.err = errors.New("the database commit was interrupted") // remains if bbolt panics on a damaged file
 	defer func() { _ = tx.Rollback() }()
 	g.err = tx.Commit()
-	if g.err != nil && s.db.NoFreelistSync {
+	if g.err != nil {
 		s.failure = g.err
-		s.pausedUntil = time.Now().Add(failurePause)
+		s.failedAt = time.Now()
+		return
 	}
+	s.lacksFreelist.Store(s.db.NoFreelistSync)
 }
 
 // markFull wraps an out-of-space error with storage.ErrFull. It compares the error's text, because bbolt wraps only some

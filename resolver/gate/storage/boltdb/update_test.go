@@ -23,7 +23,7 @@ func TestUpdatesPauseAfterAFailedCommitWithoutFreelist(t *testing.T) {
 			return s.Update(t.Context(), func(tx storage.Tx) error { return tx.Put("k", make([]byte, size)) })
 		}
 
-		long := 2 * maxFreelist * s.db.Info().PageSize
+		long := (maxFreelist + 100) * s.db.Info().PageSize
 		if err := errors.Join(put(long), put(1), put(1)); err != nil {
 			t.Fatal(err)
 		}
