@@ -3,12 +3,14 @@ package root
 import (
 	"fmt"
 	"os"
+	"os/exec"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/proc"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/wallet"
@@ -88,7 +90,14 @@ func (e *emigrant) start(country string) {
 func (e *emigrant) restore(country string) {
 	e.nodes[country].Stop(os.Interrupt)
 	rogue.Must(0, os.RemoveAll(e.file(country+"/n1/data")))
-	e.runLine("restore --config ./%s/n1/node.yaml ./%[1]s.backup", country)
+
+	// A restore records the machine's uptime, so it must see the same clocks as the node: see steadyClocks.
+	args := e.words("restore --config ./%s/n1/node.yaml ./%[1]s.backup", country)
+	if isVirtual() {
+		e.mustRun(args...)
+	} else {
+		proc.Output(e.t, exec.Command("dcann", args...))
+	}
 	e.start(country)
 
 	e.decisions++

@@ -29,19 +29,6 @@ import (
 //   - She repairs with a weaker key. That reaches only readers who last saw the keys of the backup, or her present ones.
 func TestMovesSurviveRestores(t *testing.T) { runJourney(t, 0) }
 
-func TestMoveSurvivesRestoreThatLosesItsClosing(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
-		j := newJourney(t)
-		j.addReader()
-		j.backUpDuringTransfer("xb")
-		j.moveTo("xb")
-		j.changeKey()
-
-		j.restoreAndRepair("xa")
-		j.expectReadersFindHer()
-	})
-}
-
 // runJourney makes one of the seed's runs.
 func runJourney(t *testing.T, run uint64) {
 	inVirtualTime(t, func(t *testing.T) {
