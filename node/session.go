@@ -174,8 +174,8 @@ func (n *Node) apiConfig(s *session) api.Config {
 		RequestsPerSecond: n.config.RequestsPerSecond, CreationsPerHour: n.config.CreationsPerHour,
 		CreationsByNetwork: n.config.CreationsByNetwork, Withhold: n.config.Withhold,
 		Metrics: s.metrics, Clock: n.config.Clock, ZoneFile: n.zone.file, Endpoints: n.zone.endpoints, Stopping: n.drain.Begun,
-		ExpectWrite: s.cluster.ExpectWrite,
-		LogWarning:  func(state.Log) string { return strings.Join(n.publicWarnings(s), "; and ") },
+		ExpectWrite: s.cluster.ExpectWrite, RestorePending: s.cluster.RestorePending,
+		LogWarning: func(state.Log) string { return strings.Join(n.publicWarnings(s), "; and ") },
 	}
 }
 

@@ -28,6 +28,9 @@ type Config struct {
 	// See cluster.Cluster.ExpectWrite.
 	ExpectWrite func() (parsed func())
 
+	// RestorePending reports whether the node was restored or recovered, and no leader has begun the new log. It may be nil.
+	RestorePending func() (bool, error)
+
 	// ZoneFile opens a file of the root zone (the signed list of all countries' registries), or returns fs.ErrNotExist.
 	// Default: there is none.
 	ZoneFile func(ctx context.Context, name string) (io.ReadCloser, error)

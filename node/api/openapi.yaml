@@ -2831,6 +2831,11 @@ components:
         version: {type: string, description: Of the software}
         logOrigin: {type: string, description: Absent while no log is published}
         checkpointKey: {type: string, description: Absent while no log is published}
+        restorePending:
+          type: boolean
+          description: |
+            True from this node's restore or recovery until a leader begins the new log. logOrigin and checkpointKey are then
+            those of the log that has ended. Absent if the node cannot tell, as before 0.17.0
         formerCheckpoints:
           type: array
           description: Of each log that a restore or a recovery ended, the last checkpoint that the registry has

@@ -44,14 +44,15 @@ func (s statusHandlers) registry(c echo.Context) error {
 	}
 
 	s.asOf().put(c.Response().Header())
-	var incarnation *wire.Incarnation // the restore epoch, which rises when the registry is restored from a backup
+	restorePending := s.restorePending() // read first, so that "false" never accompanies the log that has ended
+	var incarnation *wire.Incarnation    // the restore epoch, which rises when the registry is restored from a backup
 	if i := s.state.Incarnations().Present(); i.Number > 0 {
 		incarnation = &wire.Incarnation{Number: i.Number, Name: hex.EncodeToString(i.Name[:]), Position: i.Position}
 	}
 	published := cmp.Or(s.state.Log().Published(), new(state.Publication))
 	return writeJSON(c, http.StatusOK, wire.Registry{
 		LogOrigin: published.Origin, CheckpointKey: published.Key, FormerCheckpoints: s.state.Log().Former(),
-		Incarnation: incarnation, Federated: s.state.Federated(),
+		Incarnation: incarnation, Federated: s.state.Federated(), RestorePending: restorePending,
 		Country: p.Country, Version: s.config.Version,
 		AccreditationKeys: texts(p.Accreditation), ServiceKeys: texts(p.Service),
 		Policy: *p, Withheld: withheld,
@@ -64,6 +65,19 @@ func (s statusHandlers) registry(c echo.Context) error {
 			ResolvesAtATime: wire.MaxResolvesPerAddress,
 		},
 	})
+}
+
+// restorePending returns nil if the node cannot tell.
+func (s statusHandlers) restorePending() *bool {
+	if s.config.RestorePending == nil {
+		return nil
+	}
+
+	pending, err := s.config.RestorePending()
+	if err != nil {
+		return nil
+	}
+	return &pending
 }
 
 func texts(keys []jws.Multikey) []string {

@@ -32,3 +32,26 @@ func (c *Cluster) BackupHistory() (lastbackup.History, error) {
 	present := c.data.State.Incarnations().Present()
 	return lastbackup.NewTimeline(string(present.Name[:]), time.UnixMilli(int64(present.Number))), nil
 }
+
+// RestorePending reports whether this node was restored or recovered, and no leader has begun the new incarnation since.
+func (c *Cluster) RestorePending() (bool, error) {
+	// Only a stopped node can be restored. So "no" is final, and later calls need not wait for the Raft log's file.
+	if c.restoreRuledOut.Load() {
+		return false, nil
+	}
+
+	release, err := c.life.AcquireState()
+	if err != nil {
+		return false, err
+	}
+	defer release()
+
+	if len(c.data.State.Incarnations()) == 0 { // level 1 never begins one
+		return false, nil
+	}
+	_, _, diverged, err := c.data.Divergence()
+	if err == nil && !diverged {
+		c.restoreRuledOut.Store(true)
+	}
+	return diverged, err
+}

@@ -3,6 +3,7 @@ package cluster
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/dcann/dcann/node/begin"
@@ -68,6 +69,8 @@ type Cluster struct {
 	objections    *publish.Objections
 	publisher     *publish.Publisher
 	sealer        *publish.Sealer
+
+	restoreRuledOut atomic.Bool // see RestorePending
 
 	closeOnce sync.Once
 	closeErr  error

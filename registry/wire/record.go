@@ -170,6 +170,10 @@ type Registry struct {
 	Policy            registry.Policy  `json:"policy"`
 	Limits            Limits           `json:"limits"`
 	Withheld          []Withholding    `json:"withheld,omitempty"` // by the node that answers
+
+	// RestorePending is true from this node's restore or recovery until a leader begins the new log. LogOrigin and
+	// CheckpointKey are then those of the log that has ended. It is nil if the node cannot tell, as before 0.17.0.
+	RestorePending *bool `json:"restorePending,omitzero"`
 }
 
 // Incarnation is the present incarnation of a registry's journal (DESIGN 8). A new one begins with a restore,

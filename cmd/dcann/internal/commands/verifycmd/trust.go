@@ -36,7 +36,9 @@ in your wallet directory.
 
 Without flags, the registry is asked for its key. Compare that key with the one that the
 operator has published elsewhere. An operator makes the file from the checkpoint key itself.
-The registry must have a leader, so that a restored node does not name the log that has ended.`,
+
+A leader confirms that the log is still in use. If there is none within --retry, the command prints
+the node's log with a warning. It fails if that node was restored and has not begun its new log.`,
 		Example: `  dcann trust > trust.txt
   dcann trust --key checkpoint-key.pem --origin registry.example/fr`,
 		Args:        cli.Exactly(),
@@ -88,7 +90,7 @@ func logKey(ctx context.Context, s *program.Session, keyArg, origin string) (str
 		return "", err
 	}
 	defer c.Close()
-	key, err := presentKey(ctx, c)
+	key, err := presentKey(ctx, s, c)
 	if err == nil {
 		s.Say("this key comes from the registry itself and is unverified: compare it with the one that its operator has published")
 	}
@@ -97,7 +99,7 @@ func logKey(ctx context.Context, s *program.Session, keyArg, origin string) (str
 
 // presentKey returns the key of the log that a registry signs now. A restored node states the key of the ended log until its
 // first leader begins the new one. A linearizable read, as c makes them, waits for that leader.
-func presentKey(ctx context.Context, c *client.Client) (string, error) {
+func presentKey(ctx context.Context, s *program.Session, c *client.Client) (string, error) {
 	key, err := c.CheckpointKey(ctx)
 	if err != nil {
 		return "", err
@@ -105,7 +107,7 @@ func presentKey(ctx context.Context, c *client.Client) (string, error) {
 
 	b, err := c.SubjectBundle(ctx, merkle.ZoneKey(), false)
 	if err != nil {
-		return "", fmt.Errorf("the registry cannot confirm that its log is still in use: %w", err)
+		return unconfirmedKey(ctx, s, fmt.Errorf("the registry cannot confirm that its log is still in use: %w", err))
 	}
 	present, err := b.Checkpoint()
 	if err != nil {
@@ -122,4 +124,26 @@ func presentKey(ctx context.Context, c *client.Client) (string, error) {
 			"try again", present.Origin)
 	}
 	return key, nil
+}
+
+// unconfirmedKey returns the key that a node states without a leader, provided that the node rules out a pending restore.
+func unconfirmedKey(ctx context.Context, s *program.Session, unconfirmed error) (string, error) {
+	c, err := s.Network().ClientWith(client.Options{Timeout: s.Timeout}) // --retry has run out
+	if err != nil {
+		return "", err
+	}
+	defer c.Close()
+
+	about, err := c.Registry(ctx)
+	switch {
+	case err != nil || about.CheckpointKey == "":
+		return "", unconfirmed
+	case about.RestorePending == nil:
+		return "", fmt.Errorf("%w. The node does not say whether it was restored: upgrade it, or wait for a leader", unconfirmed)
+	case *about.RestorePending:
+		return "", fmt.Errorf("%w. The node was restored or recovered, and its new log begins once it has a leader", unconfirmed)
+	}
+
+	s.Say("WARNING: %v. This is the last log that the node knows: if other nodes were restored, it has ended", unconfirmed)
+	return about.CheckpointKey, nil
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/federation/fetch"
 	"github.com/dcann/dcann/internal/plumbing/pemfile"
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
@@ -63,6 +64,9 @@ func readCertificate(path string) *x509.Certificate {
 // tryWait is how long an endpoint may take to answer.
 const tryWait = 3 * time.Second
 
+// retryPause is the time between two rounds of requests to the endpoints.
+const retryPause = 250 * time.Millisecond
+
 // endpointAnswer is what an endpoint says of its registry.
 type endpointAnswer struct {
 	url string
@@ -72,26 +76,46 @@ type endpointAnswer struct {
 	unconfirmed error // why the log that it names may have ended
 }
 
-// askEndpoints asks each endpoint whose it is.
+func (a endpointAnswer) namesLog() bool { return a.who.LogOrigin != "" }
+
+// askEndpoints asks each endpoint whose it is. For as long as --retry allows, it waits for a leader to confirm the log.
 func askEndpoints(ctx context.Context, s *program.Session, urls []string) ([]endpointAnswer, error) {
 	if _, err := s.Network().TLS(); err != nil {
 		return nil, err
 	}
 
-	answers := make([]endpointAnswer, len(urls))
-	var work sync.WaitGroup
-	for i, url := range urls {
-		work.Go(func() { answers[i] = askEndpoint(ctx, s, url) })
+	var earlier error // of the previous round
+	deadline := time.Now().Add(s.Retry)
+	for {
+		answers := make([]endpointAnswer, len(urls))
+		var work sync.WaitGroup
+		for i, url := range urls {
+			work.Go(func() { answers[i] = askEndpoint(ctx, s, url) })
+		}
+		work.Wait()
+
+		unconfirmed := checkConfirmed(answers)
+		if unconfirmed == nil && (earlier == nil || slices.ContainsFunc(answers, endpointAnswer.namesLog)) {
+			return answers, nil
+		}
+
+		// Nodes that have stopped responding confirm nothing.
+		unconfirmed = cmp.Or(unconfirmed, earlier)
+		earlier = unconfirmed
+		if !sleep.For(ctx, retryPause) {
+			return nil, ctx.Err()
+		}
+		if time.Now().After(deadline) {
+			return answers, acceptUnconfirmed(s, answers, unconfirmed)
+		}
 	}
-	work.Wait()
-	return answers, checkConfirmed(answers)
 }
 
 // askEndpoint asks one endpoint. A restored node names the ended log until its first leader begins the new one.
 func askEndpoint(ctx context.Context, s *program.Session, url string) endpointAnswer {
 	a := endpointAnswer{url: url}
 	a.who, a.err = describe(ctx, s, url)
-	if a.err != nil || a.who.LogOrigin == "" {
+	if a.err != nil || !a.namesLog() {
 		return a
 	}
 
@@ -126,13 +150,32 @@ func presentOrigin(ctx context.Context, s *program.Session, url string) (string,
 func checkConfirmed(answers []endpointAnswer) (err error) {
 	for _, a := range answers {
 		if a.unconfirmed != nil {
-			err = registry.Errorf(registry.Unavailable, "%s cannot confirm that its log is still in use: %v: "+
-				"try again when the cluster has a leader", a.url, a.unconfirmed)
-		} else if a.who.LogOrigin != "" {
+			err = registry.Errorf(registry.Unavailable, "%s cannot confirm that its log is still in use: %v", a.url, a.unconfirmed)
+		} else if a.namesLog() {
 			return nil
 		}
 	}
 	return err
+}
+
+// acceptUnconfirmed turns unconfirmed into a warning, if a node rules out a pending restore and no other node reports one.
+func acceptUnconfirmed(s *program.Session, answers []endpointAnswer, unconfirmed error) error {
+	ruledOut := false
+	for _, a := range answers {
+		if a.who.RestorePending == nil {
+			continue
+		}
+		if *a.who.RestorePending {
+			return fmt.Errorf("%w. %s was restored or recovered, and its new log begins once it has a leader", unconfirmed, a.url)
+		}
+		ruledOut = true
+	}
+	if !ruledOut {
+		return fmt.Errorf("%w. No node says whether it was restored: upgrade the nodes, or wait for a leader", unconfirmed)
+	}
+
+	s.Say("WARNING: %v. The entry has the last log that the endpoints know: if other nodes were restored, it has ended", unconfirmed)
+	return nil
 }
 
 // epochOf returns the number in the name of the log that a registry signs, also before it has published a checkpoint.

@@ -35,7 +35,10 @@ the nodes first: a wrong endpoint in the zone takes another decision of the boar
 After a restore or recovery, the entry names the new log, whose number the endpoints give. With
 --offline, it names the registry's first log. After a change of the accreditation keys, edit the
 file. An operator who takes over a country restores its backup, starts the nodes, and adds
---successor and --registry.`,
+--successor and --registry.
+
+If the registry has no leader within --retry, the entry names the nodes' last log, with a warning.
+The command fails if a node was restored and has not begun its new log.`,
 		Example: `  dcann zone entry --cluster D --operator "Registry of France" --contact ops@registry.example \
       --endpoint https://registry.example > fr.json`,
 		Args: cli.Exactly(),
