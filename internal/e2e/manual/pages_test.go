@@ -74,6 +74,14 @@ func typePages(t *testing.T, run shell) {
 	}
 }
 
+// No backup has the root zone, so the steps for a change must leave a copy in D.
+func TestZoneChangeReachesLaptop(t *testing.T) {
+	t.Parallel()
+	_, section, _ := strings.Cut(e2e.ReadFile(t, "docs/guides/federation.md"), "## Changing the zone")
+	section, _, _ = strings.Cut(section, "\n## ")
+	typePage(t, bash, withFixture(t, "federation", section+"\n```sh\ndiff -r /var/lib/dcann-zone-public D/zone\n```\n"))
+}
+
 // TestTrialPage types the indented lines of dcann help trial. They must print the sample file {"shoes":38}.
 func TestTrialPage(t *testing.T) {
 	t.Parallel()
