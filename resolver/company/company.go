@@ -35,10 +35,15 @@ type Options struct {
 	OnReplaced func(old, successor *grant.Grant)
 }
 
+// finder is the part of resolver.Resolver that a Company uses.
+type finder interface {
+	Find(ctx context.Context, id string, q resolver.Query) (*resolver.Result, error)
+}
+
 // Company acts for one organisation that receives grants. It is safe for concurrent use.
 type Company struct {
 	by        grant.Signer
-	resolver  *resolver.Resolver
+	resolver  finder
 	options   Options
 	local     http.RoundTripper // like options.Transport, but also allows localhost
 	gates     sync.Map          // provider ID -> discovered

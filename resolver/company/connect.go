@@ -128,6 +128,9 @@ func (c *Company) replacedAt(ctx context.Context, provider registry.ID, name gra
 func (c *Company) inForce(ctx context.Context, g *grant.Grant) error {
 	now := time.Now()
 	self, err := c.resolver.Find(ctx, string(c.by.ID), resolver.Query{RecordOnly: true})
+	if err == nil && self.Organisation != nil && self.Organisation.Epoch < g.Grantee.Epoch { // the cache may be behind
+		self, err = c.resolver.Find(ctx, string(c.by.ID), resolver.Query{RecordOnly: true, Fresh: true})
+	}
 	if err == nil && !self.Proof.Stale {
 		now = self.Proof.AsOf.Millis().Time()
 	}
@@ -141,6 +144,8 @@ func (c *Company) inForce(ctx context.Context, g *grant.Grant) error {
 		return grant.Errorf(grant.EpochChanged,
 			"the grant %s is from before this company was sold or merged: ask the holder again",
 			g.Name)
+	case err == nil && !self.Proof.Stale && self.Organisation != nil && self.Organisation.Epoch < g.Grantee.Epoch:
+		return grant.Errorf(grant.EpochChanged, "the grant %s is for a future owner of this company: ask the holder again", g.Name)
 	}
 	return nil
 }

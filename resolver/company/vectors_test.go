@@ -1,0 +1,131 @@
+package company_test
+
+import (
+	"context"
+	"maps"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/go-json-experiment/json"
+
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/rogue"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver"
+	"github.com/dcann/dcann/resolver/company"
+)
+
+// vectorFile is testdata/vectors.json. The README beside it describes the members.
+type vectorFile struct {
+	Company          registry.ID
+	Requests, Grants map[string]string
+	Records          map[string]*resolver.Result
+	Metadata         map[string]map[string]string
+	Vectors          []vector
+}
+
+// vector plays the resolver and the gates of one case.
+type vector struct {
+	Name, Request, Callback, Stored string
+	Records, Cached                 map[string]*resolver.Result
+	Metadata                        map[string]string
+	Tokens                          map[string]map[string]any
+	Grant                           grant.Name
+	Reason                          grant.Reason
+
+	shared *vectorFile
+}
+
+func (v vector) Find(_ context.Context, id string, q resolver.Query) (*resolver.Result, error) {
+	if q.Fresh {
+		delete(v.Cached, id)
+	}
+	records := maps.Clone(v.shared.Records)
+	maps.Copy(records, v.Records)
+	maps.Copy(records, v.Cached)
+
+	found := records[id]
+	switch {
+	case found == nil:
+		return nil, &resolver.Error{Kind: resolver.Absent}
+	case found.Proof.Stale: // in Go, the resolver decides that with Options.MaxStale
+		return nil, &resolver.Error{Kind: resolver.Unreachable}
+	case found.Status != registry.Active:
+		return nil, &resolver.Error{Kind: resolver.Gone, Result: found}
+	}
+	return found, nil
+}
+
+func (v vector) RoundTrip(r *http.Request) (*http.Response, error) {
+	w := httptest.NewRecorder()
+	w.Header().Set(vault.HeaderGate, "1")
+	w.Header().Set("Content-Type", "application/json")
+
+	var body any
+	if gate, ok := strings.CutPrefix(r.URL.Path, "/.well-known/oauth-authorization-server"); ok {
+		metadata := maps.Clone(v.shared.Metadata[gate])
+		maps.Copy(metadata, v.Metadata)
+		body = metadata
+	} else {
+		token := v.Tokens[strings.TrimSuffix(r.URL.Path, "/dcann/token")+" "+r.FormValue("scope")]
+		if token["error"] != nil {
+			w.WriteHeader(http.StatusBadRequest)
+		}
+		body = token
+	}
+
+	err := json.MarshalWrite(w, body)
+	response := w.Result()
+	response.Request = r
+	return response, err
+}
+
+func TestVectors(t *testing.T) {
+	t.Parallel()
+	var file vectorFile
+	text := rogue.Must(os.ReadFile("testdata/vectors.json"))
+	if err := json.Unmarshal(text, &file, json.MatchCaseInsensitiveNames(true)); err != nil || len(file.Vectors) == 0 {
+		t.Fatalf("read %d vectors: %v", len(file.Vectors), err)
+	}
+
+	for _, v := range file.Vectors {
+		v.shared = &file
+		t.Run(v.Name, v.run)
+	}
+}
+
+func (v vector) run(t *testing.T) {
+	var reported grant.Name
+	options := company.Options{Transport: v, OnReplaced: func(_, g *grant.Grant) { reported = g.Name }}
+	c := company.New(grant.Signer{ID: v.shared.Company, KeyID: "sign-1", Key: testkit.Key()}, nil, options)
+	c.SetFinder(v)
+
+	var access *company.Access
+	var err error
+	var successor grant.Name
+	if v.Stored == "" {
+		access, err = c.Accept(t.Context(), rogue.Must(grant.ParseRequest(v.shared.Requests[v.Request])), query(v.Callback))
+	} else {
+		stored := rogue.Must(grant.Parse(v.shared.Grants[v.Stored]))
+		access, err = c.Resume(t.Context(), stored)
+		if v.Grant != stored.Name {
+			successor = v.Grant
+		}
+	}
+
+	var got grant.Name
+	if err == nil {
+		got = access.Grant().Name
+	}
+	if got != v.Grant || grant.ReasonOf(err) != v.Reason {
+		t.Errorf("got the grant %q and the reason %q (%v), want %q and %q", got, grant.ReasonOf(err), err, v.Grant, v.Reason)
+	}
+	if reported != successor {
+		t.Errorf("OnReplaced got %q, want %q", reported, successor)
+	}
+}
