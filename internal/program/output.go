@@ -75,7 +75,7 @@ func About(e wire.Event) string {
 
 // WriteJSON writes v as indented JSON. Bytes that are not UTF-8, as in file names, become U+FFFD.
 func WriteJSON(w io.Writer, v any) error {
-	b, err := json.Marshal(v, json.Deterministic(true), jsontext.WithIndent("  "), jsontext.AllowInvalidUTF8(true))
+	b, err := json.Marshal(v, wire.EncodeOptions(), jsontext.WithIndent("  "), jsontext.AllowInvalidUTF8(true))
 	if err != nil {
 		return err
 	}

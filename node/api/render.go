@@ -65,6 +65,10 @@ func appendRecordFor(who audience, dst []byte, v *state.View, now registry.Milli
 		uses, _ := json.Marshal(v.AccreditedUses) // they were read from JSON
 		dst = append(appendName(dst, "accreditedUses"), uses...)
 	}
+	if v.Proof != nil && len(v.Proof.LastEndpoints) > 0 {
+		endpoints, _ := json.Marshal(v.Proof.LastEndpoints) // they were read from JSON
+		dst = append(appendName(dst, "lastEndpoints"), endpoints...)
+	}
 	return closeProved(dst, "proof", v)
 }
 
@@ -126,28 +130,37 @@ func appendStrand(who audience, dst []byte, v *state.StrandView) []byte {
 	if who == holder {
 		dst = appendMember(dst, "disclosure", v.Text)
 	}
+	if v.Withheld == "" {
+		dst = appendEndpointArray(appendName(dst, "endpoints"), s, v.Endpoints)
+	}
 	return append(dst, '}')
 }
 
 // appendEndpoints writes where a strand can be read: one URL, or an array of several (DESIGN 5). The URLs are
 // ASCII and need no escaping: see registry.Endpoint and registry.Strand.
 func appendEndpoints(dst []byte, s *registry.Strand, endpoints []registry.Endpoint) []byte {
-	if len(endpoints) != 1 {
-		dst = append(dst, '[')
+	if len(endpoints) == 1 {
+		return appendEndpoint(dst, s, endpoints[0])
 	}
+	return appendEndpointArray(dst, s, endpoints)
+}
+
+func appendEndpointArray(dst []byte, s *registry.Strand, endpoints []registry.Endpoint) []byte {
+	dst = append(dst, '[')
 	for i, e := range endpoints {
 		if i > 0 {
 			dst = append(dst, ',')
 		}
-		dst = append(dst, '"')
-		dst = append(dst, e.URL...)
-		dst = append(dst, s.Path...)
-		dst = append(dst, '/', '"')
+		dst = appendEndpoint(dst, s, e)
 	}
-	if len(endpoints) != 1 {
-		dst = append(dst, ']')
-	}
-	return dst
+	return append(dst, ']')
+}
+
+func appendEndpoint(dst []byte, s *registry.Strand, e registry.Endpoint) []byte {
+	dst = append(dst, '"')
+	dst = append(dst, e.URL...)
+	dst = append(dst, s.Path...)
+	return append(dst, '/', '"')
 }
 
 // appendStanding writes wire.Standing, the accreditation status of an organisation.

@@ -154,7 +154,7 @@ func (p *resolverRecords) view(r *http.Request, w lookup) (*state.View, error) {
 
 	v := viewOf(found)
 	v.Proof = &state.ProofView{AsOf: found.Proof.AsOf.Millis(), Stale: found.Proof.Stale, Incomplete: incomplete(v),
-		Current: func() bool { return p.Resolver.Current(stamp) }}
+		LastEndpoints: found.LastEndpoints, Current: func() bool { return p.Resolver.Current(stamp) }}
 	v.Proof.JSON, err = wire.Encode(found.Proof)
 	return v, err
 }

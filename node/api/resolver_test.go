@@ -546,3 +546,20 @@ func TestMoveOverHTTP(t *testing.T) {
 		}
 	})
 }
+
+// A company asks a closed provider's gate for the successors of its grants.
+func TestResolverShowsLastEndpointsOfClosedProvider(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		b := newTwoCountries(t, noMissLimit)
+		_, vault, _ := b.home.passportWithProvider("https://a.example/")
+		vault.deactivate()
+
+		var record wire.Record
+		got := b.askResolver(t, wire.RecordPath(vault.id))
+		decode(t, got.body, &record)
+		if got.StatusCode != http.StatusOK || len(record.LastEndpoints) != 1 || record.LastEndpoints[0].URL != "https://a.example/" {
+			t.Errorf("got %d %s, want the provider's last endpoint", got.StatusCode, got.body)
+		}
+	})
+}

@@ -68,6 +68,8 @@ type ProofView struct {
 	Current func() bool // reports whether a cached copy of the view may still be used; it replaces View.Stamp
 
 	Incomplete registry.Withheld // why the view is incomplete, if it is; sent as wire.DocumentMetadata.Incomplete
+
+	LastEndpoints []registry.Endpoint // of a deactivated organisation
 }
 
 // StrandView is a strand: a part of a person's data that one provider stores. The Disclosure is the clear text that describes

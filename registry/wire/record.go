@@ -28,6 +28,10 @@ type Record struct {
 
 	// AccreditedUses are the uses in Record that the accreditation covers. Only an active organisation has any.
 	AccreditedUses []registry.Purpose `json:"accreditedUses,omitempty"`
+
+	// LastEndpoints are those of a deactivated organisation, where a company can still ask for a grant's successor. Only a
+	// resolver sends them.
+	LastEndpoints []registry.Endpoint `json:"lastEndpoints,omitempty"`
 }
 
 // Proof says what a resolver's answer rests on.
@@ -50,6 +54,7 @@ type Proof struct {
 }
 
 // Strand is a strand of a passport; a public one, unless its holder has asked. It has Endpoint or Withheld, never both.
+// On the wire, the member "endpoints" repeats Endpoint, always as an array.
 type Strand struct {
 	ID         string              `json:"id"`
 	Digest     registry.Digest     `json:"digest"`
@@ -63,6 +68,15 @@ type Strand struct {
 	Withheld   registry.Withheld   `json:"withheld,omitzero"` // why there is no endpoint
 
 	Disclosure string `json:"disclosure,omitzero"` // only in the answer to the holder's own request (SuffixPrivate)
+}
+
+// encodeStrand adds the member "endpoints". It is no field, so that it cannot be stored and outlive a withheld Endpoint.
+func encodeStrand(enc *jsontext.Encoder, s *Strand) error {
+	type fields Strand
+	return json.MarshalEncode(enc, struct {
+		fields
+		Endpoints []string `json:"endpoints,omitempty"`
+	}{fields(*s), s.Endpoint})
 }
 
 // Endpoints are URLs. One URL is written as a string, several as an array.

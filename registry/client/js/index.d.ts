@@ -193,7 +193,10 @@ export function verifyHistory(
 export interface ShownStrand extends Strand {
   digest: string
   accepted: boolean
+  /** A string, or an array while the provider has several URLs. Prefer endpoints. */
   endpoint?: string | string[]
+  /** Absent if the strand is withheld, or the server is older than 0.17.0. */
+  endpoints?: string[]
   withheld?: string
 }
 /** The answer of a registry. A deactivated or erased record has neither record nor strands. */
@@ -217,6 +220,8 @@ export interface ShownRecord extends Head {
   }
   /** The uses in record that the accreditation covers. Only an active organisation has any. */
   accreditedUses?: Use[]
+  /** The last endpoints of a deactivated organisation. Only a resolver sends them. */
+  lastEndpoints?: { protocol: string; url: string }[]
 }
 export interface Submitted {
   id: string

@@ -250,7 +250,8 @@ export class Registry {
 
   /**
    * The record, computed from its signed operations and held against what the registry shows. It has record,
-   * head, seq, undone and disclosures, and strands and times as the registry says.
+   * head, seq, undone and disclosures, and strands and times as the registry says. Each endpoint is checked against its
+   * provider's signed history.
    */
   async verified(id, options) {
     const { policy } = await this.info(options)
@@ -278,7 +279,27 @@ export class Registry {
           throw new Error(`${id}: strand ${strand.id} is not what was signed`)
         }
       }
-      return { ...shown, ...proved }
+      const misplaced = await this.#strandWithUnsignedEndpoint(shown.strands ?? [], policy, options)
+      if (!misplaced) return { ...shown, ...proved }
+      // The provider may have changed its URL meanwhile.
+      if (attempt >= 5) throw new Error(`${id}: the endpoint of strand ${misplaced.id} is not what was signed`)
+    }
+  }
+
+  /** Finds a strand with a URL that is not one of its provider's signed endpoints, followed by its signed path. */
+  async #strandWithUnsignedEndpoint(strands, policy, options) {
+    const providers = new Map()
+    for (const strand of strands) {
+      const urls = [strand.endpoint ?? [], strand.endpoints ?? []].flat()
+      if (urls.length === 0) continue
+
+      if (!providers.has(strand.provider)) {
+        const operations = await this.history(strand.provider, options)
+        providers.set(strand.provider, await verifyHistory(strand.provider, operations, policy))
+      }
+      const endpoints = providers.get(strand.provider).record?.endpoints ?? []
+      const signed = endpoints.map(({ url }) => `${url}${strand.path}/`)
+      if (!urls.every((url) => signed.includes(url))) return strand
     }
   }
 

@@ -53,6 +53,16 @@ async function makeProvider() {
   return { id: made.id, signing }
 }
 
+async function refusesFalseEndpoints(id) {
+  const honest = await registry.record(id)
+  for (const lie of [{ endpoint: 'https://other.example/s/8f3c/' }, { endpoints: ['https://vault.example/s/9/'] }]) {
+    registry.record = async () => ({ ...honest, strands: [{ ...honest.strands[0], ...lie }] })
+    const outcome = await registry.verified(id).catch((error) => error.message)
+    delete registry.record
+    is(outcome, `${id}: the endpoint of strand purchases is not what was signed`)
+  }
+}
+
 async function makePassport(provider, alg) {
   const paper = await generateKey(alg),
     phone = await generateKey(),
@@ -90,6 +100,8 @@ async function makePassport(provider, alg) {
     })
   await registry.submit(await say(open, true))
   is((await registry.record(made.id)).strands[0].endpoint, 'https://vault.example/s/8f3c/')
+  same((await registry.verified(made.id)).strands[0].endpoints, ['https://vault.example/s/8f3c/'])
+  await refusesFalseEndpoints(made.id)
   await refused(registry.submit(await say(secret, true)), 'not-found')
 
   const travel = await disclose({
