@@ -26,6 +26,8 @@ func TestJavaScript(t *testing.T) {
 	// Each value has the script's arguments. Paths are relative to the script's directory.
 	tests := map[string][]string{
 		client + "batch.mjs":                 nil,
+		client + "company.mjs":               nil,
+		client + "company-calls.mjs":         nil,
 		client + "compare.mjs":               {"../../../../internal/protocols/compare/testdata/vectors.json"},
 		client + "grants.mjs":                nil,
 		client + "histories.mjs":             {"../../.."},

@@ -25,7 +25,7 @@ const dotSegment = /^[. ]*(;|$)/
  * A name as it stands in URLs and listings: U+2052 replaces a % that a server could decode again.
  * @param {string} name
  */
-const storedName = (name) => name.replace(/%(?=[0-9a-f]{2})/gi, '\u2052')
+export const storedName = (name) => name.replace(/%(?=[0-9a-f]{2})/gi, '\u2052')
 
 /**
  * The inverse of storedName.
@@ -54,7 +54,7 @@ function isStoredName(name) {
  * Whether a listed name is one segment, with a final slash for a folder.
  * @param {unknown} name
  */
-function isEntryName(name) {
+export function isEntryName(name) {
   if (typeof name !== 'string') return false
   const segment = name.replace(/\/$/, '')
   return isStoredName(segment) && !segment.includes('/')
@@ -65,7 +65,7 @@ function isEntryName(name) {
  * @param {string} name
  * @param {Record<string, any>} entry
  */
-function toItem(name, { size, modified, stored, sha256, damaged }) {
+export function toItem(name, { size, modified, stored, sha256, damaged }) {
   /** @type {Item} */
   const item = { name, size: Number(size) || 0, modified: Date.parse(modified) ? modified : undefined }
   if (/^[0-9a-f]{64}$/.test(sha256)) item.sha256 = sha256

@@ -201,7 +201,7 @@ export class GrantRequest {
  * @param {ReturnType<typeof split>} signed
  * @param {string} multikey
  */
-async function isSignedBy({ header, signature, input }, multikey) {
+export async function isSignedBy({ header, signature, input }, multikey) {
   if (signature.length !== 64) return false
   const alg = header.alg === 'EdDSA' ? 'Ed25519' : header.alg
   const canonical = alg === 'ES256' ? lowS(signature) : signature

@@ -1,0 +1,176 @@
+// HTTP with timeouts, size limits and bounded retries. It follows no redirect, and decompresses nothing.
+// fetch would not do, since it cannot restrict the address that it connects to.
+import { Buffer } from 'node:buffer'
+import http from 'node:http'
+import https from 'node:https'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { isObject } from '../form.js'
+import { check, DcannError } from './errors.js'
+
+/**
+ * @typedef {{method?: string, headers?: Record<string, string>, body?: string}} Call
+ * @typedef {{status: number, headers: Headers, body: AsyncIterable<Uint8Array>, close: () => void}} Reply
+ */
+
+const maxJSON = 8 << 20
+const maxRetryDelay = 5000
+const firstRetryDelay = 500
+const bytesPerTimeout = 64 << 10
+
+/** A pool of connections to one kind of server. */
+export class Transport {
+  #http = new http.Agent({ keepAlive: true, timeout: 30_000 })
+  #https = new https.Agent({ keepAlive: true, timeout: 30_000 })
+  #options
+
+  /**
+   * @param {object} options
+   * @param {number} options.timeout in ms
+   * @param {number} options.maxRetries
+   * @param {string} options.reason of a network failure
+   * @param {(url: URL) => any} [options.lookupFor] returns the DNS lookup for a URL, or throws
+   */
+  constructor(options) {
+    this.#options = options
+  }
+
+  /**
+   * Sends one request. The caller must iterate over the body, or close the reply.
+   * @param {string} address
+   * @param {Call} [call]
+   * @returns {Promise<Reply>}
+   */
+  async send(address, { method = 'GET', headers = {}, body } = {}) {
+    check(URL.canParse(address), this.#options.reason, `${address} is not a valid URL`)
+    const url = new URL(address)
+    const options = { method, headers, lookup: this.#options.lookupFor?.(url) }
+    const request =
+      url.protocol === 'https:'
+        ? https.request(url, { ...options, agent: this.#https })
+        : http.request(url, { ...options, agent: this.#http })
+
+    const timer = setTimeout(() => request.destroy(new Error('timed out')), this.#options.timeout)
+    try {
+      /** @type {http.IncomingMessage} */
+      const response = await new Promise((resolve, reject) => {
+        request.on('response', resolve)
+        request.on('error', reject)
+        request.on('close', () => reject(new Error('the connection was closed')))
+        request.end(body)
+      })
+      return {
+        status: response.statusCode ?? 0,
+        headers: new Headers(/** @type {Record<string, string>} */ (response.headers)),
+        body: this.#chunks(url, response),
+        close: () => response.destroy(),
+      }
+    } catch (error) {
+      request.destroy()
+      throw this.#failure(url, error)
+    } finally {
+      clearTimeout(timer)
+    }
+  }
+
+  /**
+   * Each 64 KiB must arrive within the timeout, so a server cannot hold a call by trickling bytes. The time that the
+   * consumer takes does not count.
+   * @param {URL} url
+   * @param {http.IncomingMessage} response
+   */
+  async *#chunks(url, response) {
+    const chunks = response[Symbol.asyncIterator]()
+    let waited = 0
+    let received = 0
+
+    try {
+      while (true) {
+        const start = performance.now()
+        const remaining = Math.max(1, this.#options.timeout - waited)
+        const timer = setTimeout(() => response.destroy(new Error('timed out')), remaining)
+        const { done, value } = await chunks.next().finally(() => clearTimeout(timer))
+        if (done) return
+
+        waited += performance.now() - start
+        received += value.length
+        if (received >= bytesPerTimeout) {
+          waited = 0
+          received = 0
+        }
+        yield value
+      }
+    } catch (error) {
+      throw this.#failure(url, error)
+    } finally {
+      response.destroy()
+    }
+  }
+
+  /**
+   * @param {URL} url
+   * @param {any} cause
+   */
+  #failure(url, cause) {
+    if (cause instanceof DcannError) return cause
+    const message = `the request to ${url.origin} failed: ${cause.message || cause.code}`
+    return new DcannError(this.#options.reason, message, { cause })
+  }
+
+  /**
+   * Repeats a call after retryable errors. A long Retry-After is left to the application.
+   * @template T
+   * @param {() => Promise<T>} call
+   * @returns {Promise<T>}
+   */
+  async retrying(call) {
+    for (let retries = 0; ; retries++) {
+      try {
+        return await call()
+      } catch (error) {
+        if (!(error instanceof DcannError) || !error.retryable || retries >= this.#options.maxRetries) throw error
+
+        const backoff = Math.min(firstRetryDelay * 2 ** retries, maxRetryDelay) * (0.5 + Math.random() / 2)
+        const delay = Math.max(backoff, (error.retryAfter ?? 0) * 1000)
+        if (delay > maxRetryDelay) throw error
+        await sleep(delay)
+      }
+    }
+  }
+
+  close() {
+    this.#http.destroy()
+    this.#https.destroy()
+  }
+}
+
+/**
+ * @param {AsyncIterable<Uint8Array>} body
+ * @param {number} [maxBytes]
+ * @param {string} [what] for the error
+ * @returns {Promise<Uint8Array>}
+ */
+export async function readAll(body, maxBytes = maxJSON, what = 'the response') {
+  const chunks = []
+  let size = 0
+  for await (const chunk of body) {
+    size += chunk.length
+    check(size <= maxBytes, 'too-large', `${what} is larger than the limit of ${maxBytes} bytes`)
+    chunks.push(chunk)
+  }
+  return Buffer.concat(chunks)
+}
+
+/**
+ * Returns the JSON object in a reply, or an empty object for anything else, such as a proxy's page.
+ * @param {Reply} reply
+ * @returns {Promise<Record<string, any>>}
+ */
+export async function readObject(reply) {
+  const text = new TextDecoder().decode(await readAll(reply.body))
+  try {
+    const value = JSON.parse(text)
+    return isObject(value) ? value : {}
+  } catch {
+    return {}
+  }
+}

@@ -1,0 +1,140 @@
+// The company's signing key, and the requests that it signs.
+import { createHash, createPrivateKey } from 'node:crypto'
+import { day, isID, quote, randomText, split } from '../form.js'
+import { signText } from '../jws.js'
+import { importKey } from '../keys.js'
+import { GrantRequest, isSignedBy } from '../request.js'
+import { shapes } from '../shapes.js'
+import { check, convertRefusal, DcannError } from './errors.js'
+
+/** @import { RequestOptions } from './types.js' */
+
+export class Identity {
+  #jwk
+  #resolver
+
+  /**
+   * @param {string} id
+   * @param {string | Uint8Array} pem
+   * @param {import('./resolver.js').Resolver} resolver
+   */
+  constructor(id, pem, resolver) {
+    check(isID(id), 'invalid', "id: expected your company's identifier, as dcann org create prints it")
+    this.id = id
+    this.#jwk = parseKey(pem)
+    this.#resolver = resolver
+  }
+
+  /**
+   * Returns the key, with the ID under which the company's record lists it.
+   * @returns {Promise<import('../form.js').Signer>}
+   */
+  async signer() {
+    const key = /** @type {any} */ (await importKey(this.#jwk))
+    return this.#resolver.withParty(this.id, ({ record }) => {
+      check(record, 'grantee-inactive', `${this.id} does not exist, or was deactivated`)
+      const listed = record.keys?.find((candidate) => candidate.key === key.multikey)
+      const isInUse = listed?.use.includes('sign') && listed.retired === undefined
+      const message = `signingKey is not a current signing key of ${this.id}: see dcann org show`
+      check(listed && isInUse, 'key-gone', message)
+      return { id: this.id, keyId: listed.id, key }
+    })
+  }
+
+  /**
+   * Signs a request, and checks it as a wallet will.
+   * @param {RequestOptions} options
+   * @returns {Promise<string>}
+   */
+  async signRequest({ redirectUri, validFor = 3600, ...permission }) {
+    const isPeriod = Number.isInteger(validFor) && validFor > 0 && validFor <= 30 * day
+    check(isPeriod, 'invalid', `validFor ${quote(validFor)}: expected seconds, up to 30 days`)
+
+    const iat = Math.floor(Date.now() / 1000)
+    const claims = {
+      iss: this.id,
+      client_id: this.id,
+      aud: 'urn:dcann:wallet',
+      response_type: 'none',
+      iat,
+      exp: iat + validFor,
+      redirect_uri: redirectUri,
+      state: randomText(16),
+      nonce: randomText(16),
+      authorization_details: [toDetail(permission)],
+    }
+    const { key, keyId } = await this.signer()
+    const { jws } = await signText(key, 'oauth-authz-req+jwt', claims, `${this.id}#${keyId}`)
+
+    const request = await convertRefusal(() => new GrantRequest(jws), 'invalid request')
+    for (const name of request.permission.shapes ?? []) {
+      const { class: needed } = shapeNamed(name)
+      check(request.permission.class.includes(needed), 'invalid', `the shape ${name} needs the class ${needed}`)
+    }
+    await this.#resolver.withParty(this.id, (/** @type {any} */ company) =>
+      convertRefusal(() => request.check(company), 'a wallet would reject this request'),
+    )
+    return jws
+  }
+
+  /**
+   * Parses a request from a session. It checks the signature, in case the customer can edit the session.
+   * @param {string | undefined} text
+   */
+  async readRequest(text) {
+    check(text, 'wrong-answer', 'this session has no open request: send a new one')
+    const request = await convertRefusal(() => new GrantRequest(text), 'expected the text of a request')
+    check(!request.signIn && request.links.length === 0, 'invalid', 'sign-in and identity links need the connector')
+
+    const signed = split(text)
+    await this.#resolver.withParty(this.id, async ({ record }) => {
+      const key = record?.keys?.find(({ id, use }) => id === request.keyId && use.includes('sign'))
+      const isOwn = request.company === this.id && key && (await isSignedBy(signed, key.key))
+      check(isOwn, 'wrong-answer', 'the request is not signed with a key of this company: send a new one')
+    })
+    return { request, state: /** @type {string} */ (signed.payload.state) }
+  }
+}
+
+/** @param {string} name */
+export function shapeNamed(name) {
+  check(shapes[name], 'invalid', `unknown shape ${quote(name)}: expected one of ${Object.keys(shapes).join(', ')}`)
+  return shapes[name]
+}
+
+/**
+ * Unknown options stay in the result, where GrantRequest refuses them: a misspelt term must not be dropped.
+ * @param {Omit<RequestOptions, 'redirectUri'>} options
+ */
+function toDetail({ purpose, classes, terms, ...others }) {
+  check(typeof purpose === 'string', 'invalid', "purpose: expected a name such as 'ServicePersonalisation'")
+  check(Array.isArray(classes), 'invalid', "classes: expected an array such as ['PurchasesAndSpendingHabit']")
+  const hasDocument = typeof terms?.document === 'string' || terms?.document instanceof Uint8Array
+  check(!terms || hasDocument, 'invalid', 'terms: expected { uri, document }, with the content served at uri')
+
+  /** @type {(prefix: string, name: string) => string} */
+  const toIRI = (prefix, name) => (String(name).includes('#') ? name : prefix + name)
+  return {
+    type: 'urn:dcann:strand',
+    actions: ['read'],
+    purpose: toIRI('https://w3id.org/dpv#', purpose),
+    class: classes.map((name) => toIRI('https://w3id.org/dpv/pd#', name)),
+    terms: terms && { uri: terms.uri, s256: createHash('sha256').update(terms.document).digest('base64url') },
+    ...others,
+  }
+}
+
+/** @param {string | Uint8Array} pem */
+function parseKey(pem) {
+  const message = 'signingKey: expected the content of a PEM file with an unencrypted Ed25519 or P-256 private key'
+  let jwk
+  try {
+    const text = typeof pem === 'string' ? pem : new TextDecoder().decode(pem)
+    const lines = text.split(/\n|\\n/) // environment variables often have \n for a line break
+    jwk = createPrivateKey(lines.map((line) => line.trim()).join('\n')).export({ format: 'jwk' })
+  } catch {
+    throw new DcannError('invalid', message)
+  }
+  check(jwk.crv === 'Ed25519' || jwk.crv === 'P-256', 'invalid', message)
+  return jwk
+}
