@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Makes all files of a release from the commit that is checked out: archives, deb and rpm packages, container
-# images, their SBOMs, the npm tarball, and checksums. It needs Go, Node.js and npm. The same commit and the same
-# version of Go give the same bytes.
+# images, their SBOMs, the npm tarball, the Python wheel, and checksums. It needs Go, Node.js and npm. The same commit
+# and the same version of Go give the same bytes.
 #
 #   scripts/release.sh [--out DIR] [--version vX.Y.Z] [SYSTEM/PROCESSOR...]
 #

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Types the commands of docs/installing.md for the archive, the image, go install and npm, and checks what they do.
+# Types the commands of docs/installing.md for the archive, the image, go install, npm and pip, and checks what they do.
 # check.sh runs it in namespaces of its own, where all changes to the system go to memory.
 #
 #   check-install.sh RELEASE LIST-OF-TYPED-BLOCKS CLONE
@@ -91,8 +91,16 @@ check_npm() {
   block 'The JavaScript client'
   [ "v$(node -p 'require("./node_modules/@dcann/client/package.json").version')" = "$version" ]
   [ -s node_modules/@dcann/client/resolver.d.ts ]
-  node --input-type=module --eval 'import "@dcann/client"; import "@dcann/client/resolver"'
+  node --input-type=module --eval 'import "@dcann/client"; import "@dcann/client/resolver"; import "@dcann/client/company"'
   node_modules/.bin/dcann-import --help >/dev/null
+}
+
+# The network is gone, so the wheel's dependency comes from Debian.
+check_wheel() {
+  /usr/bin/python3 -m venv --system-site-packages venv
+  local -x PATH=$PWD/venv/bin:$PATH PIP_NO_INDEX=1
+  block 'The Python library'
+  python3 -c 'from dcann import Company'
 }
 
 node_path=$(dirname "$(command -v node)"):$(dirname "$(command -v npm)")
@@ -106,3 +114,4 @@ check_archive
 check_image
 check_go_install
 check_npm
+check_wheel

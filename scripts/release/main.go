@@ -8,6 +8,7 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"runtime"
 	"slices"
@@ -86,6 +87,9 @@ func (r *release) run(repository string, args []string) error {
 	if err := r.writeNPM(); err != nil {
 		return err
 	}
+	if err := r.writeWheel(); err != nil {
+		return err
+	}
 	if err := r.describe(); err != nil {
 		return err
 	}
@@ -110,6 +114,17 @@ func parseTargets(args []string) (targets []target, err error) {
 		targets = append(targets, target{system, arch})
 	}
 	return targets, nil
+}
+
+// writeWheel writes the Python library. Its builder is a command, so that tests can run it without making a release.
+func (r *release) writeWheel() error {
+	out, err := filepath.Abs(r.out)
+	if err != nil {
+		return err
+	}
+	printed, err := output(exec.Command("go", "run", "-C", r.source("scripts", "release"), "./wheel", r.source(), r.version, out))
+	fmt.Print(printed)
+	return err
 }
 
 // describe builds the program for this machine, and asks it for manual pages, completions and units.

@@ -1,0 +1,168 @@
+"""The library's entry point."""
+
+import hashlib
+import inspect
+from typing import Any, Literal
+
+from ._access import Access
+from ._addresses import gate_addresses
+from ._checks import check_answers, read_callback
+from ._errors import DcannError, check
+from ._grants import describe, parse_grant
+from ._http import Transport
+from ._jws import JWS, to_base64
+from ._requests import Identity, SignedRequest, Terms
+from ._resolver import Resolver
+from ._session import OnReplaced, Session
+from ._shapes import CLASS_PREFIX
+from ._vaults import Vaults
+
+
+class Company:
+    """Acts for one accredited company. It is thread-safe, so create one for the whole process. Methods raise DcannError.
+
+    Args:
+        id: Your company's identifier, did:dcann:….
+        signing_key: The content of a PEM file with an Ed25519 or P-256 private key.
+        resolver: The URL of your own dcann resolver, which the library trusts.
+        allow_localhost: Also connect to gates at localhost. Set it only for the demo.
+        timeout: Seconds to wait for a connection, for a response, and for each 64 KiB of its body.
+        max_retries: How often an HTTP request is repeated after a retryable error.
+    """
+
+    def __init__(
+        self, *, id: str, signing_key: str | bytes, resolver: str,
+        allow_localhost: bool = False, timeout: float = 30, max_retries: int = 2,
+    ) -> None:
+        check(isinstance(allow_localhost, bool), "invalid", "allow_localhost: expected True or False")
+        check(isinstance(timeout, (int, float)) and 0 < timeout < 2**31, "invalid", "timeout: expected seconds, more than 0")
+        check(isinstance(max_retries, int) and max_retries >= 0, "invalid", "max_retries: expected 0 or more")
+
+        self._transport = Transport(timeout, max_retries, "unreachable", lambda url: gate_addresses(url, allow_localhost))
+        self._resolver = Resolver(trim(resolver), timeout, max_retries)
+        self._identity = Identity(trim(id), signing_key, self._resolver)
+        self._vaults = Vaults(self._identity, self._resolver, self._transport)
+
+    def resolve(self, id: str, *, fresh: bool = False) -> dict[str, Any]:
+        """Return the verified record of a passport or an organisation. fresh bypasses the resolver's cache.
+
+        Look at its "status". While its country is unreachable, its "proof" has "stale".
+        """
+        return self._resolver.resolve(trim(id), fresh)
+
+    def request(
+        self, *, purpose: str, classes: list[str], life: str, redirect_uri: str,
+        shapes: list[str] | None = None, since: str | None = None, frequency: str | None = None, retention: str | None = None,
+        onward: Literal["none", "processors"] | None = None, terms: Terms | None = None,
+        consideration: dict[str, Any] | None = None, valid_for: int = 3600,
+    ) -> SignedRequest:
+        """Sign a request for one customer. It fails if a wallet would reject it, as with "use-not-accredited".
+
+        Args:
+            purpose: Such as "ServicePersonalisation". dcann vocabulary lists the names.
+            classes: The kinds of data, such as ["PurchasesAndSpendingHabit"].
+            life: How long the grant lasts: "P1D" to "P397D".
+            redirect_uri: Your callback, on your accredited domain.
+            shapes: Limits the grant to records of these shapes, such as ["purchase"].
+            since: With shapes: the first month, such as "2026-01".
+            frequency: Such as "4/P30D", for four accesses in any 30 days.
+            retention: How long you keep the data, such as "P30D".
+            onward: Who else gets the data.
+            terms: Your privacy notice.
+            consideration: What the customer gets in return, such as {"kind": "discount", "percent": 10}.
+            valid_for: Seconds in which the customer can answer.
+        """
+        check(isinstance(classes, (list, tuple)), "invalid", 'classes: expected a list such as ["PurchasesAndSpendingHabit"]')
+        detail: dict[str, Any] = {
+            "type": "urn:dcann:strand", "actions": ["read"], "life": life,
+            "purpose": to_iri("https://w3id.org/dpv#", purpose), "class": [to_iri(CLASS_PREFIX, name) for name in classes],
+            "shapes": shapes, "since": since, "frequency": frequency, "retention": retention, "onward": onward,
+            "consideration": consideration,
+        }
+        if terms is not None:
+            check(isinstance(terms, Terms), "invalid", "terms: expected dcann.Terms(uri, document)")
+            document = terms.document.encode() if isinstance(terms.document, str) else terms.document
+            detail["terms"] = {"uri": terms.uri, "s256": to_base64(hashlib.sha256(document).digest())}
+
+        given = {term: value for term, value in detail.items() if value is not None}
+        return self._identity.sign_request(given, redirect_uri, valid_for)
+
+    def accept(self, request_text: str | None, callback: str, *, on_replaced: OnReplaced | None = None) -> Access:
+        """Fetch the grant that a callback names, and verify that it has exactly the requested terms.
+
+        The reason is "access-denied" if the customer declined.
+
+        Args:
+            request_text: Take it from the browser's session, and delete it there afterwards. Never find it by a value in the
+                callback: an attacker could then attach a foreign grant to a customer's account.
+            callback: The URL at which the browser has returned, or its path and query.
+            on_replaced: As for resume.
+        """
+        check(isinstance(callback, str), "invalid", "callback: expected the URL at which the browser has returned, as a string")
+        check_synchronous(on_replaced)
+        request = self._identity.read_request(request_text)
+        try:
+            connection = self._vaults.connect(read_callback(callback.strip(), request["state"]), is_new=True)
+        except DcannError as error:
+            if error.reason != "replaced":
+                raise
+            raise DcannError("replaced", "the grant was replaced before it was accepted: send a new request") from None
+
+        check_answers(connection.grant.claims, request)
+        return Access(Session(self._vaults, connection, on_replaced))
+
+    def resume(self, grant_text: str, *, on_replaced: OnReplaced | None = None) -> Access:
+        """Continue with a stored grant, or with the grant that has replaced it.
+
+        Args:
+            grant_text: Pass only what accept or on_replaced gave you. Its terms are trusted, so it must never come from
+                the customer.
+            on_replaced: Called after a renewal or a vault move. Store the new grant in place of the old one, whose vault
+                may close. It must not read through the same Access.
+        """
+        check_synchronous(on_replaced)
+        stored = read_stored(grant_text)
+        connection = self._vaults.follow(stored)
+        if connection.grant.name != stored.name and on_replaced:
+            on_replaced(describe(connection.grant))
+        return Access(Session(self._vaults, connection, on_replaced))
+
+    def give_up(self, grant_text: str) -> None:
+        """End a stored grant permanently, or its successor. It also succeeds if the grant has already ended."""
+        stored = read_stored(grant_text)
+        try:
+            if not self._vaults.revoke(stored):
+                # Verify the successor first, or a gate could make the company give up another customer's grant.
+                successor = self._vaults.follow(stored).grant
+                check(self._vaults.revoke(successor), "unavailable", "the grant was replaced meanwhile: try again")
+        except DcannError as error:
+            if error.reason not in ("revoked", "expired"):
+                raise
+
+    def close(self) -> None:
+        """Close the idle connections."""
+        self._transport.close()
+        self._resolver.transport.close()
+
+    def __enter__(self) -> "Company":
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+
+def trim(text: str) -> str:
+    return str(text).lstrip("\ufeff").strip()
+
+
+def to_iri(prefix: str, name: str) -> str:
+    return name if "#" in str(name) else f"{prefix}{name}"
+
+
+def check_synchronous(on_replaced: OnReplaced | None) -> None:
+    check(not inspect.iscoroutinefunction(on_replaced), "invalid", "on_replaced is never awaited: pass an ordinary function")
+
+
+def read_stored(text: str) -> JWS:
+    check(isinstance(text, str), "invalid", "expected a stored grant: the string access.grant.text")
+    return parse_grant(trim(text), "invalid")

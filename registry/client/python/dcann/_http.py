@@ -1,0 +1,214 @@
+"""HTTP with timeouts, size limits and bounded retries. It follows no redirect, and decompresses nothing.
+
+It uses http.client, because it must choose the address that it connects to, and limit a response that trickles.
+"""
+
+import io
+import json
+import os
+import random
+import selectors
+import socket
+import ssl
+import threading
+import time
+from collections.abc import Callable, Generator
+from contextlib import closing, suppress
+from functools import cached_property
+from http.client import HTTPConnection, HTTPException, HTTPResponse
+from typing import Any, TypeVar, cast
+from urllib.parse import SplitResult, urlsplit
+
+from ._errors import DcannError, check
+from ._rules import JSON, matches
+
+T = TypeVar("T")
+Chunks = Generator[bytes, None, None]
+
+CHUNK = 64 << 10
+MAX_JSON = 8 << 20
+MAX_IDLE_CONNECTIONS = 16  # for each server
+MAX_IDLE_SECONDS = 30
+FIRST_RETRY_DELAY = 0.5
+MAX_RETRY_DELAY = 5
+NETWORK_ERRORS = (OSError, HTTPException, ValueError)
+
+
+class DeadlineReader(io.RawIOBase):
+    """Reads a socket until a deadline. A socket's own timeout starts again with every byte."""
+
+    def __init__(self, sock: socket.socket) -> None:
+        self._socket = sock
+        self._file = sock.makefile("rb", buffering=0)
+        self._timeout = sock.gettimeout() or 0
+        self.extend_deadline()
+
+    def extend_deadline(self) -> None:
+        self._deadline = time.monotonic() + self._timeout
+
+    def readable(self) -> bool:
+        return True
+
+    def readinto(self, buffer: Any) -> int | None:
+        remaining = self._deadline - time.monotonic()
+        if remaining <= 0:
+            raise TimeoutError("timed out")
+        self._socket.settimeout(remaining)
+        return self._file.readinto(buffer)
+
+    def close(self) -> None:
+        self._file.close()
+        super().close()
+
+
+class Reply(HTTPResponse):
+    """A response. Read it through chunks, which releases the connection at its end."""
+
+    chunks: Chunks
+
+    def __init__(self, sock: socket.socket, *args: Any, **kwargs: Any) -> None:
+        super().__init__(sock, *args, **kwargs)
+        self.fp.close()
+        self.reader = DeadlineReader(sock)
+        self.fp = io.BufferedReader(self.reader)
+
+    @property
+    def retry_after(self) -> int | None:
+        value = self.headers.get("Retry-After", "")
+        return int(value) if matches(r"\d{1,9}")(value) else None
+
+    def json(self) -> JSON:
+        """Return the body's JSON object, or an empty one for anything else, such as a proxy's page."""
+        try:
+            value = json.loads(read_all(self.chunks, MAX_JSON, "the response"))
+        except (ValueError, RecursionError):
+            return {}
+        return value if isinstance(value, dict) else {}
+
+
+def read_all(chunks: Chunks, max_bytes: int, what: str) -> bytes:
+    content = bytearray()
+    with closing(chunks):
+        for chunk in chunks:
+            content += chunk
+            check(len(content) <= max_bytes, "too-large", f"{what} is larger than the limit of {max_bytes} bytes")
+    return bytes(content)
+
+
+class Transport:
+    """A thread-safe pool of connections to one kind of server. reason is that of a network failure."""
+
+    def __init__(self, timeout: float, max_retries: int, reason: str, addresses: Callable[[SplitResult], list[str]]) -> None:
+        self._timeout = timeout
+        self._max_retries = max_retries
+        self._reason = reason
+        self._addresses = addresses
+
+        self._lock = threading.Lock()
+        self._idle: dict[tuple[int, str, str], list[tuple[HTTPConnection, float]]] = {}
+
+    def send(self, method: str, address: str, headers: dict[str, str], body: bytes | None = None) -> Reply:
+        url = urlsplit(address)
+        target = f"{url.path}?{url.query}" if url.query else url.path
+        connection = None
+        try:
+            connection = self._take_idle(url) or self._connect(url)
+            connection.sock.settimeout(self._timeout)
+            connection.request(method, target, body, {"Host": url.netloc, "User-Agent": "dcann-python", **headers})
+            reply = cast(Reply, connection.getresponse())
+        except NETWORK_ERRORS as error:
+            if connection:
+                connection.close()
+            raise DcannError(self._reason, f"the request to {url.netloc} failed: {error}") from error
+
+        reply.chunks = self._chunks(url, connection, reply)
+        next(reply.chunks)  # starts the generator, so that closing it closes the connection
+        return reply
+
+    def retrying(self, call: Callable[[], T]) -> T:
+        """Repeat a call after retryable errors. A long Retry-After is left to the application."""
+        for retries in range(self._max_retries):
+            try:
+                return call()
+            except DcannError as error:
+                backoff = min(FIRST_RETRY_DELAY * 2**retries, MAX_RETRY_DELAY) * random.uniform(0.5, 1)
+                delay = max(backoff, error.retry_after or 0)
+                if not error.retryable or delay > MAX_RETRY_DELAY:
+                    raise
+            time.sleep(delay)
+        return call()
+
+    def close(self) -> None:
+        with self._lock:
+            pools = list(self._idle.values())
+            self._idle.clear()
+        for pool in pools:
+            for connection, _ in pool:
+                connection.close()
+
+    @cached_property
+    def _tls(self) -> ssl.SSLContext:
+        return ssl.create_default_context()
+
+    def _connect(self, url: SplitResult) -> HTTPConnection:
+        port = url.port or (443 if url.scheme == "https" else 80)
+        sock = dial(self._addresses(url), port, self._timeout)
+        sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        if url.scheme == "https":
+            sock = self._tls.wrap_socket(sock, server_hostname=url.hostname)
+
+        connection = HTTPConnection(url.netloc)
+        connection.auto_open = 0  # it must never resolve the name itself
+        connection.response_class = Reply
+        connection.sock = sock
+        return connection
+
+    def _chunks(self, url: SplitResult, connection: HTTPConnection, reply: Reply) -> Chunks:
+        is_complete = False
+        try:
+            yield b""
+            while chunk := reply.read(CHUNK):
+                yield chunk
+                reply.reader.extend_deadline()
+            if reply.length:
+                raise ConnectionError("the connection was closed")
+            is_complete = True
+        except NETWORK_ERRORS as error:
+            raise DcannError(self._reason, f"the response from {url.netloc} is incomplete: {error}") from error
+        finally:
+            reply.close()
+            if not is_complete or not self._keep_idle(url, connection):
+                connection.close()
+
+    def _pool(self, url: SplitResult) -> list[tuple[HTTPConnection, float]]:
+        return self._idle.setdefault((os.getpid(), url.scheme, url.netloc), [])  # a forked worker shares no socket
+
+    def _keep_idle(self, url: SplitResult, connection: HTTPConnection) -> bool:
+        with self._lock:
+            if not connection.sock or len(self._pool(url)) >= MAX_IDLE_CONNECTIONS:
+                return False
+            self._pool(url).append((connection, time.monotonic() + MAX_IDLE_SECONDS))
+            return True
+
+    def _take_idle(self, url: SplitResult) -> HTTPConnection | None:
+        while True:
+            with self._lock:
+                if not self._pool(url):
+                    return None
+                connection, expiry = self._pool(url).pop()
+
+            with selectors.DefaultSelector() as selector:
+                selector.register(connection.sock, selectors.EVENT_READ)
+                closed_by_server = selector.select(0)
+            if time.monotonic() < expiry and not closed_by_server:
+                return connection
+            connection.close()
+
+
+def dial(addresses: list[str], port: int, timeout: float) -> socket.socket:
+    """Connect to the first address that responds. The addresses share the timeout."""
+    share = timeout / len(addresses)
+    for address in addresses[:-1]:
+        with suppress(OSError):
+            return socket.create_connection((address, port), share)
+    return socket.create_connection((addresses[-1], port), share)

@@ -1,0 +1,213 @@
+"""Tests the library's input checks, and its reads from gates that fail."""
+
+import hashlib
+import json
+import pickle
+import time
+from concurrent.futures import ThreadPoolExecutor
+from unittest import mock
+
+from cryptography.hazmat.primitives.asymmetric import ec
+from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
+
+from dcann import Terms
+from dcann._jws import JWS, SigningKey, to_base64
+
+from .server import GATE, PEM, SHARED, VECTORS, ServerTest
+
+FILE = "/one/s/1/a.txt"
+HELLO = (200, "hello")
+DAMAGED = (200, "hello", GATE | {"Repr-Digest": "sha-256=:AAAA:"})
+WANTED = {
+    "purpose": "ServicePersonalisation", "classes": ["PurchasesAndSpendingHabit"], "life": "P90D",
+    "redirect_uri": "https://shop.example/back",
+}
+
+
+def listing(names, **more):
+    return 200, {"items": [{"name": name} for name in names], **more}
+
+
+class Requests(ServerTest):
+    def test_request_is_checked_as_a_wallet_would(self):
+        def terms_of(text):
+            return JWS(text, "request", "invalid").claims["authorization_details"][0]["terms"]
+
+        company = self.company()
+        request = company.request(**WANTED, terms=Terms("https://shop.example/privacy", "privacy"))
+        self.assertEqual(terms_of(request.text), terms_of(SHARED["requests"]["full"]))
+
+        with self.fails("use-not-accredited"):
+            company.request(**WANTED | {"purpose": "Marketing"})
+        with self.fails("foreign-redirect"):
+            company.request(**WANTED | {"redirect_uri": "https://myshop.example/"})
+        for wrong in [{"retention": "30"}, {"life": 90}, {"classes": "Name"}, {"shapes": ["name"]}, {"valid_for": 0}]:
+            with self.subTest(wrong), self.fails("invalid"):
+                company.request(**WANTED | wrong)
+
+    def test_request_keeps_accredited_bounds(self):
+        record = SHARED["records"][SHARED["company"]]
+        use = record["accreditedUses"][0] | {"max": {"life": "P90D", "retention": "P30D", "frequency": "4/P30D"}}
+        self.vector = {"records": {record["id"]: record | {"accreditedUses": [use]}}}
+        within = WANTED | {"retention": "P30D", "frequency": "1/P8D"}
+
+        self.company().request(**within)
+        for wrong in [{"life": "P91D"}, {"retention": None}, {"retention": "P31D"}, {"frequency": "1/P7D"}]:
+            with self.subTest(wrong), self.fails("use-not-accredited"):
+                self.company().request(**within | wrong)
+
+    def test_keys_are_read_as_people_save_them(self):
+        def sec1(curve):
+            return ec.generate_private_key(curve).private_bytes(Encoding.PEM, PrivateFormat.TraditionalOpenSSL, NoEncryption())
+
+        for key in [PEM.replace("\n", " \r\n").encode("utf-8-sig"), PEM.replace("\n", "\\n")]:
+            self.company(signing_key=key).request(**WANTED)
+        with self.fails("key-gone"):
+            self.company(signing_key=sec1(ec.SECP256R1())).request(**WANTED)
+        for key in ["sign.pem", None, sec1(ec.SECP384R1())]:
+            with self.fails("invalid"):
+                self.company(signing_key=key)
+
+    def test_missing_or_edited_request_is_refused(self):
+        self.vector = VECTORS["accept: full permission"]
+        edited = SHARED["requests"]["full"].rpartition(".")[0] + "." + SHARED["requests"]["minimal"].split(".")[2]
+        for request in [edited, None]:
+            with self.fails("wrong-answer"):
+                self.company().accept(request, self.vector["callback"])
+
+
+class Network(ServerTest):
+    def test_no_connection_to_a_private_address(self):
+        cases = {"http://localhost": False, "https://localhost": False, "https://127.0.0.1": True}
+        for origin, allow_localhost in cases.items():
+            self.origin = f"{origin}:{self.port}"
+            self.connections = 0
+            with self.fails("private-address"):
+                self.resume(allow_localhost=allow_localhost)
+            self.assertEqual(self.connections, 1, "only the resolver is connected to")
+
+    def test_stored_grant_works_with_a_stale_record_but_needs_a_resolver(self):
+        passport = self.resume().grant.passport
+        route = f"/v1/records/{passport}"
+        self.routes[route] = (200, SHARED["records"][passport], {"Dcann-Stale": "true"})
+        self.assertTrue(self.company().resolve(passport)["proof"]["stale"])
+        self.resume()
+
+        for reason, response in {"invalid": (200, {"id": passport}), "resolver-unreachable": (404, "Not found")}.items():
+            self.routes[route] = response
+            with self.fails(reason):
+                self.resume()
+
+    def test_read_makes_one_request_and_threads_share_a_new_token(self):
+        self.routes[FILE] = HELLO
+        access = self.resume()
+        self.requests.clear()
+        access.read("a.txt")
+        access.read("a.txt")
+        self.assertEqual(self.requests, [FILE, FILE])
+        self.assertEqual(self.connections, 2)
+
+        self.now += 290
+        with ThreadPoolExecutor(8) as pool:
+            self.assertEqual(set(pool.map(access.read, ["a.txt"] * 8)), {b"hello"})
+        self.assertEqual(self.requests.count("/one/dcann/token"), 1)
+
+    def test_read_follows_a_vault_move_also_after_on_replaced_has_failed(self):
+        on_replaced = mock.Mock(side_effect=[RuntimeError("database down"), None])
+        access = self.resume(on_replaced)
+        self.vector = VECTORS["successor: minimal permission"]
+        self.routes = {FILE: (403, {"reason": "replaced"}), "/two/s/1/a.txt": HELLO}
+
+        self.assertRaises(RuntimeError, access.read, "a.txt")
+        self.assertEqual(access.read("a.txt"), b"hello")
+        self.assertEqual(on_replaced.call_args_list[1].args[0].name, self.vector["grant"])
+
+    def test_faulty_responses(self):
+        access = self.resume()
+        for name, reason, response in [
+            ("redirect", "unreachable", (302, "", GATE | {"Location": "/elsewhere"})),
+            ("proxy's page", "unreachable", (200, "Log in", {})),
+            ("proxy's 404", "unreachable", (404, "Not found", {})),
+            ("truncation", "unreachable", (200, "he", GATE | {"Content-Length": 5, "Connection": "close"})),
+            ("wrong digest", "damaged", DAMAGED),
+            ("large file", "too-large", (200, "x" * 1001)),
+            ("rejected token", "unauthorised", (401, {"reason": "unauthorised"})),
+        ]:
+            self.routes = {FILE: response, "/elsewhere": HELLO}
+            with self.subTest(name), self.fails(reason):
+                access.read("a.txt", max_bytes=1000)
+
+    def test_stalled_or_trickling_response_times_out(self):
+        def trickle(handler, start):
+            handler.wfile.write(start)
+            while True:
+                handler.wfile.write(b" ")
+                time.sleep(0.01)
+
+        for route in [
+            lambda handler: None,
+            lambda handler: trickle(handler, b"HTTP/1.1 200 OK\r\nServer:"),
+            lambda handler: trickle(handler, b"HTTP/1.1 200 OK\r\n\r\n"),
+        ]:
+            self.routes[f"/v1/records/{SHARED['company']}"] = route
+            with self.fails("resolver-unreachable") as caught:
+                self.company(timeout=0.2).resolve(SHARED["company"])
+            self.assertIn("timed out", caught.exception.message)
+
+    def test_retries_are_bounded_and_a_long_wait_is_left_to_the_caller(self):
+        access = self.resume(max_retries=1)
+        self.routes[FILE] = (503, {"reason": "unavailable"})
+        with self.fails("unavailable"):
+            access.read("a.txt")
+        self.assertEqual(self.requests.count(FILE), 2)
+
+        self.routes[FILE] = (429, {"reason": "frequency"}, GATE | {"Retry-After": 3600})
+        with self.fails("frequency") as caught:
+            access.read("a.txt")
+        self.assertEqual(self.requests.count(FILE), 3)
+        error = pickle.loads(pickle.dumps(caught.exception))  # as task queues do
+        self.assertEqual((error.retryable, error.retry_after), (True, 3600))
+
+
+class Files(ServerTest):
+    def test_listings_have_pages_and_folders_and_no_name_leaves_the_strand(self):
+        access = self.resume()
+        self.routes["/one/s/1/?after="] = listing(["a"], next="a")
+        self.routes["/one/s/1/?after=a"] = listing(["b c/"])
+        self.routes["/one/s/1/b%20c/?after="] = listing(["d\u205220"])
+        self.assertEqual([file.name for file in access.files()], ["a", "b c/d%20"])
+
+        for page in [listing(["../"]), listing([], next="a")]:
+            self.routes["/one/s/1/?after=a"] = page
+            with self.fails("wrong-gate"):
+                list(access.files())
+        for name in ["../2/a", "%2e%2e/a", "/a", "a\\b", ""]:
+            with self.subTest(name), self.fails("invalid"):
+                access.read(name)
+
+    def test_records_skip_bad_lines_and_repeated_appends_and_report_a_damaged_file_last(self):
+        access = self.resume()
+        tea = dict(id="1", orderDate="2026-03-14", seller="S", name="Tea", orderQuantity=1, price="4", priceCurrency="EUR")
+        line = json.dumps(tea) + "\n"
+        claims = {"iss": SHARED["company"], "s256": to_base64(hashlib.sha256(line.encode()).digest())}
+        signed = (200, line + json.dumps({"dcann_signature": SigningKey(PEM).sign("sign-1", "dcann-records+jwt", claims)}))
+
+        files = {
+            "2026-01.early.ndjson": HELLO,
+            "2026-02.damaged.ndjson": DAMAGED,
+            "2026-03.added-1.ndjson": signed,
+            "2026-03.added-2.ndjson": signed,
+            "2026-03.deleted.ndjson": None,
+            "2026-03.own.ndjson": (200, line + '{"id":"2"}\n'),
+        }
+        self.routes = {f"/one/s/1/purchase/{name}": route for name, route in files.items()}
+        self.routes["/one/s/1/purchase/?after="] = listing(files)
+
+        records = []
+        skipped = []
+        with self.fails("damaged"):
+            records.extend(access.records("purchase", from_month="2026-02", on_skipped=lambda f, n: skipped.append((f.name, n))))
+        self.assertEqual(records, [tea, tea])
+        self.assertEqual(skipped, [("purchase/2026-03.own.ndjson", 1)])
+        with self.fails("outside-grant"):
+            list(access.records("name"))
