@@ -3,7 +3,7 @@
 // names, and retires the signing key during the last grant.
 //
 //   node oauth.mjs DCANN NODE COMPANY KEY-ID=ALGORITHM=FILE…
-import { deepStrictEqual, ok, rejects, strictEqual } from 'node:assert'
+import { deepStrictEqual, ok, rejects, strictEqual, throws } from 'node:assert'
 import { execFileSync } from 'node:child_process'
 import { createHash, randomUUID } from 'node:crypto'
 import { readFileSync } from 'node:fs'
@@ -16,6 +16,24 @@ import { publicKey } from './jose.mjs'
 const [dcann, node, company, ...keys] = process.argv.slice(2)
 const client = { client_id: company }
 const onLocalhost = { [oauth.allowInsecureRequests]: true }
+
+const days = 90
+const permission = {
+  actions: ['read'],
+  class: ['https://w3id.org/dpv/pd#Interest'],
+  purpose: 'https://w3id.org/dpv#Marketing',
+}
+
+/**
+ * Compares the whole permission, so that an added or unknown term fails too. With shapes, since may also be later.
+ * @param {Record<string, any>} grant
+ */
+function checkTerms(grant) {
+  const others = ['v', 'iss', 'aud', 'grantee', 'nonce', 'jti', 'iat', 'exp', 'replaces', 'paths']
+  const terms = Object.entries(grant).filter(([member]) => !others.includes(member))
+  deepStrictEqual(Object.fromEntries(terms), permission)
+  ok(grant.exp - grant.iat <= days * 86400, 'the grant lasts longer than requested')
+}
 
 /**
  * Fetches a record. A DID document would not do: it omits retired keys, whose earlier signatures remain valid.
@@ -80,15 +98,7 @@ async function requestGrant({ kid, alg, key }, nonce) {
     redirect_uri: 'https://shop.example/back',
     state,
     nonce,
-    authorization_details: [
-      {
-        type: 'urn:dcann:strand',
-        actions: ['read'],
-        class: ['https://w3id.org/dpv/pd#Interest'],
-        purpose: 'https://w3id.org/dpv#Marketing',
-        life: 'P90D',
-      },
-    ],
+    authorization_details: [{ type: 'urn:dcann:strand', life: `P${days}D`, ...permission }],
   })
     .setProtectedHeader({ alg, kid, typ: 'oauth-authz-req+jwt' })
     .setIssuer(company)
@@ -238,6 +248,8 @@ async function testGrantLifecycle(signer, retire) {
 
   const grant = await checkGrant(text, provider)
   deepStrictEqual([nameOf(text), grant.grantee.id, grant.nonce], [name, company, nonce])
+  checkTerms(grant)
+  throws(() => checkTerms({ ...grant, consideration: { kind: 'discount', percent: 99 } }))
   strictEqual(location, `${gate.issuer}${grant.paths[0]}/`)
   await checkFiles(bearer, location)
 

@@ -118,8 +118,16 @@ def verify_grant(text, answer, request):
     demand((name_of(text), grant["nonce"]) == (answer["grant"], request["nonce"]), "the grant for this request")
     demand(grant["grantee"] == {"id": COMPANY, "epoch": active(COMPANY)["organisation"]["epoch"]}, "a grant for this company")
     asked = request["authorization_details"][0]
-    demand(all(grant.get(member) == asked[member] for member in asked.keys() - {"type", "life"}), "the permission asked for")
+    demand(grant["exp"] - grant["iat"] <= int(asked["life"][1:-1]) * 86400, "at most the life asked for")
+    demand(grant.get("since", "") >= asked.get("since", ""), "no earlier month than asked for")
+    granted = terms_of(grant, {"v", "iss", "aud", "grantee", "nonce", "jti", "iat", "exp", "replaces", "paths", "since"})
+    demand(granted == terms_of(asked, {"type", "life", "since"}), "the permission asked for, and no further term")
     return grant
+
+
+def terms_of(claims, others):
+    """Every member but the others, so that an added or unknown term counts too. The order of a list does not."""
+    return {name: sorted(value) if isinstance(value, list) else value for name, value in claims.items() if name not in others}
 
 
 def files(folder, bearer):
