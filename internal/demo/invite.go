@@ -6,6 +6,7 @@ import (
 	"maps"
 	"net"
 	"net/http"
+	"net/url"
 	"os"
 
 	"golang.org/x/sync/errgroup"
@@ -33,6 +34,7 @@ func (h *handover) run(ctx context.Context, env string) error {
 		return err
 	}
 	defer os.Remove(env)
+	defer os.Remove(env + jsonSuffix)
 	return h.servers.fleet.watch(ctx)
 }
 
@@ -60,8 +62,12 @@ func (h *handover) prepare(ctx context.Context) error {
 	return nil
 }
 
-// startWebsite serves the directory $www at $domain. An organisation that the reader registers proves its domain there.
+// startWebsite serves $www and $APP_URL at $domain. An organisation that the reader registers proves its domain there.
 func (h *handover) startWebsite() (stop func(), _ error) {
+	app, err := url.Parse(h.sh.vars["app"])
+	if err != nil {
+		return nil, err
+	}
 	if err := os.MkdirAll(h.sh.path("www", ".well-known"), 0o700); err != nil {
 		return nil, err
 	}
@@ -71,13 +77,14 @@ func (h *handover) startWebsite() (stop func(), _ error) {
 	}
 	h.sh.vars["www"] = h.sh.path("www")
 	h.sh.vars["domain"] = localhost(listener.Addr().String())
-	return serveOn(listener, http.FileServer(http.Dir(h.sh.vars["www"]))), nil
+	return serveOn(listener, website(http.Dir(h.sh.vars["www"]), app)), nil
 }
 
 // invite writes the settings of a new holder to a file, and prints her links. Her wallet is one of the
 // demonstration, so that a real one stays as it is.
 func (h *handover) invite(file string) error {
 	h.sh.vars["resolver"] = urlOf(h.sh.vars["explorer"])
+	h.sh.vars["wallet_url"] = h.servers.walletURL()
 	if err := writeEnv(h.sh, file); err != nil {
 		return err
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/dcann/dcann/registry/dpv"
+	"github.com/dcann/dcann/registry/shape"
 )
 
 // Vocabulary is the classes of personal data, or the purposes.
@@ -52,7 +53,27 @@ func (v Vocabulary) Term(typed string) (string, error) {
 	if name, _ := other.find(word); name != "" {
 		return "", fmt.Errorf("%s is a %s: expected a %s (dcann vocabulary lists them)", name, other, v)
 	}
-	return "", fmt.Errorf("there is no such %s (dcann vocabulary WORD searches them)%s", v, DidYouMean(word, all))
+	return "", fmt.Errorf("there is no such %s (dcann vocabulary WORD searches them)%s", v, Suggest(v.nearest(word, all)))
+}
+
+// nearest returns the names to suggest for word. The classes of shapes come first, since only they give access to records.
+func (v Vocabulary) nearest(word string, all []string) []string {
+	if v != Classes {
+		return Nearest(word, all)
+	}
+
+	var names []string
+	for _, s := range shape.All() {
+		if Nearest(word, []string{s.Name, Name(s.Class)}) != nil {
+			names = append(names, Name(s.Class))
+		}
+	}
+	for _, name := range Nearest(word, all) {
+		if !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+	return names
 }
 
 // find returns the name of the term that word is or, if there is none, all names.

@@ -149,7 +149,8 @@ func TestVocabularyTermsParseOrGetSuggestions(t *testing.T) {
 		"pd:Health":                   "Health",
 		"age range":                   "AgeRange",
 		"helth":                       "!did you mean Health?",
-		"purchases":                   "!did you mean Purchase",
+		"purchases":                   "!did you mean PurchasesAndSpendingHabit or Purchase?",
+		"listening":                   "!did you mean FavouriteMusic",
 		"Marketing":                   "!is a purpose",
 		"https://w3id.org/dpv/pd#Age": "https://w3id.org/dpv/pd#Age",
 	})

@@ -31,6 +31,7 @@ Then all keeps running until you interrupt it, and you can be a holder yourself.
 to the shop, the wallet and the explorer for your browser. It also prints the issuer, the client and
 the secret of a connector, for your own web application at --app. The file env in its directory
 has the settings for your shell, and a customer's grant to the shop for your own tests.
+env.json has the same settings for programs.
 --no-story gets there in a few seconds: it skips Alice's story, and starts one node for each
 country and no attestor.
 

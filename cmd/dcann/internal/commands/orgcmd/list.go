@@ -77,7 +77,7 @@ says how to get the next. dcann org queue lists all that waits for the registry'
 func runList(ctx context.Context, opts *listOptions) error {
 	s := opts.session
 	q := opts.query
-	role := opts.role
+	role := canonicalRole(opts.role)
 	status := opts.status
 	q.Role = registry.Role(role)
 	q.Status = registry.OrgStatus(status)

@@ -43,7 +43,7 @@ func (o *orgFlags) add(f *pflag.FlagSet) {
 	o.flags = f
 	f.StringVar(&o.name, "name", "", "legal name")
 	f.StringVar(&o.jurisdiction, "jurisdiction", "", "country whose law applies to it, two letters")
-	f.StringSliceVar(&o.roles, "role", nil, "provider, recipient, attestor")
+	f.StringSliceVar(&o.roles, "role", nil, "provider, recipient (or company), attestor")
 	f.StringVar(&o.domain, "domain", "", "host name, to be confirmed; in a test country also localhost:PORT")
 	f.StringVar(&o.lei, "lei", "", "legal entity identifier, 20 characters (ISO 17442)")
 	f.StringSliceVar(&o.endpoints, "endpoint", nil, "of a provider: [PROTOCOL=]https://host/path/ (protocol: a URI, default "+
@@ -74,7 +74,7 @@ func (o *orgFlags) apply(r *registry.Record) error {
 	if f.Changed("role") {
 		r.Roles = nil
 		for _, typed := range o.roles {
-			role, err := input.OneOf(typed, roles...)
+			role, err := input.OneOf(canonicalRole(typed), roles...)
 			if err != nil {
 				return program.Usagef("--role %q: %v", typed, err)
 			}
@@ -100,6 +100,14 @@ func (o *orgFlags) apply(r *registry.Record) error {
 		}
 	}
 	return nil
+}
+
+// canonicalRole translates "company", which is the manual's word for a recipient.
+func canonicalRole(typed string) string {
+	if strings.EqualFold(input.Trim(typed), "company") {
+		return string(registry.RoleRecipient)
+	}
+	return typed
 }
 
 // parseEndpoint reads [PROTOCOL=]URL. It splits at the last "=https://" or "=http://", because a protocol is a
