@@ -21,6 +21,14 @@ const defaultAddress = "127.0.0.1:7400"
 // quickStartLines is how much the README's commands may print, so that a reader sees all of it on one screen.
 const quickStartLines = 25
 
+// enterProject changes to a new directory that has our client, below one that has the other npm packages.
+const enterProject = `cd "$(mktemp -d)"
+mkdir -p project/node_modules/@dcann
+ln -s "$OLDPWD/internal/e2e/recipes/node_modules" .
+ln -s "$OLDPWD/registry/client/js" project/node_modules/@dcann/client
+cd project
+`
+
 const endOfBlock = "--- end of a block"
 
 var (
@@ -126,8 +134,8 @@ func typePage(t *testing.T, run shell, text string) string {
 
 	// Join the blocks into one script, which prints a marker after each so that the output can be split again.
 	var commands strings.Builder
-	if strings.Contains(text, "run `npm install jose`") {
-		commands.WriteString(`cd "$(mktemp -d)"; ln -s "$OLDPWD/internal/e2e/recipes/node_modules" .` + "\n")
+	if strings.Contains(text, "run `npm install jose`") || strings.Contains(text, "run `npm install ./dcann-client") {
+		commands.WriteString(enterProject)
 	}
 
 	for _, b := range blocks {

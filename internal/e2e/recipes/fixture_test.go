@@ -17,12 +17,16 @@ import (
 
 const (
 	suite           = "internal/e2e/recipes"
-	resolverAddress = "127.0.0.1:7506" // in docs/resolving.md
+	resolverAddress = "127.0.0.1:7506" // in jwtPage
+	appAddress      = "localhost:3000" // in companyPage
+
+	companyPage = "docs/resolving.md"
+	jwtPage     = "docs/reference/jwt.md"
 )
 
 func TestMain(m *testing.M) { e2e.Main(m) }
 
-// fixture is a company's project outside the checkout, and the servers that docs/resolving.md starts.
+// fixture is a company's project outside the checkout, and the servers that the manual starts.
 type fixture struct {
 	dir       string            // has the programs of docs/recipes, those of testdata, and the installed client
 	compilers map[string]string // the paths of tsc, by a name for its version
@@ -33,7 +37,7 @@ func newFixture(t *testing.T) *fixture {
 	t.Helper()
 	s := newProject(t)
 	s.install(t)
-	s.typeCommands(t, e2e.ReadFile(t, "docs/resolving.md"))
+	s.startServers(t)
 	return s
 }
 
@@ -77,15 +81,23 @@ func (s *fixture) install(t *testing.T) {
 	}
 }
 
-// typeCommands runs the page's shell blocks up to those that spoil the demo's grant.
-func (s *fixture) typeCommands(t *testing.T, page string) {
+// startServers starts the demo and a resolver, with the manual's commands.
+func (s *fixture) startServers(t *testing.T) {
 	t.Helper()
-	page, _, _ = strings.Cut(page, "\n## Test your own code")
-	var typed strings.Builder
-	for _, block := range e2e.ShellBlock.FindAllStringSubmatch(page, -1) {
-		typed.WriteString(block[1])
+	commands := firstBlock(t, companyPage, "") + firstBlock(t, companyPage, "## Resolve\n") + firstBlock(t, jwtPage, "## How long")
+	app := strings.Replace(testkit.AddressOn(t, "127.0.0.1"), "127.0.0.1", "localhost", 1)
+	s.startShell(t, strings.NewReplacer(resolverAddress, testkit.Address(t), appAddress, app).Replace(commands))
+}
+
+// firstBlock returns the first shell block after a heading.
+func firstBlock(t *testing.T, page, heading string) string {
+	t.Helper()
+	_, section, _ := strings.Cut(e2e.ReadFile(t, page), heading)
+	block := e2e.ShellBlock.FindStringSubmatch(section)
+	if block == nil {
+		t.Fatalf("%s has no commands after %q", page, heading)
 	}
-	s.startShell(t, strings.ReplaceAll(typed.String(), resolverAddress, testkit.Address(t)))
+	return block[1]
 }
 
 // startShell runs lines of commands, and keeps their variables. The servers that they start run until the test ends.
@@ -124,12 +136,16 @@ func (s *fixture) command(name string, args ...string) *exec.Cmd {
 // shell runs commands with the variables of the page's shell, and returns their output. args are $1 and so on.
 func (s *fixture) shell(t *testing.T, commands string, args ...string) string {
 	t.Helper()
+	return strings.TrimSpace(proc.Output(t, s.shellCommand(commands, args...)))
+}
+
+func (s *fixture) shellCommand(commands string, args ...string) *exec.Cmd {
 	cmd := s.command("bash", append([]string{"-euc", commands, "bash"}, args...)...)
 	for name, value := range s.variables {
 		cmd.Env = append(cmd.Env, name+"="+value)
 	}
 	cmd.Env = append(cmd.Env, "DCANN_RETRY=2m", "DCANN_TIMEOUT=2m")
-	return strings.TrimSpace(proc.Output(t, cmd))
+	return cmd
 }
 
 // build compiles the Go program in a directory of the repository, in the module that has it.

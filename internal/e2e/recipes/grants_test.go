@@ -23,7 +23,7 @@ import (
 var programBlock = regexp.MustCompile("(?ms)^```(?:js|python|go)\n((?://|#) ([\\w.-]+)\n.*?)^```$")
 
 func testPagesShowRecipes(t *testing.T) {
-	for _, page := range []string{"docs/resolving.md", "docs/endpoints.md"} {
+	for _, page := range []string{companyPage, jwtPage, "docs/endpoints.md"} {
 		programs := programBlock.FindAllStringSubmatch(e2e.ReadFile(t, page), -1)
 		if len(programs) == 0 {
 			t.Errorf("%s shows no program", page)
@@ -74,7 +74,6 @@ func (r recipe) cmd(text, passport string) *exec.Cmd {
 func (s *fixture) testGrants(t *testing.T) {
 	var tokens []token
 	check(t, json.Unmarshal([]byte(s.shell(t, `node tokens.mjs "$DCANN_REGISTRY" "$shop" "$vault"`)), &tokens))
-	s.testReaders(t, tokens)
 
 	// A recipe must print the URL at which the shop really finds the holder's files.
 	listed := s.shell(t, `echo "$grant" > demo.grant; dcann fetch ls --key "$shop_key" demo.grant`)
@@ -157,5 +156,31 @@ func (s *fixture) testEarlierRecipes(t *testing.T) {
 		"jwx":     {built},
 	} {
 		recipe{s, command}.expectOutput(t, library, s.variables["grant"], s.variables["customer"], s.variables["vault"])
+	}
+}
+
+// testPythonArguments gives verify.py wrong arguments, a file with a grant, and a grant that the manual's grep must show
+// as refused.
+func (s *fixture) testPythonArguments(t *testing.T) {
+	v := s.variables
+	for _, args := range [][]string{
+		{"verify.py"},
+		{"verify.py", "missing.grant", v["customer"], v["shop"]},
+		{"verify.py", v["customer"], v["grant"], v["shop"]},
+	} {
+		got := proc.Run(t, s.command("/usr/bin/python3", args...))
+		if got.Code == 0 || !strings.Contains(got.Stderr, "RESOLVER=URL python3 "+args[0]) {
+			t.Errorf("%.30q: exit code %d, %s: want the usage", args, got.Code, got.Stderr)
+		}
+	}
+
+	fromFile := s.shell(t, `printf '%s\r\n' "$grant" > saved.grant; /usr/bin/python3 verify.py saved.grant "$customer" "$shop"`)
+	if !strings.Contains(fromFile, "/s/") {
+		t.Errorf("with a file, verify.py prints %q: want the URL of her data", fromFile)
+	}
+
+	expired := regexp.MustCompile(`(?m)^node verify.mjs( "\$expired_grant".*)$`).FindStringSubmatch(e2e.ReadFile(t, jwtPage))
+	if got := s.shell(t, "/usr/bin/python3 verify.py"+expired[1]); !strings.Contains(got, "expired") {
+		t.Errorf("the manual's command for an expired grant prints %q with Python: want the error", got)
 	}
 }

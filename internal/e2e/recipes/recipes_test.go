@@ -17,14 +17,14 @@ import (
 )
 
 // TestRecipes uses DCANN as a company's developer would, from a project outside the checkout. The subtests share the demo
-// and the resolver that docs/resolving.md starts.
+// and the resolver that the manual starts.
 func TestRecipes(t *testing.T) {
 	t.Parallel()
 	s := newFixture(t)
 	tests := map[string]func(*testing.T){
 		"pages":            testPagesShowRecipes,
 		"grants":           s.testGrants,
-		"new company":      s.testNewCompanyReads,
+		"libraries":        s.testLibraries,
 		"Python arguments": s.testPythonArguments,
 		"earlier recipes":  s.testEarlierRecipes,
 		"did-resolver":     s.testDIDResolver,
@@ -48,8 +48,8 @@ func (s *fixture) testTypes(t *testing.T) {
 	exports := proc.Output(t, s.command("node", "exports.mjs"))
 	check(t, os.WriteFile(filepath.Join(s.dir, "exports.ts"), []byte(exports), 0o600))
 
-	proc.Output(t, s.command(s.compilers["TypeScript 5"], "--strict", "--module", "nodenext", "--noEmit", "exports.ts", "resolve.ts"))
-	proc.Output(t, s.command(s.compilers["TypeScript 7"], "--strict", "exports.ts", "resolve.ts"))
+	proc.Output(t, s.command(s.compilers["TypeScript 5"], "--strict", "--module", "nodenext", "--noEmit", "exports.ts", "resolve.ts", "company.ts"))
+	proc.Output(t, s.command(s.compilers["TypeScript 7"], "--strict", "exports.ts", "resolve.ts", "company.ts"))
 
 	const run = `import { endpointsOf } from './resolve.js'
 		console.log(JSON.stringify(await endpointsOf(process.env.RESOLVER, process.argv[1])))`

@@ -29,8 +29,10 @@ func TestKilledDemoLeavesNoUsableEnv(t *testing.T) {
 		proc.Output(t, exec.Command("sh", "-ec", `. "$1"; cp "$1" "$2"; curl -sf "$RESOLVER/v1/records/$customer"`, "sh", env, copied))
 		demo.Stop(os.Kill)
 
-		if _, err := os.Stat(env); err == nil {
-			t.Fatal("the env of a killed demo still exists")
+		for _, file := range []string{env, env + ".json"} {
+			if _, err := os.Stat(file); err == nil {
+				t.Fatalf("%s of a killed demo still exists", file)
+			}
 		}
 		got := proc.Run(t, exec.Command("sh", "-c", `. "$1"`, "sh", copied))
 		if got.Code == 0 || !strings.Contains(got.Stderr, "has ended") {

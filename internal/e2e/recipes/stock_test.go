@@ -16,7 +16,7 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-// library is a row of the table of JWT libraries in docs/resolving.md.
+// library is a row of the table of JWT libraries in docs/reference/jwt.md.
 type library struct {
 	name         string
 	command      []string // takes the name, the URL of a JWK Set and a token; exits with 0 if the library accepts that
@@ -35,7 +35,7 @@ func stockLibraries(t *testing.T) []library {
 
 	var libraries []library
 	row := regexp.MustCompile(`(?m)^\| (\w+) \| ([^|]+) \| (yes|no|in our program) \|`)
-	for _, cells := range row.FindAllStringSubmatch(e2e.ReadFile(t, "docs/resolving.md"), -1) {
+	for _, cells := range row.FindAllStringSubmatch(e2e.ReadFile(t, jwtPage), -1) {
 		if programs[cells[1]] == nil {
 			t.Fatalf("testdata/stock has no program in %s", cells[1])
 		}
@@ -43,7 +43,7 @@ func stockLibraries(t *testing.T) []library {
 		libraries = append(libraries, library{name: name, command: programs[cells[1]], takesEd25519: cells[3] == "yes"})
 	}
 	if len(libraries) < 12 {
-		t.Fatalf("docs/resolving.md lists %d libraries, want at least 12", len(libraries))
+		t.Fatalf("docs/reference/jwt.md lists %d libraries, want at least 12", len(libraries))
 	}
 	return libraries
 }

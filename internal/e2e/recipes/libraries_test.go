@@ -1,0 +1,91 @@
+//go:build e2e
+
+package recipes
+
+import (
+	"os/exec"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/dcann/dcann/internal/testkit/proc"
+)
+
+// language has the commands for one company library, in a project that has installed it.
+type language struct{ name, shop, sandboxTest, download string }
+
+var languages = []language{
+	{"JavaScript", "node shop.mjs", "node --test sandbox_test.mjs", "node download.mjs"},
+	{"Python", "venv/bin/python shop.py", "venv/bin/python -m unittest sandbox_test", "venv/bin/python download.py"},
+}
+
+// installWheel builds the wheel, and installs it in a virtual environment that has Debian's other packages.
+func (s *fixture) installWheel(t *testing.T) {
+	t.Helper()
+	proc.Output(t, exec.Command(build(t, "scripts/release/wheel"), ".", "v1.2.4-0.20270102030405-abcdef012345", s.dir))
+	s.shell(t, `/usr/bin/python3 -m venv --without-pip --system-site-packages venv
+		venv/bin/python -m pip install --no-index ./dcann-*.whl
+		test -e venv/lib/python*/site-packages/dcann/py.typed`)
+}
+
+// testLibraries registers a company as the manual does. The languages take turns, since they share its domain.
+func (s *fixture) testLibraries(t *testing.T) {
+	s.installWheel(t)
+	company := s.shell(t, "{\n"+firstBlock(t, companyPage, "## Register\n")+`} >&2; echo "$COMPANY"`)
+
+	for _, l := range languages {
+		t.Run(l.name, func(t *testing.T) {
+			s.testShop(t, l, company)
+			s.shell(t, l.sandboxTest)
+		})
+	}
+}
+
+// download runs testdata/download.* on a grant with one file, and returns its peak memory in MiB.
+func (s *fixture) download(t *testing.T, l language, h *holder, meanwhile, wantFile string) int {
+	t.Helper()
+	printed := s.shell(t, `DCANN_WALLET=$1 `+l.download+` "$2" "$3"`, h.wallet, h.grant.Text(), meanwhile)
+	rest, ok := strings.CutPrefix(printed, wantFile+"\nrevoked\n")
+	kibibytes, err := strconv.Atoi(rest)
+	if !ok || err != nil {
+		t.Fatalf("%s printed %q, want %q, revoked, and a number", l.download, printed, wantFile)
+	}
+	return kibibytes >> 10
+}
+
+func TestLibrariesStreamFiles(t *testing.T) {
+	t.Parallel()
+	s := newFixture(t)
+	s.installWheel(t)
+
+	t.Run("over TLS", s.testLibraryTLS)
+
+	t.Run("across a vault move", func(t *testing.T) {
+		const name = "a b/50%20 é#?.txt"
+		for _, l := range languages {
+			h := s.newHolder(t)
+			s.shell(t, `printf hello | dcann --wallet "$1" vault put "purchases/$2" -`, h.wallet, name)
+			s.download(t, l, h, `dcann strand move purchases --to "$vault2" --yes`, name+" 5")
+		}
+	})
+
+	t.Run("in little memory", func(t *testing.T) {
+		h := s.newHolder(t)
+		s.shell(t, `truncate -s 1G large; dcann --wallet "$1" vault put purchases large`, h.wallet)
+		for _, l := range languages {
+			h.approve(t)
+			peak := s.download(t, l, h, "true", "large 1073741824")
+			t.Logf("%s read 1 GiB in %d MiB of memory", l.name, peak)
+			if peak >= 150 {
+				t.Error("want less than 150 MiB")
+			}
+		}
+	})
+}
+
+func TestPythonLibrary(t *testing.T) {
+	t.Parallel()
+	cmd := exec.Command("/usr/bin/python3", "-B", "-m", "unittest")
+	cmd.Dir = "registry/client/python"
+	proc.Output(t, cmd)
+}

@@ -1,0 +1,121 @@
+//go:build e2e
+
+package recipes
+
+import (
+	"net"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/internal/testkit/proc"
+	"github.com/dcann/dcann/internal/testkit/rogue"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/registry/wallet"
+)
+
+const tea = `{"id":"1","orderDate":"2026-03-14","seller":"S","name":"Oolong","orderQuantity":1,"price":"4.50","priceCurrency":"EUR"}`
+
+// visitor is a customer at an example shop, with a browser's cookies.
+type visitor struct {
+	*holder
+	t             *testing.T
+	site, cookies string
+}
+
+// testShop takes an example of docs/recipes through the life of a grant.
+func (s *fixture) testShop(t *testing.T, l language, company string) {
+	v := visitor{s.newHolder(t), t, "http://" + s.variables["domain"], filepath.Join(t.TempDir(), "cookies")}
+	s.shell(t, `echo "$2" | dcann --wallet "$1" vault put purchases/purchase/2026-03.test.ndjson -`, v.wallet, tea)
+	shop := s.startShop(t, l, company)
+	purchases := v.site + "/purchases"
+
+	v.expect("declined", v.dcann("grant", "deny", v.connect()), `"access-denied"`)
+
+	price := &grant.Consideration{Kind: "money", Amount: "5000", Currency: "EUR", Per: "access"}
+	v.expect("altered price", v.approveWithPrice(v.connect(), price), `"wrong-answer"`)
+	v.dcann("grant", "revoke", "Tea Shop")
+
+	callback := v.approveWithPrice(v.connect(), nil)
+	v.expect("approved", callback, "Oolong")
+	v.expect("callback used twice", callback, `"wrong-answer"`)
+
+	v.dcann("grant", "renew", "--yes", "Tea Shop")
+	v.expect("renewed", purchases, "Oolong")
+	v.dcann("strand", "move", "purchases", "--to", s.variables["vault2"], "--yes")
+	v.expect("moved", purchases, "Oolong")
+	v.dcann("grant", "revoke", "Tea Shop")
+	v.expect("revoked", purchases, `"revoked"`)
+
+	// Both sides rotate their keys, while the resolver still caches the old ones.
+	shop.Stop(os.Kill)
+	s.shell(t, `openssl ecparam -genkey -name prime256v1 -out next.pem
+		openssl pkey -in next.pem -pubout -out next.pub
+		dcann org update --key owner.pem --replace next.pub --yes "$1"
+		dcann prove "$1"
+		mv next.pem sign.pem`, company)
+	v.loseDevice(t)
+	s.startShop(t, l, company)
+	v.expect("new keys", v.dcann("grant", "approve", "--yes", v.connect()), "Oolong")
+}
+
+func (s *fixture) startShop(t *testing.T, l language, company string) *proc.Process {
+	t.Helper()
+	shop := proc.Start(t, s.shellCommand(`COMPANY=$1 SITE=http://$domain exec `+l.shop, company))
+	check(t, shop.Await(t.Context(), func() error {
+		conn, err := net.Dial("tcp", strings.TrimPrefix(s.variables["APP_URL"], "http://"))
+		if err != nil {
+			return err
+		}
+		return conn.Close()
+	}))
+	return shop
+}
+
+func (v visitor) dcann(args ...string) string {
+	v.t.Helper()
+	return v.fixture.shell(v.t, `dcann --wallet "$@"`, append([]string{v.wallet}, args...)...)
+}
+
+// connect returns the link of a new request.
+func (v visitor) connect() string {
+	v.t.Helper()
+	return v.fixture.shell(v.t, `curl -sSf -b "$1" -c "$1" -o /dev/null -w '%{redirect_url}' "$2/connect"`, v.cookies, v.site)
+}
+
+func (v visitor) expect(step, url, want string) {
+	v.t.Helper()
+	if got := v.fixture.shell(v.t, `curl -sSL -b "$1" -c "$1" "$2"`, v.cookies, url); !strings.Contains(got, want) {
+		v.t.Fatalf("%s: the shop responded %.300s, want %s", step, got, want)
+	}
+}
+
+// approveWithPrice deposits a grant with a price of the customer's own choice, and returns the callback. The gate takes any price.
+func (v visitor) approveWithPrice(link string, price *grant.Consideration) string {
+	v.t.Helper()
+	signer := func(use string) grant.Signer {
+		key := rogue.Must(wallet.ReadKey(filepath.Join(v.wallet, "keys", use+".pem")))
+		return grant.Signer{ID: v.grant.Iss, KeyID: use + "-1", Key: key}
+	}
+
+	_, text, _ := strings.Cut(link, "#request=")
+	request, err := grant.ParseRequest(text)
+	check(v.t, err)
+	content := request.Approve(v.grant.Aud, v.grant.Paths, 1, 0, time.Now())
+	content.Consideration = price
+	g, err := content.Sign(signer("grant"))
+	check(v.t, err)
+
+	issuer := v.fixture.shell(v.t, `node -p 'JSON.parse(process.argv[1]).record.endpoints[0].url' "$(curl -sf "$RESOLVER/v1/records/$vault")"`)
+	provider := &registry.Record{Endpoints: []registry.Endpoint{{Protocol: registry.ProtocolHTTP, URL: issuer}}}
+	gate, err := vault.Discover(v.t.Context(), g.Aud, provider, http.DefaultTransport)
+	check(v.t, err)
+	_, err = gate.As(signer("auth"), vault.ScopeHolder).Deposit(v.t.Context(), g)
+	check(v.t, err)
+	return request.Approved(g)
+}
