@@ -47,11 +47,13 @@ lint_javascript() {
   [ -z "$found" ] || fail "$found"
 }
 
-# flake8 sees every new file, and mypy the recipes. These are Debian's, since they must find Debian's libraries.
+# flake8 sees every new file, and mypy the library and the recipes. These are Debian's, since they must find Debian's libraries.
 # Django has to be configured before its parts are imported.
 lint_python() {
   new_files '*.py' | xargs /usr/bin/flake8 --max-line-length 130 --per-file-ignores internal/e2e/logins/shop.py:E402
-  new_files 'docs/recipes/*.py' | xargs /usr/bin/mypy --cache-dir "$work/mypy" --check-untyped-defs --disallow-incomplete-defs
+  /usr/bin/mypy --cache-dir "$work/mypy" --strict registry/client/python/dcann
+  new_files 'docs/recipes/*.py' |
+    MYPYPATH=registry/client/python xargs /usr/bin/mypy --cache-dir "$work/mypy" --check-untyped-defs --disallow-incomplete-defs
 }
 
 # The project keeps its own deprecated names working, so forwarders and tests use them. A library's deprecated

@@ -83,7 +83,7 @@ need_modules() {
 need_python() {
   local python=/usr/lib/python3/dist-packages
   need $python/jwt=python3-jwt $python/cryptography=python3-cryptography $python/authlib=python3-authlib \
-    $python/flask=python3-flask $python/requests=python3-requests
+    $python/flask=python3-flask $python/requests=python3-requests $python/pip=python3-pip /usr/share/doc/python3-venv=python3-venv
 }
 
 need_networks() { need ip=iproute2 mkfs.ext4=e2fsprogs nsenter=util-linux; }
@@ -240,6 +240,7 @@ tools_of() {
       need debootstrap=debootstrap systemd-nspawn=systemd-container
       need_networks
       need_node
+      need_python
       scripts/release/machine.sh make "$cache/debian-first-day" caddy,prometheus,openssh-server,iproute2
       [ "$form" = whole ] || return 0
       need age=age skopeo=skopeo umoci=umoci man=man-db groff=groff-base lintian=lintian systemd-analyze=systemd

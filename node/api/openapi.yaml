@@ -2035,6 +2035,10 @@ components:
           items: {$ref: "#/components/schemas/ShownStrand"}
         organisation: {$ref: "#/components/schemas/Standing"}
         accreditedUses: {$ref: "#/components/schemas/AccreditedUses"}
+        lastEndpoints:
+          type: array
+          description: The last endpoints of a deactivated organisation. Only a resolver sends them
+          items: {$ref: "#/components/schemas/ProviderEndpoint"}
         proof: {$ref: "#/components/schemas/Proof"}
       if: {}
       then:
@@ -2444,6 +2448,7 @@ components:
         tags: {$ref: "#/components/schemas/Tags"}
         accepted: {type: boolean}
         endpoint: {description: "A URL, or an array of several", if: {}, then: {$ref: "#/components/schemas/Endpoints"}}
+        endpoints: {type: array, minItems: 1, items: {type: string}, description: "The URLs of endpoint, always as an array. Prefer it"}
         withheld: {$ref: "#/components/schemas/Withheld"}
       if: {}
       then:
@@ -2523,6 +2528,7 @@ components:
         tags: {$ref: "#/components/schemas/Tags"}
         accepted: {type: boolean}
         endpoint: {description: "A URL, or an array of several", if: {}, then: {$ref: "#/components/schemas/Endpoints"}}
+        endpoints: {type: array, minItems: 1, items: {type: string}, description: "The URLs of endpoint, always as an array. Prefer it"}
         withheld: {$ref: "#/components/schemas/Withheld"}
         disclosure: {type: string, description: As it was sent, pattern: "^[A-Za-z0-9_-]+$"}
     AccreditedUses:
