@@ -263,7 +263,8 @@ func (a *answer) continuesRepeated(donor *answer) bool {
 }
 
 // continuesReclosed reports whether a restored donor has closed a transfer that a's history contains. That happens if the backup
-// has the transfer but not its closing. The restored leader closes it before it begins the new log, so closingLog names the old one.
+// has the transfer but not its closing. The restored leader closes it before it begins the new log, so closingLog names
+// the old one.
 //
 // An operation's name covers all earlier operations. So a has everything that the holder signed in the donor's history.
 func (a *answer) continuesReclosed(donor *answer) bool {

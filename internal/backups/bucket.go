@@ -77,7 +77,7 @@ func (b *bucket) listOriginals(ctx context.Context, prefix string) ([]File, erro
 
 // listWith returns the oldest listed version of each object. S3 lists the newest first.
 //
-// After a failure it resumes with the last object that it has seen, because the failed page may have older versions of that object.
+// After a failure it resumes with the last object that it has seen, whose older versions may be on the failed page.
 func (b *bucket) listWith(ctx context.Context, options minio.ListObjectsOptions) (files []File, err error) {
 	lastKey := options.StartAfter
 	wait := outage{bucket: b}

@@ -112,7 +112,7 @@ func ParseCursor(text string) (Cursor, error) {
 const maxChanges = 100
 
 // List returns the page of a grantee's news that follows a cursor. After a loss the feed starts from the beginning, because
-// a client may then drop its copy. With shortRewind, it goes back only to the span that may be lost, if the store knows that span.
+// a client may then drop its copy. With shortRewind, it goes back only to the span that may be lost, if that is known.
 func (nf *Feed) List(ctx context.Context, grantee registry.ID, after Cursor, shortRewind bool) (n vault.News, _ error) {
 	receipts := rows.PrefixReceipt + string(grantee)
 	changed := rows.PrefixChangeList + string(grantee)

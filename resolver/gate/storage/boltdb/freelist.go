@@ -48,7 +48,7 @@ func (s *Store) wantsFreelist() bool {
 	return stats.FreePageN+stats.PendingPageN <= limit
 }
 
-// writeMissingFreelist makes an empty commit, if that adds the freelist to the file. If it fails, the next Open only takes longer.
+// writeMissingFreelist makes an empty commit, if that adds the freelist. If it fails, the next Open only takes longer.
 func (s *Store) writeMissingFreelist() {
 	_ = s.Update(context.Background(), func(storage.Tx) error {
 		if s.lacksFreelist.Load() && s.wantsFreelist() {
