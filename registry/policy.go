@@ -17,7 +17,7 @@ type Policy struct {
 	Version        uint64         `json:"version"` // of the policy: 1, 2, 3, …
 	Country        Country        `json:"country"`
 	Accreditation  []jws.Multikey `json:"accreditation"`         // 1–5 keys for statuses and next policy
-	Service        []jws.Multikey `json:"service,omitempty"`     // reserved
+	Service        []jws.Multikey `json:"service,omitempty"`     // see Restricts
 	Checkpoint     []string       `json:"checkpoint,omitempty"`  // note verifier keys of the log (DESIGN 11)
 	RecoveryWindow int64          `json:"recoveryWindowSeconds"` // at least 72 h; less only on test networks
 	MaxClockSkew   int64          `json:"maxClockSkewSeconds"`   // limit for iat against the leader's clock
@@ -49,6 +49,17 @@ func DefaultPolicy(country Country) Policy {
 
 // Window returns how long an operation can be undone.
 func (p *Policy) Window() time.Duration { return time.Duration(p.RecoveryWindow) * time.Second }
+
+// Restricts reports whether key is a restricted accreditation key: one that is also listed in Service. A registry accepts no
+// revocation, raised epoch or policy from such a key. Verifiers treat it like any accreditation key.
+//
+// A policy that lists all its accreditation keys in Service restricts none, because nobody could sign the next policy.
+func (p *Policy) Restricts(key jws.Multikey) bool {
+	if !slices.Contains(p.Accreditation, key) || !slices.Contains(p.Service, key) {
+		return false
+	}
+	return slices.ContainsFunc(p.Accreditation, func(other jws.Multikey) bool { return !slices.Contains(p.Service, other) })
+}
 
 // Sign returns p as a signed statement. signer is an accreditation key of the policy in force, or of p itself
 // if p is the first policy. The error's kind is Invalid, or the error is that of signer.

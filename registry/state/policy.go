@@ -31,10 +31,14 @@ func validatePolicy(in inputs, p *registry.SignedPolicy) (outcome, error) {
 	}
 
 	refusal := p.Check(in.policy)
+	proposingNext := in.proposing && in.policy != nil
+	if refusal == nil && proposingNext && in.policy.Restricts(p.Signer) {
+		refusal = restrictedKeyError(p.Signer, "sign a policy")
+	}
 
-	// The current policy does not list the signer. The signer may still be the registry's new operator, appointed in
+	// The current policy does not entitle the signer. The signer may still be the registry's new operator, appointed in
 	// the root zone (the signed list of all registries). The leader then proposes a SuccessionCommand instead.
-	if in.proposing && in.policy != nil && errors.Is(refusal, registry.Forbidden) {
+	if proposingNext && errors.Is(refusal, registry.Forbidden) {
 		successor, err := isSuccessor(in, p)
 		if err != nil {
 			return outcome{}, err

@@ -1,6 +1,9 @@
 package state
 
-import "github.com/dcann/dcann/registry"
+import (
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
+)
 
 // This file validates and applies status statements, with which the registry's operator accredits, suspends or
 // revokes an organisation.
@@ -45,9 +48,31 @@ func validateStatus(in inputs, st *registry.StatusStatement) (outcome, error) {
 		err = storeErr
 	}
 	if err == nil && in.proposing {
+		err = checkRestrictedStatus(in.policy, st, acc)
+	}
+	if err == nil && in.proposing {
 		err = checkStatusTexts(in.counters.Level, st, org)
 	}
 	return outcome{apply: func(a *applier) (Result, error) { return a.applyStatus(st, org, next) }}, err
+}
+
+// checkRestrictedStatus rejects an irreversible decision that a restricted key has signed. Only the leader applies this rule,
+// so that nodes of all releases apply and replay the same entries.
+func checkRestrictedStatus(policy *registry.Policy, st *registry.StatusStatement, present registry.Accreditation) error {
+	switch {
+	case !policy.Restricts(st.Signer):
+		return nil
+	case st.Status == registry.OrgRevoked:
+		return restrictedKeyError(st.Signer, "revoke an organisation")
+	case st.Epoch > max(1, present.Epoch):
+		return restrictedKeyError(st.Signer, "raise an epoch")
+	}
+	return nil
+}
+
+func restrictedKeyError(key jws.Multikey, action string) error {
+	return registry.Errorf(registry.Forbidden, "the key %s is restricted to approvals and suspensions, and cannot %s: "+
+		"sign with an unrestricted accreditation key", key, action)
 }
 
 // namedRecord looks up op, the version of an organisation that a status statement refers to. It returns the operation's

@@ -35,7 +35,7 @@ type policyFlags struct {
 
 func (o *policyFlags) add(f *pflag.FlagSet) {
 	f.StringSliceVar(&o.accreditation, "accreditation", nil, "accreditation keys beside --key: key files or Multikeys")
-	f.StringSliceVar(&o.service, "service", nil, "service keys: key files or Multikeys")
+	f.StringSliceVar(&o.service, "service", nil, "all accreditation keys that may only approve and suspend: key files or Multikeys")
 	f.StringSliceVar(&o.checkpoint, "checkpoint", nil, "all keys that may sign the log, as dcann trust prints them; needed to change the key")
 	f.DurationVar(&o.window, "recovery-window", registry.DefaultRecoveryWindow, "how long stronger keys can undo; less than 72h for test countries only")
 	f.DurationVar(&o.skew, "clock-skew", registry.DefaultClockSkew, "how far a signer's clock may be off")
@@ -95,6 +95,26 @@ func (o *policyFlags) apply(a *program.Session, p *registry.Policy, f *pflag.Fla
 	return nil
 }
 
+// sayRestrictions names each key whose restriction begins or ends with the policy next, and each service key without effect.
+func sayRestrictions(a *program.Session, current, next *registry.Policy) {
+	for _, key := range next.Accreditation {
+		switch {
+		case next.Restricts(key) && !current.Restricts(key):
+			a.Say("this policy restricts the key %s: it can only approve and suspend", key)
+		case current.Restricts(key) && !next.Restricts(key):
+			a.Say("WARNING: this policy promotes the restricted key %s: it can then revoke, raise epochs and sign policies", key)
+		case len(next.Service) > 0 && !next.Restricts(key) && !slices.Contains(current.Accreditation, key):
+			a.Say("this policy adds the key %s without a restriction", key)
+		}
+	}
+
+	for _, key := range next.Service {
+		if !next.Restricts(key) && !slices.Contains(current.Service, key) {
+			a.Say("WARNING: --service does not restrict the key %s: also list it in --accreditation, beside an unrestricted key", key)
+		}
+	}
+}
+
 // signPolicy signs p with key and writes it to a new file.
 func signPolicy(a *program.Session, p registry.Policy, key jws.PrivateKey, out string) error {
 	p.Iat = a.Clock()
@@ -144,6 +164,7 @@ key away from the nodes: its holder decides which organisations can be trusted.`
 		if err := parts.apply(a, &p, f); err != nil {
 			return err
 		}
+		sayRestrictions(a, new(registry.Policy), &p)
 		return signPolicy(a, p, key.PrivateKey, out)
 	}
 	cli.Required(c, "country", "key", "out")
@@ -158,7 +179,10 @@ func newPolicyNextCommand(a *program.Session) *cobra.Command {
 		Short: "create and sign the next version of the policy",
 		Long: `Fetches the policy in force from the registry, changes what is named, and signs the next
 with an accreditation key of the one in force. With --accreditation, those keys take the
-place of all accreditation keys: name the keys that stay, too.`,
+place of all accreditation keys: name the keys that stay, too.
+
+An accreditation key that is also in --service is restricted: it approves and suspends, but the
+registry refuses its revocations, raised epochs and policies.`,
 		Example: `  dcann policy next --key accreditation.pem --accreditation accreditation.pem,new.pem --out fr-2.jwt
   dcann policy submit --admin unix:/var/lib/dcann/admin.sock fr-2.jwt`,
 		Args: cli.Exactly(),
@@ -189,6 +213,8 @@ place of all accreditation keys: name the keys that stay, too.`,
 			p.Checkpoint = nil
 		} else if !slices.Contains(p.Accreditation, mine) {
 			return program.Usagef("--key %s is the key %s: expected one of the accreditation keys in force, %v", keyFile, mine, p.Accreditation)
+		} else if p.Restricts(mine) {
+			return program.Usagef("--key %s is a restricted key, and cannot sign a policy: use an unrestricted one", keyFile)
 		}
 
 		p.Version++
@@ -200,6 +226,7 @@ place of all accreditation keys: name the keys that stay, too.`,
 		if err := parts.apply(a, &p, f); err != nil {
 			return err
 		}
+		sayRestrictions(a, &who.Policy, &p)
 		return signPolicy(a, p, key.PrivateKey, out)
 	}
 	cli.Required(c, "key", "out")

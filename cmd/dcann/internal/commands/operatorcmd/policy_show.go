@@ -83,7 +83,11 @@ func writePolicy(w io.Writer, p *registry.Policy, signer jws.Multikey) {
 	line("clock skew", "%v", time.Duration(p.MaxClockSkew)*time.Second)
 	line("quotas", "%d an hour, %d a day, %d deactivations a day", p.PerHour, p.PerDay, p.Deactivations)
 	for i, k := range p.Accreditation {
-		line(program.First(i, "accreditation"), "%s", k)
+		note := ""
+		if p.Restricts(k) {
+			note = " (restricted)"
+		}
+		line(program.First(i, "accreditation"), "%s%s", k, note)
 	}
 	for i, k := range p.Service {
 		line(program.First(i, "service"), "%s", k)

@@ -1,0 +1,81 @@
+package state
+
+import (
+	"testing"
+
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
+)
+
+// nextPolicy returns the next policy, with these keys.
+func (fx *fixture) nextPolicy(accreditation []jws.Multikey, service ...jws.Multikey) registry.Policy {
+	p := *fx.store.Policy()
+	p.Version++
+	p.Accreditation = accreditation
+	p.Service = service
+	return p
+}
+
+func TestRestrictedKeyOnlyApprovesAndSuspends(t *testing.T) {
+	t.Parallel()
+	fx := newFixture(t)
+	safe := fx.accreditationKey
+	daily := testkit.Key()
+	both := []jws.Multikey{safe.Public().Multikey(), daily.Public().Multikey()}
+	fx.mustSucceed(fx.submitPolicy(fx.nextPolicy(both, both[1]), safe))
+	o := fx.createOrganisation("Vault")
+
+	for _, step := range []struct {
+		key     jws.PrivateKey
+		status  registry.OrgStatus
+		epoch   uint64
+		refused bool
+	}{
+		{daily, registry.OrgActive, 2, true},
+		{daily, registry.OrgActive, 1, false},
+		{daily, registry.OrgSuspended, 2, true},
+		{daily, registry.OrgRevoked, 1, true},
+		{safe, registry.OrgActive, 2, false},
+		{daily, registry.OrgSuspended, 2, false},
+		{daily, registry.OrgActive, 2, false},
+	} {
+		fx.accreditationKey = step.key
+		_, err := fx.submitStatus(o.id, o.head, step.status, step.epoch)
+		if step.refused {
+			fx.wantRefused(registry.Forbidden, err)
+		} else {
+			must(t, err)
+		}
+	}
+
+	// A leader of an older release proposes the revocation. All nodes must apply it, and a retry gets the first result.
+	revocation, err := registry.StatusContent{Sub: o.id, Head: o.head, Status: registry.OrgRevoked, Epoch: 2, Iat: fx.now.Unix()}.Sign(daily)
+	must(t, err)
+	st, err := registry.ParseStatus([]byte(revocation.Compact()))
+	must(t, err)
+	must(t, fx.propose(Command{Type: StatusCommand, Bytes: st.Bytes()})[0].Err)
+	fx.mustSucceed(fx.submit(fx.store.Check(st, fx.now)))
+}
+
+func TestRestrictedKeyIsJudgedByPolicyInForce(t *testing.T) {
+	t.Parallel()
+	fx := newFixture(t)
+	daily := testkit.Key()
+	both := []jws.Multikey{fx.accreditationKey.Public().Multikey(), daily.Public().Multikey()}
+
+	// With all keys listed twice, none is restricted. So the key can restrict itself, and repeat that.
+	fx.mustSucceed(fx.submitPolicy(fx.nextPolicy(both, both...), fx.accreditationKey))
+	restricting := fx.nextPolicy(both, both[1])
+	fx.mustSucceed(fx.submitPolicy(restricting, daily))
+	fx.mustSucceed(fx.submitPolicy(restricting, daily))
+
+	promoting := fx.nextPolicy(both)
+	_, err := fx.submitPolicy(promoting, daily)
+	fx.wantRefused(registry.Forbidden, err)
+
+	// Applying the same policy, as from an older leader, must succeed.
+	signed, err := promoting.Sign(daily)
+	must(t, err)
+	must(t, fx.propose(Command{Type: PolicyCommand, Bytes: []byte(signed.Compact())})[0].Err)
+}
