@@ -47,6 +47,11 @@ func TestMembersAreWarnedOfAQuorumThatCannotBeMet(t *testing.T) {
 		}, []string{"fr loses the accreditation key " + string(base.Find("fr").Accreditation[0])}},
 		"a witness's new key": {func(p proposal) { p.Countries.Find("fr").Cosigner = newCosigner("fr.example/witness", testkit.Key()) },
 			[]string{"de cannot meet the quorum until a new witness", "ee cannot"}},
+		"one auditor of three": {func(p proposal) {
+			for _, name := range []string{"second.example", "third.example"} {
+				p.Countries.Auditors = append(p.Countries.Auditors, newCosigner(name, testkit.Key()))
+			}
+		}, []string{"propose --need-auditors 2"}},
 		"another auditor in place of the first": {func(p proposal) {
 			p.Countries.Auditors[0] = newCosigner("other.example", testkit.Key())
 		},

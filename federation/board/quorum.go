@@ -6,7 +6,16 @@ import (
 	"github.com/dcann/dcann/federation"
 )
 
-// quorumWarnings checks a proposed list of countries, cs, for countries that could not meet its quorum. Clients accept a
+// AuditorMajority returns the quorum that a zone with n auditors should have, so that one break-in cannot forge a proof. It
+// returns 0 for fewer than three auditors, whose majority would not survive the loss of one.
+func AuditorMajority(n int) int {
+	if n < 3 {
+		return 0
+	}
+	return n/2 + 1
+}
+
+// quorumWarnings checks a proposed list of countries, cs, for a quorum that is weak or cannot be met. Clients accept a
 // country's answers only if enough others have cosigned its transparency log: witnesses, which other countries run, and
 // auditors. The result has one line for each problem. base is the current zone, or nil.
 func quorumWarnings(cs federation.Countries, base *federation.Zone) (s textLines) {
@@ -40,6 +49,12 @@ func quorumWarnings(cs federation.Countries, base *federation.Zone) (s textLines
 				"and %d of its witnesses cosign it today. Until then, resolvers have only stale answers of it",
 				c.Code, need, len(staying))
 		}
+	}
+
+	// This is no rule of Countries.Validate: published zones must stay valid, and a disaster can call for a lower quorum.
+	if majority := AuditorMajority(len(cs.Auditors)); cs.Quorum.Auditors < majority {
+		s.add("WARNING: the quorum is only %d of %d auditors, so a forged proof needs no majority of them: "+
+			"propose --need-auditors %d once all of them cosign", cs.Quorum.Auditors, len(cs.Auditors), majority)
 	}
 
 	// A new auditor needs time too. All countries share the auditors, so this matters if any country is served today.

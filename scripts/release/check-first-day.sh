@@ -160,11 +160,20 @@ survives() {
   grep -q "^survives the loss of any one machine: $2" <<<"$status"
 }
 
+# has_recovered SERVER reports whether the country can lose a machine again. That takes a checkpoint with all three auditors.
+# An idle registry makes only one checkpoint a minute, so a write brings the next one forward.
+has_recovered() {
+  survives "$1" 'yes$' && return
+  dcann --registry "https://$1.fr.example" passport create --rotation /media/ben/board.pem
+  sleep 3
+  survives "$1" 'yes$'
+}
+
 # check_loss LOST OTHER pulls the cable of a server while it leads. Clients that have never seen the country then take its
 # endpoints from the zone, create a passport, and resolve it with the zone's quorum.
 check_loss() {
   local endpoints passport began
-  eventually survives "$2" 'yes$'
+  eventually has_recovered "$2"
   eventually on "$2" dcann cluster transfer --config /etc/dcann/node.yaml --to "$1"
   ip link set "$1" down
   began=$SECONDS
@@ -183,9 +192,8 @@ check_loss() {
 
 # check_line takes away what clients need beside the nodes, and expects cluster status to say so.
 check_line() {
-  eventually survives n1 'yes$'
+  eventually has_recovered n1
   on n2 systemctl stop dcann-audit
-  on n3 systemctl stop dcann-audit
   dcann --retry 5m passport create --rotation /media/anna/board.pem >/run/printed 2>&1 # for a new checkpoint
   eventually survives n1 'no: without the machine of auditor:auditor.n1.fr.example,'
   on n2 systemctl stop caddy

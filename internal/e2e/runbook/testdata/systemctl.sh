@@ -14,6 +14,7 @@ for word in "$@"; do
     start:dcann-backup.service) runuser -u dcann -- dcann backup --config /etc/dcann/node.yaml ;;
     *:dcann-backup.timer | *:dcann-changes.timer) ;;         # the tests make their backups themselves
     try-restart:dcann-* | start:dcann-gate-backup.service) ;; # these servers run only a node
+    is-enabled:dcann-audit) exit 1 ;;
     *)
       echo "systemctl: the test cannot $verb $word" >&2
       exit 1

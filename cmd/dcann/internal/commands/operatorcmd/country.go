@@ -73,8 +73,8 @@ its node and auditor answer at registry and auditor.DOMAIN.
 Give --manual-founding, and run dcann cluster found once, when all nodes run. Without it the nodes
 bootstrap by themselves, and rebuilt servers would do so again, and sign a second log.
 
-More than half of the board decides. The quorum is one auditor, and one witness once there is a
-second country.
+More than half of the board decides. A proof needs a majority of the auditors, or one auditor with
+fewer than three servers. It also needs one witness once there is a second country.
 A country such as xa makes the zone that of a test network. It needs no network.`,
 		Example: `  dcann country init --dir D --country fr --domain fr.example --operator "Registre national" \
       --node n1 --node n2 --node n3 --manual-founding \
@@ -257,7 +257,7 @@ func (i *countryInit) propose(s *program.Session, entry federation.Country, keys
 	}
 
 	p.Countries.Test = entry.Code.UserAssigned()
-	p.Countries.Quorum = federation.Quorum{Witnesses: 1, Auditors: 1} // the least that a real zone may have
+	p.Countries.Quorum = federation.Quorum{Witnesses: 1, Auditors: max(1, board.AuditorMajority(len(i.servers)))}
 	p.SetCountry(entry, federation.Period{Since: s.Now().UTC().Truncate(time.Second), Decision: "founding", Reason: "the first country"})
 	return p, p.Check(nil, s.Now())
 }

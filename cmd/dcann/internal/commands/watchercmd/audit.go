@@ -107,6 +107,7 @@ func (r *auditorRole) Load(s *server.Settings) (err error) {
 
 func (r *auditorRole) Open(ctx context.Context, env *server.Env) (*server.Parts, error) {
 	r.Env = env
+	r.readiness.isAuditor = true
 	if r.urls == "" {
 		return r.auditCountries(ctx)
 	}

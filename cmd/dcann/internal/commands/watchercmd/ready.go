@@ -21,6 +21,8 @@ import (
 // readiness answers /readyz for a witness or an auditor. It is 503 if the fault is the cosigner's own, and 200 with a
 // warning if it is a log's. Anybody may ask, so the answer names no file. It is safe for concurrent use.
 type readiness struct {
+	isAuditor bool // set before the server starts
+
 	mu     sync.Mutex
 	logs   []proof.Log                    // that are cosigned
 	audits map[registry.Country]lastAudit // "" for an auditor of one registry
@@ -81,6 +83,10 @@ func (p *cosigning) ready() (warnings []string, _ error) {
 		return nil, errors.New("the data directory is full or cannot be written, so nothing new is cosigned: " + errtext.CauseOrLog(err))
 	}
 
+	if r.isAuditor && awaitsFirstAudit(logs, audits) {
+		warnings = append(warnings, "the auditor is still replaying a log, and does not cosign it yet")
+	}
+
 	for _, country := range slices.Sorted(maps.Keys(audits)) {
 		name := "the registry"
 		if country != "" {
@@ -99,6 +105,17 @@ func (p *cosigning) ready() (warnings []string, _ error) {
 		}
 	}
 	return warnings, nil
+}
+
+// awaitsFirstAudit reports whether one of the logs has had no audit since the start. A rolling upgrade waits for that audit.
+func awaitsFirstAudit(logs []proof.Log, audits map[registry.Country]lastAudit) bool {
+	if _, ofOnlyRegistry := audits[""]; ofOnlyRegistry {
+		return false
+	}
+	return slices.ContainsFunc(logs, func(log proof.Log) bool {
+		_, audited := audits[log.Country]
+		return !audited
+	})
 }
 
 // probe writes a file into each directory, unless it has just done so. It logs the first failure of a series.

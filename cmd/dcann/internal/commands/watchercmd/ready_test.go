@@ -5,12 +5,14 @@ import (
 	"os"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/internal/plumbing/service"
 	"github.com/dcann/dcann/internal/server"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/audit"
+	"github.com/dcann/dcann/registry/proof"
 )
 
 // An audit that fails because of the registry or its log is only a warning. Trouble with its own files makes an auditor
@@ -58,5 +60,23 @@ func TestOnlyTheWitnessOfALoneCountryMayIdle(t *testing.T) {
 		if got := awaitsCountries(c.zone, c.key); got != c.want {
 			t.Errorf("%s: awaitsCountries is %t: expected %t", c.name, got, c.want)
 		}
+	}
+}
+
+// The loop in docs/upgrading.md waits for the word "replaying" to go.
+func TestAuditorWarnsUntilEachLogIsReplayed(t *testing.T) {
+	p := &cosigning{Env: &server.Env{Settings: &server.Settings{Service: service.Config{Data: t.TempDir()}}}}
+	p.readiness.isAuditor = true
+	p.readiness.logs = []proof.Log{{Country: "xa"}, {Country: "xb"}}
+	p.readiness.probed = time.Now().Add(time.Hour) // these logs have no directories to probe
+
+	for _, log := range p.readiness.logs {
+		if warnings, err := p.ready(); err != nil || !strings.Contains(fmt.Sprint(warnings), "replaying") {
+			t.Errorf("before the audit of %s: got %q and %v, want a warning", log.Country, warnings, err)
+		}
+		p.readiness.setAudit(log.Country, lastAudit{})
+	}
+	if warnings, err := p.ready(); err != nil || warnings != nil {
+		t.Errorf("after all audits: got %q and %v, want no warning", warnings, err)
 	}
 }

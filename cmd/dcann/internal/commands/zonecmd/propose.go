@@ -47,7 +47,7 @@ func (c *changes) add(f *pflag.FlagSet) {
 	f.StringArrayVar(&c.countries, "country", nil, "`file` with the entry of a country that is admitted or changed")
 	f.StringArrayVar(&c.auditors, "auditor", nil, "a recognised auditor: `KEY@URL`, with the output of dcann witness key")
 	f.IntVar(&c.quorum.Witnesses, "need-witnesses", 0, "how many other countries must cosign a log")
-	f.IntVar(&c.quorum.Auditors, "need-auditors", 0, "how many auditors must")
+	f.IntVar(&c.quorum.Auditors, "need-auditors", 0, "how many auditors must cosign a log")
 	f.StringVar(&c.why.Decision, "decision", "", "the board's decision, such as the number of its minutes; for a status or a new log")
 	f.StringVar(&c.why.Reason, "reason", "", "why a country gets its status")
 }
@@ -69,7 +69,8 @@ func newInitCommand(s *program.Session) *cobra.Command {
 		Short: "create the first proposal of a zone",
 		Long: `Writes the proposal that founds a zone. Each KEY is the output of dcann zone key. The
 members then sign it, and dcann zone publish makes the zone's directory. Its 1.root.json is
-what everybody pins. Countries can be in it already: see dcann zone propose --help.`,
+what everybody pins. Countries can be in it already: see dcann zone propose --help.
+With three or more auditors, --need-auditors defaults to a majority of them.`,
 		Example: `  dcann zone init --member anna=z6Mk… --member ben=z6Mk… --member cleo=z6Mk… --threshold 2 \
     --online-key z6Mk… --out first.json`,
 		Args: cli.Exactly(),
@@ -127,6 +128,10 @@ func (c *changes) propose(base *federation.Zone) error {
 	p.Countries.Test = p.Countries.Test || c.test
 	if err := cmp.Or(c.changeBoard(p, base), c.changeAuditors(&p.Countries), c.changeCountries(p)); err != nil {
 		return program.Usage(err)
+	}
+
+	if base == nil && !c.flags.Changed("need-auditors") {
+		p.Countries.Quorum.Auditors = board.AuditorMajority(len(p.Countries.Auditors))
 	}
 
 	if err := p.Check(base, c.Now()); err != nil {
