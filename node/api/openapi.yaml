@@ -2766,7 +2766,7 @@ components:
     MapProof: {type: string, pattern: "^[A-Za-z0-9_-]+$", description: "base64url; see registry/merkle/doc.go"}
     Bundle:
       type: object
-      description: registry/proof/doc.go specifies what each member proves, and how to check it. Times are ms since 1970
+      description: registry/FORMAT.md specifies what each member proves, and how to check it. Times are ms since 1970
       required: [v, log, seal]
       properties:
         v: {type: integer, const: 1}

@@ -18,7 +18,7 @@ const (
 	MaxEntries = 256     // in the history of a record
 )
 
-// Bundle is the answer of a registry with everything that proves it. The package comment describes its JSON
+// Bundle is the answer of a registry with everything that proves it. registry/FORMAT.md describes its JSON
 // form. Parsing it proves nothing: see Verify.
 type Bundle struct {
 	V         int           `json:"v"`    // 1

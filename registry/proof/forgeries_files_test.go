@@ -2,9 +2,13 @@ package proof
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -12,6 +16,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
 )
 
 // bundlesDir has the forgeries as files, for other implementations. The README beside it explains them.
@@ -19,34 +24,63 @@ const bundlesDir = "../testdata/bundles"
 
 // bundleCase is one file of bundlesDir.
 type bundleCase struct {
-	About   string          `json:"about"`
-	Error   registry.Kind   `json:"error"`
-	Says    string          `json:"says"`
-	Trust   string          `json:"trust"`
-	Time    registry.Millis `json:"time"`
-	Earlier jsontext.Value  `json:"earlier"`
-	Bundle  jsontext.Value  `json:"bundle"`
+	About    string           `json:"about"`
+	Error    registry.Kind    `json:"error"`
+	Step     int              `json:"step"`
+	Says     string           `json:"says"`
+	Trust    string           `json:"trust"`
+	Admitted []jws.Multikey   `json:"admitted"`
+	ID       registry.ID      `json:"id"`
+	Time     registry.Millis  `json:"time"`
+	Earlier  jsontext.Value   `json:"earlier"`
+	Pages    []jsontext.Value `json:"pages"`
+	Bundle   jsontext.Value   `json:"bundle"`
 }
 
-// caseText returns the file for a case, with one member on each line. says is empty for a valid bundle.
-func caseText(q *verifyArgs, about, says string) []byte {
+// caseText returns the file for a case, with one member on each line. A valid case has the step 0.
+func caseText(t *testing.T, about string, c forgery) []byte {
+	q := newVerifyArgs(t)
+	c.tamper(q)
+
 	text := fmt.Appendf(nil, "{\"about\":%q,\n", about)
-	if says != "" {
-		text = fmt.Appendf(text, " \"error\":%q,\n \"says\":%q,\n", registry.Unverifiable, says)
+	add := func(name string, value any) {
+		encoded, err := json.Marshal(value)
+		check(t, err)
+		text = fmt.Appendf(text, " %q:%s,\n", name, encoded)
 	}
-	text = fmt.Appendf(text, " \"trust\":%q,\n \"time\":%d,\n", q.trust, registry.MillisOf(q.now))
+
+	if c.step > 0 {
+		add("error", registry.Unverifiable)
+		add("step", c.step)
+		add("says", c.wantText)
+	}
+	add("trust", q.trust)
+	if q.admitted != nil {
+		add("admitted", q.admitted)
+	}
+	add("time", registry.MillisOf(q.now))
+	if q.b.Record != nil {
+		add("id", cmp.Or(q.id, q.b.Record.ID))
+	}
 	if q.earlier != nil {
-		text = fmt.Appendf(text, " \"earlier\":%s,\n", bytes.TrimSpace(q.earlier.JSON()))
+		add("earlier", q.earlier)
 	}
-	return fmt.Appendf(text, " \"bundle\":%s}\n", bytes.TrimSpace(q.b.JSON()))
+	if q.pages != nil {
+		add("pages", q.pages)
+	}
+	return fmt.Appendf(text, " \"bundle\":%s}\n", cmp.Or(q.text, string(q.b.JSON())))
 }
 
-// runCase plays a file as another verifier would, from nothing but its text.
-func runCase(t *testing.T, text []byte) {
+// loadCase reads a file as another verifier would, from nothing but its text. The result verifies the file's bundle.
+func loadCase(t *testing.T, text []byte) (verify func() error) {
 	t.Helper()
 	var c bundleCase
 	check(t, json.Unmarshal(text, &c, json.RejectUnknownMembers(true)))
-	trust := trustOf(t, c.Trust)
+	file := trustOf(t, c.Trust)
+	trust := file
+	if c.Admitted != nil {
+		trust = file.InZone(&Zone{Accreditation: c.Admitted, Ever: file.everOf})
+	}
 
 	var known Known
 	if c.Earlier != nil {
@@ -57,15 +91,26 @@ func runCase(t *testing.T, text []byte) {
 		known = proved.Subject
 	}
 
-	b, err := ParseBundle(c.Bundle)
-	if err == nil {
-		_, err = Verify(b, trust, known, c.Time.Time())
+	return func() error {
+		b, err := c.parse()
+		if err != nil {
+			return err
+		}
+		if _, err := Verify(b, trust, known, c.Time.Time()); err != nil {
+			return err
+		}
+		if c.ID != "" && b.Record.ID != c.ID { // the last step is the caller's
+			return wrong("the bundle is not about the requested identifier")
+		}
+		return nil
 	}
-	if c.Error == "" {
-		check(t, err)
-		return
+}
+
+func (c bundleCase) parse() (*Bundle, error) {
+	if c.Pages == nil {
+		return ParseBundle(c.Bundle)
 	}
-	wantUnverifiable(t, err, c.Says)
+	return ParsePages(append(slices.Concat(c.Pages...), c.Bundle...))
 }
 
 // expectFile compares a file of bundlesDir with the text that the test has made.
@@ -81,58 +126,83 @@ func expectFile(t *testing.T, name string, want []byte) {
 	}
 }
 
-func newVerifyArgs(t *testing.T) *verifyArgs {
-	s := newScene(t)
-	return &verifyArgs{scene: s, b: s.bundle(s.alice, 0, s.strand), trust: trustText, now: s.clock()}
-}
-
-func forgeryFile(about string) string {
-	return "invalid_" + strings.NewReplacer(" ", "_", "'", "", ",", "").Replace(about) + ".json"
+func caseFile(prefix, about string) string {
+	return prefix + strings.NewReplacer(" ", "_", "'", "", ",", "").Replace(about) + ".json"
 }
 
 func TestVerifyRefusesForgedBundles(t *testing.T) {
 	t.Parallel()
-	for about, c := range forgeries {
+	for _, group := range forgeries {
+		for about, c := range group {
+			t.Run(about, func(t *testing.T) {
+				t.Parallel()
+				text := caseText(t, about, c)
+				verify := loadCase(t, text)
+				wantUnverifiable(t, verify(), c.wantText)
+				if len(text) < MaxBundle { // the one that is only too long needs no file
+					expectFile(t, caseFile("invalid_", about), text)
+				}
+			})
+		}
+	}
+}
+
+func TestVerifyAcceptsValidBundles(t *testing.T) {
+	t.Parallel()
+	for about, prepare := range validCases {
 		t.Run(about, func(t *testing.T) {
 			t.Parallel()
-			q := newVerifyArgs(t)
-			c.tamper(q)
-
-			text := caseText(q, about, c.wantText)
-			runCase(t, text)
-			if len(text) < MaxBundle { // the one that is only too long needs no file
-				expectFile(t, forgeryFile(about), text)
-			}
+			text := caseText(t, about, forgery{tamper: prepare})
+			verify := loadCase(t, text)
+			check(t, verify())
+			expectFile(t, caseFile("valid_", about), text)
 		})
 	}
 }
 
-// A verifier that refuses everything must fail the files. And each file must belong to a case.
-func TestBundleFilesHaveValidCasesAndNoStrays(t *testing.T) {
+func TestEachBundleFileHasACase(t *testing.T) {
 	t.Parallel()
-	q := newVerifyArgs(t)
-	files := map[string][]byte{"valid_whole_history.json": caseText(q, "the bundle from which the forgeries are made", "")}
-
-	q.earlier = q.b
-	q.mustApply("safe", q.draft(registry.Update, q.alice, passport([]string{"safe"})))
-	q.publish()
-	q.b = q.bundle(q.alice, 4)
-	q.now = q.clock()
-	files["valid_continued_history.json"] = caseText(q, "the entries after those that were proved before", "")
-
-	for name, text := range files {
-		runCase(t, text)
-		expectFile(t, name, text)
+	made := map[string]bool{}
+	for about := range validCases {
+		made[caseFile("valid_", about)] = true
+	}
+	for _, group := range forgeries {
+		for about := range group {
+			made[caseFile("invalid_", about)] = true
+		}
 	}
 
-	for about := range forgeries {
-		files[forgeryFile(about)] = nil
-	}
 	stored, err := os.ReadDir(bundlesDir)
 	check(t, err)
 	for _, file := range stored {
-		if _, made := files[file.Name()]; !made {
+		if !made[file.Name()] {
 			t.Errorf("no case makes %s: delete it", file.Name())
 		}
+	}
+}
+
+func TestEachStepOfTheFormatHasAForgery(t *testing.T) {
+	t.Parallel()
+	format, err := os.ReadFile("../FORMAT.md")
+	check(t, err)
+	_, section, _ := strings.Cut(string(format), "\n## What a reader checks")
+	section, _, _ = strings.Cut(section, "\n## ")
+
+	var specified, violated []int
+	for _, match := range regexp.MustCompile(`(?m)^(\d+)\. `).FindAllStringSubmatch(section, -1) {
+		step, err := strconv.Atoi(match[1])
+		check(t, err)
+		specified = append(specified, step)
+	}
+	for _, group := range forgeries {
+		for _, c := range group {
+			violated = append(violated, c.step)
+		}
+	}
+
+	slices.Sort(violated)
+	violated = slices.Compact(violated)
+	if !slices.Equal(specified, violated) {
+		t.Errorf("FORMAT.md has the steps %v, and the forgeries violate %v", specified, violated)
 	}
 }

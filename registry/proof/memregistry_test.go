@@ -38,6 +38,7 @@ type memRegistry struct {
 	seal      Seal
 	proof     string // C2SP tlog-proof of the seal
 
+	country   registry.Country
 	origin    string
 	cosigners []cosigner
 }
@@ -69,6 +70,7 @@ func emptyMemRegistry(tb testing.TB) *memRegistry {
 		records:   map[registry.ID]*registry.Replay{},
 		subjects:  map[merkle.Key]*subjectState{},
 		tiles:     tiles{},
+		country:   "fr",
 		origin:    originFR,
 		cosigners: []cosigner{{name: "witness.example/1"}, {name: "witness.example/2"}, {name: "auditor.example/1"}},
 	}
@@ -141,7 +143,7 @@ func (reg *memRegistry) setPolicy(p registry.Policy, signer string) {
 
 // logPolicy logs the signed text of p and puts p in force, without any checks.
 func (reg *memRegistry) logPolicy(p *registry.Policy, text string) {
-	k := merkle.PolicyKey("fr")
+	k := merkle.PolicyKey(string(reg.country))
 	s := reg.subject(k)
 	s.entries = append(s.entries, Entry{
 		Time: reg.now,
@@ -351,13 +353,24 @@ func (reg *memRegistry) history(id registry.ID, from uint64) *History {
 	return h
 }
 
+func (reg *memRegistry) policyHistory() *History {
+	k := merkle.PolicyKey(string(reg.country))
+	return &History{Map: reg.mapProof(k), Entries: reg.subject(k).entries}
+}
+
+// logEntry logs a text without any checks.
+func (reg *memRegistry) logEntry(t merkle.Type, k merkle.Key, seq uint64, text string) {
+	s := reg.subject(k)
+	s.entries = append(s.entries, Entry{Time: reg.now, JWS: text, Salt: reg.appendLeaf(t, k, seq, text)})
+	reg.tick()
+}
+
 // bundle returns the proof of a record and of the shown strands at the last seal. It leaves out the record's first
 // leaves, as many as from says, so 0 gives the whole history.
 func (reg *memRegistry) bundle(id registry.ID, from uint64, shown ...registry.Disclosure) *Bundle {
 	b := &Bundle{V: 1, Log: reg.proof, Seal: reg.seal, Record: reg.history(id, from)}
 	if len(b.Record.Entries) > 0 {
-		k := merkle.PolicyKey("fr")
-		b.Policy = &History{Map: reg.mapProof(k), Entries: reg.subject(k).entries}
+		b.Policy = reg.policyHistory()
 	}
 
 	for _, d := range shown {

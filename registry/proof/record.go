@@ -158,7 +158,7 @@ func (v *verifier) applyStatus(s *Subject, id registry.ID, e *Entry) error {
 	if err := policy.checkIat(st.Iat, e.Time); err != nil {
 		return err
 	}
-	if policy.first { // which keys were accredited before the log's first policy, nothing can prove any more
+	if policy.first && v.policies[0].Version > 1 { // the log lacks the earlier policies, and so their keys
 		policy.Accreditation = []jws.Multikey{st.Signer}
 	}
 

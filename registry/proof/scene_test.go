@@ -124,11 +124,7 @@ func (reg *memRegistry) logUnchecked(signer testKey, c registry.Content) {
 	reg.Helper()
 	op, err := c.Sign(signer)
 	check(reg, err)
-	k := merkle.RecordKey(string(op.ID))
-	text := op.Message().Compact()
-	s := reg.subject(k)
-	s.entries = append(s.entries, Entry{Time: reg.now, JWS: text, Salt: reg.appendLeaf(actTypes[op.Act], k, op.Seq, text)})
-	reg.tick()
+	reg.logEntry(actTypes[op.Act], merkle.RecordKey(string(op.ID)), op.Seq, op.Message().Compact())
 }
 
 // rewriteSalt gives an entry of a record another salt, as if the registry had written it anew.

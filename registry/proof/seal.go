@@ -223,6 +223,13 @@ var (
 	ErrNotAdmitted = errors.New("the registry's policy has a key that the root zone lacks")
 )
 
+// EntryError is wrapped by an error of kind Unverifiable if one entry of the log is at fault, such as by a bad signature.
+type EntryError struct {
+	Time registry.Millis // registry time of the entry
+}
+
+func (EntryError) Error() string { return "an entry of the log is invalid" }
+
 // because adds a reason to an error, and leaves its text as it is.
 type because struct{ refusal, reason error }
 

@@ -105,7 +105,11 @@ func (v *verifier) strand(p *Placement, passport registry.ID, d registry.Disclos
 		err = wrong("the bundle has a statement of its provider, and the map has none")
 	}
 	if err != nil {
-		return s, wrong("%s: %v", what, err)
+		err = wrong("%s: %v", what, err)
+		if p.Last != nil {
+			err = because{err, EntryError{p.Last.Time}}
+		}
+		return s, err
 	}
 
 	switch {

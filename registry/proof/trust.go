@@ -28,6 +28,7 @@ type Trust struct {
 	sum       [sha256.Size]byte // of the file
 
 	successors map[successor]uint64 // the epoch from which on each has the log
+	ever       *Trust               // the logs and the former logs; nil if the file has no former log
 	zone       *Zone                // nil without a root zone
 }
 
@@ -49,7 +50,7 @@ type group struct {
 // none is the quorum that needs no witness.
 const none = "none"
 
-// ParseTrust reads a trust file in the form of a C2SP tlog-policy. The package comment has an example. The
+// ParseTrust reads a trust file in the form of a C2SP tlog-policy. registry/FORMAT.md specifies it. The
 // error's kind is Invalid. If a line is wrong, the message names it.
 func ParseTrust(text []byte) (*Trust, error) { return parseTrust(text, false) }
 
@@ -81,6 +82,15 @@ func parseTrust(text []byte, anyLog bool) (*Trust, error) {
 		return nil, registry.Errorf(registry.Invalid, "trust file: expected at least one line: log <key>")
 	}
 
+	if err := p.completeFormerLogs(); err != nil {
+		return nil, bad("trust file: %v", err)
+	}
+	p.indexVerifiers()
+	return &p.Trust, nil
+}
+
+// indexVerifiers gives each log the list of the keys whose signatures count for it.
+func (p *trustParser) indexVerifiers() {
 	for name, o := range p.logs {
 		known := slices.Clone(o.logs)
 		for _, w := range p.Witnesses(name) {
@@ -88,7 +98,6 @@ func parseTrust(text []byte, anyLog bool) (*Trust, error) {
 		}
 		o.known = note.VerifierList(known...)
 	}
-	return &p.Trust, nil
 }
 
 // TrustOnly returns a trust file that demands the signature of one log, and no witness. key is the log's note
@@ -110,6 +119,7 @@ func CheckWitnessKey(key string) error {
 type trustParser struct {
 	Trust
 	anyLog bool
+	former *trustParser      // collects Trust.ever
 	used   map[string]bool   // names that are in a group
 	keys   map[string]string // public keys, and the registry that each signs for; "" for a witness
 }
@@ -122,6 +132,9 @@ func (p *trustParser) line(line string) error {
 	words := strings.FieldsFunc(line, func(c rune) bool { return c == ' ' || c == '\t' })
 	if len(words) > 0 && words[0] == successorWord {
 		return p.successor(words[1:])
+	}
+	if len(words) > 0 && words[0] == formerLogWord {
+		return p.formerLog(words[1:])
 	}
 	if len(words) == 0 || words[0][0] == '#' {
 		return nil

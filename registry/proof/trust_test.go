@@ -20,13 +20,16 @@ func TestParseTrust(t *testing.T) {
 	two := "witness two " + verifierKey("w.example/2", cosignerKeyType, key("2"))
 
 	cases := map[string]struct{ text, wantText string }{
-		"tabs, comments and a url": {"\t # a comment\n\n" + log + "\thttps://registry.example/ \n quorum\tnone", ""},
-		"groups of groups":         {log + "\n" + one + "\n" + two + "\ngroup a 1 one\ngroup b all a two\nquorum b", ""},
-		"two keys of one log":      {log + "\nlog " + verifierKey(originFR, logKeyType, key("new")) + "\nquorum none", ""},
-		"a log after a restore":    {"log " + verifierKey(originFR+"/17", logKeyType, key("x")) + "\nquorum none", ""},
-		"no quorum":                {log, "expected a line such as: quorum none"},
-		"two quorums":              {log + "\nquorum none\nquorum none", "line 3: malformed or repeated quorum line"},
-		"no log":                   {"quorum none", "expected at least one line: log <key>"},
+		"tabs, comments and a url":        {"\t # a comment\n\n" + log + "\thttps://registry.example/ \n quorum\tnone", ""},
+		"groups of groups":                {log + "\n" + one + "\n" + two + "\ngroup a 1 one\ngroup b all a two\nquorum b", ""},
+		"two keys of one log":             {log + "\nlog " + verifierKey(originFR, logKeyType, key("new")) + "\nquorum none", ""},
+		"a log after a restore":           {"log " + verifierKey(originFR+"/17", logKeyType, key("x")) + "\nquorum none", ""},
+		"a log that is also a former log": {log + "\n#dcann-former-" + log + "\nquorum none", ""},
+		"only a former log":               {"#dcann-former-" + log + "\nquorum none", "expected at least one line: log <key>"},
+		"a former log without a key":      {log + "\n#dcann-former-log", "line 2: malformed line"},
+		"no quorum":                       {log, "expected a line such as: quorum none"},
+		"two quorums":                     {log + "\nquorum none\nquorum none", "line 3: malformed or repeated quorum line"},
+		"no log":                          {"quorum none", "expected at least one line: log <key>"},
 		"a quorum of nobody": {
 			log + "\nquorum one\n" + one,
 			"line 2: quorum \"one\": expected a witness or group defined on an earlier line",

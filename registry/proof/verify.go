@@ -45,9 +45,9 @@ func (a *Answer) Subjects() iter.Seq[*Subject] { return maps.Values(a.subjects) 
 // was has an empty Status.
 func (a *Answer) Record(id registry.ID) *Subject { return a.subjects[merkle.RecordKey(string(id))] }
 
-// Verify checks everything in a bundle, and returns what it proves as of at most MaxAge before now. The
-// package comment says what is checked, in which order. known can be nil. Verify does no I/O and changes
-// nothing.
+// Verify checks everything in a bundle, and returns what it proves as of at most MaxAge before now. "What a reader
+// checks" in registry/FORMAT.md has the steps. The last one is the caller's: b.Record.ID must be the
+// identifier that was requested. known can be nil. Verify does no I/O and changes nothing.
 //
 // The error's kind is Unverifiable, and its message names the first thing that is wrong.
 func Verify(b *Bundle, trust *Trust, known Known, now time.Time) (*Answer, error) {
@@ -267,7 +267,7 @@ func (v *verifier) history(h *History, k merkle.Key, apply func(*Subject, *Entry
 				h.name(), s.From(), e.Time)
 		}
 		if err := apply(s, e); err != nil {
-			return nil, wrong("%s, entry %d: %v", h.name(), s.From(), err)
+			return nil, because{wrong("%s, entry %d: %v", h.name(), s.From(), err), EntryError{e.Time}}
 		}
 		s.last = e.Time
 

@@ -31,7 +31,7 @@ func (t *Trust) Zone() *Zone { return t.zone }
 // everOf returns the Trust for what a country has signed in the past.
 func (t *Trust) everOf(country registry.Country) *Trust {
 	if t.zone == nil {
-		return t
+		return cmp.Or(t.ever, t)
 	}
 	return cmp.Or(t.zone.Ever(country), new(Trust))
 }
@@ -61,8 +61,51 @@ func (t *Trust) checkAdmitted(p *registry.Policy) error {
 	return nil
 }
 
-// successorWord begins a line of a trust file that other readers of C2SP tlog-policy take for a comment.
-const successorWord = "#dcann-successor"
+// These words begin lines of a trust file that other readers of C2SP tlog-policy take for comments.
+const (
+	successorWord = "#dcann-successor"
+	formerLogWord = "#dcann-former-log"
+)
+
+// FormerLogLine returns the line of a trust file for a log that can prove only one thing: that a passport has left its
+// country. key is the log's note verifier key.
+func FormerLogLine(key string) string { return formerLogWord + " " + key + "\n" }
+
+func (p *trustParser) formerLog(words []string) error {
+	if len(words) != 1 {
+		return bad("malformed line, expected: %s <key>", formerLogWord)
+	}
+	if p.former == nil {
+		p.former = &trustParser{
+			Trust:  Trust{logs: map[string]*origin{}, successors: p.successors},
+			keys:   map[string]string{},
+			anyLog: p.anyLog,
+		}
+	}
+
+	if p.former.HasKey(words[0]) {
+		return nil
+	}
+	return p.former.log(words[0], nil)
+}
+
+// completeFormerLogs sets Trust.ever. A passport may also have left one of the file's current logs.
+func (p *trustParser) completeFormerLogs() error {
+	if p.former == nil {
+		return nil
+	}
+
+	for _, log := range p.Logs() {
+		for _, key := range log.Keys {
+			if err := p.formerLog([]string{key}); err != nil {
+				return err
+			}
+		}
+	}
+	p.former.indexVerifiers()
+	p.ever = &p.former.Trust
+	return nil
+}
 
 // SuccessorLine returns the line of a trust file which says that a log was given to another operator. key is
 // an accreditation key of that operator. It may sign one policy without being in the policy before.
