@@ -87,6 +87,13 @@ func zoneTrust(ctx context.Context, s *program.Session, b *proof.Bundle) (wallet
 			t.Text = append(t.Text, donor.EverLines()...)
 		}
 	}
+
+	// A passport that has returned may have left under a key that has ended since.
+	for _, log := range z.Find(b.Country()).Logs {
+		if log.Ended && len(b.Record.Closings) > 1 {
+			t.Text = append(t.Text, proof.FormerLogLine(log.Key)...)
+		}
+	}
 	return t, nil
 }
 

@@ -20,6 +20,7 @@ import (
 	"github.com/dcann/dcann/internal/plumbing/outbound"
 	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/resolver"
 )
 
@@ -197,7 +198,10 @@ func newTrustCommand(s *program.Session) *cobra.Command {
 		Short: "print a country's trust file from the zone",
 		Long: `Prints what clients demand of a country by default: for dcann verify and evidence, or
 to edit. If dcann resolve has both the zone and a trust file, the file says whose signatures
-the countries in it need.`,
+the countries in it need.
+
+The file also lists all other logs of the zone, in lines that begin with #dcann-former-log.
+Those keys count only for the earlier history of a passport that has moved.`,
 		Example:     `  dcann zone trust --zone https://zone.example --zone-root 1.root.json fr > trust.txt`,
 		Args:        cli.Exactly("COUNTRY"),
 		Annotations: map[string]string{program.OnlyReads: "yes"},
@@ -220,7 +224,32 @@ the countries in it need.`,
 		}
 
 		text := string(f.Zone().TrustFile(f.Zone().Find(code)))
+		former := formerLogLines(f.Zone(), code)
+		if len(text)+len(former) <= proof.MaxTrust {
+			text += former
+		} else {
+			s.Say("WARNING: the other countries' logs do not fit into a trust file, so this file verifies no passport " +
+				"that has moved: use dcann resolve with the zone for those")
+		}
 		return s.Show(map[string]string{"trust": text}, func(w io.Writer) { fmt.Fprint(w, text) })
 	}
 	return c
+}
+
+// formerLogLines returns the lines for the logs that a passport may have left, as far as the trust file of home lacks them.
+func formerLogLines(z *federation.Zone, home registry.Country) string {
+	var lines strings.Builder
+	for _, c := range z.Countries.Countries {
+		foreign := c.Code != home
+		for _, log := range c.Logs {
+			if foreign || log.Ended {
+				lines.WriteString(proof.FormerLogLine(log.Key))
+			}
+			if foreign && log.Successor != "" {
+				origin, _, _ := strings.Cut(log.Key, "+")
+				lines.WriteString(proof.SuccessorLine(origin, log.Successor))
+			}
+		}
+	}
+	return lines.String()
 }
