@@ -464,6 +464,16 @@ groups:
         annotations:
           summary: "The registry {{ $labels.country }} fails the audit of {{ $labels.instance }}."
           runbook: runbook.md#an-audit-fails
+      # The gauge stays until the next restore, so this fires for a day after it appears or changes. The range bridges restarts.
+      - alert: DcannAuditFindsLostEntries
+        expr: >-
+          dcann_audit_lost_entries
+          unless dcann_audit_lost_entries == last_over_time(dcann_audit_lost_entries[7d] offset 1d)
+        for: 1m
+        labels: {severity: ticket}
+        annotations:
+          summary: "A restore of the registry {{ $labels.country }} has lost audited entries of the type {{ $labels.type }}."
+          runbook: runbook.md#a-restore-has-lost-entries
       - alert: DcannAuditStands
         expr: dcann_audit_failing{cause!="rules"} == 1
         for: 10m

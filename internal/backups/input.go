@@ -22,8 +22,9 @@ type Input struct {
 	Settings process.BackupSettings // for files in a bucket
 
 	identityFiles []string
-	keys          []age.Identity // of those files, once they are read
-	warnedOf      sync.Map       // the paths of plain files
+	keys          []age.Identity   // of those files, once they are read
+	session       *program.Session // that has read them
+	warnedOf      sync.Map         // the paths of plain files
 }
 
 // AddTo gives a command the flags.
@@ -89,15 +90,7 @@ func (in *Input) OpenFile(ctx context.Context, s *program.Session, f File) (*Rea
 	if err := in.ReadKeys(s); err != nil {
 		return nil, err
 	}
-	r, err := in.openFile(ctx, f)
-	if err != nil {
-		return nil, err
-	}
-
-	if !f.isInBucket() {
-		in.warnOfUntriedKey(s, r)
-	}
-	return r, nil
+	return in.openFile(ctx, f)
 }
 
 func (in *Input) openFile(ctx context.Context, f File) (*Reader, error) {
@@ -110,7 +103,7 @@ func (in *Input) openFile(ctx context.Context, f File) (*Reader, error) {
 		return r, err
 	}
 
-	in.warnOfPlainFile(f)
+	in.warnOfPlainFile(in.session, f)
 	if f.IsEncrypted() && slices.ContainsFunc(f.substitutes, File.IsEncrypted) {
 		r.Close()
 		return nil, unreadableError{postponedError{errors.New("it is not encrypted, although its name says so")}}
@@ -118,18 +111,25 @@ func (in *Input) openFile(ctx context.Context, f File) (*Reader, error) {
 	return r, nil
 }
 
-// warnOfPlainFile warns once of a file in a bucket. No backup command writes a plain file there, but an operator may upload one.
-func (in *Input) warnOfPlainFile(f File) {
+// warnOfPlainFile warns once of a plain file where encrypted ones are expected: in a bucket, or with --identity. Anybody who can
+// write there could have made it. s is needed only with --identity.
+func (in *Input) warnOfPlainFile(s *program.Session, f File) {
 	b, inBucket := f.store.(*bucket)
-	if !inBucket {
+	if !inBucket && len(in.identityFiles) == 0 {
 		return
 	}
-	if _, repeated := in.warnedOf.LoadOrStore(f.Path(), true); !repeated {
-		b.session.Say("WARNING: %s is not encrypted, so no backup job has put it into the bucket: check who has", f.Path())
+	if _, repeated := in.warnedOf.LoadOrStore(f.Path(), true); repeated {
+		return
 	}
+
+	if inBucket {
+		b.session.Say("WARNING: %s is not encrypted, so no backup job has put it into the bucket: check who has", f.Path())
+		return
+	}
+	s.Say("WARNING: %s is not encrypted, so the key of --identity was not tried: check who has written it", f.Path())
 }
 
-// SayWarnings prints a plan's warnings, and names its plain files in buckets.
+// SayWarnings prints a plan's warnings, and names its plain files.
 func (in *Input) SayWarnings(s *program.Session, p Plan) {
 	for _, warning := range p.Warnings {
 		s.Say("WARNING: %s", warning)
@@ -137,19 +137,13 @@ func (in *Input) SayWarnings(s *program.Session, p Plan) {
 
 	for _, b := range p.Backups {
 		if !b.IsEncrypted() {
-			in.warnOfPlainFile(b.File)
+			in.warnOfPlainFile(s, b.File)
 		}
 	}
 	for _, f := range p.Changes {
 		if !f.IsEncrypted() {
-			in.warnOfPlainFile(f.File)
+			in.warnOfPlainFile(s, f.File)
 		}
-	}
-}
-
-func (in *Input) warnOfUntriedKey(s *program.Session, r *Reader) {
-	if in.HasKeys() && !r.encrypted {
-		s.Say("WARNING: this file is not encrypted, so the key of --identity was not tried")
 	}
 }
 
@@ -166,7 +160,9 @@ func (in *Input) openBackup(ctx context.Context, s *program.Session, saved io.Re
 		return nil, err
 	}
 
-	in.warnOfUntriedKey(s, r)
+	if in.HasKeys() && !r.encrypted {
+		s.Say("WARNING: this file is not encrypted, so the key of --identity was not tried")
+	}
 	return r, nil
 }
 
@@ -208,6 +204,7 @@ func (in *Input) ReadKeys(s *program.Session) error {
 			return program.Usagef("--identity %s: %w", name, err)
 		}
 		in.keys = append(in.keys, identities...)
+		in.session = s
 	}
 	return nil
 }

@@ -149,6 +149,33 @@ func TestEncryptedChangesReplayFromEachKeptBackup(t *testing.T) {
 	})
 }
 
+func TestRestoreWithIdentityNamesEachPlainFile(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		n := newBackedUpNode(t)
+		identity, err := age.GenerateX25519Identity()
+		n.check(err)
+		key := n.writeFile("identity", identity.String())
+		fullBackup := n.backup("--recipient", identity.Recipient().String())
+		plain := n.writeAndBackUpChanges().File
+		second := n.writeAndBackUpChanges().File
+		disguised := second + ".age"
+		n.check(os.Rename(second, disguised))
+
+		for _, source := range [][]string{{n.backups}, {"--changes", n.backups, fullBackup}} {
+			var output strings.Builder
+			args := append(n.restoreArgs(source...), "--identity", key)
+			if code := run(t.Context(), args, strings.NewReader(""), &output, &output, nil); code != program.ExitOK {
+				t.Fatalf("exit code %d: %s", code, &output)
+			}
+			for file, want := range map[string]int{fullBackup: 0, plain: 1, disguised: 1} {
+				if got := strings.Count(output.String(), file+" is not encrypted"); got != want {
+					t.Errorf("got %d warnings of %s, want %d: %s", got, file, want, &output)
+				}
+			}
+		}
+	})
+}
+
 // If the chain of changes is broken, restore must refuse it, and advise a time for --until that restores the good part.
 func TestRestoreOfBrokenChangesAdvisesLastGoodTime(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {

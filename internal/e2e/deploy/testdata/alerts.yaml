@@ -203,6 +203,10 @@ DcannAuditFindsLie:
   at: 1
   fires: ['dcann_audit_failing{cause="rules"} 1 1']
   quiet: ['dcann_audit_failing{cause="rules"} 0 0 & dcann_audit_failing{cause="files"} 1 1']
+DcannAuditFindsLostEntries:
+  at: 1500
+  fires: [dcann_audit_lost_entries _x1490 3x10, dcann_audit_lost_entries 3x1490 1x10]
+  quiet: [dcann_audit_lost_entries 3x1500, dcann_audit_lost_entries 3x10 _x1480 3x10]
 DcannAuditStands:
   at: 10
   fires: ['dcann_audit_failing{cause="release"} 1x10']

@@ -47,5 +47,6 @@ func describeLoss(origin string, loss auditor.Loss) string {
 	for _, t := range slices.Sorted(maps.Keys(loss.Entries)) {
 		counts = append(counts, fmt.Sprintf("%d %s", loss.Entries[t], t))
 	}
-	return fmt.Sprintf("WARNING: %s lacks entries of %s: %s. Tell the registry's operator", origin, former, strings.Join(counts, ", "))
+	return fmt.Sprintf("WARNING: %s lacks entries of %s: %s. Tell the registry's operator, and the board of its root zone",
+		origin, former, strings.Join(counts, ", "))
 }
