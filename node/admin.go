@@ -54,6 +54,7 @@ import (
 //	POST /backup/files      adds name=NAME and size=BYTES to those
 //	GET  /changes           a change file (node/archive): see Cluster.WriteChanges for after=INDEX and term=TERM
 //	POST /changes/done      like /backup/done, for the changes
+//	GET  /histories         wire.HistoryCheck: verifies this node's records for two seconds; after=NEXT continues
 //	GET  /limits            wire.LimitReport: the addresses that are at a rate limit of this node
 //	GET  /metrics           the same as on the public listener
 //	GET  /debug/pprof/      profiles (net/http/pprof)
@@ -66,6 +67,7 @@ func (n *Node) adminServer() *http.Server {
 	mux.HandleFunc("POST "+wire.PathBackup+lastbackup.ReportPath, func(w http.ResponseWriter, r *http.Request) {
 		n.respond(w, r, nil, n.lastBackup.Set(time.Now()))
 	})
+	mux.Handle("GET "+wire.PathHistories, n.adminHandler(n.verifyHistories))
 	mux.Handle("GET "+wire.PathLimits, n.adminHandler(func(s *session, w http.ResponseWriter, r *http.Request) {
 		n.respond(w, r, s.api.Limited(), nil)
 	}))

@@ -19,6 +19,7 @@ import (
 	"github.com/dcann/dcann/registry/audit"
 	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/wire"
 )
 
 // checkpointCommand returns the command that publishes c, signed with a key that depends only on the country.
@@ -361,6 +362,8 @@ func TestLongHistoriesHavePages(t *testing.T) {
 			t.Errorf("proved the head %s, want %s", head, p.head)
 		}
 	}
+
+	fx.wantHistories(t, wire.HistoryCheck{Verified: 2})
 
 	// Queries that begin within an operation, or beyond the end, are refused.
 	for _, q := range []proof.Query{{From: 1}, {From: 10_000}, {PolicyFrom: 2}} { // the create has two leaves

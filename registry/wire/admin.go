@@ -18,6 +18,8 @@ const (
 	PathCheck    = "/cluster/check"
 	PathClock    = "/cluster/clock" // GET: the time on this node; POST: confirms it
 	PathOverrule = "/cluster/overrule"
+
+	PathHistories = "/histories" // GET: HistoryCheck
 )
 
 // Overrule sets aside the objection of a witness to the log.
@@ -142,6 +144,28 @@ type CheckReport struct {
 	Equal bool        `json:"equal"` // all answered with the same hash; with Full, their rows agree with it
 	Full  bool        `json:"full"`
 	Nodes []NodeCheck `json:"nodes"` // by name
+}
+
+// HistoryCheck is the result of verifying a node's stored histories as a client would. It leaves out the records that were
+// only created, and those whose history is erased.
+type HistoryCheck struct {
+	Verified     int64 `json:"verified"`
+	Unverifiable int64 `json:"unverifiable"` // records that clients refuse
+	Unchecked    int64 `json:"unchecked"`    // records that the node could not check in full
+
+	FirstBadEntry Time   `json:"firstBadEntry,omitzero"` // registry time of the earliest invalid entry
+	Incomplete    string `json:"incomplete,omitzero"`    // why the check ended early; the other records are unchecked too
+	Next          string `json:"next,omitzero"`          // the parameter "after" of the next call; empty at the end
+}
+
+// Add adds the counts of part to c, and keeps the earlier FirstBadEntry.
+func (c *HistoryCheck) Add(part HistoryCheck) {
+	c.Verified += part.Verified
+	c.Unverifiable += part.Unverifiable
+	c.Unchecked += part.Unchecked
+	if part.FirstBadEntry != 0 && (c.FirstBadEntry == 0 || part.FirstBadEntry < c.FirstBadEntry) {
+		c.FirstBadEntry = part.FirstBadEntry
+	}
 }
 
 // NodeCheck is one member's part in a CheckReport.

@@ -3,6 +3,7 @@
 package released_test
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -121,6 +122,7 @@ func openRegistry(s *site) {
 	s.raiseLevel()
 	s.restart(url, syscall.SIGKILL)
 	s.expectPreserved("at the newest level:", answers, s.answers(url, r))
+	s.expectHistoriesVerify()
 	s.expectRegistryWorks(r)
 	s.openWallets()
 
@@ -186,3 +188,17 @@ func (s *site) openWallets() {
 		s.browser(openPasskey, s.text("xa"))
 	}
 }
+
+// expectHistoriesVerify waits until the full check has verified all changed records of xa.
+func (s *site) expectHistoriesVerify() {
+	s.t.Helper()
+	s.await(func() error {
+		out := s.run("cluster check --full --admin unix:xa/n1/data/admin.sock")
+		if !allVerified.MatchString(out) {
+			return errors.New(out)
+		}
+		return nil
+	})
+}
+
+var allVerified = regexp.MustCompile(`(?m): [1-9]\d* verified, 0 unverifiable, 0 unchecked$`)

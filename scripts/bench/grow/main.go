@@ -4,7 +4,7 @@
 //	grow -data DIR -provider DID -n COUNT [-sample COUNT] [-population FILE]
 //
 // The creates pass through the state's own Apply and a seal, so rows, log and map are those of a real registry.
-// Two things differ. The signatures are random bytes, which a node never looks at again but a verifying client
+// Two things differ. The signatures are random bytes, which a node serves unchecked but a verifying client
 // refuses. And most creates are applied in the order of their identifiers, which saves Pebble most of its
 // compactions. The last eighth comes in random order, and fills Pebble's upper levels as a registry's traffic does.
 package main

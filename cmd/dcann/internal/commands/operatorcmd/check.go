@@ -1,11 +1,13 @@
 package operatorcmd
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
 	"net/http"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -27,6 +29,11 @@ answer. --full also reads the Raft log and every row of every node, and compares
 the hash: it takes as long as reading the disk does, and finds what was damaged there. What is
 wrong with a node, and what to do, stands beside it.
 
+With --full, the node that you ask then verifies the signatures of all changed records as a client
+would, with at most half a core. A warning, and "histories" in JSON, give the number of unverifiable
+records and the time of the first bad entry. They do not change the exit code. If you give --timeout,
+the records that remain at that time are reported as unchecked.
+
 While registry time is ahead of the clock, because one was wrong once, it also lists what
 was written since.
 
@@ -43,7 +50,7 @@ of a rolling upgrade, once the previous node has restarted.`,
 	}
 
 	flags.add(c)
-	c.Flags().BoolVar(&full, "full", false, "read every row of every node, too")
+	c.Flags().BoolVar(&full, "full", false, "also read every row of every node, and verify the stored signatures")
 	c.Flags().StringVar(&without, "without", "", "only check that the node with this `name` can be stopped now")
 
 	c.RunE = func(c *cobra.Command, _ []string) error {
@@ -59,34 +66,48 @@ of a rolling upgrade, once the previous node has restarted.`,
 			return runCheckWithout(c.Context(), dial(a, address, a.Timeout), strings.TrimSpace(without))
 		}
 
-		var r checked
-		op := dial(a, address, long(a, c))
-		if err := op.json(c.Context(), http.MethodGet, wire.PathClock, nil, &r.Clock); err != nil {
-			return err
-		}
-		refused := op.json(c.Context(), http.MethodPost, wire.PathCheck, wire.Check{Full: full}, &r.CheckReport)
-		if refused != nil && r.Clock.Ahead == 0 {
-			return refused
-		}
-
-		err = a.Show(r, func(w io.Writer) {
-			if refused == nil {
-				writeCheck(w, r.CheckReport)
-			}
-			writeAhead(w, r.Clock)
-		})
-		if err := errors.Join(refused, err); err != nil {
-			return err
-		}
-		return unequal(r.CheckReport)
+		return runCheck(c.Context(), dial(a, address, long(a, c)), full)
 	}
 	return c
+}
+
+func runCheck(ctx context.Context, op *admin, full bool) error {
+	began := time.Now()
+	var r checked
+	if err := op.json(ctx, http.MethodGet, wire.PathClock, nil, &r.Clock); err != nil {
+		return err
+	}
+	refused := op.json(ctx, http.MethodPost, wire.PathCheck, wire.Check{Full: full}, &r.CheckReport)
+	if refused != nil && r.Clock.Ahead == 0 {
+		return refused
+	}
+
+	if full && refused == nil {
+		r.Histories = op.verifyHistories(ctx, began)
+		warnOfHistories(op.app, r.Histories)
+	}
+
+	err := op.app.Show(r, func(w io.Writer) {
+		if refused == nil {
+			writeCheck(w, r.CheckReport)
+		}
+		if r.Histories != nil {
+			_ = program.PrintLine(w, "%s", describeHistories(r.Histories))
+		}
+		writeAhead(w, r.Clock)
+	})
+	if err := errors.Join(refused, err); err != nil {
+		return err
+	}
+	return unequal(r.CheckReport)
 }
 
 // checked is the result of dcann cluster check.
 type checked struct {
 	wire.CheckReport
 	Clock wire.ClockReport `json:"clock"` // clock of the node that was asked
+
+	Histories *wire.HistoryCheck `json:"histories,omitzero"` // of that node; only with --full
 }
 
 func writeCheck(w io.Writer, r wire.CheckReport) {

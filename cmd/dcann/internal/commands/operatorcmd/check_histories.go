@@ -1,0 +1,87 @@
+package operatorcmd
+
+// This file is the part of dcann cluster check --full that has one node verify its stored histories.
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"time"
+
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+const historyProgressInterval = 30 * time.Second
+
+// verifyHistories has the node verify its records, one part for each call. A time limit counts from began. An error only makes
+// the result incomplete, because the exit code says whether the nodes are equal.
+func (o *admin) verifyHistories(ctx context.Context, began time.Time) *wire.HistoryCheck {
+	if o.http.Timeout > 0 {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithDeadline(ctx, began.Add(o.http.Timeout))
+		defer cancel()
+	}
+
+	total := new(wire.HistoryCheck)
+	after := ""
+	reported := time.Now()
+	for {
+		var part wire.HistoryCheck
+		if err := o.json(ctx, http.MethodGet, wire.PathHistories+"?after="+url.QueryEscape(after), nil, &part); err != nil {
+			total.Incomplete = whyIncomplete(ctx, err)
+			return total
+		}
+
+		total.Add(part)
+		if part.Next == "" {
+			total.Incomplete = part.Incomplete
+			return total
+		}
+		after = part.Next
+
+		if time.Since(reported) >= historyProgressInterval {
+			o.app.Say("%s so far", describeHistories(total))
+			reported = time.Now()
+		}
+	}
+}
+
+func whyIncomplete(ctx context.Context, err error) string {
+	switch {
+	case errors.Is(ctx.Err(), context.DeadlineExceeded):
+		return "--timeout has passed"
+	case ctx.Err() != nil:
+		return "the check was interrupted"
+	case errors.Is(err, registry.Unverifiable): // the plain 404 of an older release
+		return "the node's release cannot verify them: upgrade the node"
+	}
+	return err.Error()
+}
+
+func describeHistories(h *wire.HistoryCheck) string {
+	text := fmt.Sprintf("changed records: %d verified, %d unverifiable, %d unchecked", h.Verified, h.Unverifiable, h.Unchecked)
+	if h.Incomplete != "" {
+		text += "; all others are unchecked too"
+	}
+	return text
+}
+
+func warnOfHistories(a *program.Session, h *wire.HistoryCheck) {
+	if h.Incomplete != "" {
+		a.Say("WARNING: not all histories were checked: %s", h.Incomplete)
+	}
+	if h.Unverifiable == 0 {
+		return
+	}
+
+	first := ""
+	if h.FirstBadEntry != 0 {
+		first = fmt.Sprintf(" The first bad entry was logged at %s.", h.FirstBadEntry)
+	}
+	a.Say("WARNING: unverifiable records: %d. Clients refuse them, because a signature or another part of the history is invalid.%s "+
+		`See "Records are unverifiable" in the manual's runbook.md`, h.Unverifiable, first)
+}

@@ -1,0 +1,33 @@
+package node
+
+import (
+	"net/http"
+	"time"
+
+	"github.com/dcann/dcann/internal/plumbing/sleep"
+	"github.com/dcann/dcann/registry"
+)
+
+const (
+	// historyCallTime is how long one call verifies histories. The caller keeps the position, so a restart loses only one call.
+	historyCallTime = 2 * time.Second
+
+	// historyBurst is how long the verification runs before it pauses for as long, and so how long it can delay a lookup.
+	historyBurst = time.Millisecond
+)
+
+// verifyHistories serves GET /histories. The position is an identifier, so it travels in the query, which is not logged.
+func (n *Node) verifyHistories(s *session, w http.ResponseWriter, r *http.Request) {
+	began := time.Now()
+	resumed := began
+	pace := func() bool {
+		if worked := time.Since(resumed); worked >= historyBurst {
+			sleep.For(r.Context(), worked)
+			resumed = time.Now()
+		}
+		return time.Since(began) < historyCallTime
+	}
+
+	result, err := s.store.Log().VerifyHistories(r.Context(), registry.ID(r.URL.Query().Get("after")), pace)
+	n.respond(w, r, result, err)
+}

@@ -1,0 +1,80 @@
+package main
+
+import (
+	"cmp"
+	"encoding/json"
+	"os"
+	"strconv"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/dcann/dcann/internal/testkit/proc"
+	"github.com/dcann/dcann/internal/testkit/rogue"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wire"
+	"github.com/dcann/dcann/scripts/bench/internal/measure"
+	"github.com/dcann/dcann/scripts/bench/internal/population"
+)
+
+// BenchmarkFullCheck times dcann cluster check --full on one node whose passports have each changed once. It measures the p99 of
+// 500 lookups a second during the check, and for as long after it. Each p99 is the median of rounds of 5 s.
+func BenchmarkFullCheck(b *testing.B) {
+	size := rogue.Must(strconv.Atoi(cmp.Or(os.Getenv("DCANN_BENCH_PASSPORTS"), "100000")))
+	defer proc.RemoveBinaries()
+	node := rogue.Must(measure.StartNode(proc.Binary(b), b.TempDir(), 0))
+	defer node.Close()
+	fillWithChangedPassports(node, size)
+
+	var result struct{ Histories wire.HistoryCheck }
+	var took time.Duration
+	var check errgroup.Group
+	var done atomic.Bool
+	check.Go(func() error {
+		defer done.Store(true)
+		began := time.Now()
+		out, err := node.Command("cluster", "check", "--full", "-o", "json", "--admin", "unix:"+node.Path("data/admin.sock"))
+		took = time.Since(began)
+		if err != nil {
+			return err
+		}
+		return json.Unmarshal([]byte(out), &result)
+	})
+
+	p99 := func() float64 {
+		return rogue.Must(node.Bench("resolve", "--ids", node.Path("ids"), "--rate", 500, "--duration", "5s")).P99Micros / 1000
+	}
+	during := []float64{p99()}
+	for !done.Load() {
+		during = append(during, p99())
+	}
+	var after []float64
+	for range during {
+		after = append(after, p99())
+	}
+
+	if err := check.Wait(); err != nil || result.Histories.Verified != int64(size) {
+		b.Fatalf("got %+v and %v, want %d verified records", result, err, size)
+	}
+	b.ReportMetric(took.Seconds(), "check-s")
+	b.ReportMetric(measure.Median(during), "p99-during-ms")
+	b.ReportMetric(measure.Median(after), "p99-after-ms")
+}
+
+// fillWithChangedPassports returns once the changes are published. The file ids has the identifiers.
+func fillWithChangedPassports(node *measure.Node, size int) {
+	people := rogue.Must(population.New("xz", registry.NewID("xz", registry.OpIDOf([32]byte{1})), size))
+	ids := make([]string, size)
+	rogue.Must(0, node.SubmitAll(size, people.Create))
+	rogue.Must(0, node.SubmitAll(size, func(i int) []byte {
+		passport := people.Passport(i)
+		ids[i] = string(registry.NewID(people.Country, registry.OpIDOf(passport.Hash())))
+		return passport.Change()
+	}))
+
+	rogue.Must(0, os.WriteFile(node.Path("ids"), []byte(strings.Join(ids, "\n")+"\n"), 0o600))
+	rogue.Must(node.Command("prove", "--wallet", node.Path("wallet"), "--retry", "1m", ids[size-1]))
+}
