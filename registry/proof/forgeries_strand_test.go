@@ -21,7 +21,8 @@ var strandForgeries = map[string]forgery{
 		q.b.Version = q.vault.Create()
 	}, "is no operation of"},
 
-	"a missing provider": {29, func(q *verifyArgs) { q.b.Providers = nil }, "strand purchases: the bundle does not prove its provider"},
+	"a missing provider": {29, func(q *verifyArgs) { q.b.Providers = nil },
+		"strand purchases: the bundle does not prove its provider"},
 
 	"a hidden withdrawal": {30, func(q *verifyArgs) {
 		before := q.b.Strands[0]

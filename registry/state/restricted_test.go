@@ -50,7 +50,8 @@ func TestRestrictedKeyOnlyApprovesAndSuspends(t *testing.T) {
 	}
 
 	// A leader of an older release proposes the revocation. All nodes must apply it, and a retry gets the first result.
-	revocation, err := registry.StatusContent{Sub: o.id, Head: o.head, Status: registry.OrgRevoked, Epoch: 2, Iat: fx.now.Unix()}.Sign(daily)
+	content := registry.StatusContent{Sub: o.id, Head: o.head, Status: registry.OrgRevoked, Epoch: 2, Iat: fx.now.Unix()}
+	revocation, err := content.Sign(daily)
 	must(t, err)
 	st, err := registry.ParseStatus([]byte(revocation.Compact()))
 	must(t, err)

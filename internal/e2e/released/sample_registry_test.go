@@ -120,9 +120,13 @@ func openRegistry(s *site) {
 	s.expectPreserved("after the start:", answers, s.answers(url, r))
 	s.expectRecordedOutput("watch --until-now")
 	s.raiseLevel()
+	if !s.releaseAtLeast("2f6334b") { // it had no log, and histories can be verified only under a checkpoint
+		s.newKeys("checkpoint")
+		s.env = append(s.env, "DCANN_CHECKPOINT_KEY=checkpoint.pem", "DCANN_LOG_HOST=xa.example")
+	}
 	s.restart(url, syscall.SIGKILL)
 	s.expectPreserved("at the newest level:", answers, s.answers(url, r))
-	s.expectHistoriesVerify()
+	s.expectHistoriesVerify("xa")
 	s.expectRegistryWorks(r)
 	s.openWallets()
 
@@ -189,11 +193,11 @@ func (s *site) openWallets() {
 	}
 }
 
-// expectHistoriesVerify waits until the full check has verified all changed records of xa.
-func (s *site) expectHistoriesVerify() {
+// expectHistoriesVerify waits until the full check has verified all changed records of a country.
+func (s *site) expectHistoriesVerify(country string) {
 	s.t.Helper()
 	s.await(func() error {
-		out := s.run("cluster check --full --admin unix:xa/n1/data/admin.sock")
+		out := s.run("cluster check --full --admin unix:%s/n1/data/admin.sock", country)
 		if !allVerified.MatchString(out) {
 			return errors.New(out)
 		}

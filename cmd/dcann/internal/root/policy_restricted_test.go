@@ -15,7 +15,8 @@ func TestPolicyNextNamesRestrictedKeys(t *testing.T) {
 		next := func(flags string) []string { return e.words("policy next --key ./xa/accreditation.pem %s", flags) }
 
 		e.expectExit(program.ExitOK, "does not restrict", next("--service ./next --out ./unused.jwt")...)
-		e.expectExit(program.ExitOK, "restricts the key", next("--accreditation ./xa/accreditation.pem,./next --service ./next --out ./2.jwt")...)
+		e.expectExit(program.ExitOK, "restricts the key",
+			next("--accreditation ./xa/accreditation.pem,./next --service ./next --out ./2.jwt")...)
 		e.expectStdoutContains("(restricted)", e.words("policy show ./2.jwt")...)
 		e.runLine("policy submit --config ./xa/n1/node.yaml ./2.jwt")
 

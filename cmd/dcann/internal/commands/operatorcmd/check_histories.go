@@ -83,5 +83,5 @@ func warnOfHistories(a *program.Session, h *wire.HistoryCheck) {
 		first = fmt.Sprintf(" The first bad entry was logged at %s.", h.FirstBadEntry)
 	}
 	a.Say("WARNING: unverifiable records: %d. Clients refuse them, because a signature or another part of the history is invalid.%s "+
-		`See "Records are unverifiable" in the manual's runbook.md`, h.Unverifiable, first)
+		`See "Records are unverifiable" in the manual's guides/restoring.md`, h.Unverifiable, first)
 }
