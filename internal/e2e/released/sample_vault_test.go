@@ -46,6 +46,7 @@ func storeVault(s *site) {
 func openVault(s *site) {
 	s.env = append(s.env, "DCANN_REGISTRY="+s.resumeNode("xa"), "DCANN_TRUST=trust.txt", "DCANN_PROOF_WAIT="+stepTimeout.String())
 	s.run("org update --key vault.pem --endpoint %s/ %s", localhost(s.text("gate")), s.text("vault"))
+	s.expectHistoriesVerify("xa")
 	start := func() {
 		s.resume("gate")
 		s.awaitText(s.text("gate")+"/dcann/readyz", "")

@@ -66,5 +66,6 @@ func openZone(s *site) {
 	head := s.run("passport rotate --key bob.pem --rotation next.pem %s", bob)
 	s.awaitText(s.text("resolver")+record, `"head":"`+head) // needs new cosignatures of the witness and the auditor
 	s.expectOutput(head, "resolve %s", bob)
+	s.expectHistoriesVerify("xa")
 	s.awaitText(s.text("resolver")+"/v1/records/"+s.text("shop"), `"accreditedUses"`) // early releases cached it without
 }
