@@ -185,6 +185,9 @@ func TestQueriesFitThePrograms(t *testing.T) {
 	until(t, func() error { // some series appear with the first request, and a rate takes two scrapes
 		var errs []error
 		for _, r := range rules {
+			if strings.HasPrefix(r.Expr, "dcann_audit_lost_entries ") { // needs a restore: see TestAuditorExportsLostEntries
+				continue
+			}
 			errs = append(errs, p.fits(r.Expr, r.Annotations["summary"], gateAPI))
 		}
 		for _, panel := range dashboard.Panels {
