@@ -1,5 +1,5 @@
 // Writes vectors.json, which the company libraries for Go, JavaScript and Python all run: node generate.mjs
-// README.md describes the format. Each expected result is written here by hand, and comes from no library.
+// README.md describes the format. Each expected result is stated here, and comes from no library.
 import { Buffer } from 'node:buffer'
 import { createHash, createPrivateKey, generateKeyPairSync } from 'node:crypto'
 import { writeFileSync } from 'node:fs'
@@ -266,6 +266,8 @@ await accept('already replaced', 'replaced', { response: refusal('replaced') })
 
 const listing = (changes) => passport(holder, holderKey, changes)
 await accept('ES256', '', { key: p256Key, ...withRecord(passport(holder, p256Key)) })
+const forger = { alg: 'ES256', sign: () => p256Key.sign(Buffer.from('another text')) }
+await accept('forged ES256 signature', 'wrong-gate', { key: forger, ...withRecord(passport(holder, p256Key)) })
 await accept('new key that the cache lacks', '', withCached(listing({ id: 'grant-0' })))
 await accept('key retired 60 s before', '', withRecord(listing({ retired: now - 60 })))
 await accept('key retired 61 s before', 'key-gone', withRecord(listing({ retired: now - 61 })))
