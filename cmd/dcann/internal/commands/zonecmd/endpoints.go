@@ -103,7 +103,7 @@ func askEndpoints(ctx context.Context, s *program.Session, urls []string) ([]end
 		unconfirmed = cmp.Or(unconfirmed, earlier)
 		earlier = unconfirmed
 		if !sleep.For(ctx, retryPause) {
-			return nil, ctx.Err()
+			return nil, unconfirmed
 		}
 		if time.Now().After(deadline) {
 			return answers, acceptUnconfirmed(s, answers, unconfirmed)
