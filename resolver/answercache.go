@@ -12,6 +12,7 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/wire"
+	"github.com/dcann/dcann/resolver/internal/flight"
 	"github.com/dcann/dcann/resolver/internal/follow"
 )
 
@@ -34,13 +35,13 @@ type answerCache struct {
 	store   *store
 	fetcher *fetcher
 
-	flights flights[*answer]
-	fresh   freshFlights
+	flights *flight.Group[*answer]
+	fresh   *flight.FreshGroup[*answer]
 }
 
 func newAnswerCache(trust Trust, f *fetcher) *answerCache {
 	return &answerCache{trust: trust, options: f.options, store: f.store, fetcher: f,
-		fresh: freshFlights{running: map[string]int{}, waiting: map[string]*flight[*answer]{}}}
+		flights: flight.NewGroup[*answer](f.runner), fresh: flight.NewFreshGroup[*answer](f.runner, Unreachable)}
 }
 
 // get returns one country's answer about a record. It uses the cached answer if that is younger than ttl. Otherwise it asks
@@ -63,7 +64,7 @@ func (c *answerCache) get(ctx context.Context, country registry.Country, id regi
 	// A cache miss. Only cached results get a valid Stamp (a kind of ETag).
 	q.Stamp.invalidate()
 	var fallback *answer
-	if cacheable && c.fetcher.guardOf(country).isDown(home.Signers, c.options.Now()) {
+	if cacheable && c.fetcher.transportOf(country).Breaker.IsDown(home.Signers) {
 		fallback = c.staleFallback(c.store.forCountry(country, nil), id, home)
 	}
 
@@ -79,15 +80,15 @@ func (c *answerCache) get(ctx context.Context, country registry.Country, id regi
 	waiting := ctx
 	if q.Silence > 0 {
 		var stop func()
-		waiting, stop = c.fetcher.untilSilence(ctx, q.Silence, home.Nodes...)
+		waiting, stop = c.fetcher.transportOf(country).UntilSilence(ctx, q.Silence, home.Nodes...)
 		defer stop()
 	}
-	a, err := fetch.wait(waiting)
+	a, err := fetch.Wait(waiting)
 	if err == nil {
 		return a.clone().withZoneStatus(home), nil
 	}
 
-	failure := new(*classify(err))
+	failure := new(*classify(waitError(country, err)))
 	if cacheable && failure.Kind.outage() {
 		home, _ = c.reloadTrust(ctx, country, home) // meanwhile, another call may have stored an answer under a newer root zone
 		if a := c.staleFallback(c.store.forCountry(country, nil), id, home); a != nil {
@@ -108,7 +109,7 @@ func (c *answerCache) recent(s countryStore, id registry.ID, home Registry, ttl 
 		return nil
 	}
 	sameTrustAndLog := bytes.Equal(a.fingerprint, fingerprintOf(id, home.Signers)) && log.Origin == a.Proof.Origin
-	if !sameTrustAndLog || c.fetcher.compareZones(s.country, home.Zone) != nil {
+	if !sameTrustAndLog || c.fetcher.countries.compareZones(s.country, home.Zone) != nil {
 		return nil
 	}
 
@@ -155,7 +156,7 @@ func (c *answerCache) hasRecent(country registry.Country, id registry.ID) bool {
 	s := c.store.forCountry(country, nil)
 	ttl := c.options.Refresh
 	if c.fetcher.followers[country] != nil {
-		home, err := c.trust.Registry(c.fetcher.background.life, country)
+		home, err := c.trust.Registry(c.fetcher.runner.Context(), country)
 		const search = false
 		return err == nil && c.recent(s, id, home, ttl, search) != nil
 	}
@@ -212,7 +213,7 @@ func (c *answerCache) usableAsFallback(a *answer, log currentLog, home Registry)
 		return false
 	}
 	currentOrPreviousLog := log.Origin == a.Proof.Origin || log.Restarted == a.Proof.Origin
-	return currentOrPreviousLog && !errors.Is(c.fetcher.compareZones(a.country, home.Zone), Unverifiable)
+	return currentOrPreviousLog && !errors.Is(c.fetcher.countries.compareZones(a.country, home.Zone), Unverifiable)
 }
 
 // withinMaxStale reports whether an answer is young enough to serve as a fallback. An organisation is never reported as
@@ -242,7 +243,7 @@ func (a *answer) stillTrusted(home Registry) bool {
 // distrust evicts an answer that depends on an unproved claim of a node. The next fetch starts at another node.
 func (c *answerCache) distrust(country registry.Country, id registry.ID) {
 	_ = c.store.forCountry(country, nil).dropAnswer(id) // if this fails, the answer still expires
-	c.fetcher.useNextNode(c.fetcher.background.life, c.trust, country)
+	c.fetcher.useNextNode(c.fetcher.runner.Context(), c.trust, country)
 }
 
 // forget evicts the answers about a record, for the given countries and for all that this process has contacted.
@@ -252,9 +253,9 @@ func (c *answerCache) forget(id registry.ID, countries ...registry.Country) (err
 	defer f.mu.Unlock()
 	f.number++
 
-	for country, g := range c.fetcher.guards.Range {
-		countries = append(countries, country.(registry.Country))
-		g.(*guard).forget(id)
+	for country, state := range c.fetcher.countries.all() {
+		countries = append(countries, country)
+		state.transport.Breaker.Forget(string(id))
 	}
 	for _, country := range countries {
 		err = errors.Join(err, c.store.forCountry(country, nil).dropAnswer(id))

@@ -6,23 +6,24 @@ import (
 	"fmt"
 
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/resolver/internal/flight"
 )
 
 // This file handles the misses of the answerCache: it decides which callers share a fetch, and stores what the fetch brings.
 
 // startFetch returns the fetch that answers a query, which may be that of another caller. The error is that of Query.Miss.
 func (c *answerCache) startFetch(ctx context.Context, country registry.Country, id registry.ID, home Registry,
-	q Query) (*flight[*answer], error) {
+	q Query) (*flight.Flight[*answer], error) {
 	// A batch may have prefetched its bundle before another caller arrived, so its fresh lookups are not shared.
 	sharesFresh := q.Fresh && q.Batch == nil
 	if sharesFresh {
-		if next := c.fresh.next(c.fetchName(country, id, home, q)); next != nil {
+		if next := c.fresh.Next(c.fetchName(country, id, home, q)); next != nil {
 			return next, nil
 		}
 	}
 
 	// The caller may veto the request. While the circuit breaker is open, none is sent.
-	if q.Miss != nil && !c.fetcher.guardOf(country).isOpen(c.options.Now()) {
+	if q.Miss != nil && !c.fetcher.transportOf(country).Breaker.IsOpen() {
 		if err := q.Miss(country); err != nil {
 			return nil, err
 		}
@@ -30,16 +31,20 @@ func (c *answerCache) startFetch(ctx context.Context, country registry.Country, 
 
 	began := c.store.generations.generation(id)
 	q.Since = bytes.Clone(q.Since) // the fetch can outlive the call
-	fetch := newFlight(country, func(ctx context.Context) (*answer, error) { return c.fetch(ctx, country, id, home, q, began) })
+	fetch := flight.New(func(ctx context.Context) (_ *answer, err error) {
+		defer recoverAs(&err, country)
+		return c.fetch(ctx, country, id, home, q, began)
+	})
+
 	switch {
 	case ctx.Err() != nil: // it is never started, so waiting for it times out at once
 		return fetch, nil
 	case sharesFresh:
-		return c.fresh.join(c.fetcher.background, c.fetchName(country, id, home, q), fetch), nil
+		return c.fresh.Join(c.fetchName(country, id, home, q), fetch), nil
 	case q.Fresh || q.past() || c.options.Refresh < 0:
-		return fetch.start(c.fetcher.background), nil
+		return fetch.Start(c.fetcher.runner), nil
 	}
-	return c.flights.join(c.fetcher.background, c.fetchName(country, id, home, q), fetch), nil
+	return c.flights.Join(c.fetchName(country, id, home, q), fetch), nil
 }
 
 // fetchName is equal for calls that may share a fetch. They must ask the same and trust the same keys, and no Forget (which raises

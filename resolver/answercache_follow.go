@@ -27,7 +27,7 @@ type extensible struct {
 // extensibleOf returns nil for an answer that must expire as usual. A purge changes the answer about a moved passport without a leaf.
 // What a restore has lost depends on this resolver's memory too.
 func (l *lookup) extensibleOf(found *answer, a *proof.Answer) *extensible {
-	if l.followers[l.country] == nil || found.Status == "" || found.Status == registry.Moved || len(l.lost) > 0 {
+	if !l.followed || found.Status == "" || found.Status == registry.Moved || len(l.lost) > 0 {
 		return nil
 	}
 
@@ -121,6 +121,6 @@ func (c *answerCache) startFollowers() {
 
 	c.fetcher.followers = followers
 	for _, w := range followers {
-		c.fetcher.background.run(w.run)
+		c.fetcher.runner.Go(w.run)
 	}
 }

@@ -21,7 +21,7 @@ type Batch struct {
 // positive Options.Refresh. That holds with Query.Fresh too.
 func (r *Resolver) NewBatch(dids []string) *Batch {
 	b := &Batch{prefetcher{fetcher: r.fetcher, queues: map[*queue]bool{}}}
-	b.ahead.life, b.ahead.end = context.WithCancel(r.fetcher.background.life)
+	b.ahead.life, b.ahead.end = context.WithCancel(r.fetcher.runner.Context())
 	b.ahead.positions = sync.OnceValue(func() map[registry.ID]position { return positionsOf(dids) }) // lazy: not needed if all are cached
 
 	// A proof is worth prefetching if Find will ask for it, in the country that the identifier names. That excludes cached

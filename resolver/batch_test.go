@@ -350,8 +350,8 @@ func TestBatchCachesEntryCountsBeforeAnswering(t *testing.T) {
 	}
 	work.Wait()
 	batch.Close()
-	if n := f.resolver.fetcher.guardOf(rogue.Country).groups.Load(); n != 0 {
-		t.Errorf("got %d groups in memory after Close, want 0", n)
+	if !f.resolver.fetcher.transportOf(rogue.Country).Limits.Idle() {
+		t.Error("groups are still in memory after Close")
 	}
 }
 

@@ -97,7 +97,7 @@ func (l *lookup) commit(a *answer, asked bool) error {
 	if own == a.Own && !a.past {
 		// End the backoff first. A caller who finds this answer may ask again at once, as a gate does after a restore.
 		if !a.partial {
-			l.guardOf(l.country).recordResult(a.ID, l.signers, nil, l.options.Now())
+			l.link.succeeded(a.ID)
 		}
 		l.keep(a, asked)
 	}

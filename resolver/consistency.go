@@ -41,10 +41,10 @@ func (l *lookup) advance(ctx context.Context, s proof.Sealed, c proof.Checkpoint
 		} else {
 			// This is the first contact with the log, or the trust file is new. The witnesses are asked once for all lookups. The step
 			// may store another lookup's checkpoint, so the loop then compares with that.
-			_, err = l.share("first contact "+c.Origin, func(ctx context.Context, l *lookup) error {
+			err = l.runShared(ctx, "first contact "+c.Origin, func(ctx context.Context, l *lookup) error {
 				_, err := l.replaceCheckpoint(ctx, before, known, s, c)
 				return err
-			}).wait(ctx)
+			})
 		}
 		if err != nil {
 			return "", err

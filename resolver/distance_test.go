@@ -16,6 +16,8 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/audit"
 	"github.com/dcann/dcann/registry/wire"
+	"github.com/dcann/dcann/resolver/internal/flight"
+	"github.com/dcann/dcann/resolver/internal/transport"
 )
 
 // Between the rounds the log grows by more than a tile, so a proof from tiles needs three of them.
@@ -243,14 +245,14 @@ func TestNeitherDeadlinesNorFailingProvidersOpenBreaker(t *testing.T) {
 	atDistance(t, func(d *distant) {
 		v := d.Seal()
 		d.serve("node", routeIf(asksFor(d.Vault), slowly(time.Hour, v), v))
-		for i := range breakAfter {
+		for i := range transport.BreakAfter {
 			ctx, cancel := context.WithTimeout(d.Context(), time.Millisecond)
 			_, _ = d.resolver.Find(ctx, string(unknownID("xz", i)), Query{Fresh: true})
 			cancel()
 		}
 		d.wantError(unknownID("xz", -1), Absent, "")
 
-		for range breakAfter {
+		for range transport.BreakAfter {
 			d.wantFreshError(d.Alice, Unreachable, "in time")
 			rogue.Must(0, d.resolver.Forget(d.Alice)) // so that she counts as another customer
 		}
@@ -263,7 +265,7 @@ func TestCachedAnswerDoesNotWaitForCountryThatIsDown(t *testing.T) {
 		d.wantEndpoint(endpoint)
 		time.Sleep(DefaultRefresh)
 		d.serve("node", nil)
-		for i := range breakAfter {
+		for i := range transport.BreakAfter {
 			d.wantError(unknownID("xz", i), Unreachable, "")
 		}
 
@@ -278,7 +280,7 @@ func TestCachedAnswerDoesNotWaitForCountryThatIsDown(t *testing.T) {
 
 		// The probe of the next lookup finds that the country is back.
 		d.publish()
-		time.Sleep(longestPause)
+		time.Sleep(transport.LongestPause)
 		lookUp()
 		time.Sleep(2 * roundTrip)
 		lookUp()
@@ -313,8 +315,8 @@ func TestFreshLookupsShareOnlyLaterFetches(t *testing.T) {
 			})
 		}
 
-		d.wantCost("100 fresh lookups", d.measure(steps...), 2, freshAtOnce+1)
-		if misses.Load() != freshAtOnce+1 {
+		d.wantCost("100 fresh lookups", d.measure(steps...), 2, flight.FreshAtOnce+1)
+		if misses.Load() != flight.FreshAtOnce+1 {
 			d.Errorf("got %d misses, want one for each fetch", misses.Load())
 		}
 	})
@@ -337,7 +339,7 @@ func TestLookupLongAfterOutageWaitsForItsAnswer(t *testing.T) {
 	atDistance(t, func(d *distant) {
 		d.wantEndpoint(endpoint)
 		d.serve("node", nil)
-		for i := range breakAfter {
+		for i := range transport.BreakAfter {
 			d.wantError(unknownID("xz", i), Unreachable, "")
 		}
 
@@ -357,7 +359,7 @@ func TestWaitingFreshLookupDoesNotUndoForget(t *testing.T) {
 			d.forget(d.Vault)
 		}
 
-		d.measure(append(slices.Repeat([]func(){lookUp}, freshAtOnce+1), forget)...)
+		d.measure(append(slices.Repeat([]func(){lookUp}, flight.FreshAtOnce+1), forget)...)
 		if d.resolver.store.forCountry(rogue.Country, nil).rawAnswer(d.Vault) != nil {
 			d.Error("the forgotten record is cached again")
 		}
@@ -372,7 +374,7 @@ func TestCustomersOfSlowProviderDoNotBlockTheirCountry(t *testing.T) {
 		v := d.Seal()
 		d.serve("node", routeIf(asksFor(d.Vault), slowly(300*time.Millisecond, v), v))
 
-		customers := slices.Repeat([]func(){func() { d.wantEndpoint(endpoint) }}, fetchesAtOnce)
+		customers := slices.Repeat([]func(){func() { d.wantEndpoint(endpoint) }}, transport.MaxRunning)
 		d.measure(append(customers, func() {
 			time.Sleep(2 * roundTrip)
 			d.wantCost("another record", d.measure(func() { d.wantError(unknownID("xz", 0), Absent, "") }), 1, 1)

@@ -5,41 +5,49 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"strings"
-	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/dcann/dcann/internal/plumbing/outbound"
-	"github.com/dcann/dcann/internal/plumbing/silence"
 	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/registry/audit"
+	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/wire"
+	"github.com/dcann/dcann/resolver/internal/flight"
 	"github.com/dcann/dcann/resolver/internal/follow"
+	"github.com/dcann/dcann/resolver/internal/transport"
 )
 
 // This file sends a request to the nodes of one country, and picks the outcome. No node is trusted, so a failure at one node
 // usually means trying the next. The work at a single node is a lookup (lookup.go). Throughout, home is the country's
 // registry: its nodes, and the keys that are trusted for it.
 
-// fetcher is the lowest layer: it asks the nodes of one country, and verifies their answers. It reads and writes
-// what detects a dishonest log: checkpoints, the proved number of entries of each record ("counts"), and evidence of forks.
-// It knows nothing of cached answers or of passports that move.
+// fetcher connects transport and verification: package transport chooses the nodes, and a lookup verifies what one node sends.
+// The fetcher classifies each failure for the transport. It knows nothing of passports that move.
 type fetcher struct {
 	options      Options
 	store        *store
-	background   *background
-	steps        flights[*lookup]               // see lookup.share
+	runner       *flight.Runner
+	countries    *countries
 	followers    map[registry.Country]*follower // not changed after New
 	historyCache historyCache
-	checked      sync.Map // country -> *checkedLog
-	first        sync.Map // country -> URL of the node to ask first
-	activity     sync.Map // URL of a node -> *silence.Activity
-	zones        sync.Map // country -> loggedZone, the version of the root zone that it follows
-	guards       sync.Map // country -> *guard
-	consulted    sync.Map // country -> Unix time of the last witness check: see mayConsult
+}
+
+func (f *fetcher) transportOf(country registry.Country) *transport.Country {
+	return f.countries.of(country).transport
+}
+
+// newLookup returns a lookup at one node. Call its method reset before any request.
+func (f *fetcher) newLookup(country registry.Country, home Registry, url string) *lookup {
+	r := f.remote(country, home, url)
+	return &lookup{
+		country: country, url: url, link: r,
+		signers: home.Signers, zone: home.Zone, trustsFile: home.Zone == nil || home.demanded, followed: f.followers[country] != nil,
+		options: &f.options, store: f.store, historyCache: &f.historyCache, proved: r.state.proved,
+		cache: f.store.forCountry(country, nil),
+		due:   map[merkle.Key]count{}, counts: map[merkle.Key]readCount{},
+	}
 }
 
 // fetch asks the nodes of a country for a record, and passes the answer to keep, which caches it. A passport's answer includes
@@ -99,19 +107,21 @@ func (f *fetcher) suggestsLag(a *answer, q Query) bool {
 // askGuarded calls ask within the country's concurrency limit and circuit breaker. id is the record that q is about.
 func (f *fetcher) askGuarded(ctx context.Context, country registry.Country, id registry.ID, home Registry,
 	q nodeRequest) (*nodeResult, *Error) {
-	g := f.guardOf(country)
-	defer g.queued.Add(-1)
-	if g.queued.Add(1) > fetchesQueued {
-		return nil, errorf(Unreachable, "more than %d requests are waiting for country %s", fetchesQueued, country)
+	t := f.transportOf(country)
+	leave, err := t.Limits.Enqueue()
+	if err != nil {
+		return nil, errorf(Unreachable, "more than %d requests are waiting for country %s", transport.MaxQueued, country)
 	}
-	if !g.takeSlot(ctx, max(f.options.Timeout, GenerousTimeout)) {
+	defer leave()
+
+	freeSlot, err := t.Limits.TakeSlot(ctx, max(f.options.Timeout, GenerousTimeout))
+	if err != nil {
 		return nil, timeoutError(country)
 	}
-	freeSlot := sync.OnceFunc(func() { <-g.slots })
 	defer freeSlot()
 
-	if failure := g.admit(id, home.Signers, f.options.Now()); failure != nil {
-		return nil, failure
+	if rejection := t.Breaker.Admit(home.Signers, string(id)); rejection != nil {
+		return nil, rejectionError(rejection)
 	}
 
 	began := f.store.generations.generation(id)
@@ -125,16 +135,13 @@ func (f *fetcher) askGuarded(ctx context.Context, country registry.Country, id r
 
 	if f.options.Backoff {
 		// Skipped if Forget was called for the record during the fetch.
-		began.ifCurrent(func() { g.recordResult(id, home.Signers, failure, f.options.Now()) })
+		began.ifCurrent(func() { t.Breaker.Report(home.Signers, string(id), breakerFailure(failure)) })
 	}
 	if f.options.OnFetch != nil {
 		f.options.OnFetch(country, failure)
 	}
 	return found, failure
 }
-
-// severity ranks the failures after which the next node is tried. All other kinds have severity 0, and are fatal.
-var severity = map[Kind]int{Unreachable: 1, Stale: 2, Unverifiable: 3}
 
 // nodeRequest is the work to do against one node. It may run for several nodes at once, so it stores its results in
 // lookup.found and not in shared variables.
@@ -156,43 +163,38 @@ type nodeResult struct {
 
 // ask runs q against the country's nodes until one succeeds. It hedges: if a node is slow, the next is tried in parallel.
 func (f *fetcher) ask(ctx context.Context, country registry.Country, home Registry, q nodeRequest) (*nodeResult, *Error) {
+	t := f.transportOf(country)
 	first := slices.Index(home.Nodes, home.startAt)
 	if first < 0 {
-		first = f.firstOf(country, home.Nodes)
+		first = t.Preferred(home.Nodes)
 	}
 
 	n := len(home.Nodes)
 	found := make([]*nodeResult, n)
 	failures := make([]*Error, n)
 
-	// The function makes one attempt, at node i. It returns true to end the whole fetch. Its context try is cancelled once the
-	// fetch has ended.
-	winner := silence.Hedge(ctx, n, first, func(try context.Context, i int, _ func()) bool {
-		// The nodes before this one were slow or have failed. Let later calls start here, so that even callers with short
-		// deadlines get past several unresponsive nodes over time.
-		if i != first {
-			f.first.Store(country, home.Nodes[i])
-		}
-
-		l := f.remote(country, home, home.Nodes[i]).newLookup()
+	winner := t.Try(ctx, home.Nodes, first, func(try context.Context, i int) transport.Outcome {
+		l := f.newLookup(country, home, home.Nodes[i])
 		err := l.askNode(try, q)
 		if err == nil {
 			found[i] = &l.found
-			return true
+			return transport.Succeeded
 		}
 
 		e := new(*classify(err)) // a copy, since other lookups may have the same error from a shared step
 		e.partial = l.found.answer != nil
-		if try.Err() == nil { // the node itself has failed, so later calls start at the next one
-			f.skipNode(country, home.Nodes, i)
-		} else if ctx.Err() == nil && e.Lie == nil { // cancelled because another node was faster: no failure
-			return false
+		if lostRace := try.Err() != nil && ctx.Err() == nil; lostRace && e.Lie == nil { // another node was faster
+			return transport.Failed
 		}
 
-		if failures[i] == nil || isFatal(e) || severity[e.Kind] >= severity[failures[i].Kind] {
+		if isFatal(e) {
+			failures[i] = e
+			return transport.Fatal
+		}
+		if failures[i] == nil || severity[e.Kind] >= severity[failures[i].Kind] {
 			failures[i] = e
 		}
-		return isFatal(e)
+		return transport.Failed
 	})
 
 	if i := slices.IndexFunc(failures, isFatal); i >= 0 {
@@ -203,64 +205,15 @@ func (f *fetcher) ask(ctx context.Context, country registry.Country, home Regist
 		return nil, cmp.Or(worst, errorf(Unreachable, "no node of country %s is known", country))
 	}
 
-	f.first.Store(country, home.Nodes[winner])
 	found[winner].refused = refused
 	return found[winner], nil
-}
-
-// isFatal reports whether a failure ends the fetch, whatever other nodes would answer. e may be nil.
-func isFatal(e *Error) bool {
-	if e == nil {
-		return false
-	}
-
-	// Lie is signed evidence against the log, so no other node can do better. A wrong clock is the exception.
-	logMisbehaved := e.Lie != nil && e.Lie.Evidence.Claim != audit.Clock
-	return logMisbehaved || severity[e.Kind] == 0
-}
-
-// summarizeFailures adds the node's URL to each failure. It returns the Unverifiable failures in the order in which the nodes
-// were asked, and the most severe failure.
-func summarizeFailures(nodes []string, failures []*Error, first int) (refused []error, worst *Error) {
-	for offset := range nodes {
-		i := (first + offset) % len(nodes)
-		url := nodes[i]
-		e := failures[i]
-		if e == nil {
-			continue
-		}
-
-		if !strings.Contains(e.Detail, url) {
-			e.Detail = "node " + url + ": " + e.Detail
-		}
-		if e.Kind == Unverifiable {
-			refused = append(refused, e)
-		}
-		if worst != nil && (worst.UnknownLog || worst.partial) && e.Kind == Unreachable { // a node that is down must not hide that cause
-			continue
-		}
-		if worst == nil || severity[e.Kind] >= severity[worst.Kind] {
-			worst = e
-		}
-	}
-	return refused, worst
-}
-
-// firstOf returns the index of the node to ask first.
-func (f *fetcher) firstOf(country registry.Country, nodes []string) int {
-	first, _ := f.first.Load(country)
-	return max(0, slices.IndexFunc(nodes, func(url string) bool { return url == first }))
-}
-
-// skipNode makes later calls start at the node after nodes[i].
-func (f *fetcher) skipNode(country registry.Country, nodes []string, i int) {
-	f.first.Store(country, nodes[(i+1)%len(nodes)])
 }
 
 // useNextNode makes later calls start at another node than now.
 func (f *fetcher) useNextNode(ctx context.Context, trust Trust, country registry.Country) {
 	if home, err := trust.Registry(ctx, country); err == nil && len(home.Nodes) > 0 {
-		f.skipNode(country, home.Nodes, f.firstOf(country, home.Nodes))
+		t := f.transportOf(country)
+		t.Skip(home.Nodes, t.Preferred(home.Nodes))
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/resolver/internal/follow"
+	"github.com/dcann/dcann/resolver/internal/transport"
 )
 
 // This file reads the log of a country in Options.Follow. A poll proves the newest checkpoint like any answer, under the quorum, and
@@ -28,7 +29,7 @@ const (
 
 // follower follows the log of one country.
 type follower struct {
-	*fetcher
+	fetcher *fetcher
 	trust   Trust
 	country registry.Country
 	erased  func(subject merkle.Key) // deletes a cached answer
@@ -68,7 +69,7 @@ func (r *Resolver) FollowLag() map[registry.Country]time.Duration {
 
 // run polls until ctx ends.
 func (w *follower) run(ctx context.Context) {
-	polls := time.Tick(min(pollEvery, max(w.options.Refresh, time.Second)/2))
+	polls := time.Tick(min(pollEvery, max(w.fetcher.options.Refresh, time.Second)/2))
 	nextNode := time.Tick(nextNodeEvery)
 	var failing bool
 	var pause period // of the backfill
@@ -80,8 +81,8 @@ func (w *follower) run(ctx context.Context) {
 		}
 
 		// The first poll is not reported: a new server may still be fetching its root zone.
-		if w.options.OnFetch != nil && !first && (failure != nil || failing) {
-			w.options.OnFetch(w.country, failure)
+		if w.fetcher.options.OnFetch != nil && !first && (failure != nil || failing) {
+			w.fetcher.options.OnFetch(w.country, failure)
 		}
 		failing = failure != nil
 
@@ -94,7 +95,7 @@ func (w *follower) run(ctx context.Context) {
 		select {
 		case <-polls:
 		case <-nextNode:
-			w.useNextNode(ctx, w.trust, w.country)
+			w.fetcher.useNextNode(ctx, w.trust, w.country)
 		case <-ctx.Done():
 			return
 		}
@@ -108,10 +109,10 @@ func (w *follower) poll(ctx context.Context) *Error {
 		return errorf(classify(err).Kind, "cannot follow country %s: %v", w.country, err)
 	}
 
-	began := w.options.Now()
+	began := w.fetcher.options.Now()
 	last := w.state.Load()
 	var answered atomic.Bool
-	found, failure := w.ask(ctx, w.country, home, func(ctx context.Context, l *lookup) (err error) {
+	found, failure := w.fetcher.ask(ctx, w.country, home, func(ctx context.Context, l *lookup) (err error) {
 		defer recoverAs(&err, w.country)
 		err = l.readNewLeaves(ctx, last, home.basis())
 		if !errors.Is(err, registry.Unavailable) {
@@ -128,7 +129,7 @@ func (w *follower) poll(ctx context.Context) *Error {
 		return failure
 	}
 
-	w.guardOf(w.country).recordResult("", home.Signers, nil, began) // the country is up, so its breaker closes
+	w.fetcher.transportOf(w.country).Breaker.Report(home.Signers, "", transport.Failure{}) // the country is up, so its breaker closes
 	if !last.continuesAt(found.checkpoint, home.basis()) {
 		next = followed{table: follow.NewTable(followedLeaves), home: home, polled: last.polled}
 	}
@@ -152,7 +153,7 @@ func (f *followed) continuesAt(c proof.Checkpoint, b basis) bool {
 
 func (w *follower) publish(state *followed) {
 	w.state.Store(state)
-	w.store.versions[w.slot].Add(1)
+	w.fetcher.store.versions[w.slot].Add(1)
 }
 
 func (w *follower) add(table *follow.Table, leaves follow.Range) {
@@ -189,7 +190,7 @@ func (w *follower) backfill(ctx context.Context) error {
 
 	ctx, cancel := context.WithTimeout(ctx, backfillTakes)
 	defer cancel()
-	found, failure := w.ask(ctx, w.country, state.home, func(ctx context.Context, l *lookup) (err error) {
+	found, failure := w.fetcher.ask(ctx, w.country, state.home, func(ctx context.Context, l *lookup) (err error) {
 		defer recoverAs(&err, w.country)
 		return l.readLeavesAt(ctx, state.head, from, to)
 	})

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/audit"
 	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
@@ -32,14 +31,6 @@ type checkedLog struct {
 	sealed   proof.Sealed
 	signers  *proof.Trust
 	verifier *proof.Verifier
-}
-
-func (f *fetcher) checkedOf(country registry.Country) *checkedLog {
-	known, ok := f.checked.Load(country)
-	if !ok {
-		known, _ = f.checked.LoadOrStore(country, new(checkedLog))
-	}
-	return known.(*checkedLog)
 }
 
 func (c *checkedLog) verifierOf(s proof.Sealed, signers *proof.Trust) *proof.Verifier {
@@ -115,7 +106,7 @@ func (l *lookup) compareCheckpoints(ctx context.Context, small, large proof.Chec
 		small, large = large, small
 	}
 
-	checked := l.checkedOf(l.country)
+	checked := &l.proved.log
 	if small.Size == 0 || checked.extends(headOf(large), headOf(small)) {
 		return nil
 	}
@@ -124,7 +115,7 @@ func (l *lookup) compareCheckpoints(ctx context.Context, small, large proof.Chec
 	}
 
 	step := fmt.Sprint("growth ", small.Size, small.Root, large.Size, large.Root)
-	_, err := l.share(step, func(ctx context.Context, l *lookup) error {
+	return l.runShared(ctx, step, func(ctx context.Context, l *lookup) error {
 		p, err := withTiles(ctx, l, large, func(tiles merkle.Tiles) (proof.Prefix, error) {
 			return large.Prefix(small.Size, tiles)
 		})
@@ -133,8 +124,7 @@ func (l *lookup) compareCheckpoints(ctx context.Context, small, large proof.Chec
 		}
 		checked.add(wire.Growth{Size: large.Size, Root: large.Root, From: p})
 		return audit.ComparePrefix(small, large, p)
-	}).wait(ctx)
-	return err
+	})
 }
 
 // tileWidth is the number of hashes or leaves in a full tile.

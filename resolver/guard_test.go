@@ -24,6 +24,7 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/wire"
+	"github.com/dcann/dcann/resolver/internal/transport"
 )
 
 // inProcess is a transport without a network, so that synctest can run the clock.
@@ -104,7 +105,7 @@ func TestCallersShareOneFetch(t *testing.T) {
 func TestHangingCountryDoesNotBlockOthers(t *testing.T) {
 	withServerOptions(t, func(f *fixture, _ *http.Handler, requests *atomic.Int64) {
 		var all sync.WaitGroup
-		for i := range fetchesQueued {
+		for i := range transport.MaxQueued {
 			all.Go(func() { f.wantError(unknownID("xa", i), Unreachable, "") })
 		}
 		synctest.Wait()
@@ -115,12 +116,12 @@ func TestHangingCountryDoesNotBlockOthers(t *testing.T) {
 		f.wantEndpoint(endpoint)
 
 		// The two additional requests are for Alice and her provider in xz.
-		if requests.Load() != fetchesAtOnce+2 || time.Since(began) > time.Second {
-			f.Errorf("got %d requests in %s, want %d within a second", requests.Load(), time.Since(began), fetchesAtOnce+2)
+		if requests.Load() != transport.MaxRunning+2 || time.Since(began) > time.Second {
+			f.Errorf("got %d requests in %s, want %d within a second", requests.Load(), time.Since(began), transport.MaxRunning+2)
 		}
 		all.Wait()
-		if requests.Load() > fetchesAtOnce+2+breakAfter {
-			f.Errorf("got %d requests, want the circuit breaker to open by %d", requests.Load(), fetchesAtOnce+2+breakAfter)
+		if requests.Load() > transport.MaxRunning+2+transport.BreakAfter {
+			f.Errorf("got %d requests, want the circuit breaker to open by %d", requests.Load(), transport.MaxRunning+2+transport.BreakAfter)
 		}
 	})
 }
@@ -151,7 +152,7 @@ func TestStaleAnswerIsServedForOneDayOfOutage(t *testing.T) {
 		// After a day, the stale answer expires.
 		time.Sleep(time.Minute)
 		f.wantError(f.Alice, Unreachable, "")
-		time.Sleep(longestPause)
+		time.Sleep(transport.LongestPause)
 		*node = f.Seal()
 		if f.mustResolve(f.Alice).Proof.Stale {
 			f.Error("after the outage: got a stale answer, want a fresh one")
@@ -196,7 +197,7 @@ func (c watchedCache) Update(s Shelf, k Key, change func([]byte) []byte) error {
 // A gate that finds an answer of a restored registry asks again at once, with Query.Since. The breaker must not refuse that.
 func TestBreakerClosesBeforeAnswerIsCached(t *testing.T) {
 	withServerOptions(t, func(f *fixture, node *http.Handler, _ *atomic.Int64) {
-		isOpen := func() bool { return f.resolver.answers.fetcher.guardOf("xz").isOpen(time.Now()) }
+		isOpen := func() bool { return f.resolver.answers.fetcher.transportOf("xz").Breaker.IsOpen() }
 		var openAtWrites []bool
 		options := f.resolver.options
 		options.Cache = watchedCache{NewMemory(10), func() { openAtWrites = append(openAtWrites, isOpen()) }}
@@ -204,7 +205,7 @@ func TestBreakerClosesBeforeAnswerIsCached(t *testing.T) {
 		defer f.resolver.Close()
 
 		*node = nil
-		for i := range breakAfter {
+		for i := range transport.BreakAfter {
 			f.wantError(unknownID("xz", i), Unreachable, "")
 		}
 		if !isOpen() {
@@ -212,7 +213,7 @@ func TestBreakerClosesBeforeAnswerIsCached(t *testing.T) {
 		}
 
 		*node = f.Seal()
-		time.Sleep(shortestPause)
+		time.Sleep(transport.ShortestPause)
 		f.mustResolve(f.Vault)
 		if want := []bool{false}; !slices.Equal(openAtWrites, want) {
 			f.Errorf("whether the breaker was open at each write of an answer: got %v, want %v", openAtWrites, want)
@@ -220,18 +221,18 @@ func TestBreakerClosesBeforeAnswerIsCached(t *testing.T) {
 	})
 }
 
-// After a response without a proof, that record is not fetched again for shortestPause. Other records are unaffected.
+// After a response without a proof, that record is not fetched again for transport.ShortestPause. Other records are unaffected.
 func TestWrongAnswerIsRememberedForItsRecordOnly(t *testing.T) {
 	withServerOptions(t, func(f *fixture, node *http.Handler, requests *atomic.Int64) {
 		*node = respondWith(wire.TypeJSON, `{"v":1}`)
 		f.wantError(f.Alice, Unverifiable, "")
 		*node = f.Seal()
-		if e := f.wantError(f.Alice, Unverifiable, ""); requests.Load() != 1 || e.RetryAfter != shortestPause {
-			f.Errorf("repeated lookup: got %d requests, RetryAfter %s; want 1, %s", requests.Load(), e.RetryAfter, shortestPause)
+		if e := f.wantError(f.Alice, Unverifiable, ""); requests.Load() != 1 || e.RetryAfter != transport.ShortestPause {
+			f.Errorf("repeated lookup: got %d requests, RetryAfter %s; want 1, %s", requests.Load(), e.RetryAfter, transport.ShortestPause)
 		}
 
 		f.mustResolve(f.Vault)
-		time.Sleep(shortestPause)
+		time.Sleep(transport.ShortestPause)
 		f.wantEndpoint(endpoint)
 	})
 }
@@ -304,7 +305,7 @@ func TestRetryWithShortDeadlineSkipsHangingNodes(t *testing.T) {
 			if _, err := f.resolver.Find(ctx, string(f.Alice), Query{Fresh: true}); !errors.Is(err, want) {
 				f.Errorf("lookup with a deadline of 3s: got %v, want %v", err, want)
 			}
-			time.Sleep(shortestPause)
+			time.Sleep(transport.ShortestPause)
 		}
 	})
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
+	"github.com/dcann/dcann/resolver/internal/transport"
 )
 
 // recordingCache records all writes, so that a test can simulate a crash after any of them.
@@ -176,16 +177,15 @@ func TestFailureIsNotCachedAcrossTrustChange(t *testing.T) {
 		return rogue.Must(f.resolver.trust.Registry(t.Context(), rogue.Country))
 	}
 
-	g := new(guard)
+	breaker := transport.NewCountry(time.Now).Breaker
 	before := signers().Signers
 	after := signers().Signers
-	now := time.Now()
 
 	// A fetch begins under the old trust file, and fails after another has begun under the new one.
-	g.admit(f.Alice, before, now)
-	g.admit(f.Vault, after, now)
-	g.recordResult(f.Alice, before, errorf(Unverifiable, "the zone lacks its key"), now)
-	if failure := g.admit(f.Alice, after, now); failure != nil {
+	breaker.Admit(before, "alice")
+	breaker.Admit(after, "vault")
+	breaker.Report(before, "alice", breakerFailure(errorf(Unverifiable, "the zone lacks its key")))
+	if failure := breaker.Admit(after, "alice"); failure != nil {
 		t.Errorf("admit under the new trust file: got the old failure %v, want nil", failure)
 	}
 }

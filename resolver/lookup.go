@@ -26,7 +26,21 @@ import (
 // lookup is one attempt to resolve a record at one node. It fetches bundles (a record's history with its Merkle proofs),
 // and verifies them against the trust file and against everything that was proved before.
 type lookup struct {
-	*remote
+	country registry.Country
+	url     string // of the node; it may contain a password
+	link    link
+
+	signers    *proof.Trust
+	zone       *Zone // the root zone, which lists each country's keys; may be nil
+	trustsFile bool  // the signers are those of a trust file
+	followed   bool  // the country is in Options.Follow
+
+	// These are shared with other lookups.
+	options      *Options
+	store        *store
+	historyCache *historyCache
+	proved       *provedState
+
 	cache       countryStore
 	node        *client.Client
 	consistency wire.Consistency // of the reads at the node
@@ -46,9 +60,9 @@ type lookup struct {
 	prefetchedBundle *proof.Bundle // the bundle that takePrefetched returned
 	prefetchedGroup  *group        // the group of that bundle
 
-	freeSlot  func()           // gives up its place among the country's running fetches; set by askGuarded
-	zoneCheck *flight[*lookup] // runs beside the first request: see beginZoneCheck
-	refused   *proof.Bundle    // the last bundle that has failed verification
+	freeSlot  func()        // gives up its place among the country's running fetches; set by askGuarded
+	zoneCheck *sharedStep   // runs beside the first request: see beginZoneCheck
+	refused   *proof.Bundle // the last bundle that has failed verification
 }
 
 // reset prepares an attempt that reads the node with this consistency.
@@ -56,7 +70,7 @@ func (l *lookup) reset(how wire.Consistency) (err error) {
 	l.consistency = how
 	l.histories = map[merkle.Key]*proof.Subject{}
 	l.lost = map[merkle.Key]loss{}
-	l.node, err = l.client(how)
+	l.node, err = l.link.client(how)
 	return err
 }
 

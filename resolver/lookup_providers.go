@@ -42,13 +42,13 @@ func (l *lookup) withProviders(ctx context.Context, b *proof.Bundle, a *proof.An
 
 // proveProviders adds the histories of some of a's providers to the lookup.
 func (l *lookup) proveProviders(ctx context.Context, a *proof.Answer, providers []registry.ID) error {
-	var steps []*flight[*lookup]
+	var steps []*sharedStep
 	for _, provider := range providers {
 		steps = append(steps, l.shareProvider(provider))
 	}
 
 	// The customers of one slow provider must not take all of the country's slots, just to wait for the same download.
-	if !slices.ContainsFunc(steps, func(step *flight[*lookup]) bool { return step.starter == l }) {
+	if !slices.ContainsFunc(steps, func(step *sharedStep) bool { return step.started }) {
 		l.freeSlot()
 	}
 
@@ -70,7 +70,7 @@ func (l *lookup) proveProviders(ctx context.Context, a *proof.Answer, providers 
 }
 
 // shareProvider proves a provider's history once for all its customers that are being looked up. That history can have megabytes.
-func (l *lookup) shareProvider(provider registry.ID) *flight[*lookup] {
+func (l *lookup) shareProvider(provider registry.ID) *sharedStep {
 	return l.share("provider "+string(provider), func(ctx context.Context, l *lookup) error {
 		b, a, err := l.prove(ctx, provider, "")
 		if err != nil {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/registry/wire"
+	"github.com/dcann/dcann/resolver/internal/transport"
 )
 
 // groupLog is a transport that records the requests for groups.
@@ -80,7 +81,7 @@ func (l *groupLog) underWay(at time.Time) (n int) {
 func TestBatchLeavesRoomOnSlowLine(t *testing.T) {
 	atDistance(t, func(d *distant) {
 		log := d.logBatch(500, 30_000)
-		firstSlow := slices.IndexFunc(log.groups, func(g loggedGroup) bool { return g.ended.Sub(g.began) > groupTime })
+		firstSlow := slices.IndexFunc(log.groups, func(g loggedGroup) bool { return g.ended.Sub(g.began) > transport.GroupTime })
 		if firstSlow < 0 {
 			d.Fatal("no group was slow")
 		}
@@ -128,27 +129,4 @@ func TestBatchOverQuickLineIsNotCompressed(t *testing.T) {
 			}
 		}
 	})
-}
-
-func TestGroupsShareWhatSlowLineDelivers(t *testing.T) {
-	p := pace{size: wire.MaxBundles}
-	for _, step := range []struct {
-		what            string
-		bundles, before int
-		took            time.Duration
-		size            int
-		slow            bool
-	}{
-		{"a small and quick group", 2, 0, roundTrip, 64, false},
-		{"a silent node", 0, 2, 3 * time.Second, 4, false},
-		{"a slow group alone", 64, 2, 4 * time.Second, 8, true},
-		{"a group beside that one", 64, 2, 4 * time.Second, 16, true},
-		{"a timeout", 0, 130, 10 * time.Second, 4, true},
-		{"a quick group", 64, 130, roundTrip, 64, true},
-	} {
-		p.observe(step.bundles, step.before, step.took)
-		if p.size != step.size || p.slow != step.slow {
-			t.Errorf("after %s: got %+v, want the size %d, and slow: %t", step.what, p, step.size, step.slow)
-		}
-	}
 }

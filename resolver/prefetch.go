@@ -12,6 +12,7 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/wire"
+	"github.com/dcann/dcann/resolver/internal/transport"
 )
 
 // This file prefetches the bundles (proofs) of the records in a Batch, many in one request. It verifies nothing: a lookup
@@ -22,7 +23,7 @@ import (
 // starts the request for the next run of identifiers, called a group. Each miss earns credit, and each prefetched bundle costs
 // credit. So groups start small, and grow only while the caller really consumes them.
 //
-// While lookups have to wait, several groups are under way. On a slow line they are fewer and smaller (pace.go), so that each
+// While lookups have to wait, several groups are under way. On a slow line they are fewer and smaller (transport.Pace), so that each
 // arrives long before Options.Timeout.
 
 const (
@@ -36,7 +37,7 @@ const (
 
 // prefetcher holds the queues and the running requests of one Batch.
 type prefetcher struct {
-	*fetcher
+	fetcher   *fetcher
 	positions func() map[registry.ID]position
 	wanted    func(id registry.ID, fresh bool) bool // predicts whether the lookup of id will miss the cache and ask id's country
 
@@ -56,7 +57,7 @@ type position struct {
 
 // queue has the identifiers of one country, in the order of the batch.
 type queue struct {
-	pace
+	pace    transport.Pace
 	country registry.Country
 	ids     []registry.ID
 	groups  []*group // oldest first
@@ -68,7 +69,7 @@ type queue struct {
 // group is one prefetch request, for the identifiers queue.ids[from:to].
 type group struct {
 	from, to int
-	pace     pace // of its queue when the request began
+	pace     transport.Pace // of its queue when the request began
 	node     string
 	signers  *proof.Trust
 	fetched  time.Time       // when the request began
@@ -101,7 +102,7 @@ func positionsOf(dids []string) map[registry.ID]position {
 
 		q := queues[id.Country()]
 		if q == nil {
-			q = &queue{country: id.Country(), pace: pace{size: wire.MaxBundles}}
+			q = &queue{country: id.Country(), pace: transport.NewPace(wire.MaxBundles)}
 			queues[q.country] = q
 		}
 
@@ -129,7 +130,8 @@ func (r *prefetcher) take(ctx context.Context, country registry.Country, id regi
 	case <-ctx.Done():
 	}
 	if silence.Is(context.Cause(g.waiting)) && r.patience(home) >= silence.Patience {
-		r.skipNode(country, home.Nodes, slices.Index(home.Nodes, g.node)) // or the lookup would wait as long for it again
+		// Otherwise the lookup would wait as long for that node again.
+		r.fetcher.transportOf(country).Skip(home.Nodes, slices.Index(home.Nodes, g.node))
 	}
 	if !g.isDone() {
 		return prefetched{}
@@ -141,10 +143,10 @@ func (r *prefetcher) take(ctx context.Context, country registry.Country, id regi
 	r.mu.Unlock()
 
 	usable := period{g.fetched, g.arrived.Add(groupMaxAge)}
-	if refreshDue := g.fetched.Add(r.options.Refresh); r.options.Refresh > 0 && refreshDue.Before(usable.until) {
+	if refreshDue := g.fetched.Add(r.fetcher.options.Refresh); r.fetcher.options.Refresh > 0 && refreshDue.Before(usable.until) {
 		usable.until = refreshDue
 	}
-	if !usable.has(r.options.Now()) || p.generation != r.store.generations.generation(id) {
+	if !usable.has(r.fetcher.options.Now()) || p.generation != r.fetcher.store.generations.generation(id) {
 		return prefetched{}
 	}
 	return p
@@ -159,7 +161,7 @@ func (r *prefetcher) isStarting(id registry.ID) bool {
 
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return at.delivered == 0 && at.misses <= wire.MaxBundles
+	return at.pace.Delivered == 0 && at.misses <= wire.MaxBundles
 }
 
 func (g *group) isDone() bool {
@@ -195,7 +197,7 @@ func (r *prefetcher) advanceTo(at position, home Registry, fresh bool) (covering
 
 	// Further groups must be full, and start only if the line is slower than the caller.
 	hasToWait := covering != nil && !covering.isDone()
-	for hasToWait && q.credit >= q.size && !q.fillsLine() {
+	for hasToWait && q.credit >= q.pace.Size && !q.fillsLine() {
 		if !r.startGroup(at, q.groups[len(q.groups)-1].to, home, fresh) {
 			break
 		}
@@ -211,25 +213,26 @@ func (q *queue) fillsLine() bool {
 			underWay++
 		}
 	}
-	return q.slow && underWay >= slowGroups
+	return q.pace.Slow && underWay >= transport.SlowGroups
 }
 
 // startGroup starts the request for the identifiers from an index on, and reports whether it could. The caller holds r.mu.
 func (r *prefetcher) startGroup(at position, from int, home Registry, fresh bool) bool {
 	q := at.queue
-	now := r.options.Now()
-	size := min(q.credit, q.size, len(q.ids)-from)
+	now := r.fetcher.options.Now()
+	size := min(q.credit, q.pace.Size, len(q.ids)-from)
 	if size < 2 || r.life.Err() != nil { // a single bundle is not worth a bulk request
 		return false
 	}
-	if q.pause.has(now) || r.guardOf(q.country).isOpen(now) || !r.makeRoom(at) {
+	t := r.fetcher.transportOf(q.country)
+	if q.pause.has(now) || t.Breaker.IsOpen() || !r.makeRoom(at) {
 		return false
 	}
 
-	g := &group{from: from, to: from + size, node: home.Nodes[r.firstOf(q.country, home.Nodes)], signers: home.Signers,
+	g := &group{from: from, to: from + size, node: home.Nodes[t.Preferred(home.Nodes)], signers: home.Signers,
 		pace: q.pace, fetched: now, done: make(chan struct{})}
 	var stopWaiting func()
-	g.waiting, stopWaiting = r.untilSilence(r.life, r.patience(home), g.node)
+	g.waiting, stopWaiting = t.UntilSilence(r.life, r.patience(home), g.node)
 	q.groups = append(q.groups, g)
 	q.credit -= size
 	r.queues[q] = true
@@ -251,24 +254,19 @@ func (r *prefetcher) makeRoom(at position) bool {
 		return true
 	}
 
-	limit := int64(groupsAtOnce)
+	limit := groupsAtOnce
 	if len(q.groups) >= groupsKept {
 		limit = groupsAhead
 	}
-	places := &r.guardOf(q.country).groups
-	if places.Add(1) > limit {
-		places.Add(-1)
-		return false
-	}
-	return true
+	return r.fetcher.transportOf(q.country).Limits.TakeGroup(limit)
 }
 
 // patience returns how long lookups wait for a group while its node sends nothing. It leaves their callers the time for a second node.
 func (r *prefetcher) patience(home Registry) time.Duration {
-	if len(home.Nodes) > 1 || r.options.Silence > 0 {
-		return min(r.options.Timeout/4, silence.Patience)
+	if len(home.Nodes) > 1 || r.fetcher.options.Silence > 0 {
+		return min(r.fetcher.options.Timeout/4, silence.Patience)
 	}
-	return r.options.Timeout / 4
+	return r.fetcher.options.Timeout / 4
 }
 
 // fill fetches the bundles of a group, except those that are cached. It refunds the credit for the skipped ones.
@@ -278,13 +276,13 @@ func (r *prefetcher) fill(q *queue, g *group, home Registry, fresh bool) {
 	if len(ids) > 1 {
 		err = r.request(q.country, g, home, ids)
 	}
-	g.arrived = r.options.Now()
+	g.arrived = r.fetcher.options.Now()
 
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	q.credit += g.to - g.from - len(ids)
 	if len(ids) > 1 {
-		q.observe(len(g.parts), g.pace.delivered, g.arrived.Sub(g.fetched))
+		q.pace.Observe(len(g.parts), g.pace.Delivered, g.arrived.Sub(g.fetched))
 	}
 	if err != nil {
 		q.pause = period{g.arrived, g.arrived.Add(groupPause)}
@@ -293,34 +291,34 @@ func (r *prefetcher) fill(q *queue, g *group, home Registry, fresh bool) {
 
 // request sends the request for a group, within the country's concurrency limit, and stores the response in g.
 func (r *prefetcher) request(country registry.Country, g *group, home Registry, ids []registry.ID) error {
-	remote := r.remote(country, home, g.node)
-	remote.compress = g.pace.slow
+	remote := r.fetcher.remote(country, home, g.node)
+	remote.compress = g.pace.Slow
 	node, err := remote.client("")
 	if err != nil {
 		return err
 	}
 
-	guard := r.guardOf(country)
-	if !guard.takeSlot(g.waiting, r.options.Timeout) {
+	freeSlot, err := remote.state.transport.Limits.TakeSlot(g.waiting, r.fetcher.options.Timeout)
+	if err != nil {
 		return timeoutError(country)
 	}
-	defer func() { <-guard.slots }()
+	defer freeSlot()
 
 	generations := make([]generation, len(ids))
 	for i, id := range ids {
-		generations[i] = r.store.generations.generation(id)
+		generations[i] = r.fetcher.store.generations.generation(id)
 	}
-	if policy := r.historyCache.get(merkle.PolicyKey(string(country))); policy.signers == g.signers {
+	if policy := r.fetcher.historyCache.get(merkle.PolicyKey(string(country))); policy.signers == g.signers {
 		g.policyFrom = policy.From()
 	}
 
-	ctx := outbound.WithBulk(r.life, outbound.Bulk{Weight: len(ids), Spread: g.pace.slow})
+	ctx := outbound.WithBulk(r.life, outbound.Bulk{Weight: len(ids), Spread: g.pace.Slow})
 	var texts [][]byte
 	if g.head, texts, err = node.Bundles(ctx, ids, g.policyFrom); err != nil {
 		return err
 	}
 
-	g.shared = remote.newSharedChecks(g.head)
+	g.shared = remote.state.proved.newSharedChecks(g.head, home.Signers)
 	g.parts = make(map[registry.ID]prefetched, len(texts))
 	for i, text := range texts {
 		g.parts[ids[i]] = prefetched{g, text, generations[i]}
@@ -334,7 +332,7 @@ func (r *prefetcher) close() {
 
 	r.mu.Lock()
 	for q := range r.queues {
-		r.guardOf(q.country).groups.Add(-int64(len(q.groups)))
+		r.fetcher.transportOf(q.country).Limits.ReleaseGroups(len(q.groups))
 		q.groups = nil
 	}
 	r.mu.Unlock()

@@ -10,6 +10,7 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/resolver/internal/flight"
 )
 
 // Options are the settings of a Resolver. The zero value of each field means its default.
@@ -107,7 +108,8 @@ func New(trust Trust, o Options) *Resolver {
 	o.MaxStale = min(max(o.MaxStale, o.MaxAge), LongestStale)
 
 	s := newStore(o.Cache)
-	f := &fetcher{options: o, store: s, background: newBackground()}
+	runner := flight.NewRunner()
+	f := &fetcher{options: o, store: s, runner: runner, countries: newCountries(runner, o.Now)}
 	answers := newAnswerCache(trust, f)
 	answers.startFollowers()
 	return &Resolver{trust: trust, options: o, store: s, fetcher: f, answers: answers}
@@ -115,7 +117,7 @@ func New(trust Trust, o Options) *Resolver {
 
 // Close cancels the fetches that continue in the background, and closes the idle connections.
 func (r *Resolver) Close() {
-	r.fetcher.background.close()
+	r.fetcher.runner.Close()
 	(&http.Client{Transport: r.options.Transport}).CloseIdleConnections()
 }
 

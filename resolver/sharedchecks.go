@@ -16,8 +16,8 @@ type sharedChecks struct {
 	removed   memo[removedKeys] // yields the accreditation keys whose removal a restore has lost
 }
 
-func (r *remote) newSharedChecks(b *proof.Bundle) *sharedChecks {
-	return &sharedChecks{Verifier: r.checkedOf(r.country).verifierOf(b.Sealed(), r.signers)}
+func (p *provedState) newSharedChecks(b *proof.Bundle, signers *proof.Trust) *sharedChecks {
+	return &sharedChecks{Verifier: p.log.verifierOf(b.Sealed(), signers)}
 }
 
 // sharedChecksOf returns the checks of b's prefetch group, or new ones if b was fetched alone.
@@ -25,7 +25,7 @@ func (l *lookup) sharedChecksOf(b *proof.Bundle) *sharedChecks {
 	if b == l.prefetchedBundle {
 		return l.prefetchedGroup.shared
 	}
-	return l.newSharedChecks(b)
+	return l.proved.newSharedChecks(b, l.signers)
 }
 
 // memo caches the result of a successful check, until this process writes a value of the Cache that the check has read.

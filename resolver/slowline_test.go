@@ -15,6 +15,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
+	"github.com/dcann/dcann/resolver/internal/transport"
 )
 
 // slowLine is a transport whose answers share a bandwidth. It carries a piece of one answer at a time, and takes them in turn.
@@ -114,21 +115,21 @@ func TestBreakerOpensForSilentNodeAndNotForBusyOne(t *testing.T) {
 		lookups := d.lookups(20)
 		d.publish()
 		d.useSlowLine(5000, wholeAnswers)
-		guard := d.resolver.fetcher.guardOf(d.Vault.Country())
+		guard := d.resolver.fetcher.transportOf(d.Vault.Country())
 
-		if took := d.measure(lookups...).took; took < 3*d.options.Silence || guard.isOpen(time.Now()) {
+		if took := d.measure(lookups...).took; took < 3*d.options.Silence || guard.Breaker.IsOpen() {
 			d.Errorf("at a busy node: took %s, and the breaker is open: %t; want a long queue, and a closed breaker",
-				took, guard.isOpen(time.Now()))
+				took, guard.Breaker.IsOpen())
 		}
 
 		d.serve("node", nil)
 		var failing []func()
-		for i := range breakAfter {
+		for i := range transport.BreakAfter {
 			failing = append(failing, func() { d.wantError(unknownID("xz", i), Unreachable, "") })
 		}
-		if took := d.measure(failing...).took; took != d.options.Silence || !guard.isOpen(time.Now()) {
+		if took := d.measure(failing...).took; took != d.options.Silence || !guard.Breaker.IsOpen() {
 			d.Errorf("at a silent node: took %s, and the breaker is open: %t; want %s, and an open breaker",
-				took, guard.isOpen(time.Now()), d.options.Silence)
+				took, guard.Breaker.IsOpen(), d.options.Silence)
 		}
 	})
 }
@@ -173,7 +174,7 @@ func TestBatchOverSlowLineFetchesEachProofOnce(t *testing.T) {
 		}, func() {
 			for i := range 4 {
 				time.Sleep(3 * time.Second)
-				d.resolver.fetcher.skipNode(d.Vault.Country(), d.nodes, i%2)
+				d.resolver.fetcher.transportOf(d.Vault.Country()).Skip(d.nodes, i%2)
 			}
 		})
 

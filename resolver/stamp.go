@@ -62,12 +62,12 @@ func (r *Resolver) Current(s *Stamp) bool {
 
 	now := r.options.Now()
 	for _, a := range s.countries {
-		home, err := r.trust.Registry(r.fetcher.background.life, a.country)
+		home, err := r.trust.Registry(r.fetcher.runner.Context(), a.country)
 		if err != nil || !a.good.has(now) {
 			return false
 		}
 		sameTrust := home.Signers == a.signers && home.zoneStale() == a.zoneStale
-		if !sameTrust || r.fetcher.compareZones(a.country, home.Zone) != nil {
+		if !sameTrust || r.fetcher.countries.compareZones(a.country, home.Zone) != nil {
 			return false
 		}
 	}

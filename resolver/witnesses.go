@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/plumbing/silence"
-	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/proof"
 )
 
@@ -19,9 +18,9 @@ import (
 
 // witnessGrace returns how long to wait for the remaining witnesses after the first has returned a checkpoint. With
 // Options.Silence it is shorter, so that one silent witness does not use up the deadline of a server's first request.
-func (f *fetcher) witnessGrace() time.Duration {
-	if f.options.Silence > 0 {
-		return min(silence.Patience, f.options.Silence/2)
+func (l *lookup) witnessGrace() time.Duration {
+	if l.options.Silence > 0 {
+		return min(silence.Patience, l.options.Silence/2)
 	}
 	return silence.Patience
 }
@@ -85,8 +84,7 @@ func (l *lookup) compareWithWitnesses(ctx context.Context, c proof.Checkpoint, a
 
 // askWitness returns the zero Checkpoint if the witness has none.
 func (l *lookup) askWitness(ctx context.Context, w proof.Witness, origin string) (c proof.Checkpoint, err error) {
-	transport := silence.Timeout{Next: l.transport, Limit: l.options.Silence}
-	signed, err := client.Witness{URL: w.URL, Transport: transport}.Latest(ctx, origin)
+	signed, err := l.link.witness(w.URL).Latest(ctx, origin)
 	if err != nil || signed == "" {
 		return c, err
 	}
@@ -99,6 +97,6 @@ func (l *lookup) askWitness(ctx context.Context, w proof.Witness, origin string)
 // mayConsult reports whether a refused bundle may trigger requests to the country's witnesses. The limit is once a second.
 func (l *lookup) mayConsult() bool {
 	now := l.options.Now().Unix()
-	before, _ := l.consulted.Swap(l.country, now)
+	before := l.proved.consulted.Swap(now)
 	return before != now
 }

@@ -91,8 +91,8 @@ func (l *lookup) proveZone(ctx context.Context) (*proof.Answer, error) {
 
 // recordZone remembers the registry's proved zone version, and compares it with ours.
 func (l *lookup) recordZone(theirs registry.ZoneVersion) error {
-	l.zones.Store(l.country, loggedZone{theirs, l.options.Now()})
-	return l.compareZones(l.country, l.zone)
+	l.proved.zone.Store(&loggedZone{theirs, l.options.Now()})
+	return l.proved.compareZones(l.country, l.zone)
 }
 
 // beginZoneCheck starts provePolicyAndZone at most once in DefaultRefresh, or each time while the zone versions conflict. The check
@@ -102,9 +102,9 @@ func (l *lookup) beginZoneCheck() {
 		return
 	}
 
-	known, ok := l.zones.Load(l.country)
-	checkedRecently := ok && l.options.Now().Sub(known.(loggedZone).at) < DefaultRefresh
-	if checkedRecently && l.compareZones(l.country, l.zone) == nil {
+	known := l.proved.zone.Load()
+	checkedRecently := known != nil && l.options.Now().Sub(known.at) < DefaultRefresh
+	if checkedRecently && l.proved.compareZones(l.country, l.zone) == nil {
 		return
 	}
 
@@ -126,12 +126,12 @@ func (l *lookup) awaitZoneCheck(ctx context.Context) error {
 
 // compareZones returns an error if a registry follows a newer zone than ours, or a conflicting one. Only that registry's
 // answers are refused. Otherwise one country could block all others by logging a made-up version.
-func (f *fetcher) compareZones(country registry.Country, ours *Zone) error {
-	known, ok := f.zones.Load(country)
-	if !ok || ours == nil {
+func (p *provedState) compareZones(country registry.Country, ours *Zone) error {
+	known := p.zone.Load()
+	if known == nil || ours == nil {
 		return nil
 	}
-	switch theirs := known.(loggedZone).version; {
+	switch theirs := known.version; {
 	case theirs == ours.Version || ours.Version.After(theirs):
 		return nil
 	case theirs.Contradicts(ours.Version):

@@ -36,9 +36,8 @@ func (l *lookup) diagnoseZone(ctx context.Context, failure error) error {
 // logged, the key of a restored registry's new log, or the unknown keys under a checkpoint that lacks its quorum: they may be
 // those of new witnesses.
 func (l *lookup) signOfNewerZone(failure error) string {
-	if errors.Is(failure, Stale) && errors.Is(l.compareZones(l.country, l.zone), Stale) {
-		theirs, _ := l.zones.Load(l.country)
-		return theirs.(loggedZone).version.Text()
+	if errors.Is(failure, Stale) && errors.Is(l.proved.compareZones(l.country, l.zone), Stale) {
+		return l.proved.zone.Load().version.Text()
 	}
 
 	if l.refused == nil || l.trustsFile {

@@ -1,0 +1,75 @@
+package resolver
+
+import (
+	"maps"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/resolver/internal/flight"
+	"github.com/dcann/dcann/resolver/internal/transport"
+)
+
+// countryState is what a resolver keeps in memory about one country. Verification sees only the second half.
+type countryState struct {
+	transport *transport.Country
+	proved    *provedState
+}
+
+// provedState is what the lookups of one country share.
+type provedState struct {
+	log       checkedLog
+	zone      atomic.Pointer[loggedZone] // nil before the first check
+	consulted atomic.Int64               // Unix time of the last witness check: see mayConsult
+	steps     *flight.Group[*lookup]     // see lookup.share
+}
+
+// countries has the state of each trusted country that was looked up.
+type countries struct {
+	runner *flight.Runner
+	now    func() time.Time
+
+	mu     sync.RWMutex
+	states map[registry.Country]countryState
+}
+
+func newCountries(runner *flight.Runner, now func() time.Time) *countries {
+	return &countries{runner: runner, now: now, states: map[registry.Country]countryState{}}
+}
+
+// of returns the state of a country, and creates it on first use.
+func (c *countries) of(country registry.Country) countryState {
+	c.mu.RLock()
+	state, ok := c.states[country]
+	c.mu.RUnlock()
+	if ok {
+		return state
+	}
+
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if state, ok := c.states[country]; ok {
+		return state
+	}
+
+	state = countryState{transport.NewCountry(c.now), &provedState{steps: flight.NewGroup[*lookup](c.runner)}}
+	country = registry.Country(strings.Clone(string(country))) // it may be a substring of a large request
+	c.states[country] = state
+	return state
+}
+
+func (c *countries) all() map[registry.Country]countryState {
+	c.mu.RLock()
+	defer c.mu.RUnlock()
+	return maps.Clone(c.states)
+}
+
+// compareZones calls provedState.compareZones for a country.
+func (c *countries) compareZones(country registry.Country, ours *Zone) error {
+	if ours == nil {
+		return nil
+	}
+	return c.of(country).proved.compareZones(country, ours)
+}

@@ -1,0 +1,98 @@
+package resolver
+
+import (
+	"errors"
+	"strings"
+
+	"github.com/dcann/dcann/internal/plumbing/errtext"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/audit"
+	"github.com/dcann/dcann/resolver/internal/flight"
+	"github.com/dcann/dcann/resolver/internal/transport"
+)
+
+// This file classifies the failures of a fetch for package transport, and chooses the one that the caller sees.
+
+// severity ranks the failures after which the next node is tried. All other kinds have severity 0, and are fatal.
+var severity = map[Kind]int{Unreachable: 1, Stale: 2, Unverifiable: 3}
+
+// isFatal reports whether a failure ends the fetch, whatever other nodes would answer. e may be nil.
+func isFatal(e *Error) bool {
+	if e == nil {
+		return false
+	}
+
+	// Lie is signed evidence against the log, so no other node can do better. A wrong clock is the exception.
+	logMisbehaved := e.Lie != nil && e.Lie.Evidence.Claim != audit.Clock
+	return logMisbehaved || severity[e.Kind] == 0
+}
+
+// summarizeFailures adds the node's URL to each failure. It returns the Unverifiable failures in the order in which the nodes
+// were asked, and the most severe failure.
+func summarizeFailures(nodes []string, failures []*Error, first int) (refused []error, worst *Error) {
+	for offset := range nodes {
+		i := (first + offset) % len(nodes)
+		url := nodes[i]
+		e := failures[i]
+		if e == nil {
+			continue
+		}
+
+		if !strings.Contains(e.Detail, url) {
+			e.Detail = "node " + url + ": " + e.Detail
+		}
+		if e.Kind == Unverifiable {
+			refused = append(refused, e)
+		}
+		if worst != nil && (worst.UnknownLog || worst.partial) && e.Kind == Unreachable { // a node that is down must not hide that cause
+			continue
+		}
+		if worst == nil || severity[e.Kind] >= severity[worst.Kind] {
+			worst = e
+		}
+	}
+	return refused, worst
+}
+
+// breakerFailure tells the circuit breaker what to remember of a fetch. e is nil for a success.
+func breakerFailure(e *Error) (failure transport.Failure) {
+	if e == nil {
+		return failure
+	}
+
+	// Failures of severity 0, such as a broken cache, are not the nodes' fault and get no backoff.
+	if severity[e.Kind] > 0 {
+		failure.Record = new(*e)
+	}
+	if e.Kind == Unreachable && !e.partial { // the text goes to other callers, so it names no record
+		general := errorf(Unreachable, "no node of this country has returned a proof recently%s", errtext.CauseSuffix(e))
+		general.UnknownLog = e.UnknownLog
+		failure.Country = general
+	}
+	return failure
+}
+
+func rejectionError(r *transport.Rejection) *Error {
+	e := new(*classify(r.Cause))
+	e.RetryAfter = r.RetryAfter
+	return e
+}
+
+func timeoutError(country registry.Country) *Error {
+	return errorf(Unreachable, "no node of country %s has answered in time", country)
+}
+
+// waitError converts the error of Flight.Wait.
+func waitError(country registry.Country, err error) error {
+	if errors.Is(err, flight.ErrUnfinished) {
+		return timeoutError(country)
+	}
+	return err
+}
+
+// recoverAs turns a panic into an error. No caller could recover on the resolver's own goroutines, so the process would end.
+func recoverAs(err *error, country registry.Country) {
+	if p := recover(); p != nil {
+		*err = errorf(Unverifiable, "internal error in this resolver while reading an answer from country %s: %v", country, p)
+	}
+}

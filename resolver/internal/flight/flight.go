@@ -1,0 +1,108 @@
+// Package flight runs work that belongs to a resolver, and not to the caller that caused it. Other callers can wait for the same
+// work, and it continues when they give up, so that a retry finds it done.
+package flight
+
+import (
+	"context"
+	"errors"
+	"runtime"
+	"sync"
+)
+
+// Runner owns the goroutines of flights.
+type Runner struct {
+	life context.Context
+	end  context.CancelFunc
+
+	mu      sync.Mutex // orders Go and Close
+	running sync.WaitGroup
+}
+
+// NewRunner returns a Runner. The caller closes it.
+func NewRunner() *Runner {
+	r := new(Runner)
+	r.life, r.end = context.WithCancel(context.Background())
+	return r
+}
+
+// Context returns a context that Close cancels.
+func (r *Runner) Context() context.Context { return r.life }
+
+// Go starts work on a goroutine. After Close, work runs on the caller's goroutine, with a cancelled context.
+func (r *Runner) Go(work func(context.Context)) {
+	r.mu.Lock()
+	open := r.life.Err() == nil
+	if open {
+		r.running.Go(func() { work(r.life) })
+	}
+	r.mu.Unlock()
+
+	if !open {
+		work(r.life)
+	}
+}
+
+// Close cancels all work, and waits for it.
+func (r *Runner) Close() {
+	r.mu.Lock()
+	r.end()
+	r.mu.Unlock()
+
+	r.running.Wait()
+}
+
+// Flight is one piece of work. Its result is shared, so callers must not modify it.
+type Flight[T any] struct {
+	work func(context.Context) (T, error)
+
+	done  chan struct{} // closed once the fields below are set
+	value T
+	err   error
+}
+
+// New returns a flight that has not started.
+func New[T any](work func(context.Context) (T, error)) *Flight[T] {
+	return &Flight[T]{work: work, done: make(chan struct{})}
+}
+
+// run does the work, and stores its result. The caller closes done.
+func (f *Flight[T]) run(ctx context.Context) {
+	growStack()
+	f.value, f.err = f.work(ctx)
+}
+
+// growStack grows a new goroutine's stack to the size that a fetch needs, in one step. Growing it repeatedly, deep in the
+// call chain, costs 5 % of a fetch's time.
+//
+//go:noinline
+func growStack() {
+	var frame [24 << 10]byte
+	runtime.KeepAlive(&frame)
+}
+
+// Start starts a flight that no other caller joins, and returns it.
+func (f *Flight[T]) Start(r *Runner) *Flight[T] {
+	r.Go(func(ctx context.Context) {
+		f.run(ctx)
+		close(f.done)
+	})
+	return f
+}
+
+// ErrUnfinished is the error of Wait if the caller's context ends first. The work continues.
+var ErrUnfinished = errors.New("the work has not finished in time")
+
+// Wait returns the result, or ErrUnfinished.
+func (f *Flight[T]) Wait(ctx context.Context) (none T, _ error) {
+	select {
+	case <-f.done:
+	case <-ctx.Done():
+	}
+
+	select {
+	case <-f.done:
+		return f.value, f.err
+	default:
+		return none, ErrUnfinished
+	}
+}

@@ -1,0 +1,135 @@
+package flight
+
+import (
+	"context"
+	"errors"
+	"sync"
+)
+
+// Group merges concurrent work of the same name.
+type Group[T any] struct {
+	runner *Runner
+
+	mu      sync.Mutex
+	running map[string]*Flight[T]
+}
+
+// NewGroup returns an empty Group.
+func NewGroup[T any](r *Runner) *Group[T] {
+	return &Group[T]{runner: r, running: map[string]*Flight[T]{}}
+}
+
+// Join returns the running flight of this name. If there is none, it starts f.
+func (g *Group[T]) Join(name string, f *Flight[T]) *Flight[T] {
+	g.mu.Lock()
+	if running := g.running[name]; running != nil {
+		g.mu.Unlock()
+		return running
+	}
+	g.running[name] = f
+	g.mu.Unlock()
+
+	g.runner.Go(func(ctx context.Context) {
+		f.run(ctx)
+
+		g.mu.Lock()
+		defer g.mu.Unlock()
+		delete(g.running, name)
+		close(f.done)
+	})
+	return f
+}
+
+// Len returns the number of running flights.
+func (g *Group[T]) Len() int {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return len(g.running)
+}
+
+// FreshAtOnce is how many flights of one name a FreshGroup runs at a time.
+const FreshAtOnce = 2
+
+// FreshGroup merges the work of callers who need a result from after their call. They cannot join a running flight, so they
+// share the next one. Any number of them thus costs at most FreshAtOnce fetches in a round trip.
+type FreshGroup[T any] struct {
+	runner *Runner
+	outage error
+
+	mu      sync.Mutex
+	running map[string]int
+	waiting map[string]*Flight[T] // starts when a running flight of its name ends
+}
+
+// NewFreshGroup returns an empty FreshGroup. If a flight fails with outage, the waiting one gets the same error without running.
+// Otherwise its callers would sit through a second timeout.
+func NewFreshGroup[T any](r *Runner, outage error) *FreshGroup[T] {
+	return &FreshGroup[T]{runner: r, outage: outage, running: map[string]int{}, waiting: map[string]*Flight[T]{}}
+}
+
+// Next returns the flight of this name that waits for its start, or nil.
+func (g *FreshGroup[T]) Next(name string) *Flight[T] {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return g.waiting[name]
+}
+
+// Join returns a flight of this name that starts after the call: f, or one that is waiting already.
+func (g *FreshGroup[T]) Join(name string, f *Flight[T]) *Flight[T] {
+	if waiting := g.enqueue(name, f); waiting != nil {
+		return waiting
+	}
+
+	g.runner.Go(func(ctx context.Context) {
+		for current := f; current != nil; current = g.finish(name, current) {
+			current.run(ctx)
+		}
+	})
+	return f
+}
+
+// Len returns the number of names with running flights, plus the number of waiting flights.
+func (g *FreshGroup[T]) Len() int {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return len(g.running) + len(g.waiting)
+}
+
+// enqueue returns nil if f may start now, and otherwise the waiting flight.
+func (g *FreshGroup[T]) enqueue(name string, f *Flight[T]) *Flight[T] {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+
+	if g.running[name] < FreshAtOnce {
+		g.running[name]++
+		return nil
+	}
+	if g.waiting[name] == nil {
+		g.waiting[name] = f
+	}
+	return g.waiting[name]
+}
+
+// finish ends a flight, and returns the one that takes its place, or nil.
+func (g *FreshGroup[T]) finish(name string, ended *Flight[T]) *Flight[T] {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+
+	close(ended.done)
+	next := g.waiting[name]
+	delete(g.waiting, name)
+
+	if next != nil && errors.Is(ended.err, g.outage) {
+		next.err = ended.err
+		close(next.done)
+		next = nil
+	}
+
+	if next == nil {
+		g.running[name]--
+	}
+	if g.running[name] == 0 {
+		delete(g.running, name)
+	}
+	return next
+}

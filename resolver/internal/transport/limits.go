@@ -1,0 +1,86 @@
+package transport
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+// The limits on the fetches of one country.
+const (
+	MaxRunning = 128  // at 300 ms, that is 420 lookups a second, and a third of that at 2% loss
+	MaxQueued  = 1024 // running or waiting
+)
+
+// The errors of Limits.
+var (
+	ErrQueueFull = errors.New("too many fetches are waiting")
+	ErrBusy      = errors.New("other fetches have not finished in time")
+)
+
+// Limits bounds the requests that a resolver sends to one country, and the memory of their responses.
+type Limits struct {
+	slots  chan struct{} // semaphore for running fetches
+	long   chan struct{} // semaphore for the one fetch that may buffer many pages
+	queued atomic.Int64  // fetches that are running or waiting
+	groups atomic.Int64  // bulk requests whose responses the batches hold in memory
+}
+
+func newLimits() *Limits {
+	return &Limits{slots: make(chan struct{}, MaxRunning), long: make(chan struct{}, 1)}
+}
+
+// Enqueue counts a fetch until leave is called. The error is ErrQueueFull.
+func (l *Limits) Enqueue() (leave func(), _ error) {
+	if !addWithin(&l.queued, MaxQueued) {
+		return nil, ErrQueueFull
+	}
+	return func() { l.queued.Add(-1) }, nil
+}
+
+// TakeSlot waits for a place among the running fetches. A fetch outlives its caller, so the wait has a timeout of its own.
+// release may be called more than once. The error is ErrBusy.
+func (l *Limits) TakeSlot(ctx context.Context, timeout time.Duration) (release func(), _ error) {
+	if ctx.Err() != nil {
+		return nil, ErrBusy
+	}
+
+	select {
+	case l.slots <- struct{}{}:
+		return sync.OnceFunc(func() { <-l.slots }), nil
+	case <-time.After(timeout):
+	case <-ctx.Done():
+	}
+	return nil, ErrBusy
+}
+
+// TakeLong waits for the right to buffer a response of many pages. The error is ErrBusy.
+func (l *Limits) TakeLong(ctx context.Context) (release func(), _ error) {
+	select {
+	case l.long <- struct{}{}:
+		return func() { <-l.long }, nil
+	case <-ctx.Done():
+		return nil, ErrBusy
+	}
+}
+
+// TakeGroup reserves memory for a bulk response, unless the country has limit of them already.
+func (l *Limits) TakeGroup(limit int) bool { return addWithin(&l.groups, int64(limit)) }
+
+// ReleaseGroups undoes n calls of TakeGroup.
+func (l *Limits) ReleaseGroups(n int) { l.groups.Add(-int64(n)) }
+
+// Idle reports whether everything that was taken has been released.
+func (l *Limits) Idle() bool {
+	return len(l.slots)+len(l.long) == 0 && l.queued.Load() == 0 && l.groups.Load() == 0
+}
+
+func addWithin(counter *atomic.Int64, limit int64) bool {
+	if counter.Add(1) > limit {
+		counter.Add(-1)
+		return false
+	}
+	return true
+}

@@ -1,0 +1,65 @@
+package resolver
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/resolver/internal/flight"
+)
+
+// sharedStep is work that concurrent lookups have in common, such as the proof of a provider.
+type sharedStep struct {
+	flight  *flight.Flight[*lookup]
+	started bool // by this lookup; otherwise it has joined another's
+}
+
+// share runs a shared step, or joins it if it is running. The step gets a lookup of its own, which is the flight's value. Only
+// lookups at the same node share a step, so that one node's failure fails no lookup at another.
+func (l *lookup) share(step string, work nodeRequest) *sharedStep {
+	how := l.consistency
+	own := l.sibling()
+
+	f := flight.New(func(ctx context.Context) (_ *lookup, err error) {
+		defer recoverAs(&err, own.country)
+		ctx, cancel := context.WithTimeout(ctx, own.options.Timeout)
+		defer cancel()
+
+		if err := own.reset(how); err != nil {
+			return nil, err
+		}
+		err = work(ctx, own)
+		err = own.cache.saveEvidence(err, own.signers) // nobody may be waiting any more
+		return own, own.flushCounts(err)
+	})
+
+	name := fmt.Sprintf("%s %p %s %s", l.url, l.signers, how, step)
+	running := l.proved.steps.Join(name, f)
+	return &sharedStep{running, running == f}
+}
+
+// sibling returns a new lookup at the same node, which can outlive l.
+func (l *lookup) sibling() *lookup {
+	return &lookup{
+		country: l.country, url: l.url, link: l.link,
+		signers: l.signers, zone: l.zone, trustsFile: l.trustsFile, followed: l.followed,
+		options: l.options, store: l.store, historyCache: l.historyCache, proved: l.proved,
+		cache: l.store.forCountry(l.country, nil), keep: l.keep,
+		due: map[merkle.Key]count{}, counts: map[merkle.Key]readCount{},
+	}
+}
+
+// runShared is share for a caller that needs only the step's error. It changes nothing in l.
+func (l *lookup) runShared(ctx context.Context, step string, work nodeRequest) error {
+	_, err := l.share(step, work).flight.Wait(ctx)
+	return waitError(l.country, err)
+}
+
+// await waits for a shared step, and returns its lookup. That may be nil if there is an error.
+func (l *lookup) await(ctx context.Context, step *sharedStep) (*lookup, error) {
+	done, err := step.flight.Wait(ctx)
+	if err != nil && done != nil && done.refused != nil {
+		l.refused = done.refused
+	}
+	return done, waitError(l.country, err)
+}
