@@ -63,6 +63,9 @@ func (w httpSource) Open(ctx context.Context, name string) (io.ReadCloser, error
 
 	body := bufio.NewReader(res.Body)
 	if err := checkResponse(res, body); err != nil {
+		if name == TimestampFile || errors.Is(err, errPage) { // every zone has a timestamp, so this is not its host
+			outbound.Reject(res)
+		}
 		res.Body.Close()
 		return nil, err
 	}

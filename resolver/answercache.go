@@ -54,7 +54,7 @@ func (c *answerCache) get(ctx context.Context, country registry.Country, id regi
 		return nil, classify(err)
 	}
 
-	cacheable := c.options.Refresh > 0 && !q.Fresh && !q.past()
+	cacheable := c.mayUseCache(q)
 	if cacheable {
 		if a := c.recent(c.store.forCountry(country, q.Stamp), id, home, ttl, q.byHash); a != nil {
 			return a.withZoneStatus(home), nil
@@ -63,16 +63,23 @@ func (c *answerCache) get(ctx context.Context, country registry.Country, id regi
 
 	// A cache miss. Only cached results get a valid Stamp (a kind of ETag).
 	q.Stamp.invalidate()
-	var fallback *answer
-	if cacheable && c.fetcher.transportOf(country).Breaker.IsDown(home.Signers) {
-		fallback = c.staleFallback(c.store.forCountry(country, nil), id, home)
+	t := c.fetcher.transportOf(country)
+	silent, probing := t.ProbeSilence(home.Signers, home.Nodes)
+	if cacheable && t.Breaker.IsDown(home.Signers) {
+		if fallback := c.staleFallback(c.store.forCountry(country, nil), id, home); fallback != nil {
+			if !probing {
+				_, _ = c.startFetch(ctx, country, id, home, q) // it becomes the probe, if one is due
+			}
+			return fallback.withZoneStatus(home), nil
+		}
 	}
 
-	// While the country is down, the fetch is only a probe: its breaker lets one through after each pause.
-	fetch, err := c.startFetch(ctx, country, id, home, q)
-	if fallback != nil {
-		return fallback.withZoneStatus(home), nil
+	// The lookups of a batch must not each wait anew for the same silent probe.
+	if q.Silence > 0 && silent >= q.Silence {
+		return c.afterFailure(ctx, country, id, home, q, flight.ErrUnfinished)
 	}
+
+	fetch, err := c.startFetch(ctx, country, id, home, q)
 	if err != nil {
 		return nil, err
 	}
@@ -80,16 +87,31 @@ func (c *answerCache) get(ctx context.Context, country registry.Country, id regi
 	waiting := ctx
 	if q.Silence > 0 {
 		var stop func()
-		waiting, stop = c.fetcher.transportOf(country).UntilSilence(ctx, q.Silence, home.Nodes...)
+		waiting, stop = t.UntilSilence(ctx, q.Silence, home.Nodes...)
 		defer stop()
 	}
 	a, err := fetch.Wait(waiting)
-	if err == nil {
-		return a.clone().withZoneStatus(home), nil
+	if err != nil {
+		return c.afterFailure(ctx, country, id, home, q, err)
 	}
+	return a.clone().withZoneStatus(home), nil
+}
 
-	failure := new(*classify(waitError(country, err)))
-	if cacheable && failure.Kind.outage() {
+// mayUseCache reports whether a cached answer can serve a query.
+func (c *answerCache) mayUseCache(q Query) bool {
+	return c.options.Refresh > 0 && !q.Fresh && !q.past()
+}
+
+// afterFailure returns a stale answer if err is an outage and there is one. Otherwise it returns the caller's error.
+func (c *answerCache) afterFailure(ctx context.Context, country registry.Country, id registry.ID, home Registry, q Query,
+	err error) (*answer, error) {
+	if errors.Is(err, flight.ErrUnfinished) {
+		err = c.fetcher.unfinishedError(country, home)
+	}
+	failure := new(*classify(err))
+	failure.Country = country
+
+	if c.mayUseCache(q) && failure.Kind.outage() {
 		home, _ = c.reloadTrust(ctx, country, home) // meanwhile, another call may have stored an answer under a newer root zone
 		if a := c.staleFallback(c.store.forCountry(country, nil), id, home); a != nil {
 			return a.withZoneStatus(home), nil

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/dcann/dcann/internal/plumbing/outbound"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/audit"
 	"github.com/dcann/dcann/registry/client"
@@ -43,6 +44,9 @@ type Error struct {
 
 	RetryAfter time.Duration // with Options.Backoff: how long this error is repeated without asking
 
+	// Country is the country whose lookup has failed. After a move, that is not the identifier's. It is empty if none was asked.
+	Country registry.Country
+
 	// UnknownLog is set for Unreachable if the registry seems to have been restored, and the trust file lacks its new log.
 	// Waiting does not help then.
 	UnknownLog bool
@@ -72,8 +76,9 @@ func (e *Error) Refusal() *registry.Error {
 		Country: cmp.Or(e.Result, new(Result)).To}
 }
 
+// errorf and classify create the errors that may quote a URL. They remove its credentials.
 func errorf(k Kind, format string, args ...any) *Error {
-	return &Error{Kind: k, Detail: fmt.Sprintf(format, args...)}
+	return &Error{Kind: k, Detail: outbound.Redact(fmt.Sprintf(format, args...))}
 }
 
 // classify converts an error of a lower package to an *Error. A node's claim that a record is unknown or gone has no proof,
@@ -83,7 +88,7 @@ func classify(err error) *Error {
 		return e
 	}
 
-	e := &Error{Kind: Unverifiable, Detail: err.Error()}
+	e := &Error{Kind: Unverifiable, Detail: outbound.Redact(err.Error())}
 	e.Lie, _ = errors.AsType[*audit.Lie](err)
 	switch kind := registry.KindOf(err); {
 	case errors.Is(err, proof.ErrStale):

@@ -120,11 +120,14 @@ func (f *fetcher) askGuarded(ctx context.Context, country registry.Country, id r
 	}
 	defer freeSlot()
 
-	if rejection := t.Breaker.Admit(home.Signers, string(id)); rejection != nil {
-		return nil, rejectionError(rejection)
+	done, err := t.Breaker.Admit(ctx, home.Signers, string(id))
+	if err != nil {
+		return nil, admissionError(country, err)
 	}
+	defer done()
 
-	began := f.store.generations.generation(id)
+	began := f.options.Now()
+	generation := f.store.generations.generation(id)
 	found, failure := f.ask(ctx, country, home, func(ctx context.Context, l *lookup) error {
 		l.freeSlot = freeSlot
 		return q(ctx, l)
@@ -135,7 +138,12 @@ func (f *fetcher) askGuarded(ctx context.Context, country registry.Country, id r
 
 	if f.options.Backoff {
 		// Skipped if Forget was called for the record during the fetch.
-		began.ifCurrent(func() { t.Breaker.Report(home.Signers, string(id), breakerFailure(failure)) })
+		generation.ifCurrent(func() {
+			pause := t.Breaker.Report(home.Signers, string(id), breakerFailure(failure, began))
+			if failure != nil && failure.Kind.outage() {
+				failure.RetryAfter = pause
+			}
+		})
 	}
 	if f.options.OnFetch != nil {
 		f.options.OnFetch(country, failure)

@@ -3,8 +3,10 @@ package resolver
 import (
 	"errors"
 	"strings"
+	"time"
 
 	"github.com/dcann/dcann/internal/plumbing/errtext"
+	"github.com/dcann/dcann/internal/plumbing/outbound"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/audit"
 	"github.com/dcann/dcann/resolver/internal/flight"
@@ -32,7 +34,7 @@ func isFatal(e *Error) bool {
 func summarizeFailures(nodes []string, failures []*Error, first int) (refused []error, worst *Error) {
 	for offset := range nodes {
 		i := (first + offset) % len(nodes)
-		url := nodes[i]
+		url := outbound.Shown(nodes[i])
 		e := failures[i]
 		if e == nil {
 			continue
@@ -55,10 +57,11 @@ func summarizeFailures(nodes []string, failures []*Error, first int) (refused []
 }
 
 // breakerFailure tells the circuit breaker what to remember of a fetch. e is nil for a success.
-func breakerFailure(e *Error) (failure transport.Failure) {
+func breakerFailure(e *Error, began time.Time) (failure transport.Failure) {
 	if e == nil {
 		return failure
 	}
+	failure.Began = began
 
 	// Failures of severity 0, such as a broken cache, are not the nodes' fault and get no backoff.
 	if severity[e.Kind] > 0 {
@@ -72,7 +75,13 @@ func breakerFailure(e *Error) (failure transport.Failure) {
 	return failure
 }
 
-func rejectionError(r *transport.Rejection) *Error {
+// admissionError converts the error of Breaker.Admit.
+func admissionError(country registry.Country, err error) *Error {
+	r, rejected := errors.AsType[*transport.Rejection](err)
+	if !rejected {
+		return timeoutError(country)
+	}
+
 	e := new(*classify(r.Cause))
 	e.RetryAfter = r.RetryAfter
 	return e
@@ -80,6 +89,17 @@ func rejectionError(r *transport.Rejection) *Error {
 
 func timeoutError(country registry.Country) *Error {
 	return errorf(Unreachable, "no node of country %s has answered in time", country)
+}
+
+// unfinishedError is the error for a caller that gives up while its fetch still runs. The nodes may not be at fault.
+func (f *fetcher) unfinishedError(country registry.Country, home Registry) *Error {
+	for _, url := range home.Nodes {
+		if err := f.transportOf(country).Node(url).Obstacle(); err != nil {
+			return errorf(Unreachable, "cannot reach country %s in time, because %s has failed%s",
+				country, outbound.Blame(err), errtext.CauseSuffix(err))
+		}
+	}
+	return timeoutError(country)
 }
 
 // waitError converts the error of Flight.Wait.

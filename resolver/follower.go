@@ -10,7 +10,6 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/resolver/internal/follow"
-	"github.com/dcann/dcann/resolver/internal/transport"
 )
 
 // This file reads the log of a country in Options.Follow. A poll proves the newest checkpoint like any answer, under the quorum, and
@@ -129,7 +128,7 @@ func (w *follower) poll(ctx context.Context) *Error {
 		return failure
 	}
 
-	w.fetcher.transportOf(w.country).Breaker.Report(home.Signers, "", transport.Failure{}) // the country is up, so its breaker closes
+	w.fetcher.transportOf(w.country).Breaker.Reached(home.Signers)
 	if !last.continuesAt(found.checkpoint, home.basis()) {
 		next = followed{table: follow.NewTable(followedLeaves), home: home, polled: last.polled}
 	}

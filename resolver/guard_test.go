@@ -120,8 +120,9 @@ func TestHangingCountryDoesNotBlockOthers(t *testing.T) {
 			f.Errorf("got %d requests in %s, want %d within a second", requests.Load(), time.Since(began), transport.MaxRunning+2)
 		}
 		all.Wait()
-		if requests.Load() > transport.MaxRunning+2+transport.BreakAfter {
-			f.Errorf("got %d requests, want the circuit breaker to open by %d", requests.Load(), transport.MaxRunning+2+transport.BreakAfter)
+		const copies = 5 * 5 // five requests may hedge, five times each before their timeout
+		if most := int64(transport.MaxRunning + 2 + transport.BreakAfter + copies); requests.Load() > most {
+			f.Errorf("got %d requests, want the circuit breaker to open by %d", requests.Load(), most)
 		}
 	})
 }
@@ -312,9 +313,15 @@ func TestRetryWithShortDeadlineSkipsHangingNodes(t *testing.T) {
 
 // To bound memory, only one of four concurrent fetches may continue past its second large page.
 func TestOnlyOneLargeHistoryIsFetchedAtATime(t *testing.T) {
-	withServerOptions(t, func(f *fixture, node *http.Handler, requests *atomic.Int64) {
+	withServerOptions(t, func(f *fixture, node *http.Handler, _ *atomic.Int64) {
+		var asked sync.Map // copies of a stalled request count once
+		var requests atomic.Int64
+
 		// The node serves large pages, each of which promises another.
 		*node = http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
+			if _, again := asked.LoadOrStore(r.URL.String(), true); !again {
+				requests.Add(1)
+			}
 			from, _ := strconv.ParseUint(r.URL.Query().Get(wire.ParamFrom), 10, 64)
 			if from == 3 {
 				time.Sleep(2 * DefaultTimeout)

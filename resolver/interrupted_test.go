@@ -182,10 +182,10 @@ func TestFailureIsNotCachedAcrossTrustChange(t *testing.T) {
 	after := signers().Signers
 
 	// A fetch begins under the old trust file, and fails after another has begun under the new one.
-	breaker.Admit(before, "alice")
-	breaker.Admit(after, "vault")
-	breaker.Report(before, "alice", breakerFailure(errorf(Unverifiable, "the zone lacks its key")))
-	if failure := breaker.Admit(after, "alice"); failure != nil {
+	breaker.Admit(t.Context(), before, "alice")
+	breaker.Admit(t.Context(), after, "vault")
+	breaker.Report(before, "alice", breakerFailure(errorf(Unverifiable, "the zone lacks its key"), time.Now()))
+	if _, failure := breaker.Admit(t.Context(), after, "alice"); failure != nil {
 		t.Errorf("admit under the new trust file: got the old failure %v, want nil", failure)
 	}
 }

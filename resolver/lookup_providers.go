@@ -24,6 +24,7 @@ func (l *lookup) withProviders(ctx context.Context, b *proof.Bundle, a *proof.An
 		return a, nil
 	}
 
+	l.link.reached() // callers that wait for the breaker's probe need not wait for its providers too
 	for some := range slices.Chunk(providers, providersAtOnce) {
 		if err := l.proveProviders(ctx, a, some); err != nil {
 			return a, err

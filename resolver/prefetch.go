@@ -225,7 +225,7 @@ func (r *prefetcher) startGroup(at position, from int, home Registry, fresh bool
 		return false
 	}
 	t := r.fetcher.transportOf(q.country)
-	if q.pause.has(now) || t.Breaker.IsOpen() || !r.makeRoom(at) {
+	if q.pause.has(now) || !t.Breaker.IsClosed() || !r.makeRoom(at) {
 		return false
 	}
 

@@ -9,7 +9,6 @@ import (
 
 	"github.com/klauspost/compress/gzhttp"
 
-	"github.com/dcann/dcann/internal/plumbing/silence"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/proof"
@@ -25,9 +24,15 @@ type link interface {
 	// witness returns a client of one of the log's witnesses.
 	witness(url string) client.Witness
 
+	// reached reports that the country has sent a valid proof.
+	reached()
+
 	// succeeded reports that the country has proved a record, which ends any backoff.
 	succeeded(registry.ID)
 }
+
+// maxResponse is more than package client accepts of any response that a resolver asks for.
+const maxResponse = max(proof.MaxBundle, wire.MaxPageBytes) + 1
 
 // remote is the link to one node. It does not change once it is in use, so shared steps can use it after their lookups have ended.
 type remote struct {
@@ -54,8 +59,29 @@ func (r *remote) client(how wire.Consistency) (*client.Client, error) {
 }
 
 func (r *remote) witness(url string) client.Witness {
-	return client.Witness{URL: url, Transport: silence.Timeout{Next: r.next, Limit: r.options.Silence}}
+	return client.Witness{URL: url, Transport: r.senderTo(url)}
 }
+
+func (r *remote) senderTo(url string) transport.Sender {
+	return transport.Sender{Node: r.state.transport.Node(url), Next: r.next, Silence: r.options.Silence, MaxBytes: maxResponse}
+}
+
+// senderOf returns the transport for a request to the node.
+func (r *remote) senderOf(request *http.Request) http.RoundTripper {
+	sender := r.senderTo(r.url)
+	switch {
+	case strings.HasSuffix(request.URL.Path, wire.PathBundles):
+		sender.Kind = transport.Bulk
+	case asksToWait(request):
+		sender.Kind = transport.Waiting
+		if sender.Silence > 0 {
+			sender.Silence += wire.MaxWait
+		}
+	}
+	return sender
+}
+
+func (r *remote) reached() { r.state.transport.Breaker.Reached(r.signers) }
 
 func (r *remote) succeeded(id registry.ID) {
 	r.state.transport.Breaker.Report(r.signers, string(id), transport.Failure{})
@@ -73,17 +99,12 @@ func (r *remote) takeLong(ctx context.Context) (release func(), _ error) {
 // RoundTrip sends a request to the node, within Options.Silence. With a bundle, it asks for the consistency proof from the stored
 // checkpoint, and keeps that for checkConsistency.
 func (r *remote) RoundTrip(request *http.Request) (*http.Response, error) {
-	limit := r.options.Silence
-	if limit > 0 && asksToWait(request) {
-		limit += wire.MaxWait
-	}
-
 	if path := request.URL.Path; strings.HasSuffix(path, wire.SuffixBundle) || strings.HasSuffix(path, wire.PathBundles) {
 		request = request.Clone(request.Context())
 		request.Header.Set(wire.HeaderKnownSize, strconv.FormatInt(r.cache.knownSize(), 10))
 	}
 
-	sender := r.state.transport.Node(r.url).Transport(r.next, limit)
+	sender := r.senderOf(request)
 	if r.compress {
 		// A decoder returns whole blocks. Below the timeout, as in net/http, it would make a slow answer look like silence.
 		sender = gzhttp.Transport(sender, gzhttp.TransportEnableZstd(false))

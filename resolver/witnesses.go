@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/dcann/dcann/internal/plumbing/outbound"
 	"github.com/dcann/dcann/internal/plumbing/silence"
 	"github.com/dcann/dcann/registry/proof"
 )
@@ -89,7 +90,7 @@ func (l *lookup) askWitness(ctx context.Context, w proof.Witness, origin string)
 		return c, err
 	}
 	if !strings.HasPrefix(signed, origin+"\n") {
-		return c, fmt.Errorf("the witness at %s answered with something other than a checkpoint of this log", w.URL)
+		return c, fmt.Errorf("the witness at %s answered with something other than a checkpoint of this log", outbound.Shown(w.URL))
 	}
 	return l.signers.Open(signed)
 }

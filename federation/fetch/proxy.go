@@ -16,7 +16,7 @@ import (
 	"github.com/dcann/dcann/internal/plumbing/outbound"
 )
 
-// tunnelTimeout limits the DNS lookup and the setup of the tunnel through the proxy together.
+// tunnelTimeout limits the setup of a tunnel through the proxy.
 const tunnelTimeout = 20 * time.Second
 
 // route connects to public addresses, directly or through a proxy. It refuses private addresses, because a third party has
@@ -52,8 +52,8 @@ func (r route) dial(ctx context.Context, network, address string) (net.Conn, err
 // the name, it could get a different answer and connect to its own private network. With byName, the user has accepted
 // that the proxy is responsible for this check.
 func (r route) dialThrough(ctx context.Context, proxy *url.URL, address string) (net.Conn, error) {
-	ctx, cancel := context.WithTimeout(ctx, tunnelTimeout)
-	defer cancel()
+	done := outbound.Awaiting(ctx, outbound.ErrProxyTimeout)
+	defer done()
 
 	host, port, err := net.SplitHostPort(address)
 	if err != nil {
@@ -65,12 +65,12 @@ func (r route) dialThrough(ctx context.Context, proxy *url.URL, address string) 
 	if r.byName && isName {
 		conn, err := r.tunnel(ctx, proxy, address)
 		if err != nil {
-			return nil, fmt.Errorf("the proxy %s: %w", proxy.Host, err)
+			return nil, outbound.ProxyError{Err: fmt.Errorf("the proxy %s: %w", proxy.Host, err)}
 		}
 		return conn, nil
 	}
 
-	all, err := outbound.Lookup(ctx, r.direct.Resolver, host, port)
+	all, err := outbound.Resolve(ctx, r.direct.Resolver, host, port)
 	if err != nil {
 		return nil, fmt.Errorf("%w (with --proxy-all, this machine resolves the host name to check its address; "+
 			"use --proxy-by-name to let the proxy resolve it)", err)
@@ -87,7 +87,7 @@ func (r route) dialThrough(ctx context.Context, proxy *url.URL, address string) 
 
 		conn, err := r.tunnel(ctx, proxy, target)
 		if err != nil {
-			return nil, fmt.Errorf("the proxy %s: %w", proxy.Host, err)
+			return nil, outbound.ProxyError{Err: fmt.Errorf("the proxy %s: %w", proxy.Host, err)}
 		}
 		return tunnelConn{conn, net.TCPAddrFromAddrPort(remote)}, nil
 	})
@@ -111,6 +111,9 @@ func networkOf(ip netip.Addr) string {
 
 // tunnel returns a connection to target through the proxy. The proxy itself may have a private address.
 func (r route) tunnel(ctx context.Context, proxy *url.URL, target string) (net.Conn, error) {
+	ctx, cancel := context.WithTimeout(ctx, tunnelTimeout)
+	defer cancel()
+
 	port := "80"
 	switch proxy.Scheme {
 	case "http":
@@ -133,7 +136,7 @@ func (r route) tunnel(ctx context.Context, proxy *url.URL, target string) (net.C
 
 	// Closing the connection interrupts the CONNECT request when ctx ends.
 	stop := context.AfterFunc(ctx, func() { conn.Close() })
-	err = connect(conn, proxy.User, target)
+	err = connect(ctx, conn, proxy.User, target)
 	if interrupted := !stop(); interrupted {
 		err = ctx.Err()
 	}
@@ -145,7 +148,7 @@ func (r route) tunnel(ctx context.Context, proxy *url.URL, target string) (net.C
 }
 
 // connect sends a CONNECT request (RFC 9110, 9.3.6) and reads the response. user has the proxy's credentials, or is nil.
-func connect(conn net.Conn, user *url.Userinfo, target string) error {
+func connect(ctx context.Context, conn net.Conn, user *url.Userinfo, target string) error {
 	// Authorize turns the URL's credentials into an Authorization header. A proxy expects them under another name.
 	req := &http.Request{Method: http.MethodConnect, URL: &url.URL{Opaque: target, User: user}, Host: target, Header: http.Header{}}
 	outbound.Authorize(req)
@@ -160,8 +163,5 @@ func connect(conn net.Conn, user *url.Userinfo, target string) error {
 	if err != nil {
 		return err
 	}
-	if res.StatusCode/100 != 2 {
-		return fmt.Errorf("the proxy refuses CONNECT %s with status %d", target, res.StatusCode)
-	}
-	return nil
+	return outbound.CheckConnect(ctx, nil, req, res)
 }

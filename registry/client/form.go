@@ -59,10 +59,12 @@ func (r call) checkForm(res *http.Response, body []byte) error {
 	case slices.Equal(r.form, formBundle): // a wrong bundle is held against the node
 		own = own && r.typed(res)
 	}
-	switch {
-	case own:
+	if own {
 		return nil
-	case !r.typed(res):
+	}
+
+	outbound.Reject(res)
+	if !r.typed(res) {
 		return noRegistryf("%s", notARegistry(r, res, nil))
 	}
 	return noRegistryf("registry %s answered %.60q: this is a proxy or another web server, not a registry", outbound.Shown(r.base), text)

@@ -23,6 +23,13 @@ func (c *Client) refused(r call, res *http.Response, body []byte) error {
 	if !isProblem {
 		err.Detail = notARegistry(r, res, body)
 	}
+
+	// Other servers send problem documents too. A proxy's rate limit is no reason for new connections.
+	fromNode := isProblem && (err.Kind != registry.Unverifiable || res.Header.Get(wire.HeaderRequestID) != "")
+	if !fromNode && res.StatusCode != http.StatusTooManyRequests {
+		outbound.Reject(res)
+	}
+
 	if err.MinIndex != "" {
 		c.index.CompareAndSwap(r.waits, nil)
 	}
@@ -89,7 +96,7 @@ func unreachable(base string, err error) error {
 
 	_, unproved := errors.AsType[*tls.CertificateVerificationError](err)
 	_, noTLS := errors.AsType[tls.RecordHeaderError](err)
-	switch {
+	switch party := outbound.Blame(err); {
 	case unproved:
 		return noRegistryf("registry %s: %v", base, err)
 	case errors.Is(err, http.ErrSchemeMismatch):
@@ -98,6 +105,8 @@ func unreachable(base string, err error) error {
 		return noRegistryf("registry %s speaks another protocol than its URL says: %v", base, err)
 	case errors.Is(err, context.Canceled):
 		return fmt.Errorf("registry %s: %w", base, err)
+	case party != "":
+		return noAnswer{registry.Errorf(registry.Unavailable, "cannot reach registry %s, because %s has failed: %v", base, party, err)}
 	}
 	if errors.Is(err, context.DeadlineExceeded) {
 		return noAnswer{registry.Errorf(registry.Unavailable, "registry %s did not answer in time", base)}

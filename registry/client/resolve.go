@@ -2,12 +2,15 @@ package client
 
 import (
 	"context"
+	"errors"
 	"net/http"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -17,9 +20,12 @@ import (
 //
 // A resolver may refuse single identifiers with status 429. Resolve asks for these again after their Retry-After, for as
 // long as Options.Retry allows for each request. When that time is over, the refusal is the answer.
+//
+// It also asks again for identifiers whose country the resolver cannot reach (status 503). There, Options.Retry counts once for each
+// country and outage, across calls, and the last try may come up to a quarter of that time, plus 2 s, later.
 func (c *Client) Resolve(ctx context.Context, ids []registry.ID, each func(wire.ResolveLine) error) error {
 	for some := range slices.Chunk(ids, wire.MaxResolve) {
-		b := &resolveBatch{client: c, ids: some, each: each, held: map[int]heldLine{}}
+		b := &resolveBatch{client: c, ids: some, each: each, held: map[int]heldLine{}, began: time.Now()}
 		err := b.run(ctx)
 		if s, ok := err.(stopped); ok {
 			return s.error
@@ -31,7 +37,7 @@ func (c *Client) Resolve(ctx context.Context, ids []registry.ID, each func(wire.
 	return nil
 }
 
-// maxHeldBytes limits the text of the answers that wait behind a rate-limited one. Later identifiers are asked for again.
+// maxHeldBytes limits the text of the answers that wait behind one that is retried. Later identifiers are asked for again.
 const maxHeldBytes = 32 << 20
 
 // resolveBatch is one request of Resolve, with its retries.
@@ -43,19 +49,22 @@ type resolveBatch struct {
 	delivered int              // how many answers each has received
 	held      map[int]heldLine // by index in ids: the answers that each has not received yet
 	heldBytes int
+	began     time.Time
 }
 
-// heldLine is an answer that waits for its turn. If it is rate-limited, it also waits for a better answer.
+// heldLine is an answer that waits for its turn.
 type heldLine struct {
 	wire.ResolveLine
-	size int
+	size    int
+	retried bool // it also waits for a better answer
 }
 
-func rateLimited(l wire.ResolveLine) bool { return l.Status == http.StatusTooManyRequests }
+// errHeldFull ends a request whose answers find no more room.
+var errHeldFull = errors.New("too many answers are held")
 
 // run delivers all answers, or returns an error. An error of each has the type stopped.
 func (b *resolveBatch) run(ctx context.Context) error {
-	err := b.client.retry(ctx, func(nodes *turns) error { return b.ask(ctx, nodes) })
+	err := b.askUntilFinal(ctx)
 	if !passing(err) || ctx.Err() != nil {
 		return err
 	}
@@ -70,10 +79,54 @@ func (b *resolveBatch) run(ctx context.Context) error {
 	return nil
 }
 
-// unanswered returns the identifiers that have no answer or a rate-limited one, and their indexes in b.ids.
+// askUntilFinal repeats the request for the lines that are retried.
+func (b *resolveBatch) askUntilFinal(ctx context.Context) error {
+	for pause := firstPause; ; pause = min(2*pause, time.Second) {
+		err := b.client.retry(ctx, func(nodes *turns) error { return b.ask(ctx, nodes) })
+		if err != nil || b.delivered == len(b.ids) {
+			return err
+		}
+
+		refusal := b.longestRefusal()
+		if !sleep.For(ctx, max(jitter(pause), refusal.RetryAfter)) {
+			return refusal
+		}
+	}
+}
+
+// mayRetry reports whether a line is a refusal that may end within the retry time. It also tracks the outages of countries.
+func (b *resolveBatch) mayRetry(line wire.ResolveLine) bool {
+	c := b.client
+	if c.options.Retry <= 0 {
+		return false
+	}
+
+	switch line.Status {
+	case http.StatusOK:
+		if r := line.Record; r != nil && r.Proof != nil && !r.Proof.Stale {
+			country, _ := proof.SplitOrigin(r.Proof.Origin)
+			c.outages.Succeeded(country)
+		}
+	case http.StatusTooManyRequests:
+		return time.Since(b.began)+retryAfterOf(line) <= c.options.Retry
+	case http.StatusServiceUnavailable:
+		id, err := registry.ParseID(line.ID)
+		return err == nil && c.outages.Failed(id.Country(), retryAfterOf(line))
+	}
+	return false
+}
+
+func retryAfterOf(line wire.ResolveLine) time.Duration {
+	if line.Problem == nil {
+		return 0
+	}
+	return line.Problem.Err().RetryAfter
+}
+
+// unanswered returns the identifiers that have no final answer, and their indexes in b.ids.
 func (b *resolveBatch) unanswered() (ids []registry.ID, indexes []int) {
 	for i := b.delivered; i < len(b.ids); i++ {
-		if line, ok := b.held[i]; !ok || rateLimited(line.ResolveLine) {
+		if line, ok := b.held[i]; !ok || line.retried {
 			ids = append(ids, b.ids[i])
 			indexes = append(indexes, i)
 		}
@@ -81,7 +134,7 @@ func (b *resolveBatch) unanswered() (ids []registry.ID, indexes []int) {
 	return ids, indexes
 }
 
-// ask makes one request for the unanswered identifiers. The error's kind is Quota if some are still rate-limited.
+// ask makes one request for the unanswered identifiers.
 func (b *resolveBatch) ask(ctx context.Context, nodes *turns) error {
 	ids, indexes := b.unanswered()
 	body, err := wire.Encode(ids)
@@ -106,16 +159,16 @@ func (b *resolveBatch) ask(ctx context.Context, nodes *turns) error {
 
 		index := indexes[0]
 		indexes = indexes[1:]
-		return b.receive(ctx, index, heldLine{line, len(text)})
+		return b.receive(ctx, index, heldLine{line, len(text), b.mayRetry(line)})
 	})
 	switch {
+	case errors.Is(err, errHeldFull):
+		return nil
 	case err != nil:
 		return err
 	case len(indexes) > 0:
 		return registry.Errorf(registry.Unavailable, "batch: the registry's response ended before it answered %d of "+
 			"the identifiers", len(indexes))
-	case b.delivered < len(b.ids):
-		return b.quotaError()
 	}
 	return nil
 }
@@ -125,25 +178,25 @@ func (b *resolveBatch) receive(ctx context.Context, index int, line heldLine) er
 	b.heldBytes += line.size - b.held[index].size
 	b.held[index] = line
 
-	if err := b.deliver(ctx, b.client.options.Retry <= 0); err != nil {
+	if err := b.deliver(ctx, false); err != nil {
 		return err
 	}
 	isHeld := index >= b.delivered
 	if isHeld && b.heldBytes > maxHeldBytes {
-		return b.quotaError()
+		return errHeldFull
 	}
 	return nil
 }
 
 // deliver passes the held answers to each, in order, up to the first that is missing. Unless lastTry is true, it also stops
-// at one that is rate-limited.
+// at one that is retried.
 func (b *resolveBatch) deliver(ctx context.Context, lastTry bool) error {
 	for {
 		line, ok := b.held[b.delivered]
 		if !ok {
 			return nil
 		}
-		if rateLimited(line.ResolveLine) && !lastTry {
+		if line.retried && !lastTry {
 			return nil
 		}
 
@@ -156,16 +209,21 @@ func (b *resolveBatch) deliver(ctx context.Context, lastTry bool) error {
 	}
 }
 
-// quotaError makes Client.retry wait for the longest Retry-After of the rate-limited answers.
-func (b *resolveBatch) quotaError() error {
-	var wait time.Duration
+// longestRefusal summarises the lines that are retried. It has the longest of their waits.
+func (b *resolveBatch) longestRefusal() *registry.Error {
+	refusal := &registry.Error{Kind: registry.Unavailable, Detail: "batch: the server cannot reach the countries of some identifiers"}
 	for _, line := range b.held {
-		if rateLimited(line.ResolveLine) && line.Problem != nil {
-			wait = max(wait, line.Problem.Err().RetryAfter)
+		if !line.retried {
+			continue
+		}
+
+		refusal.RetryAfter = max(refusal.RetryAfter, retryAfterOf(line.ResolveLine))
+		if line.Status == http.StatusTooManyRequests {
+			refusal.Kind = registry.Quota
+			refusal.Detail = "batch: the server limits the rate of lookups from this address, and has not answered all identifiers"
 		}
 	}
-	return &registry.Error{Kind: registry.Quota, RetryAfter: wait,
-		Detail: "batch: the server limits the rate of lookups from this address, and has not answered all identifiers"}
+	return refusal
 }
 
 // answers reports whether a line is about id. If id is not a valid identifier, the registry repeats only the

@@ -30,7 +30,22 @@ var Lookup = func(ctx context.Context, r *net.Resolver, host, port string) (addr
 	return addresses, err
 }
 
-// Using returns the DialContext of a transport that connects with d.
+// Resolve is Lookup with a timeout, for a dial.
+func Resolve(ctx context.Context, r *net.Resolver, host, port string) ([]string, error) {
+	dialError := func(err error) error { return &net.OpError{Op: "dial", Net: "tcp", Err: err} }
+	done := Awaiting(ctx, dialError(&net.DNSError{Name: host, Err: "no response in time", IsTimeout: true}))
+	defer done()
+
+	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
+	defer cancel()
+	addresses, err := Lookup(ctx, r, host, port)
+	if err != nil {
+		return nil, dialError(err)
+	}
+	return addresses, nil
+}
+
+// Using returns the DialContext of a transport that connects with d. The dialer's timeout starts after the DNS lookup.
 func Using(d *net.Dialer) func(ctx context.Context, network, address string) (net.Conn, error) {
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
 		host, port, err := net.SplitHostPort(address)
@@ -38,12 +53,13 @@ func Using(d *net.Dialer) func(ctx context.Context, network, address string) (ne
 			return Dial(d, ctx, network, address)
 		}
 
+		addresses, err := Resolve(ctx, d.Resolver, host, port)
+		if err != nil {
+			return nil, err
+		}
+
 		ctx, cancel := context.WithTimeout(ctx, cmp.Or(d.Timeout, connectTimeout))
 		defer cancel()
-		addresses, err := Lookup(ctx, d.Resolver, host, port)
-		if err != nil {
-			return nil, &net.OpError{Op: "dial", Net: network, Err: err}
-		}
 		return DialAny(ctx, addresses, func(ctx context.Context, address string) (net.Conn, error) {
 			return Dial(d, ctx, network, address)
 		})
@@ -63,10 +79,7 @@ func DialAny(ctx context.Context, addresses []string, dial DialFunc) (net.Conn, 
 	if len(addresses) == 0 {
 		return nil, errors.New("the host name has no address in DNS")
 	}
-	state, ok := ctx.Value(dialStateKey{}).(*dialState)
-	if !ok {
-		state = new(dialState)
-	}
+	state := tripOf(ctx)
 
 	addresses = alternateFamilies(addresses)
 	slices.SortStableFunc(addresses, func(a, b string) int {

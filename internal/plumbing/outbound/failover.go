@@ -7,6 +7,7 @@ import (
 	"maps"
 	"net/http"
 	"net/http/httptrace"
+	"net/url"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -28,20 +29,22 @@ const (
 // Failover returns a transport that moves away from a failing address. An http.Transport keeps its connections after a 503, so
 // it would never try a name's other addresses, or see a new DNS answer.
 //
-// After status 502, 503 or 504, or a connection that gave no answer, later requests to that host use a new pool of connections.
+// After status 502, 503 or 504, a connection that gave no answer, or Reject, later requests to that host use a new connection pool.
 // An IP address leads to no other machine, so there only a missing answer counts: a NAT may have forgotten the connection.
 // Requests under way are not disturbed, and none is repeated. t must dial with Using or DialAny.
 //
 // A pool spreads the requests to a distant host over several connections: see spread.go.
 func Failover(t *http.Transport) http.RoundTripper {
-	return &failover{shared: &pool{transport: newSpreader(t)}, pools: map[string]*pool{}}
+	return &failover{shared: &pool{transport: newSpreader(t)}, proxy: t.Proxy, pools: map[string]*pool{}, spares: map[string]*pool{}}
 }
 
 type failover struct {
-	shared *pool // for the hosts that have not failed
+	shared *pool                                 // for the hosts that have not failed
+	proxy  func(*http.Request) (*url.URL, error) // may be nil
 
-	mu    sync.Mutex
-	pools map[string]*pool // by URL.Host
+	mu     sync.Mutex
+	pools  map[string]*pool // by URL.Host
+	spares map[string]*pool // by URL.Host: see copies.go
 }
 
 // pool is a set of connections. Its fields do not change.
@@ -59,61 +62,119 @@ func (p *pool) avoided() []string {
 	return p.failed
 }
 
-// dialState is what a request shares with DialAny, through its context.
-type dialState struct {
-	avoided []string               // see pool.avoided
-	dialled atomic.Pointer[string] // the address of a new connection, also if its TLS handshake fails
+// trip is one round trip. It is in the request's context, where its dial and Reject find it.
+type trip struct {
+	failover *failover
+	host     string
+	pool     *pool
+	began    time.Time
+	avoided  []string // see pool.avoided
+
+	dialled   atomic.Pointer[string] // the address of a new connection, also if its TLS handshake fails
+	connected atomic.Pointer[string] // the address of the connection that carries the request
+	awaiting  atomic.Pointer[error]  // see Awaiting
+	tunnelled atomic.Bool            // the proxy has responded to CONNECT
 }
 
-type dialStateKey struct{}
+type tripKey struct{}
+
+func (f *failover) newTrip(host string, p *pool) *trip {
+	return &trip{failover: f, host: host, pool: p, began: time.Now(), avoided: p.avoided()}
+}
+
+// tripOf returns an empty trip for a request that is not under Failover.
+func tripOf(ctx context.Context) *trip {
+	if t, ok := ctx.Value(tripKey{}).(*trip); ok {
+		return t
+	}
+	return new(trip)
+}
+
+// address returns the IP:PORT that the trip has reached, or "".
+func (t *trip) address() string { return *cmp.Or(t.connected.Load(), t.dialled.Load(), new("")) }
 
 func (f *failover) RoundTrip(r *http.Request) (*http.Response, error) {
-	f.mu.Lock()
-	used := f.poolOf(r.URL.Host)
-	f.mu.Unlock()
-
-	var connected atomic.Pointer[string]
-	state := &dialState{avoided: used.avoided()}
-	ctx := context.WithValue(r.Context(), dialStateKey{}, state)
+	t, original := f.begin(r)
+	ctx := context.WithValue(r.Context(), tripKey{}, t)
 	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
-		GotConn: func(c httptrace.GotConnInfo) { connected.Store(new(c.Conn.RemoteAddr().String())) },
+		GotConn: func(c httptrace.GotConnInfo) { t.connected.Store(new(c.Conn.RemoteAddr().String())) },
 	})
 
-	answer, err := used.transport.RoundTrip(r.WithContext(ctx))
-	address := cmp.Or(connected.Load(), state.dialled.Load())
-	if address != nil && needsNewPool(r, answer, err) {
-		f.replace(r.URL.Host, used, *address)
+	answer, err := t.pool.transport.RoundTrip(r.WithContext(ctx))
+	if needsNewPool(r, answer, err) {
+		t.replacePool()
 	}
-	return answer, err
+	if err != nil {
+		return nil, t.explain(r, err)
+	}
+
+	if original != nil && succeeded(answer) && original.poolIsSilent() {
+		f.install(t.host, original.pool, t.pool)
+	}
+	return answer, nil
+}
+
+func succeeded(answer *http.Response) bool { return answer.StatusCode < http.StatusMultipleChoices }
+
+// Reject reports that a response has come from another server than the intended one, as from a name's former address. Under
+// Failover, later requests resolve the name again, and prefer its other addresses.
+func Reject(answer *http.Response) {
+	if r := answer.Request; r != nil && !isOneMachine(r.URL.Hostname()) {
+		tripOf(r.Context()).replacePool()
+	}
 }
 
 // needsNewPool reports whether new connections may do better than the one that has given this result.
 func needsNewPool(r *http.Request, answer *http.Response, err error) bool {
 	if err != nil {
-		timedOut := errors.Is(context.Cause(r.Context()), context.DeadlineExceeded) // HTTP/2 does not report a cancellation's cause
-		return timedOut || !errors.Is(err, context.Canceled)
+		return timedOut(r) || !errors.Is(err, context.Canceled)
 	}
 
 	unavailable := answer.StatusCode >= http.StatusBadGateway && answer.StatusCode <= http.StatusGatewayTimeout
 	return unavailable && !isOneMachine(r.URL.Hostname())
 }
 
+// timedOut looks at the context, because HTTP/2 does not report the cause of a cancellation.
+func timedOut(r *http.Request) bool {
+	return errors.Is(context.Cause(r.Context()), context.DeadlineExceeded)
+}
+
+func (f *failover) current(host string) *pool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.poolOf(host)
+}
+
 // poolOf returns the current pool of a host. The caller holds f.mu.
 func (f *failover) poolOf(host string) *pool { return cmp.Or(f.pools[host], f.shared) }
 
-// replace gives a host a new pool, because address has failed in old.
-func (f *failover) replace(host string, old *pool, address string) {
-	if slices.Contains(old.failed, address) && time.Since(old.created) < reconnectAfter {
+// replacePool gives the host a new pool, because the trip's address has failed.
+func (t *trip) replacePool() {
+	address := t.address()
+	if address == "" {
 		return
 	}
 
-	failed := slices.DeleteFunc(slices.Clone(old.avoided()), func(other string) bool { return other == address })
-	failed = append(failed, address)
-	if len(failed) > maxFailedAddresses {
-		failed = failed[1:]
+	failedJustNow := slices.Contains(t.pool.failed, address) && time.Since(t.pool.created) < reconnectAfter
+	if !failedJustNow {
+		t.failover.install(t.host, t.pool, t.failover.newPool(t.pool, address))
+	}
+}
+
+// newPool returns a pool that avoids these addresses, and those that old avoids.
+func (f *failover) newPool(old *pool, addresses ...string) *pool {
+	failed := slices.Clone(old.avoided())
+	for _, address := range addresses {
+		failed = slices.DeleteFunc(failed, func(other string) bool { return other == address })
+		failed = append(failed, address)
 	}
 
-	next := &pool{transport: f.shared.transport.clone(), created: time.Now(), failed: failed}
+	failed = failed[max(0, len(failed)-maxFailedAddresses):]
+	return &pool{transport: f.shared.transport.clone(), created: time.Now(), failed: failed}
+}
+
+// install makes next the pool of a host, in place of old.
+func (f *failover) install(host string, old, next *pool) {
 	if unused := f.swap(host, old, next); unused != nil {
 		unused.transport.CloseIdleConnections() // the busy ones end with their idle timeout
 	}
@@ -136,6 +197,9 @@ func (f *failover) swap(host string, old, next *pool) (unused *pool) {
 		}
 	}
 	f.pools[host] = next
+	if f.spares[host] == next {
+		delete(f.spares, host)
+	}
 	return unused
 }
 
@@ -143,6 +207,7 @@ func (f *failover) swap(host string, old, next *pool) (unused *pool) {
 func (f *failover) CloseIdleConnections() {
 	f.mu.Lock()
 	pools := slices.Collect(maps.Values(f.pools))
+	pools = slices.AppendSeq(pools, maps.Values(f.spares))
 	f.mu.Unlock()
 
 	for _, p := range append(pools, f.shared) {

@@ -24,6 +24,7 @@ import (
 type replica struct {
 	*httptest.Server
 	unready     atomic.Bool
+	hangs       atomic.Bool
 	off         atomic.Bool // its machine does not answer
 	connections atomic.Int64
 }
@@ -68,6 +69,8 @@ func startReplicas(t *testing.T, http2 bool) (all []*replica, config *tls.Config
 
 func (r *replica) ServeHTTP(w http.ResponseWriter, request *http.Request) {
 	switch {
+	case r.hangs.Load():
+		<-request.Context().Done()
 	case r.unready.Load():
 		w.WriteHeader(http.StatusServiceUnavailable)
 	case request.URL.Path == "/stream":

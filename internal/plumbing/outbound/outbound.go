@@ -14,6 +14,7 @@ import (
 
 const (
 	connectTimeout = 10 * time.Second // for TCP, and again for TLS
+	lookupTimeout  = 20 * time.Second // the system waits 5 s for each dead DNS server before it asks the next
 
 	// A firewall can forget a connection without closing it. HTTP/2 sends many requests over one connection,
 	// and keeps it after a request has timed out. So a silent one gets a ping, and is closed if that has no answer.
@@ -28,7 +29,7 @@ func New(config *tls.Config) *http.Transport {
 		config = new(tls.Config)
 	}
 	return &http.Transport{
-		Proxy: http.ProxyFromEnvironment, DialContext: Using(NewDialer()),
+		Proxy: http.ProxyFromEnvironment, OnProxyConnectResponse: CheckConnect, DialContext: Using(NewDialer()),
 		TLSClientConfig: config.Clone(), TLSHandshakeTimeout: connectTimeout,
 		ForceAttemptHTTP2: true, HTTP2: &http.HTTP2Config{SendPingTimeout: pingAfter, PingTimeout: pingTimeout},
 		MaxIdleConns: 1024, MaxIdleConnsPerHost: 128, IdleConnTimeout: time.Minute,

@@ -19,7 +19,7 @@ import (
 // A lane is one connection to a host. Each has its own http.Transport, which closes the connection when it is idle.
 
 const (
-	maxLanes = 32 // the manual tells operators to allow so many connections for each client
+	maxLanes = 32 // of one pool; the manual tells operators to allow 256 connections for each client
 
 	// A request opens a new lane if each open lane has laneLoad, and all together have spreadLoad. A new connection costs two
 	// round trips, so the few requests of one lookup or one command stay together.
@@ -80,6 +80,7 @@ type hostLoad struct {
 	lanes        [maxLanes]lane
 	total        int
 	oneLaneUntil time.Time
+	lastSuccess  time.Time
 }
 
 // lane is the state of one host's connection.
@@ -107,6 +108,9 @@ func (s *spreader) RoundTrip(r *http.Request) (*http.Response, error) {
 
 	s.mu.Lock()
 	chosen.connecting = false
+	if err == nil && succeeded(answer) {
+		host.lastSuccess = now
+	}
 	if oneLane {
 		host.oneLaneUntil = now.Add(laneLife)
 	}
@@ -140,6 +144,13 @@ func (s *spreader) acquire(to *url.URL, bulk Bulk, now time.Time) (*http.Transpo
 	}
 	host.add(chosen, bulk.Weight, now)
 	return s.transports[number], host, chosen
+}
+
+// lastSuccess returns when the last successful response of a host began.
+func (s *spreader) lastSuccess(host string) time.Time {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.hostOf(host).lastSuccess
 }
 
 // hostOf returns the load of a host. The caller holds s.mu.

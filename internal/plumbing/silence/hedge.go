@@ -23,17 +23,28 @@ type Try func(ctx context.Context, node int, alive func()) (settled bool)
 // Tries of different nodes can run at the same time, those of one node cannot. All have ended when Hedge returns.
 // Unless a node is silent, they run on the caller's goroutine.
 func Hedge(ctx context.Context, n, first int, try Try) int {
+	return HedgeIf(ctx, n, first, try, func(int) bool { return true })
+}
+
+// HedgeIf is Hedge with a condition: after a node's silence, the next one is asked only once allowed returns true for the silent one,
+// or that has failed. allowed is called repeatedly.
+func HedgeIf(ctx context.Context, n, first int, try Try, allowed func(silent int) bool) int {
 	order := make([]int, n)
 	for i := range order {
 		order[i] = (first + i) % n
 	}
-	return try.inTurn(ctx, order, nil)
+	return hedge{try, allowed}.inTurn(ctx, order, nil)
+}
+
+type hedge struct {
+	try     Try
+	allowed func(silent int) bool
 }
 
 // inTurn asks the nodes of order. failed has the nodes that were asked before.
-func (try Try) inTurn(ctx context.Context, order, failed []int) int {
+func (h hedge) inTurn(ctx context.Context, order, failed []int) int {
 	for i, node := range order {
-		winner, hedged := try.one(ctx, node, order[i+1:], slices.Concat(failed, order[:i]))
+		winner, hedged := h.one(ctx, node, order[i+1:], slices.Concat(failed, order[:i]))
 		if winner >= 0 || hedged || ctx.Err() != nil {
 			return winner
 		}
@@ -42,9 +53,9 @@ func (try Try) inTurn(ctx context.Context, order, failed []int) int {
 }
 
 // one asks a node. If that is silent, it also asks the others, and hedged is true.
-func (try Try) one(ctx context.Context, node int, rest, failed []int) (winner int, hedged bool) {
+func (h hedge) one(ctx context.Context, node int, rest, failed []int) (winner int, hedged bool) {
 	if len(rest)+len(failed) == 0 {
-		if try(ctx, node, func() {}) {
+		if h.try(ctx, node, func() {}) {
 			return node, false
 		}
 		return -1, false
@@ -55,23 +66,37 @@ func (try Try) one(ctx context.Context, node int, rest, failed []int) (winner in
 	ended := make(chan struct{})
 	other := -1
 	backup := after(Patience, func() {
-		other = try.inTurn(ctx, rest, failed)
+		if len(rest) > 0 && !h.awaitPermission(ctx, node, ended) {
+			return
+		}
+
+		other = h.inTurn(ctx, rest, failed)
 		for other < 0 && sleep(ended, Patience) && ctx.Err() == nil {
-			other = try.inTurn(ctx, slices.Concat(rest, failed), nil)
+			other = h.inTurn(ctx, slices.Concat(rest, failed), nil)
 		}
 		if other >= 0 {
 			cancel()
 		}
 	})
 
-	settled := try(ctx, node, backup.postpone)
-	close(ended)
+	settled := h.try(ctx, node, backup.postpone)
 	if settled {
 		cancel()
 	}
+	close(ended)
 	hedged = backup.stop()
 	if settled {
 		return node, hedged
 	}
 	return other, hedged
+}
+
+// awaitPermission waits until hedging is allowed, or the silent node's try has ended. It returns false if the question is settled.
+func (h hedge) awaitPermission(ctx context.Context, silent int, ended <-chan struct{}) bool {
+	for !h.allowed(silent) {
+		if !sleep(ended, Patience/20) {
+			break
+		}
+	}
+	return ctx.Err() == nil
 }

@@ -1,13 +1,8 @@
 package silence
 
 import (
-	"cmp"
 	"context"
-	"crypto/tls"
 	"fmt"
-	"io"
-	"net/http"
-	"net/http/httptrace"
 	"sync"
 	"time"
 )
@@ -18,13 +13,15 @@ type Activity struct {
 	last time.Time
 }
 
-func (a *Activity) note() {
+// Note records that something has arrived now.
+func (a *Activity) Note() {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.last = time.Now()
 }
 
-func (a *Activity) silentFor() time.Duration {
+// SilentFor returns the time since the last arrival.
+func (a *Activity) SilentFor() time.Duration {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return time.Since(a.last)
@@ -40,7 +37,7 @@ func WithTimeout(ctx context.Context, limit time.Duration, parties ...*Activity)
 	check := func() {
 		silent := limit
 		for _, party := range parties {
-			silent = min(silent, party.silentFor())
+			silent = min(silent, party.SilentFor())
 		}
 		if silent >= limit {
 			cancel(fmt.Errorf("%w: %w", Error(limit), context.DeadlineExceeded))
@@ -63,71 +60,4 @@ func WithTimeout(ctx context.Context, limit time.Duration, parties ...*Activity)
 		defer mu.Unlock()
 		clock.Stop()
 	}
-}
-
-// Timeout is a transport that ends a request when nothing has arrived for Limit: no step of its handshake, and no byte of an
-// answer. The error then wraps context.DeadlineExceeded.
-//
-// Unlike Transport it sends no pings, so it suits requests that a healthy server answers at once.
-type Timeout struct {
-	Next  http.RoundTripper
-	Limit time.Duration // 0: none
-
-	// Server, if set, is shared by all requests to one server. Their answers then count for each other: on a slow line, a
-	// request waits behind them. Their handshakes do not count, because a kernel also connects to a process that hangs.
-	// Nor does a status of 500 or more, which may be a proxy's.
-	Server *Activity
-}
-
-// RoundTrip implements http.RoundTripper.
-func (t Timeout) RoundTrip(r *http.Request) (*http.Response, error) {
-	own := new(Activity)
-	server := cmp.Or(t.Server, own)
-	body := &timedBody{answers: own, stop: func() {}}
-
-	ctx := r.Context()
-	if t.Limit > 0 {
-		ctx, body.stop = WithTimeout(ctx, t.Limit, own, server)
-		ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
-			DNSDone:          func(httptrace.DNSDoneInfo) { own.note() },
-			ConnectDone:      func(string, string, error) { own.note() },
-			TLSHandshakeDone: func(tls.ConnectionState, error) { own.note() },
-		})
-	}
-	body.cause = func() error { return context.Cause(ctx) }
-
-	response, err := t.Next.RoundTrip(r.WithContext(ctx))
-	if err != nil {
-		body.stop()
-		return nil, explain(err, body.cause())
-	}
-
-	if response.StatusCode < http.StatusInternalServerError {
-		body.answers = server
-	}
-	body.answers.note()
-	body.body = response.Body
-	response.Body = body
-	return response, nil
-}
-
-// timedBody notes each arrival of bytes.
-type timedBody struct {
-	body    io.ReadCloser
-	answers *Activity
-	stop    func()
-	cause   func() error
-}
-
-func (b *timedBody) Read(p []byte) (int, error) {
-	n, err := b.body.Read(p)
-	if n > 0 {
-		b.answers.note()
-	}
-	return n, explain(err, b.cause())
-}
-
-func (b *timedBody) Close() error {
-	defer b.stop()
-	return b.body.Close()
 }

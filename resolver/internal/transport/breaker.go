@@ -1,6 +1,7 @@
 package transport
 
 import (
+	"context"
 	"strings"
 	"sync"
 	"time"
@@ -14,8 +15,7 @@ const (
 	ShortestPause = time.Second
 	LongestPause  = 20 * time.Second
 
-	maxFailures = 10_000          // records of one country whose failures are remembered
-	outageGap   = 5 * time.Minute // a failure that comes this long after the last pause begins a new outage
+	maxFailures = 10_000 // records of one country whose failures are remembered
 )
 
 // Breaker is the circuit breaker of one country. It also backs off single records that fail.
@@ -29,13 +29,20 @@ type Breaker struct {
 	scope     any
 	unreached int               // consecutive fetches that reached no node
 	country   outage            // zero while the breaker is closed
+	probe     *probe            // the one fetch that runs while the breaker is half open; otherwise nil
 	records   map[string]outage // failures of single records
+}
+
+type probe struct {
+	began time.Time
+	done  chan struct{}
 }
 
 // Failure is the caller's classification of a fetch. The zero value is a success.
 type Failure struct {
-	Record  error // is repeated to callers of the same record; nil if the record needs no backoff
-	Country error // is repeated to all callers once the breaker opens; nil if a node was reached
+	Record  error     // is repeated to callers of the same record; nil if the record needs no backoff
+	Country error     // is repeated to all callers once the breaker opens; nil if a node was reached
+	Began   time.Time // of the fetch, by the breaker's clock
 }
 
 // Rejection is a remembered failure, in place of a fetch.
@@ -43,6 +50,8 @@ type Rejection struct {
 	Cause      error
 	RetryAfter time.Duration
 }
+
+func (r *Rejection) Error() string { return r.Cause.Error() }
 
 // outage is a remembered failure. During its pause, no request is sent.
 type outage struct {
@@ -54,13 +63,26 @@ type outage struct {
 // pausedAt also checks the start of the pause, in case the clock was set back.
 func (o outage) pausedAt(now time.Time) bool { return !now.Before(o.from) && now.Before(o.until) }
 
-// prolonged returns the outage after another failure. The new pause is a quarter of the outage's duration, within the bounds.
-func (o outage) prolonged(cause error, now time.Time) outage {
-	if now.Sub(o.until) > outageGap {
+// continuesAt reports whether the outage probably still lasts. Long after its last pause, nothing shows that.
+func (o outage) continuesAt(t time.Time) bool {
+	return o.cause != nil && t.Sub(o.until) <= LongestPause
+}
+
+// prolonged returns the outage after another failed fetch. The new pause is a quarter of the outage's duration, within the bounds.
+// The fault may have ended just after the fetch began, so LongestPause counts from then.
+func (o outage) prolonged(cause error, began, now time.Time) outage {
+	if !o.continuesAt(began) {
 		o.since = now
 	}
-	pause := min(max(now.Sub(o.since)/4, ShortestPause), LongestPause)
-	return outage{cause: cause, since: o.since, from: now, until: now.Add(pause)}
+	pause := min(now.Sub(o.since)/4, LongestPause-now.Sub(began))
+	return outage{cause: cause, since: o.since, from: now, until: now.Add(max(pause, ShortestPause))}
+}
+
+// IsClosed reports whether the breaker admits fetches freely.
+func (b *Breaker) IsClosed() bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.unreached < BreakAfter
 }
 
 // IsOpen reports whether the breaker rejects all fetches now.
@@ -74,62 +96,121 @@ func (b *Breaker) IsOpen() bool {
 func (b *Breaker) IsDown(scope any) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return b.scope == scope && b.unreached >= BreakAfter && b.now().Sub(b.country.until) <= LongestPause
+
+	at := b.now()
+	if b.probe != nil {
+		at = b.probe.began
+	}
+	return b.scope == scope && b.country.continuesAt(at)
 }
 
-// Admit returns nil if a fetch may start. When the country's pause has ended, it lets one fetch through, and starts the next pause.
-func (b *Breaker) Admit(scope any, record string) *Rejection {
+func (b *Breaker) probeAge(scope any) (age time.Duration, running bool) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+
+	if b.probe == nil || b.scope != scope {
+		return 0, false
+	}
+	return b.now().Sub(b.probe.began), true
+}
+
+// Admit returns when a fetch may start. After the country's pause, the first fetch is the probe, and the others wait for its result.
+// The caller calls done after Report, or in its place. The error is a *Rejection, or that of ctx.
+func (b *Breaker) Admit(ctx context.Context, scope any, record string) (done func(), _ error) {
+	b.enterScope(scope)
+	for {
+		p, isOwn, err := b.tryAdmit(record)
+		if err != nil {
+			return nil, err
+		}
+		if p == nil || isOwn {
+			return func() { b.leave(p) }, nil
+		}
+
+		select {
+		case <-p.done:
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		}
+	}
+}
+
+func (b *Breaker) enterScope(scope any) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 
 	if b.scope != scope {
 		b.scope = scope
-		b.unreached = 0
-		b.country = outage{}
 		b.records = map[string]outage{}
+		b.close()
 	}
+}
+
+// tryAdmit returns the running probe, which is nil while the breaker is closed. isOwn says that the caller's fetch is that probe.
+func (b *Breaker) tryAdmit(record string) (_ *probe, isOwn bool, _ error) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
 
 	now := b.now()
 	for _, o := range []outage{b.records[record], b.country} {
 		if o.pausedAt(now) {
-			return &Rejection{o.cause, o.until.Sub(now)}
+			return nil, false, &Rejection{o.cause, b.retryAfter(record, now)}
 		}
 	}
 
-	if b.unreached >= BreakAfter {
-		b.country = b.country.prolonged(b.country.cause, now)
+	if b.unreached >= BreakAfter && b.probe == nil {
+		b.probe = &probe{began: now, done: make(chan struct{})}
+		return b.probe, true, nil
 	}
-	return nil
+	return b.probe, false, nil
 }
 
-// Report updates the breaker with the result of a fetch.
-func (b *Breaker) Report(scope any, record string, failure Failure) {
+// leave ends a fetch. p is nil unless that was a probe.
+func (b *Breaker) leave(p *probe) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.probe == p {
+		b.endProbe()
+	}
+}
+
+// Report updates the breaker with the result of a fetch. It returns for how long the record will now be rejected.
+func (b *Breaker) Report(scope any, record string, failure Failure) (retryAfter time.Duration) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.scope != scope {
-		return
+		return 0
 	}
 
 	now := b.now()
 	if failure.Country == nil {
-		b.unreached = 0
-		b.country = outage{}
-	} else if _, again := b.records[record]; !again { // one record that always fails must not stop its country
+		b.close()
+	} else if !b.records[record].continuesAt(failure.Began) { // one record that always fails must not stop its country
 		b.unreached++
-		if b.unreached >= BreakAfter {
-			b.country = b.country.prolonged(failure.Country, now)
-		}
+	}
+	if b.unreached >= BreakAfter {
+		b.country = b.country.prolonged(failure.Country, failure.Began, now)
 	}
 
 	if failure.Record == nil {
 		delete(b.records, record)
-		return
+		return 0
 	}
 	if len(b.records) >= maxFailures {
 		clear(b.records)
 	}
 	record = strings.Clone(record) // it may be a substring of a large request
-	b.records[record] = b.records[record].prolonged(failure.Record, now)
+	b.records[record] = b.records[record].prolonged(failure.Record, failure.Began, now)
+	return b.retryAfter(record, now)
+}
+
+// Reached closes the breaker, because the country has given a valid response.
+func (b *Breaker) Reached(scope any) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.scope == scope {
+		b.close()
+	}
 }
 
 // Forget drops the remembered failure of a record.
@@ -137,4 +218,23 @@ func (b *Breaker) Forget(record string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	delete(b.records, record)
+}
+
+// The caller of the remaining methods holds b.mu.
+
+func (b *Breaker) retryAfter(record string, now time.Time) time.Duration {
+	return max(b.records[record].until.Sub(now), b.country.until.Sub(now))
+}
+
+func (b *Breaker) close() {
+	b.unreached = 0
+	b.country = outage{}
+	b.endProbe()
+}
+
+func (b *Breaker) endProbe() {
+	if b.probe != nil {
+		close(b.probe.done)
+		b.probe = nil
+	}
 }

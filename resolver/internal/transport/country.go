@@ -17,6 +17,9 @@ type Country struct {
 	Limits  *Limits
 	Breaker *Breaker
 
+	copies   budget // for copies of a stalled request
+	attempts budget // for attempts beside a slow one
+
 	mu        sync.Mutex
 	nodes     map[string]*Node // by URL
 	preferred string           // URL of the node to try first
@@ -34,7 +37,7 @@ func (c *Country) Node(url string) *Node {
 
 	node := c.nodes[url]
 	if node == nil {
-		node = new(Node)
+		node = &Node{country: c}
 		c.nodes[url] = node
 	}
 	return node
@@ -47,4 +50,17 @@ func (c *Country) UntilSilence(ctx context.Context, limit time.Duration, urls ..
 		all[i] = &c.Node(url).activity
 	}
 	return silence.WithTimeout(ctx, limit, all...)
+}
+
+// ProbeSilence reports whether the breaker's probe is running, and for how long these nodes have sent it nothing.
+func (c *Country) ProbeSilence(scope any, urls []string) (silent time.Duration, running bool) {
+	silent, running = c.Breaker.probeAge(scope)
+	if !running {
+		return 0, false
+	}
+
+	for _, url := range urls {
+		silent = min(silent, c.Node(url).activity.SilentFor())
+	}
+	return silent, true
 }

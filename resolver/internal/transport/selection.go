@@ -3,6 +3,7 @@ package transport
 import (
 	"context"
 	"slices"
+	"time"
 
 	"github.com/dcann/dcann/internal/plumbing/silence"
 )
@@ -20,11 +21,15 @@ const (
 // Attempt does the caller's work at urls[node]. It returns soon after ctx ends. Attempts at different nodes can overlap.
 type Attempt func(ctx context.Context, node int) Outcome
 
-// Try makes attempts at the nodes in turn, from urls[first] on. If an attempt is slow, the next one runs beside it. Try returns the
-// node whose attempt has succeeded or was fatal, or -1. All attempts have ended by then.
+// Try makes attempts at the nodes in turn, from urls[first] on. If an attempt is slow, the next one runs beside it, within a budget.
+// Try returns the node whose attempt has succeeded or was fatal, or -1. All attempts have ended by then.
 func (c *Country) Try(ctx context.Context, urls []string, first int, attempt Attempt) (winner int) {
+	began := time.Now()
+	hedges := claim{budget: &c.attempts}
+	mayHedge := func(slow int) bool { return c.hangs(urls, slow, began) || hedges.take() }
+
 	outcomes := make([]Outcome, len(urls))
-	winner = silence.Hedge(ctx, len(urls), first, func(ctx context.Context, i int, _ func()) bool {
+	try := func(ctx context.Context, i int, _ func()) bool {
 		// The nodes before this one were slow or have failed. Let later calls start here, so that even callers with short
 		// deadlines get past several unresponsive nodes over time.
 		if i != first {
@@ -36,12 +41,29 @@ func (c *Country) Try(ctx context.Context, urls []string, first int, attempt Att
 			c.Skip(urls, i)
 		}
 		return outcomes[i] != Failed
-	})
+	}
 
+	winner = silence.HedgeIf(ctx, len(urls), first, try, mayHedge)
+	hedges.settle(winner == first)
 	if winner >= 0 && outcomes[winner] == Succeeded {
 		c.prefer(urls[winner])
 	}
 	return winner
+}
+
+// hangsAfter is how long a node must be silent to count as failed, even if no other node is known to be quicker.
+const hangsAfter = 10 * time.Second
+
+// hangs reports whether leaving urls[i] is a failover, and not a guess. began is the start of the work that waits for it.
+func (c *Country) hangs(urls []string, i int, began time.Time) bool {
+	silent := min(c.Node(urls[i]).activity.SilentFor(), time.Since(began))
+	if silent >= hangsAfter {
+		return true
+	}
+
+	silentSince := time.Now().Add(-silent)
+	overtakes := func(url string) bool { return c.Node(url).hasCompletedSince(silentSince) }
+	return silent >= silence.Patience && slices.ContainsFunc(urls, overtakes)
 }
 
 // Preferred returns the index of the node to try first.

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"io"
-	"net/http"
 	"slices"
 	"strings"
 	"sync"
@@ -14,8 +13,8 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/cli/lists"
 	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/internal/plumbing/retrywindow"
 	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/program/render"
 	"github.com/dcann/dcann/node/api"
@@ -46,8 +45,9 @@ type Prover struct {
 	session  *program.Session
 	Resolver *resolver.Resolver
 	trust    resolver.Trust
-	dir      resolver.Dir // empty without a wallet directory
-	Waited   sync.Map     // country -> *sealWait
+	dir      resolver.Dir                           // empty without a wallet directory
+	Waited   sync.Map                               // country -> *sealWait
+	outages  *retrywindow.Windows[registry.Country] // for lists
 
 	Hint     registry.Country     // --hint
 	Follower *federation.Follower // nil without a root zone
@@ -92,9 +92,7 @@ func (p *Prover) followZone(ctx context.Context, first []registry.ID) (*federati
 
 	version := stored.Zone().Version
 	for _, id := range first {
-		if home, err := stored.Registry(ctx, id.Country()); err == nil {
-			p.beginSealWait(id.Country(), home)
-		}
+		_, _ = p.beginSealWait(ctx, stored, id.Country()) // after an error, awaitSeal tries again with the refreshed zone
 	}
 
 	zone, err := s.FollowZone(ctx)
@@ -112,12 +110,12 @@ func New(ctx context.Context, s *program.Session, first ...registry.ID) (*Prover
 
 // NewWithBackoff is New. With backoff, a country that does not answer is asked less and less often.
 func NewWithBackoff(ctx context.Context, s *program.Session, backoff bool, first ...registry.ID) (p *Prover, err error) {
-	p = &Prover{session: s, dir: s.ResolverDir()}
+	p = &Prover{session: s, dir: s.ResolverDir(), outages: retrywindow.New[registry.Country](s.Retry)}
 	if p.trust, err = p.resolverTrust(ctx, first); err != nil {
 		return nil, err
 	}
 
-	o := resolver.Options{Refresh: -1, Backoff: backoff, Timeout: s.Timeout, Now: s.Now}
+	o := resolver.Options{Refresh: -1, Backoff: backoff, Timeout: s.Timeout, Now: s.Now, OnFetch: p.noteFetch}
 	if o.Transport, err = s.Network().Transport(); err != nil {
 		return nil, err
 	}
@@ -130,18 +128,19 @@ func NewWithBackoff(ctx context.Context, s *program.Session, backoff bool, first
 
 // Resolve returns a proved record, also one that is gone. It tries again for so long if no node answers.
 func (p *Prover) Resolve(ctx context.Context, id registry.ID, retry time.Duration) (*resolver.Result, error) {
-	return p.resolveIn(ctx, nil, id, retry)
+	return p.resolveWith(ctx, func(q resolver.Query) (*resolver.Result, error) {
+		return program.RetryUnreachable(ctx, retry, func() (*resolver.Result, error) { return p.Resolver.Find(ctx, string(id), q) })
+	})
 }
 
-// resolveIn is Resolve for an identifier of a batch, which can be nil.
-func (p *Prover) resolveIn(ctx context.Context, batch *resolver.Batch, id registry.ID,
-	retry time.Duration) (*resolver.Result, error) {
+// resolveWith calls find with the command's query, and words its error for the user.
+func (p *Prover) resolveWith(ctx context.Context, find func(resolver.Query) (*resolver.Result, error)) (*resolver.Result, error) {
 	var current bool
-	q := resolver.Query{Hint: p.Hint, Batch: batch, Miss: func(country registry.Country) error {
-		current = p.awaitSeal(ctx, country)
-		return nil
+	q := resolver.Query{Hint: p.Hint, Miss: func(country registry.Country) (err error) {
+		current, err = p.awaitSeal(ctx, country)
+		return err
 	}}
-	r, err := program.RetryUnreachable(ctx, retry, func() (*resolver.Result, error) { return p.Resolver.Find(ctx, string(id), q) })
+	r, err := find(q)
 	e, failed := errors.AsType[*resolver.Error](err)
 	if failed {
 		r = e.Result
@@ -154,7 +153,9 @@ func (p *Prover) resolveIn(ctx context.Context, batch *resolver.Batch, id regist
 	}
 
 	switch {
-	case !failed || e.Kind == resolver.Gone:
+	case !failed:
+		return r, err
+	case e.Kind == resolver.Gone:
 		return r, nil
 	case e.Lie != nil && p.dir != "":
 		path := p.dir.Path(resolver.Evidence, resolver.EvidenceKey(e.Lie.Origin, e.Lie.Evidence.Claim))
@@ -193,42 +194,6 @@ func (p *Prover) Show(ctx context.Context, arg string, document bool) error {
 			_ = program.PrintLine(w, "  %-10s %s", program.First(i, "proved"), text)
 		}
 	})
-}
-
-// provingAtOnce is how many identifiers of a list are under way.
-const provingAtOnce = 16
-
-// Each is a lists.Resolver. With keepGoing, it tries each identifier once, and an outage is its answer. Otherwise an
-// outage ends the list.
-func (p *Prover) Each(keepGoing bool) lists.Resolver {
-	retry := max(p.session.Retry, time.Second) // nodes limit the rate
-	if keepGoing {
-		retry = p.session.Retry
-	}
-
-	one := func(ctx context.Context, batch *resolver.Batch, it lists.Item) (lists.Answer, error) {
-		r, err := p.resolveIn(ctx, batch, it.ID, retry)
-		switch {
-		case ctx.Err() != nil, !keepGoing && program.ExitCode(err) == program.ExitUnavailable:
-			return lists.Answer{}, cmp.Or(ctx.Err(), err)
-		case err != nil:
-			return lists.RefusedLine(it.Text, err), nil
-		}
-		shown := recordOf(r)
-		shown.Proof = &r.Proof
-		return lists.Answer{ID: it.Text, Status: http.StatusOK, Record: r, Shown: &shown}, nil
-	}
-
-	return func(ctx context.Context, items []lists.Item, report func(lists.Answer) error) error {
-		dids := make([]string, len(items))
-		for i, it := range items {
-			dids[i] = string(it.ID)
-		}
-		batch := p.Resolver.NewBatch(dids)
-		defer batch.Close()
-		return lists.InOrder(ctx, items, provingAtOnce,
-			func(ctx context.Context, it lists.Item) (lists.Answer, error) { return one(ctx, batch, it) }, report)
-	}
 }
 
 // recordOf returns a result in the form that is printed for people.

@@ -3,9 +3,11 @@ package proving
 import (
 	"cmp"
 	"context"
+	"slices"
 	"strings"
 	"time"
 
+	"github.com/dcann/dcann/internal/plumbing/outbound"
 	"github.com/dcann/dcann/internal/plumbing/silence"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
@@ -14,48 +16,78 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// This file waits once for the next checkpoint of each country, so that a change made a moment ago is found.
+// This file waits once for the next checkpoint of each country, so that a command finds a change that was made a moment ago.
+//
+// The wait is only a convenience, and nothing in its response is used. If it fails, the lookup that follows contacts the same nodes,
+// and reports the cause. Only a timeout matters: a proved absence may then be out of date.
 
 // sealWait is the wait for one country.
 type sealWait struct {
-	done   chan struct{} // closed once inTime is set
-	inTime bool
+	done     chan struct{} // closed once timedOut is set
+	timedOut bool
 }
 
-// awaitSeal returns when a country has published its newest changes. It returns false on a timeout.
-func (p *Prover) awaitSeal(ctx context.Context, country registry.Country) bool {
-	home, _ := p.trust.Registry(ctx, country)
-	wait := p.beginSealWait(country, home)
+// awaitSeal returns when a country has published its newest changes. It returns false on a timeout. The error is that of the trust
+// file, the root zone or the TLS settings.
+func (p *Prover) awaitSeal(ctx context.Context, country registry.Country) (inTime bool, _ error) {
+	wait, err := p.beginSealWait(ctx, p.trust, country)
+	if err != nil {
+		return false, err
+	}
 
 	select {
 	case <-wait.done:
-		return wait.inTime
+		return !wait.timedOut, nil
 	case <-ctx.Done():
-		return false
+		return false, nil
 	}
 }
 
 // beginSealWait returns the wait for a country, and starts it if there is none.
-func (p *Prover) beginSealWait(country registry.Country, home resolver.Registry) *sealWait {
-	wait := &sealWait{done: make(chan struct{})}
-	if known, loaded := p.Waited.LoadOrStore(country, wait); loaded {
-		return known.(*sealWait)
+func (p *Prover) beginSealWait(ctx context.Context, trust resolver.Trust, country registry.Country) (*sealWait, error) {
+	if known, ok := p.Waited.Load(country); ok {
+		return known.(*sealWait), nil
 	}
 
-	transport, _ := p.session.Network().Transport() // NewWithBackoff reports the error
-	options := client.Options{Transport: cmp.Or(home.Transport, transport), Consistency: wire.Linearizable}
+	home, err := trust.Registry(ctx, country)
+	if err != nil {
+		return nil, err
+	}
+	nodes, err := p.sealClient(home)
+	if err != nil {
+		return nil, err
+	}
+
+	wait := &sealWait{done: make(chan struct{})}
+	if known, loaded := p.Waited.LoadOrStore(country, wait); loaded {
+		return known.(*sealWait), nil
+	}
 
 	p.session.Network().Go(func(ctx context.Context) {
 		defer close(wait.done)
 		ctx, cancel := context.WithTimeout(ctx, p.sealTimeout(len(home.Nodes)))
 		defer cancel()
 
-		if c, err := client.New(strings.Join(home.Nodes, ","), options); err == nil {
-			_, _ = c.SubjectBundle(ctx, merkle.Key{}, true) // the resolver reports what is wrong with a node
-		}
-		wait.inTime = ctx.Err() == nil
+		const awaitPublication = true
+		_, err := nodes.SubjectBundle(outbound.WithCopies(ctx), merkle.Key{}, awaitPublication)
+		wait.timedOut = err != nil && ctx.Err() != nil
 	})
-	return wait
+	return wait, nil
+}
+
+// sealClient returns a client that asks another node as well after each 2 s of silence. A single URL may be a load balancer that
+// has lost the request, so it counts as three nodes.
+func (p *Prover) sealClient(home resolver.Registry) (*client.Client, error) {
+	transport, err := p.session.Network().Transport()
+	if err != nil {
+		return nil, err
+	}
+
+	urls := home.Nodes
+	if len(urls) == 1 {
+		urls = slices.Repeat(urls, 3)
+	}
+	return client.New(strings.Join(urls, ","), client.Options{Transport: cmp.Or(home.Transport, transport), Consistency: wire.Linearizable})
 }
 
 // sealTimeout returns how long a command waits for the newest changes to be published. In a busy country with distant witnesses,

@@ -86,8 +86,8 @@ With --zone and --zone-root, the root zone has the nodes and the trust file of e
 An organisation's status is its accreditation: pending, active, suspended or revoked. In JSON,
 that is organisation.status, and status says only whether the record has ended.
 
-After a 429, the command asks again for as long as --retry says. That time starts anew for each
-batch of up to 1,000 identifiers, or for each identifier if the answers are verified.
+If a country is unreachable, a list waits for as long as --retry says. That time counts once for
+each country and outage. After a resolver's 429, it starts anew for each 1,000 identifiers.
 
 The exit code is 0 when every one was found, 1 when some were not, and 3 when asking again
 may find more.`,

@@ -1,0 +1,93 @@
+package proving
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"net/http"
+	"time"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/lists"
+	"github.com/dcann/dcann/internal/plumbing/retrywindow"
+	"github.com/dcann/dcann/internal/plumbing/sleep"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/resolver"
+)
+
+// This file resolves the rows of a list with proof, and decides which failures are retried.
+
+const (
+	retryPause = 200 * time.Millisecond
+	quickRetry = time.Second // how long after its start a row is retried even without --retry, since nodes limit the rate
+
+	// deadSilence is how long a row waits for a country that has used up its retry time. The fetch continues, so that later
+	// rows succeed once the country is back.
+	deadSilence = 3 * time.Second
+)
+
+// provingAtOnce is how many identifiers of a list are under way.
+const provingAtOnce = 16
+
+// Each is a lists.Resolver. With keepGoing, an outage that outlasts --retry is the answer for its country's rows. Otherwise
+// it ends the list.
+func (p *Prover) Each(keepGoing bool) lists.Resolver {
+	one := func(ctx context.Context, batch *resolver.Batch, it lists.Item) (lists.Answer, error) {
+		r, err := p.resolveWith(ctx, func(q resolver.Query) (*resolver.Result, error) {
+			q.Batch = batch
+			return p.findRow(ctx, it.ID, q, keepGoing)
+		})
+		switch {
+		case ctx.Err() != nil, !keepGoing && program.ExitCode(err) == program.ExitUnavailable:
+			return lists.Answer{}, cmp.Or(ctx.Err(), err)
+		case err != nil:
+			return lists.RefusedLine(it.Text, err), nil
+		}
+		shown := recordOf(r)
+		shown.Proof = &r.Proof
+		return lists.Answer{ID: it.Text, Status: http.StatusOK, Record: r, Shown: &shown}, nil
+	}
+
+	return func(ctx context.Context, items []lists.Item, report func(lists.Answer) error) error {
+		dids := make([]string, len(items))
+		for i, it := range items {
+			dids[i] = string(it.ID)
+		}
+		batch := p.Resolver.NewBatch(dids)
+		defer batch.Close()
+		return lists.InOrder(ctx, items, provingAtOnce,
+			func(ctx context.Context, it lists.Item) (lists.Answer, error) { return one(ctx, batch, it) }, report)
+	}
+}
+
+// findRow looks up one row. It retries an outage for as long as both the row and the failing country have retry time left.
+func (p *Prover) findRow(ctx context.Context, id registry.ID, q resolver.Query, keepGoing bool) (*resolver.Result, error) {
+	began := time.Now()
+	own := retrywindow.New[registry.ID](p.session.Retry)
+	if keepGoing && p.outages.Exhausted(id.Country()) {
+		q.Silence = deadSilence
+	}
+
+	for {
+		found, err := p.Resolver.Find(ctx, string(id), q)
+		e, failed := errors.AsType[*resolver.Error](err)
+		if !failed || e.Kind != resolver.Unreachable {
+			return found, err
+		}
+
+		again := p.outages.Failed(e.Country, e.RetryAfter) && own.Failed(id, e.RetryAfter)
+		if !keepGoing && time.Since(began) < quickRetry {
+			again = true
+		}
+		if !again || !sleep.For(ctx, max(e.RetryAfter, retryPause)) {
+			return nil, err
+		}
+	}
+}
+
+// noteFetch is resolver.Options.OnFetch. It also sees the fetches for which no row waits any more.
+func (p *Prover) noteFetch(country registry.Country, failure *resolver.Error) {
+	if failure == nil {
+		p.outages.Succeeded(country)
+	}
+}

@@ -1,0 +1,69 @@
+package outbound
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"net/url"
+	"strings"
+)
+
+// This file tells a failure of DNS or of this machine's proxy from a failure of the server.
+
+// ProxyError is a failure of the proxy through which this machine connects.
+type ProxyError struct{ Err error }
+
+func (e ProxyError) Error() string { return e.Err.Error() }
+func (e ProxyError) Unwrap() error { return e.Err }
+
+// ErrProxyTimeout is the error for a proxy that neither opens nor refuses a tunnel.
+var ErrProxyTimeout error = ProxyError{errors.New("the proxy has not opened a tunnel in time")}
+
+// Blame returns "DNS" or "the proxy" if that has failed a request before it reached its server. Otherwise it returns "".
+func Blame(err error) string {
+	_, refused := errors.AsType[ProxyError](err)
+	dial, _ := errors.AsType[*net.OpError](err)
+	if refused || dial != nil && dial.Op == "proxyconnect" {
+		return "the proxy"
+	}
+	if _, ok := errors.AsType[*net.DNSError](err); ok {
+		return "DNS"
+	}
+	return ""
+}
+
+// CheckConnect returns a ProxyError if a proxy has refused a tunnel. It implements http.Transport.OnProxyConnectResponse.
+func CheckConnect(ctx context.Context, _ *url.URL, request *http.Request, response *http.Response) error {
+	tripOf(ctx).tunnelled.Store(true)
+	if response.StatusCode/100 == 2 {
+		return nil
+	}
+	return ProxyError{fmt.Errorf("the proxy refuses CONNECT %s with status %d", request.Host, response.StatusCode)}
+}
+
+// Awaiting says what a dial waits for, until done is called. Under Failover, a request that times out meanwhile wraps onTimeout.
+func Awaiting(ctx context.Context, onTimeout error) (done func()) {
+	t := tripOf(ctx)
+	outer := t.awaiting.Swap(&onTimeout)
+	return func() { t.awaiting.Store(outer) }
+}
+
+// explain adds to a timeout what the trip was waiting for, unless that was the server.
+func (t *trip) explain(r *http.Request, err error) error {
+	if !timedOut(r) || t.connected.Load() != nil || Blame(err) != "" {
+		return err
+	}
+	if cause := t.awaiting.Load(); cause != nil {
+		return fmt.Errorf("%w (%w)", *cause, err)
+	}
+
+	if t.failover.proxy == nil || t.tunnelled.Load() {
+		return err
+	}
+	if proxy, _ := t.failover.proxy(r); proxy != nil && strings.HasPrefix(proxy.Scheme, "http") {
+		return fmt.Errorf("%w (%w)", ErrProxyTimeout, err)
+	}
+	return err
+}

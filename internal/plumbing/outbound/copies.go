@@ -1,0 +1,78 @@
+package outbound
+
+import (
+	"context"
+	"net/http"
+	"slices"
+	"sync"
+	"time"
+)
+
+// This file gives the copies of a stalled request other connections. They use a spare pool, so the host's own connections stay
+// untouched while they work. The spare pool replaces them only if it gets a response and they get none.
+
+type copiesKey struct{}
+
+// copies has the earlier round trips of one request.
+type copies struct {
+	mu    sync.Mutex
+	trips []*trip
+}
+
+// WithCopies returns the context for a request that may be sent several times at once. Under Failover, each copy avoids the connection
+// and the address of the original.
+func WithCopies(ctx context.Context) context.Context {
+	return context.WithValue(ctx, copiesKey{}, new(copies))
+}
+
+// begin chooses the pool of a request. original is nil unless the request is a copy.
+func (f *failover) begin(r *http.Request) (t, original *trip) {
+	host := r.URL.Host
+	c, ok := r.Context().Value(copiesKey{}).(*copies)
+	if !ok {
+		return f.newTrip(host, f.current(host)), nil
+	}
+
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	earlier := slices.DeleteFunc(slices.Clone(c.trips), func(t *trip) bool { return t.host != host })
+	if len(earlier) == 0 {
+		t = f.newTrip(host, f.current(host))
+	} else {
+		original = earlier[0]
+		t = f.newTrip(host, f.poolForCopy(host, earlier))
+	}
+	c.trips = append(c.trips, t)
+	return t, original
+}
+
+// poolForCopy returns the host's pool if the request has not tried it, and otherwise a spare one that may work.
+func (f *failover) poolForCopy(host string, earlier []*trip) *pool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+
+	current := f.poolOf(host)
+	if !slices.ContainsFunc(earlier, func(t *trip) bool { return t.pool == current }) {
+		return current
+	}
+
+	spare := f.spares[host]
+	suspect := slices.ContainsFunc(earlier, func(t *trip) bool { return t.pool == spare && t.poolIsSilent() })
+	if spare != nil && !suspect && time.Since(spare.created) <= avoidFor {
+		return spare
+	}
+
+	// The dropped pools' connections end with their idle timeout.
+	if len(f.spares) >= maxFailedHosts {
+		clear(f.spares)
+	}
+	var addresses []string
+	for _, t := range earlier {
+		addresses = append(addresses, t.address())
+	}
+	f.spares[host] = f.newPool(current, addresses...)
+	return f.spares[host]
+}
+
+// poolIsSilent reports whether no request to the host has succeeded in the trip's pool since the trip began.
+func (t *trip) poolIsSilent() bool { return !t.pool.transport.lastSuccess(t.host).After(t.began) }

@@ -1,0 +1,82 @@
+package transport
+
+import (
+	"io"
+	"strconv"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+func unreached() Failure { return Failure{Record: io.EOF, Country: io.EOF, Began: time.Now()} }
+
+// halfOpen returns a breaker whose pause has just ended.
+func halfOpen(t *testing.T) *Breaker {
+	b := NewCountry(time.Now).Breaker
+	for i := range BreakAfter {
+		b.Admit(t.Context(), "keys", strconv.Itoa(i))
+		b.Report("keys", strconv.Itoa(i), unreached())
+	}
+	time.Sleep(ShortestPause)
+	return b
+}
+
+func TestCallersWaitForProbe(t *testing.T) {
+	for name, c := range map[string]struct {
+		ends               func(*Breaker)
+		admitted, rejected int64
+	}{
+		"it succeeds":        {func(b *Breaker) { b.Report("keys", "0", Failure{}) }, 5, 0},
+		"it fails":           {func(b *Breaker) { b.Report("keys", "0", unreached()) }, 0, 5},
+		"it is cancelled":    {func(*Breaker) {}, 1, 0},
+		"the keys are newer": {func(b *Breaker) { b.enterScope("new keys") }, 5, 0},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			b := halfOpen(t)
+			done, err := b.Admit(t.Context(), "keys", "0")
+			if err != nil {
+				t.Fatal(err)
+			}
+
+			var admitted, rejected atomic.Int64
+			for range 5 {
+				go func() {
+					if _, err := b.Admit(t.Context(), "keys", "other"); err == nil {
+						admitted.Add(1)
+					} else {
+						rejected.Add(1)
+					}
+				}()
+			}
+			time.Sleep(5 * time.Second)
+			if n := admitted.Load() + rejected.Load(); n > 0 {
+				t.Errorf("%s: %d callers did not wait", name, n)
+			}
+
+			c.ends(b)
+			done()
+			synctest.Wait()
+			if admitted.Load() != c.admitted || rejected.Load() != c.rejected {
+				t.Errorf("%s: got %d admitted and %d rejected, want %d and %d", name, admitted.Load(), rejected.Load(), c.admitted, c.rejected)
+			}
+		})
+	}
+}
+
+func TestOneFailingRecordDoesNotOpenBreaker(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := NewCountry(time.Now).Breaker
+		var pause time.Duration
+		for range 50 {
+			if _, err := b.Admit(t.Context(), "keys", "bad"); err != nil || !b.IsClosed() {
+				t.Fatalf("got %v, closed: %t; want a closed breaker", err, b.IsClosed())
+			}
+			pause = b.Report("keys", "bad", unreached())
+			time.Sleep(pause)
+		}
+		if pause != LongestPause {
+			t.Errorf("got a pause of %s, want %s", pause, LongestPause)
+		}
+	})
+}

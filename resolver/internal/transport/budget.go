@@ -1,0 +1,58 @@
+package transport
+
+import "sync"
+
+// A budget allows a burst of needless hedges, and then one for so many responses. Copies of requests and attempts at further nodes
+// have separate budgets, so together they add a tenth.
+const (
+	hedgeBurst        = 5
+	responsesPerHedge = 20
+)
+
+// budget is a token bucket that limits the load of hedging on nodes that are only slow. The zero value is full.
+type budget struct {
+	mu   sync.Mutex
+	debt int // in responses
+}
+
+func (b *budget) add(debt int) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.debt = max(0, b.debt+debt)
+}
+
+// earn counts a response.
+func (b *budget) earn() { b.add(-1) }
+
+// claim is the use of a budget by one request or one fetch.
+type claim struct {
+	budget *budget
+	hedges int // guarded by budget.mu
+}
+
+// take reports whether a hedge may start. Only the first needs a token, so that work that has begun to hedge finds a healthy path.
+func (c *claim) take() bool {
+	b := c.budget
+	b.mu.Lock()
+	defer b.mu.Unlock()
+
+	if c.hedges == 0 {
+		if b.debt+responsesPerHedge > hedgeBurst*responsesPerHedge {
+			return false
+		}
+		b.debt += responsesPerHedge
+	}
+	c.hedges++
+	return true
+}
+
+// settle ends the claim, after all calls of take. Hedges count only if they were needless, because the original succeeded first.
+func (c *claim) settle(needless bool) {
+	switch {
+	case c.hedges == 0:
+	case needless:
+		c.budget.add((c.hedges - 1) * responsesPerHedge)
+	default:
+		c.budget.add(-responsesPerHedge)
+	}
+}

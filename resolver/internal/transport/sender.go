@@ -1,0 +1,136 @@
+package transport
+
+import (
+	"context"
+	"net/http"
+	"time"
+
+	"github.com/dcann/dcann/internal/plumbing/outbound"
+	"github.com/dcann/dcann/internal/plumbing/silence"
+)
+
+// checkEvery is how often work that has become slow is examined again.
+const checkEvery = 100 * time.Millisecond
+
+// Sender is an http.RoundTripper for idempotent requests to one node. If a request stalls, it sends a copy on another connection, and
+// returns the first whole response. The original stays alive, so a slow link loses nothing.
+type Sender struct {
+	Node *Node
+	Next http.RoundTripper
+	Kind Kind
+
+	// Silence ends the request when the node has sent nothing for this long, to any request. 0 means no limit.
+	Silence time.Duration
+
+	// MaxBytes is where a body is cut off. Bodies are buffered, because they can stall too.
+	MaxBytes int64
+}
+
+// RoundTrip implements http.RoundTripper. A request with a body needs GetBody.
+func (s Sender) RoundTrip(r *http.Request) (*http.Response, error) {
+	x := &exchange{sender: s, request: r, ended: make(chan *transfer), claim: claim{budget: &s.Node.country.copies}}
+	ctx := outbound.WithCopies(r.Context())
+	if s.Silence > 0 {
+		var stop func()
+		ctx, stop = silence.WithTimeout(ctx, s.Silence, &x.activity, &s.Node.activity)
+		defer stop()
+	}
+
+	result := x.run(ctx)
+	x.claim.settle(result == x.original && result.decides())
+	s.Node.noteResult(result.err)
+	if result.panicked != nil {
+		panic(result.panicked)
+	}
+
+	if cause := context.Cause(ctx); result.err != nil && silence.Is(cause) && outbound.Blame(result.err) == "" {
+		return nil, cause
+	}
+	return result.response, result.err
+}
+
+// exchange is one request with its copies. Only the original and the latest copy are kept alive.
+type exchange struct {
+	sender   Sender
+	request  *http.Request
+	activity silence.Activity // progress that says nothing about the node's other requests
+	ended    chan *transfer
+
+	original *transfer
+	latest   *transfer // the original, until there is a copy
+	copies   int
+	running  int
+	claim    claim
+}
+
+// run returns the first transfer that decides the request, or else the original. All transfers have ended by then.
+func (x *exchange) run(ctx context.Context) *transfer {
+	x.original = x.start(ctx)
+	defer x.stop()
+
+	timer := time.NewTimer(shortestStall)
+	defer timer.Stop()
+	for x.running > 0 {
+		select {
+		case t := <-x.ended:
+			x.running--
+			if t.decides() {
+				return t
+			}
+		case <-timer.C:
+			x.check(ctx)
+			timer.Reset(checkEvery)
+		}
+	}
+	return x.original
+}
+
+// check sends a copy if the request has stalled, and cancels the copy if the original has recovered.
+func (x *exchange) check(ctx context.Context) {
+	original := x.original.status()
+	latest := x.latest.status()
+
+	progress := latest.at
+	if original.at.After(progress) {
+		progress = original.at
+		if original.bytes > latest.bytes && !original.failed {
+			x.latest.cancel() // a second download would only slow it down
+		}
+	}
+
+	d := x.sender.Node.diagnose(x.sender.Kind, progress, x.copies)
+	if d == onItsWay || ctx.Err() != nil {
+		return
+	}
+	if d == unclear && !x.claim.take() {
+		return
+	}
+
+	if x.latest != x.original {
+		x.latest.cancel()
+	}
+	x.copies++
+	x.start(ctx)
+}
+
+func (x *exchange) start(ctx context.Context) *transfer {
+	now := time.Now()
+	t := &transfer{sender: x.sender, activity: &x.activity, isCopy: x.copies > 0, sent: now, progress: progress{at: now}}
+	ctx, t.cancel = context.WithCancel(ctx)
+	x.latest = t
+	x.running++
+
+	go func() {
+		t.run(ctx, x.request)
+		x.ended <- t
+	}()
+	return t
+}
+
+func (x *exchange) stop() {
+	x.original.cancel()
+	x.latest.cancel()
+	for range x.running {
+		<-x.ended
+	}
+}

@@ -1,0 +1,124 @@
+package transport
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/dcann/dcann/internal/plumbing/sleep"
+)
+
+// reply is what a scripted node does with one request.
+type reply struct {
+	after  time.Duration
+	status int
+}
+
+var lost = reply{time.Hour, http.StatusOK}
+
+// script gives its replies in turn, and repeats the last. A body is the number of the request, and the request's body.
+type script struct {
+	replies []reply
+	sent    atomic.Int64
+}
+
+func (s *script) RoundTrip(r *http.Request) (*http.Response, error) {
+	n := int(s.sent.Add(1))
+	next := s.replies[min(n, len(s.replies))-1]
+	body, _ := io.ReadAll(r.Body)
+	if !sleep.For(r.Context(), next.after) {
+		return nil, r.Context().Err()
+	}
+	return &http.Response{StatusCode: next.status, Body: io.NopCloser(strings.NewReader(fmt.Sprint(n, string(body))))}, nil
+}
+
+// send returns the body of the response, or the error.
+func send(node *Node, s *script) string {
+	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
+	defer cancel()
+
+	r, _ := http.NewRequestWithContext(ctx, http.MethodPost, "http://node", strings.NewReader("?"))
+	response, err := Sender{Node: node, Next: s, MaxBytes: 100}.RoundTrip(r)
+	if err != nil {
+		return err.Error()
+	}
+	defer response.Body.Close()
+	body, _ := io.ReadAll(response.Body)
+	return string(body)
+}
+
+func TestFirstGoodResponseWins(t *testing.T) {
+	quick := reply{roundTrip, http.StatusOK}
+	slow := reply{2 * time.Second, http.StatusOK}
+	for name, c := range map[string]struct {
+		replies []reply
+		winner  string
+		sent    int64
+	}{
+		"a quick node":            {[]reply{quick}, "1?", 1},
+		"a failure is not copied": {[]reply{{0, http.StatusBadGateway}, quick}, "1?", 1},
+		"a lost request":          {[]reply{lost, quick}, "2?", 2},
+		"a lost copy":             {[]reply{lost, lost, quick}, "3?", 3},
+		"a slow node":             {[]reply{slow}, "1?", 2},
+		"a rate-limited copy":     {[]reply{slow, {0, http.StatusTooManyRequests}}, "1?", 2},
+		"a proxy gives up":        {[]reply{{1100 * time.Millisecond, http.StatusGatewayTimeout}, quick}, "2?", 2},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			s := &script{replies: c.replies}
+			if got := send(NewCountry(time.Now).Node("a"), s); got != c.winner || s.sent.Load() != c.sent {
+				t.Errorf("%s: got %q after %d requests, want %q after %d", name, got, s.sent.Load(), c.winner, c.sent)
+			}
+		})
+	}
+}
+
+func TestOnlyNeedlessCopiesUseBudget(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		node := NewCountry(time.Now).Node("a")
+		lostOnce := func() string { return send(node, &script{replies: []reply{lost, {0, http.StatusOK}}}) }
+		for i := range 3 * hedgeBurst {
+			if got := lostOnce(); got != "2?" {
+				t.Fatalf("lost request %d: got %q, want the copy's response", i, got)
+			}
+		}
+
+		slow := &script{replies: []reply{{5 * time.Second, http.StatusOK}}}
+		for range 110 {
+			send(node, slow)
+		}
+		if copies, most := slow.sent.Load()-110, int64(hedgeBurst+110/responsesPerHedge); copies > most {
+			t.Errorf("a slow node has got %d copies, want at most %d", copies, most)
+		}
+
+		// The budget is used up, but a later request overtakes this one.
+		time.AfterFunc(roundTrip, func() { send(node, &script{replies: []reply{{0, http.StatusOK}}}) })
+		if got := lostOnce(); got != "2?" {
+			t.Errorf("an overtaken request: got %q, want the copy's response", got)
+		}
+	})
+}
+
+func TestHungNodeIsLeftWithoutBudget(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := NewCountry(time.Now)
+		c.attempts.add(hedgeBurst * responsesPerHedge)
+
+		began := time.Now()
+		winner := c.Try(t.Context(), []string{"a", "b"}, 0, func(ctx context.Context, node int) Outcome {
+			if node == 1 {
+				return Succeeded
+			}
+			sleep.For(ctx, time.Hour)
+			return Failed
+		})
+		if took := time.Since(began); winner != 1 || took != hangsAfter {
+			t.Errorf("got node %d after %s, want node 1 after %s", winner, took, hangsAfter)
+		}
+	})
+}

@@ -1,0 +1,170 @@
+package transport
+
+import (
+	"bytes"
+	"context"
+	"crypto/tls"
+	"io"
+	"net/http"
+	"net/http/httptrace"
+	"sync"
+	"time"
+
+	"github.com/dcann/dcann/internal/plumbing/silence"
+)
+
+// transfer sends a request once, reads the whole response, and records its progress.
+type transfer struct {
+	sender   Sender
+	activity *silence.Activity // of its exchange
+	isCopy   bool
+	sent     time.Time
+	cancel   context.CancelFunc
+
+	mu       sync.Mutex
+	progress progress
+
+	// These are set when run returns.
+	response *http.Response
+	err      error
+	panicked any
+}
+
+// progress is how far a transfer has come.
+type progress struct {
+	at     time.Time // of the last step
+	bytes  int
+	failed bool
+}
+
+func (t *transfer) status() progress {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.progress
+}
+
+func (t *transfer) advance(bytes int) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.progress.at = time.Now()
+	t.progress.bytes += bytes
+}
+
+func (t *transfer) fail() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.progress.failed = true
+}
+
+// decides reports whether a transfer that has ended makes the others needless.
+func (t *transfer) decides() bool { return !t.status().failed }
+
+func (t *transfer) run(ctx context.Context, r *http.Request) {
+	defer func() { t.panicked = recover() }() // the caller's goroutine can handle it
+
+	t.response, t.err = t.roundTrip(ctx, r)
+	if t.err != nil {
+		t.fail()
+	}
+}
+
+func (t *transfer) roundTrip(ctx context.Context, r *http.Request) (_ *http.Response, err error) {
+	r = r.WithContext(httptrace.WithClientTrace(ctx, t.trace()))
+	if t.isCopy && r.Body != nil {
+		if r.Body, err = r.GetBody(); err != nil {
+			return nil, err
+		}
+	}
+
+	response, err := t.sender.Next.RoundTrip(r)
+	if err != nil {
+		return nil, err
+	}
+	defer response.Body.Close()
+	latency := time.Since(t.status().at)
+
+	fromNode := response.StatusCode < http.StatusInternalServerError // otherwise it may be a proxy's
+	served := fromNode && response.StatusCode != http.StatusTooManyRequests
+	if !served {
+		t.fail()
+	}
+
+	body := &bufferedBody{buffers.Get().(*bytes.Buffer)}
+	watched := watchedBody{response.Body, t, fromNode}
+	watched.note(0)
+	if _, err := body.buffer.ReadFrom(io.LimitReader(watched, t.sender.MaxBytes)); err != nil {
+		return nil, err
+	}
+
+	if served {
+		t.sender.Node.completed(t.sender.Kind, t.sent, latency)
+	}
+	whole := *response
+	whole.Body = body
+	return &whole, nil
+}
+
+// trace counts the steps of a new connection as progress. They say nothing about other requests, and a copy's TCP connection does
+// not even delay this request's timeout, because a kernel also connects to a process that hangs.
+func (t *transfer) trace() *httptrace.ClientTrace {
+	connecting := func() {
+		t.advance(0)
+		if !t.isCopy {
+			t.activity.Note()
+		}
+	}
+
+	return &httptrace.ClientTrace{
+		DNSDone:     func(httptrace.DNSDoneInfo) { connecting() },
+		ConnectDone: func(string, string, error) { connecting() },
+		TLSHandshakeDone: func(_ tls.ConnectionState, err error) {
+			if err == nil {
+				t.advance(0)
+				t.activity.Note()
+			}
+		},
+	}
+}
+
+// watchedBody reports each arrival of bytes.
+type watchedBody struct {
+	body     io.Reader
+	transfer *transfer
+	fromNode bool
+}
+
+func (b watchedBody) Read(p []byte) (int, error) {
+	n, err := b.body.Read(p)
+	if n > 0 {
+		b.note(n)
+	}
+	return n, err
+}
+
+func (b watchedBody) note(bytes int) {
+	b.transfer.advance(bytes)
+	if s := b.transfer.sender; b.fromNode {
+		s.Node.received(s.Kind)
+	}
+}
+
+var buffers = sync.Pool{New: func() any { return new(bytes.Buffer) }}
+
+// bufferedBody is a body in memory. Close recycles its buffer.
+type bufferedBody struct{ buffer *bytes.Buffer }
+
+func (b *bufferedBody) Read(p []byte) (int, error) {
+	if b.buffer == nil {
+		return 0, http.ErrBodyReadAfterClose
+	}
+	return b.buffer.Read(p)
+}
+
+func (b *bufferedBody) Close() error {
+	if b.buffer != nil {
+		b.buffer.Reset()
+		buffers.Put(b.buffer)
+		b.buffer = nil
+	}
+	return nil
+}
