@@ -19,6 +19,7 @@ import (
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/server/process"
+	"github.com/dcann/dcann/internal/trust/fetchlog"
 	"github.com/dcann/dcann/internal/trust/trustfile"
 	"github.com/dcann/dcann/internal/trust/zonewatch"
 	"github.com/dcann/dcann/registry"
@@ -81,12 +82,12 @@ type Registries struct {
 // OpenRegistries sets env.Registries. The role of an organisation's server calls it first, unless Proved wraps it. The
 // frame follows the root zone from then on, and closes it.
 func (env *Env) OpenRegistries() (err error) {
-	env.Registries, err = env.org.registries.open(env.Session, env.Service.Data, env.Metrics)
+	env.Registries, err = env.org.registries.open(env.Session, env.Service.Data, env.Metrics, env.Log)
 	return err
 }
 
 // open reads the trust file, and the copy of the root zone. It asks nobody. The caller has locked data.
-func (s *registrySettings) open(a *program.Session, data string, metrics prometheus.Registerer) (*Registries, error) {
+func (s *registrySettings) open(a *program.Session, data string, metrics prometheus.Registerer, log *slog.Logger) (*Registries, error) {
 	a.CA = cmp.Or(s.ca, a.CA)
 	a.ProxyAll = s.proxyAll || a.ProxyAll
 	a.ProxyByName = s.byName || a.ProxyByName
@@ -114,12 +115,14 @@ func (s *registrySettings) open(a *program.Session, data string, metrics prometh
 		metrics.MustRegister(zonewatch.Metrics(r.zone))
 	}
 
+	fetchLog := fetchlog.New(log, r.cache)
 	r.Trust = trust
 	r.Options = resolver.Options{
 		Cache: r.cache, Refresh: s.refresh, Transport: transport,
 		OnFetch: func(c registry.Country, e *resolver.Error) {
 			fetches.WithLabelValues(string(c), resultOf(e)).Inc()
 			r.file.Observe(c, e)
+			fetchLog.Observe(c, e)
 		},
 	}
 	return r, nil
@@ -222,7 +225,7 @@ func (s *registrySettings) try(a *program.Session) error {
 		return err
 	}
 	defer os.RemoveAll(data)
-	r, err := s.open(a, data, prometheus.NewRegistry())
+	r, err := s.open(a, data, prometheus.NewRegistry(), slog.New(slog.DiscardHandler))
 	if err == nil {
 		r.close()
 	}

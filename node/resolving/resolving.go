@@ -39,6 +39,7 @@ import (
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/internal/plumbing/errtext"
 	"github.com/dcann/dcann/internal/plumbing/outbound"
+	"github.com/dcann/dcann/internal/trust/fetchlog"
 	"github.com/dcann/dcann/internal/trust/followwatch"
 	"github.com/dcann/dcann/internal/trust/trustfile"
 	"github.com/dcann/dcann/internal/trust/zonewatch"
@@ -96,10 +97,10 @@ type Server struct {
 
 	transport http.RoundTripper // only for pinned nodes: a root zone has its own
 
-	fetches *prometheus.CounterVec
-	mu      sync.Mutex
-	failing map[registry.Country]string // the countries whose last fetch has failed, and how
-	logged  map[string]time.Time        // when a failure was last logged, by country and result
+	fetchLog *fetchlog.Log
+	fetches  *prometheus.CounterVec
+	mu       sync.Mutex
+	failing  map[registry.Country]string // the countries whose last fetch has failed, and how
 }
 
 // Open loads the resolver's state from disk. It makes no request. The error's kind is Invalid for a wrong root, or a damaged
@@ -119,7 +120,7 @@ func Open(c Config, log *slog.Logger) (s *Server, err error) {
 		c.CurrentTrust = func() *proof.Trust { return signers }
 	}
 
-	s = &Server{config: c, log: log, failing: map[registry.Country]string{}, logged: map[string]time.Time{}}
+	s = &Server{config: c, log: log, failing: map[registry.Country]string{}}
 	trust, err := s.openTrust()
 	if err != nil {
 		return nil, err
@@ -128,6 +129,7 @@ func Open(c Config, log *slog.Logger) (s *Server, err error) {
 		return nil, err
 	}
 
+	s.fetchLog = fetchlog.New(log, s.store.Dir)
 	s.fetches = prometheus.NewCounterVec(prometheus.CounterOpts{Name: "dcann_resolver_fetches_total",
 		Help: "Times that a country was asked, by result: proved, unreachable, stale, unverifiable, lie or cache-failed."},
 		[]string{"country", "result"})
@@ -228,8 +230,10 @@ func (s *Server) Close() error {
 	return s.store.db.Close()
 }
 
-// fetched is resolver.Options.OnFetch. It counts the fetch, and logs each kind of failure of a country at most once a minute.
+// fetched is resolver.Options.OnFetch. It logs and counts the fetch, and remembers a failure for /readyz.
 func (s *Server) fetched(country registry.Country, e *resolver.Error) {
+	s.fetchLog.Observe(country, e)
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if e == nil || e.Kind == resolver.Absent { // a proof that the record does not exist is a success too
@@ -239,26 +243,11 @@ func (s *Server) fetched(country registry.Country, e *resolver.Error) {
 	}
 
 	result := string(e.Kind)
-	level := slog.LevelWarn
-	args := []any{"country", country, "kind", string(e.Kind)}
-	message := "a country gives no proved answer"
-	if e.Kind == resolver.CacheFailed {
-		message = "the resolver's cache has failed"
-		level = slog.LevelError
-	}
 	if e.Lie != nil {
 		result = "lie"
-		level = slog.LevelError
-		args = append(args, "evidence", s.store.Path(resolver.Evidence, resolver.EvidenceKey(e.Lie.Origin, e.Lie.Evidence.Claim)))
 	}
-
 	s.fetches.WithLabelValues(string(country), result).Inc()
 	s.failing[country] = fmt.Sprintf("country %s was %s when it was last asked%s", country, e.Kind, errtext.CauseSuffix(e))
-	if time.Since(s.logged[string(country)+result]) > time.Minute {
-		s.logged[string(country)+result] = time.Now()
-		s.log.Log(context.Background(), level, message,
-			append(args, "error", errtext.ForOperator(e))...)
-	}
 }
 
 // evidence counts the files in evidence/. Files with a dot in their name, such as temporary ones, are not evidence.
