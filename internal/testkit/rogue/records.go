@@ -9,12 +9,34 @@ import (
 // Create adds a passport or an organisation beside those that every registry has. It sets the rotation.
 func (r *Registry) Create(record *registry.Record) registry.ID {
 	record.Rotation = []jws.Multikey{r.key.Public().Multikey()}
-	id := r.operate(merkle.TypeCreate, registry.Content{Act: registry.Create, Country: Country, Record: record})
+	id := r.operate(merkle.TypeCreate, registry.Content{Act: registry.Create, Country: r.country, Record: record})
 	if k := merkle.RecordKey(string(id)); record.Kind == registry.Organisation {
 		created := &r.subjects[k].entries[0]
 		created.Standing = new(r.Append(merkle.TypePending, k, 0, created.JWS))
 	}
 	return id
+}
+
+// AddCustomer adds a passport with one public strand, which the Vault of provider has accepted. provider may be r.
+func (r *Registry) AddCustomer(provider *Registry) registry.ID {
+	strand := Must(registry.NewDisclosure(provider.Strand.Strand))
+	record := r.passport()
+	record.Strands = registry.PadStrands([]registry.Digest{strand.Digest})
+	id := r.Create(record)
+	r.customers[id] = strand
+
+	c := registry.AcceptanceContent{Iss: provider.Vault, Sub: id, Strand: strand.Digest, Accepted: new(true), Iat: r.tick().Unix()}
+	r.enter(merkle.TypeAccepted, merkle.StrandKey(string(id), strand.Text), 0, Must(c.Sign(provider.listed, "sign-1")).Compact())
+	return id
+}
+
+// strandOf returns the strand of Alice, or of a passport from AddCustomer.
+func (r *Registry) strandOf(id registry.ID) (strand registry.Disclosure, ok bool) {
+	if id == r.Alice {
+		return r.Strand, true
+	}
+	strand, ok = r.customers[id]
+	return strand, ok
 }
 
 // Change updates a record that Create has made, or deactivates it if record is nil. An organisation must keep

@@ -20,7 +20,7 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// Country is that of every rogue registry.
+// Country is that of a registry from New.
 const Country = registry.Country("xz")
 
 // Registry is one branch of a history. It has a policy, an accredited provider, and a passport with a strand
@@ -38,6 +38,9 @@ type Registry struct {
 	now      registry.Millis
 	leaves   []merkle.Leaf
 	subjects map[merkle.Key]subject
+
+	country   registry.Country
+	customers map[registry.ID]registry.Disclosure // the strands of the passports from AddCustomer
 }
 
 type subject struct {
@@ -55,15 +58,19 @@ func Must[T any](v T, err error) T {
 }
 
 // New returns a registry whose entries are a week old.
-func New() *Registry {
+func New() *Registry { return NewIn(Country) }
+
+// NewIn is New for another country.
+func NewIn(country registry.Country) *Registry {
 	r := &Registry{
-		Origin: proof.Origin("rogue.example", Country, 0), Epoch: 1, Skew: -7 * 24 * time.Hour,
+		country: country, customers: map[registry.ID]registry.Disclosure{},
+		Origin: proof.Origin("rogue.example", country, 0), Epoch: 1, Skew: -7 * 24 * time.Hour,
 		key: testkit.Key(), listed: testkit.Key(), LogKey: testkit.Key(), subjects: map[merkle.Key]subject{},
 	}
-	p := registry.DefaultPolicy(Country)
+	p := registry.DefaultPolicy(r.country)
 	p.Accreditation = r.Accreditation()
 	p.Iat = r.tick().Unix()
-	r.enter(merkle.TypePolicy, merkle.PolicyKey(string(Country)), 0, Must(p.Sign(r.key)).Compact())
+	r.enter(merkle.TypePolicy, merkle.PolicyKey(string(r.country)), 0, Must(p.Sign(r.key)).Compact())
 
 	r.Vault = r.Create(r.vault("https://vault.example/"))
 	r.SetStatus(merkle.TypeActive, registry.OrgActive)
@@ -71,7 +78,7 @@ func New() *Registry {
 	r.Strand = Must(registry.NewDisclosure(registry.Strand{
 		ID: "purchases", Provider: r.Vault, Path: "s/8f3c", Visibility: registry.Public, Class: []string{"https://w3id.org/dpv/pd#Interest"},
 	}))
-	r.Alice = r.operate(merkle.TypeCreate, registry.Content{Act: registry.Create, Country: Country, Record: r.passport()})
+	r.Alice = r.operate(merkle.TypeCreate, registry.Content{Act: registry.Create, Country: r.country, Record: r.passport()})
 	r.Accept(true)
 	r.Skew = 0
 	return r
@@ -82,6 +89,7 @@ func (r *Registry) Fork() *Registry {
 	f := *r
 	f.leaves = slices.Clip(r.leaves)
 	f.subjects = maps.Clone(r.subjects)
+	f.customers = maps.Clone(r.customers)
 	return &f
 }
 
@@ -89,7 +97,7 @@ func (r *Registry) Fork() *Registry {
 func (r *Registry) Restore(backup *Registry) *Registry {
 	f := backup.Fork()
 	f.Epoch = r.Epoch + 1
-	f.Origin = proof.Origin("rogue.example", Country, f.Epoch)
+	f.Origin = proof.Origin("rogue.example", r.country, f.Epoch)
 	f.Skew = r.Skew
 	return f
 }
@@ -106,7 +114,7 @@ func (r *Registry) tick() registry.Millis {
 
 func (r *Registry) vault(url string) *registry.Record {
 	return &registry.Record{
-		Kind: registry.Organisation, Name: "Vault One", Jurisdiction: Country, Roles: []registry.Role{registry.RoleProvider},
+		Kind: registry.Organisation, Name: "Vault One", Jurisdiction: r.country, Roles: []registry.Role{registry.RoleProvider},
 		Rotation:  []jws.Multikey{r.key.Public().Multikey()},
 		Keys:      []registry.Key{{ID: "sign-1", Key: r.listed.Public().Multikey(), Use: []registry.Use{registry.UseSign}}},
 		Endpoints: []registry.Endpoint{{Protocol: registry.ProtocolHTTP, URL: url}},

@@ -96,22 +96,25 @@ func (v View) Sealed() proof.Sealed {
 // Bundle returns the proof of a record, on one page. Without id, it proves only the policy.
 func (v View) Bundle(id registry.ID, q proof.Query) *proof.Bundle {
 	r := v.of
-	b := &proof.Bundle{V: 1, Log: v.Sealed().Log, Seal: v.seal, Policy: v.history(merkle.PolicyKey(string(Country)), q.PolicyFrom)}
+	b := &proof.Bundle{V: 1, Log: v.Sealed().Log, Seal: v.seal, Policy: v.history(merkle.PolicyKey(string(r.country)), q.PolicyFrom)}
 	if id == "" {
 		return b
 	}
 
 	b.Record = v.history(merkle.RecordKey(string(id)), q.From)
 	b.Record.ID = id
+	strand, hasStrand := r.strandOf(id)
 	switch standing := r.subjects[merkle.RecordKey(string(id))].opening.Standing; {
 	case standing == merkle.Erased, standing == merkle.Moved:
 		b.Record.Entries = nil
-	case standing == merkle.Active && id == r.Alice:
-		k := merkle.StrandKey(string(id), r.Strand.Text)
+	case standing == merkle.Active && hasStrand:
+		k := merkle.StrandKey(string(id), strand.Text)
 		s := r.subjects[k]
-		b.Strands = []proof.Placement{{Disclosure: r.Strand.Text, Map: v.prove(k), Chain: new(proof.Bytes32(s.before.Chain)),
+		b.Strands = []proof.Placement{{Disclosure: strand.Text, Map: v.prove(k), Chain: new(proof.Bytes32(s.before.Chain)),
 			Last: &s.entries[len(s.entries)-1]}}
-		b.Providers = []proof.History{{ID: r.Vault, Map: v.prove(merkle.RecordKey(string(r.Vault)))}}
+		if strand.Strand.Provider == r.Vault {
+			b.Providers = []proof.History{{ID: r.Vault, Map: v.prove(merkle.RecordKey(string(r.Vault)))}}
+		}
 	}
 	return b
 }

@@ -1,0 +1,72 @@
+package resolver
+
+import (
+	"context"
+	"errors"
+	"io"
+	"net"
+	"net/http"
+	"net/url"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/internal/plumbing/outbound"
+	"github.com/dcann/dcann/internal/plumbing/sleep"
+	"github.com/dcann/dcann/internal/testkit/memnet"
+	"github.com/dcann/dcann/internal/testkit/rogue"
+)
+
+// Each of three nodes may be silent for 2 s, so a caller with a deadline gives up before the fetch has failed.
+func TestErrorNamesTheFailedPartyAndNoPassword(t *testing.T) {
+	refuses := func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusForbidden) }
+	hangs := func(_ http.ResponseWriter, r *http.Request) { sleep.For(r.Context(), time.Minute) }
+	silentDNS := func(ctx context.Context) error {
+		defer outbound.Awaiting(ctx, &net.OpError{Op: "dial", Net: "tcp", Err: &net.DNSError{Name: "node"}})()
+		sleep.For(ctx, time.Minute)
+		return context.DeadlineExceeded
+	}
+
+	for name, c := range map[string]struct {
+		proxy http.HandlerFunc
+		dial  func(context.Context) error
+		want  string
+	}{
+		"an unknown name":  {dial: func(context.Context) error { return &net.DNSError{Err: "no such host"} }, want: "DNS"},
+		"silent DNS":       {dial: silentDNS, want: "DNS"},
+		"a refusing proxy": {proxy: refuses, want: "proxy"},
+		"a silent proxy":   {proxy: hangs, want: "proxy"},
+		"a dead proxy":     {proxy: hangs, dial: func(context.Context) error { return io.EOF }, want: "proxy"},
+		"a dead registry":  {dial: func(context.Context) error { return errors.New("connection refused") }, want: "connection refused"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			atDistance(t, func(d *distant) {
+				d.Cleanup(func() { time.Sleep(time.Minute) }) // a dial outlives its request
+				direct := outbound.New(nil)
+				direct.Proxy = nil
+				direct.DialContext = memnet.Dial
+				if c.proxy != nil {
+					proxy := rogue.Must(url.Parse(memnet.Serve(d.T, c.proxy).URL))
+					proxy.User = url.UserPassword("user", "secret")
+					direct.Proxy = http.ProxyURL(proxy)
+				}
+				if c.dial != nil {
+					direct.DialContext = func(ctx context.Context, _, _ string) (net.Conn, error) { return nil, c.dial(ctx) }
+				}
+				d.nodes = []string{"https://user:secret@a", "https://secret@b", "https://user:secret@c"}
+				d.options.Transport = outbound.Failover(direct)
+				d.restart()
+
+				// The last lookup gets the error of the open breaker.
+				for i, deadline := range []time.Duration{3 * time.Second, time.Minute, time.Minute, time.Minute} {
+					ctx, cancel := context.WithTimeout(d.Context(), deadline)
+					_, err := d.resolver.Resolve(ctx, string(unknownID("xz", i)))
+					cancel()
+					if !errors.Is(err, Unreachable) || !strings.Contains(err.Error(), c.want) || strings.Contains(err.Error(), "secret") {
+						d.Errorf("lookup %d: got %v, want an outage that names %q, without the password", i, err, c.want)
+					}
+				}
+			})
+		})
+	}
+}

@@ -1,0 +1,32 @@
+package resolver
+
+import "fmt"
+
+// This file has what the simulation needs from inside the package.
+
+var WithGrowth = withGrowth
+
+// InZone adds a root zone that never changes.
+func InZone(t Trust) Trust { return inZone{t, &Zone{Behind: func() {}}} }
+
+// PrepareCoders must run outside synctest, so that the channels of the shared coders belong to no bubble.
+func PrepareCoders() {
+	encoder, _ := coders()
+	encoder.EncodeAll([]byte("any text"), nil)
+}
+
+// Leftovers lists the flights and slots that are still in use.
+func (r *Resolver) Leftovers() (all []string) {
+	if n := r.answers.flights.Len() + r.answers.fresh.Len(); n > 0 {
+		all = append(all, fmt.Sprint(n, " fetches"))
+	}
+	for country, state := range r.fetcher.countries.all() {
+		if !state.transport.Limits.Idle() {
+			all = append(all, "slots of "+string(country))
+		}
+		if state.proved.steps.Len() > 0 && r.fetcher.followers[country] == nil {
+			all = append(all, "shared steps of "+string(country))
+		}
+	}
+	return all
+}
