@@ -8,6 +8,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/merkle"
 )
 
 // rewriteAnswer replaces texts in the JSON of a stored answer. pairs has each old text before its new one.
@@ -82,4 +83,21 @@ func TestCachedAnswerOfNewerFormatIsIgnored(t *testing.T) {
 	f.rewriteAnswer(f.Vault, `,"v":1`, `,"v":2`)
 	f.node.Fail(registry.Unavailable)
 	f.wantError(f.Vault, Unreachable, "")
+}
+
+func TestCachedMoveWithoutTransfersIsOutdated(t *testing.T) {
+	cached := &answer{Openings: map[registry.Country]merkle.Opening{"xa": {Count: 3}}}
+	if cached.outdated() {
+		t.Error("a purged donor's result is outdated, although it can have no transfers")
+	}
+
+	cached.Head = "transfer"
+	if !cached.outdated() {
+		t.Error("a result that was cached without its transfers is not fetched again")
+	}
+
+	cached.Transfers = []registry.OpID{cached.Head}
+	if cached.outdated() {
+		t.Error("a result with its transfers is outdated")
+	}
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/resolver/internal/rollback"
 )
 
 // This file orders the cache writes of a lookup, so that a crash between them is harmless.
@@ -37,22 +38,22 @@ func (s countryStore) lock(id registry.ID) *sync.Mutex {
 }
 
 // count returns the highest proved count of a subject, including the counts that this lookup has not written yet.
-func (l *lookup) count(k merkle.Key) (count, error) {
+func (l *lookup) count(k merkle.Key) (rollback.Count, error) {
 	c, err := l.storedCount(k)
 	if due, ok := l.due[k]; ok && err == nil {
-		c, _ = c.merge(due)
+		c, _ = c.Merge(due)
 	}
 	return c, err
 }
 
 // readCount is a count as it was read. slotVersion tells whether this process has written the count since.
 type readCount struct {
-	count
+	count rollback.Count
 	slotVersion
 }
 
 // storedCount reads a count from the store. The result is reused for the current bundle, unless this process writes the count.
-func (l *lookup) storedCount(k merkle.Key) (count, error) {
+func (l *lookup) storedCount(k merkle.Key) (rollback.Count, error) {
 	if r, ok := l.counts[k]; ok && l.store.versions[r.slot].Load() == r.version {
 		return r.count, nil
 	}
@@ -81,7 +82,7 @@ func (l *lookup) commit(a *answer, asked bool) error {
 		if due, ok := l.due[k]; ok && !slices.Contains(subjects, k) {
 			subjects = append(subjects, k)
 			if before.Count > 0 { // a record's first answer has no old answer to protect, so it saves the space
-				a.Due = append(a.Due, dueCount{proof.Bytes32(k), due.bytes()})
+				a.Due = append(a.Due, dueCount{proof.Bytes32(k), due.Bytes()})
 			}
 		}
 		c, err := l.count(k)
@@ -124,7 +125,7 @@ func (l *lookup) flushCounts(err error) error {
 // completeCounts writes the pending counts of a stored answer. It ignores errors: the caller then finds that the counts differ.
 func (s countryStore) completeCounts(a *answer) {
 	for _, due := range a.Due {
-		if c, ok := parseCount(due.Count); ok {
+		if c, ok := rollback.ParseCount(due.Count); ok {
 			_ = s.raise(merkle.Key(due.Subject), c)
 		}
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 	"github.com/dcann/dcann/resolver/internal/flight"
 	"github.com/dcann/dcann/resolver/internal/follow"
+	"github.com/dcann/dcann/resolver/internal/rollback"
 	"github.com/dcann/dcann/resolver/internal/transport"
 )
 
@@ -46,7 +47,7 @@ func (f *fetcher) newLookup(country registry.Country, home Registry, url string)
 		signers: home.Signers, zone: home.Zone, trustsFile: home.Zone == nil || home.demanded, followed: f.followers[country] != nil,
 		options: &f.options, store: f.store, historyCache: &f.historyCache, proved: r.state.proved,
 		cache: f.store.forCountry(country, nil),
-		due:   map[merkle.Key]count{}, counts: map[merkle.Key]readCount{},
+		due:   map[merkle.Key]rollback.Count{}, counts: map[merkle.Key]readCount{},
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/resolver/internal/rollback"
 )
 
 // This file is the top layer: it follows a passport from country to country, and gets each country's answer from answerCache.
@@ -127,7 +128,7 @@ func (r *Resolver) follow(ctx context.Context, id registry.ID, q Query, ttl time
 		case err != nil:
 			return nil, err
 		case a.Status == registry.Moved:
-			earlierStay := donors != nil && a.showsEarlierStay(donors[len(donors)-1])
+			earlierStay := donors != nil && a.history().ShowsEarlierStay(donors[len(donors)-1].history())
 			if earlierStay || slices.ContainsFunc(donors, func(d *answer) bool { return d.country == a.To }) {
 				return nil, r.cycleError(append(donors, a))
 			}
@@ -252,50 +253,22 @@ func closingLog(signers *proof.Trust, c proof.Checkpoint, history *registry.Repl
 	return epoch
 }
 
-// continuesRepeated reports whether a continues a move that the donor has lost in a restore, and has closed again in a later log.
-// The donor's history may then have any length. Its earlier log has signed the one that a continues.
-func (a *answer) continuesRepeated(donor *answer) bool {
-	closedAgainIn, known := donor.ClosedIn[donor.country]
-	if !known { // an earlier release has cached the answer
-		closedAgainIn = donor.epoch()
-	}
-	return a.Openings[donor.country].Count > 0 && a.ClosedIn[donor.country] < closedAgainIn && !donor.knowsLaterStay(a)
-}
-
-// continuesReclosed reports whether a restored donor has closed a transfer that a's history contains. That happens if the backup
-// has the transfer but not its closing. The restored leader closes it before it begins the new log, so closingLog names
-// the old one.
-//
-// An operation's name covers all earlier operations. So a has everything that the holder signed in the donor's history.
-func (a *answer) continuesReclosed(donor *answer) bool {
-	closedIn, livedThere := a.ClosedIn[donor.country]
-	return livedThere && closedIn < donor.epoch() && slices.Contains(a.Transfers, donor.Head)
-}
-
-// knowsLaterStay reports whether a donor's history has a stay abroad that the new country's answer lacks. The passport has then
-// returned to the donor, and that answer is from before the return. A purged donor knows no stay.
-func (a *answer) knowsLaterStay(destination *answer) bool {
-	for country, opening := range a.Openings {
-		if country != a.country && opening.Count > destination.Openings[country].Count {
-			return true
-		}
-	}
-	return false
+// history returns what the rules for moves need of an answer.
+func (a *answer) history() rollback.History {
+	_, epoch := proof.SplitOrigin(a.Proof.Origin)
+	return rollback.History{Country: a.country, Epoch: epoch, Head: a.Head,
+		Openings: a.Openings, ClosedIn: a.ClosedIn, Transfers: a.Transfers}
 }
 
 // continues checks that a's history extends the history that each donor had when the passport left it.
 func (a *answer) continues(donors []*answer) error {
 	for _, d := range donors {
-		carried := a.Openings[d.country] // the donor's part of the history, according to the new country
-		closed := d.Openings[d.country]  // the same part, according to the donor
-
-		switch {
-		case carried == closed, a.continuesRepeated(d), a.continuesReclosed(d):
-		case carried.Count != closed.Count && carried.Count > 0:
+		switch a.history().Fit(d.history()) {
+		case rollback.OtherStage:
 			return mismatch{errorf(Stale, "the registries of countries %s and %s show different stages of the move of passport "+
 				"%s: one of them may be behind, so try again later", d.country,
 				a.country, a.ID)}
-		default:
+		case rollback.Contradicts:
 			return mismatch{errorf(Unverifiable, "two registries disagree: "+
 				"country %s shows a history of %s that differs from the one that the passport had when it left country %s",
 				a.country, a.ID,

@@ -24,6 +24,7 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/wire"
+	"github.com/dcann/dcann/resolver/internal/rollback"
 	"github.com/dcann/dcann/resolver/internal/transport"
 )
 
@@ -269,9 +270,9 @@ func TestOlderPolicyAndForeignBundleAreRejected(t *testing.T) {
 		policy := merkle.PolicyKey("xz")
 
 		// Pretend that a second policy was proved. That counts only if the country's own log has proved it.
-		rogue.Must(0, f.resolver.store.forCountry("xa", nil).raise(policy, count{Opening: merkle.Opening{Count: 2}, epoch: f.Epoch}))
+		rogue.Must(0, f.resolver.store.forCountry("xa", nil).raise(policy, rollback.Count{Opening: merkle.Opening{Count: 2}, Epoch: f.Epoch}))
 		f.mustResolve(f.Vault)
-		rogue.Must(0, f.resolver.store.forCountry("xz", nil).raise(policy, count{Opening: merkle.Opening{Count: 2}, epoch: f.Epoch}))
+		rogue.Must(0, f.resolver.store.forCountry("xz", nil).raise(policy, rollback.Count{Opening: merkle.Opening{Count: 2}, Epoch: f.Epoch}))
 		f.wantError(f.Alice, Unverifiable, "the policy has 1 entries in the map, and 2 were proved before")
 
 		// The node of xz answers from a log of xa.

@@ -14,6 +14,7 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/wire"
+	"github.com/dcann/dcann/resolver/internal/rollback"
 )
 
 // This file verifies what one node says about a record. Its terms:
@@ -52,9 +53,9 @@ type lookup struct {
 
 	lost map[merkle.Key]loss // strands and records that a restore has rolled back
 
-	due    map[merkle.Key]count     // counts that are proved but not yet written: see commit.go
-	keep   answerSaver              // caches an answer
-	counts map[merkle.Key]readCount // counts that were already read from the cache
+	due    map[merkle.Key]rollback.Count // counts that are proved but not yet written: see commit.go
+	keep   answerSaver                   // caches an answer
+	counts map[merkle.Key]readCount      // counts that were already read from the cache
 
 	ahead            prefetched    // prefetched data, until takePrefetched consumes it
 	prefetchedBundle *proof.Bundle // the bundle that takePrefetched returned

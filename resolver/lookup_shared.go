@@ -6,6 +6,7 @@ import (
 
 	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/resolver/internal/flight"
+	"github.com/dcann/dcann/resolver/internal/rollback"
 )
 
 // sharedStep is work that concurrent lookups have in common, such as the proof of a provider.
@@ -45,7 +46,7 @@ func (l *lookup) sibling() *lookup {
 		signers: l.signers, zone: l.zone, trustsFile: l.trustsFile, followed: l.followed,
 		options: l.options, store: l.store, historyCache: l.historyCache, proved: l.proved,
 		cache: l.store.forCountry(l.country, nil), keep: l.keep,
-		due: map[merkle.Key]count{}, counts: map[merkle.Key]readCount{},
+		due: map[merkle.Key]rollback.Count{}, counts: map[merkle.Key]readCount{},
 	}
 }
 

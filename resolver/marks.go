@@ -10,14 +10,14 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/resolver/internal/rollback"
 )
 
 // This file refuses a record whose proved change a restore has lost, until the right party has signed it again. Package repair
 // has the rule. It needs a summary of the record, its mark, which is stored in Counts beside the record's count. The mark has
 // a value of its own, because earlier releases refuse a longer count.
 //
-// A mark is written before its count, so a crash leaves no count without one. A count can still be ahead of its mark: an
-// earlier release has written it, or a provider was proved without its history.
+// A mark is written before its count, so a crash leaves no count without one.
 
 // Mark returns a summary of what this resolver has proved of the record of a result, for Query.Since. It has at most 200 bytes,
 // and may be stored. The error is an *Error of kind CacheFailed.
@@ -53,8 +53,7 @@ func (l *lookup) checkSince(id registry.ID, a *proof.Answer, since []byte) error
 		return errorf(CacheFailed, "Query.Since: %v", err)
 	}
 
-	// A mark from abroad counts in a first log too: a thief may have moved the passport on from the restored country.
-	if mark.Epoch >= a.Epoch && !mark.IsFromAbroad() {
+	if !rollback.Binds(mark, a.Epoch) {
 		return nil
 	}
 	return lostError(id, mark.Check(a.Record(id)))
@@ -73,11 +72,7 @@ func lostError(id registry.ID, needs repair.Needs) error {
 func isLost(err error) bool { return err != nil && classify(err).Lost }
 
 // needs returns what a record of a later log than that of its count lacks.
-func (s countryStore) needs(record *proof.Subject, known count) (all repair.Needs, _ error) {
-	if record.Extends(known.Opening) {
-		return all, nil
-	}
-
+func (s countryStore) needs(record *proof.Subject, known rollback.Count) (all repair.Needs, _ error) {
 	marks, err := s.marks(record.Key, known)
 	if err != nil {
 		return all, err
@@ -86,16 +81,7 @@ func (s countryStore) needs(record *proof.Subject, known count) (all repair.Need
 	if err != nil {
 		return all, err
 	}
-
-	for _, mark := range marks {
-		needs := mark.Check(record)
-		// A passport that has returned cannot repeat the move out. Its later keys decide then.
-		if !needs.None() && mark.LeftBefore(abroad) {
-			needs = abroad.Check(record)
-		}
-		all = cmp.Or(all, needs)
-	}
-	return all, nil
+	return rollback.Unrepaired(record, marks, abroad), nil
 }
 
 // markAtHome returns a mark from the other country in which a passport was last proved to live. It is zero if there is none.
@@ -110,7 +96,7 @@ func (s countryStore) markAtHome(record *proof.Subject) (none repair.Mark, _ err
 	}
 
 	s.country = registry.Country(home)
-	marks, err := s.marks(record.Key, count{})
+	marks, err := s.marks(record.Key, rollback.Count{})
 	if err != nil {
 		return none, err
 	}
@@ -119,28 +105,20 @@ func (s countryStore) markAtHome(record *proof.Subject) (none repair.Mark, _ err
 }
 
 // marks returns the stored mark of a record, if it has one, and then the mark of its count, if that is newer.
-func (s countryStore) marks(k merkle.Key, known count) ([]repair.Mark, error) {
-	counted := repair.Mark{Opening: known.Opening, Epoch: known.epoch}
+func (s countryStore) marks(k merkle.Key, known rollback.Count) ([]repair.Mark, error) {
 	key := s.markKey(k)
 	raw, err := s.Get(Counts, key)
 	if err != nil || raw == nil {
-		return []repair.Mark{counted}, cacheError(Counts, key, err)
+		return rollback.Marks(nil, known), cacheError(Counts, key, err)
 	}
 
 	stored, err := parseMark(raw)
-	if stored.Before(counted) && stored.Opening != counted.Opening {
-		return []repair.Mark{stored, counted}, cacheError(Counts, key, err)
-	}
-	return []repair.Mark{stored}, cacheError(Counts, key, err)
+	return rollback.Marks(&stored, known), cacheError(Counts, key, err)
 }
 
 // saveMark stores the mark of a proved record. changed says that its count is about to change too.
 func (s countryStore) saveMark(record *proof.Subject, c proof.Checkpoint, changed bool) error {
-	// With only a create, nothing can be lost but the whole record, which its count shows.
-	onlyCreated := record.Opening.Count < 2 && len(record.Left()) == 0
-	// The mark from before a purge stays, in case the next country loses the passport's return.
-	purged := record.Status() == registry.Moved && record.History() == nil
-	if onlyCreated || purged || repair.LacksHistory(record) {
+	if !rollback.NeedsMark(record) {
 		return nil
 	}
 

@@ -13,6 +13,7 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/wire"
+	"github.com/dcann/dcann/resolver/internal/rollback"
 )
 
 // UsualPassport has two rotation keys, a key for grants, and one strand among eight digests.
@@ -82,7 +83,8 @@ func BenchmarkMemory(b *testing.B) {
 		a.ID = registry.ID(rand.Text())
 		cache.putAnswer(a, signers)
 		for _, k := range []Key{merkle.RecordKey(string(a.ID)), merkle.StrandKey(string(a.ID), d.Text)} {
-			_ = cache.Update(Counts, k, func([]byte) []byte { return count{merkle.Opening{Count: 3}, uint64(now), uint64(op.Iat)}.bytes() })
+			count := rollback.Count{Opening: merkle.Opening{Count: 3}, Epoch: uint64(now), Iat: uint64(op.Iat)}
+			_ = cache.Update(Counts, k, func([]byte) []byte { return count.Bytes() })
 		}
 	}
 

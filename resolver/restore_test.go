@@ -13,6 +13,7 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/resolver/internal/rollback"
 )
 
 // restore restores the registry from a backup. That begins a new log, which is added to the trust file.
@@ -105,10 +106,10 @@ func TestLookupSucceedsAfterRestoreLostPolicy(t *testing.T) {
 		// Pretend that the resolver has seen three policies. The restored registry has one.
 		s := f.resolver.store.forCountry(rogue.Country, nil)
 		policy := merkle.PolicyKey(string(rogue.Country))
-		rogue.Must(0, s.raise(policy, count{Opening: merkle.Opening{Count: 3}, epoch: f.Epoch}))
+		rogue.Must(0, s.raise(policy, rollback.Count{Opening: merkle.Opening{Count: 3}, Epoch: f.Epoch}))
 		f.restore(f.Fork())
 		f.wantEndpoint(endpoint)
-		if c := rogue.Must(s.count(policy)); c.Count != 1 || c.epoch != 2 {
+		if c := rogue.Must(s.count(policy)); c.Count != 1 || c.Epoch != 2 {
 			f.Errorf("the policy's cached count: got %+v, want 1 in epoch 2", c)
 		}
 	})

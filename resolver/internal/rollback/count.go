@@ -1,0 +1,62 @@
+// Package rollback has the rules by which a resolver compares a new proof with what it has proved before: within one log, across a
+// restore of the registry, and across a passport's moves. They are pure functions. The resolver reads and stores their inputs.
+//
+// A subject is a key of the registry's Merkle map. A restore starts a new log with a higher epoch, and may lose the latest changes.
+package rollback
+
+import (
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"fmt"
+
+	"github.com/dcann/dcann/registry/merkle"
+)
+
+// Count is the high-water mark for one subject. Its stored form is:
+//
+//	chain (32 bytes) ‖ standing (1 byte) ‖ count (varint) ‖ epoch (varint) ‖ iat (varint)
+type Count struct {
+	merkle.Opening        // the number of entries (Count), their hash (Chain), and the subject's status (Standing)
+	Epoch          uint64 // restore epoch of the log that proved it
+	Iat            uint64 // for a strand: when the vault's provider last signed that it accepts or drops it
+}
+
+// Bytes returns the stored form.
+func (c Count) Bytes() []byte {
+	raw := append(c.Chain[:], byte(c.Standing))
+	raw = binary.AppendUvarint(raw, c.Count)
+	raw = binary.AppendUvarint(raw, c.Epoch)
+	return binary.AppendUvarint(raw, c.Iat)
+}
+
+// ParseCount returns the zero count for nil.
+func ParseCount(raw []byte) (c Count, ok bool) {
+	r := bytes.NewBuffer(raw)
+	copy(c.Chain[:], r.Next(len(c.Chain)))
+	standing, _ := r.ReadByte()
+	c.Standing = merkle.Standing(standing)
+	c.Count, _ = binary.ReadUvarint(r)
+	c.Epoch, _ = binary.ReadUvarint(r)
+	var err error
+	c.Iat, err = binary.ReadUvarint(r)
+	return c, raw == nil || err == nil && r.Len() == 0
+}
+
+// ErrBehind says that a proof has fewer entries than an earlier one.
+var ErrBehind = errors.New("the proof has fewer entries than an earlier one")
+
+// Merge returns the high-water mark after a new proof. If the proof is a rollback, it returns c and an error. The count of a later
+// log may be lower: Decide says whether it passes.
+func (c Count) Merge(proved Count) (Count, error) {
+	switch {
+	case proved.Count < c.Count && proved.Epoch <= c.Epoch:
+		return c, ErrBehind
+	case proved.Iat != 0 && proved.Iat < c.Iat: // a replay (DESIGN 6); auditors cannot detect it from the log's leaves
+		return c, fmt.Errorf("the registry has logged an outdated statement again: "+
+			"the provider's statement about a strand is %d s older than one that was proved before", c.Iat-proved.Iat)
+	}
+
+	proved.Iat = max(proved.Iat, c.Iat)
+	return proved, nil
+}

@@ -1,0 +1,112 @@
+package rollback
+
+import (
+	"testing"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/merkle"
+)
+
+// Country xb shows a passport that left xa with 3 entries, before xa was restored. Now xa has closed it with 6.
+func TestRestoreOfDonorExcusesOnlyTheSameStay(t *testing.T) {
+	type openings = map[registry.Country]merkle.Opening
+	shown := History{Country: "xb", Openings: openings{"xa": {Count: 3}}, ClosedIn: map[registry.Country]uint64{"xa": 0}}
+
+	for name, test := range map[string]struct {
+		epoch    uint64
+		closedIn uint64
+		openings openings
+		accepted bool
+	}{
+		"the lost move was repeated":             {5, 5, openings{"xa": {Count: 6}}, true},
+		"the closing outlasted the restore":      {5, 0, openings{"xa": {Count: 6}}, false},
+		"only the hash differs, in that closing": {5, 0, openings{"xa": {Count: 3, Chain: merkle.Hash{1}}}, false},
+		"it returned, and left again":            {5, 5, openings{"xa": {Count: 6}, "xb": {Count: 3}}, false},
+		"there was no restore":                   {0, 0, openings{"xa": {Count: 6}}, false},
+	} {
+		donor := History{Country: "xa", Openings: test.openings}
+		donor.Epoch = test.epoch
+		donor.ClosedIn = map[registry.Country]uint64{"xa": test.closedIn}
+		if got := shown.Fit(donor); (got == Continues) != test.accepted {
+			t.Errorf("%s: got %v, want it accepted: %t", name, got, test.accepted)
+		}
+	}
+}
+
+// Country xa was restored, and shows a passport. The donor xb says that the passport has moved there after 6 entries.
+func TestRestoreOfDestinationLosesStays(t *testing.T) {
+	type openings = map[registry.Country]merkle.Opening
+	for name, test := range map[string]struct {
+		carried  uint64 // entries of xb in the history that xa shows
+		purged   bool
+		closedIn uint64 // the log of xa that closed the passport, according to xb
+		lost     int
+	}{
+		"the stay is missing":                      {lost: 1},
+		"the second stay is missing":               {carried: 3, lost: 1},
+		"the stay is missing, and purged":          {purged: true, lost: 1},
+		"the second stay is missing, and purged":   {carried: 3, purged: true},
+		"the restore was before the passport left": {closedIn: 5},
+		"nothing is missing":                       {carried: 6},
+	} {
+		shown := History{Country: "xa", Openings: openings{"xb": {Count: test.carried}}}
+		shown.Epoch = 5
+		donor := History{Country: "xb", Openings: openings{"xb": {Count: 6}}}
+		if !test.purged {
+			donor.Head = "transfer"
+			donor.ClosedIn = map[registry.Country]uint64{"xa": test.closedIn, "xb": 0}
+		}
+
+		if got := shown.LostStays([]History{donor}); got != test.lost {
+			t.Errorf("%s: %d stays count as lost, want %d", name, got, test.lost)
+		}
+	}
+}
+
+// The donor's closing differs from the one that xb shows, and is dated before any restore.
+func TestRestoredDonorMayCloseTheSameTransferAgain(t *testing.T) {
+	type openings = map[registry.Country]merkle.Opening
+	shown := History{Country: "xb", Openings: openings{"xa": {Count: 5}}, ClosedIn: map[registry.Country]uint64{"xa": 0},
+		Transfers: []registry.OpID{"undone", "final"}}
+
+	for name, test := range map[string]struct {
+		epoch    uint64
+		head     registry.OpID
+		count    uint64
+		accepted bool
+	}{
+		"the same transfer":                  {5, "final", 5, true},
+		"a transfer that was undone later":   {5, "undone", 3, true},
+		"another history of the same length": {5, "forked", 5, false},
+		"there was no restore":               {0, "final", 5, false},
+	} {
+		donor := History{Country: "xa", Openings: openings{"xa": {Count: test.count, Chain: merkle.Hash{1}}}}
+		donor.Head = test.head
+		donor.Epoch = test.epoch
+		donor.ClosedIn = map[registry.Country]uint64{"xa": 0}
+		if got := shown.Fit(donor); (got == Continues) != test.accepted {
+			t.Errorf("%s: got %v, want it accepted: %t", name, got, test.accepted)
+		}
+	}
+}
+
+// The passport lived in xa with 3 entries, and xb says that it has returned there. Now xa says that it has moved.
+func TestPointerFromEarlierStayIsRecognised(t *testing.T) {
+	type openings = map[registry.Country]merkle.Opening
+	donor := History{Country: "xb", Head: "transfer", Openings: openings{"xa": {Count: 3}}, ClosedIn: map[registry.Country]uint64{"xa": 0}}
+
+	for name, test := range map[string]struct {
+		count, epoch uint64
+		earlier      bool
+	}{
+		"a lagging node":                    {3, 0, true},
+		"it has left again":                 {7, 0, false},
+		"a restore has lost the return":     {3, 5, true},
+		"a shorter history after a restore": {2, 5, false},
+	} {
+		shown := History{Country: "xa", Epoch: test.epoch, Openings: openings{"xa": {Count: test.count}}}
+		if got := shown.ShowsEarlierStay(donor); got != test.earlier {
+			t.Errorf("%s: got %t, want %t", name, got, test.earlier)
+		}
+	}
+}

@@ -1,0 +1,97 @@
+package rollback
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/dcann/dcann/internal/protocols/repair"
+	"github.com/dcann/dcann/registry/merkle"
+)
+
+func count(entries, epoch, iat uint64) Count {
+	return Count{merkle.Opening{Count: entries}, epoch, iat}
+}
+
+func TestMerge(t *testing.T) {
+	known := count(3, 1, 100)
+	for name, test := range map[string]struct {
+		proved, want Count
+		refused      bool
+	}{
+		"the same":                {known, known, false},
+		"more entries":            {count(4, 1, 101), count(4, 1, 101), false},
+		"an unverified statement": {count(4, 1, 0), count(4, 1, 100), false},
+		"fewer entries":           {count(2, 1, 100), known, true},
+		"fewer in an earlier log": {count(2, 0, 100), known, true},
+		"fewer in a later log":    {count(2, 2, 100), count(2, 2, 100), false},
+		"a replayed statement":    {count(4, 1, 99), known, true},
+	} {
+		if got, err := known.Merge(test.proved); got != test.want || (err != nil) != test.refused {
+			t.Errorf("%s: got %v, %v; want %v, refused: %t", name, got, err, test.want, test.refused)
+		}
+	}
+}
+
+func TestDecide(t *testing.T) {
+	known := count(3, 1, 100)
+	shorter := count(2, 2, 100)
+	longer := count(4, 2, 100)
+	for name, test := range map[string]struct {
+		facts Facts
+		want  Verdict
+	}{
+		"a new subject":              {Facts{Kind: Record, Proved: shorter}, Accept},
+		"the same log":               {Facts{Kind: Record, Known: known, Proved: count(4, 1, 0)}, Accept},
+		"a shorter policy":           {Facts{Kind: Countrywide, Known: known, Proved: shorter}, Accept},
+		"a proof by hash":            {Facts{Kind: Unnamed, Known: known, Proved: longer}, Ignore},
+		"an unchanged strand":        {Facts{Kind: Strand, Known: known, Proved: count(3, 2, 100)}, Accept},
+		"a shorter strand":           {Facts{Kind: Strand, Known: known, Proved: shorter}, Lost},
+		"a strand with a replay":     {Facts{Kind: Strand, Known: known, Proved: count(4, 2, 99)}, Lost},
+		"a continued record":         {Facts{Kind: Record, Known: known, Proved: longer, Extends: true}, Accept},
+		"a longer, different record": {Facts{Kind: Record, Known: known, Proved: longer}, NeedsRepair},
+		"a provider without history": {Facts{Kind: Record, Known: known, Proved: longer, LacksHistory: true}, NeedsHistory},
+	} {
+		if got := Decide(test.facts); got != test.want {
+			t.Errorf("%s: got the verdict %d, want %d", name, got, test.want)
+		}
+	}
+}
+
+func mark(entries, epoch uint64) repair.Mark {
+	return repair.Mark{Opening: merkle.Opening{Count: entries}, Epoch: epoch}
+}
+
+func TestMarks(t *testing.T) {
+	stored := mark(3, 1)
+	for name, test := range map[string]struct {
+		stored *repair.Mark
+		known  Count
+		want   []repair.Mark
+	}{
+		"only a count":                    {nil, count(2, 1, 0), []repair.Mark{mark(2, 1)}},
+		"a crash before the count":        {&stored, count(2, 1, 0), []repair.Mark{stored}},
+		"the same entries in a later log": {&stored, count(3, 2, 0), []repair.Mark{stored}},
+		"the count is ahead":              {&stored, count(4, 1, 0), []repair.Mark{stored, mark(4, 1)}},
+	} {
+		if got := Marks(test.stored, test.known); !slices.Equal(got, test.want) {
+			t.Errorf("%s: got %v, want %v", name, got, test.want)
+		}
+	}
+}
+
+func TestBinds(t *testing.T) {
+	abroad, _ := mark(3, 1).Abroad()
+	for name, test := range map[string]struct {
+		mark  repair.Mark
+		epoch uint64
+		want  bool
+	}{
+		"the same log":             {mark(3, 1), 1, false},
+		"a later log":              {mark(3, 1), 2, true},
+		"a first log, from abroad": {abroad, 0, true},
+	} {
+		if got := Binds(test.mark, test.epoch); got != test.want {
+			t.Errorf("%s: got %t, want %t", name, got, test.want)
+		}
+	}
+}
