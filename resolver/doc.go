@@ -43,17 +43,10 @@
 // A provider in another country is proved there. At most 128 fetches for one country run at a time, and concurrent calls
 // for the same record share one fetch.
 //
-// # Layers
+// # Availability
 //
-// Start reading at Resolver.Find. There are three layers, and each calls only the one below it:
+// A stalled request is sent again on another connection, and a slow node's successor is asked too. docs/guides/lookups.md
+// states what callers can rely on.
 //
-//   - find.go follows moves. search.go finds a passport whose country has left, and providers.go proves the
-//     providers of other countries.
-//   - answercache.go answers for one country from the cache. No other layer reads or writes cached answers.
-//   - fetch.go asks the nodes of one country, within the limits of guard.go. lookup.go verifies one node's answer,
-//     consistency.go detects forks, and counts.go detects rollbacks. commit.go orders the writes to the cache.
-//     For a [Batch], prefetch.go fetches bundles in bulk, and sharedchecks.go verifies their seal and policy once.
-//
-// flights.go runs fetches, and the steps that they share, beyond their callers' deadlines. growth.go remembers consistency proofs.
-// follower.go reads the log of a followed country. corruption.go detects damaged values in the cache.
+// To read the code, start at Resolver.Find. DESIGN.md in this directory maps its parts.
 package resolver

@@ -54,6 +54,7 @@ type Query struct {
 
 	// Silence limits the wait for a country by its silence: the call gives up, as if its context had ended, when the country's
 	// nodes have sent nothing for this long. It suits the lookups of a Batch, which wait for each other on a slow line.
+	// While the circuit breaker's probe runs, the silence since its start counts.
 	// With 0, only the context and the Options limit the wait.
 	Silence time.Duration
 

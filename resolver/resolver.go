@@ -42,6 +42,7 @@ type Options struct {
 	// Backoff enables a circuit breaker, for servers. A failure is then returned again without a request, for 1 s at first
 	// and up to 20 s as it lasts. After three unreachable records in a row, that applies to the whole country.
 	// Its cached answers are then returned at once, as stale, while a fetch in the background finds out whether it is back.
+	// Callers without a cached answer wait for that probe.
 	Backoff bool
 
 	// OnFetch is called each time that a country was asked. failure is nil for a proved answer. It may be
@@ -49,7 +50,7 @@ type Options struct {
 	OnFetch func(country registry.Country, failure *Error)
 
 	// Timeout is how long one node may take for one Resolve, with all its requests. Default 10 s. After 2 s the
-	// next node is asked too, and the first proved answer counts.
+	// next node is asked too, unless all nodes are slow, and the first proved answer counts.
 	Timeout time.Duration
 
 	// Silence is how long a node may send nothing while a request waits. The answers to other requests count too. With it,
