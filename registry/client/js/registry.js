@@ -120,7 +120,7 @@ export class Registry {
       patience: long,
       signal,
     })
-    return parseLines(await response.text())
+    return readRows(response, operations.length)
   }
 
   /** The record as the registry shows it. All reads have the options consistency, minIndex and signal. */
@@ -211,7 +211,7 @@ export class Registry {
       accept: 'application/x-ndjson',
       patience: long,
     })
-    return parseLines(await response.text())
+    return readRows(response, ids.length)
   }
 
   /** All operations of a record, oldest first. */
@@ -418,8 +418,19 @@ function parseOrNull(text) {
   }
 }
 
-const parseLines = (text) =>
-  text
-    .split('\n')
-    .filter(Boolean)
-    .map((line) => JSON.parse(line))
+/**
+ * Parses the response to a batch. A proxy can end it early without an error, so the rows are counted.
+ * @param {Response} response
+ * @param {number} expected
+ */
+async function readRows(response, expected) {
+  const text = await response.text()
+  const rows = text.split('\n').map(parseOrNull).filter(Boolean)
+  if (rows.length < expected) {
+    throw new RegistryError(response.status, {
+      type: problems + 'unavailable',
+      detail: `the response was truncated after ${rows.length} of ${expected} rows: send the batch again`,
+    })
+  }
+  return rows
+}

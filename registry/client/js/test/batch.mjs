@@ -1,4 +1,4 @@
-// Tests that Registry.records retries the identifiers that got status 429. The clock and the server are simulated.
+// Tests batches: retries after status 429, and truncated responses. The clock and the server are simulated.
 import { deepStrictEqual, rejects } from 'node:assert'
 import { mock, test } from 'node:test'
 import { setImmediate as nextTick } from 'node:timers/promises'
@@ -86,4 +86,22 @@ await test('an abort signal ends the wait', async () => {
 
   await rejects(lookup, { name: 'AbortError' })
   deepStrictEqual(requests, ['0s a'])
+})
+
+await test('a truncated response is an error, wherever it ends', async () => {
+  const rows = ['a', 'b'].map((id) => lineFor(id, true))
+  const whole = rows.map((row) => JSON.stringify(row)).join('\n')
+  const respondWith = (text) => {
+    globalThis.fetch = async () => new Response(text, { headers: { 'content-type': 'application/x-ndjson' } })
+  }
+
+  for (const call of [() => registry.records(['a', 'b']), () => registry.submitAll([{ text: 'a' }, { text: 'b' }])]) {
+    for (let length = 0; length < whole.length; length++) {
+      respondWith(whole.slice(0, length))
+      await rejects(call(), { name: 'RegistryError', kind: 'unavailable', message: /[01] of 2 rows/ })
+    }
+
+    respondWith(`${whole}\n`)
+    deepStrictEqual(await call(), rows)
+  }
 })
