@@ -3,10 +3,10 @@ import { createHash } from 'node:crypto'
 import { forms } from '../answer.js'
 import { digestIn } from '../download.js'
 import { isEntryName, isFileName, shownName, storedName, toItem } from '../files.js'
-import { quote } from '../form.js'
+import { matches, quote } from '../form.js'
 import { isMonth, parseName, parseRecords } from '../shapes.js'
 import { readSignature } from '../signed-records.js'
-import { check, DcannError, hasReason } from './errors.js'
+import { check, checkOptions, DcannError, hasReason } from './errors.js'
 import { readJSON } from './gate.js'
 import { readAll } from './http.js'
 import { shapeNamed } from './identity.js'
@@ -16,9 +16,11 @@ import { describe } from './session.js'
 
 const defaultMaxBytes = 16 << 20
 
-// These end a listing that a gate makes endless.
+// These limit the time and memory that a gate's listing can take.
 const maxPages = 10_000
 const maxRecordFiles = 100_000
+const isCursor = matches(/^.{1,2048}$/s)
+const isShortText = matches(/^.{0,64}$/s)
 
 /** Reads under one grant and its successors. Keep it for further reads, since it caches the access token. */
 export class Access {
@@ -52,7 +54,8 @@ export class Access {
    * @param {{maxBytes?: number}} [options] The default is 16 MiB. Use `stream` for large files.
    * @returns {Promise<Uint8Array>}
    */
-  async read(file, { maxBytes = defaultMaxBytes } = {}) {
+  async read(file, options = {}) {
+    const { maxBytes = defaultMaxBytes } = checkOptions(options, 'maxBytes')
     const { strand, name } = this.#locate(file)
     return this.#session.get(strand, encodeName(name), (reply) => readAll(contentOf(reply, name), maxBytes, name))
   }
@@ -75,7 +78,8 @@ export class Access {
    * @param {RecordsOptions} [options]
    * @returns {AsyncGenerator<Records[Shape], void>}
    */
-  async *records(shape, { from, to, onSkipped } = {}) {
+  async *records(shape, options = {}) {
+    const { from, to, onSkipped } = checkOptions(options, 'from', 'to', 'onSkipped')
     const signed = new Set() // a seller may repeat an append, so its records count once
     let currentMonth
     let leftOut
@@ -172,8 +176,9 @@ export class Access {
     const route = `${path}?${new URLSearchParams({ after })}`
     try {
       const { items, next } = await this.#session.get(strand, route, (reply) => readJSON(reply, 'items'))
-      const advances = !next || (typeof next === 'string' && next !== after)
-      check(Array.isArray(items) && advances, 'wrong-gate', 'the gate returned an invalid listing')
+      const advances = !next || (isCursor(next) && next !== after)
+      const isValid = Array.isArray(items) && items.every(hasShortTimes)
+      check(isValid && advances, 'wrong-gate', 'the gate returned an invalid listing')
       return { items, next }
     } catch (error) {
       if (folder && hasReason(error, 'not-found')) return { items: [] }
@@ -190,6 +195,11 @@ export class Access {
     check(paths.length === 1, 'invalid', 'the grant has several strands: pass a file from files(), not a name')
     return { strand: paths[0], name: file }
   }
+}
+
+/** @param {any} item of a listing */
+function hasShortTimes(item) {
+  return isShortText(item?.modified ?? '') && isShortText(item?.stored ?? '')
 }
 
 /** @param {string} name */

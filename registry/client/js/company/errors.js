@@ -1,5 +1,5 @@
 // The library's one error type.
-import { Refusal } from '../form.js'
+import { isObject, Refusal } from '../form.js'
 
 const retryableReasons = new Set([
   'country-unreachable',
@@ -41,6 +41,21 @@ export class DcannError extends Error {
 /** @type {(condition: unknown, reason: string, message: string) => asserts condition} */
 export const check = (condition, reason, message) => {
   if (!condition) throw new DcannError(reason, message)
+}
+
+/**
+ * Returns the options of a call, unless one is unknown. A misspelt filter or callback must not be ignored.
+ * @template {object} T
+ * @param {T} options
+ * @param {(keyof T & string)[]} known
+ */
+export function checkOptions(options, ...known) {
+  const expected = `{ ${known.join(', ')} }`
+  check(isObject(options), 'invalid', `expected the options as an object: ${expected}`)
+
+  const unknown = Object.keys(options).find((name) => !known.some((option) => option === name))
+  check(!unknown, 'invalid', `unknown option ${unknown}: expected ${expected}`)
+  return options
 }
 
 /** @type {(error: unknown, ...reasons: string[]) => boolean} */

@@ -17,6 +17,9 @@ const maxRetryDelay = 5000
 const firstRetryDelay = 500
 const bytesPerTimeout = 64 << 10
 
+// Without the first, a proxy may compress (RFC 9110). Without the second, some firewalls reject a request.
+const commonHeaders = { 'accept-encoding': 'identity', 'user-agent': 'dcann-js' }
+
 /** A pool of connections to one kind of server. */
 export class Transport {
   #http = new http.Agent({ keepAlive: true, timeout: 30_000 })
@@ -43,7 +46,8 @@ export class Transport {
   async send(address, { method = 'GET', headers = {}, body } = {}) {
     check(URL.canParse(address), this.#options.reason, `${address} is not a valid URL`)
     const url = new URL(address)
-    const options = { method, headers, lookup: this.#options.lookupFor?.(url) }
+    const lookup = this.#options.lookupFor?.(url)
+    const options = { method, headers: { ...commonHeaders, ...headers }, lookup }
     const request =
       url.protocol === 'https:'
         ? https.request(url, { ...options, agent: this.#https })

@@ -3,7 +3,7 @@ import { readGrant } from '../grants.js'
 import { Access } from './access.js'
 import { guardedLookup } from './addresses.js'
 import { checkAnswers, readCallback } from './checks.js'
-import { check, convertRefusal, DcannError, hasReason } from './errors.js'
+import { check, checkOptions, convertRefusal, DcannError, hasReason } from './errors.js'
 import { Transport } from './http.js'
 import { Identity } from './identity.js'
 import { Resolver } from './resolver.js'
@@ -24,8 +24,9 @@ export class Company {
    * Validates the options, and does no I/O.
    * @param {import('./types.js').CompanyOptions} options
    */
-  constructor({ id, signingKey, resolver, allowLocalhost = false, timeout = 30_000, maxRetries = 2, ...unknown }) {
-    check(Object.keys(unknown).length === 0, 'invalid', `unknown option ${Object.keys(unknown)[0]}`)
+  constructor(options) {
+    checkOptions(options, 'id', 'signingKey', 'resolver', 'allowLocalhost', 'timeout', 'maxRetries')
+    const { id, signingKey, resolver, allowLocalhost = false, timeout = 30_000, maxRetries = 2 } = options
     check(typeof allowLocalhost === 'boolean', 'invalid', 'allowLocalhost: expected true or false')
     check(timeout > 0 && timeout < 2 ** 31, 'invalid', 'timeout: expected a positive number of milliseconds')
     check(Number.isInteger(maxRetries) && maxRetries >= 0, 'invalid', 'maxRetries: expected 0 or more')
@@ -43,7 +44,8 @@ export class Company {
    * @param {string} id
    * @param {{fresh?: boolean}} [options] `fresh` bypasses the resolver's cache
    */
-  resolve(id, { fresh = false } = {}) {
+  async resolve(id, options = {}) {
+    const { fresh = false } = checkOptions(options, 'fresh')
     return this.#resolver.resolve(String(id).trim(), fresh)
   }
 
@@ -57,9 +59,10 @@ export class Company {
     return {
       text,
       link(walletUrl) {
-        const isURL = /^https?:\/\//.test(walletUrl) && URL.canParse(walletUrl)
+        const url = String(walletUrl).trim()
+        const isURL = /^https?:\/\//i.test(url) && URL.canParse(url)
         check(isURL, 'invalid', "expected a wallet's URL, such as https://wallet.example/")
-        return new URL(`#request=${text}`, walletUrl).href
+        return new URL(`#request=${text}`, url).href
       },
     }
   }
@@ -72,7 +75,8 @@ export class Company {
    * @param {string | URL | URLSearchParams} callback the URL at which the browser has returned, or its path and query
    * @param {import('./types.js').AccessOptions} [options]
    */
-  async accept(requestText, callback, { onReplaced } = {}) {
+  async accept(requestText, callback, options = {}) {
+    const onReplaced = onReplacedOf(options)
     const isURL = typeof callback === 'string' || callback instanceof URL || callback instanceof URLSearchParams
     check(isURL, 'invalid', 'callback: expected the URL at which the browser has returned, such as req.url')
     const [url] = String(callback).trim().split('#')
@@ -93,7 +97,8 @@ export class Company {
    *   never come from the customer.
    * @param {import('./types.js').AccessOptions} [options]
    */
-  async resume(grantText, { onReplaced } = {}) {
+  async resume(grantText, options = {}) {
+    const onReplaced = onReplacedOf(options)
     const stored = await readStored(grantText)
     const connection = await this.#vaults.follow(stored)
     if (connection.grant.name !== stored.name) await onReplaced?.(describe(connection.grant))
@@ -122,6 +127,13 @@ export class Company {
     this.#transport.close()
     this.#resolver.close()
   }
+}
+
+/** @param {import('./types.js').AccessOptions} options */
+function onReplacedOf(options) {
+  const { onReplaced } = checkOptions(options, 'onReplaced')
+  check(!onReplaced || typeof onReplaced === 'function', 'invalid', 'onReplaced: expected a function')
+  return onReplaced
 }
 
 /** @param {string} text */

@@ -48,6 +48,32 @@ test('a request is checked as a wallet would', async (t) => {
   }
 })
 
+test("a wallet's URL is read as people type it", async (t) => {
+  const request = await (await play(t)).company.request(wanted)
+  assert.equal(request.link(' Https://wallet.example/\n'), request.link('https://wallet.example/'))
+  for (const url of ['javascript:x', 'wallet.example']) assert.throws(() => request.link(url), { reason: 'invalid' })
+})
+
+test('a misspelt or misplaced option is an error', async (t) => {
+  const world = await play(t)
+  for (const options of [{ onReplace() {} }, { onReplaced: 'save' }, () => {}]) {
+    await fails(world.resume(options), 'invalid')
+    await fails(world.company.accept(shared.requests.minimal, '/back', options), 'invalid')
+  }
+  await fails(world.company.resolve(shared.company, true), 'invalid')
+
+  const access = await world.resume()
+  await fails(access.read('a.txt', { maxSize: 1 }), 'invalid')
+  await fails(collect(access.records('purchase', { since: '2026-03' })), 'invalid', { message: /since.*from/ })
+})
+
+test('a proxy is told not to compress', async (t) => {
+  const world = await play(t)
+  world.routes[file] = (res) => send(res, 200, String(res.req.headers['accept-encoding']))
+  const access = await world.resume()
+  assert.equal(String(await access.read('a.txt')), 'identity')
+})
+
 test('keys are read as people save them', async (t) => {
   const { options } = await play(t)
   const withKey = (signingKey) => new Company({ ...options, signingKey })
@@ -181,7 +207,9 @@ test('listings have pages and folders, and no name leaves the strand', async (t)
     ['a', 'b c/d%20'],
   )
 
-  for (const handler of [listing(['../']), listing([], 'a')]) {
+  const long = `2026-03-14 (${'x'.repeat(5000)})`
+  const longTime = (res) => send(res, 200, { items: [{ name: 'b', modified: long }] })
+  for (const handler of [listing(['../']), listing([], 'a'), listing([], long), longTime]) {
     world.routes['/one/s/1/?after=a'] = handler
     await fails(collect(access.files()), 'wrong-gate')
   }

@@ -18,16 +18,17 @@ from ._rules import JSON, integer, is_month, matches, members
 from ._session import Session
 from ._shapes import claimed_signer, month_of_file, parse_records, shape_named
 
-# These end a listing that a gate makes endless.
+# These limit the time and memory that a gate's listing can take.
 MAX_PAGES = 10_000
 MAX_RECORD_FILES = 100_000
+is_cursor = matches(r"[^\ud800-\udfff]{0,2048}")
+is_short = matches(r".{0,64}")
 
 # A part of a file name (FORMAT.md, "Files"). No server or disk can read it as another path.
 SEGMENT = r"(?![. ]*(;|/|$))(?!(\.|%2[eE])+(/|$))[^/\\\x00-\x1f\x7f-\x9f\ud800-\udfff]{1,255}"
 is_file_name = matches(rf"(?=.{{1,1024}}$){SEGMENT}(/{SEGMENT})*")
-is_text = matches(r"[^\ud800-\udfff]*")
-is_item = members({"name": matches(SEGMENT + "/?")}, {"size": integer(-1, 2**63), "modified": is_text, "sha256": is_text})
-is_page = members({"items": lambda items: isinstance(items, list) and all(map(is_item, items))}, {"next": is_text})
+is_item = members({"name": matches(SEGMENT + "/?")}, {"size": integer(-1, 2**63), "modified": is_short, "sha256": is_short})
+is_page = members({"items": lambda items: isinstance(items, list) and all(map(is_item, items))}, {"next": is_cursor})
 
 
 @dataclass(frozen=True)

@@ -99,7 +99,7 @@ class Company:
             on_replaced: As for resume.
         """
         check(isinstance(callback, str), "invalid", "callback: expected the URL at which the browser has returned, as a string")
-        check_synchronous(on_replaced)
+        check_on_replaced(on_replaced)
         request = self._identity.read_request(request_text)
         try:
             connection = self._vaults.connect(read_callback(callback.strip(), request["state"]), is_new=True)
@@ -120,7 +120,7 @@ class Company:
             on_replaced: Called after a renewal or a vault move. Store the new grant in place of the old one, whose vault
                 may close. It must not read through the same Access.
         """
-        check_synchronous(on_replaced)
+        check_on_replaced(on_replaced)
         stored = read_stored(grant_text)
         connection = self._vaults.follow(stored)
         if connection.grant.name != stored.name and on_replaced:
@@ -159,7 +159,8 @@ def to_iri(prefix: str, name: str) -> str:
     return name if "#" in str(name) else f"{prefix}{name}"
 
 
-def check_synchronous(on_replaced: OnReplaced | None) -> None:
+def check_on_replaced(on_replaced: OnReplaced | None) -> None:
+    check(on_replaced is None or callable(on_replaced), "invalid", "on_replaced: expected a function")
     check(not inspect.iscoroutinefunction(on_replaced), "invalid", "on_replaced is never awaited: pass an ordinary function")
 
 

@@ -30,8 +30,10 @@ class SignedRequest:
 
     def link(self, wallet_url: str) -> str:
         """Return the URL to which you redirect the customer."""
-        check(is_http_url(wallet_url), "invalid", "expected a wallet's URL, such as https://wallet.example/")
-        return f"{wallet_url.partition('#')[0]}#request={self.text}"
+        scheme, _, rest = str(wallet_url).strip().partition("://")
+        url = f"{scheme.lower()}://{rest}"
+        check(is_http_url(url), "invalid", "expected a wallet's URL, such as https://wallet.example/")
+        return f"{url.partition('#')[0]}#request={self.text}"
 
 
 class Identity:

@@ -20,20 +20,33 @@ class Session:
         self._on_replaced = on_replaced
 
         self._renewing = threading.Lock()  # held during a renewal, so that threads share it
+        self._last_failure: DcannError | None = None
         self._paths = {path: path for path in connection.grant.claims["paths"]}
         self.connection = connection
 
     def current(self, rejected: Connection | None = None) -> tuple[Connection, Paths]:
         """Return a connection with a valid token. rejected is one that has just failed."""
+        earlier_failure = self._last_failure
         with self._renewing:
             if self.connection is rejected or time.time() >= self.connection.renew_at:
-                old = self.connection.grant
-                renewed = self._vaults.follow(old)
-                if renewed.grant.name != old.name and self._on_replaced:
-                    self._on_replaced(describe(renewed.grant))  # if it fails, the next call reports the successor again
-                self._paths = move_paths(self._paths, old.claims, renewed.grant.claims)
-                self.connection = renewed
+                # Share a failure that came while this thread waited, or each thread would wait for a dead gate in turn.
+                if self._last_failure and self._last_failure is not earlier_failure:
+                    raise self._last_failure
+                self._renew()
             return self.connection, self._paths
+
+    def _renew(self) -> None:
+        old = self.connection.grant
+        try:
+            renewed = self._vaults.follow(old)
+        except DcannError as error:
+            self._last_failure = error
+            raise
+
+        if renewed.grant.name != old.name and self._on_replaced:
+            self._on_replaced(describe(renewed.grant))  # if it fails, the next call reports the successor again
+        self._paths = move_paths(self._paths, old.claims, renewed.grant.claims)
+        self.connection = renewed
 
     def get(self, strand: str, route: str, consume: Callable[[Reply], T]) -> T:
         """Get a route below a strand. Try once more if a new token, grant or URL may help."""

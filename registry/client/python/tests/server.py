@@ -38,7 +38,8 @@ class Handler(BaseHTTPRequestHandler):
     def do_GET(self):
         test = self.server.test
         test.requests.append(self.path)
-        route = test.routes.get(self.path) or self.play(test.vector)
+        form = parse_qs(self.rfile.read(int(self.headers.get("Content-Length", 0))).decode())
+        route = test.routes.get(self.path) or self.play(test.vector, form)
         if callable(route):
             route(self)
         else:
@@ -46,7 +47,7 @@ class Handler(BaseHTTPRequestHandler):
 
     do_POST = do_GET
 
-    def play(self, vector):
+    def play(self, vector, form):
         path, _, query = self.path.partition("?")
         last = path.split("/")[-1]
         if path.startswith("/v1/records/"):
@@ -56,7 +57,6 @@ class Handler(BaseHTTPRequestHandler):
         if path.startswith("/.well-known/"):
             return 200, SHARED["metadata"]["/" + last] | vector.get("metadata", {})
 
-        form = parse_qs(self.rfile.read(int(self.headers.get("Content-Length", 0))).decode())
         token = vector["tokens"].get(path.removesuffix("/dcann/token") + " " + form.get("scope", [""])[0])
         if not token:
             return 404, {"reason": "not-found"}

@@ -3,6 +3,7 @@
 import hashlib
 import json
 import pickle
+import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 from unittest import mock
@@ -26,6 +27,21 @@ WANTED = {
 
 def listing(names, **more):
     return 200, {"items": [{"name": name} for name in names], **more}
+
+
+class ContendedLock:
+    """A lock that admits the first thread only once all threads are waiting."""
+
+    def __init__(self, threads):
+        self.barrier = threading.Barrier(threads)
+        self.lock = threading.Lock()
+
+    def __enter__(self):
+        self.barrier.wait()
+        self.lock.acquire()
+
+    def __exit__(self, *_):
+        self.lock.release()
 
 
 class Requests(ServerTest):
@@ -55,6 +71,21 @@ class Requests(ServerTest):
         for wrong in [{"life": "P91D"}, {"retention": None}, {"retention": "P31D"}, {"frequency": "1/P7D"}]:
             with self.subTest(wrong), self.fails("use-not-accredited"):
                 self.company().request(**within | wrong)
+
+    def test_wallet_url_is_read_as_people_type_it(self):
+        request = self.company().request(**WANTED)
+        self.assertEqual(request.link(" Https://wallet.example/\n"), request.link("https://wallet.example/"))
+        for url in ["javascript:x", "wallet.example"]:
+            with self.subTest(url), self.fails("invalid"):
+                request.link(url)
+
+    def test_on_replaced_must_be_an_ordinary_function(self):
+        async def save(grant):
+            pass
+
+        for on_replaced in [save, "save"]:
+            with self.fails("invalid"):
+                self.resume(on_replaced)
 
     def test_keys_are_read_as_people_save_them(self):
         def sec1(curve):
@@ -111,6 +142,21 @@ class Network(ServerTest):
         with ThreadPoolExecutor(8) as pool:
             self.assertEqual(set(pool.map(access.read, ["a.txt"] * 8)), {b"hello"})
         self.assertEqual(self.requests.count("/one/dcann/token"), 1)
+
+    def test_threads_share_a_failed_token_request(self):
+        token = "/one/dcann/token"
+        access = self.resume()
+        self.now += 290
+        self.requests.clear()
+        self.routes = {FILE: HELLO, token: (503, {"reason": "unavailable"})}
+
+        with mock.patch.object(access._session, "_renewing", ContendedLock(4)), ThreadPoolExecutor(4) as pool:
+            reads = [pool.submit(access.read, "a.txt") for _ in range(4)]
+        self.assertEqual([read.exception().reason for read in reads], ["unavailable"] * 4)
+        self.assertEqual(self.requests.count(token), 1)
+
+        del self.routes[token]
+        self.assertEqual(access.read("a.txt"), b"hello")
 
     def test_read_follows_a_vault_move_also_after_on_replaced_has_failed(self):
         on_replaced = mock.Mock(side_effect=[RuntimeError("database down"), None])
@@ -177,7 +223,9 @@ class Files(ServerTest):
         self.routes["/one/s/1/b%20c/?after="] = listing(["d\u205220"])
         self.assertEqual([file.name for file in access.files()], ["a", "b c/d%20"])
 
-        for page in [listing(["../"]), listing([], next="a")]:
+        long = "x" * 5000
+        long_time = (200, {"items": [{"name": "b", "modified": long}]})
+        for page in [listing(["../"]), listing([], next="a"), listing([], next=long), long_time]:
             self.routes["/one/s/1/?after=a"] = page
             with self.fails("wrong-gate"):
                 list(access.files())
