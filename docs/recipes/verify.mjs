@@ -20,10 +20,10 @@ const { payload } = await jwtVerify(grant, keyOf, {
 if (payload.grantee?.id !== company) throw new Error('the grant is for another company')
 
 const answer = await fetch(`${records}/${encodeURIComponent(payload.aud)}`)
-if (!answer.ok) throw new Error(`cannot resolve her vault: ${await answer.text()}`)
+if (!answer.ok) throw new Error(`cannot resolve the provider: ${await answer.text()}`)
 const { status, organisation, record } = await answer.json()
 if (status !== 'active' || organisation?.status !== 'active' || !record.roles.includes('provider')) {
-  throw new Error('her vault is not an accredited provider')
+  throw new Error('the vault has no accredited provider')
 }
 
 // The holder writes the paths, and none may lead out of the endpoint.

@@ -29,7 +29,7 @@ if grant.count(".") != 2 or not passport.startswith("did:") or not company.start
 
 records = f"{os.environ['RESOLVER']}/v1/records"
 
-# A key that the resolver has not cached may be that of her new device.
+# A key that the resolver has not cached may belong to a new device.
 cached = jwt.PyJWKClient(f"{records}/{passport}/jwks", lifespan=60)
 fresh = jwt.PyJWKClient(f"{records}/{passport}/jwks?consistency=linearizable", cache_jwk_set=False)
 try:
@@ -48,9 +48,9 @@ with urlopen(f"{records}/{quote(claims['aud'], safe='')}", timeout=30) as answer
     vault = json.load(answer)
 accredited = vault["status"] == "active" and vault.get("organisation", {}).get("status") == "active"
 if not accredited or "provider" not in vault["record"]["roles"]:
-    sys.exit("her vault is not an accredited provider")
+    sys.exit("the vault has no accredited provider")
 
-# She writes the paths herself, and none may lead out of the endpoint.
+# The holder writes the paths, and none may lead out of the endpoint.
 paths = claims.get("paths", [])
 for path in paths:
     for segment in path.split("/"):

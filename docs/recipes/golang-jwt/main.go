@@ -53,7 +53,7 @@ type claims struct {
 func verify(text, passport, company string) (*claims, error) {
 	keyOf := func(token *jwt.Token) (any, error) {
 		key, err := findKey(token, passport, "/jwks")
-		if err != nil { // a key that the resolver has not cached may be that of her new device
+		if err != nil { // a key that the resolver has not cached may belong to a new device
 			return findKey(token, passport, "/jwks?consistency=linearizable")
 		}
 		return key, nil
@@ -112,7 +112,7 @@ func endpointOf(vault string) (string, error) {
 
 	accredited := found.Status == "active" && found.Organisation.Status == "active"
 	if !accredited || !slices.Contains(found.Record.Roles, "provider") || len(found.Record.Endpoints) == 0 {
-		return "", errors.New("her vault is not an accredited provider")
+		return "", errors.New("the vault has no accredited provider")
 	}
 	return found.Record.Endpoints[0].URL, nil
 }

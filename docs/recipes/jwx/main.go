@@ -88,7 +88,7 @@ func keysOf(passport, kid string) (jwk.Set, error) {
 		return cached, nil
 	}
 
-	// A key that the resolver has not cached may be that of her new device.
+	// A key that the resolver has not cached may belong to a new device.
 	fresh := jwk.NewSet()
 	return fresh, resolve(passport, "/jwks?consistency=linearizable", fresh)
 }
@@ -115,7 +115,7 @@ func endpointOf(vault string) (string, error) {
 
 	accredited := found.Status == "active" && found.Organisation.Status == "active"
 	if !accredited || !slices.Contains(found.Record.Roles, "provider") || len(found.Record.Endpoints) == 0 {
-		return "", errors.New("her vault is not an accredited provider")
+		return "", errors.New("the vault has no accredited provider")
 	}
 	return found.Record.Endpoints[0].URL, nil
 }
