@@ -74,11 +74,12 @@ check_image() {
   [ "$(stat -c %u:%g $root/var/lib/dcann/demo)" = 65532:65532 ]
 }
 
-# Git is led to the clone, and the other modules come from the cache. The flags are the release's, to share its compilation.
+# The network is gone, so the modules come from the cache. The flags are the release's, to share its compilation.
 check_go_install() {
-  git config --global "url.file://$clone.insteadOf" https://github.com/dcann/dcann
-  GOPRIVATE=github.com/dcann GOPROXY=file://$GOMODCACHE/cache/download GOSUMDB=off GIT_ALLOW_PROTOCOL=file \
+  cd "$clone"
+  GOPROXY=file://$GOMODCACHE/cache/download GOSUMDB=off \
     GOFLAGS='-trimpath -gcflags=all=-dwarf=false' CGO_ENABLED=0 block 'With Go'
+  cd /run/release
   [ "$(command -v dcann)" = "$HOME/go/bin/dcann" ]
   [ -n "$(git -C "$clone" tag)" ] || is_version "$version"
   story
