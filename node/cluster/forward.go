@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dcann/dcann/internal/plumbing/peertext"
 	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/cluster/internal/report"
@@ -91,7 +92,7 @@ func (w *writes) forward(ctx context.Context, leader string, s submission) (stat
 // isUnknownKind reports whether err is the answer of a leader whose release cannot parse the kind of a forwarded write. Released
 // nodes say that only in words.
 func isUnknownKind(err error) bool {
-	return errors.Is(err, registry.Invalid) && strings.Contains(err.Error(), "this type of signed message is unknown to this release")
+	return errors.Is(err, registry.Invalid) && strings.Contains(err.Error(), peertext.UnknownSignedType)
 }
 
 // waitForOtherLeader returns when a node other than leader leads, or when ctx ends.

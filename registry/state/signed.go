@@ -4,6 +4,7 @@ import (
 	"errors"
 	"strings"
 
+	"github.com/dcann/dcann/internal/plumbing/peertext"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -124,7 +125,7 @@ func Parse(t CommandType, raw []byte) (registry.Signed, error) {
 
 	spec := specOf(t)
 	if spec == nil || spec.parse == nil {
-		return nil, registry.Errorf(registry.Invalid, "%s: this type of signed message is unknown to this release", t)
+		return nil, registry.Errorf(registry.Invalid, "%s: %s", t, peertext.UnknownSignedType)
 	}
 	return spec.parse(raw)
 }

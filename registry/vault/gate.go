@@ -7,12 +7,12 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/internal/retryafter"
 )
 
 const (
@@ -183,19 +183,7 @@ func (g *Gate) send(ctx context.Context, method, address string, header http.Hea
 }
 
 // RetryAfter returns the wait that the header Retry-After asks for, in seconds or as a date (RFC 9110). It is 0 without one.
-func RetryAfter(h http.Header) time.Duration {
-	if seconds, err := strconv.ParseUint(h.Get("Retry-After"), 10, 31); err == nil {
-		return time.Duration(seconds) * time.Second
-	}
-	until, err := http.ParseTime(h.Get("Retry-After"))
-	if err != nil {
-		return 0
-	}
-	if now, err := http.ParseTime(h.Get("Date")); err == nil {
-		return max(0, until.Sub(now))
-	}
-	return max(0, time.Until(until))
-}
+func RetryAfter(h http.Header) time.Duration { return retryafter.Parse(h, time.Now()) }
 
 // sized is a body with its length, or with -1.
 type sized struct {

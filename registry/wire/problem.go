@@ -3,14 +3,15 @@ package wire
 import (
 	"errors"
 	"fmt"
+	"math"
 	"net/http"
-	"strconv"
 	"strings"
 	"time"
 
 	"github.com/go-json-experiment/json"
 
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/internal/retryafter"
 	"github.com/dcann/dcann/registry/jws"
 )
 
@@ -201,7 +202,7 @@ func ReadProblem(status int, header http.Header, body []byte, now time.Time) *re
 	}
 
 	if p.RetryAfter == 0 {
-		p.RetryAfter = retryAfter(header.Get("Retry-After"), now)
+		p.RetryAfter = int64(math.Ceil(retryafter.Parse(header, now).Seconds()))
 	}
 	return p.Err()
 }
@@ -214,16 +215,6 @@ func Foreign(status int, header http.Header, expected string) string {
 	}
 	return fmt.Sprintf("answered %d %s with %s: expected %s, so this is a proxy or another web server, not a registry",
 		status, http.StatusText(status), what, expected)
-}
-
-func retryAfter(value string, now time.Time) int64 {
-	if seconds, err := strconv.ParseInt(value, 10, 64); err == nil {
-		return seconds
-	}
-	if at, err := http.ParseTime(value); err == nil {
-		return int64(at.Sub(now)/time.Second) + 1
-	}
-	return 0
 }
 
 // mediaType returns the media type in a Content-Type header, without parameters and in lower case.

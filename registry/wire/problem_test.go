@@ -142,8 +142,7 @@ func TestReadProblemClassifiesAnyResponse(t *testing.T) {
 			status: 503,
 			header: http.Header{"Retry-After": {"Sat, 21 Nov 2026 12:00:09 GMT"}},
 			kind:   registry.Unavailable,
-			// The date is nine seconds ahead, and one is added to round up.
-			retry: 10 * time.Second,
+			retry:  9 * time.Second,
 		},
 		"a date in the past": {
 			status: 503,

@@ -27,6 +27,7 @@ import (
 
 	"github.com/dcann/dcann/internal/apps/connector/customers"
 	"github.com/dcann/dcann/internal/plumbing/outbound"
+	"github.com/dcann/dcann/registry/vault"
 )
 
 const (
@@ -214,19 +215,10 @@ func (e *endpoint) post(ctx context.Context, event customers.Event) (wait time.D
 	defer answer.Body.Close()
 	_, _ = io.CopyN(io.Discard, answer.Body, 4096) // so that the connection is used again
 	if answer.StatusCode/100 != 2 {
-		return retryAfter(answer.Header.Get("Retry-After")),
+		return min(vault.RetryAfter(answer.Header), maxRetryAfter),
 			fmt.Errorf("the application answered with status %d: expected 2xx", answer.StatusCode)
 	}
 	return 0, nil
-}
-
-// retryAfter reads seconds or a date. The result is not positive for anything else.
-func retryAfter(header string) time.Duration {
-	if date, err := http.ParseTime(header); err == nil {
-		return min(time.Until(date), maxRetryAfter)
-	}
-	seconds, _ := strconv.ParseUint(header, 10, 31) // the largest value if there are more
-	return min(time.Duration(seconds)*time.Second, maxRetryAfter)
 }
 
 // Stats are an application's numbers for metrics. The counters run from the start of the process.

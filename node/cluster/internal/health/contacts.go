@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/plumbing/errtext"
+	"github.com/dcann/dcann/internal/plumbing/peertext"
 	"github.com/dcann/dcann/node/begin"
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
@@ -164,7 +165,7 @@ func (c *Contacts) Ping(ctx context.Context, name string, request PingRequest) (
 	err := c.Others.Call(ctx, name, calls.MethodPing, request, &reply)
 
 	unreached, ok := errors.AsType[*calls.Unreached](err)
-	if ok && strings.Contains(unreached.Error(), "does not know") {
+	if ok && strings.Contains(unreached.Error(), peertext.UnknownMethod) {
 		err = c.Others.Call(ctx, name, calls.MethodConfirm, calls.None{}, nil)
 		reply.olderRelease = err == nil
 	}
