@@ -18,7 +18,7 @@ import (
 const (
 	Unknown     = "unknown"     // its vault was not reached
 	Missing     = "missing"     // its vault has lost it
-	Dropped     = "dropped"     // she has revoked it, but its vault had lost it and did not take it again
+	Dropped     = "dropped"     // the holder has revoked it, but its vault had lost it and did not accept it again
 	Unconfirmed = "unconfirmed" // its vault says that it has ended, and shows no receipt of that
 )
 
@@ -34,7 +34,7 @@ type Facts struct {
 	Strands  []registry.Disclosure // of Passport
 	Offline  bool                  // no registry was reached, so Strands may be out of date
 
-	Provider, Company *grant.Party // nil if not proved: that one is not judged
+	Provider, Company *grant.Party // nil if not proved; the checks of that party are then skipped
 }
 
 // Standing is what a holder is told of a grant.
@@ -52,35 +52,42 @@ func Final(status string) bool {
 // Judge returns the standing of a grant. Only a signed receipt ends a grant before its time.
 func Judge(g *grant.Content, f Facts) Standing {
 	s := Standing{Status: status(g, f)}
-	s.Disputed = f.End != "" && f.Now.Unix() < g.Exp && (f.Held == vault.Live || f.Held == string(grant.Paused))
+	listed := f.Held == vault.Live || f.Held == string(grant.Paused)
+	s.Disputed = f.End != "" && f.Now.Unix() < g.Exp && listed
+
 	f.Provider = nil // the old provider's standing means nothing to the new one
 	s.Movable = status(g, f) == vault.Live
 	return s
 }
 
+// status goes from the strongest evidence to the weakest, so that a vault's unsigned claim never makes a grant look ended.
 func status(g *grant.Content, f Facts) string {
+	vaultClaimsEnd := !slices.Contains([]string{vault.Live, string(grant.Paused), Missing, Unknown}, f.Held)
+	isSigner := func(k registry.Key) bool { return k.Key == f.Key }
+
 	switch {
-	case f.End != "":
+	case f.End != "": // a receipt is proof, and still says how the grant ended after its expiry
 		return string(f.End)
-	case f.Dropped && (f.Held == Missing || f.Held == Unknown):
+	case f.Dropped && (f.Held == Missing || f.Held == Unknown): // if the vault has it again, it must be revoked again
 		return Dropped
-	case f.Now.Unix() >= g.Exp:
+	case f.Now.Unix() >= g.Exp: // the expiry is signed in the grant, so it needs no vault
 		return string(grant.Expired)
-	case f.Held == Unknown:
+	case f.Held == Unknown: // another device may have ended the grant
 		return Unknown
-	case f.Held != vault.Live && f.Held != string(grant.Paused) && f.Held != Missing:
+	case vaultClaimsEnd: // without a receipt, the vault could go on serving it
 		return Unconfirmed
-	case !slices.ContainsFunc(f.Passport.Keys, func(k registry.Key) bool { return k.Key == f.Key }):
+	case !slices.ContainsFunc(f.Passport.Keys, isSigner): // outranks paused and missing: no vault would accept this signature again
 		return string(grant.KeyGone)
-	case f.Held != vault.Live:
+	case f.Held != vault.Live: // paused or missing: the vault refuses it, whatever the registry says
 		return f.Held
-	case f.Offline:
+	case f.Offline: // outdated strands could make a working grant look harmless
 		return vault.Live
 	}
 	return atGate(*g, f)
 }
 
-// atGate asks the gate's own rule. A grant is live while it allows something with one of its strands.
+// atGate applies the gate's own rule, grant.Check. A grant is live while it allows something with one of its strands.
+// A provider or company that is not proved counts as accredited, because the gate may well have a proof.
 func atGate(g grant.Content, f Facts) string {
 	check := grant.Facts{Now: f.Now, Deposit: grant.Deposit{Time: g.Iat, Key: f.Key}, Holder: grant.Party{Record: f.Passport},
 		Provider: grant.Party{Record: &registry.Record{Roles: []registry.Role{registry.RoleProvider}},
@@ -89,8 +96,8 @@ func atGate(g grant.Content, f Facts) string {
 		check.Provider = *f.Provider
 	}
 
-	unjudged := !g.Open() && f.Company == nil
-	if unjudged { // an open grant for public strands passes the same checks, except those of the company
+	skipCompany := !g.Open() && f.Company == nil
+	if skipCompany { // an open grant for public strands passes the same checks, except those of the company
 		g.Grantee = grant.Grantee{ID: grant.Anyone}
 	} else if !g.Open() {
 		check.Grantee = *f.Company
@@ -108,7 +115,7 @@ func atGate(g grant.Content, f Facts) string {
 		for _, d := range f.Strands {
 			if s := d.Strand; s.Provider == g.Aud && (s.Path == check.Path || g.LinksAlone()) {
 				check.Strands = append(check.Strands,
-					grant.Strand{Digest: d.Digest, Public: unjudged || s.Visibility == registry.Public, Class: s.Class})
+					grant.Strand{Digest: d.Digest, Public: skipCompany || s.Visibility == registry.Public, Class: s.Class})
 			}
 		}
 

@@ -64,7 +64,7 @@ func AddSharedFlags(s *program.Session, flags *pflag.FlagSet) {
 func Begin(s *program.Session, c *cobra.Command) error {
 	s.Command = c
 	if c.Flags().Lookup("config") != nil {
-		s.Variables = ServerVariables(c.Root())
+		s.Variables = serverVariables(c.Root())
 	}
 	if err := checkEmpty(s, c); err != nil {
 		return err
@@ -93,4 +93,16 @@ func Begin(s *program.Session, c *cobra.Command) error {
 		return program.Usagef("--timeout is %v, --retry is %v: neither may be negative", s.Timeout, s.Retry)
 	}
 	return nil
+}
+
+// serverVariables returns the environment variables of all commands with --config, from c downwards. Servers may share an
+// environment, so one server must not report another's variable as a typo.
+func serverVariables(c *cobra.Command) (names []string) {
+	if c.Flags().Lookup("config") != nil {
+		c.Flags().VisitAll(func(f *pflag.Flag) { names = append(names, program.VariablesOf(f)...) })
+	}
+	for _, subcommand := range c.Commands() {
+		names = append(names, serverVariables(subcommand)...)
+	}
+	return names
 }

@@ -1,0 +1,27 @@
+package cli
+
+import (
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/dcann/dcann/internal/program"
+)
+
+// Choices limits a flag to some values. program.Set rejects any other, and the shell completes these.
+func Choices(c *cobra.Command, flag string, values ...string) {
+	program.SetChoices(c.Flag(flag), values...)
+}
+
+// CompleteChoices registers the Choices of c and its subcommands for shell completion. Call it only when the shell asks for
+// completions: cobra stores them in a global map, which keeps the whole command tree in memory.
+func CompleteChoices(c *cobra.Command) {
+	c.LocalFlags().VisitAll(func(f *pflag.Flag) {
+		if values := program.ChoicesOf(f); values != nil {
+			// This fails only for a flag that two commands share, and that is therefore already registered.
+			_ = c.RegisterFlagCompletionFunc(f.Name, cobra.FixedCompletions(values, cobra.ShellCompDirectiveNoFileComp))
+		}
+	})
+	for _, subcommand := range c.Commands() {
+		CompleteChoices(subcommand)
+	}
+}
