@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dcann/dcann/internal/plumbing/s3"
 	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/server/process"
 )
@@ -26,7 +27,7 @@ type Catalog struct {
 
 // IsDestination tells a directory or a bucket from a single file.
 func IsDestination(location string) bool {
-	if process.IsURL(location) {
+	if s3.IsURL(location) {
 		name := path.Base(location)
 		return !strings.HasSuffix(name, ".age") && !datedName.MatchString(name) && !changesName.MatchString(name)
 	}

@@ -13,6 +13,7 @@ import (
 
 	"filippo.io/age"
 
+	"github.com/dcann/dcann/internal/plumbing/s3"
 	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/server/process"
 )
@@ -41,7 +42,7 @@ func (in *Input) Open(ctx context.Context, s *program.Session, location string) 
 		return nil, program.Usagef("the backup and --identity cannot both come from standard input: name a file for one of them")
 	case location == "-":
 		return in.openBackup(ctx, s, io.NopCloser(s.Stdin), 0)
-	case process.IsURL(location):
+	case s3.IsURL(location):
 		f, err := in.findObject(ctx, s, location)
 		if err != nil {
 			return nil, err
@@ -62,7 +63,7 @@ func (in *Input) Open(ctx context.Context, s *program.Session, location string) 
 
 // Parent returns the directory or bucket of a file.
 func Parent(location string) string {
-	if process.IsURL(location) {
+	if s3.IsURL(location) {
 		return strings.TrimSuffix(location, path.Base(location))
 	}
 	return filepath.Dir(location)

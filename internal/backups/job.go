@@ -8,8 +8,8 @@ import (
 
 	"filippo.io/age"
 
+	"github.com/dcann/dcann/internal/plumbing/s3"
 	"github.com/dcann/dcann/internal/program"
-	"github.com/dcann/dcann/internal/server/process"
 )
 
 // job is one run of a backup command.
@@ -33,7 +33,7 @@ func (o *Output) newJob(s *program.Session, from Source, retry time.Duration) (_
 		j.store = newDirectory(s, filepath.Dir(o.to), 0)
 		return j, nil
 	}
-	if process.IsURL(o.dir) && !j.encrypted() {
+	if s3.IsURL(o.dir) && !j.encrypted() {
 		return j, program.Usagef("backups in a bucket must be encrypted: add an age public key to the setting backup-recipients")
 	}
 

@@ -13,8 +13,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/dcann/dcann/internal/plumbing/s3"
 	"github.com/dcann/dcann/internal/program"
-	"github.com/dcann/dcann/internal/server/process"
 	"github.com/dcann/dcann/registry/durable"
 )
 
@@ -28,7 +28,7 @@ const comparedBytes = 4096
 
 // CopyJournal appends what is new in the journal at path to its plain copy. A bucket gets none.
 func (o *Output) CopyJournal(ctx context.Context, s *program.Session, path string) error {
-	if process.IsURL(o.dir) {
+	if s3.IsURL(o.dir) {
 		return nil
 	}
 

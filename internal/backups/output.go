@@ -102,7 +102,7 @@ func (o *Output) Configure(settings process.BackupSettings) error {
 	if !c.Flags().Changed("to") && !c.Flags().Changed("dir") {
 		o.dir = cmp.Or(settings.Dir, o.defaultDir)
 	}
-	if _, _, err := s3.ParseLocation(o.dir); err != nil && process.IsURL(o.dir) { // no message may repeat it: it can have a key
+	if _, _, err := s3.ParseLocation(o.dir); err != nil && s3.IsURL(o.dir) { // no message may repeat it: it can have a key
 		return program.Usagef("the place of the backups is neither a directory nor a bucket: %w", err)
 	}
 
@@ -113,7 +113,7 @@ func (o *Output) Configure(settings process.BackupSettings) error {
 		return program.Usagef("%s needs --to or --dir, or the setting backup-dir: see %[1]s --help", c.CommandPath())
 	case o.to != "" && o.dir != "":
 		return program.Usagef("--to and --dir both say where the backup goes: give one of them")
-	case process.IsURL(o.to):
+	case s3.IsURL(o.to):
 		return program.Usagef("--to names a local file: give a bucket as --dir, or in the setting backup-dir")
 	case needsDir && o.dir == "":
 		return program.Usagef("--keep and --min-free work only with --dir: give it in place of --to")

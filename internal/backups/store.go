@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dcann/dcann/internal/plumbing/s3"
 	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/server/process"
 )
@@ -92,7 +93,7 @@ func (f File) open(ctx context.Context) (io.ReadCloser, error) {
 
 // openStore does no I/O at the location. In a directory, a write fails rather than leave less than minFree bytes.
 func openStore(s *program.Session, settings process.BackupSettings, location string, minFree uint64) (store, error) {
-	if process.IsURL(location) {
+	if s3.IsURL(location) {
 		return openBucket(s, settings, location)
 	}
 	return newDirectory(s, location, minFree), nil

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"syscall"
 
+	"github.com/dcann/dcann/internal/plumbing/errtag"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/vault"
@@ -19,17 +20,14 @@ const (
 )
 
 // UsageError is a mistake on the command line or in the configuration.
-type UsageError struct{ cause error }
-
-func (e UsageError) Error() string { return e.cause.Error() }
-func (e UsageError) Unwrap() error { return e.cause }
+type UsageError = errtag.UsageError
 
 // Usage makes err a usage error, unless it is the outage of a key's signer.
 func Usage(err error) error {
 	if errors.Is(err, jws.ErrExternalSigner) {
 		return err
 	}
-	return UsageError{err}
+	return UsageError{Err: err}
 }
 
 // Usagef returns a usage error with this text.

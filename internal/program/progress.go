@@ -4,10 +4,9 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"strings"
 	"time"
 
-	"github.com/docker/go-units"
+	"github.com/dcann/dcann/internal/plumbing/bytesize"
 )
 
 // Progress shows on a terminal how far a long copy or list is. It overwrites the same line each time. If stderr is
@@ -66,10 +65,7 @@ func (p *Progress) End() {
 }
 
 // ByteCount returns n as text, with a unit and at most one decimal place.
-func ByteCount(n int64) string {
-	text := units.CustomSize("%.1f %s", float64(n), 1024, []string{"bytes", "KiB", "MiB", "GiB", "TiB"})
-	return strings.Replace(text, ".0 ", " ", 1)
-}
+func ByteCount(n int64) string { return bytesize.Format(n) }
 
 // Reader returns a reader that reports how much of r is read. total is as for At.
 func (p *Progress) Reader(r io.Reader, total int64) io.Reader {

@@ -110,3 +110,9 @@ func (e *Error) Unwrap() error { return e.Err }
 
 // Is reports whether target is the tag of e.
 func (e *Error) Is(target error) bool { return target == error(e.Tag) }
+
+// UsageError marks a mistake in the options or the settings that a user has given.
+type UsageError struct{ Err error }
+
+func (e UsageError) Error() string { return e.Err.Error() }
+func (e UsageError) Unwrap() error { return e.Err }

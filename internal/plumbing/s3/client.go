@@ -49,6 +49,11 @@ type Client struct {
 	credentials *credentials.Credentials
 }
 
+// IsURL tells the address of a bucket, also a mistyped one, from a path.
+func IsURL(location string) bool {
+	return strings.Contains(location, "://") || strings.HasPrefix(strings.ToLower(location), "s3:")
+}
+
 // ParseLocation splits s3://BUCKET/PREFIX. The prefix may be empty, and has no slash at either end.
 func ParseLocation(location string) (bucket, prefix string, _ error) {
 	u, err := url.Parse(strings.TrimSpace(location))

@@ -92,11 +92,6 @@ func readBackupValues(path string) (map[string]setting, error) {
 	return values, err
 }
 
-// IsURL tells the address of a bucket, also a mistyped one, from a path.
-func IsURL(location string) bool {
-	return strings.Contains(location, "://") || strings.HasPrefix(strings.ToLower(location), "s3:")
-}
-
 // Connect returns a client of the bucket's server. It sends no request to that server.
 func (b BackupSettings) Connect() (*s3.Client, error) { return s3.Connect(b.serverOptions()) }
 
@@ -111,7 +106,7 @@ func (b BackupSettings) serverOptions() s3.Options {
 // backupWarnings returns the doubts about a server's settings. They are no errors, because the timers may have further flags.
 func backupWarnings(flags *pflag.FlagSet) []string {
 	dir := flags.Lookup("backup-dir")
-	if dir == nil || !IsURL(dir.Value.String()) {
+	if dir == nil || !s3.IsURL(dir.Value.String()) {
 		return nil
 	}
 	if recipients, _ := flags.GetStringSlice("backup-recipients"); len(recipients) > 0 {
@@ -123,7 +118,7 @@ func backupWarnings(flags *pflag.FlagSet) []string {
 
 // Check returns what is wrong with the settings and the files that they name. It asks nobody.
 func (b BackupSettings) Check() error {
-	if _, err := b.ParseRecipients(); err != nil || !IsURL(b.Dir) {
+	if _, err := b.ParseRecipients(); err != nil || !s3.IsURL(b.Dir) {
 		return err
 	}
 

@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/dcann/dcann/internal/plumbing/s3"
 	"github.com/dcann/dcann/internal/program"
 )
 
@@ -46,7 +47,7 @@ func mapPaths(f *pflag.Flag, value string, replace func(path string) string) str
 		return replace(value)
 	}
 
-	if _, ok := f.Annotations[isPathOrURL]; ok && !IsURL(value) {
+	if _, ok := f.Annotations[isPathOrURL]; ok && !s3.IsURL(value) {
 		return replace(value)
 	}
 

@@ -11,6 +11,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/backups"
+	"github.com/dcann/dcann/internal/plumbing/s3"
 	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/server/process"
 )
@@ -60,7 +61,7 @@ func addAnyConfig(c *cobra.Command) {
 
 // settingsToRead returns the backup settings of a command with addAnyConfig. A path among its arguments needs none.
 func settingsToRead(a *program.Session, c *cobra.Command, args []string) (process.BackupSettings, error) {
-	if len(args) > 0 && !process.IsURL(args[0]) {
+	if len(args) > 0 && !s3.IsURL(args[0]) {
 		return process.BackupSettings{}, nil
 	}
 

@@ -1,0 +1,14 @@
+// Package bytesize formats sizes for people.
+package bytesize
+
+import (
+	"strings"
+
+	"github.com/docker/go-units"
+)
+
+// Format returns n bytes as text, with a unit and at most one decimal place.
+func Format(n int64) string {
+	text := units.CustomSize("%.1f %s", float64(n), 1024, []string{"bytes", "KiB", "MiB", "GiB", "TiB"})
+	return strings.Replace(text, ".0 ", " ", 1)
+}
