@@ -20,6 +20,15 @@ func TestMembersAreWarnedOfAQuorumThatCannotBeMet(t *testing.T) {
 	base := fx.published()
 
 	type proposal = *board.Proposal
+	ofThreeAuditors := func(quorum int) func(proposal) {
+		return func(p proposal) {
+			for _, name := range []string{"second.example", "third.example"} {
+				p.Countries.Auditors = append(p.Countries.Auditors, newCosigner(name, testkit.Key()))
+			}
+			p.Countries.Quorum.Auditors = quorum
+		}
+	}
+
 	cases := map[string]struct {
 		change func(proposal)
 		want   []string // a part of each expected warning
@@ -47,11 +56,9 @@ func TestMembersAreWarnedOfAQuorumThatCannotBeMet(t *testing.T) {
 		}, []string{"fr loses the accreditation key " + string(base.Find("fr").Accreditation[0])}},
 		"a witness's new key": {func(p proposal) { p.Countries.Find("fr").Cosigner = newCosigner("fr.example/witness", testkit.Key()) },
 			[]string{"de cannot meet the quorum until a new witness", "ee cannot"}},
-		"one auditor of three": {func(p proposal) {
-			for _, name := range []string{"second.example", "third.example"} {
-				p.Countries.Auditors = append(p.Countries.Auditors, newCosigner(name, testkit.Key()))
-			}
-		}, []string{"propose --need-auditors 2"}},
+		"one auditor of three":  {ofThreeAuditors(1), []string{"propose --need-auditors 2"}},
+		"two auditors of three": {ofThreeAuditors(2), []string{"until a new auditor"}},
+		"all of three auditors": {ofThreeAuditors(3), []string{"needs all 3 auditors", "until a new auditor"}},
 		"another auditor in place of the first": {func(p proposal) {
 			p.Countries.Auditors[0] = newCosigner("other.example", testkit.Key())
 		},

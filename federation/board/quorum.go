@@ -52,9 +52,16 @@ func quorumWarnings(cs federation.Countries, base *federation.Zone) (s textLines
 	}
 
 	// This is no rule of Countries.Validate: published zones must stay valid, and a disaster can call for a lower quorum.
-	if majority := AuditorMajority(len(cs.Auditors)); cs.Quorum.Auditors < majority {
+	majority := AuditorMajority(len(cs.Auditors))
+	if cs.Quorum.Auditors < majority {
 		s.add("WARNING: the quorum is only %d of %d auditors, so a forged proof needs no majority of them: "+
 			"propose --need-auditors %d once all of them cosign", cs.Quorum.Auditors, len(cs.Auditors), majority)
+	}
+
+	// A board gets here by replacing an auditor: it raises the quorum for a fourth one, and then removes the old one.
+	if majority > 0 && cs.Quorum.Auditors == len(cs.Auditors) {
+		s.add("WARNING: the quorum needs all %d auditors, so nothing new is proved while one is down: propose --need-auditors %d",
+			len(cs.Auditors), majority)
 	}
 
 	// A new auditor needs time too. All countries share the auditors, so this matters if any country is served today.
