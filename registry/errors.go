@@ -38,7 +38,7 @@ type Error struct {
 	Kind       Kind
 	Detail     string
 	Head       OpID          // Conflict: the head of the record; may be empty
-	Country    Country       // Misdirected: the country to ask
+	Country    Country       // Misdirected: the country to ask. Unavailable or Stale, at a resolver: the country that has failed
 	Endpoints  []string      // Misdirected: base URLs of its nodes, as the refusing node knows them; may be empty
 	RetryAfter time.Duration // Quota, Unavailable: when to try again; 0 if unknown
 

@@ -69,6 +69,15 @@ func (r *run) loseRequest(n int) {
 	r.network.add(fault{kind: kind, from: time.Now(), until: time.Now().Add(forever), nth: 1 + r.random.IntN(n)})
 }
 
+// wantLoss checks that the run has sent enough requests for loseRequest to strike.
+func (r *run) wantLoss() {
+	r.network.mu.Lock()
+	defer r.network.mu.Unlock()
+	if r.network.faults[0].struck == "" {
+		r.Error("no request was lost")
+	}
+}
+
 func lostRequest(r *run) {
 	r.topology = pick(r.random, oneURL...)
 	r.startWarm()
@@ -84,19 +93,25 @@ func lostRequest(r *run) {
 		r.loseRequest(1)
 	}
 	r.wantResults(r.load(10*time.Second, time.Minute), 6*time.Second)
+	r.wantLoss()
 }
 
 // The first contact has most of the shared steps. Its own round trips, up to nine for each country, add to the limit.
 func lostRequestAtFirstContact(r *run) {
 	r.topology = pick(r.random, oneURL...)
 	r.start()
-	r.loseRequest(10)
+	if r.workload == afterPause {
+		r.loseRequest(2)
+	} else {
+		r.loseRequest(10)
+	}
 
 	firstContact := 9 * r.roundTrip
 	if r.foreignProvider {
 		firstContact *= 2
 	}
 	r.wantResults(r.load(10*time.Second, time.Minute), firstContact+6*time.Second)
+	r.wantLoss()
 }
 
 func hungNode(r *run) []call {
@@ -160,11 +175,14 @@ func (r *run) wantRecovery(end time.Time) {
 	}
 }
 
-// The list also has passports of xa, which never recovers.
+// The list also has passports of xa, which never recovers. But if the provider is in xa, the outage strikes there.
 func listThroughOutage(r *run) {
 	const retry = 30 * time.Second
 	r.frontEnd = httpServer
-	r.foreignProvider = false
+	if r.foreignProvider {
+		listThroughProviderOutage(r, retry)
+		return
+	}
 	r.startWarm()
 
 	from := time.Now().Add(between(r.random, 0, 2*r.roundTrip))
@@ -189,6 +207,18 @@ func listThroughOutage(r *run) {
 
 	if took := time.Since(began); took > 2*retry {
 		r.Errorf("the list took %s, want it to wait only once for the dead country", took)
+	}
+}
+
+func listThroughProviderOutage(r *run, retry time.Duration) {
+	r.start()
+	r.network.schedule(pick(r.random, outageKinds...), "xa", between(r.random, time.Second, retry-time.Second))
+
+	for i, got := range resolveList(r.Context(), r.newClient(retry), r.take(batchSize)) {
+		if got.err != nil || got.record.Strands[0].Withheld != "" {
+			r.Errorf("row %d has no endpoint: %v", i, got.err)
+			return
+		}
 	}
 }
 

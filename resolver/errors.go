@@ -72,8 +72,11 @@ var refusals = map[Kind]registry.Kind{
 
 // Refusal converts the error to the form that a server sends to clients (DESIGN 10). Distinct kinds stay distinct.
 func (e *Error) Refusal() *registry.Error {
-	return &registry.Error{Kind: refusals[e.Kind], Detail: e.Detail, RetryAfter: e.RetryAfter, Lost: e.Lost,
-		Country: cmp.Or(e.Result, new(Result)).To}
+	country := cmp.Or(e.Result, new(Result)).To
+	if e.Kind.outage() {
+		country = e.Country
+	}
+	return &registry.Error{Kind: refusals[e.Kind], Detail: e.Detail, RetryAfter: e.RetryAfter, Lost: e.Lost, Country: country}
 }
 
 // errorf and classify create the errors that may quote a URL. They remove its credentials.

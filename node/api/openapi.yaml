@@ -2006,7 +2006,7 @@ components:
         detail: {type: string, minLength: 1, description: "What was wrong, where, and what was expected"}
         instance: {type: string, pattern: "^urn:request:", description: The request in the node's log}
         head: {$ref: "#/components/schemas/OpID"}
-        country: {$ref: "#/components/schemas/Country"}
+        country: {$ref: "#/components/schemas/Country", description: "The country to ask. With 503 from a resolver: the one that has failed"}
         endpoints: {type: array, items: {type: string}, description: "With 421: the nodes of that country, from the root zone"}
         retryAfter: {type: integer, format: int64, minimum: 1, description: Seconds}
         after: {$ref: "#/components/schemas/Cursor"}

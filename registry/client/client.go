@@ -9,7 +9,6 @@ import (
 	"github.com/dcann/dcann/internal/plumbing/outbound"
 	"github.com/dcann/dcann/internal/plumbing/retrywindow"
 	"github.com/dcann/dcann/internal/plumbing/skew"
-	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -71,7 +70,7 @@ type Client struct {
 	hops    int // how many registries have referred to the next one
 
 	description description
-	outages     *retrywindow.Windows[registry.Country] // of the countries behind a resolver: see Resolve
+	outages     *retrywindow.Windows // of the countries behind a resolver: see Resolve
 
 	// index is the highest Dcann-Index of this client's own writes. Its reads wait for it. nil: no writes.
 	index atomic.Pointer[wire.Cursor]
@@ -105,7 +104,7 @@ func New(baseURL string, o Options) (*Client, error) {
 	return &Client{
 		bases:       bases{urls: urls},
 		options:     o,
-		outages:     retrywindow.New[registry.Country](o.Retry),
+		outages:     retrywindow.New(o.Retry),
 		description: description{lock: make(chan struct{}, 1)},
 		http: &http.Client{
 			Transport: o.Transport,

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dcann/dcann/internal/plumbing/retrywindow"
 	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/proof"
@@ -21,8 +22,9 @@ import (
 // A resolver may refuse single identifiers with status 429. Resolve asks for these again after their Retry-After, for as
 // long as Options.Retry allows for each request. When that time is over, the refusal is the answer.
 //
-// It also asks again for identifiers whose country the resolver cannot reach (status 503). There, Options.Retry counts once for each
-// country and outage, across calls, and the last try may come up to a quarter of that time, plus 2 s, later.
+// It also asks again for identifiers whose country the resolver cannot reach (status 503), or whose provider's country.
+// There, Options.Retry counts once for each country and outage, across calls, and the last try may come up to a quarter of that time,
+// plus 2 s, later.
 func (c *Client) Resolve(ctx context.Context, ids []registry.ID, each func(wire.ResolveLine) error) error {
 	for some := range slices.Chunk(ids, wire.MaxResolve) {
 		b := &resolveBatch{client: c, ids: some, each: each, held: map[int]heldLine{}, began: time.Now()}
@@ -87,7 +89,7 @@ func (b *resolveBatch) askUntilFinal(ctx context.Context) error {
 			return err
 		}
 
-		refusal := b.longestRefusal()
+		refusal := b.pendingRefusal()
 		if !sleep.For(ctx, max(jitter(pause), refusal.RetryAfter)) {
 			return refusal
 		}
@@ -103,17 +105,50 @@ func (b *resolveBatch) mayRetry(line wire.ResolveLine) bool {
 
 	switch line.Status {
 	case http.StatusOK:
-		if r := line.Record; r != nil && r.Proof != nil && !r.Proof.Stale {
-			country, _ := proof.SplitOrigin(r.Proof.Origin)
-			c.outages.Succeeded(country)
-		}
+		return line.Record != nil && c.mayRetryProviders(line.Record)
 	case http.StatusTooManyRequests:
 		return time.Since(b.began)+retryAfterOf(line) <= c.options.Retry
 	case http.StatusServiceUnavailable:
-		id, err := registry.ParseID(line.ID)
-		return err == nil && c.outages.Failed(id.Country(), retryAfterOf(line))
+		country := failedCountry(line)
+		return country != "" && c.outages.Failed(string(country), line.ID, retryAfterOf(line))
 	}
 	return false
+}
+
+// mayRetryProviders reports whether a resolver's record lacks an endpoint because of an outage that may end within the retry time.
+func (c *Client) mayRetryProviders(r *wire.Record) (again bool) {
+	fresh := r.Proof != nil && !r.Proof.Stale
+	if fresh {
+		country, _ := proof.SplitOrigin(r.Proof.Origin)
+		c.outages.Succeeded(string(country), string(r.ID))
+	}
+
+	for _, s := range r.Strands {
+		provider, err := registry.ParseID(string(s.Provider))
+		if err != nil {
+			continue
+		}
+
+		country := string(provider.Country())
+		if fresh && s.Withheld == "" {
+			c.outages.Succeeded(country, string(provider))
+		}
+		if s.Withheld == registry.CountryUnreachable && c.outages.Failed(country, string(provider), retrywindow.UnknownWait) {
+			again = true
+		}
+	}
+	return again
+}
+
+// failedCountry returns the country of a line with status 503. Resolvers before 0.17.0 do not name it.
+func failedCountry(line wire.ResolveLine) registry.Country {
+	if line.Problem != nil && line.Problem.Country != "" {
+		return line.Problem.Country
+	}
+	if id, err := registry.ParseID(line.ID); err == nil {
+		return id.Country()
+	}
+	return ""
 }
 
 func retryAfterOf(line wire.ResolveLine) time.Duration {
@@ -209,21 +244,22 @@ func (b *resolveBatch) deliver(ctx context.Context, lastTry bool) error {
 	}
 }
 
-// longestRefusal summarises the lines that are retried. It has the longest of their waits.
-func (b *resolveBatch) longestRefusal() *registry.Error {
-	refusal := &registry.Error{Kind: registry.Unavailable, Detail: "batch: the server cannot reach the countries of some identifiers"}
+// pendingRefusal summarises the lines that are retried. Rate-limited lines set the wait if there are any, so that the long pauses of a
+// dead country do not use up their retry time.
+func (b *resolveBatch) pendingRefusal() *registry.Error {
+	waits := map[int]time.Duration{} // the longest, by status
 	for _, line := range b.held {
-		if !line.retried {
-			continue
-		}
-
-		refusal.RetryAfter = max(refusal.RetryAfter, retryAfterOf(line.ResolveLine))
-		if line.Status == http.StatusTooManyRequests {
-			refusal.Kind = registry.Quota
-			refusal.Detail = "batch: the server limits the rate of lookups from this address, and has not answered all identifiers"
+		if line.retried {
+			waits[line.Status] = max(waits[line.Status], retryAfterOf(line.ResolveLine))
 		}
 	}
-	return refusal
+
+	if wait, limited := waits[http.StatusTooManyRequests]; limited {
+		return &registry.Error{Kind: registry.Quota, RetryAfter: wait,
+			Detail: "batch: the server limits the rate of lookups from this address, and has not answered all identifiers"}
+	}
+	return &registry.Error{Kind: registry.Unavailable, RetryAfter: waits[http.StatusServiceUnavailable],
+		Detail: "batch: the server cannot reach the countries of some identifiers"}
 }
 
 // answers reports whether a line is about id. If id is not a valid identifier, the registry repeats only the

@@ -125,3 +125,31 @@ func TestResolveHoldsBoundedMemoryBehindALimitedLine(t *testing.T) {
 		}
 	})
 }
+
+// The passport "moved" lives in xa, which is down. The server allows one other lookup in each request.
+func TestDeadCountryLeavesRateLimitedLinesTheirRetries(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		c := clientOf(t, Options{Retry: 30 * time.Second}, func(w http.ResponseWriter, r *http.Request) {
+			var ids []registry.ID
+			body, _ := io.ReadAll(r.Body)
+			_ = wire.Decode(body, &ids)
+
+			fmt.Fprintln(w, `{"id":"moved","status":503,"problem":{"status":503,"country":"xa","retryAfter":20}}`)
+			for i, id := range ids[1:] {
+				if i == 0 {
+					fmt.Fprintf(w, `{"id":%q,"status":200}`+"\n", id)
+				} else {
+					fmt.Fprintf(w, `{"id":%q,"status":429,"problem":{"status":429,"retryAfter":1}}`+"\n", id)
+				}
+			}
+		})
+
+		began := time.Now()
+		got, err := statuses(t.Context(), c, "moved", "a", "b", "c", "d")
+		want := "moved 503, a 200, b 200, c 200, d 200"
+		if answers := strings.Join(got, ", "); err != nil || answers != want || time.Since(began) != 23*time.Second {
+			t.Errorf("got %s and %v after %s, want %s after 23 s", answers, err, time.Since(began), want)
+		}
+	})
+}

@@ -91,7 +91,8 @@ func kindOfRefusal(status int) registry.Kind {
 // RetryAfter to quota and unavailable. RetryAfter is in whole seconds, rounded up, and is also sent as the
 // header Retry-After. After and MinIndex belong to conflict. One of them is set if the registry's history
 // lacks the cursor in the request, as after a restore. It is the value to send instead, as ParamAfter or
-// ParamMinIndex. Lost belongs to unverifiable: see registry.Error.
+// ParamMinIndex. Lost belongs to unverifiable: see registry.Error. With status 503, a resolver sets Country to
+// the country that has failed.
 type Problem struct {
 	Type       string           `json:"type"`
 	Title      string           `json:"title"`

@@ -1,6 +1,7 @@
 package retrywindow
 
 import (
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -8,7 +9,7 @@ import (
 
 func TestRetryTimeCountsOncePerServerAndOutage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := New[string](20 * time.Second)
+		w := New(20 * time.Second)
 		for _, step := range []struct {
 			name, server     string
 			after, wait      time.Duration // in seconds
@@ -26,13 +27,27 @@ func TestRetryTimeCountsOncePerServerAndOutage(t *testing.T) {
 		} {
 			time.Sleep(step.after * time.Second)
 			if step.recovered {
-				w.Succeeded(step.server)
+				w.Succeeded(step.server, "")
 			}
 
-			again := w.Failed(step.server, step.wait*time.Second)
-			if exhausted := w.Exhausted(step.server); again != step.again || exhausted != step.exhausted {
+			again := w.Failed(step.server, step.name, step.wait*time.Second)
+			if exhausted := slices.Contains(w.Exhausted(), step.server); again != step.again || exhausted != step.exhausted {
 				t.Errorf("%s: got again = %t, exhausted = %t; want %t, %t", step.name, again, exhausted, step.again, step.exhausted)
 			}
+		}
+	})
+}
+
+func TestFailingItemIsRetriedOnceOnHealthyServer(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := New(20 * time.Second)
+		began := time.Now()
+		for w.Failed("a", "bad", UnknownWait) && time.Since(began) < time.Minute {
+			w.Succeeded("a", "good")
+			time.Sleep(time.Second)
+		}
+		if took := time.Since(began); took != 27*time.Second {
+			t.Errorf("it was retried for %s, want 20 s and 7 s of grace", took)
 		}
 	})
 }

@@ -21,14 +21,17 @@ import (
 type outageList struct {
 	flags      []string
 	own, mixed string // one identifier a line
+	abroad     string // own, mixed with passports of xz whose provider is in xa
 }
 
 // newOutageList serves xz. fault gets each request first, with its number, and reports whether it has dealt with it.
 func newOutageList(t *testing.T, fault func(n int64, w http.ResponseWriter, r *http.Request) bool) (l outageList) {
 	home := rogue.New()
+	foreign := rogue.NewIn("xa")
 	for i := range 60 {
 		id := home.AddCustomer(home)
 		l.own += fmt.Sprintln(id)
+		l.abroad += fmt.Sprintf("%s\n%s\n", id, home.AddCustomer(foreign))
 		l.mixed += fmt.Sprintf("%s\n%s\n", id, registry.NewID("xa", registry.OpIDOf([32]byte{byte(i)})))
 	}
 
@@ -46,7 +49,7 @@ func newOutageList(t *testing.T, fault func(n int64, w http.ResponseWriter, r *h
 
 	trust := t.TempDir() + "/trust.txt"
 	deadURL := strings.Replace(dead.URL, "//", "//user:secret@", 1)
-	text := fmt.Appendf(nil, "log %s %s\nlog %s %s\nquorum none\n", home.Key(), node.URL, rogue.NewIn("xa").Key(), deadURL)
+	text := fmt.Appendf(nil, "log %s %s\nlog %s %s\nquorum none\n", home.Key(), node.URL, foreign.Key(), deadURL)
 	rogue.Must(0, os.WriteFile(trust, text, 0o600))
 	l.flags = []string{"resolve", "--trust", trust, "-o", "csv", "-"}
 	return l
@@ -104,6 +107,7 @@ func TestDeadCountryDelaysListOnce(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		l := newOutageList(t, func(int64, http.ResponseWriter, *http.Request) bool { return false })
 		l.want(t, l.mixed, program.ExitUnavailable, 60, 50*time.Second, "--keep-going", "--timeout", "5s", "--retry", "20s")
+		l.want(t, l.abroad, 0, 60, 50*time.Second, "--keep-going")
 
 		// It waits 10 s for the country's next checkpoint, and then for one timeout.
 		l.want(t, l.mixed, program.ExitUnavailable, 1, 41*time.Second)

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"slices"
 	"time"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/lists"
@@ -60,34 +61,79 @@ func (p *Prover) Each(keepGoing bool) lists.Resolver {
 	}
 }
 
-// findRow looks up one row. It retries an outage for as long as both the row and the failing country have retry time left.
+// findRow looks up one row. It retries an outage for as long as both the failing record and its country have retry time left.
 func (p *Prover) findRow(ctx context.Context, id registry.ID, q resolver.Query, keepGoing bool) (*resolver.Result, error) {
 	began := time.Now()
-	own := retrywindow.New[registry.ID](p.session.Retry)
-	if keepGoing && p.outages.Exhausted(id.Country()) {
+
+	// Any row may lead to a dead country, by a move or by its provider.
+	dead := p.outages.Exhausted()
+	if keepGoing && len(dead) > 0 {
 		q.Silence = deadSilence
 	}
 
 	for {
 		found, err := p.Resolver.Find(ctx, string(id), q)
-		e, failed := errors.AsType[*resolver.Error](err)
-		if !failed || e.Kind != resolver.Unreachable {
-			return found, err
-		}
 
-		again := p.outages.Failed(e.Country, e.RetryAfter) && own.Failed(id, e.RetryAfter)
-		if !keepGoing && time.Since(began) < quickRetry {
+		again := false
+		pause := retryPause
+		for _, o := range outagesOf(id, found, err) {
+			if q.Silence > 0 && !slices.Contains(dead, o.country) { // it may only be slow
+				q.Silence = 0
+				again = true
+			} else if p.outages.Failed(o.country, string(o.record), o.wait) {
+				pause = max(pause, o.wait)
+				again = true
+			}
+		}
+		if !keepGoing && errors.Is(err, resolver.Unreachable) && time.Since(began) < quickRetry {
 			again = true
 		}
-		if !again || !sleep.For(ctx, max(e.RetryAfter, retryPause)) {
-			return nil, err
+
+		if !again || !sleep.For(ctx, pause) {
+			p.noteResult(found)
+			return found, err
 		}
+	}
+}
+
+// outage is a record that a row needs, and whose country cannot be reached.
+type outage struct {
+	country string
+	record  registry.ID
+	wait    time.Duration
+}
+
+func outagesOf(id registry.ID, found *resolver.Result, err error) (all []outage) {
+	if e, ok := errors.AsType[*resolver.Error](err); ok && e.Kind == resolver.Unreachable {
+		return []outage{{string(e.Country), id, e.RetryAfter}}
+	}
+	if err != nil {
+		return nil
+	}
+
+	for _, s := range found.Strands {
+		if s.Withheld == registry.CountryUnreachable {
+			all = append(all, outage{string(s.Provider.Country()), s.Provider, retrywindow.UnknownWait})
+		}
+	}
+	return all
+}
+
+// noteResult ends the outages of the records that a result has proved. found may be nil.
+func (p *Prover) noteResult(found *resolver.Result) {
+	if found == nil {
+		return
+	}
+
+	p.outages.Succeeded("", string(found.ID))
+	for provider := range found.Proofs {
+		p.outages.Succeeded("", string(provider))
 	}
 }
 
 // noteFetch is resolver.Options.OnFetch. It also sees the fetches for which no row waits any more.
 func (p *Prover) noteFetch(country registry.Country, failure *resolver.Error) {
 	if failure == nil {
-		p.outages.Succeeded(country)
+		p.outages.Succeeded(string(country), "")
 	}
 }

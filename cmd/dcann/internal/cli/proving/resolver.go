@@ -45,9 +45,9 @@ type Prover struct {
 	session  *program.Session
 	Resolver *resolver.Resolver
 	trust    resolver.Trust
-	dir      resolver.Dir                           // empty without a wallet directory
-	Waited   sync.Map                               // country -> *sealWait
-	outages  *retrywindow.Windows[registry.Country] // for lists
+	dir      resolver.Dir         // empty without a wallet directory
+	Waited   sync.Map             // country -> *sealWait
+	outages  *retrywindow.Windows // for lists
 
 	Hint     registry.Country     // --hint
 	Follower *federation.Follower // nil without a root zone
@@ -110,7 +110,7 @@ func New(ctx context.Context, s *program.Session, first ...registry.ID) (*Prover
 
 // NewWithBackoff is New. With backoff, a country that does not answer is asked less and less often.
 func NewWithBackoff(ctx context.Context, s *program.Session, backoff bool, first ...registry.ID) (p *Prover, err error) {
-	p = &Prover{session: s, dir: s.ResolverDir(), outages: retrywindow.New[registry.Country](s.Retry)}
+	p = &Prover{session: s, dir: s.ResolverDir(), outages: retrywindow.New(s.Retry)}
 	if p.trust, err = p.resolverTrust(ctx, first); err != nil {
 		return nil, err
 	}

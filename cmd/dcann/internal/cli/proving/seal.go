@@ -76,7 +76,7 @@ func (p *Prover) beginSealWait(ctx context.Context, trust resolver.Trust, countr
 }
 
 // sealClient returns a client that asks another node as well after each 2 s of silence. A single URL may be a load balancer that
-// has lost the request, so it counts as three nodes.
+// has lost the request, so it counts as two nodes.
 func (p *Prover) sealClient(home resolver.Registry) (*client.Client, error) {
 	transport, err := p.session.Network().Transport()
 	if err != nil {
@@ -85,7 +85,7 @@ func (p *Prover) sealClient(home resolver.Registry) (*client.Client, error) {
 
 	urls := home.Nodes
 	if len(urls) == 1 {
-		urls = slices.Repeat(urls, 3)
+		urls = slices.Repeat(urls, 2)
 	}
 	return client.New(strings.Join(urls, ","), client.Options{Transport: cmp.Or(home.Transport, transport), Consistency: wire.Linearizable})
 }
