@@ -20,6 +20,7 @@ import (
 // Each of three nodes may be silent for 2 s, so a caller with a deadline gives up before the fetch has failed.
 func TestErrorNamesTheFailedPartyAndNoPassword(t *testing.T) {
 	refuses := func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusForbidden) }
+	failsOnward := func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusBadGateway) }
 	hangs := func(_ http.ResponseWriter, r *http.Request) { sleep.For(r.Context(), time.Minute) }
 	silentDNS := func(ctx context.Context) error {
 		defer outbound.Awaiting(ctx, &net.OpError{Op: "dial", Net: "tcp", Err: &net.DNSError{Name: "node"}})()
@@ -32,12 +33,13 @@ func TestErrorNamesTheFailedPartyAndNoPassword(t *testing.T) {
 		dial  func(context.Context) error
 		want  string
 	}{
-		"an unknown name":  {dial: func(context.Context) error { return &net.DNSError{Err: "no such host"} }, want: "DNS"},
-		"silent DNS":       {dial: silentDNS, want: "DNS"},
-		"a refusing proxy": {proxy: refuses, want: "proxy"},
-		"a silent proxy":   {proxy: hangs, want: "proxy"},
-		"a dead proxy":     {proxy: hangs, dial: func(context.Context) error { return io.EOF }, want: "proxy"},
-		"a dead registry":  {dial: func(context.Context) error { return errors.New("connection refused") }, want: "connection refused"},
+		"an unknown name":                {dial: func(context.Context) error { return &net.DNSError{Err: "no such host"} }, want: "DNS"},
+		"silent DNS":                     {dial: silentDNS, want: "DNS"},
+		"a refusing proxy":               {proxy: refuses, want: "proxy"},
+		"a silent proxy":                 {proxy: hangs, want: "proxy"},
+		"a dead proxy":                   {proxy: hangs, dial: func(context.Context) error { return io.EOF }, want: "proxy"},
+		"a dead registry behind a proxy": {proxy: failsOnward, want: "proxy has not"},
+		"a dead registry":                {dial: func(context.Context) error { return errors.New("connection refused") }, want: "connection refused"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			atDistance(t, func(d *distant) {

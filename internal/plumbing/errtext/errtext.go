@@ -40,6 +40,7 @@ var known = []struct{ text, shown string }{
 
 	{text: "proxyconnect", shown: "this machine cannot connect to its proxy"},
 	{text: "the proxy refuses CONNECT", shown: "this machine's proxy refuses the connection"},
+	{text: "the proxy has not opened a tunnel", shown: "this machine's proxy has not reached it"},
 	{text: "the proxy has failed", shown: "this machine's proxy has failed"},
 	{text: "no such host", shown: "DNS has no address for its name"},
 	{text: "dial tcp: lookup ", shown: "this machine's DNS lookup has failed"},

@@ -18,11 +18,18 @@ type ProxyError struct{ Err error }
 func (e ProxyError) Error() string { return e.Err.Error() }
 func (e ProxyError) Unwrap() error { return e.Err }
 
-// ErrProxyTimeout is the error for a proxy that neither opens nor refuses a tunnel.
-var ErrProxyTimeout error = ProxyError{errors.New("the proxy has not opened a tunnel in time")}
+// errTunnel marks a failure that may lie beyond the proxy, such as a server that is down.
+var errTunnel = errors.New("the proxy has not opened a tunnel")
 
-// Blame returns "DNS" or "the proxy" if that has failed a request before it reached its server. Otherwise it returns "".
+// ErrProxyTimeout is the error for a proxy that neither opens nor refuses a tunnel.
+var ErrProxyTimeout = fmt.Errorf("%w in time", errTunnel)
+
+// Blame names what has failed a request before it reached its server, such as "DNS". Otherwise it returns "".
 func Blame(err error) string {
+	if errors.Is(err, errTunnel) {
+		return "the connection through the proxy"
+	}
+
 	_, refused := errors.AsType[ProxyError](err)
 	dial, _ := errors.AsType[*net.OpError](err)
 	if refused || dial != nil && dial.Op == "proxyconnect" {
@@ -34,11 +41,14 @@ func Blame(err error) string {
 	return ""
 }
 
-// CheckConnect returns a ProxyError if a proxy has refused a tunnel. It implements http.Transport.OnProxyConnectResponse.
+// CheckConnect returns an error if a proxy has refused a tunnel. It implements http.Transport.OnProxyConnectResponse.
 func CheckConnect(ctx context.Context, _ *url.URL, request *http.Request, response *http.Response) error {
 	tripOf(ctx).tunnelled.Store(true)
 	if response.StatusCode/100 == 2 {
 		return nil
+	}
+	if response.StatusCode >= http.StatusInternalServerError {
+		return fmt.Errorf("%w to %s, and reports status %d", errTunnel, request.Host, response.StatusCode)
 	}
 	return ProxyError{fmt.Errorf("the proxy refuses CONNECT %s with status %d", request.Host, response.StatusCode)}
 }

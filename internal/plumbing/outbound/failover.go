@@ -9,6 +9,7 @@ import (
 	"net/http/httptrace"
 	"net/url"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -108,13 +109,17 @@ func (f *failover) RoundTrip(r *http.Request) (*http.Response, error) {
 		return nil, t.explain(r, err)
 	}
 
-	if original != nil && succeeded(answer) && original.poolIsSilent() {
+	if original != nil && Succeeded(answer) && original.poolIsSilent() {
 		f.install(t.host, original.pool, t.pool)
 	}
 	return answer, nil
 }
 
-func succeeded(answer *http.Response) bool { return answer.StatusCode < http.StatusMultipleChoices }
+// Succeeded reports whether a response looks like the success of an API call. A web page comes from some other server.
+func Succeeded(answer *http.Response) bool {
+	isPage := strings.HasPrefix(answer.Header.Get("Content-Type"), "text/html")
+	return answer.StatusCode < http.StatusMultipleChoices && !isPage
+}
 
 // Reject reports that a response has come from another server than the intended one, as from a name's former address. Under
 // Failover, later requests resolve the name again, and prefer its other addresses.

@@ -2,6 +2,7 @@ package transport
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -27,7 +28,7 @@ type Breaker struct {
 
 	mu        sync.Mutex
 	scope     any
-	unreached int               // consecutive fetches that reached no node
+	unreached []string          // the records of consecutive fetches that reached no node, up to BreakAfter
 	country   outage            // zero while the breaker is closed
 	probe     *probe            // the one fetch that runs while the breaker is half open; otherwise nil
 	records   map[string]outage // failures of single records
@@ -82,7 +83,7 @@ func (o outage) prolonged(cause error, began, now time.Time) outage {
 func (b *Breaker) IsClosed() bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return b.unreached < BreakAfter
+	return len(b.unreached) < BreakAfter
 }
 
 // IsOpen reports whether the breaker rejects all fetches now.
@@ -158,7 +159,7 @@ func (b *Breaker) tryAdmit(record string) (_ *probe, isOwn bool, _ error) {
 		}
 	}
 
-	if b.unreached >= BreakAfter && b.probe == nil {
+	if len(b.unreached) >= BreakAfter && b.probe == nil {
 		b.probe = &probe{began: now, done: make(chan struct{})}
 		return b.probe, true, nil
 	}
@@ -185,10 +186,10 @@ func (b *Breaker) Report(scope any, record string, failure Failure) (retryAfter 
 	now := b.now()
 	if failure.Country == nil {
 		b.close()
-	} else if !b.records[record].continuesAt(failure.Began) { // one record that always fails must not stop its country
-		b.unreached++
+	} else if len(b.unreached) < BreakAfter && !b.hasCounted(record, failure.Began) {
+		b.unreached = append(b.unreached, strings.Clone(record))
 	}
-	if b.unreached >= BreakAfter {
+	if len(b.unreached) >= BreakAfter {
 		b.country = b.country.prolonged(failure.Country, failure.Began, now)
 	}
 
@@ -222,12 +223,17 @@ func (b *Breaker) Forget(record string) {
 
 // The caller of the remaining methods holds b.mu.
 
+// hasCounted reports whether a record's failure is already known. One record that always fails must not stop its country.
+func (b *Breaker) hasCounted(record string, began time.Time) bool {
+	return slices.Contains(b.unreached, record) || b.records[record].continuesAt(began)
+}
+
 func (b *Breaker) retryAfter(record string, now time.Time) time.Duration {
 	return max(b.records[record].until.Sub(now), b.country.until.Sub(now))
 }
 
 func (b *Breaker) close() {
-	b.unreached = 0
+	b.unreached = nil
 	b.country = outage{}
 	b.endProbe()
 }

@@ -78,5 +78,13 @@ func TestOneFailingRecordDoesNotOpenBreaker(t *testing.T) {
 		if pause != LongestPause {
 			t.Errorf("got a pause of %s, want %s", pause, LongestPause)
 		}
+
+		for range BreakAfter {
+			time.Sleep(time.Hour)
+			b.Report("keys", "bad", unreached())
+		}
+		if !b.IsClosed() {
+			t.Error("rare lookups of the record have opened the breaker")
+		}
 	})
 }

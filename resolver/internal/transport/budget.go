@@ -1,18 +1,25 @@
 package transport
 
-import "sync"
+import (
+	"sync"
+	"time"
+)
 
 // A budget allows a burst of needless hedges, and then one for so many responses. Copies of requests and attempts at further nodes
 // have separate budgets, so together they add a tenth.
 const (
 	hedgeBurst        = 5
 	responsesPerHedge = 20
+
+	// A budget is full again when nothing has stalled for this long. A quiet resolver has too few responses to refill it.
+	refillAfter = time.Minute
 )
 
 // budget is a token bucket that limits the load of hedging on nodes that are only slow. The zero value is full.
 type budget struct {
-	mu   sync.Mutex
-	debt int // in responses
+	mu        sync.Mutex
+	debt      int // in responses
+	lastStall time.Time
 }
 
 func (b *budget) add(debt int) {
@@ -35,6 +42,11 @@ func (c *claim) take() bool {
 	b := c.budget
 	b.mu.Lock()
 	defer b.mu.Unlock()
+
+	if time.Since(b.lastStall) >= refillAfter {
+		b.debt = 0
+	}
+	b.lastStall = time.Now()
 
 	if c.hedges == 0 {
 		if b.debt+responsesPerHedge > hedgeBurst*responsesPerHedge {

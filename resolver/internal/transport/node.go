@@ -29,10 +29,11 @@ type Node struct {
 	country  *Country
 	activity silence.Activity
 
-	mu       sync.Mutex
-	all      flow
-	bulk     flow
-	obstacle error // of the last request, if DNS or the proxy has failed it
+	mu         sync.Mutex
+	all        flow
+	bulk       flow
+	obstacle   error // of the last request, if DNS or the proxy has failed it
+	lastResult time.Time
 }
 
 // flow summarises the responses to a set of requests.
@@ -106,6 +107,9 @@ func (n *Node) diagnose(kind Kind, progress time.Time, copies int) diagnosis {
 
 	flows := n.flowsOf(kind)
 	stall := min(max(flows[0].latency+4*flows[0].variation, shortestStall), longestStall)
+	if kind == Waiting {
+		stall = longestStall
+	}
 	if time.Since(progress) < stall+time.Duration(copies)*stall/2 {
 		return onItsWay
 	}
@@ -122,10 +126,14 @@ func (n *Node) diagnose(kind Kind, progress time.Time, copies int) diagnosis {
 	return unclear
 }
 
-// Obstacle returns the error of the last request if DNS or the proxy has caused it, and otherwise nil.
+// Obstacle returns the error of the last request if that is recent and DNS or the proxy has caused it, and otherwise nil.
 func (n *Node) Obstacle() error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
+
+	if time.Since(n.lastResult) > hangsAfter {
+		return nil
+	}
 	return n.obstacle
 }
 
@@ -134,6 +142,7 @@ func (n *Node) noteResult(err error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 
+	n.lastResult = time.Now()
 	n.obstacle = nil
 	if outbound.Blame(err) != "" {
 		n.obstacle = err

@@ -35,7 +35,12 @@ func (s *script) RoundTrip(r *http.Request) (*http.Response, error) {
 	if !sleep.For(r.Context(), next.after) {
 		return nil, r.Context().Err()
 	}
-	return &http.Response{StatusCode: next.status, Body: io.NopCloser(strings.NewReader(fmt.Sprint(n, string(body))))}, nil
+
+	header := http.Header{}
+	if next.status == http.StatusGone || next.status == http.StatusTooManyRequests {
+		header.Set("Content-Type", "application/problem+json")
+	}
+	return &http.Response{StatusCode: next.status, Header: header, Body: io.NopCloser(strings.NewReader(fmt.Sprint(n, string(body))))}, nil
 }
 
 // send returns the body of the response, or the error.
@@ -61,13 +66,15 @@ func TestFirstGoodResponseWins(t *testing.T) {
 		winner  string
 		sent    int64
 	}{
-		"a quick node":            {[]reply{quick}, "1?", 1},
-		"a failure is not copied": {[]reply{{0, http.StatusBadGateway}, quick}, "1?", 1},
-		"a lost request":          {[]reply{lost, quick}, "2?", 2},
-		"a lost copy":             {[]reply{lost, lost, quick}, "3?", 3},
-		"a slow node":             {[]reply{slow}, "1?", 2},
-		"a rate-limited copy":     {[]reply{slow, {0, http.StatusTooManyRequests}}, "1?", 2},
-		"a proxy gives up":        {[]reply{{1100 * time.Millisecond, http.StatusGatewayTimeout}, quick}, "2?", 2},
+		"a quick node":                 {[]reply{quick}, "1?", 1},
+		"a failure is not copied":      {[]reply{{0, http.StatusBadGateway}, quick}, "1?", 1},
+		"a lost request":               {[]reply{lost, quick}, "2?", 2},
+		"a lost copy":                  {[]reply{lost, lost, quick}, "3?", 3},
+		"a slow node":                  {[]reply{slow}, "1?", 2},
+		"a rate-limited copy":          {[]reply{slow, {0, http.StatusTooManyRequests}}, "1?", 2},
+		"a copy at another server":     {[]reply{slow, {0, http.StatusNotFound}}, "1?", 2},
+		"a copy that the node refuses": {[]reply{lost, {0, http.StatusGone}}, "2?", 2},
+		"a proxy gives up":             {[]reply{{1100 * time.Millisecond, http.StatusGatewayTimeout}, quick}, "2?", 2},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			s := &script{replies: c.replies}
@@ -101,13 +108,20 @@ func TestOnlyNeedlessCopiesUseBudget(t *testing.T) {
 		if got := lostOnce(); got != "2?" {
 			t.Errorf("an overtaken request: got %q, want the copy's response", got)
 		}
+
+		time.Sleep(refillAfter)
+		if got := lostOnce(); got != "2?" {
+			t.Errorf("after a quiet minute: got %q, want the copy's response", got)
+		}
 	})
 }
 
 func TestHungNodeIsLeftWithoutBudget(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := NewCountry(time.Now)
-		c.attempts.add(hedgeBurst * responsesPerHedge)
+		for range hedgeBurst {
+			(&claim{budget: &c.attempts}).take()
+		}
 
 		began := time.Now()
 		winner := c.Try(t.Context(), []string{"a", "b"}, 0, func(ctx context.Context, node int) Outcome {

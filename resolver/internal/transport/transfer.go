@@ -7,9 +7,11 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptrace"
+	"strings"
 	"sync"
 	"time"
 
+	"github.com/dcann/dcann/internal/plumbing/outbound"
 	"github.com/dcann/dcann/internal/plumbing/silence"
 )
 
@@ -84,7 +86,7 @@ func (t *transfer) roundTrip(ctx context.Context, r *http.Request) (_ *http.Resp
 	latency := time.Since(t.status().at)
 
 	fromNode := response.StatusCode < http.StatusInternalServerError // otherwise it may be a proxy's
-	served := fromNode && response.StatusCode != http.StatusTooManyRequests
+	served := outbound.Succeeded(response) || isFinalRefusal(response)
 	if !served {
 		t.fail()
 	}
@@ -102,6 +104,12 @@ func (t *transfer) roundTrip(ctx context.Context, r *http.Request) (_ *http.Resp
 	whole := *response
 	whole.Body = body
 	return &whole, nil
+}
+
+// isFinalRefusal reports whether a node itself has refused a request, so that a copy would be refused too.
+func isFinalRefusal(response *http.Response) bool {
+	isProblem := strings.HasPrefix(response.Header.Get("Content-Type"), "application/problem+json")
+	return isProblem && response.StatusCode < http.StatusInternalServerError && response.StatusCode != http.StatusTooManyRequests
 }
 
 // trace counts the steps of a new connection as progress. They say nothing about other requests, and a copy's TCP connection does
