@@ -15,6 +15,7 @@ import (
 	"github.com/dcann/dcann/node/cluster"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/names"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -47,6 +48,10 @@ type Config struct {
 	// Country is the country of the registry, two lower-case letters. It can never change.
 	// Default: the country in Policy, or xz with Dev.
 	Country registry.Country
+
+	// Contact is where organisations apply for accreditation, such as an e-mail address or a URL. The node publishes it at / and
+	// /.well-known/dcann-registry, and dcann org create prints it. Give all nodes the same. Default: none.
+	Contact string
 
 	// NodeListen is the address, host:port, where this node listens for the registry's other nodes. They use
 	// mutual TLS. Leave it empty for a registry of one node. Prefer :port to the machine's own name, which
@@ -316,6 +321,9 @@ func (c Config) Validate() error {
 		}
 	}
 
+	if err := names.CheckText(c.Contact); err != nil {
+		return invalid("the setting 'contact' is %q: %v", c.Contact, err)
+	}
 	if err := c.validateNetworkLimits(); err != nil {
 		return err
 	}

@@ -172,7 +172,7 @@ func (n *Node) apiConfig(s *session) api.Config {
 		CacheBytes: budgets.answerCache, MemoryBytes: budgets.requests,
 		Version: n.version, TrustedProxies: n.config.TrustedProxies, LimitLoopback: n.config.LimitLoopback,
 		RequestsPerSecond: n.config.RequestsPerSecond, CreationsPerHour: n.config.CreationsPerHour,
-		CreationsByNetwork: n.config.CreationsByNetwork, Withhold: n.config.Withhold,
+		CreationsByNetwork: n.config.CreationsByNetwork, Withhold: n.config.Withhold, Contact: n.config.Contact,
 		Metrics: s.metrics, Clock: n.config.Clock, ZoneFile: n.zone.file, Endpoints: n.zone.endpoints, Stopping: n.drain.Begun,
 		ExpectWrite: s.cluster.ExpectWrite, RestorePending: s.cluster.RestorePending,
 		LogWarning: func(state.Log) string { return strings.Join(n.publicWarnings(s), "; and ") },

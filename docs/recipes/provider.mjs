@@ -4,14 +4,21 @@ import { readFileSync } from 'node:fs'
 import { SignJWT } from 'jose'
 
 const [command, keyFile, ...args] = process.argv.slice(2)
+const registry = process.env.DCANN_REGISTRY.split(',')[0].trim().replace(/\/$/, '') // any node accepts writes
 const now = () => Math.floor(Date.now() / 1000)
 const endpointAt = (url) => ({ protocol: 'urn:ietf:rfc:9110', url })
 const signKey = (id, file) => ({ id, key: multikey(file), use: ['sign'] })
 
+function requireP256(key, file) {
+  if (key.asymmetricKeyDetails.namedCurve === 'prime256v1') return key
+  console.error(`${file} is not a P-256 key: generate one with dcann key new --alg ES256`)
+  process.exit(1)
+}
+
 // A public P-256 key: "z", and base58 of the bytes 80 24 and the compressed point.
 function multikey(file) {
   const digits = '123456789ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz'
-  const { x, y } = createPublicKey(readFileSync(file)).export({ format: 'jwk' })
+  const { x, y } = requireP256(createPublicKey(readFileSync(file)), file).export({ format: 'jwk' })
   const parity = Buffer.from(y, 'base64url')[31] % 2
   const bytes = Buffer.from([0x80, 0x24, 2 + parity, ...Buffer.from(x, 'base64url')])
 
@@ -21,13 +28,13 @@ function multikey(file) {
 }
 
 async function call(path, init) {
-  const answer = await fetch(process.env.DCANN_REGISTRY + path, init)
+  const answer = await fetch(registry + path, init)
   if (!answer.ok) throw new Error(`${answer.status}: ${await answer.text()}`)
   return answer
 }
 
 function sign(typ, kid, claims) {
-  const key = createPrivateKey(readFileSync(keyFile))
+  const key = requireP256(createPrivateKey(readFileSync(keyFile)), keyFile)
   return new SignJWT({ v: 1, ...claims }).setProtectedHeader({ alg: 'ES256', kid, typ }).sign(key)
 }
 
@@ -47,19 +54,21 @@ async function submit(operation) {
 
 async function register(url, publicKeyFile) {
   const answer = await call('/.well-known/dcann-registry')
-  const { country } = await answer.json()
+  const { country, contact } = await answer.json()
+  const { host, hostname } = new URL(url)
   const record = {
     kind: 'organisation',
     name: 'Vault One',
     jurisdiction: 'fr',
     roles: ['provider'],
-    domain: new URL(url).hostname,
+    domain: hostname === 'localhost' ? host : hostname,
     endpoints: [endpointAt(url)],
     rotation: [multikey(keyFile)],
     keys: [signKey('sign-1', publicKeyFile)],
   }
   const { id } = await submit({ act: 'create', country, seq: 0, iat: now(), record })
   console.log(id)
+  if (contact) console.error(`to apply for accreditation, send your identifier to ${contact}`)
 }
 
 async function accept(kid, passport, disclosure, path) {

@@ -13,10 +13,19 @@ from urllib.parse import urlsplit
 import jwt
 import requests
 from cryptography.hazmat.primitives import serialization
+from cryptography.hazmat.primitives.asymmetric import ec
 from jwt.utils import base64url_decode, base64url_encode
 
+
+def require_p256(key: object, file: str) -> None:
+    if not isinstance(getattr(key, "curve", None), ec.SECP256R1):
+        sys.exit(f"{file} is not a P-256 key: generate one with dcann key new --alg ES256")
+
+
+registry = os.environ["DCANN_REGISTRY"].split(",")[0].strip().rstrip("/")  # any node accepts writes
 command, key_file, *args = sys.argv[1:]
 private_key = serialization.load_pem_private_key(Path(key_file).read_bytes(), password=None)
+require_p256(private_key, key_file)
 
 
 def multikey(public_key):
@@ -38,11 +47,12 @@ def endpoints_at(*urls):
 
 def sign_key(key_id, file):
     public_key = serialization.load_pem_public_key(Path(file).read_bytes())
+    require_p256(public_key, file)
     return {"id": key_id, "key": multikey(public_key), "use": ["sign"]}
 
 
 def call(method, path, **options):
-    answer = requests.request(method, os.environ["DCANN_REGISTRY"] + path, timeout=60, **options)
+    answer = requests.request(method, registry + path, timeout=60, **options)
     if not answer.ok:
         sys.exit(f"{answer.status_code}: {answer.text}")
     return answer
@@ -65,18 +75,21 @@ def submit(**operation):
 
 
 def register(url, public_key_file):
-    country = call("GET", "/.well-known/dcann-registry").json()["country"]
+    about = call("GET", "/.well-known/dcann-registry").json()
+    address = urlsplit(url)
     record = {
         "kind": "organisation",
         "name": "Vault One",
         "jurisdiction": "fr",
         "roles": ["provider"],
-        "domain": urlsplit(url).hostname,
+        "domain": address.netloc if address.hostname == "localhost" else address.hostname,
         "endpoints": endpoints_at(url),
         "rotation": [multikey(private_key.public_key())],
         "keys": [sign_key("sign-1", public_key_file)],
     }
-    print(submit(act="create", country=country, seq=0, iat=int(time.time()), record=record)["id"])
+    print(submit(act="create", country=about["country"], seq=0, iat=int(time.time()), record=record)["id"])
+    if "contact" in about:
+        print("to apply for accreditation, send your identifier to", about["contact"], file=sys.stderr)
 
 
 def accept(kid, passport, disclosure, path):

@@ -39,13 +39,13 @@ const (
 // Index finds look-alikes. It is safe for concurrent use.
 type Index map[string][]*Entry
 
-// NewIndex returns the index of all. It prefers the organisations that have had a status, so that a flood of
+// NewIndex returns the index of all. It prefers the organisations that are not applicants, so that a flood of
 // applications cannot hide the one that they imitate.
 func NewIndex(all []*Entry) Index {
 	index := make(Index, 8*len(all))
 	for _, examined := range []bool{true, false} {
 		for _, e := range all {
-			if examined != (e.Standing.Epoch > 0) {
+			if examined == IsApplicant(e.Standing) {
 				continue
 			}
 			for _, key := range keysOf(e) {
@@ -58,13 +58,13 @@ func NewIndex(all []*Entry) Index {
 	return index
 }
 
-// Alike returns up to maxAlike other organisations, first those that have had a status.
+// Alike returns up to maxAlike other organisations, with applicants last.
 func (x Index) Alike(e *Entry) (found []Alike) {
 	keys := keysOf(e)
 	for _, examined := range []bool{true, false} {
 		for _, key := range keys {
 			for _, other := range x[key] {
-				if other.ID == e.ID || examined != (other.Standing.Epoch > 0) {
+				if other.ID == e.ID || examined == IsApplicant(other.Standing) {
 					continue
 				}
 				if len(found) < maxAlike && !slices.ContainsFunc(found, func(a Alike) bool { return a.ID == other.ID }) {

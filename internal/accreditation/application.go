@@ -59,7 +59,7 @@ func fetchApplication(ctx context.Context, c *client.Client, id registry.ID) (*A
 	}
 
 	asked := &Application{Head: head, Standing: *shown.Organisation, uses: shown.AccreditedUses}
-	if asked.Standing.Epoch > 0 {
+	if !IsApplicant(asked.Standing) {
 		asked.accredited, asked.unknown = lastAccredited(ctx, c, history)
 	}
 	return asked, history, nil
@@ -100,7 +100,8 @@ func lastAccredited(ctx context.Context, c *client.Client, history *registry.Rep
 
 // Entry returns the application as an entry of a queue, without the results of checks.
 func (p *Application) Entry() *Entry {
-	return newEntry(wire.Record{ID: p.Head.ID, Head: p.Head.Name, Organisation: &p.Standing, AccreditedUses: p.uses}, p.Head.Record)
+	shown := wire.Record{ID: p.Head.ID, Head: p.Head.Name, Seq: p.Head.Seq, Organisation: &p.Standing, AccreditedUses: p.uses}
+	return newEntry(shown, p.Head.Record)
 }
 
 // Detail is one value that an active status confirms.

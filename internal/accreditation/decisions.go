@@ -13,13 +13,14 @@ import (
 	"github.com/dcann/dcann/internal/plumbing/formatversion"
 	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/program/render"
+	"github.com/dcann/dcann/internal/protocols/decline"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/names"
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Verdict is what the operator has decided about an application. Only Approved reaches the registry.
+// Verdict is what the operator has decided about an application.
 type Verdict string
 
 // The verdicts.
@@ -42,10 +43,30 @@ type Decision struct {
 	Note      string        `json:"note,omitzero"`   // stays with the operator
 	Warnings  []string      `json:"warnings,omitempty"`
 	Changes   []string      `json:"changes,omitempty"` // since its last accreditation, in words
-	Status    string        `json:"status,omitzero"`   // the signed statement of an approval
+	Status    string        `json:"status,omitzero"`   // the signed statement, if the decision needs one
 
 	// HandedIn says that Operation is an update which the registry does not have yet. It is sent together with Status.
 	HandedIn bool `json:"handedIn,omitzero"`
+
+	// Public says that a decline is signed and sent. It is false for an organisation that was accredited before, and in the
+	// files and notes of releases before 0.17.0.
+	Public bool `json:"public,omitzero"`
+}
+
+// NeedsSignature reports whether the decision goes to the registry.
+func (d Decision) NeedsSignature() bool {
+	return d.Verdict == Approved || d.Verdict == Declined && d.Public
+}
+
+// statement returns the status that carries out the decision on head. It never includes the note.
+func (d Decision) statement(head *registry.Operation, iat int64) registry.StatusContent {
+	s := registry.StatusContent{Sub: head.ID, Head: head.Name, Status: registry.OrgActive, Epoch: d.Epoch, Reason: d.Reason, Iat: iat}
+	if d.Verdict == Declined {
+		s.Status = registry.OrgSuspended
+		s.Epoch = 1
+		s.Reason = decline.Reason(head.Seq, "")
+	}
+	return s
 }
 
 // Decide returns a verdict on the application. An epoch of 0 keeps the organisation's.
@@ -57,7 +78,7 @@ func (p *Application) Decide(v Verdict, epoch uint64, warnings []string) Decisio
 		warnings = append(warnings, "it may be another legal entity now, and keeps the permissions that people gave to it")
 	}
 	return Decision{Verdict: v, Operation: string(p.Head.Bytes()), Standing: p.Standing, Epoch: epoch, Warnings: warnings,
-		Changes: p.changes(), HandedIn: p.handedIn}
+		Changes: p.changes(), HandedIn: p.handedIn, Public: v == Declined && IsApplicant(p.Standing)}
 }
 
 // changes says what has changed since the last accreditation, for a signer who cannot ask the registry.
@@ -125,6 +146,8 @@ func NewFile(policy registry.Policy, decisions []Decision) (*File, error) {
 			err = fmt.Errorf("the decision has %d changes: expected at most %d", len(d.Changes), maxChanges)
 		case d.HandedIn && len(decisions) > 1:
 			err = errors.New("a handed-in update has a time of its own: expected no other decision beside it")
+		case d.Public && (d.HandedIn || !IsApplicant(d.Standing)):
+			err = errors.New("only a first application can be declined in the registry")
 		case d.Verdict == Approved:
 			err = CheckName(head.Record.Name)
 		}
@@ -188,10 +211,17 @@ func (f *File) Describe() []string {
 			note = append(note, line("note", strconv.Quote(unproved(d.Note))))
 		}
 
-		if d.Verdict != Approved {
+		if !d.NeedsSignature() {
 			left = append(left, fmt.Sprintf("not signed, %s: %q, %s", strings.ReplaceAll(string(d.Verdict), "-", " "),
 				unproved(head.Record.Name), head.ID))
 			left = append(left, note...)
+			continue
+		}
+
+		if d.Verdict == Declined {
+			signed = append(signed, fmt.Sprintf("to be signed: %s is declined, and so publicly suspended", head.ID))
+			signed = append(signed, line("name", strconv.Quote(unproved(head.Record.Name))))
+			signed = append(signed, note...)
 			continue
 		}
 
@@ -243,7 +273,9 @@ func unproved(text string) string {
 
 func (d Decision) warnings() []string {
 	all := slices.Clone(d.Warnings)
-	if d.Standing.Status == registry.OrgSuspended {
+	if decline.Is(d.Standing.Status, d.Standing.Reason) {
+		all = append(all, "it was declined before")
+	} else if d.Standing.Status == registry.OrgSuspended {
 		all = append(all, "this ends its suspension")
 	}
 	if d.Standing.Epoch > 0 && d.Epoch > d.Standing.Epoch {
@@ -254,7 +286,8 @@ func (d Decision) warnings() []string {
 	return all
 }
 
-// Sign gives each approval its status, with this time of signing. That of a handed-in update gets the agreed time instead.
+// Sign gives each approval and public decline its status, with this time of signing. That of a handed-in update gets the agreed
+// time instead.
 func (f *File) Sign(key jws.PrivateKey, at time.Time) error {
 	if signer := key.Public().Multikey(); !slices.Contains(f.Policy.Accreditation, signer) {
 		return program.Usagef("the key %s is not an accreditation key of country %s: expected one of %v", signer, f.Policy.Country,
@@ -271,11 +304,10 @@ func (f *File) Sign(key jws.PrivateKey, at time.Time) error {
 
 	for i, d := range f.Decisions {
 		f.Decisions[i].Status = ""
-		if d.Verdict != Approved {
+		if !d.NeedsSignature() {
 			continue
 		}
-		status, err := registry.StatusContent{Sub: f.heads[i].ID, Head: f.heads[i].Name, Status: registry.OrgActive,
-			Epoch: d.Epoch, Reason: d.Reason, Iat: iat}.Sign(key)
+		status, err := d.statement(f.heads[i], iat).Sign(key)
 		if err != nil {
 			return fmt.Errorf("decision %d: %w", i+1, err)
 		}

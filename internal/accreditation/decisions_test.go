@@ -75,7 +75,7 @@ func TestPaddedNotesCannotHideApproval(t *testing.T) {
 		d := applicationOf(t, "Shop", 0).Decide(Approved, 0, []string{padded})
 		d.Note = padded
 		d.Changes = []string{padded}
-		got := signingPrompt(t, d, applicationOf(t, "Other", 0).Decide(Declined, 0, nil))
+		got := signingPrompt(t, d, applicationOf(t, "Other", 1).Decide(Declined, 0, nil))
 		if len(got) > 11000 || strings.Contains(got, strings.Repeat(blank, 20)) || !strings.HasPrefix(got, "not signed") {
 			t.Errorf("padded with %+q, %d bytes are shown: %.300s", blank, len(got), got)
 		}

@@ -98,7 +98,7 @@ func describeHandedIn(update *registry.Operation) string {
 func checkAgreedTime(update *registry.Operation, policy registry.Policy, now time.Time) error {
 	if until := lastChance(update, policy); now.After(until) {
 		return fmt.Errorf("it is too late, so nothing is changed: the update had to be sent by %s. "+
-			"Ask the organisation to sign it again, with a longer --send-in", until.Format(time.RFC3339))
+			"Ask the organisation to sign it again, with a later --send-at", until.Format(time.RFC3339))
 	}
 	if at := agreedTime(update); at.Sub(now) > maxNotice {
 		return fmt.Errorf("the update is signed for %s, which is more than %d days ahead: approve it nearer to that time",

@@ -11,6 +11,7 @@ import (
 	"github.com/dcann/dcann/internal/plumbing/table"
 	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/program/render"
+	"github.com/dcann/dcann/internal/protocols/decline"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/dpv"
@@ -19,7 +20,7 @@ import (
 
 // What waits for the operator.
 const (
-	WaitsNew     = "new"     // it has never had a status
+	WaitsNew     = "new"     // it has never had a status, or has changed its record after a decline
 	WaitsChanged = "changed" // its name, LEI, jurisdiction, roles or domain have changed
 	WaitsUses    = "uses"    // it is active, and has added or changed a use
 )
@@ -31,7 +32,7 @@ type Entry struct {
 	Standing wire.Standing `json:"standing"`
 	Waits    string        `json:"waits,omitzero"`
 
-	// Since is when its status last changed. For WaitsUses it is when its record last changed.
+	// Since is when its status last changed. For WaitsUses, and after a decline, it is when its record last changed.
 	Since wire.Time `json:"since"`
 
 	Name         string           `json:"name"`
@@ -70,6 +71,9 @@ func newEntry(shown wire.Record, r *registry.Record) *Entry {
 	switch status := e.Standing.Status; {
 	case status == registry.OrgPending && e.Standing.Epoch == 0:
 		e.Waits = WaitsNew
+	case decline.Reapplied(status, e.Standing.Reason, shown.Seq):
+		e.Waits = WaitsNew
+		e.Since = shown.Updated
 	case status == registry.OrgPending:
 		e.Waits = WaitsChanged
 	case status == registry.OrgActive && len(e.Uses) > 0:
@@ -78,6 +82,10 @@ func newEntry(shown wire.Record, r *registry.Record) *Entry {
 	}
 	return e
 }
+
+// IsApplicant reports whether an organisation has had no status other than a decline. Only an applicant can be declined: a
+// suspension would cut off the customers of any other organisation.
+func IsApplicant(s wire.Standing) bool { return s.Epoch == 0 || decline.Is(s.Status, s.Reason) }
 
 // Warnings returns what the operator must look into before an approval.
 func (e *Entry) Warnings() (all []string) {

@@ -16,7 +16,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// The values of Outcome.Result.
+// The values of Outcome.Result. A decline that is in force has the result Declined.
 const (
 	Accredited = "accredited"
 	Already    = "already-accredited"
@@ -25,7 +25,7 @@ const (
 	Unanswered = "unanswered" // sending it again finds out
 )
 
-// Outcome is what has become of an approval.
+// Outcome is what has become of a decision.
 type Outcome struct {
 	ID     registry.ID `json:"id"`
 	Name   string      `json:"name"`
@@ -33,7 +33,7 @@ type Outcome struct {
 	Detail string      `json:"detail,omitzero"`
 }
 
-// Fail notes why an approval has not taken effect.
+// Fail notes why a decision has not taken effect.
 func (o *Outcome) Fail(err error) {
 	o.Result = Refused
 	o.Detail = err.Error()
@@ -51,12 +51,12 @@ func (f *File) Send(ctx context.Context, s *program.Session, c *client.Client,
 	explain func(iat int64, refusal error) error) ([]Outcome, error) {
 	statuses := make([]*registry.StatusStatement, len(f.Decisions))
 	for i, d := range f.Decisions {
-		if d.Verdict != Approved {
+		if !d.NeedsSignature() {
 			continue
 		}
 		status, err := registry.ParseStatus([]byte(d.Status))
 		signed := err == nil && status.Sub == f.heads[i].ID && status.Head == f.heads[i].Name
-		if !signed || status.Status != registry.OrgActive {
+		if !signed || status.Status != d.statement(f.heads[i], status.Iat).Status {
 			return nil, program.Usagef("decision %d is not signed: first sign the file with dcann sign", i+1)
 		}
 		statuses[i] = status
@@ -82,6 +82,8 @@ func (f *File) Send(ctx context.Context, s *program.Session, c *client.Client,
 			o.Result, err = f.send(ctx, c, i, status)
 			if err != nil {
 				o.Fail(explain(status.Iat, cmp.Or(context.Cause(ctx), err)))
+			} else if f.Decisions[i].Verdict == Declined {
+				o.Result = string(Declined)
 			}
 			if o.Result == Unanswered {
 				return err // each of the others would wait for the registry as long
@@ -137,8 +139,9 @@ func (d Decision) check(ctx context.Context, c *client.Client, head *registry.Op
 		return false, errors.New("the organisation's record has changed since it was read, so nothing is sent: review it again")
 	}
 
-	sameStatus := standing.Status == registry.OrgActive && standing.Epoch == status.Epoch && standing.Reason == status.Reason
-	if isHead && sameStatus && len(now.AccreditedUses) == len(render.Shown(now).Uses) {
+	sameStatus := standing.Status == status.Status && standing.Epoch == status.Epoch && standing.Reason == status.Reason
+	usesSettled := d.Verdict == Declined || len(now.AccreditedUses) == len(render.Shown(now).Uses)
+	if isHead && sameStatus && usesSettled {
 		return true, nil
 	}
 

@@ -41,6 +41,9 @@ type Config struct {
 	// Version is the version of the software, for /.well-known/dcann-registry. Default "dev".
 	Version string
 
+	// Contact is where organisations apply for accreditation, for / and /.well-known/dcann-registry. Default: none.
+	Contact string
+
 	// TrustedProxies are the networks of the proxies whose X-Forwarded-For is trusted. The header is read
 	// from the right, up to the first address that is in none of these networks. Default: none.
 	TrustedProxies []netip.Prefix

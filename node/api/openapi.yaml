@@ -2837,6 +2837,7 @@ components:
         version: {type: string, description: Of the software}
         logOrigin: {type: string, description: Absent while no log is published}
         checkpointKey: {type: string, description: Absent while no log is published}
+        contact: {type: string, description: "Where organisations apply for accreditation, such as an e-mail address or a URL"}
         restorePending:
           type: boolean
           description: |

@@ -25,8 +25,9 @@ var indexTemplate string
 
 // registerIndex registers the page at /, which leads to the explorer. role is "registry" or "resolver".
 func (s *Server) registerIndex(role string) {
+	content := struct{ Role, Contact string }{role, s.config.Contact}
 	var page bytes.Buffer
-	if err := template.Must(template.New("index").Parse(indexTemplate)).Execute(&page, role); err != nil {
+	if err := template.Must(template.New("index").Parse(indexTemplate)).Execute(&page, content); err != nil {
 		panic(err) // a bug in the embedded file
 	}
 	s.route([]string{http.MethodGet, http.MethodHead}, "/", s.resolves.static("text/html; charset=utf-8", page.Bytes()))

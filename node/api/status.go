@@ -53,7 +53,7 @@ func (s statusHandlers) registry(c echo.Context) error {
 	return writeJSON(c, http.StatusOK, wire.Registry{
 		LogOrigin: published.Origin, CheckpointKey: published.Key, FormerCheckpoints: s.state.Log().Former(),
 		Incarnation: incarnation, Federated: s.state.Federated(), RestorePending: restorePending,
-		Country: p.Country, Version: s.config.Version,
+		Country: p.Country, Version: s.config.Version, Contact: s.config.Contact,
 		AccreditationKeys: texts(p.Accreditation), ServiceKeys: texts(p.Service),
 		Policy: *p, Withheld: withheld,
 		Limits: wire.Limits{

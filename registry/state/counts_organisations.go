@@ -10,6 +10,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 
+	"github.com/dcann/dcann/internal/protocols/decline"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -156,6 +157,8 @@ func waitingSince(r reader, org *record) (registry.Millis, error) {
 		return 0, nil
 	case standing.Standing == registry.OrgPending:
 		return standing.Since, nil
+	case decline.Reapplied(standing.Standing, standing.Reason, org.lineage.Seq):
+		return org.lineage.Updated, nil
 	case standing.Standing != registry.OrgActive, standing.Seq == org.lineage.RecordSeq:
 		return 0, nil
 	}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/dcann/dcann/internal/plumbing/errtag"
 	"github.com/dcann/dcann/internal/plumbing/skew"
@@ -51,10 +52,26 @@ func (w *Wallet) KeepKnown(t Proved) error {
 	case t.News.Erasure:
 		return errtag.ErasedElsewhere.Of(registry.Errorf(registry.Gone, "the record was erased, but not by this wallet"))
 	case len(t.News.Operations) > 0:
-		return errtag.ChangedElsewhere.Of(registry.Errorf(registry.Conflict, "the record was changed, but not by this wallet"),
-			t.Bundle.Record.ID)
+		return t.changedElsewhere()
 	}
 	return w.keep(t)
+}
+
+// changedElsewhere is the error for operations that this wallet has not sent. That is routine for an organisation: the
+// registry's operator sends its renames.
+func (t Proved) changedElsewhere() error {
+	id := t.Bundle.Record.ID
+	err := registry.Errorf(registry.Conflict, "the record was changed, but not by this wallet")
+	history := t.Answer.Record(id).History()
+	if history == nil || history.Lineage().Kind != registry.Organisation {
+		return errtag.ChangedElsewhere.Of(err, id)
+	}
+
+	var names []string
+	for _, o := range t.News.Operations {
+		names = append(names, string(o.Operation.Name))
+	}
+	return errtag.OrganisationChanged.Of(err, strings.Join(names, ","), id)
 }
 
 func (w *Wallet) keep(t Proved) error {

@@ -188,6 +188,9 @@ type Registry struct {
 	// RestorePending is true from this node's restore or recovery until a leader begins the new log. LogOrigin and
 	// CheckpointKey are then those of the log that has ended. It is nil if the node cannot tell, as before 0.17.0.
 	RestorePending *bool `json:"restorePending,omitzero"`
+
+	// Contact is where organisations apply for accreditation, such as an e-mail address or a URL. It may be empty.
+	Contact string `json:"contact,omitzero"`
 }
 
 // Incarnation is the present incarnation of a registry's journal (DESIGN 8). A new one begins with a restore,

@@ -71,6 +71,9 @@ func (r *row) Decided() note {
 	return note{}
 }
 
+// toSign reports whether the row's decision waits for a signature.
+func (r *row) toSign() bool { return r.Waits != "" && r.Decided().NeedsSignature() }
+
 // Unapproved returns her last decision on an application that is in force although that decision is no approval, or nil.
 // An approval confirms the whole record, so it settles all earlier applications.
 func (r *row) Unapproved() *note {
@@ -88,7 +91,7 @@ func (r *row) Unapproved() *note {
 	return nil
 }
 
-// StillInFile returns an approval that she has changed since it went into a file, or nil.
+// StillInFile returns a decision that she has changed since it went into a file, or nil.
 func (r *row) StillInFile() *note {
 	now := r.Decided()
 	for _, n := range r.Notes {
@@ -154,6 +157,13 @@ func (d *Desk) list(w http.ResponseWriter, r *http.Request) error {
 		}
 	}
 
+	var toSign int64
+	for _, row := range rows {
+		if row.toSign() {
+			toSign++
+		}
+	}
+
 	saved := savedIn(rows, q.Get("saved"))
 	unapproved := slices.DeleteFunc(slices.Clone(rows), func(r *row) bool { return r.Unapproved() == nil })
 	rows = slices.DeleteFunc(rows, func(row *row) bool {
@@ -167,7 +177,7 @@ func (d *Desk) list(w http.ResponseWriter, r *http.Request) error {
 	from, _ := strconv.Atoi(q.Get("from"))
 	from = min(max(from, 0), len(rows))
 	to := min(from+rowsPerPage, len(rows))
-	return show(w, http.StatusOK, "list", "Applications", map[string]any{"Tabs": tabs, "Approved": tabs[2].Count, "Saved": saved,
+	return show(w, http.StatusOK, "list", "Applications", map[string]any{"Tabs": tabs, "ToSign": toSign, "Saved": saved,
 		"Rows": rows[from:to], "Found": int64(len(rows)), "Query": q.Get("q"), "Show": verdict, "Next": to, "More": to < len(rows),
 		"Unapproved": unapproved})
 }
@@ -212,7 +222,7 @@ func (d *Desk) spreadsheet(w http.ResponseWriter, r *http.Request) error {
 // reportedFor is how long the file of decisions tells of one that needs no signature.
 const reportedFor = 7 * 24 * time.Hour
 
-// decisions answers with the file for dcann sign. An approval stays in it until it is in force.
+// decisions answers with the file for dcann sign. A decision that needs a signature stays in it until it is in force.
 func (d *Desk) decisions(w http.ResponseWriter, r *http.Request) error {
 	rows, err := d.rows(r.Context(), 0)
 	if err != nil {
@@ -227,7 +237,8 @@ func (d *Desk) decisions(w http.ResponseWriter, r *http.Request) error {
 	var unsaved []*row
 	for _, row := range rows {
 		n := row.Decided()
-		if n.Verdict == "" || n.Verdict != accreditation.Approved && d.now().Sub(n.At) > reportedFor {
+		n.Public = n.Public && row.toSign()
+		if n.Verdict == "" || !row.toSign() && d.now().Sub(n.At) > reportedFor {
 			continue
 		}
 
@@ -241,7 +252,7 @@ func (d *Desk) decisions(w http.ResponseWriter, r *http.Request) error {
 		}
 
 		all = append(all, n.Decision)
-		if n.Verdict == accreditation.Approved && n.Saved.IsZero() {
+		if row.toSign() && n.Saved.IsZero() {
 			unsaved = append(unsaved, row)
 		}
 	}

@@ -22,7 +22,7 @@ type note struct {
 	Head                   registry.OpID `json:"head"`
 	At                     time.Time     `json:"at"`
 	Uses                   []string      `json:"uses,omitempty"` // that waited
-	Saved                  time.Time     `json:"saved,omitzero"` // when an approval first went into a file of decisions
+	Saved                  time.Time     `json:"saved,omitzero"` // when it first went into a file to be signed
 }
 
 // about reports whether the note is about the application as it is now.

@@ -34,7 +34,22 @@ func TestProviderWithStockLibraries(t *testing.T) {
 			for range 5 {
 				s.doProvidersJob(t)
 			}
+			s.registerWithOtherInput(t)
 		})
+	}
+}
+
+// registerWithOtherInput tries a list of nodes, a vault on localhost, and the kind of key that dcann generates by default.
+func (s *fixture) registerWithOtherInput(t *testing.T) {
+	shown := s.shell(t, `nodes="$DCANN_REGISTRY/, $DCANN_REGISTRY"
+		dcann org show "$(DCANN_REGISTRY=$nodes $program register rotation.pem http://localhost:7430/ sign-1.pub)"`)
+	if !strings.Contains(shown, "(fr), localhost:7430") {
+		t.Errorf("got\n%s\nwant the domain localhost:7430", shown)
+	}
+
+	refusal := s.shell(t, `dcann key new --out ed.pem; $program register ed.pem https://vault.example/ sign-1.pub 2>&1 || true`)
+	if !strings.Contains(refusal, "ed.pem is not a P-256 key") {
+		t.Errorf("an Ed25519 key: got %q, want an error that names the file", refusal)
 	}
 }
 

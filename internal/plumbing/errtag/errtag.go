@@ -23,20 +23,21 @@ const (
 	RecoveryPartial Tag = "recovery-partial"
 
 	// The passport.
-	KeyRemoved       Tag = "key-removed"
-	SheetOutdated    Tag = "sheet-outdated"    // passport
-	ChangedElsewhere Tag = "changed-elsewhere" // record
-	ErasedElsewhere  Tag = "erased-elsewhere"
-	ProofUntrusted   Tag = "proof-untrusted"
-	ProofLate        Tag = "proof-late"        // record
-	HistoryRewritten Tag = "history-rewritten" // record
-	ChangesLost      Tag = "changes-lost"      // "passport" or "org", record
-	LostForGood      Tag = "lost-for-good"     // the same; the wallet cannot sign the loss again
-	RepairKey        Tag = "repair-key"
-	Emigrated        Tag = "emigrated"
-	TransferLost     Tag = "transfer-lost"    // URL of the old registry, new country, passport
-	TransferUndone   Tag = "transfer-undone"  // passport
-	TransferPending  Tag = "transfer-pending" // country
+	KeyRemoved          Tag = "key-removed"
+	SheetOutdated       Tag = "sheet-outdated"       // passport
+	ChangedElsewhere    Tag = "changed-elsewhere"    // record
+	OrganisationChanged Tag = "organisation-changed" // operations, organisation
+	ErasedElsewhere     Tag = "erased-elsewhere"
+	ProofUntrusted      Tag = "proof-untrusted"
+	ProofLate           Tag = "proof-late"        // record
+	HistoryRewritten    Tag = "history-rewritten" // record
+	ChangesLost         Tag = "changes-lost"      // "passport" or "org", record
+	LostForGood         Tag = "lost-for-good"     // the same; the wallet cannot sign the loss again
+	RepairKey           Tag = "repair-key"
+	Emigrated           Tag = "emigrated"
+	TransferLost        Tag = "transfer-lost"    // URL of the old registry, new country, passport
+	TransferUndone      Tag = "transfer-undone"  // passport
+	TransferPending     Tag = "transfer-pending" // country
 
 	// Strands and vaults.
 	NoStrands       Tag = "no-strands"

@@ -27,6 +27,8 @@ var hints = map[errtag.Tag]string{
 	errtag.SheetOutdated: ", or see dcann passport history %s",
 	errtag.ChangedElsewhere: ". If that was not you, undo it with a stronger key: see dcann passport recover --help, " +
 		"or dcann wallet recover for a recovery sheet. If it was, type: dcann passport check --accept %s",
+	errtag.OrganisationChanged: ". If you signed that, as for an update that the operator has sent, type: " +
+		"dcann org check --mine %s %s. If not, tell the registry's operator at once",
 	errtag.ErasedElsewhere:  ". With --accept, the wallet gives up its proof of the earlier operations",
 	errtag.ProofUntrusted:   ". If the operator has announced a restore or a new key, name the new trust file with --trust",
 	errtag.ProofLate:        ": dcann passport check %s fetches it later",

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/protocols/decline"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/dpv"
 	"github.com/dcann/dcann/registry/jws"
@@ -137,6 +138,11 @@ func WriteRecord(w io.Writer, r wire.Record) {
 	s := Shown(r)
 	if o := r.Organisation; o != nil {
 		line("status", "%s, epoch %d%s", Status(r), o.Epoch, After(", ", o.Reason))
+		if decline.Reapplied(o.Status, o.Reason, r.Seq) {
+			line("", "the record has changed since, so the application waits for a new decision")
+		} else if decline.Is(o.Status, o.Reason) {
+			line("", "to apply again, correct the record with dcann org update")
+		}
 		line("name", "%s (%s)%s%s", s.Name, s.Jurisdiction, After(", ", s.Domain), After(", LEI ", s.LEI))
 		line("roles", "%s", strings.Join(s.Roles, ", "))
 	}

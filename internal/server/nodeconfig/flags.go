@@ -40,6 +40,7 @@ func (s *Settings) Add(f *pflag.FlagSet) {
 	f.StringVar(&c.Admin, "admin", "", "operator's address: unix:PATH, loopback host:port, or off (default unix:DATA/admin.sock)")
 
 	f.StringVar(&s.country, "country", "", "country of the registry; must be that of the policy")
+	f.StringVar(&c.Contact, "contact", "", "public e-mail address or URL at which organisations apply for accreditation")
 	f.StringVar(&c.Policy, "policy", "", "signed first policy, for the first start (dcann policy new)")
 	f.StringVar(&c.CheckpointKey, "checkpoint-key", "", "Ed25519 key file that signs the log, the same on all voters (dcann key new)")
 	f.StringVar(&c.LogHost, "log-host", "", "with --checkpoint-key: the operator's host name, with which the log's origin begins")

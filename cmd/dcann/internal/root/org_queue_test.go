@@ -361,8 +361,8 @@ func TestDesk(t *testing.T) {
 		// The signer sees the warnings that have come up since the decision.
 		a.apply("Buyer Ltd")
 		browse(t, link+"application?check&id="+sold, nil, 200, "Domain not confirmed")
-		a.expect(program.ExitOK, `(?s)not signed, declined: "Firm 1".*since the decision: its name looks like.*`+
-			`since the decision: .*does not list.*epoch rises to 2`,
+		a.expect(program.ExitOK, `(?s)since the decision: its name looks like.*`+
+			`since the decision: .*does not list.*epoch rises to 2.*is declined.*"Firm 1"`,
 			"sign", "--key", a.key, "--out", a.file("signed.json"),
 			a.writeFile("decisions.json", browse(t, link+"decisions.json", nil, 200, "")))
 		a.mustRun("submit", a.file("signed.json"))

@@ -4,10 +4,9 @@ start_registry
 domain=localhost:8087
 dcann key new --out applicant.pem
 cp applicant.pem firm.pem
-export notice=3s
 apply() { dcann org create --rotation applicant.pem --role recipient "$@"; }
 firm=$(apply --name "Firm 1" --domain $domain --use Marketing:Interest)
-apply --name "Firm l GmbH" --use Marketing:Health
+impostor=$(apply --name "Firm l GmbH" --use Marketing:Health)
 shop=$(apply --name "Tea Shop" --domain $domain --use Marketing:Location)
 bakery=$(apply --name "Old Bakery" --domain $domain)
 
@@ -17,3 +16,5 @@ start_server site python3 -m http.server --bind 127.0.0.1 --directory www "${dom
 until curl -sf http://$domain/.well-known/dcann-organisation; do sleep 1; done
 dcann org accredit --accreditation-key D/accreditation.pem --yes "$bakery"
 printf '%s\n' "$firm" "$shop" 'contact: anna@firm.example' >www/.well-known/dcann-organisation
+agreed=$(date -u +%FT%TZ)
+export impostor agreed

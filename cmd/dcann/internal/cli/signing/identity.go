@@ -8,7 +8,7 @@ import (
 )
 
 // HandIn says how an organisation changes its identity without an outage.
-const HandIn = "prepare the update with --unsigned, sign it with dcann sign --send-in for a time that you have agreed with " +
+const HandIn = "prepare the update with --unsigned, sign it with dcann sign --send-at for a time that you have agreed with " +
 	"the registry's operator, and hand the signed file to the operator"
 
 // ChangesIdentity reports whether next is an update that changes an organisation's name, LEI, jurisdiction, roles or domain.

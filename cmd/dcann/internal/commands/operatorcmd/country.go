@@ -88,7 +88,7 @@ A country such as xa makes the zone that of a test network. It needs no network.
 	f.StringVar(&i.code, "country", "", "two letters, lower case")
 	f.StringVar(&i.domain, "domain", "", "the servers' names end in it, for good")
 	f.StringVar(&i.operator, "operator", "", "who runs the registry")
-	f.StringVar(&i.contact, "contact", "", "how the operator is reached")
+	f.StringVar(&i.contact, "contact", "", "how the operator is reached; the zone and the nodes publish it")
 	f.StringArrayVar(&i.members, "member", nil, "a member of the board, with the key of dcann zone key: `NAME=KEY`; at least three")
 	f.StringArrayVar(&i.nodes, "node", nil, "a server with a node, `NAME[=ADDRESS[,HTTP]]`; once for each")
 	f.StringVar(&i.checkpointKey, "checkpoint-key", "", checkpointKeyHelp)
@@ -174,6 +174,7 @@ func (i *countryInit) run(s *program.Session) error {
 // addServers adds the settings and keys of all servers to d, and returns the keys by their paths.
 func (i *countryInit) addServers(d *clusterDir, backupRecipient string) (map[string]jws.PrivateKey, error) {
 	d.extras.settings = map[string]string{
+		"contact":           i.contact,
 		"data":              "/var/lib/dcann",
 		"trusted-proxies":   "127.0.0.1",
 		"zone":              i.servers[0].Zone(),

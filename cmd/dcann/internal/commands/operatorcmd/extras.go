@@ -143,6 +143,9 @@ func (x *extras) inherit(members []member) {
 		if len(c.Zone) > 0 {
 			x.settings["zone"] = strings.Join(c.Zone, ",")
 		}
+		if c.Contact != "" {
+			x.settings["contact"] = c.Contact
+		}
 		if c.ManualFounding {
 			x.settings["manual-founding"] = "true"
 		}

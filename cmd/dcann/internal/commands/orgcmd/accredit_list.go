@@ -79,7 +79,9 @@ func (a *applicant) fetch(ctx context.Context, x *examiner) (err error) {
 	a.entry = a.asked.Entry()
 	a.Name = a.entry.Name
 	switch {
-	case a.entry.Standing.Status == registry.OrgSuspended:
+	case accreditation.IsApplicant(a.entry.Standing) && a.entry.Waits == "":
+		a.Fail(errors.New("the application was declined: to reverse that, accredit it individually"))
+	case a.entry.Standing.Status == registry.OrgSuspended && a.entry.Waits == "":
 		a.Fail(errors.New("the organisation is suspended: to lift the suspension, accredit it individually"))
 	case a.entry.Waits == "":
 		a.Result = accreditation.Already

@@ -28,6 +28,7 @@ func newCreateCommand(s *program.Session) *cobra.Command {
 pending until the registry's operator accredits it. With --domain, that needs a text file at
 https://DOMAIN` + accreditation.WellKnownOrganisation + ` that has the identifier on a line.
 A further line such as "contact: anna@shop.example" tells the operator whom to ask.
+The command prints that file, and where to apply.
 
 Give the domain now. To add or change it later is a change of identity, which the operator must
 approve. The same command again registers no second organisation, and prints the same identifier.`,
@@ -65,13 +66,30 @@ func runCreate(ctx context.Context, opts *createOptions) error {
 		s.Say("registered, and pending until the registry's operator accredits it")
 	}
 	sayHowToConfirm(s, result.ID, record.Domain)
+	sayWhereToApply(ctx, s, result.ID)
 	return s.ShowName(result, "organisation", string(result.ID))
 }
 
 // sayHowToConfirm tells an organisation how it shows that a domain is its own.
 func sayHowToConfirm(s *program.Session, id registry.ID, domain string) {
 	if domain != "" {
-		s.Say("to show that the domain is yours, serve a text file at %s, without a redirect, that has the line %s",
-			accreditation.DomainFileURL(domain), id)
+		s.Say("to show that the domain is yours, serve a text file at %s, without a redirect, that has these lines:",
+			accreditation.DomainFileURL(domain))
+		s.Say("  %s", id)
+		s.Say("  contact: YOUR-EMAIL-ADDRESS")
 	}
+}
+
+// sayWhereToApply names the registry's contact. The organisation is registered by now, so a failed request is not an error.
+func sayWhereToApply(ctx context.Context, s *program.Session, id registry.ID) {
+	about, err := s.Network().Describe(ctx)
+	switch {
+	case err != nil:
+		s.Say("the registry's home page says where to apply for accreditation")
+	case about.Contact == "":
+		s.Say("this registry publishes no contact for applications, but its operator sees yours in dcann org queue")
+	default:
+		s.Say("to apply for accreditation, send your identifier to %s", about.Contact)
+	}
+	s.Say("to see the decision: dcann org show %s", id)
 }

@@ -3,6 +3,7 @@ package orgcmd
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -14,11 +15,15 @@ import (
 	"github.com/dcann/dcann/internal/accreditation"
 	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/program/render"
+	"github.com/dcann/dcann/internal/protocols/decline"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/names"
 	"github.com/dcann/dcann/registry/wallet"
 )
+
+// decisions are the values of --status.
+var decisions = slices.Concat(statuses, []string{string(accreditation.Declined)})
 
 // statusOptions are the options of dcann org status. dcann org accredit has them too.
 type statusOptions struct {
@@ -40,10 +45,13 @@ func (o *statusOptions) add(f *pflag.FlagSet) {
 func newStatusCommand(s *program.Session) *cobra.Command {
 	opts := &statusOptions{session: s, prompt: signing.NewPrompt(s)}
 	c := &cobra.Command{
-		Use:   "status --accreditation-key FILE --status suspended|revoked|active DID",
-		Short: "suspend or revoke an organisation, as the registry's operator",
+		Use:   "status --accreditation-key FILE --status declined|suspended|revoked|active DID",
+		Short: "decline, suspend or revoke an organisation, as the registry's operator",
 		Long: `Suspends or revokes an organisation. A revocation is final, so a terminal waits ten seconds for Ctrl-C.
 A suspension has the same effect, and can be ended.
+
+--status declined ends a first application, with a suspension whose public reason begins with
+"declined". The applicant returns to dcann org queue when it changes its record.
 
 To accredit an organisation, or to end a suspension, the usual command is dcann org accredit.
 --status active accredits too, but does not check the domain and does not prompt. It confirms
@@ -60,17 +68,17 @@ identity do not pass to the new one.`,
 		},
 	}
 	opts.add(c.Flags())
-	c.Flags().StringVar(&opts.status, "status", "", "active, suspended or revoked")
+	c.Flags().StringVar(&opts.status, "status", "", "active, suspended, revoked or declined")
 	c.Flags().BoolVarP(&opts.prompt.Yes, "yes", "y", false, "do not wait at a terminal before a revocation")
 	cli.Required(c, "accreditation-key", "status")
-	cli.Choices(c, "status", statuses...)
+	cli.Choices(c, "status", decisions...)
 	return c
 }
 
 // runStatus signs a status for the organisation at its head, and submits it.
 func runStatus(ctx context.Context, o *statusOptions) error {
-	if !slices.Contains(statuses, o.status) {
-		return program.Usagef("--status %q: expected %s", o.status, strings.Join(statuses, ", "))
+	if !slices.Contains(decisions, o.status) {
+		return program.Usagef("--status %q: expected %s", o.status, strings.Join(decisions, ", "))
 	}
 	id, err := program.ParseID(o.organisation)
 	if err != nil {
@@ -122,6 +130,13 @@ func signAtHead(ctx context.Context, at signing.Context, id registry.ID, o statu
 		return wallet.Letter{}, err
 	}
 
+	if o.status == string(accreditation.Declined) {
+		if err := o.checkDecline(ctx, at.Client, id); err != nil {
+			return wallet.Letter{}, err
+		}
+		o.status = string(registry.OrgSuspended)
+		o.reason = decline.Reason(history.Lineage().Seq, o.reason)
+	}
 	if o.epoch == 0 {
 		if o.epoch, err = epochOf(ctx, at.Client, id); err != nil {
 			return wallet.Letter{}, err
@@ -147,6 +162,22 @@ func signAtHead(ctx context.Context, at signing.Context, id registry.ID, o statu
 		at.IssuedAt = max(at.IssuedAt, s.Clock()) // the registry refuses a status that is older than one from during the pause
 	}
 	return o.sign(at, id, history.Lineage().Head)
+}
+
+// checkDecline refuses to decline anything but a first application.
+func (o *statusOptions) checkDecline(ctx context.Context, c *client.Client, id registry.ID) error {
+	if o.epoch > 1 {
+		return program.Usagef("--epoch cannot be used with --status declined")
+	}
+	shown, err := c.Record(ctx, id)
+	if err != nil {
+		return err
+	}
+	if shown.Organisation != nil && !accreditation.IsApplicant(*shown.Organisation) {
+		return fmt.Errorf("only a first application can be declined, and %s was accredited or suspended before: "+
+			"ask it to take its change back, or use --status suspended", id)
+	}
+	return nil
 }
 
 // sign signs the status for the operation that was examined.

@@ -39,7 +39,7 @@ and those that stay as they are remain accredited.
 
 A change of name, LEI, jurisdiction, roles or domain makes the organisation pending until it is
 accredited again, so a terminal waits ten seconds for Ctrl-C. To avoid that outage, prepare the
-change with --unsigned, sign it for an agreed time with dcann sign --send-in, and hand the file
+change with --unsigned, sign it for an agreed time with dcann sign --send-at, and hand the file
 to the registry's operator. Make no other update until that time.
 
 --replace changes a sign key and loses nothing: the old key is retired, and what it has
@@ -128,7 +128,7 @@ func runUpdate(ctx context.Context, opts *updateOptions) error {
 			s.Say("once this change is signed and submitted, %s", remedy)
 		}
 		if endsAccreditation {
-			s.Say("to stay accredited, sign with --send-in for a time that you have agreed with the registry's operator, " +
+			s.Say("to stay accredited, sign with --send-at for a time that you have agreed with the registry's operator, " +
 				"and hand the signed file to the operator")
 		}
 		sayHowToConfirm(s, id, domain)

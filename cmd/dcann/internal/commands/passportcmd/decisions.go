@@ -3,6 +3,7 @@ package passportcmd
 import (
 	"cmp"
 	"context"
+	"slices"
 	"time"
 
 	"github.com/dcann/dcann/internal/accreditation"
@@ -29,7 +30,7 @@ func signDecisions(ctx context.Context, opts *signOptions, text []byte) error {
 	for _, line := range f.Describe() {
 		s.Say("%s", line)
 	}
-	if f.Count(accreditation.Approved) == 0 {
+	if !slices.ContainsFunc(f.Decisions, accreditation.Decision.NeedsSignature) {
 		return program.Usagef("the decisions file %s approves no organisation, so there is nothing to sign", opts.file)
 	}
 	if err := opts.prompt.Agree(ctx); err != nil {
@@ -39,9 +40,11 @@ func signDecisions(ctx context.Context, opts *signOptions, text []byte) error {
 	at := s.Now()
 	agreed, lastChance, handedIn := f.AgreedTime()
 	if !handedIn {
-		at = at.Add(opts.sendIn)
+		at = opts.sendingAt(at)
 	} else if opts.sendIn > 0 {
 		s.Say("--send-in is ignored: the approval of a handed-in update gets the time of that update")
+	} else if opts.sendAt != "" && !opts.agreed.Equal(agreed) {
+		s.Say("--send-at is ignored: the approval of a handed-in update gets the time of that update")
 	}
 	if err := f.Sign(key.PrivateKey, at); err != nil { // again, with the time after the prompt
 		return err

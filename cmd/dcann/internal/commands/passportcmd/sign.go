@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -13,6 +14,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/signing"
 	"github.com/dcann/dcann/internal/accreditation"
 	"github.com/dcann/dcann/internal/holder/inventory"
+	"github.com/dcann/dcann/internal/plumbing/input"
 	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/durable"
@@ -22,6 +24,37 @@ type signOptions struct {
 	prompt             signing.Prompt
 	file, keyFile, out string
 	sendIn             time.Duration
+	sendAt             string
+	agreed             time.Time // sendAt, parsed
+}
+
+// parseTime checks --send-in and --send-at.
+func (o *signOptions) parseTime(now time.Time) (err error) {
+	switch {
+	case o.sendIn < 0:
+		return program.Usagef("--send-in is %v: expected 0 or more", o.sendIn)
+	case o.sendAt == "":
+		return nil
+	case o.sendIn != 0:
+		return program.Usagef("give --send-in or --send-at, but not both")
+	}
+
+	o.agreed, err = time.Parse(time.RFC3339, strings.Replace(input.Trim(o.sendAt), " ", "T", 1))
+	if err != nil {
+		return program.Usagef("--send-at %q: expected a time with seconds and a time zone, such as 2030-01-31T12:00:00Z", o.sendAt)
+	}
+	if now.Sub(o.agreed) > 10*time.Minute { // by default, a registry accepts a signature for so long
+		return program.Usagef("--send-at %s is in the past: this machine's clock says %s", o.sendAt, now.UTC().Format(time.RFC3339))
+	}
+	return nil
+}
+
+// sendingAt returns when the signed file will be sent.
+func (o *signOptions) sendingAt(now time.Time) time.Time {
+	if o.sendAt != "" {
+		return o.agreed
+	}
+	return now.Add(o.sendIn)
 }
 
 // NewSignCommand returns dcann sign.
@@ -40,7 +73,7 @@ It also signs the decisions of dcann org desk and dcann org accredit --unsigned,
 A registry takes a signature only near the time that it carries, by default within 10 minutes.
 If you need longer for the way, say how long with --send-in. This machine's clock must be right.
 An organisation that hands its update to the registry's operator sets the agreed time with
---send-in. The operator's approval then gets the same time.`,
+--send-at. The operator's approval then gets the same time.`,
 		Example: `  dcann passport rotate --unsigned change.json --rotation z6Mk…,new.pem did:dcann:xz:b…
   dcann sign --key safe.pem --send-in 30m --out signed.txt change.json
   dcann submit signed.txt`,
@@ -54,6 +87,7 @@ An organisation that hands its update to the registry's operator sets the agreed
 	f.StringVar(&opts.keyFile, "key", "", signing.KeyHelp+"; for decisions, of an accreditation key")
 	f.StringVar(&opts.out, "out", "", "new `file` for what is signed (default: standard output)")
 	f.DurationVar(&opts.sendIn, "send-in", 0, "how long it takes until you can send it")
+	f.StringVar(&opts.sendAt, "send-at", "", "the `time` at which it will be sent, such as 2030-01-31T12:00:00Z")
 	f.BoolVarP(&opts.prompt.Yes, "yes", "y", false, "do not ask at a terminal; without one, nothing is asked")
 	cli.Required(c, "key")
 	return c
@@ -61,8 +95,8 @@ An organisation that hands its update to the registry's operator sets the agreed
 
 func runSign(ctx context.Context, opts *signOptions) error {
 	s := opts.prompt.Session
-	if opts.sendIn < 0 {
-		return program.Usagef("--send-in is %v: expected 0 or more", opts.sendIn)
+	if err := opts.parseTime(s.Now()); err != nil {
+		return err
 	}
 	if err := cli.CheckNewFile(opts.out); err != nil {
 		return program.Usagef("--out: %w", err)
@@ -85,11 +119,10 @@ func runSign(ctx context.Context, opts *signOptions) error {
 		return err
 	}
 
-	delay := opts.sendIn
 	if inventory.Retires(u.Draft.Content) { // it cannot be sent before its time, so leave room for an early arrival
-		delay = max(0, delay-time.Duration(u.Policy.MaxClockSkew)*time.Second/2)
+		opts.sendIn = max(0, opts.sendIn-time.Duration(u.Policy.MaxClockSkew)*time.Second/2)
 	}
-	op, err := u.Sign(key.PrivateKey, s.Now().Add(delay)) // a wrong key fails without a prompt
+	op, err := u.Sign(key.PrivateKey, opts.sendingAt(s.Now())) // a wrong key fails without a prompt
 	if err != nil {
 		return err
 	}
@@ -105,7 +138,7 @@ func runSign(ctx context.Context, opts *signOptions) error {
 		}
 	}
 
-	op, err = u.Sign(key.PrivateKey, s.Now().Add(delay)) // again, with the time after the prompt
+	op, err = u.Sign(key.PrivateKey, opts.sendingAt(s.Now())) // again, with the time after the prompt
 	if err != nil {
 		return err
 	}

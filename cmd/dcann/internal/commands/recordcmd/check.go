@@ -148,7 +148,7 @@ func (k *checker) check(ctx context.Context) error {
 		k.news = nil
 	}
 	err = keep(t)
-	if errors.Is(err, errtag.ChangedElsewhere) && k.of == "org" { // the usual hint is for a passport
+	if errors.Is(err, errtag.OrganisationChanged) { // the usual hint lacks the flags of this run
 		return k.organisationChanged(t.News)
 	}
 	if err != nil {
@@ -226,6 +226,10 @@ func publicStrands(b *proof.Bundle) (list []registry.Disclosure) {
 
 // advice ends a notice about operations.
 func (k *checker) advice(ops []string) []string {
+	if k.of == "org" {
+		return []string{"If you signed that, as for an update that the operator has sent, type: " + k.claiming(ops),
+			"If not, tell the registry's operator at once."}
+	}
 	return []string{"If that was not you, recover now with your sheet, in your wallet or with dcann wallet recover. " +
 		"With a key file, see dcann passport recover --help.", "If it was you, type: " + k.claiming(ops)}
 }

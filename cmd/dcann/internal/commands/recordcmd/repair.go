@@ -80,7 +80,7 @@ func runRepair(ctx context.Context, change *signing.Change) error {
 		return err
 	}
 
-	if err := w.KeepKnown(t); errors.Is(err, errtag.ChangedElsewhere) {
+	if err := w.KeepKnown(t); errors.Is(err, errtag.ChangedElsewhere) || errors.Is(err, errtag.OrganisationChanged) {
 		s.Say("WARNING: %v", err)
 	} else if err != nil {
 		return program.ConfigError(err)

@@ -1,0 +1,47 @@
+// Package decline defines how a registry's operator declines an organisation that was never accredited.
+//
+// A decline is a status statement with the status suspended, and a reason such as "declined at operation 2". The number is the
+// seq of the operation that the operator reviewed. Any later operation is a new application. Timestamps could not show that:
+// a second suspension does not change the time of the first. To verifiers, a decline is an ordinary suspension.
+package decline
+
+import (
+	"strconv"
+	"strings"
+
+	"github.com/dcann/dcann/registry"
+)
+
+const prefix = "declined at operation "
+
+// Reason returns the reason of a status that declines operation seq. The explanation is public, and may be empty.
+func Reason(seq uint64, explanation string) string {
+	reason := prefix + strconv.FormatUint(seq, 10)
+	if explanation != "" {
+		reason += ": " + explanation
+	}
+	return reason
+}
+
+// Is reports whether a status with this reason is a decline.
+func Is(status registry.OrgStatus, reason string) bool {
+	_, declined := parse(status, reason)
+	return declined
+}
+
+// Reapplied reports whether a declined organisation has changed its record since. head is the seq of its newest operation.
+func Reapplied(status registry.OrgStatus, reason string, head uint64) bool {
+	seq, declined := parse(status, reason)
+	return declined && head > seq
+}
+
+func parse(status registry.OrgStatus, reason string) (seq uint64, declined bool) {
+	rest, found := strings.CutPrefix(reason, prefix)
+	if status != registry.OrgSuspended || !found {
+		return 0, false
+	}
+
+	number, _, _ := strings.Cut(rest, ":")
+	seq, err := strconv.ParseUint(number, 10, 64)
+	return seq, err == nil
+}
