@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/mail"
 	"net/url"
+	"slices"
 	"strings"
 
 	"github.com/dcann/dcann/internal/accreditation"
@@ -55,12 +56,17 @@ func (d *Desk) read(ctx context.Context, typed string, checkAgain bool) (v view,
 	if v.Asked, err = accreditation.FetchApplication(ctx, d.client, id); err != nil {
 		return v, err
 	}
+
+	e := v.Asked.Entry()
+	isCurrent := func(listed *accreditation.Entry) bool { return listed.Head == e.Head && listed.Standing == e.Standing }
 	l, err := d.queue.list(ctx, listLife)
+	if err == nil && !slices.ContainsFunc(l.all, isCurrent) { // the cached list would not show a decision on this version
+		l, err = d.queue.list(ctx, 0)
+	}
 	if err != nil {
 		return v, err
 	}
 
-	e := v.Asked.Entry()
 	e.Alike = l.index.Alike(e)
 	e.Check = d.queue.check(ctx, e, checkAgain)
 	v.row = &row{Entry: *e}
