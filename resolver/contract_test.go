@@ -87,7 +87,7 @@ func lostRequest(r *run) {
 	switch {
 	case r.workload != afterPause:
 		r.loseRequest(pick(r.random, 3, 8))
-	case r.zone:
+	case r.zone && !r.follow:
 		r.loseRequest(3)
 	default:
 		r.loseRequest(1)

@@ -31,14 +31,16 @@ func (b *budget) add(debt int) {
 // earn counts a response.
 func (b *budget) earn() { b.add(-1) }
 
-// claim is the use of a budget by one request or one fetch.
+// claim is the use of a budget by one request or one fetch. budget.mu guards its fields.
 type claim struct {
 	budget *budget
-	hedges int // guarded by budget.mu
+	hedges int
+	held   int // the debt for its token, if it has one
 }
 
 // take reports whether a hedge may start. Only the first needs a token, so that work that has begun to hedge finds a healthy path.
-func (c *claim) take() bool {
+// A hedge needs none either if the original is probably lost.
+func (c *claim) take(probablyLost bool) bool {
 	b := c.budget
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -48,11 +50,12 @@ func (c *claim) take() bool {
 	}
 	b.lastStall = time.Now()
 
-	if c.hedges == 0 {
+	if c.hedges == 0 && !probablyLost {
 		if b.debt+responsesPerHedge > hedgeBurst*responsesPerHedge {
 			return false
 		}
-		b.debt += responsesPerHedge
+		c.held = responsesPerHedge
+		b.debt += c.held
 	}
 	c.hedges++
 	return true
@@ -60,11 +63,9 @@ func (c *claim) take() bool {
 
 // settle ends the claim, after all calls of take. Hedges count only if they were needless, because the original succeeded first.
 func (c *claim) settle(needless bool) {
-	switch {
-	case c.hedges == 0:
-	case needless:
-		c.budget.add((c.hedges - 1) * responsesPerHedge)
-	default:
-		c.budget.add(-responsesPerHedge)
+	cost := 0
+	if needless {
+		cost = c.hedges * responsesPerHedge
 	}
+	c.budget.add(cost - c.held)
 }

@@ -26,7 +26,7 @@ type Attempt func(ctx context.Context, node int) Outcome
 func (c *Country) Try(ctx context.Context, urls []string, first int, attempt Attempt) (winner int) {
 	began := time.Now()
 	hedges := claim{budget: &c.attempts}
-	mayHedge := func(slow int) bool { return c.hangs(urls, slow, began) || hedges.take() }
+	mayHedge := func(slow int) bool { return hedges.take(c.hangs(urls, slow, began)) }
 
 	outcomes := make([]Outcome, len(urls))
 	try := func(ctx context.Context, i int, _ func()) bool {

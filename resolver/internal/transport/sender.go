@@ -102,7 +102,7 @@ func (x *exchange) check(ctx context.Context) {
 	if d == onItsWay || ctx.Err() != nil {
 		return
 	}
-	if d == unclear && !x.claim.take() {
+	if !x.claim.take(d == overtaken) {
 		return
 	}
 

@@ -120,7 +120,7 @@ func TestHungNodeIsLeftWithoutBudget(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := NewCountry(time.Now)
 		for range hedgeBurst {
-			(&claim{budget: &c.attempts}).take()
+			(&claim{budget: &c.attempts}).take(false)
 		}
 
 		began := time.Now()
