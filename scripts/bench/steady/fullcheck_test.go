@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"os"
+	"path/filepath"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -25,7 +26,10 @@ import (
 func BenchmarkFullCheck(b *testing.B) {
 	size := rogue.Must(strconv.Atoi(cmp.Or(os.Getenv("DCANN_BENCH_PASSPORTS"), "100000")))
 	defer proc.RemoveBinaries()
-	node := rogue.Must(measure.StartNode(proc.Binary(b), b.TempDir(), 0))
+
+	dir := b.TempDir()
+	rogue.Must(0, os.Mkdir(filepath.Join(dir, "data"), 0o700))
+	node := rogue.Must(measure.StartNode(proc.Binary(b), dir, 0))
 	defer node.Close()
 	fillWithChangedPassports(node, size)
 
@@ -69,11 +73,16 @@ func fillWithChangedPassports(node *measure.Node, size int) {
 	people := rogue.Must(population.New("xz", registry.NewID("xz", registry.OpIDOf([32]byte{1})), size))
 	ids := make([]string, size)
 	rogue.Must(0, node.SubmitAll(size, people.Create))
-	rogue.Must(0, node.SubmitAll(size, func(i int) []byte {
+
+	change := func(i int) []byte {
 		passport := people.Passport(i)
 		ids[i] = string(registry.NewID(people.Country, registry.OpIDOf(passport.Hash())))
 		return passport.Change()
-	}))
+	}
+
+	// Batches overtake each other, so the last change goes alone. Its proof then shows that all changes are published.
+	rogue.Must(0, node.SubmitAll(size-1, change))
+	rogue.Must(0, node.SubmitAll(1, func(int) []byte { return change(size - 1) }))
 
 	rogue.Must(0, os.WriteFile(node.Path("ids"), []byte(strings.Join(ids, "\n")+"\n"), 0o600))
 	rogue.Must(node.Command("prove", "--wallet", node.Path("wallet"), "--retry", "1m", ids[size-1]))
