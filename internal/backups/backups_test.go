@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"log"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -15,12 +16,8 @@ import (
 	"time"
 
 	"filippo.io/age"
-	"filippo.io/age/armor"
-	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/internal/plumbing/lastbackup"
-	"github.com/dcann/dcann/internal/program"
-	"github.com/dcann/dcann/internal/server/process"
 )
 
 func check(t *testing.T, err error) {
@@ -30,23 +27,26 @@ func check(t *testing.T, err error) {
 	}
 }
 
-// save runs a backup command on the fifth day of 2026.
-func save(stdout io.Writer, from Source, flags ...string) error {
-	now := func() time.Time { return time.Date(2026, 1, 5, 0, 0, 0, 0, time.UTC) }
-	return saveWith(context.Background(), &program.Session{Stdout: stdout, Stderr: io.Discard, Now: now}, from, flags...)
+func fifthOfJanuary() time.Time { return time.Date(2026, 1, 5, 0, 0, 0, 0, time.UTC) }
+
+// envWith returns an Env that writes one message at a time to messages.
+func envWith(now func() time.Time, messages io.Writer) Env {
+	return Env{Now: now, Say: log.New(messages, "", 0).Printf}
 }
 
-func saveWith(ctx context.Context, s *program.Session, from Source, flags ...string) error {
-	var output Output
-	c := new(cobra.Command)
-	output.AddTo(c)
-	if err := c.ParseFlags(flags); err != nil {
-		return err
+var quiet = envWith(time.Now, io.Discard)
+
+// save makes a backup, by default on the fifth day of 2026.
+func save(output Output, from Source) error {
+	if output.Now == nil {
+		output.Env = envWith(fifthOfJanuary, io.Discard)
 	}
-	if err := output.Configure(process.BackupSettings{}); err != nil {
-		return err
-	}
-	return output.Save(ctx, s, from)
+	_, err := output.Save(context.Background(), from)
+	return err
+}
+
+func encryptTo(identity *age.X25519Identity) func() ([]age.Recipient, error) {
+	return func() ([]age.Recipient, error) { return []age.Recipient{identity.Recipient()}, nil }
 }
 
 var ownTimeline = lastbackup.NewTimeline("own", time.Time{})
@@ -91,9 +91,9 @@ func fileWith(t *testing.T, content string) string {
 }
 
 // readBack decrypts a backup.
-func readBack(t *testing.T, backup []byte, identityFile string) ([]byte, error) {
-	in := Input{identityFiles: []string{identityFile}}
-	r, err := in.Open(t.Context(), &program.Session{Stdin: bytes.NewReader(backup)}, "-")
+func readBack(t *testing.T, backup []byte, identity age.Identity) ([]byte, error) {
+	in := Input{Stdin: bytes.NewReader(backup), keys: []age.Identity{identity}}
+	r, err := in.Open(t.Context(), "-")
 	if err != nil {
 		return nil, err
 	}
@@ -117,50 +117,51 @@ func TestRetention(t *testing.T) {
 	}
 
 	for name, test := range map[string]struct {
-		keep, before, after string
-		condition           Condition
-		failure             error
-		reported            bool // the server is told of the backup
+		keep          int
+		before, after string
+		condition     Condition
+		failure       error
+		reported      bool // the server is told of the backup
 	}{
-		"good":     {keep: "2", before: "1 2 3", after: "3 5", condition: Good, reported: true},
-		"keep all": {keep: "0", before: "1 2", after: "1 2 5", condition: Good, reported: true},
+		"good":     {keep: 2, before: "1 2 3", after: "3 5", condition: Good, reported: true},
+		"keep all": {keep: 0, before: "1 2", after: "1 2 5", condition: Good, reported: true},
 		"only good count": {
-			keep:      "2",
+			keep:      2,
 			before:    "1.damaged 2 3.empty 4.damaged",
 			after:     "2 3.empty 4.damaged 5",
 			condition: Good,
 			reported:  true,
 		},
-		"a clock went back": {keep: "2", before: "1 2 8 9", after: "2 5 8 9", condition: Good, reported: true},
+		"a clock went back": {keep: 2, before: "1 2 8 9", after: "2 5 8 9", condition: Good, reported: true},
 		"empty": {
-			keep:      "1",
+			keep:      1,
 			before:    "1 2.damaged 3.empty",
 			after:     "1 2.damaged 5.empty",
 			condition: Empty,
 			reported:  true,
 		},
 		"damaged": {
-			keep:      "1",
+			keep:      1,
 			before:    "1 2.damaged",
 			after:     "1 2.damaged 5.damaged",
 			condition: Damaged,
 			reported:  false,
 		},
-		"stale": {keep: "2", before: "1 2", after: "1 2 5.stale", condition: Stale, reported: false},
+		"stale": {keep: 2, before: "1 2", after: "1 2 5.stale", condition: Stale, reported: false},
 		"a lower --keep counts before the backup": {
-			keep:    "2",
+			keep:    2,
 			before:  "1 2 3.damaged 4 8",
 			after:   "2 3.damaged 4 8",
 			failure: syscall.ENOSPC,
 		},
 		"also at a server without customers": {
-			keep:    "1",
+			keep:    1,
 			before:  "1 2.empty 3.empty 4.empty",
 			after:   "1 3.empty 4.empty",
 			failure: syscall.ENOSPC,
 		},
 		"it fails its check": {
-			keep:      "2",
+			keep:      2,
 			before:    "1 2",
 			after:     "1 2",
 			condition: Good,
@@ -181,7 +182,7 @@ func TestRetention(t *testing.T) {
 				return nil
 			}
 
-			err := save(io.Discard, from, "--dir", dir, "--keep", test.keep, "--min-free", "0")
+			err := save(Output{Dir: dir, Keep: test.keep}, from)
 			if !errors.Is(err, test.failure) || reported != test.reported {
 				t.Errorf("error %v, reported %t: expected %v, %t", err, reported, test.failure, test.reported)
 			}
@@ -193,63 +194,18 @@ func TestRetention(t *testing.T) {
 	}
 }
 
-func TestInvalidFlagsFailBeforeContactingServer(t *testing.T) {
-	secret := newIdentity(t).String()
-
-	// Each expected error text maps to its flags. The Source is empty, so a command that used it would panic.
-	for text, flags := range map[string][]string{
-		"needs --to or --dir":     {},
-		"give one of them":        {"--to", "-", "--dir", t.TempDir()},
-		"only with --dir":         {"--to", "-", "--keep", "3"},
-		"must be encrypted":       {"--dir", "s3://backups"},
-		"without credentials":     {"--dir", "s3://key:" + secret + "@backups"},
-		"give a bucket as --dir":  {"--to", "s3://backups/file"},
-		"--keep is -1":            {"--dir", t.TempDir(), "--keep", "-1"},
-		"a directory that exists": {"--dir", filepath.Join(t.TempDir(), "unmounted")},
-		"--recipient: no recipi":  {"--to", "-", "--recipient", ""},
-		"file: no recipients":     {"--to", "-", "--recipients-file", fileWith(t, "# none yet\n")},
-		"begins with age1":        {"--to", "-", "--recipient", "ssh-ed25519 AAAA"},
-		"this is a secret key":    {"--to", "-", "--recipients-file", fileWith(t, secret)},
-	} {
-		err := save(io.Discard, Source{}, flags...)
-		if program.ExitCode(err) != program.ExitUsage || !strings.Contains(err.Error(), text) || strings.Contains(err.Error(), secret) {
-			t.Errorf("%q: %v: expected a usage error with %q", flags, err, text)
-		}
-	}
-}
-
-// A backup for two recipients opens with either key: here the binary form with the first, and the ASCII form with the second.
-func TestEachRecipientOpensTheBackup(t *testing.T) {
-	first := newIdentity(t)
-	second := newIdentity(t)
-	savedOnWindows := func(key string) string { return fileWith(t, "\ufeff# a comment\r\n  "+key+" \r\n") }
-
-	var binary, armored bytes.Buffer
-	text := armor.NewWriter(&armored)
-	check(t, save(io.MultiWriter(&binary, text), sourceOf([]byte("rows"), Good, nil), "--to", "-",
-		"--recipient", first.Recipient().String(), "--recipients-file", savedOnWindows(second.Recipient().String())))
-	check(t, text.Close())
-
-	for identity, backup := range map[string][]byte{first.String(): binary.Bytes(), second.String(): armored.Bytes()} {
-		if plain, err := readBack(t, backup, savedOnWindows(identity)); err != nil || string(plain) != "rows" {
-			t.Errorf("%.22q gives %q, %v: expected rows", backup, plain, err)
-		}
-	}
-}
-
 // A backup that fails while it is piped cannot be deleted, so its encryption must stay unfinished for a reader to notice.
 func TestUnfinishedBackupDoesNotDecrypt(t *testing.T) {
 	identity := newIdentity(t)
-	identityFile := fileWith(t, identity.String())
 
 	var piped bytes.Buffer
 	from := sourceOf(make([]byte, 200_000), Good, io.ErrUnexpectedEOF)
-	if err := save(&piped, from, "--to", "-", "--recipient", identity.Recipient().String()); err == nil {
+	if err := save(Output{To: "-", Stdout: &piped, Recipients: encryptTo(identity)}, from); err == nil {
 		t.Fatal("a backup that fails its check succeeds")
 	}
 
 	for _, length := range []int{50, 170, 1000, piped.Len()} { // in the header, the nonce and a chunk, and after a chunk
-		_, err := readBack(t, piped.Bytes()[:length], identityFile)
+		_, err := readBack(t, piped.Bytes()[:length], identity)
 		if err == nil || !strings.Contains(err.Error(), "damaged or cut off") {
 			t.Errorf("the first %d bytes: %v: expected that they are cut off", length, err)
 		}
@@ -284,10 +240,10 @@ func TestEncryptionTakesConstantMemory(t *testing.T) {
 		expectNoGrowth("encrypting")
 		return nil
 	})
-	check(t, save(io.Discard, from, "--to", path, "--recipient", identity.Recipient().String()))
+	check(t, save(Output{To: path, Recipients: encryptTo(identity)}, from))
 
-	in := Input{identityFiles: []string{fileWith(t, identity.String())}}
-	r, err := in.Open(t.Context(), new(program.Session), path)
+	in := Input{keys: []age.Identity{identity}}
+	r, err := in.Open(t.Context(), path)
 	check(t, err)
 	defer r.Close()
 

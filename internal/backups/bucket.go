@@ -12,31 +12,30 @@ import (
 	"github.com/minio/minio-go/v7"
 
 	"github.com/dcann/dcann/internal/plumbing/s3"
-	"github.com/dcann/dcann/internal/program"
-	"github.com/dcann/dcann/internal/server/process"
 	"github.com/dcann/dcann/registry"
 )
 
 // bucket is a store in an S3 bucket. It never deletes a version, so it works under Object Lock.
 type bucket struct {
-	client  *s3.Client
-	name    string
-	prefix  string // empty, or with a closing slash
-	session *program.Session
+	client *s3.Client
+	name   string
+	prefix string // empty, or with a closing slash
+	env    Env
 
 	retryFor time.Duration // how long an outage may last before a request fails
 }
 
-func openBucket(s *program.Session, settings process.BackupSettings, location string) (*bucket, error) {
+func openBucket(env Env, location string) (*bucket, error) {
 	name, prefix, err := s3.ParseLocation(location)
 	if err != nil {
-		return nil, program.Usagef("the place of the backups is neither a directory nor a bucket: %w", err)
+		return nil, Usagef("the place of the backups is neither a directory nor a bucket: %w", err)
 	}
 
-	b := &bucket{name: name, prefix: strings.TrimPrefix(prefix+"/", "/"), session: s, retryFor: retryTime(s, settings)}
-	b.client, err = settings.Connect()
+	b := &bucket{name: name, prefix: strings.TrimPrefix(prefix+"/", "/"), env: env}
+	b.retryFor = max(*env.WithDefaultRetry(minRetry).Retry, minRetry)
+	b.client, err = s3.Connect(env.Bucket)
 	if err != nil {
-		return nil, program.Usagef("cannot open %s: %w. See the settings backup-endpoint and backup-credentials", b.path(""), err)
+		return nil, Usagef("cannot open %s: %w. See the settings backup-endpoint and backup-credentials", b.path(""), err)
 	}
 	return b, nil
 }
@@ -70,7 +69,7 @@ func (b *bucket) listOriginals(ctx context.Context, prefix string) ([]File, erro
 	refusal := b.explain("ListBucketVersions", "", err)
 	files, err = b.list(ctx, prefix, "")
 	if err == nil && status != http.StatusNotImplemented { // such a server keeps no versions
-		b.session.Say("WARNING: files that were deleted or overwritten go unnoticed, because %v", refusal)
+		b.env.Say("WARNING: files that were deleted or overwritten go unnoticed, because %v", refusal)
 	}
 	return files, err
 }

@@ -23,7 +23,6 @@ import (
 
 	"github.com/dcann/dcann/internal/plumbing/lastbackup"
 	"github.com/dcann/dcann/internal/plumbing/s3"
-	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/server/process"
 	"github.com/dcann/dcann/internal/testkit/storagetest"
 )
@@ -33,10 +32,10 @@ type bucketFixture struct {
 	t        *testing.T
 	location string
 	identity *age.X25519Identity
-	session  *program.Session
+	env      Env
 	admin    *s3.Client
 	front    *storagetest.Proxy
-	said     strings.Builder // the session writes one message at a time
+	said     strings.Builder
 
 	requests atomic.Int64
 	cutAfter atomic.Int64 // bytes of each response, unless 0
@@ -44,7 +43,8 @@ type bucketFixture struct {
 
 func newBucketFixture(t *testing.T, endpoint string) *bucketFixture {
 	f := &bucketFixture{t: t, location: "s3://vault/some/prefix", identity: newIdentity(t)}
-	f.session = &program.Session{Stdout: io.Discard, Stderr: &f.said, Now: time.Now}
+	f.env = envWith(time.Now, &f.said)
+	f.env.Bucket = process.BackupSettings{}.ServerOptions()
 
 	target, err := url.Parse(endpoint)
 	check(t, err)
@@ -69,20 +69,23 @@ func newBucketFixture(t *testing.T, endpoint string) *bucketFixture {
 	return f
 }
 
-func (f *bucketFixture) save(from Source, flags ...string) error {
-	return saveWith(f.t.Context(), f.session, from, append(flags, "--dir", f.location, "--recipient", f.identity.Recipient().String())...)
+func (f *bucketFixture) save(from Source) error { return f.saveAndKeep(from, 0) }
+
+func (f *bucketFixture) saveAndKeep(from Source, keep int) error {
+	return save(Output{Env: f.env, Dir: f.location, Keep: keep, Recipients: encryptTo(f.identity)}, from)
 }
 
 func (f *bucketFixture) backups() []Backup {
-	catalog, err := ReadCatalog(f.t.Context(), f.session, process.BackupSettings{}, f.location)
+	in := Input{Env: f.env}
+	catalog, err := in.List(f.t.Context(), f.location)
 	check(f.t, err)
-	f.t.Cleanup(catalog.Close)
+	f.t.Cleanup(in.Close)
 	return catalog.Backups
 }
 
 func (f *bucketFixture) read(b Backup) ([]byte, error) {
-	in := Input{keys: []age.Identity{f.identity}}
-	r, err := in.Open(f.t.Context(), f.session, b.Path())
+	in := Input{Env: f.env, keys: []age.Identity{f.identity}}
+	r, err := in.Open(f.t.Context(), b.Path())
 	if err != nil {
 		return nil, err
 	}
@@ -139,7 +142,7 @@ func TestLargeBackupInBucket(t *testing.T) {
 				atReport = len(f.backups())
 				return nil
 			}
-			check(t, f.save(from, "--keep", "1"))
+			check(t, f.saveAndKeep(from, 1))
 			files, err := stored[0].store.list(t.Context(), "", "")
 			if err != nil || len(files) != 1 || atReport != 2 {
 				t.Errorf("%d backups at the report, then %v, %v: expected 2, and then one object", atReport, files, err)
@@ -164,7 +167,7 @@ func TestLockedBucketOutlivesItsCredentials(t *testing.T) {
 	// One backup is hidden by a delete marker, and the other is overwritten.
 	contents := [][]byte{make([]byte, firstPartSize), []byte("second")}
 	for _, content := range contents {
-		check(t, f.save(sourceOf(content, Good, nil), "--keep", "1"))
+		check(t, f.saveAndKeep(sourceOf(content, Good, nil), 1))
 	}
 	check(t, f.admin.Put(t.Context(), "locked", f.backups()[1].Name, partOf([]byte("garbage"), func() {})))
 
@@ -179,7 +182,7 @@ func TestLockedBucketOutlivesItsCredentials(t *testing.T) {
 	// These credentials can neither delete nor read.
 	allow("ListBucket PutObject")
 	check(t, f.save(sourceOf([]byte("third"), Good, nil)))
-	check(t, f.save(sourceOf([]byte("fourth"), Good, nil), "--keep", "1"))
+	check(t, f.saveAndKeep(sourceOf([]byte("fourth"), Good, nil), 1))
 	f.expectMessage("--keep 0")
 	if _, err := f.read(stored[1]); !IsUnreadable(err) || !strings.Contains(err.Error(), "permission s3:GetObject") {
 		t.Errorf("got %v: expected the missing permission", err)
@@ -200,9 +203,9 @@ func TestChangeFileIsStoredDuringUpload(t *testing.T) {
 	node.Open = func(previous Range) (ChangeStream, error) {
 		return changesOf(Range{After: previous.Last, Last: previous.Last + 1}), nil
 	}
-	output := Output{dir: f.location, recipients: []string{f.identity.Recipient().String()}}
+	output := Output{Env: f.env, Dir: f.location, Recipients: encryptTo(f.identity)}
 	saveChanges := func(wantRange string) {
-		saved, err := output.SaveChanges(t.Context(), f.session, node)
+		saved, err := output.SaveChanges(t.Context(), node)
 		if err != nil || !strings.HasSuffix(saved.File, wantRange+"-0.changes.age") {
 			t.Errorf("got %+v, %v: expected a file with the entries %s", saved, err, wantRange)
 		}

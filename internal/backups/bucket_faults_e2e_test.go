@@ -66,7 +66,7 @@ func TestBackupOutlivesPassingFaults(t *testing.T) {
 			next.ServeHTTP(w, r)
 		})
 
-		if err := f.save(sourceOf(content, Good, nil), "--keep", "1"); err != nil || hits.Load() == 0 {
+		if err := f.saveAndKeep(sourceOf(content, Good, nil), 1); err != nil || hits.Load() == 0 {
 			t.Fatalf("%s: got %v after %d faults: expected a backup", name, err, hits.Load())
 		}
 		f.expectContent(f.backups()[0], content)
@@ -101,9 +101,9 @@ func TestSilentBucketGetsOneTryOfMinuteJob(t *testing.T) {
 		<-r.Context().Done()
 	})
 
-	output := Output{dir: f.location, recipients: []string{f.identity.Recipient().String()}}
+	output := Output{Env: f.env, Dir: f.location, Recipients: encryptTo(f.identity)}
 	node := ChangeSource{Series: "a", Manifest: func() (lastbackup.Sizes, error) { return nil, nil }}
-	_, err := output.SaveChanges(t.Context(), f.session, node)
+	_, err := output.SaveChanges(t.Context(), node)
 	if !errors.Is(err, registry.Unavailable) || !strings.Contains(err.Error(), "silent for 30s") || requests.Load() != 1 {
 		t.Errorf("got %v after %d requests: expected one that was silent for 30s", err, requests.Load())
 	}
@@ -111,7 +111,7 @@ func TestSilentBucketGetsOneTryOfMinuteJob(t *testing.T) {
 
 func TestDownloadTellsRotFromThrottling(t *testing.T) {
 	f := newBucketFixture(t, storagetest.MinIO(t))
-	f.session.Retry = time.Minute
+	f.env.Retry = new(time.Minute)
 	content := bytes.Repeat([]byte("rows"), 1<<20)
 	for range 2 {
 		check(t, f.save(sourceOf(content, Good, nil)))
@@ -119,7 +119,7 @@ func TestDownloadTellsRotFromThrottling(t *testing.T) {
 	stored := f.backups()
 	chosen := stored[1].WithSubstitutes([]File{stored[0].File})
 	read := func() (got []byte, err error) {
-		in := Input{keys: []age.Identity{f.identity}}
+		in := Input{Env: f.env, keys: []age.Identity{f.identity}}
 		err = in.Read(t.Context(), chosen, func(r io.Reader) error {
 			got, err = io.ReadAll(r)
 			return err
@@ -163,7 +163,7 @@ func TestPlainObjectIsReportedWhateverItsName(t *testing.T) {
 	check(t, f.admin.Put(t.Context(), "vault", "some/prefix/"+planted, partOf([]byte("planted"), func() {})))
 
 	stored := f.backups()
-	in := Input{keys: []age.Identity{f.identity}}
+	in := Input{Env: f.env, keys: []age.Identity{f.identity}}
 	ignore := func(io.Reader) error { return nil }
 	if err := in.Read(t.Context(), stored[0].WithSubstitutes([]File{stored[1].File}), ignore); !IsPostponed(err) {
 		t.Errorf("got %v: expected that the encrypted substitute comes first", err)
@@ -183,11 +183,13 @@ func TestSettingsNameAuthorityAndProxy(t *testing.T) {
 	authority := fileWith(t, string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: private.Certificate().Raw})))
 
 	list := func(text string) error {
-		s := &program.Session{Stderr: io.Discard, Retry: time.Minute}
-		settings, err := process.ReadBackupSettings(s, fileWith(t, text))
+		settings, err := process.ReadBackupSettings(new(program.Session), fileWith(t, text))
 		check(t, err)
-		catalog, err := ReadCatalog(t.Context(), s, settings, "s3://vault")
-		catalog.Close()
+		env := quiet.WithDefaultRetry(time.Minute)
+		env.Bucket = settings.ServerOptions()
+		in := Input{Env: env}
+		defer in.Close()
+		_, err = in.List(t.Context(), "s3://vault")
 		return err
 	}
 
@@ -237,10 +239,10 @@ func TestUndeletableBackupDoesNotHoldUpTheNext(t *testing.T) {
 		}
 		next.ServeHTTP(w, r)
 	})
-	check(t, f.save(sourceWith(Result{Series: "a", Timeline: ownTimeline}, func(w io.Writer) error {
+	check(t, f.saveAndKeep(sourceWith(Result{Series: "a", Timeline: ownTimeline}, func(w io.Writer) error {
 		copied.Store(true)
 		return writeRows(w)
-	}), "--keep", "1"))
+	}), 1))
 
 	f.expectMessage("old files stay until a later run")
 	if said := f.said.String(); strings.Contains(said, "Trying again") || len(f.backups()) != 1 {
@@ -261,7 +263,7 @@ func TestListingResumesAtFailedPage(t *testing.T) {
 		}
 	}
 
-	b, err := openBucket(f.session, process.BackupSettings{}, f.location)
+	b, err := openBucket(f.env, f.location)
 	check(t, err)
 	defer b.close()
 

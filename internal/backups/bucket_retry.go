@@ -13,15 +13,13 @@ import (
 	"github.com/dcann/dcann/internal/plumbing/s3"
 	"github.com/dcann/dcann/internal/plumbing/silence"
 	"github.com/dcann/dcann/internal/plumbing/sleep"
-	"github.com/dcann/dcann/internal/program"
-	"github.com/dcann/dcann/internal/server/process"
 )
 
 // This file decides whether a request to a bucket is repeated, and for how long. The S3 client itself repeats none.
 
 // How long a job waits for a bucket without --retry.
 const (
-	longRetry  = 5 * time.Minute  // a full backup or a restore
+	LongRetry  = 5 * time.Minute  // a full backup or a restore
 	shortRetry = 30 * time.Second // a job that runs each minute
 	minRetry   = 2 * time.Second  // any other command, and the least that --retry gives
 )
@@ -31,13 +29,6 @@ const (
 	minPause = 250 * time.Millisecond
 	maxPause = 5 * time.Second
 )
-
-func retryTime(s *program.Session, settings process.BackupSettings) time.Duration {
-	if s.RetryIsGiven() {
-		return max(s.Retry, minRetry)
-	}
-	return max(settings.DefaultRetry, minRetry)
-}
 
 // silenceLimit is how long a try may move no byte.
 func (b *bucket) silenceLimit() time.Duration { return min(max(b.retryFor, shortRetry), time.Minute) }
@@ -123,7 +114,7 @@ func (o *outage) pause(ctx context.Context, failure error) bool {
 	}
 	if time.Since(o.began) > minRetry && !o.announced {
 		o.announced = true
-		b.session.Say("%s is unavailable: %s. Trying again for %s", b.path(""), reasonOf(failure), left.Round(time.Second))
+		b.env.Say("%s is unavailable: %s. Trying again for %s", b.path(""), reasonOf(failure), left.Round(time.Second))
 	}
 
 	if !sleep.For(ctx, min(o.nextPause, left)) {

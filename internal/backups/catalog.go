@@ -11,8 +11,6 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/plumbing/s3"
-	"github.com/dcann/dcann/internal/program"
-	"github.com/dcann/dcann/internal/server/process"
 )
 
 // Catalog is what some directories and buckets hold, as the names of their files describe it.
@@ -20,9 +18,9 @@ type Catalog struct {
 	Backups []Backup     // the oldest first
 	Changes []ChangeFile // in the order of their ranges
 
-	pieces []piece // of gates' journals, the oldest first
-	files  []File  // all, also those of other servers
-	stores []store
+	pieces    []piece // of gates' journals, the oldest first
+	files     []File  // all, also those of other servers
+	locations []string
 }
 
 // IsDestination tells a directory or a bucket from a single file.
@@ -36,19 +34,18 @@ func IsDestination(location string) bool {
 	return err == nil && info.IsDir()
 }
 
-// ReadCatalog lists directories and buckets. The caller calls Close once it has read the files.
-func ReadCatalog(ctx context.Context, s *program.Session, settings process.BackupSettings, locations ...string) (c Catalog, err error) {
+// List lists directories and buckets. The caller calls Close once it has read the files.
+func (in *Input) List(ctx context.Context, locations ...string) (c Catalog, err error) {
 	for _, location := range slices.Compact(slices.Sorted(slices.Values(locations))) {
-		from, err := openStore(s, settings, location, 0)
+		from, err := openStore(in.Env, location, 0)
 		if err != nil {
-			c.Close()
 			return Catalog{}, err
 		}
-		c.stores = append(c.stores, from)
+		in.stores = append(in.stores, from)
+		c.locations = append(c.locations, from.path(""))
 
 		files, err := from.listOriginals(ctx, "")
 		if err != nil {
-			c.Close()
 			return Catalog{}, err
 		}
 		c.files = append(c.files, files...)
@@ -60,21 +57,8 @@ func ReadCatalog(ctx context.Context, s *program.Session, settings process.Backu
 	return c, nil
 }
 
-// Close closes the connections to buckets.
-func (c Catalog) Close() {
-	for _, s := range c.stores {
-		s.close()
-	}
-}
-
 // String names the directories and buckets.
-func (c Catalog) String() string {
-	var names []string
-	for _, s := range c.stores {
-		names = append(names, s.path(""))
-	}
-	return strings.Join(names, " and ")
-}
+func (c Catalog) String() string { return strings.Join(c.locations, " and ") }
 
 // Of returns the part of the catalog whose series begin with prefix, such as "registry-" or "registry-fr-".
 func (c Catalog) Of(prefix string) Catalog {
@@ -147,7 +131,7 @@ func (c Catalog) Timelines() (all []Timeline) {
 		t.Term = max(t.Term, f.Term)
 		t.hasData = true
 	}
-	for _, p := range c.pieces { // a journal alone restores nothing: see Choice.AddJournals
+	for _, p := range c.pieces { // a journal alone restores nothing: see Choice.addJournals
 		if slices.ContainsFunc(all, func(t Timeline) bool { return t.ID == p.Timeline && t.Owner == p.Owner }) {
 			add(p.File, p.Timeline, p.Owner, p.time)
 		}

@@ -42,7 +42,7 @@ func (j job) readChain(ctx context.Context, from ChangeSource) (c chain, err err
 	}
 	slices.SortStableFunc(c.bases, func(a, b Backup) int { return cmp.Compare(a.Index, b.Index) })
 
-	since := j.session.Now()
+	since := j.Now()
 	if len(c.bases) > 0 && c.lastBase().Time.Before(since) {
 		since = c.lastBase().Time
 	}

@@ -8,7 +8,6 @@ import (
 	"io/fs"
 
 	"github.com/dcann/dcann/internal/plumbing/lastbackup"
-	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -41,13 +40,10 @@ type SavedChanges struct {
 	Backup string `json:"backup,omitzero"` // the extra backup, if one was needed
 }
 
-// InDir reports whether the backup gets a dated name, in a directory or a bucket.
-func (o *Output) InDir() bool { return o.dir != "" }
-
 // SaveChanges writes the changes since the node's last file at the destination. If there is no backup that they could follow, it
 // makes an extra one first. It removes no backup, and no change file.
-func (o *Output) SaveChanges(ctx context.Context, s *program.Session, from ChangeSource) (saved SavedChanges, _ error) {
-	j, err := o.newJob(s, from.Full, shortRetry)
+func (o *Output) SaveChanges(ctx context.Context, from ChangeSource) (saved SavedChanges, _ error) {
+	j, err := o.newJob(from.Full, shortRetry)
 	if err != nil {
 		return saved, err
 	}
@@ -65,7 +61,7 @@ func (o *Output) SaveChanges(ctx context.Context, s *program.Session, from Chang
 	if refusal := j.checkExtra(ctx, c, from.Timeline); refusal != nil {
 		return saved, fmt.Errorf("%v, and %w", err, refusal)
 	}
-	s.Say("%v: making a full backup", err)
+	o.Say("%v: making a full backup", err)
 	saved.Backup, err = j.restartChain(ctx, c, from)
 	if err != nil {
 		return saved, err
@@ -88,7 +84,7 @@ func (j job) extend(ctx context.Context, c chain, from ChangeSource) (path strin
 		return "", err
 	}
 
-	err = registry.Errorf(registry.NotFound, "%s has no backup of this node that changes can follow", j.dir)
+	err = registry.Errorf(registry.NotFound, "%s has no backup of this node that changes can follow", j.Dir)
 	for _, previous := range c.starts() {
 		path, _, err = j.putChanges(ctx, c, from, previous)
 		if !errors.Is(err, registry.NotFound) {
@@ -120,7 +116,7 @@ func (j job) checkChain(c chain, from ChangeSource) error {
 			return registry.Errorf(registry.NotFound, problem, f.Path(), f.Size)
 		}
 		if f.Last > reach.Last {
-			j.session.Say("WARNING: "+problem+". Its changes are backed up again", f.Path(), f.Size)
+			j.Say("WARNING: "+problem+". Its changes are backed up again", f.Path(), f.Size)
 		}
 	}
 	return nil
@@ -129,7 +125,7 @@ func (j job) checkChain(c chain, from ChangeSource) error {
 // putChanges writes no file if nothing has changed since the last one, and then returns no path. But it does write an empty
 // file after a backup, so that the restore of an older backup sees the gap.
 func (j job) putChanges(ctx context.Context, c chain, from ChangeSource, previous Range) (path string, _ Range, _ error) {
-	began := j.session.Now()
+	began := j.Now()
 	stream, err := from.Open(previous)
 	if err != nil {
 		return "", Range{}, err
@@ -142,19 +138,7 @@ func (j job) putChanges(ctx context.Context, c chain, from ChangeSource, previou
 	}
 
 	name := c.nextName(began, from.Timeline, r, j.encrypted())
-	file, err := j.store.create(ctx, "changes", name)
-	if err != nil {
-		return "", r, err
-	}
-	defer file.discard()
-
-	out := newEncoder(file, j.encryptTo)
-	if err := out.finish(stream.Copy(out)); err != nil {
-		return "", r, err
-	}
-
-	j.record(name, out.size())
-	err = file.commit(name)
+	err = j.put(ctx, "changes", name, stream.Copy)
 	if errors.Is(err, fs.ErrExist) { // another run was faster
 		return "", r, nil
 	}

@@ -9,7 +9,6 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/node/files"
 )
 
@@ -18,11 +17,11 @@ type directory struct {
 	dir     string
 	minFree uint64
 	disk    *disk
-	session *program.Session
+	env     Env
 }
 
-func newDirectory(s *program.Session, dir string, minFree uint64) *directory {
-	return &directory{dir: dir, minFree: minFree, disk: &disk{name: dir}, session: s}
+func newDirectory(env Env, dir string, minFree uint64) *directory {
+	return &directory{dir: dir, minFree: minFree, disk: &disk{name: dir}, env: env}
 }
 
 func (d *directory) path(name string) string { return filepath.Join(d.dir, name) }
@@ -33,7 +32,7 @@ func (d *directory) list(ctx context.Context, prefix, after string) ([]File, err
 	err := d.disk.do(ctx, func() error {
 		entries, err := os.ReadDir(d.dir)
 		if err != nil {
-			return program.Usagef("cannot list the backups: %w: expected a directory that exists, and that this user can read", err)
+			return Usagef("cannot list the backups: %w: expected a directory that exists, and that this user can read", err)
 		}
 
 		for _, entry := range entries {
@@ -93,7 +92,7 @@ func (d *directory) create(ctx context.Context, kind, _ string) (draft, error) {
 	err := d.disk.do(ctx, func() (err error) {
 		file, err = createPartial(d.dir, kind)
 		if err != nil {
-			return program.Usagef("cannot write the backup: %w: expected a directory that exists, and that this user can write to", err)
+			return Usagef("cannot write the backup: %w: expected a directory that exists, and that this user can write to", err)
 		}
 
 		removed = file.removeAbandoned()
@@ -104,7 +103,7 @@ func (d *directory) create(ctx context.Context, kind, _ string) (draft, error) {
 	}
 
 	for _, path := range removed {
-		d.session.Say("removed %s: it was left over from a killed backup", path)
+		d.env.Say("removed %s: it was left over from a killed backup", path)
 	}
 	guarded := &spaceGuard{next: file, dir: d.dir, minFree: d.minFree}
 	return &directoryDraft{Writer: d.disk.writer(ctx, guarded), ctx: ctx, directory: d, file: file}, nil

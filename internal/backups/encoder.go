@@ -5,8 +5,6 @@ import (
 	"io"
 
 	"filippo.io/age"
-
-	"github.com/dcann/dcann/internal/program"
 )
 
 // encoder writes a file's content to its destination. It encrypts the content if there are recipients.
@@ -24,7 +22,7 @@ func newEncoder(destination io.Writer, recipients []age.Recipient) *encoder {
 
 	cipher, err := age.Encrypt(e.out, recipients...)
 	if err != nil {
-		e.err = program.Usagef("cannot encrypt to these recipients: %w", err)
+		e.err = Usagef("cannot encrypt to these recipients: %w", err)
 		return e
 	}
 	e.cipher = cipher

@@ -21,8 +21,8 @@ const minKeepBefore = 2
 // displaced with today's --keep, and takes that out of earlier.
 func (j job) expireBefore(ctx context.Context, earlier *series, expected Result) []string {
 	own, _ := earlier.split(expected.Timeline)
-	last, found := lastComplete(own, expected.Index, j.session.Now())
-	if !found || j.keep == 0 {
+	last, found := lastComplete(own, expected.Index, j.Now())
+	if !found || j.Keep == 0 {
 		return nil
 	}
 
@@ -34,7 +34,7 @@ func (j job) expireBefore(ctx context.Context, earlier *series, expected Result)
 	}
 
 	others := slices.DeleteFunc(own, func(b Backup) bool { return b.Name == last.Name })
-	removed := j.removeBackups(ctx, expired(others, last, max(j.keep, minKeepBefore)))
+	removed := j.removeBackups(ctx, expired(others, last, max(j.Keep, minKeepBefore)))
 	earlier.files = slices.DeleteFunc(earlier.files, func(b Backup) bool { return slices.Contains(removed, b.Path()) })
 
 	// A bucket needs minutes for a week of small files.
@@ -47,19 +47,19 @@ func (j job) expireBefore(ctx context.Context, earlier *series, expected Result)
 // expireAfter removes what a new backup displaces, and returns the paths of the removed backups.
 func (j job) expireAfter(ctx context.Context, newest savedBackup) []string {
 	own, others := newest.earlier.split(newest.result.Timeline)
-	warnings := newest.earlier.clockWarnings(j.session.Now())
+	warnings := newest.earlier.clockWarnings(j.Now())
 	if i := slices.IndexFunc(own, newest.isBehind); i >= 0 {
 		warnings = append(warnings, "this backup has fewer entries than the earlier "+own[i].Path()+
 			", which therefore stays. If the node was put back to older files, it has lost writes: stop it, and run dcann restore")
 	}
-	if j.keep > 0 {
+	if j.Keep > 0 {
 		warnings = append(warnings, newest.earlier.timelineWarnings(newest.result, others)...)
 	}
 	for _, warning := range warnings {
-		j.session.Say("WARNING: %s", warning)
+		j.Say("WARNING: %s", warning)
 	}
 
-	removed := j.removeBackups(ctx, expired(own, newest.Backup, j.keep))
+	removed := j.removeBackups(ctx, expired(own, newest.Backup, j.Keep))
 	return append(removed, j.expireSmallFiles(ctx, newest.Backup)...)
 }
 
@@ -68,13 +68,13 @@ func (j job) expireAfter(ctx context.Context, newest savedBackup) []string {
 func (j job) expireSmallFiles(ctx context.Context, newest Backup) []string {
 	isGate := j.source.SaveJournal != nil
 	isRegistry := newest.Index > 0
-	if j.keep == 0 || !isGate && !isRegistry {
+	if j.Keep == 0 || !isGate && !isRegistry {
 		return nil
 	}
 
 	files, err := j.store.list(ctx, "", "")
 	if err != nil {
-		j.session.Say("WARNING: no further files expire in this run: %v", err)
+		j.Say("WARNING: no further files expire in this run: %v", err)
 		return nil
 	}
 	if isRegistry {
@@ -82,8 +82,8 @@ func (j job) expireSmallFiles(ctx context.Context, newest Backup) []string {
 	}
 
 	old := expiredPieces(parsePieces(files), parseBackups(files), newest)
-	if removed := j.remove(ctx, filesOf(old)); len(removed) > 0 {
-		j.session.Say("removed the pieces of journals from before the oldest backup: %d", len(removed))
+	if removed := j.remove(ctx, FilesOf(old)); len(removed) > 0 {
+		j.Say("removed the pieces of journals from before the oldest backup: %d", len(removed))
 	}
 	return nil
 }
@@ -105,25 +105,21 @@ func (j job) remove(ctx context.Context, files []File) (removed []string) {
 	}
 
 	if len(refusals) > 0 {
-		j.session.Say("WARNING: old files stay until a later run can remove them: %d. The first failure: %v",
+		j.Say("WARNING: old files stay until a later run can remove them: %d. The first failure: %v",
 			len(files)-len(removed), refusals[0])
 	}
 	return removed
 }
 
 func (j job) removeBackups(ctx context.Context, backups []Backup) []string {
-	var files []File
-	for _, b := range backups {
-		files = append(files, b.File)
-	}
-	removed := j.remove(ctx, files)
+	removed := j.remove(ctx, FilesOf(backups))
 
 	var companions []File
 	for _, b := range backups {
 		if !slices.Contains(removed, b.Path()) {
 			continue
 		}
-		j.session.Say("removed the older backup %s", b.Path())
+		j.Say("removed the older backup %s", b.Path())
 		if b.hasCompanion {
 			companions = append(companions, File{Name: b.Name + string(b.Condition), store: j.store})
 		}
@@ -143,7 +139,7 @@ func (j job) expireRegistryFiles(ctx context.Context, files []File, newest Backu
 	changes = slices.DeleteFunc(changes, func(f ChangeFile) bool { return f.Last >= oldest.Index })
 
 	var members []string
-	if good >= j.keep && len(backups)+len(changes) > 0 {
+	if good >= j.Keep && len(backups)+len(changes) > 0 {
 		members = j.members()
 	}
 	hasLeft := func(series string) bool {
@@ -159,7 +155,7 @@ func (j job) expireRegistryFiles(ctx context.Context, files []File, newest Backu
 		}
 	}
 	if gone := j.remove(ctx, unneeded); len(gone) > 0 {
-		j.session.Say("removed the change files from before the oldest backup: %d", len(gone))
+		j.Say("removed the change files from before the oldest backup: %d", len(gone))
 	}
 	return removed
 }
@@ -185,7 +181,7 @@ func oldestOwn(backups []Backup, newest Backup) (oldest Backup, good int) {
 func (j job) members() []string {
 	members, err := j.source.Members()
 	if err != nil {
-		j.session.Say("WARNING: the files of removed nodes do not expire in this run, because the members are unknown: %v", err)
+		j.Say("WARNING: the files of removed nodes do not expire in this run, because the members are unknown: %v", err)
 		return nil
 	}
 

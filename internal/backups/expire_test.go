@@ -8,10 +8,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
-
-	"github.com/dcann/dcann/internal/program"
-	"github.com/dcann/dcann/internal/server/process"
 )
 
 // Node n1 has a backup of 3 January, and makes another. Node n2 has files from before and after that day.
@@ -26,15 +22,16 @@ func TestFilesOfRemovedNodeExpire(t *testing.T) {
 	}
 
 	for name, test := range map[string]struct {
-		keep, members string
-		failure       error
-		expires       bool
+		keep    int
+		members string
+		failure error
+		expires bool
 	}{
-		"removed":               {keep: "2", members: "registry-xa-n1", expires: true},
-		"too few own backups":   {keep: "3", members: "registry-xa-n1"},
-		"still a member":        {keep: "2", members: "registry-xa-n1 registry-xa-n2"},
-		"this node was removed": {keep: "2", members: "registry-xa-n3"},
-		"members are unknown":   {keep: "2", failure: errors.New("no answer")},
+		"removed":               {keep: 2, members: "registry-xa-n1", expires: true},
+		"too few own backups":   {keep: 3, members: "registry-xa-n1"},
+		"still a member":        {keep: 2, members: "registry-xa-n1 registry-xa-n2"},
+		"this node was removed": {keep: 2, members: "registry-xa-n3"},
+		"members are unknown":   {keep: 2, failure: errors.New("no answer")},
 	} {
 		dir := t.TempDir()
 		pathOf := func(file string) string { return filepath.Join(dir, strings.Replace(file, "ID", ownTimeline.ID, 1)) }
@@ -44,7 +41,7 @@ func TestFilesOfRemovedNodeExpire(t *testing.T) {
 
 		from := sourceWith(Result{Series: "registry-xa-n1", Timeline: ownTimeline, Index: 50}, writeRows)
 		from.Members = func() ([]string, error) { return strings.Fields(test.members), test.failure }
-		check(t, save(io.Discard, from, "--dir", dir, "--keep", test.keep, "--min-free", "0"))
+		check(t, save(Output{Dir: dir, Keep: test.keep}, from))
 
 		for file, old := range mayExpire {
 			if gone := !exists(pathOf(file)); gone != (old && test.expires) {
@@ -61,14 +58,14 @@ func TestRolledBackNodeKeepsTheBackupWithItsLostWrites(t *testing.T) {
 
 	from := sourceWith(Result{Series: "registry-xa-n1", Timeline: ownTimeline, Index: 17}, writeRows)
 	var messages strings.Builder
-	now := func() time.Time { return time.Date(2026, 1, 5, 0, 0, 0, 0, time.UTC) }
-	session := &program.Session{Stdout: io.Discard, Stderr: &messages, Now: now}
-	check(t, saveWith(t.Context(), session, from, "--dir", dir, "--keep", "1", "--min-free", "0"))
+	check(t, save(Output{Env: envWith(fifthOfJanuary, &messages), Dir: dir, Keep: 1}, from))
 	if advice := "it has lost writes: stop it, and run dcann restore"; !strings.Contains(messages.String(), advice) {
 		t.Errorf("the backup says %q, want the advice %q", &messages, advice)
 	}
 
-	catalog, err := ReadCatalog(t.Context(), new(program.Session), process.BackupSettings{}, dir)
+	in := Input{Env: quiet}
+	defer in.Close()
+	catalog, err := in.List(t.Context(), dir)
 	check(t, err)
 	plan, err := catalog.Choose(Target{})
 	check(t, err)
@@ -96,7 +93,7 @@ func TestLowerKeepFreesRoomBeforeBackup(t *testing.T) {
 	failure := errors.New("the node has stopped")
 	from := sourceWith(Result{Series: "registry-xa-n1", Timeline: ownTimeline, Index: 50}, func(io.Writer) error { return failure })
 	from.Members = func() ([]string, error) { return []string{"registry-xa-n1"}, nil }
-	if err := save(io.Discard, from, "--dir", dir, "--keep", "1", "--min-free", "0"); !errors.Is(err, failure) {
+	if err := save(Output{Dir: dir, Keep: 1}, from); !errors.Is(err, failure) {
 		t.Fatalf("got %v: expected the source's failure", err)
 	}
 

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/plumbing/bytesize"
 )
 
 // This file makes the full backup with which the change files begin anew after a gap.
@@ -29,7 +29,7 @@ func (j job) checkExtra(ctx context.Context, c chain, timeline string) error {
 	}
 	if !j.store.hasRoom(ctx, 2*largest) {
 		return fmt.Errorf("the disk of %s lacks the room for an extra backup and the next regular one, %s each above --min-free: "+
-			"free some space, or make a backup without --changes", j.dir, program.ByteCount(largest))
+			"free some space, or make a backup without --changes", j.Dir, bytesize.Format(largest))
 	}
 	return nil
 }
@@ -67,6 +67,6 @@ func (j job) saveExtra(ctx context.Context) (string, error) {
 		return "", err
 	}
 
-	j.session.Say("%s", saved.result.Summary)
+	j.Say("%s", saved.result.Summary)
 	return saved.Path(), nil
 }

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/plumbing/lastbackup"
-	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -34,20 +33,16 @@ func TestExtraBackupMayOutlastTheRaftLog(t *testing.T) {
 			return changesOf(Range{After: previous.Last, Last: last}), nil
 		}
 
-		session := new(program.Session)
-		session.Stderr = io.Discard
-		session.Now = time.Now
-
 		// No disk has this much room, so the backup must not begin.
-		output := Output{dir: t.TempDir(), minFree: math.MaxInt64}
-		_, err := output.SaveChanges(t.Context(), session, from)
+		output := Output{Env: quiet, Dir: t.TempDir(), MinFree: math.MaxInt64}
+		_, err := output.SaveChanges(t.Context(), from)
 		if err == nil || !strings.Contains(err.Error(), "lacks the room") {
 			t.Fatalf("on a full disk: got %v: expected a refusal before the backup", err)
 		}
 
 		// The last change file has the entries after index 301, up to 331 (1 + 330 seconds), in term 0.
-		output.minFree = 0
-		saved, err := output.SaveChanges(t.Context(), session, from)
+		output.MinFree = 0
+		saved, err := output.SaveChanges(t.Context(), from)
 		if err != nil || saved.Backup == "" || !strings.HasSuffix(saved.File, "-301-331-0.changes") {
 			t.Errorf("got %+v, %v: expected a backup, and the changes up to its end", saved, err)
 		}

@@ -4,20 +4,19 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/dcann/dcann/internal/program"
-	"github.com/dcann/dcann/internal/server/process"
 	"github.com/dcann/dcann/registry"
 )
 
 // CheckNoRegistry returns nil only if the destination of the backups shows that no registry has existed.
-func CheckNoRegistry(ctx context.Context, s *program.Session, settings process.BackupSettings) error {
-	catalog, err := ReadCatalog(ctx, s, settings, settings.Dir)
+func CheckNoRegistry(ctx context.Context, env Env, location string) error {
+	in := Input{Env: env}
+	defer in.Close()
+	catalog, err := in.List(ctx, location)
 	if err != nil {
 		return fmt.Errorf("backup-dir may have the backups of a registry: %w", err)
 	}
-	defer catalog.Close()
 
-	timelines := catalog.Of("registry-").Timelines()
+	timelines := catalog.Of(RegistrySeries("", "")).Timelines()
 	if len(timelines) == 0 {
 		return nil
 	}

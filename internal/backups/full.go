@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/plumbing/lastbackup"
-	"github.com/dcann/dcann/internal/program"
 )
 
 // This file makes a full backup.
@@ -37,7 +36,7 @@ func (j job) saveToStdout(ctx context.Context) error {
 	defer stream.Close()
 
 	pipe := &disk{name: "standard output"}
-	result, _, err := j.copyBackup(pipe.writer(ctx, j.session.Stdout), stream)
+	result, _, err := j.copyBackup(pipe.writer(ctx, j.Stdout), stream)
 	if err != nil {
 		return err
 	}
@@ -47,23 +46,23 @@ func (j job) saveToStdout(ctx context.Context) error {
 }
 
 func (j job) saveToFile(ctx context.Context) error {
-	taken := program.Usagef("--to: %s exists: choose a new file name, or give --dir for a dated one", j.to)
-	destination := &disk{name: j.to}
+	taken := Usagef("--to: %s exists: choose a new file name, or give --dir for a dated one", j.To)
+	destination := &disk{name: j.To}
 	err := destination.do(ctx, func() error {
-		_, err := os.Lstat(j.to)
+		_, err := os.Lstat(j.To)
 		switch {
 		case err == nil:
 			return taken
 		case errors.Is(err, fs.ErrNotExist):
 			return nil
 		}
-		return program.Usagef("--to %s: %w", j.to, errors.Unwrap(err))
+		return Usagef("--to %s: %w", j.To, errors.Unwrap(err))
 	})
 	if err != nil {
 		return err
 	}
 
-	name := filepath.Base(j.to)
+	name := filepath.Base(j.To)
 	file, err := j.store.create(ctx, name, name)
 	if err != nil {
 		return err
@@ -92,25 +91,21 @@ func (j job) saveToFile(ctx context.Context) error {
 	return nil
 }
 
-func (j job) saveInDir(ctx context.Context) error {
+func (j job) saveInDir(ctx context.Context) (Saved, error) {
 	saved, err := j.putDated(ctx, Good)
 	if err != nil {
-		return err
+		return Saved{}, err
 	}
 	j.stored = true
 	j.announce(saved.result)
 
 	if j.source.SaveJournal != nil {
 		if err := j.source.SaveJournal(); err != nil {
-			return fmt.Errorf("the backup %s is stored, but the journal is not: %w", saved.Path(), err)
+			return Saved{}, fmt.Errorf("the backup %s is stored, but the journal is not: %w", saved.Path(), err)
 		}
 	}
 
-	removed := append([]string{}, saved.removed...)
-	removed = append(removed, j.expireAfter(ctx, saved)...)
-	return j.session.Show(map[string]any{"file": saved.Path(), "removed": removed}, func(w io.Writer) {
-		fmt.Fprintln(w, saved.Path())
-	})
+	return Saved{File: saved.Path(), Removed: append(saved.removed, j.expireAfter(ctx, saved)...)}, nil
 }
 
 // savedBackup is a backup that this job has stored.
@@ -125,7 +120,7 @@ type savedBackup struct {
 
 // putDated stores a backup under a dated name. It gets the condition ifGood, unless the source gives it another.
 func (j job) putDated(ctx context.Context, ifGood Condition) (savedBackup, error) {
-	began := j.session.Now()
+	began := j.Now()
 
 	// The destination is listed first: the server would not wait as long as this job waits for a bucket.
 	files, err := j.store.list(ctx, j.SeriesPrefix, "")
@@ -174,7 +169,7 @@ func (j job) putDated(ctx context.Context, ifGood Condition) (savedBackup, error
 	}
 
 	// The next free second may lie ahead. A backup that began before it could take an earlier second that retention has freed.
-	WaitUntil(ctx, j.session, saved.Time)
+	j.WaitUntil(ctx, saved.Time)
 	return saved, nil
 }
 
@@ -216,13 +211,13 @@ func (j job) commitUnderFreeName(ctx context.Context, file draft, began time.Tim
 
 // announce describes a stored backup to the operator, and reports it to the server unless it lacks data.
 func (j job) announce(result Result) {
-	j.session.Say("%s", result.Summary)
+	j.Say("%s", result.Summary)
 	if !result.Condition.complete() {
 		return
 	}
 
 	if err := j.source.Report(); err != nil {
-		j.session.Say("the backup is stored, but the server's metric %s may not show it (older releases have none): %v",
+		j.Say("the backup is stored, but the server's metric %s may not show it (older releases have none): %v",
 			lastbackup.Metric, err)
 	}
 }

@@ -9,37 +9,35 @@ import (
 	"filippo.io/age"
 
 	"github.com/dcann/dcann/internal/plumbing/s3"
-	"github.com/dcann/dcann/internal/program"
 )
 
 // job is one run of a backup command.
 type job struct {
 	*Output
-	session   *program.Session
 	source    Source
 	encryptTo []age.Recipient
 	store     store // the caller of newJob closes it
 }
 
 // newJob reads the recipients, and opens the destination. Without --retry, the job waits for a bucket as long as retry.
-func (o *Output) newJob(s *program.Session, from Source, retry time.Duration) (_ job, err error) {
-	j := job{Output: o, session: s, source: from}
-	j.encryptTo, err = o.readRecipients()
+func (o *Output) newJob(from Source, retry time.Duration) (_ job, err error) {
+	j := job{Output: o, source: from}
+	if o.Recipients != nil {
+		j.encryptTo, err = o.Recipients()
+	}
 	if err != nil {
-		return j, program.Usage(err)
+		return j, Usagef("%w", err)
 	}
 
-	if o.to != "" {
-		j.store = newDirectory(s, filepath.Dir(o.to), 0)
+	if o.To != "" {
+		j.store = newDirectory(o.Env, filepath.Dir(o.To), 0)
 		return j, nil
 	}
-	if s3.IsURL(o.dir) && !j.encrypted() {
-		return j, program.Usagef("backups in a bucket must be encrypted: add an age public key to the setting backup-recipients")
+	if s3.IsURL(o.Dir) && !j.encrypted() {
+		return j, Usagef("backups in a bucket must be encrypted: add an age public key to the setting backup-recipients")
 	}
 
-	settings := o.settings
-	settings.DefaultRetry = retry
-	j.store, err = openStore(s, settings, o.dir, o.minFree)
+	j.store, err = openStore(o.WithDefaultRetry(retry), o.Dir, o.MinFree)
 	return j, err
 }
 
@@ -58,6 +56,9 @@ func (j job) put(ctx context.Context, kind, name string, copyTo func(io.Writer) 
 	if err := out.finish(copyTo(out)); err != nil {
 		return err
 	}
+	if changesName.MatchString(name) { // the manifest has no companions or pieces
+		j.record(name, out.size())
+	}
 	return file.commit(name)
 }
 
@@ -67,6 +68,6 @@ func (j job) record(name string, size int64) {
 		return
 	}
 	if err := j.source.Record(name, size); err != nil {
-		j.session.Say("WARNING: the node has not recorded %s, so its change files will begin anew with a full backup: %v", name, err)
+		j.Say("WARNING: the node has not recorded %s, so its change files will begin anew with a full backup: %v", name, err)
 	}
 }

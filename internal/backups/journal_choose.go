@@ -10,8 +10,6 @@ import (
 	"slices"
 	"strings"
 	"time"
-
-	"github.com/dcann/dcann/internal/program"
 )
 
 // This file chooses the stored journals that a gate's restore replays.
@@ -48,14 +46,11 @@ func (js *Journals) add(pieces []piece) {
 	slices.SortStableFunc(js.pieces, comparePieces)
 }
 
-// IsPiece reports whether a path or URL names a piece of a journal.
-func IsPiece(location string) bool { return pieceName.MatchString(path.Base(location)) }
-
-// AddNamed adds the piece at a location in c, and all others of its journal and timeline.
-func (js *Journals) AddNamed(c Catalog, location string) error {
+// addNamed adds the piece at a location in c, and all others of its journal and timeline.
+func (js *Journals) addNamed(c Catalog, location string) error {
 	i := slices.IndexFunc(c.pieces, func(p piece) bool { return p.Name == path.Base(location) })
 	if i < 0 {
-		return program.Usagef("--replay: %s has no file %s: dcann backup list shows what it has", c, path.Base(location))
+		return Usagef("--replay: %s has no file %s: dcann backup list shows what it has", c, path.Base(location))
 	}
 
 	origin := c.pieces[i].JournalOrigin
@@ -66,12 +61,9 @@ func (js *Journals) AddNamed(c Catalog, location string) error {
 // datedCopyName matches the copies of --journal-every, and those that the manual of 0.14.0 makes with rsync.
 var datedCopyName = regexp.MustCompile(`^journal-\d{4}-?\d\d-?\d\d`)
 
-// IsPlainCopy reports whether a path has the name of a journal's plain copy.
-func IsPlainCopy(location string) bool { return datedCopyName.MatchString(filepath.Base(location)) }
-
-// AddPiecesOf adds the pieces in c of one journal, if they are of the timeline in a backup's name. It only warns of others,
+// addPiecesOf adds the pieces in c of one journal, if they are of the timeline in a backup's name. It only warns of others,
 // which may be a drill's.
-func (js *Journals) AddPiecesOf(s *program.Session, c Catalog, id, backupPath string) {
+func (js *Journals) addPiecesOf(env Env, c Catalog, id, backupPath string) {
 	pieces := filterPieces(c.pieces, func(p piece) bool { return p.Journal == id })
 	if named := parseBackups([]File{{Name: filepath.Base(backupPath)}}); len(named) > 0 {
 		js.add(filterPieces(pieces, func(p piece) bool { return p.Timeline == named[0].Timeline }))
@@ -80,17 +72,17 @@ func (js *Journals) AddPiecesOf(s *program.Session, c Catalog, id, backupPath st
 	for _, last := range lastPieces(pieces) {
 		ofTimeline := filterPieces(pieces, func(p piece) bool { return p.Timeline == last.Timeline })
 		for _, p := range js.lacking(ofTimeline) {
-			s.Say("WARNING: that copy lacks entries of the timeline %s, which are left out. If that gate served your customers, "+
+			env.Say("WARNING: that copy lacks entries of the timeline %s, which are left out. If that gate served your customers, "+
 				"add --replay %s", p.Timeline, shellQuote(p.Path()))
 		}
 	}
 }
 
-// AddJournals adds the journals of a backup's timeline to those that the operator has named. If another timeline has entries
+// addJournals adds the journals of a backup's timeline to those that the operator has named. If another timeline has entries
 // since the backup, the operator must choose: names do not tell a restored gate, whose revocations count, from a drill.
-func (ch *Choice) AddJournals(s *program.Session, c Catalog, plan Plan, b Backup, js *Journals) error {
-	c.warnOfPlainCopies(s)
-	c = c.Of(plan.Timeline.Owner)
+func (ch *Choice) addJournals(plan Plan, b Backup, js *Journals) error {
+	plan.Catalog.warnOfPlainCopies(ch.Env)
+	c := plan.Catalog.Of(plan.Timeline.Owner)
 	piecesOf := func(t Timeline) []piece {
 		return filterPieces(c.pieces, func(p piece) bool { return p.Timeline == t.ID })
 	}
@@ -110,7 +102,7 @@ func (ch *Choice) AddJournals(s *program.Session, c Catalog, plan Plan, b Backup
 		switch {
 		case len(flags) == 0, t.Last.Before(b.Time):
 		case ch.Timeline != "":
-			s.Say("WARNING: a journal of the timeline %s is left out. If that gate served your customers, add %s",
+			ch.Say("WARNING: a journal of the timeline %s is left out. If that gate served your customers, add %s",
 				t, strings.Join(flags, " "))
 		case follows || t.hasData || !hasBackup:
 			undecided = append(undecided, t)
@@ -168,7 +160,7 @@ func lastPieces(pieces []piece) []piece {
 
 // warnOfPlainCopies names the plain copies of journals that have no pieces, as those of 0.14.0. A restore does not pick them,
 // because they do not say whose they are.
-func (c Catalog) warnOfPlainCopies(s *program.Session) {
+func (c Catalog) warnOfPlainCopies(env Env) {
 	stored := byJournal(c.pieces)
 	for _, f := range c.files {
 		if !journalName.MatchString(f.Name) || f.special {
@@ -176,7 +168,7 @@ func (c Catalog) warnOfPlainCopies(s *program.Session) {
 		}
 
 		if id, err := ReadJournalID(f.Path()); err != nil || stored[id] == nil {
-			s.Say("WARNING: the restore does not pick the plain copy %s, which last grew at %s. If it is your gate's journal, "+
+			env.Say("WARNING: the restore does not pick the plain copy %s, which last grew at %s. If it is your gate's journal, "+
 				"and you accept the loss of later revocations, name it with --replay", f.Path(), f.Modified.Format(time.RFC3339))
 		}
 	}

@@ -14,7 +14,9 @@ import (
 func TestLargeJournalInBucket(t *testing.T) {
 	bucket := newBucketFixture(t, storagetest.MinIO(t))
 	f := newJournalFixture(t)
-	f.output.dir = bucket.location
+	f.output.Dir = bucket.location
+	f.output.Bucket = bucket.env.Bucket
+	f.choice.Bucket = bucket.env.Bucket
 	entries := strings.Repeat("1", firstPartSize)
 	f.backUp(firstGate, entries)
 

@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/plumbing/s3"
-	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry/durable"
 )
 
@@ -27,12 +26,12 @@ var journalName = regexp.MustCompile(`^journal-\d{8}T\d{6}Z$`)
 const comparedBytes = 4096
 
 // CopyJournal appends what is new in the journal at path to its plain copy. A bucket gets none.
-func (o *Output) CopyJournal(ctx context.Context, s *program.Session, path string) error {
-	if s3.IsURL(o.dir) {
+func (o *Output) CopyJournal(ctx context.Context, path string) error {
+	if s3.IsURL(o.Dir) {
 		return nil
 	}
 
-	destination := disk{name: o.dir}
+	destination := disk{name: o.Dir}
 	err := destination.do(ctx, func() error {
 		journal, err := os.Open(path)
 		if err != nil {
@@ -40,7 +39,7 @@ func (o *Output) CopyJournal(ctx context.Context, s *program.Session, path strin
 		}
 		defer journal.Close()
 
-		target, err := copyOf(journal, o.dir, s.Now())
+		target, err := copyOf(journal, o.Dir, o.Now())
 		if err != nil {
 			return err
 		}

@@ -6,8 +6,6 @@ import (
 	"strings"
 	"testing"
 	"time"
-
-	"github.com/dcann/dcann/internal/program"
 )
 
 // CopyJournal appends to its copy while the journal continues it. Otherwise it starts a new copy, and keeps the old ones. The
@@ -27,12 +25,12 @@ func TestJournalCopyOnlyGrows(t *testing.T) {
 		{"new journal", "B\n", []string{"A\n" + entries + "1\n", "A\n" + entries + "22\n", "B\n"}},
 	}
 
-	output := Output{dir: t.TempDir()}
+	output := Output{Env: quiet, Dir: t.TempDir()}
 	for i, step := range steps {
-		session := &program.Session{Now: func() time.Time { return time.Date(2026, 1, 5, 0, i, 0, 0, time.UTC) }}
-		check(t, output.CopyJournal(t.Context(), session, fileWith(t, step.journal)))
+		output.Now = func() time.Time { return time.Date(2026, 1, 5, 0, i, 0, 0, time.UTC) }
+		check(t, output.CopyJournal(t.Context(), fileWith(t, step.journal)))
 
-		paths, err := journalCopies(output.dir)
+		paths, err := journalCopies(output.Dir)
 		check(t, err)
 		var copies []string
 		for _, path := range paths {

@@ -11,13 +11,12 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/plumbing/lastbackup"
-	"github.com/dcann/dcann/internal/program"
 )
 
 // This file puts journals together from their pieces.
 
-// RetiredAfter is how long before a backup a gate must have stopped, so that the restore does not need its journal.
-const RetiredAfter = time.Hour
+// retiredAfter is how long before a backup a gate must have stopped, so that the restore does not need its journal.
+const retiredAfter = time.Hour
 
 // JournalCopy is what the destination has of one journal.
 type JournalCopy struct {
@@ -65,52 +64,45 @@ func (js Journals) Copies(now time.Time) (copies []JournalCopy) {
 	return copies
 }
 
-// SayWarnings warns of gaps, of rollbacks, and of pieces that the bucket has only as old versions.
-func (c JournalCopy) SayWarnings(s *program.Session) {
+// sayWarnings warns of gaps, of rollbacks, and of pieces that the bucket has only as old versions.
+func (c JournalCopy) sayWarnings(env Env) {
 	for _, p := range c.cutOff {
-		s.Say("WARNING: a piece of the journal %s is missing or damaged, so its copy may lack entries from before %s: "+
+		env.Say("WARNING: a piece of the journal %s is missing or damaged, so its copy may lack entries from before %s: "+
 			"look for another copy of the backups", c.ID, p.time.Format(time.RFC3339))
 	}
 
 	for _, b := range c.branches {
 		if b.tip.time.Before(c.Time) {
-			s.Say("WARNING: an earlier version of the journal %s is replayed too. If the journal was rolled back, "+
+			env.Say("WARNING: an earlier version of the journal %s is replayed too. If the journal was rolled back, "+
 				"the entries between %s and that rollback are lost", c.ID, b.tip.time.Format(time.RFC3339))
 		}
-		warnOfOldVersions(s, filesOf(b.pieces))
+		warnOfOldVersions(env, FilesOf(b.pieces))
 	}
-}
-
-func filesOf(pieces []piece) (files []File) {
-	for _, p := range pieces {
-		files = append(files, p.File)
-	}
-	return files
 }
 
 // Verify reads the pieces that Copies needs, and sets damaged ones aside, so that Copies then does without them. A piece that
 // cannot be read is an error, unless other pieces have its bytes. It is no error either if its branch ended long before the
 // backup and only its key is missing: such a branch never expires, so it outlives its key.
-func (js Journals) Verify(ctx context.Context, s *program.Session, in *Input) error {
+func (js Journals) Verify(ctx context.Context, in *Input) error {
 	checked := map[string]bool{}
 	var bypassed []unreadablePiece
 	for {
-		b, found := js.uncheckedBranch(checked, s.Now())
+		b, found := js.uncheckedBranch(checked, in.Now())
 		if !found {
 			break
 		}
 
-		failed, err := js.verifyPieces(ctx, s, in, b.pieces, checked)
+		failed, err := js.verifyPieces(ctx, in, b.pieces, checked)
 		switch {
 		case err == nil:
 		case ctx.Err() != nil || !IsUnreadable(err):
 			return err
 		case len(js.detour(failed)) > 0:
-			s.Say("WARNING: trying other pieces in place of %v", err)
+			in.Say("WARNING: trying other pieces in place of %v", err)
 			bypassed = append(bypassed, unreadablePiece{failed, err})
 			js.replace(failed.withoutContent())
-		case errors.Is(err, errWrongKey) && b.tip.time.Before(js.backupTime.Add(-RetiredAfter)):
-			s.Say("WARNING: the old copy of the journal %s as of %s is left out, with any revocations that the backup lacks: %v",
+		case errors.Is(err, errWrongKey) && b.tip.time.Before(js.backupTime.Add(-retiredAfter)):
+			in.Say("WARNING: the old copy of the journal %s as of %s is left out, with any revocations that the backup lacks: %v",
 				b.tip.Journal, b.tip.time.Format(time.RFC3339), err)
 			b.tip.skipped = true
 			js.replace(b.tip)
@@ -176,12 +168,12 @@ func (js Journals) uncheckedBranch(checked map[string]bool, now time.Time) (_ br
 }
 
 // verifyPieces stops at a piece that it cannot read, and returns it.
-func (js Journals) verifyPieces(ctx context.Context, s *program.Session, in *Input, pieces []piece, checked map[string]bool) (piece, error) {
-	if err := in.ReadKeys(s); err != nil {
+func (js Journals) verifyPieces(ctx context.Context, in *Input, pieces []piece, checked map[string]bool) (piece, error) {
+	if err := in.ReadKeys(); err != nil {
 		return piece{}, err
 	}
 
-	for i, f := range Prefetch(ctx, filesOf(pieces)) {
+	for i, f := range Prefetch(ctx, FilesOf(pieces)) {
 		p := pieces[i]
 		if f.isInBucket() && f.content == nil { // it may be rotten
 			f = f.WithSubstitutes(js.detour(p))
@@ -192,7 +184,7 @@ func (js Journals) verifyPieces(ctx context.Context, s *program.Session, in *Inp
 			return p, err
 		}
 		if err != nil {
-			s.Say("WARNING: %v", err)
+			in.Say("WARNING: %v", err)
 			p.damaged = true
 			js.replace(p)
 		}
@@ -224,8 +216,8 @@ func (in *Input) copyPiece(ctx context.Context, w io.Writer, f File, length int6
 	return nil
 }
 
-// OpenCopy returns a reader for each version of a journal: more than one if the journal was rolled back. The caller closes them.
-func (in *Input) OpenCopy(ctx context.Context, c JournalCopy) (versions []io.ReadCloser) {
+// openCopy returns a reader for each version of a journal: more than one if the journal was rolled back. The caller closes them.
+func (in *Input) openCopy(ctx context.Context, c JournalCopy) (versions []io.ReadCloser) {
 	if len(c.branches) == 0 { // the backup may not know this journal, but the restore must miss it
 		return []io.ReadCloser{io.NopCloser(strings.NewReader("dcann-revocations 1 " + c.ID + "\n"))}
 	}
@@ -239,7 +231,7 @@ func (in *Input) OpenCopy(ctx context.Context, c JournalCopy) (versions []io.Rea
 }
 
 func (in *Input) copyBranch(ctx context.Context, w io.Writer, pieces []piece) error {
-	for i, f := range Prefetch(ctx, filesOf(pieces)) {
+	for i, f := range Prefetch(ctx, FilesOf(pieces)) {
 		if err := in.copyPiece(ctx, w, f, pieces[i].length()); err != nil {
 			return err
 		}

@@ -10,8 +10,6 @@ import (
 	"slices"
 	"strings"
 	"time"
-
-	"github.com/dcann/dcann/internal/program"
 )
 
 // This file stores the next piece of a gate's journal.
@@ -40,12 +38,12 @@ type JournalSource struct {
 var ErrUnknownJournal = errors.New("the first copy of a journal needs its running gate")
 
 // SaveJournal stores what the destination lacks of a journal. It returns the path of the new piece, if one was needed.
-func (o *Output) SaveJournal(ctx context.Context, s *program.Session, from JournalSource) (string, error) {
+func (o *Output) SaveJournal(ctx context.Context, from JournalSource) (string, error) {
 	retry := shortRetry
 	if from.Whole { // it belongs to a full backup
-		retry = longRetry
+		retry = LongRetry
 	}
-	j, err := o.newJob(s, Source{}, retry)
+	j, err := o.newJob(Source{}, retry)
 	if err != nil {
 		return "", err
 	}
@@ -80,7 +78,7 @@ func (j job) recentPieces(ctx context.Context, origin JournalOrigin) ([]piece, e
 	if err != nil {
 		return nil, err
 	}
-	now := j.session.Now()
+	now := j.Now()
 	own := filterPieces(parsePieces(wholes), func(p piece) bool {
 		return !p.time.After(now) && (origin.Timeline == "" || p.JournalOrigin == origin)
 	})
@@ -97,7 +95,7 @@ func (j job) recentPieces(ctx context.Context, origin JournalOrigin) ([]piece, e
 
 // nextPiece continues the furthest stored piece that a restore can reach, and whose bytes the journal still has.
 func (j job) nextPiece(from JournalSource, stored []piece) (piece, error) {
-	next := piece{JournalOrigin: from.Origin, time: j.session.Now()} // the time is taken before the size
+	next := piece{JournalOrigin: from.Origin, time: j.Now()} // the time is taken before the size
 	if from.Incomplete {
 		next.time = stored[len(stored)-1].time
 	}
@@ -135,7 +133,7 @@ func (j job) warnOfRollback(ctx context.Context, from JournalSource, stored []pi
 	}
 
 	if last := stored[len(stored)-1]; !last.end.isIn(from.File) {
-		j.session.Say("WARNING: %s lacks entries that its last copy has. Unless one of the two is a drill's, the journal was "+
+		j.Say("WARNING: %s lacks entries that its last copy has. Unless one of the two is a drill's, the journal was "+
 			"rolled back. If the database was too, revoked grants may work now: make a backup, stop the gate, and restore it "+
 			"with --replay %s", from.File.Name(), shellQuote(last.Path()))
 	}
@@ -144,7 +142,7 @@ func (j job) warnOfRollback(ctx context.Context, from JournalSource, stored []pi
 
 func (j job) warnOfGap(last, next piece, journal *os.File) {
 	if next.previous.offset < last.end.offset && last.end.isIn(journal) {
-		j.session.Say("WARNING: a piece of the journal in %s is missing or truncated. Its entries are copied again", j.dir)
+		j.Say("WARNING: a piece of the journal in %s is missing or truncated. Its entries are copied again", j.Dir)
 	}
 }
 

@@ -12,7 +12,6 @@ import (
 	"filippo.io/age"
 
 	"github.com/dcann/dcann/internal/plumbing/lastbackup"
-	"github.com/dcann/dcann/internal/program"
 )
 
 var (
@@ -23,22 +22,21 @@ var (
 
 // journalFixture backs up journals whose entries are single digits. Each step takes a minute.
 type journalFixture struct {
-	t       *testing.T
-	now     time.Time
-	session *program.Session
-	said    strings.Builder
-	output  Output
-	input   Input
-	choice  Choice
-	replay  []string
+	t      *testing.T
+	now    time.Time
+	said   strings.Builder
+	output Output
+	choice Choice
+	replay []string
 }
 
 func newJournalFixture(t *testing.T) *journalFixture {
 	identity := newIdentity(t)
 	f := &journalFixture{t: t, now: time.Date(2026, 1, 5, 0, 0, 0, 0, time.UTC)}
-	f.session = &program.Session{Stdout: io.Discard, Stderr: &f.said, Now: func() time.Time { return f.now }}
-	f.output = Output{dir: t.TempDir(), recipients: []string{identity.Recipient().String()}}
-	f.input.keys = []age.Identity{identity}
+	env := envWith(func() time.Time { return f.now }, &f.said)
+	f.output = Output{Env: env, Dir: t.TempDir(), Recipients: encryptTo(identity)}
+	f.choice = Choice{Input: &Input{Env: env, keys: []age.Identity{identity}}, Print: func(Description) error { return nil }}
+	t.Cleanup(f.choice.Close)
 	return f
 }
 
@@ -57,7 +55,7 @@ func (f *journalFixture) copy(of JournalOrigin, entries string) string {
 func (f *journalFixture) save(from JournalSource, entries string) string {
 	f.now = f.now.Add(time.Minute)
 	from.File = f.journal(from.Origin, entries)
-	path, err := f.output.SaveJournal(f.t.Context(), f.session, from)
+	path, err := f.output.SaveJournal(f.t.Context(), from)
 	check(f.t, err)
 	return path
 }
@@ -71,36 +69,33 @@ func (f *journalFixture) backUp(of JournalOrigin, entries string) (path string) 
 	from := sourceWith(result, writeRows)
 	from.Report = func() error { return nil }
 	from.SaveJournal = func() (err error) {
-		path, err = f.output.SaveJournal(f.t.Context(), f.session, whole)
+		path, err = f.output.SaveJournal(f.t.Context(), whole)
 		return err
 	}
-	check(f.t, f.output.Save(f.t.Context(), f.session, from))
+	check(f.t, save(f.output, from))
 	return path
+}
+
+func (f *journalFixture) plan(gate GateOptions) (*GatePlan, error) {
+	f.choice.Destination = f.output.Dir
+	plan, err := f.choice.PlanGate(f.t.Context(), gate)
+	f.t.Cleanup(plan.Close)
+	return plan, err
 }
 
 // restore returns "ID MINUTE ENTRIES" for each journal that a restore reads from the destination.
 func (f *journalFixture) restore(live ...*os.File) (got []string, _ error) {
-	ctx := f.t.Context()
-	f.choice.Destination = f.output.dir
-	plan, catalog, err := f.choice.Plan(ctx, f.session, &f.input, "gate-a")
-	defer catalog.Close()
+	gate := GateOptions{Provider: "a", Replay: slices.Clone(f.replay)}
+	for _, journal := range live {
+		gate.Replay = append(gate.Replay, journal.Name())
+	}
+	plan, err := f.plan(gate)
 	if err != nil {
 		return nil, err
 	}
-	stored := Journals{Live: live}
-	for _, location := range f.replay {
-		check(f.t, stored.AddNamed(catalog, location))
-	}
-	if err := f.choice.AddJournals(f.session, catalog, plan, plan.Backups[0], &stored); err != nil {
-		return nil, err
-	}
-	if err := stored.Verify(ctx, f.session, &f.input); err != nil {
-		return nil, err
-	}
 
-	for _, c := range stored.Copies(f.now) {
-		c.SayWarnings(f.session)
-		for _, version := range f.input.OpenCopy(ctx, c) {
+	for _, c := range plan.Copies {
+		for _, version := range f.choice.openCopy(f.t.Context(), c) {
 			text, err := io.ReadAll(version)
 			check(f.t, err)
 			entries := strings.TrimPrefix(string(text), "dcann-revocations 1 "+c.ID+"\n")
@@ -138,7 +133,7 @@ func TestJournalPiecesHoldOnlyGrowth(t *testing.T) {
 	f.backUp(firstGate, old)
 	stored, err := os.ReadFile(f.copy(firstGate, old+"2"))
 	check(t, err)
-	if len(stored) > 300 || !isEncrypted(stored) {
+	if len(stored) > 300 || !IsAge(stored) {
 		t.Errorf("the piece is %q: expected one encrypted entry", stored)
 	}
 
@@ -192,7 +187,7 @@ func TestJournalRestoreSkipsDamageButNeedsKeys(t *testing.T) {
 	f.expect("first 00:04 123")
 	f.expectWarning("damaged")
 
-	f.output.recipients = []string{newIdentity(t).Recipient().String()}
+	f.output.Recipients = encryptTo(newIdentity(t))
 	f.copy(firstGate, "1234")
 	f.expectRefusal("does not open")
 }
@@ -202,7 +197,7 @@ func TestJournalRestoreBypassesUnreadablePiece(t *testing.T) {
 	f := newJournalFixture(t)
 	f.backUp(firstGate, "1")
 	middle := f.copy(firstGate, "12")
-	f.output.recipients = []string{newIdentity(t).Recipient().String()}
+	f.output.Recipients = encryptTo(newIdentity(t))
 	f.backUp(firstGate, "12")
 
 	f.expect("first 00:03 12")
@@ -275,7 +270,7 @@ func TestJournalsOfOtherTimelines(t *testing.T) {
 
 func TestJournalPiecesExpireWithBackups(t *testing.T) {
 	f := newJournalFixture(t)
-	f.output.keep = 2
+	f.output.Keep = 2
 	f.copy(laterGate, "0") // its timeline has no backup
 	f.backUp(firstGate, "1")
 	f.copy(firstGate, "12")
@@ -288,7 +283,7 @@ func TestJournalPiecesExpireWithBackups(t *testing.T) {
 	}
 
 	slices.Sort(kept)
-	if got, _ := filepath.Glob(f.output.dir + "/changes-*"); !slices.Equal(got, kept) {
+	if got, _ := filepath.Glob(f.output.Dir + "/changes-*"); !slices.Equal(got, kept) {
 		t.Errorf("the pieces are %q: expected %q", got, kept)
 	}
 	f.choice.Until = f.now.Add(-time.Minute)
@@ -309,7 +304,7 @@ func TestIncompleteJournalKeepsItsTime(t *testing.T) {
 
 func TestLostBranchOfJournalOutlivesBackups(t *testing.T) {
 	f := newJournalFixture(t)
-	f.output.keep = 1
+	f.output.Keep = 1
 	f.backUp(firstGate, "1")
 	middle := f.copy(firstGate, "12")
 	f.copy(firstGate, "123")
@@ -338,14 +333,14 @@ func TestJournalRollbackIntoNewTimelineIsReported(t *testing.T) {
 
 func TestRetiredJournalNeedsNoKey(t *testing.T) {
 	f := newJournalFixture(t)
-	current := f.output.recipients
-	f.output.recipients = []string{newIdentity(t).Recipient().String()}
+	current := f.output.Recipients
+	f.output.Recipients = encryptTo(newIdentity(t))
 	f.copy(secondGate, "8")
-	f.output.recipients = current
+	f.output.Recipients = current
 	f.backUp(firstGate, "1")
 	f.expectRefusal("does not open")
 
-	f.now = f.now.Add(RetiredAfter)
+	f.now = f.now.Add(retiredAfter)
 	f.backUp(firstGate, "1")
 	f.expect("first 01:03 1")
 	f.expectWarning("left out")

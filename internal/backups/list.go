@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/plumbing/lastbackup"
-	"github.com/dcann/dcann/internal/program"
 )
 
 // Listed is a file in a directory or a bucket with backups.
@@ -60,23 +59,23 @@ func (c Catalog) List() []Listed {
 
 // Newest returns the path of the latest timeline's best backup that lacks no data and is not dated in the future. timeline may
 // name another one.
-func (c Catalog) Newest(s *program.Session, timeline string) (string, error) {
+func (c Catalog) Newest(env Env, timeline string) (string, error) {
 	c.Backups = slices.DeleteFunc(slices.Clone(c.Backups), func(b Backup) bool {
 		usable := b.Condition == Good || b.Condition == Extra
-		return !usable || lastbackup.InFuture(b.Time, s.Now())
+		return !usable || lastbackup.InFuture(b.Time, env.Now())
 	})
 	if len(c.Backups) == 0 {
 		return "", fmt.Errorf("%s has no good backup: dcann backup list without --newest shows what it has", c)
 	}
 
-	plan, err := c.Choose(Target{Timeline: timeline, Now: s.Now()})
+	plan, err := c.Choose(Target{Timeline: timeline, Now: env.Now()})
 	if err != nil {
-		return "", program.Usage(err)
+		return "", Usagef("%w", err)
 	}
 
 	for _, b := range slices.Backward(c.Backups) {
 		if timeline == "" && b.Timeline != plan.Timeline.ID {
-			s.Say("WARNING: an earlier timeline ends with %s. Take that backup if the server has lost its data since, "+
+			env.Say("WARNING: an earlier timeline ends with %s. Take that backup if the server has lost its data since, "+
 				"and was not restored", b.Path())
 			break
 		}

@@ -5,10 +5,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
-
-	"github.com/dcann/dcann/internal/program"
-	"github.com/dcann/dcann/internal/server/process"
 )
 
 // Newest picks the latest backup that lacks no data and is not dated after today, 5 January 2026. A file's name has the
@@ -42,11 +38,12 @@ func TestNewestPicksLastGoodBackup(t *testing.T) {
 			}
 
 			var warnings strings.Builder
-			now := func() time.Time { return time.Date(2026, 1, 5, 0, 0, 0, 0, time.UTC) }
-			session := &program.Session{Stderr: &warnings, Now: now}
-			catalog, err := ReadCatalog(t.Context(), session, process.BackupSettings{}, dir)
+			env := envWith(fifthOfJanuary, &warnings)
+			in := Input{Env: env}
+			defer in.Close()
+			catalog, err := in.List(t.Context(), dir)
 			check(t, err)
-			got, err := catalog.Newest(session, "")
+			got, err := catalog.Newest(env, "")
 
 			unexpected := test.wantWarning == "" && warnings.Len() > 0
 			if unexpected || !strings.Contains(warnings.String(), test.wantWarning) {

@@ -1,14 +1,12 @@
 package backups
 
 import (
-	"cmp"
 	"context"
 	"io"
 
+	"filippo.io/age"
+
 	"github.com/dcann/dcann/internal/plumbing/lastbackup"
-	"github.com/dcann/dcann/internal/plumbing/s3"
-	"github.com/dcann/dcann/internal/program"
-	"github.com/dcann/dcann/internal/server/process"
 )
 
 // Source is a running server.
@@ -49,94 +47,43 @@ type Result struct {
 	Condition Condition
 }
 
-// Output has the flags that say where a backup goes.
+// Output says where backups go, and how often.
 type Output struct {
-	command                     program.Command
-	settings                    process.BackupSettings
-	to, dir, defaultDir         string
-	keep                        int
-	minFree                     uint64
-	recipients, recipientsFiles []string
-	schedule
+	Env
+	Schedule
+	Dir     string // a directory or a bucket, in which each backup gets a dated name
+	To      string // in place of Dir: a new file, or "-" for Stdout
+	Stdout  io.Writer
+	Keep    int    // how many good backups stay in Dir; 0 keeps all
+	MinFree uint64 // bytes that must stay free in Dir
+
+	// Recipients, unless nil, returns the keys to encrypt to. Each job calls it, so a key can change while a schedule runs.
+	Recipients func() ([]age.Recipient, error)
 }
 
-// defaultMinFree is twice the space below which a server on the same disk refuses writes.
-const defaultMinFree = 512 << 20
-
-// OutputHelp ends the help of a command with these flags.
-const OutputHelp = `
-
-The backup goes to the setting backup-dir, which is a directory or s3://BUCKET/PREFIX; --dir names
-another. It gets a dated name, which the command prints. It is verified while it is written, and
-appears only when it is whole and stored. With --to -, the exit code says whether it is whole.
-
-Before and after the backup, --keep removes what is older than so many good backups of the same
-timeline, and never backups from before a restore or a lost disk. The backup is encrypted to all
-keys of the setting backup-recipients and of --recipient, so this machine needs no key that opens
-it. A bucket takes only encrypted backups. The command waits up to 5 minutes for a bucket, or as
-long as --retry says. The packages have a timer: see the manual's backups.md.
-
---every is for containers, which have no timer. The command then runs until it is stopped, and
-retries a failed backup. After a start, the interval counts from the newest backup.`
-
-// AddTo gives a command the flags. The command calls Configure before all other methods.
-func (o *Output) AddTo(c program.Command) {
-	o.command = c
-	o.minFree = defaultMinFree
-
-	f := c.Flags()
-	f.StringVar(&o.to, "to", "", "new file to write, or - for standard output")
-	f.StringVar(&o.dir, "dir", "", "existing directory or s3://BUCKET/PREFIX to write to, in place of the setting backup-dir")
-	f.StringVar(&o.defaultDir, "default-dir", "", "`directory` to write to if neither --dir nor the setting backup-dir names one")
-	f.IntVar(&o.keep, "keep", 0, "how many good backups to keep; 0 keeps all")
-	f.Var(process.Size[uint64]{Bytes: &o.minFree}, "min-free", "in a directory: fail rather than leave less free disk than this")
-	f.DurationVar(&o.every, "every", 0, "keep running, and make a backup at this `interval`, such as 24h")
-	f.StringArrayVar(&o.recipients, "recipient", nil, "encrypt to this age public `key` (age1…); can be repeated")
-	f.StringArrayVar(&o.recipientsFiles, "recipients-file", nil, "encrypt to the age public keys in this `file`; can be repeated")
+// Saved names the files that Save has written and removed in Output.Dir.
+type Saved struct {
+	File    string   `json:"file"`
+	Removed []string `json:"removed"`
 }
 
-// Configure completes the flags with the server's settings, and checks them.
-func (o *Output) Configure(settings process.BackupSettings) error {
-	c := o.command
-	o.settings = settings
-	if !c.Flags().Changed("to") && !c.Flags().Changed("dir") {
-		o.dir = cmp.Or(settings.Dir, o.defaultDir)
-	}
-	if _, _, err := s3.ParseLocation(o.dir); err != nil && s3.IsURL(o.dir) { // no message may repeat it: it can have a key
-		return program.Usagef("the place of the backups is neither a directory nor a bucket: %w", err)
-	}
-
-	needsDir := c.Flags().Changed("keep") || c.Flags().Changed("min-free")
-
-	switch {
-	case o.to == "" && o.dir == "":
-		return program.Usagef("%s needs --to or --dir, or the setting backup-dir: see %[1]s --help", c.CommandPath())
-	case o.to != "" && o.dir != "":
-		return program.Usagef("--to and --dir both say where the backup goes: give one of them")
-	case s3.IsURL(o.to):
-		return program.Usagef("--to names a local file: give a bucket as --dir, or in the setting backup-dir")
-	case needsDir && o.dir == "":
-		return program.Usagef("--keep and --min-free work only with --dir: give it in place of --to")
-	case o.keep < 0:
-		return program.Usagef("--keep is %d: expected a number of backups, or 0 to keep all", o.keep)
-	}
-	return o.checkSchedule(c)
-}
+// DefaultMinFree is twice the space below which a server on the same disk refuses writes.
+const DefaultMinFree = 512 << 20
 
 // Save makes one backup. If that fails, it leaves no new file, and the last --keep good backups stay.
-func (o *Output) Save(ctx context.Context, s *program.Session, from Source) error {
-	j, err := o.newJob(s, from, longRetry)
+func (o *Output) Save(ctx context.Context, from Source) (Saved, error) {
+	j, err := o.newJob(from, LongRetry)
 	if err != nil {
-		return err
+		return Saved{}, err
 	}
 	defer j.store.close()
 
-	switch o.to {
+	switch o.To {
 	case "":
 		return j.saveInDir(ctx)
 	case "-":
-		return j.saveToStdout(ctx)
+		return Saved{}, j.saveToStdout(ctx)
 	default:
-		return j.saveToFile(ctx)
+		return Saved{}, j.saveToFile(ctx)
 	}
 }

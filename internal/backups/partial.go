@@ -12,8 +12,8 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/dcann/dcann/internal/plumbing/bytesize"
 	"github.com/dcann/dcann/internal/plumbing/outfile"
-	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/node/files"
 )
 
@@ -158,7 +158,7 @@ func (g *spaceGuard) Write(p []byte) (int, error) {
 		free, err := files.Free(g.dir)
 		if err == nil && free < g.minFree { // some network file systems do not know their space
 			return 0, fmt.Errorf("the disk of %s is too full: %s are free, and --min-free is %s: free some space, or use another disk",
-				g.dir, program.ByteCount(int64(free)), program.ByteCount(int64(g.minFree)))
+				g.dir, bytesize.Format(int64(free)), bytesize.Format(int64(g.minFree)))
 		}
 		g.untilCheck = spaceCheckBytes
 	}

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/plumbing/lastbackup"
-	"github.com/dcann/dcann/internal/program"
 )
 
 // This file chooses the files of a restore by their names. It does no I/O.
@@ -23,6 +22,7 @@ type Target struct {
 
 // Plan is the files of one timeline that lead to a Target.
 type Plan struct {
+	Catalog  Catalog // that it was chosen from
 	Timeline Timeline
 	Backups  []Backup     // the best first; never empty
 	Changes  []ChangeFile // all of the timeline
@@ -35,6 +35,7 @@ type Plan struct {
 
 // Choose plans a restore. It refuses to guess between timelines that ran side by side.
 func (c Catalog) Choose(target Target) (p Plan, err error) {
+	p.Catalog = c
 	all := c.Timelines()
 	switch {
 	case len(all) == 0:
@@ -56,7 +57,7 @@ func (c Catalog) Choose(target Target) (p Plan, err error) {
 func (p *Plan) takeTimeline(all []Timeline, id string) error {
 	i := slices.IndexFunc(all, func(t Timeline) bool { return t.ID == id })
 	if i < 0 {
-		return program.Usagef("--timeline is %.30q, which no file has. The timelines are %s", id, join(all))
+		return Usagef("--timeline is %.30q, which no file has. The timelines are %s", id, join(all))
 	}
 	p.Timeline = all[i]
 	return nil
@@ -187,15 +188,9 @@ func (p *Plan) SortBackups() {
 	slices.SortStableFunc(p.Backups, func(a, b Backup) int { return cmp.Compare(b.Index, a.Index) })
 }
 
-// Following returns the change files that add entries to a backup, up to the first gap.
-func (p Plan) Following(b Backup) []ChangeFile { return follow(b.Index, p.Changes) }
-
 // Reach returns the Raft index to which a backup and its change files lead.
 func (p Plan) Reach(b Backup) uint64 {
-	if following := p.Following(b); len(following) > 0 {
-		return following[len(following)-1].Last
-	}
-	return b.Index
+	return chain{bases: []Backup{b}, changes: p.Changes}.reach().Last
 }
 
 // PreferEncrypted puts an encrypted backup before a plain best one, if change files lead from it to the same recovery point.

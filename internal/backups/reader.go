@@ -2,6 +2,7 @@ package backups
 
 import (
 	"bufio"
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -10,8 +11,6 @@ import (
 
 	"filippo.io/age"
 	"filippo.io/age/armor"
-
-	"github.com/dcann/dcann/internal/program"
 )
 
 // Reader reads a backup, and decrypts it if it is encrypted.
@@ -36,7 +35,7 @@ type unreadableError struct{ error }
 
 func (e unreadableError) Unwrap() error { return e.error }
 
-var errNoKey = program.Usagef("the backup is encrypted: give the file with its age key as --identity")
+var errNoKey = Usagef("the backup is encrypted: give the file with its age key as --identity")
 
 // IsUnreadable reports whether a key, a permission, a disk or the network kept a file from being read. That is no reason to give
 // up its data.
@@ -63,6 +62,18 @@ type readerFunc func([]byte) (int, error)
 
 func (f readerFunc) Read(p []byte) (int, error) { return f(p) }
 
+// ageIntro begins a binary age file (c2sp.org/age).
+const ageIntro = "age-encryption.org/"
+
+func isArmored(start []byte) bool {
+	return bytes.HasPrefix(bytes.TrimSpace(start), []byte(armor.Header))
+}
+
+// IsAge reports whether these bytes begin an encrypted file.
+func IsAge(start []byte) bool {
+	return bytes.HasPrefix(start, []byte(ageIntro)) || isArmored(start)
+}
+
 // begin finds out whether the backup is encrypted, and sets r.plain.
 func (r *Reader) begin(identities []age.Identity) error {
 	buffered := bufio.NewReader(readerFunc(r.readSaved))
@@ -71,7 +82,7 @@ func (r *Reader) begin(identities []age.Identity) error {
 		return r.failure
 	}
 
-	r.encrypted = isEncrypted(start)
+	r.encrypted = IsAge(start)
 	if !r.encrypted {
 		r.plain = buffered
 		return nil

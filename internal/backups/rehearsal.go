@@ -4,28 +4,31 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"sync"
 	"time"
 
+	"github.com/dcann/dcann/internal/plumbing/bytesize"
 	"github.com/dcann/dcann/internal/plumbing/sleep"
-	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/node/files"
 )
 
-// Rehearsal has --rehearse and the flags that go with it.
+// Rehearsal is a test restore.
 type Rehearsal struct {
-	command program.Command
-	dir     string
-	free    func(dir string) (bytes uint64, _ error)
+	Env
+	Dir    string // the scratch directory
+	Report func(found Findings, dir string, took time.Duration) error
 
-	unattended  bool
-	maxAge      time.Duration
-	metricsFile string
-	began       time.Time // before the files were listed
+	Unattended  bool          // remove the copy, and check its age; only this uses the fields below
+	MaxAge      time.Duration // overrides that of each RecoveryPoint
+	Began       time.Time     // ages count from here, so it is taken before the files are listed
+	MetricsFile string
+	Log         *slog.Logger // for the lock on Dir
+
+	free func(dir string) (bytes uint64, _ error) // nil means files.Free
 }
 
 // Findings describe a copy that a rehearsal has restored and checked.
@@ -36,36 +39,14 @@ type Findings struct {
 	Points  []RecoveryPoint
 }
 
-const rehearsalHelp = `
-
---rehearse DIR tests a backup, and is safe beside the running server. It restores into DIR alone,
-checks the copy, and says what it has found and how long that took. It only reads the backups, and
-writes to nothing that the settings name. The copy is not encrypted: remove it afterwards.
-
---unattended is for a timer. The rehearsal then removes its copy, and fails if the recovery point is
-older than --max-age. Run it on a machine without a server, with the key of a second recipient.`
-
-// AddTo gives a command the flags. The command calls Check first, and Record last.
-func (r *Rehearsal) AddTo(c program.Command) {
-	r.command = c
-	r.free = files.Free
-
-	f := c.Flags()
-	f.StringVar(&r.dir, "rehearse", "", "only test the backup, in this scratch `directory`, which must be empty if it exists")
-	f.BoolVar(&r.unattended, "unattended", false, "with --rehearse: leave nothing behind, and fail if the recovery point is too old")
-	f.DurationVar(&r.maxAge, "max-age", 0,
-		"with --unattended: the oldest good recovery point (default 1h; 30h for a gate's or a connector's full backup)")
-	f.StringVar(&r.metricsFile, "metrics-file", "", "with --unattended: write the result to this `file`, for Prometheus's node exporter")
-}
-
-// Wanted reports whether the flag was given. An empty value counts, so that an unset variable never starts a real restore.
-func (r *Rehearsal) Wanted() bool { return r.command.Flags().Changed("rehearse") }
-
-// Run prepares the scratch directory, calls restore with its path, and prints the findings. If restore fails, Run empties the
+// Run prepares the scratch directory, calls restore with its path, and reports the findings. If restore fails, Run empties the
 // directory. data is the data directory of the real server, or empty.
-func (r *Rehearsal) Run(ctx context.Context, s *program.Session, data string, restore restoreFunc) error {
-	if r.unattended {
-		return r.runUnattended(ctx, s, data, restore)
+func (r *Rehearsal) Run(ctx context.Context, data string, restore restoreFunc) error {
+	if r.free == nil {
+		r.free = files.Free
+	}
+	if r.Unattended {
+		return r.runUnattended(ctx, data, restore)
 	}
 
 	dir, err := r.scratchPath(data)
@@ -73,15 +54,15 @@ func (r *Rehearsal) Run(ctx context.Context, s *program.Session, data string, re
 		err = makeEmptyDir(dir)
 	}
 	if err != nil {
-		return program.Usagef("--rehearse: %w", err)
+		return Usagef("--rehearse: %w", err)
 	}
-	return r.runIn(ctx, s, dir, restore)
+	return r.runIn(ctx, dir, restore)
 }
 
 // restoreFunc restores a copy into an empty directory, and checks it.
 type restoreFunc func(ctx context.Context, dir string) (Findings, error)
 
-func (r *Rehearsal) runIn(ctx context.Context, s *program.Session, dir string, restore restoreFunc) error {
+func (r *Rehearsal) runIn(ctx context.Context, dir string, restore restoreFunc) error {
 	if err := r.checkSpace(dir); err != nil {
 		return err
 	}
@@ -94,40 +75,31 @@ func (r *Rehearsal) runIn(ctx context.Context, s *program.Session, dir string, r
 	}
 	if err != nil {
 		if cleanErr := emptyDir(dir); cleanErr != nil {
-			s.Say("WARNING: remove the unfinished copy in %s yourself: %v", dir, cleanErr)
+			r.Say("WARNING: remove the unfinished copy in %s yourself: %v", dir, cleanErr)
 		}
 		return err
 	}
 	took := time.Since(began).Round(time.Millisecond)
 
-	if r.unattended && found.Problem == nil {
+	if r.Unattended && found.Problem == nil {
 		found.Problem = r.checkAges(found.Points)
 	}
 
-	verdict := "passed"
-	if found.Problem != nil {
-		verdict = "found problems"
-	}
-	shown := map[string]any{"passed": found.Problem == nil, "directory": dir, "seconds": took.Seconds(), "found": found.Details}
-	err = s.Show(shown, func(w io.Writer) {
-		_ = program.PrintLine(w, "%s", found.Summary)
-		_ = program.PrintLine(w, "the rehearsal %s, and took %s", verdict, took)
-	})
-	if err != nil {
+	if err := r.Report(found, dir, took); err != nil {
 		return err
 	}
 
-	if !r.unattended {
-		s.Say("the copy in %s is not encrypted: start no server on it, and remove it when you are done", dir)
+	if !r.Unattended {
+		r.Say("the copy in %s is not encrypted: start no server on it, and remove it when you are done", dir)
 	}
 	return found.Problem
 }
 
 // checkSpace fails if the disk is nearly full. The real server may share it, and would stop taking writes.
 func (r *Rehearsal) checkSpace(dir string) error {
-	if free, err := r.free(dir); err == nil && free < defaultMinFree {
+	if free, err := r.free(dir); err == nil && free < DefaultMinFree {
 		return fmt.Errorf("the disk of %s is too full for the rehearsal, which leaves %s free for running servers: use another disk",
-			dir, program.ByteCount(defaultMinFree))
+			dir, bytesize.Format(DefaultMinFree))
 	}
 	return nil
 }
@@ -153,15 +125,15 @@ func (r *Rehearsal) watchSpace(parent context.Context, dir string) (_ context.Co
 
 // scratchPath returns the absolute path of --rehearse, if that is outside data.
 func (r *Rehearsal) scratchPath(data string) (string, error) {
-	if r.dir == "" {
+	if r.Dir == "" {
 		return "", errors.New("the value is empty: expected a scratch directory")
 	}
-	dir, err := filepath.Abs(r.dir)
+	dir, err := filepath.Abs(r.Dir)
 	if err != nil {
 		return "", err
 	}
 	if data != "" && (isWithin(dir, data) || isWithin(data, dir)) {
-		return "", fmt.Errorf("%s overlaps the server's data directory %s: choose a directory elsewhere", r.dir, data)
+		return "", fmt.Errorf("%s overlaps the server's data directory %s: choose a directory elsewhere", r.Dir, data)
 	}
 	return dir, nil
 }

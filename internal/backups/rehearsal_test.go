@@ -5,34 +5,31 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/spf13/cobra"
-
-	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/plumbing/errtag"
 )
+
+func newRehearsal(dir string) *Rehearsal {
+	return &Rehearsal{
+		Env: quiet, Dir: dir, Log: slog.New(slog.DiscardHandler),
+		Report: func(Findings, string, time.Duration) error { return nil },
+		free:   func(string) (uint64, error) { return DefaultMinFree, nil },
+	}
+}
 
 // rehearse runs a rehearsal in dir, whose restore writes the file "copy". data is the server's own directory. problem is
 // what the restore finds in the backup, and failure is its error; both may be nil.
 func rehearse(t *testing.T, dir, data string, problem, failure error) error {
-	var r Rehearsal
-	c := new(cobra.Command)
-	r.AddTo(c)
-	r.free = func(string) (uint64, error) { return defaultMinFree, nil }
-	check(t, c.ParseFlags([]string{"--rehearse", dir}))
-	if !r.Wanted() {
-		t.Fatalf("--rehearse %q would start a real restore", dir)
-	}
-
-	return r.Run(t.Context(), &program.Session{Stdout: io.Discard, Stderr: io.Discard}, data,
-		func(_ context.Context, dir string) (Findings, error) {
-			check(t, os.WriteFile(filepath.Join(dir, "copy"), nil, 0o600))
-			return Findings{Problem: problem}, failure
-		})
+	return newRehearsal(dir).Run(t.Context(), data, func(_ context.Context, dir string) (Findings, error) {
+		check(t, os.WriteFile(filepath.Join(dir, "copy"), nil, 0o600))
+		return Findings{Problem: problem}, failure
+	})
 }
 
 // A rehearsal (a trial restore) needs an empty directory outside the server's data, even by way of a symlink.
@@ -46,7 +43,7 @@ func TestRehearsalRefusesUsedDirectories(t *testing.T) {
 	for dir, want := range map[string]string{"": "is empty", data: "overlaps", link + "/scratch": "overlaps",
 		filepath.Dir(file): "is not empty", file: "not a directory"} {
 		err := rehearse(t, dir, data, nil, io.ErrUnexpectedEOF)
-		if program.ExitCode(err) != program.ExitUsage || !strings.Contains(fmt.Sprint(err), want) || !exists(file) {
+		if !errors.As(err, new(errtag.UsageError)) || !strings.Contains(fmt.Sprint(err), want) || !exists(file) {
 			t.Errorf("--rehearse %q: %v: expected a usage error with %q, and no change", dir, err, want)
 		}
 	}
@@ -54,16 +51,16 @@ func TestRehearsalRefusesUsedDirectories(t *testing.T) {
 
 // The free space falls below the minimum once the copy exists. The rehearsal must then stop, and remove the copy.
 func TestRehearsalStopsBeforeDiskIsFull(t *testing.T) {
-	r := Rehearsal{dir: t.TempDir()}
-	copied := filepath.Join(r.dir, "copy")
+	r := newRehearsal(t.TempDir())
+	copied := filepath.Join(r.Dir, "copy")
 	r.free = func(string) (uint64, error) {
 		if exists(copied) {
-			return defaultMinFree - 1, nil
+			return DefaultMinFree - 1, nil
 		}
-		return defaultMinFree, nil
+		return DefaultMinFree, nil
 	}
 
-	err := r.Run(t.Context(), new(program.Session), "", func(ctx context.Context, _ string) (Findings, error) {
+	err := r.Run(t.Context(), "", func(ctx context.Context, _ string) (Findings, error) {
 		check(t, os.WriteFile(copied, nil, 0o600))
 		<-ctx.Done()
 		return Findings{}, ctx.Err()
@@ -88,14 +85,14 @@ func TestUnattendedRehearsalLeavesOnlyItsMetric(t *testing.T) {
 	now := time.Date(2026, 1, 5, 0, 0, 0, 0, time.UTC)
 	for name, test := range map[string]struct {
 		point   time.Time
-		flags   []string
+		maxAge  time.Duration
 		data    string
 		failure error
 		want    string // in the error; empty for a pass
 	}{
 		"recent":          {point: now.Add(-time.Hour)},
 		"too old":         {point: now.Add(-61 * time.Minute), want: "is 1h1m0s old"},
-		"a longer limit":  {point: now.Add(-61 * time.Minute), flags: []string{"--max-age", "2h"}},
+		"a longer limit":  {point: now.Add(-61 * time.Minute), maxAge: 2 * time.Hour},
 		"in the future":   {point: now.Add(time.Hour), want: "check the clocks"},
 		"no copy":         {want: "no usable copy"},
 		"a failure":       {failure: errors.New("damaged"), want: "damaged"},
@@ -107,19 +104,17 @@ func TestUnattendedRehearsalLeavesOnlyItsMetric(t *testing.T) {
 			check(t, os.MkdirAll(filepath.Join(scratch, unattendedDir, "copy", "state"), 0o700))
 		}
 
-		var r Rehearsal
-		c := new(cobra.Command)
-		r.AddTo(c)
-		r.free = func(string) (uint64, error) { return defaultMinFree, nil }
-		s := &program.Session{Stdout: io.Discard, Stderr: io.Discard, Now: func() time.Time { return now }}
-		check(t, c.ParseFlags(append(test.flags, "--rehearse", scratch, "--unattended", "--metrics-file", metrics)))
-		check(t, r.Check(s))
+		r := newRehearsal(scratch)
+		r.Unattended = true
+		r.Began = now
+		r.MaxAge = test.maxAge
+		r.MetricsFile = metrics
 
-		err := r.Run(t.Context(), s, test.data, func(_ context.Context, dir string) (Findings, error) {
+		err := r.Run(t.Context(), test.data, func(_ context.Context, dir string) (Findings, error) {
 			check(t, os.Mkdir(filepath.Join(dir, "state"), 0o700))
 			return Findings{Points: []RecoveryPoint{{Of: "the registry", Time: test.point, MaxAge: time.Hour}}}, test.failure
 		})
-		err = r.Record(t.Context(), s, "registry", err)
+		err = r.Record(t.Context(), "registry", err)
 
 		success := `dcann_rehearsal_success{server="registry"} 0`
 		if test.want == "" {

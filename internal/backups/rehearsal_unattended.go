@@ -5,14 +5,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"os"
 	"path/filepath"
 	"time"
 
 	"github.com/dcann/dcann/internal/plumbing/lastbackup"
 	"github.com/dcann/dcann/internal/plumbing/service"
-	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry/durable"
 )
 
@@ -34,39 +32,23 @@ type RecoveryPoint struct {
 	MaxAge time.Duration
 }
 
-// Check refuses flags that do not go together.
-func (r *Rehearsal) Check(s *program.Session) error {
-	r.began = s.Now()
-
-	f := r.command.Flags()
-	switch {
-	case r.unattended && (!r.Wanted() || f.Changed("plan")):
-		return program.Usagef("--unattended works only with --rehearse, and without --plan")
-	case !r.unattended && (f.Changed("max-age") || f.Changed("metrics-file")):
-		return program.Usagef("--max-age and --metrics-file work only with --rehearse and --unattended")
-	case f.Changed("max-age") && r.maxAge <= 0:
-		return program.Usagef("--max-age is %s: expected a positive duration, such as 30h", r.maxAge)
-	}
-	return nil
-}
-
 // runUnattended removes the copy in the end, and at first that of a run which was killed.
-func (r *Rehearsal) runUnattended(ctx context.Context, s *program.Session, data string, restore restoreFunc) error {
+func (r *Rehearsal) runUnattended(ctx context.Context, data string, restore restoreFunc) error {
 	if own, _ := contentOf(data); len(own) > 0 {
-		return program.Usagef("--unattended: %s has a server's data. An intruder on a server must not find a key of the backups: "+
+		return Usagef("--unattended: %s has a server's data. An intruder on a server must not find a key of the backups: "+
 			"rehearse on a machine that runs no node, gate or connector", data)
 	}
 
 	scratch, err := r.scratchPath(data)
 	if err != nil {
-		return program.Usagef("--rehearse: %w", err)
+		return Usagef("--rehearse: %w", err)
 	}
 	if os.Mkdir(scratch, 0o700) == nil {
 		defer os.Remove(scratch)
 	}
 
 	base := filepath.Join(scratch, unattendedDir)
-	lock, err := service.LockDir(base, slog.New(slog.NewTextHandler(s.Stderr, nil)))
+	lock, err := service.LockDir(base, r.Log)
 	if err != nil {
 		return fmt.Errorf("--rehearse: %w", err)
 	}
@@ -78,7 +60,7 @@ func (r *Rehearsal) runUnattended(ctx context.Context, s *program.Session, data 
 		err = makeEmptyDir(dir)
 	}
 	if err == nil {
-		err = r.runIn(ctx, s, dir, restore)
+		err = r.runIn(ctx, dir, restore)
 	}
 
 	if left := os.RemoveAll(base); left != nil {
@@ -90,14 +72,14 @@ func (r *Rehearsal) runUnattended(ctx context.Context, s *program.Session, data 
 // checkAges returns an error if the backups have stopped.
 func (r *Rehearsal) checkAges(points []RecoveryPoint) error {
 	for _, p := range points {
-		age := r.began.Sub(p.Time)
-		limit := cmp.Or(r.maxAge, p.MaxAge)
+		age := r.Began.Sub(p.Time)
+		limit := cmp.Or(r.MaxAge, p.MaxAge)
 		when := p.Time.UTC().Format(time.RFC3339)
 
 		switch {
 		case p.Time.IsZero():
 			return fmt.Errorf("the backups have no usable copy of %s: check its backup timers", p.Of)
-		case lastbackup.InFuture(p.Time, r.began):
+		case lastbackup.InFuture(p.Time, r.Began):
 			return fmt.Errorf("the recovery point of %s, %s, is in the future: check the clocks here and on the server", p.Of, when)
 		case age > limit:
 			return fmt.Errorf("the recovery point of %s, %s, is %s old, and --max-age is %s: "+
@@ -116,8 +98,8 @@ dcann_rehearsal_timestamp_seconds{server=%[1]q} %[3]d
 `
 
 // Record writes the outcome of the whole command to --metrics-file, and returns it. An interrupted rehearsal has no outcome.
-func (r *Rehearsal) Record(ctx context.Context, s *program.Session, server string, outcome error) error {
-	if r.metricsFile == "" || !r.unattended || ctx.Err() != nil {
+func (r *Rehearsal) Record(ctx context.Context, server string, outcome error) error {
+	if r.MetricsFile == "" || !r.Unattended || ctx.Err() != nil {
 		return outcome
 	}
 
@@ -125,9 +107,9 @@ func (r *Rehearsal) Record(ctx context.Context, s *program.Session, server strin
 	if outcome == nil {
 		success = 1
 	}
-	err := durable.Replace(r.metricsFile, fmt.Appendf(nil, metricsText, server, success, s.Now().Unix()), 0o644)
+	err := durable.Replace(r.MetricsFile, fmt.Appendf(nil, metricsText, server, success, r.Now().Unix()), 0o644)
 	if err == nil {
-		err = os.Chmod(r.metricsFile, 0o644) // whatever the umask, because the exporter is another user
+		err = os.Chmod(r.MetricsFile, 0o644) // whatever the umask, because the exporter is another user
 	}
 	if err != nil {
 		return errors.Join(outcome, fmt.Errorf("--metrics-file: %w", err))

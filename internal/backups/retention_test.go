@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/plumbing/lastbackup"
-	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/testkit"
 )
 
@@ -41,10 +40,10 @@ func (m *machine) backUp(keep int, condition Condition, meanwhile func() error) 
 	})
 	from.Report = func() error { return record.Set(m.now()) }
 
-	var stdout, stderr strings.Builder
-	s := &program.Session{Stdout: &stdout, Stderr: &stderr, Now: m.now}
-	err := saveWith(m.t.Context(), s, from, "--dir", m.dir, "--keep", fmt.Sprint(keep), "--min-free", "0")
-	return strings.TrimSpace(stdout.String()), stderr.String(), err
+	var said strings.Builder
+	output := Output{Env: envWith(m.now, &said), Dir: m.dir, Keep: keep}
+	saved, err := output.Save(m.t.Context(), from)
+	return saved.File, said.String(), err
 }
 
 func (m *machine) mustBackUp(keep int) (messages string) {

@@ -3,13 +3,10 @@ package backups
 import (
 	"context"
 	"errors"
-	"io"
 	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
-
-	"github.com/dcann/dcann/internal/program"
 )
 
 // runDaily runs a schedule with --every 24h for a span of virtual time. It returns when each backup began, counted from the start.
@@ -17,12 +14,14 @@ import (
 func runDaily(t *testing.T, dir string, span time.Duration, backUp func(store func() error) error) (began []time.Duration) {
 	ctx, cancel := context.WithTimeout(t.Context(), span)
 	defer cancel()
-	session := &program.Session{Stdout: io.Discard, Stderr: io.Discard, Now: time.Now}
-	output := Output{dir: dir, schedule: schedule{every: day}}
-	store := func() error { return output.Save(ctx, session, sourceOf([]byte("data"), Good, nil)) }
+	output := Output{Env: quiet, Dir: dir, Schedule: Schedule{Every: day}}
+	store := func() error {
+		_, err := output.Save(ctx, sourceOf([]byte("data"), Good, nil))
+		return err
+	}
 
 	start := time.Now()
-	check(t, output.Run(ctx, session, func() error {
+	check(t, output.Run(ctx, func() error {
 		began = append(began, time.Since(start))
 		return backUp(store)
 	}, nil))
@@ -66,7 +65,7 @@ func TestIncrementalJobRunsDuringLongBackup(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
 		defer cancel()
-		output := Output{dir: t.TempDir(), schedule: schedule{every: day, incrementalEvery: time.Minute}}
+		output := Output{Env: quiet, Dir: t.TempDir(), Schedule: Schedule{Every: day, IncrementalEvery: time.Minute}}
 
 		endlessBackup := func() error {
 			<-ctx.Done()
@@ -77,7 +76,7 @@ func TestIncrementalJobRunsDuringLongBackup(t *testing.T) {
 			runs++
 			return nil
 		}
-		check(t, output.Run(ctx, &program.Session{Stderr: io.Discard, Now: time.Now}, endlessBackup, incremental))
+		check(t, output.Run(ctx, endlessBackup, incremental))
 
 		if runs != 60 {
 			t.Errorf("the incremental job ran %d times in an hour, want 60", runs)

@@ -35,6 +35,25 @@ func SeriesOf(kind string, organisation registry.ID) string {
 	return kind + "-" + string(organisation[max(0, len(organisation)-length):])
 }
 
+// RegistrySeries returns the series of a node. Without a node, it returns the prefix of a country's series, and without a country
+// that of all registries.
+func RegistrySeries[C ~string](country C, node string) string {
+	if country == "" {
+		return "registry-"
+	}
+	return "registry-" + string(country) + "-" + node
+}
+
+const withoutFilesSuffix = "-without-files"
+
+// GateSeries gives backups without files their own series, so that they displace none that has the files.
+func GateSeries(provider registry.ID, withFiles bool) string {
+	if withFiles {
+		return SeriesOf("gate", provider)
+	}
+	return SeriesOf("gate", provider) + withoutFilesSuffix
+}
+
 // HeaderSeries is a header of the response with the backup of an organisation's server. It has Result.Series, for Stream.Expected.
 const HeaderSeries = "Dcann-Backup-Series"
 

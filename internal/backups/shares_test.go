@@ -10,7 +10,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/testkit"
 )
 
@@ -88,7 +87,7 @@ func (d *racingDraft) commit(name string) error {
 
 func TestCommitTakesAnotherNameAfterCollision(t *testing.T) {
 	dir := t.TempDir()
-	j := job{store: newDirectory(new(program.Session), dir, 0)}
+	j := job{store: newDirectory(quiet, dir, 0)}
 	file, err := j.store.create(t.Context(), "backup", "")
 	check(t, err)
 	defer file.discard()
@@ -115,7 +114,8 @@ func TestHungReaderEndsBackup(t *testing.T) {
 			defer unread.Close()
 
 			began := time.Now()
-			err := saveWith(ctx, &program.Session{Stdout: stdout}, sourceOf([]byte("rows"), Good, nil), "--to", "-")
+			output := Output{To: "-", Stdout: stdout}
+			_, err := output.Save(ctx, sourceOf([]byte("rows"), Good, nil))
 			if !strings.Contains(fmt.Sprint(err), "standard output has not responded") || time.Since(began) != want {
 				t.Errorf("after %s: %v: expected an error after %s", time.Since(began), err, want)
 			}
@@ -125,8 +125,8 @@ func TestHungReaderEndsBackup(t *testing.T) {
 
 func TestHungDirectoryEndsBackup(t *testing.T) {
 	testkit.Virtual(t, func(t *testing.T) {
-		output := Output{dir: t.TempDir()}
-		j, err := output.newJob(&program.Session{Now: time.Now}, sourceOf([]byte("rows"), Good, nil), 0)
+		output := Output{Env: quiet, Dir: t.TempDir()}
+		j, err := output.newJob(sourceOf([]byte("rows"), Good, nil), 0)
 		check(t, err)
 
 		// One call hangs, as it would on a dead network share.
@@ -134,7 +134,7 @@ func TestHungDirectoryEndsBackup(t *testing.T) {
 			<-t.Context().Done()
 			return os.ErrDeadlineExceeded
 		})
-		if err := j.saveInDir(t.Context()); !strings.Contains(fmt.Sprint(err), j.dir+" has not responded") {
+		if _, err := j.saveInDir(t.Context()); !strings.Contains(fmt.Sprint(err), j.Dir+" has not responded") {
 			t.Errorf("got %v: expected that the directory has not responded", err)
 		}
 	})

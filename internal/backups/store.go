@@ -8,8 +8,6 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/plumbing/s3"
-	"github.com/dcann/dcann/internal/program"
-	"github.com/dcann/dcann/internal/server/process"
 )
 
 // store is a directory or a bucket with backups. A file appears whole or not at all. All methods are safe for concurrent use, and
@@ -66,6 +64,16 @@ type File struct {
 	singleTry   bool   // a download does not wait for the bucket
 }
 
+// FilesOf returns the files of backups, change files or pieces.
+func FilesOf[T interface{ file() File }](described []T) (files []File) {
+	for _, d := range described {
+		files = append(files, d.file())
+	}
+	return files
+}
+
+func (f File) file() File { return f }
+
 // WithSubstitutes returns f with the files that a restore could take in its place. While one of them is readable, reading f
 // may fail early, with an error for which IsPostponed is true.
 func (f File) WithSubstitutes(others []File) File {
@@ -92,9 +100,9 @@ func (f File) open(ctx context.Context) (io.ReadCloser, error) {
 }
 
 // openStore does no I/O at the location. In a directory, a write fails rather than leave less than minFree bytes.
-func openStore(s *program.Session, settings process.BackupSettings, location string, minFree uint64) (store, error) {
+func openStore(env Env, location string, minFree uint64) (store, error) {
 	if s3.IsURL(location) {
-		return openBucket(s, settings, location)
+		return openBucket(env, location)
 	}
-	return newDirectory(s, location, minFree), nil
+	return newDirectory(env, location, minFree), nil
 }

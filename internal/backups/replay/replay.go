@@ -1,14 +1,13 @@
-// Package replay applies a registry's change files to the state of a restored backup. Applying is deterministic, so this
-// gives the state that the registry had, and each file has the hash that shows it.
+// Package replay restores a registry: it chooses a backup, and applies the change files to its state. Applying is
+// deterministic, so this gives the state that the registry had, and each file has the hash that shows it.
 //
-// Package backups names the files, and node/archive has their format. Start with Run.
+// Package backups names the files, and node/archive has their format. Start with Restore.Run.
 package replay
 
 import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"slices"
 	"time"
 
@@ -19,61 +18,50 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Plan says what to replay.
-type Plan struct {
-	Files []backups.ChangeFile // as a backups.Catalog has them; those of several nodes may overlap
-	Until time.Time            // the replay stops before the first entry with a later time; zero means the end of the files
-
-	// Read calls use with the decrypted content of a file.
-	Read func(f backups.File, use func(io.Reader) error) error
-
-	// Progress is called with the number of files that are done, and their share of all.
-	Progress func(done int, share float64)
-}
-
-// Result says how far a replay has come.
+// Result says how far a restore has come.
 type Result struct {
-	Files    int       // how many were applied, in whole or in part
-	Reached  wire.Time // the latest time of an entry in the state
-	Index    uint64    // of the state's last entry
+	Backup   archive.Header
+	State    archive.Header // after the replay
+	Files    int            // how many change files were applied, in whole or in part
+	Reached  wire.Time      // the latest time of an entry in the state
+	Index    uint64         // of the state's last entry
 	Warnings []string
 }
 
-// ErrTooLate says that the backup itself is past Plan.Until.
-var ErrTooLate = errors.New("take an earlier backup")
+// errTooLate says that the backup itself is past Restore.Until.
+var errTooLate = errors.New("take an earlier backup")
 
-// FileError says that a file has passed its check, but failed when it was applied. A new replay without it may succeed.
-type FileError struct {
+// fileError says that a file has passed its check, but failed when it was applied. A new replay without it may succeed.
+type fileError struct {
 	Path string
 	Err  error
 }
 
-func (e *FileError) Error() string { return e.Path + ": " + e.Err.Error() }
-func (e *FileError) Unwrap() error { return e.Err }
+func (e *fileError) Error() string { return e.Path + ": " + e.Err.Error() }
+func (e *fileError) Unwrap() error { return e.Err }
 
-// Run applies the changes that follow a backup to its state. It needs memory for the files' names and a few entries. After an
+// run applies the changes that follow a backup to its state. It needs memory for the files' names and a few entries. After an
 // error, which names the last time that can be reached, the state must be discarded.
-func Run(ctx context.Context, st *state.Store, backup archive.Header, plan Plan) (Result, error) {
-	r := &replayer{plan: plan, store: st, postponed: map[string]bool{}, suspects: map[string]bool{}}
-	r.result.Reached = wire.Time(st.LastTime())
-	if r.isTooLate(st.LastTime()) {
-		return r.result, fmt.Errorf("the backup has entries up to %s, which is after --until: %w", r.result.Reached, ErrTooLate)
+func (r *replayer) run(ctx context.Context) error {
+	r.result.Reached = wire.Time(r.store.LastTime())
+	if r.isTooLate(r.store.LastTime()) {
+		return fmt.Errorf("the backup has entries up to %s, which is after --until: %w", r.result.Reached, errTooLate)
 	}
 
-	own, foreign := sortOut(plan.Files, st.Incarnations(), backup.Created)
+	own, foreign := sortOut(r.files, r.store.Incarnations(), r.result.Backup.Created)
 	r.foreign = foreign
 	err := r.applyAll(ctx, own)
 	r.result.Index = r.applied()
 	if err != nil {
-		return r.result, err
+		return err
 	}
 
 	atUntil := r.stopped || r.isTooLate(registry.Millis(r.result.Reached)+1)
 	if !atUntil {
 		if err := r.checkComplete(own); err != nil {
-			return r.result, err
+			return err
 		}
-		if !plan.Until.IsZero() {
+		if !r.restore.Until.IsZero() {
 			r.warn("the change files end before --until")
 		}
 		if r.last.Stale {
@@ -86,7 +74,7 @@ func Run(ctx context.Context, st *state.Store, backup archive.Header, plan Plan)
 			r.warn("%v. Other files had its changes", bad.err)
 		}
 	}
-	return r.result, nil
+	return nil
 }
 
 // sortOut returns the files of the backup's timeline, and those of unknown timelines that are no older than the backup. It leaves
@@ -106,13 +94,14 @@ func sortOut(all []backups.ChangeFile, incarnations state.Incarnations, created 
 }
 
 type replayer struct {
-	plan   Plan
-	store  *state.Store
-	result Result
+	restore *Restore
+	files   []backups.ChangeFile // those of several nodes may overlap
+	store   *state.Store
+	result  *Result
 
 	foreign  []backups.ChangeFile  // see sortOut
 	last     archive.ChangesHeader // of the last applied file
-	stopped  bool                  // an entry after Plan.Until was met
+	stopped  bool                  // an entry after Restore.Until was met
 	unusable []unusableFile
 
 	postponed map[string]bool // the paths of files that were given up once: see backups.IsPostponed
@@ -146,7 +135,7 @@ func (r *replayer) checkComplete(own []backups.ChangeFile) error {
 	if len(r.foreign) > 0 {
 		return r.advise(errors.New("this backup's timeline may be abandoned"))
 	}
-	if len(own) == 0 && len(r.plan.Files) > 0 {
+	if len(own) == 0 && len(r.files) > 0 {
 		return errors.New("no change file is of this backup's registry: check the directory of --changes. Nothing was restored")
 	}
 	return nil
@@ -175,7 +164,7 @@ func (r *replayer) applied() uint64 {
 }
 
 func (r *replayer) isTooLate(t registry.Millis) bool {
-	return !r.plan.Until.IsZero() && t.Time().After(r.plan.Until)
+	return !r.restore.Until.IsZero() && t.Time().After(r.restore.Until)
 }
 
 func (r *replayer) warn(format string, args ...any) {

@@ -13,7 +13,7 @@ import (
 
 // This file finds a way through the change files of all nodes, and another one when a file fails.
 
-// applyAll applies the files up to the first gap, or up to Plan.Until.
+// applyAll applies the files up to the first gap, or up to Restore.Until.
 func (r *replayer) applyAll(ctx context.Context, files []backups.ChangeFile) error {
 	files = slices.Clone(files)
 	first := r.applied()
@@ -60,14 +60,11 @@ func (r *replayer) cost(f backups.ChangeFile) (cost int) {
 }
 
 // substitutes returns the files for which the first of a step may be given up. A file is given up only once.
-func (r *replayer) substitutes(step []backups.ChangeFile) (files []backups.File) {
+func (r *replayer) substitutes(step []backups.ChangeFile) []backups.File {
 	if r.postponed[step[0].Path()] {
 		return nil
 	}
-	for _, f := range step[1:] {
-		files = append(files, f.File)
-	}
-	return files
+	return backups.FilesOf(step[1:])
 }
 
 // applySteps applies the first file of each step. If such a file fails its check, it returns that step with the error.
@@ -85,16 +82,16 @@ func (r *replayer) applySteps(ctx context.Context, first uint64, steps [][]backu
 		f := step[0]
 
 		// An entry cannot be taken back, so the whole file is checked first.
-		err := r.plan.Read(fetched.WithSubstitutes(r.substitutes(step)), func(in io.Reader) error { return r.verify(in, f) })
+		err := r.restore.Read(ctx, fetched.WithSubstitutes(r.substitutes(step)), func(in io.Reader) error { return r.verify(in, f) })
 		if err != nil {
 			return step, err
 		}
-		if err := r.plan.Read(fetched, r.apply); err != nil {
-			return nil, r.advise(&FileError{f.Path(), err})
+		if err := r.restore.Read(ctx, fetched, r.apply); err != nil {
+			return nil, r.advise(&fileError{f.Path(), err})
 		}
 
 		r.forgetFailure(f)
-		r.plan.Progress(r.result.Files, float64(f.Last-first)/float64(last-first))
+		r.restore.Progress(r.result.Files, float64(f.Last-first)/float64(last-first))
 		if r.stopped {
 			break
 		}

@@ -6,7 +6,6 @@ import (
 	"maps"
 	"os"
 	"strings"
-	"time"
 
 	"filippo.io/age"
 	"github.com/spf13/pflag"
@@ -21,9 +20,6 @@ type BackupSettings struct {
 	Dir        string // a directory, or s3://BUCKET/PREFIX
 	Recipients []string
 	server     s3.Options
-
-	// DefaultRetry is how long a command waits for an unavailable bucket without --retry. The command sets it.
-	DefaultRetry time.Duration
 }
 
 // Add adds the settings to a server's flags.
@@ -92,10 +88,8 @@ func readBackupValues(path string) (map[string]setting, error) {
 	return values, err
 }
 
-// Connect returns a client of the bucket's server. It sends no request to that server.
-func (b BackupSettings) Connect() (*s3.Client, error) { return s3.Connect(b.serverOptions()) }
-
-func (b BackupSettings) serverOptions() s3.Options {
+// ServerOptions says how to connect to the bucket's server.
+func (b BackupSettings) ServerOptions() s3.Options {
 	o := b.server
 	o.Setting = "backup"
 	o.Owner = "the bucket"
@@ -128,13 +122,13 @@ func (b BackupSettings) Check() error {
 	if _, err := s3.ParseEndpoint(b.server.Endpoint); err != nil && b.server.Endpoint != "" {
 		return fmt.Errorf("backup-endpoint: %w", err)
 	}
-	if _, err := s3.NewTransport(b.serverOptions()); err != nil {
+	if _, err := s3.NewTransport(b.ServerOptions()); err != nil {
 		return err
 	}
 	if b.server.CredentialsFile == "" { // the backup job may have variables that this process lacks
 		return nil
 	}
-	_, err := b.Connect()
+	_, err := s3.Connect(b.ServerOptions())
 	return err
 }
 

@@ -44,6 +44,7 @@ func TestGateRestoreChoosesFromDirectory(t *testing.T) {
 
 		f.check(os.Remove(f.file("revocations")))
 		restore(`"paused": 1`, dir)
+		restore("restore again with --accept-journal-copy", dir)
 		restore(`"paused": 1`, dir, "--accept-journal-copy", copied.Add(time.Second).Format(time.RFC3339))
 
 		// Scripts for 0.14.0 name each journal that the list shows.

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/backupflags"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/serving"
 	"github.com/dcann/dcann/internal/apps/connector"
 	"github.com/dcann/dcann/internal/backups"
@@ -52,7 +53,7 @@ func serveBackupDone(last *lastbackup.Record) http.HandlerFunc {
 }
 
 func newBackupCommand(a *program.Session) *cobra.Command {
-	var output backups.Output
+	var output backupflags.Output
 	c := serving.Operating(Kind, a, &cobra.Command{
 		Use:   "backup --config FILE [--dir DIR | --to FILE]",
 		Short: "back up a running connector to a directory, a bucket or a file",
@@ -64,7 +65,7 @@ their data, and neither your sign key nor your settings.`,
   dcann connector backup --config connector.yaml --keep 7`,
 		Args: cli.Exactly(),
 	}, func(ctx context.Context, o *server.Operator, _ []string) error {
-		if err := output.Configure(o.Backups); err != nil {
+		if err := output.Configure(a, o.Backups); err != nil {
 			return err
 		}
 		output.SeriesPrefix = "connector-"
@@ -73,10 +74,9 @@ their data, and neither your sign key nor your settings.`,
 			Open:   func() (backups.Stream, error) { return openBackup(ctx, o) },
 			Report: func() error { return o.Call(ctx, pathBackupDone, new(struct{})) },
 		}
-		return output.Run(ctx, a, func() error { return output.Save(ctx, a, source) }, nil)
+		return output.Run(ctx, func() error { return output.SaveAndPrint(ctx, a, source) }, nil)
 	})
 
-	c.Long += backups.OutputHelp
 	output.AddTo(c)
 	return c
 }

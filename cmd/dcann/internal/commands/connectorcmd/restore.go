@@ -8,11 +8,10 @@ import (
 	"maps"
 	"net/url"
 	"slices"
-	"time"
 
 	"github.com/spf13/cobra"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/backupflags"
 	"github.com/dcann/dcann/internal/apps/connector"
 	"github.com/dcann/dcann/internal/apps/connector/customers"
 	"github.com/dcann/dcann/internal/apps/connector/login"
@@ -24,17 +23,6 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
-
-// restoreOptions are the flags of dcann connector restore.
-type restoreOptions struct {
-	settings  *server.Settings
-	input     backups.Input
-	choice    backups.Choice
-	rehearsal backups.Rehearsal
-
-	plan   backups.Plan // zero if the operator has named the backup
-	backup string       // its path or URL
-}
 
 func newRestoreCommand(a *program.Session) *cobra.Command {
 	c := &cobra.Command{
@@ -50,47 +38,42 @@ whom you have forgotten since is back too: forget her again.`,
   dcann connector restore --rehearse scratch connector-2026-07-01.backup`,
 	}
 
-	o := &restoreOptions{settings: Kind.Share(a, c, "config", "data", "store")}
-	c.Long += backups.RestoreHelp
-	c.Args = cli.AtMost("SOURCE")
-	o.input.AddTo(c)
-	o.choice.AddTo(c)
-	o.rehearsal.AddTo(c)
+	s := Kind.Share(a, c, "config", "data", "store")
+	o := new(backupflags.Restore)
+	o.AddTo(c)
 	c.RunE = func(c *cobra.Command, args []string) error {
-		err := runRestore(c.Context(), a, o, args)
-		return o.rehearsal.Record(c.Context(), a, "connector", o.plan.AdviseOlder(o.backup, err))
+		return o.Finish(c.Context(), "connector", runRestore(c.Context(), a, s, o, args))
 	}
 	return c
 }
 
-func runRestore(ctx context.Context, a *program.Session, o *restoreOptions, args []string) error {
-	s := o.settings
-	if err := o.rehearsal.Check(a); err != nil {
+func runRestore(ctx context.Context, a *program.Session, s *server.Settings, o *backupflags.Restore, args []string) error {
+	if err := o.Begin(a); err != nil {
 		return err
 	}
 	if err := s.Configure(); err != nil {
 		return err
 	}
-	if s.Service.Data == "" && !o.rehearsal.Wanted() && !o.choice.PlanOnly {
+	if s.Service.Data == "" && !o.Rehearsing && !o.PlanOnly {
 		return program.Usagef("--config or --data is required to locate the connector's data")
 	}
 
-	o.input.Settings = s.Backups
-	if err := o.choice.Locate(&o.input, args); err != nil {
+	if err := o.Locate(s.Backups, args); err != nil {
 		return err
 	}
-	if err := o.choose(ctx, a); err != nil || o.choice.PlanOnly {
+	company := registry.ID(input.Token(s.Flags.Lookup(Kind.Organisation).Value.String()))
+	if err := o.PlanConnector(ctx, company); err != nil || o.PlanOnly {
 		return err
 	}
 
-	backup, err := o.input.Open(ctx, a, o.backup)
+	backup, err := o.Open(ctx, o.Backup)
 	if err != nil {
 		return err
 	}
 	defer backup.Close()
 
-	if o.rehearsal.Wanted() {
-		return o.rehearsal.Run(ctx, a, s.Service.Data, func(ctx context.Context, dir string) (backups.Findings, error) {
+	if o.Rehearsing {
+		return o.Rehearsal.Run(ctx, s.Service.Data, func(ctx context.Context, dir string) (backups.Findings, error) {
 			return rehearse(ctx, dir, backup)
 		})
 	}
@@ -103,26 +86,6 @@ func runRestore(ctx context.Context, a *program.Session, o *restoreOptions, args
 	a.Say("the restore brought back any customers that you removed after the backup was made: remove them again")
 	a.Say(`it also brought back the login keys of that time: if you have run "dcann connector rotate-keys" since, run it again`)
 	return a.Did(done, "restored the %s", describeBackup(done))
-}
-
-// choose finds the backup, and prints the plan unless the operator has named a file.
-func (o *restoreOptions) choose(ctx context.Context, a *program.Session) error {
-	if o.choice.File != "" {
-		o.backup = o.choice.File
-		return o.choice.CheckNamedFile()
-	}
-
-	company := registry.ID(input.Token(o.settings.Flags.Lookup(Kind.Organisation).Value.String()))
-	plan, catalog, err := o.choice.Plan(ctx, a, &o.input, backups.SeriesOf("connector", company))
-	defer catalog.Close()
-	if err != nil {
-		return err
-	}
-
-	outline := plan.Outline(a, plan.Backups[0], time.Time{})
-	o.plan = plan
-	o.backup = outline.Backup
-	return o.choice.Print(a, outline)
 }
 
 func restore(ctx context.Context, s *server.Settings, backup *backups.Reader) (none connector.Backup, err error) {

@@ -56,7 +56,7 @@ func (b *backupServer) serveBackup(w http.ResponseWriter, r *http.Request) {
 		}
 
 		b.lastBackup.Announce(w.Header(), lastbackup.NewTimeline(id, since))
-		w.Header().Set(backups.HeaderSeries, seriesOf(b.provider, b.hasFiles && !c.WithoutFiles))
+		w.Header().Set(backups.HeaderSeries, backups.GateSeries(b.provider, b.hasFiles && !c.WithoutFiles))
 		return b.gate.Backup(ctx, out, !c.WithoutFiles)
 	})
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/backupflags"
 	"github.com/dcann/dcann/internal/backups"
 	"github.com/dcann/dcann/internal/plumbing/input"
 	"github.com/dcann/dcann/internal/plumbing/lastbackup"
@@ -23,7 +24,7 @@ import (
 
 // backupOptions are the flags of dcann gate backup, and what its settings lead to.
 type backupOptions struct {
-	output       backups.Output
+	output       backupflags.Output
 	withoutFiles bool
 	onlyJournal  bool
 
@@ -62,18 +63,18 @@ and ignores --keep.`,
 		if err != nil {
 			return err
 		}
-		if err := o.output.Configure(s.Backups); err != nil {
+		if err := o.output.Configure(a, s.Backups); err != nil {
 			return err
 		}
 		o.gate = &operator{a, socket}
 		o.journal = s.Role.(*role).revocationsPath(s)
-		o.output.SeriesPrefix = seriesPrefix(s)
+		o.output.SeriesPrefix = backups.SeriesOf("gate", providerIn(s))
 
 		ctx := c.Context()
 		switch {
 		case !o.onlyJournal:
-			return o.output.Run(ctx, a, func() error { return o.runBackup(ctx) }, func() error { return o.repeatJournal(ctx) })
-		case !o.output.InDir():
+			return o.output.Run(ctx, func() error { return o.runBackup(ctx) }, func() error { return o.repeatJournal(ctx) })
+		case o.output.Dir == "":
 			return program.Usagef("--journal works only with a directory or a bucket: give --dir in place of --to")
 		case c.Flags().Changed("every"):
 			return program.Usagef("--journal runs once: with --every, give --journal-every 1m in its place")
@@ -81,31 +82,20 @@ and ignores --keep.`,
 		return o.runJournal(ctx)
 	}
 
-	c.Long += backups.OutputHelp
 	o.output.AddTo(c)
 	o.output.AddIncrementalFlag(c, "journal-every",
 		"with --every: also back up the journal at this `interval`; a directory gets an unencrypted copy too")
 	return c
 }
 
-const withoutFilesSuffix = "-without-files"
-
-// seriesOf gives backups without files their own series, so that they displace none that has the files.
-func seriesOf(provider registry.ID, withFiles bool) string {
-	if withFiles {
-		return backups.SeriesOf("gate", provider)
-	}
-	return backups.SeriesOf("gate", provider) + withoutFilesSuffix
-}
-
-// seriesPrefix begins the series of the provider in the settings, or those of all gates if the settings name none.
-func seriesPrefix(s *server.Settings) string {
-	return backups.SeriesOf("gate", registry.ID(input.Token(s.Flags.Lookup(Kind.Organisation).Value.String())))
+// providerIn returns the provider in the settings, or "" if they name none.
+func providerIn(s *server.Settings) registry.ID {
+	return registry.ID(input.Token(s.Flags.Lookup(Kind.Organisation).Value.String()))
 }
 
 func (o *backupOptions) runBackup(ctx context.Context) error {
 	var result backups.Result
-	err := o.output.Save(ctx, o.gate.Session, backups.Source{
+	err := o.output.SaveAndPrint(ctx, o.gate.Session, backups.Source{
 		Open:        func() (backups.Stream, error) { return o.gate.openBackup(ctx, o.withoutFiles, &result) },
 		Report:      func() error { return o.gate.call(ctx, pathBackupDone, call{}, new(call)) },
 		SaveJournal: func() error { return o.saveWholeJournal(ctx) },
@@ -131,11 +121,11 @@ func (o *operator) openBackup(ctx context.Context, withoutFiles bool, result *ba
 	expected := backups.Result{Series: header.Get(backups.HeaderSeries), Timeline: lastbackup.TimelineOf(header)}
 
 	copyTo := func(w io.Writer) (backups.Result, error) {
-		out := &countingWriter{w: w, progress: o.Progress("backup")}
-		defer out.progress.End()
+		progress := o.Progress("backup")
+		defer progress.End()
 
-		got, err := verify(ctx, io.TeeReader(body, out))
-		*result = backupResult(got, out.done)
+		got, err := verify(ctx, io.TeeReader(progress.Reader(body, 0), w))
+		*result = backupResult(got, body.size)
 		result.Timeline = expected.Timeline
 		return *result, cmp.Or(body.failure, err)
 	}
@@ -145,7 +135,7 @@ func (o *operator) openBackup(ctx context.Context, withoutFiles bool, result *ba
 func backupResult(got gate.Restored, size int64) backups.Result {
 	result := backups.Result{
 		Summary: fmt.Sprintf("%s, %s, %s", describe(got), program.ByteCount(size), verdict(got)),
-		Series:  seriesOf(got.Provider, got.Files),
+		Series:  backups.GateSeries(got.Provider, got.Files),
 	}
 
 	switch {
@@ -163,18 +153,4 @@ func describe(r gate.Restored) string {
 		files = "without"
 	}
 	return fmt.Sprintf("backup of %s as of %s, %s the content of files", r.Provider, r.Time.Format(time.RFC3339), files)
-}
-
-// countingWriter shows how much it has written.
-type countingWriter struct {
-	w        io.Writer
-	progress *program.Progress
-	done     int64
-}
-
-func (c *countingWriter) Write(p []byte) (int, error) {
-	n, err := c.w.Write(p)
-	c.done += int64(n)
-	c.progress.At(c.done, 0)
-	return n, err
 }

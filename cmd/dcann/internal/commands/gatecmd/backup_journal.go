@@ -37,7 +37,7 @@ func (o *backupOptions) saveJournal(ctx context.Context, whole bool) (string, er
 	var path string
 	switch {
 	case status.Journal == id:
-		path, err = o.output.SaveJournal(ctx, o.gate.Session, backups.JournalSource{File: file, Origin: status.JournalOrigin,
+		path, err = o.output.SaveJournal(ctx, backups.JournalSource{File: file, Origin: status.JournalOrigin,
 			Stopped: gateErr != nil, Incomplete: status.Failure != "", Whole: whole})
 	case gateErr != nil:
 		err = backups.ErrUnknownJournal
@@ -94,5 +94,5 @@ func (o *backupOptions) runJournal(ctx context.Context) error {
 func (o *backupOptions) repeatJournal(ctx context.Context) error {
 	const whole = false
 	_, err := o.saveJournal(ctx, whole)
-	return errors.Join(err, o.output.CopyJournal(ctx, o.gate.Session, o.journal))
+	return errors.Join(err, o.output.CopyJournal(ctx, o.journal))
 }

@@ -149,11 +149,13 @@ func readArray[V any](r io.Reader, fn func(V)) error {
 // answerBody reads an answer. If the gate failed in the midst of it, Read returns that failure instead of io.EOF.
 type answerBody struct {
 	answer  *http.Response
+	size    int64 // bytes read so far
 	failure error
 }
 
 func (b *answerBody) Read(p []byte) (int, error) {
 	n, err := b.answer.Body.Read(p)
+	b.size += int64(n)
 	switch {
 	case err == nil:
 	case err != io.EOF:

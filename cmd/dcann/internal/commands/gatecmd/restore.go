@@ -15,7 +15,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/backupflags"
 	"github.com/dcann/dcann/internal/backups"
 	"github.com/dcann/dcann/internal/plumbing/service"
 	"github.com/dcann/dcann/internal/program"
@@ -27,15 +27,14 @@ import (
 
 // restoreOptions are the flags of dcann gate restore.
 type restoreOptions struct {
-	settings  *server.Settings
-	role      *role
-	input     backups.Input
-	choice    backups.Choice
-	rehearsal backups.Rehearsal
-	replay    []string
-	migrate   bool
+	backupflags.Restore
+	settings *server.Settings
+	role     *role
+	replay   []string
+	migrate  bool
+	accepted time.Time
 
-	plan restorePlan
+	plan *backups.GatePlan
 }
 
 func newRestoreCommand(a *program.Session) *cobra.Command {
@@ -70,14 +69,11 @@ The command refuses a backup that is older than the gate's last write.`,
 		"bucket-instance-role")
 	o := &restoreOptions{settings: s, role: s.Role.(*role)}
 
-	c.Long += backups.RestoreHelp
-	c.Args = cli.AtMost("SOURCE")
-	o.input.AddTo(c)
-	o.choice.AddTo(c)
-	o.rehearsal.AddTo(c)
+	o.AddTo(c)
 	c.Flags().StringArrayVar(&o.replay, "replay", nil,
 		"another gate's journal, or one that dcann backup list shows; can be repeated")
-	c.Flags().String(acceptFlag, "", "keep grants working if the copies of journals reach this `time`; later revocations are lost")
+	c.Flags().String(backups.AcceptFlag, "",
+		"keep grants working if the copies of journals reach this `time`; later revocations are lost")
 	c.Flags().BoolVar(&o.migrate, "migrate", false,
 		"move to other stores without loss: the gate must have been read-only since before the backup")
 	c.RunE = func(c *cobra.Command, args []string) error {
@@ -85,33 +81,31 @@ The command refuses a backup that is older than the gate's last write.`,
 		if err == nil {
 			err = runRestore(c.Context(), a, o)
 		}
-		return o.rehearsal.Record(c.Context(), a, "gate", o.plan.chosenFrom.AdviseOlder(o.plan.Backup, err))
+		return o.Finish(c.Context(), "gate", err)
 	}
 	return c
 }
 
-func runRestore(ctx context.Context, a *program.Session, o *restoreOptions) error {
+func runRestore(ctx context.Context, a *program.Session, o *restoreOptions) (err error) {
 	nextSecond := a.Now().Truncate(time.Second).Add(time.Second)
 
-	defer o.plan.close()
-	if err := o.makePlan(ctx, a); err != nil {
+	data := o.settings.Service.Data
+	stores := &o.role.stores
+	o.plan, err = o.PlanGate(ctx, backups.GateOptions{Provider: providerIn(o.settings), Replay: o.replay, Accepted: o.accepted,
+		HasUpstream: stores.upstream != "", HasBucket: stores.bucket != "", StoresUnknown: o.Rehearsing && data == ""})
+	defer o.plan.Close()
+	if err != nil || o.PlanOnly {
 		return err
 	}
-	if o.choice.File == "" || len(o.plan.Copies) > 0 {
-		if err := o.choice.Print(a, &o.plan); err != nil || o.choice.PlanOnly {
-			return err
-		}
-	}
 
-	backup, err := o.input.Open(ctx, a, o.plan.Backup)
+	backup, err := o.Open(ctx, o.plan.Backup)
 	if err != nil {
 		return err
 	}
 	defer backup.Close()
 
-	data := o.settings.Service.Data
-	if o.rehearsal.Wanted() {
-		return o.rehearsal.Run(ctx, a, data, func(ctx context.Context, dir string) (backups.Findings, error) {
+	if o.Rehearsing {
+		return o.Rehearsal.Run(ctx, data, func(ctx context.Context, dir string) (backups.Findings, error) {
 			// The default stores are all below dir, whatever the gate's settings name.
 			done, err := o.restore(ctx, backup, new(storeSettings), dir)
 			if err != nil {
@@ -119,14 +113,14 @@ func runRestore(ctx context.Context, a *program.Session, o *restoreOptions) erro
 			}
 
 			found := o.findings(a, done)
-			if err := o.testAlternative(ctx, a, dir); err != nil {
-				return found, fmt.Errorf("%s, which a gate without a bucket would restore: %w; %s", o.plan.alternative, err, settingsAdvice)
+			if err := o.testAlternative(ctx, dir); err != nil {
+				return found, fmt.Errorf("%s, which a gate without a bucket would restore: %w; %s",
+					o.plan.Alternative, err, backups.SettingsAdvice)
 			}
 			return found, nil
 		})
 	}
 
-	stores := &o.role.stores
 	if stores.bucket != "" && !o.migrate {
 		a.Say("checking that no running gate uses the bucket, which can take half a minute")
 	}
@@ -136,19 +130,19 @@ func runRestore(ctx context.Context, a *program.Session, o *restoreOptions) erro
 	}
 
 	// If the restored gate's first file had the date of the old gate's last, their timelines would seem to have run side by side.
-	backups.WaitUntil(ctx, a, nextSecond)
+	o.WaitUntil(ctx, nextSecond)
 
 	o.warn(a, done)
 	return a.Did(done, "restored the %s; later revocations replayed: %d; other acts: %d", describe(done), done.Revoked, done.Replayed)
 }
 
 // testAlternative restores the plan's second backup below dir, if there is one, and removes that copy.
-func (o *restoreOptions) testAlternative(ctx context.Context, a *program.Session, dir string) (err error) {
-	if o.plan.alternative == "" {
+func (o *restoreOptions) testAlternative(ctx context.Context, dir string) (err error) {
+	if o.plan.Alternative == "" {
 		return nil
 	}
 
-	backup, err := o.input.Open(ctx, a, o.plan.alternative)
+	backup, err := o.Open(ctx, o.plan.Alternative)
 	if err != nil {
 		return err
 	}
@@ -157,7 +151,8 @@ func (o *restoreOptions) testAlternative(ctx context.Context, a *program.Session
 	dir = filepath.Join(dir, "alternative")
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
 
-	withoutJournals := restoreOptions{settings: o.settings, role: o.role, rehearsal: o.rehearsal}
+	withoutJournals := *o
+	withoutJournals.plan = new(backups.GatePlan)
 	done, err := withoutJournals.restore(ctx, backup, new(storeSettings), dir)
 	if err != nil {
 		return backup.Cause(err)
@@ -171,24 +166,23 @@ func (o *restoreOptions) testAlternative(ctx context.Context, a *program.Session
 // complete reads and checks the settings, and adds the gate's own journal to those of --replay.
 func (o *restoreOptions) complete(c *cobra.Command, args []string) (err error) {
 	s := o.settings
-	if err := cmp.Or(o.rehearsal.Check(s.Session), s.Configure(), o.role.stores.check()); err != nil {
+	if err := cmp.Or(o.Begin(s.Session), s.Configure(), o.role.stores.check()); err != nil {
 		return err
 	}
-	o.input.Settings = s.Backups
-	if err := o.choice.Locate(&o.input, args); err != nil {
+	if err := o.Locate(s.Backups, args); err != nil {
 		return err
 	}
-	o.plan.accepted, err = backups.TimeFlag(c, acceptFlag)
+	o.accepted, err = backupflags.TimeFlag(c, backups.AcceptFlag)
 	if err != nil {
 		return err
 	}
 
 	switch {
-	case o.migrate && o.choice.File == "":
+	case o.migrate && o.File == "":
 		return program.Usagef("--migrate needs the backup that you made while the gate was read-only: name that file")
-	case o.rehearsal.Wanted() && o.migrate:
+	case o.Rehearsing && o.migrate:
 		return program.Usagef("--rehearse cannot be used with --migrate: leave out --migrate to test the backup")
-	case !o.rehearsal.Wanted() && !o.choice.PlanOnly && s.Service.Data == "":
+	case !o.Rehearsing && !o.PlanOnly && s.Service.Data == "":
 		return program.Usagef("the restore needs the gate's data directory: give --config or --data")
 	case s.Service.Data == "" && o.role.revocations == "":
 		return nil // a plan or a rehearsal without settings
@@ -212,24 +206,8 @@ func (o *restoreOptions) restore(ctx context.Context, backup io.Reader, stores *
 		return gate.Restored{}, err
 	}
 
-	options := gate.RestoreOptions{TempDir: data, Rehearsal: o.rehearsal.Wanted()}
-	for _, f := range o.plan.sources.Live {
-		if o.plan.distrusts(f) {
-			options.JournalCopies = append(options.JournalCopies, f)
-		} else {
-			options.Journals = append(options.Journals, f)
-		}
-	}
-	for _, c := range o.plan.Copies {
-		for _, version := range o.input.OpenCopy(ctx, c) {
-			defer version.Close()
-			if o.plan.accepts(c.Time) { // AcceptCopies would accept the older ones too
-				options.Journals = append(options.Journals, version)
-			} else {
-				options.JournalCopies = append(options.JournalCopies, version)
-			}
-		}
-	}
+	options := gate.RestoreOptions{TempDir: data, Rehearsal: o.Rehearsing}
+	options.Journals, options.JournalCopies = o.plan.OpenJournals(ctx) // AcceptCopies would accept the older ones too
 
 	lock, err := service.LockDir(data, slog.New(slog.NewTextHandler(o.settings.Session.Stderr, nil)))
 	if err != nil {
@@ -317,4 +295,42 @@ func (o *restoreOptions) journalPoints(done gate.Restored) (points []backups.Rec
 		}
 	}
 	return points
+}
+
+// explainPause names each journal for which a restore has paused the grants, and says how to avoid the pause.
+func (o *restoreOptions) explainPause(a *program.Session, done gate.Restored) {
+	var unaccepted []backups.JournalCopy
+	missing := len(done.Journals()) == 0
+	for _, j := range done.Journals() {
+		switch j.State {
+		case gate.JournalCopy:
+			i := slices.IndexFunc(o.plan.Copies, func(c backups.JournalCopy) bool { return c.ID == j.ID })
+			if i >= 0 {
+				unaccepted = append(unaccepted, o.plan.Copies[i])
+			}
+		case gate.JournalShort:
+			missing = true
+			a.Say("the journal %s has %d bytes, but had %d at the backup, so it counts as missing", j.ID, j.Size, j.SizeAtBackup)
+		case gate.JournalMissing:
+			missing = true
+			a.Say("the journal %s is missing", j.ID)
+		}
+	}
+
+	remedy := "each gate's journal as --replay"
+	if oldest := backups.OldestTime(unaccepted); !missing && !oldest.IsZero() {
+		remedy = "--" + backups.AcceptFlag + " " + oldest.Format(time.RFC3339)
+	} else if o.File != "" {
+		remedy += ", or with the directory or bucket of the backups in place of the file"
+	}
+
+	switch {
+	case o.Rehearsing:
+		a.Say("to avoid the pause, restore with %s", remedy)
+	case o.role.stores.store != "":
+		a.Say("to avoid the pause, do not start the gate: restore again into an empty database, with %s", remedy)
+	default:
+		a.Say("to avoid the pause, do not start the gate: remove %s, and restore again with %s",
+			filepath.Join(o.settings.Service.Data, rowsFile), remedy)
+	}
 }

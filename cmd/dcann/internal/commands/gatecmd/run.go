@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"path/filepath"
+	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -104,4 +105,10 @@ func (r *role) Open(ctx context.Context, env *server.Env) (*server.Parts, error)
 		Describe:       func(ready *server.Readiness) { ready.Issuer = g.Issuer() },
 		Close:          func() error { return errors.Join(g.Close(), stores.close()) },
 	}, nil
+}
+
+// sameDisk reports whether two directories are known to be on one file system.
+func sameDisk(a, b string) bool {
+	var first, second syscall.Stat_t
+	return syscall.Stat(a, &first) == nil && syscall.Stat(b, &second) == nil && first.Dev == second.Dev
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/backupflags"
 	"github.com/dcann/dcann/internal/backups"
 	"github.com/dcann/dcann/internal/plumbing/lastbackup"
 	"github.com/dcann/dcann/internal/program"
@@ -22,7 +23,7 @@ import (
 // NewBackupCommand returns dcann backup.
 func NewBackupCommand(a *program.Session, ofGate, ofConnector ShowBackup) *cobra.Command {
 	var from nodeFlags
-	var output backups.Output
+	var output backupflags.Output
 	var stale, changes bool
 	c := &cobra.Command{
 		Use:   "backup --config FILE [--changes] [--dir DIR | --to FILE]",
@@ -63,17 +64,17 @@ The accreditation key is not in it, nor are the certificates of the nodes.`,
 		if err != nil {
 			return err
 		}
-		if err := output.Configure(settings); err != nil {
+		if err := output.Configure(a, settings); err != nil {
 			return err
 		}
 
-		output.SeriesPrefix = seriesPrefix("")
+		output.SeriesPrefix = backups.RegistrySeries("", "")
 		output.SeriesSuffix = address.name
 		ctx := c.Context()
 		backUp := func() error { return runBackup(ctx, dial(a, address, long(a, c)), &output, stale) }
 		backUpChanges := func() error { return runBackupChanges(ctx, dial(a, address, long(a, c)), &output, stale) }
 		if !changes {
-			return output.Run(ctx, a, backUp, backUpChanges)
+			return output.Run(ctx, backUp, backUpChanges)
 		}
 		if c.Flags().Changed("every") {
 			return program.Usagef("--changes runs once: with --every, give --changes-every 1m in its place")
@@ -81,16 +82,15 @@ The accreditation key is not in it, nor are the certificates of the nodes.`,
 		return backUpChanges()
 	}
 
-	c.Long += backups.OutputHelp
 	output.AddTo(c)
 	output.AddIncrementalFlag(c, "changes-every", "with --every: also back up the changes at this `interval`, such as 1m")
 	c.AddCommand(newBackupShowCommand(a, ofGate, ofConnector), newBackupListCommand(a))
 	return c
 }
 
-func runBackup(ctx context.Context, op *admin, output *backups.Output, stale bool) error {
+func runBackup(ctx context.Context, op *admin, output *backupflags.Output, stale bool) error {
 	var h archive.Header
-	if err := output.Save(ctx, op.app, op.backupSource(ctx, stale, &h)); err != nil {
+	if err := output.SaveAndPrint(ctx, op.app, op.backupSource(ctx, stale, &h)); err != nil {
 		return err
 	}
 
@@ -99,7 +99,8 @@ func runBackup(ctx context.Context, op *admin, output *backups.Output, stale boo
 }
 
 func backupResult(h archive.Header, timeline lastbackup.Timeline) backups.Result {
-	result := backups.Result{Summary: describeArchive(h) + ", verified", Series: seriesOf(h.Country, h.Node), Timeline: timeline}
+	result := backups.Result{Summary: describeArchive(h) + ", verified", Series: backups.RegistrySeries(h.Country, h.Node),
+		Timeline: timeline}
 	if h.AsOf != nil {
 		result.Condition = backups.Stale
 	} else if timeline.ID != "" {
@@ -107,8 +108,6 @@ func backupResult(h archive.Header, timeline lastbackup.Timeline) backups.Result
 	}
 	return result
 }
-
-func seriesOf(country, node string) string { return "registry-" + country + "-" + node }
 
 func sizeOf(h archive.Header) (size int64) {
 	for _, f := range h.Files {

@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/backupflags"
 	"github.com/dcann/dcann/internal/backups"
 	"github.com/dcann/dcann/internal/backups/replay"
 	"github.com/dcann/dcann/internal/plumbing/lastbackup"
@@ -18,8 +19,8 @@ import (
 )
 
 // runBackupChanges is dcann backup --changes.
-func runBackupChanges(ctx context.Context, op *admin, output *backups.Output, stale bool) error {
-	if !output.InDir() {
+func runBackupChanges(ctx context.Context, op *admin, output *backupflags.Output, stale bool) error {
+	if output.Dir == "" {
 		return program.Usagef("--changes continues the files in a directory: give --dir in place of --to")
 	}
 	empty, head, err := op.openChanges(ctx, backups.Range{})
@@ -32,8 +33,8 @@ func runBackupChanges(ctx context.Context, op *admin, output *backups.Output, st
 	}
 
 	var h archive.ChangesHeader
-	saved, err := output.SaveChanges(ctx, op.app, backups.ChangeSource{
-		Series:   seriesOf(head.Country, head.Node),
+	saved, err := output.SaveChanges(ctx, backups.ChangeSource{
+		Series:   backups.RegistrySeries(head.Country, head.Node),
 		Timeline: replay.TimelineOf(head.Incarnation),
 		Head:     backups.Range{Last: head.Index, Term: head.Term},
 		Full:     op.backupSource(ctx, false, new(archive.Header)),

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/backupflags"
 	"github.com/dcann/dcann/internal/backups"
 	"github.com/dcann/dcann/internal/plumbing/s3"
 	"github.com/dcann/dcann/internal/program"
@@ -76,14 +77,15 @@ func runBackupList(ctx context.Context, a *program.Session, o backupListOptions,
 	if settings.Dir == "" {
 		return program.Usagef("dcann backup list expects DIR or a bucket, or a --config with the setting backup-dir")
 	}
-	catalog, err := backups.ReadCatalog(ctx, a, settings, settings.Dir)
+	in := backups.Input{Env: backupflags.Env(a, settings)}
+	defer in.Close()
+	catalog, err := in.List(ctx, settings.Dir)
 	if err != nil {
 		return err
 	}
-	defer catalog.Close()
 
 	if o.newest {
-		path, err := catalog.Newest(a, o.timeline)
+		path, err := catalog.Newest(in.Env, o.timeline)
 		if err != nil {
 			return err
 		}

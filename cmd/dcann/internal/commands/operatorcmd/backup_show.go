@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/internal/backups"
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/backupflags"
 	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/node/archive"
 	"github.com/dcann/dcann/registry/proof"
@@ -21,7 +21,7 @@ import (
 type ShowBackup func(context.Context, *program.Session, io.Reader) error
 
 func newBackupShowCommand(a *program.Session, ofGate, ofConnector ShowBackup) *cobra.Command {
-	var input backups.Input
+	var identities backupflags.Identities
 	c := &cobra.Command{
 		Use:   "show FILE",
 		Short: "verify and describe a backup of a registry, a gate or a connector",
@@ -32,13 +32,13 @@ standard input. FILE can also be in a bucket, as dcann backup list prints it.`,
   dcann backup show --identity backup-key.txt xa.backup.age`,
 		Args:        cli.Exactly("FILE"),
 		Annotations: map[string]string{program.OnlyReads: "yes"},
-		RunE: func(c *cobra.Command, args []string) (err error) {
-			input.Settings, err = settingsToRead(a, c, args)
+		RunE: func(c *cobra.Command, args []string) error {
+			settings, err := settingsToRead(a, c, args)
 			if err != nil {
 				return err
 			}
 
-			in, err := input.Open(c.Context(), a, args[0])
+			in, err := identities.Input(a, settings).Open(c.Context(), args[0])
 			if err != nil {
 				return err
 			}
@@ -51,7 +51,7 @@ standard input. FILE can also be in a bucket, as dcann backup list prints it.`,
 		},
 	}
 
-	input.AddTo(c)
+	identities.AddTo(c)
 	addAnyConfig(c)
 	return c
 }

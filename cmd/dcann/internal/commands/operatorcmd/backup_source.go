@@ -79,7 +79,7 @@ func (o *admin) memberSeries(ctx context.Context, country string) (series []stri
 	}
 
 	for _, member := range overview.Nodes {
-		series = append(series, seriesOf(country, member.Name))
+		series = append(series, backups.RegistrySeries(country, member.Name))
 	}
 	return series, nil
 }

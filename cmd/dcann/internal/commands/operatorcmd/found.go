@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/backupflags"
 	"github.com/dcann/dcann/internal/backups"
 	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
@@ -41,7 +42,7 @@ there. It refuses if it finds the files of any registry, or if it cannot look.`,
 			return err
 		}
 		if settings.Dir != "" {
-			if err := backups.CheckNoRegistry(c.Context(), a, settings); err != nil {
+			if err := backups.CheckNoRegistry(c.Context(), backupflags.Env(a, settings), settings.Dir); err != nil {
 				return fmt.Errorf("nothing was founded, because %w", err)
 			}
 			a.Say("%s has no backups of an earlier registry", settings.Dir)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/backupflags"
 	"github.com/dcann/dcann/internal/backups"
 	"github.com/dcann/dcann/internal/backups/replay"
 	"github.com/dcann/dcann/internal/program"
@@ -22,14 +23,15 @@ func compareWithBackups(ctx context.Context, a *program.Session, settings proces
 		return nil
 	}
 
-	catalog, err := backups.ReadCatalog(ctx, a, settings, settings.Dir)
+	in := backups.Input{Env: backupflags.Env(a, settings)}
+	defer in.Close()
+	catalog, err := in.List(ctx, settings.Dir)
 	if err != nil {
 		return fmt.Errorf("nothing was changed, because the backups may have writes that this node lacks: %w. "+
 			"Remove the cause. Only if the backups are gone, add --ignore-backups", err)
 	}
-	defer catalog.Close()
 
-	files := catalog.Of(seriesPrefix(survivor.Country))
+	files := catalog.Of(backups.RegistrySeries(survivor.Country, ""))
 	timelines := files.Timelines()
 	if t, found := timelineAhead(timelines, survivor); found {
 		return fmt.Errorf("nothing was changed, because %s has writes that this node lacks: the node ends at Raft index %d of term %d, "+
@@ -38,7 +40,7 @@ func compareWithBackups(ctx context.Context, a *program.Session, settings proces
 			catalog, survivor.Index, survivor.Term, t, t.Index)
 	}
 
-	if b, found := lastStaleBackup(files, seriesOf(string(survivor.Country), name)); found {
+	if b, found := lastStaleBackup(files, backups.RegistrySeries(survivor.Country, name)); found {
 		return fmt.Errorf("nothing was changed, because the stale backup %s may have writes that this node lacks. "+
 			"dcann restore --rehearse prints the index that the backups reach. If that is above %d, restore them. "+
 			"Otherwise add --ignore-backups", b.Path(), survivor.Index)

@@ -22,7 +22,7 @@ import (
 // rehearse restores a backup into a scratch directory, and checks its state. Of the real node's settings, if any,
 // the copy gets only the country.
 func rehearse(ctx context.Context, a *program.Session, o *restoreOptions, original node.Config) error {
-	return o.rehearsal.Run(ctx, a, original.Data, func(ctx context.Context, dir string) (none backups.Findings, _ error) {
+	return o.Rehearsal.Run(ctx, original.Data, func(ctx context.Context, dir string) (none backups.Findings, _ error) {
 		scratch, err := nodeconfig.ParseConfig(strings.NewReader("data: .\nadmin: off\n"), filepath.Join(dir, "node.yaml"))
 		if err != nil {
 			return none, err
@@ -35,7 +35,7 @@ func rehearse(ctx context.Context, a *program.Session, o *restoreOptions, origin
 		}
 		o.sayReach(a, done)
 
-		h := done.backup
+		h := done.Backup
 		found := restoredState{Country: h.Country, Created: h.Created}
 		if err := found.inspect(ctx, dir); err != nil {
 			return none, fmt.Errorf("the check of the restored state failed: %w", err)

@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/backupflags"
 	"github.com/dcann/dcann/internal/backups"
 	"github.com/dcann/dcann/internal/backups/replay"
 	"github.com/dcann/dcann/internal/program"
@@ -23,11 +23,9 @@ import (
 )
 
 type restoreOptions struct {
-	config    string
-	input     backups.Input
-	choice    backups.Choice
-	rehearsal backups.Rehearsal
-	changes   []string
+	backupflags.Restore
+	config  string
+	changes []string
 }
 
 // NewRestoreCommand returns dcann restore.
@@ -54,17 +52,13 @@ A node that is added to a running cluster needs no backup: it gets everything wh
   dcann restore --config backups.yaml --identity key.txt --rehearse scratch --unattended --metrics-file rehearsal.prom`,
 	}
 
-	c.Long += backups.RestoreHelp
-	c.Args = cli.AtMost("SOURCE")
-	o.input.AddTo(c)
-	o.choice.AddTo(c)
-	o.rehearsal.AddTo(c)
+	o.AddTo(c)
 	f := c.Flags()
 	f.StringVar(&o.config, "config", "", "file that the node will be started with (dcann serve --config)")
 	f.StringArrayVar(&o.changes, "changes", nil, "also take the files in this `directory` or bucket; can be repeated")
 
 	c.RunE = func(c *cobra.Command, args []string) error {
-		return o.rehearsal.Record(c.Context(), a, "registry", o.run(a, c, args))
+		return o.Finish(c.Context(), "registry", o.run(a, c, args))
 	}
 	return c
 }
@@ -74,9 +68,10 @@ func (o *restoreOptions) run(a *program.Session, c *cobra.Command, args []string
 	switch {
 	case err != nil:
 		return err
-	case o.choice.PlanOnly:
-		return o.showPlan(c.Context(), a, config.Country)
-	case o.rehearsal.Wanted():
+	case o.PlanOnly:
+		r := replay.Restore{Choice: &o.Choice, Country: config.Country, Changes: o.changes}
+		return r.PrintPlan(c.Context())
+	case o.Rehearsing:
 		return rehearse(c.Context(), a, o, config)
 	}
 	return runRestore(c.Context(), a, o, config)
@@ -84,7 +79,7 @@ func (o *restoreOptions) run(a *program.Session, c *cobra.Command, args []string
 
 // complete checks the flags, and returns the node's settings. They are zero for a plan or a rehearsal without a node's file.
 func (o *restoreOptions) complete(a *program.Session, c *cobra.Command, args []string) (config node.Config, err error) {
-	if err := o.rehearsal.Check(a); err != nil {
+	if err := o.Begin(a); err != nil {
 		return config, err
 	}
 	f := c.Flags()
@@ -92,12 +87,13 @@ func (o *restoreOptions) complete(a *program.Session, c *cobra.Command, args []s
 		return config, err
 	}
 
-	onlyReads := o.rehearsal.Wanted() || o.choice.PlanOnly
+	var settings process.BackupSettings
+	onlyReads := o.Rehearsing || o.PlanOnly
 	switch {
 	case onlyReads && (o.config == "" || process.HasOnlyBackupSettings(o.config)):
-		o.input.Settings, err = process.ReadBackupSettings(a, o.config)
+		settings, err = process.ReadBackupSettings(a, o.config)
 	case f.Changed("config"):
-		config, o.input.Settings, err = nodeconfig.SettingsOf(a, o.config)
+		config, settings, err = nodeconfig.SettingsOf(a, o.config)
 	default:
 		err = program.Usagef("%s needs --config: see %[1]s --help", c.CommandPath())
 	}
@@ -105,10 +101,10 @@ func (o *restoreOptions) complete(a *program.Session, c *cobra.Command, args []s
 		return config, err
 	}
 
-	if err := o.choice.Locate(&o.input, args); err != nil {
+	if err := o.Locate(settings, args); err != nil {
 		return config, err
 	}
-	if !o.choice.Until.IsZero() && o.choice.File != "" && len(o.changes) == 0 {
+	if !o.Until.IsZero() && o.File != "" && len(o.changes) == 0 {
 		return config, program.Usagef("for a single backup, --until works only with --changes: name the directory in place of the backup")
 	}
 	return config, nil
@@ -120,9 +116,9 @@ func runRestore(ctx context.Context, a *program.Session, o *restoreOptions, conf
 		return err
 	}
 
-	a.Say("%s, was restored into %s", describeArchive(done.backup), config.Data)
+	a.Say("%s, was restored into %s", describeArchive(done.Backup), config.Data)
 	o.sayReach(a, done)
-	if last, err := proof.ParseCheckpoint(done.state.Published); err == nil {
+	if last, err := proof.ParseCheckpoint(done.State.Published); err == nil {
 		a.Say("the restored data has %d published entries of the log %s. "+
 			"The restore ends that log and starts one under a new origin (log name). Run dcann trust, "+
 			"and send the line that begins with 'log' to the registry's witnesses, its users and the board of its root zone",
@@ -131,69 +127,40 @@ func runRestore(ctx context.Context, a *program.Session, o *restoreOptions, conf
 	a.Say("the registry will use this machine's clock, which says %s: if that is wrong, set the clock before you start the node",
 		a.Now().UTC().Format(time.RFC3339))
 
-	shown := map[string]any{"reached": done.Reached, "index": done.state.Index, "stateHash": done.state.StateHash, "files": done.Files}
+	shown := map[string]any{"reached": done.Reached, "index": done.State.Index, "stateHash": done.State.StateHash, "files": done.Files}
 	return a.Show(shown, func(io.Writer) {})
 }
 
-// restored describes a finished restore.
-type restored struct {
-	replay.Result
-	backup archive.Header
-	state  archive.Header // after the replay
-}
-
 // restore puts a backup, and the changes that follow it, into the data directory of config.
-func (o *restoreOptions) restore(ctx context.Context, a *program.Session, config node.Config) (done restored, err error) {
-	if o.choice.File != "" {
-		done, err = o.restoreNamed(ctx, a, config)
-	} else {
-		done, err = o.restoreChosen(ctx, a, config)
+func (o *restoreOptions) restore(ctx context.Context, a *program.Session, config node.Config) (replay.Result, error) {
+	unpacking := a.Progress("restore")
+	replaying := a.Progress("change files")
+	r := replay.Restore{Choice: &o.Choice, Country: config.Country, Changes: o.changes, Progress: replaying.Count}
+	r.Unpack = func(in *backups.Reader, prepare func(*state.Store, archive.Header) error) (archive.Header, error) {
+		defer unpacking.End()
+		defer replaying.End()
+		h, err := node.RestoreWith(ctx, config, in, node.RestoreOptions{Progress: unpacking.At, Prepare: prepare})
+		return h, program.ConfigError(in.Cause(err))
 	}
 
+	done, err := r.Run(ctx)
 	if errors.Is(err, context.Canceled) {
 		return done, registry.Errorf(registry.Unavailable, "interrupted: nothing was restored, and %s is still empty", config.Data)
 	}
 	return done, err
 }
 
-// install unpacks a backup, and replays the files that changesFor returns for its state.
-func (o *restoreOptions) install(ctx context.Context, a *program.Session, config node.Config, in *backups.Reader,
-	changesFor func(*state.Store, archive.Header) ([]backups.ChangeFile, error)) (done restored, err error) {
-	prepare := func(st *state.Store, h archive.Header) error {
-		done.backup = h
-		files, err := changesFor(st, h)
-		if err != nil {
-			return err
-		}
-		done.Result, err = o.replay(ctx, a, st, h, files)
-		return err
-	}
-
-	p := a.Progress("restore")
-	done.state, err = node.RestoreWith(ctx, config, in, node.RestoreOptions{Progress: p.At, Prepare: prepare})
-	p.End()
-	return done, program.ConfigError(in.Cause(err))
-}
-
-func (o *restoreOptions) replay(ctx context.Context, a *program.Session, st *state.Store, h archive.Header,
-	files []backups.ChangeFile) (replay.Result, error) {
-	p := a.Progress("change files")
-	defer p.End()
-	read := func(f backups.File, use func(io.Reader) error) error { return o.input.Read(ctx, f, use) }
-	return replay.Run(ctx, st, h, replay.Plan{Files: files, Until: o.choice.Until, Read: read, Progress: p.Count})
-}
-
 // sayReach says up to when the restored state has the registry's writes.
-func (o *restoreOptions) sayReach(a *program.Session, done restored) {
+func (o *restoreOptions) sayReach(a *program.Session, done replay.Result) {
 	if done.Files == 0 {
-		warnOfStale(a, done.backup)
+		warnOfStale(a, done.Backup)
 	}
 	for _, warning := range done.Warnings {
 		a.Say("WARNING: %s", warning)
 	}
 
-	reach := fmt.Sprintf("reached the recovery point %s, index %d, state hash %s", done.Reached, done.state.Index, done.state.StateHash)
-	if len(o.changes) > 0 || o.choice.File == "" {
+	reach := fmt.Sprintf("reached the recovery point %s, index %d, state hash %s", done.Reached, done.State.Index, done.State.StateHash)
+	if len(o.changes) > 0 || o.File == "" {
 		reach = fmt.Sprintf("change files replayed: %d; %s", done.Files, reach)
 	}
 	a.Say("%s", reach)

@@ -17,6 +17,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/backupflags"
 	"github.com/dcann/dcann/internal/backups"
 	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/server/nodeconfig"
@@ -90,7 +91,7 @@ Several nodes are one registry: dcann cluster init writes what each needs into a
 
 // checkFounding is node.Parts.CheckFounding. A new registry may start before its operator has made the directory for backups.
 func checkFounding(ctx context.Context, a *program.Session, settings process.BackupSettings) error {
-	err := backups.CheckNoRegistry(ctx, a, settings)
+	err := backups.CheckNoRegistry(ctx, backupflags.Env(a, settings), settings.Dir)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}

@@ -1,4 +1,4 @@
-package operatorcmd
+package replay
 
 import (
 	"errors"
@@ -6,35 +6,28 @@ import (
 	"slices"
 
 	"github.com/dcann/dcann/internal/backups"
-	"github.com/dcann/dcann/internal/backups/replay"
-	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 )
 
 // backupQueue has the backups that a restore has yet to try. Its methods return an error once no way is left.
 type backupQueue struct {
+	env       backups.Env
 	plan      backups.Plan
 	waiting   []backups.Backup // the best first; never empty
 	postponed map[string]bool  // by path: see backups.IsPostponed
 	firstErr  error
 }
 
-func newBackupQueue(plan backups.Plan) *backupQueue {
-	return &backupQueue{plan: plan, waiting: slices.Clone(plan.Backups), postponed: map[string]bool{}}
+func newBackupQueue(env backups.Env, plan backups.Plan) *backupQueue {
+	return &backupQueue{env: env, plan: plan, waiting: slices.Clone(plan.Backups), postponed: map[string]bool{}}
 }
 
 // head returns the backup to try next. It is given up early only once.
 func (q *backupQueue) head() backups.Backup {
 	b := q.waiting[0]
-	if q.postponed[b.Path()] {
-		return b
+	if !q.postponed[b.Path()] {
+		b.File = b.WithSubstitutes(backups.FilesOf(q.substitutes()))
 	}
-
-	var files []backups.File
-	for _, other := range q.substitutes() {
-		files = append(files, other.File)
-	}
-	b.File = b.WithSubstitutes(files)
 	return b
 }
 
@@ -60,7 +53,7 @@ func (q *backupQueue) skipHead() bool {
 }
 
 // replaceHead goes on after the head has failed.
-func (q *backupQueue) replaceHead(a *program.Session, failure error) error {
+func (q *backupQueue) replaceHead(failure error) error {
 	failed := q.waiting[0]
 	substitutes := q.substitutes()
 	if q.firstErr == nil {
@@ -77,21 +70,21 @@ func (q *backupQueue) replaceHead(a *program.Session, failure error) error {
 		return fmt.Errorf("%w. No other backup there leads to the same recovery point", q.firstErr)
 	}
 
-	a.Say("WARNING: trying another backup in place of %s: %v", failed.Path(), failure)
+	q.env.Say("WARNING: trying another backup in place of %s: %v", failed.Path(), failure)
 	q.waiting = substitutes
 	return nil
 }
 
 // replaceChanges goes on after the replay on the head has failed at some Raft index. It leaves out a change file that did not
 // fit, or takes a backup that begins behind the failure.
-func (q *backupQueue) replaceChanges(a *program.Session, index uint64, failure error) error {
+func (q *backupQueue) replaceChanges(index uint64, failure error) error {
 	head := q.waiting[0]
 
-	if bad, found := errors.AsType[*replay.FileError](failure); found && !errors.Is(failure, registry.Unavailable) {
+	if bad, found := errors.AsType[*fileError](failure); found && !errors.Is(failure, registry.Unavailable) {
 		without := q.plan
 		without.Changes = slices.DeleteFunc(slices.Clone(without.Changes), func(f backups.ChangeFile) bool { return f.Path() == bad.Path })
 		if without.Reach(head) == q.plan.Reach(head) {
-			a.Say("WARNING: beginning anew with other change files in place of %v", bad)
+			q.env.Say("WARNING: beginning anew with other change files in place of %v", bad)
 			q.plan = without
 			return nil
 		}
@@ -101,7 +94,7 @@ func (q *backupQueue) replaceChanges(a *program.Session, index uint64, failure e
 	if index == 0 || len(later) == 0 { // 0: the replay has not begun
 		return failure
 	}
-	a.Say("WARNING: trying a later backup, because the change files after %s fail at Raft entry %d", head.Path(), index+1)
+	q.env.Say("WARNING: trying a later backup, because the change files after %s fail at Raft entry %d", head.Path(), index+1)
 	q.waiting = later
 	return nil
 }

@@ -1,0 +1,68 @@
+package backupflags
+
+import (
+	"fmt"
+
+	"filippo.io/age"
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/internal/backups"
+	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/server/process"
+)
+
+// maxKeyFile is the size of the largest file of recipients or identities, in bytes.
+const maxKeyFile = 1 << 20
+
+// Identities is the flag --identity.
+type Identities []string
+
+// AddTo gives a command the flag.
+func (files *Identities) AddTo(c *cobra.Command) {
+	c.Flags().StringArrayVar((*[]string)(files), "identity", nil,
+		"`file` with the age key that opens an encrypted backup, or - for standard input; can be repeated")
+}
+
+// Input returns a reader of backups with these keys.
+func (files Identities) Input(s *program.Session, settings process.BackupSettings) *backups.Input {
+	read := func(path string) ([]age.Identity, error) {
+		if process.IsAgeSecret(path) {
+			return nil, program.Usagef("--identity is a secret key: expected the name of a file that has the key")
+		}
+		identities, err := readIdentities(s, path)
+		if err != nil {
+			return nil, program.Usagef("--identity %s: %w", path, err)
+		}
+		return identities, nil
+	}
+	return &backups.Input{Env: Env(s, settings), Stdin: s.Stdin, KeyFiles: files, ReadKeyFile: read}
+}
+
+// readIdentities reads a file of age-keygen, or standard input for "-". The file may be encrypted with a passphrase.
+func readIdentities(s *program.Session, path string) ([]age.Identity, error) {
+	var saved []byte
+	var err error
+	if path == "-" {
+		saved, err = program.ReadLimited(s.Stdin, "standard input", maxKeyFile)
+	} else {
+		saved, err = program.ReadAtMost(path, maxKeyFile)
+	}
+	if err != nil {
+		return nil, err
+	}
+
+	text, err := input.Text(saved, "the file")
+	if backups.IsAge(saved) || backups.IsAge(text) {
+		text, err = s.Keyring().Unseal(path, saved)
+	}
+	if err != nil {
+		return nil, err
+	}
+
+	identities, err := age.ParseIdentities(process.TrimLines(string(text)))
+	if err != nil {
+		return nil, fmt.Errorf("%w: expected a file of age-keygen, with a line that begins with AGE-SECRET-KEY-", err)
+	}
+	return identities, nil
+}

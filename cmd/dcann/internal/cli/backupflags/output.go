@@ -1,0 +1,154 @@
+// Package backupflags has the flags and the output that the backup and restore commands of all servers share. It turns the flags
+// into the options of internal/backups.
+package backupflags
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"time"
+
+	"filippo.io/age"
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/internal/backups"
+	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/internal/plumbing/s3"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/server/process"
+)
+
+// Env returns the environment of a command's backup or restore.
+func Env(s *program.Session, settings process.BackupSettings) backups.Env {
+	env := backups.Env{Now: s.Now, Say: s.Say, Bucket: settings.ServerOptions()}
+	if s.RetryIsGiven() {
+		env.Retry = &s.Retry
+	}
+	return env
+}
+
+// Output has the flags of a backup command.
+type Output struct {
+	backups.Output
+	defaultDir                  string
+	recipients, recipientsFiles []string
+	incrementalFlag             string
+}
+
+const outputHelp = `
+
+The backup goes to the setting backup-dir, which is a directory or s3://BUCKET/PREFIX; --dir names
+another. It gets a dated name, which the command prints. It is verified while it is written, and
+appears only when it is whole and stored. With --to -, the exit code says whether it is whole.
+
+Before and after the backup, --keep removes what is older than so many good backups of the same
+timeline, and never backups from before a restore or a lost disk. The backup is encrypted to all
+keys of the setting backup-recipients and of --recipient, so this machine needs no key that opens
+it. A bucket takes only encrypted backups. The command waits up to 5 minutes for a bucket, or as
+long as --retry says. The packages have a timer: see the manual's backups.md.
+
+--every is for containers, which have no timer. The command then runs until it is stopped, and
+retries a failed backup. After a start, the interval counts from the newest backup.`
+
+// AddTo gives a command the flags and their help. The command calls Configure before all other methods.
+func (o *Output) AddTo(c *cobra.Command) {
+	c.Long += outputHelp
+	o.MinFree = backups.DefaultMinFree
+
+	f := c.Flags()
+	f.StringVar(&o.To, "to", "", "new file to write, or - for standard output")
+	f.StringVar(&o.Dir, "dir", "", "existing directory or s3://BUCKET/PREFIX to write to, in place of the setting backup-dir")
+	f.StringVar(&o.defaultDir, "default-dir", "", "`directory` to write to if neither --dir nor the setting backup-dir names one")
+	f.IntVar(&o.Keep, "keep", 0, "how many good backups to keep; 0 keeps all")
+	f.Var(process.Size[uint64]{Bytes: &o.MinFree}, "min-free", "in a directory: fail rather than leave less free disk than this")
+	f.DurationVar(&o.Every, "every", 0, "keep running, and make a backup at this `interval`, such as 24h")
+	f.StringArrayVar(&o.recipients, "recipient", nil, "encrypt to this age public `key` (age1…); can be repeated")
+	f.StringArrayVar(&o.recipientsFiles, "recipients-file", nil, "encrypt to the age public keys in this `file`; can be repeated")
+}
+
+// Configure completes the flags with the server's settings, and checks them.
+func (o *Output) Configure(s *program.Session, settings process.BackupSettings) error {
+	o.Env = Env(s, settings)
+	o.Stdout = s.Stdout
+	o.Recipients = func() ([]age.Recipient, error) { return o.readRecipients(settings) }
+
+	c := s.Command
+	if !c.Flags().Changed("to") && !c.Flags().Changed("dir") {
+		o.Dir = cmp.Or(settings.Dir, o.defaultDir)
+	}
+	if _, _, err := s3.ParseLocation(o.Dir); err != nil && s3.IsURL(o.Dir) { // no message may repeat it: it can have a key
+		return program.Usagef("the place of the backups is neither a directory nor a bucket: %w", err)
+	}
+
+	needsDir := c.Flags().Changed("keep") || c.Flags().Changed("min-free")
+	scheduled := c.Flags().Changed("every")
+	incremental := c.Flags().Changed(o.incrementalFlag)
+
+	switch {
+	case o.To == "" && o.Dir == "":
+		return program.Usagef("%s needs --to or --dir, or the setting backup-dir: see %[1]s --help", c.CommandPath())
+	case o.To != "" && o.Dir != "":
+		return program.Usagef("--to and --dir both say where the backup goes: give one of them")
+	case s3.IsURL(o.To):
+		return program.Usagef("--to names a local file: give a bucket as --dir, or in the setting backup-dir")
+	case needsDir && o.Dir == "":
+		return program.Usagef("--keep and --min-free work only with --dir: give it in place of --to")
+	case o.Keep < 0:
+		return program.Usagef("--keep is %d: expected a number of backups, or 0 to keep all", o.Keep)
+	case scheduled && o.Dir == "":
+		return program.Usagef("--every works only with --dir: give it in place of --to")
+	case scheduled && o.Every < time.Second:
+		return program.Usagef("--every is %s: expected at least 1s", o.Every)
+	case incremental && !scheduled:
+		return program.Usagef("--%s works only with --every, such as --every 24h", o.incrementalFlag)
+	case incremental && o.IncrementalEvery < time.Second:
+		return program.Usagef("--%s is %s: expected at least 1s", o.incrementalFlag, o.IncrementalEvery)
+	}
+	return nil
+}
+
+// AddIncrementalFlag gives a command the flag with the interval of its incremental job. See Run.
+func (o *Output) AddIncrementalFlag(c *cobra.Command, name, usage string) {
+	o.incrementalFlag = name
+	c.Flags().DurationVar(&o.IncrementalEvery, name, 0, usage)
+}
+
+// SaveAndPrint makes one backup, and prints its path if it got a dated name.
+func (o *Output) SaveAndPrint(ctx context.Context, s *program.Session, from backups.Source) error {
+	saved, err := o.Save(ctx, from)
+	if err != nil || o.Dir == "" {
+		return err
+	}
+	return s.Show(saved, func(w io.Writer) { fmt.Fprintln(w, saved.File) })
+}
+
+// readRecipients returns the keys of the settings and of the flags. Neither replaces the other: the operator may restore with any.
+func (o *Output) readRecipients(settings process.BackupSettings) ([]age.Recipient, error) {
+	all, err := settings.ParseRecipients()
+	if err != nil {
+		return nil, err
+	}
+
+	for _, value := range o.recipients {
+		recipients, err := process.ParseRecipients(value)
+		if err != nil {
+			return nil, fmt.Errorf("--recipient: %w", err)
+		}
+		all = append(all, recipients...)
+	}
+
+	for _, path := range o.recipientsFiles {
+		text, err := input.ReadFile(path, maxKeyFile)
+		if err != nil {
+			return nil, fmt.Errorf("--recipients-file: %w", err)
+		}
+
+		recipients, err := process.ParseRecipients(string(text))
+		if err != nil {
+			return nil, fmt.Errorf("--recipients-file %s: %w", path, err)
+		}
+		all = append(all, recipients...)
+	}
+	return all, nil
+}

@@ -1,0 +1,168 @@
+package backupflags
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"log/slog"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/backups"
+	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/server/process"
+)
+
+// Restore has the flags and the argument of a restore command.
+type Restore struct {
+	backups.Choice
+	Rehearsal  backups.Rehearsal
+	Rehearsing bool
+
+	session    *program.Session
+	identities Identities
+}
+
+const restoreHelp = `
+
+SOURCE is a directory or s3://BUCKET/PREFIX. Its default is the setting backup-dir. The command
+chooses the files there, and prints its plan; --plan stops after that. If two timelines ran side
+by side, as after a drill, it refuses until --timeline names one. SOURCE can also be a single
+backup, or - for standard input. Encrypted files need --identity.
+
+If a file is damaged or unreadable, the command takes others that reach the same recovery point. It
+waits up to 5 minutes for a bucket, or as long as --retry says, and then goes on where it was.
+
+--rehearse DIR tests a backup, and is safe beside the running server. It restores into DIR alone,
+checks the copy, and says what it has found and how long that took. It only reads the backups, and
+writes to nothing that the settings name. The copy is not encrypted: remove it afterwards.
+
+--unattended is for a timer. The rehearsal then removes its copy, and fails if the recovery point is
+older than --max-age. Run it on a machine without a server, with the key of a second recipient.`
+
+// AddTo gives a command the flags, their help, and the optional argument SOURCE. The command calls Begin, Locate and Finish.
+func (r *Restore) AddTo(c *cobra.Command) {
+	c.Long += restoreHelp
+	c.Args = cli.AtMost("SOURCE")
+	r.identities.AddTo(c)
+
+	f := c.Flags()
+	f.StringVar(&r.Timeline, "timeline", "", "restore the timeline with this `ID`, which dcann backup list shows")
+	f.String("until", "", "restore no data from after this `time`, such as 2026-07-01T14:30:00Z")
+	f.BoolVar(&r.PlanOnly, "plan", false, "only print which files would be restored, by their names")
+	f.StringVar(&r.Rehearsal.Dir, "rehearse", "", "only test the backup, in this scratch `directory`, which must be empty if it exists")
+	f.BoolVar(&r.Rehearsal.Unattended, "unattended", false,
+		"with --rehearse: leave nothing behind, and fail if the recovery point is too old")
+	f.DurationVar(&r.Rehearsal.MaxAge, "max-age", 0,
+		"with --unattended: the oldest good recovery point (default 1h; 30h for a gate's or a connector's full backup)")
+	f.StringVar(&r.Rehearsal.MetricsFile, "metrics-file", "",
+		"with --unattended: write the result to this `file`, for Prometheus's node exporter")
+}
+
+// Begin connects the options to a session, and refuses flags that do not go together.
+func (r *Restore) Begin(s *program.Session) error {
+	f := s.Command.Flags()
+	r.session = s
+	r.Print = r.printPlan
+	r.Rehearsing = f.Changed("rehearse") // also if it is empty, so that an unset variable never starts a real restore
+	r.Rehearsal.Env = backups.Env{Now: s.Now, Say: s.Say}
+	r.Rehearsal.Began = s.Now()
+	r.Rehearsal.Log = slog.New(slog.NewTextHandler(s.Stderr, nil))
+	r.Rehearsal.Report = r.printFindings
+
+	switch {
+	case r.Rehearsal.Unattended && (!r.Rehearsing || f.Changed("plan")):
+		return program.Usagef("--unattended works only with --rehearse, and without --plan")
+	case !r.Rehearsal.Unattended && (f.Changed("max-age") || f.Changed("metrics-file")):
+		return program.Usagef("--max-age and --metrics-file work only with --rehearse and --unattended")
+	case f.Changed("max-age") && r.Rehearsal.MaxAge <= 0:
+		return program.Usagef("--max-age is %s: expected a positive duration, such as 30h", r.Rehearsal.MaxAge)
+	}
+	return nil
+}
+
+// Locate reads the command's arguments. An empty argument is not the default, so that an unset variable restores nothing.
+func (r *Restore) Locate(settings process.BackupSettings, args []string) error {
+	r.Input = r.identities.Input(r.session, settings)
+	r.Env = r.WithDefaultRetry(backups.LongRetry)
+	r.Timeline = strings.ToLower(input.Token(r.Timeline))
+
+	switch {
+	case len(args) == 0 && settings.Dir == "":
+		return program.Usagef("the setting backup-dir is not set: name the directory or the bucket with the backups, or one backup")
+	case len(args) == 0:
+		r.Destination = settings.Dir
+	case args[0] == "":
+		return program.Usagef("SOURCE is empty: expected a directory, a bucket or a backup")
+	case backups.IsDestination(args[0]):
+		r.Destination = args[0]
+	case r.PlanOnly:
+		return program.Usagef("--plan chooses among files, but SOURCE is no directory or bucket: dcann backup show describes one backup")
+	default:
+		r.File = args[0]
+	}
+
+	var err error
+	r.Until, err = TimeFlag(r.session.Command, "until")
+	return err
+}
+
+// Finish closes the connections, records the outcome of the whole command, and returns it with any advice.
+func (r *Restore) Finish(ctx context.Context, server string, outcome error) error {
+	if r.Input != nil {
+		r.Close()
+	}
+	return r.Rehearsal.Record(ctx, server, r.AdviseOlder(outcome))
+}
+
+// TimeFlag returns the time in a flag, or zero if the flag was not given. It requires a time zone:
+// a guess could lose hours of data.
+func TimeFlag(c program.Command, name string) (time.Time, error) {
+	flag := c.Flags().Lookup(name)
+	if !flag.Changed {
+		return time.Time{}, nil
+	}
+
+	text := strings.ToUpper(input.Token(flag.Value.String()))
+	text = strings.NewReplacer("UTC", "Z", "T", "").Replace(text)
+	for _, clock := range []string{"15:04:05Z07:00", "15:04:05Z0700", "15:04Z07:00", "15:04Z0700"} {
+		if t, err := time.Parse(time.DateOnly+clock, text); err == nil && !t.IsZero() {
+			return t, nil
+		}
+	}
+	return time.Time{}, program.Usagef("--%s is %q: expected a date, a time and its zone, "+
+		"such as 2026-07-01T14:30:00Z or 2026-07-01T16:30+02:00", name, flag.Value)
+}
+
+// printPlan prints a plan as the result of --plan, and otherwise as messages.
+func (r *Restore) printPlan(plan backups.Description) error {
+	if r.PlanOnly {
+		return r.show(plan, plan.Lines()...)
+	}
+
+	for _, line := range plan.Lines() {
+		r.Say("%s", line)
+	}
+	return nil
+}
+
+func (r *Restore) printFindings(found backups.Findings, dir string, took time.Duration) error {
+	verdict := "passed"
+	if found.Problem != nil {
+		verdict = "found problems"
+	}
+	shown := map[string]any{"passed": found.Problem == nil, "directory": dir, "seconds": took.Seconds(), "found": found.Details}
+	return r.show(shown, found.Summary, fmt.Sprintf("the rehearsal %s, and took %s", verdict, took))
+}
+
+func (r *Restore) show(result any, lines ...string) error {
+	return r.session.Show(result, func(w io.Writer) {
+		for _, line := range lines {
+			_ = program.PrintLine(w, "%s", line)
+		}
+	})
+}

@@ -1,0 +1,38 @@
+package backups
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/dcann/dcann/internal/plumbing/errtag"
+	"github.com/dcann/dcann/internal/plumbing/s3"
+	"github.com/dcann/dcann/internal/plumbing/sleep"
+)
+
+// Env is what every backup and restore needs from its caller.
+type Env struct {
+	Now    func() time.Time
+	Say    func(format string, args ...any) // reports a warning or progress; it must be safe for concurrent use
+	Bucket s3.Options
+	Retry  *time.Duration // how long to wait for an unavailable bucket; nil means the job's default
+}
+
+// WithDefaultRetry returns e with this Retry, unless it has one.
+func (e Env) WithDefaultRetry(retry time.Duration) Env {
+	e.Retry = cmp.Or(e.Retry, &retry)
+	return e
+}
+
+// Usagef returns an error for a mistake in the options.
+func Usagef(format string, args ...any) error {
+	return errtag.UsageError{Err: fmt.Errorf(format, args...)}
+}
+
+// WaitUntil waits for a time that is a second or two ahead, or until ctx is done. Files are dated in whole seconds, and a restore
+// orders them by these dates. So a quick command waits, if the next command's file could otherwise get too early a date.
+func (e Env) WaitUntil(ctx context.Context, t time.Time) {
+	const limit = 2 * time.Second // the clock may have been set back
+	sleep.For(ctx, min(t.Sub(e.Now()), limit))
+}

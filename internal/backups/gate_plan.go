@@ -1,0 +1,275 @@
+package backups
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+)
+
+// This file chooses the backup and the journals of a gate's restore.
+
+// AcceptFlag is the flag that sets GateOptions.Accepted.
+const AcceptFlag = "accept-journal-copy"
+
+// SettingsAdvice says how to avoid GatePlan.Alternative.
+const SettingsAdvice = "to test only the right backup, give the gate's settings data and bucket"
+
+// GateOptions describe the gate that is restored.
+type GateOptions struct {
+	Provider registry.ID // empty if it is unknown
+	Replay   []string    // the paths of live journals, or the locations of pieces
+	Accepted time.Time   // a journal's copy counts as complete if it reaches this time
+
+	// Where the customers' files are. The default is the gate's own disk.
+	HasUpstream, HasBucket, StoresUnknown bool
+}
+
+// GatePlan is what a gate's restore reads.
+type GatePlan struct {
+	Outline                // only its Backup is set if the operator has named that file
+	Journals []string      `json:"journals"` // the paths of the live ones
+	Copies   []JournalCopy `json:"journalCopies"`
+	Accept   time.Time     `json:"acceptJournalCopy,omitzero"` // the value of AcceptFlag that prevents a pause
+
+	// Alternative is a second backup that a test restore reads, because the real one might choose it.
+	Alternative string `json:"-"`
+
+	choice  *Choice
+	gate    GateOptions
+	sources Journals
+	opened  []io.Closer
+}
+
+// PlanGate chooses a gate's files, and prints the plan. Unless only the plan is wanted, it also reads the copies of journals, so
+// that their times are certain before anything is written. The caller closes the plan, also after an error.
+func (ch *Choice) PlanGate(ctx context.Context, gate GateOptions) (*GatePlan, error) {
+	p := &GatePlan{choice: ch, gate: gate}
+	for _, location := range gate.Replay {
+		if err := p.addJournal(ctx, location); err != nil {
+			return p, err
+		}
+	}
+	if err := p.chooseBackup(ctx); err != nil {
+		return p, err
+	}
+	p.checkPlainCopies(ctx)
+
+	if !ch.PlanOnly {
+		if err := p.sources.Verify(ctx, ch.Input); err != nil {
+			return p, err
+		}
+	}
+	p.Copies = p.sources.Copies(ch.Now())
+	for _, c := range p.Copies {
+		c.sayWarnings(ch.Env)
+	}
+
+	needed := slices.DeleteFunc(slices.Clone(p.Copies), p.seemsRetired)
+	if len(needed) == 0 && len(p.Journals) == 0 {
+		needed = p.Copies
+	}
+	p.Accept = OldestTime(needed)
+
+	if ch.File != "" && len(p.Copies) == 0 { // the operator has named every file
+		return p, nil
+	}
+	return p, ch.Print(p)
+}
+
+// OpenJournals returns the journals to replay: those that count as complete, and the copies that pause the grants.
+func (p *GatePlan) OpenJournals(ctx context.Context) (complete, copies []io.Reader) {
+	for _, f := range p.sources.Live {
+		if p.distrusts(f) {
+			copies = append(copies, f)
+		} else {
+			complete = append(complete, f)
+		}
+	}
+
+	for _, c := range p.Copies {
+		for _, version := range p.choice.openCopy(ctx, c) {
+			p.opened = append(p.opened, version)
+			if p.accepts(c.Time) {
+				complete = append(complete, version)
+			} else {
+				copies = append(copies, version)
+			}
+		}
+	}
+	return complete, copies
+}
+
+// Close closes the journals.
+func (p *GatePlan) Close() {
+	for _, journal := range p.opened {
+		_ = journal.Close()
+	}
+}
+
+// chooseBackup sets the plan's outline, and adds the journals that are stored with that backup.
+func (p *GatePlan) chooseBackup(ctx context.Context) error {
+	ch := p.choice
+	if ch.File != "" {
+		p.Backup = ch.File
+		return ch.takeNamedFile()
+	}
+
+	plan, err := ch.Plan(ctx, SeriesOf("gate", p.gate.Provider))
+	if err != nil {
+		return err
+	}
+
+	b := p.bestBackup(plan.Backups)
+	ch.Backup = b.Path()
+	p.Outline = plan.Outline(ch.Env, b, time.Time{})
+	return ch.addJournals(plan, b, &p.sources)
+}
+
+// bestBackup takes the newest backup, also a damaged one: an older one would lose every customer's latest files. It passes over
+// backups without files if the files were on the gate's own disk. If the stores are unknown, the plan gets both backups.
+func (p *GatePlan) bestBackup(newestFirst []Backup) Backup {
+	lacksFiles := func(b Backup) bool { return strings.HasSuffix(b.Series, withoutFilesSuffix) }
+	withFiles := slices.DeleteFunc(slices.Clone(newestFirst), lacksFiles)
+	best := newestFirst[0]
+
+	switch {
+	case !lacksFiles(best) || p.gate.HasUpstream:
+	case len(withFiles) == 0:
+		p.choice.Say("WARNING: no backup there has the content of files, so the gate needs its bucket or its directory of files")
+	case p.gate.HasBucket:
+		p.choice.Say("WARNING: the newest backup lacks the content of files. If the gate's bucket is lost too, give --until %s",
+			withFiles[0].Time.Format(time.RFC3339))
+	case p.gate.StoresUnknown:
+		p.Alternative = withFiles[0].Path()
+		p.choice.Say("WARNING: the newest backup lacks the content of files, so a gate without a bucket would restore %s. "+
+			"Both are tested: %s", p.Alternative, SettingsAdvice)
+	default:
+		p.choice.Say("WARNING: the newer backup %s is passed over, because it lacks the content of files", best.Path())
+		best = withFiles[0]
+	}
+
+	if best.Condition == Damaged {
+		p.choice.Say(`WARNING: some files were damaged when this backup was made. After the restore, "dcann gate file damaged" lists ` +
+			"them, and the rehearsal of an earlier backup may give you good copies")
+	}
+	return best
+}
+
+// addJournal adds a live journal to the plan, or the journal of a piece.
+func (p *GatePlan) addJournal(ctx context.Context, location string) error {
+	if pieceName.MatchString(path.Base(location)) {
+		catalog, err := p.choice.List(ctx, Parent(location))
+		if err != nil {
+			return err
+		}
+		return p.sources.addNamed(catalog, location)
+	}
+
+	f, err := os.Open(location)
+	if err != nil {
+		return Usagef("%w", err)
+	}
+	p.opened = append(p.opened, f)
+	p.sources.Live = append(p.sources.Live, f)
+	p.Journals = append(p.Journals, location)
+	return nil
+}
+
+// checkPlainCopies adds the pieces beside each plain copy that stands in for a lost journal, because they may have later entries.
+// If they have none, the copy counts as complete: scripts for 0.14.0 accept a copy by naming it.
+func (p *GatePlan) checkPlainCopies(ctx context.Context) {
+	for _, f := range p.sources.Live {
+		id, err := JournalID(f) // the replay reports a file that is no journal
+		if err != nil || p.hasOriginal(id) {
+			continue
+		}
+		p.choice.Say("WARNING: %s is only a copy of a journal, so a grant that was revoked after its last entry may work again", f.Name())
+
+		catalog, err := p.choice.List(ctx, Parent(f.Name()))
+		if err != nil {
+			p.choice.Say("WARNING: cannot look for later entries beside that copy: %v", err)
+			continue
+		}
+		p.sources.addPiecesOf(p.choice.Env, catalog, id, p.Backup)
+	}
+}
+
+// hasOriginal reports whether the plan has a journal in a file that is not a plain copy.
+func (p *GatePlan) hasOriginal(id string) bool {
+	return slices.ContainsFunc(p.sources.Live, func(f *os.File) bool {
+		found, _ := JournalID(f)
+		return found == id && !datedCopyName.MatchString(filepath.Base(f.Name()))
+	})
+}
+
+// seemsRetired reports whether a copy ends long before the backup. Only the backup's content says whether its gate still ran.
+func (p *GatePlan) seemsRetired(c JournalCopy) bool {
+	return !c.Time.IsZero() && c.Time.Before(p.RecoveryPoint.Add(-retiredAfter))
+}
+
+// accepts reports whether the operator has accepted a copy of this time.
+func (p *GatePlan) accepts(copied time.Time) bool {
+	return !p.gate.Accepted.IsZero() && !copied.Before(p.gate.Accepted)
+}
+
+// distrusts reports whether a live journal lacks entries of a copy that the operator has not accepted. It is itself an older
+// copy, or was rolled back. So it is not complete, even if it has outgrown that copy.
+func (p *GatePlan) distrusts(live *os.File) bool {
+	id, _ := JournalID(live) // the replay reports a file that is no journal
+	return slices.ContainsFunc(p.Copies, func(c JournalCopy) bool { return c.ID == id && !p.accepts(c.Time) })
+}
+
+// OldestTime returns the time that all the copies reach, or zero if there is none.
+func OldestTime(copies []JournalCopy) time.Time {
+	if len(copies) == 0 {
+		return time.Time{}
+	}
+	return slices.MinFunc(copies, func(a, b JournalCopy) int { return a.Time.Compare(b.Time) }).Time
+}
+
+// Lines returns the text of the plan.
+func (p *GatePlan) Lines() (lines []string) {
+	if !p.RecoveryPoint.IsZero() {
+		lines = p.Outline.Lines()
+	}
+	for _, path := range p.Journals {
+		lines = append(lines, "journal: "+path)
+	}
+	for _, c := range p.Copies {
+		lines = append(lines, p.describeCopy(c))
+	}
+
+	accept := p.Accept.Format(time.RFC3339)
+	switch {
+	case len(p.Journals)+len(p.Copies) == 0:
+		lines = append(lines, "journal: none, so all grants will be paused until their holders confirm them")
+	case p.Accept.IsZero():
+	case p.accepts(p.Accept):
+		lines = append(lines, "you have accepted that revocations after "+accept+" may be lost")
+	default:
+		lines = append(lines,
+			"revocations after "+accept+" may be lost, so all grants will be paused until their holders confirm them",
+			"to accept that loss and keep the grants working, restore with --"+AcceptFlag+" "+accept)
+	}
+	return lines
+}
+
+func (p *GatePlan) describeCopy(c JournalCopy) string {
+	if c.Time.IsZero() {
+		return fmt.Sprintf("journal: the copy of %s is unusable or dated in the future, so all grants may be paused", c.ID)
+	}
+
+	line := fmt.Sprintf("journal: a copy of %s as of %s", c.ID, c.Time.Format(time.RFC3339))
+	if p.seemsRetired(c) {
+		line += "; it is needed only if its gate still ran at the backup"
+	}
+	return line
+}

@@ -1,0 +1,137 @@
+package backups
+
+import (
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+func TestGateBackupDependsOnWhereFilesAre(t *testing.T) {
+	const older = "gate-a-20260101T000000Z-aaaaaaaaaaaa.backup"
+	const withoutFiles = "gate-a-without-files-20260102T000000Z-aaaaaaaaaaaa.backup"
+	const damaged = "gate-a-20260103T000000Z-aaaaaaaaaaaa.damaged.backup"
+	both := []string{older, withoutFiles}
+
+	for name, test := range map[string]struct {
+		files                   []string
+		gate                    GateOptions
+		want, alternative, says string
+	}{
+		"on its disk":     {files: both, want: older, says: "is passed over"},
+		"in a bucket":     {files: both, gate: GateOptions{HasBucket: true}, want: withoutFiles, says: "--until 2026-01-01"},
+		"at an upstream":  {files: both, gate: GateOptions{HasUpstream: true}, want: withoutFiles},
+		"unknown":         {files: both, gate: GateOptions{StoresUnknown: true}, want: withoutFiles, alternative: older},
+		"in no backup":    {files: []string{withoutFiles}, want: withoutFiles, says: "the gate needs its bucket"},
+		"some are broken": {files: []string{older, damaged}, want: damaged, says: "some files were damaged"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			f := newJournalFixture(t)
+			for _, file := range test.files {
+				check(t, os.WriteFile(filepath.Join(f.output.Dir, file), nil, 0o600))
+			}
+
+			plan, err := f.plan(test.gate)
+			check(t, err)
+			_, alternative := filepath.Split(plan.Alternative)
+			if filepath.Base(plan.Backup) != test.want || alternative != test.alternative {
+				t.Errorf("got %q and the alternative %q, want %q and %q", plan.Backup, alternative, test.want, test.alternative)
+			}
+			f.expectWarning(test.says)
+		})
+	}
+}
+
+// entriesOf returns the entries of some journals, with a space between two journals.
+func entriesOf(t *testing.T, journals []io.Reader) string {
+	var all []string
+	for _, journal := range journals {
+		text, err := io.ReadAll(journal)
+		check(t, err)
+		_, entries, _ := strings.Cut(string(text), "\n")
+		all = append(all, entries)
+	}
+	return strings.Join(all, " ")
+}
+
+// Scripts for 0.14.0 name a backup and a plain copy of the journal. Under rsync --ignore-existing that copy freezes, while new
+// pieces arrive beside it. Here the pieces have the entries 1 and 2.
+func TestNamedPlainCopyIsComparedWithPieces(t *testing.T) {
+	const leftOut = "that copy lacks entries of the timeline"
+	for name, test := range map[string]struct {
+		plain                                             string // its entries
+		chosen, renamed, elsewhere, live, accepted, drill bool
+		complete, pausing, says                           string
+	}{
+		"up to date":                {plain: "12", complete: "12"},
+		"up to date, chosen backup": {plain: "12", chosen: true, complete: "12"},
+		"frozen":                    {plain: "1", pausing: "1 12"},
+		"frozen, chosen backup":     {plain: "1", chosen: true, pausing: "1 12"},
+		"frozen, accepted":          {plain: "1", accepted: true, complete: "1 12"},
+		"with the live journal":     {plain: "1", live: true, complete: "1 12"},
+		"in another directory":      {plain: "1", elsewhere: true, complete: "1", says: "is only a copy of a journal"},
+		"a renamed backup":          {plain: "1", renamed: true, complete: "1", says: leftOut},
+		"a drill has continued it":  {plain: "12", drill: true, complete: "12", says: leftOut},
+	} {
+		t.Run(name, func(t *testing.T) {
+			f := newJournalFixture(t)
+			f.backUp(firstGate, "1")
+			f.copy(firstGate, "12")
+			if test.drill {
+				f.copy(JournalOrigin{Journal: firstGate.Journal, Owner: firstGate.Owner, Timeline: laterGate.Timeline}, "123")
+			}
+
+			switch {
+			case test.renamed:
+				f.choice.File = "latest.backup"
+			case !test.chosen:
+				f.choice.File = "gate-a-20260105T000100Z-aaaaaaaaaaaa.backup.age"
+			}
+
+			plain := filepath.Join(f.output.Dir, "journal-20260105T000000Z")
+			if test.elsewhere {
+				plain = filepath.Join(t.TempDir(), "journal-2026-01-05")
+			}
+			check(t, os.Rename(f.journal(firstGate, test.plain).Name(), plain))
+			gate := GateOptions{Replay: []string{plain}}
+			if test.live {
+				gate.Replay = append(gate.Replay, f.journal(firstGate, "12").Name())
+			}
+			if test.accepted {
+				gate.Accepted = f.now
+			}
+
+			plan, err := f.plan(gate)
+			check(t, err)
+			complete, pausing := plan.OpenJournals(t.Context())
+			if got := entriesOf(t, complete); got != test.complete {
+				t.Errorf("the complete journals have %q, want %q", got, test.complete)
+			}
+			if got := entriesOf(t, pausing); got != test.pausing {
+				t.Errorf("the copies that pause grants have %q, want %q", got, test.pausing)
+			}
+			f.expectWarning(test.says)
+		})
+	}
+}
+
+// Each backup takes the next free second, and retention frees the earlier ones.
+func TestLastOfQuickBackupsIsChosen(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := newJournalFixture(t)
+		f.output.Now = time.Now
+		f.output.Keep = 2
+
+		for range 6 {
+			saved, err := f.output.Save(t.Context(), sourceWith(Result{Series: "gate-a", Timeline: ownTimeline}, writeRows))
+			check(t, err)
+			plan, err := f.plan(GateOptions{})
+			if err != nil || plan.Backup != saved.File {
+				t.Fatalf("got %q, %v, want the last backup, %q", plan.Backup, err, saved.File)
+			}
+		}
+	})
+}
