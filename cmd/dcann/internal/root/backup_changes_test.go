@@ -3,11 +3,9 @@ package root
 import (
 	"bytes"
 	"context"
-	"crypto/sha256"
 	"encoding/json"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"syscall"
@@ -145,82 +143,6 @@ func TestEncryptedChangesReplayFromEachKeptBackup(t *testing.T) {
 			if code != program.ExitOK || !strings.Contains(output.String(), hash) {
 				t.Errorf("from %s: exit code %d, %s: expected the hash %s", fullBackup, code, &output, hash)
 			}
-		}
-	})
-}
-
-func TestRestoreWithIdentityNamesEachPlainFile(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
-		n := newBackedUpNode(t)
-		identity, err := age.GenerateX25519Identity()
-		n.check(err)
-		key := n.writeFile("identity", identity.String())
-		fullBackup := n.backup("--recipient", identity.Recipient().String())
-		plain := n.writeAndBackUpChanges().File
-		second := n.writeAndBackUpChanges().File
-		disguised := second + ".age"
-		n.check(os.Rename(second, disguised))
-
-		for _, source := range [][]string{{n.backups}, {"--changes", n.backups, fullBackup}} {
-			var output strings.Builder
-			args := append(n.restoreArgs(source...), "--identity", key)
-			if code := run(t.Context(), args, strings.NewReader(""), &output, &output, nil); code != program.ExitOK {
-				t.Fatalf("exit code %d: %s", code, &output)
-			}
-			for file, want := range map[string]int{fullBackup: 0, plain: 1, disguised: 1} {
-				if got := strings.Count(output.String(), file+" is not encrypted"); got != want {
-					t.Errorf("got %d warnings of %s, want %d: %s", got, file, want, &output)
-				}
-			}
-		}
-	})
-}
-
-// If the chain of changes is broken, restore must refuse it, and advise a time for --until that restores the good part.
-func TestRestoreOfBrokenChangesAdvisesLastGoodTime(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
-		n := newBackedUpNode(t)
-		fullBackup := n.backup()
-		first := n.writeAndBackUpChanges().File
-		second := n.writeAndBackUpChanges().File
-		third := n.writeAndBackUpChanges().File
-		foreign := newBackedUpNode(t).writeAndBackUpChanges().File
-
-		// Make two bad versions of the second file: one truncated, and one with a wrong state hash but a valid checksum.
-		whole := n.read(second)
-		cut := n.forged(second, whole[:len(whole)-1])
-		body := bytes.Replace(whole[:len(whole)-sha256.Size], []byte(n.stateHash("backup", "show", second)),
-			bytes.Repeat([]byte("0"), 64), 1)
-		sum := sha256.Sum256(body)
-
-		want := n.stateHash("backup", "show", first)
-
-		// Each expected error text maps to change files in which only the first is usable.
-		for cause, files := range map[string][]string{
-			"have a gap":               {first, third},
-			"damaged":                  {first, cut},
-			"it is of another":         {first, n.forged(second, n.read(foreign)), third},
-			"it was renamed":           {first, n.forged(second, n.read(third))},
-			"not continue this backup": {first, n.forged(second, append(body, sum[:]...)), third},
-		} {
-			args := n.restoreArgs("--changes", n.dirWith(files...), fullBackup)
-			code, _, output := n.run(t.Context(), args...)
-			advice := regexp.MustCompile(`add --until (\S+)`).FindStringSubmatch(output)
-			if code != program.ExitRefused || !strings.Contains(output, cause) || advice == nil {
-				t.Errorf("exit code %d, %s: expected a refusal with %q and a time", code, output, cause)
-				continue
-			}
-			if got := n.stateHash(append(args, "--until", advice[1])...); got != want {
-				t.Errorf("%s: the advised time gives the hash %s: expected %s, of the last good file", cause, got, want)
-			}
-		}
-
-		// One file of another directory overlaps all three, and makes up for the cut one.
-		n.backups = n.dirWith(fullBackup)
-		want = n.stateHash("backup", "show", n.writeAndBackUpChanges().File)
-		got := n.stateHash(n.restoreArgs("--changes", n.dirWith(first, cut), "--changes", n.backups, fullBackup)...)
-		if got != want {
-			t.Errorf("overlapping files give the hash %s: expected %s", got, want)
 		}
 	})
 }

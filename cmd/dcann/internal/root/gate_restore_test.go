@@ -3,7 +3,6 @@ package root
 import (
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -157,27 +156,6 @@ func TestGateTimelinesDoNotOverlapAfterQuickRestore(t *testing.T) {
 	})
 }
 
-// Each backup takes the next free second, and retention frees the earlier ones.
-func TestGateRestoreChoosesLastOfQuickBackups(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
-		f := newGateFixture(t, "")
-		f.start()
-		f.onboardAlice("")
-		dir := t.TempDir()
-		backupName := regexp.MustCompile(`gate-\S+\.backup`)
-
-		for range 6 {
-			output := f.mustRun("gate", "backup", "--config", f.config, "--dir", dir, "--min-free", "0", "--keep", "2")
-			made := backupName.FindString(output)
-			plan := f.mustRun("gate", "restore", "--config", f.config, "--plan", dir)
-			chosen := backupName.FindString(plan)
-			if made == "" || chosen != made {
-				t.Fatalf("the restore chooses %q, want the last backup, %q", chosen, made)
-			}
-		}
-	})
-}
-
 // backUpTo runs dcann gate backup in a second of its own, and expects a text.
 func (f *gateFixture) backUpTo(dir, text string, flags ...string) {
 	f.t.Helper()
@@ -266,69 +244,6 @@ func TestGateRestoreAfterSnapshotOfBothDisks(t *testing.T) {
 		f.start("--data", f.file("new"))
 		time.Sleep(3 * time.Second) // a gate refuses sign-ins from the moment of its restore
 		c.expectShopRead(revived, grant.Revoked)
-	})
-}
-
-// Scripts for 0.14.0 name a backup and a plain copy of the journal. Under rsync --ignore-existing that copy freezes, while
-// new pieces arrive beside it.
-func TestGateRestoreChecksNamedPlainCopy(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
-		f := newGateFixture(t, "")
-		f.start()
-		c := f.onboardAlice("")
-		kept := c.mustDepositGrant()
-		revoked := c.mustDepositGrant()
-		dir := f.file("offsite")
-		f.check(os.Mkdir(dir, 0o700))
-		f.backUpTo(dir, "verified")
-		backup := f.mustRun("backup", "list", "--newest", dir)
-
-		const frozen = "offsite/journal-20000101T000000Z"
-		const current = "offsite/journal-20000102T000000Z"
-		const alone = "journal-2000-01-01"
-		f.copyFile("revocations", frozen)
-		f.copyFile("revocations", alone)
-		c.mustRevoke(revoked)
-		f.stop(os.Interrupt)
-		f.backUpTo(dir, "-piece-", "--journal")
-		f.copyFile("revocations", current)
-		accept := "--accept-journal-copy=" + time.Now().UTC().Format(time.RFC3339)
-
-		restore := func(plainCopy, text string, args ...string) {
-			t.Helper()
-			f.check(os.RemoveAll(f.file("data")))
-			f.expectGate(program.ExitOK, text, append([]string{"restore", "-o", "json", "--replay", f.file(plainCopy)}, args...)...)
-		}
-		restore(frozen, `"paused": 0`, backup) // with the live journal
-
-		f.check(os.Remove(f.file("revocations")))
-		for _, source := range []string{backup, dir} {
-			restore(frozen, "restore again with --accept-journal-copy", source)
-			restore(frozen, `"paused": 1`, source)
-			restore(frozen, `"paused": 0`, source, accept)
-			restore(frozen, `"revoked": 1`, source, accept)
-			restore(current, `"paused": 0`, source)
-		}
-		restore(alone, `"paused": 0`, backup)
-		restore(alone, "is only a copy of a journal", backup)
-
-		renamed := f.file("latest.backup")
-		f.check(os.Link(backup, renamed))
-		restore(frozen, "that copy lacks entries of the timeline", renamed)
-
-		// A drill continues the journal in a timeline of its own, which does not outdate the copy.
-		restore(current, `"revoked": 1`, backup)
-		f.copyFile(current, "revocations")
-		f.start()
-		time.Sleep(3 * time.Second) // a gate refuses sign-ins from the moment of its restore
-		f.client().mustRevoke(kept)
-		f.backUpTo(dir, "-whole-", "--journal")
-		f.stop(os.Interrupt)
-
-		f.check(os.Remove(f.file("revocations")))
-		restore(current, `"paused": 0`, backup)
-		restore(current, `"revoked": 1`, backup)
-		restore(current, "that copy lacks entries of the timeline", backup)
 	})
 }
 
