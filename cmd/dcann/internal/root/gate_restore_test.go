@@ -266,7 +266,7 @@ func TestUnattendedGateRehearsalNeedsRecentJournal(t *testing.T) {
 		}
 		f.runLine("gate restore --rehearse ./scratch --unattended %s", dir)
 
-		time.Sleep(2 * time.Hour)
+		time.Sleep(61 * time.Minute) // the registry runs meanwhile, so even virtual time is costly
 		expectFailure("the recovery point of the journal")
 
 		pieces, _ := filepath.Glob(dir + "/changes-journal-*")
