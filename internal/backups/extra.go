@@ -37,10 +37,11 @@ func (j job) checkExtra(ctx context.Context, c chain, timeline string) error {
 // restartChain makes an extra backup, and returns its path. It stores the changes each minute meanwhile, because a large backup
 // can take longer than the node keeps them.
 func (j job) restartChain(ctx context.Context, c chain, from ChangeSource) (path string, err error) {
+	var saved savedBackup
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		path, err = j.saveExtra(ctx)
+		saved, err = j.putDated(ctx, Extra)
 	}()
 
 	ticker := time.NewTicker(time.Minute)
@@ -49,7 +50,11 @@ func (j job) restartChain(ctx context.Context, c chain, from ChangeSource) (path
 	for {
 		select {
 		case <-done:
-			return path, err
+			if err != nil {
+				return "", err
+			}
+			j.Say("%s", saved.result.Summary)
+			return saved.Path(), nil
 		case <-ticker.C:
 		}
 
@@ -58,15 +63,4 @@ func (j job) restartChain(ctx context.Context, c chain, from ChangeSource) (path
 			previous = stored
 		}
 	}
-}
-
-// saveExtra makes a full backup that displaces no other, and returns its path.
-func (j job) saveExtra(ctx context.Context) (string, error) {
-	saved, err := j.putDated(ctx, Extra)
-	if err != nil {
-		return "", err
-	}
-
-	j.Say("%s", saved.result.Summary)
-	return saved.Path(), nil
 }
