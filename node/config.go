@@ -85,7 +85,7 @@ type Config struct {
 
 	// RemoveDeadAfter is how long a voter may be silent before it is removed from the registry. It is
 	// removed only if at least three voters remain. Default 10 min, at least 30 s.
-	// To keep silent voters, write never, or -1s. 0 means the default.
+	// To keep silent voters, write never, or -1s. Do that if the voters span several sites. 0 means the default.
 	RemoveDeadAfter time.Duration
 
 	// ElectionTimeout is how long a node waits for its leader before it stands for election. If the nodes are

@@ -53,7 +53,7 @@ func TestExplorerOfANodeWithoutAZone(t *testing.T) {
 		status int
 		want   string
 	}{
-		{"", 200, "Healthy"},
+		{"", 200, "Responding"},
 		{"/", 200, "no protection against its operator"},
 		{"/style.css", 200, "--accent"},
 		// An identifier is recognised in capitals, and with quotes and punctuation around it.

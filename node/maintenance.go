@@ -84,6 +84,7 @@ func (n *Node) logPeerWarnings(logged []string) []string {
 
 	current := n.mesh.Warnings()
 	n.withSession(func(s *session) {
+		current = append(current, splitWarnings(s)...)
 		if warning := s.cluster.PeerWarning(); warning != "" {
 			current = append(current, warning)
 		}

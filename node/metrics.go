@@ -90,6 +90,10 @@ var nodeMetrics = slices.Concat(healthMetrics, connectionMetrics, raftMetrics, d
 
 var healthMetrics = []metric{
 	gauge("dcann_node_ready", "1 if /readyz says that this node may be sent requests.", func(v scrape) float64 { return boolValue(v.ready) }),
+	gauge("dcann_warning", "1 if /readyz has a warning that has no alert of its own.",
+		func(v scrape) float64 { return boolValue(v.node.hasGeneralWarning(v.session)) }),
+	gauge("dcann_split_brain", "1 if a recovered cluster and nodes that it left behind both run.",
+		func(v scrape) float64 { return boolValue(v.session.cluster.SplitWarning() != "") }),
 	metricOf("dcann_node_sick", "For each ability that a leader needs: 0 if this node has it, 1 if it is impaired, 2 if it is unable.", prometheus.GaugeValue, emitFaults, "ability"),
 	counter("dcann_fitness_handovers_total", "Terms in which this node gave up leading, or tried to, because it was unhealthy.", func(v scrape) float64 { return float64(v.FitnessHandovers) }),
 	metricOf("dcann_build_info", "1, with the release that runs.", prometheus.GaugeValue,
@@ -124,7 +128,13 @@ var healthMetrics = []metric{
 		}
 		return 0
 	}),
-	metricOf("dcann_certificate_expiry_timestamp_seconds", "When a certificate in use ends: node for the other nodes, public for HTTPS.", prometheus.GaugeValue, certificates, "certificate"),
+	metricOf("dcann_certificate_expiry_timestamp_seconds", "When the first certificate of a chain expires: node for the other nodes, public for HTTPS.", prometheus.GaugeValue, certificates, "certificate"),
+	metricOf("dcann_certificate_warning", "1 if a certificate in the chain is not valid, or expires soon.", prometheus.GaugeValue,
+		func(v scrape, emit func(float64, ...string)) {
+			for certificate, warning := range v.node.validityWarnings() {
+				emit(boolValue(warning != ""), certificate)
+			}
+		}, "certificate"),
 }
 
 // emitFaults reports on each ability that a leader needs, such as writing to its disk: 0 is healthy, 1 impaired and 2
@@ -146,7 +156,7 @@ func certificates(v scrape, emit func(float64, ...string)) {
 		emit(float64(m.Expires().Unix()), "node")
 	}
 	if c := v.node.cert; c != nil {
-		emit(float64(c.Leaf().NotAfter.Unix()), "public")
+		emit(float64(c.Expires().Unix()), "public")
 	}
 }
 

@@ -40,6 +40,7 @@ func (n *Node) profile() calls.Profile {
 	}
 
 	n.withSession(func(s *session) {
+		p.Warnings = append(p.Warnings, splitWarnings(s)...)
 		p.Warnings = append(p.Warnings, n.withholdWarnings(s)...)
 		for _, name := range slices.Sorted(maps.Keys(n.cosigners(s.store.Log()))) {
 			if err := s.cluster.WitnessFailure(name); err != nil {
@@ -152,11 +153,17 @@ func addStaleLists(o *wire.Overview, profiles map[string]calls.Profile) {
 	}
 
 	for _, mistakes := range slices.Sorted(maps.Keys(byMistakes)) {
+		rejoin := ""
+		if strings.Contains(mistakes, isNoVoter) {
+			rejoin = ". To bring a removed voter back instead, start it and run dcann cluster join"
+		}
 		o.Warnings = append(o.Warnings, fmt.Sprintf("the setting node is stale on %s: %s. "+
-			"Run dcann cluster update-config --config FILE there, or with --node at the source of read-only settings",
-			strings.Join(byMistakes[mistakes], ", "), mistakes))
+			"Run dcann cluster update-config --config FILE there, or with --node at the source of read-only settings%s",
+			strings.Join(byMistakes[mistakes], ", "), mistakes, rejoin))
 	}
 }
+
+const isNoVoter = " is no voter"
 
 // listMistakes says how a list differs from the voters among members, or returns "". The list may have a member that is
 // joining, as after the loss of its disk.
@@ -186,7 +193,7 @@ func listMistakes(listed []calls.Peer, members []wire.NodeStatus) string {
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(unmatched)) {
-		mistakes = append(mistakes, name+" is no voter")
+		mistakes = append(mistakes, name+isNoVoter)
 	}
 
 	// A machine that is rebuilt from such settings has no founding marker, and no peer to ask.

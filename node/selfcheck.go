@@ -6,12 +6,14 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
 
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/internal/plumbing/errtext"
+	"github.com/dcann/dcann/internal/trust/zonewatch"
 	"github.com/dcann/dcann/node/cluster"
 	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
@@ -196,8 +198,7 @@ func (n *Node) listenerWarnings() []string {
 
 // publicWarnings returns all warnings of /readyz, without the details for the operator.
 func (n *Node) publicWarnings(s *session) []string {
-	all := append(n.listenerWarnings(), n.markerWarnings()...)
-	all = append(all, n.oldDataWarnings()...)
+	all := slices.Concat(splitWarnings(s), n.listenerWarnings(), n.markerWarnings(), n.oldDataWarnings())
 	for _, warning := range n.warnings(s) {
 		all = append(all, errtext.Public(warning))
 	}
@@ -205,6 +206,38 @@ func (n *Node) publicWarnings(s *session) []string {
 		all = append(all, warning)
 	}
 	return all
+}
+
+func splitWarnings(s *session) []string {
+	if warning := s.cluster.SplitWarning(); warning != "" {
+		return []string{warning}
+	}
+	return nil
+}
+
+// hasGeneralWarning reports whether /readyz has a warning that no other metric shows. Expiry, faults, peers, splits, witnesses
+// and the self-check have alerts of their own.
+func (n *Node) hasGeneralWarning(s *session) bool {
+	all := slices.Concat(n.listenerWarnings(), n.markerWarnings(), n.oldDataWarnings())
+	for _, validity := range n.validityWarnings() {
+		all = slices.DeleteFunc(all, func(warning string) bool { return warning == validity })
+	}
+	if n.zone != nil {
+		all = append(all, zonewatch.RefreshWarnings(n.zone.Follower)...)
+	}
+	return len(all) > 0 || s.cluster.ScrubWarning() != ""
+}
+
+// validityWarnings returns a warning or "" for each certificate in use, by its label in the metrics.
+func (n *Node) validityWarnings() map[string]string {
+	warnings := map[string]string{}
+	if n.mesh != nil {
+		warnings["node"] = n.mesh.ValidityWarning()
+	}
+	if n.cert != nil {
+		warnings["public"] = n.cert.ValidityWarning()
+	}
+	return warnings
 }
 
 // publicCluster is the cluster as the public API sees it.

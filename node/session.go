@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net/http"
 	"path/filepath"
-	"strings"
 	"sync"
 	"time"
 
@@ -14,6 +13,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/dcann/dcann/internal/plumbing/errtext"
+	"github.com/dcann/dcann/internal/plumbing/readiness"
 	"github.com/dcann/dcann/internal/plumbing/service"
 	"github.com/dcann/dcann/node/api"
 	"github.com/dcann/dcann/node/calls"
@@ -175,8 +175,16 @@ func (n *Node) apiConfig(s *session) api.Config {
 		CreationsByNetwork: n.config.CreationsByNetwork, Withhold: n.config.Withhold, Contact: n.config.Contact,
 		Metrics: s.metrics, Clock: n.config.Clock, ZoneFile: n.zone.file, Endpoints: n.zone.endpoints, Stopping: n.drain.Begun,
 		ExpectWrite: s.cluster.ExpectWrite, RestorePending: s.cluster.RestorePending,
-		LogWarning: func(state.Log) string { return strings.Join(n.publicWarnings(s), "; and ") },
+		Warnings: func() []string { return n.publicWarnings(s) },
+		Role:     func() string { return n.role(s) },
 	}
+}
+
+func (n *Node) role(s *session) string {
+	if n.config.Replica {
+		return "replica"
+	}
+	return s.cluster.Role()
 }
 
 // close closes a session, which may be only partly open. Running requests finish, or fail with a shutdown error,
@@ -284,6 +292,11 @@ func (n *Node) publicHandler() http.Handler {
 		why.Detail = errtext.Public(why.Detail)
 		// All public answers have this header. Without it, a browser would hide the reason.
 		w.Header().Set("Access-Control-Allow-Origin", "*")
+
+		if r.URL.Path == wire.PathReady && readiness.Requested(r) {
+			readiness.Report{Problem: why.Detail, Server: readiness.Server{Version: n.version}}.Write(w)
+			return
+		}
 
 		// A browser's EventSource gives up on an error status, so it gets an empty stream with a retry time instead.
 		if retryStream := api.ComeAgain(r, wire.ProblemOf(why)); retryStream != nil {

@@ -35,10 +35,13 @@ groups:
           summary: "{{ $labels.instance }} has {{ $value | humanize1024 }}B of disk left."
           runbook: runbook.md#a-full-disk
       - alert: DcannCertificateExpires
-        expr: dcann_certificate_expiry_timestamp_seconds - time() < 14 * 86400
+        # A server warns for the last 14 days, or the last quarter of a shorter life. Releases before 0.17.0 export only the expiry.
+        expr: >-
+          dcann_certificate_warning == 1
+          or (dcann_certificate_expiry_timestamp_seconds - time() < 14 * 86400 unless dcann_certificate_warning)
         labels: {severity: page}
         annotations:
-          summary: "The {{ $labels.certificate }} certificate of {{ $labels.instance }} has less than 14 days left."
+          summary: "The {{ $labels.certificate }} certificate of {{ $labels.instance }} or its chain expires soon, or is not valid."
           runbook: runbook.md#a-certificate-expires
       - alert: DcannZoneExpires
         expr: dcann_zone_validity_left < 0.5
@@ -140,6 +143,12 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} knows no leader, so nothing can be written there."
           runbook: runbook.md#a-node-hears-from-no-leader
+      - alert: DcannSplitBrain
+        expr: dcann_split_brain == 1
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} sees a split: nodes from before a recovery run again, and may act as a second registry."
+          runbook: runbook.md#the-registry-is-split
       - alert: DcannStale
         expr: dcann_staleness_seconds > 5
         for: 1m
@@ -155,7 +164,8 @@ groups:
           summary: "Writes at {{ $labels.instance }} fail on their way to the leader."
           runbook: runbook.md#a-node-hears-from-no-leader
       - alert: DcannMemberUnhealthy
-        expr: min by (job, member) (dcann_member_healthy) == 0
+        # In a split, the old leader would blame the recovered node.
+        expr: min by (job, member) (dcann_member_healthy unless ignoring (member) dcann_split_brain == 1) == 0
         for: 5m
         labels: {severity: page}
         annotations:

@@ -43,7 +43,8 @@ func ZeroMeansDefault(flags *pflag.FlagSet, names ...string) {
 // describedDefault returns the default that the help of a flag names, or "".
 func describedDefault(f *pflag.Flag) string {
 	_, described, _ := strings.Cut(f.Usage, "(default")
-	return strings.TrimSuffix(strings.TrimLeft(described, ": "), ")")
+	described, _, _ = strings.Cut(described, ")")
+	return strings.TrimLeft(described, ": ")
 }
 
 // ValueInForce returns what the value of a flag means: the word never, the default in the words of its help, or else the value.

@@ -27,8 +27,11 @@ func (f *frame) monitor(metrics prometheus.Registerer) {
 		free, _ := files.Free(s.Data()) // 0 after an error
 		gauge("dcann_disk_free_bytes", "Bytes that may still be written where the data is.", float64(free), nil)
 		if cert := s.Certificate(); cert != nil {
-			gauge("dcann_certificate_expiry_timestamp_seconds", "When the certificate for HTTPS ends.",
-				float64(cert.Leaf().NotAfter.Unix()), prometheus.Labels{"certificate": "public"})
+			public := prometheus.Labels{"certificate": "public"}
+			gauge("dcann_certificate_expiry_timestamp_seconds", "When the first certificate of the HTTPS chain expires.",
+				float64(cert.Expires().Unix()), public)
+			gauge("dcann_certificate_warning", "1 if a certificate in the chain is not valid, or expires soon.",
+				OneIf(cert.ValidityWarning() != ""), public)
 		}
 
 		open, gaveWay, refused := s.Connections().Counts()

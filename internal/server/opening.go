@@ -42,7 +42,7 @@ func (f *frame) answerWhileOpening(ctx context.Context) {
 	defer l.Close()
 
 	starting := fmt.Errorf("the %s %w", f.kind.Name, ErrStarting)
-	h := probes{style: lines, health: func() ([]string, error) { return nil, starting }}
+	h := probes{style: lines, server: f.describe(), health: func() ([]string, error) { return nil, starting }}
 	h.next = http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { Text(w, http.StatusServiceUnavailable, starting.Error()) })
 	_ = servePrivate(ctx, l, h, f.Log) // the server starts without these answers too
 }

@@ -62,6 +62,7 @@ func TestSlowStartupExtendsTimeoutAndServesProbes(t *testing.T) {
 	f := &frame{Env: &Env{Settings: &Settings{kind: Kind{Name: "gate", Organisation: "provider"}}, Log: slog.New(slog.DiscardHandler)}}
 	f.org.monitor = testkit.Address(t)
 	session := new(program.Session)
+	f.Session = session
 	session.Env = map[string]string{"NOTIFY_SOCKET": manager.LocalAddr().String()}
 	f.manager, err = process.NewNotifier(session)
 	check(err)

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"net/http"
 	"strings"
+
+	"github.com/dcann/dcann/internal/plumbing/readiness"
 )
 
 // ErrStarting is what Parts.Ready returns before it knows more. The frame does not log it.
@@ -27,6 +29,7 @@ var (
 // OPTIONS.
 type probes struct {
 	style   style
+	server  readiness.Server
 	below   func() string // the path above the three; nil means /
 	health  func() (warnings []string, notReady error)
 	metrics http.Handler // nil if this address has none
@@ -43,6 +46,8 @@ func (p probes) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		p.next.ServeHTTP(w, r)
 	case name == "livez":
 		Text(w, http.StatusOK, "ok")
+	case name == "readyz" && readiness.Requested(r):
+		p.report().Write(w)
 	case name == "readyz":
 		p.ready(w)
 	case name == "metrics" && p.metrics != nil:
@@ -50,6 +55,22 @@ func (p probes) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	default:
 		p.next.ServeHTTP(w, r)
 	}
+}
+
+// describe returns what the JSON form of /readyz says about this server.
+func (f *frame) describe() readiness.Server {
+	return readiness.Server{Role: f.kind.Name, Version: f.Session.Version}
+}
+
+func (p probes) report() readiness.Report {
+	warnings, err := p.health()
+	switch {
+	case !p.style.reasons:
+		return readiness.Report{Ready: err == nil}
+	case err != nil:
+		return readiness.Report{Problem: err.Error(), Server: p.server}
+	}
+	return readiness.Report{Ready: true, Warnings: warnings, Server: p.server}
 }
 
 func (p probes) ready(w http.ResponseWriter) {

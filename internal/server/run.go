@@ -225,7 +225,8 @@ func (f *frame) public() http.Handler {
 	case f.kind.Organisation != "":
 		h = f.org.confirmDomain(probes{style: brief, below: f.parts.ProbesAt, health: f.health, next: h})
 	case f.parts.OwnProbes == nil:
-		h = probes{style: oneLine, health: f.health, metrics: promhttp.HandlerFor(f.metrics, promhttp.HandlerOpts{}), next: h}
+		metrics := promhttp.HandlerFor(f.metrics, promhttp.HandlerOpts{})
+		h = probes{style: oneLine, server: f.describe(), health: f.health, metrics: metrics, next: h}
 	}
 	if f.parts.Front != nil {
 		h = f.parts.Front(h)
@@ -243,7 +244,7 @@ func (f *frame) listenPrivately(ctx context.Context, work *group) error {
 		if next == nil {
 			next = http.NotFoundHandler()
 		}
-		h := probes{style: lines, health: f.health, metrics: metrics, next: next}
+		h := probes{style: lines, server: f.describe(), health: f.health, metrics: metrics, next: next}
 		work.run(func() error { return servePrivate(ctx, l, h, f.Log) })
 	}
 

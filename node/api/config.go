@@ -21,6 +21,12 @@ type Config struct {
 	// LogWarning returns a further warning for /readyz about the published transparency log, or "". It may be nil.
 	LogWarning func(state.Log) string
 
+	// Warnings returns further warnings for a node's /readyz, which strangers can read. It may be nil.
+	Warnings func() []string
+
+	// Role returns a node's role in its cluster, for /readyz. It may be nil.
+	Role func() string
+
 	// Stopping reports whether the server is about to close its port. /readyz then fails. It may be nil.
 	Stopping func() bool
 

@@ -15,7 +15,7 @@ info:
 
     A query parameter that an operation does not list is refused with 400, by DID Resolution with 501. An empty
     value (except that of `relativeRef`) and a parameter that is given twice are refused with 400. Only `/livez`,
-    `/readyz`, `/metrics` and files ignore their query.
+    `/readyz`, `/metrics` and files ignore unknown parameters.
 
     Errors are problem documents (RFC 9457) whose `type` is `https://dcann.org/problems/<kind>`: the schema
     `Problem` lists the kinds. What HTTP itself has a status for (404 of a path, 405 with `Allow`, 408, 415) has the
@@ -1292,6 +1292,8 @@ paths:
         ready, such as one with a nearly full disk.
 
         A server that was asked to stop is not ready, although it serves on for its `shutdown-delay`.
+      parameters:
+        - {name: format, in: query, description: "`json` selects the JSON form, also for status 503", schema: {type: string}}
       responses:
         "200":
           description: It may. The text names each fault, and warns if registry time is ahead, or if the log is not published or not witnessed
@@ -1299,10 +1301,28 @@ paths:
             Cache-Control: {$ref: "#/components/headers/CacheControl"}
           content:
             text/plain: {schema: {type: string, pattern: "^ok"}}
+            application/json: {schema: {$ref: "#/components/schemas/Readiness"}}
         "304": {$ref: "#/components/responses/NoNews"}
         "412": {$ref: "#/components/responses/ConditionFailed"}
         "431": {$ref: "#/components/responses/HeadersTooLarge"}
-        "503": {$ref: "#/components/responses/Unavailable"}
+        "503":
+          description: It may not
+          headers:
+            Cache-Control: {$ref: "#/components/headers/CacheControl"}
+            Retry-After: {$ref: "#/components/headers/RetryAfter"}
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+                properties:
+                  type:
+                    oneOf:
+                      - const: "https://dcann.org/problems/unavailable"
+                      - {const: "https://dcann.org/problems/stale", x-dcann-resolver: only}
+                  status: {const: 503}
+                  retryAfter: {}
+                required: [retryAfter]
+            application/json: {schema: {$ref: "#/components/schemas/Readiness"}}
   /metrics:
     get:
       tags: [node]
@@ -1910,6 +1930,16 @@ components:
   # holds. Write `{}` and `{not: {}}` for the schemas `true` and `false`, which generators cannot read.
   # A signed text in a request has `format: binary`, or NSwag would send it as JSON, in quotes.
   schemas:
+    Readiness:
+      type: object
+      required: [ready]
+      properties:
+        ready: {type: boolean}
+        problem: {type: string, description: Why the server is not ready}
+        warnings: {type: array, items: {type: string}}
+        role: {type: string, description: "`leader`, `follower`, `candidate`, `replica` or `resolver`"}
+        version: {type: string}
+        lagSeconds: {type: number, description: How far a node's data may be behind the leader's. Absent until it has caught up once}
     Country:
       type: string
       description: ISO 3166-1 alpha-2 in lower case

@@ -2,21 +2,53 @@ package api
 
 import (
 	"net/http"
+	"strings"
 
 	"github.com/labstack/echo/v4"
 
+	"github.com/dcann/dcann/internal/plumbing/readiness"
 	listener "github.com/dcann/dcann/internal/plumbing/service"
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// registerReadiness registers /readyz. ready answers a GET, or returns why the server is not ready.
-func (s *Server) registerReadiness(ready echo.HandlerFunc) {
-	probe := func(c echo.Context) error {
-		if s.config.Stopping != nil && s.config.Stopping() {
-			return notReady(listener.ErrStopping)
+// health is what /readyz knows about a node or a resolver.
+type health struct {
+	readiness.Server
+	warnings  []string
+	separator string // between the warnings in the text form
+	err       error  // why the server is not ready
+}
+
+// writeHealth answers GET /readyz.
+func writeHealth(c echo.Context, h health) error {
+	switch {
+	case readiness.Requested(c.Request()):
+		report := readiness.Report{Ready: h.err == nil, Warnings: h.warnings, Server: h.Server}
+		if h.err != nil {
+			report.Problem = strings.TrimPrefix(wire.ProblemOf(h.err).Detail, "not ready: ")
 		}
-		return ready(c)
+		setCommonHeaders(c.Response().Header())
+		report.Write(c.Response())
+		return nil
+	case h.err != nil:
+		return h.err
+	case len(h.warnings) > 0:
+		return writeText(c, "ok, but "+strings.Join(h.warnings, h.separator)+"\n")
 	}
+	return writeText(c, "ok\n")
+}
+
+// registerReadiness registers /readyz.
+func (s *Server) registerReadiness(ready func() health) {
+	check := func() health {
+		h := ready()
+		h.Version = s.config.Version
+		if s.config.Stopping != nil && s.config.Stopping() {
+			h.err = notReady(listener.ErrStopping)
+		}
+		return h
+	}
+	probe := func(c echo.Context) error { return writeHealth(c, check()) }
 	rt := s.route([]string{http.MethodGet, http.MethodHead}, wire.PathReady, probe)
 	rt.unlimited = true
 
@@ -27,18 +59,10 @@ func (s *Server) registerReadiness(ready echo.HandlerFunc) {
 			return preflight(c)
 		}
 
-		get := &http.Request{Method: http.MethodGet, URL: c.Request().URL}
-		if err := probe(s.echo.NewContext(get, discardedResponse{})); err != nil {
+		if err := check().err; err != nil {
 			s.reply(c, rt, err)
 			return nil
 		}
 		return preflight(c)
 	})
 }
-
-// discardedResponse is an http.ResponseWriter that sends nothing.
-type discardedResponse http.Header
-
-func (d discardedResponse) Header() http.Header       { return http.Header(d) }
-func (discardedResponse) WriteHeader(int)             {}
-func (discardedResponse) Write(b []byte) (int, error) { return len(b), nil }

@@ -30,6 +30,9 @@ type ResolverConfig struct {
 	// Ready returns what /readyz says: why the resolver cannot work, or else a warning, which may be empty.
 	Ready func() (warning string, err error)
 
+	// Health replaces Ready if it is not nil. It keeps the warnings apart, for the JSON form of /readyz.
+	Health func() (warnings []string, err error)
+
 	// Deadline is the timeout for the lookup of one identifier at the registries. In a batch, it is how long the identifier's
 	// country may send nothing.
 	Deadline time.Duration
@@ -101,14 +104,26 @@ type resolverRecords struct {
 	missesByID *limit.Buckets[missedID]
 }
 
-func (p *resolverRecords) ready(c echo.Context) error {
-	switch warning, err := p.Ready(); {
-	case err != nil:
-		return notReady(err)
-	case warning != "":
-		return writeText(c, "ok, but "+warning+"\n")
+func (p *resolverRecords) ready() health {
+	h := health{separator: "; "}
+	h.Role = "resolver"
+	h.warnings, h.err = p.checkHealth()
+	if h.err != nil {
+		h.err = notReady(h.err)
 	}
-	return writeText(c, "ok\n")
+	return h
+}
+
+func (p *resolverRecords) checkHealth() (warnings []string, _ error) {
+	if p.Health != nil {
+		return p.Health()
+	}
+
+	warning, err := p.Ready()
+	if warning != "" {
+		warnings = []string{warning}
+	}
+	return warnings, err
 }
 
 // readBarrier never waits, and returns empty freshness headers. A resolver takes these headers from each record's proof.

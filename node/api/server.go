@@ -6,8 +6,6 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/labstack/echo/v4"
-
 	listener "github.com/dcann/dcann/internal/plumbing/service"
 	"github.com/dcann/dcann/registry/state"
 	"github.com/dcann/dcann/registry/wire"
@@ -42,7 +40,7 @@ func New(config Config, cl Cluster, st *state.Store, log *slog.Logger) (*Server,
 }
 
 // newBase returns a server with the routes of both nodes and resolvers.
-func newBase(shared *sharedState, from recordSource, ready echo.HandlerFunc) (*Server, error) {
+func newBase(shared *sharedState, from recordSource, ready func() health) (*Server, error) {
 	cache, err := newCache(shared.config.CacheBytes, from.cacheIdleTime())
 	if err != nil {
 		return nil, err
@@ -77,7 +75,7 @@ func (s *Server) Close() {
 
 // registerReads registers the routes of both nodes and resolvers (DESIGN 12). Every route with GET also has HEAD. A route's
 // field vary is the header Vary of its errors, and unlimited exempts it from the limits on requests and memory.
-func (s *Server) registerReads(ready echo.HandlerFunc) {
+func (s *Server) registerReads(ready func() health) {
 	get := []string{http.MethodGet, http.MethodHead}
 	post := []string{http.MethodPost}
 

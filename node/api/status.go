@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"strings"
 	"sync"
 	"time"
 
@@ -91,16 +90,29 @@ func texts(keys []jws.Multikey) []string {
 // live answers GET /livez. Any answer means that this process serves requests.
 func (s *sharedState) live(c echo.Context) error { return writeText(c, "ok\n") }
 
-// ready answers GET /readyz: whether this node is ready for requests, and if not, why. A node without a
-// policy is not ready, because it would refuse most requests.
-func (s statusHandlers) ready(c echo.Context) error {
-	if err := s.cluster.Ready(); err != nil {
-		return notReady(err)
+// ready says whether this node is ready for requests, and if not, why. A node without a policy is not ready, because it would
+// refuse most requests.
+func (s statusHandlers) ready() health {
+	h := health{separator: "; and "}
+	if s.config.Role != nil {
+		h.Role = s.config.Role()
 	}
-	if s.state.Policy() == nil {
-		return s.noPolicy()
+	if age, known := s.cluster.Staleness(); known {
+		h.LagSeconds = new(float64(age.Milliseconds()) / 1000)
 	}
 
+	switch err := s.cluster.Ready(); {
+	case err != nil:
+		h.err = notReady(err)
+	case s.state.Policy() == nil:
+		h.err = s.noPolicy()
+	default:
+		h.warnings = s.warnings()
+	}
+	return h
+}
+
+func (s statusHandlers) warnings() []string {
 	// Registry time is the leader's time as recorded in the entries. It never goes back, so it stays ahead after a clock error.
 	var warnings []string
 	published := s.state.Log().Published()
@@ -114,11 +126,10 @@ func (s statusHandlers) ready(c echo.Context) error {
 			warnings = append(warnings, warning)
 		}
 	}
-
-	if len(warnings) > 0 {
-		return writeText(c, "ok, but "+strings.Join(warnings, "; and ")+"\n")
+	if s.config.Warnings != nil {
+		warnings = append(warnings, s.config.Warnings()...)
 	}
-	return writeText(c, "ok\n")
+	return warnings
 }
 
 // maxPublishLag is how much older than the newest entry the transparency log's published checkpoint may be, before /readyz

@@ -17,6 +17,8 @@ type HelloRequest struct {
 	Address string `cbor:"2,keyasint,omitempty"`
 	// Process is the start time of the sender's process. It distinguishes two processes with the same node name.
 	Process uint64 `cbor:"3,keyasint,omitempty"`
+	// Term is the sender's Raft term if Begun is true. It is 0 if unknown, as before 0.17.0.
+	Term uint64 `cbor:"4,keyasint,omitempty"`
 }
 
 // HelloReply describes the receiver of a hello call, and what it knows about the caller.
@@ -46,6 +48,7 @@ type HelloReply struct {
 	Forgot   bool   `cbor:"14,keyasint,omitempty"` // the node's data were rolled back; it is waiting for admission
 
 	FoundingRequested bool `cbor:"15,keyasint,omitempty"` // an operator is asking the node to found the registry
+	LeftBehind        bool `cbor:"16,keyasint,omitempty"` // the node's cluster was recovered without the caller
 }
 
 // Introduce builds the reply to a hello from the node named from.

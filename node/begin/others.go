@@ -25,6 +25,7 @@ type Others struct {
 	learned learnedPeers    // peers that this node has heard of from other nodes
 	phase   atomic.Pointer[phase]
 	outages outages
+	split   splitSigns
 
 	// For trust.go.
 	reported reportedVoters

@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/raftlog"
 )
 
 // This file polls the other nodes in parallel. The basic call is the hello, which returns a node's status and the voters
@@ -36,8 +37,15 @@ func (o *Others) Hello(ctx context.Context, p calls.Peer, begun bool) Answer {
 	defer cancel()
 
 	request := HelloRequest{Begun: begun, Address: o.cfg.Address, Process: o.Process}
+	if begun {
+		request.Term, _ = o.data.Log.GetUint64(raftlog.KeyCurrentTerm) // 0 means unknown
+	}
+
 	answer := Answer{Peer: p}
 	answer.Err = o.Call(ctx, p.Name, calls.MethodHello, request, &answer.Hello)
+	if answer.Hello.LeftBehind {
+		o.split.add(splitWarning(p.Name, o.cfg.Name))
+	}
 	return answer
 }
 

@@ -69,6 +69,9 @@ func (b *startup) checkPeersRestored(ctx context.Context,
 		name := reply.Peer.Name
 		other := reply.Hello
 		switch remote := other.Restored; {
+		case (reply.Err != nil || !other.Begun) && !b.others.isConfigured(name):
+			missing.Add(name+" (the setting node listed it at the restore, which fixed the members. To start without it, "+
+				"stop each restored node, run dcann cluster reset, and restore again)", reply.Err)
 		case reply.Err != nil:
 			missing.Add(name, reply.Err)
 		case !other.Begun: // an empty node

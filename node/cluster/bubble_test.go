@@ -24,7 +24,10 @@ func runInBubble(t *testing.T, name string, test func(t *testing.T)) {
 }
 
 // bubble is like inBubble, but the caller waits for the end of test.
-func bubble(t *testing.T, test func(t *testing.T)) {
+func bubble(t *testing.T, test func(t *testing.T)) { bubbleWithin(t, 20*time.Minute, test) }
+
+// bubbleWithin is bubble with a limit on the virtual time that test may take.
+func bubbleWithin(t *testing.T, limit time.Duration, test func(t *testing.T)) {
 	defer func() {
 		// Raft never answers a future that was queued when it shut down, so a goroutine may be left waiting.
 		if r := recover(); r != nil && !strings.Contains(fmt.Sprint(r), "blocked goroutines remain") {
@@ -33,7 +36,7 @@ func bubble(t *testing.T, test func(t *testing.T)) {
 	}()
 	synctest.Test(t, func(t *testing.T) {
 		// The tickers of a node keep the clock going, so synctest does not notice a test that waits for ever.
-		hangs := time.AfterFunc(20*time.Minute, func() {
+		hangs := time.AfterFunc(limit, func() {
 			debug.SetTraceback("all")
 			panic(t.Name() + " hangs")
 		})

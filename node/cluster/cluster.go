@@ -172,7 +172,10 @@ func (c *Cluster) TransferLeadership(ctx context.Context, to string) error {
 
 // Knows reports whether this node has heard of the named node. Only such nodes may connect. A removed founder still may,
 // so that it learns of its removal, but its Raft messages and all calls except hello are refused.
-func (c *Cluster) Knows(name string) bool { return c.others.Knows(name) }
+// The same holds for a node that a recovery left behind, so that both sides notice a split.
+func (c *Cluster) Knows(name string) bool {
+	return c.others.Knows(name) || c.others.RecoveryWithout(name) != nil
+}
 
 // Check compares the states of all members at one index (DESIGN 8). Equal hashes mean that the members have written the same
 // bytes since the registry began. With full, every member also reads its Raft log and all rows of a snapshot of its state, and

@@ -35,7 +35,9 @@ func (c *Cluster) dispatch(ctx context.Context, from, method string, request []b
 	// Status and health.
 	case calls.MethodFollow:
 		return calls.Respond(ctx, request, func(_ context.Context, r report.Report) (reportReply, error) {
-			return c.follower.handleReport(from, r)
+			reply, err := c.follower.handleReport(from, r)
+			reply.SplitWarning = c.others.SplitWarning()
+			return reply, err
 		})
 	case calls.MethodPing:
 		return calls.Respond(ctx, request, func(_ context.Context, r health.PingRequest) (health.PingReply, error) {
@@ -49,7 +51,9 @@ func (c *Cluster) dispatch(ctx context.Context, from, method string, request []b
 	// Membership.
 	case calls.MethodHello:
 		return calls.Respond(ctx, request, func(_ context.Context, r begin.HelloRequest) (begin.HelloReply, error) {
-			return c.duplicates.HandleHello(from, r)
+			reply, err := c.duplicates.HandleHello(from, r)
+			reply.LeftBehind = c.others.DetectSplit(from, r)
+			return reply, err
 		})
 	case calls.MethodAdmit:
 		return calls.Respond(ctx, request, func(ctx context.Context, r begin.AdmitRequest) (begin.AdmitReply, error) {

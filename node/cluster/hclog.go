@@ -5,8 +5,13 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"slices"
+	"strings"
+	"sync"
+	"time"
 
 	"github.com/hashicorp/go-hclog"
+	"github.com/hashicorp/raft"
 
 	"github.com/dcann/dcann/internal/plumbing/errtext"
 )
@@ -14,22 +19,33 @@ import (
 // RaftLogger returns a logger for hashicorp/raft and its transport. It writes to log.
 func RaftLogger(log *slog.Logger) hclog.Logger {
 	l := hclog.NewInterceptLogger(&hclog.LoggerOptions{Name: "raft", Level: hclog.Off, Output: io.Discard})
-	l.RegisterSink(slogSink{log.With("component", "raft")})
+	l.RegisterSink(&slogSink{log: log.With("component", "raft"), logged: map[string]time.Time{}})
 	return l
 }
 
 // slogSink passes the messages of an hclog.Logger to a slog.Logger.
-type slogSink struct{ log *slog.Logger }
+type slogSink struct {
+	log *slog.Logger
+
+	mu     sync.Mutex
+	logged map[string]time.Time // by peerFailure
+}
+
+// peerFailureInterval is how often a peer's failure is logged above the debug level. Raft retries several times a second.
+const peerFailureInterval = time.Minute
 
 // Accept implements hclog.SinkAdapter. It lowers Raft's levels by one: Raft logs every election as "info",
 // and a refused vote as "warn".
-func (s slogSink) Accept(_ string, level hclog.Level, msg string, args ...any) {
+func (s *slogSink) Accept(_ string, level hclog.Level, msg string, args ...any) {
 	slogLevel := slog.LevelDebug
 	switch level {
 	case hclog.Warn:
 		slogLevel = slog.LevelInfo
 	case hclog.Error:
 		slogLevel = slog.LevelWarn
+	}
+	if slogLevel > slog.LevelDebug && s.isRepeated(peerFailure(msg, args)) {
+		slogLevel = slog.LevelDebug
 	}
 	if !s.log.Enabled(context.Background(), slogLevel) {
 		return
@@ -47,4 +63,36 @@ func (s slogSink) Accept(_ string, level hclog.Level, msg string, args ...any) {
 		}
 	}
 	s.log.Log(context.Background(), slogLevel, msg, args...)
+}
+
+// isRepeated reports whether a failure was logged within peerFailureInterval. If not, it counts as logged now.
+func (s *slogSink) isRepeated(failure string) bool {
+	if failure == "" {
+		return false
+	}
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if time.Since(s.logged[failure]) < peerFailureInterval {
+		return true
+	}
+	s.logged[failure] = time.Now()
+	return false
+}
+
+// peerFailure returns a key for a message about a failed call to a peer, or "" for any other message.
+func peerFailure(msg string, args []any) string {
+	i := slices.IndexFunc(args, func(arg any) bool { return arg == "peer" || arg == "target" || arg == "server-id" })
+	if !strings.HasPrefix(msg, "failed to ") || i < 0 || i == len(args)-1 {
+		return ""
+	}
+
+	peer := fmt.Sprint(args[i+1])
+	if server, ok := args[i+1].(raft.Server); ok {
+		peer = string(server.Address)
+	}
+	if msg == "failed to heartbeat to" || msg == "failed to appendEntries to" { // the same RPC
+		return peer
+	}
+	return peer + " " + msg
 }

@@ -5,8 +5,11 @@ import (
 	"log/slog"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/hashicorp/go-hclog"
+	"github.com/hashicorp/raft"
 )
 
 // Raft's messages reach slog with their attributes, one level lower: error as WARN, warn as INFO, and info as DEBUG.
@@ -30,4 +33,25 @@ func TestRaftLogsGoToSlog(t *testing.T) {
 	if strings.Contains(got, "entering leader state") {
 		t.Errorf("Raft's info message was logged at info level, want debug:\n%s", got)
 	}
+}
+
+func TestRaftLogsEachDeadPeerOnceAMinute(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var out bytes.Buffer
+		l := RaftLogger(slog.New(slog.NewTextHandler(&out, nil)))
+		for range 120 {
+			for _, address := range []raft.ServerAddress{"b:7500", "c:7500"} {
+				l.Error("failed to heartbeat to", "peer", address)
+				l.Error("failed to appendEntries to", "peer", raft.Server{Address: address})
+			}
+			l.Error("failed to commit logs")
+			time.Sleep(time.Second)
+		}
+
+		for text, want := range map[string]int{"b:7500": 2, "c:7500": 2, "commit": 120} {
+			if got := strings.Count(out.String(), text); got != want {
+				t.Errorf("%d lines in two minutes have %q, want %d", got, text, want)
+			}
+		}
+	})
 }

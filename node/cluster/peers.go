@@ -62,6 +62,10 @@ func (c *Cluster) PeerWarning() string {
 	return c.describeOutages(names, c.cfg.ReportWait)
 }
 
+// SplitWarning is not empty while a recovered cluster and nodes that it left behind both run, and reach each other. Both sides
+// have the warning. It has no host and no path.
+func (c *Cluster) SplitWarning() string { return c.others.SplitWarning() }
+
 // describeOutages lists the named nodes whose outage has lasted for at least minimum, or returns "".
 func (c *Cluster) describeOutages(names []string, minimum time.Duration) string {
 	var unreached errtext.List

@@ -33,6 +33,8 @@ type reportReply struct {
 	Clock registry.Millis `cbor:"4,keyasint"` // the leader's wall clock; 0 from an older release
 
 	KeepFrom uint64 `cbor:"5,keyasint,omitempty"` // the first Raft entry that the receiver of any snapshot needs
+
+	SplitWarning string `cbor:"6,keyasint,omitempty"` // followers send no hellos, so they would not notice a split
 }
 
 // maxLeaderStaleness limits how long a deposed leader can go on answering reports. A leader answers only if a majority has
@@ -59,6 +61,7 @@ func (f *follower) reportToLeader(ctx context.Context, leader string) {
 	}
 
 	f.data.Reaches.Note(reply.Reached)
+	f.others.AdoptSplitWarning(reply.SplitWarning)
 	f.retention.Hear(leader, reply.KeepFrom)
 	if reply.Term < f.raft.CurrentTerm() {
 		return

@@ -154,11 +154,22 @@ func (c *Cluster) Warnings() (all []string) {
 	for _, fault := range c.health.Assess().All() {
 		all = append(all, "this node is "+health.Describe(fault))
 	}
-	if err := c.scrubber.Fault(); err != nil {
-		all = append(all, fmt.Sprintf("erased data stays in this node's files: %v", health.WithoutPath(err)))
+	if warning := c.ScrubWarning(); warning != "" {
+		all = append(all, warning)
 	}
 	return all
 }
+
+// ScrubWarning returns the one of the Warnings that says why erased data cannot be removed from the files, or "".
+func (c *Cluster) ScrubWarning() string {
+	if err := c.scrubber.Fault(); err != nil {
+		return fmt.Sprintf("erased data stays in this node's files: %v", health.WithoutPath(err))
+	}
+	return ""
+}
+
+// Role returns Status.Role, without the cost of Status.
+func (c *Cluster) Role() string { return roleName(c.raft.State()) }
 
 // Ready is the readiness check. It returns nil when this node may be sent requests: it can serve bounded reads, and no write to
 // its log hangs. Otherwise the error says what is wrong, and names the node's faults too.

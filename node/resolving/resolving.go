@@ -150,7 +150,7 @@ func Open(c Config, log *slog.Logger) (s *Server, err error) {
 		prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "dcann_resolver_evidence",
 			Help: "Files with evidence against a log."}, func() float64 { return float64(s.evidence()) }))
 
-	s.api, err = api.NewResolver(c.HTTP, api.ResolverConfig{Resolver: s.resolver, Ready: s.ready, Deadline: c.Deadline,
+	s.api, err = api.NewResolver(c.HTTP, api.ResolverConfig{Resolver: s.resolver, Health: s.health, Deadline: c.Deadline,
 		MissesPerSecond: c.MissesPerSecond}, log)
 	if err != nil {
 		s.resolver.Close()
@@ -181,7 +181,10 @@ func (s *Server) openTrust() (_ resolver.Trust, err error) {
 func (s *Server) Metrics() prometheus.Registerer { return s.config.HTTP.Metrics }
 
 // Ready returns what /readyz says: a warning or "", and why the resolver is not ready.
-func (s *Server) Ready() (warning string, _ error) { return s.ready() }
+func (s *Server) Ready() (warning string, _ error) {
+	warnings, err := s.health()
+	return strings.Join(warnings, "; "), err
+}
 
 // Run follows the root zone, syncs the cache every second, and deletes expired answers every hour, until ctx is done.
 func (s *Server) Run(ctx context.Context) {
@@ -256,14 +259,14 @@ func (s *Server) evidence() int {
 	return len(slices.DeleteFunc(all, func(f fs.DirEntry) bool { return strings.Contains(f.Name(), ".") }))
 }
 
-// ready implements api.ResolverConfig.Ready. A failing country is only a warning, because the others are still served.
-func (s *Server) ready() (string, error) {
+// health implements api.ResolverConfig.Health. A failing country is only a warning, because the others are still served.
+func (s *Server) health() ([]string, error) {
 	var warnings []string
 	if s.zone != nil {
 		// Probe the zone with a country that cannot exist. A valid zone answers Untrusted ("not listed"). Any other error
 		// means that the zone is missing or has expired.
 		if _, err := s.zone.Registry(context.Background(), ""); !errors.Is(err, resolver.Untrusted) {
-			return "", zonewatch.WithCause(s.zone, err)
+			return nil, zonewatch.WithCause(s.zone, err)
 		}
 		warnings = append(s.zone.Zone().Warnings(s.config.Zone.Now()), zonewatch.RefreshWarnings(s.zone)...)
 	}
@@ -279,5 +282,5 @@ func (s *Server) ready() (string, error) {
 	for _, country := range slices.Sorted(maps.Keys(s.failing)) {
 		warnings = append(warnings, s.failing[country])
 	}
-	return strings.Join(warnings, "; "), s.store.check()
+	return warnings, s.store.check()
 }

@@ -68,7 +68,7 @@ func (e *Explorer) healthOf(ctx context.Context, c country) health {
 		p, _, err := e.config.Resolver.Inspect(ctx, c.Code)
 		switch {
 		case err == nil:
-			return health{"good", "Healthy", "Its answers are proved.", p}
+			return health{"good", "Responding", "Its answers are proved.", p}
 		case c.Period.Status == federation.Left:
 			return health{Tone: "plain", Label: "Has left", Sentence: "It is no longer part of the network."}
 		case errors.Is(err, resolver.Suspended):

@@ -105,6 +105,7 @@ var procedures = map[string]func(*testing.T){
 	"Checking the cluster":                  nil, // with the founding
 	"Adding a read replica":                 procedureReplica,
 	"Making a read replica vote":            procedurePromotion,
+	"Spanning data centres":                 procedureSites,
 	"Rolling restart":                       procedureRollingRestart,
 	"The usual upgrade":                     procedureUpgrade,
 	"Replacing a dead disk":                 procedureDeadDisk,

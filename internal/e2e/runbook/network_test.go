@@ -17,7 +17,7 @@ import (
 const domain = ".fr.example"
 
 // hostNames are the machines that a workspace can have. The test itself runs on the first.
-var hostNames = []string{"laptop", "n0", "n1", "n2", "n3", "n4", "r1", "m1", "m2", "m3", "spare"}
+var hostNames = []string{"laptop", "n0", "n1", "n2", "n3", "n4", "r1", "m1", "m2", "m3", "spare", "n5"}
 
 // subnets counts the workspaces. Each has a bridge and a subnet of its own, inside the network of proc.Isolate.
 var subnets atomic.Int32

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// maxExpiryNotice is how long before its end a certificate gets a warning. The alert DcannCertificateExpires has the same time.
+// maxExpiryNotice is how long before its end a certificate gets a warning, and so the alert DcannCertificateExpires.
 const maxExpiryNotice = 14 * 24 * time.Hour
 
 // Validity says that cert is not valid at now, or ends soon, in words that continue "the certificate". Otherwise warning is "".

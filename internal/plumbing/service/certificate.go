@@ -5,6 +5,7 @@ import (
 	"crypto/x509"
 	"fmt"
 	"log/slog"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -18,9 +19,25 @@ const CertificateEvery = 2 * time.Second
 // only one goroutine may call Reload.
 type Certificate struct {
 	certFile, keyFile string
-	current           atomic.Pointer[tls.Certificate]
+	current           atomic.Pointer[keyPair]
 	seen              pemfile.Stamps // files of the last attempt, successful or not
 	refused           atomic.Bool    // the last attempt has failed
+}
+
+// keyPair is a loaded key pair with its parsed chain.
+type keyPair struct {
+	tls.Certificate
+	chain []*x509.Certificate // the leaf comes first
+}
+
+func newKeyPair(pair tls.Certificate) *keyPair {
+	chain := []*x509.Certificate{pair.Leaf}
+	for _, der := range pair.Certificate[1:] {
+		if cert, err := x509.ParseCertificate(der); err == nil { // other TLS clients may accept what Go cannot parse
+			chain = append(chain, cert)
+		}
+	}
+	return &keyPair{pair, chain}
 }
 
 // OpenCertificate loads the key pair for the first time, and waits briefly for a renewal that is under way. The error's
@@ -55,7 +72,7 @@ func (c *Certificate) Reload() (changed bool, err error) {
 	if err != nil {
 		return false, fmt.Errorf("tls-%w", err)
 	}
-	c.current.Store(&pair)
+	c.current.Store(newKeyPair(pair))
 	return true, nil
 }
 
@@ -67,7 +84,7 @@ func (c *Certificate) Warnings() (all []string) {
 		return nil
 	}
 
-	if warning := c.validityWarning(); warning != "" {
+	if warning := c.ValidityWarning(); warning != "" {
 		all = append(all, warning)
 	}
 	if c.refused.Load() {
@@ -76,12 +93,22 @@ func (c *Certificate) Warnings() (all []string) {
 	return all
 }
 
-func (c *Certificate) validityWarning() string {
-	warning, _ := pemfile.Validity(c.Leaf(), time.Now())
-	if warning == "" {
-		return ""
+// ValidityWarning says that a certificate of the chain is not valid or expires soon, or returns "".
+func (c *Certificate) ValidityWarning() string {
+	subject := "this server's HTTPS certificate "
+	for _, cert := range c.current.Load().chain {
+		if warning, _ := pemfile.Validity(cert, time.Now()); warning != "" {
+			return subject + warning + ": replace the files of tls-cert and tls-key"
+		}
+		subject = "a CA certificate in this server's HTTPS chain "
 	}
-	return "this server's HTTPS certificate " + warning + ": replace the files of tls-cert and tls-key"
+	return ""
+}
+
+// Expires returns when the first certificate of the chain expires.
+func (c *Certificate) Expires() time.Time {
+	byExpiry := func(a, b *x509.Certificate) int { return a.NotAfter.Compare(b.NotAfter) }
+	return slices.MinFunc(c.current.Load().chain, byExpiry).NotAfter
 }
 
 // ReloadLog logs the results of looking at the files of one certificate. While a file cannot be read, every look
@@ -108,7 +135,7 @@ func (c *Certificate) Follow(log *slog.Logger, results *ReloadLog) {
 	changed, err := c.Reload()
 	results.Add(log, "certificate", changed, err, "file", c.certFile, "expires", c.Leaf().NotAfter)
 
-	warning := c.validityWarning()
+	warning := c.ValidityWarning()
 	if warning != "" && warning != results.lastWarning {
 		log.Warn("certificate needs renewal", "why", warning, "file", c.certFile)
 	}
@@ -124,7 +151,7 @@ func (c *Certificate) TLSConfig() *tls.Config {
 		MinVersion: tls.VersionTLS12,
 		NextProtos: []string{"h2", "http/1.1"},
 		GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) {
-			return c.current.Load(), nil
+			return &c.current.Load().Certificate, nil
 		},
 	}
 }

@@ -50,6 +50,17 @@ var otherWords = map[string][]string{
 	"suspend": {"status"},
 }
 
+// guesses has our commands for words that mean something only in one group.
+var guesses = map[string][]string{
+	"cluster add":    {"cluster init --add", "cluster join"},
+	"cluster list":   {"cluster status"},
+	"cluster leader": {"cluster status", "cluster transfer"},
+	"org apply":      {"org create"},
+	"org approve":    {"org accredit"},
+	"org decline":    {"org status --status declined"},
+	"org reject":     {"org status --status declined"},
+}
+
 // operatorWords has our commands for those of etcdctl and consul. Operators type these after "dcann" or "dcann cluster".
 var operatorWords = map[string][]string{
 	"member":           {"cluster status", "cluster join", "cluster remove"},
@@ -77,8 +88,14 @@ var operatorWords = map[string][]string{
 	"validate":         {"config check"},
 }
 
-// operatorCommands returns the commands that operatorWords has for words that were typed after c, if this system has them.
+// operatorCommands returns the commands that guesses or operatorWords have for the words after c, if this system has them.
 func operatorCommands(c *cobra.Command, words []string) (paths []string) {
+	for _, path := range guesses[c.Name()+" "+words[0]] {
+		paths = append(paths, c.Root().Name()+" "+path)
+	}
+	if paths != nil {
+		return paths
+	}
 	if c.HasParent() && c.Name() != "cluster" {
 		return nil
 	}
@@ -154,10 +171,11 @@ func FlagError(c *cobra.Command, err error) error {
 	return program.Usagef("%v: see %s --help%s", err, c.CommandPath(), hint)
 }
 
-// operatorFlags has our flags for those of etcdctl and consul. The first that a command has is suggested.
+// operatorFlags has our flags for those of etcdctl, consul and our other commands. The first that a command has is suggested.
 var operatorFlags = map[string][]string{
 	"endpoints": {"endpoint", "config", "registry"},
 	"cluster":   {"config", "registry"},
+	"key":       {"accreditation-key"},
 	"data-dir":  {"data", "config", "dir"},
 }
 

@@ -69,12 +69,12 @@ func TestHealthOfAllNodes(t *testing.T) {
 		const dead = "http://127.0.0.1:1"
 
 		expectOutput(t, nil, "health "+good+","+warning+"/below/a/proxy,", program.ExitOK,
-			`^URL +READY +DETAILS$`, "^"+good+" +yes +-$", "/proxy +yes +no witness; little disk$")
+			`^URL +READY +ROLE +VERSION +LAG +DETAILS$`, "^"+good+" +yes( +-){3} +-$", "/proxy +yes( +-){3} +no witness; little disk$")
 		expectOutput(t, nil, "health -o json "+good+" "+warning, program.ExitOK, `"warnings": \[\]`, `^ +"no witness",$`)
 		expectOutput(t, nil, "health", program.ExitUsage, "expects the URL of a server")
-		expectOutput(t, nil, "health --registry "+good, program.ExitOK, " +yes +-$")
+		expectOutput(t, nil, "health --registry "+good, program.ExitOK, " +yes( +-){3} +-$")
 		for _, text := range []string{"ok, but one, but two", "ok\nwarning: one\nwarning: two"} {
-			expectOutput(t, nil, "health --registry "+answering(http.StatusOK, text), program.ExitOK, " +yes +one; two$")
+			expectOutput(t, nil, "health --registry "+answering(http.StatusOK, text), program.ExitOK, " +yes( +-){3} +one; two$")
 		}
 		expectOutput(t, nil, "health "+good+",127.0.0.1:1", program.ExitUsage, "expected the URL")
 
@@ -83,6 +83,18 @@ func TestHealthOfAllNodes(t *testing.T) {
 		var stdout, stderr strings.Builder
 		code := run(t.Context(), []string{"health"}, nil, &stdout, &stderr, env)
 		commandResult{t, code, stdout.String(), stderr.String()}.expect(program.ExitUnavailable,
-			"  no     connection refused\n", "  yes    -\n", `  no     it answers 503: "no leader"`, "not ready: 2 of 3 servers", "!secret")
+			"  connection refused\n", "  yes    -", `  it answers 503: "no leader"`, "not ready: 2 of 3 servers", "!secret")
+	})
+}
+
+func TestHealthShowsRoleVersionAndLag(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		address, _ := devNode(t)
+		expectOutput(t, nil, "health --registry "+address, program.ExitOK, ` yes +leader +test +0\.0s +no witness is configured$`)
+		expectOutput(t, nil, "health -o json "+address, program.ExitOK, `"answer": "ok, but no witness`, `"role": "leader"`)
+
+		// Monitors that accept JSON still get the text, and the missing witness has an alert of its own.
+		browse(t, address+"/readyz", nil, 200, "ok, but", "Accept", "application/json, text/plain, */*")
+		browse(t, address+"/metrics", nil, 200, "\ndcann_warning 0\n")
 	})
 }

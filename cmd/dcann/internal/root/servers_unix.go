@@ -5,6 +5,7 @@ package root
 import (
 	"context"
 	"io"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -21,6 +22,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/commands/zonecmd"
 	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/server/nodeconfig"
+	"github.com/dcann/dcann/node/calls"
 )
 
 // serverCommands returns the commands that run a server or operate one. servers_windows.go has their names.
@@ -59,6 +61,7 @@ func walletHostCommands(s *program.Session) []*cobra.Command {
 // readNode implements zonecmd.ReadNode. It stands here so that the keeper of the zone does not import a node.
 func readNode(path string) (zonecmd.Node, error) {
 	c, err := nodeconfig.ReadConfig(path)
+	listed := slices.ContainsFunc(c.Nodes, func(p calls.Peer) bool { return p.Name == c.Name })
 	return zonecmd.Node{Name: c.Name, HTTP: c.HTTP, Address: nodeconfig.OwnAddress(c), TLSCert: c.TLSCert,
-		Policy: c.Policy, CheckpointKey: c.CheckpointKey, LogHost: c.LogHost}, err
+		Policy: c.Policy, CheckpointKey: c.CheckpointKey, LogHost: c.LogHost, Listed: listed}, err
 }

@@ -24,7 +24,7 @@ test('the explorer shows countries, organisations, a proof and the log', async (
     })
 
   await page.goto(`${testbed.xz.url}/explorer`)
-  assert.equal(await page.getByText('Healthy').count(), 2)
+  assert.equal(await page.getByText('Responding').count(), 2)
   await checkScreen(page, 'explorer-countries')
 
   // Only accredited organisations are listed, and a hostile name stays text.

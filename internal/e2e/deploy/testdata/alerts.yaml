@@ -8,8 +8,11 @@ DcannWarning: {at: 30, fires: [dcann_warning 1x30], quiet: [dcann_warning 0 1x29
 DcannDiskFillsUp: {at: 5, fires: [dcann_disk_free_bytes 1000000000x5], quiet: [dcann_disk_free_bytes 1100000000x5]}
 DcannCertificateExpires:
   at: 1
-  fires: [dcann_certificate_expiry_timestamp_seconds 1200000x1]
-  quiet: [dcann_certificate_expiry_timestamp_seconds 1300000x1]
+  fires: [dcann_certificate_expiry_timestamp_seconds 1200000x1, dcann_certificate_warning 1x1]
+  quiet:
+    - dcann_certificate_expiry_timestamp_seconds 1300000x1
+    - dcann_certificate_expiry_timestamp_seconds 600000x1 & dcann_certificate_warning 0x1
+DcannSplitBrain: {at: 1, fires: [dcann_split_brain 0 1], quiet: [dcann_split_brain 1 0]}
 DcannBackupOld:
   at: 1815
   fires:
@@ -84,7 +87,8 @@ DcannMemberUnhealthy:
   at: 5
   fires: # also if the leader changes meanwhile
     - dcann_member_healthy{member="c"} 0 0 0 stale & dcann_member_healthy{job="dcann",instance="b",member="c"} _ _ _ 0 0 0
-  quiet: ['dcann_member_healthy{member="c"} 1 0x4']
+    - dcann_member_healthy{member="c"} 0x5 & dcann_split_brain 0x5
+  quiet: ['dcann_member_healthy{member="c"} 1 0x4', 'dcann_member_healthy{member="c"} 0x5 & dcann_split_brain 1x5']
 DcannVoterLost: {at: 16, fires: [dcann_raft_voters 5 4x15], quiet: [dcann_raft_voters 3 4x15, dcann_raft_voters 3 2x5 3x9]}
 DcannStateDiffers: {at: 1, fires: [dcann_member_state_differs 0 1], quiet: [dcann_member_state_differs 0 0]}
 DcannLeaderChanges:

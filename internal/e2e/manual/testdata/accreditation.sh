@@ -16,5 +16,4 @@ start_server site python3 -m http.server --bind 127.0.0.1 --directory www "${dom
 until curl -sf http://$domain/.well-known/dcann-organisation; do sleep 1; done
 dcann org accredit --accreditation-key D/accreditation.pem --yes "$bakery"
 printf '%s\n' "$firm" "$shop" 'contact: anna@firm.example' >www/.well-known/dcann-organisation
-agreed=$(date -u +%FT%TZ)
-export impostor agreed
+export impostor notice=3s

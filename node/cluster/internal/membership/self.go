@@ -55,6 +55,6 @@ func (s *Self) RemovedError() error { return calls.Unavailable("%s", RemovalMess
 
 // RemovalMessage tells the operator that the named node was removed, and what to do about it.
 func RemovalMessage(name string) string {
-	return fmt.Sprintf("node %s was removed from this registry: stop it. To have it back, empty it (dcann cluster reset), "+
-		"start it, and then give a member the command dcann cluster join --config FILE %s=HOST:PORT", name, name)
+	return fmt.Sprintf("node %s was removed from this registry: stop it, or bring it back by running "+
+		"dcann cluster join --config FILE %s=HOST:PORT on a member", name, name)
 }

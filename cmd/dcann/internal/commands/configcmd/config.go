@@ -33,8 +33,9 @@ be running. The exit code is 2 if anything is wrong.
 It changes nothing and asks nobody, so it does not try addresses, the data, or a gate's database and
 bucket. It does find one address in two settings. The names of the settings tell whose file it is.
 
---show lists the settings in force of each good file, with the defaults. It hides passwords and the
-queries of URLs, and shows only the names in a nested setting.
+--show lists the settings that the next start would use, with the defaults. A running server may
+still use earlier ones. It hides passwords and the queries of URLs, and shows only the names in a
+nested setting.
 
 The default is the file that DCANN_CONFIG names, as in a container. DCANN_* variables count for that
 file, and for no other.`,
@@ -46,7 +47,7 @@ file, and for no other.`,
 	}
 	c.Flags().StringArrayVar(&flagged, "config", nil, "a `file` to check, as its server takes it")
 	c.Flags().StringVar(&name, "server", "", strings.Join(names, ", ")+" (default: the one that has the file's settings)")
-	c.Flags().BoolVar(&show, "show", false, "print the settings in force, without secrets")
+	c.Flags().BoolVar(&show, "show", false, "print the settings that the next start would use, without secrets")
 	cli.Choices(c, "server", names...)
 	c.RunE = func(c *cobra.Command, args []string) error {
 		files := append(args, flagged...)

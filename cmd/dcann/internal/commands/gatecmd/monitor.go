@@ -72,7 +72,7 @@ func newMonitor(env *server.Env) *monitor {
 	})
 	if cert := env.Listener.Certificate(); cert != nil {
 		gauge("dcann_gate_certificate_expiry_seconds", "Unix time at which the certificate expires.",
-			func() float64 { return float64(cert.Leaf().NotAfter.Unix()) })
+			func() float64 { return float64(cert.Expires().Unix()) })
 	}
 	return m
 }

@@ -221,9 +221,11 @@ paths:
       summary: Whether the gate can do its work
       description: The address of `--monitor` and the operator's socket also say why not.
       security: []
+      parameters:
+        - {name: format, in: query, description: "`json` selects the JSON form", schema: {type: string}}
       responses:
-        "200": {$ref: "#/components/responses/Text"}
-        "503": {$ref: "#/components/responses/Text"}
+        "200": {$ref: "#/components/responses/Readiness"}
+        "503": {$ref: "#/components/responses/Readiness"}
   /dcann/openapi.yaml:
     get:
       operationId: openapi
@@ -331,6 +333,11 @@ components:
       required: true
       content: {"*/*": {schema: {type: string, format: binary}}}
   responses:
+    Readiness:
+      description: Whether the gate is ready
+      content:
+        text/plain: {schema: {type: string}}
+        application/json: {schema: {type: object, required: [ready], properties: {ready: {type: boolean}}}}
     Text: {description: A line of text, content: {text/plain: {schema: {type: string}}}}
     File:
       description: The file, with the media type that it was stored with

@@ -19,9 +19,9 @@ import (
 func newClusterCheckCommand(a *program.Session) *cobra.Command {
 	var flags nodeFlags
 	var full bool
-	var without string
+	var without []string
 	c := &cobra.Command{
-		Use:   "check --config FILE [--full | --without NAME]",
+		Use:   "check --config FILE [--full | --without NAME,…]",
 		Short: "check that all nodes have the same state, or that one can be stopped",
 		Long: `Compares the running hash over everything that the nodes have applied, at one index. Nodes
 that applied the same have the same hash; the exit code is 1 if one differs or does not
@@ -44,14 +44,15 @@ once if NAME is no member, or if the cluster is too small to spare it. Run it be
 of a rolling upgrade, once the previous node has restarted.`,
 		Example: `  dcann cluster check --config D/n1/node.yaml
   dcann cluster check --config D/n1/node.yaml --full -o json
-  dcann cluster check --config D/n1/node.yaml --without n2 --retry 2m`,
+  dcann cluster check --config D/n1/node.yaml --without n2 --retry 2m
+  dcann cluster check --config D/n1/node.yaml --without n3,n4`,
 		Args:        cli.Exactly(),
 		Annotations: map[string]string{program.OnlyReads: "yes"},
 	}
 
 	flags.add(c)
 	c.Flags().BoolVar(&full, "full", false, "also read every row of every node, and verify the stored signatures")
-	c.Flags().StringVar(&without, "without", "", "only check that the node with this `name` can be stopped now")
+	c.Flags().StringSliceVar(&without, "without", nil, "only check that the nodes with these `names` can be stopped together now")
 
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		address, err := flags.address(a, c)
@@ -63,7 +64,7 @@ of a rolling upgrade, once the previous node has restarted.`,
 			if full {
 				return program.Usagef("--without reads no rows: give either --without or --full")
 			}
-			return runCheckWithout(c.Context(), dial(a, address, a.Timeout), strings.TrimSpace(without))
+			return runCheckWithout(c.Context(), dial(a, address, a.Timeout), without)
 		}
 
 		return runCheck(c.Context(), dial(a, address, long(a, c)), full)

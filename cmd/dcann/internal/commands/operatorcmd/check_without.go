@@ -22,20 +22,25 @@ import (
 // voter healthy for two seconds after its last report, so this one may have just stopped. Those two seconds settle it.
 var errOldReports = errors.New("the voters have not reported since the check began")
 
-func runCheckWithout(ctx context.Context, op *admin, name string) error {
-	remaining, err := op.awaitMajorityWithout(ctx, name)
+func runCheckWithout(ctx context.Context, op *admin, typed []string) error {
+	names := strings.Fields(strings.Join(typed, " "))
+	if len(names) == 0 {
+		return errors.New("--without is empty: expected the names of members")
+	}
+
+	remaining, err := op.awaitMajorityWithout(ctx, names)
 	if err != nil {
 		return err
 	}
 
-	return op.app.Show(map[string]any{"without": name, "healthyVoters": remaining}, func(w io.Writer) {
+	return op.app.Show(map[string]any{"without": strings.Join(names, ","), "healthyVoters": remaining}, func(w io.Writer) {
 		_ = program.PrintLine(w, "%s can be stopped now: a healthy majority of the voters remains (%s)",
-			name, strings.Join(remaining, ", "))
+			strings.Join(names, " and "), strings.Join(remaining, ", "))
 	})
 }
 
 // awaitMajorityWithout repeats majorityWithout for as long as --retry says, and until the reports are recent enough to decide.
-func (o *admin) awaitMajorityWithout(ctx context.Context, name string) ([]string, error) {
+func (o *admin) awaitMajorityWithout(ctx context.Context, names []string) ([]string, error) {
 	began := time.Now()
 	for {
 		elapsed := time.Since(began) // before the call, so that a slow answer makes no report seem newer
@@ -44,7 +49,7 @@ func (o *admin) awaitMajorityWithout(ctx context.Context, name string) ([]string
 			return nil, err
 		}
 
-		remaining, err := majorityWithout(overview, name, elapsed)
+		remaining, err := majorityWithout(overview, names, elapsed)
 		mayRetry := errors.Is(err, registry.Unavailable) && time.Since(began) < o.app.Retry
 		if !mayRetry && !errors.Is(err, errOldReports) {
 			return remaining, err
@@ -56,9 +61,9 @@ func (o *admin) awaitMajorityWithout(ctx context.Context, name string) ([]string
 	}
 }
 
-// majorityWithout returns the healthy voters besides name whose reports are newer than maxAge, if they are a majority of all
+// majorityWithout returns the healthy voters besides names whose reports are newer than maxAge, if they are a majority of all
 // voters. Otherwise the error is errOldReports, or has the kind Unavailable if waiting can help.
-func majorityWithout(o wire.Overview, name string, maxAge time.Duration) ([]string, error) {
+func majorityWithout(o wire.Overview, names []string, maxAge time.Duration) ([]string, error) {
 	if err := checkLeaderAnswered(o); err != nil {
 		return nil, err
 	}
@@ -72,7 +77,7 @@ func majorityWithout(o wire.Overview, name string, maxAge time.Duration) ([]stri
 		}
 
 		switch {
-		case n.Name == name, n.Replica:
+		case slices.Contains(names, n.Name), n.Replica:
 		case !n.Voter:
 			obstacles = append(obstacles, n.Name+" has no vote")
 		case n.Unreachable != "":
@@ -86,19 +91,26 @@ func majorityWithout(o wire.Overview, name string, maxAge time.Duration) ([]stri
 		}
 	}
 
+	for _, name := range names {
+		if !slices.Contains(members, name) {
+			return nil, fmt.Errorf("the cluster has no member %q: expected one of %s", name, strings.Join(members, ", "))
+		}
+	}
+
 	needed := voters/2 + 1
+	stopped := strings.Join(names, " and ")
 	switch {
-	case !slices.Contains(members, name):
-		return nil, fmt.Errorf("the cluster has no member %q: expected one of %s", name, strings.Join(members, ", "))
 	case len(confirmed) >= needed:
 		return confirmed, nil
 	case len(confirmed)+len(unconfirmed) >= needed:
 		return nil, errOldReports
+	case len(names) > 1 && len(confirmed)+len(unconfirmed)+len(obstacles) < needed:
+		return nil, fmt.Errorf("the registry pauses while %s are stopped: it needs %d of its %d voters", stopped, needed, voters)
 	case len(obstacles) == 0:
 		return nil, fmt.Errorf("the registry pauses while %s is stopped: a cluster needs 3 voters to spare one, and this one has %d",
-			name, voters)
+			stopped, voters)
 	}
 	return nil, registry.Errorf(registry.Unavailable,
 		"do not stop %s now: the registry needs %d of its %d voters, and %s: see dcann cluster status --config FILE",
-		name, needed, voters, strings.Join(obstacles, ", and "))
+		stopped, needed, voters, strings.Join(obstacles, ", and "))
 }

@@ -21,6 +21,9 @@ func TestMajorityWithout(t *testing.T) {
 		"the leader":         {"n1", func(*wire.NodeStatus) {}, "n2+n3", false},
 		"the unhealthy node": {"n3", func(n *wire.NodeStatus) { n.Healthy = false }, "n1+n2", false},
 		"a replica":          {"r1", func(n *wire.NodeStatus) { n.Healthy = false }, "n1+n2", false},
+		"voter and replica":  {"n1 r1", func(*wire.NodeStatus) {}, "n2+n3", false},
+		"a majority":         {"n1 n2", func(*wire.NodeStatus) {}, "needs 2 of its 3", false},
+		"one is no member":   {"n9 n1", func(*wire.NodeStatus) {}, "no member", false},
 		"no member":          {"n9", func(*wire.NodeStatus) {}, "no member", false},
 		"another unhealthy":  {"n2", func(n *wire.NodeStatus) { n.Healthy = false }, "n3 is not healthy", true},
 		"another differs":    {"n2", func(n *wire.NodeStatus) { n.Differs = true }, "n3 is not healthy", true},
@@ -37,7 +40,7 @@ func TestMajorityWithout(t *testing.T) {
 			}
 			test.change(&o.Nodes[2])
 
-			remaining, err := majorityWithout(o, test.without, time.Second)
+			remaining, err := majorityWithout(o, strings.Fields(test.without), time.Second)
 			got := strings.Join(remaining, "+")
 			if err != nil {
 				got = err.Error()

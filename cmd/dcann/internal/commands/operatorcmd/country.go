@@ -162,6 +162,7 @@ func (i *countryInit) run(s *program.Session) error {
 	if err := d.write(plan, s.Now()); err != nil {
 		return err
 	}
+	d.warnOfRemoval(s, len(plan))
 
 	proposal := filepath.Join(i.dir, proposalFile)
 	return s.Show(map[string]any{"dir": dir, "country": code, "proposal": proposal}, func(w io.Writer) {

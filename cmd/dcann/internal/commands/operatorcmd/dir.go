@@ -287,11 +287,15 @@ func addNodes(a *program.Session, dir string, more []plannedNode, flags extraFla
 	if err := d.agree(members); err != nil {
 		return err
 	}
-	if err := d.takeCheckpointKey(members); err != nil {
+	voters := d.listedVoters(members)
+	if err := d.takeCheckpointKey(voters); err != nil {
 		return err
 	}
-	d.extras.inherit(members)
+	d.extras.inherit(voters)
 	if err := flags.read(&d); err != nil {
+		return err
+	}
+	if err := checkInheritedKeys(a, voters, members, d.inheritedKeys(more, flags)); err != nil {
 		return err
 	}
 
@@ -323,13 +327,14 @@ func addNodes(a *program.Session, dir string, more []plannedNode, flags extraFla
 
 	_, set := d.extras.settings["tls-cert"]
 	hasCertificate := set || flags.cert[0] != "" || d.extras.files["tls-cert"] != nil
-	if members[0].config.TLSCert != "" && !hasCertificate {
+	if voters[0].config.TLSCert != "" && !hasCertificate {
 		a.Say("WARNING: the members use HTTPS, but the new node has no certificate: set tls-cert and tls-key in its node.yaml")
 	}
 
-	// A founder may have left, and its directory with it.
-	asked := max(0, slices.IndexFunc(members, func(m member) bool { return d.founder(m.Name) }))
-	return showPlan(a, d, more, members[asked].file)
+	if added := len(founders(more)); added > 0 && voters[0].config.RemoveDeadAfter == 0 {
+		d.warnOfRemoval(a, max(len(d.Founders), len(voters))+added)
+	}
+	return showPlan(a, d, more, voters[0].file)
 }
 
 // writeTree creates a directory with these files, named by their paths in it. Secret files get mode 0600, the

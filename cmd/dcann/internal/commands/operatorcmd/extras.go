@@ -88,17 +88,22 @@ func (e *extraFlags) read(d *clusterDir) (err error) {
 	}
 
 	for _, setting := range e.settings {
-		name, value, ok := strings.Cut(setting, "=")
-		name = strings.TrimLeft(strings.TrimSpace(name), "-")
+		name, value, ok := splitSetting(setting)
 		if !ok || !settingName.MatchString(name) {
 			return program.Usagef("--set: expected NAME=VALUE, such as trusted-proxies=10.0.0.0/8")
 		}
 		if slices.Contains([]string{"name", "node", "country", "http", "log-host", "replica"}, name) {
 			return program.Usagef("--set %s is not allowed: use --node, --replica, --country or --log-host for this setting", name)
 		}
-		x.settings[name] = strings.TrimSpace(value)
+		x.settings[name] = value
 	}
 	return nil
+}
+
+// splitSetting splits a value of --set.
+func splitSetting(setting string) (name, value string, ok bool) {
+	name, value, ok = strings.Cut(setting, "=")
+	return strings.TrimLeft(strings.TrimSpace(name), "-"), strings.TrimSpace(value), ok
 }
 
 var settingName = regexp.MustCompile(`^[A-Za-z][\w-]*$`)
@@ -126,9 +131,8 @@ func (d *clusterDir) readWitnesses(path string) ([]byte, error) {
 	return text, err
 }
 
-// inherit takes the zone, the witnesses, the backup settings, manual-founding and a shared certificate of the members, for a node
-// that is added. It leaves out members that were edited by hand alone: their operator appends the same lines to the
-// new file.
+// inherit takes the settings that all members need, and a certificate that they share, for a node that is added. It leaves out
+// members that were edited by hand alone: their operator appends the same lines to the new file.
 func (x *extras) inherit(members []member) {
 	members = slices.DeleteFunc(slices.Clone(members), func(m member) bool {
 		text, _ := os.ReadFile(m.file) // it was just read
@@ -145,6 +149,9 @@ func (x *extras) inherit(members []member) {
 		}
 		if c.Contact != "" {
 			x.settings["contact"] = c.Contact
+		}
+		if c.RemoveDeadAfter != 0 {
+			x.settings["remove-dead-after"] = c.RemoveDeadAfter.String()
 		}
 		if c.ManualFounding {
 			x.settings["manual-founding"] = "true"

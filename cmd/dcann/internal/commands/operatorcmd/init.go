@@ -39,9 +39,10 @@ directory. --set writes any other setting. So for a certificate that is renewed 
 machine, give its paths there: --set tls-cert=PATH --set tls-key=PATH.
 
 With --add or --add-replica, a directory that was made before gets one node more, to join
-the running cluster. It gets the members' zone, witnesses and backup-* settings, and a certificate
-that they share; repeat the other --set. An operator with a certificate authority of their own
-needs none of this, only the same node.yaml.`
+the running cluster. It copies from the voters that the setting node lists: their checkpoint key,
+zone, witnesses, contact, remove-dead-after and backup-* settings, and a certificate that they
+share; repeat the other --set. An operator with a certificate authority of their own needs none
+of this, only the same node.yaml.`
 
 // clusterInit holds the flags of dcann cluster init.
 type clusterInit struct {
@@ -175,6 +176,7 @@ func (i *clusterInit) foundDir(a *program.Session, f *pflag.FlagSet, plan []plan
 	if err := d.write(plan, a.Now()); err != nil {
 		return err
 	}
+	d.warnOfRemoval(a, len(d.Founders))
 	return showPlan(a, d, plan, d.path(d.Founders[0].Name, nodeFile))
 }
 

@@ -2,6 +2,7 @@ package operatorcmd
 
 import (
 	"context"
+	"io"
 
 	"github.com/spf13/cobra"
 
@@ -57,5 +58,5 @@ func submitPolicy(ctx context.Context, a *program.Session, address nodeAddress, 
 		return err
 	}
 	a.Say("the policy is in force")
-	return nil
+	return a.Show(map[string]bool{"inForce": true}, func(io.Writer) {})
 }

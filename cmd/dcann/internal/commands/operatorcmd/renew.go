@@ -1,6 +1,7 @@
 package operatorcmd
 
 import (
+	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -103,6 +104,7 @@ func renew(a *program.Session, d clusterDir, members []member, names []string, v
 		until = end
 	}
 
+	var renewed []member
 	for _, n := range members {
 		if len(names) > 0 && !slices.Contains(names, n.Name) {
 			continue
@@ -119,8 +121,20 @@ func renew(a *program.Session, d clusterDir, members []member, names []string, v
 		}
 		a.Say("%s and %s were renewed, and are valid until %s",
 			d.path(n.Name, nodeCertFile), nodeKeyFile, until.UTC().Format(time.DateOnly))
+		renewed = append(renewed, n)
 	}
-	return nil
+	return d.showRenewal(a, renewed, until, nodeCertFile, nodeKeyFile)
+}
+
+// showRenewal prints, with -o json, the files that each node's machine needs, and when the newest certificate in them expires.
+func (d clusterDir) showRenewal(a *program.Session, members []member, expires time.Time, names ...string) error {
+	files := map[string][]string{}
+	for _, m := range members {
+		for _, name := range names {
+			files[m.Name] = append(files[m.Name], d.path(m.Name, name))
+		}
+	}
+	return a.Show(map[string]any{"files": files, "expires": expires.UTC().Format(time.RFC3339)}, func(io.Writer) {})
 }
 
 // addAuthority makes a new authority, which issues all later certificates. It writes the certificates before
@@ -144,7 +158,7 @@ func addAuthority(a *program.Session, d clusterDir, members []member) error {
 	a.Say("all nodes in %s trust an additional certificate authority, which expires on %s: copy every node's %s to its machine, "+
 		"then renew the certificates",
 		d.Dir, next.Expires().UTC().Format(time.DateOnly), nodeCAFile)
-	return nil
+	return d.showRenewal(a, members, next.Expires(), nodeCAFile)
 }
 
 // dropAuthorities removes all authorities but the newest. It refuses while a node's certificate comes from an
@@ -174,7 +188,7 @@ func dropAuthorities(a *program.Session, d clusterDir, members []member) error {
 		return err
 	}
 	a.Say("all nodes in %s trust only the newest authority: copy every node's %s to its machine", d.Dir, nodeCAFile)
-	return nil
+	return d.showRenewal(a, members, d.authority.Expires(), nodeCAFile)
 }
 
 // trust writes the certificates of the authorities that all nodes trust.

@@ -62,6 +62,13 @@ identity do not pass to the new one.`,
 		Example: `  dcann org status --accreditation-key d/accreditation.pem --status suspended --reason "lost data" did:dcann:xz:b…
   dcann org status --accreditation-key d/accreditation.pem --status revoked did:dcann:xz:b…`,
 		Args: cli.Exactly("DID"),
+		PreRunE: func(c *cobra.Command, args []string) error {
+			if c.Flags().Changed("status") {
+				return nil
+			}
+			return program.Usagef("dcann org status needs --accreditation-key and --status, since it changes a status. "+
+				"To see the status, run: dcann org show %s", args[0])
+		},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.organisation = args[0]
 			return runStatus(c.Context(), opts)

@@ -3,26 +3,22 @@ package verifycmd
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
 	"net/url"
 	"regexp"
-	"slices"
 	"strings"
 	"sync"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/internal/plumbing/errtext"
 	"github.com/dcann/dcann/internal/plumbing/outbound"
-	"github.com/dcann/dcann/internal/plumbing/sleep"
+	"github.com/dcann/dcann/internal/plumbing/readiness"
 	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/program/render"
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -36,7 +32,8 @@ if a server is not ready or does not answer. With --retry, it waits.
 
 Several URLs, also with commas between, get a row each. Without a URL, it checks each node that
 --registry or DCANN_REGISTRY names. A single URL with a path is used as it is; in a list, a path is
-that of the server's base.
+that of the server's base. A row shows the role and version, and a node's lag: how far its data may
+be behind the leader's.
 
 It is the health check for a container, whose image has neither a shell nor curl.`,
 		Example: `  dcann health http://127.0.0.1:7400
@@ -73,12 +70,27 @@ func runHealth(ctx context.Context, s *program.Session, args []string) error {
 		return showHealthOfAll(ctx, s, client, servers)
 	}
 
-	said, err := awaitHealth(ctx, s, client, servers[0])
+	return showHealthOfOne(ctx, s, client, servers[0])
+}
+
+// showHealthOfOne prints the server's own text, which scripts match. The server's description goes to standard error.
+func showHealthOfOne(ctx context.Context, s *program.Session, client *http.Client, server *url.URL) error {
+	plain, err := awaitHealth(ctx, s, client, *server)
 	if err != nil {
-		return registry.Errorf(registry.Unavailable, "%s: %v", servers[0].Redacted(), err)
+		return registry.Errorf(registry.Unavailable, "%s: %v", server.Redacted(), err)
 	}
-	return s.Show(map[string]any{"ready": true, "answer": said}, func(w io.Writer) {
-		for line := range strings.SplitSeq(said, "\n") {
+	described, _ := askServer(ctx, client, withJSONQuery(*server)) // the description is optional
+
+	result := struct {
+		Answer           string `json:"answer"`
+		Ready            bool   `json:"ready"`
+		readiness.Server `json:",inline"`
+	}{plain.text, true, described.Server}
+	return s.Show(result, func(w io.Writer) {
+		if result.Role != "" {
+			s.Say("%s, version %s%s", result.Role, result.Version, render.After(", lag ", formatLag(result.LagSeconds)))
+		}
+		for line := range strings.SplitSeq(plain.text, "\n") {
 			_ = program.PrintLine(w, "%s", line)
 		}
 	})
@@ -112,6 +124,30 @@ type serverHealth struct {
 	Ready    bool     `json:"ready"`
 	Warnings []string `json:"warnings"`
 	Problem  string   `json:"problem,omitzero"` // why it is not ready
+
+	readiness.Server `json:",inline"`
+}
+
+func (h serverHealth) cells() []string {
+	ready := "yes"
+	details := strings.Join(h.Warnings, "; ")
+	if !h.Ready {
+		ready = "no"
+		details = h.Problem
+	}
+
+	cells := []string{h.URL, ready, h.Role, h.Version, formatLag(h.LagSeconds), details}
+	for i := range cells {
+		cells[i] = cmp.Or(cells[i], "-")
+	}
+	return cells
+}
+
+func formatLag(seconds *float64) string {
+	if seconds == nil {
+		return ""
+	}
+	return fmt.Sprintf("%.1fs", *seconds)
 }
 
 // showHealthOfAll asks all servers at once, so that a silent one delays no other.
@@ -131,33 +167,12 @@ func showHealthOfAll(ctx context.Context, s *program.Session, client *http.Clien
 	}
 
 	err := s.Show(map[string]any{"ready": unready == 0, "servers": rows}, func(w io.Writer) {
-		render.WriteTable(w, rows, "URL\tREADY\tDETAILS", func(row serverHealth) []string {
-			if !row.Ready {
-				return []string{row.URL, "no", row.Problem}
-			}
-			return []string{row.URL, "yes", cmp.Or(strings.Join(row.Warnings, "; "), "-")}
-		})
+		render.WriteTable(w, rows, "URL\tREADY\tROLE\tVERSION\tLAG\tDETAILS", serverHealth.cells)
 	})
 	if err != nil || unready == 0 {
 		return err
 	}
 	return registry.Errorf(registry.Unavailable, "not ready: %d of %s", unready, render.Counted(len(rows), "server", "servers"))
-}
-
-// warningsIn splits the answer of a server that is ready. A node has "; and " between its warnings, an organisation's
-// server has a line for each, and any other server has ", but ".
-func warningsIn(answer string) []string {
-	text := strings.TrimPrefix(answer, "ok")
-	separator := ", but "
-	switch {
-	case strings.HasPrefix(text, "\n"):
-		text = strings.ReplaceAll(text, "\nwarning: ", "\n")
-		separator = "\n"
-	case strings.Contains(text, "; and "):
-		text = strings.TrimPrefix(text, ", but ")
-		separator = "; and "
-	}
-	return slices.DeleteFunc(strings.Split(text, separator), func(warning string) bool { return warning == "" })
 }
 
 func healthOf(ctx context.Context, s *program.Session, client *http.Client, base *url.URL) serverHealth {
@@ -167,75 +182,14 @@ func healthOf(ctx context.Context, s *program.Session, client *http.Client, base
 	}
 
 	row := serverHealth{URL: outbound.Redact(base.String())}
-	said, err := awaitHealth(ctx, s, client, probe)
+	response, err := awaitHealth(ctx, s, client, withJSONQuery(*probe))
+	row.Server = response.Server
 	if err != nil {
 		row.Problem = strings.TrimPrefix(errtext.Once(row.URL+" "+err.Error()), row.URL+" ")
 		return row
 	}
 
 	row.Ready = true
-	row.Warnings = warningsIn(said)
+	row.Warnings = response.Warnings
 	return row
-}
-
-// awaitHealth asks until the server is ready, for as long as --retry says. It returns the server's text. Its error does not
-// name the server.
-func awaitHealth(ctx context.Context, s *program.Session, client *http.Client, u *url.URL) (string, error) {
-	for end := time.Now().Add(s.Retry); ; {
-		said, err := askServer(ctx, client, *u)
-		if err == nil {
-			return said, nil
-		}
-		if !time.Now().Before(end) || ctx.Err() != nil {
-			return "", err
-		}
-		sleep.For(ctx, 200*time.Millisecond)
-	}
-}
-
-// askServer asks u if it has a path. Otherwise it asks /readyz, and then the path of a gate's public address.
-func askServer(ctx context.Context, client *http.Client, u url.URL) (string, error) {
-	if u.Path != "" && u.Path != "/" {
-		return askHealth(ctx, client, &u)
-	}
-	u.Path = wire.PathReady
-	said, err := askHealth(ctx, client, &u)
-	if !errors.Is(err, errWantsToken) {
-		return said, err
-	}
-	u.Path = "/" + vault.PathReserved + "readyz"
-	return askHealth(ctx, client, &u)
-}
-
-// errWantsToken is how a gate answers /readyz: it takes the path for that of a file.
-var errWantsToken = errors.New("it answers 401, and requires a token")
-
-func askHealth(ctx context.Context, client *http.Client, u *url.URL) (string, error) {
-	r, err := http.NewRequestWithContext(ctx, http.MethodGet, u.String(), nil)
-	if err != nil {
-		return "", err
-	}
-	answer, err := client.Do(r)
-	if outer, ok := errors.AsType[*url.Error](err); ok {
-		err = outer.Err
-	}
-	if err != nil {
-		return "", err
-	}
-	defer answer.Body.Close()
-
-	if answer.StatusCode == http.StatusUnauthorized {
-		return "", errWantsToken
-	}
-	body, err := io.ReadAll(io.LimitReader(answer.Body, 16<<10))
-	said := strings.TrimSpace(string(body))
-
-	var problem wire.Problem
-	if answer.StatusCode != http.StatusOK && wire.Decode(body, &problem) == nil && problem.Detail != "" {
-		return said, fmt.Errorf("it answers %d: %.1000q", answer.StatusCode, problem.Detail)
-	}
-	if err == nil && (answer.StatusCode != http.StatusOK || !strings.HasPrefix(said, "ok")) { // a proxy's own page can have 200
-		err = fmt.Errorf("it answers %d: %.300q", answer.StatusCode, said)
-	}
-	return said, err
 }

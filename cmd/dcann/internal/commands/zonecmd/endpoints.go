@@ -204,6 +204,7 @@ func latestEpoch(s *program.Session, country registry.Country, answers []endpoin
 	}
 	if len(answers) > 0 {
 		s.Say("no endpoint has named its log, so the entry has the registry's first log: after a restore, that is the wrong one")
+		s.Say("the entry also has the accreditation keys of the first policy: remove any that you have withdrawn")
 	}
 	return 0
 }

@@ -33,9 +33,11 @@ It asks each endpoint whose it is, and warns if this registry does not answer th
 the nodes first: a wrong endpoint in the zone takes another decision of the board.
 
 After a restore or recovery, the entry names the new log, whose number the endpoints give. With
---offline, it names the registry's first log. After a change of the accreditation keys, edit the
-file. An operator who takes over a country restores its backup, starts the nodes, and adds
---successor and --registry.
+--offline, it names the registry's first log. An operator who takes over a country restores its
+backup, starts the nodes, and adds --successor and --registry.
+
+The accreditation keys are those of the newest policy that a chain of signatures links to the
+first policy in DIR. With --offline they are the first policy's, so edit the file if they changed.
 
 If the registry has no leader within --retry, the entry names the nodes' last log, with a warning.
 The command fails if a node was restored and has not begun its new log.`,
@@ -84,7 +86,11 @@ The command fails if a node was restored and has not begun its new log.`,
 }
 
 // Node has the settings of a node that an entry is made from.
-type Node struct{ Name, HTTP, Address, TLSCert, Policy, CheckpointKey, LogHost string }
+type Node struct {
+	Name, HTTP, Address, TLSCert, Policy, CheckpointKey, LogHost string
+
+	Listed bool // its own list of voters includes it; a removed node's does not
+}
 
 // ReadNode reads the configuration file of a node.
 type ReadNode func(path string) (Node, error)
@@ -98,7 +104,7 @@ func readCluster(entry *federation.Country, dir string, read ReadNode) (voter No
 		if err != nil {
 			return voter, err
 		}
-		if config.CheckpointKey != "" {
+		if config.CheckpointKey != "" && (config.Listed || !voter.Listed) {
 			voter = config
 		}
 		if url := config.endpoint(); !named && !slices.Contains(entry.Endpoints, url) {
@@ -112,8 +118,8 @@ func readCluster(entry *federation.Country, dir string, read ReadNode) (voter No
 	return voter, nil
 }
 
-// addKeys adds the keys of a registry, or those of a successor. The running registry gives only the epoch of its log: all
-// keys come from the operator's own files.
+// addKeys adds the keys of a registry, or those of a successor. The running registry is trusted only for the epoch of its
+// log: all keys come from the operator's own files, or are signed by those.
 func addKeys(ctx context.Context, s *program.Session, entry *federation.Country, voter Node, successor string,
 	answers []endpointAnswer) error {
 	var log federation.Log
@@ -134,8 +140,10 @@ func addKeys(ctx context.Context, s *program.Session, entry *federation.Country,
 			return fmt.Errorf("the setting 'policy' of node %s: %w", voter.Name, err)
 		}
 		entry.Code = policy.Country
-		entry.Accreditation = policy.Accreditation
 		epoch = latestEpoch(s, entry.Code, answers)
+		if entry.Accreditation, err = accreditationKeys(ctx, s, policy, epoch, answers); err != nil {
+			return err
+		}
 
 	default:
 		key, _, err := s.Keyring().PublicKey(successor)

@@ -1,0 +1,79 @@
+package operatorcmd
+
+// This file keeps dcann cluster init --add from copying retired keys. A removed node's directory often stays in the cluster
+// directory, and misses later key rotations.
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/server/process"
+)
+
+// listedVoters returns the members that the setting node lists. If none of them has a directory, the list is outdated, and all
+// members count.
+func (d clusterDir) listedVoters(members []member) []member {
+	listed := slices.DeleteFunc(slices.Clone(members), func(m member) bool { return !d.founder(m.Name) })
+	if len(listed) == 0 {
+		return members
+	}
+	return listed
+}
+
+// inheritedKeys returns the names of the settings with keys that the added nodes copy from the members.
+func (d clusterDir) inheritedKeys(added []plannedNode, flags extraFlags) (settings []string) {
+	if slices.ContainsFunc(added, d.signs) {
+		settings = append(settings, "checkpoint-key")
+	}
+	if d.extras.settings["backup-recipients"] != "" {
+		settings = append(settings, "backup-recipients")
+	}
+
+	for _, setting := range flags.settings {
+		given, _, _ := splitSetting(setting)
+		settings = slices.DeleteFunc(settings, func(name string) bool { return name == given })
+	}
+	return settings
+}
+
+// checkInheritedKeys refuses voters that have different keys in these settings. Another member's key gets a warning, since the
+// list of voters may be outdated.
+func checkInheritedKeys(a *program.Session, voters, members []member, settings []string) error {
+	for _, setting := range settings {
+		i := slices.IndexFunc(voters, func(m member) bool { return m.publicKeys(setting) != "" })
+		if i < 0 {
+			continue
+		}
+		source := voters[i]
+
+		for _, m := range members {
+			if keys := m.publicKeys(setting); keys == "" || keys == source.publicKeys(setting) {
+				continue
+			}
+			if slices.ContainsFunc(voters, func(voter member) bool { return voter.Name == m.Name }) {
+				return program.Usagef("%s and %s differ in %s, so one may have a retired key: "+
+					"correct the outdated copy, or delete its directory if that node was removed", source.file, m.file, setting)
+			}
+			a.Say("WARNING: %s is copied from %s. It differs in %s, which is ignored because the setting node does not list %s",
+				setting, source.file, m.file, m.Name)
+		}
+	}
+	return nil
+}
+
+// publicKeys returns the keys of the setting checkpoint-key or backup-recipients in a comparable form, or "" if they are unknown.
+func (m member) publicKeys(setting string) string {
+	if setting == "checkpoint-key" {
+		key, err := program.PeekKey(m.config.CheckpointKey)
+		if err != nil {
+			return ""
+		}
+		return string(key.Public.Multikey())
+	}
+
+	ofBackups, _ := process.BackupSettingsIn(m.file) // it was just read
+	recipients := strings.Fields(strings.ReplaceAll(ofBackups[setting], ",", " "))
+	slices.Sort(recipients)
+	return strings.Join(recipients, " ")
+}

@@ -1,0 +1,120 @@
+package verifycmd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/internal/plumbing/readiness"
+	"github.com/dcann/dcann/internal/plumbing/sleep"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// healthResponse is a response of /readyz.
+type healthResponse struct {
+	readiness.Report
+	text string
+}
+
+func withJSONQuery(u url.URL) url.URL {
+	u.RawQuery = strings.TrimPrefix(u.RawQuery+"&"+readiness.Query, "&")
+	return u
+}
+
+// awaitHealth asks until the server is ready, for as long as --retry says. Its error does not name the server.
+func awaitHealth(ctx context.Context, s *program.Session, client *http.Client, u url.URL) (healthResponse, error) {
+	for end := time.Now().Add(s.Retry); ; {
+		response, err := askServer(ctx, client, u)
+		if err == nil {
+			return response, nil
+		}
+		if !time.Now().Before(end) || ctx.Err() != nil {
+			return response, err
+		}
+		sleep.For(ctx, 200*time.Millisecond)
+	}
+}
+
+// askServer asks u if it has a path. Otherwise it asks /readyz, and then the path of a gate's public address.
+func askServer(ctx context.Context, client *http.Client, u url.URL) (healthResponse, error) {
+	if u.Path != "" && u.Path != "/" {
+		return askHealth(ctx, client, &u)
+	}
+	u.Path = wire.PathReady
+	response, err := askHealth(ctx, client, &u)
+	if !errors.Is(err, errWantsToken) {
+		return response, err
+	}
+	u.Path = "/" + vault.PathReserved + "readyz"
+	return askHealth(ctx, client, &u)
+}
+
+// errWantsToken is how a gate answers /readyz: it takes the path for that of a file.
+var errWantsToken = errors.New("it answers 401, and requires a token")
+
+func askHealth(ctx context.Context, client *http.Client, u *url.URL) (healthResponse, error) {
+	r, err := http.NewRequestWithContext(ctx, http.MethodGet, u.String(), nil)
+	if err != nil {
+		return healthResponse{}, err
+	}
+	answer, err := client.Do(r)
+	if outer, ok := errors.AsType[*url.Error](err); ok {
+		err = outer.Err
+	}
+	if err != nil {
+		return healthResponse{}, err
+	}
+	defer answer.Body.Close()
+
+	if answer.StatusCode == http.StatusUnauthorized {
+		return healthResponse{}, errWantsToken
+	}
+	body, err := io.ReadAll(io.LimitReader(answer.Body, 256<<10))
+	if err != nil {
+		return healthResponse{}, err
+	}
+	return parseHealth(answer.StatusCode, body)
+}
+
+// parseHealth returns an error unless the response says that the server is ready.
+func parseHealth(status int, body []byte) (healthResponse, error) {
+	response := healthResponse{text: strings.TrimSpace(string(body))}
+	if wire.Decode(body, &response.Report) != nil {
+		response.Report = readiness.Report{Ready: strings.HasPrefix(response.text, "ok"), Warnings: warningsIn(response.text)}
+	}
+	if status == http.StatusOK && response.Ready { // a proxy's own page can have 200
+		return response, nil
+	}
+
+	var problem wire.Problem
+	_ = wire.Decode(body, &problem) // any other body has no detail
+	if reason := cmp.Or(response.Problem, problem.Detail); reason != "" {
+		return response, fmt.Errorf("it answers %d: %.1000q", status, reason)
+	}
+	return response, fmt.Errorf("it answers %d: %.300q", status, response.text)
+}
+
+// warningsIn splits the text of a release before 0.17.0, which has no JSON form. A node has "; and " between its warnings,
+// an organisation's server has a line for each, and any other server has ", but ".
+func warningsIn(answer string) []string {
+	text := strings.TrimPrefix(answer, "ok")
+	separator := ", but "
+	switch {
+	case strings.HasPrefix(text, "\n"):
+		text = strings.ReplaceAll(text, "\nwarning: ", "\n")
+		separator = "\n"
+	case strings.Contains(text, "; and "):
+		text = strings.TrimPrefix(text, ", but ")
+		separator = "; and "
+	}
+	return slices.DeleteFunc(strings.Split(text, separator), func(warning string) bool { return warning == "" })
+}

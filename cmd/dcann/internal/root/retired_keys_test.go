@@ -1,0 +1,92 @@
+package root
+
+import (
+	"io"
+	"net/http"
+	"os"
+	"strings"
+	"testing"
+
+	"filippo.io/age"
+
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/testkit/rogue"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// resultOf runs a command line, as words splits it.
+func (p *person) resultOf(format string, args ...any) commandResult {
+	code, stdout, stderr := p.run(p.t.Context(), p.words(format, args...)...)
+	return commandResult{p.t, code, stdout, stderr}
+}
+
+// nodeFlagsFor returns the flags of cluster init for the nodes with these one-digit numbers.
+func nodeFlagsFor(flag, numbers string) (flags string) {
+	for _, n := range numbers {
+		flags += " " + flag + strings.ReplaceAll(" n#=127.0.0.1:750#,127.0.0.1:740#", "#", string(n))
+	}
+	return flags
+}
+
+// The first and the last directory belong to removed nodes, and have missed the rotation of both keys.
+func TestRetiredKeysOfRemovedNodesAreNotCopied(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		p := newPerson(t, "http://127.0.0.1:1", "next.pem")
+		read := func(name string) string { return string(rogue.Must(os.ReadFile(p.file(name)))) }
+		retired := rogue.Must(age.GenerateX25519Identity()).Recipient().String()
+		current := rogue.Must(age.GenerateX25519Identity()).Recipient().String()
+		p.runLine("cluster init --dir ./D --country xa --set backup-recipients=%s %s", retired, nodeFlagsFor("--node", "129"))
+		add := "cluster init --dir ./D" + nodeFlagsFor("--add", "4")
+		const entry = "zone entry --cluster ./D --operator o --contact c --offline --endpoint https://xa.example"
+		oldEntry := p.runLine(entry)
+
+		// While the lists still name the removed nodes, nothing shows which keys are current.
+		p.writeFile("D/n2/node.yaml", strings.ReplaceAll(read("D/n2/node.yaml"), retired, current))
+		p.resultOf("%s", add).expect(program.ExitUsage, "differ in backup-recipients")
+		p.writeFile("D/n2/checkpoint-key.pem", read("next.pem"))
+		p.resultOf("%s", add).expect(program.ExitUsage, "differ in checkpoint-key")
+
+		p.runLine("cluster update-config --node n2=127.0.0.1:7502 ./D/n1/node.yaml ./D/n2/node.yaml ./D/n9/node.yaml")
+		p.resultOf("%s", add).expect(program.ExitOK, "does not list n1")
+		if !strings.Contains(read("D/n4/node.yaml"), current) || read("D/n4/checkpoint-key.pem") != read("next.pem") {
+			t.Error("the new node has a retired key")
+		}
+		if p.runLine(entry) == oldEntry {
+			t.Error("the zone entry has the retired checkpoint key")
+		}
+	})
+}
+
+func TestZoneEntryFollowsSignedPolicies(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		address := freeAddress(t)
+		p := newPerson(t, "http://"+address)
+		p.runLine("cluster init --dir ./D --country xa --log-host xa.example --node n1=127.0.0.1:7501,%s", address)
+
+		// A peer port does not work in virtual time, so the node runs alone.
+		p.writeFile("alone.yaml", "data: data\nmin-free: 1MiB\npolicy: D/n1/policy.jwt\ncheckpoint-key: D/n1/checkpoint-key.pem\n"+
+			"log-host: xa.example\nhttp: "+address+"\nadmin: "+freeAddress(t))
+		p.serveLine("serve --config ./alone.yaml")
+		const entry = "zone entry --cluster ./D --operator o --contact c"
+
+		next := p.runLine("key new --out ./next.pem")
+		p.runLine("policy next --key ./D/accreditation.pem --accreditation ./next.pem --out ./2.jwt")
+		p.resultOf("policy submit -o json --config ./alone.yaml ./2.jwt").expect(program.ExitOK, `"inForce": true`)
+		if got := p.runLine(entry); !strings.Contains(got, next) || strings.Count(got, `"z6Mk`) != 1 {
+			t.Errorf("got the entry %s, want only the key %s", got, next)
+		}
+
+		// This node names the same key, but shows no signed policy.
+		description := browse(t, "http://"+address+wire.PathRegistry, nil, 200, next)
+		unsigned := newServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if r.URL.Path != wire.PathRegistry {
+				http.NotFound(w, r)
+				return
+			}
+			w.Header().Set("Content-Type", "application/json")
+			io.WriteString(w, description)
+		}))
+		defer unsigned.Close()
+		p.resultOf(entry+" --retry 0 --endpoint %s", unsigned.URL).expect(program.ExitOK, "add your other keys", "!z6Mk")
+	})
+}
