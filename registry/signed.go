@@ -82,7 +82,7 @@ func (s *Statement) verify(iss ID, record *Record, id string) error {
 	if key.Key == "" {
 		return Errorf(Forbidden, "header.kid #%s: the signing key is not listed in the record of %s", id, iss)
 	}
-	public, err := jws.ParseMultikey(string(key.Key))
+	public, err := parseSignerKey(key.Key)
 	if err != nil {
 		return err
 	}
