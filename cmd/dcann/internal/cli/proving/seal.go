@@ -27,8 +27,8 @@ type sealWait struct {
 	timedOut bool
 }
 
-// awaitSeal returns when a country has published its newest changes. It returns false on a timeout. The error is that of the trust
-// file, the root zone or the TLS settings.
+// awaitSeal returns when a country has published its newest changes. It returns false on a timeout, or if ctx ends.
+// The error is that of the trust file, the root zone or the TLS settings.
 func (p *Prover) awaitSeal(ctx context.Context, country registry.Country) (inTime bool, _ error) {
 	wait, err := p.beginSealWait(ctx, p.trust, country)
 	if err != nil {
@@ -69,7 +69,8 @@ func (p *Prover) beginSealWait(ctx context.Context, trust resolver.Trust, countr
 		defer cancel()
 
 		const awaitPublication = true
-		_, err := nodes.SubjectBundle(outbound.WithCopies(ctx), merkle.Key{}, awaitPublication)
+		var noSubject merkle.Key // its proof is small, and reveals nothing about the command
+		_, err := nodes.SubjectBundle(outbound.WithCopies(ctx), noSubject, awaitPublication)
 		wait.timedOut = err != nil && ctx.Err() != nil
 	})
 	return wait, nil
