@@ -33,7 +33,7 @@ import (
 	"github.com/dcann/dcann/resolver/gate/upstream"
 )
 
-// These benchmarks ignore b.N: run them with -benchtime 1x. scripts/bench/README.md has their targets.
+// These benchmarks ignore b.N: run them with -benchtime 1x. scripts/bench/README.md has the thresholds.
 // Clients and servers share the process, and speak HTTP over loopback.
 
 const (

@@ -20,7 +20,7 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage/dir"
 )
 
-// These benchmarks compare two cases by turns: run them with -benchtime 1x. scripts/bench/README.md has their targets.
+// These benchmarks compare two cases by turns: run them with -benchtime 1x. scripts/bench/README.md has the thresholds.
 
 // costs has the measurements of one case, by unit.
 type costs map[string][]float64
