@@ -243,5 +243,6 @@ func waitedForRateLimit(ctx context.Context, err error) bool {
 	if !ok || refusal.Reason != vault.RateLimited {
 		return false
 	}
-	return sleep.For(ctx, max(refusal.RetryAfter, 100*time.Millisecond))
+	wait := min(refusal.RetryAfter, time.Minute) // a proxy may ask for years
+	return sleep.For(ctx, max(wait, 100*time.Millisecond))
 }
