@@ -1,6 +1,9 @@
 package root
 
 import (
+	"bytes"
+	"crypto/sha256"
+	"errors"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -137,10 +140,58 @@ func TestAdvisedTimeKeepsTheLastBackup(t *testing.T) {
 			want := n.stateHash(n.restoreArgs(n.backup())...)
 			n.check(os.Truncate(n.writeAndBackUpChanges().File, 100))
 
-			_, _, output := n.run(t.Context(), n.restoreArgs(n.backups)...)
+			code, _, output := n.run(t.Context(), n.restoreArgs(n.backups)...)
+			if code != program.ExitRefused {
+				t.Errorf("exit code %d, %s: expected a refusal", code, output)
+			}
 			_, until, _ := strings.Cut(output, "add --until ")
 			if got := n.stateHash(n.restoreArgs("--until", until, n.backups)...); got != want {
 				t.Errorf("--until %s gives the hash %s: expected %s, of the last backup", until, got, want)
+			}
+		}
+	})
+}
+
+func TestRestoreTakesAnyWayThatExists(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		n := newBackedUpNode(t)
+		older := n.backup()
+		first := n.writeAndBackUpChanges().File
+		newest := n.backup()
+		last := n.writeAndBackUpChanges().File
+		want := n.stateHash("backup", "show", last)
+
+		own, err := age.GenerateX25519Identity()
+		n.check(err)
+		other, err := age.GenerateX25519Identity()
+		n.check(err)
+		identity := n.writeFile("identity", own.String())
+		encrypted := func(path string, content []byte, key *age.X25519Identity) string {
+			var sealed bytes.Buffer
+			w, err := age.Encrypt(&sealed, key.Recipient())
+			n.check(err)
+			_, err = w.Write(content)
+			n.check(errors.Join(err, w.Close()))
+			return n.forged(path+".age", sealed.Bytes())
+		}
+
+		// This file has a right checksum, but a state hash that its entries do not give.
+		whole := n.read(last)
+		body := bytes.Replace(whole[:len(whole)-sha256.Size], []byte(want), bytes.Repeat([]byte("0"), 64), 1)
+		sum := sha256.Sum256(body)
+		misfit := append(body, sum[:]...)
+
+		// Each expected message maps to the files of a restore. An encrypted file is tried first.
+		for text, files := range map[string][]string{
+			"trying another backup":         {older, first, encrypted(newest, n.read(newest), other), last},
+			"Other files had its changes":   {newest, last, encrypted(last, whole, other)},
+			"beginning anew with other":     {newest, last, encrypted(last, misfit, own)},
+			filepath.Base(older) + ".age\n": {encrypted(older, n.read(older), own), first, newest, last},
+			"trying a later backup":         {encrypted(older, n.read(older), own), n.forged(first, nil), newest, last},
+		} {
+			code, _, output := n.run(t.Context(), n.restoreArgs("--identity", identity, n.dirWith(files...))...)
+			if code != program.ExitOK || !strings.Contains(output, text) || !strings.Contains(output, "state hash "+want) {
+				t.Errorf("exit code %d, %s: expected %q, and the hash %s", code, output, text, want)
 			}
 		}
 	})
