@@ -39,6 +39,9 @@ type answer struct {
 	// ClosedIn has, for each country that has closed the passport, the restore epoch of the log that last did so.
 	ClosedIn map[registry.Country]uint64 `json:"closedIn,omitempty"`
 
+	// ClosedAt has the times of those closings.
+	ClosedAt map[registry.Country]registry.Millis `json:"closedAt,omitempty"`
+
 	// Transfers names the transfer operations of a passport that has moved, including undone ones.
 	Transfers []registry.OpID `json:"transfers,omitempty"`
 
@@ -63,7 +66,7 @@ func (a *answer) outdated() bool {
 	if a.Organisation != nil {
 		return a.Format < answerFormat
 	}
-	return a.Openings != nil && !a.purged() && a.Transfers == nil
+	return a.Openings != nil && !a.purged() && a.ClosedAt == nil
 }
 
 // deriveUses fills in AccreditedUses, the uses of data that an organisation is accredited for, in an outdated answer.

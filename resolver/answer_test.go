@@ -85,19 +85,19 @@ func TestCachedAnswerOfNewerFormatIsIgnored(t *testing.T) {
 	f.wantError(f.Vault, Unreachable, "")
 }
 
-func TestCachedMoveWithoutTransfersIsOutdated(t *testing.T) {
+func TestCachedMoveWithoutClosingTimesIsOutdated(t *testing.T) {
 	cached := &answer{Openings: map[registry.Country]merkle.Opening{"xa": {Count: 3}}}
 	if cached.outdated() {
-		t.Error("a purged donor's result is outdated, although it can have no transfers")
+		t.Error("a purged donor's result is outdated, although it can have no closing times")
 	}
 
 	cached.Head = "transfer"
 	if !cached.outdated() {
-		t.Error("a result that was cached without its transfers is not fetched again")
+		t.Error("a result that was cached without its closing times is not fetched again")
 	}
 
-	cached.Transfers = []registry.OpID{cached.Head}
+	cached.ClosedAt = map[registry.Country]registry.Millis{"xa": 1}
 	if cached.outdated() {
-		t.Error("a result with its transfers is outdated")
+		t.Error("a result with its closing times is outdated")
 	}
 }

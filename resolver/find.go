@@ -217,6 +217,23 @@ func closingEpochs(h *proof.History) map[registry.Country]uint64 {
 	return epochs
 }
 
+// closingTimes returns answer.ClosedAt. history is nil after a purge.
+func closingTimes(history *registry.Replay) map[registry.Country]registry.Millis {
+	if history == nil {
+		return nil
+	}
+
+	times := map[registry.Country]registry.Millis{}
+	donor := history.Lineage().ID.Country()
+	for _, move := range history.Lineage().Moves {
+		if move.Closed != 0 {
+			times[donor] = move.Closed
+		}
+		donor = move.To
+	}
+	return times
+}
+
 // transfersOf returns answer.Transfers. history is nil after a purge.
 func transfersOf(history *registry.Replay) (transfers []registry.OpID) {
 	if history == nil {
@@ -258,7 +275,7 @@ func closingLog(signers *proof.Trust, c proof.Checkpoint, history *registry.Repl
 func (a *answer) history() rollback.History {
 	_, epoch := proof.SplitOrigin(a.Proof.Origin)
 	return rollback.History{Country: a.country, Epoch: epoch, Head: a.Head,
-		Openings: a.Openings, ClosedIn: a.ClosedIn, Transfers: a.Transfers}
+		Openings: a.Openings, ClosedIn: a.ClosedIn, ClosedAt: a.ClosedAt, Transfers: a.Transfers}
 }
 
 // continues checks that a's history extends the history that each donor had when the passport left it.

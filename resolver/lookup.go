@@ -163,6 +163,7 @@ func (l *lookup) answerOf(id registry.ID, b *proof.Bundle, a *proof.Answer, vers
 		found.Openings = map[registry.Country]merkle.Opening{l.country: record.Opening}
 		maps.Copy(found.Openings, left)
 		found.ClosedIn = closingEpochs(b.Record)
+		found.ClosedAt = closingTimes(record.History())
 		found.Transfers = transfersOf(record.History())
 	}
 	if found.Status == registry.Moved {

@@ -16,9 +16,10 @@ type History struct {
 	Epoch   uint64        // of the log that proved it; 0 for a country's first log
 	Head    registry.OpID // empty after a purge
 
-	Openings  map[registry.Country]merkle.Opening // the passport's entries in each country, including this one
-	ClosedIn  map[registry.Country]uint64         // the epoch of the log in which each donor last closed it
-	Transfers []registry.OpID                     // including undone ones
+	Openings  map[registry.Country]merkle.Opening  // the passport's entries in each country, including this one
+	ClosedIn  map[registry.Country]uint64          // the epoch of the log in which each donor last closed it
+	ClosedAt  map[registry.Country]registry.Millis // the time of that closing
+	Transfers []registry.OpID                      // including undone ones
 }
 
 func (a History) purged() bool { return a.Head == "" }
@@ -64,7 +65,13 @@ func (a History) continuesRepeated(donor History) bool {
 // An operation's name covers all earlier operations. So a has everything that the holder signed in the donor's history.
 func (a History) continuesReclosed(donor History) bool {
 	closedIn, livedThere := a.ClosedIn[donor.Country]
-	return livedThere && closedIn < donor.Epoch && slices.Contains(a.Transfers, donor.Head)
+	if !livedThere || closedIn >= donor.Epoch {
+		return false
+	}
+
+	// A closing that replaces a lost one is the later of the two. An earlier one has outlasted the restore.
+	closedAgain := donor.ClosedAt[donor.Country] > a.ClosedAt[donor.Country]
+	return closedAgain && slices.Contains(a.Transfers, donor.Head)
 }
 
 // knowsLaterStay reports whether a donor's history has a stay abroad that the new country's history lacks. The passport has then

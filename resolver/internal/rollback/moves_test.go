@@ -11,6 +11,8 @@ import (
 func TestRestoreOfDonorExcusesOnlyTheSameStay(t *testing.T) {
 	type openings = map[registry.Country]merkle.Opening
 	shown := History{Country: "xb", Openings: openings{"xa": {Count: 3}}, ClosedIn: map[registry.Country]uint64{"xa": 0}}
+	shown.ClosedAt = map[registry.Country]registry.Millis{"xa": 2}
+	shown.Transfers = []registry.OpID{"transfer"}
 
 	for name, test := range map[string]struct {
 		epoch    uint64
@@ -24,7 +26,7 @@ func TestRestoreOfDonorExcusesOnlyTheSameStay(t *testing.T) {
 		"it returned, and left again":            {5, 5, openings{"xa": {Count: 6}, "xb": {Count: 3}}, false},
 		"there was no restore":                   {0, 0, openings{"xa": {Count: 6}}, false},
 	} {
-		donor := History{Country: "xa", Openings: test.openings}
+		donor := History{Country: "xa", Head: "transfer", Openings: test.openings, ClosedAt: shown.ClosedAt}
 		donor.Epoch = test.epoch
 		donor.ClosedIn = map[registry.Country]uint64{"xa": test.closedIn}
 		if got := shown.Fit(donor); (got == Continues) != test.accepted {
@@ -67,21 +69,25 @@ func TestRestoreOfDestinationLosesStays(t *testing.T) {
 func TestRestoredDonorMayCloseTheSameTransferAgain(t *testing.T) {
 	type openings = map[registry.Country]merkle.Opening
 	shown := History{Country: "xb", Openings: openings{"xa": {Count: 5}}, ClosedIn: map[registry.Country]uint64{"xa": 0},
-		Transfers: []registry.OpID{"undone", "final"}}
+		ClosedAt: map[registry.Country]registry.Millis{"xa": 2}, Transfers: []registry.OpID{"undone", "final"}}
 
 	for name, test := range map[string]struct {
 		epoch    uint64
 		head     registry.OpID
 		count    uint64
+		closedAt registry.Millis
 		accepted bool
 	}{
-		"the same transfer":                  {5, "final", 5, true},
-		"a transfer that was undone later":   {5, "undone", 3, true},
-		"another history of the same length": {5, "forked", 5, false},
-		"there was no restore":               {0, "final", 5, false},
+		"the same transfer":                           {5, "final", 5, 4, true},
+		"a transfer that was undone later":            {5, "undone", 3, 4, true},
+		"a transfer that was closed, and then undone": {5, "undone", 3, 1, false},
+		"the donor's closing is the earlier one":      {5, "final", 5, 1, false},
+		"another history of the same length":          {5, "forked", 5, 4, false},
+		"there was no restore":                        {0, "final", 5, 4, false},
 	} {
 		donor := History{Country: "xa", Openings: openings{"xa": {Count: test.count, Chain: merkle.Hash{1}}}}
 		donor.Head = test.head
+		donor.ClosedAt = map[registry.Country]registry.Millis{"xa": test.closedAt}
 		donor.Epoch = test.epoch
 		donor.ClosedIn = map[registry.Country]uint64{"xa": 0}
 		if got := shown.Fit(donor); (got == Continues) != test.accepted {
