@@ -8,6 +8,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"math"
 	"os"
 	"path/filepath"
@@ -21,6 +22,7 @@ import (
 	bolt "go.etcd.io/bbolt"
 	bolterrors "go.etcd.io/bbolt/errors"
 
+	"github.com/dcann/dcann/internal/plumbing/memory"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
@@ -51,9 +53,9 @@ type Store struct {
 }
 
 // Open opens the file at path, and creates it if it does not exist. It reads no rows, unless a crash has left the file
-// without its freelist (see freelist.go).
+// without its freelist (see freelist.go). If such a file does not fit in memory, Open warns through the default logger.
 func Open(path string) (*Store, error) {
-	lacksFreelist, err := preloadWithoutFreelist(path)
+	lacksFreelist, err := preloadWithoutFreelist(path, memory.PageCacheLimit(), slog.Default())
 	if err != nil {
 		return nil, fmt.Errorf("%s is damaged (%w): move it away, and restore a backup", path, err)
 	}

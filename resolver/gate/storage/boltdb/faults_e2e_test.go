@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/dcann/dcann/internal/testkit"
@@ -52,6 +53,52 @@ func TestFullDisk(t *testing.T) {
 	must(t, storagetest.Put(t.Context(), s, "revoked", strings.Repeat("x", 1<<20)))
 	_, err := storagetest.Get(t.Context(), s, "kept")
 	must(t, err)
+}
+
+// The free pages are scattered, so their list would have to go to the end of the file.
+func TestFullDiskAcceptsWritesThatFitInFreePages(t *testing.T) {
+	dir := storagetest.SmallDisk(t)
+	s := open(t, dir)
+	const leaves = 2400
+	const rowsPerLeaf = 2
+	value := make([]byte, s.db.Info().PageSize/3)
+	key := func(row int) string { return fmt.Sprintf("%05d", row) }
+
+	must(t, s.Update(t.Context(), func(tx storage.Tx) error {
+		for row := range leaves * rowsPerLeaf {
+			must(t, tx.Put(key(row), value))
+		}
+		return nil
+	}))
+
+	// Rewrite every second leaf during a backup, and fill the disk before that ends.
+	filler := filepath.Join(dir, "filler")
+	must(t, s.Snapshot(t.Context(), func(storage.Reader) error {
+		must(t, s.Update(t.Context(), func(tx storage.Tx) error {
+			for leaf := 0; leaf < leaves; leaf += 2 {
+				must(t, tx.Put(key(leaf*rowsPerLeaf), value))
+			}
+			return nil
+		}))
+		if os.WriteFile(filler, make([]byte, 17<<20), 0o600) == nil {
+			t.Fatal("the disk is not full")
+		}
+		return nil
+	}))
+
+	for i := range 20 {
+		must(t, storagetest.Put(t.Context(), s, key(i*100), "revoked"))
+	}
+	if !s.lacksFreelist.Load() {
+		t.Error("a long freelist was written on a full disk")
+	}
+
+	// With room again, the next commit writes the list.
+	must(t, syscall.Mount("", dir, "", syscall.MS_REMOUNT, "size=32m"))
+	must(t, storagetest.Put(t.Context(), s, key(0), "again"))
+	if s.lacksFreelist.Load() {
+		t.Error("the freelist is still left out, although the disk has room")
+	}
 }
 
 // The test starts itself as a child process, which writes keys and prints each one once it is acknowledged.

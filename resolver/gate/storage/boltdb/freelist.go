@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"log/slog"
 	"math"
 	"os"
 	"runtime/debug"
@@ -14,6 +15,7 @@ import (
 	bolt "go.etcd.io/bbolt"
 
 	"github.com/dcann/dcann/resolver/gate/storage"
+	"github.com/dcann/dcann/resolver/gate/storage/internal/disk"
 )
 
 // This file decides which commits write bbolt's freelist, and prepares the start of a file that lacks it.
@@ -30,7 +32,11 @@ const (
 	// file grow exponentially. And on a full disk, the file may have no run of free pages for a long list.
 	shortFreelist = 1024
 
-	// fullDiskTime is how long after a failed commit the disk is taken to be full.
+	// minFreeBytes is the free space below which the disk counts as full. It leaves a margin for other writers.
+	minFreeBytes = 4 << 20
+
+	// fullDiskTime is how long the disk also counts as full after a failed commit. The free space does not show a user's
+	// quota, and is unknown on Windows.
 	fullDiskTime = 10 * time.Minute
 )
 
@@ -40,12 +46,28 @@ func (s *Store) wantsFreelist() bool {
 		return true
 	}
 
-	limit := maxFreelist
-	if s.snapshotCount.Load() > 0 || time.Since(s.failedAt) < fullDiskTime {
-		limit = shortFreelist
-	}
 	stats := s.db.Stats()
-	return stats.FreePageN+stats.PendingPageN <= limit
+	pages := stats.FreePageN + stats.PendingPageN
+	if pages <= shortFreelist {
+		return true
+	}
+	return pages <= maxFreelist && s.snapshotCount.Load() == 0 && s.canGrow()
+}
+
+// canGrow reports whether the disk seems to have room for a long freelist at the end of the file. The caller holds mu.
+func (s *Store) canGrow() bool {
+	if time.Since(s.failedAt) < fullDiskTime {
+		return false
+	}
+
+	file, err := os.Open(s.db.Path())
+	if err != nil {
+		return false
+	}
+	defer file.Close()
+
+	free, total := disk.Space(file)
+	return total == 0 || free >= minFreeBytes
 }
 
 // writeMissingFreelist makes an empty commit, if that adds the freelist. If it fails, the next Open only takes longer.
@@ -60,7 +82,9 @@ func (s *Store) writeMissingFreelist() {
 
 // preloadWithoutFreelist reports whether a file lacks its freelist. If so, it reads the file sequentially into the page cache,
 // since bbolt turns readahead off and would wait for the disk at each page. An error means that the file is damaged.
-func preloadWithoutFreelist(path string) (lacksFreelist bool, _ error) {
+//
+// A file of more than cacheBytes is neither read nor checked, because each pass would go to the disk again. 0 means no limit.
+func preloadWithoutFreelist(path string, cacheBytes int64, log *slog.Logger) (lacksFreelist bool, _ error) {
 	// The file may be new, or in use. The caller's own attempt to open it reports any failure.
 	file, err := os.Open(path)
 	if err != nil {
@@ -77,6 +101,12 @@ func preloadWithoutFreelist(path string) (lacksFreelist bool, _ error) {
 	err = db.View(func(tx *bolt.Tx) error {
 		lacksFreelist = isFreelistMissing(file, tx)
 		if !lacksFreelist {
+			return nil
+		}
+
+		if cacheBytes > 0 && tx.Size() > cacheBytes {
+			log.Warn("this start is slow, because the store must be read whole and does not fit in memory: "+
+				"let it finish, then add memory or move to PostgreSQL", "path", path, "store_bytes", tx.Size(), "memory_bytes", cacheBytes)
 			return nil
 		}
 

@@ -1,6 +1,7 @@
 package boltdb
 
 import (
+	"log/slog"
 	"os"
 	"path/filepath"
 	"strings"
@@ -43,28 +44,47 @@ func TestCrashAfterSnapshotLeavesFreelist(t *testing.T) {
 	}
 }
 
+// damagedFile returns the path of a store whose only page of rows is damaged.
+func damagedFile(t *testing.T, lacksFreelist bool) string {
+	dir := t.TempDir()
+	path := filepath.Join(dir, "gate.db")
+	s := open(t, dir)
+	putPages(t, s, 1)
+
+	var leafOffset int64
+	s.db.NoFreelistSync = lacksFreelist
+	must(t, s.db.Update(func(tx *bolt.Tx) error {
+		leafOffset = int64(tx.Bucket(rowsBucket).Root()) * int64(s.db.Info().PageSize)
+		return nil
+	}))
+	must(t, s.db.Close())
+
+	content, err := os.ReadFile(path)
+	must(t, err)
+	clear(content[leafOffset:][:512])
+	must(t, os.WriteFile(path, content, 0o600))
+	return path
+}
+
+// The damaged page would show a pass over the rows.
+func TestStoreLargerThanMemoryIsNotPreloaded(t *testing.T) {
+	for _, lacksFreelist := range []bool{false, true} {
+		const cacheBytes = 4096
+		var log strings.Builder
+		got, err := preloadWithoutFreelist(damagedFile(t, lacksFreelist), cacheBytes, slog.New(slog.NewTextHandler(&log, nil)))
+		must(t, err)
+
+		warned := strings.Contains(log.String(), "this start is slow")
+		if got != lacksFreelist || warned != lacksFreelist {
+			t.Errorf("freelist missing: %t, warning: %t, want both to be %t", got, warned, lacksFreelist)
+		}
+	}
+}
+
 // Open reads the rows only if the freelist is missing. A damaged page is then an error, and not a panic.
 func TestOpenWithDamagedPage(t *testing.T) {
 	for _, lacksFreelist := range []bool{false, true} {
-		dir := t.TempDir()
-		path := filepath.Join(dir, "gate.db")
-		s := open(t, dir)
-		putPages(t, s, 1)
-
-		var leafOffset int64
-		s.db.NoFreelistSync = lacksFreelist
-		must(t, s.db.Update(func(tx *bolt.Tx) error {
-			leafOffset = int64(tx.Bucket(rowsBucket).Root()) * int64(s.db.Info().PageSize)
-			return nil
-		}))
-		must(t, s.db.Close())
-
-		content, err := os.ReadFile(path)
-		must(t, err)
-		clear(content[leafOffset:][:512])
-		must(t, os.WriteFile(path, content, 0o600))
-
-		s, err = Open(path)
+		s, err := Open(damagedFile(t, lacksFreelist))
 		if !lacksFreelist {
 			must(t, err)
 			must(t, s.Close())

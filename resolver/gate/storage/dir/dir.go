@@ -23,6 +23,7 @@ import (
 	"syscall"
 
 	"github.com/dcann/dcann/resolver/gate/storage"
+	"github.com/dcann/dcann/resolver/gate/storage/internal/disk"
 )
 
 const (
@@ -215,7 +216,7 @@ func fill(ctx context.Context, f *os.File, r io.Reader) error {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		if free, total := space(f); free < min(reserve, total/8) {
+		if free, total := disk.Space(f); free < min(reserve, total/8) {
 			return fmt.Errorf("%w: the last %d KiB of the disk are kept for revocations and receipts", storage.ErrFull, free>>10)
 		}
 

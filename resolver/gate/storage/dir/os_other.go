@@ -14,10 +14,6 @@ import "os"
 // then fails with an error. No write that was reported as successful is lost.
 func tryLock(*os.File) bool { return true }
 
-// space would return the free and the total bytes of the file system. Zeros mean unknown, and make uploads skip their check
-// of free space.
-func space(*os.File) (free, total int64) { return 0, 0 }
-
 // syncDir only closes the directory: Windows cannot sync one.
 func syncDir(d *os.File, err error) error {
 	if err != nil {

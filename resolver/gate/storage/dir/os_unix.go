@@ -15,15 +15,6 @@ func tryLock(f *os.File) bool {
 	return syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB) == nil
 }
 
-// space returns the free and the total bytes of f's file system, or zeros if they are unknown.
-func space(f *os.File) (free, total int64) {
-	var disk syscall.Statfs_t
-	if syscall.Fstatfs(int(f.Fd()), &disk) != nil {
-		return 0, 0
-	}
-	return int64(disk.Bavail) * int64(disk.Bsize), int64(disk.Blocks) * int64(disk.Bsize)
-}
-
 // syncDir syncs and closes a directory. It takes both results of an open call, as in syncDir(os.Open(path)).
 func syncDir(d *os.File, err error) error {
 	if err != nil {

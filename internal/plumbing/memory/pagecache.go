@@ -1,0 +1,24 @@
+package memory
+
+import (
+	"fmt"
+	"os"
+	"strings"
+)
+
+// PageCacheLimit estimates how many bytes of files can stay in the page cache for a process that has just started. It returns
+// 0 if that is unknown, as on systems other than Linux.
+func PageCacheLimit() int64 {
+	cgroupLimit, _ := CgroupLimit()
+	meminfo, _ := os.ReadFile("/proc/meminfo")
+	return pageCacheLimit(cgroupLimit, string(meminfo))
+}
+
+func pageCacheLimit(cgroupLimit int64, meminfo string) int64 {
+	var availableKiB int64
+	_, value, _ := strings.Cut(meminfo, "MemAvailable:")
+	_, _ = fmt.Sscan(value, &availableKiB) // it stays 0 without that line
+
+	// The heap is still small, so the page cache can use the runtime's share.
+	return lower(RuntimeLimit(cgroupLimit), availableKiB<<10)
+}

@@ -1,0 +1,17 @@
+//go:build linux || darwin || freebsd
+
+package disk
+
+import (
+	"os"
+	"syscall"
+)
+
+// Space returns the free and the total bytes of f's file system, or zeros if they are unknown.
+func Space(f *os.File) (free, total int64) {
+	var stat syscall.Statfs_t
+	if syscall.Fstatfs(int(f.Fd()), &stat) != nil {
+		return 0, 0
+	}
+	return int64(stat.Bavail) * int64(stat.Bsize), int64(stat.Blocks) * int64(stat.Bsize)
+}
