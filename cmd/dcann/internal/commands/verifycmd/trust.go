@@ -2,13 +2,16 @@ package verifycmd
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"strings"
+	"sync"
 
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/plumbing/outbound"
 	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/node/notary"
 	"github.com/dcann/dcann/registry"
@@ -38,7 +41,7 @@ Without flags, the registry is asked for its key. Compare that key with the one 
 operator has published elsewhere. An operator makes the file from the checkpoint key itself.
 
 A leader confirms that the log is still in use. If there is none within --retry, the command prints
-the node's log with a warning. It fails if that node was restored and has not begun its new log.`,
+the nodes' last log with a warning. It fails if a node was restored and has not begun its new log.`,
 		Example: `  dcann trust > trust.txt
   dcann trust --key checkpoint-key.pem --origin registry.example/fr`,
 		Args:        cli.Exactly(),
@@ -107,7 +110,11 @@ func presentKey(ctx context.Context, s *program.Session, c *client.Client) (stri
 
 	b, err := c.SubjectBundle(ctx, merkle.ZoneKey(), false)
 	if err != nil {
-		return unconfirmedKey(ctx, s, fmt.Errorf("the registry cannot confirm that its log is still in use: %w", err))
+		err = fmt.Errorf("the registry cannot confirm that its log is still in use: %w", err)
+		if errors.Is(err, registry.Unavailable) {
+			return unconfirmedKey(ctx, s, err)
+		}
+		return "", err
 	}
 	present, err := b.Checkpoint()
 	if err != nil {
@@ -126,24 +133,53 @@ func presentKey(ctx context.Context, s *program.Session, c *client.Client) (stri
 	return key, nil
 }
 
-// unconfirmedKey returns the key that a node states without a leader, provided that the node rules out a pending restore.
+// unconfirmedKey returns the key of the latest log that the nodes state without a leader. One of them must rule out a pending
+// restore, and none may report one. All are queried, because a node from before a restore may still run.
 func unconfirmedKey(ctx context.Context, s *program.Session, unconfirmed error) (string, error) {
-	c, err := s.Network().ClientWith(client.Options{Timeout: s.Timeout}) // --retry has run out
+	urls := strings.Split(s.Registry, ",")
+	descriptions := make([]wire.Registry, len(urls))
+	var work sync.WaitGroup
+	for i, url := range urls {
+		work.Go(func() { descriptions[i], _ = describeNode(ctx, s, url) }) // a node that is down states nothing
+	}
+	work.Wait()
+
+	var key string
+	var latestEpoch uint64
+	ruledOut := false
+	for i, about := range descriptions {
+		if about.RestorePending != nil {
+			if *about.RestorePending {
+				return "", fmt.Errorf("%w. %s was restored or recovered, and its new log begins once it has a leader",
+					unconfirmed, outbound.Shown(strings.TrimSpace(urls[i])))
+			}
+			ruledOut = true
+		}
+
+		_, epoch := proof.SplitOrigin(about.LogOrigin)
+		if about.CheckpointKey != "" && epoch >= latestEpoch {
+			key = about.CheckpointKey
+			latestEpoch = epoch
+		}
+	}
+
+	if key == "" || ctx.Err() != nil {
+		return "", unconfirmed
+	}
+	if !ruledOut {
+		return "", fmt.Errorf("%w. No node says whether it was restored: upgrade the nodes, or wait for a leader", unconfirmed)
+	}
+
+	s.Say("WARNING: %v. This is the last log that these nodes know: if other nodes were restored, it has ended", unconfirmed)
+	return key, nil
+}
+
+// describeNode makes one request, since --retry has run out.
+func describeNode(ctx context.Context, s *program.Session, url string) (wire.Registry, error) {
+	c, err := s.Network().ClientAt(url, "--registry", client.Options{Timeout: s.Timeout})
 	if err != nil {
-		return "", err
+		return wire.Registry{}, err
 	}
 	defer c.Close()
-
-	about, err := c.Registry(ctx)
-	switch {
-	case err != nil || about.CheckpointKey == "":
-		return "", unconfirmed
-	case about.RestorePending == nil:
-		return "", fmt.Errorf("%w. The node does not say whether it was restored: upgrade it, or wait for a leader", unconfirmed)
-	case *about.RestorePending:
-		return "", fmt.Errorf("%w. The node was restored or recovered, and its new log begins once it has a leader", unconfirmed)
-	}
-
-	s.Say("WARNING: %v. This is the last log that the node knows: if other nodes were restored, it has ended", unconfirmed)
-	return about.CheckpointKey, nil
+	return c.Registry(ctx)
 }

@@ -74,9 +74,14 @@ type endpointAnswer struct {
 	err error
 
 	unconfirmed error // why the log that it names may have ended
+	ended       error // why that log is known to have ended
 }
 
 func (a endpointAnswer) namesLog() bool { return a.who.LogOrigin != "" }
+
+func (a endpointAnswer) unconfirmedError() error {
+	return registry.Errorf(registry.Unavailable, "%s cannot confirm that its log is still in use: %v", a.url, a.unconfirmed)
+}
 
 // askEndpoints asks each endpoint whose it is. For as long as --retry allows, it waits for a leader to confirm the log.
 func askEndpoints(ctx context.Context, s *program.Session, urls []string) ([]endpointAnswer, error) {
@@ -85,6 +90,7 @@ func askEndpoints(ctx context.Context, s *program.Session, urls []string) ([]end
 	}
 
 	var earlier error // of the previous round
+	var ended error   // of any round, since the node that knows of a restore may stop responding
 	deadline := time.Now().Add(s.Retry)
 	for {
 		answers := make([]endpointAnswer, len(urls))
@@ -99,15 +105,24 @@ func askEndpoints(ctx context.Context, s *program.Session, urls []string) ([]end
 			return answers, nil
 		}
 
+		for _, a := range answers {
+			ended = cmp.Or(a.ended, ended)
+		}
+
 		// Nodes that have stopped responding confirm nothing.
 		unconfirmed = cmp.Or(unconfirmed, earlier)
 		earlier = unconfirmed
 		if !sleep.For(ctx, retryPause) {
 			return nil, unconfirmed
 		}
-		if time.Now().After(deadline) {
-			return answers, acceptUnconfirmed(s, answers, unconfirmed)
+		if time.Now().Before(deadline) {
+			continue
 		}
+
+		if ended != nil {
+			return nil, ended
+		}
+		return answers, acceptUnconfirmed(s, answers, unconfirmed)
 	}
 }
 
@@ -115,6 +130,10 @@ func askEndpoints(ctx context.Context, s *program.Session, urls []string) ([]end
 func askEndpoint(ctx context.Context, s *program.Session, url string) endpointAnswer {
 	a := endpointAnswer{url: url}
 	a.who, a.err = describe(ctx, s, url)
+	if a.who.RestorePending != nil && *a.who.RestorePending {
+		a.ended = registry.Errorf(registry.Unavailable,
+			"%s was restored or recovered, and has not begun its new log: try again when the cluster has a leader", url)
+	}
 	if a.err != nil || !a.namesLog() {
 		return a
 	}
@@ -124,7 +143,8 @@ func askEndpoint(ctx context.Context, s *program.Session, url string) endpointAn
 		a.who, a.err = describe(ctx, s, url)
 	}
 	if err == nil && present != a.who.LogOrigin {
-		err = fmt.Errorf("the registry signs the log %s, but the node still names another", present)
+		err = registry.Errorf(registry.Unavailable, "the registry signs the log %s, but %s still names another: try again", present, url)
+		a.ended = err
 	}
 	a.unconfirmed = err
 	return a
@@ -150,7 +170,7 @@ func presentOrigin(ctx context.Context, s *program.Session, url string) (string,
 func checkConfirmed(answers []endpointAnswer) (err error) {
 	for _, a := range answers {
 		if a.unconfirmed != nil {
-			err = registry.Errorf(registry.Unavailable, "%s cannot confirm that its log is still in use: %v", a.url, a.unconfirmed)
+			err = a.unconfirmedError()
 		} else if a.namesLog() {
 			return nil
 		}
@@ -158,17 +178,16 @@ func checkConfirmed(answers []endpointAnswer) (err error) {
 	return err
 }
 
-// acceptUnconfirmed turns unconfirmed into a warning, if a node rules out a pending restore and no other node reports one.
+// acceptUnconfirmed turns unconfirmed into a warning, if the registry is only unavailable and a node rules out a pending restore.
 func acceptUnconfirmed(s *program.Session, answers []endpointAnswer, unconfirmed error) error {
 	ruledOut := false
 	for _, a := range answers {
-		if a.who.RestorePending == nil {
-			continue
+		if a.unconfirmed != nil && !errors.Is(a.unconfirmed, registry.Unavailable) {
+			return a.unconfirmedError()
 		}
-		if *a.who.RestorePending {
-			return fmt.Errorf("%w. %s was restored or recovered, and its new log begins once it has a leader", unconfirmed, a.url)
+		if a.who.RestorePending != nil && !*a.who.RestorePending {
+			ruledOut = true
 		}
-		ruledOut = true
 	}
 	if !ruledOut {
 		return fmt.Errorf("%w. No node says whether it was restored: upgrade the nodes, or wait for a leader", unconfirmed)
