@@ -52,8 +52,8 @@ type Origin struct {
 
 const maxCursor = 128 // bytes
 
-// News returns a grantee's page after a cursor, which is "" at first. That takes one request. A gate without FeatureNews
-// gives only receipts, and never says Reset. The receipts are not verified.
+// News returns a grantee's page after a cursor, which is "" at first. That takes one request, or two for a Reset at a gate of
+// 0.16.0. A gate without FeatureNews gives only receipts, and never says Reset. The receipts are not verified.
 func (s *Session) News(ctx context.Context, after string) (n News, err error) {
 	n, err = s.fetchNews(ctx, after, "")
 

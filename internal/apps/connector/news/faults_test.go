@@ -196,6 +196,30 @@ func TestGateRestoreSuspendsPausedAndLostGrants(t *testing.T) {
 	})
 }
 
+// With the full rewind, a revocation after a gate's restore would wait behind all old receipts.
+func TestConnectorAsksForShortRewind(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newStoppedFixture(t)
+		var requests atomic.Int32
+		s.vault.Serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if strings.HasSuffix(r.URL.Path, vault.PathNews) {
+				requests.Add(1)
+				if r.URL.Query().Get("rewind") != "short" {
+					t.Errorf("the connector requested %s, want rewind=short", r.URL)
+				}
+			}
+			s.vault.Gate.ServeHTTP(w, r)
+		}))
+
+		s.start()
+		s.newCustomer(s.vault)
+		s.drain(s.vault)
+		if requests.Load() == 0 {
+			t.Error("the connector has not read the news")
+		}
+	})
+}
+
 // crashingRows simulates a crash right after the second write has committed. The first write is that of Open.
 type crashingRows struct {
 	storage.Rows
