@@ -77,6 +77,7 @@ func (b *bucket) listOriginals(ctx context.Context, prefix string) ([]File, erro
 // listWith returns the oldest listed version of each object. S3 lists the newest first.
 //
 // After a failure it resumes with the last object that it has seen, whose older versions may be on the failed page.
+// Subfolders count as progress too. They follow all objects of their page, so resuming after one skips no object.
 func (b *bucket) listWith(ctx context.Context, options minio.ListObjectsOptions) (files []File, err error) {
 	lastKey := options.StartAfter
 	wait := outage{bucket: b}
@@ -89,8 +90,7 @@ func (b *bucket) listWith(ctx context.Context, options minio.ListObjectsOptions)
 			}
 			alive()
 
-			name := strings.TrimPrefix(object.Key, b.prefix)
-			if strings.Contains(name, "/") || object.Key <= startAfter {
+			if object.Key <= startAfter {
 				continue
 			}
 			if object.Key > lastKey {
@@ -98,7 +98,9 @@ func (b *bucket) listWith(ctx context.Context, options minio.ListObjectsOptions)
 				lastKey = object.Key
 				wait.end()
 			}
-			if object.IsDeleteMarker {
+
+			name := strings.TrimPrefix(object.Key, b.prefix)
+			if object.IsDeleteMarker || strings.Contains(name, "/") {
 				continue
 			}
 

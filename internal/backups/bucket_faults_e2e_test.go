@@ -263,6 +263,13 @@ func TestListingResumesAtFailedPage(t *testing.T) {
 		}
 	}
 
+	// Between the objects 10 and 11, some pages have only subfolders.
+	for i := range 15 {
+		key := fmt.Sprintf("some/prefix/10x%02d/file", i)
+		_, err := f.admin.Client.PutObject(t.Context(), "vault", key, strings.NewReader("x"), 1, minio.PutObjectOptions{})
+		check(t, err)
+	}
+
 	b, err := openBucket(f.env, f.location)
 	check(t, err)
 	defer b.close()

@@ -20,7 +20,7 @@ import (
 const AcceptFlag = "accept-journal-copy"
 
 // SettingsAdvice says how to avoid GatePlan.Alternative.
-const SettingsAdvice = "to test only the right backup, give the gate's settings data and bucket"
+const SettingsAdvice = "to test only the right backup, give the gate's setting data, and its bucket or upstream if it has one"
 
 // GateOptions describe the gate that is restored.
 type GateOptions struct {
@@ -149,7 +149,7 @@ func (p *GatePlan) bestBackup(newestFirst []Backup) Backup {
 			withFiles[0].Time.Format(time.RFC3339))
 	case p.gate.StoresUnknown:
 		p.Alternative = withFiles[0].Path()
-		p.choice.Say("WARNING: the newest backup lacks the content of files, so a gate without a bucket would restore %s. "+
+		p.choice.Say("WARNING: the newest backup lacks the content of files, so a gate with local files would restore %s. "+
 			"Both are tested: %s", p.Alternative, SettingsAdvice)
 	default:
 		p.choice.Say("WARNING: the newer backup %s is passed over, because it lacks the content of files", best.Path())

@@ -219,6 +219,9 @@ check_rehearsals() {
     server=${settings%:*}
     [ "$server" = dcann ] || cp -r /etc/dcann-rehearsal "/etc/$server-rehearsal"
     grep ^backup- "/etc/dcann/${settings#*:}.yaml" >"/etc/$server-rehearsal/backups.yaml"
+    if [ "$server" = dcann-gate ]; then
+      grep -E '^(data|bucket|upstream):' /etc/dcann/gate.yaml >>"/etc/$server-rehearsal/backups.yaml"
+    fi
     chown -R "$server" "/etc/$server-rehearsal"
     fails_with Assertion run_now "$server-rehearsal"
 

@@ -72,6 +72,7 @@ func TestGateRehearsalReadsWhatRestoreWould(t *testing.T) {
 		dir := t.TempDir()
 		f.backUpTo(dir, "verified")
 		withFiles := f.mustRun("backup", "list", "--newest", dir)
+		time.Sleep(time.Minute)
 		f.backUpTo(dir, "verified", "--without-files")
 		withoutFiles, err := filepath.Glob(dir + "/*-without-files-*.backup")
 		f.check(err)
@@ -85,6 +86,10 @@ func TestGateRehearsalReadsWhatRestoreWould(t *testing.T) {
 			}
 		}
 		expect(true)
+
+		// Only the backup with files is too old.
+		expect(false, "--max-age", "1m")
+		expect(true, "--max-age", "1m", "--upstream", "http://127.0.0.1:1")
 
 		for _, damaged := range []string{withFiles, withoutFiles[0]} {
 			content, err := os.ReadFile(damaged)

@@ -113,8 +113,8 @@ func runRestore(ctx context.Context, a *program.Session, o *restoreOptions) (err
 			}
 
 			found := o.findings(a, done)
-			if err := o.testAlternative(ctx, dir); err != nil {
-				return found, fmt.Errorf("%s, which a gate without a bucket would restore: %w; %s",
+			if err := o.testAlternative(ctx, dir, &found); err != nil {
+				return found, fmt.Errorf("%s, which a gate with local files would restore: %w; %s",
 					o.plan.Alternative, err, backups.SettingsAdvice)
 			}
 			return found, nil
@@ -136,8 +136,9 @@ func runRestore(ctx context.Context, a *program.Session, o *restoreOptions) (err
 	return a.Did(done, "restored the %s; later revocations replayed: %d; other acts: %d", describe(done), done.Revoked, done.Replayed)
 }
 
-// testAlternative restores the plan's second backup below dir, if there is one, and removes that copy.
-func (o *restoreOptions) testAlternative(ctx context.Context, dir string) (err error) {
+// testAlternative restores the plan's second backup below dir, if there is one, and removes that copy. It adds the backup's
+// recovery point to found.
+func (o *restoreOptions) testAlternative(ctx context.Context, dir string, found *backups.Findings) (err error) {
 	if o.plan.Alternative == "" {
 		return nil
 	}
@@ -160,6 +161,9 @@ func (o *restoreOptions) testAlternative(ctx context.Context, dir string) (err e
 	if done.Damaged > 0 || done.DamagedRows > 0 {
 		return grant.Errorf(vault.Damaged, "some of its files or rows are damaged")
 	}
+
+	point := backups.RecoveryPoint{Of: "a gate with local files", Time: done.Time, MaxAge: backups.MaxFullAge}
+	found.Points = append(found.Points, point)
 	return nil
 }
 
