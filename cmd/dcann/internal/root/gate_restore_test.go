@@ -89,7 +89,8 @@ func TestGateRehearsalReadsWhatRestoreWould(t *testing.T) {
 
 		// Only the backup with files is too old.
 		expect(false, "--max-age", "1m")
-		expect(true, "--max-age", "1m", "--upstream", "http://127.0.0.1:1")
+		f.check(os.WriteFile(f.file("backups.yaml"), []byte("upstream: http://127.0.0.1:1"), 0o600))
+		expect(true, "--max-age", "1m", "--config", f.file("backups.yaml"))
 
 		for _, damaged := range []string{withFiles, withoutFiles[0]} {
 			content, err := os.ReadFile(damaged)

@@ -46,7 +46,13 @@ func TestUnconfirmedLogIsPrintedOnlyWithoutPendingRestore(t *testing.T) {
 		unchanged := func() string { return description }
 		pending := func() string { return strings.Replace(description, notPending, `,"restorePending":true`, 1) }
 		earlierRelease := func() string { return strings.Replace(description, notPending, "", 1) }
-		otherLog := func() string { return strings.ReplaceAll(description, "xa.example/xa", "xa.example/xa/7") }
+
+		keyOf := func(origin string) string {
+			trust := e.runLine("trust --key ./xa/n1/checkpoint-key.pem --origin %s", origin)
+			return strings.Fields(trust)[1] // after "log"
+		}
+		toOtherLog := strings.NewReplacer(keyOf("xa.example/xa"), keyOf("xa.example/xa/7"), "xa.example/xa", "xa.example/xa/7")
+		otherLog := func() string { return toOtherLog.Replace(description) }
 
 		noLeader := func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusServiceUnavailable) }
 		loginPage := func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, "<html>Log in</html>") }
