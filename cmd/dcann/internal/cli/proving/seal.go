@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/outbound"
 	"github.com/dcann/dcann/internal/plumbing/silence"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
@@ -70,14 +69,14 @@ func (p *Prover) beginSealWait(ctx context.Context, trust resolver.Trust, countr
 
 		const awaitPublication = true
 		var noSubject merkle.Key // its proof is small, and reveals nothing about the command
-		_, err := nodes.SubjectBundle(outbound.WithCopies(ctx), noSubject, awaitPublication)
+		_, err := nodes.SubjectBundle(ctx, noSubject, awaitPublication)
 		wait.timedOut = err != nil && ctx.Err() != nil
 	})
 	return wait, nil
 }
 
 // sealClient returns a client that asks another node as well after each 2 s of silence. A single URL may be a load balancer that
-// has lost the request, so it counts as two nodes.
+// has lost the request, so it counts as two nodes. Both requests share a connection, since the wait is often just long.
 func (p *Prover) sealClient(home resolver.Registry) (*client.Client, error) {
 	transport, err := p.session.Network().Transport()
 	if err != nil {
