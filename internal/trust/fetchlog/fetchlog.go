@@ -36,6 +36,7 @@ type failure struct {
 type outage struct {
 	began    time.Time
 	failures int
+	cause    string // of the first failure, whose own line the rate limit may have dropped
 	logged   bool
 }
 
@@ -56,7 +57,7 @@ func (l *Log) Observe(country registry.Country, e *resolver.Error) {
 
 	o := l.outages[country]
 	if o == nil {
-		o = &outage{began: time.Now()}
+		o = &outage{began: time.Now(), cause: errtext.ForOperator(e)}
 		l.outages[country] = o
 	}
 	o.failures++
@@ -77,7 +78,7 @@ func (l *Log) recovered(country registry.Country) {
 	delete(l.outages, country)
 	if lasted := time.Since(o.began); o.logged || lasted >= shortestOutage {
 		l.log.Info("lookups in a country have recovered", "country", country,
-			"after", lasted.Round(time.Millisecond).String(), "failed_fetches", o.failures)
+			"after", lasted.Round(time.Millisecond).String(), "failed_fetches", o.failures, "cause", o.cause)
 	}
 }
 

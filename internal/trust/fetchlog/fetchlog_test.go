@@ -39,6 +39,9 @@ func TestEachOutageEndsWithRecovery(t *testing.T) {
 			if strings.Count(got, "level=WARN") != step.failures || strings.Count(got, "have recovered") != step.recoveries {
 				t.Errorf("%s: got %q, want %d failures and %d recoveries", step.name, got, step.failures, step.recoveries)
 			}
+			if strings.Count(got, "has no proof") != step.failures+step.recoveries {
+				t.Errorf("%s: got %q, want the cause in each line", step.name, got)
+			}
 			if strings.Contains(got, "secret") || strings.Contains(got, "did:") {
 				t.Errorf("%s: got %q, want neither password nor identifier", step.name, got)
 			}
