@@ -213,7 +213,7 @@ export function checkAccredited(permission, life, company) {
 
   const why = uses.length
     ? `is accredited for this use only with ${exceeded[0]}`
-    : 'has no accredited use with this purpose and these classes'
+    : `has no accredited use ${permission.purpose}:${permission.class.join('+')}`
   throw new Refusal('use-not-accredited', `${company.id} ${why}`)
 }
 

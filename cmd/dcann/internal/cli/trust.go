@@ -9,6 +9,7 @@ import (
 
 // ErrNoTrust says that a command has no trust file.
 var ErrNoTrust = program.Usagef("there is no trust file: get the one that the registry's operator publishes, and name it with --trust. " +
+	"With a root zone, dcann zone trust COUNTRY prints it. " +
 	"For a trial, dcann trust > trust.txt fetches it from the registry, unverified")
 
 // TrustText returns the file of --trust, or else the wallet's trust file, without parsing it.

@@ -106,7 +106,8 @@ def check_accredited(company: JSON, detail: JSON, redirect_uri: str) -> None:
         use.get("max", {}) for use in company.get("accreditedUses", [])
         if detail["purpose"] in use["purpose"] and set(detail["class"]) <= set(use["class"])
     ]
-    check(bounds, "use-not-accredited", "the company has no accredited use with this purpose and these classes")
+    wanted = detail["purpose"] + ":" + "+".join(detail["class"])
+    check(bounds, "use-not-accredited", f"the company has no accredited use {wanted}: see dcann org show")
     is_allowed = any(is_within(detail, bound) for bound in bounds)
     check(is_allowed, "use-not-accredited", f"the company is accredited for this use only with at most {bounds[0]}")
 

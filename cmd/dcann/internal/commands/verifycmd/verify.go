@@ -39,6 +39,7 @@ A bundle comes from dcann prove, from GET /v1/records/DID/bundle, or from proofs
 wallet directory. BUNDLE - reads standard input.
 
 To prove where the strands of a passport lead, name the bundles of their providers first.
+That works for providers in the passport's country. For others, use dcann resolve.
 
 GRANT is a file with a grant, or the grant itself. It is checked against the bundle of the passport
 that has signed it. The command says who has granted what to whom, and until when. A revoked grant
