@@ -61,6 +61,6 @@ Sign in to your own application with OpenID Connect (docs/apps/companies.md):
    client    app, with the scopes openid profile email address purchases
    secret    $secret
    api       $api
-   redirect  $app/callback (--app names another address)
+   redirect  $app/callback (change it with --app)
    webhook   $app/webhook, signed with $webhook_secret
 `

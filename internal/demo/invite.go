@@ -89,16 +89,17 @@ func (h *handover) invite(file string) error {
 		return err
 	}
 
+	h.sh.vars["explorer_url"] = "http://" + localhost(h.sh.vars["explorer"]) + "/explorer/"
 	fmt.Fprint(h.sh.out, h.sh.expand(connectorHint))
 	fmt.Fprintf(h.sh.out, `
 In your browser:
-   shop      %-34s share your purchases, with a new passport
-   wallet    %-34s create a passport, or open the one that you have made
-   explorer  %-34s the countries, and who is accredited
-Made-up orders for the wallet's import: %s
+   shop      %-34s create a passport and share your purchases
+   wallet    %-34s create a passport, or open an existing one
+   explorer  %-34s browse countries and accredited organisations
+Sample orders to import into the wallet: %s
 For a terminal (docs/apps/holders.md): . %s
-`, h.sh.vars["site"]+"/", h.servers.walletURL(), "http://"+localhost(h.sh.vars["explorer"])+"/explorer/",
-		h.sh.vars["orders"], quoted(file))
+Then check the Raft nodes with: dcann health "$nodes"
+`, h.sh.vars["site"]+"/", h.servers.walletURL(), h.sh.vars["explorer_url"], h.sh.vars["orders"], quoted(file))
 
 	start := startWithLookup
 	if h.sh.vars["alice"] == "" {
@@ -110,6 +111,9 @@ For a terminal (docs/apps/holders.md): . %s
 
 // The demo ends with one place to start. The README shows the lookup with its answer. Without the story, there is no Alice.
 const (
-	startWithLookup = "Start here: look up Alice's passport, in another terminal.\n   curl -s $resolver/v1/records/$alice\n"
-	startWithShop   = "Start here: open the shop in your browser.\n   $site/\n"
+	startWithLookup = `Start here: open Alice's passport in the explorer, or look it up from another terminal.
+   ${explorer_url}record?id=$alice
+   curl -s $resolver/v1/records/$alice
+`
+	startWithShop = "Start here: open the shop in your browser.\n   $site/\n"
 )

@@ -37,10 +37,10 @@ func (d *demo) runGrants(ctx context.Context, listen string) error {
 	nodes := 1
 	begin := s.servers.startVaults
 	if d.noStory {
-		fmt.Fprint(s.sh.out, "Two countries start on this machine. You and Corner Shop are in xz, two vaults are in xy.\n")
+		fmt.Fprint(s.sh.out, "Starting two countries locally. You and Corner Shop are in xz, and two vaults are in xy.\n")
 	} else {
-		fmt.Fprint(s.sh.out, "Two countries start on this machine. Alice and Corner Shop are in xz, two vaults are in xy.\n"+
-			"The registry of xz has three nodes, each a process. Each step below runs now, and is verified.\n\n")
+		fmt.Fprint(s.sh.out, "Starting two countries locally. Alice and Corner Shop are in xz, and two vaults are in xy.\n"+
+			"The xz registry runs as three processes. Each step below runs live and checks its result.\n\n")
 		nodes = 3
 		begin = s.playShort
 	}
@@ -55,7 +55,7 @@ func (d *demo) runGrants(ctx context.Context, listen string) error {
 	}
 
 	if d.once {
-		fmt.Fprint(s.sh.out, "\nThe servers have stopped. Without --once they keep running. --full shows more.\n")
+		fmt.Fprint(s.sh.out, "\nThe servers have stopped. Omit --once to keep them running, or add --full for a longer demo.\n")
 		return nil
 	}
 	if !d.noStory {
@@ -134,15 +134,15 @@ func (s *grantStory) play(ctx context.Context, first int, steps []step) error {
 
 func (s *grantStory) playShort(ctx context.Context) error {
 	return s.play(ctx, 1, []step{
-		{"A provider registers the endpoint of its vault, and its registry accredits it.", s.passport.providerRegisters},
-		{"Alice gets a passport. She imports three years of made-up orders into that vault.", s.passport.aliceFillsVault},
-		{"A company resolves her passport. Its DID document names her vault and her keys.", s.passport.companyResolves},
-		{"The Raft leader of her registry is killed. Her next change is still committed and proved.", s.passport.leaderIsKilled},
-		{"The shop asks for one year of her purchases. She says yes, and it reads them across the border.", s.grants.shopReads},
-		{"The shop tries its token on an older month, and on her health data. The vault refuses.", s.grants.restIsRefused},
+		{"A provider registers its vault endpoint, and the registry operator accredits it.", s.passport.providerRegisters},
+		{"Alice creates a passport and imports three years of sample orders into that vault.", s.passport.aliceFillsVault},
+		{"A company resolves her passport. The DID document lists her vault and public keys.", s.passport.companyResolves},
+		{"The Raft leader of her registry is killed. Her next update still commits and is verified.", s.passport.leaderIsKilled},
+		{"The shop requests a year of her purchases. She approves, and it reads them across the border.", s.grants.shopReads},
+		{"The shop tries its token on an older month and on her health data. The vault denies both.", s.grants.restIsRefused},
 		{"She moves her data to another vault. The shop keeps reading, without a new grant.", s.grants.aliceMoves},
-		{"She revokes the grant. The next read is refused.", s.grants.aliceRevokes},
-		{"She sees who read what, in receipts that her vaults have signed.", s.grants.aliceReadsReceipts},
+		{"She revokes the grant. The next read is denied.", s.grants.aliceRevokes},
+		{"She sees who read what, in receipts signed by her vaults.", s.grants.aliceReadsReceipts},
 		{"She grants access again. Then the shop is sold, and the grant does not pass to the buyer.", s.grants.shopIsSold},
 	})
 }

@@ -3,7 +3,9 @@
 //
 // A Device opens a Passport, whose parts do the work. Calls go only downwards:
 //
-//	Moves, Coalitions, Recovery     work of several steps
+//	Closing, Rescues                close the passport; leave a vault that has shut down
+//	Moves, Coalitions, Recovery     other work of several steps
+//	Exports                         write a copy of all strands
 //	Successors, Consent             sign grants
 //	Links, Trash, Vaults            her strands and what is in them
 //	Revocations, Grants, Receipts   end, list and verify grants

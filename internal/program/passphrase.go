@@ -21,7 +21,7 @@ import (
 const PassphraseVariable = VariablePrefix + "PASSPHRASE"
 
 // PassphraseUsage is the help of --passphrase-file.
-const PassphraseUsage = "`file` whose first line is the passphrase of sealed keys (default: " + PassphraseVariable + ", or ask)"
+const PassphraseUsage = "`file` whose first line is the passphrase for encrypted keys (default: " + PassphraseVariable + ", or prompt)"
 
 var errNoPassphrase = errors.New("there is no terminal to ask for the passphrase: give --passphrase-file, or set " +
 	PassphraseVariable)

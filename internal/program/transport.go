@@ -126,8 +126,8 @@ func (n *Network) GuardedWith(config *tls.Config) http.RoundTripper {
 
 // The help of --proxy-all and --proxy-by-name.
 const (
-	ProxyAllUsage    = "use HTTPS_PROXY also for addresses that others have chosen, such as countries and vaults"
-	ProxyByNameUsage = "as --proxy-all, but without DNS: the proxy gets names, and must refuse those of private addresses"
+	ProxyAllUsage    = "also use HTTPS_PROXY for third-party addresses, such as other countries and vaults"
+	ProxyByNameUsage = "like --proxy-all, but the proxy resolves host names and must block private addresses"
 )
 
 func (t transport) RoundTrip(r *http.Request) (*http.Response, error) {

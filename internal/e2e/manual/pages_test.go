@@ -98,7 +98,8 @@ func TestTrialPage(t *testing.T) {
 	typePage(t, bash, "```sh\ncd \"$(mktemp -d)\"\n"+strings.Join(lines, "")+"```\n\n```text\n{\"shoes\":38}\n```\n")
 }
 
-// TestReadmeLookup runs the curl command that the demo prints last, and compares it and its answer with the README.
+// TestReadmeLookup follows the demo's last two lines. The link must show Alice's passport, and the curl command and its response
+// must match the README.
 func TestReadmeLookup(t *testing.T) {
 	t.Parallel()
 	shown := regexp.MustCompile("(?ms)^```text\n(\\$ curl .*?)^```$").FindStringSubmatch(e2e.ReadFile(t, "README.md"))
@@ -110,15 +111,22 @@ func TestReadmeLookup(t *testing.T) {
 touch printed
 dcann demo --data demo --http 127.0.0.1:0 >> printed &
 until grep -q /v1/records/ printed; do kill -0 $!; sleep 0.2; done
-tail -n 2 printed | grep -q '^Start here'
+tail -n 3 printed | grep -q '^Start here'
 test "$(grep -ciE '(start|begin) here' printed)" = 1
+. demo/env
+curl -sf $(tail -n 2 printed | head -n 1) > explorer.html
+grep -q "$alice" explorer.html
+grep -q 'Vault One' explorer.html
 lookup=$(tail -n 1 printed)
 echo '$' $lookup
 $lookup
 echo
 `
 
-	sample := strings.ReplaceAll(shown[1], "\n ", "") // the answer is one line
+	// The response is one line. The README indents it, and may omit members wherever it has white space.
+	command, response, _ := strings.Cut(shown[1], "\n")
+	response = strings.NewReplacer(`": `, `":`, "}]", "} ]").Replace(response)
+	sample := command + "\n" + strings.Join(strings.Fields(response), "…") + "\n"
 	sample = strings.ReplaceAll(sample, "127.0.0.1:…", "127.0.0.1:1")
 	sample = strings.ReplaceAll(sample, "localhost:…", "localhost:1")
 	typePage(t, bash, "```sh\n"+commands+"```\n\n```text\n"+sample+"```\n")

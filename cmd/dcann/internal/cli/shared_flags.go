@@ -42,21 +42,21 @@ const (
 // AddSharedFlags adds the flags that all commands have.
 func AddSharedFlags(s *program.Session, flags *pflag.FlagSet) {
 	flags.StringVar(&s.Registry, "registry", defaultRegistry,
-		"base URL of the registry to talk to; of several nodes, all with commas between (DCANN_REGISTRY)")
+		"registry URL, or a comma-separated list of node URLs (DCANN_REGISTRY)")
 	flags.StringVar(&s.CA, "ca", "",
-		"PEM `file` of the authorities to verify an https registry against, instead of the system's (DCANN_CA)")
+		"PEM `file` of CA certificates for an https registry, used instead of the system CAs (DCANN_CA)")
 	flags.BoolVar(&s.Insecure, "insecure", false,
-		"do not check the certificate of an https registry; for trials only (DCANN_INSECURE)")
+		"skip verification of the registry's TLS certificate; for testing only (DCANN_INSECURE)")
 	flags.BoolVar(&s.ProxyAll, "proxy-all", false, program.ProxyAllUsage+" (DCANN_PROXY_ALL)")
 	flags.BoolVar(&s.ProxyByName, "proxy-by-name", false, program.ProxyByNameUsage+" (DCANN_PROXY_BY_NAME)")
-	flags.StringVarP(&s.Output, "output", "o", "text", "text for people, json for programs; csv where a command says so (DCANN_OUTPUT)")
-	flags.DurationVar(&s.Timeout, "timeout", DefaultTimeout, "how long one answer may take (DCANN_TIMEOUT)")
-	flags.DurationVar(&s.Retry, "retry", 0, "how long to try again when the registry or a bucket cannot answer now (DCANN_RETRY)")
+	flags.StringVarP(&s.Output, "output", "o", "text", "output format: text, json, or csv where supported (DCANN_OUTPUT)")
+	flags.DurationVar(&s.Timeout, "timeout", DefaultTimeout, "timeout for each request (DCANN_TIMEOUT)")
+	flags.DurationVar(&s.Retry, "retry", 0, "how long to retry while the registry or a bucket is unavailable (DCANN_RETRY)")
 	flags.StringVar((*string)(&s.Wallet), "wallet", "", "your wallet directory (DCANN_WALLET; default: dcann/wallet in XDG_DATA_HOME or ~/.local/share)")
-	flags.StringVar(&s.OutboxDir, "outbox", "", "where what is signed is kept until it is answered (DCANN_OUTBOX; default: beside the key)")
-	flags.StringVar(&s.TrustFile, "trust", "", "`file` that says whose signatures a proof needs (DCANN_TRUST; default: trust.txt in your wallet directory)")
+	flags.StringVar(&s.OutboxDir, "outbox", "", "directory for signed requests that are awaiting a response (DCANN_OUTBOX; default: next to the key)")
+	flags.StringVar(&s.TrustFile, "trust", "", "trust `file` with the keys that must sign a proof (DCANN_TRUST; default: trust.txt in your wallet directory)")
 	flags.StringVar(&s.PassphraseFile, "passphrase-file", "", program.PassphraseUsage)
-	flags.DurationVar(&s.ProofWait, "proof-wait", defaultProofWait, "how long an operation waits for its proof; 0 keeps none (DCANN_PROOF_WAIT)")
+	flags.DurationVar(&s.ProofWait, "proof-wait", defaultProofWait, "how long to wait for an operation's proof; 0 saves no proof (DCANN_PROOF_WAIT)")
 	program.AllowNever(flags, "0s", "retry", "proof-wait")
 }
 

@@ -34,11 +34,15 @@ func TestEveryCommandHasAnAudience(t *testing.T) {
 func TestHelpIsShortAndListsEachCommandOnce(t *testing.T) {
 	t.Parallel()
 	text := helpOf(t, "--help")
-	if lines := strings.Count(text, "\n"); lines > 70 {
-		t.Errorf("dcann --help has %d lines: expected at most 70", lines)
+	if lines := strings.Count(text, "\n"); lines > 85 {
+		t.Errorf("dcann --help has %d lines: expected at most 85", lines)
 	}
 	if !regexp.MustCompile(`(?s)help operators.*help providers.*help companies.*help holders`).MatchString(text) {
 		t.Errorf("expected the groups of operators, providers and companies first:\n%s", text)
+	}
+
+	if !regexp.MustCompile(`(?m)^  grant +approve, list`).MatchString(text) {
+		t.Errorf("expected descriptions of the holders' commands:\n%s", text)
 	}
 
 	_, groups, _ := strings.Cut(text, "\nCommands for ")

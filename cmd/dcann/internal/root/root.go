@@ -37,11 +37,11 @@ func rootFor(s *program.Session) *cobra.Command {
 }
 
 func rootOf(s *program.Session, whole bool) *cobra.Command {
-	root := cli.Group("dcann", "data passports: a registry that people own their entries in",
+	root := cli.Group("dcann", "a registry of data passports",
 		`dcann runs and queries a registry of data passports. Each country has a Raft cluster, which
-maps a person's passport to the endpoints of her vaults and to her public keys.`)
-	root.Example = `  dcann demo          run two countries on this machine, and see a passport resolved
-  dcann help trial    type the commands of all parties yourself`
+maps a person's passport to their vault endpoints and public keys.`)
+	root.Example = `  dcann demo          run two countries locally and resolve a passport
+  dcann help trial    try each role yourself, step by step`
 
 	root.SilenceErrors = true
 	root.SilenceUsage = true

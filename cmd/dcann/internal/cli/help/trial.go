@@ -7,7 +7,7 @@ func trialPage() *cobra.Command {
 	return &cobra.Command{Use: "trial", Short: "try every role on this machine", Long: trialSteps}
 }
 
-const trialSteps = `Play operator, provider, company and holder on this machine. Type these lines in an empty directory.
+const trialSteps = `Act as operator, provider, company and holder on this machine. Run these commands in an empty directory.
 In a test country such as xz, a domain can be localhost:PORT. Its URLs then begin with http://.
 
 1. The operator starts a registry.
@@ -22,14 +22,14 @@ In a test country such as xz, a domain can be localhost:PORT. Its URLs then begi
   shop=$(dcann org create --rotation shop.pem --sign-key shop-sign.pem --name "Corner Shop" --role recipient \
       --domain localhost:7450 --use ServicePersonalisation:PurchasesAndSpendingHabit)
 
-3. The operator accredits both. Nothing serves their domains yet, so this skips the check of dcann org accredit.
+3. The operator accredits both. Nothing serves their domains yet, so this skips the domain check of dcann org accredit.
   dcann org status --accreditation-key d/accreditation.pem --status active "$vault"
   dcann org status --accreditation-key d/accreditation.pem --status active "$shop"
 
-4. A holder gets a passport. The command waits until the registry has published it, and with it both accreditations.
+4. A holder creates a passport. The command waits until the registry has published it, along with both accreditations.
   dcann wallet init --sheet sheet.txt
 
-5. The provider gets the trust file and starts its gate. She stores a file there.
+5. The provider gets the trust file and starts its gate. The holder stores a file there.
   dcann trust > trust.txt
   export DCANN_TRUST=$PWD/trust.txt
   dcann gate --provider "$vault" --sign-key vault-sign.pem --data ./vault --trust trust.txt --http 127.0.0.1:7430 &
@@ -38,14 +38,14 @@ In a test country such as xz, a domain can be localhost:PORT. Its URLs then begi
   echo '{"shoes":38}' > 2026.json
   dcann vault put purchases 2026.json
 
-6. The company asks, she says yes, and the company reads.
+6. The company requests access, the holder approves, and the company reads the file.
   link=$(dcann request --key shop-sign.pem --purpose ServicePersonalisation --class PurchasesAndSpendingHabit \
       --life P90D --redirect-uri http://localhost:7450/back "$shop")
   answer=$(dcann grant approve --yes "$link")
   dcann fetch grant --key shop-sign.pem "$link" "$answer" > alice.grant
   dcann fetch get --key shop-sign.pem alice.grant 2026.json
 
-7. She sees who has read, and revokes the grant.
+7. The holder reviews the receipts and revokes the grant.
   dcann receipts
   dcann grant revoke "Corner Shop"
 
