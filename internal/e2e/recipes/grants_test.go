@@ -23,7 +23,7 @@ import (
 var programBlock = regexp.MustCompile("(?ms)^```(?:js|python|go)\n((?://|#) ([\\w.-]+)\n.*?)^```$")
 
 func testPagesShowRecipes(t *testing.T) {
-	for _, page := range []string{companyPage, jwtPage, "docs/endpoints.md"} {
+	for _, page := range []string{companyPage, jwtPage, "docs/reference/provider-api.md"} {
 		programs := programBlock.FindAllStringSubmatch(e2e.ReadFile(t, page), -1)
 		if len(programs) == 0 {
 			t.Errorf("%s shows no program", page)

@@ -17,7 +17,7 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// TestProviderWithStockLibraries does the job of docs/endpoints.md five times in each language, with 21 signatures each time.
+// TestProviderWithStockLibraries does the job of docs/reference/provider-api.md five times in each language, with 21 signatures each time.
 // About half of these 105 signatures have a high s. A proof verifies only if the registry has stored the low form.
 func TestProviderWithStockLibraries(t *testing.T) {
 	t.Parallel()
