@@ -1,5 +1,7 @@
 // Walks through dcann demo as a new user: connects to the shop, buys, reads the receipts, and revokes.
+import assert from 'node:assert/strict'
 import { newPhone, startDemo } from '../lib/index.mjs'
+import { phoneSize } from '../lib/phone.mjs'
 import { followLink, press, waitForScreen } from './steps-passport.mjs'
 
 /**
@@ -17,6 +19,7 @@ export async function followDemo(see, flags = []) {
     await page.getByText('Vault One (Free)').waitFor()
     await page.getByRole('heading', { name: 'Not limited' }).waitFor()
     await see(page, 'demo-request')
+    await assertPickerVisibleOnLaptop(page)
     await press(phone, 'Yes, with a new passport')
 
     await page.getByText('has no purchases of yours yet').waitFor()
@@ -51,4 +54,23 @@ export async function followDemo(see, flags = []) {
   } finally {
     await stop()
   }
+}
+
+/**
+ * Checks that Yes and No do not cover the file picker, and that both are in view without scrolling.
+ * @param {import('playwright-core').Page} page
+ */
+async function assertPickerVisibleOnLaptop(page) {
+  const laptop = { width: 1100, height: 700 }
+  await page.setViewportSize(laptop)
+  await page.evaluate(() => scrollTo(0, 0))
+
+  const picker = await page.getByLabel('an export').boundingBox()
+  const buttons = await page.locator('.decision').boundingBox()
+  assert.ok(picker && buttons)
+  const positions = JSON.stringify({ picker, buttons })
+  assert.ok(picker.y + picker.height <= buttons.y, `the buttons cover the file picker: ${positions}`)
+  assert.ok(Math.floor(buttons.y + buttons.height) <= laptop.height, `the buttons are out of view: ${positions}`)
+
+  await page.setViewportSize(phoneSize)
 }
