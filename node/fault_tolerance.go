@@ -27,7 +27,7 @@ const probeTimeout = 2 * time.Second
 // a majority of healthy voters, one of the endpoints in the root zone, and a quorum of witnesses.
 func (n *Node) faultTolerance(ctx context.Context, s *session, o wire.Overview) *wire.Survival {
 	if o.Leader == "" {
-		return &wire.Survival{Detail: "nobody leads"}
+		return &wire.Survival{Detail: "there is no leader"}
 	}
 
 	groups := []serverGroup{voterGroup(o)}

@@ -157,13 +157,13 @@ func addStaleLists(o *wire.Overview, profiles map[string]calls.Profile) {
 		if strings.Contains(mistakes, isNoVoter) {
 			rejoin = ". To bring a removed voter back instead, start it and run dcann cluster join"
 		}
-		o.Warnings = append(o.Warnings, fmt.Sprintf("the setting node is stale on %s: %s. "+
-			"Run dcann cluster update-config --config FILE there, or with --node at the source of read-only settings%s",
+		o.Warnings = append(o.Warnings, fmt.Sprintf("the voter list in the node setting is out of date on %s: %s. "+
+			"Run dcann cluster update-config --config FILE on each. If the file is read-only, run it with --node on the original%s",
 			strings.Join(byMistakes[mistakes], ", "), mistakes, rejoin))
 	}
 }
 
-const isNoVoter = " is no voter"
+const isNoVoter = " is not a voter"
 
 // listMistakes says how a list differs from the voters among members, or returns "". The list may have a member that is
 // joining, as after the loss of its disk.
@@ -187,7 +187,7 @@ func listMistakes(listed []calls.Peer, members []wire.NodeStatus) string {
 
 		switch {
 		case !isListed && member.Voter:
-			mistakes = append(mistakes, "it lacks "+member.Name)
+			mistakes = append(mistakes, member.Name+" is missing")
 		case isListed && address != member.Address:
 			mistakes = append(mistakes, fmt.Sprintf("it has %s at %s, and the leader at %s", member.Name, address, member.Address))
 		}
@@ -198,7 +198,7 @@ func listMistakes(listed []calls.Peer, members []wire.NodeStatus) string {
 
 	// A machine that is rebuilt from such settings has no founding marker, and no peer to ask.
 	if len(listed) == 1 && len(members) > 1 && len(mistakes) > 0 {
-		mistakes = append(mistakes, "it lists only "+listed[0].Name+", which could found a second registry on a new machine")
+		mistakes = append(mistakes, "it lists only "+listed[0].Name+", which could bootstrap a second registry on a new machine")
 	}
 	return strings.Join(mistakes, "; ")
 }

@@ -23,10 +23,10 @@ func TestProfileListMistakes(t *testing.T) {
 	for list, want := range map[string]string{
 		"n2=b:1 n1=a:1":             "",
 		"n1=a:1 n2=b:1 joining=c:1": "",
-		"n1=a:1 n2=b:1 r1=d:1":      "r1 is no voter",
-		"n1=a:1 n0=b:1":             "it lacks n2; n0 is no voter",
+		"n1=a:1 n2=b:1 r1=d:1":      "r1 is not a voter",
+		"n1=a:1 n0=b:1":             "n2 is missing; n0 is not a voter",
 		"n1=a:1 n2=b:2":             "it has n2 at b:2, and the leader at b:1",
-		"n1=a:1":                    "it lacks n2; it lists only n1, which could found a second registry on a new machine",
+		"n1=a:1":                    "n2 is missing; it lists only n1, which could bootstrap a second registry on a new machine",
 	} {
 		var listed []calls.Peer
 		for word := range strings.FieldsSeq(list) {

@@ -208,6 +208,6 @@ func (l *leadership) explainNoLeader(err error) error {
 	if l.raft.LeaderName() != "" {
 		return err
 	}
-	return calls.Unavailable("nobody leads, as node %s knows: expected a majority of the voters to be in touch; "+
+	return calls.Unavailable("node %s sees no leader: a majority of the voters must be running and connected; "+
 		"nothing was written, try again", l.cfg.Name)
 }

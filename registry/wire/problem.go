@@ -41,7 +41,7 @@ var kinds = []struct {
 	{registry.Misdirected, http.StatusMisdirectedRequest, "Another country answers for this identifier"},
 	{registry.Quota, http.StatusTooManyRequests, "Too many requests"},
 	{registry.Unverifiable, http.StatusBadGateway, "An answer could not be proved"},
-	{registry.Unavailable, http.StatusServiceUnavailable, "This cannot be answered now"},
+	{registry.Unavailable, http.StatusServiceUnavailable, "The service is temporarily unavailable"},
 	{registry.Suspended, http.StatusForbidden, "The root zone has suspended this country"},
 	{registry.InTransit, http.StatusConflict, "The passport is between two countries"},
 	{registry.Stale, http.StatusServiceUnavailable, "The country's answer is too old"},

@@ -133,7 +133,7 @@ func (h *hosts) checkBucketPolicy(t *testing.T) {
 
 	h.expect(t, `aws-as-node s3 rm --recursive s3://fr-backups/registry
 dcann restore --config n3/etc/dcann/node.yaml --identity D/backup-key.txt --rehearse hidden`,
-		"later deleted or overwritten", "passports: 1;", "the rehearsal passed")
+		"later deleted or overwritten", "passports: 1;", "the test restore passed")
 }
 
 // checkJournalCopies blocks a customer after the first fetch. A restore from the copies must replay that block.

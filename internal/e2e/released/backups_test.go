@@ -99,7 +99,7 @@ func (s *site) upgradeExpiresBackups(b backupTarget) []string {
 
 // restoreKeepsBackups restores a server. Its earlier backups must outlast --keep, until the operator runs the advised command.
 func (s *site) restoreKeepsBackups(b backupTarget, earlier []string) {
-	s.expectOutput("the rehearsal passed", "%s restore --config %s --rehearse %sscratch old.backup", b.command, b.settings, b.command)
+	s.expectOutput("the test restore passed", "%s restore --config %s --rehearse %sscratch old.backup", b.command, b.settings, b.command)
 	line := s.stopServer(b.name, syscall.SIGKILL)
 	s.must(os.Rename(s.path(b.data), s.path(b.data+".lost")))
 	s.run("%s restore --config %s old.backup", b.command, b.settings)

@@ -152,7 +152,7 @@ func TestRehearsalsLeaveProductionAlone(t *testing.T) {
 
 	for _, b := range backupTargets {
 		out, calls := p.traced("%s restore --config %s --rehearse %s last%s", b.command, b.settings, t.TempDir(), b.command)
-		if !strings.Contains(out, "the rehearsal passed, and took") || !strings.Contains(out, findings[b.name]) || len(calls) > 0 {
+		if !strings.Contains(out, "the test restore passed after") || !strings.Contains(out, findings[b.name]) || len(calls) > 0 {
 			t.Errorf("the rehearsal of %s prints %q, and calls %q, want %q, and no call", b.name, out, calls, findings[b.name])
 		}
 	}

@@ -36,7 +36,7 @@ func (d *workspace) statusWithLeader(line string) (out string) {
 	d.t.Helper()
 	d.await("a status with a leader", func() bool {
 		out = d.mustRun(line)
-		return !strings.Contains(out, "no leader: ") && !strings.Contains(out, "nobody leads")
+		return !strings.Contains(out, "no leader: ") && !strings.Contains(out, "there is no leader")
 	})
 	return out
 }

@@ -93,7 +93,7 @@ func (inv *Inventory) effects(before *registry.Record, op registry.Content, comp
 	case registry.Recover:
 		all := inv.History.Operations()
 		at := slices.IndexFunc(all, func(o registry.Accepted) bool { return o.Operation.Name == op.Undo })
-		e.add(true, "operation %d undone, and all after it", at)
+		e.add(true, "operation %d undone, along with all later operations", at)
 	}
 
 	if op.Record == nil {

@@ -48,7 +48,7 @@ type provedStrand struct {
 // ViewOfProof says what a verified bundle proves.
 func ViewOfProof(b *proof.Bundle, a *proof.Answer) ProvedView {
 	v := ProvedView{About: a.Origin, Origin: a.Origin, Size: a.Size, AsOf: wire.Time(registry.MillisOf(a.Time)), Quorum: a.Quorum}
-	v.AddProved("the log %s signed this, as of %s, when it had %d entries", v.Origin, v.AsOf, v.Size)
+	v.AddProved("signed by the log %s at %s, when it had %d entries", v.Origin, v.AsOf, v.Size)
 
 	switch {
 	case b.Record != nil:
@@ -60,7 +60,7 @@ func ViewOfProof(b *proof.Bundle, a *proof.Answer) ProvedView {
 	}
 
 	if a.Quorum == "none" {
-		v.AddNotProved("that others are shown the same log, or that its map is right: no witness cosignature required")
+		v.AddNotProved("that other clients see the same log, or that its index is correct: no witness cosignature required")
 	} else {
 		v.AddProved("the quorum %q of witnesses has seen the same log", a.Quorum)
 	}
@@ -126,7 +126,7 @@ func (v *ProvedView) addRecord(id registry.ID, a *proof.Answer) {
 	} else {
 		v.AddProved("the passport is %s, and its head is %s", l.Status, l.Head)
 	}
-	v.AddProved("it has %s, signed as the rules demand, and none is missing", Counted(len(operations), "operation", "operations"))
+	v.AddProved("it has %s, validly signed, with none missing", Counted(len(operations), "operation", "operations"))
 	if final, ok := l.FinalAt(s.History().Window()); ok && !final.Time().Before(a.Time) {
 		v.AddNotProved("that this is final: a stronger key can undo a change until %s", wire.Time(final))
 	}
@@ -158,7 +158,7 @@ func (v *ProvedView) addStrands(strands []proof.Strand) {
 		v.Strands = append(v.Strands, provedStrand{id, provider, s.Endpoints, s.Withheld})
 		switch {
 		case s.Withheld == "":
-			v.AddProved("strand %s leads to %s, and its provider accepts it", id, strings.Join(s.Endpoints, " and "))
+			v.AddProved("strand %s leads to %s, and its provider has accepted it", id, strings.Join(s.Endpoints, " and "))
 		case s.Withheld == proof.ProviderUnproved:
 			v.AddProved("strand %s names the provider %s", id, provider)
 			v.AddNotProved("where strand %s leads: give dcann verify a bundle of that provider first, made at the same time", id)

@@ -169,7 +169,7 @@ func WriteRecord(w io.Writer, r wire.Record) {
 	}
 
 	if r.Kind == registry.Passport && r.Record != nil {
-		line("strands", "%d disclosed (the record has %d digests, with hidden strands and padding)", len(r.Strands), len(s.Strands))
+		line("strands", "%d disclosed (the record has %d digests, including hidden strands and padding)", len(r.Strands), len(s.Strands))
 	}
 	var rows [][]string
 	for _, strand := range r.Strands {

@@ -81,7 +81,7 @@ func TestQueue(t *testing.T) {
 		renamed := a.apply("Old")
 		settled := a.apply("Settled")
 		a.mustRun("org", "accredit", "--accreditation-key", a.key, "--yes", used, renamed, settled)
-		a.expect(program.ExitOK, "nothing waits", "org", "queue")
+		a.expect(program.ExitOK, "no pending applications", "org", "queue")
 		a.expect(program.ExitOK, "3 confirmed", "org", "recheck")
 
 		// Make one entry of each kind. "Firm l", with the letter l, looks like "Firm 1".

@@ -156,7 +156,7 @@ func (r *Restore) printFindings(found backups.Findings, dir string, took time.Du
 		verdict = "found problems"
 	}
 	shown := map[string]any{"passed": found.Problem == nil, "directory": dir, "seconds": took.Seconds(), "found": found.Details}
-	return r.show(shown, found.Summary, fmt.Sprintf("the rehearsal %s, and took %s", verdict, took))
+	return r.show(shown, found.Summary, fmt.Sprintf("the test restore %s after %s", verdict, took))
 }
 
 func (r *Restore) show(result any, lines ...string) error {

@@ -117,7 +117,7 @@ func sizeOf(h archive.Header) (size int64) {
 }
 
 func describeArchive(h archive.Header) string {
-	return fmt.Sprintf("%s of country %s, journal up to %d, index %d, %s, made on node %s",
+	return fmt.Sprintf("%s of country %s, last journal entry %d, index %d, %s, made on node %s",
 		h.Kind, h.Country, h.Position, h.Index, program.ByteCount(sizeOf(h)), h.Node)
 }
 

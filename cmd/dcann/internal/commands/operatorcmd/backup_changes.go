@@ -67,7 +67,7 @@ func showSavedChanges(a *program.Session, saved backups.SavedChanges, h archive.
 	if saved.File == "" {
 		a.Say("no changes on node %s since its last file, which ends at index %d", h.Node, h.Index)
 	} else {
-		a.Say("changes of country %s after index %d, up to %d, made on node %s, verified", h.Country, h.After, h.Index, h.Node)
+		a.Say("incremental backup of country %s after index %d, up to %d, made on node %s, verified", h.Country, h.After, h.Index, h.Node)
 	}
 
 	return a.Show(saved, func(w io.Writer) {

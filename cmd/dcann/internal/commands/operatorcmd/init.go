@@ -325,7 +325,7 @@ func showPlan(a *program.Session, d clusterDir, plan []plannedNode, asked string
 	}
 
 	return a.Show(result, func(w io.Writer) {
-		fmt.Fprintf(w, "The nodes of country %s are written to %s: %s.\nStart each, in any order, every time with the same command:\n\n%s",
+		fmt.Fprintf(w, "Wrote the configuration and keys for country %s to %s. Nodes: %s.\nStart the nodes in any order, and use the same commands to restart them:\n\n%s",
 			d.Country, d.Dir, strings.Join(names, ", "), &starts)
 		if joins.Len() > 0 {
 			fmt.Fprintf(w, "\nOnce the registry runs, join the new nodes. --config can name any member that runs:\n\n%s", &joins)

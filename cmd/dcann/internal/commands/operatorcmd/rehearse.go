@@ -41,7 +41,7 @@ func rehearse(ctx context.Context, a *program.Session, o *restoreOptions, origin
 			return none, fmt.Errorf("the check of the restored state failed: %w", err)
 		}
 
-		summary := fmt.Sprintf("backup of country %s as of %s, journal up to %d; passports: %d; organisations: %d",
+		summary := fmt.Sprintf("backup of country %s as of %s, last journal entry %d; passports: %d; organisations: %d",
 			h.Country, h.Created.Format(time.RFC3339), found.Position, found.Passports, found.Organisations)
 		if done.Files > 0 {
 			summary += "; with its changes up to " + done.Reached.String()

@@ -60,7 +60,7 @@ func runQueue(ctx context.Context, s *program.Session, o *queueOptions) error {
 	queue := accreditation.NewIndex(all).Queue(all)
 	o.domains.Fill(checking, queue...)
 
-	err = showEntries(s, queue, "SINCE\tWAITS\tNAME\tDOMAIN\tCHECK\tCONTACT\tLOOKS LIKE\tSPECIAL\tIDENTIFIER",
+	err = showEntries(s, queue, "SINCE\tTYPE\tNAME\tDOMAIN\tCHECK\tCONTACT\tLOOKS LIKE\tSPECIAL\tIDENTIFIER",
 		func(e *accreditation.Entry) []string {
 			var alike []string
 			for _, other := range e.Alike {
@@ -73,7 +73,7 @@ func runQueue(ctx context.Context, s *program.Session, o *queueOptions) error {
 	if n := count(queue, accreditation.Unchecked); n > 0 {
 		s.Say("the domains of %d of %d organisations are still unchecked: to wait longer for the checks, add --wait 5m", n, len(queue))
 	} else if len(queue) == 0 {
-		s.Say("nothing waits")
+		s.Say("no pending applications")
 	}
 	return err
 }

@@ -122,7 +122,7 @@ func (o *statusOptions) send(ctx context.Context, key program.Signer, id registr
 	if err != nil {
 		return err
 	}
-	s.Say("the status of organisation %s is now %s%s", id, o.status, render.After(", with ", o.confirmed))
+	s.Say("organisation %s is now %s%s", id, o.status, render.After(", with ", o.confirmed))
 	return s.ShowName(result, "status statement", string(result.Op))
 }
 
