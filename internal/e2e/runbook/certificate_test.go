@@ -81,7 +81,7 @@ func procedureCertificate(t *testing.T) {
 	}
 
 	expectStolenKeyWorks()
-	g = d.section("A new authority")
+	g = d.section("Replacing the CA")
 
 	// Replace the authority in three steps: trust a new one too, issue certificates from it, and drop the old one.
 	g.runThrough("dcann cluster renew --dir D --add-authority")

@@ -112,7 +112,7 @@ var procedures = map[string]func(*testing.T){
 	"Adding a voter":                        procedureNewName,
 	"Removing a node":                       procedureTakingOut,
 	"Moving a node to another address":      procedureMoving,
-	"Listing the voters":                    procedureListing,
+	"Updating the voter list":               procedureListing,
 	"Losing a minority":                     procedureMinority,
 	"Losing the majority":                   procedureMajority,
 	"Restoring from a bucket":               procedureBucket,
@@ -132,7 +132,7 @@ var procedures = map[string]func(*testing.T){
 	"Withdrawing an accreditation key":      nil, // with the policy
 	"Changing the checkpoint key":           procedureCheckpointKey,
 	"Renewing a node's certificate":         procedureCertificate,
-	"A new authority":                       nil, // with the certificate
+	"Replacing the CA":                      nil, // with the certificate
 }
 
 // TestProcedures runs every procedure of the manual, command by command, on real nodes. Except for the founding, their

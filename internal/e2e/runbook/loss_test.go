@@ -283,7 +283,7 @@ func TestRecoveryFromReplica(t *testing.T) {
 	g.onEach("dcann cluster join", "n1", "n2")
 	g.end()
 
-	d.section("Listing the voters").onEach("update-config --config", "r1", "n1", "n2")
+	d.section("Updating the voter list").onEach("update-config --config", "r1", "n1", "n2")
 	d.awaitHealthy("r1", 3)
 	d.expectRecords(ids, "r1", "n1", "n2")
 	d.mustRun("dcann trust --registry https://r1.fr.example > recovered.txt")

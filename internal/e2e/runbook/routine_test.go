@@ -229,7 +229,7 @@ func procedureUpgrade(t *testing.T) {
 // procedureMoving changes the address of n3, which all nodes' settings list, and then that of a replica.
 func procedureMoving(t *testing.T) {
 	d := newGrownCluster(t)
-	listing := d.section("Listing the voters")
+	listing := d.section("Updating the voter list")
 	listing.onEach("update-config --config", voters...)
 	listing.all()
 	d.section("Rolling restart").onEach("dcann health", voters...)
@@ -291,7 +291,7 @@ func procedureListing(t *testing.T) {
 // listVotersOffline lists the voters on their servers, without a running cluster. pairs replace texts in the command.
 func (d *workspace) listVotersOffline(pairs ...string) {
 	d.t.Helper()
-	g := d.section("Listing the voters").with(pairs...).with("D/*/node.yaml", "/etc/dcann/node.yaml")
+	g := d.section("Updating the voter list").with(pairs...).with("D/*/node.yaml", "/etc/dcann/node.yaml")
 	g.next("update-config --config")
 	command := g.next("update-config --node")
 	for _, name := range voters {
