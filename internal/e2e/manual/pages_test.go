@@ -116,7 +116,7 @@ test "$(grep -ciE '(start|begin) here' printed)" = 1
 . demo/env
 curl -sf $(tail -n 2 printed | head -n 1) > explorer.html
 grep -q "$alice" explorer.html
-grep -q 'Vault One' explorer.html
+grep -q 'Vault Two' explorer.html
 lookup=$(tail -n 1 printed)
 echo '$' $lookup
 $lookup
