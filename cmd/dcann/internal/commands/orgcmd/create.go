@@ -63,7 +63,7 @@ func runCreate(ctx context.Context, opts *createOptions) error {
 		return err
 	}
 	if !result.Known || result.Tries > 1 { // otherwise an earlier command has registered it, and it may be accredited by now
-		s.Say("registered; waiting for accreditation by the registry operator")
+		s.Say("registered; your status is pending until the registry operator accredits you")
 	}
 	sayHowToConfirm(s, result.ID, record.Domain)
 	sayWhereToApply(ctx, s, result.ID)
