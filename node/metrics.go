@@ -94,6 +94,8 @@ var healthMetrics = []metric{
 		func(v scrape) float64 { return boolValue(v.node.hasGeneralWarning(v.session)) }),
 	gauge("dcann_split_brain", "1 if a recovered cluster and nodes that it left behind both run.",
 		func(v scrape) float64 { return boolValue(v.session.cluster.SplitWarning() != "") }),
+	gauge("dcann_left_behind", "1 on the leader of the old side of a split.",
+		func(v scrape) float64 { return boolValue(v.session.cluster.LeftBehind()) }),
 	metricOf("dcann_node_sick", "For each ability that a leader needs: 0 if this node has it, 1 if it is impaired, 2 if it is unable.", prometheus.GaugeValue, emitFaults, "ability"),
 	counter("dcann_fitness_handovers_total", "Terms in which this node gave up leading, or tried to, because it was unhealthy.", func(v scrape) float64 { return float64(v.FitnessHandovers) }),
 	metricOf("dcann_build_info", "1, with the release that runs.", prometheus.GaugeValue,

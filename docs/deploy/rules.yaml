@@ -165,7 +165,7 @@ groups:
           runbook: runbook.md#a-node-hears-from-no-leader
       - alert: DcannMemberUnhealthy
         # In a split, the old leader would blame the recovered node.
-        expr: min by (job, member) (dcann_member_healthy unless ignoring (member) dcann_split_brain == 1) == 0
+        expr: min by (job, member) (dcann_member_healthy unless ignoring (member) dcann_left_behind == 1) == 0
         for: 5m
         labels: {severity: page}
         annotations:

@@ -25,7 +25,9 @@ type Others struct {
 	learned learnedPeers    // peers that this node has heard of from other nodes
 	phase   atomic.Pointer[phase]
 	outages outages
-	split   splitSigns
+
+	split      splitSigns
+	leftBehind splitSigns // the signs that put this node on the old side
 
 	// For trust.go.
 	reported reportedVoters

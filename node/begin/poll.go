@@ -43,8 +43,13 @@ func (o *Others) Hello(ctx context.Context, p calls.Peer, begun bool) Answer {
 
 	answer := Answer{Peer: p}
 	answer.Err = o.Call(ctx, p.Name, calls.MethodHello, request, &answer.Hello)
-	if answer.Hello.LeftBehind {
-		o.split.add(splitWarning(p.Name, o.cfg.Name))
+	if answer.Hello.LeftBehind && o.Believes(p.Name) {
+		warning := splitWarning(p.Name, o.cfg.Name)
+		o.split.add(warning)
+		o.leftBehind.add(warning)
+	}
+	if answer.Hello.LeftBehind && !answer.Hello.Begun {
+		answer.Err = calls.ErrCallerNotMember // the peer has withheld its status, and must not count as empty
 	}
 	return answer
 }

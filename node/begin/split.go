@@ -51,6 +51,9 @@ func splitWarning(recovered, leftBehind string) string {
 // SplitWarning describes a split brain that this node or its leader sees, or returns "". It names no address.
 func (o *Others) SplitWarning() string { return o.split.current() }
 
+// LeftBehind reports whether a recovered node has recently told this node that it is on the old side of a split.
+func (o *Others) LeftBehind() bool { return o.leftBehind.current() != "" }
+
 // AdoptSplitWarning records the leader's SplitWarning, which may be empty.
 func (o *Others) AdoptSplitWarning(warning string) {
 	if warning != "" {
@@ -67,7 +70,7 @@ func (o *Others) DetectSplit(from string, hello HelloRequest) bool {
 
 	rejoined := hello.Term >= recovery.Term // see distantTerm
 	if hello.Term == 0 {
-		rejoined = o.Trusts(from)
+		rejoined = o.Trusts(from) || o.data.Reaches.lastTerm(from) >= recovery.Term
 	}
 	if rejoined {
 		return false

@@ -51,9 +51,7 @@ func (c *Cluster) dispatch(ctx context.Context, from, method string, request []b
 	// Membership.
 	case calls.MethodHello:
 		return calls.Respond(ctx, request, func(_ context.Context, r begin.HelloRequest) (begin.HelloReply, error) {
-			reply, err := c.duplicates.HandleHello(from, r)
-			reply.LeftBehind = c.others.DetectSplit(from, r)
-			return reply, err
+			return c.handleHello(from, r)
 		})
 	case calls.MethodAdmit:
 		return calls.Respond(ctx, request, func(ctx context.Context, r begin.AdmitRequest) (begin.AdmitReply, error) {
@@ -84,11 +82,33 @@ func (c *Cluster) dispatch(ctx context.Context, from, method string, request []b
 	return nil, calls.UnknownMethod(method)
 }
 
+// handleHello answers a hello. An unlisted former member learns only that it was left behind.
+func (c *Cluster) handleHello(from string, request begin.HelloRequest) (begin.HelloReply, error) {
+	leftBehind := c.others.DetectSplit(from, request)
+	if c.isUnlistedFormerMember(from) {
+		if !leftBehind || request.Term == 0 { // a release before 0.17.0 would take the bare reply for an empty node's
+			return begin.HelloReply{}, calls.ErrCallerNotMember
+		}
+		return begin.HelloReply{LeftBehind: true}, nil
+	}
+
+	reply, err := c.duplicates.HandleHello(from, request)
+	reply.LeftBehind = leftBehind
+	return reply, err
+}
+
+// isUnlistedFormerMember reports whether the named node may connect only because a recovery left it behind.
+func (c *Cluster) isUnlistedFormerMember(name string) bool {
+	return !c.others.Knows(name) && c.others.RecoveryWithout(name) != nil
+}
+
 // mayCall reports whether the named node may call the method.
 func (c *Cluster) mayCall(from, method string) bool {
 	switch method {
-	case calls.MethodHello, calls.MethodAdmit:
-		return true // with these a node finds the cluster, and learns that an operator has to join it
+	case calls.MethodHello:
+		return true // with this a node finds the cluster
+	case calls.MethodAdmit:
+		return !c.isUnlistedFormerMember(from) // a node learns here that an operator has to join it
 	case calls.MethodConfirm, calls.MethodOffer:
 		return c.others.Trusts(from) // from a leader, which this node's configuration may not name yet
 	}

@@ -66,6 +66,9 @@ func (c *Cluster) PeerWarning() string {
 // have the warning. It has no host and no path.
 func (c *Cluster) SplitWarning() string { return c.others.SplitWarning() }
 
+// LeftBehind reports whether a recovered node says that this node is on the old side of a split. Normally only a leader asks.
+func (c *Cluster) LeftBehind() bool { return c.others.LeftBehind() }
+
 // describeOutages lists the named nodes whose outage has lasted for at least minimum, or returns "".
 func (c *Cluster) describeOutages(names []string, minimum time.Duration) string {
 	var unreached errtext.List

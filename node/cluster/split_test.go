@@ -1,11 +1,15 @@
 package cluster
 
 import (
+	"context"
+	"errors"
+	"reflect"
 	"strings"
 	"testing"
 
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/begin"
+	"github.com/dcann/dcann/node/calls"
 )
 
 func TestSplitIsReportedOnBothSidesUntilOneStops(t *testing.T) {
@@ -16,6 +20,11 @@ func TestSplitIsReportedOnBothSidesUntilOneStops(t *testing.T) {
 				n := f.server(name).node()
 				return n != nil && n.Ready() == nil && strings.Contains(n.SplitWarning(), "n1 was recovered without")
 			})
+		}
+
+		oldSide := f.server("n2").node().LeftBehind() || f.server("n3").node().LeftBehind()
+		if recovered := f.server("n1").node().LeftBehind(); recovered || !oldSide {
+			t.Errorf("LeftBehind: got %t on the recovered side and %t on the old side, want false and true", recovered, oldSide)
 		}
 
 		f.server("n2").halt()
@@ -34,6 +43,57 @@ func TestSplitIsReportedOnBothSidesUntilOneStops(t *testing.T) {
 			if got := n1.others.DetectSplit("n2", test.hello); got != test.split {
 				t.Errorf("a hello from %s shows a split: got %t, want %t", sender, got, test.split)
 			}
+		}
+
+		n1.data.Reaches.Note(map[string]begin.Reach{"n2": n1.data.OwnReach()})
+		n1.data.Reaches.All(n1.raft.Members())
+		if n1.others.DetectSplit("n2", begin.HelloRequest{Begun: true}) {
+			t.Error("an older release that rejoined and was removed shows a split")
+		}
+	})
+}
+
+func TestSplitRevealsNothingToUnlistedFormerMember(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		f := startCluster(t, 1, nil)
+		f.createPassports("n1", 1)
+		n1 := f.server("n1").node()
+		record, err := calls.Encode(begin.RecoveryRecord{Index: 1, Term: 2, FormerMembers: []string{"n9"}})
+		if err := errors.Join(err, n1.data.Log.Set([]byte("dcann-recovered"), record)); err != nil {
+			t.Fatal(err)
+		}
+
+		reply, err := n1.handleHello("n9", begin.HelloRequest{Begun: true, Term: 1})
+		if err != nil || !reflect.DeepEqual(reply, begin.HelloReply{LeftBehind: true}) {
+			t.Errorf("with old data: got %+v and %v, want only LeftBehind", reply, err)
+		}
+		for _, hello := range []begin.HelloRequest{{}, {Begun: true}, {Begun: true, Term: 2}} {
+			if _, err := n1.handleHello("n9", hello); !errors.Is(err, calls.ErrCallerNotMember) {
+				t.Errorf("%+v: got %v, want a rejection", hello, err)
+			}
+		}
+		if n1.mayCall("n9", calls.MethodAdmit) {
+			t.Error("the former member may ask for admission")
+		}
+	})
+}
+
+func TestSplitClaimOfRemovedNodeIsIgnored(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		f := startCluster(t, 3, nil)
+		n1 := f.makeLeader("n1")
+		n1.mustRemove(t, "n3")
+		testkit.Eventually(t, "n1 has caught up", func() bool { return !n1.others.Believes("n3") })
+		f.replaceByStub("n3", func(context.Context, string, string, []byte) ([]byte, error) {
+			return calls.Reply(begin.HelloReply{LeftBehind: true}, nil)
+		})
+
+		answer := n1.others.Hello(t.Context(), calls.Peer{Name: "n3"}, true)
+		if !answer.Hello.LeftBehind || answer.Err == nil {
+			t.Errorf("got %+v, want the claim, and an error for the missing status", answer)
+		}
+		if got := n1.SplitWarning(); got != "" {
+			t.Errorf("got the warning %q, want none", got)
 		}
 	})
 }

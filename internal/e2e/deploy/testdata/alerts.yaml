@@ -87,8 +87,8 @@ DcannMemberUnhealthy:
   at: 5
   fires: # also if the leader changes meanwhile
     - dcann_member_healthy{member="c"} 0 0 0 stale & dcann_member_healthy{job="dcann",instance="b",member="c"} _ _ _ 0 0 0
-    - dcann_member_healthy{member="c"} 0x5 & dcann_split_brain 0x5
-  quiet: ['dcann_member_healthy{member="c"} 1 0x4', 'dcann_member_healthy{member="c"} 0x5 & dcann_split_brain 1x5']
+    - dcann_member_healthy{member="c"} 0x5 & dcann_split_brain 1x5 & dcann_left_behind 0x5
+  quiet: ['dcann_member_healthy{member="c"} 1 0x4', 'dcann_member_healthy{member="c"} 0x5 & dcann_left_behind 1x5']
 DcannVoterLost: {at: 16, fires: [dcann_raft_voters 5 4x15], quiet: [dcann_raft_voters 3 4x15, dcann_raft_voters 3 2x5 3x9]}
 DcannStateDiffers: {at: 1, fires: [dcann_member_state_differs 0 1], quiet: [dcann_member_state_differs 0 0]}
 DcannLeaderChanges:
