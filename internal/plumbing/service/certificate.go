@@ -5,7 +5,6 @@ import (
 	"crypto/x509"
 	"fmt"
 	"log/slog"
-	"slices"
 	"sync/atomic"
 	"time"
 
@@ -27,17 +26,17 @@ type Certificate struct {
 // keyPair is a loaded key pair with its parsed chain.
 type keyPair struct {
 	tls.Certificate
-	chain []*x509.Certificate // the leaf comes first
+	chain []*x509.Certificate // see usedChain
 }
 
 func newKeyPair(pair tls.Certificate) *keyPair {
-	chain := []*x509.Certificate{pair.Leaf}
+	var others []*x509.Certificate
 	for _, der := range pair.Certificate[1:] {
 		if cert, err := x509.ParseCertificate(der); err == nil { // other TLS clients may accept what Go cannot parse
-			chain = append(chain, cert)
+			others = append(others, cert)
 		}
 	}
-	return &keyPair{pair, chain}
+	return &keyPair{pair, usedChain(pair.Leaf, others, nil)}
 }
 
 // OpenCertificate loads the key pair for the first time, and waits briefly for a renewal that is under way. The error's
@@ -95,21 +94,23 @@ func (c *Certificate) Warnings() (all []string) {
 
 // ValidityWarning says that a certificate of the chain is not valid or expires soon, or returns "".
 func (c *Certificate) ValidityWarning() string {
-	subject := "this server's HTTPS certificate "
-	for _, cert := range c.current.Load().chain {
-		if warning, _ := pemfile.Validity(cert, time.Now()); warning != "" {
-			return subject + warning + ": replace the files of tls-cert and tls-key"
+	for i, cert := range c.current.Load().chain {
+		warning, _ := pemfile.Validity(cert, time.Now())
+		if warning == "" {
+			continue
 		}
-		subject = "a CA certificate in this server's HTTPS chain "
+
+		subject := "this server's HTTPS certificate "
+		if i > 0 {
+			subject = fmt.Sprintf("the CA certificate %q in this server's HTTPS chain ", cert.Subject.String())
+		}
+		return subject + warning + ": replace the files of tls-cert and tls-key"
 	}
 	return ""
 }
 
 // Expires returns when the first certificate of the chain expires.
-func (c *Certificate) Expires() time.Time {
-	byExpiry := func(a, b *x509.Certificate) int { return a.NotAfter.Compare(b.NotAfter) }
-	return slices.MinFunc(c.current.Load().chain, byExpiry).NotAfter
-}
+func (c *Certificate) Expires() time.Time { return chainExpiry(c.current.Load().chain) }
 
 // ReloadLog logs the results of looking at the files of one certificate. While a file cannot be read, every look
 // ends in the same error, which is logged once.
