@@ -204,6 +204,7 @@ func (f *File) Count(v Verdict) (n int) {
 func (f *File) Describe() []string {
 	var left, signed []string
 	warned := 0
+	suspended := 0
 	for i, d := range f.Decisions {
 		head := f.heads[i]
 		var note []string
@@ -219,6 +220,7 @@ func (f *File) Describe() []string {
 		}
 
 		if d.Verdict == Declined {
+			suspended++
 			signed = append(signed, fmt.Sprintf("to be signed: %s is declined, and so publicly suspended", head.ID))
 			signed = append(signed, line("name", strconv.Quote(unproved(head.Record.Name))))
 			signed = append(signed, note...)
@@ -256,6 +258,9 @@ func (f *File) Describe() []string {
 
 	total := fmt.Sprintf("in all: %s to sign, %d with warnings; %d declined, %d asked for papers",
 		render.Counted(f.Count(Approved), "approval", "approvals"), warned, f.Count(Declined), f.Count(PapersAsked))
+	if suspended > 0 {
+		total += "; " + render.Counted(suspended, "decline to sign as a public suspension", "declines to sign as public suspensions")
+	}
 	return slices.Concat(left, signed, []string{total})
 }
 

@@ -44,12 +44,16 @@ func TestDescribeShowsWhatIsSigned(t *testing.T) {
 	active.unknown = io.EOF // any error: its last accreditation could not be fetched
 	reasoned := applicationOf(t, "Shop", 0).Decide(Approved, 0, nil)
 	reasoned.Reason = "see https://certified@state.example"
+	declined := applicationOf(t, "Shop", 0).Decide(Declined, 0, nil)
+	declined.Public = true
 
 	// Each text must be in the prompt for its decision. Decide takes a verdict, an epoch (0 keeps it) and warnings.
 	for want, d := range map[string]Decision{
 		// Text that looks like credentials in a URL must not be redacted.
 		"Sparkasse@": applicationOf(t, "Shop http://Sparkasse@", 0).Decide(Approved, 0, nil),
 		"certified@": reasoned,
+		// The last line says that a decline is signed too.
+		"papers; 1 decline to sign as a public suspension": declined,
 		// The epoch is shown, whether it is kept or set.
 		"unless its epoch is 7": applicationOf(t, "Shop", 7).Decide(Approved, 0, nil),
 		"unless its epoch is 8": applicationOf(t, "Shop", 0).Decide(Approved, 8, nil),
