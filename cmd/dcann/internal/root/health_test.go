@@ -46,6 +46,9 @@ func TestHealth(t *testing.T) {
 				t.Errorf("%s: exit code %d, %q: expected %d, %q", tt.args, code, out.String(), tt.code, tt.wantText)
 			}
 		}
+		if got := asked.Load(); got != 2 {
+			t.Errorf("requests for /late: got %d, want 2, since only /readyz describes a server", got)
+		}
 	})
 }
 

@@ -1,9 +1,11 @@
 package root
 
 import (
+	"os"
 	"testing"
 
 	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/testkit/rogue"
 )
 
 func TestInitWarnsOfAutomaticRemovalAboveThreeVoters(t *testing.T) {
@@ -23,6 +25,10 @@ func TestInitWarnsOfAutomaticRemovalAboveThreeVoters(t *testing.T) {
 		} {
 			p.resultOf("%s", step.line).expect(program.ExitOK, step.want)
 		}
+
+		settings := rogue.Must(os.ReadFile(p.file("B/n1/node.yaml")))
+		p.writeFile("B/n1/node.yaml", string(settings)+"remove-dead-after: never\n")
+		p.resultOf("cluster init --dir ./B %s", nodeFlagsFor("--add", "6")).expect(program.ExitOK, "copy that line")
 	})
 }
 

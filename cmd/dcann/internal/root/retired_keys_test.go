@@ -45,6 +45,7 @@ func TestRetiredKeysOfRemovedNodesAreNotCopied(t *testing.T) {
 		p.resultOf("%s", add).expect(program.ExitUsage, "differ in backup-recipients")
 		p.writeFile("D/n2/checkpoint-key.pem", read("next.pem"))
 		p.resultOf("%s", add).expect(program.ExitUsage, "differ in checkpoint-key")
+		p.resultOf(entry).expect(program.ExitOK, "checkpoint key of n9, but n2 has another", "!n1 has another")
 
 		p.runLine("cluster update-config --node n2=127.0.0.1:7502 ./D/n1/node.yaml ./D/n2/node.yaml ./D/n9/node.yaml")
 		p.resultOf("%s", add).expect(program.ExitOK, "does not list n1")
@@ -54,6 +55,10 @@ func TestRetiredKeysOfRemovedNodesAreNotCopied(t *testing.T) {
 		if p.runLine(entry) == oldEntry {
 			t.Error("the zone entry has the retired checkpoint key")
 		}
+
+		p.runLine("cluster init --dir ./D %s", nodeFlagsFor("--add-replica", "5"))
+		p.resultOf("zone entry --cluster ./D --operator o --contact c --offline").expect(program.ExitOK,
+			":7402", ":7405", "!:7409", "omits the endpoint of n9", "!has another")
 	})
 }
 
@@ -80,13 +85,21 @@ func TestZoneEntryFollowsSignedPolicies(t *testing.T) {
 		description := browse(t, "http://"+address+wire.PathRegistry, nil, 200, next)
 		unsigned := newServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if r.URL.Path != wire.PathRegistry {
-				http.NotFound(w, r)
+				http.Error(w, "no leader", http.StatusServiceUnavailable)
 				return
 			}
 			w.Header().Set("Content-Type", "application/json")
 			io.WriteString(w, description)
 		}))
 		defer unsigned.Close()
-		p.resultOf(entry+" --retry 0 --endpoint %s", unsigned.URL).expect(program.ExitOK, "add your other keys", "!z6Mk")
+		p.resultOf(entry+" --retry 0 --endpoint %s", unsigned.URL).expect(program.ExitUnavailable,
+			"cannot fetch the signed policies", "no current accreditation key", "!z6Mk")
+
+		// Its word still counts against the chain that another node shows.
+		const conflict = "other accreditation keys in policy 2 than the signed policy 2"
+		both := entry + " --endpoint http://" + address + "," + unsigned.URL
+		p.resultOf("%s", both).expect(program.ExitOK, "!"+conflict)
+		description = strings.ReplaceAll(description, next, p.runLine("key new --out ./other.pem"))
+		p.resultOf("%s", both).expect(program.ExitOK, conflict)
 	})
 }

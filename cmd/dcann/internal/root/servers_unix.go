@@ -63,5 +63,5 @@ func readNode(path string) (zonecmd.Node, error) {
 	c, err := nodeconfig.ReadConfig(path)
 	listed := slices.ContainsFunc(c.Nodes, func(p calls.Peer) bool { return p.Name == c.Name })
 	return zonecmd.Node{Name: c.Name, HTTP: c.HTTP, Address: nodeconfig.OwnAddress(c), TLSCert: c.TLSCert,
-		Policy: c.Policy, CheckpointKey: c.CheckpointKey, LogHost: c.LogHost, Listed: listed}, err
+		Policy: c.Policy, CheckpointKey: c.CheckpointKey, LogHost: c.LogHost, Listed: listed, Replica: c.Replica}, err
 }

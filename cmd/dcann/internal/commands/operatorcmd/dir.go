@@ -331,7 +331,13 @@ func addNodes(a *program.Session, dir string, more []plannedNode, flags extraFla
 		a.Say("WARNING: the members use HTTPS, but the new node has no certificate: set tls-cert and tls-key in its node.yaml")
 	}
 
-	if added := len(founders(more)); added > 0 && voters[0].config.RemoveDeadAfter == 0 {
+	_, hasRemoval := d.extras.settings["remove-dead-after"]
+	edited := slices.IndexFunc(voters, func(m member) bool { return m.config.RemoveDeadAfter != 0 })
+	switch added := len(founders(more)); {
+	case added == 0 || hasRemoval:
+	case edited >= 0:
+		a.Say("WARNING: %s sets remove-dead-after, but the new node does not: copy that line to its node.yaml", voters[edited].file)
+	default:
 		d.warnOfRemoval(a, max(len(d.Founders), len(voters))+added)
 	}
 	return showPlan(a, d, more, voters[0].file)

@@ -79,7 +79,12 @@ func showHealthOfOne(ctx context.Context, s *program.Session, client *http.Clien
 	if err != nil {
 		return registry.Errorf(registry.Unavailable, "%s: %v", server.Redacted(), err)
 	}
-	described, _ := askServer(ctx, client, withJSONQuery(*server)) // the description is optional
+
+	described := plain
+	isReadiness := strings.Trim(server.Path, "/") == "" || strings.HasSuffix(server.Path, wire.PathReady)
+	if isReadiness && plain.Role == "" {
+		described, _ = askServer(ctx, client, withJSONQuery(*server)) // the description is optional
+	}
 
 	result := struct {
 		Answer           string `json:"answer"`

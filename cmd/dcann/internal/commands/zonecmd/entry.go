@@ -62,7 +62,7 @@ The command fails if a node was restored and has not begun its new log.`,
 			return program.Usagef("--cosigner %q: expected KEY@URL", *cosigner)
 		}
 
-		voter, err := readCluster(&entry, *dir, read)
+		voter, err := readCluster(s, &entry, *dir, read)
 		if err != nil {
 			return program.Usagef("--cluster %s: %w", *dir, err)
 		}
@@ -89,16 +89,17 @@ The command fails if a node was restored and has not begun its new log.`,
 type Node struct {
 	Name, HTTP, Address, TLSCert, Policy, CheckpointKey, LogHost string
 
-	Listed bool // its own list of voters includes it; a removed node's does not
+	Listed  bool // its own list of voters includes it, which may be outdated
+	Replica bool
 }
 
 // ReadNode reads the configuration file of a node.
 type ReadNode func(path string) (Node, error)
 
 // readCluster returns the settings of a node that signs. It adds the endpoints to an entry that has none.
-func readCluster(entry *federation.Country, dir string, read ReadNode) (voter Node, _ error) {
+func readCluster(s *program.Session, entry *federation.Country, dir string, read ReadNode) (voter Node, _ error) {
 	files, _ := fs.Glob(os.DirFS(dir), "*/node.yaml")
-	named := len(entry.Endpoints) > 0
+	var nodes []Node
 	for _, file := range files {
 		config, err := read(filepath.Join(dir, file))
 		if err != nil {
@@ -107,15 +108,50 @@ func readCluster(entry *federation.Country, dir string, read ReadNode) (voter No
 		if config.CheckpointKey != "" && (config.Listed || !voter.Listed) {
 			voter = config
 		}
-		if url := config.endpoint(); !named && !slices.Contains(entry.Endpoints, url) {
-			entry.Endpoints = append(entry.Endpoints, url)
-		}
+		nodes = append(nodes, config)
 	}
 
 	if voter.CheckpointKey == "" {
 		return voter, errors.New("no node in the directory has a checkpoint key")
 	}
+	warnOfOtherCheckpointKeys(s, voter, nodes)
+
+	if len(entry.Endpoints) == 0 {
+		entry.Endpoints = defaultEndpoints(s, nodes)
+	}
 	return voter, nil
+}
+
+// warnOfOtherCheckpointKeys warns if listed voters have different keys. A removed node's stale file still lists that node.
+func warnOfOtherCheckpointKeys(s *program.Session, voter Node, nodes []Node) {
+	for _, n := range nodes {
+		if !n.Listed || n.CheckpointKey == voter.CheckpointKey {
+			continue
+		}
+
+		chosen, chosenErr := program.PeekKey(voter.CheckpointKey)
+		other, otherErr := program.PeekKey(n.CheckpointKey)
+		if chosenErr == nil && otherErr == nil && chosen.Public.Multikey() != other.Public.Multikey() {
+			s.Say("WARNING: the entry has the checkpoint key of %s, but %s has another, so one may be retired: "+
+				"correct the outdated copy, or delete its directory if that node was removed", voter.Name, n.Name)
+		}
+	}
+}
+
+// defaultEndpoints returns the URLs of listed voters and read replicas. If no node is listed, all nodes count.
+func defaultEndpoints(s *program.Session, nodes []Node) (urls []string) {
+	anyListed := slices.ContainsFunc(nodes, func(n Node) bool { return n.Listed })
+	for _, n := range nodes {
+		if anyListed && !n.Listed && !n.Replica {
+			s.Say("the entry omits the endpoint of %s, which the setting node does not list. "+
+				"If it is a voter, run dcann cluster update-config, or use --endpoint", n.Name)
+			continue
+		}
+		if url := n.endpoint(); !slices.Contains(urls, url) {
+			urls = append(urls, url)
+		}
+	}
+	return urls
 }
 
 // addKeys adds the keys of a registry, or those of a successor. The running registry is trusted only for the epoch of its

@@ -2,6 +2,7 @@ package zonecmd
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -18,61 +19,101 @@ import (
 func accreditationKeys(ctx context.Context, s *program.Session, first *registry.Policy, epoch uint64,
 	answers []endpointAnswer) ([]jws.Multikey, error) {
 	answers = slices.DeleteFunc(slices.Clone(answers), func(a endpointAnswer) bool {
-		return a.err != nil || a.who.Country != first.Country || epochOf(a.who) != epoch || a.who.Policy.Version <= first.Version
+		return a.err != nil || a.who.Country != first.Country || a.who.Policy.Version <= first.Version
 	})
 
-	newest := first
-	signed := map[uint64]string{} // by version
-	for _, a := range answers {
-		current := first
-		for _, entry := range fetchPolicies(ctx, s, a.url, first.Country) {
-			next, err := registry.ParsePolicy([]byte(entry.JWS), current)
-			if err != nil {
-				continue // it does not follow current
-			}
-			if other, seen := signed[next.Version]; seen && other != entry.JWS {
-				return nil, fmt.Errorf("%s and another endpoint have different signed policies of version %d: "+
-					"compare the nodes with dcann cluster check", a.url, next.Version)
-			}
-			signed[next.Version] = entry.JWS
-			current = next
-		}
-		if current.Version > newest.Version {
-			newest = current
-		}
+	chain, err := longestPolicyChain(ctx, s, first, epoch, answers)
+	if err != nil {
+		return nil, err
 	}
+	newest := chain[len(chain)-1]
 
+	// A withdrawn key can sign a forged chain, and its node can claim a later log. So endpoints of all logs are compared.
 	keys := slices.Clone(newest.Accreditation)
 	for _, a := range answers {
 		claimed := a.who.Policy
-		if claimed.Version <= newest.Version || slices.Equal(claimed.Accreditation, keys) {
+		signed := newest
+		if i := slices.IndexFunc(chain, func(p *registry.Policy) bool { return p.Version == claimed.Version }); i >= 0 {
+			signed = chain[i]
+		}
+		if slices.Equal(claimed.Accreditation, signed.Accreditation) {
 			continue
 		}
-		s.Say("WARNING: %s has other accreditation keys in policy %d, but your first policy's signatures lead only to policy %d. "+
-			"The entry has the keys that both list: add your other keys to it", a.url, claimed.Version, newest.Version)
+
+		if claimed.Version <= newest.Version || epochOf(a.who) != epoch {
+			s.Say("WARNING: %s has other accreditation keys in policy %d than the signed policy %d. A restore has lost a policy, "+
+				"or a node is dishonest: check the entry's keys before you send it", a.url, claimed.Version, signed.Version)
+			continue
+		}
+		s.Say("WARNING: %s has other accreditation keys in policy %d, but policies could be verified only up to %d. "+
+			"Only the keys that both list are kept: add your other keys to the entry", a.url, claimed.Version, newest.Version)
 		keys = slices.DeleteFunc(keys, func(k jws.Multikey) bool { return !slices.Contains(claimed.Accreditation, k) })
 	}
 
+	if len(keys) == 0 {
+		return nil, registry.Errorf(registry.Unavailable, "no current accreditation key could be verified: fix the problems above, "+
+			"or use --offline and correct the entry's keys and log")
+	}
 	if !slices.Equal(keys, first.Accreditation) {
 		s.Say("the accreditation keys have changed since the first policy. Check that these are yours: %s", keys)
 	}
 	return keys, nil
 }
 
-// fetchPolicies returns an endpoint's unverified history of policies, oldest first, or nil if it sends none.
-func fetchPolicies(ctx context.Context, s *program.Session, url string, country registry.Country) []proof.Entry {
+// longestPolicyChain returns first and the signed policies that follow it, from the endpoints of the log with this epoch.
+func longestPolicyChain(ctx context.Context, s *program.Session, first *registry.Policy, epoch uint64,
+	answers []endpointAnswer) ([]*registry.Policy, error) {
+	longest := []*registry.Policy{first}
+	signed := map[uint64]string{} // by version
+	for _, a := range answers {
+		if epochOf(a.who) != epoch {
+			continue
+		}
+		entries, err := fetchPolicies(ctx, s, a.url, first.Country)
+		if err != nil {
+			s.Say("WARNING: cannot fetch the signed policies from %s: %v", a.url, err)
+			continue
+		}
+
+		chain := []*registry.Policy{first}
+		for _, entry := range entries {
+			next, err := registry.ParsePolicy([]byte(entry.JWS), chain[len(chain)-1])
+			if err != nil {
+				continue // it does not extend the chain
+			}
+			if other, seen := signed[next.Version]; seen && other != entry.JWS {
+				return nil, fmt.Errorf("%s and another endpoint have different signed policies of version %d: "+
+					"compare the nodes with dcann cluster check", a.url, next.Version)
+			}
+			signed[next.Version] = entry.JWS
+			chain = append(chain, next)
+		}
+		if len(chain) > len(longest) {
+			longest = chain
+		}
+	}
+	return longest, nil
+}
+
+// fetchPolicies returns an endpoint's unverified history of policies, oldest first.
+func fetchPolicies(ctx context.Context, s *program.Session, url string, country registry.Country) ([]proof.Entry, error) {
 	c, err := s.Network().ClientAt(url, "--endpoint", client.Options{Timeout: tryWait})
 	if err != nil {
-		return nil
+		return nil, err
 	}
 	defer c.Close()
 
 	// The newest policy may not be published yet. Without a leader it will not be, so the second request does not wait.
-	for _, sealed := range []bool{true, false} {
-		b, err := c.SubjectBundle(ctx, merkle.PolicyKey(string(country)), sealed)
-		if err == nil && b.Policy != nil {
-			return b.Policy.Entries
-		}
+	subject := merkle.PolicyKey(string(country))
+	b, err := c.SubjectBundle(ctx, subject, true)
+	if err != nil || b.Policy == nil {
+		b, err = c.SubjectBundle(ctx, subject, false)
 	}
-	return nil
+	if err != nil {
+		return nil, err
+	}
+	if b.Policy == nil {
+		return nil, errors.New("the response has no policy")
+	}
+	return b.Policy.Entries, nil
 }
