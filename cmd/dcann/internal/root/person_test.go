@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/registry/wallet"
 )
@@ -77,7 +78,7 @@ func newPerson(t *testing.T, registryURL string, keys ...string) *person {
 		t.Fatal(err)
 	}
 
-	p := &person{t: t, dir: t.TempDir()}
+	p := &person{t: t, dir: testkit.SocketDir(t)} // cluster init checks the paths of the admin sockets
 	backend := httputil.NewSingleHostReverseProxy(to)
 	p.registryProxy = newServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if handle := p.postInterceptor.Load(); handle != nil && r.Method == http.MethodPost {

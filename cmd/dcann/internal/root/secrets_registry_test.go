@@ -159,7 +159,6 @@ func leakAdminToken(t *testing.T) leak {
 // leakNodeKey opens only the nodes' connections, which is where a certificate is checked.
 func leakNodeKey(t *testing.T) leak {
 	p := newPerson(t, "http://127.0.0.1:1")
-	p.dir = testkit.SocketDir(t) // cluster init checks the paths of the admin sockets
 	p.runLine("cluster init --dir ./D --country xa --node n1=127.0.0.1:7501,127.0.0.1:7401 " +
 		"--node n2=127.0.0.1:7502,127.0.0.1:7402 --node n3=127.0.0.1:7503,127.0.0.1:7403")
 	p.writeFile("cert.pem", textOf(p.file("D/n2/cert.pem")))
