@@ -32,12 +32,14 @@ func (d *workspace) transfer(line, to string) {
 }
 
 // statusWithLeader types dcann cluster status, and returns its first output that is not from within an election.
+// It omits the warnings, whose words could be mistaken for roles.
 func (d *workspace) statusWithLeader(line string) (out string) {
 	d.t.Helper()
 	d.await("a status with a leader", func() bool {
 		out = d.mustRun(line)
 		return !strings.Contains(out, "no leader: ") && !strings.Contains(out, "there is no leader")
 	})
+	out, _, _ = strings.Cut(out, "\nWARNING: ")
 	return out
 }
 
