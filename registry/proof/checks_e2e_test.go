@@ -44,6 +44,7 @@ var (
 	failedChecks  []string
 )
 
+//lint:ignore U1000 only the instrumented copy of the package calls it
 func checkFails(name string, condition bool) bool {
 	if condition {
 		failedChecks = append(failedChecks, name)
