@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/tls"
 	"crypto/x509"
+	"errors"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -45,12 +46,14 @@ func (d *distant) useHTTP2() *atomic.Int64 {
 	return dials
 }
 
-// The goroutines of a batch start in any order. In the reverse one, no group covers them.
+// The goroutines of a batch start in any order. In the reverse one, no group covers them. The proof of their provider is a shared step.
 func TestFirstLookupsOfBatchOpenNoConnection(t *testing.T) {
 	atDistance(t, func(d *distant) {
 		dids := d.passports(16)
 		dials := d.useHTTP2()
-		d.mustResolve(d.Vault)
+		if _, err := d.resolver.Resolve(d.Context(), string(unknownID("xz", 1))); !errors.Is(err, Absent) {
+			d.Fatal(err)
+		}
 		dials.Store(0)
 
 		q := Query{Batch: d.resolver.NewBatch(dids)}

@@ -8,7 +8,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/outbound"
 	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/merkle"
@@ -66,9 +65,7 @@ func (f *fetcher) fetch(ctx context.Context, country registry.Country, id regist
 
 		// The first lookups of a batch come all at once, and many precede its groups. They share one connection: each new one
 		// would cost a handshake for a single proof, and a handshake that loses packets looks like a silent node.
-		if q.Batch.ahead.isStarting(id) {
-			ctx = outbound.WithBulk(ctx, outbound.Bulk{Weight: 1})
-		}
+		home.oneConnection = q.Batch.ahead.isStarting(id)
 	}
 
 	found, failure := f.askGuarded(ctx, country, id, home, func(ctx context.Context, l *lookup) error {

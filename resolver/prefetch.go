@@ -152,7 +152,7 @@ func (r *prefetcher) take(ctx context.Context, country registry.Country, id regi
 	return p
 }
 
-// isStarting reports whether id is in a queue that has just begun: no group has arrived, and few lookups have missed the cache.
+// isStarting reports whether id is in a queue that has just begun: no group has been slow, and few lookups have missed the cache.
 func (r *prefetcher) isStarting(id registry.ID) bool {
 	at, listed := r.positions()[id]
 	if !listed {
@@ -161,7 +161,7 @@ func (r *prefetcher) isStarting(id registry.ID) bool {
 
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return at.pace.Delivered == 0 && at.misses <= wire.MaxBundles
+	return !at.pace.Slow && at.misses <= 2*wire.MaxBundles
 }
 
 func (g *group) isDone() bool {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/klauspost/compress/gzhttp"
 
+	"github.com/dcann/dcann/internal/plumbing/outbound"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/proof"
@@ -43,11 +44,13 @@ type remote struct {
 	next     http.RoundTripper
 	signers  *proof.Trust
 	compress bool // the network is so slow that even bundles are worth compressing
+
+	oneConnection bool // see Registry
 }
 
 func (f *fetcher) remote(country registry.Country, home Registry, url string) *remote {
 	return &remote{options: &f.options, state: f.countries.of(country), cache: f.store.forCountry(country, nil),
-		url: url, next: cmp.Or(home.Transport, f.options.Transport), signers: home.Signers}
+		url: url, next: cmp.Or(home.Transport, f.options.Transport), signers: home.Signers, oneConnection: home.oneConnection}
 }
 
 func (r *remote) client(how wire.Consistency) (*client.Client, error) {
@@ -102,6 +105,10 @@ func (r *remote) RoundTrip(request *http.Request) (*http.Response, error) {
 	if path := request.URL.Path; strings.HasSuffix(path, wire.SuffixBundle) || strings.HasSuffix(path, wire.PathBundles) {
 		request = request.Clone(request.Context())
 		request.Header.Set(wire.HeaderKnownSize, strconv.FormatInt(r.cache.knownSize(), 10))
+	}
+
+	if r.oneConnection {
+		request = request.WithContext(outbound.WithBulk(request.Context(), outbound.Bulk{Weight: 1}))
 	}
 
 	sender := r.senderOf(request)

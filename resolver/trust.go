@@ -32,6 +32,8 @@ type Registry struct {
 
 	demanded bool   // Signers come from a trust file that overrides the root zone: see Demanding
 	startAt  string // the node that one fetch asks first; if empty, the node that has answered last
+
+	oneConnection bool // the requests of this fetch, also of its shared steps, open no further connection
 }
 
 // basis identifies all that a registry's answers are verified against.
