@@ -121,7 +121,9 @@ func TestHangingCountryDoesNotBlockOthers(t *testing.T) {
 			f.Errorf("got %d requests in %s, want %d within a second", requests.Load(), time.Since(began), transport.MaxRunning+2)
 		}
 		all.Wait()
-		const copies = 5 * 5 // five requests may hedge, five times each before their timeout
+
+		// Five requests may hedge, five times each before their timeout. Those that start before the breaker opens get their tokens.
+		const copies = (5 + transport.BreakAfter) * 5
 		if most := int64(transport.MaxRunning + 2 + transport.BreakAfter + copies); requests.Load() > most {
 			f.Errorf("got %d requests, want the circuit breaker to open by %d", requests.Load(), most)
 		}
