@@ -42,7 +42,8 @@ func (f inProcess) RoundTrip(r *http.Request) (*http.Response, error) {
 }
 
 // withServerOptions runs a test on synctest's clock, with backoff and stale answers enabled as in a server.
-// Country xz answers with *node, and is down if that is nil. Country xa hangs. requests counts the requests to both.
+// Country xz answers with *node, and is down if that is nil. Country xa hangs. requests counts the requests to both, without
+// the hedged copies to xa: their number depends on the order of timers that fire at the same instant.
 func withServerOptions(t *testing.T, test func(f *fixture, node *http.Handler, requests *atomic.Int64)) {
 	t.Parallel()
 
@@ -57,16 +58,22 @@ func withServerOptions(t *testing.T, test func(f *fixture, node *http.Handler, r
 		other.Origin = "other.example/xa"
 		trust := rogue.Must(Pinned(fmt.Appendf(nil, "log %s http://xz\nlog %s http://xa\nquorum none", f.Key(), other.Key())))
 
+		var hung sync.Map // by URL
 		f.resolver = New(trust, Options{
 			Cache:    NewMemory(10),
 			Backoff:  true,
 			MaxStale: LongestStale,
 			Transport: inProcess(func(r *http.Request) http.Handler {
-				requests.Add(1)
 				if r.URL.Host == "xa" {
+					_, isCopy := hung.LoadOrStore(r.URL.String(), true)
+					if !isCopy {
+						requests.Add(1)
+					}
 					<-r.Context().Done()
 					return nil
 				}
+
+				requests.Add(1)
 				time.Sleep(time.Millisecond)
 				return node
 			}),
@@ -122,9 +129,7 @@ func TestHangingCountryDoesNotBlockOthers(t *testing.T) {
 		}
 		all.Wait()
 
-		// Five requests may hedge, five times each before their timeout. Those that start before the breaker opens get their tokens.
-		const copies = (5 + transport.BreakAfter) * 5
-		if most := int64(transport.MaxRunning + 2 + transport.BreakAfter + copies); requests.Load() > most {
+		if most := int64(transport.MaxRunning + 2 + transport.BreakAfter); requests.Load() > most {
 			f.Errorf("got %d requests, want the circuit breaker to open by %d", requests.Load(), most)
 		}
 	})
