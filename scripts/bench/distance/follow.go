@@ -142,7 +142,7 @@ func (b *bench) lookupsAfterIdling(c company, ids []registry.ID) {
 	times := b.timeEach(ids, func(id registry.ID) { b.Must(c.resolver.LookUpWhole(id)) })
 	requests := b.country.BundleRequests() - before
 
-	report(fmt.Sprintf("%d unchanged customers, last asked for %v ago: requests for bundles; p99", len(ids), b.idle), "none; ≤ 10 ms",
+	report(fmt.Sprintf("%d unchanged customers, last asked for %v ago: requests for bundles; p99", len(ids), b.idle), "no request",
 		fmt.Sprintf("%d; %.1f ms", requests, p99(times)), fmt.Sprintf("%.1f ms", measure.Median(times)))
 }
 

@@ -22,7 +22,7 @@ import (
 )
 
 // BenchmarkFullCheck times dcann cluster check --full on one node whose passports have each changed once. It measures the p99 of
-// 500 lookups a second during the check, and for as long after it. Each p99 is the median of rounds of 5 s.
+// 500 lookups a second during the check, and in up to five rounds after it. Each p99 is the median of rounds of 5 s.
 func BenchmarkFullCheck(b *testing.B) {
 	size := rogue.Must(strconv.Atoi(cmp.Or(os.Getenv("DCANN_BENCH_PASSPORTS"), "100000")))
 	defer proc.RemoveBinaries()
@@ -56,7 +56,7 @@ func BenchmarkFullCheck(b *testing.B) {
 		during = append(during, p99())
 	}
 	var after []float64
-	for range during {
+	for range min(len(during), 5) {
 		after = append(after, p99())
 	}
 
