@@ -227,7 +227,7 @@ func TestRegionIsLearnedFromRefusal(t *testing.T) {
 // The server does not wait for minutes, so retention before the backup must not either.
 func TestUndeletableBackupDoesNotHoldUpTheNext(t *testing.T) {
 	f := newBucketFixture(t, storagetest.MinIO(t))
-	for range 2 {
+	for range 3 { // the two newest always stay until the next one is stored
 		check(t, f.save(sourceOf([]byte("rows"), Good, nil)))
 	}
 
