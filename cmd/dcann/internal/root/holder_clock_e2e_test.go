@@ -70,6 +70,11 @@ func (f *proxyFixture) tryWithClock(command string, a action, offset time.Durati
 	isRevocation := func(request string) bool { return strings.HasPrefix(request, "DELETE /"+vault.PathGrants) }
 	isOtherWrite := func(request string) bool { return isWrite(request) && !isRevocation(request) }
 
+	// An approval reads the gate's public metadata while it waits for its proofs, so that request can precede their rejection.
+	if command == "grant approve" {
+		got.requests = slices.DeleteFunc(got.requests, func(request string) bool { return request == "GET "+vault.WellKnown })
+	}
+
 	var wrong string
 	switch {
 	case !worked && (!stale || command == "grant revoke"):
