@@ -220,7 +220,8 @@ check_rehearsals() {
     [ "$server" = dcann ] || cp -r /etc/dcann-rehearsal "/etc/$server-rehearsal"
     grep ^backup- "/etc/dcann/${settings#*:}.yaml" >"/etc/$server-rehearsal/backups.yaml"
     if [ "$server" = dcann-gate ]; then
-      grep -E '^(data|bucket|upstream):' /etc/dcann/gate.yaml >>"/etc/$server-rehearsal/backups.yaml"
+      # The page's separate machine does not have the gate's data directory.
+      grep -E '^(data|bucket|upstream):' /etc/dcann/gate.yaml | sed 's,^data: .*,data: /var/lib/absent,' >>"/etc/$server-rehearsal/backups.yaml"
     fi
     chown -R "$server" "/etc/$server-rehearsal"
     fails_with Assertion run_now "$server-rehearsal"
