@@ -275,8 +275,13 @@ func unreachableCountry(r *run) {
 
 // Faults that always end can hide a stuck state. Here one stays, while two nodes are healthy.
 func permanentFault(r *run) {
+	kind := pick(r.random, faultKinds...)
+	if kind == rateLimit { // a resolver does not reconnect to evade a rate limit, so it needs another way to the healthy nodes
+		r.topology = pick(r.random, threeURLs, requestBalancer)
+	}
+
 	r.startWarm()
-	r.network.schedule(pick(r.random, faultKinds...), "xz0", forever)
+	r.network.schedule(kind, "xz0", forever)
 	r.idle()
 	r.wantResults(r.load(15*time.Second, 2*time.Minute), 2*time.Minute)
 }
