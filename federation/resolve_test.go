@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"os"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -178,10 +179,11 @@ func TestResolverAcceptsKeyAdmittedDuringLookup(t *testing.T) {
 	fx.must(fx.follower.Refresh(t.Context()))
 	publishLogs(own)
 
-	// The follower learns of the registry's key while the node is answering.
+	// The follower learns of the registry's key while the node is answering. A hedged copy of the request shares that refresh.
+	refresh := sync.OnceValue(func() error { return fx.follower.Refresh(t.Context()) })
 	view := fx.registry.Seal()
 	fx.node.Answer(func(out http.ResponseWriter, r *http.Request) {
-		if err := fx.follower.Refresh(r.Context()); err != nil {
+		if err := refresh(); err != nil {
 			t.Errorf("refresh during the lookup: %v", err)
 		}
 		view.ServeHTTP(out, r)
