@@ -94,7 +94,20 @@ func (c *answerCache) get(ctx context.Context, country registry.Country, id regi
 	if err != nil {
 		return c.afterFailure(ctx, country, id, home, q, err)
 	}
+
+	// A shared fetch can be older than this call, so the caller may already have seen a newer record. The next fetch cannot be.
+	if cacheable && !q.refetching && c.isSuperseded(a) {
+		q.refetching = true
+		q.Batch = nil
+		return c.get(ctx, country, id, q, ttl)
+	}
 	return a.clone().withZoneStatus(home), nil
+}
+
+// isSuperseded reports whether a later change to an answer's record, strands or providers has been proved.
+func (c *answerCache) isSuperseded(a *answer) bool {
+	_, all, err := a.sumCounts(c.store.forCountry(a.country, nil).entries)
+	return err != nil || all > a.counts
 }
 
 // mayUseCache reports whether a cached answer can serve a query.

@@ -63,6 +63,8 @@ type Query struct {
 	Since []byte
 
 	byHash bool // for privacy: reveal the identifier only to a country that proves that it has the identifier's hash
+
+	refetching bool // the first fetch has returned a superseded answer
 }
 
 func (q Query) past() bool { return q.Version != "" || q.Time != 0 }

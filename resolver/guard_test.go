@@ -109,6 +109,31 @@ func TestCallersShareOneFetch(t *testing.T) {
 	})
 }
 
+// A fetch can end long after it has verified its answer, as when it waits for a hedged attempt at another node.
+func TestJoinedFetchDoesNotRollBackRecord(t *testing.T) {
+	withServerOptions(t, func(f *fixture, node *http.Handler, _ *atomic.Int64) {
+		var delayed atomic.Bool
+		f.resolver.fetcher.options.OnFetch = func(registry.Country, *Error) {
+			if !delayed.Swap(true) {
+				time.Sleep(DefaultRefresh + 5*time.Second)
+			}
+		}
+		go func() { _, _ = f.resolver.Resolve(f.Context(), string(f.Alice)) }()
+		time.Sleep(time.Second) // of synctest's clock
+		synctest.Wait()
+
+		f.Update()
+		*node = f.Seal()
+		shown := rogue.Must(f.resolver.Find(f.Context(), string(f.Alice), Query{Fresh: true})).Seq
+
+		// The newer answer expires, so the next caller joins the first fetch.
+		time.Sleep(DefaultRefresh + time.Second)
+		if got := f.mustResolve(f.Alice).Seq; got != shown {
+			f.Errorf("got seq %d, want %d, which an earlier call has returned", got, shown)
+		}
+	})
+}
+
 // Each country has its own queue of fetches, so one that hangs cannot hold up lookups in another.
 func TestHangingCountryDoesNotBlockOthers(t *testing.T) {
 	withServerOptions(t, func(f *fixture, _ *http.Handler, requests *atomic.Int64) {
