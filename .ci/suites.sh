@@ -65,17 +65,42 @@ race() {
   CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 in_memory go_test "${flags[@]}" "$@"
 }
 
-# These take half a minute or more each under the detector. The suite unit runs them for each change.
-slow_under_race='TestScrubTakesBoundedStepsAndResumesAfterCrashes|TestAcceptancesSurviveHundredKeyRotations|TestFollowLog'
-slow_under_race+='|TestJoinNeedsOneSnapshotDespiteScrubsAndLeaderChange'
+# The short form leaves these tests to the suite unit, which runs them for each change without the detector.
+slow_under_race=(
+  # These take half a minute or more each.
+  TestAcceptancesSurviveHundredKeyRotations
+  TestFollowLog
+  TestJoinNeedsOneSnapshotDespiteScrubsAndLeaderChange
+  TestScrubTakesBoundedStepsAndResumesAfterCrashes
+
+  # These take 8 to 20 seconds each, for much data or many cases, and have no concurrent callers.
+  TestAnonymousRequestsDoNotFillTheStore
+  TestFailedRestoreCanBeRetried
+  TestHistoryPageIsLimitedByBytes
+  TestHostServesOnlyItsNamesAndPaths
+  TestInterruptedPublishCanBeRepeated
+  TestLongHistoriesHavePages
+  TestMoveOfLongHistoryArrivesInPages
+  TestOfferFetchDoesNotDialPrivateAddress
+  TestOnlyTheAuthorRepairsALostChange
+  TestOperationBatchLimits
+  TestOrganisationPagesReportIncompleteList
+  TestRandomRequests
+  TestRefusedApprovalChangesNothing
+  TestResolverServesMultiPageBundle
+  TestUnseal
+)
 
 # The product's packages that start a goroutine, or have a lock or an atomic value. Only the whole form has cmd/dcann/internal/root,
 # whose tests run all commands.
 short_race() {
-  local packages shares='^\s*go (func|[A-Za-z_.]+\()|\.Go\(|sync\.(RW)?Mutex|atomic\.'
+  local packages slow shares='^\s*go (func|[A-Za-z_.]+\()|\.Go\(|sync\.(RW)?Mutex|atomic\.'
   mapfile -t packages < <(files '*.go' ':!*_test.go' ':!*/testdata/*' ':!scripts' ':!internal/e2e' ':!internal/testkit' |
     xargs grep -lE "$shares" | xargs dirname | sort -u)
-  race "${packages[@]/#/./}" -skip "^($slow_under_race)\$"
+  slow=$(printf '%s\n' "${slow_under_race[@]}" | paste -sd '|')
+
+  # Collecting garbage less often saves up to a seventh of a package's processor time.
+  GOGC=400 race "${packages[@]/#/./}" -skip "^($slow)\$"
 }
 
 whole_race() {
