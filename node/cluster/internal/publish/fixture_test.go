@@ -33,6 +33,15 @@ type testNode struct {
 
 // newTestNode returns a leader with one unpublished seal, on which all voters agree. It has no witnesses.
 func newTestNode(t *testing.T) *testNode {
+	n := newEmptyNode(t)
+	n.raiseLevel()
+	n.installPolicy()
+	n.seal()
+	return n
+}
+
+// newEmptyNode returns a leader with an empty journal, at a level without seals.
+func newEmptyNode(t *testing.T) *testNode {
 	store, err := state.Open(t.TempDir(), state.Options{CacheBytes: 1 << 20})
 	noError(t, err)
 	life := lifecycle.New()
@@ -44,12 +53,6 @@ func newTestNode(t *testing.T) *testNode {
 
 	n := &testNode{t: t, term: &lifecycle.LeaderTerm{Term: 1}, configIndex: FoundingIndex}
 	n.Publisher = n.newPublisher(store, life)
-
-	level, err := store.LevelProposal(state.MaxLevel)
-	noError(t, err)
-	n.apply(level)
-	n.installPolicy()
-	n.seal()
 	return n
 }
 
@@ -76,6 +79,12 @@ func (n *testNode) newPublisher(store *state.Store, life *lifecycle.Lifetime) *P
 	}
 }
 
+func (n *testNode) raiseLevel() {
+	level, err := n.State.LevelProposal(state.MaxLevel)
+	noError(n.t, err)
+	n.apply(level)
+}
+
 func (n *testNode) installPolicy() {
 	key := testkit.Key()
 	policy := registry.DefaultPolicy("xz")
@@ -86,6 +95,18 @@ func (n *testNode) installPolicy() {
 	noError(n.t, err)
 
 	proposal, _, err := n.State.CheckPolicy([]byte(signed.Compact()))
+	noError(n.t, err)
+	n.apply(proposal)
+}
+
+func (n *testNode) createPassport() {
+	key := testkit.Key()
+	record := &registry.Record{Kind: registry.Passport, Rotation: []jws.Multikey{key.Public().Multikey()}}
+	content := registry.Content{Act: registry.Create, Country: "xz", Record: record, Iat: time.Now().Unix()}
+	op, err := content.Sign(key)
+	noError(n.t, err)
+
+	proposal, _, err := n.State.Check(op, registry.MillisOf(time.Now()))
 	noError(n.t, err)
 	n.apply(proposal)
 }

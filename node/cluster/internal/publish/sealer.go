@@ -82,9 +82,10 @@ func (s *Sealer) Run() {
 // Step publishes the latest seal, and proposes the next one if it is due. It returns how long to sleep, and whether a new
 // journal entry should end the sleep early.
 func (s *Sealer) Step(ctx context.Context) (pause time.Duration, wakeOnGrowth bool) {
+	// The first entry may make a seal possible. Read this before SealDue, so that an entry in between still ends the sleep.
+	journalEmpty := s.State.NextPosition() == 0
 	if _, sealsEnabled := s.State.SealDue(); !sealsEnabled {
 		pause = s.backfill()
-		journalEmpty := s.State.NextPosition() == 0 // then the first entry may make a seal possible
 		return pause, journalEmpty
 	}
 

@@ -1,0 +1,43 @@
+package publish
+
+import "testing"
+
+// interruptingWriter lets a test change the state in the middle of a step, when the backfill checks the disk.
+type interruptingWriter struct {
+	Writer
+	interrupt func()
+}
+
+func (w interruptingWriter) CheckSpace() error {
+	w.interrupt()
+	return nil
+}
+
+func TestFirstEntryDuringStepWakesSealer(t *testing.T) {
+	n := newEmptyNode(t)
+	n.raiseLevel()
+	sealer := &Sealer{Life: n.Life, State: n.State, Writer: interruptingWriter{interrupt: n.installPolicy}}
+
+	pause, wakeOnGrowth := sealer.Step(t.Context())
+	if _, sealsEnabled := n.State.SealDue(); !sealsEnabled {
+		t.Fatal("the first policy was not applied during the step")
+	}
+	if pause > 0 && !wakeOnGrowth {
+		t.Errorf("the sealer sleeps for %v although the first seal is due", pause)
+	}
+}
+
+// Each finished backfill flushes the state, which is too costly to do after every write.
+func TestEntriesDoNotWakeBackfill(t *testing.T) {
+	n := newEmptyNode(t)
+	n.installPolicy()
+	n.createPassport()
+	_, err := n.State.FollowLog()
+	noError(t, err)
+	sealer := &Sealer{Life: n.Life, State: n.State, Writer: interruptingWriter{interrupt: func() {}}}
+
+	pause, wakeOnGrowth := sealer.Step(t.Context())
+	if pause != idleInterval || wakeOnGrowth {
+		t.Errorf("Step = %v, %t, want %v, false", pause, wakeOnGrowth, idleInterval)
+	}
+}
