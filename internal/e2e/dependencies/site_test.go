@@ -64,7 +64,7 @@ func (s *site) startRegistry() *proc.Process {
 	s.registry = "127.0.0.1:" + testkit.Port(s.t)
 	node := s.serve(s.registry, "serve --dev --country xz --data registry --min-free 1MiB --http %s", s.registry)
 	s.env = append(s.env, "DCANN_REGISTRY=http://"+s.registry)
-	s.write("trust.txt", s.run("trust"))
+	s.write("trust.txt", s.run("trust --retry %v", testkit.Patience)) // a node is ready before its first checkpoint
 	s.env = append(s.env, "DCANN_TRUST="+s.path("trust.txt"))
 	return node
 }

@@ -21,11 +21,12 @@ import (
 	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node"
+	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-// devNode runs a single-node registry in this process until the test ends. It returns its URL, and the file of its
-// accreditation key.
+// devNode runs a single-node registry in this process until the test ends. Once the registry can serve proofs, devNode
+// returns its URL and the file of its accreditation key.
 func devNode(t testing.TB, change ...func(*node.Config)) (address, accreditation string) {
 	t.Helper()
 	data := t.TempDir()
@@ -55,7 +56,24 @@ func devNode(t testing.TB, change ...func(*node.Config)) (address, accreditation
 	case <-time.After(waitTimeout):
 		t.Fatalf("the node is not ready after %v", waitTimeout)
 	}
+
+	awaitFirstCheckpoint(t, n.URL())
 	return n.URL(), filepath.Join(data, node.AccreditationFile)
+}
+
+// awaitFirstCheckpoint waits until a new registry has published its log. A node is ready before that.
+func awaitFirstCheckpoint(t testing.TB, address string) {
+	t.Helper()
+	c, err := client.New(address, client.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+
+	testkit.Until(t, func() error {
+		_, err := c.CheckpointKey(t.Context())
+		return err
+	})
 }
 
 // person is a user at a terminal, with a directory of keys and an unreliable connection to the registry.
