@@ -10,10 +10,10 @@ func trialPage() *cobra.Command {
 const trialSteps = `Act as operator, provider, company and holder on this machine. Run these commands in an empty directory.
 In a test country such as xz, a domain can be localhost:PORT. Its URLs then begin with http://.
 
-1. The operator starts a registry.
+1. The operator starts a registry and saves its public key in a trust file.
   dcann serve --dev --country xz --data ./d &
   export DCANN_REGISTRY=http://127.0.0.1:7400 DCANN_WALLET=$PWD/wallet
-  dcann health --retry 30s "$DCANN_REGISTRY"
+  dcann trust --retry 30s > trust.txt
 
 2. A provider and a company register.
   for key in vault vault-sign shop shop-sign; do dcann key new --out $key.pem; done
@@ -29,8 +29,7 @@ In a test country such as xz, a domain can be localhost:PORT. Its URLs then begi
 4. A holder creates a passport. The command waits until the registry has published it, along with both accreditations.
   dcann wallet init --sheet sheet.txt
 
-5. The provider gets the trust file and starts its gate. The holder stores a file there.
-  dcann trust > trust.txt
+5. The provider starts its gate with the trust file. The holder stores a file there.
   export DCANN_TRUST=$PWD/trust.txt
   dcann gate --provider "$vault" --sign-key vault-sign.pem --data ./vault --trust trust.txt --http 127.0.0.1:7430 &
   dcann health --retry 60s http://localhost:7430
