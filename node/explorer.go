@@ -8,7 +8,7 @@ import (
 	"net/http"
 
 	"github.com/dcann/dcann/federation"
-	"github.com/dcann/dcann/internal/apps/explorer"
+	"github.com/dcann/dcann/internal/explorer"
 	"github.com/dcann/dcann/internal/plumbing/limit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/resolver"

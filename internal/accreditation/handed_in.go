@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/dcann/dcann/internal/holder/inventory"
+	"github.com/dcann/dcann/internal/inventory"
 	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/dcann/dcann/internal/holder/inventory"
+	"github.com/dcann/dcann/internal/inventory"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"

@@ -13,7 +13,7 @@ import (
 
 	"github.com/dcann/dcann/internal/holder/copyfile"
 	"github.com/dcann/dcann/internal/holder/lifecycle"
-	"github.com/dcann/dcann/internal/holder/walletfile"
+	"github.com/dcann/dcann/internal/walletfile"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/registry/wallet"

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dcann/dcann/internal/holder/inventory"
+	"github.com/dcann/dcann/internal/inventory"
 	"github.com/dcann/dcann/internal/plumbing/errtag"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"

@@ -5,7 +5,7 @@ import (
 	"iter"
 	"slices"
 
-	"github.com/dcann/dcann/internal/holder/walletfile"
+	"github.com/dcann/dcann/internal/walletfile"
 	"github.com/dcann/dcann/registry/vault"
 )
 

@@ -14,8 +14,9 @@ import (
 // shippedSources has the sources of the programs, of the packages with their units, and of the files for deployment.
 var shippedSources = []string{
 	"cmd", "federation", "node", "registry", "resolver", "docs/deploy", "docs/recipes", "scripts/release",
-	"internal/accreditation", "internal/apps", "internal/backups", "internal/demo", "internal/holder", "internal/plumbing",
-	"internal/program", "internal/protocols", "internal/server", "internal/trust",
+	"internal/accreditation", "internal/apps", "internal/backups", "internal/demo", "internal/explorer", "internal/holder",
+	"internal/inventory", "internal/plumbing", "internal/program", "internal/protocols", "internal/server", "internal/trust",
+	"internal/walletfile",
 }
 
 // pageMention matches docs/guides/keys.md, guides/keys.md after a space, runbook.md#a-full-disk, and

@@ -52,7 +52,7 @@ func TestWalletAndCacheUseHostFS(t *testing.T) {
 	plainCall := regexp.MustCompile(`\bos\.(Open|ReadFile|ReadDir|Rename|Remove)\(`)
 	packages := []string{
 		"federation", "resolver", "registry/durable", "registry/wallet", "internal/holder", "internal/holder/*",
-		"internal/plumbing/outfile", "internal/plumbing/table",
+		"internal/inventory", "internal/walletfile", "internal/plumbing/outfile", "internal/plumbing/table",
 	}
 
 	for _, dir := range packages {

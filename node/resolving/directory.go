@@ -9,7 +9,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/dcann/dcann/federation"
-	"github.com/dcann/dcann/internal/apps/explorer"
+	"github.com/dcann/dcann/internal/explorer"
 	"github.com/dcann/dcann/internal/plumbing/limit"
 	"github.com/dcann/dcann/internal/protocols/directory"
 	"github.com/dcann/dcann/node/api"

@@ -24,7 +24,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/dcann/dcann/internal/accreditation"
-	"github.com/dcann/dcann/internal/apps/explorer"
+	"github.com/dcann/dcann/internal/explorer"
 	"github.com/dcann/dcann/internal/plumbing/caching"
 	"github.com/dcann/dcann/internal/plumbing/service"
 	"github.com/dcann/dcann/registry/client"

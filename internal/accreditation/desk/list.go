@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/accreditation"
-	"github.com/dcann/dcann/internal/apps/explorer"
+	"github.com/dcann/dcann/internal/explorer"
 	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/names"

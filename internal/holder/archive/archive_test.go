@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dcann/dcann/internal/holder/walletfile"
+	"github.com/dcann/dcann/internal/walletfile"
 	"github.com/dcann/dcann/registry/wallet"
 )
 

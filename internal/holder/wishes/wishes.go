@@ -7,8 +7,8 @@ import (
 
 	"github.com/rogpeppe/go-internal/lockedfile"
 
-	"github.com/dcann/dcann/internal/holder/walletfile"
 	"github.com/dcann/dcann/internal/protocols/offers"
+	"github.com/dcann/dcann/internal/walletfile"
 	"github.com/dcann/dcann/registry/durable"
 	"github.com/dcann/dcann/registry/wallet"
 )

@@ -102,7 +102,7 @@ func csvPages(t *testing.T) (names []string) {
 	}
 
 	for _, dir := range []string{"cmd", "federation", "internal/accreditation", "internal/apps", "internal/backups", "internal/demo",
-		"internal/program", "internal/server", "node", "resolver"} {
+		"internal/explorer", "internal/program", "internal/server", "node", "resolver"} {
 		if err := fs.WalkDir(source, dir, visit); err != nil {
 			t.Fatal(err)
 		}

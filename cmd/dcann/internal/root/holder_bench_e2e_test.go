@@ -13,9 +13,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/internal/holder/walletfile"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/proc"
+	"github.com/dcann/dcann/internal/walletfile"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/dpv"
 	"github.com/dcann/dcann/registry/grant"

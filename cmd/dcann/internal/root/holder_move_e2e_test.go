@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/holder"
-	"github.com/dcann/dcann/internal/holder/walletfile"
 	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/walletfile"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/registry/wire"
 	"github.com/dcann/dcann/resolver/gate"

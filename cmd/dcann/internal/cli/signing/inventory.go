@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/dcann/dcann/internal/holder"
-	"github.com/dcann/dcann/internal/holder/inventory"
+	"github.com/dcann/dcann/internal/inventory"
 	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/program/render"
 	"github.com/dcann/dcann/registry"

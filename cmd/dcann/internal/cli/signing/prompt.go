@@ -8,7 +8,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/holder"
-	"github.com/dcann/dcann/internal/holder/inventory"
+	"github.com/dcann/dcann/internal/inventory"
 	"github.com/dcann/dcann/internal/program"
 )
 

@@ -15,7 +15,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/strands"
 	"github.com/dcann/dcann/cmd/dcann/internal/commands/holdercmd"
 	"github.com/dcann/dcann/cmd/dcann/internal/commands/recordcmd"
-	"github.com/dcann/dcann/internal/holder/inventory"
+	"github.com/dcann/dcann/internal/inventory"
 	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
