@@ -15,10 +15,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli/help"
 	"github.com/dcann/dcann/cmd/dcann/internal/commands/companycmd"
 	"github.com/dcann/dcann/internal/apps/coalition"
 	"github.com/dcann/dcann/internal/plumbing/service"
@@ -28,81 +26,10 @@ import (
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
-	"github.com/dcann/dcann/registry/jws"
-	"github.com/dcann/dcann/registry/wire"
 )
 
 // These tests cover packages below internal. They are here because linking a test binary for each would take longer than
 // running them. expect takes an exit code and parts of the output; a leading "!" marks a part that must be absent.
-
-// runAt runs a command with a new wallet, at a registry of the test. Without an address, the registry refuses everything.
-func runAt(t *testing.T, address string, args ...string) commandResult {
-	if address == "" {
-		refusing := httptest.NewServer(http.NotFoundHandler())
-		defer refusing.Close()
-		address = refusing.URL
-	}
-	if isVirtual() {
-		time.Sleep(10 * time.Millisecond) // a command takes some time
-	}
-
-	var stdout, stderr strings.Builder
-	env := []string{"DCANN_REGISTRY=" + address, "DCANN_WALLET=" + filepath.Join(t.TempDir(), "wallet")}
-	code := run(t.Context(), args, strings.NewReader(""), &stdout, &stderr, env)
-	return commandResult{t: t, code: code, stdout: stdout.String(), stderr: stderr.String()}
-}
-
-// privateFile returns a new file with this text and the mode 0600.
-func privateFile(t *testing.T, text string) string {
-	path := filepath.Join(t.TempDir(), "file")
-	rogue.Must(0, os.WriteFile(path, []byte(text), 0o600))
-	return path
-}
-
-func keyFileOf(t *testing.T, key jws.PrivateKey) string {
-	return privateFile(t, string(rogue.Must(key.PEM())))
-}
-
-var unregisteredID = string(registry.NewID("xz", registry.OpIDOf([32]byte{})))
-
-// help.Install makes list/ls and remove/rm aliases of each other, unless the group already has both commands.
-func TestAliasDoesNotShadowCommand(t *testing.T) {
-	t.Parallel()
-	group := &cobra.Command{Use: "group"}
-	group.AddCommand(&cobra.Command{Use: "list"}, &cobra.Command{Use: "ls"}, &cobra.Command{Use: "rm"})
-	help.Install(group)
-
-	for typed, want := range map[string]string{"list": "list", "ls": "ls", "rm": "rm", "remove": "rm"} {
-		if c, _, err := group.Find([]string{typed}); err != nil || c.Name() != want {
-			t.Errorf("%s finds %s, and %v: expected %s", typed, c.Name(), err, want)
-		}
-	}
-}
-
-func TestLowLevelCommandHelpNamesUsualCommand(t *testing.T) {
-	t.Parallel()
-	for lower, usual := range map[string]string{
-		"passport create": "wallet init", "passport recover": "wallet recover", "passport rotate": "wallet recover",
-		"strand add": "vault add", "strand remove": "vault rm", "strand list": "vault ls",
-	} {
-		runAt(t, "", strings.Fields(lower+" --help")...).expect(program.ExitOK, "The usual command is dcann "+usual)
-	}
-}
-
-func TestEventsCannotControlTheTerminal(t *testing.T) {
-	t.Parallel()
-	evil := wire.Event{Cursor: wire.Cursor{Next: 1}, Type: "x\x1b]0;evil\x07\u009b2J\u202e\r\nforged: line"}
-	node := rogue.NewNode()
-	defer node.Close()
-	node.Answer(func(w http.ResponseWriter, r *http.Request) {
-		w.Header().Set("Content-Type", wire.TypeNDJSON)
-		if node.Requests.Load() == 1 {
-			_, _ = w.Write(append(rogue.Must(wire.Encode(evil)), '\n'))
-		}
-	})
-
-	runAt(t, node.URL, "watch", "--until-now").expect(program.ExitOK, "forged: line", "!\x1b", "!\nforged")
-}
 
 // parseAskFlags returns what a company asks for with these flags.
 func parseAskFlags(t *testing.T, flags ...string) grant.Ask {
@@ -140,14 +67,6 @@ func TestRequestChecksCurrencyAndParsesDiscount(t *testing.T) {
 		if got := parseAskFlags(t, "link=mobile", "discount="+typed).Consideration.Percent; got != 15 {
 			t.Errorf("--discount %q gives %d: expected 15", typed, got)
 		}
-	}
-}
-
-func TestStolenFlagRejectsInvalidTime(t *testing.T) {
-	t.Parallel()
-	for _, typed := range []string{"sign-1=yesterday", "sign-1=1969-01-01T00:00:00Z"} {
-		runAt(t, "", "org", "update", "--key", keyFileOf(t, testkit.Key()), "--stolen", typed, unregisteredID).
-			expect(program.ExitUsage, "expected ID=TIME")
 	}
 }
 

@@ -15,27 +15,6 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// shopArgs returns a command line of the shop, with its key and its trust file.
-func (d *deployment) shopArgs(args ...string) []string {
-	trust := d.orgAdmin.file("shop-trust.txt")
-	if _, err := os.Stat(trust); err != nil {
-		writeText(d.t, trust, d.orgAdmin.mustRun("trust")+"\n")
-	}
-	return slices.Concat([]string{"--trust", trust, "--key", d.orgAdmin.file("Corner Shop sign")}, args)
-}
-
-// requestArgs returns the command line with which the shop asks for purchases.
-func (d *deployment) requestArgs(flags ...string) []string {
-	defaults := []string{"--purpose", "Marketing", "--class", purchases, "--life", "P90D",
-		"--redirect-uri", "https://shop.example/back", string(d.shop.ID)}
-	return slices.Concat([]string{"request"}, d.shopArgs(defaults...), flags)
-}
-
-// fetchArgs returns the shop's command line for a subcommand of dcann fetch.
-func (d *deployment) fetchArgs(what string, args ...string) []string {
-	return append([]string{"fetch", what}, d.shopArgs(args...)...)
-}
-
 // The test follows one grant from the company's side: request, read, append, follow a move, and give up. addHolder stores
 // "shoes" in 2026.json, and fetchArgs builds the shop's command line for a subcommand of dcann fetch.
 func TestCompanyRequestsReadsAndFollowsMove(t *testing.T) {

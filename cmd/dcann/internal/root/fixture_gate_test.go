@@ -9,6 +9,8 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"regexp"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -271,3 +273,43 @@ func (c *gateClient) expectShopRead(name grant.Name, refusal grant.Reason) {
 
 // dataFile returns the path of a file in the gate's default data directory.
 func (f *gateFixture) dataFile(name string) string { return filepath.Join(f.file("data"), name) }
+
+const gateOpenAPI = "../commands/gatecmd/openapi.yaml"
+
+func readGateContract(t *testing.T) *contract.File {
+	return contract.Read(t, gateOpenAPI, gateTemplate)
+}
+
+var lastSegment = regexp.MustCompile(`^(/dcann/(places|grants|deleted)/)[^/]+$`)
+
+// gateTemplate returns the OpenAPI path template that matches the path of a request.
+func gateTemplate(path string) string {
+	if strings.HasPrefix(path, vault.WellKnown) {
+		return vault.WellKnown
+	}
+	switch path = strings.TrimPrefix(path, "/v"); {
+	case strings.HasPrefix(path, "/dcann/grants/"):
+		return lastSegment.ReplaceAllString(path, "$1{name}")
+	case strings.HasPrefix(path, "/dcann/"):
+		return lastSegment.ReplaceAllString(path, "$1{id}")
+	case strings.HasSuffix(path, "/"):
+		return "/{folder}/"
+	}
+	return "/{file}"
+}
+
+// confirm deposits a grant again.
+func (c *gateClient) confirm(name grant.Name) error {
+	all, err := c.Holder(c.fixture.t.Context())
+	if err != nil {
+		return err
+	}
+
+	i := slices.IndexFunc(all.Grants, func(h vault.Held) bool { return h.Name == name })
+	g, err := grant.Parse(all.Grants[i].Grant)
+	if err != nil {
+		return err
+	}
+	_, err = c.Deposit(c.fixture.t.Context(), g)
+	return err
+}

@@ -227,3 +227,35 @@ func textOf(path string) string {
 	text, _ := os.ReadFile(path) // a missing file has none
 	return string(text)
 }
+
+// secondDevice returns another wallet for the same passport, set up from the recovery sheet.
+func (p *person) secondDevice(d *deployment) *person {
+	other := newPerson(p.t, d.address)
+	other.mustRun("wallet", "recover", "--keep-keys", "--undo", "none", p.file("sheet"))
+	return other
+}
+
+// retryUntilSuccess repeats a command while it exits as unavailable, and returns its output. It expects atLeast such
+// failures.
+func (p *person) retryUntilSuccess(atLeast int, args ...string) string {
+	p.t.Helper()
+	for interrupted := range 20 {
+		code, stdout, stderr := p.run(p.t.Context(), args...)
+		if code == program.ExitOK && interrupted >= atLeast {
+			return stdout
+		}
+		if code != program.ExitUnavailable {
+			p.t.Fatalf("dcann %.80s, after %d interruptions: exit code %d, %s", args, interrupted, code, stderr)
+		}
+	}
+	p.t.Fatalf("dcann %.80s still fails after 20 attempts", args)
+	return ""
+}
+
+func readJSON(path string, v any) error {
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return err
+	}
+	return json.Unmarshal(text, v)
+}

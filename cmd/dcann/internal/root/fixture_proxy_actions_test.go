@@ -17,7 +17,7 @@ import (
 )
 
 // This file has an action for each command that talks to a gate: its set-up, its command line, and a check of its effect.
-// proxy_faults_test.go runs them behind a faulty proxy.
+// program_proxy_faults_test.go runs them behind a faulty proxy.
 
 func (p *person) action(args ...string) action { return action{user: p, args: args} }
 

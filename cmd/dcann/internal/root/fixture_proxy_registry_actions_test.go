@@ -7,7 +7,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// These two actions (see proxy_faults_test.go) take effect at the registry, so they must succeed despite any fault at a
+// These two actions (see program_proxy_faults_test.go) take effect at the registry, so they must succeed despite any fault at a
 // gate. Their output must then warn of what the gate has not confirmed.
 
 // removeStrandAction must remove the strand and end its grant, at the latest with the next command.

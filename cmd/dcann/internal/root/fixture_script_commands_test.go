@@ -16,6 +16,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"testing"
 	"time"
 
 	"github.com/rogpeppe/go-internal/testscript"
@@ -323,4 +324,18 @@ func scriptJoin(ts *testscript.TestScript, neg bool, args []string) {
 func scriptCopy(ts *testscript.TestScript, neg bool, args []string) {
 	requireUsage(ts, neg, len(args) == 2, "copy DIR NEW")
 	ts.Check(os.CopyFS(ts.MkAbs(args[1]), os.DirFS(ts.MkAbs(args[0]))))
+}
+
+// scriptsIn returns the absolute paths of the scripts in a directory, by name.
+func scriptsIn(t *testing.T, dir string) map[string]string {
+	dir, err := filepath.Abs(dir)
+	files, _ := filepath.Glob(dir + "/*.txtar")
+	if len(files) == 0 {
+		t.Fatalf("no scripts in %s: %v", dir, err)
+	}
+	scripts := map[string]string{}
+	for _, file := range files {
+		scripts[strings.TrimSuffix(filepath.Base(file), ".txtar")] = file
+	}
+	return scripts
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// This file has the rows of secrets_test.go for keys that a record lists.
+// This file has the rows of program_secrets_test.go for keys that a record lists.
 
 func leakRotationKey(t *testing.T) leak {
 	address, _ := devNode(t)

@@ -14,7 +14,7 @@ import (
 	"github.com/dcann/dcann/node/peer"
 )
 
-// This file has the rows of secrets_test.go for registries, witnesses and the root zone.
+// This file has the rows of program_secrets_test.go for registries, witnesses and the root zone.
 
 // soleOperator runs a registry of one node, whose files are in the operator's directory.
 type soleOperator struct {

@@ -27,7 +27,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// This file has the rows of secrets_test.go for gates and connectors.
+// This file has the rows of program_secrets_test.go for gates and connectors.
 
 // getWithToken returns an error unless the answer has the status 200.
 func getWithToken(address, token string) error {

@@ -13,45 +13,10 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/program"
-	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/registry/grant"
-	"github.com/dcann/dcann/registry/wallet"
 )
 
 // addHolder creates a holder with "shoes" in purchases/2026.json. approve gives Corner Shop a grant to read it.
 // expectShopReads takes the content that the shop must get, or the reason for its refusal.
-
-// wrongClocks has offsets of a holder's clock, and the text that an error must have for each.
-var wrongClocks = []struct {
-	offset time.Duration
-	words  string
-}{
-	{90 * time.Second, "clock is 90 seconds ahead"},
-	{-90 * time.Second, "clock is 90 seconds behind"},
-	{7 * time.Minute, "clock is 7 minutes ahead"},
-	{-7 * time.Minute, "clock is 7 minutes behind"},
-	{2 * time.Hour, "clock is 2 hours ahead"},
-	{-2 * time.Hour, "clock is 2 hours behind"},
-}
-
-// signInAction approves a sign-in. It has taken effect if the shop, whose clock is right, accepts the answer.
-func (d *deployment) signInAction(p *person) action {
-	link := d.requestLink(func(a *grant.Ask, _ *grant.Signer) { a.SignIn = true })
-	return p.action("grant", "approve", "--yes", link).verifiedByOutput(func(stdout, _ string) bool {
-		request, err := grant.ParseLink(link)
-		d.check(err)
-		back, err := url.Parse(stdout)
-		d.check(err)
-		signIn, err := grant.ParseSignIn(back.Query().Get("signin"))
-		return err == nil && signIn.Answers(request, time.Now()) == nil
-	})
-}
-
-// proofPath returns the file in which the wallet caches the proof of a record.
-func (p *person) proofPath(id string) (path string) {
-	path, _ = wallet.Dir(p.file("wallet")).ProofFiles(registry.ID(id))
-	return path
-}
 
 // A revocation must work however wrong the holder's clock is. A sign-in works if the clock is less than five minutes off, and
 // otherwise fails with an error that names the offset.

@@ -1,82 +1,19 @@
 package root
 
 import (
-	"archive/zip"
-	"bytes"
-	"io"
 	"net/http"
-	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/dcann/dcann/internal/program"
-	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 )
 
 // A twoDevices fixture is a holder with a laptop and a phone. She has "shoes" in purchases/2026.json at d.oldVault, and
 // d.grant lets Corner Shop read it. d.moveArgs() moves that strand to d.newVault. expectShopReads takes the content that the
 // shop must get, or the reason for its refusal. expectGrants takes the statuses of all grants, in alphabetical order.
-
-// unzip returns the entries of a ZIP file.
-func (d *deployment) unzip(path string) map[string]string {
-	d.t.Helper()
-	archive, err := zip.OpenReader(path)
-	d.check(err)
-	defer archive.Close()
-	entries := map[string]string{}
-	for _, e := range archive.File {
-		r, err := e.Open()
-		d.check(err)
-		content, err := io.ReadAll(r)
-		d.check(err)
-		entries[e.Name] = string(content)
-	}
-	return entries
-}
-
-// rezip packs a ZIP file again in a folder, as a file manager does. change may edit its entries.
-func (d *deployment) rezip(path string, change func(map[string]string)) string {
-	entries := d.unzip(path)
-	change(entries)
-	var packed bytes.Buffer
-	w := zip.NewWriter(&packed)
-	for name, content := range entries {
-		e, err := w.Create("copy/" + name)
-		d.check(err)
-		_, _ = io.WriteString(e, content)
-	}
-	d.check(w.Close())
-	d.check(os.WriteFile(path+".again", packed.Bytes(), 0o600))
-	return path + ".again"
-}
-
-// export exports the vault on the laptop, and returns the path of the ZIP file.
-func (d *twoDevices) export() string {
-	d.laptop.mustRun("vault", "export", d.laptop.file("copy.zip"))
-	return d.laptop.file("copy.zip")
-}
-
-// moveFromCopyArgs returns the command line that moves the strand with the files of an export.
-func (d *twoDevices) moveFromCopyArgs(path string, more ...string) []string {
-	return append(append(d.moveArgs(), "--from-copy", path), more...)
-}
-
-// moveAndGetSuccessor runs a move from an export, and returns the new grant that the holder is told to pass on to the
-// shop.
-func (d *twoDevices) moveAndGetSuccessor(p *person, args ...string) grantRef {
-	d.t.Helper()
-	code, _, output := p.run(d.t.Context(), args...)
-	name := regexp.MustCompile(`Corner Shop cannot discover .* Tell the company to use grant (\w+) at`).FindStringSubmatch(output)
-	if code != program.ExitOK || name == nil {
-		d.t.Fatalf("move from a copy: exit code %d, %s: expected success, and the name of a successor", code, output)
-	}
-	return grantRef{registry.ID(d.newVault.id), grant.Name(name[1])}
-}
 
 // strand move --from-copy takes the files from an export, and transfers only the grants that --grant names.
 func TestMoveFromCopyWhileOldVaultIsDown(t *testing.T) {

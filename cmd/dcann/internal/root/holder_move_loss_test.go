@@ -1,28 +1,12 @@
 package root
 
 import (
-	"net/http"
-	"strings"
 	"testing"
 
 	"github.com/dcann/dcann/internal/program"
 )
 
 // addHolder creates a holder with "shoes" in purchases/2026.json.
-
-// interruptMoveWhileCopying adds a file named z, and starts a move that copies all other files and then fails on z.
-func (p *person) interruptMoveWhileCopying(to *testVault) {
-	p.upload("purchases/z", "z")
-	to.intercept(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
-		if strings.HasSuffix(r.URL.Path, "/z") {
-			badGateway(w, r, backend)
-			return
-		}
-		backend.ServeHTTP(w, r)
-	})
-	p.expectExit(program.ExitUnavailable, "add --cancel", "strand", "move", "purchases", "--to", to.id, "--yes")
-	to.intercept(nil) // back to normal service
-}
 
 // A file is corrupted at the old vault after a move has copied it. Cancelling the move must bring the good copy back.
 func TestCancelledMoveRepairsDamagedFile(t *testing.T) {

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -338,11 +337,6 @@ func testReplacedKeyFile(t *testing.T, p *person) {
 		t.Errorf("the passport belongs to a key that is gone: %s", shown)
 	}
 }
-
-// fullDiskWriter is a writer without space left.
-type fullDiskWriter struct{}
-
-func (fullDiskWriter) Write([]byte) (int, error) { return 0, errors.New("no space left on device") }
 
 // If the result cannot be printed, the entry stays, so that a retry prints the same passport.
 func testUnwritableStdout(t *testing.T, p *person) {

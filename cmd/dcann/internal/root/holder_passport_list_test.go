@@ -56,35 +56,6 @@ func TestPassportCommandsWithKeyFiles(t *testing.T) {
 	}
 }
 
-// keyHolder has a passport with the rotation keys safe and phone, and the granted strand purchases.
-type keyHolder struct {
-	*person
-	id, vault string
-}
-
-func newKeyHolder(t *testing.T) keyHolder {
-	address, _ := devNode(t)
-	orgAdmin := newPerson(t, address, "vault")
-	vault := orgAdmin.mustRun("org", "create", "--rotation", orgAdmin.file("vault"), "--name", "Vault One", "--role", "provider",
-		"--endpoint", "https://vault.example/")
-	p := newPerson(t, address, "safe", "phone", "new", "grant")
-	id := p.mustRun("passport", "create", "--rotation", p.file("safe")+","+p.file("phone"), "--key", p.file("phone"),
-		"--grant-key", p.file("grant"))
-	h := keyHolder{p, id, vault}
-	p.mustRun(h.addStrandArgs("purchases", "phone")...)
-	return h
-}
-
-func (h keyHolder) addStrandArgs(strand, key string, more ...string) []string {
-	return append([]string{"strand", "add", "--key", h.file(key), "--id", strand, "--provider", h.vault, "--path", strand, h.id},
-		more...)
-}
-
-// onNewDevice adds an empty wallet directory to a command line.
-func (h keyHolder) onNewDevice(args ...string) []string {
-	return append(args, "--wallet", h.t.TempDir())
-}
-
 // A private ("granted") strand is visible to the wallet that added it, and on a new device only with a rotation key.
 func testStrandsOnNewDevice(t *testing.T, h keyHolder) {
 	h.expectStdoutMatches(`\n`+h.id+` +active +20\S+ +- +purchases +http`, "passport", "list")

@@ -13,13 +13,6 @@ import (
 // expectShopReads takes the content that the shop must get, or the reason for its refusal. expectGrants takes the statuses
 // of all grants, in alphabetical order.
 
-// secondDevice returns another wallet for the same passport, set up from the recovery sheet.
-func (p *person) secondDevice(d *deployment) *person {
-	other := newPerson(p.t, d.address)
-	other.mustRun("wallet", "recover", "--keep-keys", "--undo", "none", p.file("sheet"))
-	return other
-}
-
 // A renewal or a move replaces a grant with a successor. Revoking the old grant by its name must end the successor too.
 func TestRevokingEndsTheSuccessors(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {

@@ -9,7 +9,6 @@ import (
 	"testing"
 
 	"github.com/dcann/dcann/internal/program"
-	"github.com/dcann/dcann/internal/testkit/faultproxy"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/vault"
 )
@@ -17,13 +16,6 @@ import (
 // A twoDevices fixture is a holder with a laptop and a phone. She has "shoes" in purchases/2026.json at d.oldVault, and
 // d.grant lets Corner Shop read it. addHolder stores the same file. expectShopReads takes the content that the shop must
 // get, or the reason for its refusal. expectGrants takes the statuses of all grants, in alphabetical order.
-
-// injectFault applies a fault of package faultproxy to the first request that matches. A nil match means any request.
-func (v *testVault) injectFault(fault string, match func(*http.Request) bool) {
-	p := new(faultproxy.Proxy)
-	p.Set(faultproxy.Rule{Fault: faultproxy.Named(fault), Match: match})
-	v.intercept(func(w http.ResponseWriter, r *http.Request, backend http.Handler) { p.Handler(backend).ServeHTTP(w, r) })
-}
 
 // The wallet remembers a revocation that the gate has not confirmed, and the next command finishes it.
 func TestUnansweredRevocationIsRetriedByNextCommand(t *testing.T) {

@@ -26,23 +26,6 @@ import (
 // expectShopReads takes the content that the shop must get, or the reason for its refusal. expectGrants takes the statuses
 // of all grants, in alphabetical order.
 
-// retryUntilSuccess repeats a command while it exits as unavailable, and returns its output. It expects atLeast such
-// failures.
-func (p *person) retryUntilSuccess(atLeast int, args ...string) string {
-	p.t.Helper()
-	for interrupted := range 20 {
-		code, stdout, stderr := p.run(p.t.Context(), args...)
-		if code == program.ExitOK && interrupted >= atLeast {
-			return stdout
-		}
-		if code != program.ExitUnavailable {
-			p.t.Fatalf("dcann %.80s, after %d interruptions: exit code %d, %s", args, interrupted, code, stderr)
-		}
-	}
-	p.t.Fatalf("dcann %.80s still fails after 20 attempts", args)
-	return ""
-}
-
 func TestInterruptedWalletInitLosesNoPassport(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)

@@ -22,17 +22,6 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// runAgainstAdmin runs one command against a handler that stands in for the operator's address of a node.
-func runAgainstAdmin(t *testing.T, handler http.Handler, args ...string) (code int, stdout, stderr string) {
-	t.Helper()
-	server := newServer(handler)
-	t.Cleanup(server.Close)
-	var out, output bytes.Buffer
-	args = append(args, "--admin", strings.TrimPrefix(server.URL, "http://"))
-	code = run(t.Context(), args, strings.NewReader(""), &out, &output, nil)
-	return code, out.String(), output.String()
-}
-
 // The cluster is at version ("level") 1, and both nodes support 2, so cluster upgrade must ask for 2.
 func TestClusterUpgradeSendsHighestCommonVersion(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {

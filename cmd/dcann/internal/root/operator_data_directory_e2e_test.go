@@ -5,7 +5,6 @@ package root
 import (
 	"bytes"
 	"fmt"
-	"io"
 	"io/fs"
 	"net/http"
 	"os"
@@ -222,16 +221,4 @@ func (p *restartable) cosign() {
 	if !strings.HasPrefix(got, "200 ") {
 		p.Fatalf("POST /add-checkpoint: got %s: expected status 200", got)
 	}
-}
-
-// fetchStatusAndBody returns the status and the text of an answer, or an error's text.
-func fetchStatusAndBody(method, url, body string) string {
-	req, _ := http.NewRequest(method, url, strings.NewReader(body))
-	res, err := (&http.Client{Timeout: waitTimeout}).Do(req)
-	if err != nil {
-		return err.Error()
-	}
-	defer res.Body.Close()
-	text, _ := io.ReadAll(res.Body)
-	return fmt.Sprintf("%d %s", res.StatusCode, bytes.TrimSpace(text))
 }

@@ -14,20 +14,6 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// resultOf runs a command line, as words splits it.
-func (p *person) resultOf(format string, args ...any) commandResult {
-	code, stdout, stderr := p.run(p.t.Context(), p.words(format, args...)...)
-	return commandResult{p.t, code, stdout, stderr}
-}
-
-// nodeFlagsFor returns the flags of cluster init for the nodes with these one-digit numbers.
-func nodeFlagsFor(flag, numbers string) (flags string) {
-	for _, n := range numbers {
-		flags += " " + flag + strings.ReplaceAll(" n#=127.0.0.1:750#,127.0.0.1:740#", "#", string(n))
-	}
-	return flags
-}
-
 // The first and the last directory belong to removed nodes, and have missed the rotation of both keys.
 func TestRetiredKeysOfRemovedNodesAreNotCopied(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {

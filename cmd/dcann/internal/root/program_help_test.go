@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/spf13/cobra"
+
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/help"
 	"github.com/dcann/dcann/internal/program"
 )
@@ -115,4 +117,28 @@ func TestHelpShowsOnlyGlobalFlagsThatCommandReads(t *testing.T) {
 		}
 	}
 	helpOf(t, "version", "--registry", "https://registry.example", "--outbox", "unused") // it still accepts them
+}
+
+// help.Install makes list/ls and remove/rm aliases of each other, unless the group already has both commands.
+func TestAliasDoesNotShadowCommand(t *testing.T) {
+	t.Parallel()
+	group := &cobra.Command{Use: "group"}
+	group.AddCommand(&cobra.Command{Use: "list"}, &cobra.Command{Use: "ls"}, &cobra.Command{Use: "rm"})
+	help.Install(group)
+
+	for typed, want := range map[string]string{"list": "list", "ls": "ls", "rm": "rm", "remove": "rm"} {
+		if c, _, err := group.Find([]string{typed}); err != nil || c.Name() != want {
+			t.Errorf("%s finds %s, and %v: expected %s", typed, c.Name(), err, want)
+		}
+	}
+}
+
+func TestLowLevelCommandHelpNamesUsualCommand(t *testing.T) {
+	t.Parallel()
+	for lower, usual := range map[string]string{
+		"passport create": "wallet init", "passport recover": "wallet recover", "passport rotate": "wallet recover",
+		"strand add": "vault add", "strand remove": "vault rm", "strand list": "vault ls",
+	} {
+		runAt(t, "", strings.Fields(lower+" --help")...).expect(program.ExitOK, "The usual command is dcann "+usual)
+	}
 }

@@ -125,7 +125,7 @@ func (tr *actionTrial) repeatWith(rule faultproxy.Rule) outcome {
 }
 
 // Whichever of its requests the proxy disturbs, a command must either really succeed, or exit as unavailable and succeed on
-// a retry. actionTrial.validate in proxy_faults_test.go checks that.
+// a retry. actionTrial.validate in fixture_proxy_trial_test.go checks that.
 func TestNoFalseSuccessAtAnyRequest(t *testing.T) {
 	for _, table := range []actionTable{holderActions, companyActions, coalitionActions, providerActions} {
 		for _, name := range slices.Sorted(maps.Keys(table)) {

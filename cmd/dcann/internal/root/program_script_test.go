@@ -7,10 +7,8 @@ import (
 	"fmt"
 	"maps"
 	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
-	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -48,20 +46,6 @@ func TestScripts(t *testing.T) {
 			})
 		})
 	}
-}
-
-// scriptsIn returns the absolute paths of the scripts in a directory, by name.
-func scriptsIn(t *testing.T, dir string) map[string]string {
-	dir, err := filepath.Abs(dir)
-	files, _ := filepath.Glob(dir + "/*.txtar")
-	if len(files) == 0 {
-		t.Fatalf("no scripts in %s: %v", dir, err)
-	}
-	scripts := map[string]string{}
-	for _, file := range files {
-		scripts[strings.TrimSuffix(filepath.Base(file), ".txtar")] = file
-	}
-	return scripts
 }
 
 // virtualScript is the testscript.T of one script in a bubble, which allows no subtests.

@@ -1,26 +1,12 @@
 package root
 
 import (
-	"errors"
-	"fmt"
 	"maps"
-	"os"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
-
-	"github.com/dcann/dcann/internal/program"
-	"github.com/dcann/dcann/internal/testkit"
 )
-
-// A leak is a running system, one of whose secrets somebody has copied.
-type leak struct {
-	useOld  func() error // uses the copy, or something that it has signed
-	remedy  func()       // as the manual says
-	refusal string       // a regular expression for the error of useOld after the remedy
-	useNew  func() error // shows that the owner can go on
-}
 
 // secrets has a row for each row of the table of keys in docs/reference/security.md.
 var secrets = map[string]struct {
@@ -86,58 +72,5 @@ func TestReplacedSecretIsRefused(t *testing.T) {
 				inVirtualTime(t, test)
 			}
 		})
-	}
-}
-
-func (l leak) check(t *testing.T) {
-	if err := l.useOld(); err != nil {
-		t.Fatalf("before the remedy, the secret is refused already: %v", err)
-	}
-
-	l.remedy()
-	if err := l.useOld(); err == nil || !regexp.MustCompile(l.refusal).MatchString(err.Error()) {
-		t.Errorf("after the remedy, the old secret gives %v: expected the refusal %q", err, l.refusal)
-	}
-	if err := l.useNew(); err != nil {
-		t.Errorf("after the remedy, the new secret is refused: %v", err)
-	}
-}
-
-// words splits a command line at spaces. ./ stands for the person's directory.
-func (p *person) words(format string, args ...any) []string {
-	words := strings.Fields(fmt.Sprintf(format, args...))
-	for i, word := range words {
-		words[i] = strings.ReplaceAll(word, "./", p.dir+"/")
-	}
-	return words
-}
-
-// runLine runs a command line that must succeed, and returns its stdout.
-func (p *person) runLine(format string, args ...any) string {
-	p.t.Helper()
-	return p.mustRun(p.words(format, args...)...)
-}
-
-// tryLine runs a command line, and returns its messages as an error if it fails.
-func (p *person) tryLine(format string, args ...any) error {
-	if code, _, stderr := p.run(p.t.Context(), p.words(format, args...)...); code != program.ExitOK {
-		return errors.New(stderr)
-	}
-	return nil
-}
-
-// serveLine starts a server, and waits until it is ready. restart stops it, and starts it again.
-func (p *person) serveLine(format string, args ...any) (restart func()) {
-	var server backgroundCommand
-	start := func() {
-		ready := p.t.TempDir() + "/ready"
-		server = startCommand(p.t, nil, append(p.words(format, args...), "--ready-file", ready)...)
-		testkit.Until(p.t, func() error { return readJSON(ready, new(any)) })
-	}
-
-	start()
-	return func() {
-		server.Stop(os.Interrupt)
-		start()
 	}
 }

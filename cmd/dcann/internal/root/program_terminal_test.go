@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -76,4 +78,19 @@ func TestRegistryCannotControlTheTerminal(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestEventsCannotControlTheTerminal(t *testing.T) {
+	t.Parallel()
+	evil := wire.Event{Cursor: wire.Cursor{Next: 1}, Type: "x\x1b]0;evil\x07\u009b2J\u202e\r\nforged: line"}
+	node := rogue.NewNode()
+	defer node.Close()
+	node.Answer(func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Content-Type", wire.TypeNDJSON)
+		if node.Requests.Load() == 1 {
+			_, _ = w.Write(append(rogue.Must(wire.Encode(evil)), '\n'))
+		}
+	})
+
+	runAt(t, node.URL, "watch", "--until-now").expect(program.ExitOK, "forged: line", "!\x1b", "!\nforged")
 }

@@ -6,39 +6,13 @@ import (
 	"net/http"
 	"os"
 	"regexp"
-	"slices"
 	"strconv"
 	"strings"
 	"testing"
 
-	"github.com/dcann/dcann/internal/testkit/contract"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 )
-
-const gateOpenAPI = "../commands/gatecmd/openapi.yaml"
-
-func readGateContract(t *testing.T) *contract.File {
-	return contract.Read(t, gateOpenAPI, gateTemplate)
-}
-
-var lastSegment = regexp.MustCompile(`^(/dcann/(places|grants|deleted)/)[^/]+$`)
-
-// gateTemplate returns the OpenAPI path template that matches the path of a request.
-func gateTemplate(path string) string {
-	if strings.HasPrefix(path, vault.WellKnown) {
-		return vault.WellKnown
-	}
-	switch path = strings.TrimPrefix(path, "/v"); {
-	case strings.HasPrefix(path, "/dcann/grants/"):
-		return lastSegment.ReplaceAllString(path, "$1{name}")
-	case strings.HasPrefix(path, "/dcann/"):
-		return lastSegment.ReplaceAllString(path, "$1{id}")
-	case strings.HasSuffix(path, "/"):
-		return "/{folder}/"
-	}
-	return "/{file}"
-}
 
 // TestGateContract provokes every successful response in the OpenAPI file from a real gate. The fixture f is also the HTTP
 // transport, and validates each response against that file.
@@ -103,22 +77,6 @@ func TestGateContract(t *testing.T) {
 
 		f.contract.CheckAllSeen()
 	})
-}
-
-// confirm deposits a grant again.
-func (c *gateClient) confirm(name grant.Name) error {
-	all, err := c.Holder(c.fixture.t.Context())
-	if err != nil {
-		return err
-	}
-
-	i := slices.IndexFunc(all.Grants, func(h vault.Held) bool { return h.Name == name })
-	g, err := grant.Parse(all.Grants[i].Grant)
-	if err != nil {
-		return err
-	}
-	_, err = c.Deposit(c.fixture.t.Context(), g)
-	return err
 }
 
 // TestGateContractHasEveryReason compares the reasons in the OpenAPI file, and their statuses, with the code.

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/testkit"
 )
 
 // A strand resolves to its URL only while the provider's acceptance holds. Replacing and then removing the key that signed it
@@ -71,4 +72,12 @@ func TestPassportRecoverRemovesNamedKeys(t *testing.T) {
 			t.Errorf("the record is\n%s\nexpected the key next in place of grant-1", record)
 		}
 	})
+}
+
+func TestStolenFlagRejectsInvalidTime(t *testing.T) {
+	t.Parallel()
+	for _, typed := range []string{"sign-1=yesterday", "sign-1=1969-01-01T00:00:00Z"} {
+		runAt(t, "", "org", "update", "--key", keyFileOf(t, testkit.Key()), "--stolen", typed, unregisteredID).
+			expect(program.ExitUsage, "expected ID=TIME")
+	}
 }

@@ -2,7 +2,6 @@ package root
 
 import (
 	"net/http"
-	"strings"
 	"testing"
 	"time"
 
@@ -10,32 +9,6 @@ import (
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
 )
-
-// registeredProvider has the sign key old.pem, and two endpoints.
-type registeredProvider struct {
-	*person
-	id, accreditation string
-}
-
-func registerProvider(t *testing.T) registeredProvider {
-	address, accreditation := devNode(t)
-	p := newPerson(t, address, "owner.pem", "old.pem", "new.pem")
-	id := p.mustRun("org", "create", "--rotation", p.file("owner.pem"), "--sign-key", p.file("old.pem"),
-		"--name", "Vault", "--role", "provider", "--endpoint", "https://a.example/,https://b.example/")
-	return registeredProvider{p, id, accreditation}
-}
-
-// runLine runs a command line, in which DID is the provider and ./NAME is one of its files.
-func (p registeredProvider) runLine(line string) commandResult {
-	args := strings.Fields(strings.ReplaceAll(line, " DID", " "+p.id))
-	for i, arg := range args {
-		if strings.HasPrefix(arg, "./") {
-			args[i] = p.file(arg)
-		}
-	}
-	code, stdout, stderr := p.run(p.t.Context(), args...)
-	return commandResult{t: p.t, code: code, stdout: stdout, stderr: stderr}
-}
 
 // A destructive change must be spelled out in a direct update, in each step of offline signing, and in the history. The rows
 // build on each other. old.pem has the key id sign-1, and new.pem gets sign-2.
