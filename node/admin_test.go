@@ -57,8 +57,8 @@ func TestAdminLevel(t *testing.T) {
 	}
 }
 
-// Former bug: a web page could get a whole backup, by making its own name point to 127.0.0.1 (DNS rebinding).
-// So could every user of the machine.
+// The admin API on TCP requires the token, and rejects browsers and foreign Host headers. Otherwise any user of the
+// machine could download a backup, and so could a web page that points its own name at 127.0.0.1 (DNS rebinding).
 func TestAdminOnTCPIsForTheOperatorOnly(t *testing.T) {
 	t.Parallel()
 	n := runNode(t, func(c *Config) { c.Admin = "127.0.0.1:0" })

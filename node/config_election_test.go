@@ -11,8 +11,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Former bug: with an election time-out of 4 s, a registry had a leader, but no node ever became ready. No
-// node could be sure that its data were at most 5 s old.
+// The election timeout must be within its bounds. With 4 s, a registry would elect a leader, but no node would become
+// ready, because none could be sure that its data are at most 5 s old.
 func TestElectionTimeoutOutOfRangeIsRefused(t *testing.T) {
 	t.Parallel()
 	configWith := func(d time.Duration) Config {

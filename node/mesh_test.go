@@ -94,8 +94,8 @@ func connect(t *testing.T, answer calls.Answer) (a, b calls.Links) {
 	return a, b
 }
 
-// Former bug: writes that a node had forwarded, and that waited at the leader, took all connections to the
-// leader. The node then heard nothing more from its leader, and answered no reads.
+// Forwarded writes that wait at the leader leave connections free for other calls. Otherwise a follower under load
+// would lose contact with its leader, and stop serving reads.
 func TestForwardedWritesDoNotStarveOtherCalls(t *testing.T) {
 	t.Parallel()
 	gate := make(chan struct{})
@@ -134,7 +134,8 @@ func TestForwardedWritesDoNotStarveOtherCalls(t *testing.T) {
 	}
 }
 
-// Former bug: a node closed its cluster and state while it was still answering calls, which used them.
+// Close returns only after the running calls have ended. The node closes its cluster and state next, which those calls
+// still use.
 func TestLinksCloseWaitsForRunningCalls(t *testing.T) {
 	t.Parallel()
 	gate := make(chan struct{})

@@ -378,8 +378,8 @@ func TestCloseWithoutRun(t *testing.T) {
 	}
 }
 
-// Former bug: when the files of the state could not be written, the process ended with a page of stack
-// traces.
+// When the state can no longer be written, Run returns an error that names the cause. A panic would bury the cause in
+// stack traces.
 func TestRunReturnsErrorWhenStateBreaks(t *testing.T) {
 	t.Parallel()
 	n := runNode(t, nil)

@@ -91,8 +91,8 @@ func TestConfigIsCheckedAgainstStoredPolicy(t *testing.T) {
 	}
 }
 
-// Former bug: a node found the data of another node, and its settings named another policy. It refused the
-// data because of the policy, and did not say whose data they were.
+// If a node finds another node's data and its settings also name another policy, the error says whose data they are. An
+// error about the policy would hide the real mistake.
 func TestForeignDataIsReportedBeforePolicyMismatch(t *testing.T) {
 	t.Parallel()
 	first := runNode(t, func(c *Config) { c.Name = "n1" })

@@ -55,8 +55,8 @@ func openIdleConnections(t *testing.T, address string, count int) {
 	}
 }
 
-// Former bug: idle connections without a certificate ("strangers") filled the node ports of the followers. These
-// could then not elect a new leader.
+// The followers elect a new leader while idle connections without a certificate ("strangers") fill their node ports.
+// They need those ports to ask each other for votes.
 func TestIdleUnauthenticatedConnectionsDoNotBlockElection(t *testing.T) {
 	t.Parallel()
 	nodes := runNodes(t, func(n *Node) {

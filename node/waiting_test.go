@@ -27,8 +27,8 @@ func newcomerConfig(t *testing.T) Config {
 	return c
 }
 
-// Former bug: a node that had waited for others left an empty log. At its next start, it took this log for a
-// member's. So the node waited before it answered any request, even for /livez.
+// A node that waits to join responds to probes, also after a restart. Its first run leaves an empty log. If it took
+// that for a member's log, it would wait for the others before it served even /livez.
 func TestNodeWaitingToJoinAnswersProbesAfterRestart(t *testing.T) {
 	t.Parallel()
 	c := newcomerConfig(t)

@@ -9,8 +9,8 @@ import (
 // of a weaker one for 72 hours, with an operation called recover. The single letter passed to mustApply and wantRefused
 // is the key that signs. The "" passed to wantRefused accepts any error text.
 
-// Former bug: a thief with a weak key retired the holder's keys. The recover that undid this could not list
-// the keys as they had been, because it was compared with the thief's record.
+// A recover can bring back keys that a thief has retired, because its record is compared with the one before the theft.
+// If it were compared with the thief's record, the keys would stay retired.
 func TestRecoverUndoesKeyRetirement(t *testing.T) {
 	t.Parallel()
 	s := newScene(t)
@@ -36,8 +36,8 @@ func TestRecoverUndoesKeyRetirement(t *testing.T) {
 	s.mustApply("a", s.draftRecover(theft, stolen))
 }
 
-// An operation by a weak key is final as soon as the strongest key has signed after it, because nobody can
-// undo that. Former bug: FinalAt still said that it could be undone for 72 hours.
+// An operation by a weak key is final as soon as the strongest key has signed after it, because nobody can undo that.
+// FinalAt must then report no deadline, or readers would wait 72 hours for nothing.
 func TestStrongestKeyMakesEarlierOperationsFinal(t *testing.T) {
 	t.Parallel()
 	s := newScene(t)

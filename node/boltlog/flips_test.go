@@ -149,8 +149,8 @@ func (c *corruptor) setByte(at int, to byte) {
 
 func (c *corruptor) flip(at, bit int) { c.setByte(at, c.whole[at]^1<<bit) }
 
-// Former bug: one flipped bit in an entry that was not applied yet made a node serve a wrong record, or none.
-// Bolt does not protect its own pages either.
+// A flipped bit in the log file is either detected or harmless. Bolt does not checksum its data pages, and a corrupt
+// entry that is applied later would make the node serve a wrong record, or none.
 func TestBitFlipIsDetectedOrHarmless(t *testing.T) {
 	t.Parallel()
 	flipBits(t, 5)

@@ -19,8 +19,8 @@ func newSlowTimeoutNet() *memNet {
 	return n
 }
 
-// Former bug: a newcomer asked a machine first that was off, and this took all the time that it had for
-// asking. No newcomer was admitted for as long as the machine was off.
+// A new node joins while one member's machine is off. If the call to that machine could use up the whole timeout, no
+// node could join until the machine was back.
 func TestJoinSucceedsWhileOneMemberIsUnreachable(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startClusterOn(t, 3, newSlowTimeoutNet(), inMemory, nil)
@@ -32,7 +32,8 @@ func TestJoinSucceedsWhileOneMemberIsUnreachable(t *testing.T) {
 	})
 }
 
-// Former bug: while one machine was off, a member that had lost its disk was not admitted again.
+// A member that has lost its disk is readmitted while another member's machine is off. One outage must not block the
+// repair of another.
 func TestWipedMemberRejoinsWhileAnotherIsUnreachable(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startClusterOn(t, 5, newSlowTimeoutNet(), inMemory, nil)
@@ -47,8 +48,8 @@ func TestWipedMemberRejoinsWhileAnotherIsUnreachable(t *testing.T) {
 	})
 }
 
-// Former bug: while one machine was off, a restored node did not start, although other nodes of the same
-// backup had started already.
+// A restored node starts as soon as one running node of the same backup responds. It does not wait for a member whose
+// machine is off.
 func TestRestoredNodeStartsWhileAnotherIsUnreachable(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
@@ -89,8 +90,8 @@ func TestRestoredNodeStartsWhileAnotherIsUnreachable(t *testing.T) {
 	})
 }
 
-// Former bug: no newcomer was admitted while the settings of the newcomer did not name the leader. The nodes
-// that it asked did not lead, and did not tell it which node did.
+// A new node joins even if its settings do not name the leader, because the followers tell it which node leads.
+// Otherwise no node could join while a later member led.
 func TestJoiningNodeFindsLeaderMissingFromItsConfig(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
@@ -112,8 +113,8 @@ func TestJoiningNodeFindsLeaderMissingFromItsConfig(t *testing.T) {
 	})
 }
 
-// Former bug: a node was down while another one was joined. When it came back, it did not know the new node
-// and refused its connections. While the new node led, no other node told of it either.
+// A node that was down while another one joined still follows that new member when it leads. If it kept rejecting the
+// unknown node's connections, it could never catch up.
 func TestRestartedNodeAcceptsLeaderThatJoinedMeanwhile(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)

@@ -15,8 +15,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Former bug: when a node was stopped during a backup, the log said that its state was damaged and should be
-// moved away.
+// A backup that is cancelled, as at a shutdown, reports the cancellation. A report of damage would make the operator
+// discard an intact state.
 func TestCancelledBackupIsNotReportedAsDamage(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n1 := startCluster(t, 1, nil).leader()
@@ -47,8 +47,8 @@ func TestBackupBeforeFirstPolicyIsRefused(t *testing.T) {
 	})
 }
 
-// Former bug: a node that was cut off or removed made backups without a warning. They lacked what the others
-// had acknowledged since.
+// A node that is cut off or removed refuses a backup, or marks it as stale if the caller allows that. An unmarked
+// backup would silently lack what the others have acknowledged since.
 func TestBackupOfIsolatedNodeIsRefusedOrMarkedStale(t *testing.T) {
 	t.Parallel()
 	for name, disconnect := range map[string]func(f *fleet, n3 *node){

@@ -91,8 +91,8 @@ func (s *server) applyForeignEntry(leader *node) {
 	}
 }
 
-// Former bug: an operator's check right after a transfer was refused, because there was no leader at that
-// moment.
+// A check right after a leadership transfer waits for the next leader. Otherwise it would fail during the short time
+// without one.
 func TestCheckWaitsForTheNextLeader(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		network := newNet()

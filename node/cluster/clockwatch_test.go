@@ -121,9 +121,9 @@ func TestClockIsTrustedAfterLeapSecondAndSuspend(t *testing.T) {
 	})
 }
 
-// On some virtual machines the time since boot runs slow, and the host puts the wall clock forward by a fifth
-// of a second every 40 s. Former bug: after a quarter of an hour this had added up, and all nodes doubted
-// their clocks at once.
+// Small clock steps do not add up to a clock warning. On some virtual machines the time since boot runs slow, and the
+// host steps the wall clock forward by 200 ms every 40 s. If the steps were summed, all nodes would stop writing
+// together after a quarter of an hour.
 func TestSmallClockStepsDoNotAccumulate(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var machine fakeClock
@@ -382,8 +382,8 @@ func TestRegistryTimeAheadOfClockIsReported(t *testing.T) {
 	})
 }
 
-// Former bug: machines were paused one after the other, and their clocks were set right when they resumed. In
-// the end all nodes distrusted their clocks, and no write was possible.
+// Writes continue when the machines are paused one after the other, and their clocks are corrected as they resume. If
+// each node kept distrusting its stepped clock, none would be left to write.
 func TestWritesContinueAfterRollingMachinePauses(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		machines := map[string]*fakeClock{"n1": {}, "n2": {}, "n3": {}}
@@ -409,8 +409,8 @@ func TestWritesContinueAfterRollingMachinePauses(t *testing.T) {
 	})
 }
 
-// Former bug: a registry that wrote more than a thousand entries a second let registry time run ahead of the
-// clock. Then it distrusted the clock.
+// Registry time stays close to the clock, however fast entries are written. Each entry adds at least a millisecond, so
+// over a thousand entries a second would push it ahead until the node distrusted its clock.
 func TestManyEntriesDoNotOutrunTheClock(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), func(c *Config) {

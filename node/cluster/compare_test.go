@@ -19,8 +19,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Former bug: a follower with a wrong state served it for as long as nobody ran a check. Now the leader
-// compares the states. The follower exits and does not start on these data again, while the others continue.
+// The leader compares the states by itself, so a diverged follower cannot keep serving until somebody runs a check. The
+// follower exits and does not start on these data again, while the others continue.
 func TestDivergedFollowerIsDetectedAndExits(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var messages operatorMessages
@@ -288,8 +288,8 @@ func TestSoleVoterWithCorruptStateFileKeepsRunning(t *testing.T) {
 			t.Errorf("the sole voter exited with %v, want it to keep running", n.Err())
 		}
 
-		// Former bug: the next seal was committed, and could not be applied without the damaged file. The node
-		// ended, and every start ended in the same way.
+		// The node must not commit a seal that needs the damaged file. It could not apply that seal, and would exit now and
+		// at every later start.
 		testkit.Eventually(t, "a seal is due", func() bool {
 			due, ok := n.st.SealDue()
 			return ok && !due.After(time.Now())
@@ -303,8 +303,8 @@ func TestSoleVoterWithCorruptStateFileKeepsRunning(t *testing.T) {
 	})
 }
 
-// Former bug: one flipped bit in an entry that the state had not applied yet made a node serve a wrong
-// record, or none.
+// A node refuses to start if an entry that its state has not applied yet has a flipped bit. Applying the entry would
+// make it serve a wrong record, or none.
 func TestNodeWithCorruptLogEntryDoesNotStart(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), func(c *Config) { c.FlushInterval = time.Hour })

@@ -87,8 +87,8 @@ func watchNets(names ...string) (nets map[string]*watchedNet, change func(name s
 	}
 }
 
-// Former bug: each confirmed read gave up its question to the slower voter. That closed the connection to
-// this voter, and the next read had to set it up again. Most of the leader's work was TLS handshakes.
+// Linearizable reads share one confirm call to each voter, and never cancel it. Cancelling the call to the slower voter
+// would close its connection, and the leader would spend most of its time on TLS handshakes.
 func TestReadIndexSharesAndNeverCancelsConfirmCalls(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		nets, change := watchNets("n1")

@@ -41,8 +41,8 @@ func TestSnapshotOfNewerTermIsRefused(t *testing.T) {
 	})
 }
 
-// Former bug: a node exited as soon as a received state was in force, and never answered the sender. So the
-// sender sent the state again, for ever.
+// A node responds to the sender of a snapshot before it reopens with the new state. Without that response, the sender
+// would send the snapshot again and again.
 func TestSnapshotIsInstalledOnlyOnce(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var mu sync.Mutex

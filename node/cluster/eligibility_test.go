@@ -12,7 +12,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Former bug: a replica got a vote without the checkpoint key, and nothing was proved once it led.
+// A replica becomes a voter only if it has the right checkpoint key. Without the key, nothing could be proved while it
+// led.
 func TestPromotionRequiresCheckpointKey(t *testing.T) {
 	// Each key is a part of the refusal for that wrong setting.
 	for wantError, misconfigure := range map[string]func(*Config){

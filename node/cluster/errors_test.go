@@ -7,7 +7,8 @@ import (
 	"testing"
 )
 
-// Former bug: a node that had too many files open told its clients that the disk was full.
+// The error for a failed write of the state names its cause. "The disk is full" would mislead the operator of a node
+// that has run out of file descriptors.
 func TestStateWriteErrorNamesItsCause(t *testing.T) {
 	t.Parallel()
 	for errno, want := range map[syscall.Errno]string{

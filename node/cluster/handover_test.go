@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 )
 
-// Former bug: transfers that failed one after the other looked like one that hangs, and the leader exited.
+// A series of failed transfers does not count as one transfer that hangs, which would make the leader exit.
 func TestFailedTransfersDoNotStopLeader(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		network := newNet()
@@ -50,7 +50,8 @@ func TestLeadershipIsNotOfferedToANodeThatIsDown(t *testing.T) {
 	})
 }
 
-// Former bug: a second transfer to a node that takes no entries hung in Raft, and ended the leader.
+// A transfer to a node that cannot store entries is refused, also when it is repeated, and the leader keeps accepting
+// writes. Inside Raft, the second transfer would hang and make the leader exit.
 func TestTransferToLaggingNodeIsRefused(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
@@ -68,7 +69,8 @@ func TestTransferToLaggingNodeIsRefused(t *testing.T) {
 	})
 }
 
-// Former bug: Raft paused for up to 10 s before it sent entries to a node that had been away.
+// A transfer to a node that has just restarted succeeds, although Raft's backoff can delay replication to it by up to
+// 10 s.
 func TestTransferToJustRestartedNodeSucceeds(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
@@ -84,7 +86,8 @@ func TestTransferToJustRestartedNodeSucceeds(t *testing.T) {
 	})
 }
 
-// Former bug: Raft chose by the length of the log, and so the first node, dead or not.
+// A transfer without a target chooses a live node. Raft would choose by the length of the log alone, and so could pick
+// a dead one.
 func TestTransferWithoutTargetSkipsDeadNode(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)

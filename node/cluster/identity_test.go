@@ -48,8 +48,8 @@ func (s *server) mustRefuseToStart(why ...string) {
 	s.halt()
 }
 
-// Former bug: a node started on the data of another node, and took them for its own. With its vote the other
-// node was elected. Entries that neither of them had were lost, although the rest had acknowledged them.
+// A node refuses to start on another node's data. If it voted with them, it could elect a leader that lacks
+// acknowledged entries.
 func TestDataOfAnotherNodeAreRefused(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startClusterOn(t, 3, newNet(), nil, nil)
@@ -86,9 +86,8 @@ func TestDataOfAnotherNodeAreRefused(t *testing.T) {
 	})
 }
 
-// Former bug: a machine was rolled back to an older image. Its node voted as if it had never acknowledged
-// what came after.
-// The others remember how far it had come, so it must be admitted anew before it votes.
+// A node whose machine was rolled back to an older image must be readmitted before it votes. The others remember how
+// far it had come. Otherwise it would vote as if it had never acknowledged the later entries.
 func TestRolledBackNodeIsReadmitted(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startClusterOn(t, 3, newNet(), nil, nil)
@@ -118,8 +117,8 @@ func TestRolledBackNodeIsReadmitted(t *testing.T) {
 	})
 }
 
-// Former bug: two nodes of three were rolled back, and elected one of them. The third lost what it had
-// acknowledged with them.
+// Two rolled-back nodes of three do not elect a leader. That leader would overwrite entries that the third node has
+// acknowledged together with them.
 func TestTwoRolledBackNodesElectNoLeader(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startClusterOn(t, 3, newNet(), nil, nil)

@@ -14,8 +14,8 @@ import (
 	"github.com/dcann/dcann/node/raftlog"
 )
 
-// Former bug: a restore that was killed left a directory behind. Either a start founded another registry in
-// it, or neither a start nor another restore accepted it.
+// A restore that was killed at any stage can be repeated, and its directory is recognised as incomplete. Otherwise a
+// start could bootstrap another registry there, or neither a start nor a restore would accept the directory.
 func TestInterruptedRestoreCanBeRepeated(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startClusterOn(t, 1, newNet(), nil, nil)
@@ -83,8 +83,8 @@ func TestInterruptedRestoreCanBeRepeated(t *testing.T) {
 	})
 }
 
-// Former bug: damage that nobody had read got into backups. These counted as verified, and replaced good
-// ones.
+// A backup fails if the state is corrupt, even in a block that no request has read. Otherwise corrupt backups would
+// count as verified, and retention would delete the good ones.
 func TestBackupOfCorruptStateIsRefused(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startClusterOn(t, 1, newNet(), nil, nil)

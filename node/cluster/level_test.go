@@ -45,7 +45,7 @@ func (l *otherReleaseLinks) Probe(context.Context, string, string, string, []byt
 	return calls.Reply(l.hello, nil)
 }
 
-// Former bug: a node of a release that is too old for the cluster version (level) was joined, and stopped at its
+// A node whose release is too old for the cluster version (level) cannot be joined. As a member, it would stop at its
 // first entry.
 func TestJoinRefusesReleaseBelowClusterVersion(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
@@ -65,8 +65,8 @@ func TestJoinRefusesReleaseBelowClusterVersion(t *testing.T) {
 	})
 }
 
-// Former bug: a member that had lost its disk was started with a release that is too old, and was admitted
-// again.
+// A member without data does not start if its release is too old for the cluster version. Once admitted, it could not
+// apply the log.
 func TestReleaseBelowClusterVersionDoesNotStart(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, func(name string, c *Config) {
@@ -101,8 +101,8 @@ func TestNewRegistryStartsAtNewestClusterVersion(t *testing.T) {
 	})
 }
 
-// Former bug: a founder that missed the first election waited to be admitted, while the leader waited for its
-// report. The registry then began at level 1, without proofs.
+// A registry starts at the highest cluster version even if a founder misses the first election. If that founder waited
+// for admission while the leader waited for its report, the registry would start at version 1, without proofs.
 func TestLateFounderDoesNotLowerClusterVersion(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		network := newNet()

@@ -355,8 +355,8 @@ func TestStaleMembershipChangeIsRejected(t *testing.T) {
 	})
 }
 
-// Former bug: to join a member again reported that it votes, even if it was dead or had just lost its data.
-// The operator then went on to the next disk.
+// Joining an existing member succeeds only once that member is alive and votes. An operator who replaces disks one by
+// one relies on this before going on to the next disk.
 func TestJoinOfExistingMemberChecksItIsAlive(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)

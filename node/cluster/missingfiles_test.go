@@ -16,8 +16,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Former bug: a node whose state directory was removed went on as if it were there. When the node exited, what
-// it had acknowledged was lost.
+// A node exits when its state or log directory is deleted. If it kept writing to the unlinked files, the writes that it
+// acknowledged would vanish with the process.
 func TestNodeExitsWhenItsFilesAreDeleted(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{"state", "raft"} {
@@ -64,7 +64,8 @@ func TestNodeExitsWhenItsFilesAreDeleted(t *testing.T) {
 	}
 }
 
-// Former bug: Pebble's message about a lost or damaged file did not help. The error must say what to do.
+// The error for a missing or damaged state file names the directory and says what to do, which Pebble's own message
+// does not.
 func TestMissingStateFileErrorSaysWhatToDo(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)

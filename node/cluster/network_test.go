@@ -477,7 +477,8 @@ func TestMemNetInjectsFaults(t *testing.T) {
 	})
 }
 
-// Former bug: a call of a newer release was taken for a question about the state's hash.
+// A call with an unknown method, as from a newer release, is an error. It must not be handled as another method whose
+// request has the same shape.
 func TestUnknownCallMethodIsRejected(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n1 := startCluster(t, 1, nil).leader()

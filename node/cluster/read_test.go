@@ -92,8 +92,8 @@ func (c watchedContext) Done() <-chan struct{} {
 	return c.Context.Done()
 }
 
-// Former bug: when a node closed, a reader went on waiting for an index. The next state is opened only when
-// all readers of this one have ended. So a follower was away for so long that it needed yet another state.
+// Closing a node ends the readers that wait for an index. The next state opens only when all readers of this one have
+// ended, so a waiting reader could keep a follower away until it needed yet another snapshot.
 func TestCloseEndsTheWaitForAnIndex(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
@@ -150,9 +150,8 @@ func TestMaxLeaseAllowsBoundedReads(t *testing.T) {
 	})
 }
 
-// Former bug: right after its start, a node took its state to be no older than the node itself. But what it
-// had heard from the leader may have been out of date by two leases. So it answered bounded reads for a
-// while, even with leases that are too long for them.
+// A restarted node reports a staleness of at least two leases, because what it hears from the leader can be that old.
+// If it counted from its own start, it would serve bounded reads even with leases that are too long for them.
 func TestRestartedNodeDoesNotUnderstateStaleness(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		const lease = 2 * time.Second

@@ -13,8 +13,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Former bug: a leader whose clock was wrong tried only once to hand over its leadership. If that failed, it
-// went on leading and refused all writes, even when its clock had long been right again.
+// A leader with a wrong clock recovers from a failed transfer. If it tried only once, it would stay the leader and
+// refuse all writes, even after its clock was corrected.
 func TestLeaderWithWrongClockRetriesTransfer(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		network := newNet()
@@ -102,8 +102,8 @@ func TestLeaderClockJumpDoesNotMoveRegistryTime(t *testing.T) {
 	}
 }
 
-// Former bug: a node had a wrong clock while it led. Later its clock was put right. But whenever no node led,
-// it still said that it could not write because of its clock.
+// A node that had a wrong clock as the leader stops blaming its clock once that is corrected. Otherwise every later
+// write without a leader would report the wrong cause.
 func TestCorrectedClockIsNotBlamedForFailedWrites(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		network := newNet()

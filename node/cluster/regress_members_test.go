@@ -62,8 +62,8 @@ func longTimeouts(_ string, c *Config) {
 	c.LeaseTimeout = time.Second
 }
 
-// Former bug: a member without data was admitted as soon as the leader alone knew that it does not vote. The
-// next leader might not know it, and count the votes of a node that has forgotten what it acknowledged.
+// A member without data is admitted only after its demotion is committed. Otherwise the next leader might not know of
+// the demotion, and count the votes of a node that has forgotten what it acknowledged.
 func TestWipedMemberWaitsForCommittedDemotion(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
@@ -95,7 +95,8 @@ func TestWipedMemberWaitsForCommittedDemotion(t *testing.T) {
 	})
 }
 
-// Former bug: reports that a member had sent before it lost its data gave it the vote back at once.
+// Reports that a member sent before it lost its data do not count towards its promotion. They would give it the vote
+// back before it has caught up.
 func TestWipedMemberIsNotPromotedOnOldReports(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
@@ -115,7 +116,7 @@ func TestWipedMemberIsNotPromotedOnOldReports(t *testing.T) {
 	})
 }
 
-// Former bug: dead voters were never removed, because none was counted as a voter that could go.
+// Dead voters are removed automatically, as long as three voters remain. A silent replica is never removed.
 func TestDeadVotersAreRemovedDownToThree(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		const dead = 2 * time.Second
@@ -154,8 +155,8 @@ func TestDeadVotersAreRemovedDownToThree(t *testing.T) {
 	})
 }
 
-// Former bug: a member was removed while its promotion waited in Raft. The promotion then made it a member
-// again, because Raft was not told on which configuration the promotion was based.
+// A promotion that waits in Raft fails if the member is removed meanwhile, because it names the configuration that it
+// is based on. Otherwise it would make the node a member again.
 func TestLatePromotionDoesNotUndoRemoval(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
@@ -207,7 +208,8 @@ func promoterOf(n *node) membership.SafePromoter {
 	return membership.SafePromoter{Raft: n.raft.Raft, Committed: n.data.CommittedMembers}
 }
 
-// Former bug: a removed node kept its connection. It could still write, and make itself a member again.
+// Every call from a removed node is refused, except the greeting. Otherwise the node could use a connection that is
+// still open to write, or to make itself a member again.
 func TestCallsFromRemovedNodeAreRefused(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
@@ -255,8 +257,8 @@ func TestCallsFromRemovedNodeAreRefused(t *testing.T) {
 	})
 }
 
-// Former bug: a change of the members had to wait for another one. It was made although its caller had given
-// up meanwhile.
+// A membership change that waits behind another one is dropped if its caller gives up. Otherwise it would take effect
+// after the operator was told that it had failed.
 func TestCancelledMembershipChangeIsNotApplied(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
@@ -306,8 +308,8 @@ func (a waitingContext) Done() <-chan struct{} {
 	return a.Context.Done()
 }
 
-// Former bug: a leader was deposed and elected again while it was about to admit a node. It told the node its
-// earlier term, so leaders of the terms between could have made the node follow them.
+// An admission fails if the leader is deposed and re-elected while the admission waits. If the node were told the
+// earlier term, it could follow the leaders of the terms in between.
 func TestAdmitFailsAfterLeaderChangedTerm(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)

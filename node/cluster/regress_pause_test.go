@@ -9,8 +9,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-// Former bug: while a write to its log hung, a leader did not notice that it had been deposed. It kept reporting a
-// staleness of two leases.
+// The staleness of a deposed leader keeps growing while a write to its log hangs. Raft cannot notice the deposition
+// then, so relying on Raft's state would pass old data off as fresh.
 func TestDeposedLeaderWithHungLogReportsTrueStaleness(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
@@ -43,9 +43,8 @@ func TestDeposedLeaderWithHungLogReportsTrueStaleness(t *testing.T) {
 	})
 }
 
-// The monotonic clock stands still while a machine is suspended. Former bug: after that, a leader took its
-// data to be as fresh as before, and did not doubt its leadership. The wall clock shows how long the machine
-// was suspended.
+// A leader counts the time for which its machine was suspended as staleness, and checks whether it still leads. The
+// monotonic clock stands still during a suspension, so only the wall clock shows how old the data are.
 func TestSuspendedLeaderReportsTrueStaleness(t *testing.T) {
 	// In the run with guardOff the wall clock hides the suspension, and the bug must show.
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {

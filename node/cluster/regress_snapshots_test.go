@@ -203,9 +203,9 @@ func (s *server) mustHalt(doing string) {
 // KiB at once.
 const partialSnapshotBytes = 257 << 10
 
-// Raft receives a snapshot in its main loop. Former bug: when the leader that sent it stood still, the receiver
-// could not vote for another leader for as long as the connection stayed open. A receiver that stood for
-// election when the state came refused its vote for ever.
+// A node stops waiting for a snapshot whose sender has stalled, so that a new leader can be elected. Raft receives a
+// snapshot in its main loop, and cannot vote meanwhile. This also holds for a receiver that is a candidate when the
+// snapshot arrives.
 func TestLeaderStalledInSnapshotSendIsReplaced(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {

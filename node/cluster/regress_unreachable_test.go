@@ -56,7 +56,8 @@ func (f *fleet) offerLeadership(to *node) {
 	}
 }
 
-// Former bug: a leader that the others could not call never accepted a write, and led for ever.
+// A leader that the others cannot call hands over its leadership. It can accept no write, and its heartbeats would
+// prevent an election.
 func TestUnreachableLeaderTransfersLeadership(t *testing.T) {
 	// In the run with guardOff the leader waits an hour for reports, and the bug must show.
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {

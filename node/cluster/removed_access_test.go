@@ -29,7 +29,8 @@ func (f *fleet) replaceByStub(name string, answer calls.Answer) calls.Links {
 	return links
 }
 
-// Former bug: the others followed a removed founder, because their settings still listed it.
+// The members reject a removed founder's Raft messages, although their settings still list it. Otherwise it could make
+// them follow it.
 func TestRemovedNodeCannotLead(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		f := startCluster(t, 3, func(_ string, c *Config) {

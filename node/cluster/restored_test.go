@@ -194,8 +194,8 @@ func TestRestoredClusterWaitsForAllNodes(t *testing.T) {
 	})
 }
 
-// Former bug: two nodes that were restored from different backups waited for each other. Each was told that
-// the other continues without the backup.
+// Nodes that were restored from different backups exit with an error that says so. Otherwise each would wait for the
+// other forever.
 func TestRestoreFromDifferentBackupsIsRefused(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 1, nil)

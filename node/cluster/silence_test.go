@@ -13,8 +13,8 @@ import (
 	"github.com/dcann/dcann/node/cluster/internal/membership"
 )
 
-// Raft reads the rest of a snapshot that it cannot store (here, all zeros) or refuses (here, of the unknown version 99). If
-// the sender stalls, the receiver must give up and get new writes. Former bug: nothing limited that wait.
+// Raft reads the rest of a snapshot that it cannot store (here, all zeros) or refuses (here, of the unknown version
+// 99), and sets no time limit for that. If the sender stalls, the receiver must give up, or it would get no new writes.
 func TestStalledSnapshotDoesNotBlockReceiver(t *testing.T) {
 	t.Parallel()
 	for name, version := range map[string]raft.SnapshotVersion{"not stored": raft.SnapshotVersionMax, "refused": 99} {

@@ -13,8 +13,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// A starting node checks that it reaches a majority. Here n3 has received no Raft entry, and must still form one with n1.
-// Former bug: such a founder did not count, so no leader was elected.
+// A starting node checks that it reaches a majority. Here n3 has received no Raft entry, and must still form one with
+// n1. If such a founder did not count, no leader could be elected.
 func TestStartupCheckCountsFounderWithoutEntries(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		network := newNet()
@@ -37,7 +37,8 @@ func TestStartupCheckCountsFounderWithoutEntries(t *testing.T) {
 	})
 }
 
-// Former bug: a node that was off while most voters were replaced waited for the former voters, for ever.
+// A node that was down while most voters were replaced asks the current voters at its start. If it waited for a
+// majority of the former ones, it would never start.
 func TestStartupCheckAsksCurrentVoters(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startClusterOn(t, 3, newNet(), nil, nil)
@@ -71,7 +72,7 @@ func TestStartupCheckAsksCurrentVoters(t *testing.T) {
 	})
 }
 
-// Former bug: a node panicked when other nodes greeted it during its recovery.
+// A node handles greetings from its peers during a recovery, when Raft is not running. A greeting must not crash it.
 func TestRecoverSurvivesGreetingFromPeer(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startClusterOn(t, 3, newNet(), nil, nil)

@@ -6,8 +6,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// Former bug: the files of the state were synced, but the directory above theirs was not. So a power failure
-// could remove the whole directory of the state.
+// OpenDir syncs the parent of the directory that it creates. Otherwise a power failure could remove the whole state,
+// although its files were synced.
 func TestStateDirectorySurvivesPowerFailure(t *testing.T) {
 	t.Parallel()
 	disk := vfs.NewCrashableMem()

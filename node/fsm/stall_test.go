@@ -38,8 +38,8 @@ type fakeNode struct {
 
 func (n fakeNode) Term() (uint64, error) { return n.term, nil }
 
-// Former bug: a node had a slow disk while it installed a state. It took the sender for silent and cut it
-// off, and was sent the state again, for ever.
+// Time that the receiver of a snapshot spends on its own disk does not count as a stall of the sender. Otherwise a node
+// with a slow disk would abort every transfer.
 func TestSlowReceiverDiskIsNotTakenForStalledSender(t *testing.T) {
 	t.Parallel()
 	fs := &slowFS{FS: vfs.NewMem(), reached: make(chan struct{}), open: make(chan struct{})}

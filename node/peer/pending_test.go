@@ -43,8 +43,8 @@ func flood(t *testing.T, addr string, count int, from ...string) {
 	}
 }
 
-// Former bug: unauthenticated connections ("strangers") that sent nothing took all handshake slots. When the
-// leader was lost, the other nodes could not reach each other to elect a new one.
+// Unauthenticated connections ("strangers") that send nothing cannot take all handshake slots. Otherwise the members
+// could not connect to each other to elect a new leader.
 func TestIdleConnectionsDoNotLockOutMembers(t *testing.T) {
 	t.Parallel()
 	few := []string{"127.0.0.1", "192.0.2.1", "192.0.2.2", "198.51.100.1"}

@@ -11,9 +11,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-// Former bug: connections that were made with a stolen key still worked after the operator had replaced all
-// certificates as the guide says. In this procedure, all nodes first trust a second authority too, then get
-// certificates from it, and then trust only the second one.
+// Rotating the CA closes the connections that were made with a stolen key, which would otherwise keep working. As in
+// the guide, all nodes first trust a second CA too, then get certificates from it, and then trust only the second CA.
 func TestCARotationClosesConnectionsOfOldKey(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -122,7 +121,8 @@ type endlessReader struct{}
 
 func (endlessReader) Read(b []byte) (int, error) { return len(b), nil }
 
-// Former bug: when a node's certificate expired, its open connections went on.
+// A connection is closed when the peer's certificate expires. TLS checks the certificate only at the handshake, so the
+// connection would otherwise outlive it.
 func TestConnectionClosesWhenCertificateExpires(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {

@@ -21,8 +21,8 @@ func logAfterInstall(t *testing.T, term uint64, logs ...*raft.Log) *Log {
 	return l
 }
 
-// FitTo trims the log to match an installed snapshot. Here the log has the entries 1 to 10, and five more after the snapshot
-// at index 1,000,000. Former bug: the node deleted each of the missing entries one by one.
+// FitTo trims the log to match an installed snapshot, and skips a gap in one step. Here the log has the entries 1 to
+// 10, and five more after the snapshot at index 1,000,000. Deleting the gap piece by piece would delay the start.
 func TestFitToSkipsGapInOneTransaction(t *testing.T) {
 	t.Parallel()
 	const index, term = 1_000_000, 2
@@ -55,8 +55,8 @@ func (f *countingFile) DeleteRange(first, last uint64) error {
 	return f.File.DeleteRange(first, last)
 }
 
-// Former bug: entries that contradict an installed state were deleted from the first one on. After a crash in
-// the middle of that, the log began too far after the state, and the node did not start any more.
+// FitTo can be interrupted at any point while it deletes entries that contradict an installed snapshot. If it deleted
+// them from the first one on, a crash would leave a gap between the state and the log, and the node would not start.
 func TestFitToSurvivesCrashes(t *testing.T) {
 	t.Parallel()
 	const index, term, last = 600, 2, 10_000

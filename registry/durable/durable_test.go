@@ -80,7 +80,8 @@ func TestReplaceIsSafeForConcurrentWriters(t *testing.T) {
 	wantOnly(t, path, content)
 }
 
-// Former bug: every error from the sync of a directory was ignored.
+// SyncDir reports its errors. If it ignored them, callers would take a rename for durable that a power failure can
+// undo.
 func TestSyncDirReportsErrors(t *testing.T) {
 	t.Parallel()
 	syncs := runtime.GOOS != "windows" // Windows does not sync directories

@@ -12,8 +12,8 @@ import (
 // These tests cover edge cases of an arrival, the last step of a passport's move between countries. See move_test.go
 // for the steps.
 
-// A copy of xa that has never seen the passport must refuse its return from xb. Former bug: such an arrival staged
-// pages, the identifier was then created here, and the purge of the pages destroyed the new record.
+// A copy of xa that has never seen the passport must refuse its return from xb. Otherwise the arrival would stage
+// pages, the identifier could then be created here, and the purge of the pages would destroy the new record.
 func TestArrivalIsRefusedIfPassportNeverLeft(t *testing.T) {
 	n := newNetwork(t)
 	unaware := n.fork(n.xa)

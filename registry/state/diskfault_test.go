@@ -41,8 +41,8 @@ func (noRoomForCopies) MaybeError(op errorfs.Op) error {
 
 func (noRoomForCopies) String() string { return "no room for copies" }
 
-// Former bug: on a full disk, Checkpoint waited for space as the store's own writes do, and blocked the node's
-// shutdown.
+// Checkpoint fails at once on a full disk. If it waited for space, as the store's own writes do, it would block the
+// node's shutdown.
 func TestCheckpointFailsOnFullDisk(t *testing.T) {
 	t.Parallel()
 	s := openMem(t, errorfs.Wrap(vfs.NewMem(), noRoomForCopies{}))

@@ -13,8 +13,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-// A disk error from a compaction ends by itself once the disk works again. Former bug: only a flush cleared it, and a
-// node that refuses writes has nothing to flush. testkit.Virtual runs these tests on a fake clock.
+// A disk error from a compaction clears by itself once the disk works again. It cannot wait for a flush, because a node
+// that refuses writes has nothing to flush. testkit.Virtual runs these tests on a fake clock.
 func TestCompactionDiskErrorClearsWhenDiskRecovers(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {

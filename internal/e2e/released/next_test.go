@@ -104,9 +104,8 @@ func (s *site) submit(url string, op []byte) error {
 	return err
 }
 
-// TestOldNodeStopsAtUnknownRecordField runs both releases in one registry. Former bug: a node of the old
-// release treated an operation that it could not read as refused, while the other nodes applied it. Their
-// states then differed, and nothing said so.
+// In a registry that runs two releases, an old node exits at a committed operation that it cannot parse. If it treated
+// the operation as rejected while the other nodes applied it, their states would diverge silently.
 func TestOldNodeStopsAtUnknownRecordField(t *testing.T) {
 	t.Parallel()
 	next := nextRelease(t) // takes long, so no nodes wait for it

@@ -148,7 +148,8 @@ func procedureDeadDisk(t *testing.T) {
 	d.expectRecords(w.end(), "n2", "n3")
 }
 
-// Former bug: the single founder of a grown registry got an empty disk while the others were away, and founded a second registry.
+// The sole founder of a registry that has since grown waits to rejoin if it loses its disk while the others are down.
+// If it bootstrapped again, there would be two registries.
 func TestWipedFounderRejoinsInsteadOfBootstrapping(t *testing.T) {
 	t.Parallel()
 	d := newWorkspace(t)

@@ -46,7 +46,8 @@ func TestBucketsEnforceRateAndBurst(t *testing.T) {
 	}
 }
 
-// Former bug: if less than a nanosecond's tokens were lacking, the wait was rounded to 0 and nothing was taken.
+// A bucket that lacks less than a nanosecond's worth of tokens still reports a wait. A wait of 0 would let the caller
+// pass without taking a token.
 func TestBucketsDoNotRoundWaitDownToZero(t *testing.T) {
 	t.Parallel()
 	now := time.Unix(1e9, 0)

@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// Former bug: a changed file was not noticed if it had the modification time of the old one. This happens
-// when a file is copied with its time, or when a symbolic link is changed.
+// A changed file is noticed even if it has the old modification time. That happens when a file is copied with its
+// timestamps, or when a symbolic link is repointed.
 func TestStampsDetectChangeWithSameModTime(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

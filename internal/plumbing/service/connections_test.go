@@ -95,8 +95,8 @@ func (v clientConn) isAnswered(t *testing.T, path string) bool {
 	return err == nil && res.StatusCode == http.StatusOK
 }
 
-// Former bug: clients that connected and sent no request took all file descriptors of a node. Then the node
-// could not open its own files, and refused all writes.
+// At the connection limit, an idle connection is evicted for a new one. Otherwise clients that send no request could
+// lock others out or, without a limit, take the descriptors that the node needs for its files.
 func TestIdleConnectionsAreEvictedAtLimit(t *testing.T) {
 	t.Parallel()
 	c, gate := startLimitedServer(t, 8, true)

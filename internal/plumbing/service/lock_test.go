@@ -67,7 +67,8 @@ func TestLockDirRemovesWritePermissionOfOthers(t *testing.T) {
 	}
 }
 
-// Former bug: a node that was started on /tmp took the permission to write there away from everybody.
+// LockDir rejects a shared directory such as /tmp and leaves its mode alone. Making it private would stop every other
+// user from writing there.
 func TestLockDirRejectsStickyDirectory(t *testing.T) {
 	t.Parallel()
 	expectSharedDirRefused(t, t.TempDir(), os.ModeSticky|0o777)

@@ -8,7 +8,8 @@ import (
 	"github.com/dcann/dcann/internal/program"
 )
 
-// Former bug: settings after a line --- were ignored without a message.
+// A settings file is exactly one YAML document. Settings after a second --- would otherwise be ignored without a
+// message.
 func TestSettingsAreOneDocument(t *testing.T) {
 	t.Parallel()
 

@@ -149,9 +149,8 @@ func TestRetryOfSupersededWrite(t *testing.T) {
 	})
 }
 
-// TestRepeatedStatusDoesNotBlockNextStatus types the same status again and again, each time followed by another
-// one. Former bug: a status that was signed anew was dated one second ahead, so the next one was refused as
-// older.
+// Repeating a status does not block the next one. If the repetition were dated ahead of the clock, the next status
+// would be rejected as older.
 func TestRepeatedStatusDoesNotBlockNextStatus(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, accreditation := devNode(t)

@@ -54,7 +54,8 @@ func TestOperatorCommandsSendAdminToken(t *testing.T) {
 	})
 }
 
-// Former bug: with -o json, the operator's commands printed text on stderr and nothing on stdout.
+// With -o json, the cluster commands print their result as JSON on stdout, and notes on stderr are JSON too. A script
+// could not parse plain text.
 func TestClusterCommandsPrintJSON(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		mux := http.NewServeMux()
@@ -88,8 +89,8 @@ func TestClusterCommandsPrintJSON(t *testing.T) {
 	})
 }
 
-// Former bug: a check said NOT EQUAL for a node that was only down. It also told the operator of a single
-// node to join it again.
+// A check reports a node that is down as unanswered, not as diverged. Otherwise the operator would be told to rejoin a
+// node whose data are intact.
 func TestClusterCheckDistinguishesDivergedFromDownNode(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		// nodes is the result for n2, beside n1 with the hash "aa". prints is the end of stdout, and wantText a part of

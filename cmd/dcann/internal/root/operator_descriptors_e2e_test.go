@@ -25,8 +25,8 @@ func TestNodeRefusesToStartWithTooFewDescriptors(t *testing.T) {
 	}
 }
 
-// Former bug: idle clients took all descriptors of a node with few of them. The node could then accept no
-// connection and write no file. It refused all writes, and claimed that the disk was full.
+// A node with few file descriptors keeps accepting connections and writes, however many idle clients it has. If clients
+// could take every descriptor, the node could not write its files.
 func TestIdleClientsDoNotExhaustDescriptors(t *testing.T) {
 	t.Parallel()
 	node := startNodeWith(t, []string{"sh", "-c", `ulimit -n 512 && exec dcann "$@"`, "sh"}, t.TempDir())

@@ -16,8 +16,8 @@ import (
 	processflags "github.com/dcann/dcann/internal/server/process"
 )
 
-// Every path setting of every server must refuse an unexpanded ~ or $. Former bug: "data: ~/registry" made a directory named
-// ~, and the node founded a second registry in it.
+// Every path setting of every server rejects an unexpanded ~ or $. Otherwise "data: ~/registry" would create a
+// directory named ~, and the node would bootstrap a second registry in it.
 func TestNoServerTakesAnUnexpandedPath(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "settings.yaml")

@@ -6,7 +6,8 @@ import (
 	"github.com/dcann/dcann/node/clock"
 )
 
-// Former bug: while the first caller measured the free space, all others were told that nothing is free.
+// The free space is known before the first call of Check. Otherwise callers would see a full disk while the first
+// measurement was under way.
 func TestFreeSpaceIsKnownFromTheBeginning(t *testing.T) {
 	t.Parallel()
 	f := NewFreeSpace(LocalDisk{}, t.TempDir(), 1) // a reserve of one byte

@@ -5,9 +5,9 @@ import (
 	"time"
 )
 
-// Former bug: a node that had stood still in the middle of a write took its disk for hung, and ended.
-// A write hangs only if it has exceeded the time-out (8 s here), and at least three checks have seen it stalled. A jump
-// to 60 is a pause of the whole process.
+// A pause of the whole process during a write is not taken for a hung disk, which would make the node exit. A write
+// hangs only if it has exceeded the timeout (8 s here), and at least three checks have seen it stalled. A jump to 60 is
+// such a pause.
 func TestProcessPauseIsNotTakenForHungDisk(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {

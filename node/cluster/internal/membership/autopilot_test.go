@@ -10,8 +10,8 @@ import (
 	"github.com/dcann/dcann/node/cluster/internal/report"
 )
 
-// Former bug: after all nodes had stood still together, the leader took its own pause for the silence of the
-// others, and removed a voter that was alive.
+// The time for which the leader itself was paused does not count as silence of the followers. Otherwise it would remove
+// a live voter after all nodes had been paused together.
 func TestLeaderPauseDoesNotMarkFollowersDead(t *testing.T) {
 	t.Parallel()
 	began := time.Now()

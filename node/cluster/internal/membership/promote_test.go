@@ -11,8 +11,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Former bug: the autopilot promoted a node from a list that was older than the node's removal, and so made
-// it a member again.
+// The autopilot does not promote a node that was removed after it read the member list. The promotion would make the
+// node a member again.
 func TestRemovedNodeIsNotPromoted(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

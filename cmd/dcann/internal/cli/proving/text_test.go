@@ -9,8 +9,8 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// The proofs of a passport and of its provider abroad must each be printed with their own time. Former bug: the passport was
-// shown with the provider's time, which was before the passport existed.
+// The proofs of a passport and of its provider abroad are each printed with their own time. The provider's proof can be
+// older than the passport, so its time would date the passport before it existed.
 func TestEachProofHasItsOwnTime(t *testing.T) {
 	t.Parallel()
 

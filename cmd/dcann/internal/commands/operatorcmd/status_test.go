@@ -30,8 +30,8 @@ r1    a:3      nonvoter  -     -        -    -        -                    -    
 	}
 }
 
-// Former bug: the status of a single node showed its term, a random number of 19 digits, and an empty
-// address. A new leader said that it had never heard from a node that was down before its election.
+// The status leaves out the term, which can be a random number of 19 digits, and shows a dash for an empty address. A
+// node that has been down since before the election has the contact "none": the leader cannot know when it was last up.
 func TestStatusOfALeader(t *testing.T) {
 	t.Parallel()
 	now := int64(0)
