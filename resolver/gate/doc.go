@@ -1,5 +1,5 @@
 // Package gate is the access control of a vault: an http.Handler that stores grants, and lets through exactly what they
-// allow (registry/DESIGN.md, section 7). Package registry/vault has its routes and a client. The command dcann gate runs it.
+// allow (internal/apps/DESIGN.md, section 7). Package registry/vault has its routes and a client. The command dcann gate runs it.
 //
 // A gate keeps its state in a storage.Rows. Files are in a storage.Blobs, or at an upstream: an existing storage server
 // behind the gate. Several gates of one provider may share both. A gate keeps nothing in memory that a request depends on,

@@ -31,7 +31,7 @@ const (
 	maxSkipped           = 100_000                // addresses in skipUntil
 )
 
-// Notifier posts a notice to a company when the gate has news for it, such as a revocation (registry/DESIGN.md, section 7).
+// Notifier posts a notice to a company when the gate has news for it, such as a revocation (internal/apps/DESIGN.md, section 7).
 // The notice names only the provider, and the company then fetches the news. The notifier keeps nothing in the store, so a
 // restart loses the queued notices. Companies also poll, which covers that case.
 type Notifier struct {

@@ -21,7 +21,7 @@ import (
 // the store was rolled back, it replays the journal: it applies the entries to the store again.
 
 // Guard wraps the store for the rest of the gate, and keeps revocations and deletions in force across a rollback
-// (registry/DESIGN.md, section 7). It appends each transaction's entries to the journal. It also delays reads and writes until
+// (internal/apps/DESIGN.md, section 7). It appends each transaction's entries to the journal. It also delays reads and writes until
 // the store is verified, which means checked for a rollback.
 //
 // The check (rollback.go) uses stamps: counters in the store that each update raises. The gate remembers their values, so a

@@ -41,7 +41,7 @@ type Client struct {
 	Holder            bool // false for a grantee
 }
 
-// Freshness says how recent the registry's proof of a client's keys must be (registry/DESIGN.md, section 7).
+// Freshness says how recent the registry's proof of a client's keys must be (internal/apps/DESIGN.md, section 7).
 type Freshness int
 
 const (
