@@ -61,32 +61,6 @@ func TestPackagesAreNamedAndLight(t *testing.T) {
 	}
 }
 
-// applications lists the directories of the optional applications.
-var applications = []string{"internal/apps", "internal/holder", "resolver/gate", "resolver/company"}
-
-// core lists the directories of the registry itself, except for the applications inside them.
-var core = []string{
-	"node", "federation", "registry", "resolver", "internal/accreditation", "internal/backups", "internal/explorer",
-	"internal/inventory", "internal/plumbing", "internal/program", "internal/server", "internal/trust", "internal/walletfile",
-}
-
-// TestCoreImportsNoApplication guarantees that a maintainer can read and change the registry without the applications.
-// Indirect imports count too.
-func TestCoreImportsNoApplication(t *testing.T) {
-	t.Parallel()
-	packages := readImportGraph(t, e2e.Root())
-	isApplication := func(name string) bool { return belowAny(name, applications) }
-
-	for _, name := range slices.Sorted(maps.Keys(packages)) {
-		if !belowAny(name, core) || isApplication(name) {
-			continue
-		}
-		if chain := packages.chainTo(name, isApplication, map[string]bool{}); chain != nil {
-			t.Errorf("the core depends on an application: %s: move what they share into the core", strings.Join(chain, " -> "))
-		}
-	}
-}
-
 // chainTo returns a chain of imports from a package to one that is wanted, or nil if there is none.
 func (h importGraph) chainTo(name string, wanted func(string) bool, seen map[string]bool) []string {
 	if wanted(name) {
@@ -103,10 +77,6 @@ func (h importGraph) chainTo(name string, wanted func(string) bool, seen map[str
 		}
 	}
 	return nil
-}
-
-func belowAny(name string, dirs []string) bool {
-	return slices.ContainsFunc(dirs, func(dir string) bool { return below(name, dir) })
 }
 
 // below reports whether a package is dir, or lies in it.

@@ -2,6 +2,7 @@ package repocheck
 
 import (
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -45,9 +46,9 @@ func readLayers(t *testing.T) layers {
 	return all
 }
 
-// of returns the longest path that contains a package, or "".
-func (l layers) of(name string) (longest string) {
-	for path := range l {
+// longestMatch returns the longest of the paths that contains a package, or "".
+func longestMatch[V any](paths map[string]V, name string) (longest string) {
+	for path := range paths {
 		if below(name, path) && len(path) > len(longest) {
 			longest = path
 		}
@@ -65,7 +66,7 @@ func TestImportsFollowLayers(t *testing.T) {
 		if isHarness(name) || below(name, "internal/testkit") || below(name, "docs") {
 			continue
 		}
-		path := picture.of(name)
+		path := longestMatch(picture, name)
 		if path == "" {
 			t.Errorf("%s is in no layer: move it below a path of the picture in ARCHITECTURE.md", name)
 			continue
@@ -77,7 +78,7 @@ func TestImportsFollowLayers(t *testing.T) {
 		}
 		own := picture[path]
 		for _, imported := range packages[name].imports {
-			if other := picture[picture.of(imported)]; packages[imported] != nil && other.depth < own.depth {
+			if other := picture[longestMatch(picture, imported)]; packages[imported] != nil && other.depth < own.depth {
 				t.Errorf("%s (%s) imports %s, which is in the higher layer %s", name, own.name, imported, other.name)
 			}
 			if below(name, "cmd/dcann/internal/cli") && below(imported, "cmd/dcann/internal/commands") {
@@ -91,6 +92,42 @@ func TestImportsFollowLayers(t *testing.T) {
 
 	for path := range unused {
 		t.Errorf("the picture in ARCHITECTURE.md has %s, which contains no package", path)
+	}
+}
+
+var partRow = regexp.MustCompile(`(?m)^\| (core|optional) \|([^|]*)\|`)
+
+// readParts returns the part, "core" or "optional", of each path in the first table of ARCHITECTURE.md.
+func readParts(t *testing.T) map[string]string {
+	t.Helper()
+	parts := map[string]string{}
+	for _, row := range partRow.FindAllStringSubmatch(e2e.ReadFile(t, "ARCHITECTURE.md"), -1) {
+		for _, path := range firstGroups("`([^`]+)`", row[2]) {
+			parts[path] = row[1]
+		}
+	}
+	return parts
+}
+
+// TestCoreImportsNoApplication guarantees that a maintainer can read and change the registry without the applications.
+// Indirect imports count too.
+func TestCoreImportsNoApplication(t *testing.T) {
+	t.Parallel()
+	packages := readImportGraph(t, e2e.Root())
+	parts := readParts(t)
+	isApplication := func(name string) bool { return parts[longestMatch(parts, name)] == "optional" }
+
+	for _, name := range slices.Sorted(maps.Keys(packages)) {
+		if isHarness(name) || below(name, "internal/testkit") || below(name, "docs") || below(name, "cmd") || isApplication(name) {
+			continue
+		}
+		if longestMatch(parts, name) == "" {
+			t.Errorf("%s is neither core nor optional: add it to the first table of ARCHITECTURE.md", name)
+			continue
+		}
+		if chain := packages.chainTo(name, isApplication, map[string]bool{}); chain != nil {
+			t.Errorf("the core depends on an application (%s): move what they share into the core", strings.Join(chain, " -> "))
+		}
 	}
 }
 
