@@ -9,6 +9,18 @@ import { check, convertRefusal, DcannError } from './errors.js'
 
 /** @import { RequestOptions } from './types.js' */
 
+/** @type {[RegExp, string][]} What people pass in place of a key. The first match counts. */
+const wrongKeys = [
+  [/^\s*$/, 'an empty value: check the variable or file that it comes from'],
+  [/ENCRYPTED/, 'an encrypted key: decrypt it with openssl pkey'],
+  [/OPENSSH PRIVATE KEY/, 'an OpenSSH key: create a PEM key with dcann key new'],
+  [/PRIVATE KEY-----/, 'a damaged key: check that all its lines and line breaks are there'],
+  [/PUBLIC KEY|^\s*(ssh-|ecdsa-|z6Mk|zDn)/, 'a public key: pass the private one'],
+  [/CERTIFICATE/, 'a certificate: pass the private key'],
+  [/^0.{1,3}\p{Cc}/su, 'a DER key: convert it with openssl pkey -inform DER'],
+  [/^\s*([.~/]|\w:\\|file:).*\s*$|^.*\.\w{2,4}\s*$/, 'a path: read the file, and pass its content'],
+]
+
 export class Identity {
   #jwk
   #resolver
@@ -126,15 +138,22 @@ function toDetail({ purpose, classes, terms, ...others }) {
 
 /** @param {string | Uint8Array} pem */
 function parseKey(pem) {
-  const message = 'signingKey: expected the content of a PEM file with an unencrypted Ed25519 or P-256 private key'
-  let jwk
+  const text = isBytes(pem) ? new TextDecoder().decode(pem) : String(pem ?? '')
+  const expected = 'signingKey: expected the content of a PEM file with an unencrypted Ed25519 or P-256 private key'
+
+  let key
   try {
-    const text = typeof pem === 'string' ? pem : new TextDecoder().decode(pem)
     const lines = text.split(/\n|\\n/) // environment variables often have \n for a line break
-    jwk = createPrivateKey(lines.map((line) => line.trim()).join('\n')).export({ format: 'jwk' })
+    key = createPrivateKey(lines.map((line) => line.trim()).join('\n'))
   } catch {
-    throw new DcannError('invalid', message)
+    const found = wrongKeys.find(([pattern]) => pattern.test(text))?.[1] ?? 'something that is not PEM'
+    throw new DcannError('invalid', `${expected}, but found ${found}`)
   }
-  check(jwk.crv === 'Ed25519' || jwk.crv === 'P-256', 'invalid', message)
-  return jwk
+
+  const isSupported = key.asymmetricKeyType === 'ed25519' || key.asymmetricKeyDetails?.namedCurve === 'prime256v1'
+  check(isSupported, 'invalid', `${expected}, but found a key of another algorithm: create one with dcann key new`)
+  return key.export({ format: 'jwk' })
 }
+
+/** @type {(value: unknown) => value is Uint8Array} */
+const isBytes = (value) => ArrayBuffer.isView(value) || value instanceof ArrayBuffer

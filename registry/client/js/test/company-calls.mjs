@@ -83,7 +83,33 @@ test('keys are read as people save them', async (t) => {
   await withKey(Buffer.from(`\ufeff${signingKey.replaceAll('\n', ' \r\n')}`)).request(wanted)
   await withKey(signingKey.replaceAll('\n', '\\n')).request(wanted)
   await fails(withKey(sec1('P-256')).request(wanted), 'key-gone')
-  for (const key of ['sign.pem', undefined, sec1('P-384')]) assert.throws(() => withKey(key), { reason: 'invalid' })
+})
+
+test('a wrong kind of key is named, and not quoted', async (t) => {
+  const { options } = await play(t)
+  const { publicKey, privateKey } = generateKeyPairSync('ed25519')
+  const p256 = generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey
+  const pkcs8 = { format: 'pem', type: 'pkcs8' }
+  const encrypted = { cipher: 'aes-256-cbc', passphrase: 'secret' }
+
+  for (const [found, key] of [
+    ['an empty value', undefined],
+    ['an empty value', Buffer.from('\n')],
+    ['a path', 'keys/sign.pem'],
+    ['a path', '/run/secrets/key'],
+    ['a public key', publicKey.export({ format: 'pem', type: 'spki' })],
+    ['an encrypted key', privateKey.export({ ...pkcs8, ...encrypted })],
+    ['an encrypted key', p256.export({ format: 'pem', type: 'sec1', ...encrypted })],
+    ['an OpenSSH key', signingKey.replaceAll('PRIVATE', 'OPENSSH PRIVATE')],
+    ['a DER key', privateKey.export({ format: 'der', type: 'pkcs8' })],
+    ['a DER key', p256.export({ format: 'der', type: 'pkcs8' })],
+    ['a damaged key', signingKey.slice(0, 60)],
+    ['a key of another algorithm', generateKeyPairSync('ec', { namedCurve: 'P-384' }).privateKey.export(pkcs8)],
+    ['something that is not PEM', signingKey.split('\n')[1]],
+  ]) {
+    const message = new RegExp(`private key, but found ${found}(: [a-zA-Z ,-]+)?$`)
+    assert.throws(() => new Company({ ...options, signingKey: key }), { reason: 'invalid', message })
+  }
 })
 
 test('a missing or edited request is refused', async (t) => {

@@ -3,6 +3,7 @@
 import base64
 import hashlib
 import json
+import re
 from typing import Any
 
 from cryptography.exceptions import InvalidSignature, UnsupportedAlgorithm
@@ -17,6 +18,18 @@ MAX_TEXT = 8192
 BASE58 = "123456789ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz"
 ED25519_PREFIX = b"\xed\x01"
 P256_PREFIX = b"\x80\x24"
+
+# What people pass in place of a key. The first match counts.
+WRONG_KEYS = {
+    r"^\s*$": "an empty value: check the variable or file that it comes from",
+    r"ENCRYPTED": "an encrypted key: decrypt it with openssl pkey",
+    r"OPENSSH PRIVATE KEY": "an OpenSSH key: create a PEM key with dcann key new",
+    r"PRIVATE KEY-----": "a damaged key: check that all its lines and line breaks are there",
+    r"PUBLIC KEY|^\s*(ssh-|ecdsa-|z6Mk|zDn)": "a public key: pass the private one",
+    r"CERTIFICATE": "a certificate: pass the private key",
+    r"(?s)^0.{1,3}[\x00-\x1f]": "a DER key: convert it with openssl pkey -inform DER",
+    r"^\s*([.~/]|\w:\\|file:).*\s*$|^.*\.\w{2,4}\s*$": "a path: read the file, and pass its content",
+}
 
 
 def to_base64(data: bytes) -> str:
@@ -92,13 +105,14 @@ class SigningKey:
     """A private key. public has the bytes of its Multikey."""
 
     def __init__(self, pem: str | bytes) -> None:
-        message = "signing_key: expected the content of a PEM file with an unencrypted Ed25519 or P-256 private key"
+        expected = "signing_key: expected the content of a PEM file with an unencrypted Ed25519 or P-256 private key"
+        text = (pem.decode(errors="replace") if isinstance(pem, bytes) else str(pem or "")).lstrip("\ufeff")
         try:
-            text = pem.decode() if isinstance(pem, bytes) else str(pem)
-            lines = text.lstrip("\ufeff").replace("\\n", "\n").splitlines()  # environment variables often have \n
+            lines = text.replace("\\n", "\n").splitlines()  # environment variables often have \n
             key = load_pem_private_key("\n".join(line.strip() for line in lines).encode(), None)
         except (ValueError, TypeError, UnsupportedAlgorithm):
-            raise DcannError("invalid", message) from None
+            found = (what for pattern, what in WRONG_KEYS.items() if re.search(pattern, text))
+            raise DcannError("invalid", f"{expected}, but found {next(found, 'something that is not PEM')}") from None
 
         if isinstance(key, ed25519.Ed25519PrivateKey):
             self._algorithm = "Ed25519"
@@ -107,7 +121,7 @@ class SigningKey:
             self._algorithm = "ES256"
             self.public = P256_PREFIX + key.public_key().public_bytes(Encoding.X962, PublicFormat.CompressedPoint)
         else:
-            raise DcannError("invalid", message)
+            raise DcannError("invalid", f"{expected}, but found a key of another algorithm: create one with dcann key new")
         self._key = key
 
     def sign(self, kid: str, typ: str, claims: JSON) -> str:

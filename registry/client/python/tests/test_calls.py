@@ -6,15 +6,16 @@ import pickle
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 from unittest import mock
 
 from cryptography.hazmat.primitives.asymmetric import ec
-from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
+from cryptography.hazmat.primitives.serialization import BestAvailableEncryption, Encoding, NoEncryption, PrivateFormat, PublicFormat
 
 from dcann import Terms
 from dcann._jws import JWS, SigningKey, to_base64
 
-from .server import GATE, PEM, SHARED, VECTORS, ServerTest
+from .server import GATE, KEY, PEM, SHARED, VECTORS, ServerTest
 
 FILE = "/one/s/1/a.txt"
 HELLO = (200, "hello")
@@ -95,9 +96,31 @@ class Requests(ServerTest):
             self.company(signing_key=key).request(**WANTED)
         with self.fails("key-gone"):
             self.company(signing_key=sec1(ec.SECP256R1())).request(**WANTED)
-        for key in ["sign.pem", None, sec1(ec.SECP384R1())]:
-            with self.fails("invalid"):
-                self.company(signing_key=key)
+
+    def test_wrong_kind_of_key_is_named_and_not_quoted(self):
+        p256 = ec.generate_private_key(ec.SECP256R1())
+        p384 = ec.generate_private_key(ec.SECP384R1())
+        encrypted = BestAvailableEncryption(b"secret")
+
+        for found, key in [
+            ("an empty value", None),
+            ("an empty value", b"\n"),
+            ("a path", Path("keys/sign.pem")),
+            ("a path", "/run/secrets/key"),
+            ("a public key", KEY.public_key().public_bytes(Encoding.PEM, PublicFormat.SubjectPublicKeyInfo)),
+            ("an encrypted key", KEY.private_bytes(Encoding.PEM, PrivateFormat.PKCS8, encrypted)),
+            ("an encrypted key", p256.private_bytes(Encoding.PEM, PrivateFormat.TraditionalOpenSSL, encrypted)),
+            ("an OpenSSH key", KEY.private_bytes(Encoding.PEM, PrivateFormat.OpenSSH, NoEncryption())),
+            ("a DER key", KEY.private_bytes(Encoding.DER, PrivateFormat.PKCS8, NoEncryption())),
+            ("a DER key", p256.private_bytes(Encoding.DER, PrivateFormat.PKCS8, NoEncryption())),
+            ("a damaged key", PEM[:60]),
+            ("a key of another algorithm", p384.private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption())),
+            ("something that is not PEM", PEM.splitlines()[1]),
+        ]:
+            with self.subTest(found):
+                with self.fails("invalid") as caught:
+                    self.company(signing_key=key)
+                self.assertRegex(caught.exception.message, f"private key, but found {found}(: [a-zA-Z ,-]+)?$")
 
     def test_missing_or_edited_request_is_refused(self):
         self.vector = VECTORS["accept: full permission"]
