@@ -1276,7 +1276,7 @@ paths:
           headers:
             Cache-Control: {$ref: "#/components/headers/CacheControl"}
           content:
-            text/plain: {schema: {type: string, const: "ok\n"}}
+            text/plain: {schema: {type: string}}
         "304": {$ref: "#/components/responses/NoNews"}
         "412": {$ref: "#/components/responses/ConditionFailed"}
         "431": {$ref: "#/components/responses/HeadersTooLarge"}

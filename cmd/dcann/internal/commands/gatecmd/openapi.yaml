@@ -266,7 +266,7 @@ paths:
       parameters:
         - {name: shape, in: query, schema: {type: string, pattern: "^[a-z][a-z0-9-]{0,31}$"}}
         - {name: month, in: query, schema: {type: string, pattern: "^[0-9]{4}-(0[1-9]|1[0-2])$"}}
-      requestBody: {$ref: "#/components/requestBodies/File"}
+      requestBody: {$ref: "#/components/requestBodies/Upload"}
       responses:
         "201": {$ref: "#/components/responses/Receipted"}
         default: {$ref: "#/components/responses/Problem"}
@@ -298,7 +298,7 @@ paths:
         as `damaged`. `Dcann-Modified` (RFC 3339) gives the file its time in listings. With `Dcann-Spelling: any`, a PUT or
         DELETE also means a file whose name differs only in Unicode normalisation, as a GET always does.
       security: [{token: [holder]}]
-      requestBody: {$ref: "#/components/requestBodies/File"}
+      requestBody: {$ref: "#/components/requestBodies/Upload"}
       responses:
         "201": {description: The file is new}
         "204": {description: The file has replaced another}
@@ -329,9 +329,13 @@ components:
       description: The `next` of the page before, or the `cursor` of its last line
       schema: {type: string}
   requestBodies:
-    File:
+    Upload:
       required: true
       content: {"*/*": {schema: {type: string, format: binary}}}
+    File: # Generated clients export this name. With a binary format, Hey API would define the type File as itself.
+      description: Deprecated name of `Upload`
+      required: true
+      content: {"*/*": {schema: {type: string}}}
   responses:
     Readiness:
       description: Whether the gate is ready
