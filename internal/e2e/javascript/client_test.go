@@ -28,6 +28,7 @@ func TestJavaScript(t *testing.T) {
 		client + "batch.mjs":                 nil,
 		client + "company.mjs":               nil,
 		client + "company-calls.mjs":         nil,
+		client + "company-connections.mjs":   nil,
 		client + "compare.mjs":               {"../../../../internal/protocols/compare/testdata/vectors.json"},
 		client + "grants.mjs":                nil,
 		client + "histories.mjs":             {"../../.."},

@@ -5,9 +5,11 @@ import http from 'node:http'
 import https from 'node:https'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isObject } from '../form.js'
+import { connect } from './connect.js'
 import { check, DcannError } from './errors.js'
 
 /**
+ * @import { Socket } from 'node:net'
  * @typedef {{method?: string, headers?: Record<string, string>, body?: string}} Call
  * @typedef {{status: number, headers: Headers, body: AsyncIterable<Uint8Array>, close: () => void}} Reply
  */
@@ -22,8 +24,8 @@ const commonHeaders = { 'accept-encoding': 'identity', 'user-agent': 'dcann-js' 
 
 /** A pool of connections to one kind of server. */
 export class Transport {
-  #http = new http.Agent({ keepAlive: true, timeout: 30_000 })
-  #https = new https.Agent({ keepAlive: true, timeout: 30_000 })
+  #http = newAgent(http.Agent)
+  #https = newAgent(https.Agent)
   #options
 
   /**
@@ -47,21 +49,30 @@ export class Transport {
     check(URL.canParse(address), this.#options.reason, `${address} is not a valid URL`)
     const url = new URL(address)
     const lookup = this.#options.lookupFor?.(url)
-    const options = { method, headers: { ...commonHeaders, ...headers }, lookup }
+    const connecting = new AbortController()
+
+    // A runtime that ignores the agent's createConnection still checks addresses with lookup.
+    const open = (/** @type {string} */ host, /** @type {number} */ port) =>
+      connect(host, port, connecting.signal, lookup)
+    const options = { method, headers: { ...commonHeaders, ...headers }, lookup, open }
     const request =
       url.protocol === 'https:'
         ? https.request(url, { ...options, agent: this.#https })
         : http.request(url, { ...options, agent: this.#http })
 
-    const timer = setTimeout(() => request.destroy(new Error('timed out')), this.#options.timeout)
+    let timer
     try {
       /** @type {http.IncomingMessage} */
       const response = await new Promise((resolve, reject) => {
+        timer = setTimeout(() => reject(new Error('timed out')), this.#options.timeout)
         request.on('response', resolve)
         request.on('error', reject)
         request.on('close', () => reject(new Error('the connection was closed')))
         request.end(body)
       })
+
+      // Node.js skips all interim responses except this one.
+      if (response.statusCode === 101) throw new Error('the server has switched protocols')
       return {
         status: response.statusCode ?? 0,
         headers: new Headers(/** @type {Record<string, string>} */ (response.headers)),
@@ -69,6 +80,7 @@ export class Transport {
         close: () => response.destroy(),
       }
     } catch (error) {
+      connecting.abort()
       request.destroy()
       throw this.#failure(url, error)
     } finally {
@@ -145,6 +157,37 @@ export class Transport {
     this.#http.destroy()
     this.#https.destroy()
   }
+}
+
+/**
+ * Returns a pool that gets new sockets from the request's option `open`. It drops a connection that receives bytes
+ * while it is idle, since the next caller could take them for its response.
+ * @template {http.Agent} A
+ * @param {new (options: http.AgentOptions) => A} Agent
+ * @returns {A}
+ */
+function newAgent(Agent) {
+  const agent = /** @type {any} */ (new Agent({ keepAlive: true, timeout: 30_000 }))
+  const { createConnection, keepSocketAlive, reuseSocket } = agent
+
+  /** @this {Socket} */
+  function drop() {
+    this.destroy()
+  }
+
+  agent.createConnection = (
+    /** @type {any} */ options,
+    /** @type {(error: unknown, socket?: Socket) => void} */ done,
+  ) => {
+    const secure = (/** @type {Socket} */ socket) =>
+      agent instanceof https.Agent ? createConnection.call(agent, { ...options, socket }) : socket
+    const opened = options.open(options.host, Number(options.port)).then(secure)
+    opened.then((/** @type {Socket} */ socket) => done(null, socket), done)
+  }
+  agent.keepSocketAlive = (/** @type {Socket} */ socket) => keepSocketAlive.call(agent, socket.on('data', drop))
+  agent.reuseSocket = (/** @type {Socket} */ socket, /** @type {http.ClientRequest} */ request) =>
+    reuseSocket.call(agent, socket.off('data', drop), request)
+  return agent
 }
 
 /**

@@ -13,12 +13,13 @@ import ssl
 import threading
 import time
 from collections.abc import Callable, Generator
-from contextlib import closing, suppress
+from contextlib import closing
 from functools import cached_property
 from http.client import HTTPConnection, HTTPException, HTTPResponse
 from typing import Any, TypeVar, cast
 from urllib.parse import SplitResult, urlsplit
 
+from ._connect import connect
 from ._errors import DcannError, check
 from ._rules import JSON, matches
 
@@ -27,6 +28,7 @@ Chunks = Generator[bytes, None, None]
 
 CHUNK = 64 << 10
 MAX_JSON = 8 << 20
+MAX_INTERIM_RESPONSES = 100
 MAX_IDLE_CONNECTIONS = 16  # for each server
 MAX_IDLE_SECONDS = 30
 FIRST_RETRY_DELAY = 0.5
@@ -41,6 +43,7 @@ class DeadlineReader(io.RawIOBase):
         self._socket = sock
         self._file = sock.makefile("rb", buffering=0)
         self._timeout = sock.gettimeout() or 0
+        self._received = 0
         self.extend_deadline()
 
     def extend_deadline(self) -> None:
@@ -54,15 +57,31 @@ class DeadlineReader(io.RawIOBase):
         if remaining <= 0:
             raise TimeoutError("timed out")
         self._socket.settimeout(remaining)
-        return self._file.readinto(buffer)
+        size = self._file.readinto(buffer)
+        self._received += size or 0
+        return size
+
+    def tell(self) -> int:
+        return self._received
 
     def close(self) -> None:
         self._file.close()
         super().close()
 
 
+class ReplyBuffer(io.BufferedReader):
+    """Notes whether it has read beyond the response. http.client closes it at the response's end."""
+
+    has_surplus = False
+
+    def close(self) -> None:
+        if not self.closed:
+            self.has_surplus = self.tell() < self.raw.tell()
+        super().close()
+
+
 class Reply(HTTPResponse):
-    """A response. Read it through chunks, which releases the connection at its end."""
+    """A final response. Read it through chunks, which releases the connection at its end."""
 
     chunks: Chunks
 
@@ -70,7 +89,24 @@ class Reply(HTTPResponse):
         super().__init__(sock, *args, **kwargs)
         self.fp.close()
         self.reader = DeadlineReader(sock)
-        self.fp = io.BufferedReader(self.reader)
+        self._buffer = ReplyBuffer(self.reader)
+        self.fp = self._buffer
+
+    def begin(self) -> None:
+        """Skip interim responses. http.client takes all but 100 for the final one, which would then reach the next caller."""
+        for _ in range(MAX_INTERIM_RESPONSES):
+            super().begin()
+            if self.status >= 200:
+                return
+            if self.status == 101:
+                raise HTTPException("the server has switched protocols")
+            self.headers = cast(Any, None)  # or begin does nothing
+        raise HTTPException("too many interim responses")
+
+    def ended_exactly(self) -> bool:
+        """Whether the response that was just read had one clear length, and nothing has followed it."""
+        lengths = self.headers.get_all("Content-Length", []) + self.headers.get_all("Transfer-Encoding", [])
+        return len(lengths) == 1 and not self._buffer.has_surplus
 
     @property
     def retry_after(self) -> int | None:
@@ -152,7 +188,8 @@ class Transport:
 
     def _connect(self, url: SplitResult) -> HTTPConnection:
         port = url.port or (443 if url.scheme == "https" else 80)
-        sock = dial(self._addresses(url), port, self._timeout)
+        sock = connect(self._addresses(url), port, self._timeout)
+        sock.settimeout(self._timeout)
         sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         if url.scheme == "https":
             sock = self._tls.wrap_socket(sock, server_hostname=url.hostname)
@@ -177,7 +214,8 @@ class Transport:
             raise DcannError(self._reason, f"the response from {url.netloc} is incomplete: {error}") from error
         finally:
             reply.close()
-            if not is_complete or not self._keep_idle(url, connection):
+            is_reusable = is_complete and reply.ended_exactly()
+            if not is_reusable or not self._keep_idle(url, connection):
                 connection.close()
 
     def _pool(self, url: SplitResult) -> list[tuple[HTTPConnection, float]]:
@@ -197,18 +235,15 @@ class Transport:
                     return None
                 connection, expiry = self._pool(url).pop()
 
-            with selectors.DefaultSelector() as selector:
-                selector.register(connection.sock, selectors.EVENT_READ)
-                closed_by_server = selector.select(0)
-            if time.monotonic() < expiry and not closed_by_server:
+            if time.monotonic() < expiry and not is_readable(connection.sock):
                 return connection
             connection.close()
 
 
-def dial(addresses: list[str], port: int, timeout: float) -> socket.socket:
-    """Connect to the first address that responds. The addresses share the timeout."""
-    share = timeout / len(addresses)
-    for address in addresses[:-1]:
-        with suppress(OSError):
-            return socket.create_connection((address, port), share)
-    return socket.create_connection((addresses[-1], port), share)
+def is_readable(sock: socket.socket) -> bool:
+    """Whether the server has closed an idle connection, or sent bytes that belong to no request."""
+    if isinstance(sock, ssl.SSLSocket) and sock.pending():
+        return True
+    with selectors.DefaultSelector() as selector:
+        selector.register(sock, selectors.EVENT_READ)
+        return bool(selector.select(0))

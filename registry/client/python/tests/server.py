@@ -94,12 +94,13 @@ class ServerTest(unittest.TestCase):
         threading.Thread(target=server.serve_forever, args=[0.01]).start()
         self.addCleanup(server.server_close)
         self.addCleanup(server.shutdown)
+        self.server = server
         self.port = server.server_port
         self.origin = f"http://localhost:{self.port}"
 
     def company(self, **options):
-        defaults = {"signing_key": PEM, "allow_localhost": True, "max_retries": 0}
-        company = Company(id=SHARED["company"], resolver=f"http://127.0.0.1:{self.port}", **defaults | options)
+        defaults = {"signing_key": PEM, "resolver": f"http://127.0.0.1:{self.port}", "allow_localhost": True, "max_retries": 0}
+        company = Company(id=SHARED["company"], **defaults | options)
         self.addCleanup(company.close)
         return company
 

@@ -1,0 +1,93 @@
+// Opens TCP connections. Node.js's own method abandons an address after 250 ms, which is too soon for a distant vault.
+import dns from 'node:dns'
+import { once, setMaxListeners } from 'node:events'
+import net from 'node:net'
+import { setTimeout as sleep } from 'node:timers/promises'
+
+/** @typedef {(host: string, options: any, callback: (...result: any[]) => void) => void} Lookup as dns.lookup */
+
+const attemptDelay = 250
+
+/**
+ * Connects to the first of a host's addresses that responds.
+ * @param {string} host
+ * @param {number} port
+ * @param {AbortSignal} signal
+ * @param {Lookup} [lookup]
+ */
+export async function connect(host, port, signal, lookup = dns.lookup) {
+  const addresses = await addressesOf(host, lookup)
+  return race(addresses, (address, signal) => openSocket(address, port, signal), signal)
+}
+
+/**
+ * Returns a host's addresses, with IPv4 and IPv6 in turn.
+ * @param {string} host
+ * @param {Lookup} lookup
+ */
+async function addressesOf(host, lookup) {
+  if (net.isIP(host)) return [host]
+
+  /** @type {dns.LookupAddress[]} */
+  const found = await new Promise((resolve, reject) => {
+    const hints = process.platform === 'win32' ? 0 : dns.ADDRCONFIG // as in net.connect
+    lookup(host, { all: true, hints }, (error, result) => (error ? reject(error) : resolve(result)))
+  })
+
+  const preferred = found.filter(({ family }) => family === found[0].family)
+  const others = found.filter(({ family }) => family !== found[0].family)
+  const alternating = preferred.flatMap((entry) => [entry, ...others.splice(0, 1)])
+  return [...alternating, ...others].map(({ address }) => address)
+}
+
+/**
+ * Starts an attempt every 250 ms, or as soon as the last has failed, and keeps the earlier ones running (RFC 8305).
+ * If all fail, it throws the error of the first.
+ * @param {string[]} addresses
+ * @param {(address: string, signal: AbortSignal) => Promise<net.Socket>} open
+ * @param {AbortSignal} signal
+ */
+async function race(addresses, open, signal) {
+  const controller = new AbortController()
+  setMaxListeners(0, controller.signal)
+  signal.addEventListener('abort', () => controller.abort())
+
+  const ignore = () => undefined
+  const attempts = []
+  /** @type {net.Socket | undefined} */
+  let winner
+  try {
+    for (const address of addresses) {
+      signal.throwIfAborted()
+      const attempt = open(address, controller.signal)
+      attempts.push(attempt)
+
+      const delay = sleep(attemptDelay, undefined, { ref: false })
+      winner = await Promise.race([Promise.any(attempts), attempt, delay]).catch(ignore)
+      if (winner) return winner
+    }
+    winner = await Promise.any(attempts)
+    return winner
+  } catch (error) {
+    throw error instanceof AggregateError ? error.errors[0] : error
+  } finally {
+    controller.abort()
+    for (const attempt of attempts) attempt.then((socket) => socket === winner || socket.destroy(), ignore)
+  }
+}
+
+/**
+ * @param {string} address
+ * @param {number} port
+ * @param {AbortSignal} signal
+ */
+async function openSocket(address, port, signal) {
+  const socket = net.connect({ host: address, port, noDelay: true })
+  try {
+    await once(socket, 'connect', { signal })
+    return socket
+  } catch (error) {
+    socket.destroy()
+    throw error
+  }
+}

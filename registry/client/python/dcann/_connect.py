@@ -1,0 +1,80 @@
+"""Opens TCP connections. socket.create_connection waits for a dead address before it tries the next."""
+
+import socket
+import threading
+import time
+from collections.abc import Callable
+from concurrent.futures import FIRST_COMPLETED, Future, wait
+from functools import partial
+from itertools import zip_longest
+from typing import TypeVar
+
+T = TypeVar("T")
+
+ATTEMPT_DELAY = 0.25
+
+
+def connect(addresses: list[str], port: int, timeout: float) -> socket.socket:
+    """Connect to the first address that responds."""
+    end = time.monotonic() + timeout
+    return race(addresses, lambda address: open_socket(address, port, end))
+
+
+def open_socket(address: str, port: int, end: float) -> socket.socket:
+    remaining = end - time.monotonic()
+    if remaining <= 0:
+        raise TimeoutError("timed out")
+    return socket.create_connection((address, port), remaining)
+
+
+def race(addresses: list[str], open_one: Callable[[str], socket.socket]) -> socket.socket:
+    """Start an attempt every 250 ms, or as soon as one has failed, and keep the earlier ones running (RFC 8305).
+
+    If all fail, raise the error of the first.
+    """
+    if len(addresses) == 1:
+        return open_one(addresses[0])
+
+    waiting = alternate_families(addresses)
+    running: set[Future[socket.socket]] = set()
+    started = []
+    try:
+        while waiting or running:
+            if waiting:
+                started.append(in_thread(partial(open_one, waiting.pop(0))))
+                running.add(started[-1])
+
+            for attempt in wait(running, ATTEMPT_DELAY if waiting else None, FIRST_COMPLETED).done:
+                running.remove(attempt)
+                if not attempt.exception():
+                    return attempt.result()
+        return started[0].result()
+    finally:
+        for attempt in running:
+            attempt.add_done_callback(close_unused)
+
+
+def close_unused(attempt: Future[socket.socket]) -> None:
+    if not attempt.exception():
+        attempt.result().close()
+
+
+def alternate_families(addresses: list[str]) -> list[str]:
+    first_is_ipv6 = ":" in addresses[0]
+    preferred = [address for address in addresses if (":" in address) == first_is_ipv6]
+    others = [address for address in addresses if (":" in address) != first_is_ipv6]
+    return [address for pair in zip_longest(preferred, others) for address in pair if address]
+
+
+def in_thread(call: Callable[[], T]) -> Future[T]:
+    """Unlike an executor's thread, this one does not delay the process's exit."""
+    future: Future[T] = Future()
+
+    def run() -> None:
+        try:
+            future.set_result(call())
+        except Exception as error:
+            future.set_exception(error)
+
+    threading.Thread(target=run, daemon=True).start()
+    return future
