@@ -155,5 +155,5 @@ function parseKey(pem) {
   return key.export({ format: 'jwk' })
 }
 
-/** @type {(value: unknown) => value is Uint8Array} */
+/** @type {(value: unknown) => value is ArrayBuffer | ArrayBufferView} */
 const isBytes = (value) => ArrayBuffer.isView(value) || value instanceof ArrayBuffer

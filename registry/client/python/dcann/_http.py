@@ -105,7 +105,7 @@ class Reply(HTTPResponse):
 
     def ended_exactly(self) -> bool:
         """Whether the response that was just read had one clear length, and nothing has followed it."""
-        lengths = self.headers.get_all("Content-Length", []) + self.headers.get_all("Transfer-Encoding", [])
+        lengths = [name for name in self.headers.keys() if name.lower() in ("content-length", "transfer-encoding")]
         return len(lengths) == 1 and not self._buffer.has_surplus
 
     @property
