@@ -132,7 +132,10 @@ tools_of() {
       need_modules scripts/noble
       ;;
     race) need gcc=gcc,libc6-dev ;;
-    compat) need_node ;;
+    compat)
+      need_node
+      need_python
+      ;;
     released)
       need_node
       [ "$form" = whole ] || return 0

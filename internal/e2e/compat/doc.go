@@ -1,6 +1,6 @@
 // Package compat checks that programs written against a release keep working (docs/upgrading.md).
 //
-// testdata/promised has lists of what each release brought: exported Go and JavaScript names, commands and flags,
+// testdata/promised has lists of what each release brought: exported Go, JavaScript and Python names, commands and flags,
 // routes, JSON members and metrics. The tests fail if this tree lacks a line. The file exceptions.txt lists the
 // differences that are allowed. Routes and the names of metrics are checked in the first tier, and the rest in the second.
 //

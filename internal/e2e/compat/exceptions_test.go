@@ -19,7 +19,7 @@ type exception struct {
 	subject string // the part of a finding before its first ": "
 }
 
-var exceptionLine = regexp.MustCompile(`^(\S+) +(go|javascript|commands|described|use) +(version|correction|contradiction|unsafe) +(\S.*)$`)
+var exceptionLine = regexp.MustCompile(`^(\S+) +(go|javascript|python|commands|described|use) +(version|correction|contradiction|unsafe) +(\S.*)$`)
 
 func readExceptions(t *testing.T) (list []exception) {
 	t.Helper()

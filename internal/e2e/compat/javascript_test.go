@@ -42,6 +42,7 @@ func javaScriptExports(t *testing.T, dir string) facts {
 	for _, module := range []string{
 		"scripts/interop/client/index.js",
 		"registry/client/js/index.js", "registry/client/js/signed-records.js", "registry/client/js/import/index.js",
+		"registry/client/js/company/index.js", "registry/client/js/resolver.js",
 	} {
 		file, err := filepath.Abs(filepath.Join(dir, module))
 		if err != nil {

@@ -17,7 +17,7 @@ const repoRoot = "../../.."
 var releaseToStore = flag.String("store", "", "write the lists of this `release` to testdata/promised, and do not check them")
 
 // goldenPath returns the file that lists what a release added. guard names the check that the list is for: go,
-// javascript, commands, described or use.
+// javascript, python, commands, described or use.
 func goldenPath(release released.Release, guard string) string {
 	return filepath.Join("testdata", "promised", release.String(), guard+".txt")
 }

@@ -18,7 +18,7 @@ import (
 )
 
 // auditedCountry is a new country of three servers, each with a node and an auditor, under the default quorum. Its nodes run
-// today's program. Its auditors, its resolver and its readers run the last release.
+// today's program. Its auditors, its resolver and its readers run the site's release.
 type auditedCountry struct {
 	*site
 	nodes    []string          // URLs
@@ -124,7 +124,7 @@ func (c *auditedCountry) expectNewProof() {
 
 func TestReleasedVerifiersAcceptRestrictedKey(t *testing.T) {
 	t.Parallel()
-	s := siteOf(t, released.Last())
+	s := siteOf(t, released.All()[releaseIndex("8936a00")]) // the last that knows no restricted keys
 	c := newAuditedCountry(s)
 	daily := jws.Multikey(s.run("zone key --out daily.pem"))
 	c.writeEntry("", func(entry *federation.Country) { entry.Accreditation = append(entry.Accreditation, daily) })
