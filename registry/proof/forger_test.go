@@ -97,6 +97,34 @@ func (q *verifyArgs) resign(textOf func(*log.Checkpoint) string) {
 	q.b.Log = q.logProof(q.log.Size()-1, []byte(signed))
 }
 
+// signatureLineOf returns the first line of a note that has this signer's signature.
+func signatureLineOf(text, signer string) string {
+	line := text[strings.Index(text, "— "+signer+" "):]
+	return line[:strings.Index(line, "\n")+1]
+}
+
+// padSignatures adds signatures of an unknown key, until the checkpoint has so many.
+func (q *verifyArgs) padSignatures(total int) {
+	missing := total - strings.Count(q.b.Log, "— ")
+	q.b.Log += strings.Repeat("— unknown.example AAAAAAAA\n", missing)
+}
+
+// cosignEarly has both witnesses cosign five minutes and so many milliseconds before the seal.
+func (q *verifyArgs) cosignEarly(extra registry.Millis) {
+	early := q.clock().Add(-5 * time.Minute)
+	q.cosigners[0].at = early
+	q.cosigners[1].at = early
+	q.memRegistry.now += extra
+	q.republish()
+}
+
+// requireNoQuorum makes a bundle without cosignatures, and a trust file that accepts it.
+func (q *verifyArgs) requireNoQuorum() {
+	q.trust = "log " + logKey(originFR) + "\nquorum none\n"
+	q.cosigners = nil
+	q.republish()
+}
+
 func breakNoteSignature(text, signer string) string {
 	const keyHashAndTime = 16 // characters of base64
 	prefix := "— " + signer + " "

@@ -86,7 +86,7 @@ func loadCase(t *testing.T, text []byte) (verify func() error) {
 	if c.Earlier != nil {
 		earlier, err := ParseBundle(c.Earlier)
 		check(t, err)
-		proved, err := Verify(earlier, trust, nil, c.Time.Time())
+		proved, err := Verify(earlier, trust, nil, earlier.Seal.Time.Time())
 		check(t, err)
 		known = proved.Subject
 	}

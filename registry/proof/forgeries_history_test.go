@@ -43,6 +43,11 @@ var historyForgeries = map[string]forgery{
 	"a successor of a later log": {14, func(q *verifyArgs) {
 		q.takeOver(2)
 	}, "expected an accreditation key that the current policy lists"},
+	"a successor of another country": {14, func(q *verifyArgs) {
+		q.trust += SuccessorLine("registry.example/de/1", key("successor").Multikey())
+		q.setPolicy(q.nextPolicy("successor"), "successor")
+		q.republish()
+	}, "expected an accreditation key that the current policy lists"},
 	"a successor that takes over twice": {14, func(q *verifyArgs) {
 		q.takeOver(1)
 		q.setPolicy(q.nextPolicy("desk"), "successor")
@@ -78,11 +83,31 @@ var historyForgeries = map[string]forgery{
 		q.enter("de")
 		q.prove(q.alice)
 	}, "and the checkpoint is of registry.example/de"},
+	"a move that only the old country has proved": {16, func(q *verifyArgs) {
+		q.leave()
+		q.earlier = q.b
+		q.enter("de")
+		q.trust = trustText + "log " + logKey(q.origin) + "\n"
+		q.prove(q.alice)
+	}, "and the checkpoint is of registry.example/de"},
+	"an absence in another country with a closing attached": {16, func(q *verifyArgs) {
+		q.leave()
+		closing := q.closing()
+		q.enter("de")
+		q.prove(q.alice)
+		q.b.Record.Closings = []Closing{closing}
+	}, "proves 1 closings: expected 0"},
 
 	"a record for an identifier that is not its own": {17, func(q *verifyArgs) {
 		create := q.operation(q.draft(registry.Create, "", passport([]string{"bob"})), "bob")
 		q.logEntry(merkle.TypeCreate, recordKey(unusedID(0)), 0, create.Message().Compact())
 		q.prove(unusedID(0))
+	}, "the operation is about"},
+	"an update with another identifier": {17, func(q *verifyArgs) {
+		c := q.update()
+		c.ID = unusedID(0)
+		q.logEntry(merkle.TypeUpdate, recordKey(q.alice), c.Seq, q.operation(c, "safe").Message().Compact())
+		q.prove(q.alice)
 	}, "the operation is about"},
 	"a history without its beginning": {17, func(q *verifyArgs) {
 		delete(q.subjects, recordKey(q.alice))
@@ -148,6 +173,38 @@ var historyForgeries = map[string]forgery{
 		q.transfer()
 		q.forge(q.update(), "safe")
 	}, "is moving to de"},
+	"an update after a closing": {19, func(q *verifyArgs) {
+		t := newTraveller(q)
+		t.transfer("de")
+		t.close()
+		t.operate(t.next(registry.Update), "safe")
+	}, "dcann-arrival+jwt"},
+	"a recovery after a closing": {19, func(q *verifyArgs) {
+		t := newTraveller(q)
+		t.transfer("de")
+		t.close()
+		q.lengthenWindow("desk")
+		t.undo()
+	}, "dcann-arrival+jwt"},
+	"a recovery across an arrival": {19, func(q *verifyArgs) {
+		t := newTraveller(q)
+		t.moveThrough("de")
+		q.lengthenWindow("foreign desk")
+		t.undo()
+	}, "cannot undo"},
+	"a transfer of an organisation": {19, func(q *verifyArgs) {
+		c := q.draft(registry.Transfer, q.vault, organisation("Vault One", "https://one.example/"))
+		c.To = "de"
+		q.forge(c, "vault")
+	}, "only passports move"},
+	"a transfer to the same country": {19, func(q *verifyArgs) {
+		newTraveller(q).transfer("fr")
+	}, "the passport's current country"},
+	"a fifth transfer": {19, func(q *verifyArgs) {
+		t := newTraveller(q)
+		t.moveThrough("de", "it", "es", "pt")
+		t.transfer("nl")
+	}, "has moved 4 times"},
 
 	"an operation that was dated ahead": {20, func(q *verifyArgs) {
 		c := q.update()
@@ -227,6 +284,16 @@ var historyForgeries = map[string]forgery{
 	"a second entry that nothing caused": {22, func(q *verifyArgs) {
 		q.b.Record.Entries[0].Standing = &Bytes32{}
 	}, "expected no second leaf"},
+	"a second entry of a closing": {22, func(q *verifyArgs) {
+		q.leave()
+		entries := q.b.Record.Entries
+		entries[len(entries)-1].Standing = &Bytes32{}
+	}, "appears twice"},
+	"a second entry of an arrival": {22, func(q *verifyArgs) {
+		q.move()
+		entries := q.b.Record.Entries
+		entries[len(entries)-1].Standing = &Bytes32{}
+	}, "dcann-op+sd-jwt"},
 
 	"an erasure without a deactivation": {23, func(q *verifyArgs) {
 		before := q.b

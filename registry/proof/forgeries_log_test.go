@@ -83,6 +83,7 @@ var logForgeries = map[string]forgery{
 	"a checkpoint that is too long": {3, func(q *verifyArgs) {
 		q.b.Log += strings.Repeat("— unknown.example "+strings.Repeat("A", 4096)+"\n", 32)
 	}, "expected at most 131072"},
+	"101 signatures": {3, func(q *verifyArgs) { q.padSignatures(101) }, "malformed note"},
 
 	"another registry's checkpoint": {4, func(q *verifyArgs) {
 		q.resign(func(c *log.Checkpoint) string {
@@ -104,6 +105,10 @@ var logForgeries = map[string]forgery{
 
 	"a bad cosignature beside a good quorum": {5, func(q *verifyArgs) {
 		q.b.Log = breakNoteSignature(q.b.Log, "witness.example/2")
+	}, "the signature of witness.example/2"},
+	"a bad signature before a good one of its key": {5, func(q *verifyArgs) {
+		good := signatureLineOf(q.b.Log, "witness.example/2")
+		q.b.Log = breakNoteSignature(q.b.Log, "witness.example/2") + good
 	}, "the signature of witness.example/2"},
 	"another origin's cosignature": {5, func(q *verifyArgs) {
 		q.trust = strings.Replace(trustText, "quorum both", "quorum witnesses", 1)
@@ -156,6 +161,7 @@ var logForgeries = map[string]forgery{
 		q.cosigners[2].at = q.clock().Add(-6 * time.Minute)
 		q.republish()
 	}, "that of auditor does not count, because it was made -6m0s after the seal"},
+	"cosignatures half a second too early": {7, func(q *verifyArgs) { q.cosignEarly(500) }, "it was made -5m1s after the seal"},
 	"the country's own cosigner": {7, func(q *verifyArgs) {
 		q.trust = "log " + verifierKey(originFR, logKeyType, key(originFR)) +
 			"\nwitness own " + verifierKey("registry.example/witness", cosignerKeyType, key("own")) + "\nquorum own"
@@ -173,6 +179,17 @@ var logForgeries = map[string]forgery{
 
 	"an older answer":          {8, func(q *verifyArgs) { q.now = q.now.Add(6 * time.Minute) }, "the answer is 6m0s old"},
 	"a seal six minutes ahead": {8, func(q *verifyArgs) { q.now = q.now.Add(-6 * time.Minute) }, "the seal is 6m0s ahead"},
+	"an old seal that needs no quorum": {8, func(q *verifyArgs) {
+		q.requireNoQuorum()
+		q.now = q.now.Add(6 * time.Minute)
+	}, "the answer is 6m0s old"},
+	"an old seal with a recent quorum": {8, func(q *verifyArgs) {
+		for i := range q.cosigners {
+			q.cosigners[i].at = q.clock().Add(4 * time.Minute)
+		}
+		q.republish()
+		q.now = q.now.Add(6 * time.Minute)
+	}, "the answer is 6m0s old"},
 	"a quorum that was complete long ago": {8, func(q *verifyArgs) {
 		for i := range q.cosigners {
 			q.cosigners[i].at = q.clock().Add(-4 * time.Minute)

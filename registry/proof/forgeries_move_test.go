@@ -47,12 +47,24 @@ var moveForgeries = map[string]forgery{
 	"a closing too many": {24, func(q *verifyArgs) {
 		q.b.Record.Closings = []Closing{q.closing()}
 	}, "proves 1 closings: expected 0"},
+	"a closing without entries": {24, func(q *verifyArgs) {
+		q.leave()
+		q.b.Record.Closings = []Closing{q.closing()}
+		q.b.Record.Entries = nil
+	}, "proves 1 closings: expected 0"},
 
 	"a closing within the recovery window": {25, func(q *verifyArgs) {
 		q.transfer()
 		q.closePassport()
 	}, "its transfer is not final"},
 
+	"an arrival without a closing": {26, func(q *verifyArgs) {
+		t := newTraveller(q)
+		t.transfer("de")
+		q.memRegistry.now += 3 * day
+		q.prove(q.alice)
+		t.arrive()
+	}, "dcann-op+sd-jwt"},
 	"an arrival of a thief": {26, func(q *verifyArgs) {
 		q.leave()
 		q.arrive("de", q.signed(q.arrival(), "thief"))

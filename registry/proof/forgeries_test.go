@@ -19,7 +19,7 @@ type forgery struct {
 	wantText string // a part of the error
 }
 
-var forgeries = []map[string]forgery{logForgeries, historyForgeries, moveForgeries, strandForgeries}
+var forgeries = []map[string]forgery{logForgeries, mapForgeries, historyForgeries, moveForgeries, closingForgeries, strandForgeries}
 
 // validCases are bundles that a verifier must accept.
 var validCases = map[string]func(*verifyArgs){
@@ -76,6 +76,49 @@ var validCases = map[string]func(*verifyArgs){
 	"move whose closing has no quorum": func(q *verifyArgs) {
 		q.cosigners = nil
 		q.move()
+	},
+	"update after a move": func(q *verifyArgs) {
+		t := newTraveller(q)
+		t.moveThrough("de")
+		t.operate(t.next(registry.Update), "safe")
+	},
+	"four moves after an undone transfer": func(q *verifyArgs) {
+		t := newTraveller(q)
+		t.transfer("nl")
+		t.undo()
+		t.moveThrough("de", "it", "es", "pt")
+	},
+
+	"no quorum required":              (*verifyArgs).requireNoQuorum,
+	"100 signatures":                  func(q *verifyArgs) { q.padSignatures(100) },
+	"cosignatures in the last moment": func(q *verifyArgs) { q.cosignEarly(499) },
+	"bad signature after a good one of its key": func(q *verifyArgs) {
+		q.b.Log += breakNoteSignature(signatureLineOf(q.b.Log, "witness.example/2"), "witness.example/2")
+	},
+	"bad signature of another origin's key": func(q *verifyArgs) {
+		const other = "registry.example/de"
+		q.trust += "log " + logKey(other) + "\n"
+		signed, err := signNote("another text\n", other)
+		check(q, err)
+		q.b.Log += signatureLineOf(signed, other)
+	},
+
+	"version of a deactivated passport": func(q *verifyArgs) {
+		version := q.records[q.alice].Lineage().Head
+		q.mustApply("safe", q.draft(registry.Deactivate, q.alice, nil))
+		q.republish()
+		q.b.Version = version
+	},
+	"two strands with one id": func(q *verifyArgs) {
+		twin := disclosure(q, unusedID(0), q.strand.Strand.ID)
+		q.forge(q.draft(registry.Update, q.alice, passport([]string{"safe"}, q.strand, twin)), "safe")
+		q.b = q.bundle(q.alice, 0, q.strand, twin)
+	},
+	"second entries of a policy and of statements": func(q *verifyArgs) {
+		q.b.Providers[0] = *q.history(q.vault, 0)
+		q.b.Providers[0].Entries[1].Standing = &Bytes32{}
+		q.b.Policy.Entries[0].Standing = &Bytes32{}
+		q.b.Strands[0].Last.Standing = &Bytes32{}
 	},
 }
 

@@ -276,8 +276,14 @@ func (reg *memRegistry) publish() {
 	var err error
 	reg.sealedMap, err = merkle.BuildMap(reg.log.Size(), reg.rows, nil)
 	check(reg, err)
-	reg.seal = Seal{Root: Bytes32(reg.sealedMap.Root()), Epoch: 1, Time: reg.now}
-	leaf, err := merkle.NewSeal(reg.sealedMap.Root(), reg.seal.Epoch, int64(reg.seal.Time))
+	reg.publishRoot(reg.sealedMap.Root())
+}
+
+// publishRoot logs a seal with this root of the map, and signs and cosigns the checkpoint.
+func (reg *memRegistry) publishRoot(root merkle.Hash) {
+	reg.Helper()
+	reg.seal = Seal{Root: Bytes32(root), Epoch: 1, Time: reg.now}
+	leaf, err := merkle.NewSeal(root, reg.seal.Epoch, int64(reg.seal.Time))
 	check(reg, err)
 
 	reg.append(leaf)

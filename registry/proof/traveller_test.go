@@ -1,0 +1,95 @@
+package proof
+
+import (
+	"slices"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/merkle"
+)
+
+// traveller continues Alice's history through any number of countries, without any checks. After each step, the bundle proves
+// that whole history. It never returns to a country.
+type traveller struct {
+	q    *verifyArgs
+	last *registry.Operation
+
+	// These are from the countries that the passport has left.
+	entries    []Entry
+	closings   []Closing
+	formerLogs string
+}
+
+func newTraveller(q *verifyArgs) *traveller {
+	operations := q.records[q.alice].Operations()
+	return &traveller{q: q, last: operations[len(operations)-1].Operation}
+}
+
+// next returns the operation that follows the last one.
+func (t *traveller) next(act registry.Act) registry.Content {
+	return registry.Content{Act: act, ID: t.q.alice, Prev: t.last.Name, Seq: t.last.Seq + 1, Iat: t.q.clock().Unix(),
+		Record: passport([]string{"safe", "new phone"})}
+}
+
+func (t *traveller) log(kind merkle.Type, text string) {
+	q := t.q
+	q.logEntry(kind, recordKey(q.alice), t.last.Seq, text)
+	q.prove(q.alice)
+	q.b.Record.Entries = slices.Concat(t.entries, q.b.Record.Entries)
+	q.b.Record.Closings = t.closings
+}
+
+func (t *traveller) operate(c registry.Content, signer string) {
+	t.last = t.q.operation(c, signer)
+	t.log(actTypes[c.Act], t.last.Message().Compact())
+}
+
+// transfer signs with the weaker key, so that undo can take the transfer back.
+func (t *traveller) transfer(to registry.Country) {
+	c := t.next(registry.Transfer)
+	c.To = to
+	t.operate(c, "new phone")
+}
+
+// undo recovers from the last operation.
+func (t *traveller) undo() {
+	c := t.next(registry.Recover)
+	c.Undo = t.last.Name
+	t.operate(c, "safe")
+}
+
+func (t *traveller) close() {
+	t.q.memRegistry.now += 3 * day
+	t.log(merkle.TypeMoved, t.last.Message().Compact())
+	t.q.b.Record.To = t.last.To
+}
+
+// arrive takes the present bundle as the closing, and continues in the country of the last transfer.
+func (t *traveller) arrive() {
+	q := t.q
+	arrival := q.arrival()
+	arrival.From = q.country
+	t.entries = q.b.Record.Entries
+	t.closings = append(t.closings, q.closing())
+	if q.country != "fr" { // enter names that log itself
+		t.formerLogs += FormerLogLine(logKey(q.origin))
+	}
+
+	q.enter(t.last.To)
+	q.trust += t.formerLogs
+	t.log(merkle.TypeArrived, q.signed(arrival, "safe"))
+}
+
+func (t *traveller) moveThrough(countries ...registry.Country) {
+	for _, country := range countries {
+		t.transfer(country)
+		t.close()
+		t.arrive()
+	}
+}
+
+// lengthenWindow logs a policy under which a transfer that was closed is within the recovery window again.
+func (q *verifyArgs) lengthenWindow(signer string) {
+	p := q.nextPolicy(signer)
+	p.RecoveryWindow *= 2
+	q.setPolicy(p, signer)
+}
