@@ -55,8 +55,11 @@ type country struct {
 
 // facts answers with the countries, and with the time, by which the page notices a wrong clock.
 func (h *Host) facts(w http.ResponseWriter, r *http.Request) error {
+	all := h.resolver.Countries(r.Context())
+	h.attestors.prefetch(all) // each visit begins here, so a slow scan gets a head start on the screen that lists attestors
+
 	var countries []country
-	for _, c := range h.resolver.Countries(r.Context()) {
+	for _, c := range all {
 		shown := country{Code: c.Code, Operator: c.Operator, Test: c.Code.UserAssigned()}
 		for _, url := range c.Nodes {
 			shown.Registries = append(shown.Registries, strings.TrimSuffix(url, "/"))

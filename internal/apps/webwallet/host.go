@@ -73,6 +73,12 @@ func New(name string, resolver *resolving.Server) (*Host, error) {
 	return h, nil
 }
 
+// KeepProvidersFresh scans each country for its vault providers at once, and then hourly, until ctx ends. Without it, the first
+// visitor starts the scan, and is offered no vault of a large country.
+func (h *Host) KeepProvidersFresh(ctx context.Context) {
+	h.providers.keepFresh(ctx, h.resolver.Countries)
+}
+
 // Close ends the work that requests have left in the background. Call it before closing the resolver.
 func (h *Host) Close() {
 	h.providers.close()

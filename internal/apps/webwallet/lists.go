@@ -8,6 +8,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/node/resolving"
 	"github.com/dcann/dcann/registry"
 )
@@ -17,9 +18,14 @@ import (
 const (
 	listKept     = 5 * time.Second  // at least, however many browsers ask
 	keptPerScan  = 10               // a complete list is kept for this many times the duration of its scan
-	listWait     = 4 * time.Second  // how long after the start of a scan browsers wait for it
+	listWait     = 4 * time.Second  // how long browsers wait for a scan, counted from the first one that asks
 	scanTimeout  = 10 * time.Minute // enough for millions of organisations at a node's default rate limit
 	listOutdated = 2 * time.Hour    // an older list is not shown
+
+	// Without visitors, a list is scanned again after idleKept, well before it is outdated. A scan that has failed and found
+	// nothing, as when the registry is down, is repeated sooner, but not before idleRetry.
+	idleKept  = time.Hour
+	idleRetry = time.Minute
 
 	gapsTimeout = 30 * time.Second // for proving the entries that a failed scan has missed
 	gapsAtOnce  = 8
@@ -47,6 +53,7 @@ type countryList struct {
 
 type scan struct {
 	began  time.Time
+	asked  time.Time // when the first browser wanted its result; zero until then. providerLists.mu guards it
 	cancel context.CancelFunc
 	done   chan struct{}
 }
@@ -56,10 +63,15 @@ type scanResult struct {
 	ok        bool
 	began     time.Time
 	took      time.Duration
+	asked     bool // a browser has wanted it while its scan ran
 }
 
-// due reports whether it is time for the next scan.
+// due reports whether a browser's request starts the next scan.
 func (r scanResult) due() bool {
+	if !r.asked && (!r.ok || r.took < listWait) { // a scan in advance must not cost a visitor a better list
+		return true
+	}
+
 	kept := keptPerScan * r.took
 	if !r.ok {
 		kept = 2 * r.took
@@ -67,16 +79,25 @@ func (r scanResult) due() bool {
 	return time.Since(r.began) >= max(kept, listKept)
 }
 
+// dueWhileIdle reports whether it is time for the next scan, although no browser asks for the list.
+func (r scanResult) dueWhileIdle() bool {
+	kept := idleKept
+	if !r.ok && len(r.providers) == 0 {
+		kept = min(max(keptPerScan*r.took, idleRetry), idleKept)
+	}
+	return time.Since(r.began) >= kept
+}
+
 func (r scanResult) outdated() bool { return time.Since(r.began) > listOutdated }
 
 // of returns the list of a country within listWait, and whether that list is complete.
 func (p *providerLists) of(c resolving.Country) (_ []provider, complete bool) {
-	l := p.refresh(c)
+	l, asked := p.ask(c)
 	worthWaiting := l.last.took < listWait || l.last.outdated() // a slow country would only hold up the others
 	if l.running != nil && worthWaiting {
 		select {
 		case <-l.running.done:
-		case <-time.After(listWait - time.Since(l.running.began)):
+		case <-time.After(listWait - time.Since(asked)):
 		}
 	}
 
@@ -89,13 +110,56 @@ func (p *providerLists) of(c resolving.Country) (_ []provider, complete bool) {
 	return last.providers, last.ok
 }
 
-// refresh starts a scan if one is due.
-func (p *providerLists) refresh(c resolving.Country) countryList {
+// ask starts a scan for a browser if one is due. If a scan is running, it also returns when the first browser asked for that.
+func (p *providerLists) ask(c resolving.Country) (_ countryList, asked time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	if p.countries[c.Code].last.due() {
+		p.startLocked(c)
+	}
+
 	l := p.countries[c.Code]
-	if p.closed || l.running != nil || !l.last.due() {
-		return l
+	if l.running == nil {
+		return l, time.Time{}
+	}
+	if l.running.asked.IsZero() {
+		l.running.asked = time.Now()
+	}
+	return l, l.running.asked
+}
+
+// prefetch starts the scans that are due without a browser's request. It does not wait for them.
+func (p *providerLists) prefetch(countries []resolving.Country) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, c := range countries {
+		if p.countries[c.Code].last.dueWhileIdle() {
+			p.startLocked(c)
+		}
+	}
+}
+
+// keepFresh prefetches the lists at once, and again before they are outdated, until ctx ends.
+func (p *providerLists) keepFresh(ctx context.Context, countries func(context.Context) []resolving.Country) {
+	for {
+		all := countries(ctx)
+		p.prefetch(all)
+
+		pause := idleRetry
+		if len(all) == 0 { // the root zone has not arrived yet
+			pause = time.Second
+		}
+		if !sleep.For(ctx, pause) {
+			return
+		}
+	}
+}
+
+// startLocked starts a scan, unless one is running.
+func (p *providerLists) startLocked(c resolving.Country) {
+	l := p.countries[c.Code]
+	if p.closed || l.running != nil {
+		return
 	}
 
 	ctx, cancel := context.WithTimeout(context.Background(), scanTimeout)
@@ -116,7 +180,6 @@ func (p *providerLists) refresh(c resolving.Country) countryList {
 	}
 	l.running = s
 	p.countries[c.Code] = l
-	return l
 }
 
 // fillGaps adds the known entries that a failed scan has not found. It proves each again, because the scan may have left one out
@@ -154,6 +217,7 @@ func (p *providerLists) finish(code registry.Country, result scanResult) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	l := p.countries[code]
+	result.asked = !l.running.asked.IsZero()
 	l.running = nil
 	l.last = result
 	if result.ok {

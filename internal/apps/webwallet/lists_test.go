@@ -3,10 +3,12 @@ package webwallet
 import (
 	"context"
 	"errors"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/node/resolving"
 	"github.com/dcann/dcann/registry"
 )
@@ -71,5 +73,96 @@ func TestSlowListIsScannedInBackground(t *testing.T) {
 
 		time.Sleep(listOutdated)
 		expect("after a quiet night", 0, false, listWait)
+	})
+}
+
+// timedScans is a country whose scans each take the same time, and find one provider unless the registry is down.
+type timedScans struct {
+	providerLists
+	count atomic.Int32
+	down  atomic.Bool
+}
+
+// startIdleHost keeps the list of one country fresh until the test ends. The host learns of the country after 3 seconds.
+func startIdleHost(t *testing.T, scanTime time.Duration) *timedScans {
+	s := new(timedScans)
+	s.list = func(ctx context.Context, _ resolving.Country) ([]provider, error) {
+		s.count.Add(1)
+		if s.down.Load() {
+			return nil, errors.New("connection refused")
+		}
+		sleep.For(ctx, scanTime)
+		return []provider{{ID: "a"}}, nil
+	}
+	t.Cleanup(s.close)
+
+	zoneArrives := time.Now().Add(3 * time.Second)
+	go s.keepFresh(t.Context(), func(context.Context) []resolving.Country {
+		if time.Now().Before(zoneArrives) {
+			return nil
+		}
+		return []resolving.Country{{Code: "xz"}}
+	})
+	return s
+}
+
+func (s *timedScans) expectVault(t *testing.T, when string) {
+	t.Helper()
+	if got, complete := s.of(resolving.Country{Code: "xz"}); len(got) != 1 || !complete {
+		t.Errorf("%s: got %v, complete %t, want the complete list", when, got, complete)
+	}
+}
+
+func TestFirstVisitorIsOfferedVaultsOfLargeCountry(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := startIdleHost(t, 30*time.Second)
+		time.Sleep(40 * time.Second)
+		s.expectVault(t, "after the start")
+
+		time.Sleep(24 * time.Hour)
+		if got := s.count.Load(); got > 25 {
+			t.Errorf("got %d scans in an idle day, want at most the first and one in each hour", got)
+		}
+		s.expectVault(t, "after an idle day")
+	})
+}
+
+func TestIdleHostRepeatsScanOfRegistryThatWasDown(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := startIdleHost(t, 30*time.Second)
+		s.down.Store(true)
+		time.Sleep(10 * time.Second)
+
+		s.down.Store(false)
+		time.Sleep(2 * time.Minute)
+		s.expectVault(t, "two minutes after the registry's start")
+	})
+}
+
+// In a small country, a visitor gets the list of a scan that has just ended, whatever the host has scanned in advance.
+func TestScanInAdvanceDoesNotReplaceVisitorsScan(t *testing.T) {
+	for name, down := range map[string]bool{"succeeded": false, "failed": true} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				s := startIdleHost(t, time.Second)
+				s.down.Store(down)
+				time.Sleep(5 * time.Second)
+
+				s.down.Store(false)
+				s.expectVault(t, "first visitor")
+				s.expectVault(t, "second visitor")
+				if got := s.count.Load(); got != 2 {
+					t.Errorf("got %d scans, want one in advance and one for both visitors", got)
+				}
+			})
+		})
+	}
+}
+
+func TestVisitorWaitsForScanThatBeganEarlier(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := startIdleHost(t, 30*time.Second)
+		time.Sleep(31 * time.Second)
+		s.expectVault(t, "two seconds before the scan ends")
 	})
 }

@@ -119,6 +119,7 @@ func (r *walletRole) Open(_ context.Context, env *server.Env) (*server.Parts, er
 	parts.Run = server.Runs(func(ctx context.Context) {
 		var work sync.WaitGroup
 		defer work.Wait()
+		work.Go(func() { host.KeepProvidersFresh(ctx) })
 		if r.offersRefresh > 0 {
 			work.Go(func() { host.CollectOffers(ctx, guarded, r.offersRefresh, env.Log) })
 		}
