@@ -399,6 +399,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has damaged files of customers."
           runbook: runbook.md#files-are-damaged
+      - alert: DcannInodesRunOut
+        expr: dcann_gate_inodes_free / dcann_gate_inodes < 0.1
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} has less than a tenth of its inodes left."
+          runbook: runbook.md#a-gate-runs-out-of-inodes
       - alert: DcannOffersNotCollected
         expr: >-
           sum by (job, instance) (rate(dcann_offer_fetches_total{result=~"unreachable|unproved"}[1h]))

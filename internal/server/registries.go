@@ -190,6 +190,9 @@ func (r *Registries) warning() string {
 	return zonewatch.Warning(r.zone)
 }
 
+// CacheDir returns the directory of the cached proofs.
+func (r *Registries) CacheDir() string { return string(r.cache) }
+
 // checkCache looks for a damaged file that fails every look-up in a country.
 func (r *Registries) checkCache() { r.damaged.Store(new(r.cache.Check())) }
 

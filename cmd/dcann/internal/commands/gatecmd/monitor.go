@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"net/http"
 	"net/url"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"sync/atomic"
@@ -36,6 +37,7 @@ const (
 type monitor struct {
 	requests *prometheus.CounterVec
 	seconds  *prometheus.HistogramVec
+	dirs     []string // in which the gate creates files
 	health   atomic.Pointer[health]
 }
 
@@ -43,12 +45,14 @@ type monitor struct {
 type health struct {
 	notReady error
 	warnings []string
+	inodes   inodes
 	reserved string // the path of the issuer, or "/" until that is known, and dcann/
 	at       time.Time
 }
 
 func newMonitor(env *server.Env) *monitor {
 	m := &monitor{
+		dirs: []string{env.Service.Data, filepath.Join(env.Service.Data, filesDir), env.Registries.CacheDir()},
 		requests: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "dcann_gate_requests_total",
 			Help: "Requests to the public address, by route, status and the reason of a refusal."},
 			[]string{"route", "code", "reason"}),
@@ -61,7 +65,7 @@ func newMonitor(env *server.Env) *monitor {
 	gauge := func(name, help string, value func() float64) {
 		env.Metrics.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: name, Help: help}, value))
 	}
-	env.Metrics.MustRegister(m.requests, m.seconds)
+	env.Metrics.MustRegister(m.requests, m.seconds, inodeCollector(func() inodes { return m.health.Load().inodes }))
 	gauge("dcann_gate_ready", "1 if the gate is ready, like dcann_ready.", func() float64 {
 		_, err := env.Health()
 		return server.OneIf(err == nil)
@@ -92,6 +96,11 @@ func (m *monitor) look(ctx context.Context, g *gate.Gate, log *slog.Logger) {
 	h.warnings, h.notReady = g.Ready(asking)
 	if ctx.Err() != nil {
 		return
+	}
+
+	h.inodes = scarcestInodes(m.dirs)
+	if h.inodes.low() {
+		h.warnings = append(h.warnings, inodeWarning)
 	}
 
 	if issuer, err := url.Parse(g.Issuer()); err == nil && issuer.Path != "" {
