@@ -36,47 +36,6 @@ const (
 	minNear, maxNear = 6, 40
 )
 
-// Index finds look-alikes. It is safe for concurrent use.
-type Index map[string][]*Entry
-
-// NewIndex returns the index of all. It prefers the organisations that are not applicants, so that a flood of
-// applications cannot hide the one that they imitate.
-func NewIndex(all []*Entry) Index {
-	index := make(Index, 8*len(all))
-	for _, examined := range []bool{true, false} {
-		for _, e := range all {
-			if examined == IsApplicant(e.Standing) {
-				continue
-			}
-			for _, key := range keysOf(e) {
-				if same := index[key]; len(same) <= maxAlike && !slices.Contains(same, e) {
-					index[key] = append(same, e)
-				}
-			}
-		}
-	}
-	return index
-}
-
-// Alike returns up to maxAlike other organisations, with applicants last.
-func (x Index) Alike(e *Entry) (found []Alike) {
-	keys := keysOf(e)
-	for _, examined := range []bool{true, false} {
-		for _, key := range keys {
-			for _, other := range x[key] {
-				if other.ID == e.ID || examined == IsApplicant(other.Standing) {
-					continue
-				}
-				if len(found) < maxAlike && !slices.ContainsFunc(found, func(a Alike) bool { return a.ID == other.ID }) {
-					by, _, _ := strings.Cut(key, ":")
-					found = append(found, Alike{other.ID, other.Name, other.Standing.Status, by})
-				}
-			}
-		}
-	}
-	return found
-}
-
 // keysOf returns texts of which look-alikes share at least one. Each begins with the value of Alike.By. Two names that
 // differ in one letter are equal once each has lost at most one. Their digits must agree: "Firm 1" is not "Firm 2".
 func keysOf(e *Entry) []string {

@@ -67,3 +67,17 @@ func TestLookAlikeFloodHidesNoAccreditedName(t *testing.T) {
 		t.Errorf("with the bank's LEI: %v: expected one match by LEI", got)
 	}
 }
+
+func TestNewerEntriesReplaceListedOnes(t *testing.T) {
+	listed := NewIndex([]*Entry{{ID: "renamed", Name: "Sparkasse"}, {ID: "same", Name: "Evergreen"}})
+	index := listed.With([]*Entry{{ID: "renamed", Name: "Falcon"}, {ID: "new", Name: "Tea Shop"}})
+
+	for name, want := range map[string]int{"Sparkasse": 0, "Falcon": 1, "Tea Shop": 1, "Evergreen": 1} {
+		if got := index.Alike(&Entry{ID: "other", Name: name}); len(got) != want {
+			t.Errorf("%s has the look-alikes %v, want %d", name, got, want)
+		}
+	}
+	if got := listed.Alike(&Entry{ID: "other", Name: "Sparkasse"}); len(got) != 1 {
+		t.Errorf("With has changed the original index: got %v, want the listed name", got)
+	}
+}

@@ -24,6 +24,7 @@ type Application struct {
 	Standing wire.Standing
 
 	handedIn   bool               // the registry does not have Head yet
+	updated    wire.Time          // when the registry accepted its newest operation
 	uses       []registry.Purpose // that are accredited now
 	accredited *registry.Record   // as the last active status confirmed it; nil if there was none, or if unknown is set
 	unknown    error              // why accredited could not be fetched
@@ -58,7 +59,7 @@ func fetchApplication(ctx context.Context, c *client.Client, id registry.ID) (*A
 			"the organisation cannot be accredited again", id)
 	}
 
-	asked := &Application{Head: head, Standing: *shown.Organisation, uses: shown.AccreditedUses}
+	asked := &Application{Head: head, Standing: *shown.Organisation, updated: shown.Updated, uses: shown.AccreditedUses}
 	if !IsApplicant(asked.Standing) {
 		asked.accredited, asked.unknown = lastAccredited(ctx, c, history)
 	}
@@ -100,7 +101,8 @@ func lastAccredited(ctx context.Context, c *client.Client, history *registry.Rep
 
 // Entry returns the application as an entry of a queue, without the results of checks.
 func (p *Application) Entry() *Entry {
-	shown := wire.Record{ID: p.Head.ID, Head: p.Head.Name, Seq: p.Head.Seq, Organisation: &p.Standing, AccreditedUses: p.uses}
+	shown := wire.Record{ID: p.Head.ID, Head: p.Head.Name, Seq: p.Head.Seq, Updated: p.updated,
+		Organisation: &p.Standing, AccreditedUses: p.uses}
 	return newEntry(shown, p.Head.Record)
 }
 

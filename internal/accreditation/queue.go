@@ -103,8 +103,9 @@ func (e *Entry) Warnings() (all []string) {
 	return all
 }
 
-// List returns all organisations of a registry, in the order of Since. It checks nothing.
-func List(ctx context.Context, c *client.Client) (all []*Entry, _ error) {
+// List returns all organisations of a registry, in the order of Since. It checks nothing. progress can be nil; it gets
+// the number of organisations so far after each page.
+func List(ctx context.Context, c *client.Client, progress func(count int)) (all []*Entry, _ error) {
 	for page, err := range c.OrganisationPages(ctx, wire.OrganisationQuery{}) {
 		if err != nil {
 			return nil, err
@@ -126,10 +127,19 @@ func List(ctx context.Context, c *client.Client) (all []*Entry, _ error) {
 			all = append(all, newEntry(shown, &registry.Record{Name: r.Name, LEI: r.LEI, Jurisdiction: r.Jurisdiction,
 				Roles: r.Roles, Domain: r.Domain, Uses: r.Uses}))
 		}
+
+		if progress != nil {
+			progress(len(all))
+		}
 	}
 
-	slices.SortFunc(all, func(a, b *Entry) int { return cmp.Or(cmp.Compare(a.Since, b.Since), cmp.Compare(a.ID, b.ID)) })
+	slices.SortFunc(all, OldestFirst)
 	return all, nil
+}
+
+// OldestFirst is the order of List.
+func OldestFirst(a, b *Entry) int {
+	return cmp.Or(cmp.Compare(a.Since, b.Since), cmp.Compare(a.ID, b.ID))
 }
 
 // Queue returns the entries that wait, oldest first, each with its look-alikes. all is the result of List.

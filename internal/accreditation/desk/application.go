@@ -7,7 +7,6 @@ import (
 	"net/http"
 	"net/mail"
 	"net/url"
-	"slices"
 	"strings"
 
 	"github.com/dcann/dcann/internal/accreditation"
@@ -21,8 +20,9 @@ const maxNote = 2000
 type view struct {
 	*row
 	Asked   *accreditation.Application
-	Problem string // why the clerk's decision is not saved
-	Typed   string // her note, in that case
+	List    listStatus // of the list in which look-alikes were searched
+	Problem string     // why the clerk's decision is not saved
+	Typed   string     // her note, in that case
 	Sold    bool
 }
 
@@ -53,23 +53,22 @@ func (d *Desk) read(ctx context.Context, typed string, checkAgain bool) (v view,
 	if err != nil {
 		return v, err
 	}
+
+	// Wait for the list first, so that the application is not out of date by the time it is shown.
+	if _, err := d.cache.current(ctx); err != nil {
+		return v, err
+	}
 	if v.Asked, err = accreditation.FetchApplication(ctx, d.client, id); err != nil {
 		return v, err
 	}
 
 	e := v.Asked.Entry()
-	isCurrent := func(listed *accreditation.Entry) bool { return listed.Head == e.Head && listed.Standing == e.Standing }
-	l, err := d.queue.list(ctx, listLife)
-	if err == nil && !slices.ContainsFunc(l.all, isCurrent) { // the cached list would not show a decision on this version
-		l, err = d.queue.list(ctx, 0)
-	}
-	if err != nil {
-		return v, err
-	}
+	l := d.cache.update(e)
+	v.List = d.cache.status(l)
 
-	e.Alike = l.index.Alike(e)
-	e.Check = d.queue.check(ctx, e, checkAgain)
 	v.row = &row{Entry: *e}
+	v.Alike = l.index.Alike(e)
+	v.Check = d.checks.check(ctx, e, checkAgain)
 	return v, d.notes.fill(v.row)
 }
 

@@ -1,6 +1,9 @@
 // Package desk serves the page on which a clerk decides applications for accreditation. It holds no key and writes
 // nothing to the registry. Its pages have no script.
 //
+// It finds look-alikes in a cached list of all organisations, and in the applications that were opened since. The saved decisions
+// are checked against a fresh list, so the signer is warned of any look-alike that the clerk could not see.
+//
 // Every path begins with a secret token. A cookie would not do: a browser sends it to all ports of this machine.
 package desk
 
@@ -40,7 +43,8 @@ var tokenInLink = regexp.MustCompile(`/([A-Z2-7]{26,})/`)
 type Desk struct {
 	dir, token string
 	client     *client.Client
-	queue      *queue
+	cache      *listCache
+	checks     *domainChecks
 	notes      notes
 	now        func() time.Time
 }
@@ -50,7 +54,7 @@ func Open(dir string, c *client.Client, domains *accreditation.Domains, now func
 	if err := durable.MakeDir(dir, 0o700); err != nil {
 		return nil, err
 	}
-	d := &Desk{dir: dir, token: rand.Text(), client: c, queue: newQueue(c, domains, now), now: now}
+	d := &Desk{dir: dir, token: rand.Text(), client: c, checks: newDomainChecks(domains, now), now: now}
 	link, err := os.ReadFile(filepath.Join(dir, LinkFile))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
@@ -59,7 +63,11 @@ func Open(dir string, c *client.Client, domains *accreditation.Domains, now func
 		d.token = string(found[1])
 	}
 	d.notes, err = openNotes(filepath.Join(dir, "notes.db"))
-	return d, err
+	if err != nil {
+		return nil, err
+	}
+	d.cache = newListCache(c, d.notes, now)
+	return d, nil
 }
 
 // Close closes the notes.
@@ -71,14 +79,18 @@ func (d *Desk) WriteLink(at net.Addr) (string, error) {
 	return link, durable.WriteFile(filepath.Join(d.dir, LinkFile), []byte(link+"\n"), 0o600)
 }
 
-// Serve answers on l, and checks domains meanwhile. It returns nil when ctx ends.
+// Serve answers on l, and reads lists and checks domains meanwhile. It returns nil when ctx ends.
 func (d *Desk) Serve(ctx context.Context, l net.Listener, log *slog.Logger) error {
 	work, ctx := errgroup.WithContext(ctx)
 	server := service.HTTPServer(d.handler(), log)
 	server.BaseContext = func(net.Listener) context.Context { return ctx }
 	work.Go(func() error { return service.Serve(server, l) })
 	work.Go(func() error {
-		d.queue.checkDomains(ctx)
+		d.cache.run(ctx)
+		return nil
+	})
+	work.Go(func() error {
+		d.checks.run(ctx, d.cache)
 		return server.Close() // a note is on disk before its answer, so nothing is lost
 	})
 	return work.Wait()
@@ -91,6 +103,7 @@ func IsLoopback(host string) bool { return host == "localhost" || net.ParseIP(ho
 func (d *Desk) handler() http.Handler {
 	mux := http.NewServeMux()
 	mux.Handle("GET /{$}", handle(d.list))
+	mux.Handle("GET /refresh", handle(d.refresh))
 	mux.Handle("GET /application", handle(d.application))
 	mux.Handle("POST /application", handle(d.decide))
 	mux.Handle("GET /queue.csv", handle(d.spreadsheet))

@@ -1,12 +1,7 @@
 package desk
 
 import (
-	"bytes"
-	"context"
-	"embed"
-	"errors"
 	"fmt"
-	"html/template"
 	"net/http"
 	"slices"
 	"strconv"
@@ -14,44 +9,9 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/accreditation"
-	"github.com/dcann/dcann/internal/explorer"
-	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/names"
 )
-
-//go:embed pages
-var files embed.FS
-
-var pages = template.Must(template.New("").Funcs(explorer.Words).ParseFS(files, "pages/*.html"))
-
-// handle shows a handler's error as a page.
-func handle(h func(http.ResponseWriter, *http.Request) error) http.Handler {
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		err := h(w, r)
-		if err == nil {
-			return
-		}
-		status := http.StatusConflict
-		title := "This did not work"
-		if errors.Is(err, registry.Unavailable) {
-			status = http.StatusServiceUnavailable
-			title = "The registry does not answer"
-		}
-		_ = show(w, status, "message", title, program.Visible(err.Error())) // this template cannot fail
-	})
-}
-
-func show(w http.ResponseWriter, status int, name, title string, content any) error {
-	var body bytes.Buffer
-	if err := pages.ExecuteTemplate(&body, name+".html", map[string]any{"Title": title, "Content": content}); err != nil {
-		return err
-	}
-	w.Header().Set("Content-Type", "text/html; charset=utf-8")
-	w.WriteHeader(status)
-	_, _ = w.Write(body.Bytes()) // an error means that the browser has gone
-	return nil
-}
 
 // row is an entry with the clerk's notes on it, newest first.
 type row struct {
@@ -108,19 +68,21 @@ func (r *row) Overtaken() bool {
 	return r.Waits != "" && len(r.Notes) > 0 && r.Notes[0].Verdict != "" && !r.Notes[0].about(&r.Entry)
 }
 
-// rows returns what waits and what is in force without her approval, oldest first, from a list that is younger than life.
-func (d *Desk) rows(ctx context.Context, life time.Duration) ([]*row, error) {
-	l, err := d.queue.list(ctx, life)
-	if err != nil {
+// settled reports whether the page has nothing to show of an organisation.
+func (r *row) settled() bool { return r.Waits == "" && r.Unapproved() == nil }
+
+// rows returns what waits and what is in force without the clerk's approval, oldest first, without look-alikes.
+func (d *Desk) rows(l *listing) ([]*row, error) {
+	rows := make([]*row, len(l.open))
+	for i, e := range l.open {
+		rows[i] = &row{Entry: *e}
+		rows[i].Check, _ = d.checks.result(e)
+	}
+
+	if err := d.notes.fill(rows...); err != nil {
 		return nil, err
 	}
-	rows := make([]*row, len(l.all))
-	for i, e := range l.all {
-		rows[i] = &row{Entry: *e}
-		rows[i].Check, _ = d.queue.result(e)
-	}
-	err = d.notes.fill(rows...)
-	return slices.DeleteFunc(rows, func(r *row) bool { return r.Waits == "" && r.Unapproved() == nil }), err
+	return slices.DeleteFunc(rows, (*row).settled), nil
 }
 
 const rowsPerPage = 50
@@ -134,16 +96,16 @@ type tab struct {
 
 // list shows the rows with one verdict, or those of any verdict that match a search.
 func (d *Desk) list(w http.ResponseWriter, r *http.Request) error {
-	q := r.URL.Query()
-	life := time.Duration(0)
-	if q.Has("q") || q.Has("from") || q.Has("saved") {
-		life = listLife
+	l, err := d.cache.current(r.Context())
+	if err != nil {
+		return err
 	}
-	rows, err := d.rows(r.Context(), life)
+	rows, err := d.rows(l)
 	if err != nil {
 		return err
 	}
 
+	q := r.URL.Query()
 	verdict := accreditation.Verdict(q.Get("show"))
 	words := strings.Fields(names.Fold(q.Get("q")))
 	tabs := []tab{{Label: "To decide"}, {Verdict: accreditation.PapersAsked, Label: "Papers asked"},
@@ -177,9 +139,22 @@ func (d *Desk) list(w http.ResponseWriter, r *http.Request) error {
 	from, _ := strconv.Atoi(q.Get("from"))
 	from = min(max(from, 0), len(rows))
 	to := min(from+rowsPerPage, len(rows))
+	l.addLookAlikes(rows[from:to]...)
+
 	return show(w, http.StatusOK, "list", "Applications", map[string]any{"Tabs": tabs, "ToSign": toSign, "Saved": saved,
 		"Rows": rows[from:to], "Found": int64(len(rows)), "Query": q.Get("q"), "Show": verdict, "Next": to, "More": to < len(rows),
-		"Unapproved": unapproved})
+		"Unapproved": unapproved, "List": d.cache.status(l)})
+}
+
+// refresh waits for a fresh list, and then redirects to it. So reloading that list does not start another scan.
+func (d *Desk) refresh(w http.ResponseWriter, r *http.Request) error {
+	if _, err := d.cache.fresh(r.Context()); err != nil {
+		return err
+	}
+
+	w.Header().Set("Location", "./?"+r.URL.Query().Encode())
+	w.WriteHeader(http.StatusSeeOther)
+	return nil
 }
 
 // savedIn returns the row with this identifier, or nil.
@@ -196,10 +171,15 @@ func (d *Desk) offer(w http.ResponseWriter, mediaType, name, extension string) {
 }
 
 func (d *Desk) spreadsheet(w http.ResponseWriter, r *http.Request) error {
-	rows, err := d.rows(r.Context(), 0)
+	l, err := d.cache.fresh(r.Context())
 	if err != nil {
 		return err
 	}
+	rows, err := d.rows(l)
+	if err != nil {
+		return err
+	}
+	l.addLookAlikes(rows...)
 
 	entries := make([]*accreditation.Entry, len(rows))
 	cells := map[registry.ID][]string{}
@@ -224,7 +204,11 @@ const reportedFor = 7 * 24 * time.Hour
 
 // decisions answers with the file for dcann sign. A decision that needs a signature stays in it until it is in force.
 func (d *Desk) decisions(w http.ResponseWriter, r *http.Request) error {
-	rows, err := d.rows(r.Context(), 0)
+	l, err := d.cache.fresh(r.Context())
+	if err != nil {
+		return err
+	}
+	rows, err := d.rows(l)
 	if err != nil {
 		return err
 	}
@@ -242,6 +226,7 @@ func (d *Desk) decisions(w http.ResponseWriter, r *http.Request) error {
 			continue
 		}
 
+		l.addLookAlikes(row)
 		for _, other := range row.Alike {
 			if !slices.ContainsFunc(n.Warnings, func(seen string) bool { return strings.Contains(seen, string(other.ID)) }) {
 				n.Warnings = append(n.Warnings, "since the decision: "+other.String())

@@ -138,7 +138,7 @@ func TestDeskAlertsWhenOutdatedDecisionsAreSubmitted(t *testing.T) {
 
 		expectAlerts := func(ids ...string) {
 			t.Helper()
-			got := browse(t, link, nil, 200, "")
+			got := browse(t, link+"refresh", nil, 200, "")
 			for _, id := range []string{fraud, grows} {
 				if strings.Contains(got, "--status suspended "+id) != slices.Contains(ids, id) {
 					t.Fatalf("expected alerts for %q in\n%s", ids, got)
@@ -205,7 +205,7 @@ func TestDesk(t *testing.T) {
 		browse(t, page, form, 409, "has changed since you opened it")
 		page, form = open(firm, "approved", "")
 		a.apply("Firm 1", "--use", "Marketing:Location") // the same record, signed in the same second, would be the same organisation
-		browse(t, link, nil, 200, "To decide (4)")
+		browse(t, link+"refresh", nil, 200, "To decide (4)")
 		browse(t, page, form, 409, "Look into each warning")
 
 		// Declining needs a reason. This one must later be escaped in HTML and in CSV.
@@ -243,7 +243,7 @@ func TestDesk(t *testing.T) {
 
 		// A declined company that changes its record comes back to the clerk.
 		a.update(firm, "--name", "Firm 2")
-		browse(t, link, nil, 200, "Changed since your decision")
+		browse(t, link+"refresh", nil, 200, "Changed since your decision")
 		browse(t, link+"application?id="+firm, nil, 200, "CHANGED, was &#34;Firm 1")
 	})
 }

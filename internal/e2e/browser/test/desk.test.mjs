@@ -180,6 +180,7 @@ test(
     }
 
     await click('link', 'To decide (0)')
+    await click('link', 'Refresh')
     await page.getByRole('link', { name: 'Approved (0)' }).waitFor()
     await click('link', 'Central Bank')
     await page.getByText('CHANGED, was "Kino Central"').waitFor()

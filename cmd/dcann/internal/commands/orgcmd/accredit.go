@@ -23,6 +23,7 @@ import (
 // examiner is what the commands share that read applications and check domains.
 type examiner struct {
 	private bool
+	session *program.Session
 	client  *client.Client
 	domains *accreditation.Domains
 }
@@ -33,15 +34,23 @@ func (x *examiner) add(f *pflag.FlagSet) {
 
 // open makes the client, which the caller closes.
 func (x *examiner) open(s *program.Session) (err error) {
+	x.session = s
 	if x.domains, err = accreditation.NewDomains(s, x.private); err == nil {
 		x.client, err = s.Network().ClientThatReads(wire.Linearizable)
 	}
 	return err
 }
 
+// list reads all organisations, and shows its progress on a terminal.
+func (x *examiner) list(ctx context.Context) ([]*accreditation.Entry, error) {
+	progress := x.session.Progress(organisationsRead)
+	defer progress.End()
+	return accreditation.List(ctx, x.client, func(count int) { progress.Count(count, 0) })
+}
+
 // check fills in the look-alikes and the domain checks of entries.
 func (x *examiner) check(ctx context.Context, entries ...*accreditation.Entry) error {
-	all, err := accreditation.List(ctx, x.client)
+	all, err := x.list(ctx)
 	if err != nil {
 		return fmt.Errorf("cannot check for look-alike names: %w", err)
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/program/render"
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -102,13 +103,9 @@ func runList(ctx context.Context, opts *listOptions) error {
 		q.Limit = wire.DefaultPage
 	}
 
-	found := wire.OrganisationPage{Organisations: []wire.Record{}}
-	for page, err := range reg.OrganisationPages(ctx, q) {
-		if err != nil {
-			return err
-		}
-		found.Organisations = append(found.Organisations, page.Organisations...)
-		found.Next = page.Next
+	found, err := fetchPages(ctx, s, reg, q)
+	if err != nil {
+		return err
 	}
 
 	return s.Show(found, func(w io.Writer) {
@@ -123,4 +120,24 @@ func runList(ctx context.Context, opts *listOptions) error {
 			s.Say("for more: dcann org list --after %s …", found.Next)
 		}
 	})
+}
+
+// organisationsRead follows the count in the progress line.
+const organisationsRead = "organisations read"
+
+// fetchPages joins the pages that q selects, and shows its progress on a terminal.
+func fetchPages(ctx context.Context, s *program.Session, c *client.Client, q wire.OrganisationQuery) (wire.OrganisationPage, error) {
+	progress := s.Progress(organisationsRead)
+	defer progress.End()
+
+	found := wire.OrganisationPage{Organisations: []wire.Record{}}
+	for page, err := range c.OrganisationPages(ctx, q) {
+		if err != nil {
+			return found, err
+		}
+		found.Organisations = append(found.Organisations, page.Organisations...)
+		found.Next = page.Next
+		progress.Count(len(found.Organisations), 0)
+	}
+	return found, nil
 }

@@ -51,13 +51,14 @@ func runQueue(ctx context.Context, s *program.Session, o *queueOptions) error {
 	}
 	defer o.client.Close()
 
-	all, err := accreditation.List(ctx, o.client)
+	all, err := o.list(ctx)
 	if err != nil {
 		return err
 	}
+	queue := accreditation.NewIndex(all).Queue(all)
+
 	checking, cancel := context.WithTimeout(ctx, o.wait)
 	defer cancel()
-	queue := accreditation.NewIndex(all).Queue(all)
 	o.domains.Fill(checking, queue...)
 
 	err = showEntries(s, queue, "SINCE\tTYPE\tNAME\tDOMAIN\tCHECK\tCONTACT\tLOOKS LIKE\tSPECIAL\tIDENTIFIER",
@@ -101,7 +102,7 @@ func runRecheck(ctx context.Context, s *program.Session, x *examiner) error {
 	}
 	defer x.client.Close()
 
-	active, err := accreditation.List(ctx, x.client)
+	active, err := x.list(ctx)
 	if err != nil {
 		return err
 	}

@@ -1,0 +1,117 @@
+package accreditation
+
+import (
+	"cmp"
+	"hash/maphash"
+	"slices"
+	"strings"
+
+	"github.com/dcann/dcann/registry"
+)
+
+// Index finds look-alikes. It is immutable.
+type Index struct {
+	listed   keyTable
+	newer    keyTable             // see With
+	replaced map[registry.ID]bool // the organisations in newer
+}
+
+// NewIndex returns the index of all. It prefers the organisations that are not applicants, so that a flood of
+// applications cannot hide the one that they imitate.
+func NewIndex(all []*Entry) Index { return Index{listed: newKeyTable(all)} }
+
+// With returns an index in which these entries are added to those of NewIndex, or replace them. It drops the entries of an
+// earlier With. Its cost does not depend on the size of x.
+func (x Index) With(newer []*Entry) Index {
+	x.newer = newKeyTable(newer)
+	x.replaced = make(map[registry.ID]bool, len(newer))
+	for _, e := range newer {
+		x.replaced[e.ID] = true
+	}
+	return x
+}
+
+// Alike returns up to maxAlike other organisations, with applicants last.
+func (x Index) Alike(e *Entry) (found []Alike) {
+	keys := keysOf(e)
+	matches := make([][]*Entry, len(keys))
+	for i, key := range keys {
+		matches[i] = append(x.newer.find(key, nil), x.listed.find(key, x.replaced)...)
+	}
+
+	for _, examined := range []bool{true, false} {
+		for i, key := range keys {
+			for _, other := range matches[i] {
+				if other.ID == e.ID || examined == IsApplicant(other.Standing) {
+					continue
+				}
+				if len(found) < maxAlike && !slices.ContainsFunc(found, func(a Alike) bool { return a.ID == other.ID }) {
+					by, _, _ := strings.Cut(key, ":")
+					found = append(found, Alike{other.ID, other.Name, other.Standing.Status, by})
+				}
+			}
+		}
+	}
+	return found
+}
+
+// keyTable finds entries by the results of keysOf. A name has about as many keys as letters, so the table stores only their
+// hashes. The seed is random, so nobody can choose names whose hashes collide.
+type keyTable struct {
+	seed    maphash.Seed
+	entries []*Entry // with applicants last
+	rows    []keyRow // sorted by hash, and then by entry
+}
+
+type keyRow struct {
+	hash  uint64
+	entry int // index in keyTable.entries
+}
+
+func compareKeyRows(a, b keyRow) int {
+	if a.hash != b.hash {
+		return cmp.Compare(a.hash, b.hash)
+	}
+	return cmp.Compare(a.entry, b.entry)
+}
+
+func newKeyTable(all []*Entry) keyTable {
+	t := keyTable{seed: maphash.MakeSeed()}
+	for _, applicants := range []bool{false, true} {
+		for _, e := range all {
+			if IsApplicant(e.Standing) == applicants {
+				t.entries = append(t.entries, e)
+			}
+		}
+	}
+
+	for i, e := range t.entries {
+		for _, key := range keysOf(e) {
+			t.rows = append(t.rows, keyRow{maphash.String(t.seed, key), i})
+		}
+	}
+
+	slices.SortFunc(t.rows, compareKeyRows)
+	t.rows = slices.Compact(t.rows) // a double letter gives one key twice
+	return t
+}
+
+// find returns the first entries with a key, without those in skip. They are one more than maxAlike, because the entry whose
+// look-alikes are wanted can be among them.
+func (t keyTable) find(key string, skip map[registry.ID]bool) (found []*Entry) {
+	if len(t.rows) == 0 {
+		return nil
+	}
+
+	hash := maphash.String(t.seed, key)
+	first, _ := slices.BinarySearchFunc(t.rows, keyRow{hash: hash}, compareKeyRows)
+	for _, row := range t.rows[first:] {
+		if row.hash != hash || len(found) > maxAlike {
+			break
+		}
+		if e := t.entries[row.entry]; !skip[e.ID] {
+			found = append(found, e)
+		}
+	}
+	return found
+}
