@@ -64,7 +64,7 @@ func TestDeskViewsAndDecisionsShareOneList(t *testing.T) {
 		first := a.apply("Evergreen")
 		list := newSlowList(t, a.registryProxy.URL)
 		link, _ := startDesk(t, list.url, a.file("desk"), freeAddress(t))
-		time.Sleep(2 * time.Minute)
+		time.Sleep(10 * time.Second)
 		list.expectScans(t, "before any request", 0)
 
 		browse(t, link, nil, 200, "This list is less than a minute old")
@@ -88,7 +88,7 @@ func TestDeskViewsAndDecisionsShareOneList(t *testing.T) {
 
 		// An idle page reads nothing. The next view waits for a new list, because this registry lists quickly.
 		a.apply("Tea Shop")
-		time.Sleep(5 * time.Minute)
+		time.Sleep(70 * time.Second)
 		list.expectScans(t, "while idle", 1)
 		browse(t, link, nil, 200, "Tea Shop")
 		list.expectScans(t, "after a break", 2)
@@ -107,7 +107,6 @@ func TestDeskViewsAndDecisionsShareOneList(t *testing.T) {
 	})
 }
 
-// A scan takes a minute here, which is longer than a server's write timeout.
 func TestDeskWaitsForSlowListOnlyWhereItMustBeFresh(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		a := newApplicants(t)
@@ -116,17 +115,18 @@ func TestDeskWaitsForSlowListOnlyWhereItMustBeFresh(t *testing.T) {
 			a.apply(fmt.Sprint("Firm ", 100+i))
 		}
 		list := newSlowList(t, a.registryProxy.URL)
-		list.pageDelay.Store(int64(4 * time.Second))
+		list.pageDelay.Store(int64(600 * time.Millisecond))
 		link, _ := startDesk(t, list.url, a.file("desk"), freeAddress(t))
 		browse(t, link, nil, 200, "To decide (15)")
 
-		// The list is kept for ten times the duration of its scan.
-		time.Sleep(7 * time.Minute)
-		browse(t, link, nil, 200, "This list is 8 minutes old")
-		list.expectScans(t, "within ten minutes", 1)
+		// The list is kept for ten times the duration of its scan, which took 9 seconds.
+		time.Sleep(70 * time.Second)
+		browse(t, link, nil, 200, "This list is 1 minute old")
+		list.expectScans(t, "within 90 seconds", 1)
 
-		// Later, a view starts a scan, and neither views nor decisions wait for it.
-		time.Sleep(5 * time.Minute)
+		// Later, a view starts a scan, and neither views nor decisions wait for it. A scan now outlasts the server's write timeout.
+		list.pageDelay.Store(int64(4 * time.Second))
+		time.Sleep(20 * time.Second)
 		began := time.Now()
 		browse(t, link, nil, 200, "A newer one is loading")
 		page, form := fillIn(t, link, approved, "approved", "")
@@ -139,17 +139,18 @@ func TestDeskWaitsForSlowListOnlyWhereItMustBeFresh(t *testing.T) {
 		time.Sleep(55 * time.Second)
 		late := a.apply("Latecomer")
 		browse(t, link+"application?id="+late, nil, 200, "Latecomer")
-		time.Sleep(30 * time.Second)
+		time.Sleep(15 * time.Second)
 		browse(t, link, nil, 200, "Latecomer")
 		list.expectScans(t, "after the scan in the background", 2)
 
 		// The refresh link and both downloads wait for a new scan.
+		a.apply("Evergreen Ltd")
+		browse(t, link+"decisions.json", nil, 200, "since the decision: its name looks like")
+		list.pageDelay.Store(int64(200 * time.Millisecond))
 		a.apply("Tea Shop")
 		browse(t, link+"refresh", nil, 200, "Tea Shop")
 		a.apply("Falcon")
 		browse(t, link+"queue.csv", nil, 200, "Falcon")
-		a.apply("Evergreen Ltd")
-		browse(t, link+"decisions.json", nil, 200, "since the decision: its name looks like")
 		list.expectScans(t, "after a refresh and two downloads", 5)
 	})
 }
