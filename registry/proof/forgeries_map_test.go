@@ -8,7 +8,7 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// mapForgeries have map proofs whose hashes lead to the signed root, so that only one further check refuses each.
+// mapForgeries have map proofs that only one part of step 9 refuses.
 var mapForgeries = map[string]forgery{
 	"an absence from the proof of another subject": {9, func(q *verifyArgs) {
 		q.claimAbsence(recordKey(q.vault))
@@ -16,6 +16,22 @@ var mapForgeries = map[string]forgery{
 	"an absence from the subject's own proof": {9, func(q *verifyArgs) {
 		q.claimAbsence(recordKey(q.alice))
 	}, "it shows that the item is in the map"},
+	"an absence from another map": {9, func(q *verifyArgs) {
+		q.claimAbsence(recordKey(q.vault))
+		const withoutPath = 1 + 2*sha256.Size
+		q.b.Record.Map = q.b.Record.Map[:withoutPath]
+	}, "does not match the expected root hash"},
+	"an absence from an empty map": {9, func(q *verifyArgs) {
+		q.claimAbsence(recordKey(q.vault))
+		q.b.Record.Map = Bytes{formEmpty}
+	}, "the registry's map is not empty"},
+	"a map proof of an unknown form": {9, func(q *verifyArgs) {
+		q.prove(unusedID(0))
+		q.b.Record.Map[0] = formAbsent + 1
+	}, "does not fit its type code 3"},
+	"a map proof with a byte too many": {9, func(q *verifyArgs) {
+		q.b.Record.Map = slices.Concat(q.b.Record.Map, []byte{0})
+	}, "expected a multiple of 33"},
 	"a count of 0": {9, func(q *verifyArgs) {
 		q.proveInForgedMap(merkle.Opening{})
 	}, "an item that has no log entries"},
@@ -35,6 +51,7 @@ var mapForgeries = map[string]forgery{
 
 // The first byte of a map proof.
 const (
+	formEmpty   = 0
 	formPresent = 1
 	formAbsent  = 2
 )
