@@ -1,6 +1,7 @@
 package webwallet
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"sync"
@@ -23,7 +24,7 @@ const (
 	listOutdated = 2 * time.Hour    // an older list is not shown
 
 	// Without visitors, a list is scanned again after idleKept, well before it is outdated. A scan that has failed and found
-	// nothing, as when the registry is down, is repeated sooner, but not before idleRetry.
+	// nothing, as when the registry is down, is repeated after idleRetry, and then with pauses that double up to idleKept.
 	idleKept  = time.Hour
 	idleRetry = time.Minute
 
@@ -64,6 +65,8 @@ type scanResult struct {
 	began     time.Time
 	took      time.Duration
 	asked     bool // a browser has wanted it while its scan ran
+
+	failingSince time.Time // when the first of the consecutive failed scans began; zero if ok
 }
 
 // due reports whether a browser's request starts the next scan.
@@ -83,7 +86,8 @@ func (r scanResult) due() bool {
 func (r scanResult) dueWhileIdle() bool {
 	kept := idleKept
 	if !r.ok && len(r.providers) == 0 {
-		kept = min(max(keptPerScan*r.took, idleRetry), idleKept)
+		failingFor := r.began.Sub(r.failingSince)
+		kept = min(max(keptPerScan*r.took, failingFor, idleRetry), idleKept)
 	}
 	return time.Since(r.began) >= kept
 }
@@ -218,6 +222,10 @@ func (p *providerLists) finish(code registry.Country, result scanResult) {
 	defer p.mu.Unlock()
 	l := p.countries[code]
 	result.asked = !l.running.asked.IsZero()
+	if !result.ok {
+		result.failingSince = cmp.Or(l.last.failingSince, result.began)
+	}
+
 	l.running = nil
 	l.last = result
 	if result.ok {

@@ -139,6 +139,22 @@ func TestIdleHostRepeatsScanOfRegistryThatWasDown(t *testing.T) {
 	})
 }
 
+func TestIdleHostBacksOffToHourlyScansWhileTheyFail(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := startIdleHost(t, 30*time.Second)
+		s.down.Store(true)
+		time.Sleep(90 * time.Minute)
+		if got := s.count.Swap(0); got > 8 {
+			t.Errorf("got %d scans in the first 90 minutes, want at most 8", got)
+		}
+
+		time.Sleep(10 * time.Hour)
+		if got := s.count.Load(); got != 10 {
+			t.Errorf("got %d scans in the next 10 hours, want 10", got)
+		}
+	})
+}
+
 // In a small country, a visitor gets the list of a scan that has just ended, whatever the host has scanned in advance.
 func TestScanInAdvanceDoesNotReplaceVisitorsScan(t *testing.T) {
 	for name, down := range map[string]bool{"succeeded": false, "failed": true} {
