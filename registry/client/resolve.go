@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/http"
@@ -24,10 +25,16 @@ import (
 //
 // It also asks again for identifiers whose country the resolver cannot reach (status 503), or whose provider's country.
 // There, Options.Retry counts once for each country and outage, across calls, and the last try may come up to a quarter of that time,
-// plus 2 s, later.
+// plus 2 s, later. If ctx has a deadline, these retries take at most half of the time that is left at the call. Resolve then
+// delivers those identifiers with their last answers. After a cancellation, it delivers none that were waiting.
 func (c *Client) Resolve(ctx context.Context, ids []registry.ID, each func(wire.ResolveLine) error) error {
+	var outageDeadline time.Time
+	if deadline, ok := ctx.Deadline(); ok {
+		outageDeadline = time.Now().Add(time.Until(deadline) / 2)
+	}
+
 	for some := range slices.Chunk(ids, wire.MaxResolve) {
-		b := &resolveBatch{client: c, ids: some, each: each, began: time.Now(),
+		b := &resolveBatch{client: c, ids: some, each: each, began: time.Now(), outageDeadline: outageDeadline,
 			held: map[int]heldLine{}, unreachable: map[registry.ID]bool{}}
 		err := b.run(ctx)
 		if s, ok := err.(stopped); ok {
@@ -54,7 +61,8 @@ type resolveBatch struct {
 	heldBytes int
 	began     time.Time
 
-	unreachable map[registry.ID]bool // providers whose outage is being retried
+	unreachable    map[registry.ID]bool // providers whose outage is being retried
+	outageDeadline time.Time            // when the retries of outages end; zero if the caller has no deadline
 }
 
 // heldLine is an answer that waits for its turn.
@@ -62,8 +70,9 @@ type heldLine struct {
 	wire.ResolveLine
 	size int
 
-	retried bool        // it also waits for a better answer
-	awaits  registry.ID // the unreachable provider for which a record is retried
+	retried  bool        // it also waits for a better answer
+	inOutage bool        // this answer or an earlier one for the identifier has met an outage
+	awaits   registry.ID // the unreachable provider for which a record is retried
 
 	// These are of the latest response, which may be a refusal that has not replaced the record.
 	lastStatus int
@@ -76,6 +85,12 @@ var errHeldFull = errors.New("too many answers are held")
 // run delivers all answers, or returns an error. An error of each has the type stopped.
 func (b *resolveBatch) run(ctx context.Context) error {
 	err := b.askUntilFinal(ctx)
+	if _, isStopped := err.(stopped); isStopped {
+		return err
+	}
+	if errors.Is(ctx.Err(), context.DeadlineExceeded) { // a response that has stalled may have left answers behind an outage
+		return cmp.Or(b.deliver(ctx, false), err)
+	}
 	if !passing(err) || ctx.Err() != nil {
 		return err
 	}
@@ -93,14 +108,64 @@ func (b *resolveBatch) run(ctx context.Context) error {
 // askUntilFinal repeats the request for the lines that are retried.
 func (b *resolveBatch) askUntilFinal(ctx context.Context) error {
 	for pause := firstPause; ; pause = min(2*pause, time.Second) {
-		err := b.client.retry(ctx, func(nodes *turns) error { return b.ask(ctx, nodes) })
-		if err != nil || b.delivered == len(b.ids) {
+		if err := b.askOnce(ctx); err != nil {
 			return err
+		}
+
+		if ctx.Err() == nil && b.isTooLate(max(pause, b.pendingRefusal().RetryAfter)) {
+			b.endOutageRetries()
+			if err := b.deliver(ctx, false); err != nil {
+				return err
+			}
+		}
+		if b.delivered == len(b.ids) {
+			return nil
 		}
 
 		refusal := b.pendingRefusal()
 		if !sleep.For(ctx, max(jitter(pause), refusal.RetryAfter)) {
 			return refusal
+		}
+	}
+}
+
+// askOnce gets one response for the unanswered identifiers. If it retries an outage, it gives up at outageDeadline, without an error.
+func (b *resolveBatch) askOnce(ctx context.Context) error {
+	request := ctx
+	if !b.outageDeadline.IsZero() && b.retriesOutage() {
+		var cancel context.CancelFunc
+		request, cancel = context.WithDeadline(ctx, b.outageDeadline)
+		defer cancel()
+	}
+
+	err := b.client.retry(request, func(nodes *turns) error { return b.ask(ctx, request, nodes) })
+	_, isStopped := err.(stopped)
+	if !isStopped && request.Err() != nil && ctx.Err() == nil {
+		return nil
+	}
+	return err
+}
+
+// isTooLate reports whether a retry of an outage after this wait would leave the caller too little time.
+func (b *resolveBatch) isTooLate(wait time.Duration) bool {
+	return !b.outageDeadline.IsZero() && wait >= time.Until(b.outageDeadline)
+}
+
+func (b *resolveBatch) retriesOutage() bool {
+	for _, line := range b.held {
+		if line.retried && line.inOutage {
+			return true
+		}
+	}
+	return false
+}
+
+// endOutageRetries makes the answers final that wait for the end of an outage.
+func (b *resolveBatch) endOutageRetries() {
+	for index, line := range b.held {
+		if line.inOutage {
+			line.retried = false
+			b.held[index] = line
 		}
 	}
 }
@@ -117,11 +182,13 @@ func (b *resolveBatch) classify(line wire.ResolveLine, size int) heldLine {
 	switch {
 	case line.Status == http.StatusOK && line.Record != nil:
 		held.awaits = c.awaitedProvider(line.Record)
-		held.retried = held.awaits != ""
+		held.inOutage = held.awaits != ""
+		held.retried = held.inOutage
 	case line.Status == http.StatusTooManyRequests:
 		held.retried = time.Since(b.began)+held.retryAfter <= c.options.Retry
 	case line.Status == http.StatusServiceUnavailable:
 		country := failedCountry(line)
+		held.inOutage = true
 		held.retried = country != "" && c.outages.Failed(string(country), line.ID, held.retryAfter)
 	}
 	return held
@@ -193,8 +260,8 @@ func (b *resolveBatch) unanswered() (ids []registry.ID, indexes []int) {
 	return ids, indexes
 }
 
-// ask makes one request for the unanswered identifiers.
-func (b *resolveBatch) ask(ctx context.Context, nodes *turns) error {
+// ask makes one request for the unanswered identifiers. The context request may end before the caller's ctx.
+func (b *resolveBatch) ask(ctx, request context.Context, nodes *turns) error {
 	ids, indexes := b.unanswered()
 	body, err := wire.Encode(ids)
 	if err != nil {
@@ -206,7 +273,7 @@ func (b *resolveBatch) ask(ctx context.Context, nodes *turns) error {
 	r.body = body
 	r.accept = wire.TypeNDJSON
 
-	err = b.client.stream(ctx, nodes, r, formRecord, func(text []byte) error {
+	err = b.client.stream(request, nodes, r, formRecord, func(text []byte) error {
 		var line wire.ResolveLine
 		if err := wire.Decode(text, &line); err != nil {
 			return err
@@ -244,6 +311,11 @@ func (b *resolveBatch) receive(ctx context.Context, index int, line heldLine) er
 		line.size = before.size
 		line.awaits = before.awaits
 	}
+
+	line.inOutage = line.inOutage || before.inOutage
+	if line.inOutage && b.isTooLate(line.retryAfter) {
+		line.retried = false
+	}
 	if line.retried && line.awaits != "" {
 		b.unreachable[line.awaits] = true
 	}
@@ -269,7 +341,8 @@ func (b *resolveBatch) deliver(ctx context.Context, lastTry bool) error {
 		if !ok {
 			return nil
 		}
-		if line.retried && !lastTry {
+		outOfTime := line.inOutage && b.isTooLate(0)
+		if line.retried && !lastTry && !outOfTime {
 			return nil
 		}
 

@@ -219,3 +219,120 @@ func TestResolveWaitsForProviderWithinRateLimit(t *testing.T) {
 		})
 	}
 }
+
+// The lines of a batch, with %q for the identifier.
+const (
+	foundLine       = `{"id":%q,"status":200}`
+	limitedLine     = `{"id":%q,"status":429,"problem":{"status":429,"retryAfter":1}}`
+	unavailableLine = `{"id":%q,"status":503,"problem":{"status":503,"country":"xa","retryAfter":1}}`
+)
+
+// scriptedBatches answers each identifier with the line that script returns at that time. For "", the response stalls.
+func scriptedBatches(script func(id registry.ID, now time.Duration) string) http.HandlerFunc {
+	began := time.Now()
+	return func(w http.ResponseWriter, r *http.Request) {
+		var ids []registry.ID
+		body, _ := io.ReadAll(r.Body)
+		_ = wire.Decode(body, &ids)
+
+		for _, id := range ids {
+			line := script(id, time.Since(began))
+			if line == "" {
+				<-r.Context().Done()
+				return
+			}
+			fmt.Fprintf(w, line+"\n", id)
+			w.(http.Flusher).Flush()
+		}
+	}
+}
+
+// The call has 20 s. The server answers "down" with first, and from 3 s on with later. It finds all other identifiers.
+func TestResolveWithDeadlineDeliversAllRowsInHalfTheTime(t *testing.T) {
+	t.Parallel()
+	provider := registry.NewID("xa", registry.OpIDOf([32]byte{}))
+	withheldLine := `{"id":%q,"status":200,"record":{"strands":[{"provider":"` + string(provider) +
+		`","withheld":"` + string(registry.CountryUnreachable) + `"}]}}`
+	longWaitLine := strings.Replace(unavailableLine, `"retryAfter":1`, `"retryAfter":12`, 1)
+
+	for _, c := range []struct {
+		name, first, later string
+		want               string
+		within             time.Duration
+	}{
+		{"country stays down", unavailableLine, unavailableLine, "down 503", 10 * time.Second},
+		{"provider's country stays down", withheldLine, withheldLine, "down 200", 10 * time.Second},
+		{"country returns", unavailableLine, foundLine, "down 200", 4 * time.Second},
+		{"wait is too long", longWaitLine, foundLine, "down 503", 0},
+		{"retry stalls", unavailableLine, "", "down 503", 10 * time.Second},
+		{"retry is rate-limited", unavailableLine, limitedLine, "down 429", 10 * time.Second},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			testkit.Virtual(t, func(t *testing.T) {
+				resolver := clientOf(t, Options{Retry: 2 * time.Minute}, scriptedBatches(func(id registry.ID, now time.Duration) string {
+					switch {
+					case id != "down":
+						return foundLine
+					case now < 3*time.Second:
+						return c.first
+					}
+					return c.later
+				}))
+				ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
+				defer cancel()
+
+				began := time.Now()
+				got, err := statuses(ctx, resolver, "a", "down", "b")
+				want := []string{"a 200", c.want, "b 200"}
+				if took := time.Since(began); err != nil || !slices.Equal(got, want) || took > c.within {
+					t.Errorf("got %q and %v after %s, want %q within %s", got, err, took, want, c.within)
+				}
+			})
+		})
+	}
+}
+
+// The country of "down" never returns. The call ends after 20 s, by a deadline or a cancellation.
+func TestResolveDeliversRowsBehindOutageUnlessCancelled(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		name      string
+		last      string // the line for "last" during the first 15 s
+		cancelled bool
+		want      string
+		fails     bool
+	}{
+		{name: "rate limit may use the whole time", last: limitedLine, want: "down 503, a 200, last 200"},
+		{name: "first response stalls", last: "", want: "down 503, a 200", fails: true},
+		{name: "cancellation", last: foundLine, cancelled: true, want: "", fails: true},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			testkit.Virtual(t, func(t *testing.T) {
+				options := Options{Retry: 2 * time.Minute, Timeout: time.Minute}
+				resolver := clientOf(t, options, scriptedBatches(func(id registry.ID, now time.Duration) string {
+					switch {
+					case id == "down":
+						return unavailableLine
+					case id == "last" && now < 15*time.Second:
+						return c.last
+					}
+					return foundLine
+				}))
+
+				ctx, cancel := context.WithCancel(t.Context())
+				defer cancel()
+				if c.cancelled {
+					time.AfterFunc(20*time.Second, cancel)
+				} else {
+					ctx, cancel = context.WithTimeout(ctx, 20*time.Second)
+					defer cancel()
+				}
+
+				got, err := statuses(ctx, resolver, "down", "a", "last")
+				if answers := strings.Join(got, ", "); answers != c.want || (err != nil) != c.fails {
+					t.Errorf("got %q and %v, want %q, and an error: %t", answers, err, c.want, c.fails)
+				}
+			})
+		})
+	}
+}
