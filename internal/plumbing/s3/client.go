@@ -7,7 +7,6 @@ package s3
 import (
 	"cmp"
 	"crypto/x509"
-	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -19,7 +18,6 @@ import (
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
 
-	"github.com/dcann/dcann/internal/plumbing/errtext"
 	"github.com/dcann/dcann/internal/plumbing/outbound"
 	"github.com/dcann/dcann/internal/plumbing/pemfile"
 )
@@ -47,6 +45,7 @@ type Client struct {
 	options     Options
 	failover    http.RoundTripper // wraps Transport
 	credentials *credentials.Credentials
+	usesRole    bool
 }
 
 // IsURL tells the address of a bucket, also a mistyped one, from a path.
@@ -83,7 +82,8 @@ func isPlainURL(u *url.URL) bool {
 	return u.Host != "" && !hasCredentials && !hasExtras
 }
 
-// Connect finds the credentials, and returns a client. It sends no request to the server.
+// Connect finds the credentials, and returns a client. It sends no request to the server. If the agent of a cloud role is only
+// unavailable, Connect succeeds, and the client's requests fail until the agent is back.
 func Connect(o Options) (*Client, error) {
 	given := cmp.Or(o.Endpoint, os.Getenv("AWS_ENDPOINT_URL_S3"), os.Getenv("AWS_ENDPOINT_URL"))
 	endpoint, err := ParseEndpoint(cmp.Or(given, "https://s3.amazonaws.com"))
@@ -91,8 +91,8 @@ func Connect(o Options) (*Client, error) {
 		return nil, err
 	}
 
-	c := &Client{options: o, credentials: credentials.NewChainCredentials(credentialSources(o))}
-	if err := c.checkCredentials(); err != nil {
+	c := &Client{options: o}
+	if err := c.findCredentials(); err != nil {
 		return nil, err
 	}
 	c.Transport, err = NewTransport(o)
@@ -151,37 +151,3 @@ func NewTransport(o Options) (*http.Transport, error) {
 
 // CloseIdle closes the idle connections.
 func (c *Client) CloseIdle() { outbound.CloseIdle(c.failover) }
-
-// checkCredentials returns an error if no source has keys now. The client then sends anonymous requests.
-func (c *Client) checkCredentials() error {
-	if found, err := c.credentials.GetWithContext(nil); err == nil && found.AccessKeyID != "" {
-		return nil
-	}
-
-	file := &credentials.FileAWSCredentials{Filename: c.options.CredentialsFile}
-	if file.Filename == "" && os.Getenv("AWS_SHARED_CREDENTIALS_FILE") == "" {
-		return errors.New("there are no credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY")
-	}
-
-	// The chain of sources discards their errors. The parser's own text may quote a key.
-	_, err := file.RetrieveWithCredContext(nil)
-	reason := cmp.Or(errtext.Cause(err), "it has no keys for the profile")
-	if file.Filename != "" {
-		return fmt.Errorf("%s-credentials %s: %s: expected a file in UTF-8 that this user can read, with the lines [default], "+
-			"aws_access_key_id = … and aws_secret_access_key = …", c.options.Setting, file.Filename, reason)
-	}
-	return fmt.Errorf("there are no credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, "+
-		"or check AWS_SHARED_CREDENTIALS_FILE: %s", reason)
-}
-
-func credentialSources(o Options) []credentials.Provider {
-	if o.CredentialsFile != "" {
-		return []credentials.Provider{&credentials.FileAWSCredentials{Filename: o.CredentialsFile}}
-	}
-
-	list := []credentials.Provider{&credentials.EnvAWS{}, &credentials.FileAWSCredentials{}}
-	if o.InstanceCredentials {
-		list = append(list, &credentials.IAM{})
-	}
-	return list
-}

@@ -15,8 +15,12 @@ type SettingError string
 
 func (e SettingError) Error() string { return string(e) }
 
-// IsUnavailable reports whether the server has not answered, or cannot serve now.
+// IsUnavailable reports whether the server, or the agent of a cloud role, has not answered or cannot serve now.
 func IsUnavailable(err error) bool {
+	if failure, ok := errors.AsType[roleError](err); ok {
+		return failure.temporary
+	}
+
 	_, unanswered := errors.AsType[net.Error](err)
 	status := minio.ToErrorResponse(err).StatusCode
 	return unanswered || status >= 500 || status == http.StatusTooManyRequests
@@ -48,6 +52,9 @@ func (c *Client) Explain(err, detailed error) error {
 	}
 	if minio.ToErrorResponse(err).StatusCode == http.StatusMovedPermanently {
 		return SettingError("the bucket is at another endpoint: set " + setting + "-endpoint to that of its region")
+	}
+	if c.usesRole { // a role's failure is the request's own error
+		return detailed
 	}
 	return cmp.Or(c.checkCredentials(), detailed)
 }
