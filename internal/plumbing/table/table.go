@@ -52,8 +52,9 @@ func Value(cell string) string { return strings.TrimPrefix(input.Trim(cell), "'"
 
 // Table is a table that is being read. A list with one value a line is a table of one column.
 type Table struct {
-	Header Row // without cells if there is none; the rows above it are a title, and are left out
-	Key    int // the column that Open has looked for, from 0
+	Title  []Row // the rows above the header, or above the first row of a table without one; Next leaves them out
+	Header Row   // without cells if there is none
+	Key    int   // the column that Open has looked for, from 0
 
 	isKey  func(cell string) bool
 	text   *input.Reader
@@ -98,6 +99,13 @@ func Open(saved io.Reader, key Column) (*Table, error) {
 	t.whole = s.whole && broken == nil
 	if t.Key, t.Header, err = locate(t.sample, key, t.rows.separator == ""); err != nil {
 		return nil, cmp.Or(broken, t.checkSampleQuotes(), err)
+	}
+
+	for _, row := range t.sample {
+		isHeader := row.Line == t.Header.Line && t.Header.Cells != nil
+		if row.Line <= t.Header.Line && !isHeader {
+			t.Title = append(t.Title, row)
+		}
 	}
 	t.sample = slices.DeleteFunc(t.sample, func(r Row) bool { return r.Line <= t.Header.Line })
 	return t, nil

@@ -2,6 +2,7 @@ package lists
 
 import (
 	"errors"
+	"fmt"
 	"io"
 	"io/fs"
 	"os"
@@ -149,11 +150,24 @@ func (l *Reader) begin() (err error) {
 	if err != nil {
 		return err
 	}
+	l.sayLayout()
+	l.ended = false
+	return nil
+}
+
+// sayLayout names the lines that get no answer. A first row without an identifier looks like a title.
+func (l *Reader) sayLayout() {
+	if title := l.Table.Title; len(title) > 0 {
+		skipped := fmt.Sprintf("line %d was", title[0].Line)
+		if len(title) > 1 {
+			skipped = fmt.Sprintf("lines %d to %d were", title[0].Line, title[len(title)-1].Line)
+		}
+		l.session.Say("%s: %s skipped as a title. If that is wrong, begin the list with a header that names the columns", l.Name, skipped)
+	}
+
 	if header := l.Table.Header; header.Cells != nil {
 		l.session.Say("%s: the identifiers are in column %s, below line %d", l.Name, table.Describe(header, l.Table.Key), header.Line)
 	}
-	l.ended = false
-	return nil
 }
 
 type counting struct {
