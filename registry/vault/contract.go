@@ -58,6 +58,8 @@ type Metadata struct {
 	Price       string `json:"dcann_price,omitzero"` // "free", or such as "2.50 EUR/month" or "20 EUR/year"
 	Terms       string `json:"op_tos_uri,omitzero"`
 	Invitations bool   `json:"dcann_invitations"` // a new customer needs one
+
+	MaxFileBytes int64 `json:"dcann_max_file_bytes,omitzero"` // the largest file that it takes; earlier gates do not say
 }
 
 // Feature is something that not every gate can do.

@@ -28,12 +28,21 @@ type Gate struct {
 	transport http.RoundTripper
 	ahead     time.Duration // how far the gate's clock is ahead of ours
 	features  *[]Feature    // a pointer keeps Gate comparable; nil if the gate lists none
+	fileBytes int64         // the limit for one file; 0 if the gate does not say
 	closed    bool          // its provider has closed its record
 	strict    bool          // the gate's headers came with its metadata, so they must come with every success
 }
 
 // Has reports whether the gate lists a feature.
 func (g *Gate) Has(f Feature) bool { return g.features != nil && slices.Contains(*g.features, f) }
+
+// CheckSize fails with TooLarge if the gate has announced that it takes no file of this many bytes.
+func (g *Gate) CheckSize(size int64) error {
+	if g.fileBytes > 0 && size > g.fileBytes {
+		return grant.Errorf(TooLarge, "the file is too large: this vault's limit is %d bytes", g.fileBytes)
+	}
+	return nil
+}
 
 // Discover returns the gate of a provider. record is the provider's proved record: issuer and token URL come
 // from it alone. Anybody can register another's URL, so the gate must also say that it is this provider's.
@@ -76,6 +85,7 @@ func Discover(ctx context.Context, provider registry.ID, record *registry.Record
 	if m.Features != nil {
 		g.features = &m.Features
 	}
+	g.fileBytes = m.MaxFileBytes
 	g.strict = g.Has(FeatureMark) && marked(answer.Header) || hasEarlierHeaders(answer.Header)
 	if date, err := http.ParseTime(answer.Header.Get("Date")); err == nil && time.Until(date).Abs() > grant.ClockSkew/4 {
 		g.ahead = time.Until(date)

@@ -67,6 +67,7 @@ func (h *handlers) metadata(c *call) error {
 		Algorithms: []string{"Ed25519", "EdDSA", "ES256"}, DetailTypes: []string{grant.DetailType},
 		Scopes: []vault.Scope{vault.ScopeHolder, vault.ScopeGrantee}, Features: features,
 		Space: space, Price: h.config.Price, Terms: h.config.Terms, Invitations: h.config.Invitations,
+		MaxFileBytes: h.config.Limits.FileBytes,
 	})
 }
 

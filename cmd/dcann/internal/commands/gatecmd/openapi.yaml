@@ -393,6 +393,7 @@ components:
         dcann_provider: {$ref: "#/components/schemas/ID"}
         dcann_features: {$ref: "#/components/schemas/Texts"}
         dcann_space: {type: integer, format: int64, description: Bytes for a passport. Absent if the gate does not limit them}
+        dcann_max_file_bytes: {type: integer, format: int64, description: Bytes of the largest file that it takes. Absent before 0.18.0}
         dcann_price: {type: string, description: 'free, or such as "2.50 EUR/month" or "20 EUR/year"'}
         op_tos_uri: {type: string, format: uri, description: The provider's terms for customers}
         dcann_invitations: {type: boolean, description: Whether a new customer needs an invitation}
