@@ -3,6 +3,7 @@ package program
 import (
 	"cmp"
 	"fmt"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -20,6 +21,9 @@ const (
 
 // smallSize is the number of bytes below which a size without a unit was probably meant in a larger one.
 const smallSize = 64 << 10
+
+// dotBeforeThreeDigits matches a number such as 10.000, which is ten thousand in a setting for whole numbers.
+var dotBeforeThreeDigits = regexp.MustCompile(`^\+?[1-9]\d{0,2}\.\d{3}$`)
 
 // AllowNever lets these flags take the word never, which sets them to the value off.
 func AllowNever(flags *pflag.FlagSet, off string, names ...string) {
@@ -85,11 +89,24 @@ func valueWarning(f *pflag.Flag, typed string) string {
 		return warning
 	}
 
+	if number := input.Trim(typed); f.Value.Type() == "float64" && dotBeforeThreeDigits.MatchString(number) {
+		return fmt.Sprintf("the setting '%s' is ambiguous: %s is read as %s. Write %s if the dot separates thousands, or else %s",
+			f.Name, number, f.Value, input.Whole(number), unambiguous(f.Value.String()))
+	}
+
 	bytes, _ := strconv.Atoi(input.Trim(typed)) // 0 if there is a unit
 	if f.Value.Type() == "size" && bytes > 0 && bytes < smallSize {
 		return fmt.Sprintf("the setting '%s' is only %d bytes: add a unit, as in %[2]dMiB, or write %[2]dB if you mean bytes", f.Name, bytes)
 	}
 	return ""
+}
+
+// unambiguous adds a zero to a number such as 1.125, which would get the warning again.
+func unambiguous(number string) string {
+	if dotBeforeThreeDigits.MatchString(number) {
+		return number + "0"
+	}
+	return number
 }
 
 // WarnOfValues prints the warnings about the values that Set has given to flags, each only once.
