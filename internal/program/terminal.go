@@ -113,6 +113,9 @@ func (s *Session) PrintContent(content io.Reader) error {
 // PrintsToTerminal reports whether stdout is a terminal.
 func (s *Session) PrintsToTerminal() bool { return isTerminal(s.Stdout) }
 
+// SaysToTerminal reports whether stderr is a terminal.
+func (s *Session) SaysToTerminal() bool { return isTerminal(s.Stderr) }
+
 func isTerminal(stream any) bool {
 	f, ok := stream.(*os.File)
 	return ok && term.IsTerminal(int(f.Fd()))

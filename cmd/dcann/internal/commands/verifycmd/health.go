@@ -73,7 +73,8 @@ func runHealth(ctx context.Context, s *program.Session, args []string) error {
 	return showHealthOfOne(ctx, s, client, servers[0])
 }
 
-// showHealthOfOne prints the server's own text, which scripts match. The server's description goes to standard error.
+// showHealthOfOne prints the server's own text, which scripts match. The server's description goes to standard error, but only
+// in a terminal: cron would mail it after each run.
 func showHealthOfOne(ctx context.Context, s *program.Session, client *http.Client, server *url.URL) error {
 	plain, err := awaitHealth(ctx, s, client, *server)
 	if err != nil {
@@ -92,7 +93,7 @@ func showHealthOfOne(ctx context.Context, s *program.Session, client *http.Clien
 		readiness.Server `json:",inline"`
 	}{plain.text, true, described.Server}
 	return s.Show(result, func(w io.Writer) {
-		if result.Role != "" {
+		if result.Role != "" && s.SaysToTerminal() {
 			s.Say("%s, version %s%s", result.Role, result.Version, render.After(", lag ", formatLag(result.LagSeconds)))
 		}
 		for line := range strings.SplitSeq(plain.text, "\n") {
