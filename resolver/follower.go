@@ -61,7 +61,7 @@ func newFollower(f *fetcher, trust Trust, country registry.Country, erased func(
 func (r *Resolver) FollowLag() map[registry.Country]time.Duration {
 	lags := map[registry.Country]time.Duration{}
 	for country, w := range r.fetcher.followers {
-		lags[country] = r.options.Now().Sub(w.state.Load().polled)
+		lags[country] = max(r.options.Now().Sub(w.state.Load().polled), 0) // the clock may have been set back
 	}
 	return lags
 }

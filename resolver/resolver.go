@@ -42,7 +42,7 @@ type Options struct {
 	// Backoff enables a circuit breaker, for servers. A failure is then returned again without a request, for 1 s at first
 	// and up to 20 s as it lasts. After three unreachable records in a row, that applies to the whole country.
 	// Its cached answers are then returned at once, as stale, while a fetch in the background finds out whether it is back.
-	// Callers without a cached answer wait for that probe.
+	// Callers without a cached answer wait for that probe. Under steady traffic, single lookups wait only 1.25 s for a silent one.
 	Backoff bool
 
 	// OnFetch is called each time that a country was asked. failure is nil for a proved answer. It may be
@@ -64,7 +64,7 @@ type Options struct {
 	// connection, which carries little on a line that loses packets.
 	Transport http.RoundTripper
 
-	// Now is the clock. Default: time.Now.
+	// Now is the clock. Only its wall time counts, so results also age while the machine is suspended. Default: time.Now.
 	Now func() time.Time
 }
 
@@ -106,6 +106,7 @@ func New(trust Trust, o Options) *Resolver {
 	if o.Now == nil {
 		o.Now = time.Now
 	}
+	o.Now = wallClock(o.Now)
 	o.MaxStale = min(max(o.MaxStale, o.MaxAge), LongestStale)
 
 	s := newStore(o.Cache)
@@ -114,6 +115,11 @@ func New(trust Trust, o Options) *Resolver {
 	answers := newAnswerCache(trust, f)
 	answers.startFollowers()
 	return &Resolver{trust: trust, options: o, store: s, fetcher: f, answers: answers}
+}
+
+// wallClock strips the monotonic readings from a clock's times, because the monotonic clock stops during a suspend.
+func wallClock(now func() time.Time) func() time.Time {
+	return func() time.Time { return now().Round(0) }
 }
 
 // Close cancels the fetches that continue in the background, and closes the idle connections.

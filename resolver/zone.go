@@ -103,7 +103,7 @@ func (l *lookup) beginZoneCheck() {
 	}
 
 	known := l.proved.zone.Load()
-	checkedRecently := known != nil && l.options.Now().Sub(known.at) < DefaultRefresh
+	checkedRecently := known != nil && period{known.at, known.at.Add(DefaultRefresh)}.has(l.options.Now())
 	if checkedRecently && l.proved.compareZones(l.country, l.zone) == nil {
 		return
 	}

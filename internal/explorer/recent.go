@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/dcann/dcann/internal/plumbing/elapsed"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -26,7 +27,7 @@ func (r *recent[V]) get(ctx context.Context, c registry.Country, find func(conte
 	e := stored.(*entry[V])
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if time.Now().After(e.until) {
+	if elapsed.Reached(e.until) {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), deadline)
 		defer cancel()
 		e.value = find(ctx)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/holder/lifecycle"
+	"github.com/dcann/dcann/internal/plumbing/elapsed"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
@@ -114,7 +115,7 @@ func (gr *Grants) at(ctx context.Context, provider registry.ID) ([]*Grant, error
 
 // currentAt is at, but does not ask a vault that has only just listed its grants.
 func (gr *Grants) currentAt(ctx context.Context, provider registry.ID) ([]*Grant, error) {
-	if gr.latest.provider != provider || time.Since(gr.latest.at) > listingLife {
+	if gr.latest.provider != provider || elapsed.Since(gr.latest.at) > listingLife {
 		return gr.at(ctx, provider)
 	}
 	return gr.describe(ctx, onlyAt(provider, gr.store.list)), nil

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/internal/plumbing/elapsed"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -41,7 +42,7 @@ func (r *zoneRefresh) holds() bool {
 		return true
 	}
 
-	recent := time.Since(r.began) < federation.DefaultRefresh
+	recent := elapsed.Since(r.began) < federation.DefaultRefresh
 	return recent && (r.follower.Zone() != nil || !r.reported.Load())
 }
 

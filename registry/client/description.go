@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/dcann/dcann/internal/plumbing/elapsed"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -41,7 +42,7 @@ func (c *Client) described(ctx context.Context, fetch func() (wire.Registry, err
 	case <-ctx.Done():
 		return wire.Registry{}, unreachable(c.Base(), ctx.Err())
 	}
-	if time.Now().Before(kept.expires) {
+	if !elapsed.Reached(kept.expires) {
 		return kept.about, nil
 	}
 	if kept.failedAt.After(called) {

@@ -15,6 +15,7 @@ import (
 
 	"github.com/go-json-experiment/json"
 
+	"github.com/dcann/dcann/internal/plumbing/elapsed"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 )
@@ -44,10 +45,11 @@ func (g *Gate) As(by grant.Signer, scope Scope) *Session {
 func (s *Session) Token(ctx context.Context) (*Token, error) {
 	s.fetching <- struct{}{}
 	defer func() { <-s.fetching }()
-	now := time.Now()
-	if t := s.token.Load(); t != nil && !now.After(s.until) {
+	if t := s.token.Load(); t != nil && !elapsed.Reached(s.until) {
 		return t, nil
 	}
+
+	now := time.Now()
 	t, err := s.Gate.Token(ctx, s.by, s.scope)
 	if err != nil {
 		return nil, err

@@ -5,10 +5,10 @@ import (
 	"maps"
 	"slices"
 	"sync/atomic"
-	"time"
 
 	"golang.org/x/oauth2"
 
+	"github.com/dcann/dcann/internal/plumbing/elapsed"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 )
@@ -95,7 +95,7 @@ func (a *Access) current(ctx context.Context, refused *state) (*state, error) {
 		}
 	}
 
-	good := func(s *state) bool { return s != refused && time.Now().Before(s.renew) }
+	good := func(s *state) bool { return s != refused && !elapsed.Reached(s.renew) }
 	if s := a.state.Load(); good(s) {
 		return s, nil
 	}

@@ -76,8 +76,9 @@ func (c *Company) connectAt(ctx context.Context, gate *vault.Gate, provider regi
 	}
 
 	life := time.Duration(min(t.ExpiresIn, maxTokenSeconds)) * time.Second
+	expiry := requestedAt.Add(life).Round(0) // callers compare it with time.Now, whose monotonic clock stops during a suspend
 	conn := &connection{grant: g, session: session, renew: requestedAt.Add(life * 3 / 4), classes: map[string][]string{},
-		token: &oauth2.Token{AccessToken: t.AccessToken, TokenType: "Bearer", Expiry: requestedAt.Add(life)}}
+		token: &oauth2.Token{AccessToken: t.AccessToken, TokenType: "Bearer", Expiry: expiry}}
 
 	// A granted path is usable if the token's details list its URL.
 	for _, path := range g.Paths {

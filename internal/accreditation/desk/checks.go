@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/accreditation"
+	"github.com/dcann/dcann/internal/plumbing/elapsed"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -43,7 +44,7 @@ func (d *domainChecks) result(e *accreditation.Entry) (_ accreditation.DomainChe
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if c, ok := d.results[claim{e.ID, e.Domain}]; ok {
-		return c.DomainCheck, d.now().Sub(c.at) < checkLife
+		return c.DomainCheck, elapsed.Between(c.at, d.now()) < checkLife
 	}
 	return e.Check, e.Domain == ""
 }

@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/oauth2"
 
+	"github.com/dcann/dcann/internal/plumbing/elapsed"
 	"github.com/dcann/dcann/internal/protocols/attest"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
@@ -67,7 +68,7 @@ func (c *codes) take(code string, now time.Time) (issued, bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	i, ok := c.byCode[code]
-	if !ok || i.taken || !now.Before(i.until) {
+	if !ok || i.taken || elapsed.Between(i.until, now) >= 0 {
 		return issued{}, false
 	}
 	i.taken = true

@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/dcann/dcann/internal/plumbing/elapsed"
 	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/node/resolving"
 	"github.com/dcann/dcann/registry"
@@ -79,7 +80,7 @@ func (r scanResult) due() bool {
 	if !r.ok {
 		kept = 2 * r.took
 	}
-	return time.Since(r.began) >= max(kept, listKept)
+	return elapsed.Since(r.began) >= max(kept, listKept)
 }
 
 // dueWhileIdle reports whether it is time for the next scan, although no browser asks for the list.
@@ -89,10 +90,10 @@ func (r scanResult) dueWhileIdle() bool {
 		failingFor := r.began.Sub(r.failingSince)
 		kept = min(max(keptPerScan*r.took, failingFor, idleRetry), idleKept)
 	}
-	return time.Since(r.began) >= kept
+	return elapsed.Since(r.began) >= kept
 }
 
-func (r scanResult) outdated() bool { return time.Since(r.began) > listOutdated }
+func (r scanResult) outdated() bool { return elapsed.Since(r.began) > listOutdated }
 
 // of returns the list of a country within listWait, and whether that list is complete.
 func (p *providerLists) of(c resolving.Country) (_ []provider, complete bool) {

@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/dcann/dcann/internal/plumbing/elapsed"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/wire"
@@ -80,7 +81,7 @@ func (s *Sender) Submit(ctx context.Context, c *client.Client, provider registry
 
 // bundle returns recent pages of the provider's bundle. The caller holds r.lock.
 func (r *route) bundle(ctx context.Context, fetch FetchBundle) ([]byte, error) {
-	if time.Since(r.fetched) <= bundleLife {
+	if elapsed.Since(r.fetched) <= bundleLife {
 		return r.pages, nil
 	}
 

@@ -9,6 +9,7 @@ import (
 
 	"github.com/go-json-experiment/json"
 
+	"github.com/dcann/dcann/internal/plumbing/elapsed"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 )
@@ -42,7 +43,7 @@ func (c *Collector) publishChanges(ctx context.Context, publish func(List)) {
 // inForce returns the companies with the offers that count now, and when the first of those may stop to count.
 func (c *Collector) inForce(now time.Time) (companies []Company, until time.Time) {
 	c.mu.Lock()
-	maps.DeleteFunc(c.held, func(_ registry.ID, h *held) bool { return now.Sub(h.fetched) >= c.refresh+outage })
+	maps.DeleteFunc(c.held, func(_ registry.ID, h *held) bool { return elapsed.Between(h.fetched, now) >= c.refresh+outage })
 	all := slices.Collect(maps.Values(c.held))
 	c.mu.Unlock()
 

@@ -61,7 +61,7 @@ func periodOf(t time.Time) int64 { return t.Unix() / int64(keyPeriod/time.Second
 func periodKey(period int64) string { return fmt.Sprintf("%06d", period) }
 
 func (k *keyring) current(ctx context.Context) (*keySet, error) {
-	now := k.now()
+	now := k.now().Round(0) // the monotonic clock stops during a suspend
 	if s := k.cached.Load(); s != nil && now.Sub(s.read).Abs() < rereadKeys && periodOf(s.read) == periodOf(now) {
 		return s, nil
 	}

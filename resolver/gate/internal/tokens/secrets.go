@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/dcann/dcann/internal/plumbing/elapsed"
 	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/jws"
@@ -163,7 +164,7 @@ func (ts *Secrets) verify(ctx context.Context, text, sum []byte) (bool, error) {
 	}
 
 	cached := ts.cached.Load()
-	recent := cached != nil && time.Since(cached.read) < secretsCached && cached.state == ts.Guard.CurrentState()
+	recent := cached != nil && elapsed.Since(cached.read) < secretsCached && cached.state == ts.Guard.CurrentState()
 	if recent && matches(cached.row) {
 		return true, nil
 	}

@@ -1,0 +1,30 @@
+package testkit
+
+import (
+	"testing"
+	"time"
+	"unsafe"
+)
+
+// AfterSuspend returns what the clocks show if the machine is suspended at now for d: the wall time has advanced, and the monotonic
+// reading has not. With a negative d, it moves a stored time to before such a suspend.
+//
+// Package time offers no way to set the two apart, so this relies on the layout of time.Time, and checks the result.
+func AfterSuspend(t testing.TB, now time.Time, d time.Duration) time.Time {
+	t.Helper()
+	later := now.Add(d)
+	if hasMonotonic := now != now.Round(0); !hasMonotonic {
+		return later
+	}
+
+	layout := (*struct {
+		wall      uint64
+		monotonic int64
+	})(unsafe.Pointer(&later))
+	layout.monotonic -= int64(d)
+
+	if later.Sub(now) != 0 || later.Round(0).Sub(now) != d {
+		t.Errorf("cannot simulate a suspend: the layout of time.Time has changed")
+	}
+	return later
+}

@@ -1,0 +1,65 @@
+package resolver
+
+import (
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/rogue"
+	"github.com/dcann/dcann/registry"
+)
+
+// These tests run in real time, because the times of synctest have no monotonic reading.
+
+// newSuspendingFixture returns a fixture in which advance suspends the resolver's machine.
+func newSuspendingFixture(t *testing.T) *fixture {
+	t.Parallel()
+	f := newFixture(t, NewMemory(100))
+	f.options.Now = func() time.Time { return testkit.AfterSuspend(t, time.Now(), time.Duration(f.ahead.Load())) }
+	return f
+}
+
+func TestFollowedAnswerAgesDuringSuspend(t *testing.T) {
+	const suspend = 72 * time.Hour
+	f := newSuspendingFixture(t)
+	f.options.Follow = []registry.Country{rogue.Country}
+	f.options.Refresh = time.Second // for frequent polls
+	f.restart()
+	f.mustResolve(f.Alice)
+
+	// Only a poll after the fetch extends the answer.
+	fetched := time.Now()
+	testkit.Eventually(t, "a poll", func() bool {
+		return f.resolver.fetcher.followers[rogue.Country].state.Load().polled.After(fetched)
+	})
+	var stamp Stamp
+	rogue.Must(f.resolver.Find(t.Context(), string(f.Alice), Query{Stamp: &stamp}))
+
+	f.node.Fail(registry.Unavailable)
+	f.advance(suspend)
+	if f.resolver.Current(&stamp) {
+		t.Error("the stamp from before the suspend is still current")
+	}
+	f.wantError(f.Alice, Unreachable, "")
+	if lag := f.resolver.FollowLag()[rogue.Country]; lag < suspend {
+		t.Errorf("got a lag of %s, want at least %s", lag, suspend)
+	}
+}
+
+func TestPrefetchedBundleAgesDuringSuspend(t *testing.T) {
+	f := newSuspendingFixture(t)
+	f.restart()
+
+	dids := []string{string(unknownID("xz", 0)), string(unknownID("xz", 1)), string(f.Alice)}
+	q := Query{Batch: f.resolver.NewBatch(dids)}
+	defer q.Batch.Close()
+	f.wantQueryError(q, unknownID("xz", 0), Absent, "")
+	f.wantQueryError(q, unknownID("xz", 1), Absent, "")
+
+	f.advance(2 * DefaultRefresh)
+	f.Update()
+	f.publish()
+	if r := rogue.Must(f.resolver.Find(t.Context(), string(f.Alice), q)); r.Seq != 1 {
+		t.Errorf("got version %d from before the suspend, want 1", r.Seq)
+	}
+}
