@@ -14,6 +14,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 	"github.com/dcann/dcann/resolver/internal/flight"
 	"github.com/dcann/dcann/resolver/internal/follow"
+	"github.com/dcann/dcann/resolver/internal/transport"
 )
 
 // This file caches verified answers, and decides when a cached answer may be used:
@@ -84,12 +85,8 @@ func (c *answerCache) get(ctx context.Context, country registry.Country, id regi
 		return nil, err
 	}
 
-	waiting := ctx
-	if q.Silence > 0 {
-		var stop func()
-		waiting, stop = t.UntilSilence(ctx, q.Silence, home.Nodes...)
-		defer stop()
-	}
+	waiting, stop := q.limitWait(ctx, t, home)
+	defer stop()
 	a, err := fetch.Wait(waiting)
 	if err != nil {
 		return c.afterFailure(ctx, country, id, home, q, err)
@@ -103,6 +100,18 @@ func (c *answerCache) get(ctx context.Context, country registry.Country, id regi
 		return c.get(ctx, country, id, q, ttl)
 	}
 	return a.clone().withZoneStatus(home), nil
+}
+
+// limitWait returns the context in which a caller waits for its fetch. A single lookup fails fast in a confirmed outage. A row of a list
+// does not, because its last retry must find out whether the outage has ended.
+func (q Query) limitWait(ctx context.Context, t *transport.Country, home Registry) (_ context.Context, stop func()) {
+	switch {
+	case q.Silence > 0:
+		return t.UntilSilence(ctx, q.Silence, home.Nodes...)
+	case q.Batch != nil || q.forBatch:
+		return ctx, func() {}
+	}
+	return t.UntilSilentProbe(ctx, home.Signers, home.Nodes)
 }
 
 // isSuperseded reports whether a later change to an answer's record, strands or providers has been proved.

@@ -22,13 +22,15 @@ func TestContract(t *testing.T) {
 		checkContract(t, *contractSeed, 1)
 		return
 	}
-	checkContract(t, 1, 10)
+	checkContract(t, 1, scenarioCount)
 }
 
-// checkContract runs consecutive seeds. Any ten of them have each scenario.
+const scenarioCount = 15
+
+// checkContract runs consecutive seeds. Any scenarioCount of them have each scenario.
 func checkContract(t *testing.T, first, seeds uint64) {
 	var besideHungNode []call
-	scenarios := []struct {
+	scenarios := [scenarioCount]struct {
 		name string
 		play func(*run)
 	}{
@@ -42,11 +44,16 @@ func checkContract(t *testing.T, first, seeds uint64) {
 		{"slow nodes", slowNodes},
 		{"unreachable country", unreachableCountry},
 		{"permanent fault", permanentFault},
+		{"paused registry", pausedRegistry},
+		{"uneven responses", unevenResponses},
+		{"rate limit", halfQuota},
+		{"list through rate limit", listThroughRateLimit},
+		{"hung registry", hungRegistry},
 	}
 
 	resolver.PrepareCoders()
 	for seed := first; seed < first+seeds; seed++ {
-		scenario := scenarios[seed%uint64(len(scenarios))]
+		scenario := scenarios[seed%scenarioCount]
 		t.Run(fmt.Sprint(scenario.name, " ", seed), func(t *testing.T) {
 			testkit.Virtual(t, func(t *testing.T) {
 				r := newRun(t, seed)
@@ -238,11 +245,12 @@ func slowNodes(r *run) {
 	r.startWarm()
 	r.network.takeTraffic()
 
+	longest := 3 * time.Second
 	if r.frontEnd == httpServer { // it takes 2 s of silence for a failure
-		r.network.setSlowness(between(r.random, time.Second, 1300*time.Millisecond))
-	} else {
-		r.network.setSlowness(between(r.random, time.Second, 3*time.Second))
+		longest = 1300 * time.Millisecond
 	}
+	slowness := between(r.random, time.Second, longest)
+	r.network.setResponseTimes(slowness, slowness*5/4)
 	r.wantResults(r.load(45*time.Second, time.Minute), time.Minute)
 
 	if got := r.network.takeTraffic(); got.abandoned > burst+(got.requests-got.abandoned)/10 {

@@ -55,7 +55,8 @@ type Error struct {
 	// The record is refused until its owner, or for a status the registry's operator, has signed that change again.
 	Lost bool
 
-	partial bool // the country has proved the record, and only a provider's proof has failed
+	partial     bool // the country has proved the record, and only a provider's proof has failed
+	rateLimited bool // the node's rate limit was refusing requests
 }
 
 func (e *Error) Error() string { return e.Detail }

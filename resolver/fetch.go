@@ -6,9 +6,7 @@ import (
 	"errors"
 	"slices"
 	"sync/atomic"
-	"time"
 
-	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
@@ -137,7 +135,7 @@ func (f *fetcher) askGuarded(ctx context.Context, country registry.Country, id r
 	if f.options.Backoff {
 		// Skipped if Forget was called for the record during the fetch.
 		generation.ifCurrent(func() {
-			pause := t.Breaker.Report(home.Signers, string(id), breakerFailure(failure, began))
+			pause := t.Breaker.Report(home.Signers, string(id), breakerFailure(failure, began, t.IsThrottled(home.Nodes)))
 			if failure != nil && failure.Kind.outage() {
 				failure.RetryAfter = pause
 			}
@@ -178,8 +176,14 @@ func (f *fetcher) ask(ctx context.Context, country registry.Country, home Regist
 	n := len(home.Nodes)
 	found := make([]*nodeResult, n)
 	failures := make([]*Error, n)
+	var attempts atomic.Int64
 
 	winner := t.Try(ctx, home.Nodes, first, func(try context.Context, i int) transport.Outcome {
+		node := t.Node(home.Nodes[i])
+		if attempts.Add(1) > 1 && !node.MayFollow(try, t.Node(home.Nodes[first])) {
+			return transport.Failed
+		}
+
 		l := f.newLookup(country, home, home.Nodes[i])
 		err := l.askNode(try, q)
 		if err == nil {
@@ -191,6 +195,11 @@ func (f *fetcher) ask(ctx context.Context, country registry.Country, home Regist
 		e.partial = l.found.answer != nil
 		if lostRace := try.Err() != nil && ctx.Err() == nil; lostRace && e.Lie == nil { // another node was faster
 			return transport.Failed
+		}
+
+		if e.Kind == Unreachable && (errors.Is(err, registry.Quota) || node.IsRateLimited()) {
+			e.rateLimited = true
+			e.Detail += "; " + rateLimitCause
 		}
 
 		if isFatal(e) {
@@ -234,15 +243,10 @@ func (l *lookup) askNode(ctx context.Context, q nodeRequest) (err error) {
 			return err
 		}
 
-		for {
-			err = q(ctx, l)
-			zoneErr := l.awaitZoneCheck(ctx) // still open if q has failed before it had a bundle
-			err = cmp.Or(zoneErr, err)
-			err = l.flushCounts(err)
-			if !waitedForQuota(ctx, err) {
-				break
-			}
-		}
+		err = q(ctx, l)
+		zoneErr := l.awaitZoneCheck(ctx) // still open if q has failed before it had a bundle
+		err = cmp.Or(zoneErr, err)
+		err = l.flushCounts(err)
 		if !errors.Is(err, errBehind) {
 			break
 		}
@@ -253,17 +257,4 @@ func (l *lookup) askNode(ctx context.Context, q nodeRequest) (err error) {
 		return l.diagnoseZone(ctx, err)
 	}
 	return err
-}
-
-// waitedForQuota sleeps for RetryAfter if err is a rate limit and ctx leaves enough time. It reports whether to retry.
-func waitedForQuota(ctx context.Context, err error) bool {
-	e, ok := errors.AsType[*registry.Error](err)
-	if !ok || e.Kind != registry.Quota {
-		return false
-	}
-	if deadline, _ := ctx.Deadline(); e.RetryAfter <= 0 || e.RetryAfter > time.Until(deadline) {
-		return false
-	}
-
-	return sleep.For(ctx, e.RetryAfter)
 }

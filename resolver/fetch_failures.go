@@ -18,6 +18,8 @@ import (
 // severity ranks the failures after which the next node is tried. All other kinds have severity 0, and are fatal.
 var severity = map[Kind]int{Unreachable: 1, Stale: 2, Unverifiable: 3}
 
+const rateLimitCause = "the registry's rate limit refuses this resolver's requests (status 429)"
+
 // isFatal reports whether a failure ends the fetch, whatever other nodes would answer. e may be nil.
 func isFatal(e *Error) bool {
 	if e == nil {
@@ -56,8 +58,9 @@ func summarizeFailures(nodes []string, failures []*Error, first int) (refused []
 	return refused, worst
 }
 
-// breakerFailure tells the circuit breaker what to remember of a fetch. e is nil for a success.
-func breakerFailure(e *Error, began time.Time) (failure transport.Failure) {
+// breakerFailure tells the circuit breaker what to remember of a fetch. e is nil for a success. A throttled country is not down,
+// and pausing its fetches would leave its quota unused.
+func breakerFailure(e *Error, began time.Time, throttled bool) (failure transport.Failure) {
 	if e == nil {
 		return failure
 	}
@@ -67,11 +70,18 @@ func breakerFailure(e *Error, began time.Time) (failure transport.Failure) {
 	if severity[e.Kind] > 0 {
 		failure.Record = new(*e)
 	}
-	if e.Kind == Unreachable && !e.partial { // the text goes to other callers, so it names no record
-		general := errorf(Unreachable, "no node of this country has returned a proof recently%s", errtext.CauseSuffix(e))
-		general.UnknownLog = e.UnknownLog
-		failure.Country = general
+	if e.Kind != Unreachable || e.partial || throttled {
+		return failure
 	}
+
+	// The text goes to other callers, so it names no record.
+	cause := errtext.CauseSuffix(e)
+	if e.rateLimited {
+		cause = ": " + rateLimitCause
+	}
+	general := errorf(Unreachable, "no node of this country has returned a proof recently%s", cause)
+	general.UnknownLog = e.UnknownLog
+	failure.Country = general
 	return failure
 }
 
@@ -94,7 +104,11 @@ func timeoutError(country registry.Country) *Error {
 // unfinishedError is the error for a caller that gives up while its fetch still runs. The nodes may not be at fault.
 func (f *fetcher) unfinishedError(country registry.Country, home Registry) *Error {
 	for _, url := range home.Nodes {
-		if err := f.transportOf(country).Node(url).Obstacle(); err != nil {
+		node := f.transportOf(country).Node(url)
+		if node.IsRateLimited() {
+			return errorf(Unreachable, "cannot get a proof from country %s in time, because %s", country, rateLimitCause)
+		}
+		if err := node.Obstacle(); err != nil {
 			return errorf(Unreachable, "cannot reach country %s in time, because %s has failed%s",
 				country, outbound.Blame(err), errtext.CauseSuffix(err))
 		}

@@ -65,6 +65,7 @@ type Query struct {
 	byHash bool // for privacy: reveal the identifier only to a country that proves that it has the identifier's hash
 
 	refetching bool // the first fetch has returned a superseded answer
+	forBatch   bool // the record is the provider of a row in a Batch
 }
 
 func (q Query) past() bool { return q.Version != "" || q.Time != 0 }

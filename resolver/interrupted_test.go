@@ -184,7 +184,7 @@ func TestFailureIsNotCachedAcrossTrustChange(t *testing.T) {
 	// A fetch begins under the old trust file, and fails after another has begun under the new one.
 	breaker.Admit(t.Context(), before, "alice")
 	breaker.Admit(t.Context(), after, "vault")
-	breaker.Report(before, "alice", breakerFailure(errorf(Unverifiable, "the zone lacks its key"), time.Now()))
+	breaker.Report(before, "alice", breakerFailure(errorf(Unverifiable, "the zone lacks its key"), time.Now(), false))
 	if _, failure := breaker.Admit(t.Context(), after, "alice"); failure != nil {
 		t.Errorf("admit under the new trust file: got the old failure %v, want nil", failure)
 	}

@@ -97,6 +97,12 @@ func isOrganisation(record *proof.Subject) bool { return record.Standing() != ""
 // with the error.
 func (l *lookup) resolve(ctx context.Context, id registry.ID, q Query) (*answer, error) {
 	l.beginZoneCheck()
+	if l.link.isRateLimited() { // no bundle is of use without that check, so none may take the quota from it
+		if err := l.awaitZoneCheck(ctx); err != nil {
+			return nil, err
+		}
+	}
+
 	if q.byHash { // for privacy, ask by hash first, and send the identifier only if the country has the passport
 		if absent, err := l.proveAbsent(ctx, id); !errors.Is(err, errArrived) {
 			return absent, err

@@ -66,6 +66,7 @@ func (r *Resolver) resolveProvidersIn(ctx context.Context, a *answer, all []logg
 	// Always ask for a provider's current record. The batch lists only the caller's identifiers.
 	q.Version = ""
 	q.Time = 0
+	q.forBatch = q.Batch != nil
 	q.Batch = nil
 	q.Since = nil
 

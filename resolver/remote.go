@@ -25,6 +25,9 @@ type link interface {
 	// witness returns a client of one of the log's witnesses.
 	witness(url string) client.Witness
 
+	// isRateLimited reports whether the node's rate limit has just refused a request.
+	isRateLimited() bool
+
 	// reached reports that the country has sent a valid proof.
 	reached()
 
@@ -75,14 +78,17 @@ func (r *remote) senderOf(request *http.Request) http.RoundTripper {
 	switch {
 	case strings.HasSuffix(request.URL.Path, wire.PathBundles):
 		sender.Kind = transport.Bulk
+		return sender // if a rate limit refuses it, each lookup asks for its own bundle
 	case asksToWait(request):
 		sender.Kind = transport.Waiting
 		if sender.Silence > 0 {
 			sender.Silence += wire.MaxWait
 		}
 	}
-	return sender
+	return transport.WithinQuota{Sender: sender}
 }
+
+func (r *remote) isRateLimited() bool { return r.state.transport.Node(r.url).IsRateLimited() }
 
 func (r *remote) reached() { r.state.transport.Breaker.Reached(r.signers) }
 

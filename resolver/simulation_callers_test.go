@@ -91,13 +91,36 @@ func (r *run) load(lasts, retry time.Duration) (calls []call) {
 	return calls
 }
 
+// uncachedLoad starts so many single lookups a second for a while, and waits for them. None is cached, and none is retried.
+func (r *run) uncachedLoad(perSecond float64, lasts time.Duration) []call {
+	interval := time.Duration(float64(time.Second) / perSecond)
+	calls := make([]call, lasts/interval)
+
+	var callers sync.WaitGroup
+	for i := range calls {
+		ids := r.take(1)
+		delay := between(r.random, 0, interval)
+		callers.Go(func() {
+			time.Sleep(delay)
+			if err := r.resolver.Forget(ids[0]); err != nil {
+				r.Error(err)
+			}
+			calls[i] = r.lookUpWithRetries(ids, 0)
+		})
+		time.Sleep(interval)
+	}
+
+	callers.Wait()
+	return calls
+}
+
 // lookUpWithRetries asks again for the rows that lack their endpoint, after their Retry-After.
 func (r *run) lookUpWithRetries(ids []registry.ID, retry time.Duration) call {
 	c := call{began: time.Now(), size: len(ids)}
 	for {
 		c.err = nil
 		wait := time.Second
-		var failed []registry.ID
+		var missing []registry.ID
 		for i, got := range r.lookUp(r.Context(), ids) {
 			if got.err == nil {
 				c.stale = c.stale || got.record.Proof.Stale
@@ -105,17 +128,17 @@ func (r *run) lookUpWithRetries(ids []registry.ID, retry time.Duration) call {
 			}
 
 			c.err = got.err
-			failed = append(failed, ids[i])
+			missing = append(missing, ids[i])
 			if e, ok := errors.AsType[*registry.Error](got.err); ok {
 				wait = max(wait, e.RetryAfter)
 			}
 		}
 
 		c.took = time.Since(c.began)
-		if failed == nil || c.took+wait > retry {
+		if missing == nil || c.took+wait > retry {
 			return c
 		}
-		ids = failed
+		ids = missing
 		time.Sleep(wait)
 	}
 }
@@ -202,6 +225,14 @@ func (r *run) find(ctx context.Context, ids []registry.ID) []row {
 // late returns the calls that have failed, or have taken longer than limit.
 func late(calls []call, limit time.Duration) []call {
 	return slices.DeleteFunc(slices.Clone(calls), func(c call) bool { return c.err == nil && c.took <= limit })
+}
+
+// failed returns the calls that have no result.
+func failed(calls []call) []call { return late(calls, forever) }
+
+// since returns the calls that have started at t or later.
+func since(calls []call, t time.Time) []call {
+	return slices.DeleteFunc(slices.Clone(calls), func(c call) bool { return c.began.Before(t) })
 }
 
 func (r *run) wantResults(calls []call, limit time.Duration) {

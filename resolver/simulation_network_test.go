@@ -53,13 +53,14 @@ type network struct {
 	dns       map[string][]string
 	listeners map[string]net.Listener
 	faults    []*fault
-	slowness  time.Duration // each response takes between this and 1.25 times as much longer
+	capacity  capacity
 	traffic   traffic
 }
 
 // traffic counts what the servers have received.
 type traffic struct {
 	requests  int
+	limited   int             // requests beyond the quota
 	abandoned int             // requests that the client cancelled before their response
 	bulk      int             // requests for several proofs
 	records   map[string]bool // the paths of the requests for single proofs
@@ -114,13 +115,18 @@ func (n *network) listen(name string) {
 	n.t.Cleanup(func() { server.Close() })
 }
 
-// balance returns a random node for a balancer, and otherwise the server itself.
+// balance returns one of its nodes for a balancer, and otherwise the server itself.
 func (n *network) balance(server string) string {
 	if n.registries[server] == nil {
 		return server
 	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
+
+	if n.capacity.serviceTime > 0 { // random choices would overload a node by chance
+		n.capacity.turn++
+		return server + strconv.Itoa(n.capacity.turn%3)
+	}
 	return server + strconv.Itoa(n.random.IntN(3))
 }
 
@@ -128,12 +134,6 @@ func (n *network) setDNS(name string, addresses ...string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.dns[name] = addresses
-}
-
-func (n *network) setSlowness(d time.Duration) {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	n.slowness = d
 }
 
 func (n *network) urlsOf(country string) string {
@@ -190,10 +190,16 @@ type namedConn struct {
 func (c namedConn) RemoteAddr() net.Addr { return &net.UnixAddr{Name: c.address} }
 
 func (n *network) serve(server string, w http.ResponseWriter, r *http.Request) {
-	delay := n.receive(r)
+	delay := n.receive(server, r)
 	f := n.faultOf(server, r)
+	if !n.withinQuota(server, r) {
+		f = fault{kind: rateLimit}
+	}
+
 	healthy := httptest.NewRecorder()
-	n.respond(server, f.kind == lagging, healthy, r)
+	if f.kind != rateLimit {
+		n.respond(server, f.kind == lagging, healthy, r)
+	}
 
 	if sleep.For(r.Context(), delay) {
 		f.deliver(w, r, healthy)
@@ -205,7 +211,7 @@ func (n *network) serve(server string, w http.ResponseWriter, r *http.Request) {
 }
 
 // receive counts a request, and returns how long its response takes.
-func (n *network) receive(r *http.Request) time.Duration {
+func (n *network) receive(server string, r *http.Request) time.Duration {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 
@@ -216,7 +222,7 @@ func (n *network) receive(r *http.Request) time.Duration {
 	if strings.HasPrefix(r.URL.Path, wire.PathRecords) {
 		n.traffic.records[r.URL.Path] = true
 	}
-	return n.setup.roundTrip + n.slowness + between(n.random, 0, n.slowness/4)
+	return n.setup.roundTrip + between(n.random, n.capacity.fastest, n.capacity.slowest) + n.capacity.enqueue(server)
 }
 
 func (n *network) respond(server string, lags bool, w http.ResponseWriter, r *http.Request) {

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"runtime"
 	"sync"
+	"sync/atomic"
 )
 
 // Runner owns the goroutines of flights.
@@ -55,6 +56,9 @@ func (r *Runner) Close() {
 type Flight[T any] struct {
 	work func(context.Context) (T, error)
 
+	waiting atomic.Int64 // callers that are in Wait
+	left    atomic.Bool  // a caller has given up
+
 	done  chan struct{} // closed once the fields below are set
 	value T
 	err   error
@@ -68,7 +72,17 @@ func New[T any](work func(context.Context) (T, error)) *Flight[T] {
 // run does the work, and stores its result. The caller closes done.
 func (f *Flight[T]) run(ctx context.Context) {
 	growStack()
-	f.value, f.err = f.work(ctx)
+	f.value, f.err = f.work(context.WithValue(ctx, abandonedKey{}, f.isAbandoned))
+}
+
+type abandonedKey struct{}
+
+func (f *Flight[T]) isAbandoned() bool { return f.left.Load() && f.waiting.Load() == 0 }
+
+// Abandoned reports whether ctx belongs to a flight whose callers have all given up. Another caller can still join it.
+func Abandoned(ctx context.Context) bool {
+	isAbandoned, inFlight := ctx.Value(abandonedKey{}).(func() bool)
+	return inFlight && isAbandoned()
 }
 
 // growStack grows a new goroutine's stack to the size that a fetch needs, in one step. Growing it repeatedly, deep in the
@@ -94,6 +108,9 @@ var ErrUnfinished = errors.New("the work has not finished in time")
 
 // Wait returns the result, or ErrUnfinished.
 func (f *Flight[T]) Wait(ctx context.Context) (none T, _ error) {
+	f.waiting.Add(1)
+	defer f.waiting.Add(-1)
+
 	select {
 	case <-f.done:
 	case <-ctx.Done():
@@ -103,6 +120,7 @@ func (f *Flight[T]) Wait(ctx context.Context) (none T, _ error) {
 	case <-f.done:
 		return f.value, f.err
 	default:
+		f.left.Store(true)
 		return none, ErrUnfinished
 	}
 }

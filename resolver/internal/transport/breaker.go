@@ -16,6 +16,9 @@ const (
 	ShortestPause = time.Second
 	LongestPause  = 20 * time.Second
 
+	// A probe that begins this soon after a rejection is part of steady traffic: see expectsFailure.
+	steadyGap = 2 * time.Second
+
 	maxFailures = 10_000 // records of one country whose failures are remembered
 )
 
@@ -31,6 +34,7 @@ type Breaker struct {
 	unreached []string          // the records of consecutive fetches that reached no node, up to BreakAfter
 	country   outage            // zero while the breaker is closed
 	probe     *probe            // the one fetch that runs while the breaker is half open; otherwise nil
+	rejected  time.Time         // when the country's pause last rejected a fetch
 	records   map[string]outage // failures of single records
 }
 
@@ -97,12 +101,15 @@ func (b *Breaker) IsOpen() bool {
 func (b *Breaker) IsDown(scope any) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+	return b.scope == scope && b.country.continuesAt(b.probeStart())
+}
 
-	at := b.now()
-	if b.probe != nil {
-		at = b.probe.began
-	}
-	return b.scope == scope && b.country.continuesAt(at)
+// expectsFailure reports whether steady traffic has probed the country after each pause, so that the outage has only just been
+// confirmed. After a quiet time, nobody knows whether it has ended.
+func (b *Breaker) expectsFailure(scope any) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.scope == scope && b.probeStart().Sub(b.rejected) <= steadyGap
 }
 
 func (b *Breaker) probeAge(scope any) (age time.Duration, running bool) {
@@ -153,6 +160,9 @@ func (b *Breaker) tryAdmit(record string) (_ *probe, isOwn bool, _ error) {
 	defer b.mu.Unlock()
 
 	now := b.now()
+	if b.country.pausedAt(now) {
+		b.rejected = now
+	}
 	for _, o := range []outage{b.records[record], b.country} {
 		if o.pausedAt(now) {
 			return nil, false, &Rejection{o.cause, b.retryAfter(record, now)}
@@ -223,6 +233,14 @@ func (b *Breaker) Forget(record string) {
 
 // The caller of the remaining methods holds b.mu.
 
+// probeStart returns when the running probe began. Without one it returns now, since the next fetch may be the probe.
+func (b *Breaker) probeStart() time.Time {
+	if b.probe != nil {
+		return b.probe.began
+	}
+	return b.now()
+}
+
 // hasCounted reports whether a record's failure is already known. One record that always fails must not stop its country.
 func (b *Breaker) hasCounted(record string, began time.Time) bool {
 	return slices.Contains(b.unreached, record) || b.records[record].continuesAt(began)
@@ -235,6 +253,7 @@ func (b *Breaker) retryAfter(record string, now time.Time) time.Duration {
 func (b *Breaker) close() {
 	b.unreached = nil
 	b.country = outage{}
+	b.rejected = time.Time{}
 	b.endProbe()
 }
 

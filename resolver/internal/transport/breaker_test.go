@@ -1,6 +1,7 @@
 package transport
 
 import (
+	"context"
 	"io"
 	"strconv"
 	"sync/atomic"
@@ -87,4 +88,42 @@ func TestOneFailingRecordDoesNotOpenBreaker(t *testing.T) {
 			t.Error("rare lookups of the record have opened the breaker")
 		}
 	})
+}
+
+func TestCallerLeavesSilentProbeOnlyUnderSteadyTraffic(t *testing.T) {
+	const deadline = 5 * time.Second
+	for name, c := range map[string]struct {
+		quiet     time.Duration // between the last rejection and the probe
+		meanwhile func(*Country)
+		waits     time.Duration
+	}{
+		"steady traffic":     {ShortestPause, func(*Country) {}, ProbeWait},
+		"after a quiet time": {5 * time.Second, func(*Country) {}, deadline},
+		"the node responds":  {ShortestPause, func(c *Country) { c.Node("a").received(Ordinary) }, deadline},
+		"the breaker closes": {ShortestPause, func(c *Country) { c.Breaker.Reached("keys") }, deadline},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			country := NewCountry(time.Now)
+			for i := range BreakAfter {
+				country.Breaker.Admit(t.Context(), "keys", strconv.Itoa(i))
+				country.Breaker.Report("keys", strconv.Itoa(i), unreached())
+			}
+			country.Breaker.Admit(t.Context(), "keys", "rejected")
+			time.Sleep(c.quiet)
+			country.Breaker.Admit(t.Context(), "keys", "probe")
+
+			began := time.Now()
+			ctx, cancel := context.WithTimeout(t.Context(), deadline)
+			defer cancel()
+			ctx, stop := country.UntilSilentProbe(ctx, "keys", []string{"a"})
+			defer stop()
+
+			time.Sleep(time.Second)
+			c.meanwhile(country)
+			<-ctx.Done()
+			if got := time.Since(began); got != c.waits {
+				t.Errorf("%s: the caller waited %s, want %s", name, got, c.waits)
+			}
+		})
+	}
 }

@@ -20,6 +20,13 @@ type budget struct {
 	mu        sync.Mutex
 	debt      int // in responses
 	lastStall time.Time
+	total     uint64 // hedges so far, with or without a token
+}
+
+func (b *budget) hedges() uint64 {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.total
 }
 
 func (b *budget) add(debt int) {
@@ -58,10 +65,11 @@ func (c *claim) take(probablyLost bool) bool {
 		b.debt += c.held
 	}
 	c.hedges++
+	b.total++
 	return true
 }
 
-// settle ends the claim, after all calls of take. Hedges count only if they were needless, because the original succeeded first.
+// settle ends the claim, after all calls of take. Hedges count only if they were needless, as when the original succeeded first.
 func (c *claim) settle(needless bool) {
 	cost := 0
 	if needless {

@@ -1,11 +1,12 @@
 // Package transport decides when and where a resolver sends its requests: node selection, hedging, stall detection, concurrency
-// limits and the circuit breaker. It knows nothing about proofs, so its caller classifies each result.
+// limits, retries under a rate limit, and the circuit breaker. It knows nothing about proofs, so its caller classifies each result.
 //
 // All state belongs to a Country, so that one country cannot slow down another. resolver/DESIGN.md has the reasons.
 package transport
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"time"
 
@@ -19,6 +20,7 @@ type Country struct {
 
 	copies   budget // for copies of a stalled request
 	attempts budget // for attempts beside a slow one
+	retries  *retryBudget
 
 	mu        sync.Mutex
 	nodes     map[string]*Node // by URL
@@ -27,7 +29,7 @@ type Country struct {
 
 // NewCountry returns the state of a registry that has not been contacted. now is the clock of its breaker.
 func NewCountry(now func() time.Time) *Country {
-	return &Country{Limits: newLimits(), Breaker: &Breaker{now: now}, nodes: map[string]*Node{}}
+	return &Country{Limits: newLimits(), Breaker: &Breaker{now: now}, retries: newRetryBudget(), nodes: map[string]*Node{}}
 }
 
 // Node returns the state of one of the country's servers.
@@ -42,6 +44,9 @@ func (c *Country) Node(url string) *Node {
 	}
 	return node
 }
+
+// Hedges returns how many copies of stalled requests were sent, and how many attempts have started beside a slow one.
+func (c *Country) Hedges() (copies, attempts uint64) { return c.copies.hedges(), c.attempts.hedges() }
 
 // UntilSilence returns a context that ends when none of these nodes has sent anything for limit.
 func (c *Country) UntilSilence(ctx context.Context, limit time.Duration, urls ...string) (_ context.Context, stop func()) {
@@ -63,4 +68,28 @@ func (c *Country) ProbeSilence(scope any, urls []string) (silent time.Duration, 
 		silent = min(silent, c.Node(url).activity.SilentFor())
 	}
 	return silent, true
+}
+
+// ProbeWait is how long a caller waits for a silent probe that is expected to fail. If the outage has just ended, that is enough for
+// a response on a new connection to a distant node, or for the first copy of a request to a nearby one.
+const ProbeWait = shortestStall + 250*time.Millisecond
+
+// UntilSilentProbe returns a context that ends after ProbeWait, if the breaker expects its probe to fail and these nodes have sent
+// nothing meanwhile.
+func (c *Country) UntilSilentProbe(ctx context.Context, scope any, urls []string) (_ context.Context, stop func()) {
+	if !c.Breaker.expectsFailure(scope) {
+		return ctx, func() {}
+	}
+
+	ctx, cancel := context.WithCancel(ctx)
+	timer := time.AfterFunc(ProbeWait, func() {
+		responds := func(url string) bool { return c.Node(url).activity.SilentFor() < ProbeWait }
+		if c.Breaker.expectsFailure(scope) && !slices.ContainsFunc(urls, responds) {
+			cancel()
+		}
+	})
+	return ctx, func() {
+		timer.Stop()
+		cancel()
+	}
 }

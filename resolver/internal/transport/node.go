@@ -34,16 +34,21 @@ type Node struct {
 	bulk       flow
 	obstacle   error // of the last request, if DNS or the proxy has failed it
 	lastResult time.Time
+	refusal    refusal // the last one of its rate limit
 }
 
 // flow summarises the responses to a set of requests.
 type flow struct {
 	lastByte   time.Time
+	lastDone   time.Time
 	newestDone time.Time // when the newest of the completed requests was sent
 
 	// The time to the first byte, smoothed as in RFC 6298.
 	latency, variation time.Duration
 }
+
+// isSlow reports whether even a usual response looks like a stall. Requests then probably wait in queues of different lengths.
+func (f *flow) isSlow() bool { return f.latency >= shortestStall }
 
 // flowsOf returns the flows that a request is part of, the most specific first. The caller holds n.mu.
 func (n *Node) flowsOf(kind Kind) []*flow {
@@ -68,11 +73,13 @@ func (n *Node) received(kind Kind) {
 func (n *Node) completed(kind Kind, sent time.Time, latency time.Duration) {
 	n.country.copies.earn()
 	n.country.attempts.earn()
+	n.country.retries.earn()
 
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	flows := n.flowsOf(kind)
 	for _, f := range flows {
+		f.lastDone = time.Now()
 		if sent.After(f.newestDone) {
 			f.newestDone = sent
 		}
@@ -91,12 +98,19 @@ func (n *Node) hasCompletedSince(t time.Time) bool {
 	return n.all.newestDone.After(t)
 }
 
+// isSlow reports whether the node is slow to respond to requests of this kind.
+func (n *Node) isSlow(kind Kind) bool {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.flowsOf(kind)[0].isSlow()
+}
+
 // diagnosis is the likely reason why a request has no response yet.
 type diagnosis int
 
 const (
 	onItsWay  diagnosis = iota // it is young, or waits behind other responses
-	overtaken                  // later requests have their responses, so it is probably lost
+	overtaken                  // a quick node has responded to later requests, so it is probably lost
 	unclear                    // it is lost, or the node is slow
 )
 
@@ -120,7 +134,9 @@ func (n *Node) diagnose(kind Kind, progress time.Time, copies int) diagnosis {
 			return onItsWay
 		}
 	}
-	if kind != Waiting && n.all.newestDone.After(progress) {
+
+	// At a slow node, most requests are overtaken. Copying them all would keep its queues from draining.
+	if kind != Waiting && !flows[0].isSlow() && n.all.newestDone.After(progress) {
 		return overtaken
 	}
 	return unclear

@@ -69,8 +69,13 @@ func (c *Country) hangs(urls []string, i int, began time.Time) bool {
 // Preferred returns the index of the node to try first.
 func (c *Country) Preferred(urls []string) int {
 	c.mu.Lock()
-	defer c.mu.Unlock()
-	return max(0, slices.Index(urls, c.preferred))
+	preferred := max(0, slices.Index(urls, c.preferred))
+	c.mu.Unlock()
+
+	if len(urls) < 2 {
+		return preferred
+	}
+	return c.leastLimited(urls, preferred)
 }
 
 // Skip makes later calls start at the node after urls[i].

@@ -37,7 +37,7 @@ func (s Sender) RoundTrip(r *http.Request) (*http.Response, error) {
 	}
 
 	result := x.run(ctx)
-	x.claim.settle(result == x.original && result.decides())
+	x.claim.settle(x.copiesWereNeedless(result))
 	s.Node.noteResult(result.err)
 	if result.panicked != nil {
 		panic(result.panicked)
@@ -111,6 +111,15 @@ func (x *exchange) check(ctx context.Context) {
 	}
 	x.copies++
 	x.start(ctx)
+}
+
+// copiesWereNeedless reports whether the original would have had its response too. At a slow node, a copy that wins has probably
+// only found a shorter queue.
+func (x *exchange) copiesWereNeedless(result *transfer) bool {
+	if !result.decides() {
+		return false
+	}
+	return result == x.original || x.sender.Node.isSlow(x.sender.Kind)
 }
 
 func (x *exchange) start(ctx context.Context) *transfer {

@@ -1,11 +1,13 @@
 package transport
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
 	"net/http"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -31,12 +33,15 @@ type script struct {
 func (s *script) RoundTrip(r *http.Request) (*http.Response, error) {
 	n := int(s.sent.Add(1))
 	next := s.replies[min(n, len(s.replies))-1]
-	body, _ := io.ReadAll(r.Body)
+	body, _ := io.ReadAll(cmp.Or(r.Body, io.ReadCloser(http.NoBody)))
 	if !sleep.For(r.Context(), next.after) {
 		return nil, r.Context().Err()
 	}
 
 	header := http.Header{}
+	if next.status == http.StatusTooManyRequests {
+		header.Set("Retry-After", "2")
+	}
 	if next.status == http.StatusGone || next.status == http.StatusTooManyRequests {
 		header.Set("Content-Type", "application/problem+json")
 	}
@@ -103,17 +108,120 @@ func TestOnlyNeedlessCopiesUseBudget(t *testing.T) {
 			t.Errorf("a slow node has got %d copies, want at most %d", copies, most)
 		}
 
-		// The budget is used up, but a later request overtakes this one.
-		time.AfterFunc(roundTrip, func() { send(node, &script{replies: []reply{{0, http.StatusOK}}}) })
-		if got := lostOnce(); got != "2?" {
-			t.Errorf("an overtaken request: got %q, want the copy's response", got)
-		}
-
 		time.Sleep(refillAfter)
 		if got := lostOnce(); got != "2?" {
 			t.Errorf("after a quiet minute: got %q, want the copy's response", got)
 		}
 	})
+}
+
+// usually returns a node that has given many responses after this time.
+func usually(latency time.Duration) *Node {
+	node := NewCountry(time.Now).Node("a")
+	for range 50 {
+		send(node, &script{replies: []reply{{latency, http.StatusOK}}})
+	}
+	time.Sleep(refillAfter)
+	return node
+}
+
+func exhaust(b *budget) {
+	c := &claim{budget: b}
+	for range 10 * hedgeBurst {
+		c.take(true)
+	}
+	c.settle(true)
+}
+
+// timeToCopy loses a request, and returns when its copy was sent.
+func timeToCopy(node *Node) time.Duration {
+	began := time.Now()
+	send(node, &script{replies: []reply{lost, {0, http.StatusOK}}})
+	return time.Since(began)
+}
+
+func TestStallTimeFollowsUsualResponseTime(t *testing.T) {
+	for latency, want := range map[time.Duration]time.Duration{
+		roundTrip:               shortestStall,
+		1950 * time.Millisecond: 2 * time.Second,
+		5 * time.Second:         longestStall,
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			if got := timeToCopy(usually(latency)); got != want {
+				t.Errorf("with responses after %s: got a copy after %s, want %s", latency, got, want)
+			}
+		})
+	}
+}
+
+func TestOvertakenRequestNeedsNoTokenUnlessNodeIsSlow(t *testing.T) {
+	for latency, want := range map[time.Duration]string{roundTrip: "2?", 2 * time.Second: context.DeadlineExceeded.Error()} {
+		synctest.Test(t, func(t *testing.T) {
+			node := usually(latency)
+			exhaust(&node.country.copies)
+
+			time.AfterFunc(checkEvery, func() { send(node, &script{replies: []reply{{latency, http.StatusOK}}}) })
+			if got := send(node, &script{replies: []reply{lost, {0, http.StatusOK}}}); got != want {
+				t.Errorf("with responses after %s: got %q, want %q", latency, got, want)
+			}
+		})
+	}
+}
+
+func TestWinningCopyAtSlowNodeUsesBudget(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const requests = 40
+		node := usually(2 * time.Second)
+		before, _ := node.country.Hedges()
+
+		for range requests {
+			send(node, &script{replies: []reply{{8 * time.Second, http.StatusOK}, {2 * time.Second, http.StatusOK}}})
+		}
+		after, _ := node.country.Hedges()
+		if copies, most := after-before, uint64(hedgeBurst+requests/responsesPerHedge); copies < hedgeBurst || copies > most {
+			t.Errorf("got %d copies, want %d to %d", copies, hedgeBurst, most)
+		}
+	})
+}
+
+// On a slow link, a request waits behind the responses to earlier ones.
+func TestRequestBehindEarlierResponsesIsNotCopied(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		node := NewCountry(time.Now).Node("a")
+		var earlier sync.WaitGroup
+		defer earlier.Wait()
+		earlier.Go(func() {
+			for range 10 {
+				time.Sleep(500 * time.Millisecond)
+				node.received(Ordinary)
+			}
+		})
+
+		s := &script{replies: []reply{{5 * time.Second, http.StatusOK}}}
+		send(node, s)
+		if got := s.sent.Load(); got != 1 {
+			t.Errorf("got %d requests, want no copy", got)
+		}
+	})
+}
+
+func TestLaterFetchesStartAtNodeThatSucceeded(t *testing.T) {
+	c := NewCountry(time.Now)
+	urls := []string{"a", "b", "c"}
+	c.Try(t.Context(), urls, 0, func(_ context.Context, node int) Outcome {
+		if node == 2 {
+			return Succeeded
+		}
+		return Failed
+	})
+	if got := c.Preferred(urls); got != 2 {
+		t.Errorf("after a failover to node 2: got the preferred node %d", got)
+	}
+
+	c.Try(t.Context(), urls, 1, func(context.Context, int) Outcome { return Succeeded })
+	if got := c.Preferred(urls); got != 1 {
+		t.Errorf("after a success at node 1: got the preferred node %d", got)
+	}
 }
 
 func TestHungNodeIsLeftWithoutBudget(t *testing.T) {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/dcann/dcann/internal/plumbing/outbound"
 	"github.com/dcann/dcann/internal/plumbing/silence"
+	"github.com/dcann/dcann/registry/wire"
 )
 
 // transfer sends a request once, reads the whole response, and records its progress.
@@ -101,6 +102,11 @@ func (t *transfer) roundTrip(ctx context.Context, r *http.Request) (_ *http.Resp
 	if served {
 		t.sender.Node.completed(t.sender.Kind, t.sent, latency)
 	}
+	if response.StatusCode == http.StatusTooManyRequests {
+		problem := wire.ReadProblem(response.StatusCode, response.Header, body.buffer.Bytes(), time.Now())
+		t.sender.Node.refused(problem.RetryAfter)
+	}
+
 	whole := *response
 	whole.Body = body
 	return &whole, nil

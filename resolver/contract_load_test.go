@@ -1,0 +1,138 @@
+package resolver_test
+
+import (
+	"strings"
+	"time"
+)
+
+// These scenarios check the rows of the contract about load: a resolver never multiplies it, and does not hold its callers in an outage.
+
+// startCounted is startWarm for a scenario that compares requests with lookups. So it has no polls, and no second country.
+func (r *run) startCounted() {
+	r.follow = false
+	r.foreignProvider = false
+	r.startWarm()
+	r.network.takeTraffic()
+}
+
+func pausedRegistry(r *run) {
+	const (
+		throughput = 4 // of one node
+		before     = 2 * time.Second
+		pause      = 8 * time.Second
+		recovery   = 50 * time.Second
+	)
+	r.topology = pick(r.random, requestBalancer, requestBalancer, r.topology)
+	r.startCounted()
+
+	// Only a balancer of requests spreads one resolver's lookups evenly. Otherwise one node may get all of them.
+	rate := 0.75 * throughput
+	if r.topology == requestBalancer {
+		rate *= 3
+	}
+	r.network.setThroughput(throughput)
+
+	paused := []string{"xz0", "xz1", "xz2"}[:pick(r.random, 1, 2, 2, 3)]
+	time.AfterFunc(before, func() { r.network.pause(pause, paused...) })
+	recovered := time.Now().Add(before + pause + recovery)
+	calls := r.uncachedLoad(rate, time.Until(recovered)+5*time.Second)
+
+	r.Logf("%d nodes paused; %d lookups, %d failed, %d requests", len(paused), len(calls), len(failed(calls)), r.network.takeTraffic().requests)
+	r.wantResults(since(calls, recovered), 3*time.Second)
+}
+
+func unevenResponses(r *run) {
+	r.topology = pick(r.random, oneURL...)
+	r.startCounted()
+	r.network.setResponseTimes(500*time.Millisecond, 6*time.Second)
+
+	calls := r.uncachedLoad(5, 50*time.Second)
+	requests := r.network.takeTraffic().requests
+	r.Logf("%d lookups, %d failed, %d requests", len(calls), len(failed(calls)), requests)
+	if 100*requests > 115*len(calls) {
+		r.Errorf("%d lookups have caused %d requests, want at most 15%% more", len(calls), requests)
+	}
+
+	// The server's deadline of 3 s leaves time for 40 to 45% of the responses.
+	mayFail := 0
+	if r.frontEnd == httpServer {
+		mayFail = len(calls) * 70 / 100
+	}
+	if missed := failed(calls); len(missed) > mayFail {
+		r.Errorf("%d of %d lookups have failed, want at most %d. The first: %s", len(missed), len(calls), mayFail, missed[0])
+	}
+}
+
+func halfQuota(r *run) {
+	const (
+		rate  = 8
+		lasts = 30 * time.Second
+	)
+	r.startCounted()
+	time.Sleep(pick(r.random, 0, 45*time.Second)) // then the shared check of the zone becomes due under the limit
+	r.network.setQuota(rate / 2)
+
+	calls := r.uncachedLoad(rate, lasts)
+	time.Sleep(time.Minute) // fetches can outlive their callers
+	requests := r.network.takeTraffic().requests
+	missed := failed(calls)
+	r.Logf("%d lookups, %d failed, %d requests", len(calls), len(missed), requests)
+
+	if requests > 2*len(calls) {
+		r.Errorf("%d lookups have caused %d requests, want at most twice as many", len(calls), requests)
+	}
+	if succeeded, quota := len(calls)-len(missed), len(calls)/2; succeeded < quota*8/10 {
+		r.Errorf("%d lookups have succeeded, although the quota allows %d", succeeded, quota)
+	}
+	for _, c := range missed {
+		if !strings.Contains(c.err.Error(), "rate limit") {
+			r.Errorf("the error does not name the rate limit: %s", c)
+			break
+		}
+	}
+}
+
+// The list is not retried. Its rows wait for the quota inside the resolver.
+func listThroughRateLimit(r *run) {
+	r.frontEnd = pick(r.random, httpServer, command)
+	r.startCounted()
+	r.network.setQuota(pick[float64](r.random, 6, 15))
+
+	c := r.lookUpWithRetries(r.take(4*batchSize), 0)
+	got := r.network.takeTraffic()
+	r.Logf("%s; %d requests, %d beyond the quota", c, got.requests, got.limited)
+	if c.err != nil {
+		r.Errorf("the list did not get through: %s", c)
+	}
+	if got.limited == 0 {
+		r.Error("the list has not met the rate limit")
+	}
+}
+
+func hungRegistry(r *run) {
+	const rate = 5
+	r.frontEnd = httpServer
+	r.startWarm()
+	lasts := between(r.random, 25*time.Second, time.Minute)
+	end := time.Now().Add(lasts)
+	r.network.schedule(pick(r.random, noResponse, frozen), "xz", lasts)
+
+	calls := r.uncachedLoad(rate, lasts-3*time.Second) // later callers may wait for a probe that succeeds
+
+	// The first caller that is rejected at once shows that the outage is confirmed.
+	for len(calls) > 0 && calls[0].took > 0 {
+		calls = calls[1:]
+	}
+	slow := 0
+	for _, c := range calls {
+		if c.took > 1500*time.Millisecond {
+			slow++
+		}
+	}
+
+	r.Logf("%d of %d callers have waited over 1.5 s", slow, len(calls))
+	if len(calls) == 0 || 100*slow > 5*len(calls) {
+		r.Error("want a confirmed outage, in which at most 5% of the callers wait that long")
+	}
+	r.wantRecovery(end)
+}

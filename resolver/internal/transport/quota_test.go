@@ -1,0 +1,104 @@
+package transport
+
+import (
+	"context"
+	"net/http"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/dcann/dcann/resolver/internal/flight"
+)
+
+// retryAfter is that of a script's 429.
+const retryAfter = 2 * time.Second
+
+var (
+	refused  = reply{0, http.StatusTooManyRequests}
+	accepted = reply{0, http.StatusOK}
+)
+
+// sendWithinQuota returns the status of the response, or 0.
+func sendWithinQuota(ctx context.Context, node *Node, s *script, timeout time.Duration) int {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+
+	r, _ := http.NewRequestWithContext(ctx, http.MethodGet, "http://node", nil)
+	response, err := WithinQuota{Sender{Node: node, Next: s, MaxBytes: 100}}.RoundTrip(r)
+	if err != nil {
+		return 0
+	}
+	defer response.Body.Close()
+	return response.StatusCode
+}
+
+func TestRefusedRequestIsRepeatedAfterRetryAfter(t *testing.T) {
+	for name, c := range map[string]struct {
+		replies []reply
+		timeout time.Duration
+		status  int
+		took    time.Duration
+	}{
+		"one refusal":     {[]reply{refused, accepted}, time.Minute, http.StatusOK, retryAfter},
+		"three refusals":  {[]reply{refused, refused, refused, accepted}, time.Minute, http.StatusOK, 3 * retryAfter},
+		"too little time": {[]reply{refused, accepted}, retryAfter / 2, http.StatusTooManyRequests, 0},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			began := time.Now()
+			status := sendWithinQuota(t.Context(), NewCountry(time.Now).Node("a"), &script{replies: c.replies}, c.timeout)
+			if took := time.Since(began); status != c.status || took != c.took {
+				t.Errorf("%s: got status %d after %s, want %d after %s", name, status, took, c.status, c.took)
+			}
+		})
+	}
+}
+
+func TestRefusedRequestIsNotRepeatedAfterItsCallerHasLeft(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		runner := flight.NewRunner()
+		defer runner.Close()
+		s := &script{replies: []reply{refused}}
+		fetch := flight.New(func(ctx context.Context) (int, error) {
+			return sendWithinQuota(ctx, NewCountry(time.Now).Node("a"), s, time.Minute), nil
+		}).Start(runner)
+
+		ctx, cancel := context.WithTimeout(t.Context(), retryAfter*3/2)
+		defer cancel()
+		fetch.Wait(ctx)
+
+		time.Sleep(time.Minute)
+		if got := s.sent.Load(); got != 2 {
+			t.Errorf("got %d requests, want one retry while the caller waits", got)
+		}
+	})
+}
+
+func TestWaitingRequestsShareFewRetriesAndAllSucceedWhenLimitEnds(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const (
+			requests = 100
+			limited  = 10 * time.Second
+			most     = requests + retryBurst + int(limited/freeRetryEvery)
+		)
+		node := NewCountry(time.Now).Node("a")
+		s := &script{replies: []reply{refused}}
+
+		var callers sync.WaitGroup
+		for range requests {
+			callers.Go(func() {
+				if status := sendWithinQuota(t.Context(), node, s, limited+5*time.Second); status != http.StatusOK {
+					t.Errorf("got status %d, want a success soon after the end of the limit", status)
+				}
+			})
+		}
+
+		time.Sleep(limited)
+		synctest.Wait()
+		if got := int(s.sent.Load()); got > most {
+			t.Errorf("under the limit: got %d requests, want at most %d", got, most)
+		}
+		s.replies = []reply{accepted}
+		callers.Wait()
+	})
+}
