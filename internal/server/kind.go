@@ -17,6 +17,7 @@ import (
 	"github.com/dcann/dcann/internal/plumbing/service"
 	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/server/process"
+	"github.com/dcann/dcann/internal/trust/transportwatch"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/resolver"
 )
@@ -84,7 +85,8 @@ type Env struct {
 	Registries *Registries        // see OpenRegistries
 	Resolver   *resolver.Resolver // only under Proved; it keeps passports in memory
 
-	resolving resolver.Options // of Resolver
+	resolving resolver.Options        // of Resolver
+	traffic   *transportwatch.Metrics // of Resolver, and of those from NewOutageResolver
 }
 
 // Parts are an open Role. A server that listens needs Public. All else may be nil.

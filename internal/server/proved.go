@@ -16,6 +16,7 @@ import (
 	"github.com/dcann/dcann/internal/plumbing/limit"
 	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/trust/transportwatch"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/resolver"
@@ -67,6 +68,8 @@ func (p *proved) Open(_ context.Context, env *Env) (*Parts, error) {
 	options.Timeout = resolver.GenerousTimeout
 	env.resolving = options
 	env.Resolver = resolver.New(env.Registries.Trust, options)
+	env.traffic = transportwatch.New(env.Resolver.Stats)
+	env.Metrics.MustRegister(env.traffic)
 
 	p.waiting.Store(new(fmt.Errorf("the server %w", ErrStarting)))
 	return &Parts{Public: http.HandlerFunc(p.public), Admin: http.HandlerFunc(p.admin), Front: p.front(env), Ready: p.ready,
@@ -90,7 +93,9 @@ func (p *proved) Open(_ context.Context, env *Env) (*Parts, error) {
 func (env *Env) NewOutageResolver(maxStale time.Duration) *resolver.Resolver {
 	options := env.resolving
 	options.MaxStale = maxStale
-	return resolver.New(env.Registries.Trust, options)
+	r := resolver.New(env.Registries.Trust, options)
+	env.traffic.Add(r.Stats)
+	return r
 }
 
 // front returns a wrapper that counts requests, and limits those of each address.

@@ -41,6 +41,7 @@ import (
 	"github.com/dcann/dcann/internal/plumbing/outbound"
 	"github.com/dcann/dcann/internal/trust/fetchlog"
 	"github.com/dcann/dcann/internal/trust/followwatch"
+	"github.com/dcann/dcann/internal/trust/transportwatch"
 	"github.com/dcann/dcann/internal/trust/trustfile"
 	"github.com/dcann/dcann/internal/trust/zonewatch"
 	"github.com/dcann/dcann/node/api"
@@ -145,8 +146,8 @@ func Open(c Config, log *slog.Logger) (s *Server, err error) {
 	}
 	s.resolver = resolver.New(trust, options)
 
-	c.HTTP.Metrics.MustRegister(s.fetches, followwatch.Metrics(s.resolver.FollowLag), collectors.NewGoCollector(),
-		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}),
+	c.HTTP.Metrics.MustRegister(s.fetches, followwatch.Metrics(s.resolver.FollowLag), transportwatch.New(s.resolver.Stats),
+		collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}),
 		prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "dcann_resolver_evidence",
 			Help: "Files with evidence against a log."}, func() float64 { return float64(s.evidence()) }))
 

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/resolver"
 	"github.com/dcann/dcann/resolver/gate/internal/accounts"
 	"github.com/dcann/dcann/resolver/gate/internal/damage"
 	"github.com/dcann/dcann/resolver/gate/internal/files"
@@ -186,6 +187,9 @@ func (g *Gate) Issuer() string {
 
 // FollowLag is resolver.Resolver.FollowLag, for the countries in Config.Resolver.Follow.
 func (g *Gate) FollowLag() map[registry.Country]time.Duration { return g.parties.FollowLag() }
+
+// ResolverStats is resolver.Resolver.Stats, for the gate's own resolver.
+func (g *Gate) ResolverStats() map[registry.Country]resolver.CountryStats { return g.parties.Stats() }
 
 // Ready returns an error if the gate cannot answer any request, or cannot store a revocation. Otherwise it returns a warning
 // for each thing that the gate cannot do now. With warnings holders can still revoke, so the gate should stay in service.

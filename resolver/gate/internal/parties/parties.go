@@ -371,6 +371,9 @@ func (ps *Resolver) FollowLag() map[registry.Country]time.Duration {
 	return ps.resolver.FollowLag()
 }
 
+// Stats is resolver.Resolver.Stats.
+func (ps *Resolver) Stats() map[registry.Country]resolver.CountryStats { return ps.resolver.Stats() }
+
 // FindWithProviders resolves a passport together with the providers of its strands.
 func (ps *Resolver) FindWithProviders(ctx context.Context, id registry.ID) (*resolver.Result, error) {
 	return ps.resolver.Find(ctx, string(id), resolver.Query{})

@@ -14,6 +14,7 @@ import (
 	"github.com/dcann/dcann/internal/server"
 	"github.com/dcann/dcann/internal/server/process"
 	"github.com/dcann/dcann/internal/trust/followwatch"
+	"github.com/dcann/dcann/internal/trust/transportwatch"
 	"github.com/dcann/dcann/node/files"
 	"github.com/dcann/dcann/resolver/gate"
 )
@@ -95,7 +96,7 @@ func (r *role) Open(ctx context.Context, env *server.Env) (*server.Parts, error)
 		return nil, errors.Join(err, stores.close())
 	}
 
-	env.Metrics.MustRegister(damagedGauge(g), &backlogCollector{gate: g}, followwatch.Metrics(g.FollowLag))
+	env.Metrics.MustRegister(damagedGauge(g), &backlogCollector{gate: g}, followwatch.Metrics(g.FollowLag), transportwatch.New(g.ResolverStats))
 	return &server.Parts{
 		Public: m.withOpenAPI(g), Admin: adminHandler(g, r.newBackupServer(ctx, env, g)),
 		ProbesAt: m.reserved, Ready: m.ready, Alive: m.stuck,

@@ -1,0 +1,37 @@
+package resolver
+
+import "github.com/dcann/dcann/registry"
+
+// BreakerState is the state of a country's circuit breaker: see Options.Backoff.
+type BreakerState int
+
+// The states, from good to bad.
+const (
+	BreakerClosed   BreakerState = iota // lookups go to the country
+	BreakerHalfOpen                     // one lookup probes whether its outage has ended, or the next one will
+	BreakerOpen                         // no lookup goes to the country
+)
+
+// CountryStats describes a resolver's traffic to one country. The counts start at New.
+type CountryStats struct {
+	Copies   uint64 // hedged requests: copies of a stalled request, on another connection
+	Attempts uint64 // hedged lookups: attempts at a further URL, beside a slow one
+	Breaker  BreakerState
+}
+
+// Stats returns the statistics of each country that the resolver has looked up, for a server's metrics.
+func (r *Resolver) Stats() map[registry.Country]CountryStats {
+	all := map[registry.Country]CountryStats{}
+	for country, state := range r.fetcher.countries.all() {
+		var s CountryStats
+		s.Copies, s.Attempts = state.transport.Hedges()
+
+		if breaker := state.transport.Breaker; breaker.IsOpen() {
+			s.Breaker = BreakerOpen
+		} else if !breaker.IsClosed() {
+			s.Breaker = BreakerHalfOpen
+		}
+		all[country] = s
+	}
+	return all
+}
