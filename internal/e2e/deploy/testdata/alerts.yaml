@@ -178,8 +178,8 @@ DcannGateFails:
 DcannFilesDamaged: {at: 1, fires: [dcann_gate_damaged_files 0 1], quiet: [dcann_gate_damaged_files 0 0]}
 DcannInodesRunOut:
   at: 6
-  fires: [dcann_gate_inodes 1000x6, dcann_gate_inodes_free 99x6]
-  quiet: [dcann_gate_inodes 1000x6, dcann_gate_inodes_free 100x6]
+  fires: [dcann_gate_inodes 1000x6 & dcann_gate_inodes_free 99x6]
+  quiet: [dcann_gate_inodes 1000x6 & dcann_gate_inodes_free 100x6]
 DcannOffersNotCollected:
   at: 62
   fires: ['dcann_offer_fetches_total{result="unreachable"} 0+9x62 & dcann_offer_fetches_total{result="ok"} 5x62']
