@@ -3,6 +3,8 @@ package state
 import (
 	"context"
 	"fmt"
+
+	"github.com/dcann/dcann/internal/pebbledisk"
 )
 
 // Compact runs a full compaction, so that the files hold only live data. Pebble's background compactions reach the
@@ -12,7 +14,7 @@ func (s *Store) Compact(ctx context.Context) error {
 		return err
 	}
 	if err := s.db.Compact(ctx, []byte{0}, []byte{0xff}, true); err != nil {
-		return fmt.Errorf("cannot compact the state: %w", plainError(err))
+		return fmt.Errorf("cannot compact the state: %w", pebbledisk.PlainError(err))
 	}
 	return nil
 }

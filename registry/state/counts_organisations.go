@@ -10,6 +10,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 
+	"github.com/dcann/dcann/internal/pebbledisk"
 	"github.com/dcann/dcann/internal/protocols/decline"
 	"github.com/dcann/dcann/registry"
 )
@@ -95,7 +96,7 @@ func (c *organisationCounter) list(db pebble.Reader) error {
 		all = append(all, ref(it.Key()[len(prefix):]))
 	}
 	if err := it.Close(); err != nil {
-		return plainError(err)
+		return pebbledisk.PlainError(err)
 	}
 
 	c.queue = all

@@ -7,6 +7,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 
+	"github.com/dcann/dcann/internal/pebbledisk"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -165,5 +166,5 @@ func scanPassports(it *pebble.Iterator, limit int) (found passportTally, err err
 	if !found.complete {
 		copy(found.next[:], it.Key()[1:])
 	}
-	return found, plainError(errors.Join(err, it.Close()))
+	return found, pebbledisk.PlainError(errors.Join(err, it.Close()))
 }

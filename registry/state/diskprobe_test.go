@@ -10,6 +10,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 
+	"github.com/dcann/dcann/internal/pebbledisk"
 	"github.com/dcann/dcann/internal/testkit"
 )
 
@@ -41,7 +42,7 @@ func TestCompactionDiskErrorClearsWhenDiskRecovers(t *testing.T) {
 		}
 
 		// The error stays for as long as no file can be created.
-		time.Sleep(5 * diskQuiet)
+		time.Sleep(5 * pebbledisk.QuietPeriod)
 		if err := s.DiskError(); !errors.Is(err, syscall.EIO) {
 			t.Errorf("while the disk fails: DiskError() = %v, want EIO", err)
 		}
@@ -49,26 +50,5 @@ func TestCompactionDiskErrorClearsWhenDiskRecovers(t *testing.T) {
 		creatable.Store(1000)
 		testkit.Eventually(t, "the end of the disk error", func() bool { return s.DiskError() == nil })
 		fx.checkIntegrity()
-	})
-}
-
-// The small probe file can be written, but real writes keep failing. That is one outage, not many.
-func TestDiskErrorStaysWhileOnlyTheProbeSucceeds(t *testing.T) {
-	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
-		outages := 0
-		d := newDiskHealth(vfs.NewMem(), "", func(error) { outages++ })
-		defer d.close()
-		must(t, d.probe())
-
-		// Each failed write pauses for diskRetry. So this lasts three times diskQuiet, the time after which an error may
-		// be cleared.
-		for range 3 * diskQuiet / diskRetry {
-			_ = d.do(func() error { return syscall.EFBIG })
-		}
-
-		if outages != 1 {
-			t.Errorf("%d outages were reported, want 1", outages)
-		}
 	})
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/sstable"
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/dcann/dcann/internal/pebbledisk"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -357,7 +358,7 @@ func tableRows(t *testing.T, out io.Writer, table []byte) {
 	t.Helper()
 	readable, err := sstable.NewSimpleReadable(vfs.NewMemFile(table))
 	must(t, err)
-	o := Options{}.withDefaults().pebble(newDiskHealth(vfs.Default, "", func(error) {}))
+	o := Options{}.withDefaults().pebble(pebbledisk.New(vfs.Default, "", false, func(error) {}))
 	o.EnsureDefaults()
 	r, err := sstable.NewReader(t.Context(), readable, o.MakeReaderOptions())
 	must(t, err)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 
+	"github.com/dcann/dcann/internal/pebbledisk"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -132,7 +133,7 @@ func loadIncarnations(db *pebble.DB) (l Incarnations, err error) {
 		l = append(l, Incarnation{Number: binary.BigEndian.Uint64(it.Key()[len(prefix):]),
 			Name: row.Name, Position: row.Position, Index: row.Index, Began: row.Began})
 	}
-	if err := errors.Join(err, plainError(it.Close())); err != nil {
+	if err := errors.Join(err, pebbledisk.PlainError(it.Close())); err != nil {
 		return nil, fmt.Errorf("cannot read the registry's list of restores and recoveries (incarnations): %w", err)
 	}
 	return l, nil

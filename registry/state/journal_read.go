@@ -8,6 +8,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 
+	"github.com/dcann/dcann/internal/pebbledisk"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/merkle"
 )
@@ -55,7 +56,7 @@ func (s *Store) Journal(from uint64, limit int) ([]JournalEntry, error) {
 		row.entry.Incarnation = cur.incarnations.Present().Number
 		entries = append(entries, row.entry)
 	}
-	if err := errors.Join(err, plainError(it.Close())); err != nil {
+	if err := errors.Join(err, pebbledisk.PlainError(it.Close())); err != nil {
 		return nil, fmt.Errorf("cannot read the journal: %w", err)
 	}
 	return entries, nil
@@ -72,7 +73,7 @@ func checkJournalEnd(r pebble.Reader, next uint64) error {
 	if it.Last() {
 		end = binary.BigEndian.Uint64(it.Key()[1:]) + 1
 	}
-	if err := plainError(it.Close()); err != nil {
+	if err := pebbledisk.PlainError(it.Close()); err != nil {
 		return fmt.Errorf("cannot read the end of the journal: %w", err)
 	}
 

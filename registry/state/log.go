@@ -9,6 +9,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 
+	"github.com/dcann/dcann/internal/pebbledisk"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/state/trees"
@@ -255,7 +256,7 @@ func readLeaves(r pebble.Reader, from, end uint64) ([]merkle.Leaf, error) {
 		leaf, err = decodeLeaf(binary.BigEndian.Uint64(it.Key()[1:]), it.Value())
 		leaves = append(leaves, leaf)
 	}
-	if err := errors.Join(err, plainError(it.Close())); err != nil {
+	if err := errors.Join(err, pebbledisk.PlainError(it.Close())); err != nil {
 		return nil, fmt.Errorf("cannot read the journal: %w", err)
 	}
 

@@ -40,4 +40,4 @@ func (s *Store) Metrics() Metrics {
 // the call grows with it too.
 func (s *Store) MapBytes() int64 { return s.visible.Load().trees.Map.MemoryBytes() }
 
-func (s *Store) usage() (vfs.DiskUsage, error) { return s.disk.fs.GetDiskUsage(s.disk.dir) }
+func (s *Store) usage() (vfs.DiskUsage, error) { return s.fs.GetDiskUsage(s.dir) }

@@ -1,7 +1,6 @@
 package state
 
 import (
-	"errors"
 	"fmt"
 
 	"github.com/cockroachdb/pebble/v2"
@@ -9,6 +8,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/sstable"
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/dcann/dcann/internal/pebbledisk"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -100,9 +100,8 @@ const (
 const flushesPerCompaction = 4
 
 // pebble returns the options for Pebble, with disk errors reported to d. The caller must Unref the cache.
-func (o Options) pebble(d *diskHealth) *pebble.Options {
+func (o Options) pebble(d *pebbledisk.Disk) *pebble.Options {
 	p := &pebble.Options{
-		FS:                          tableBufferFS{FS: &retryFS{FS: o.FS, disk: d}, closing: d.closed},
 		Cache:                       pebble.NewCache(o.CacheBytes),
 		MemTableSize:                o.MemTableBytes,
 		MemTableStopWritesThreshold: memTables,
@@ -115,22 +114,8 @@ func (o Options) pebble(d *diskHealth) *pebble.Options {
 		LBaseMaxBytes:               64 << 20,
 		MaxOpenFiles:                o.OpenFiles,
 		Logger:                      pebbleLogger{o.OnFatal},
-		EventListener: &pebble.EventListener{
-			BackgroundError: func(err error) {
-				if !errors.Is(err, errClosing) {
-					d.fail(plainError(err))
-				}
-			},
-			DataCorruption: func(i pebble.DataCorruptionInfo) {
-				d.recordDamage(fmt.Errorf("the state's file %s is damaged: %v", i.Path, plainError(i.Details)))
-			},
-			FlushEnd: func(i pebble.FlushInfo) {
-				if i.Err == nil {
-					d.succeeded()
-				}
-			},
-		},
 	}
+	d.Configure(p)
 
 	// With a single slot, one slow compaction lets the flushes pile up until Pebble stops all writes. The second is used for a scrub,
 	// and when work has piled up.
@@ -160,6 +145,6 @@ func (pebbleLogger) Errorf(string, ...any) {}
 
 // Fatalf never returns, because Pebble relies on that. It blocks the goroutine until the process ends.
 func (q pebbleLogger) Fatalf(format string, args ...any) {
-	q.fatal(plainError(fmt.Errorf(format, args...)))
+	q.fatal(pebbledisk.PlainError(fmt.Errorf(format, args...)))
 	select {}
 }

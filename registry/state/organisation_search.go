@@ -9,6 +9,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 
+	"github.com/dcann/dcann/internal/pebbledisk"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 )
@@ -95,7 +96,7 @@ func (s *Store) Organisations(q OrganisationQuery) (views []*View, next string, 
 	if ok { // the loop stopped before the end of the index
 		next = jws.EncodeBase64(last)
 	}
-	if err := errors.Join(err, plainError(it.Close())); err != nil {
+	if err := errors.Join(err, pebbledisk.PlainError(it.Close())); err != nil {
 		return nil, "", fmt.Errorf("read organisations: %w", err)
 	}
 	return views, next, nil

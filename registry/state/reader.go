@@ -5,6 +5,8 @@ import (
 	"fmt"
 
 	"github.com/cockroachdb/pebble/v2"
+
+	"github.com/dcann/dcann/internal/pebbledisk"
 )
 
 // This file has the readers for committed rows. The third implementation of reader is writer, which also sees
@@ -25,7 +27,7 @@ func (c committed) view(key []byte, f func([]byte) error) (bool, error) {
 		return false, nil
 	}
 	if err != nil {
-		return false, fmt.Errorf("cannot read the state: %w", plainError(err))
+		return false, fmt.Errorf("cannot read the state: %w", pebbledisk.PlainError(err))
 	}
 	err = f(value)
 	return true, errors.Join(err, closer.Close())
@@ -45,19 +47,19 @@ func (p *bloomReader) view(key []byte, f func([]byte) error) (found bool, err er
 	if p.it == nil {
 		p.it, err = p.db.NewIter(&pebble.IterOptions{UseL6Filters: true})
 		if err != nil {
-			return false, fmt.Errorf("cannot read the state: %w", plainError(err))
+			return false, fmt.Errorf("cannot read the state: %w", pebbledisk.PlainError(err))
 		}
 	}
 
 	if !p.it.SeekPrefixGE(key) {
 		if err := p.it.Error(); err != nil {
-			return false, fmt.Errorf("cannot read the state: %w", plainError(err))
+			return false, fmt.Errorf("cannot read the state: %w", pebbledisk.PlainError(err))
 		}
 		return false, nil
 	}
 	value, err := p.it.ValueAndErr()
 	if err != nil {
-		return false, fmt.Errorf("cannot read the state: %w", plainError(err))
+		return false, fmt.Errorf("cannot read the state: %w", pebbledisk.PlainError(err))
 	}
 	return true, f(value)
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 	"golang.org/x/sync/semaphore"
 
+	"github.com/dcann/dcann/internal/pebbledisk"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -134,7 +135,7 @@ func (s *Store) ScrubStep(ctx context.Context) error {
 		err = s.compactStep(ctx, pass)
 	}
 	if err != nil {
-		return fmt.Errorf("cannot remove erased data from the database files: %w", plainError(err))
+		return fmt.Errorf("cannot remove erased data from the database files: %w", pebbledisk.PlainError(err))
 	}
 	return nil
 }

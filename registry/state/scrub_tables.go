@@ -140,7 +140,7 @@ func (s *Store) awaitDeletions(ctx context.Context) error {
 // unlistedTables returns the names of the tables in the directory that are no part of the database. Each is obsolete, or is still
 // being written.
 func (s *Store) unlistedTables() (map[string]bool, error) {
-	names, err := s.disk.fs.List(s.disk.dir)
+	names, err := s.fs.List(s.dir)
 	if err != nil {
 		return nil, err
 	}
@@ -166,7 +166,7 @@ var tableName = regexp.MustCompile(`^[0-9]+\.sst$`)
 // retryDeletions deletes the tables that Pebble has failed to delete. Pebble itself tries again only when it is next opened.
 func (s *Store) retryDeletions() error {
 	for path := range s.scrub.events.undeleted.Range {
-		err := s.disk.fs.Remove(path.(string))
+		err := s.fs.Remove(path.(string))
 		if err != nil && !errors.Is(err, os.ErrNotExist) {
 			return fmt.Errorf("an old table cannot be deleted: %w", err)
 		}

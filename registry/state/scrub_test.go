@@ -21,6 +21,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/sstable"
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
+
+	"github.com/dcann/dcann/internal/pebbledisk"
 )
 
 // The scrub compacts Pebble's tables until no file has the bytes of an erased row.
@@ -53,7 +55,8 @@ func (s *scaledStore) open(fs vfs.FS) {
 	s.Store = openMem(s.t, vfs.NewMem())
 	must(s.t, s.db.Close())
 	s.fs = fs
-	s.disk.fs = fs
+	s.Store.fs = fs
+	s.disk = pebbledisk.New(fs, s.dir, false, func(error) {})
 
 	o := Options{FS: fs, CacheBytes: 8 << 20, MemTableBytes: 256 << 10}.withDefaults().pebble(s.disk)
 	defer o.Cache.Unref()

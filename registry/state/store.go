@@ -7,8 +7,10 @@ import (
 	"sync/atomic"
 
 	"github.com/cockroachdb/pebble/v2"
+	"github.com/cockroachdb/pebble/v2/vfs"
 	"golang.org/x/sync/semaphore"
 
+	"github.com/dcann/dcann/internal/pebbledisk"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/state/trees"
@@ -31,7 +33,9 @@ type Store struct {
 	rootZone Zone
 
 	db       *pebble.DB
-	disk     *diskHealth
+	fs       vfs.FS
+	dir      string
+	disk     *pebbledisk.Disk
 	readOnly bool
 	versions *versionTable // change counters of the records, for caches
 	orgs     *organisationCache
@@ -79,8 +83,7 @@ type visibleState struct {
 // apply later entries again. Only one process can have a state open.
 func Open(dir string, o Options) (*Store, error) {
 	o = o.withDefaults()
-	d := newDiskHealth(o.FS, dir, o.OnBackgroundError)
-	d.readOnly = o.ReadOnly
+	d := pebbledisk.New(o.FS, dir, o.ReadOnly, o.OnBackgroundError)
 	scrub := &tableScrub{stepping: semaphore.NewWeighted(1)}
 
 	popts := o.pebble(d)
@@ -88,8 +91,8 @@ func Open(dir string, o Options) (*Store, error) {
 	scrub.events.listen(popts.EventListener)
 	db, err := pebble.Open(dir, popts)
 	if err != nil {
-		d.close()
-		return nil, fmt.Errorf("cannot open the state in %s: %w", dir, plainError(err))
+		d.Close()
+		return nil, fmt.Errorf("cannot open the state in %s: %w", dir, pebbledisk.PlainError(err))
 	}
 
 	s := &Store{
@@ -97,6 +100,8 @@ func Open(dir string, o Options) (*Store, error) {
 		foreign:  o.Foreign,
 		rootZone: o.Zone,
 		db:       db,
+		fs:       o.FS,
+		dir:      dir,
 		disk:     d,
 		readOnly: o.ReadOnly,
 		versions: newVersionTable(),
@@ -111,7 +116,7 @@ func Open(dir string, o Options) (*Store, error) {
 		err = s.loadPass()
 	}
 	if err != nil {
-		d.close()
+		d.Close()
 		return nil, errors.Join(fmt.Errorf("cannot open the state in %s: %w", dir, err), db.Close())
 	}
 	return s, nil
@@ -188,7 +193,7 @@ func (s *Store) load() error {
 // the error. Nothing is lost then, because the Raft log has the entries.
 func (s *Store) Close() error {
 	err := s.Flush()
-	s.disk.close()
+	s.disk.Close()
 	if e := s.db.Close(); e != nil {
 		err = errors.Join(err, fmt.Errorf("cannot close the state: %w", e))
 	}
@@ -213,7 +218,7 @@ func (s *Store) DurableIndex() (uint64, error) {
 	if it.First() {
 		err = decodeRow(it.Value(), &row)
 	}
-	if err := errors.Join(err, plainError(it.Close())); err != nil {
+	if err := errors.Join(err, pebbledisk.PlainError(it.Close())); err != nil {
 		return 0, fmt.Errorf("cannot read the last Raft index that is stored on disk: %w", err)
 	}
 	return row.Index, nil
@@ -226,7 +231,7 @@ func (s *Store) Flush() error {
 		return nil
 	}
 
-	failing, _ := s.disk.state()
+	failing, _ := s.disk.State()
 	done, err := s.db.AsyncFlush()
 	if err != nil {
 		return fmt.Errorf("cannot flush the state: %w", err)
@@ -252,7 +257,7 @@ func (s *Store) Flush() error {
 // During an error, ApplyBatch continues in memory and blocks once the memtables are full. So a node should reject
 // writes as soon as there is an error, or earlier, when Metrics.DiskAvailable is low.
 func (s *Store) DiskError() error {
-	_, err := s.disk.state()
+	_, err := s.disk.State()
 	return err
 }
 
@@ -262,16 +267,12 @@ func (s *Store) ProbeDisk() error {
 	if err := s.DiskError(); err != nil || s.readOnly {
 		return err
 	}
-	return s.disk.probe()
+	return s.disk.Probe()
 }
 
 // Damage returns an error that names the first file found damaged, or nil. Reads of the damaged data fail.
 // All other data can still be read.
-func (s *Store) Damage() error {
-	s.disk.mu.Lock()
-	defer s.disk.mu.Unlock()
-	return s.disk.damage
-}
+func (s *Store) Damage() error { return s.disk.Damage() }
 
 // Configuration returns the newest encoded Raft configuration and its index, or nil and 0 if there is none.
 func (s *Store) Configuration() (data []byte, index uint64) {
@@ -341,7 +342,7 @@ func (s *Store) Checkpoint(dir string) error {
 		return err
 	}
 	if err := s.db.Checkpoint(dir); err != nil {
-		return fmt.Errorf("cannot write a snapshot of the state database to %s: %w", dir, plainError(err))
+		return fmt.Errorf("cannot write a snapshot of the state database to %s: %w", dir, pebbledisk.PlainError(err))
 	}
 	return nil
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 
+	"github.com/dcann/dcann/internal/pebbledisk"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -242,7 +243,7 @@ func firstDue(r pebble.Reader) (registry.Millis, error) {
 	defer it.Close()
 
 	if !it.First() {
-		return noneDue, plainError(it.Error())
+		return noneDue, pebbledisk.PlainError(it.Error())
 	}
 	t, _, _, _, ok := dueParts(bytes.Clone(it.Key()))
 	if !ok {

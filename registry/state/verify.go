@@ -6,6 +6,8 @@ import (
 	"fmt"
 
 	"github.com/cockroachdb/pebble/v2"
+
+	"github.com/dcann/dcann/internal/pebbledisk"
 )
 
 // Scan calls f with every replicated row of one snapshot, in key order. key and value are valid only during the call
@@ -32,7 +34,7 @@ func scan(ctx context.Context, r pebble.Reader, f func(key, value []byte) error)
 			err = ctx.Err()
 		}
 	}
-	if err := errors.Join(err, plainError(it.Close())); err != nil {
+	if err := errors.Join(err, pebbledisk.PlainError(it.Close())); err != nil {
 		return fmt.Errorf("cannot scan the state: %w", err)
 	}
 	return nil

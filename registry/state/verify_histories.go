@@ -8,6 +8,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 
+	"github.com/dcann/dcann/internal/pebbledisk"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
@@ -108,7 +109,7 @@ func (s *Store) recordsAfter(after registry.ID) ([]*record, error) {
 		}
 		records = append(records, rec)
 	}
-	return records, plainError(it.Error())
+	return records, pebbledisk.PlainError(it.Error())
 }
 
 // loadTrust trusts the key of the published checkpoint, without a quorum, and verifies the policy's history. The root zone adds

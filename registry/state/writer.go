@@ -8,6 +8,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 
+	"github.com/dcann/dcann/internal/pebbledisk"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -218,7 +219,7 @@ func (w *writer) keysFrom(start, prefix []byte, limit int) ([][]byte, error) {
 			written = written[1:]
 		}
 	}
-	return keys, plainError(it.Error())
+	return keys, pebbledisk.PlainError(it.Error())
 }
 
 // commit writes everything to Pebble in one batch. It does not wait for the disk: a later flush makes the

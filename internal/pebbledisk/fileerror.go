@@ -1,4 +1,4 @@
-package state
+package pebbledisk
 
 import "strings"
 
@@ -6,8 +6,8 @@ import "strings"
 // %+v, and their text can end in a marker line that means nothing to an operator.
 type fileError struct{ err error }
 
-// plainError wraps err as a fileError. It returns nil if err is nil.
-func plainError(err error) error {
+// PlainError wraps err as a fileError. It returns nil if err is nil.
+func PlainError(err error) error {
 	if err == nil {
 		return nil
 	}

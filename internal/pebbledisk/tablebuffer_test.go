@@ -1,4 +1,4 @@
-package state
+package pebbledisk
 
 import (
 	"errors"
@@ -59,7 +59,9 @@ func TestClosingAbortsTableWrites(t *testing.T) {
 	t.Parallel()
 	closing := make(chan struct{})
 	table, err := tableBufferFS{FS: vfs.NewMem(), closing: closing}.Create("1.sst", vfs.WriteCategoryUnspecified)
-	must(t, err)
+	if err != nil {
+		t.Fatal(err)
+	}
 	defer table.Close()
 
 	close(closing)

@@ -1,4 +1,4 @@
-package state
+package pebbledisk
 
 // This file finds the end of a disk error that no flush clears. Pebble also reports errors from compactions and from reading
 // table statistics, and repeats that work by itself. A node refuses writes during an error, so no flush may ever follow.
@@ -11,15 +11,15 @@ import (
 )
 
 const (
-	// diskQuiet is how long no operation may fail before the disk is probed. It spans many of Pebble's retries, so a fault that
+	// QuietPeriod is how long no operation may fail before the disk is probed. It spans many of Pebble's retries, so a fault that
 	// spares the probe's small file still keeps its error.
-	diskQuiet = 2 * time.Second
+	QuietPeriod = 2 * time.Second
 
-	diskProbeFile = "probe" // in the store's directory; Pebble ignores it
+	probeFile = "probe" // in the store's directory; Pebble ignores it
 )
 
 // startProbing starts awaitRecovery for an error that has just begun. The caller holds d.mu.
-func (d *diskHealth) startProbing() {
+func (d *Disk) startProbing() {
 	if d.readOnly || d.isClosed() {
 		return
 	}
@@ -28,9 +28,9 @@ func (d *diskHealth) startProbing() {
 	d.probes.Go(func() { d.awaitRecovery(outage) })
 }
 
-// awaitRecovery clears the error once nothing has failed for diskQuiet and a probe succeeds. It returns when the store closes,
+// awaitRecovery clears the error once nothing has failed for QuietPeriod and a probe succeeds. It returns when the store closes,
 // or when the error is cleared, which replaces the channel outage.
-func (d *diskHealth) awaitRecovery(outage chan struct{}) {
+func (d *Disk) awaitRecovery(outage chan struct{}) {
 	for {
 		d.mu.Lock()
 		recovered := d.failing != outage
@@ -41,11 +41,11 @@ func (d *diskHealth) awaitRecovery(outage chan struct{}) {
 		}
 
 		select {
-		case <-time.After(diskQuiet):
+		case <-time.After(QuietPeriod):
 		case <-d.closed:
 			return
 		}
-		err := d.probe()
+		err := d.Probe()
 
 		d.mu.Lock()
 		if err == nil && d.failures == failuresBefore {
@@ -55,9 +55,9 @@ func (d *diskHealth) awaitRecovery(outage chan struct{}) {
 	}
 }
 
-// probe creates, syncs and removes a file. The file is new each time, because a sync that has failed must never be repeated.
-func (d *diskHealth) probe() error {
-	path := d.fs.PathJoin(d.dir, diskProbeFile)
+// Probe creates, syncs and removes a file. The file is new each time, because a sync that has failed must never be repeated.
+func (d *Disk) Probe() error {
+	path := d.fs.PathJoin(d.dir, probeFile)
 	file, err := d.fs.Create(path, vfs.WriteCategoryUnspecified)
 	if err != nil {
 		return err

@@ -1,0 +1,33 @@
+package pebbledisk
+
+import (
+	"syscall"
+	"testing"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/dcann/dcann/internal/testkit"
+)
+
+// The small probe file can be written, but real writes keep failing. That is one outage, not many.
+func TestDiskErrorStaysWhileOnlyTheProbeSucceeds(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		outages := 0
+		d := New(vfs.NewMem(), "", false, func(error) { outages++ })
+		defer d.Close()
+		if err := d.Probe(); err != nil {
+			t.Fatal(err)
+		}
+
+		// Each failed write pauses for retryInterval. So this lasts three times QuietPeriod, the time after which an error may
+		// be cleared.
+		for range 3 * QuietPeriod / retryInterval {
+			_ = d.do(func() error { return syscall.EFBIG })
+		}
+
+		if outages != 1 {
+			t.Errorf("%d outages were reported, want 1", outages)
+		}
+	})
+}
