@@ -13,11 +13,15 @@
 //
 //	leaves       all leaves, 82 bytes each
 //	audited      how many leaves were validated, their root, and the largest checkpoint seen
+//	state/       what the rules know after those leaves; a cache of them (package auditstore)
+//	suspicion    a broken rule that is not confirmed yet; it blocks all approvals meanwhile
 //	*.evidence   proof of misbehaviour; any such file except clock.evidence blocks all further approvals
 //
-// At startup the auditor replays the stored leaves to rebuild its in-memory state, and fetches only the new ones. After
-// a restore, it copies the leaves that the new log shares with the former one. Start reading at Auditor.Audit; replica.go
-// handles the files, and download.go the requests.
+// New leaves are written first, then audited, and then the state. So after a crash the state can only be behind, and a start
+// replays the leaves that it lacks. A state that is ahead or damaged is rebuilt.
+//
+// Start reading at Auditor.Audit. replica.go validates new leaves, and download.go fetches them. load.go starts or rebuilds
+// the state, suspicion.go confirms a broken rule, rewind.go follows a restore, and recheck.go finds damaged leaves.
 //
 // This package is an implementation detail of dcann, and is not meant for import. See "Packages to import" in
 // ARCHITECTURE.md.
@@ -27,13 +31,16 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"log/slog"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/dcann/dcann/internal/auditstore"
 	"github.com/dcann/dcann/internal/plumbing/outbound"
-	"github.com/dcann/dcann/node/witness"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/audit"
 	"github.com/dcann/dcann/registry/client"
@@ -41,25 +48,38 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Config configures an Auditor. All fields are required.
+// Config configures an Auditor.
 type Config struct {
 	Data  string           // directory; only one Auditor at a time may use it
 	Trust *proof.Trust     // holds the key of the log
 	Nodes []*client.Client // nodes of one registry; at least one of them must serve the signed log
 	Now   func() time.Time
+
+	Log    *slog.Logger       // optional; gets what the auditor has found wrong with its own files
+	Budget *auditstore.Budget // optional; the auditors of one process share it
 }
 
 // Auditor audits the log of one registry. After a restore from a backup, the registry starts a new log with a higher epoch,
 // and the Auditor moves on to that. It is safe for concurrent use.
 type Auditor struct {
 	config   Config
+	fs       vfs.FS
 	registry atomic.Pointer[registryConfig]
-	progress atomic.Pointer[Progress]
-	epoch    atomic.Uint64 // the epoch of the newest log that the registry has published
+	status   status
 
-	lock      chan struct{}       // a lock, held while an audit runs; guards the fields below
+	closing   chan struct{} // closed by Close
+	closeOnce sync.Once
+
+	lock      chan struct{}       // a lock, held while a job runs; guards the fields below
 	replicas  map[string]*replica // by origin
 	preferred int                 // index of the node to ask first, modulo the number of nodes
+}
+
+// status is what an Auditor and its replicas tell each other. It needs no lock.
+type status struct {
+	progress atomic.Pointer[Progress]
+	epoch    atomic.Uint64 // the epoch of the newest log that the registry has published
+	settled  atomic.Bool   // none of the registry's logs has a suspicion
 }
 
 // registryConfig is the part of Config that SetRegistry can replace.
@@ -75,7 +95,19 @@ type Progress struct {
 	Size     int64     `json:"size"`     // size of the largest checkpoint
 	Subjects int       `json:"subjects"` // number of distinct things, such as passports, that the leaves are about
 	Time     wire.Time `json:"time"`     // of the last audited leaf
+
+	Activity  Activity `json:"-"`
+	Rechecked int64    `json:"-"` // leaves that the present pass of RecheckLeaves has read
 }
+
+// Activity is long work on the auditor's own files. Meanwhile it approves nothing. The zero value stands for none.
+type Activity int
+
+// The activities.
+const (
+	Replaying  Activity = iota + 1 // it loads, rebuilds or rewinds its state
+	Confirming                     // it rebuilds its state to confirm that the log has broken a rule
+)
 
 // Finding is the error for a log that has provably misbehaved. Its kind is Unverifiable.
 type Finding struct {
@@ -91,9 +123,16 @@ func (f *Finding) Unwrap() error { return registry.Unverifiable }
 
 // New returns an Auditor. It does no I/O.
 func New(c Config) *Auditor {
-	a := &Auditor{config: c, lock: make(chan struct{}, 1), replicas: map[string]*replica{}}
+	if c.Log == nil {
+		c.Log = slog.New(slog.DiscardHandler)
+	}
+	if c.Budget == nil {
+		c.Budget = new(auditstore.Budget)
+	}
+
+	a := &Auditor{config: c, fs: vfs.Default, closing: make(chan struct{}), lock: make(chan struct{}, 1), replicas: map[string]*replica{}}
 	a.SetRegistry(c.Trust, c.Nodes)
-	a.progress.Store(new(Progress))
+	a.status.progress.Store(new(Progress))
 	return a
 }
 
@@ -102,20 +141,31 @@ func (a *Auditor) SetRegistry(trust *proof.Trust, nodes []*client.Client) {
 	a.registry.Store(&registryConfig{trust, nodes})
 }
 
-// Close closes the files. No audit may be running.
+// Close interrupts any long work, makes the state durable, and closes the files. No call may be running.
 func (a *Auditor) Close() (err error) {
-	for _, l := range a.replicas {
-		err = errors.Join(err, l.file.Close())
+	a.closeOnce.Do(func() { close(a.closing) })
+	a.lock <- struct{}{}
+	defer func() { <-a.lock }()
+
+	for origin := range a.replicas {
+		err = errors.Join(err, a.closeReplica(origin))
 	}
 	return err
 }
 
 // Progress returns the progress of the latest audit. It is zero before the first.
-func (a *Auditor) Progress() Progress { return *a.progress.Load() }
+func (a *Auditor) Progress() Progress { return *a.status.progress.Load() }
 
 // AuditPublished fetches the published checkpoint of each node, and audits them from oldest to newest. The error is the
-// first final Finding, or else the result for the newest checkpoint.
+// first final Finding, or else the result for the newest checkpoint. It first settles any stored suspicion, for which it
+// needs no node.
 func (a *Auditor) AuditPublished(ctx context.Context) error {
+	if !a.status.settled.Load() {
+		if err := a.exclusively(ctx, a.settleSuspicions); err != nil {
+			return err
+		}
+	}
+
 	nodes := a.registry.Load().nodes
 	all := make([]proof.Checkpoint, len(nodes))
 	errs := make([]error, len(nodes))
@@ -133,7 +183,7 @@ func (a *Auditor) AuditPublished(ctx context.Context) error {
 
 	err := errs[0] // the result if no node has answered
 	for _, c := range all {
-		a.epoch.Store(all[len(all)-1].Epoch) // from now on, Audit refuses checkpoints of older epochs
+		a.status.epoch.Store(all[len(all)-1].Epoch) // from now on, Audit refuses checkpoints of older epochs
 		err = a.Audit(ctx, c.Note)
 		if f, found := errors.AsType[*Finding](err); found && f.Final {
 			break
@@ -156,7 +206,7 @@ func (a *Auditor) published(ctx context.Context, node *client.Client) (c proof.C
 }
 
 // Audit returns nil if the log obeys all rules up to a signed checkpoint, and the checkpoint's seal is within proof.MaxSkew
-// of this machine's clock. If ctx ends, the progress so far is kept.
+// of this machine's clock. If ctx ends, the progress so far is kept, and work on the auditor's own files continues.
 //
 // The error is a *Finding, audit.ErrUnknownType or an error of the disk. Or it is of kind Unverifiable for a wrong signature
 // or time, Unavailable if the registry does not serve the signed log, or Invalid if the auditor's own files are corrupt.
@@ -169,51 +219,34 @@ func (a *Auditor) Audit(ctx context.Context, signed string) error {
 	if err != nil {
 		return registry.Errorf(registry.Unverifiable, "%v", err)
 	}
-	if c.Epoch < a.epoch.Load() { // anybody could replay an old checkpoint to make the auditor load the whole old log
-		return registry.Errorf(registry.Unverifiable, "the log %s has ended: the registry now serves a newer log", c.Origin)
+	if c.Epoch < a.status.epoch.Load() { // anybody could replay an old checkpoint to make the auditor load the whole old log
+		return errEnded(c.Origin)
 	}
 
-	select {
-	case a.lock <- struct{}{}:
-		defer func() { <-a.lock }()
-	case <-ctx.Done():
-		p := a.Progress()
-		return registry.Errorf(registry.Unavailable, "the auditor has checked only %d of the log's %d entries: try again",
-			p.Audited, p.Size)
-	}
+	return a.exclusively(ctx, func(long context.Context) error {
+		a.closeEndedLogs()
+		l, err := a.replica(c.Origin)
+		if err != nil {
+			return err
+		}
 
-	l, err := a.replica(ctx, c.Origin)
-	if err != nil {
-		return err
-	}
-	err = a.catchUp(ctx, l, c)
-	if err == nil {
-		c.Note = signed // with the cosignatures
-		err = a.checkSeal(l, c, receivedAt)
-	}
-	if lie, ok := errors.AsType[*audit.Lie](err); ok {
-		return l.keepEvidence(lie)
-	}
-	return err
+		return a.withState(long, l, func() error {
+			if err := a.catchUp(ctx, long, l, c); err != nil {
+				return err
+			}
+			if err := l.state.LimitTail(); err != nil {
+				return err
+			}
+
+			cosigned := c
+			cosigned.Note = signed
+			return a.checkSeal(l, cosigned, receivedAt)
+		})
+	})
 }
 
-// replica returns the local copy of a log, and opens it on first use. It returns an error if the log is known to have
-// misbehaved.
-func (a *Auditor) replica(ctx context.Context, origin string) (*replica, error) {
-	l := a.replicas[origin]
-	if l == nil {
-		dir, err := witness.MakeDir(a.config.Data, origin)
-		if err != nil {
-			return nil, err
-		}
-		l = &replica{dir: dir, replay: audit.NewReplay(origin), target: proof.Checkpoint{Origin: origin}, progress: &a.progress}
-		if err := l.open(ctx, a.registry.Load().trust); err != nil {
-			return nil, err
-		}
-		l.former, _ = formerLog(a.config.Data, origin) // without it, all leaves are fetched; Loss reports the error
-		a.replicas[origin] = l
-	}
-	return l, l.checkEvidence()
+func errEnded(origin string) error {
+	return registry.Errorf(registry.Unverifiable, "the log %s has ended: the registry now serves a newer log", origin)
 }
 
 // checkSeal checks that c ends in a seal whose time is close to receivedAt, when the auditor received c.

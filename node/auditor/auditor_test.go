@@ -3,11 +3,8 @@ package auditor
 import (
 	"bytes"
 	"errors"
-	"flag"
 	"net/http"
 	"os"
-	"runtime"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -244,47 +241,4 @@ func TestSealWithWrongTimeIsNotApproved(t *testing.T) {
 	f.expectAudit(slow, registry.Unverifiable, "a clock is wrong")
 	f.Skew = 10 * time.Minute
 	f.expectAudit(f.Seal(), registry.Unverifiable, "a clock is wrong")
-}
-
-var subjects = flag.Int("subjects", 1_000_000, "of the log in BenchmarkAudit")
-
-// BenchmarkAudit audits a log of new passports with a seal after every 1,024, over HTTP and with all files.
-// The server runs in the same process.
-func BenchmarkAudit(b *testing.B) {
-	f := newFixture(b)
-	now := time.Now()
-	whole := new(merkle.WholeMap[struct{}])
-	var leaves []merkle.Leaf
-	for i := range *subjects {
-		l := rogue.Must(merkle.NewLeaf(merkle.TypeCreate, merkle.RecordKey(strconv.Itoa(i)), 0, now.UnixMilli(), [32]byte{}))
-		opening, _ := whole.Edit(l.Subject())
-		*opening = opening.Next(l)
-		leaves = append(leaves, l)
-		if i%1024 == 1023 || i == *subjects-1 {
-			leaves = append(leaves, rogue.Must(merkle.NewSeal(whole.Root(), 1, now.UnixMilli())))
-		}
-	}
-
-	v := f.Seal().With(leaves)
-	f.config.Now = func() time.Time { return now }
-	whole = nil
-	heap := func() (m runtime.MemStats) {
-		runtime.GC()
-		runtime.ReadMemStats(&m)
-		return m
-	}
-
-	before := heap()
-	for b.Loop() {
-		f.config.Data = b.TempDir()
-		f.restart()
-		f.expectAudit(v, nil, "")
-	}
-
-	b.ReportMetric(float64(b.N)*float64(v.Size)/b.Elapsed().Seconds(), "leaves/s")
-	b.ReportMetric(float64(heap().HeapAlloc-before.HeapAlloc)/(1<<20), "heap-MiB")
-	f.restart()
-	began := time.Now()
-	f.expectAudit(v, nil, "")
-	b.ReportMetric(time.Since(began).Seconds(), "restart-s")
 }

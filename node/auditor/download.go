@@ -1,15 +1,11 @@
 package auditor
 
 import (
-	"bytes"
 	"context"
-	"io"
 	"os"
-	"slices"
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/dcann/dcann/registry/audit"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
@@ -119,9 +115,8 @@ func (d download) fetch(ctx context.Context, tiles []*leafTile, fetchers int) er
 }
 
 // reuse takes from the former log each full tile that has the same hash in the target. A restored registry begins with the
-// leaves of its backup, so that is nearly all of them. One request brings the hashes of 256 tiles.
+// leaves of its backup, so this saves most downloads if the former state could not be rewound.
 func (d download) reuse(ctx context.Context, tiles []*leafTile) error {
-	const hashSize = int64(len(merkle.Hash{}))
 	fullTiles := min(d.former.size, d.target.Size) / tileWidth
 	upper := d.node.Tiles(ctx, d.target)
 
@@ -138,10 +133,7 @@ func (d download) reuse(ctx context.Context, tiles []*leafTile) error {
 			return err
 		}
 
-		tree, _ := merkle.Log{}.Append(stored...)
-		root := tree.Root()
-		offset := t.index % tileWidth * hashSize
-		if bytes.Equal(root[:], hashes[offset:offset+hashSize]) {
+		if hashOfTile(stored) == hashIn(hashes, t.index) {
 			t.leaves = stored
 		}
 	}
@@ -149,17 +141,11 @@ func (d download) reuse(ctx context.Context, tiles []*leafTile) error {
 }
 
 // tile reads one full tile of leaves.
-func (l storedLog) tile(index int64) (leaves []merkle.Leaf, _ error) {
+func (l storedLog) tile(index int64) ([]merkle.Leaf, error) {
 	file, err := os.Open(l.dir.File(leavesFile))
 	if err != nil {
 		return nil, err
 	}
 	defer file.Close()
-
-	const size = tileWidth * merkle.LeafSize
-	err = audit.ReadLeaves(io.NewSectionReader(file, index*size, size), tileWidth, func(read []merkle.Leaf) error {
-		leaves = slices.Concat(leaves, read)
-		return nil
-	})
-	return leaves, err
+	return readTile(file, index, tileWidth)
 }

@@ -10,11 +10,10 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"strings"
+	"sort"
 
 	"github.com/dcann/dcann/node/witness"
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/registry/audit"
 	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/wire"
@@ -30,8 +29,8 @@ type Loss struct {
 	Entries map[registry.EntryType]int64
 }
 
-// Loss compares the audited log origin with the latest earlier log of its country that the auditor has. It reads both from the
-// disk, and holds up no audit.
+// Loss compares the audited log origin with the latest earlier log of its country that the auditor has. It reads only the leaves
+// after their shared prefix, and holds up no audit.
 func (a *Auditor) Loss(ctx context.Context, origin string) (Loss, error) {
 	former, err := formerLog(a.config.Data, origin)
 	if err != nil || former.origin == "" {
@@ -59,30 +58,27 @@ func readStoredLog(dir witness.Dir) (storedLog, error) {
 		return l, err
 	}
 
-	var root string
-	if _, err := fmt.Sscanf(string(text), auditedFormat, &l.size, &root); err != nil {
+	audited, signed, err := parseAudited(string(text))
+	if err != nil {
 		return l, fmt.Errorf("%s is damaged: %w", dir.File(auditedFile), err)
 	}
-	_, signed, _ := strings.Cut(string(text), "\n")
-	l.origin, _, _ = strings.Cut(signed, "\n")
+	l.size = audited.Size
+	l.origin = originOf(signed)
 	return l, nil
 }
 
 // formerLog returns the country's log with the highest epoch below that of origin, or the zero value. Its host may differ,
 // because another operator may have taken the country over.
 func formerLog(data, origin string) (former storedLog, _ error) {
-	entries, err := os.ReadDir(data)
+	dirs, err := logDirs(data)
 	if err != nil {
 		return former, err
 	}
 
 	country, epoch := proof.SplitOrigin(origin)
 	var highest uint64
-	for _, entry := range entries {
-		if !entry.IsDir() || len(entry.Name()) != len(wire.OriginHash(origin)) {
-			continue
-		}
-		l, err := readStoredLog(witness.Dir(filepath.Join(data, entry.Name())))
+	for _, dir := range dirs {
+		l, err := readStoredLog(dir)
 		if errors.Is(err, fs.ErrNotExist) {
 			continue
 		}
@@ -114,10 +110,11 @@ func compareLogs(ctx context.Context, former, later storedLog) (Loss, error) {
 	defer laterFile.Close()
 
 	loss := Loss{Former: former.origin, Entries: map[registry.EntryType]int64{}}
-	laterLeaves := bufio.NewReaderSize(io.LimitReader(laterFile, later.size*merkle.LeafSize), 256<<10)
+	from := firstDifference(formerFile, laterFile, min(former.size-1, later.size))
+	laterLeaves := bufio.NewReaderSize(section(laterFile, from, later.size), 256<<10)
 	other := make([]byte, merkle.LeafSize)
 
-	err = audit.ReadLeaves(formerFile, former.size, func(leaves []merkle.Leaf) error {
+	err = readLeaves(formerFile, from, former.size, func(leaves []merkle.Leaf) error {
 		for _, leaf := range leaves {
 			n, err := io.ReadFull(laterLeaves, other)
 			if err != nil && !errors.Is(err, io.EOF) {
@@ -136,4 +133,16 @@ func compareLogs(ctx context.Context, former, later storedLog) (Loss, error) {
 		return Loss{}, fmt.Errorf("cannot compare %s with %s: %w", formerFile.Name(), laterFile.Name(), err)
 	}
 	return loss, nil
+}
+
+// firstDifference returns the index of the first of n leaves that differs between two files, or n. Two logs never agree again
+// once they have parted, because each leaf has a time and a salted hash. An unreadable leaf counts as different.
+func firstDifference(a, b io.ReaderAt, n int64) int64 {
+	var leafA, leafB [merkle.LeafSize]byte
+	return int64(sort.Search(int(n), func(i int) bool {
+		offset := int64(i) * merkle.LeafSize
+		_, errA := a.ReadAt(leafA[:], offset)
+		_, errB := b.ReadAt(leafB[:], offset)
+		return errA != nil || errB != nil || leafA != leafB
+	}))
 }

@@ -21,11 +21,27 @@ import (
 // checkpoint, the size and root hash that the registry has signed. The replica's target is the largest such checkpoint.
 
 // catchUp brings the local copy l up to the checkpoint c. It tries the registry's nodes in turn, until one serves the log.
-func (a *Auditor) catchUp(ctx context.Context, l *replica, c proof.Checkpoint) (err error) {
+// A rewind after a restore runs under long, and all else under ctx.
+func (a *Auditor) catchUp(ctx, long context.Context, l *replica, c proof.Checkpoint) error {
+	return a.fromAnyNode(ctx, func(s source) error {
+		if err := s.adopt(ctx, l, c); err != nil {
+			return err
+		}
+		if l.audited.Size == 0 && l.former.size > 0 {
+			if err := a.rewindFormer(long, s, l); err != nil {
+				return err
+			}
+		}
+		return s.extend(ctx, l)
+	})
+}
+
+// fromAnyNode calls try for each node, until its error is of another kind than Unavailable.
+func (a *Auditor) fromAnyNode(ctx context.Context, try func(source) error) (err error) {
 	nodes := a.registry.Load().nodes
 	for range nodes {
 		node := nodes[a.preferred%len(nodes)]
-		err = source{node}.catchUp(ctx, l, c)
+		err = try(source{node})
 		if !errors.Is(err, registry.Unavailable) || ctx.Err() != nil {
 			return err
 		}
@@ -38,25 +54,23 @@ func (a *Auditor) catchUp(ctx context.Context, l *replica, c proof.Checkpoint) (
 // source is the node that leaves are fetched from.
 type source struct{ node *client.Client }
 
-// catchUp checks that c is consistent with the largest checkpoint so far, and then fetches and validates all missing leaves.
-func (s source) catchUp(ctx context.Context, l *replica, c proof.Checkpoint) error {
+// adopt checks that c is consistent with the largest checkpoint so far, and makes the larger one the target.
+func (s source) adopt(ctx context.Context, l *replica, c proof.Checkpoint) error {
 	// The consistency proof is built from the hashes (tiles) of the larger checkpoint's tree. If the local copy is that
 	// tree, use it: a node that has forked may not serve it any more.
-	err := audit.Compare(c, l.target, func(larger proof.Checkpoint) merkle.Tiles {
-		if larger.Size == l.log.Size() {
-			return l
-		}
-		return s.node.Tiles(ctx, larger)
-	})
+	if max(c.Size, l.target.Size) == l.log.Size() {
+		return l.compareLocally(c)
+	}
+
+	err := audit.Compare(c, l.target, func(larger proof.Checkpoint) merkle.Tiles { return s.node.Tiles(ctx, larger) })
 	if err != nil {
 		return errNotServed(err)
 	}
 	if c.Size > l.target.Size {
 		l.target = c
 	}
-
 	l.publishProgress()
-	return s.extend(ctx, l)
+	return nil
 }
 
 // extend fetches and validates the leaves that l lacks of its target.
@@ -75,12 +89,11 @@ func (s source) extend(ctx context.Context, l *replica) error {
 
 	for b := range batches {
 		policies := s.policies(ctx, l, b.leaves)
-		if err := l.extend(b.leaves, b.end, policies); err != nil {
+		if err := l.extend(ctx, b.leaves, b.end, policies); err != nil {
 			cancel()
 			_ = downloading.Wait() // the next batch no longer matters
 			return err
 		}
-		l.publishProgress()
 	}
 
 	if err := downloading.Wait(); err != nil {
@@ -104,7 +117,7 @@ func errNotServed(err error) error {
 // hash of a policy, so the content must be fetched separately. policies returns nil if the replay has all versions and
 // batch adds none. It also returns nil if the request fails, and the next batch then tries again.
 func (s source) policies(ctx context.Context, l *replica, batch []merkle.Leaf) []proof.Entry {
-	_, complete := l.replay.Policies()
+	_, complete := l.rules.Policies()
 	isPolicy := func(leaf merkle.Leaf) bool { return leaf.Type() == merkle.TypePolicy }
 	if complete && !slices.ContainsFunc(batch, isPolicy) {
 		return nil

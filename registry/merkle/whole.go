@@ -1,6 +1,6 @@
 package merkle
 
-// WholeMap is the map with all its subjects and nodes in memory, for an auditor. It has the same root as a
+// WholeMap is the map with all its subjects and nodes in memory, for checking evidence. It has the same root as a
 // [Map] of the same openings, but computes it in another way: it shares only the hash functions. It proves
 // nothing and keeps no older version.
 //

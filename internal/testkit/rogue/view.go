@@ -42,13 +42,22 @@ func (r *Registry) Seal() View {
 
 // With returns a view of other leaves, signed by the same key.
 func (v View) With(leaves []merkle.Leaf) View {
-	var pieces []merkle.Piece
-	v.log, pieces = merkle.Log{}.Append(leaves...)
-	v.Leaves = slices.Clip(leaves)
+	v.log = merkle.Log{}
 	v.tiles = map[merkle.Tile][]byte{}
+	return v.GrownTo(leaves)
+}
+
+// GrownTo is With for leaves that begin with those of v. It hashes only the new ones.
+func (v View) GrownTo(leaves []merkle.Leaf) View {
+	var pieces []merkle.Piece
+	v.log, pieces = v.log.Append(leaves[v.log.Size():]...)
+	v.Leaves = slices.Clip(leaves)
+	v.tiles = maps.Clone(v.tiles)
 	for _, p := range pieces {
-		v.tiles[merkle.Tile{Level: p.Level, Index: p.Index}] = p.Hashes
+		tile := merkle.Tile{Level: p.Level, Index: p.Index}
+		v.tiles[tile] = slices.Concat(v.tiles[tile], p.Hashes)
 	}
+
 	v.Checkpoint = proof.Checkpoint{Origin: v.of.Origin, Size: v.log.Size(), Root: v.log.Root(), Epoch: v.seal.Epoch,
 		Time: v.seal.Time.Time()}
 	v.Note = v.of.Sign(v.Text())

@@ -42,12 +42,12 @@ only a deactivation that is final. Once a minute it says how far it is.
 
 With --key and --name it also answers as a witness (see dcann witness --help), but cosigns
 only what it has replayed. Its /readyz also names a registry that fails. It needs 82 bytes of
-disk for each leaf, and 140 bytes of memory for each record and strand.
+disk for each leaf, and about 100 bytes of disk and 16 of memory for each record and strand.
 
-If the registry breaks a rule, the auditor keeps a file for dcann evidence, and ends with
-exit code 1, now and at every later start. A registry that is down, or whose clock is wrong,
-gets no cosignature, and is retried. After a restore, the auditor says how many entries of each
-type the new log lacks, and cosigns it all the same.
+If the registry breaks a rule, the auditor replays the log to confirm that. It then keeps a file
+for dcann evidence, and exits with code 1, now and at every later start. A registry that is down,
+or whose clock is wrong, gets no cosignature, and is retried. After a restore, the auditor says
+how many entries of each type the new log lacks, and cosigns it all the same.
 
 With --zone and --zone-root instead of URL, it is an auditor that the root zone recognises. It
 then needs a key, audits every country, and goes on with the others when one has lied.`,
@@ -121,7 +121,8 @@ func (r *auditorRole) Open(ctx context.Context, env *server.Env) (*server.Parts,
 	if err != nil {
 		return nil, err
 	}
-	a.auditor = auditor.New(auditor.Config{Data: env.Service.Data, Trust: r.trust, Nodes: nodes, Now: env.Session.Now})
+	a.auditor = r.newAuditor(r.trust, nodes)
+	r.readiness.watch("", a.auditor.Progress)
 
 	parts := new(server.Parts)
 	if r.cosigner != nil {
@@ -132,6 +133,10 @@ func (r *auditorRole) Open(ctx context.Context, env *server.Env) (*server.Parts,
 	parts.Run = a.run
 	parts.Close = a.auditor.Close
 	return parts, nil
+}
+
+func (p *cosigning) newAuditor(trust *proof.Trust, nodes []*client.Client) *auditor.Auditor {
+	return auditor.New(auditor.Config{Data: p.Service.Data, Trust: trust, Nodes: nodes, Now: p.Session.Now, Log: p.Log, Budget: &p.budget})
 }
 
 // auditing is the audit of one registry.
@@ -197,6 +202,9 @@ func (a *auditing) follow(ctx context.Context) error {
 		if err == nil {
 			a.reportLoss(ctx)
 		}
+		if err == nil && !a.once {
+			err = a.auditor.RecheckLeaves(ctx)
+		}
 
 		finding, found := errors.AsType[*auditor.Finding](err)
 		if found && finding.Evidence != "" {
@@ -210,7 +218,7 @@ func (a *auditing) follow(ctx context.Context) error {
 			return program.ConfigError(err)
 		}
 
-		a.readiness.setAudit(a.country, lastAudit{a.auditor.Progress().Audited, causeOf(err), err, a.loss.Entries})
+		a.readiness.setAudit(a.country, lastAudit{cause: causeOf(err), err: err, lost: a.loss.Entries})
 		var trouble *string
 		if err != nil {
 			trouble = new(err.Error())
@@ -241,9 +249,13 @@ func (a *auditing) report() string {
 	if a.country != "" {
 		line = string(a.country) + ": " + line
 	}
-	if p := a.auditor.Progress(); p.Audited > 0 {
+	p := a.auditor.Progress()
+	if p.Audited > 0 {
 		line = fmt.Sprintf("%s: %d of %d leaves keep the rules, up to %s; subjects: %d",
 			p.Origin, p.Audited, p.Size, p.Time, p.Subjects)
+	}
+	if p.Activity == auditor.Confirming {
+		line += "; WARNING: the log seems to break a rule, and is being replayed to confirm that"
 	}
 	if trouble := a.trouble.Load(); trouble != nil {
 		line += "; WARNING: " + *trouble

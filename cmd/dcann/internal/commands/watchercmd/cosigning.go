@@ -5,6 +5,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/internal/auditstore"
 	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/server"
 	"github.com/dcann/dcann/internal/server/process"
@@ -24,6 +25,7 @@ type cosigning struct {
 
 	*server.Env // set by Open
 	readiness   readiness
+	budget      auditstore.Budget // of an auditor's states
 }
 
 func (p *cosigning) Add(s *server.Settings) {

@@ -14,7 +14,6 @@ import (
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/internal/server"
 	"github.com/dcann/dcann/internal/trust/zonewatch"
-	"github.com/dcann/dcann/node/auditor"
 	"github.com/dcann/dcann/node/witness"
 	"github.com/dcann/dcann/registry/proof"
 )
@@ -40,6 +39,7 @@ func (p *cosigning) auditCountries(ctx context.Context) (*server.Parts, error) {
 
 	assign := func(ctx context.Context, work *sync.WaitGroup, zone *federation.Follower, _ string) (logs []byte, _ error) {
 		z := zone.Zone()
+		p.budget.SetLogs(len(z.Countries.Countries))
 		for _, c := range z.Countries.Countries {
 			if c.Status.Status == federation.Left {
 				continue
@@ -52,10 +52,11 @@ func (p *cosigning) auditCountries(ctx context.Context) (*server.Parts, error) {
 				return nil, err
 			}
 
-			a.auditor = auditor.New(auditor.Config{Data: p.Service.Data, Trust: trust, Nodes: nodes, Now: p.Session.Now})
+			a.auditor = p.newAuditor(trust, nodes)
 			if running, ok := all.LoadOrStore(c.Code, a); ok {
 				running.(*auditing).auditor.SetRegistry(trust, nodes)
 			} else {
+				p.readiness.watch(c.Code, a.auditor.Progress)
 				work.Go(func() { _ = a.follow(ctx) }) // it reports its errors
 				work.Go(func() { a.reportRegularly(ctx) })
 			}
@@ -68,7 +69,7 @@ func (p *cosigning) auditCountries(ctx context.Context) (*server.Parts, error) {
 	if err == nil {
 		parts.Close = func() error {
 			all.Range(func(_, a any) bool {
-				_ = a.(*auditing).auditor.Close() // its files are synced
+				_ = a.(*auditing).auditor.Close() // its leaves are synced, and its state is only a cache
 				return true
 			})
 			return nil

@@ -12,9 +12,11 @@ import (
 
 // The label country is empty for an auditor of one registry.
 var (
-	auditedMetric = prometheus.NewDesc("dcann_audit_leaves", "Leaves of a log that keep the rules.", []string{"country"}, nil)
+	auditedMetric   = prometheus.NewDesc("dcann_audit_leaves", "Leaves of a log that keep the rules.", []string{"country"}, nil)
+	recheckedMetric = prometheus.NewDesc("dcann_audit_rechecked_leaves",
+		"Stored leaves that the present or last background check has read.", []string{"country"}, nil)
 	failingMetric = prometheus.NewDesc("dcann_audit_failing",
-		"1 if the last audit of a log has failed for this cause: unreachable, rules, release or files.",
+		"1 if the last audit of a log has failed for this cause: unreachable, suspicion, rules, release or files.",
 		[]string{"country", "cause"}, nil)
 	lostMetric = prometheus.NewDesc("dcann_audit_lost_entries",
 		"Audited entries that the registry has lost by its last restore, by type.", []string{"country", "type"}, nil)
@@ -23,6 +25,7 @@ var (
 // Why an audit can fail.
 const (
 	unreachable  = "unreachable"
+	suspected    = "suspicion"
 	brokenRules  = "rules"
 	laterRelease = "release"
 	ownFiles     = "files"
@@ -45,8 +48,9 @@ func causeOf(err error) string {
 
 func (r *readiness) collect(ch chan<- prometheus.Metric) {
 	for country, a := range r.lastAudits() {
-		ch <- prometheus.MustNewConstMetric(auditedMetric, prometheus.GaugeValue, float64(a.leaves), string(country))
-		for _, cause := range []string{unreachable, brokenRules, laterRelease, ownFiles} {
+		ch <- prometheus.MustNewConstMetric(auditedMetric, prometheus.GaugeValue, float64(a.progress.Audited), string(country))
+		ch <- prometheus.MustNewConstMetric(recheckedMetric, prometheus.GaugeValue, float64(a.progress.Rechecked), string(country))
+		for _, cause := range []string{unreachable, suspected, brokenRules, laterRelease, ownFiles} {
 			ch <- prometheus.MustNewConstMetric(failingMetric, prometheus.GaugeValue, server.OneIf(a.cause == cause),
 				string(country), cause)
 		}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/plumbing/errtext"
+	"github.com/dcann/dcann/node/auditor"
 	"github.com/dcann/dcann/node/witness"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/audit"
@@ -27,6 +28,8 @@ type readiness struct {
 	logs   []proof.Log                    // that are cosigned
 	audits map[registry.Country]lastAudit // "" for an auditor of one registry
 
+	progress map[registry.Country]func() auditor.Progress
+
 	probing sync.Mutex // held during a probe of the disk; guards what follows
 	probed  time.Time
 	disk    error
@@ -41,12 +44,23 @@ func (r *readiness) setLogs(trust *proof.Trust) {
 	r.logs = trust.Logs()
 }
 
+// watch adds the auditor of a country.
+func (r *readiness) watch(country registry.Country, progress func() auditor.Progress) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.progress == nil {
+		r.progress = map[registry.Country]func() auditor.Progress{}
+	}
+	r.progress[country] = progress
+}
+
 // lastAudit is how the last audit of a log has ended.
 type lastAudit struct {
-	leaves int64
-	cause  string // of its failure, or ""
-	err    error
-	lost   map[registry.EntryType]int64 // by the last restore
+	cause string // of its failure, or ""
+	err   error
+	lost  map[registry.EntryType]int64 // by the last restore
+
+	progress auditor.Progress // at present; set by lastAudits
 }
 
 func (r *readiness) setAudit(country registry.Country, a lastAudit) {
@@ -58,18 +72,33 @@ func (r *readiness) setAudit(country registry.Country, a lastAudit) {
 	r.audits[country] = a
 }
 
+// lastAudits returns the last audit of each log. Confirming a suspicion can take hours, so it counts as a result meanwhile.
 func (r *readiness) lastAudits() map[registry.Country]lastAudit {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return maps.Clone(r.audits)
+	audits := map[registry.Country]lastAudit{}
+	maps.Copy(audits, r.audits)
+
+	for country, progress := range r.progress {
+		a, ended := audits[country]
+		a.progress = progress()
+		if a.progress.Activity == auditor.Confirming && a.cause != ownFiles {
+			a.cause = suspected
+			ended = true
+		}
+		if ended {
+			audits[country] = a
+		}
+	}
+	return audits
 }
 
 func (p *cosigning) ready() (warnings []string, _ error) {
 	r := &p.readiness
 	r.mu.Lock()
 	logs := r.logs
-	audits := maps.Clone(r.audits)
 	r.mu.Unlock()
+	audits := r.lastAudits()
 
 	dirs := []witness.Dir{witness.Dir(p.Service.Data)}
 	for _, log := range logs {
@@ -83,7 +112,7 @@ func (p *cosigning) ready() (warnings []string, _ error) {
 		return nil, errors.New("the data directory is full or cannot be written, so nothing new is cosigned: " + errtext.CauseOrLog(err))
 	}
 
-	if r.isAuditor && awaitsFirstAudit(logs, audits) {
+	if r.isAuditor && (awaitsFirstAudit(logs, audits) || isRebuilding(audits)) {
 		warnings = append(warnings, "the auditor is still replaying a log, and does not cosign it yet")
 	}
 
@@ -98,6 +127,9 @@ func (p *cosigning) ready() (warnings []string, _ error) {
 			warnings = append(warnings, name+" does not serve its log now"+why)
 		case brokenRules:
 			warnings = append(warnings, name+" fails the audit: the auditor's output says why")
+		case suspected:
+			warnings = append(warnings, name+" seems to break a rule: the auditor is replaying its log to confirm that, "+
+				"and does not cosign it meanwhile")
 		case laterRelease:
 			warnings = append(warnings, name+" runs a later release: upgrade the auditor")
 		case ownFiles:
@@ -116,6 +148,16 @@ func awaitsFirstAudit(logs []proof.Log, audits map[registry.Country]lastAudit) b
 		_, audited := audits[log.Country]
 		return !audited
 	})
+}
+
+// isRebuilding reports whether an auditor rebuilds a damaged state, or rewinds one after a restore.
+func isRebuilding(audits map[registry.Country]lastAudit) bool {
+	for _, a := range audits {
+		if a.progress.Activity == auditor.Replaying {
+			return true
+		}
+	}
+	return false
 }
 
 // probe writes a file into each directory, unless it has just done so. It logs the first failure of a series.

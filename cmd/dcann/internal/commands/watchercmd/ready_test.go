@@ -10,6 +10,7 @@ import (
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/internal/plumbing/service"
 	"github.com/dcann/dcann/internal/server"
+	"github.com/dcann/dcann/node/auditor"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/audit"
 	"github.com/dcann/dcann/registry/proof"
@@ -85,5 +86,32 @@ func TestAuditorWarnsUntilEachLogIsReplayed(t *testing.T) {
 		if warnings, err := p.ready(); err != nil || !strings.Contains(fmt.Sprint(warnings), "country xa ") {
 			t.Errorf("after a failed audit: got %q and %v, want a warning that names the country", warnings, err)
 		}
+	}
+}
+
+// A rebuild can take hours, and no audit ends meanwhile. So /readyz and the metrics follow the auditor's activity.
+func TestAuditorWarnsWhileItRebuildsItsState(t *testing.T) {
+	p := &cosigning{Env: &server.Env{Settings: &server.Settings{Service: service.Config{Data: t.TempDir()}}}}
+	p.readiness.isAuditor = true
+	activity := auditor.Confirming
+	p.readiness.watch("xa", func() auditor.Progress { return auditor.Progress{Activity: activity} })
+
+	warnings, err := p.ready()
+	if text := fmt.Sprint(warnings); err != nil || !strings.Contains(text, "country xa seems to break a rule") {
+		t.Errorf("while it confirms after a start: got %s and %v, want a warning that names the country", text, err)
+	}
+	if cause := p.readiness.lastAudits()["xa"].cause; cause != suspected {
+		t.Errorf("while it confirms: the metric has the cause %q, want %q", cause, suspected)
+	}
+
+	p.readiness.setAudit("xa", lastAudit{})
+	activity = auditor.Replaying
+	if warnings, err := p.ready(); err != nil || !strings.Contains(fmt.Sprint(warnings), "replaying") {
+		t.Errorf("while it rebuilds: got %q and %v, want a warning", warnings, err)
+	}
+
+	activity = 0
+	if warnings, err := p.ready(); err != nil || warnings != nil {
+		t.Errorf("afterwards: got %q and %v, want no warning", warnings, err)
 	}
 }

@@ -1,0 +1,42 @@
+package auditor
+
+import (
+	"fmt"
+
+	"github.com/dcann/dcann/registry/audit"
+)
+
+// checkEvidence returns an error if an evidence file shows that the log has forked or broken a rule. An auditor also runs
+// a witness in the same directory, and that witness may have written the file.
+func (l *replica) checkEvidence() error {
+	for _, claim := range []audit.Claim{audit.Fork, audit.Rule} {
+		if path, kept := l.dir.Evidence(claim); kept && l.failed == nil {
+			l.failed = &Finding{Detail: "the log " + l.target.Origin + " was found to lie", Evidence: path, Final: true}
+		}
+	}
+	return l.failed
+}
+
+// keepEvidence stores the evidence of a misbehaviour, and returns the Finding.
+func (l *replica) keepEvidence(lie *audit.Lie) error {
+	e := lie.Evidence
+	leafCount := int64(0)
+	if e.Claim == audit.Rule { // to confirm a broken rule, a third party must replay the leaves
+		leafCount = e.Prefix.Size
+	}
+	path, err := l.dir.Keep(e, section(l.file, 0, leafCount))
+
+	// A wrong clock can be corrected, so only the other findings end the audit of this log for good.
+	f := &Finding{Detail: lie.Detail, Evidence: path, Final: e.Claim != audit.Clock}
+	if err != nil {
+		f.Detail = fmt.Sprintf("%s; the evidence could not be written: %v", lie, err)
+		f.Evidence = ""
+	}
+	if err == nil && e.Claim == audit.Rule {
+		_ = l.fs.Remove(l.dir.File(suspicionFile)) // beside its evidence, it is ignored
+	}
+	if f.Final {
+		l.failed = f
+	}
+	return f
+}

@@ -1,0 +1,295 @@
+package auditor
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"io/fs"
+	"log/slog"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2"
+	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
+
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/rogue"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/audit"
+	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/registry/proof"
+)
+
+// damageLeaf changes the commitment of a stored leaf.
+func (f *fixture) damageLeaf(index int) {
+	leaves := rogue.Must(os.ReadFile(f.file(leavesFile)))
+	leaves[(index+1)*merkle.LeafSize-1]++
+	mustSucceed(os.WriteFile(f.file(leavesFile), leaves, 0o600))
+}
+
+// captureLog restarts the auditor with a log that the test can read after each call.
+func (f *fixture) captureLog() *bytes.Buffer {
+	var log bytes.Buffer
+	f.config.Log = slog.New(slog.NewTextHandler(&log, nil))
+	f.restart()
+	return &log
+}
+
+// Where the sequence number of a subject's next operation ends in its row: after the opening and the time of its last change.
+const lastByteOfSeq = 41 + 8 + 3
+
+func (f *fixture) alterAlice(fixChecksum bool, change func(value []byte)) {
+	f.restart()
+	alice := merkle.RecordKey(string(f.Alice))
+	editState(f.file(stateDir), func(db *pebble.DB, _ [][]byte) { alter(db, append([]byte{'s'}, alice[:]...), fixChecksum, change) })
+}
+
+// A start that replayed all leaves would meet the damaged one. The state may be behind, as after a crash or after an earlier
+// release has run.
+func TestStartReplaysOnlyTheTail(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	f.Grow(2 * tileWidth)
+	f.expectAudit(f.Seal(), nil, "")
+	f.restart()
+	older := copyTree(f.file(stateDir), t.TempDir())
+
+	f.Update()
+	f.Grow(tileWidth)
+	f.expectAudit(f.Seal(), nil, "")
+	f.restart()
+	mustSucceed(os.RemoveAll(f.file(stateDir)))
+	mustSucceed(os.Rename(older, f.file(stateDir)))
+	f.damageLeaf(100)
+
+	f.Update()
+	f.expectAudit(f.Seal(), nil, "")
+}
+
+// Earlier releases have no state. The auditor builds it from its own leaves, and checks them against the signed root.
+func TestMissingStateIsBuiltFromTheLeaves(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	f.Grow(2 * tileWidth)
+	v := f.Seal()
+	f.expectAudit(v, nil, "")
+	withoutTiles := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if !strings.HasPrefix(r.URL.Path, "/tile/") {
+			v.ServeHTTP(w, r)
+		}
+	})
+
+	f.restart()
+	mustSucceed(os.RemoveAll(f.file(stateDir)))
+	f.expectAudit(withoutTiles, nil, "")
+
+	f.restart()
+	mustSucceed(os.RemoveAll(f.file(stateDir)))
+	f.damageLeaf(100)
+	f.expectAudit(withoutTiles, registry.Invalid, "damaged")
+}
+
+func TestDamagedStateFilesAreRebuilt(t *testing.T) {
+	t.Parallel()
+	for _, pattern := range []string{"*.sst", "MANIFEST-*"} {
+		f := newFixture(t)
+		f.Grow(tileWidth)
+		f.expectAudit(f.Seal(), nil, "")
+		log := f.captureLog()
+
+		for _, path := range rogue.Must(filepath.Glob(filepath.Join(f.file(stateDir), pattern))) {
+			content := rogue.Must(os.ReadFile(path))
+			content[10]++
+			mustSucceed(os.WriteFile(path, content, 0o600))
+		}
+		f.Update()
+		f.expectAudit(f.Seal(), nil, "")
+		if !strings.Contains(log.String(), "rebuilding") {
+			t.Errorf("%s: the log has %q, want a warning about the rebuild", pattern, log)
+		}
+	}
+}
+
+// No hash covers a sequence number in the state. If it is wrong, an honest update seems to break a rule.
+func TestWrongStateDoesNotAccuseHonestRegistry(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	f.expectAudit(f.Seal(), nil, "")
+	f.alterAlice(true, func(value []byte) { value[lastByteOfSeq]++ })
+	log := f.captureLog()
+
+	f.Update()
+	f.expectAudit(f.Seal(), nil, "")
+	if !strings.Contains(log.String(), "the log keeps the rules") {
+		t.Errorf("the log has %q, want a warning about the dropped suspicion", log)
+	}
+	if _, err := os.Stat(f.file(suspicionFile)); !errors.Is(err, fs.ErrNotExist) {
+		t.Errorf("the file of the suspicion: got %v, want it removed", err)
+	}
+}
+
+// With the altered row, a gap in the sequence numbers would pass.
+func TestAlteredRowHidesNoViolation(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	f.expectAudit(f.Seal(), nil, "")
+	f.alterAlice(false, func(value []byte) { value[lastByteOfSeq]++ })
+
+	f.Append(merkle.TypeUpdate, merkle.RecordKey(string(f.Alice)), 2, "")
+	f.expectAudit(f.Seal(), registry.Unverifiable, "sequence number 2: expected 1")
+}
+
+// suspect lets the registry break a rule, and leaves the files as a crash would just after the auditor has stored its suspicion.
+func (f *fixture) suspect() {
+	f.Grow(tileWidth)
+	f.expectAudit(f.Seal(), nil, "")
+	f.restart()
+
+	data, suspicion, image := f.config.Data, f.file(suspicionFile), f.TempDir()
+	copyOnce := sync.OnceFunc(func() { copyTree(data, image) })
+	f.fs = errorfs.Wrap(vfs.Default, &faultyDisk{beforeWrite: func() {
+		if _, err := os.Stat(suspicion); err == nil {
+			copyOnce()
+		}
+	}})
+	f.Erase()
+	f.expectAudit(f.Seal(), registry.Unverifiable, "was not deactivated")
+
+	f.config.Data = image
+	f.restart()
+}
+
+// A registry cannot escape a finding while the auditor restarts: not by going silent, and not by starting a new log.
+func TestSuspicionIsConfirmedAfterRestart(t *testing.T) {
+	t.Parallel()
+	for _, newLog := range []bool{false, true} {
+		f := newFixture(t)
+		backup, trust := f.Fork(), f.config.Trust
+		f.suspect()
+		if newLog {
+			f.continueFrom(backup)
+		}
+
+		found := f.expectAudit(http.NotFoundHandler(), registry.Unverifiable, "was not deactivated").(*Finding)
+		if _, err := audit.Check(bytes.NewReader(rogue.Must(os.ReadFile(found.Evidence))), trust); err != nil {
+			t.Errorf("the evidence: %v", err)
+		}
+		if newLog {
+			f.expectAudit(f.Seal(), nil, "")
+		}
+	}
+}
+
+// Damage in the leaves, before or among the suspected ones, is the auditor's own.
+func TestDamagedLeavesConfirmNoSuspicion(t *testing.T) {
+	t.Parallel()
+	for _, damaged := range []int{100, tileWidth + 7} {
+		f := newFixture(t)
+		f.suspect()
+		f.damageLeaf(damaged)
+
+		f.expectAudit(f.Seal(), registry.Invalid, "move "+f.file(suspicionFile)+" away")
+		if _, err := os.Stat(f.file("rule.evidence")); !errors.Is(err, fs.ErrNotExist) {
+			t.Errorf("with leaf %d damaged, the evidence file: got %v, want none", damaged, err)
+		}
+	}
+}
+
+// The background check repairs leaves, keeps its position across a restart, and pauses between two passes.
+func TestRecheckRepairsLeaves(t *testing.T) {
+	t.Parallel()
+	const tiles = recheckTiles + 2
+	f := newFixture(t)
+	f.Grow(tiles * tileWidth)
+	v := f.Seal()
+	f.expectAudit(v, nil, "")
+	intact := rogue.Must(os.ReadFile(f.file(leavesFile)))
+	isIntact := func() bool { return bytes.Equal(rogue.Must(os.ReadFile(f.file(leavesFile))), intact) }
+
+	f.damageLeaf(100)
+	f.damageLeaf((tiles - 1) * tileWidth)
+	f.node.Fail(registry.NotFound)
+	if err := f.RecheckLeaves(t.Context()); !errors.Is(err, registry.Unavailable) {
+		t.Errorf("while the registry is down: got %v, want Unavailable", err)
+	}
+	f.node.Show(v)
+	mustSucceed(f.RecheckLeaves(t.Context()))
+
+	f.restart()
+	f.expectAudit(v, nil, "")
+	mustSucceed(f.RecheckLeaves(t.Context()))
+	if got := f.Progress().Rechecked; got != tiles*tileWidth || !isIntact() {
+		t.Fatalf("after two steps: %d leaves are checked, want %d, all intact", got, tiles*tileWidth)
+	}
+
+	f.damageLeaf(100)
+	mustSucceed(f.RecheckLeaves(t.Context()))
+	if isIntact() {
+		t.Error("the next pass has begun without a pause")
+	}
+	f.config.Now = func() time.Time { return time.Now().Add(recheckPause + time.Minute) }
+	mustSucceed(f.RecheckLeaves(t.Context()))
+	if !isIntact() {
+		t.Error("the next pass has not begun after the pause")
+	}
+}
+
+// After a restore the auditor rewinds its state, although the request that has started this ends, and closes the former log.
+// The lost entries include a change of an old passport, and new passports.
+func TestRewindOutlivesItsRequest(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	log := f.captureLog()
+	f.Grow(4 * tileWidth)
+	backup := f.Fork()
+	f.Deactivate()
+	f.Grow(2 * tileWidth)
+	f.expectAudit(f.Seal(), nil, "")
+
+	f.Registry = f.Restore(backup)
+	f.SetRegistry(rogue.Must(proof.ParseLogs([]byte("log "+f.Key()))), f.config.Nodes)
+	f.Update()
+	restored := f.Seal()
+
+	request, endRequest := context.WithCancel(t.Context())
+	f.node.Answer(func(w http.ResponseWriter, r *http.Request) {
+		endRequest()
+		restored.ServeHTTP(w, r)
+	})
+	if err := f.Audit(request, restored.Note); !errors.Is(err, registry.Unavailable) {
+		t.Fatalf("got %v, want Unavailable", err)
+	}
+	testkit.Eventually(t, "the rewind", func() bool {
+		p := f.Progress()
+		return p.Origin == f.Origin && p.Audited == 4*tileWidth && p.Activity == 0
+	})
+
+	f.expectAudit(restored, nil, "")
+	if len(f.replicas) != 1 || log.Len() > 0 {
+		t.Errorf("%d logs are open, and the auditor has logged %q: want one log, and no rebuild", len(f.replicas), log)
+	}
+}
+
+// If a restore loses many subjects, the rewind takes a part of them at a time. It must not fall back to a full audit.
+// This test changes a variable, and so does not run in parallel.
+func TestRewindInSeveralPasses(t *testing.T) {
+	defer func(usual int64) { minPassSubjects = usual }(minPassSubjects)
+	minPassSubjects = 50
+
+	h := newHistory(t, 1)
+	log := h.captureLog()
+	h.addRandom(6 * tileWidth)
+	h.seal()
+	h.restoreTo(4*tileWidth + 10)
+	h.expectApproval()
+
+	if log.Len() > 0 {
+		t.Errorf("the auditor has logged %q: want no rebuild", log)
+	}
+}
