@@ -22,6 +22,7 @@ type Node struct {
 	dir       string
 	MemoryMiB int64         // 0 if there is no limit
 	group     *cgroup.Group // nil if there is no limit
+	Flags     []string      // further flags for the next Start
 
 	Process *proc.Process
 	*client
@@ -53,6 +54,9 @@ func StartNode(program, dir string, memoryMiB int64) (*Node, error) {
 // Path returns a file of the registry's directory.
 func (n *Node) Path(name string) string { return filepath.Join(n.dir, name) }
 
+// URL returns the node's address, which changes with each Start.
+func (n *Node) URL() string { return n.url }
+
 // Start returns as soon as the node is ready.
 func (n *Node) Start() (err error) {
 	readyFile := n.Path("ready.json")
@@ -65,6 +69,7 @@ func (n *Node) Start() (err error) {
 		command = n.group.Command
 	}
 	args := []string{"serve", "--dev", "--data", n.Path("data"), "--http", "127.0.0.1:0", "--ready-file", readyFile}
+	args = append(args, n.Flags...)
 	n.Process, err = proc.Launch(command(n.program, args...))
 	if err != nil {
 		return err

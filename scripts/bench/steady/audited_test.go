@@ -1,0 +1,203 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/cgroup"
+	"github.com/dcann/dcann/internal/testkit/proc"
+	"github.com/dcann/dcann/internal/testkit/rogue"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/scripts/bench/internal/measure"
+	"github.com/dcann/dcann/scripts/bench/internal/population"
+)
+
+const (
+	nodeMiB       = 2048
+	auditorMiB    = 1024
+	writesPerSec  = 100
+	lookupsPerSec = 50
+)
+
+// BenchmarkAuditorCrash runs a node with an auditor that its quorum needs, under writes and verified lookups. It kills the
+// auditor, and restarts it. A single failed lookup fails the benchmark.
+//
+// DCANN_BENCH_REGISTRY names a registry that scripts/bench.sh --size has grown, which the run changes. Without it, the node starts empty.
+func BenchmarkAuditorCrash(b *testing.B) {
+	defer proc.RemoveBinaries()
+	c := startAuditedCountry(b)
+
+	began := time.Now()
+	c.startAuditor()
+	c.awaitProofAfter(began)
+	b.ReportMetric(time.Since(began).Seconds(), "first-audit-s")
+	b.ReportMetric(c.auditorPeakMiB(), "auditor-peak-MiB")
+
+	// The load outlasts the 30 s after which a leader publishes a checkpoint without its quorum.
+	beforeCrash, duration := 20*time.Second, 90*time.Second
+	if testing.Short() {
+		beforeCrash, duration = time.Second, 3*time.Second
+	}
+	var lookups int
+	var load errgroup.Group
+	load.Go(func() error { return c.write(duration) })
+	load.Go(func() (err error) {
+		lookups, err = c.lookUp(duration)
+		return err
+	})
+
+	time.Sleep(beforeCrash)
+	c.auditor.Stop(syscall.SIGKILL)
+	killed := time.Now()
+	c.startAuditor()
+	c.awaitProofAfter(killed)
+	b.ReportMetric(time.Since(killed).Seconds(), "kill-to-proof-s")
+
+	if err := load.Wait(); err != nil {
+		b.Fatal(err)
+	}
+	b.ReportMetric(float64(lookups), "verified-lookups")
+}
+
+type auditedCountry struct {
+	*testing.B
+	program string
+	dir     string // of the auditor's files
+	node    *measure.Node
+	client  *client.Client
+	trust   *proof.Trust
+	ids     []registry.ID // of passports with real signatures, which a grown registry lacks
+
+	auditor *proc.Process
+	address string
+	group   *cgroup.Group
+}
+
+// startAuditedCountry starts a node whose quorum is an auditor that does not run yet.
+func startAuditedCountry(b *testing.B) *auditedCountry {
+	c := &auditedCountry{B: b, program: proc.Binary(b), dir: b.TempDir(), address: testkit.Address(b)}
+	group, err := cgroup.New(auditorMiB << 20)
+	if err != nil {
+		b.Skipf("cannot limit the auditor's memory: %v", err)
+	}
+	c.group = group
+	b.Cleanup(func() { _ = group.Close() })
+
+	nodeDir := cmp.Or(os.Getenv("DCANN_BENCH_REGISTRY"), b.TempDir())
+	rogue.Must(0, os.MkdirAll(filepath.Join(nodeDir, "data"), 0o700))
+	c.node = rogue.Must(measure.StartNode(c.program, nodeDir, nodeMiB))
+	b.Cleanup(func() { _ = c.node.Close() })
+
+	people := newPeople(1000)
+	rogue.Must(0, c.node.SubmitAll(people.Size, people.Create))
+	for i := range people.Size {
+		c.ids = append(c.ids, registry.NewID(people.Country, registry.OpIDOf(people.Passport(i).Hash())))
+	}
+
+	c.writeTrust()
+	c.node.Process.Stop(syscall.SIGTERM)
+	c.node.Flags = []string{"--witnesses", c.path("trust.txt")}
+	rogue.Must(0, c.node.Start())
+	c.client = rogue.Must(client.New(c.node.URL(), client.Options{}))
+
+	if _, err := c.verify(c.ids[0]); err == nil {
+		b.Fatal("a lookup was verified without the auditor")
+	}
+	return c
+}
+
+func newPeople(count int) *population.Population {
+	return rogue.Must(population.New("xz", registry.NewID("xz", registry.OpIDOf([32]byte{1})), count))
+}
+
+func (c *auditedCountry) path(name string) string { return filepath.Join(c.dir, name) }
+
+func (c *auditedCountry) writeTrust() {
+	rogue.Must(c.node.Command("key", "new", "--out", c.path("auditor.pem")))
+	key := rogue.Must(c.node.Command("witness", "key", "--key", c.path("auditor.pem"), "--name", "auditor.example"))
+	_, afterLog, _ := strings.Cut("\n"+rogue.Must(c.node.Command("trust", "--retry", "1m")), "\nlog ")
+
+	text := fmt.Appendf(nil, "log %s\nwitness auditor %s http://%s\nquorum auditor\n",
+		strings.Fields(afterLog)[0], strings.TrimSpace(key), c.address)
+	c.trust = rogue.Must(proof.ParseTrust(text))
+	rogue.Must(0, os.WriteFile(c.path("trust.txt"), text, 0o600))
+}
+
+func (c *auditedCountry) startAuditor() {
+	c.auditor = proc.Start(c, c.group.Command(c.program, "audit", "--trust", c.path("trust.txt"), "--data", c.path("data"),
+		"--key", c.path("auditor.pem"), "--name", "auditor.example", "--http", c.address, c.node.URL()))
+}
+
+func (c *auditedCountry) auditorPeakMiB() float64 {
+	status := rogue.Must(os.ReadFile(fmt.Sprintf("/proc/%d/status", c.auditor.Pid())))
+	_, rest, _ := strings.Cut(string(status), "VmHWM:")
+	return rogue.Must(strconv.ParseFloat(strings.Fields(rest)[0], 64)) / 1024
+}
+
+// verify fetches a passport from the node, checks it under the quorum, and returns the time of its proof.
+func (c *auditedCountry) verify(id registry.ID) (time.Time, error) {
+	ctx, cancel := context.WithTimeout(c.Context(), 10*time.Second)
+	defer cancel()
+	bundle, _, err := c.client.Bundle(ctx, id, proof.Query{}, false)
+	if err != nil {
+		return time.Time{}, err
+	}
+
+	answer, err := proof.Verify(bundle, c.trust, nil, time.Now())
+	if err != nil {
+		return time.Time{}, err
+	}
+	if answer.Record(id) == nil {
+		return time.Time{}, fmt.Errorf("%s is proved absent", id)
+	}
+	return answer.Time, nil
+}
+
+// awaitProofAfter waits until the auditor has cosigned a seal that is newer than t.
+func (c *auditedCountry) awaitProofAfter(t time.Time) {
+	testkit.Within(c, 2*time.Hour, func() error {
+		select {
+		case <-c.auditor.Done():
+			c.Fatal(c.auditor.Report())
+		default:
+		}
+
+		sealed, err := c.verify(c.ids[0])
+		if err == nil && !sealed.After(t) {
+			return fmt.Errorf("the newest proof is of %s", sealed)
+		}
+		return err
+	})
+}
+
+func (c *auditedCountry) write(duration time.Duration) error {
+	people := newPeople(writesPerSec * int(duration.Seconds()))
+	return c.node.SubmitAtRate(people.Size, writesPerSec, people.Create)
+}
+
+// lookUp returns the number of verified lookups, or the first failure.
+func (c *auditedCountry) lookUp(duration time.Duration) (count int, _ error) {
+	ticker := time.NewTicker(time.Second / lookupsPerSec)
+	defer ticker.Stop()
+
+	for end := time.Now().Add(duration); time.Now().Before(end); count++ {
+		<-ticker.C
+		if _, err := c.verify(c.ids[count%len(c.ids)]); err != nil {
+			return count, fmt.Errorf("after %d verified lookups: %w", count, err)
+		}
+	}
+	return count, nil
+}
