@@ -2,9 +2,11 @@ package s3
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"os"
+	"time"
 
 	"github.com/minio/minio-go/v7/pkg/credentials"
 
@@ -27,7 +29,17 @@ func (c *Client) findCredentials() error {
 	// The role is not part of the chain, which would discard its errors and send anonymous requests.
 	c.credentials = credentials.New(newRole())
 	c.usesRole = true
-	if _, err := c.credentials.GetWithContext(nil); err != nil && !IsUnavailable(err) {
+
+	// Nothing can cancel this wait. If the environment names an agent, its silence is an outage, which the first request reports.
+	ctx := context.Background()
+	if isAgentNamed() {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, time.Second)
+		defer cancel()
+	}
+
+	_, err := c.credentials.GetWithContext(&credentials.CredContext{Context: ctx})
+	if err != nil && !IsUnavailable(err) {
 		return fmt.Errorf("%w. Without a role, %w", err, missing)
 	}
 	return nil

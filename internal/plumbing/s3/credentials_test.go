@@ -179,7 +179,11 @@ func TestAgentThatFailsAtTheStartIsAnOutage(t *testing.T) {
 		t.Run(cause, func(t *testing.T) {
 			testkit.Virtual(t, func(t *testing.T) {
 				c := newCloud(t, status)
+				began := time.Now()
 				client := c.connect(t)
+				if took := time.Since(began); took > time.Second {
+					t.Errorf("Connect, which cannot be cancelled, took %s, want at most 1s", took)
+				}
 				c.expectOutage(t, client, cause)
 
 				c.status.Store(http.StatusOK)

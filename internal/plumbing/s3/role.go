@@ -157,6 +157,10 @@ func isAgentOutage(err error) bool {
 	if !unanswered && !errors.Is(err, context.DeadlineExceeded) {
 		return false
 	}
+	return isAgentNamed()
+}
+
+func isAgentNamed() bool {
 	return os.Getenv("AWS_CONTAINER_CREDENTIALS_FULL_URI") != "" || os.Getenv("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI") != "" ||
 		os.Getenv("AWS_WEB_IDENTITY_TOKEN_FILE") != ""
 }
