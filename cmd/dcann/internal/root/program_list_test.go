@@ -1,6 +1,7 @@
 package root
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"net/http"
@@ -9,6 +10,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/lists"
 	"github.com/dcann/dcann/internal/program"
@@ -126,5 +128,33 @@ func TestEmptyOrInvalidListsAreReported(t *testing.T) {
 		p.expectExit(program.ExitUsage, "is the list itself", "resolve", empty, "--out", empty)
 		p.expectExit(program.ExitUsage, "works on a single list", "resolve", empty, empty, "-o", "csv")
 		p.expectExit(program.ExitUsage, "expected text or json", "version", "-o", "csv")
+	})
+}
+
+func TestInterruptedResolveListRetriesRowsThatWaitedForOutage(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		var ids []string
+		for n := range 3 {
+			ids = append(ids, string(registry.NewID("xz", registry.OpIDOf([32]byte{byte(n)}))))
+		}
+		var recovered atomic.Bool
+		p := newPerson(t, listServer(t, func(n int, id string) wire.ResolveLine {
+			if id == ids[1] && !recovered.Load() {
+				return refusedLine(registry.Unavailable, id)
+			}
+			return foundLine(n, id)
+		}))
+		args := []string{"resolve", p.writeFile("list.txt", strings.Join(ids, "\n")), "--retry", "2m", "-o", "csv", "--out", p.file("out.csv")}
+
+		ctx, interrupt := context.WithCancel(t.Context())
+		time.AfterFunc(15*time.Second, interrupt)
+		code, stdout, stderr := p.run(ctx, args...)
+		commandResult{t, code, stdout, stderr}.expect(program.ExitUnavailable, "line 2 and those after it have no answer")
+
+		recovered.Store(true)
+		p.expectExit(program.ExitOK, "resuming after the 1 answer", args...)
+		if text := textOf(p.file("out.csv")); strings.Count(text, ",active,") != len(ids) {
+			t.Errorf("got %s, want %d active passports", text, len(ids))
+		}
 	})
 }
