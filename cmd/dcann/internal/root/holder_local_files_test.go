@@ -3,6 +3,7 @@ package root
 import (
 	"io/fs"
 	"net"
+	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
@@ -36,6 +37,31 @@ func TestVaultPutFailsIfNamedFileIsUnreadable(t *testing.T) {
 			t.Errorf("exit code %d, %q, %s: expected %d and no output", code, stdout, stderr, program.ExitUsage)
 		}
 		p.expectStdout("A", "vault", "get", "purchases/a")
+	})
+}
+
+func TestVaultPutRefusesTooLargeFileBeforeReadingIt(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		d := newDeployment(t)
+		v := d.addVault("Vault")
+		p, _ := d.addHolder(v)
+		d.check(os.Mkdir(p.file("folder"), 0o700))
+		p.writeFile("folder/stored", "123456")
+		p.runLine("vault put purchases ./folder")
+
+		v.config.Limits.FileBytes = 5
+		d.start(v)
+		p.upload("purchases/fits", "12345")
+		v.intercept(func(w http.ResponseWriter, r *http.Request, gate http.Handler) {
+			if r.Method == http.MethodPut {
+				t.Errorf("got an upload of %s, want none", r.URL.Path)
+			}
+			gate.ServeHTTP(w, r)
+		})
+		p.resultOf("vault put purchases %s", p.writeFile("large", "123456")).expect(program.ExitRefused, "limit is 5 bytes")
+
+		// A file from before the lower limit is still skipped as unchanged.
+		p.resultOf("vault put purchases ./folder").expect(program.ExitOK)
 	})
 }
 

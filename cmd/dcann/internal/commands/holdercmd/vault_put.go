@@ -224,6 +224,11 @@ func (u *uploads) put(ctx context.Context, t *transfer) (err error) {
 	}
 
 	up := vault.Upload{Body: io.TeeReader(from, &u.batch), Size: from.size(), Type: mime.TypeByExtension(path.Ext(t.Name))}
+
+	// Hashing a huge file takes minutes. That is worthwhile only if the vault may have it already, from before its limit was lowered.
+	if err := u.vault.Gate.CheckSize(up.Size); err != nil && up.Size != t.there.Size {
+		return err
+	}
 	if up.Size >= 0 && u.vault.Gate.Has(vault.FeatureDigests) {
 		if up.SHA256, err = from.digest(); err != nil {
 			return fileError{program.Usage(err)}
