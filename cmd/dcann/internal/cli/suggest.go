@@ -58,6 +58,7 @@ var guesses = map[string][]string{
 	"org apply":      {"org create"},
 	"org approve":    {"org accredit"},
 	"org decline":    {"org status --status declined"},
+	"org recover":    {"passport recover"},
 	"org reject":     {"org status --status declined"},
 }
 

@@ -2,6 +2,8 @@ package root
 
 import (
 	"fmt"
+	"os"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -100,5 +102,32 @@ func TestApprovedRenameIsNotReportedAsTheft(t *testing.T) {
 
 		a.expect(program.ExitOK, `dcann org check --mine b\w+ `+id,
 			"org", "update", "--proof-wait", "1m", "--key", a.file("org.pem"), "--use", "Marketing:Location", id)
+	})
+}
+
+func TestOrganisationIsToldHowToUndoTheft(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		a := newApplicants(t)
+		a.runLine("key new --out ./safe.pem")
+		id := a.runLine("org create --rotation ./safe.pem,./org.pem --name Firm --role recipient --use Marketing:Age")
+		a.runLine("org check %s", id)
+		a.runLine("org update --wallet ./thief --key ./org.pem --use Marketing:Location %s", id)
+
+		const advice = `(?s)If you signed that.*org check .*--mine.*If not, undo it within 72 hours.*dcann passport recover`
+		a.expect(program.ExitRefused, advice, "org", "check", id)
+		a.expect(program.ExitOK, advice, a.words("org update --proof-wait 1m --key ./org.pem --use Marketing:Age %s", id)...)
+
+		hook := a.writeFile("hook", "#!/bin/sh\ncat > \"$0.message\"\n")
+		if err := os.Chmod(hook, 0o700); err != nil {
+			t.Fatal(err)
+		}
+		a.resultOf("org check --hook %s %s", hook, id).expect(program.ExitRefused)
+		if message := textOf(hook + ".message"); !regexp.MustCompile(advice).MatchString(message) {
+			t.Errorf("the hook got %q, want %s", message, advice)
+		}
+
+		theft := regexp.MustCompile(`--mine (b\w+)`).FindStringSubmatch(a.resultOf("org check %s", id).stderr)[1]
+		a.runLine("passport recover --yes --key ./safe.pem --undo %s --rotation ./safe.pem %s", theft, id)
+		a.resultOf("org update --wallet ./thief --key ./org.pem --use Marketing:Location %s", id).expect(program.ExitRefused)
 	})
 }

@@ -48,6 +48,7 @@ func TestOperatorsGuessesGetSuggestions(t *testing.T) {
 		"cluster list":             "dcann cluster status",
 		"cluster leader":           "dcann cluster transfer",
 		"org approve DID":          "dcann org accredit",
+		"org recover DID":          "dcann passport recover",
 		"org reject DID":           "dcann org status --status declined",
 		"org accredit --key k DID": "--accreditation-key",
 		"org status DID":           "dcann org show DID",

@@ -31,7 +31,8 @@ func newRecoverCommand(s *program.Session) *cobra.Command {
 		Use:   "recover --key FILE [--undo OPERATION] [--rotation KEY,…] DID",
 		Short: "undo changes made by weaker keys in the last 72 hours",
 		Long: `Undoes an operation and all later ones, and restores the record that was in force before.
-The usual command is dcann wallet recover, which needs only your recovery sheet.
+The usual command is dcann wallet recover, which needs only your recovery sheet. An organisation
+has no sheet, so it uses this command, with its own identifier.
 
 In the rotation of the restored record, --key must come before the keys that signed the undone
 operations. If only one operation can be undone, --undo is optional. If there are several, the

@@ -18,6 +18,7 @@ import (
 	"github.com/dcann/dcann/internal/plumbing/errtag"
 	"github.com/dcann/dcann/internal/plumbing/input"
 	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/program/hint"
 	"github.com/dcann/dcann/internal/program/render"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
@@ -163,8 +164,7 @@ func (k *checker) organisationChanged(news wallet.News) error {
 	for _, o := range news.Operations {
 		ops = append(ops, string(o.Operation.Name))
 	}
-	return registry.Errorf(registry.Conflict, "the record was changed, but not by this wallet. If you did not sign that, "+
-		"tell the registry's operator at once. If you did, as for an update that the operator has sent, type: %s", k.claiming(ops))
+	return registry.Errorf(registry.Conflict, "the record was changed, but not by this wallet. %s", strings.Join(k.advice(ops), "\n"))
 }
 
 // claim notes the operations of --mine as the wallet's own, and takes them out of the news.
@@ -228,7 +228,7 @@ func publicStrands(b *proof.Bundle) (list []registry.Disclosure) {
 func (k *checker) advice(ops []string) []string {
 	if k.of == "org" {
 		return []string{"If you signed that, as for an update that the operator has sent, type: " + k.claiming(ops),
-			"If not, tell the registry's operator at once."}
+			hint.OrganisationTheft + "."}
 	}
 	return []string{"If that was not you, recover now with your sheet, in your wallet or with dcann wallet recover. " +
 		"With a key file, see dcann passport recover --help.", "If it was you, type: " + k.claiming(ops)}
