@@ -6,6 +6,7 @@ import (
 	"os"
 	"strings"
 	"testing"
+	"time"
 
 	"filippo.io/age"
 
@@ -66,6 +67,11 @@ func TestZoneEntryFollowsSignedPolicies(t *testing.T) {
 		if got := p.runLine(entry); !strings.Contains(got, next) || strings.Count(got, `"z6Mk`) != 1 {
 			t.Errorf("got the entry %s, want only the key %s", got, next)
 		}
+
+		// The cluster's directory does not know the key at first, and then has its public half.
+		p.resultOf(entry).expect(program.ExitOK, "WARNING: policy 2 added the accreditation key "+next+" at "+time.Now().UTC().Format(time.DateOnly))
+		p.writeFile("D/second.pub", next)
+		p.resultOf(entry).expect(program.ExitOK, next, "!added the accreditation key")
 
 		// This node names the same key, but shows no signed policy.
 		description := browse(t, "http://"+address+wire.PathRegistry, nil, 200, next)

@@ -37,7 +37,8 @@ After a restore or recovery, the entry names the new log, whose number the endpo
 backup, starts the nodes, and adds --successor and --registry.
 
 The accreditation keys are those of the newest policy that a chain of signatures links to the
-first policy in DIR. With --offline they are the first policy's, so edit the file if they changed.
+first policy in DIR. A later key gets a warning, unless DIR has its private or public key file.
+With --offline the keys are the first policy's, so edit the file if they changed.
 
 If the registry has no leader within --retry, the entry names the nodes' last log, with a warning.
 The command fails if a node was restored and has not begun its new log.`,
@@ -74,7 +75,7 @@ The command fails if a node was restored and has not begun its new log.`,
 				return err
 			}
 		}
-		if err := addKeys(c.Context(), s, &entry, voter, *successor, answers); err != nil {
+		if err := addKeys(c.Context(), s, &entry, *dir, voter, *successor, answers); err != nil {
 			return program.ConfigError(err)
 		}
 
@@ -156,7 +157,7 @@ func defaultEndpoints(s *program.Session, nodes []Node) (urls []string) {
 
 // addKeys adds the keys of a registry, or those of a successor. The running registry is trusted only for the epoch of its
 // log: all keys come from the operator's own files, or are signed by those.
-func addKeys(ctx context.Context, s *program.Session, entry *federation.Country, voter Node, successor string,
+func addKeys(ctx context.Context, s *program.Session, entry *federation.Country, dir string, voter Node, successor string,
 	answers []endpointAnswer) error {
 	var log federation.Log
 	var epoch uint64
@@ -177,7 +178,7 @@ func addKeys(ctx context.Context, s *program.Session, entry *federation.Country,
 		}
 		entry.Code = policy.Country
 		epoch = latestEpoch(s, entry.Code, answers)
-		if entry.Accreditation, err = accreditationKeys(ctx, s, policy, epoch, answers); err != nil {
+		if entry.Accreditation, err = accreditationKeys(ctx, s, dir, policy, epoch, answers); err != nil {
 			return err
 		}
 

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 
 	"github.com/dcann/dcann/internal/program"
@@ -12,11 +14,19 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/wire"
 )
 
+// acceptedPolicy is a policy of a verified chain.
+type acceptedPolicy struct {
+	*registry.Policy
+	accepted registry.Millis // when the registry accepted it, according to a node; 0 for the first policy
+}
+
 // accreditationKeys returns the keys of the registry's current policy. A node's word can withdraw a key, but only a chain of
-// signed policies from first can add one. Otherwise an intruder on one node could get a key into the root zone.
-func accreditationKeys(ctx context.Context, s *program.Session, first *registry.Policy, epoch uint64,
+// signed policies from first can add one. Otherwise an intruder on one node could get a key into the root zone. dir is the cluster's
+// directory.
+func accreditationKeys(ctx context.Context, s *program.Session, dir string, first *registry.Policy, epoch uint64,
 	answers []endpointAnswer) ([]jws.Multikey, error) {
 	answers = slices.DeleteFunc(slices.Clone(answers), func(a endpointAnswer) bool {
 		return a.err != nil || a.who.Country != first.Country || a.who.Policy.Version <= first.Version
@@ -33,7 +43,7 @@ func accreditationKeys(ctx context.Context, s *program.Session, first *registry.
 	for _, a := range answers {
 		claimed := a.who.Policy
 		signed := newest
-		if i := slices.IndexFunc(chain, func(p *registry.Policy) bool { return p.Version == claimed.Version }); i >= 0 {
+		if i := slices.IndexFunc(chain, func(p acceptedPolicy) bool { return p.Version == claimed.Version }); i >= 0 {
 			signed = chain[i]
 		}
 		if slices.Equal(claimed.Accreditation, signed.Accreditation) {
@@ -56,14 +66,50 @@ func accreditationKeys(ctx context.Context, s *program.Session, first *registry.
 	}
 	if !slices.Equal(keys, first.Accreditation) {
 		s.Say("the accreditation keys have changed since the first policy. Check that these are yours: %s", keys)
+		warnOfUnknownKeys(s, dir, keys, chain)
 	}
 	return keys, nil
 }
 
+// warnOfUnknownKeys warns of each key that a thief may have added with a stolen one. The entry keeps such keys, because resolvers
+// reject a country whose entry lacks a key of its policy.
+func warnOfUnknownKeys(s *program.Session, dir string, keys []jws.Multikey, chain []acceptedPolicy) {
+	known := append(keysInFiles(dir), chain[0].Accreditation...)
+	for _, key := range keys {
+		if slices.Contains(known, key) {
+			continue
+		}
+
+		added := len(chain) - 1
+		for slices.Contains(chain[added-1].Accreditation, key) {
+			added--
+		}
+		s.Say("WARNING: policy %d added the accreditation key %s at %s, and no key file in %s shows that key. "+
+			"If it is not yours, do not send this entry: remove the key with dcann policy next, and run this command again",
+			chain[added].Version, key, wire.Time(chain[added].accepted), dir)
+	}
+}
+
+// keysInFiles returns the public keys of the key files in dir. It asks for no passphrase, and skips the nodes' subdirectories, to
+// which a server may write.
+func keysInFiles(dir string) (keys []jws.Multikey) {
+	entries, _ := os.ReadDir(dir) // at worst, a known key gets a warning
+	for _, entry := range entries {
+		path := filepath.Join(dir, entry.Name())
+		if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
+			continue
+		}
+		if file, err := program.PeekKey(path); err == nil {
+			keys = append(keys, file.Public.Multikey())
+		}
+	}
+	return keys
+}
+
 // longestPolicyChain returns first and the signed policies that follow it, from the endpoints of the log with this epoch.
 func longestPolicyChain(ctx context.Context, s *program.Session, first *registry.Policy, epoch uint64,
-	answers []endpointAnswer) ([]*registry.Policy, error) {
-	longest := []*registry.Policy{first}
+	answers []endpointAnswer) ([]acceptedPolicy, error) {
+	longest := []acceptedPolicy{{Policy: first}}
 	signed := map[uint64]string{} // by version
 	for _, a := range answers {
 		if epochOf(a.who) != epoch {
@@ -75,9 +121,9 @@ func longestPolicyChain(ctx context.Context, s *program.Session, first *registry
 			continue
 		}
 
-		chain := []*registry.Policy{first}
+		chain := []acceptedPolicy{{Policy: first}}
 		for _, entry := range entries {
-			next, err := registry.ParsePolicy([]byte(entry.JWS), chain[len(chain)-1])
+			next, err := registry.ParsePolicy([]byte(entry.JWS), chain[len(chain)-1].Policy)
 			if err != nil {
 				continue // it does not extend the chain
 			}
@@ -86,7 +132,7 @@ func longestPolicyChain(ctx context.Context, s *program.Session, first *registry
 					"compare the nodes with dcann cluster check", a.url, next.Version)
 			}
 			signed[next.Version] = entry.JWS
-			chain = append(chain, next)
+			chain = append(chain, acceptedPolicy{next, entry.Time})
 		}
 		if len(chain) > len(longest) {
 			longest = chain
