@@ -50,6 +50,9 @@ type DomainCheck struct {
 	Result  string `json:"result"`
 	Detail  string `json:"detail,omitzero"`  // why it is not confirmed
 	Contact string `json:"contact,omitzero"` // from a file that confirms it
+
+	// ContactDetail says why such a file gave no contact, if it has a line that could not be read.
+	ContactDetail string `json:"contactDetail,omitzero"`
 }
 
 // Err returns nil if the domain is confirmed or there is none. The error's kind is Unavailable if asking again may help.

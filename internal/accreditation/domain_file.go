@@ -65,7 +65,10 @@ func (f domainFile) check(id registry.ID, url string, unread error) DomainCheck 
 		}
 		c.Detail += fmt.Sprintf("%.500s", unread)
 	case f.listed[id]:
-		return DomainCheck{Result: Confirmed, Contact: f.contact}
+		c = DomainCheck{Result: Confirmed, Contact: f.contact}
+		if f.contact == "" && f.wrong > 0 {
+			c.ContactDetail = fmt.Sprintf(`line %d of %s could not be read: expected an identifier, or "contact:" and an address`, f.wrong, url)
+		}
 	default:
 		c.Detail += fmt.Sprintf("the file does not list %s: it has %s", id,
 			render.Counted(len(f.listed), "other identifier", "other identifiers"))

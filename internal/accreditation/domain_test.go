@@ -83,3 +83,19 @@ func TestDomainFileContact(t *testing.T) {
 		}
 	}
 }
+
+func TestUnreadableLineExplainsMissingContact(t *testing.T) {
+	id := registry.NewID("fr", registry.OpIDOf([32]byte{}))
+	for saved, want := range map[string]string{
+		"ID\nemail: a@b.example":             "line 2 of URL could not be read",
+		"# ours\n\ncontact=a@b.example\nID":  "line 3 of URL could not be read",
+		"ID\nnonsense\ncontact: a@b.example": "",
+		"ID\n# a comment":                    "",
+	} {
+		file, err := parseDomainFile([]byte(strings.Replace(saved, "ID", string(id), 1)))
+		got := file.check(id, "URL", err)
+		if detail, _, _ := strings.Cut(got.ContactDetail, ":"); got.Err() != nil || detail != want {
+			t.Errorf("%q: got %+v, want a confirmation with the detail %q", saved, got, want)
+		}
+	}
+}

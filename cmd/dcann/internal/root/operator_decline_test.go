@@ -131,3 +131,12 @@ func TestOrganisationIsToldHowToUndoTheft(t *testing.T) {
 		a.resultOf("org update --wallet ./thief --key ./org.pem --use Marketing:Location %s", id).expect(program.ExitRefused)
 	})
 }
+
+func TestQueueNamesUnreadableContactLine(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		a := newApplicants(t)
+		a.domainFile.Store(new("email: anna@firm.example"))
+		a.apply("Firm")
+		a.resultOf("org queue").expect(program.ExitOK, "confirmed", `"Firm" has no contact, and line 1 of http://localhost:`)
+	})
+}

@@ -71,6 +71,12 @@ func runQueue(ctx context.Context, s *program.Session, o *queueOptions) error {
 				cmp.Or(e.Check.Contact, "-"), cmp.Or(strings.Join(alike, ", "), "-"), cmp.Or(strings.Join(e.Special, ","), "-"),
 				string(e.ID)}
 		})
+
+	for _, e := range queue {
+		if e.Check.ContactDetail != "" {
+			s.Say("%q has no contact, and %s", e.Name, e.Check.ContactDetail)
+		}
+	}
 	if n := count(queue, accreditation.Unchecked); n > 0 {
 		s.Say("the domains of %d of %d organisations are still unchecked: to wait longer for the checks, add --wait 5m", n, len(queue))
 	} else if len(queue) == 0 {
