@@ -33,6 +33,9 @@ type ResolverConfig struct {
 	// Health replaces Ready if it is not nil. It keeps the warnings apart, for the JSON form of /readyz.
 	Health func() (warnings []string, err error)
 
+	// Role is what the JSON form of /readyz calls the server. Default "resolver".
+	Role string
+
 	// Deadline is the timeout for the lookup of one identifier at the registries. In a batch, it is how long the identifier's
 	// country may send nothing.
 	Deadline time.Duration
@@ -106,7 +109,7 @@ type resolverRecords struct {
 
 func (p *resolverRecords) ready() health {
 	h := health{separator: "; "}
-	h.Role = "resolver"
+	h.Role = cmp.Or(p.Role, "resolver")
 	h.warnings, h.err = p.checkHealth()
 	if h.err != nil {
 		h.err = notReady(h.err)

@@ -76,6 +76,7 @@ type Config struct {
 	Follow                         []registry.Country
 
 	HTTP            api.Config    // without Metrics
+	Role            string        // see api.ResolverConfig
 	Deadline        time.Duration // see api.ResolverConfig
 	MissesPerSecond int           // see api.ResolverConfig
 }
@@ -152,7 +153,7 @@ func Open(c Config, log *slog.Logger) (s *Server, err error) {
 			Help: "Files with evidence against a log."}, func() float64 { return float64(s.evidence()) }))
 
 	s.api, err = api.NewResolver(c.HTTP, api.ResolverConfig{Resolver: s.resolver, Health: s.health, Deadline: c.Deadline,
-		MissesPerSecond: c.MissesPerSecond}, log)
+		MissesPerSecond: c.MissesPerSecond, Role: c.Role}, log)
 	if err != nil {
 		s.resolver.Close()
 		return nil, errors.Join(err, s.store.db.Close())

@@ -101,3 +101,29 @@ func TestHealthShowsRoleVersionAndLag(t *testing.T) {
 		browse(t, address+"/metrics", nil, 200, "\ndcann_warning 0\n")
 	})
 }
+
+// cron mails whatever a job prints, so a successful check prints only the server's answer.
+func TestHealthOfOneServerIsQuietWithoutTerminal(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		address, _ := devNode(t)
+		result := newPerson(t, address).resultOf("health %s", address).expect(program.ExitOK, "ok")
+		if result.stderr != "" {
+			t.Errorf("got %q on standard error, want nothing", result.stderr)
+		}
+	})
+}
+
+func TestResolverAndWalletHostReportTheirRoleAndVersion(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		address, _ := devNode(t)
+		p := newPerson(t, address)
+		p.writeFile("trust.txt", p.runLine("trust")+"\n")
+
+		for role, command := range map[string]string{"resolver": "resolver", "wallet": "wallet serve"} {
+			listen := freeAddress(t)
+			p.serveLine("%s --trust ./trust.txt --registry %s --data ./%s-data --min-free 1MiB --http %s", command, address, role, listen)
+			p.resultOf("health -o json --retry 1m http://%s", listen).expect(program.ExitOK,
+				`"role": "`+role+`"`, `"version": "`+buildVersion()+`"`)
+		}
+	})
+}

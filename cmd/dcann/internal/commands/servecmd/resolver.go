@@ -119,16 +119,19 @@ func (r *resolverRole) Load(s *server.Settings) (err error) {
 }
 
 func (r *resolverRole) Open(_ context.Context, env *server.Env) (*server.Parts, error) {
-	s, err := r.openResolver(env)
+	s, err := r.openResolver(env, Resolver.Name)
 	if err != nil {
 		return nil, err
 	}
 	return partsOf(s), nil
 }
 
-// openResolver opens the resolver. It answers /readyz itself, so it must know of a stop, and of the listener's certificate.
-func (r *resolverRole) openResolver(env *server.Env) (*resolving.Server, error) {
+// openResolver opens the resolver. It answers /readyz itself, so it must know the server's role and version, and of a stop and the
+// listener's certificate.
+func (r *resolverRole) openResolver(env *server.Env, role string) (*resolving.Server, error) {
 	c := r.config
+	c.Role = role
+	c.HTTP.Version = env.Session.Version
 	c.HTTP.Stopping = env.Drain.Begun
 	c.Warnings = func() []string { return append(r.config.Warnings(), env.Listener.Certificate().Warnings()...) }
 	return resolving.Open(c, env.Log)

@@ -102,7 +102,7 @@ func (r *walletRole) Open(_ context.Context, env *server.Env) (*server.Parts, er
 		return nil, err
 	}
 
-	resolver, err := r.openResolver(env)
+	resolver, err := r.openResolver(env, Wallet.Name)
 	if err != nil {
 		return nil, err
 	}
