@@ -103,3 +103,13 @@ func TestLowerKeepFreesRoomBeforeBackup(t *testing.T) {
 		}
 	}
 }
+
+func TestFullDiskSaysThatTwoBackupsStayDespiteKeep(t *testing.T) {
+	for keep, want := range map[int]bool{0: false, 1: true, 2: false} {
+		err := save(Output{Dir: t.TempDir(), Keep: keep, MinFree: 1 << 62}, sourceOf([]byte("rows"), Good, nil))
+		text := fmt.Sprint(err)
+		if !strings.Contains(text, "is too full") || strings.Contains(text, "two newest backups always stay") != want {
+			t.Errorf("--keep %d: got %v, want a full disk, and the rule of two backups: %t", keep, err, want)
+		}
+	}
+}

@@ -93,6 +93,9 @@ func (j job) saveToFile(ctx context.Context) error {
 
 func (j job) saveInDir(ctx context.Context) (Saved, error) {
 	saved, err := j.putDated(ctx, Good)
+	if isDiskFull(err) && j.Keep > 0 && j.Keep < minKeepBefore {
+		return Saved{}, fmt.Errorf("%w. Even with --keep %d, the two newest backups always stay until the next one is complete", err, j.Keep)
+	}
 	if err != nil {
 		return Saved{}, err
 	}

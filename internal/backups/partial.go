@@ -144,6 +144,13 @@ func isLocked(path string) bool {
 // spaceCheckBytes is how much a spaceGuard writes between two looks at the disk.
 const spaceCheckBytes = 4 << 20
 
+var errTooFull = errors.New("too full")
+
+// isDiskFull reports whether a file could not be stored for lack of space.
+func isDiskFull(err error) bool {
+	return errors.Is(err, errTooFull) || errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT)
+}
+
 // spaceGuard fails before a backup fills its disk. A server often shares that disk, and would stop taking writes.
 type spaceGuard struct {
 	next    io.Writer
@@ -157,8 +164,8 @@ func (g *spaceGuard) Write(p []byte) (int, error) {
 	if g.untilCheck <= 0 {
 		free, err := files.Free(g.dir)
 		if err == nil && free < g.minFree { // some network file systems do not know their space
-			return 0, fmt.Errorf("the disk of %s is too full: %s are free, and --min-free is %s: free some space, or use another disk",
-				g.dir, bytesize.Format(int64(free)), bytesize.Format(int64(g.minFree)))
+			return 0, fmt.Errorf("the disk of %s is %w: %s are free, and --min-free is %s: free some space, or use another disk",
+				g.dir, errTooFull, bytesize.Format(int64(free)), bytesize.Format(int64(g.minFree)))
 		}
 		g.untilCheck = spaceCheckBytes
 	}
