@@ -102,10 +102,12 @@ func (in *Input) OpenFile(ctx context.Context, f File) (*Reader, error) {
 	return r, nil
 }
 
-// warnOfPlainFile warns once of a plain file where encrypted ones are expected: in a bucket, or with --identity. Anybody who can
-// write there could have made it.
+// expectsEncrypted reports whether a file should be encrypted: in a bucket, or with --identity.
+func (in *Input) expectsEncrypted(f File) bool { return f.isInBucket() || len(in.KeyFiles) > 0 }
+
+// warnOfPlainFile warns once of a plain file where encrypted ones are expected. Anybody who can write there could have made it.
 func (in *Input) warnOfPlainFile(f File) {
-	if !f.isInBucket() && len(in.KeyFiles) == 0 {
+	if !in.expectsEncrypted(f) {
 		return
 	}
 	if _, repeated := in.warnedOf.LoadOrStore(f.Path(), true); repeated {
@@ -119,21 +121,34 @@ func (in *Input) warnOfPlainFile(f File) {
 	in.Say("WARNING: %s is not encrypted, so the key of --identity was not tried: check who has written it", f.Path())
 }
 
-// sayWarnings prints a plan's warnings, and names its plain files.
+// sayWarnings prints a plan's warnings. It names the plain files that the restore plans to use, and counts the others. If the
+// restore falls back on one of those, OpenFile names it.
 func (in *Input) sayWarnings(p Plan) {
 	for _, warning := range p.Warnings {
 		in.Say("WARNING: %s", warning)
 	}
+	if len(p.Backups) == 0 { // the planning has failed
+		return
+	}
 
-	for _, b := range p.Backups {
-		if !b.IsEncrypted() {
-			in.warnOfPlainFile(b.File)
+	best := p.Backups[0]
+	planned := map[string]bool{best.Path(): true}
+	for _, f := range follow(best.Index, p.Changes) {
+		planned[f.Path()] = true
+	}
+
+	var unused []File
+	for _, f := range slices.Concat(FilesOf(p.Backups), FilesOf(p.Changes)) {
+		switch {
+		case f.IsEncrypted() || !in.expectsEncrypted(f):
+		case planned[f.Path()]:
+			in.warnOfPlainFile(f)
+		default:
+			unused = append(unused, f)
 		}
 	}
-	for _, f := range p.Changes {
-		if !f.IsEncrypted() {
-			in.warnOfPlainFile(f.File)
-		}
+	if len(unused) > 0 {
+		in.Say("WARNING: unencrypted files that the restore does not plan to use: %d, such as %s", len(unused), unused[0].Path())
 	}
 }
 

@@ -96,6 +96,16 @@ func TestRestoreWithKeyWarnsOnceOfEachPlainFile(t *testing.T) {
 	}
 }
 
+func TestRestoreWithKeyCountsUnusedPlainFiles(t *testing.T) {
+	h := newHistory(t)
+	f := h.newRestore(t, "0-1 1-2 2-3 0-3:encrypted 3-4:encrypted")
+
+	h.expectState(t, f, 4)
+	if strings.Count(f.said, "WARNING") != 1 || !strings.Contains(f.said, "does not plan to use: 3, such as") {
+		t.Errorf("got the messages %q, want one warning of three files", f.said)
+	}
+}
+
 func TestDoubtOfTimelines(t *testing.T) {
 	restored := timeOf(10)
 	incarnations := state.Incarnations{{Name: [16]byte{1}}, {Name: [16]byte{2}, Number: uint64(restored.UnixMilli())}}
