@@ -110,7 +110,6 @@ services:
     environment: &gate-environment
       <<: *proxy
       DCANN_CONFIG: /etc/dcann/gate.yaml
-      TMPDIR: /var/lib/dcann/ # for a backup
     healthcheck: {<<: *health, test: [CMD, dcann, health, "http://127.0.0.1:7431"]}
     ports: ["127.0.0.1:7430:7430", "127.0.0.1:7431:7431"]
     volumes:

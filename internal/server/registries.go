@@ -3,6 +3,7 @@ package server
 import (
 	"cmp"
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -223,11 +224,10 @@ func (r *Registries) Countries() (all []registry.Country) {
 
 // try reads whom the server believes, with an empty directory in place of its own. It is for dcann config check.
 func (s *registrySettings) try(a *program.Session) error {
-	data, err := os.MkdirTemp("", "dcann-check-")
-	if err != nil {
-		return err
-	}
+	// Opening creates the directory if it can, and works without it. A container's /tmp may be read-only.
+	data := filepath.Join(os.TempDir(), "dcann-check-"+rand.Text())
 	defer os.RemoveAll(data)
+
 	r, err := s.open(a, data, prometheus.NewRegistry(), slog.New(slog.DiscardHandler))
 	if err == nil {
 		r.close()

@@ -3,6 +3,7 @@ package gate
 import (
 	"context"
 	"io"
+	"os"
 	"time"
 
 	"github.com/dcann/dcann/registry"
@@ -164,5 +165,14 @@ func (g *Gate) Backup(ctx context.Context, w io.Writer, withFiles bool) error {
 	header := backup.Header{Format: storeRow.Format, Provider: g.config.Provider, Time: g.now().Unix(),
 		Files: withFiles && g.config.Blobs != nil, ReadOnly: g.config.ReadOnly,
 		Written: lastWrite, Journal: g.journal.ID(), JournalSize: journalSize}
-	return backup.Write(ctx, w, g.damages, header)
+	return backup.Write(ctx, w, g.damages, header, g.backupTempDirs())
+}
+
+// backupTempDirs returns the directories for a backup's temporary file, the best first. "" is the system's, which is read-only in
+// many containers. It still counts, because a backup must work when the gate's own disk is full or has failed.
+func (g *Gate) backupTempDirs() []string {
+	if os.Getenv("TMPDIR") != "" || !g.config.HasRoom() {
+		return []string{"", g.config.TempDir}
+	}
+	return []string{g.config.TempDir, ""}
 }

@@ -6,7 +6,9 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/dcann/dcann/internal/testkit/gatetest"
 	"github.com/dcann/dcann/registry/grant"
@@ -192,4 +194,41 @@ func TestRowsOfAnotherProviderAreRefused(t *testing.T) {
 			t.Fatalf("%v, want a refusal that names the owner", err)
 		}
 	})
+}
+
+// A backup uses the first directory that takes its temporary file, and leaves nothing there.
+func TestBackupChoosesTemporaryDirectory(t *testing.T) {
+	for _, c := range []struct {
+		name              string
+		variable          string // TMPDIR
+		dataFull, wantOwn bool
+	}{
+		{name: "by default", wantOwn: true},
+		{name: "TMPDIR is set", variable: t.TempDir()},
+		{name: "TMPDIR is not writable", variable: filepath.Join(t.TempDir(), "absent"), wantOwn: true},
+		{name: "the gate's disk is full", dataFull: true},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			gatetest.SerialBubble(t, func(t *testing.T) {
+				own := t.TempDir()
+				var full atomic.Bool
+				s := newScene(t, func(config *gate.Config) {
+					config.TempDir = own
+					config.HasRoom = func() bool { return !full.Load() }
+				})
+				full.Store(c.dataFull)
+				t.Setenv("TMPDIR", c.variable)
+
+				// Creating a file changes the time of its directory.
+				before := time.Unix(1, 0)
+				s.noError(os.Chtimes(own, before, before))
+				s.noError(s.vault.Gate.Backup(t.Context(), io.Discard, true))
+
+				usedOwn := !must(os.Stat(own)).ModTime().Equal(before)
+				if left := must(os.ReadDir(own)); usedOwn != c.wantOwn || len(left) > 0 {
+					t.Errorf("the gate's directory was used: %t, and has %v; want %t, and no files", usedOwn, left, c.wantOwn)
+				}
+			})
+		})
+	}
 }

@@ -58,7 +58,8 @@ type Config struct {
 	// Without a journal, the gate cannot detect that its store has lost commits, and Restore pauses all grants.
 	Revocations string
 
-	// TempDir is where the replay of a long journal keeps a temporary file, of about the journal's size. Default: os.TempDir.
+	// TempDir is where the replay of a long journal keeps a temporary file, of about the journal's size. A backup keeps its list
+	// of files there too, unless the variable TMPDIR is set. Default: os.TempDir.
 	TempDir string
 
 	// AcceptLoss lets the gate serve although its stores lack data from before this time: see ErrWrongStore. It deletes

@@ -35,7 +35,6 @@ var (
 	writable    = regexp.MustCompile(`(?m)^ReadWritePaths=(.+)$`)
 	userName    = regexp.MustCompile(`(?m)^User=.*$`)
 	hiddenFiles = regexp.MustCompile(`(?m)^#.*\n(InaccessiblePaths=.*\n)+`)
-	ownTemp     = regexp.MustCompile(`(?m)^Environment="TMPDIR=.*\n`)
 )
 
 // askForUnits returns a unit for each command that has systemd-unit below it, and for those in byFlags.
@@ -90,7 +89,7 @@ func (r *release) askForUnits(program string, commands []command) (units []unit,
 // hides what this machine's settings allow.
 func packaged(name, config, printed string) unit {
 	printed = userName.ReplaceAllLiteralString(hiddenFiles.ReplaceAllString(printed, ""), "User="+name)
-	printed = strings.Replace(ownTemp.ReplaceAllString(printed, ""), "\nPrivateTmp=no\n", "\nPrivateTmp=yes\n", 1)
+	printed = strings.Replace(printed, "\nPrivateTmp=no\n", "\nPrivateTmp=yes\n", 1)
 	printed = firstLines.ReplaceAllLiteralString(printed, fmt.Sprintf(
 		"# Needs /etc/dcann/%s: /usr/share/dcann/examples has one. For other directories or ports, see\n"+
 			"# /usr/share/doc/dcann/docs/reference/units.md. An upgrade replaces this file.\n", config))

@@ -31,7 +31,6 @@ spec:
           args: [gate]
           env: &env
             - {name: DCANN_CONFIG, value: /etc/dcann/gate.yaml}
-            - {name: TMPDIR, value: /var/lib/dcann/} # for a backup
             - {name: DCANN_TRUSTED_PROXIES, value: 10.0.0.0/8} # where the pods of your ingress controller are
           ports:
             - {name: http, containerPort: 7430}

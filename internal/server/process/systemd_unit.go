@@ -48,8 +48,7 @@ func (u Unit) write(w io.Writer, program string) error {
 	maps.Copy(values, map[string]any{
 		"Hidden": u.hidden(),
 		"Unit":   u, "Program": unitQuote(program), "Secrets": strings.ReplaceAll(u.Secrets, "%", "%%"),
-		"Temporary": unitQuote("TMPDIR=" + u.Data), // for backups, if /tmp is read-only
-		"Watchdog":  int(u.Watchdog / time.Second), "Stop": int(u.Grace/time.Second) + 30,
+		"Watchdog": int(u.Watchdog / time.Second), "Stop": int(u.Grace/time.Second) + 30,
 	})
 	return unitFile.Execute(w, values)
 }
@@ -82,8 +81,7 @@ TimeoutStartSec=infinity
 {{end}}User={{.User}}
 {{if .Secrets}}# For secrets such as PGPASSWORD and AWS_SECRET_ACCESS_KEY. Only root needs to read it.
 EnvironmentFile=-{{.Secrets}}
-{{if eq .PrivateTmp "no"}}Environment={{.Temporary}}
-{{end}}{{end}}ExecStart={{.Program}} {{.Unit.Arguments}}
+{{end}}ExecStart={{.Program}} {{.Unit.Arguments}}
 # Loads renewed certificates.
 ExecReload=/bin/kill -HUP $MAINPID
 Restart=always

@@ -12,6 +12,11 @@ import (
 // Bubble runs a parallel test in a synctest bubble.
 func Bubble(t *testing.T, test func(*testing.T)) {
 	t.Parallel()
+	SerialBubble(t, test)
+}
+
+// SerialBubble is Bubble for a test that sets environment variables, and so cannot run in parallel.
+func SerialBubble(t *testing.T, test func(*testing.T)) {
 	makeCoders.Do(func() {
 		w := InBubble(t)
 		rogue.Must(w.Resolver().Resolve(t.Context(), string(w.Passport().ID)))

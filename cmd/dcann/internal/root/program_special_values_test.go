@@ -1,6 +1,7 @@
 package root
 
 import (
+	"fmt"
 	"os"
 	"strings"
 	"testing"
@@ -10,6 +11,8 @@ import (
 
 	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/server/nodeconfig"
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/rogue"
 )
 
 func TestNeverSwitchesOffNodeSettings(t *testing.T) {
@@ -93,4 +96,34 @@ func TestSubmitRefusesHugeFileUnread(t *testing.T) {
 		}
 		p.expectExit(program.ExitUsage, "huge is too long", "submit", huge)
 	})
+}
+
+func TestConfigCheckWarnsOfAmbiguousRate(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		address, _ := devNode(t)
+		p := newPerson(t, address)
+		p.writeFile("trust.txt", p.runLine("trust")+"\n")
+
+		file := writeGateSettings(p, "trust: trust.txt\nrequests-per-second: 10.000")
+		p.resultOf("config check %s", file).expect(program.ExitOK, "good for a gate", "10.000 is read as 10")
+	})
+}
+
+// A container's temporary directory is often read-only.
+func TestConfigCheckNeedsNoTemporaryDirectory(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		e := newEmigrant(t, "xa")
+		e.writeFile("trust.txt", e.runLine("zone trust xa")+"\n")
+		t.Setenv("TMPDIR", e.writeFile("no-directory", ""))
+
+		for _, trust := range []string{"trust: trust.txt", "zone: zone\nzone-root: zone/1.root.json"} {
+			e.resultOf("config check %s", writeGateSettings(e.person, trust)).expect(program.ExitOK, "good for a gate")
+		}
+	})
+}
+
+// writeGateSettings writes a gate's configuration with these further lines, and returns its path.
+func writeGateSettings(p *person, lines string) string {
+	key := p.writeFile("gate.pem", string(rogue.Must(testkit.Key().PEM())))
+	return p.writeFile("gate.yaml", fmt.Sprintf("provider: %s\nsign-key: %s\ndata: gate\nadmin: off\n%s", unregisteredID, key, lines))
 }

@@ -48,8 +48,9 @@ type Header struct {
 	JournalSize int64  `cbor:",omitempty"`
 }
 
-// Write writes a snapshot of the rows. If h.Files is set, it then writes the blobs that these rows refer to.
-func Write(ctx context.Context, w io.Writer, d *damage.Tracker, h Header) error {
+// Write writes a snapshot of the rows. If h.Files is set, it then writes the blobs that these rows refer to. It keeps a temporary file in
+// the first of tempDirs that takes one; "" is the system's.
+func Write(ctx context.Context, w io.Writer, d *damage.Tracker, h Header, tempDirs []string) error {
 	header, err := cbor.Marshal(h)
 	if err != nil {
 		return err
@@ -57,7 +58,7 @@ func Write(ctx context.Context, w io.Writer, d *damage.Tracker, h Header) error 
 
 	// The blobs are copied after the snapshot has ended, to keep the snapshot short. There may be very many, so their names
 	// are collected in a temporary file.
-	names, err := os.CreateTemp("", "dcann-gate-backup-")
+	names, err := createTemp(tempDirs)
 	if err != nil {
 		return err
 	}
@@ -76,6 +77,19 @@ func Write(ctx context.Context, w io.Writer, d *damage.Tracker, h Header) error 
 	}
 
 	return out.End()
+}
+
+func createTemp(dirs []string) (*os.File, error) {
+	var failures []error
+	for _, dir := range dirs {
+		file, err := os.CreateTemp(dir, "dcann-gate-backup-")
+		if err == nil {
+			_ = os.Remove(file.Name()) // so that a crash leaves nothing; on Windows, Write removes it
+			return file, nil
+		}
+		failures = append(failures, err)
+	}
+	return nil, errors.Join(failures...)
 }
 
 // listedFile is a file whose blob a backup has yet to copy.
