@@ -2,9 +2,11 @@ package company_test
 
 import (
 	"bytes"
+	"encoding/json"
 	"fmt"
 	"io"
 	"net/http"
+	"os"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -109,6 +111,42 @@ func TestRecordSignaturesSurviveVaultMove(t *testing.T) {
 	s.replace(reader.Grant(), s.vault, other, path)
 	s.noError(errOf(shop.AppendRecords(t.Context(), "purchase", purchase("d", "2026-04"))))
 	s.wantRecords(reader, allMonths, "", append(want, "2026-04 added [d] 0/0 valid:shop")...)
+}
+
+// The libraries for JavaScript and Python run the same vectors.
+func TestRecordsSkipsLinesThatAreNotUnicodeJSON(t *testing.T) {
+	var vectors []struct{ About, Line, Name string }
+	s := newScene(t)
+	s.noError(json.Unmarshal(rogue.Must(os.ReadFile("testdata/records.json")), &vectors))
+
+	var lines [][]byte
+	var want []string
+	for _, v := range vectors {
+		var line []byte
+		for _, character := range v.Line {
+			line = append(line, byte(character))
+		}
+		lines = append(lines, line)
+		if v.Name != "" {
+			want = append(want, v.Name)
+		}
+	}
+	s.put("2026-03.own.ndjson", lines...)
+
+	var got []string
+	skipped := 0
+	for f, err := range s.grantAccess(s.shop, nil).Records(t.Context(), "purchase", allMonths) {
+		s.noError(err)
+		skipped += f.Bad
+		for _, text := range f.Records {
+			var record struct{ Name string }
+			s.noError(json.Unmarshal(text, &record))
+			got = append(got, record.Name)
+		}
+	}
+	if len(got) == 0 || !slices.Equal(got, want) || skipped != len(vectors)-len(want) {
+		t.Errorf("got the names %q and %d skipped lines, want %q and %d", got, skipped, want, len(vectors)-len(want))
+	}
 }
 
 func TestRecordsCountsOneAccessAndSkipsBadInput(t *testing.T) {

@@ -29,6 +29,8 @@ func TestJavaScript(t *testing.T) {
 		client + "company.mjs":               nil,
 		client + "company-calls.mjs":         nil,
 		client + "company-connections.mjs":   nil,
+		client + "company-proxy.mjs":         nil,
+		client + "company-time.mjs":          nil,
 		client + "compare.mjs":               {"../../../../internal/protocols/compare/testdata/vectors.json"},
 		client + "grants.mjs":                nil,
 		client + "histories.mjs":             {"../../.."},

@@ -4,15 +4,20 @@ import { forms } from '../answer.js'
 import { digestIn } from '../download.js'
 import { isEntryName, isFileName, shownName, storedName, toItem } from '../files.js'
 import { matches, quote } from '../form.js'
-import { isMonth, parseName, parseRecords } from '../shapes.js'
+import { isMonth, parseName } from '../shapes.js'
 import { readSignature } from '../signed-records.js'
+import { signalOf } from './abort.js'
 import { check, checkOptions, DcannError, hasReason } from './errors.js'
 import { readJSON } from './gate.js'
 import { readAll } from './http.js'
 import { shapeNamed } from './identity.js'
+import { readRecords } from './records.js'
 import { describe } from './session.js'
 
-/** @import { Records, RecordsOptions, VaultFile } from './types.js' */
+/**
+ * @import { Signal } from './abort.js'
+ * @import { CallOptions, Records, RecordsOptions, VaultFile } from './types.js'
+ */
 
 const defaultMaxBytes = 16 << 20
 
@@ -41,33 +46,39 @@ export class Access {
 
   /**
    * Lists all granted files, including those in subfolders. It fetches pages as you iterate.
+   * @param {CallOptions} [options]
    * @returns {AsyncGenerator<VaultFile, void>}
    */
-  async *files() {
-    const { paths } = await this.#session.current()
-    for (const strand of paths.keys()) yield* this.#list(strand, '')
+  async *files(options = {}) {
+    const signal = signalOf(options)
+    const { paths } = await this.#session.current(signal)
+    for (const strand of paths.keys()) yield* this.#list(signal, strand, '')
   }
 
   /**
    * Reads a whole file, and checks its digest. The customer controls the content.
    * @param {VaultFile | string} file from `files`; a name is enough if the grant has one strand
-   * @param {{maxBytes?: number}} [options] The default is 16 MiB. Use `stream` for large files.
+   * @param {CallOptions & {maxBytes?: number}} [options] The default is 16 MiB. Use `stream` for large files.
    * @returns {Promise<Uint8Array>}
    */
   async read(file, options = {}) {
-    const { maxBytes = defaultMaxBytes } = checkOptions(options, 'maxBytes')
+    const { maxBytes = defaultMaxBytes, signal } = checkOptions(options, 'maxBytes', 'signal')
     const { strand, name } = this.#locate(file)
-    return this.#session.get(strand, encodeName(name), (reply) => readAll(contentOf(reply, name), maxBytes, name))
+    return this.#session.get(signal, strand, encodeName(name), (reply) =>
+      readAll(contentOf(reply, name), maxBytes, name),
+    )
   }
 
   /**
    * Reads a file of any size in chunks. The digest is checked after the last chunk, so discard them after an error.
    * @param {VaultFile | string} file as for `read`
+   * @param {CallOptions} [options]
    * @returns {AsyncGenerator<Uint8Array, void>}
    */
-  async *stream(file) {
+  async *stream(file, options = {}) {
+    const signal = signalOf(options)
     const { strand, name } = this.#locate(file)
-    yield* await this.#session.get(strand, encodeName(name), (reply) => contentOf(reply, name))
+    yield* await this.#session.get(signal, strand, encodeName(name), (reply) => contentOf(reply, name))
   }
 
   /**
@@ -79,15 +90,15 @@ export class Access {
    * @returns {AsyncGenerator<Records[Shape], void>}
    */
   async *records(shape, options = {}) {
-    const { from, to, onSkipped } = checkOptions(options, 'from', 'to', 'onSkipped')
+    const { from, to, onSkipped, signal } = checkOptions(options, 'from', 'to', 'onSkipped', 'signal')
     const signed = new Set() // a seller may repeat an append, so its records count once
     let currentMonth
     let leftOut
 
-    for (const file of await this.#recordFiles(shape, from, to)) {
+    for (const file of await this.#recordFiles(signal, shape, from, to)) {
       let content
       try {
-        content = await this.read(file)
+        content = await this.read(file, { signal })
       } catch (error) {
         if (hasReason(error, 'not-found')) continue // deleted since the listing
         if (!hasReason(error, 'damaged', 'too-large')) throw error
@@ -99,7 +110,7 @@ export class Access {
       if (month !== currentMonth) signed.clear()
       currentMonth = month
 
-      const { records, bad } = parseRecords(shape, new TextDecoder().decode(content), month)
+      const { records, bad } = readRecords(shape, content, month)
       if (bad > 0) onSkipped?.(file, bad)
 
       const signature = await readSignature(content, { passport: this.grant.passport, shape }).catch(() => undefined)
@@ -115,13 +126,16 @@ export class Access {
     if (leftOut) throw leftOut
   }
 
-  /** @param {string} shape */
-  async #recordFiles(shape, from = '0000-01', to = '9999-12') {
+  /**
+   * @param {Signal} signal
+   * @param {string} shape
+   */
+  async #recordFiles(signal, shape, from = '0000-01', to = '9999-12') {
     const isRange = isMonth(from) && isMonth(to) && from <= to
     check(isRange, 'invalid', 'from and to: expected months such as 2026-03, the earlier one first')
     const { class: needed, dated } = shapeNamed(shape)
 
-    const { grant, paths } = await this.#session.current()
+    const { grant, paths } = await this.#session.current(signal)
     const { class: classes, shapes = [shape], since = '' } = grant.content
     const isCovered = classes.includes(needed) && shapes.includes(shape)
     check(isCovered, 'outside-grant', `the grant does not cover ${shape} records, which have the class ${needed}`)
@@ -133,7 +147,7 @@ export class Access {
     const first = since > from ? since : from
     const files = []
     for (const strand of strands) {
-      for await (const file of this.#list(strand, `${shape}/`)) {
+      for await (const file of this.#list(signal, strand, `${shape}/`)) {
         const parts = parseName(file.name)
         if (!parts) continue
         if (!parts.month || (parts.month >= first && parts.month <= to)) files.push(file)
@@ -144,15 +158,16 @@ export class Access {
   }
 
   /**
+   * @param {Signal} signal
    * @param {string} strand
    * @param {string} start a folder with its final slash, or ''
    * @returns {AsyncGenerator<VaultFile, void>}
    */
-  async *#list(strand, start) {
+  async *#list(signal, strand, start) {
     // The loop also visits the pages that it appends.
     const pages = [{ folder: start, after: '' }]
     for (const { folder, after } of pages) {
-      const { items, next } = await this.#page(strand, folder, after)
+      const { items, next } = await this.#page(signal, strand, folder, after)
       for (const item of items) {
         check(isEntryName(item?.name), 'wrong-gate', `the gate lists the invalid name ${quote(item?.name)}`)
         const name = folder + shownName(item.name)
@@ -166,16 +181,17 @@ export class Access {
   }
 
   /**
+   * @param {Signal} signal
    * @param {string} strand
    * @param {string} folder
    * @param {string} after
    * @returns {Promise<{items: any[], next?: string}>}
    */
-  async #page(strand, folder, after) {
+  async #page(signal, strand, folder, after) {
     const path = folder ? `${encodeName(folder.slice(0, -1))}/` : ''
     const route = `${path}?${new URLSearchParams({ after })}`
     try {
-      const { items, next } = await this.#session.get(strand, route, (reply) => readJSON(reply, 'items'))
+      const { items, next } = await this.#session.get(signal, strand, route, (reply) => readJSON(reply, 'items'))
       const advances = !next || (isCursor(next) && next !== after)
       const isValid = Array.isArray(items) && items.every(hasShortTimes)
       check(isValid && advances, 'wrong-gate', 'the gate returned an invalid listing')

@@ -10,22 +10,22 @@ const attemptDelay = 250
 
 /**
  * Connects to the first of a host's addresses that responds.
+ * @param {AbortSignal} signal
  * @param {string} host
  * @param {number} port
- * @param {AbortSignal} signal
  * @param {Lookup} [lookup]
  */
-export async function connect(host, port, signal, lookup = dns.lookup) {
+export async function connect(signal, host, port, lookup) {
   const addresses = await addressesOf(host, lookup)
-  return race(addresses, (address, signal) => openSocket(address, port, signal), signal)
+  return race(signal, addresses, (signal, address) => openSocket(signal, address, port))
 }
 
 /**
  * Returns a host's addresses, with IPv4 and IPv6 in turn.
  * @param {string} host
- * @param {Lookup} lookup
+ * @param {Lookup} [lookup]
  */
-async function addressesOf(host, lookup) {
+export async function addressesOf(host, lookup = dns.lookup) {
   if (net.isIP(host)) return [host]
 
   /** @type {dns.LookupAddress[]} */
@@ -43,11 +43,11 @@ async function addressesOf(host, lookup) {
 /**
  * Starts an attempt every 250 ms, or as soon as the last has failed, and keeps the earlier ones running (RFC 8305).
  * If all fail, it throws the error of the first.
- * @param {string[]} addresses
- * @param {(address: string, signal: AbortSignal) => Promise<net.Socket>} open
  * @param {AbortSignal} signal
+ * @param {string[]} addresses
+ * @param {(signal: AbortSignal, address: string) => Promise<net.Socket>} open
  */
-async function race(addresses, open, signal) {
+export async function race(signal, addresses, open) {
   const controller = new AbortController()
   setMaxListeners(0, controller.signal)
   signal.addEventListener('abort', () => controller.abort())
@@ -59,7 +59,7 @@ async function race(addresses, open, signal) {
   try {
     for (const address of addresses) {
       signal.throwIfAborted()
-      const attempt = open(address, controller.signal)
+      const attempt = open(controller.signal, address)
       attempts.push(attempt)
 
       const delay = sleep(attemptDelay, undefined, { ref: false })
@@ -77,11 +77,11 @@ async function race(addresses, open, signal) {
 }
 
 /**
+ * @param {AbortSignal} signal
  * @param {string} address
  * @param {number} port
- * @param {AbortSignal} signal
  */
-async function openSocket(address, port, signal) {
+async function openSocket(signal, address, port) {
   const socket = net.connect({ host: address, port, noDelay: true })
   try {
     await once(socket, 'connect', { signal })

@@ -1,7 +1,10 @@
 // The library's one error type.
 import { isObject, Refusal } from '../form.js'
 
+/** @import { Reason } from './types.js' */
+
 const retryableReasons = new Set([
+  'aborted',
   'country-unreachable',
   'frequency',
   'internal',
@@ -20,12 +23,20 @@ export class DcannError extends Error {
   /**
    * @param {string} reason
    * @param {string} message
-   * @param {{status?: number, retryAfter?: number, problem?: Record<string, unknown>, cause?: unknown}} [details]
+   * @param {object} [details]
+   * @param {number} [details.status]
+   * @param {number} [details.retryAfter]
+   * @param {string} [details.requestId]
+   * @param {Record<string, unknown>} [details.problem]
+   * @param {unknown} [details.cause]
    */
-  constructor(reason, message, { status, retryAfter, problem, cause } = {}) {
+  constructor(reason, message, { status, retryAfter, requestId, problem, cause } = {}) {
     super(message, cause ? { cause } : undefined)
     this.name = 'DcannError'
-    /** A stable code, such as `revoked`, `access-denied` or `unreachable`. */
+    /**
+     * A stable code, such as `revoked`, `access-denied` or `unreachable`. A newer gate may send an unknown one.
+     * @type {Reason | (string & {})}
+     */
     this.reason = reason
     /** Whether the same call may succeed later without any change. */
     this.retryable = retryableReasons.has(reason)
@@ -33,8 +44,18 @@ export class DcannError extends Error {
     this.retryAfter = retryAfter
     /** The HTTP status, if a server has rejected the request. */
     this.status = status
+    /** The response's X-Request-Id, by which the server's operator can find the request in the log. */
+    this.requestId = requestId
     /** The gate's error document. It is not verified. */
     this.problem = problem
+  }
+
+  /**
+   * Whether the reason is one of these. Unlike with `===`, TypeScript rejects a misspelt one.
+   * @param {Reason[]} reasons
+   */
+  hasReason(...reasons) {
+    return reasons.some((reason) => reason === this.reason)
   }
 }
 
@@ -51,15 +72,19 @@ export const check = (condition, reason, message) => {
  */
 export function checkOptions(options, ...known) {
   const expected = `{ ${known.join(', ')} }`
-  check(isObject(options), 'invalid', `expected the options as an object: ${expected}`)
+  check(
+    isObject(options) && !(options instanceof AbortSignal),
+    'invalid',
+    `expected the options as an object: ${expected}`,
+  )
 
   const unknown = Object.keys(options).find((name) => !known.some((option) => option === name))
   check(!unknown, 'invalid', `unknown option ${unknown}: expected ${expected}`)
   return options
 }
 
-/** @type {(error: unknown, ...reasons: string[]) => boolean} */
-export const hasReason = (error, ...reasons) => error instanceof DcannError && reasons.includes(error.reason)
+/** @type {(error: unknown, ...reasons: Reason[]) => boolean} */
+export const hasReason = (error, ...reasons) => error instanceof DcannError && error.hasReason(...reasons)
 
 /**
  * Calls code that is shared with the wallet, and converts its Refusal.

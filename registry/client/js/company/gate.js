@@ -1,18 +1,22 @@
 // Calls one provider's gate. Unlike the wallet's Gate, it streams responses.
 import { hasGateHeaders, isFromGate, parseRefusal, proxyRefusal } from '../answer.js'
-import { matches } from '../form.js'
+import { day, matches } from '../form.js'
 import { clientAssertion } from '../gate.js'
 import { checkMetadata } from './checks.js'
-import { check, DcannError } from './errors.js'
-import { readObject } from './http.js'
+import { check, DcannError, hasReason } from './errors.js'
+import { readObject, requestIdOf } from './http.js'
 
-/** @import { Call, Reply, Transport } from './http.js' */
+/**
+ * @import { Signal } from './abort.js'
+ * @import { Reply, Transport } from './http.js'
+ */
 
 const isBearerToken = matches(/^[\w.~+/=-]+$/)
 
 export class Gate {
   #transport
   #expectGateHeaders = false
+  hasFeed = false
 
   /**
    * @param {Transport} transport
@@ -25,27 +29,49 @@ export class Gate {
     this.issuer = issuer
   }
 
-  /** Fetches the gate's metadata (RFC 8414), and checks that the gate is the provider's. */
-  async discover() {
+  /**
+   * Fetches the gate's metadata (RFC 8414), and checks that the gate is the provider's.
+   * @param {Signal} signal
+   */
+  async discover(signal) {
     const url = this.issuer.replace(/^(\w+:\/\/[^/]+)(.*)\/$/, '$1/.well-known/oauth-authorization-server$2')
-    await this.#transport.retrying(async () => {
-      const reply = await this.#send(url, {})
-      checkMetadata(await readJSON(reply, 'issuer'), this.provider, this.issuer)
+    await this.#transport.retrying(signal, async () => {
+      const reply = await this.#transport.send(signal, url)
+      await this.#checkSuccess(reply)
+      const metadata = await readJSON(reply, 'issuer')
+      checkMetadata(metadata, this.provider, this.issuer)
+
       this.#expectGateHeaders = hasGateHeaders(reply)
+      this.hasFeed = Array.isArray(metadata.dcann_features) && metadata.dcann_features.includes('news')
     })
   }
 
   /**
+   * Gets an access token. If this machine's clock may be why the gate refuses, it tries once more with the gate's.
+   * @param {Signal} signal
    * @param {import('../form.js').Signer} signer
    * @param {string} scope
    */
-  token(signer, scope) {
-    return this.#transport.retrying(async () => {
-      // A gate accepts an assertion only once, so each attempt signs its own.
-      const assertion = await clientAssertion(signer, this.issuer, Math.floor(Date.now() / 1000))
+  token(signal, signer, scope) {
+    // A gate accepts an assertion only once, so each attempt signs its own.
+    const send = async (/** @type {number} */ iat) => {
+      const assertion = await clientAssertion(signer, this.issuer, iat)
       const body = String(new URLSearchParams({ grant_type: 'client_credentials', scope, ...assertion }))
       const headers = { 'content-type': 'application/x-www-form-urlencoded' }
-      const reply = await this.#send(`${this.issuer}dcann/token`, { method: 'POST', headers, body })
+      return this.#transport.send(signal, `${this.issuer}dcann/token`, { method: 'POST', headers, body })
+    }
+
+    return this.#transport.retrying(signal, async () => {
+      const iat = Math.floor(Date.now() / 1000)
+      let reply = await send(iat)
+      try {
+        await this.#checkSuccess(reply)
+      } catch (error) {
+        const gateTime = timeOf(reply) ?? iat
+        if (!hasReason(error, 'unauthorised') || gateTime === iat) throw error
+        reply = await send(gateTime)
+        await this.#checkSuccess(reply)
+      }
 
       const token = await readJSON(reply, 'access_token')
       const isValid = isBearerToken(token.access_token) && Number.isInteger(token.expires_in)
@@ -57,34 +83,48 @@ export class Gate {
   /**
    * Calls a route below the issuer. A failure of consume is retried too.
    * @template T
+   * @param {Signal} signal
    * @param {string} method
    * @param {string} route
    * @param {string} token
    * @param {(reply: Reply) => T | Promise<T>} consume
    * @returns {Promise<T>}
    */
-  call(method, route, token, consume) {
+  call(signal, method, route, token, consume) {
     const isListing = route.includes('?')
     const headers = { authorization: `Bearer ${token}`, accept: isListing ? 'application/json' : '*/*' }
-    return this.#transport.retrying(async () => consume(await this.#send(this.issuer + route, { method, headers })))
+    return this.#transport.retrying(signal, async () => {
+      const reply = await this.#transport.send(signal, this.issuer + route, { method, headers })
+      await this.#checkSuccess(reply)
+      return consume(reply)
+    })
   }
 
   /**
-   * Returns a successful reply of the gate itself (FORMAT.md, "Whose answer it is").
-   * @param {string} url
-   * @param {Call} call
+   * Throws unless a reply is a success of the gate itself (FORMAT.md, "Whose answer it is").
+   * @param {Reply} reply
    */
-  async #send(url, call) {
-    const reply = await this.#transport.send(url, call)
-    if (reply.status === 200 && (hasGateHeaders(reply) || !this.#expectGateHeaders)) return reply
+  async #checkSuccess(reply) {
+    if (reply.status === 200 && (hasGateHeaders(reply) || !this.#expectGateHeaders)) return
 
     const problem = await readObject(reply)
     const answer = { status: reply.status, headers: reply.headers, body: new Blob([JSON.stringify(problem)]) }
     const isRejection = reply.status >= 400 && (await isFromGate(answer, {}, false))
     const refusal = isRejection ? await parseRefusal(answer, 'vault') : proxyRefusal(answer, this.issuer)
     const { reason, message, status, retryAfter } = refusal
-    throw new DcannError(reason, message, { status, retryAfter, problem })
+    throw new DcannError(reason, message, { status, retryAfter, requestId: requestIdOf(reply), problem })
   }
+}
+
+/**
+ * Returns a reply's Date in seconds, at most a day from this machine's time. Without that limit, a gate could obtain
+ * assertions for any later date.
+ * @param {Reply} reply
+ */
+function timeOf({ headers }) {
+  const time = Math.floor(Date.parse(headers.get('date') ?? '') / 1000)
+  const now = Math.floor(Date.now() / 1000)
+  return Number.isNaN(time) ? undefined : Math.min(Math.max(time, now - day), now + day)
 }
 
 /**

@@ -4,12 +4,14 @@ import { Buffer } from 'node:buffer'
 import http from 'node:http'
 import https from 'node:https'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { isObject } from '../form.js'
+import { isObject, matches } from '../form.js'
+import { checkSignal, waitFor } from './abort.js'
 import { connect } from './connect.js'
 import { check, DcannError } from './errors.js'
 
 /**
  * @import { Socket } from 'node:net'
+ * @import { Signal } from './abort.js'
  * @typedef {{method?: string, headers?: Record<string, string>, body?: string}} Call
  * @typedef {{status: number, headers: Headers, body: AsyncIterable<Uint8Array>, close: () => void}} Reply
  */
@@ -18,6 +20,8 @@ const maxJSON = 8 << 20
 const maxRetryDelay = 5000
 const firstRetryDelay = 500
 const bytesPerTimeout = 64 << 10
+
+const isRequestId = matches(/^[\w.-]{1,64}$/)
 
 // Without the first, a proxy may compress (RFC 9110). Without the second, some firewalls reject a request.
 const commonHeaders = { 'accept-encoding': 'identity', 'user-agent': 'dcann-js' }
@@ -34,6 +38,7 @@ export class Transport {
    * @param {number} options.maxRetries
    * @param {string} options.reason of a network failure
    * @param {(url: URL) => any} [options.lookupFor] returns the DNS lookup for a URL, or throws
+   * @param {import('./proxy.js').HttpProxy} [options.proxy] for all hosts except localhost
    */
   constructor(options) {
     this.#options = options
@@ -41,60 +46,64 @@ export class Transport {
 
   /**
    * Sends one request. The caller must iterate over the body, or close the reply.
+   * @param {Signal} signal
    * @param {string} address
    * @param {Call} [call]
    * @returns {Promise<Reply>}
    */
-  async send(address, { method = 'GET', headers = {}, body } = {}) {
+  async send(signal, address, { method = 'GET', headers = {}, body } = {}) {
+    checkSignal(signal)
     check(URL.canParse(address), this.#options.reason, `${address} is not a valid URL`)
     const url = new URL(address)
     const lookup = this.#options.lookupFor?.(url)
+    const proxy = url.hostname === 'localhost' ? undefined : this.#options.proxy
     const connecting = new AbortController()
 
+    /** @type {(host: string, port: number) => Promise<Socket>} */
+    const open = (host, port) =>
+      proxy ? proxy.connect(connecting.signal, host, port, lookup) : connect(connecting.signal, host, port, lookup)
+
     // A runtime that ignores the agent's createConnection still checks addresses with lookup.
-    const open = (/** @type {string} */ host, /** @type {number} */ port) =>
-      connect(host, port, connecting.signal, lookup)
     const options = { method, headers: { ...commonHeaders, ...headers }, lookup, open }
     const request =
       url.protocol === 'https:'
         ? https.request(url, { ...options, agent: this.#https })
         : http.request(url, { ...options, agent: this.#http })
 
-    let timer
+    /** @type {Promise<http.IncomingMessage>} */
+    const responded = new Promise((resolve, reject) => {
+      request.on('response', resolve)
+      request.on('error', reject)
+      request.on('close', () => reject(new Error('the connection was closed')))
+      request.end(body)
+    })
+
     try {
-      /** @type {http.IncomingMessage} */
-      const response = await new Promise((resolve, reject) => {
-        timer = setTimeout(() => reject(new Error('timed out')), this.#options.timeout)
-        request.on('response', resolve)
-        request.on('error', reject)
-        request.on('close', () => reject(new Error('the connection was closed')))
-        request.end(body)
-      })
+      const response = await waitFor(signal, responded, this.#options.timeout)
 
       // Node.js skips all interim responses except this one.
       if (response.statusCode === 101) throw new Error('the server has switched protocols')
       return {
         status: response.statusCode ?? 0,
         headers: new Headers(/** @type {Record<string, string>} */ (response.headers)),
-        body: this.#chunks(url, response),
+        body: this.#chunks(signal, url, response),
         close: () => response.destroy(),
       }
     } catch (error) {
       connecting.abort()
       request.destroy()
       throw this.#failure(url, error)
-    } finally {
-      clearTimeout(timer)
     }
   }
 
   /**
    * Each 64 KiB must arrive within the timeout, so a server cannot hold a call by trickling bytes. The time that the
    * consumer takes does not count.
+   * @param {Signal} signal
    * @param {URL} url
    * @param {http.IncomingMessage} response
    */
-  async *#chunks(url, response) {
+  async *#chunks(signal, url, response) {
     const chunks = response[Symbol.asyncIterator]()
     let waited = 0
     let received = 0
@@ -103,8 +112,7 @@ export class Transport {
       while (true) {
         const start = performance.now()
         const remaining = Math.max(1, this.#options.timeout - waited)
-        const timer = setTimeout(() => response.destroy(new Error('timed out')), remaining)
-        const { done, value } = await chunks.next().finally(() => clearTimeout(timer))
+        const { done, value } = await waitFor(signal, chunks.next(), remaining)
         if (done) return
 
         waited += performance.now() - start
@@ -135,10 +143,11 @@ export class Transport {
   /**
    * Repeats a call after retryable errors. A long Retry-After is left to the application.
    * @template T
+   * @param {Signal} signal
    * @param {() => Promise<T>} call
    * @returns {Promise<T>}
    */
-  async retrying(call) {
+  async retrying(signal, call) {
     for (let retries = 0; ; retries++) {
       try {
         return await call()
@@ -148,7 +157,7 @@ export class Transport {
         const backoff = Math.min(firstRetryDelay * 2 ** retries, maxRetryDelay) * (0.5 + Math.random() / 2)
         const delay = Math.max(backoff, (error.retryAfter ?? 0) * 1000)
         if (delay > maxRetryDelay) throw error
-        await sleep(delay)
+        await sleep(delay, undefined, { signal }).catch(() => checkSignal(signal))
       }
     }
   }
@@ -205,6 +214,15 @@ export async function readAll(body, maxBytes = maxJSON, what = 'the response') {
     chunks.push(chunk)
   }
   return Buffer.concat(chunks)
+}
+
+/**
+ * Returns a reply's X-Request-Id, if it is safe to log.
+ * @param {Reply} reply
+ */
+export function requestIdOf({ headers }) {
+  const id = headers.get('x-request-id') ?? ''
+  return isRequestId(id) ? id : undefined
 }
 
 /**

@@ -7,7 +7,10 @@ import { GrantRequest, isSignedBy } from '../request.js'
 import { shapes } from '../shapes.js'
 import { check, convertRefusal, DcannError } from './errors.js'
 
-/** @import { RequestOptions } from './types.js' */
+/**
+ * @import { Signal } from './abort.js'
+ * @import { RequestOptions } from './types.js'
+ */
 
 /** @type {[RegExp, string][]} What people pass in place of a key. The first match counts. */
 const wrongKeys = [
@@ -39,11 +42,12 @@ export class Identity {
 
   /**
    * Returns the key, with the ID under which the company's record lists it.
+   * @param {Signal} signal
    * @returns {Promise<import('../form.js').Signer>}
    */
-  async signer() {
+  async signer(signal) {
     const key = /** @type {any} */ (await importKey(this.#jwk))
-    return this.#resolver.withParty(this.id, ({ record }) => {
+    return this.#resolver.withParty(signal, this.id, ({ record }) => {
       check(record, 'grantee-inactive', `${this.id} does not exist, or was deactivated`)
       const listed = record.keys?.find((candidate) => candidate.key === key.multikey)
       const isInUse = listed?.use.includes('sign') && listed.retired === undefined
@@ -55,10 +59,10 @@ export class Identity {
 
   /**
    * Signs a request, and checks it as a wallet will.
+   * @param {Signal} signal
    * @param {RequestOptions} options
-   * @returns {Promise<string>}
    */
-  async signRequest({ redirectUri, validFor = 3600, ...permission }) {
+  async signRequest(signal, { redirectUri, validFor = 3600, ...permission }) {
     const isPeriod = Number.isInteger(validFor) && validFor > 0 && validFor <= 30 * day
     check(isPeriod, 'invalid', `validFor ${quote(validFor)}: expected seconds, up to 30 days`)
 
@@ -75,7 +79,7 @@ export class Identity {
       nonce: randomText(16),
       authorization_details: [toDetail(permission)],
     }
-    const { key, keyId } = await this.signer()
+    const { key, keyId } = await this.signer(signal)
     const { jws } = await signText(key, 'oauth-authz-req+jwt', claims, `${this.id}#${keyId}`)
 
     const request = await convertRefusal(() => new GrantRequest(jws), 'invalid request')
@@ -83,23 +87,24 @@ export class Identity {
       const { class: needed } = shapeNamed(name)
       check(request.permission.class.includes(needed), 'invalid', `the shape ${name} needs the class ${needed}`)
     }
-    await this.#resolver.withParty(this.id, (/** @type {any} */ company) =>
+    await this.#resolver.withParty(signal, this.id, (/** @type {any} */ company) =>
       convertRefusal(() => request.check(company), 'a wallet would reject this request'),
     )
-    return jws
+    return { text: jws, state: claims.state }
   }
 
   /**
    * Parses a request from a session. It checks the signature, in case the customer can edit the session.
+   * @param {Signal} signal
    * @param {string | undefined} text
    */
-  async readRequest(text) {
+  async readRequest(signal, text) {
     check(text, 'wrong-answer', 'this session has no open request: send a new one')
     const request = await convertRefusal(() => new GrantRequest(text), 'expected the text of a request')
     check(!request.signIn && request.links.length === 0, 'invalid', 'sign-in and identity links need the connector')
 
     const signed = split(text)
-    await this.#resolver.withParty(this.id, async ({ record }) => {
+    await this.#resolver.withParty(signal, this.id, async ({ record }) => {
       const key = record?.keys?.find(({ id, use }) => id === request.keyId && use.includes('sign'))
       const isOwn = request.company === this.id && key && (await isSignedBy(signed, key.key))
       check(isOwn, 'wrong-answer', 'the request is not signed with a key of this company: send a new one')

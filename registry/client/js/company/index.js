@@ -1,11 +1,14 @@
 // @dcann/client/company: request a customer's data, verify the grant, and read. It runs only in Node.js.
 import { readGrant } from '../grants.js'
+import { signalOf } from './abort.js'
 import { Access } from './access.js'
 import { guardedLookup } from './addresses.js'
+import { isFeedCursor, readFeed } from './changes.js'
 import { checkAnswers, readCallback } from './checks.js'
 import { check, checkOptions, convertRefusal, DcannError, hasReason } from './errors.js'
 import { Transport } from './http.js'
 import { Identity } from './identity.js'
+import { HttpProxy } from './proxy.js'
 import { Resolver } from './resolver.js'
 import { describe, Session } from './session.js'
 import { Vaults } from './vaults.js'
@@ -25,14 +28,30 @@ export class Company {
    * @param {import('./types.js').CompanyOptions} options
    */
   constructor(options) {
-    checkOptions(options, 'id', 'signingKey', 'resolver', 'allowLocalhost', 'timeout', 'maxRetries')
+    checkOptions(
+      options,
+      'id',
+      'signingKey',
+      'resolver',
+      'allowLocalhost',
+      'timeout',
+      'maxRetries',
+      'proxy',
+      'proxyByName',
+    )
     const { id, signingKey, resolver, allowLocalhost = false, timeout = 30_000, maxRetries = 2 } = options
     check(typeof allowLocalhost === 'boolean', 'invalid', 'allowLocalhost: expected true or false')
     check(timeout > 0 && timeout < 2 ** 31, 'invalid', 'timeout: expected a positive number of milliseconds')
     check(Number.isInteger(maxRetries) && maxRetries >= 0, 'invalid', 'maxRetries: expected 0 or more')
 
+    const { proxyByName = false } = options
+    const proxyUrl = String(options.proxy ?? '').trim()
+    check(typeof proxyByName === 'boolean', 'invalid', 'proxyByName: expected true or false')
+    check(proxyUrl || !proxyByName, 'invalid', 'proxyByName needs the option proxy')
+    const proxy = proxyUrl ? new HttpProxy(proxyUrl, proxyByName) : undefined
+
     const lookupFor = (/** @type {URL} */ url) => guardedLookup(url, allowLocalhost)
-    this.#transport = new Transport({ timeout, maxRetries, reason: 'unreachable', lookupFor })
+    this.#transport = new Transport({ timeout, maxRetries, reason: 'unreachable', lookupFor, proxy })
     this.#resolver = new Resolver(String(resolver).trim(), { timeout, maxRetries })
     this.#identity = new Identity(String(id).trim(), signingKey, this.#resolver)
     this.#vaults = new Vaults(this.#identity, this.#resolver, this.#transport)
@@ -42,22 +61,25 @@ export class Company {
    * Returns the verified record of a passport or an organisation. Look at its `status`. While its country is
    * unreachable, `proof.stale` is true.
    * @param {string} id
-   * @param {{fresh?: boolean}} [options] `fresh` bypasses the resolver's cache
+   * @param {import('./types.js').CallOptions & {fresh?: boolean}} [options] `fresh` bypasses the resolver's cache
    */
   async resolve(id, options = {}) {
-    const { fresh = false } = checkOptions(options, 'fresh')
-    return this.#resolver.resolve(String(id).trim(), fresh)
+    const { fresh = false, signal } = checkOptions(options, 'fresh', 'signal')
+    return this.#resolver.resolve(signal, String(id).trim(), fresh)
   }
 
   /**
    * Signs a request for one customer. It fails if a wallet would reject it, as with `use-not-accredited`.
+   * The callback's query has the same `state`, which tells a session's requests apart.
    * @param {import('./types.js').RequestOptions} options
-   * @returns {Promise<import('./types.js').SignedRequest>}
+   * @returns {Promise<import('./types.js').SignedRequest & {state: string}>}
    */
   async request(options) {
-    const text = await this.#identity.signRequest(options)
+    const { signal, ...request } = options
+    const { text, state } = await this.#identity.signRequest(signal, request)
     return {
       text,
+      state,
       link(walletUrl) {
         const url = String(walletUrl).trim()
         const isURL = /^https?:\/\//i.test(url) && URL.canParse(url)
@@ -70,20 +92,20 @@ export class Company {
   /**
    * Fetches the grant that a callback names, and verifies that it has exactly the requested terms. The reason is
    * `access-denied` if the customer declined.
-   * @param {string | undefined} requestText Take it from the browser's session, and delete it there afterwards. Never
-   *   find it by a value in the callback: an attacker could then attach a foreign grant to a customer's account.
+   * @param {string | undefined} requestText Take it from the open requests of this browser's session, and close it
+   *   afterwards. With another session's request, an attacker could attach a foreign grant to a customer's account.
    * @param {string | URL | URLSearchParams} callback the URL at which the browser has returned, or its path and query
    * @param {import('./types.js').AccessOptions} [options]
    */
   async accept(requestText, callback, options = {}) {
-    const onReplaced = onReplacedOf(options)
+    const { onReplaced, signal } = readAccessOptions(options)
     const isURL = typeof callback === 'string' || callback instanceof URL || callback instanceof URLSearchParams
     check(isURL, 'invalid', 'callback: expected the URL at which the browser has returned, such as req.url')
     const [url] = String(callback).trim().split('#')
     const query = new URLSearchParams(url.slice(url.indexOf('?') + 1))
 
-    const { request, state } = await this.#identity.readRequest(requestText)
-    const connection = await this.#vaults.connect(readCallback(query, state), true).catch((error) => {
+    const { request, state } = await this.#identity.readRequest(signal, requestText)
+    const connection = await this.#vaults.connect(signal, readCallback(query, state), true).catch((error) => {
       if (!hasReason(error, 'replaced')) throw error
       throw new DcannError('replaced', 'the grant was replaced before it was accepted: send a new request')
     })
@@ -98,25 +120,49 @@ export class Company {
    * @param {import('./types.js').AccessOptions} [options]
    */
   async resume(grantText, options = {}) {
-    const onReplaced = onReplacedOf(options)
+    const { onReplaced, signal } = readAccessOptions(options)
     const stored = await readStored(grantText)
-    const connection = await this.#vaults.follow(stored)
+    const connection = await this.#vaults.follow(signal, stored)
     if (connection.grant.name !== stored.name) await onReplaced?.(describe(connection.grant))
     return new Access(new Session(this.#vaults, connection, onReplaced))
   }
 
   /**
+   * Returns the grants that a provider reports as revoked or replaced since a cursor. They are unverified hints: call
+   * `resume` for those that you have stored for this provider, and act on its result.
+   * @param {string} provider as in `access.grant.provider`
+   * @param {string | null} [cursor] from the last call for this provider; nothing at first
+   * @param {import('./types.js').ChangesOptions} [options]
+   * @returns {Promise<import('./types.js').Changes>}
+   */
+  async changes(provider, cursor, options = {}) {
+    const { onReset, signal } = checkOptions(options, 'onReset', 'signal')
+    check(!onReset || typeof onReset === 'function', 'invalid', 'onReset: expected a function')
+    check(isFeedCursor(cursor ?? ''), 'invalid', 'cursor: expected the cursor of an earlier call, or nothing')
+
+    const { isComplete, ...changes } = await readFeed(signal, this.#vaults, String(provider).trim(), cursor ?? '')
+    if (!isComplete) {
+      const message = `the feed of ${provider} is incomplete: pass onReset, and resume all grants of that provider`
+      check(onReset, 'reset', message)
+      await onReset()
+    }
+    return changes
+  }
+
+  /**
    * Ends a stored grant permanently, or its successor. It also succeeds if the grant has already ended.
    * @param {string} grantText
+   * @param {import('./types.js').CallOptions} [options]
    */
-  async giveUp(grantText) {
+  async giveUp(grantText, options = {}) {
+    const signal = signalOf(options)
     const stored = await readStored(grantText)
     try {
-      if (await this.#vaults.revoke(stored)) return
+      if (await this.#vaults.revoke(signal, stored)) return
 
       // Verify the successor first, or a gate could make the company give up another customer's grant.
-      const { grant } = await this.#vaults.follow(stored)
-      check(await this.#vaults.revoke(grant), 'unavailable', 'the grant was replaced meanwhile: try again')
+      const { grant } = await this.#vaults.follow(signal, stored)
+      check(await this.#vaults.revoke(signal, grant), 'unavailable', 'the grant was replaced meanwhile: try again')
     } catch (error) {
       if (!hasReason(error, 'revoked', 'expired')) throw error
     }
@@ -130,10 +176,10 @@ export class Company {
 }
 
 /** @param {import('./types.js').AccessOptions} options */
-function onReplacedOf(options) {
-  const { onReplaced } = checkOptions(options, 'onReplaced')
+function readAccessOptions(options) {
+  const { onReplaced, signal } = checkOptions(options, 'onReplaced', 'signal')
   check(!onReplaced || typeof onReplaced === 'function', 'invalid', 'onReplaced: expected a function')
-  return onReplaced
+  return { onReplaced, signal }
 }
 
 /** @param {string} text */

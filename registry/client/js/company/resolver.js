@@ -1,10 +1,11 @@
 // Gets records from the company's own dcann resolver, which has verified their proofs.
 import { isID, plain, quote } from '../form.js'
 import { check, DcannError, hasReason } from './errors.js'
-import { readObject, Transport } from './http.js'
+import { readObject, requestIdOf, Transport } from './http.js'
 
 /**
  * @import { ShownRecord } from '../index.js'
+ * @import { Signal } from './abort.js'
  * @typedef {Partial<ShownRecord> & {id: string}} Party It has only `id` if there is no such record.
  */
 
@@ -37,22 +38,24 @@ export class Resolver {
   }
 
   /**
+   * @param {Signal} signal
    * @param {string} id
    * @param {boolean} fresh bypasses the resolver's cache
    */
-  resolve(id, fresh) {
-    return this.#transport.retrying(() => this.resolveOnce(id, fresh))
+  resolve(signal, id, fresh) {
+    return this.#transport.retrying(signal, () => this.resolveOnce(signal, id, fresh))
   }
 
   /**
+   * @param {Signal} signal
    * @param {string} id
    * @param {boolean} fresh
    * @returns {Promise<ShownRecord>}
    */
-  async resolveOnce(id, fresh) {
+  async resolveOnce(signal, id, fresh) {
     check(isID(id), 'invalid', `${quote(id)}: expected an identifier such as did:dcann:fr:bciq…`)
     const query = fresh ? '?consistency=linearizable' : ''
-    const reply = await this.#transport.send(`${this.#url}/v1/records/${id}${query}`)
+    const reply = await this.#transport.send(signal, `${this.#url}/v1/records/${id}${query}`)
     const body = await readObject(reply)
     const { status, headers } = reply
 
@@ -67,17 +70,22 @@ export class Resolver {
     const reason = (isProblem && reasons[status]) || 'resolver-unreachable'
     const detail = isProblem ? plain(String(body.detail)) : `the response (status ${status}) is not a resolver's`
     const retryAfter = Number(headers.get('retry-after')) || undefined
-    throw new DcannError(reason, `cannot resolve ${id}: ${detail}`, { status, retryAfter })
+    throw new DcannError(reason, `cannot resolve ${id}: ${detail}`, {
+      status,
+      retryAfter,
+      requestId: requestIdOf(reply),
+    })
   }
 
   /**
+   * @param {Signal} signal
    * @param {string} id
    * @param {boolean} fresh
    * @returns {Promise<Party>}
    */
-  async party(id, fresh) {
+  async party(signal, id, fresh) {
     try {
-      return await this.resolve(id, fresh)
+      return await this.resolve(signal, id, fresh)
     } catch (error) {
       if (hasReason(error, 'not-found')) return { id }
       throw error
@@ -87,17 +95,18 @@ export class Resolver {
   /**
    * Calls validate with a record. The cached record may lack a new key, so after a failure it bypasses the cache once.
    * @template T
+   * @param {Signal} signal
    * @param {string} id
    * @param {(party: Party) => T | Promise<T>} validate
    * @returns {Promise<T>}
    */
-  async withParty(id, validate) {
-    const cached = await this.party(id, false)
+  async withParty(signal, id, validate) {
+    const cached = await this.party(signal, id, false)
     try {
       return await validate(cached)
     } catch (error) {
       if (!(error instanceof DcannError)) throw error
-      return validate(await this.party(id, true))
+      return validate(await this.party(signal, id, true))
     }
   }
 

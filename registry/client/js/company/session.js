@@ -1,14 +1,23 @@
 // Keeps a grant usable over time: renews its token, and moves on to its successors.
 import { quote } from '../form.js'
 import { permissionMembers } from '../permission.js'
+import { checkSignal, waitFor } from './abort.js'
 import { check, DcannError } from './errors.js'
 
-/** @import { Connection, Vaults } from './vaults.js' */
+/**
+ * @import { Signal } from './abort.js'
+ * @import { Connection, Vaults } from './vaults.js'
+ *
+ * @typedef {object} Renewal Concurrent callers share it. It is aborted only when the last of them has left.
+ * @property {Promise<Connection>} result
+ * @property {AbortController} controller
+ * @property {number} callers
+ */
 
 export class Session {
   #vaults
   #onReplaced
-  /** @type {Promise<Connection> | undefined} shared by concurrent callers */
+  /** @type {Renewal | undefined} */
   #renewal
   /** @type {Map<string, string>} from a strand's current or former path to its current one */
   #paths
@@ -27,20 +36,41 @@ export class Session {
 
   /**
    * Returns a connection with a valid token.
+   * @param {Signal} signal
    * @param {Connection} [rejected] one that has just failed
    */
-  async current(rejected) {
-    if (this.connection !== rejected && Date.now() < this.connection.renewAt) return this.connection
-
-    this.#renewal ??= this.#renew().finally(() => {
-      this.#renewal = undefined
-    })
-    return this.#renewal
+  async current(signal, rejected) {
+    checkSignal(signal)
+    while (this.connection === rejected || Date.now() >= this.connection.renewAt) {
+      this.#renewal ??= this.#startRenewal()
+      const renewal = this.#renewal
+      renewal.callers++
+      try {
+        return await waitFor(signal, renewal.result)
+      } catch (error) {
+        // This caller may have joined a renewal that all others had already left.
+        if (signal?.aborted || !renewal.controller.signal.aborted) throw error
+      } finally {
+        renewal.callers--
+        if (renewal.callers === 0) renewal.controller.abort()
+      }
+    }
+    return this.connection
   }
 
-  async #renew() {
+  /** @returns {Renewal} */
+  #startRenewal() {
+    const controller = new AbortController()
+    const result = this.#renew(controller.signal).finally(() => {
+      this.#renewal = undefined
+    })
+    return { result, controller, callers: 0 }
+  }
+
+  /** @param {AbortSignal} signal */
+  async #renew(signal) {
     const old = this.connection.grant
-    const next = await this.#vaults.follow(old)
+    const next = await this.#vaults.follow(signal, old)
     if (next.grant.name !== old.name) {
       await this.#onReplaced?.(describe(next.grant)) // if it fails, the next call reports the successor again
       this.#movePaths(old.content, next.grant.content)
@@ -66,25 +96,26 @@ export class Session {
   /**
    * Gets a route below a strand. It tries once more if a new token, grant or URL may help.
    * @template T
+   * @param {Signal} signal
    * @param {string} strand
    * @param {string} route
    * @param {(reply: import('./http.js').Reply) => T | Promise<T>} consume
    * @returns {Promise<T>}
    */
-  async get(strand, route, consume) {
+  async get(signal, strand, route, consume) {
     const send = (/** @type {Connection} */ { gate, token }) => {
       const path = this.#paths.get(strand)
       check(path, 'outside-grant', `the grant does not cover the strand ${quote(strand)}: list the files again`)
-      return gate.call('GET', `${path}/${route}`, token, consume)
+      return gate.call(signal, 'GET', `${path}/${route}`, token, consume)
     }
 
-    const connection = await this.current()
+    const connection = await this.current(signal)
     try {
       return await send(connection)
     } catch (error) {
       const isRejected = error instanceof DcannError && (error.status === 401 || error.status === 403)
-      if (!isRejected && !(await this.#vaults.newIssuer(connection.gate, error))) throw error
-      return send(await this.current(connection))
+      if (!isRejected && !(await this.#vaults.newIssuer(signal, connection.gate, error))) throw error
+      return send(await this.current(signal, connection))
     }
   }
 }

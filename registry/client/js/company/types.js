@@ -8,6 +8,23 @@
  * @property {boolean} [allowLocalhost] Also connect to gates at `localhost`. Set it only for the demo.
  * @property {number} [timeout] Milliseconds to wait for a response, and for each 64 KiB of its body. Default: 30,000.
  * @property {number} [maxRetries] How often an HTTP request is repeated after a retryable error. Default: 2.
+ * @property {string} [proxy] An HTTP proxy for all gates: `http://HOST:PORT`, optionally with `USER:PASSWORD@`.
+ * @property {boolean} [proxyByName] Let the proxy resolve names. It must then block private addresses.
+ */
+
+/**
+ * @typedef {object} CallOptions
+ * @property {AbortSignal} [signal] Ends the whole call with the reason `aborted`, as in `AbortSignal.timeout(5000)`.
+ */
+
+/**
+ * @typedef {'aborted' | 'access-denied' | 'class-changed' | 'country-suspended' | 'country-unreachable' | 'damaged'
+ *   | 'epoch-changed' | 'expired' | 'false-successor' | 'foreign-redirect' | 'frequency' | 'grantee-inactive'
+ *   | 'internal' | 'invalid' | 'key-gone' | 'not-found' | 'outside-grant' | 'passport-inactive' | 'passport-moving'
+ *   | 'paused' | 'private-address' | 'provider-inactive' | 'proxy-refused' | 'quota' | 'rate' | 'replaced' | 'reset'
+ *   | 'resolver-unreachable' | 'revoked' | 'strand-gone' | 'too-large' | 'unauthorised' | 'unavailable'
+ *   | 'unreachable' | 'unverifiable' | 'upstream' | 'use-not-accredited' | 'wrong-answer' | 'wrong-gate'
+ * } Reason The known values of `DcannError.reason`.
  */
 
 /**
@@ -24,6 +41,7 @@
  * @property {{uri: string, document: string | Uint8Array}} [terms] Your privacy notice: its URL and its content.
  * @property {import('../permission.js').Consideration} [consideration] What the customer gets in return.
  * @property {number} [validFor] Seconds in which the customer can answer. Default: 3,600.
+ * @property {AbortSignal} [signal] As in CallOptions.
  */
 
 /**
@@ -46,6 +64,20 @@
  * @typedef {object} AccessOptions
  * @property {(grant: Grant) => unknown} [onReplaced] Called and awaited after a renewal or a vault move. Store the new
  *   grant in place of the old one, whose vault may close. It must not read through the same Access.
+ * @property {AbortSignal} [signal] As in CallOptions. It does not apply to later reads.
+ */
+
+/**
+ * @typedef {object} ChangesOptions
+ * @property {() => unknown} [onReset] Called and awaited if the feed may lack changes, as after the vault's restore.
+ *   You must then resume all grants of the provider. Without it, the call fails with the reason `reset`.
+ * @property {AbortSignal} [signal] As in CallOptions.
+ */
+
+/**
+ * @typedef {object} Changes
+ * @property {string[]} grants Their names, as in `access.grant.name`.
+ * @property {string} cursor For the next call. Store it only with or after what you do about `grants`.
  */
 
 /**
@@ -62,6 +94,7 @@
  * @property {string} [from] The first month, such as `2026-01`.
  * @property {string} [to] The last month.
  * @property {(file: VaultFile, lines: number) => void} [onSkipped] Called for each file that has invalid lines.
+ * @property {AbortSignal} [signal] As in CallOptions.
  */
 
 /**

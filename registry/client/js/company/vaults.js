@@ -1,12 +1,14 @@
 // Finds a grant's gate, gets a token there, verifies the grant, and follows its successors.
 import { readGrant } from '../grants.js'
 import { ends, readReceipt } from '../receipts.js'
+import { checkSignal } from './abort.js'
 import * as checks from './checks.js'
 import { check, convertRefusal, DcannError, hasReason } from './errors.js'
 import { Gate, readJSON } from './gate.js'
 
 /**
  * @import { Grant } from '../grants.js'
+ * @import { Signal } from './abort.js'
  * @import { GrantAddress } from './checks.js'
  *
  * @typedef {object} Connection A verified grant, with a token for it.
@@ -20,6 +22,12 @@ import { Gate, readJSON } from './gate.js'
 const discoveryTTL = 10 * 60_000
 const recheckInterval = 5000 // for each provider, so that a vault's outage does not load the registry
 const maxTokenSeconds = 3600
+
+/** @type {(token: Record<string, any>) => number} in ms */
+const usableLife = (token) => Math.min(token.expires_in, maxTokenSeconds) * 1000 * 0.75
+
+/** @param {Grant} grant */
+const hasExpired = (grant) => Date.now() >= grant.content.exp * 1000
 
 export class Vaults {
   #identity
@@ -42,40 +50,58 @@ export class Vaults {
   }
 
   /**
+   * @param {Signal} signal
    * @param {GrantAddress} address
    * @param {boolean} isNew the company has not accepted this grant before, so no record may be stale
    * @returns {Promise<Connection>}
    */
-  async connect(address, isNew) {
+  async connect(signal, address, isNew) {
     const requestedAt = Date.now()
-    const { gate, token } = await this.#token(address.provider, `grant:${address.name}`, isNew)
+    const { gate, token } = await this.#token(signal, address.provider, `grant:${address.name}`, isNew)
     const grant = await convertRefusal(() => readGrant(token.grant), 'the gate returned an invalid grant', 'wrong-gate')
 
     checks.checkClaims(grant, address, this.#identity.id)
-    await this.#withParty(grant.content.iss, isNew, (holder) => checks.checkSignature(grant, holder))
-    await this.#withParty(this.#identity.id, isNew, (company) => checks.checkEpoch(grant, company))
+    await this.#withParty(signal, grant.content.iss, isNew, (holder) => checks.checkSignature(grant, holder))
+    await this.#withParty(signal, this.#identity.id, isNew, (company) => checks.checkEpoch(grant, company))
     const paths = checks.usablePaths(grant, gate.issuer, token.authorization_details)
 
-    const life = Math.min(token.expires_in, maxTokenSeconds) * 1000
-    const renewAt = Math.min(requestedAt + life * 0.75, grant.content.exp * 1000)
+    const renewAt = Math.min(requestedAt + usableLife(token), grant.content.exp * 1000)
     return { grant, gate, token: token.access_token, renewAt, paths }
   }
 
   /**
+   * Gets a token for the company itself, which opens no data.
+   * @param {Signal} signal
+   * @param {string} provider
+   */
+  async login(signal, provider) {
+    const requestedAt = Date.now()
+    const { gate, token } = await this.#token(signal, provider, 'grantee', false)
+    return { gate, token: token.access_token, renewAt: requestedAt + usableLife(token) }
+  }
+
+  /**
    * Connects to a stored grant, or to the grant that has replaced it.
+   * @param {Signal} signal
    * @param {Grant} stored
    */
-  async follow(stored) {
+  async follow(signal, stored) {
     let address = { provider: stored.content.aud, name: stored.name }
     let previous = ''
 
     for (let followed = 0; ; followed++) {
       try {
-        const connection = await this.connect(address, followed > 0)
+        const connection = await this.connect(signal, address, followed > 0)
         if (followed > 0) checks.checkSucceeds(connection.grant, stored, previous)
         return connection
       } catch (error) {
-        const outcome = hasReason(error, 'provider-inactive') ? await this.#errorAtInactive(address) : error
+        if (followed === 0 && hasReason(error, 'unauthorised') && hasExpired(stored)) {
+          // Gates forget old grants. A login rules out the other causes, such as the company's key.
+          await this.login(signal, address.provider)
+          throw new DcannError('expired', 'the grant has expired: send a new request')
+        }
+
+        const outcome = hasReason(error, 'provider-inactive') ? await this.#errorAtInactive(signal, address) : error
         if (!(outcome instanceof DcannError) || outcome.reason !== 'replaced') throw error
         previous = address.name
         address = checks.readSuccessor(outcome.problem ?? {}, followed)
@@ -85,17 +111,19 @@ export class Vaults {
 
   /**
    * Ends a grant at its gate. It returns false if the grant may live on in a successor.
+   * @param {Signal} signal
    * @param {Grant} grant
    */
-  async revoke({ name, content: { aud } }) {
+  async revoke(signal, grant) {
+    const { name } = grant
+    const { aud } = grant.content
     let body
     try {
-      const { gate, token } = await this.#token(aud, 'grantee', false)
-      body = await gate.call('DELETE', `dcann/grants/${name}`, token.access_token, (reply) =>
-        readJSON(reply, 'receipt'),
-      )
+      const { gate, token } = await this.login(signal, aud)
+      body = await gate.call(signal, 'DELETE', `dcann/grants/${name}`, token, (reply) => readJSON(reply, 'receipt'))
     } catch (error) {
-      if (hasReason(error, 'provider-inactive')) return false
+      const isForgotten = hasReason(error, 'not-found') && hasExpired(grant)
+      if (isForgotten || hasReason(error, 'provider-inactive')) return false
       throw error
     }
 
@@ -107,84 +135,91 @@ export class Vaults {
 
   /**
    * Returns the provider's new URL, if a change of URL explains an error at the old one.
+   * @param {Signal} signal
    * @param {{provider: string, issuer: string}} gate
    * @param {unknown} error
    */
-  async newIssuer({ provider, issuer }, error) {
+  async newIssuer(signal, { provider, issuer }, error) {
     if (!hasReason(error, 'unreachable', 'wrong-gate', 'unauthorised', 'not-found')) return undefined
 
     const fresh = Date.now() >= (this.#recheckAt.get(provider) ?? 0)
     if (fresh) this.#recheckAt.set(provider, Date.now() + recheckInterval)
     try {
-      const party = await this.#resolver.resolveOnce(provider, fresh)
+      const party = await this.#resolver.resolveOnce(signal, provider, fresh)
       checks.checkFresh(party)
       const current = checks.issuerOf(party)
       return current === issuer ? undefined : current
     } catch {
+      checkSignal(signal)
       return undefined // the caller reports the gate's error
     }
   }
 
   /**
    * @template T
+   * @param {Signal} signal
    * @param {string} id
    * @param {boolean} refuseStale
    * @param {(party: import('./resolver.js').Party) => T | Promise<T>} validate
    */
-  #withParty(id, refuseStale, validate) {
-    return this.#resolver.withParty(id, (party) => {
+  #withParty(signal, id, refuseStale, validate) {
+    return this.#resolver.withParty(signal, id, (party) => {
       if (refuseStale) checks.checkFresh(party)
       return validate(party)
     })
   }
 
   /**
+   * @param {Signal} signal
    * @param {string} provider
    * @param {string} scope
    * @param {boolean} refuseStale
    */
-  async #token(provider, scope, refuseStale) {
-    const issuer = await this.#withParty(provider, refuseStale, checks.issuerOf)
+  async #token(signal, provider, scope, refuseStale) {
+    const issuer = await this.#withParty(signal, provider, refuseStale, checks.issuerOf)
     try {
-      return await this.#tokenAt(provider, issuer, scope)
+      return await this.#tokenAt(signal, provider, issuer, scope)
     } catch (error) {
-      const moved = await this.newIssuer({ provider, issuer }, error)
+      const moved = await this.newIssuer(signal, { provider, issuer }, error)
       if (!moved) throw error
-      return this.#tokenAt(provider, moved, scope)
+      return this.#tokenAt(signal, provider, moved, scope)
     }
   }
 
   /**
+   * @param {Signal} signal
    * @param {string} provider
    * @param {string} issuer
    * @param {string} scope
    */
-  async #tokenAt(provider, issuer, scope) {
-    const signer = await this.#identity.signer()
+  async #tokenAt(signal, provider, issuer, scope) {
+    const signer = await this.#identity.signer(signal)
 
     let known = this.#gates.get(provider)
     if (known?.gate.issuer !== issuer || Date.now() >= known.until) {
       known = { gate: new Gate(this.#transport, provider, issuer), until: Date.now() + discoveryTTL }
-      await known.gate.discover()
+      await known.gate.discover(signal)
       this.#gates.set(provider, known)
     }
-    return { gate: known.gate, token: await known.gate.token(signer, scope) }
+    return { gate: known.gate, token: await known.gate.token(signal, signer, scope) }
   }
 
   /**
    * Asks a suspended or closed provider for a token, only to learn of a successor from the error. That needs no trust
    * in the provider, since the holder has signed the successor.
+   * @param {Signal} signal
    * @param {GrantAddress} address
    */
-  async #errorAtInactive({ provider, name }) {
-    const { organisation, record, lastEndpoints } = await this.#resolver.party(provider, false)
+  async #errorAtInactive(signal, { provider, name }) {
+    const { organisation, record, lastEndpoints } = await this.#resolver.party(signal, provider, false)
     const endpoints = record?.kind === 'organisation' ? record.endpoints : lastEndpoints
     if (!endpoints?.length || organisation?.status === 'pending') return undefined // nobody has accredited that URL
 
     try {
-      await this.#tokenAt(provider, endpoints[0].url, `grant:${name}`)
+      await this.#tokenAt(signal, provider, endpoints[0].url, `grant:${name}`)
       return undefined
     } catch (error) {
+      checkSignal(signal)
       return error
     }
   }

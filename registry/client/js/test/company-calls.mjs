@@ -4,6 +4,7 @@ import { Buffer } from 'node:buffer'
 import { createHash, generateKeyPairSync } from 'node:crypto'
 import { test } from 'node:test'
 import { Company } from '../company/index.js'
+import { split } from '../form.js'
 import { signText } from '../jws.js'
 import { importKey } from '../keys.js'
 import { GrantRequest } from '../request.js'
@@ -33,6 +34,7 @@ test('a request is checked as a wallet would', async (t) => {
     terms: { uri: 'https://shop.example/privacy', document: 'privacy' },
   })
   const { permission } = GrantRequest.fromLink(request.link('https://wallet.example'))
+  assert.equal(split(request.text).payload.state, request.state)
   assert.deepEqual(permission.terms, new GrantRequest(shared.requests.full).permission.terms)
 
   await fails(company.request({ ...wanted, purpose: 'Marketing' }), 'use-not-accredited')
@@ -220,6 +222,21 @@ test('retries are bounded, and a long wait is left to the caller', async (t) => 
   world.routes[file] = (res) => send(res, 429, { reason: 'frequency' }, { 'dcann-gate': '1', 'retry-after': '3600' })
   await fails(access.read('a.txt'), 'frequency', { retryAfter: 3600 })
   assert.equal(count(world, file), 3)
+})
+
+test('an error has a valid request ID as a field, and not in its message', async (t) => {
+  const world = await play(t)
+  const access = await world.resume()
+
+  for (const [sent, expected] of [['r-1_2.x', 'r-1_2.x'], ['x'.repeat(65)], ['a b'], ['a\u00e9'], ['']]) {
+    const hasID = ({ requestId, message }) => requestId === expected && !message.includes('r-1_2')
+    for (const headers of [{ 'dcann-gate': '1' }, {}]) {
+      const fail = (res) => send(res, 500, { reason: 'internal' }, { ...headers, 'x-request-id': sent })
+      world.routes = { [file]: fail, [`/v1/records/${shared.company}`]: fail }
+      await assert.rejects(access.read('a.txt'), hasID)
+      await assert.rejects(world.company.resolve(shared.company), hasID)
+    }
+  }
 })
 
 test('listings have pages and folders, and no name leaves the strand', async (t) => {

@@ -23,17 +23,24 @@ export function send(res, status, body, headers = { 'dcann-gate': '1' }) {
   res.end(typeof body === 'string' ? body : JSON.stringify(body))
 }
 
-/** Starts a server for one test, and sets the clock. A handler in `routes` takes over the requests for its URL. */
+/**
+ * Starts a server for one test, and sets the clock. A handler in `routes` takes over the requests for its URL. It gets
+ * the response, a function that responds as the vector does, and the posted form.
+ */
 export async function play(t, vector = vectorNamed('resume: in force'), options = {}) {
   const world = { vector, now: shared.now, routes: {}, requests: [], connections: 0 }
   t.mock.method(Date, 'now', () => world.now * 1000)
 
   const server = createServer(async (req, res) => {
     world.requests.push(req.url)
-    if (world.routes[req.url]) return world.routes[req.url](res)
+    const form = new URLSearchParams(await text(req))
+    const playVector = () => {
+      const [status, body] = respond(world.vector, req.url, form)
+      send(res, status, JSON.stringify(body).replaceAll('https://gates.example', world.origin))
+    }
 
-    const [status, body] = respond(world.vector, req.url, new URLSearchParams(await text(req)))
-    send(res, status, JSON.stringify(body).replaceAll('https://gates.example', world.origin))
+    const handler = world.routes[req.url] ?? playVector
+    handler(res, playVector, form)
   })
   server.on('connection', () => world.connections++)
   await once(server.listen(0, '127.0.0.1'), 'listening')

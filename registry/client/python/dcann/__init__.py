@@ -1,9 +1,10 @@
 """Request a customer's data, verify the grant, and read. Start with Company."""
 
 from ._access import Access, VaultFile
+from ._changes import Changes
 from ._company import Company
-from ._errors import DcannError
+from ._errors import DcannError, Reason
 from ._grants import Grant
 from ._requests import SignedRequest, Terms
 
-__all__ = ["Access", "Company", "DcannError", "Grant", "SignedRequest", "Terms", "VaultFile"]
+__all__ = ["Access", "Changes", "Company", "DcannError", "Grant", "Reason", "SignedRequest", "Terms", "VaultFile"]

@@ -10,25 +10,28 @@ from dataclasses import dataclass
 from typing import Any
 from urllib.parse import quote
 
+from ._deadline import Deadline
 from ._errors import DcannError, check
 from ._gate import is_file, read_json
 from ._grants import Grant, describe
 from ._http import Chunks, Reply, read_all
-from ._rules import JSON, integer, is_month, matches, members
+from ._rules import JSON, integer, is_month, matches, members, or_null
 from ._session import Session
 from ._shapes import claimed_signer, month_of_file, parse_records, shape_named
+
+MAX_BYTES = 16 << 20
 
 # These limit the time and memory that a gate's listing can take.
 MAX_PAGES = 10_000
 MAX_RECORD_FILES = 100_000
 is_cursor = matches(r"[^\ud800-\udfff]{0,2048}")
-is_short = matches(r".{0,64}")
+is_short = or_null(matches(r".{0,64}"))
 
 # A part of a file name (FORMAT.md, "Files"). No server or disk can read it as another path.
 SEGMENT = r"(?![. ]*(;|/|$))(?!(\.|%2[eE])+(/|$))[^/\\\x00-\x1f\x7f-\x9f\ud800-\udfff]{1,255}"
 is_file_name = matches(rf"(?=.{{1,1024}}$){SEGMENT}(/{SEGMENT})*")
 is_item = members({"name": matches(SEGMENT + "/?")}, {"size": integer(-1, 2**63), "modified": is_short, "sha256": is_short})
-is_page = members({"items": lambda items: isinstance(items, list) and all(map(is_item, items))}, {"next": is_cursor})
+is_page = members({"items": lambda items: isinstance(items, list) and all(map(is_item, items))}, {"next": or_null(is_cursor)})
 
 
 @dataclass(frozen=True)
@@ -42,10 +45,14 @@ class VaultFile:
     sha256: str | None = None
 
 
+OnSkipped = Callable[[VaultFile, int], object]
+
+
 class Access:
     """Reads under one grant and its successors. Get it from Company.accept or Company.resume.
 
-    It is thread-safe. Keep it for further reads, since it caches the access token.
+    It is thread-safe. Keep it for further reads, since it caches the access token. deadline is as for Company's methods.
+    files, stream and records do their I/O as you iterate, and their deadline includes that time.
     """
 
     def __init__(self, session: Session) -> None:
@@ -56,38 +63,51 @@ class Access:
         """The verified grant, or its newest successor."""
         return describe(self._session.connection.grant)
 
-    def files(self) -> Iterator[VaultFile]:
+    def files(self, *, deadline: float | None = None) -> Iterator[VaultFile]:
         """List all granted files, including those in subfolders. Pages are fetched as you iterate."""
-        connection, _ = self._session.current()
-        for strand in connection.paths:
-            yield from self._list(strand, "")
+        return self._files(Deadline(deadline))
 
-    def read(self, file: VaultFile | str, *, max_bytes: int = 16 << 20) -> bytes:
+    def read(self, file: VaultFile | str, *, max_bytes: int = MAX_BYTES, deadline: float | None = None) -> bytes:
         """Read a whole file, and check its digest. A name is enough if the grant has one strand."""
-        strand, name = self._locate(file)
-        return self._session.get(strand, encode_name(name), lambda reply: read_all(content_of(reply, name), max_bytes, name))
+        return self._read(Deadline(deadline), file, max_bytes)
 
-    def stream(self, file: VaultFile | str) -> Generator[bytes, None, None]:
+    def stream(self, file: VaultFile | str, *, deadline: float | None = None) -> Generator[bytes, None, None]:
         """Read a file of any size in chunks. The digest is checked after the last chunk, so discard them after an error."""
-        strand, name = self._locate(file)
-        yield from self._session.get(strand, encode_name(name), lambda reply: content_of(reply, name))
+        return self._stream(Deadline(deadline), file)
 
     def records(
         self, shape: str, *, from_month: str | None = None, to_month: str | None = None,
-        on_skipped: Callable[[VaultFile, int], object] | None = None,
+        on_skipped: OnSkipped | None = None, deadline: float | None = None,
     ) -> Iterator[dict[str, Any]]:
         """Yield the valid records of a shape, such as "purchase", oldest month first. Months are written 2026-01.
 
         on_skipped gets each file that has invalid lines, and their number. A file that is damaged or larger than 16 MiB is
         left out, and its error is raised at the end. Sellers' signatures on records are not verified.
         """
+        return self._records(Deadline(deadline), shape, from_month or "0000-01", to_month or "9999-12", on_skipped)
+
+    def _files(self, deadline: Deadline) -> Iterator[VaultFile]:
+        connection, _ = self._session.current(deadline)
+        for strand in connection.paths:
+            yield from self._list(deadline, strand, "")
+
+    def _read(self, deadline: Deadline, file: VaultFile | str, max_bytes: int) -> bytes:
+        strand, name = self._locate(file)
+        route = encode_name(name)
+        return self._session.get(deadline, strand, route, lambda reply: read_all(content_of(reply, name), max_bytes, name))
+
+    def _stream(self, deadline: Deadline, file: VaultFile | str) -> Chunks:
+        strand, name = self._locate(file)
+        yield from self._session.get(deadline, strand, encode_name(name), lambda reply: content_of(reply, name))
+
+    def _records(self, deadline: Deadline, shape: str, first: str, last: str, on_skipped: OnSkipped | None) -> Iterator[JSON]:
         signed: set[str] = set()  # a seller may repeat an append, so its records count once
         current_month = None
         left_out: DcannError | None = None
 
-        for file, month in self._record_files(shape, from_month or "0000-01", to_month or "9999-12"):
+        for file, month in self._record_files(deadline, shape, first, last):
             try:
-                content = self.read(file)
+                content = self._read(deadline, file, MAX_BYTES)
             except DcannError as error:
                 if error.reason in ("damaged", "too-large"):
                     left_out = left_out or error
@@ -115,12 +135,12 @@ class Access:
         if left_out:
             raise left_out
 
-    def _record_files(self, shape: str, first: str, last: str) -> list[tuple[VaultFile, str]]:
+    def _record_files(self, deadline: Deadline, shape: str, first: str, last: str) -> list[tuple[VaultFile, str]]:
         is_range = is_month(first) and is_month(last) and first <= last
         check(is_range, "invalid", "from_month and to_month: expected months such as 2026-03, the earlier one first")
         needed, date_member, _ = shape_named(shape)
 
-        connection, _ = self._session.current()
+        connection, _ = self._session.current(deadline)
         claims = connection.grant.claims
         since = claims.get("since", "")
         is_covered = needed in claims["class"] and shape in claims.get("shapes", [shape])
@@ -132,17 +152,17 @@ class Access:
 
         files = []
         for strand in strands:
-            for file in self._list(strand, f"{shape}/"):
+            for file in self._list(deadline, strand, f"{shape}/"):
                 month = month_of_file(shape, file.name)
                 if month is not None and (not date_member or max(first, since) <= month <= last):
                     files.append((file, month))
                 check(len(files) <= MAX_RECORD_FILES, "too-large", f"more than {MAX_RECORD_FILES} files: read fewer months")
         return sorted(files, key=lambda found: found[0].name)
 
-    def _list(self, strand: str, start: str) -> Iterator[VaultFile]:
+    def _list(self, deadline: Deadline, strand: str, start: str) -> Iterator[VaultFile]:
         pages = [(start, "")]
         for folder, after in pages:  # the loop also visits the pages that it appends
-            page = self._page(strand, folder, after)
+            page = self._page(deadline, strand, folder, after)
             for item in page["items"]:
                 name = folder + shown_name(item["name"])
                 if name.endswith("/"):
@@ -154,10 +174,11 @@ class Access:
                 pages.append((folder, page["next"]))
             check(len(pages) <= MAX_PAGES, "too-large", f"the listing has more than {MAX_PAGES} folders and pages")
 
-    def _page(self, strand: str, folder: str, after: str) -> JSON:
+    def _page(self, deadline: Deadline, strand: str, folder: str, after: str) -> JSON:
         path = encode_name(folder[:-1]) + "/" if folder else ""
+        route = f"{path}?after={quote(after, safe='')}"
         try:
-            page = self._session.get(strand, f"{path}?after={quote(after, safe='')}", lambda reply: read_json(reply, "items"))
+            page = self._session.get(deadline, strand, route, lambda reply: read_json(reply, "items"))
         except DcannError as error:
             if folder and error.reason == "not-found":
                 return {"items": []}

@@ -4,6 +4,7 @@ import socket
 from ipaddress import ip_address, ip_network
 from urllib.parse import SplitResult
 
+from ._connect import addresses_of
 from ._errors import check
 
 # The standard library's is_global differs between versions of Python, and allows multicast and NAT64.
@@ -22,18 +23,27 @@ def is_public(text: str) -> bool:
     return not any(address in network for network in SPECIAL_PURPOSE)
 
 
-def all_addresses(url: SplitResult) -> list[str]:
-    return [str(found[4][0]) for found in socket.getaddrinfo(url.hostname, None, type=socket.SOCK_STREAM)]
+def check_gate_url(url: SplitResult) -> None:
+    """Make the checks that need no DNS."""
+    check(url.scheme == "https", "private-address", no_public_address(url))
+    try:
+        literal = socket.getaddrinfo(url.hostname, None, flags=socket.AI_NUMERICHOST)[0][4][0]
+    except socket.gaierror:
+        return
+    check(is_public(str(literal)), "private-address", no_public_address(url))
 
 
-def gate_addresses(url: SplitResult, allow_localhost: bool) -> list[str]:
+def gate_addresses(url: SplitResult, end: float, allow_localhost: bool) -> list[str]:
     """Return the IP addresses to connect to. The name is not resolved again, so DNS cannot change them."""
     if allow_localhost and url.hostname == "localhost":
-        return [address for address in all_addresses(url) if ip_address(address).is_loopback] or ["127.0.0.1"]
+        return [address for address in addresses_of(url, end) if ip_address(address).is_loopback] or ["127.0.0.1"]
 
-    hint = ": for the demo, set allow_localhost" if url.hostname == "localhost" else ""
-    message = f"the gate at {url.scheme}://{url.netloc} has no public https address{hint}"
-    check(url.scheme == "https", "private-address", message)
-    allowed = [address for address in all_addresses(url) if is_public(address)]
-    check(allowed, "private-address", message)
+    check_gate_url(url)
+    allowed = [address for address in addresses_of(url, end) if is_public(address)]
+    check(allowed, "private-address", no_public_address(url))
     return allowed
+
+
+def no_public_address(url: SplitResult) -> str:
+    hint = ": for the demo, set allow_localhost" if url.hostname == "localhost" else ""
+    return f"the gate at {url.scheme}://{url.netloc} has no public https address{hint}"

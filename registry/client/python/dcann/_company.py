@@ -2,15 +2,19 @@
 
 import hashlib
 import inspect
-from typing import Any, Literal
+from collections.abc import Callable
+from functools import partial
+from typing import Any, Literal, Protocol
 
 from ._access import Access
-from ._addresses import gate_addresses
+from ._changes import Changes, is_feed_cursor, read_feed
 from ._checks import check_answers, read_callback
+from ._deadline import Deadline
 from ._errors import DcannError, check
 from ._grants import describe, parse_grant
 from ._http import Transport
 from ._jws import JWS, to_base64
+from ._proxy import Proxy, connect_to_gate
 from ._requests import Identity, SignedRequest, Terms
 from ._resolver import Resolver
 from ._session import OnReplaced, Session
@@ -18,8 +22,17 @@ from ._shapes import CLASS_PREFIX
 from ._vaults import Vaults
 
 
+class URL(Protocol):
+    """An object whose str is a URL, such as Starlette's request.url."""
+
+    @property
+    def query(self) -> object: ...
+
+
 class Company:
     """Acts for one accredited company. It is thread-safe, so create one for the whole process. Methods raise DcannError.
+
+    A method's deadline is the number of seconds that the whole call may take. After that, the reason is "aborted".
 
     Args:
         id: Your company's identifier, did:dcann:….
@@ -28,33 +41,42 @@ class Company:
         allow_localhost: Also connect to gates at localhost. Set it only for the demo.
         timeout: Seconds to wait for a connection, for a response, and for each 64 KiB of its body.
         max_retries: How often an HTTP request is repeated after a retryable error.
+        proxy: An HTTP proxy for all gates: http://HOST:PORT, optionally with USER:PASSWORD@.
+        proxy_by_name: Let the proxy resolve names. It must then block private addresses.
     """
 
     def __init__(
         self, *, id: str, signing_key: str | bytes, resolver: str,
         allow_localhost: bool = False, timeout: float = 30, max_retries: int = 2,
+        proxy: str | None = None, proxy_by_name: bool = False,
     ) -> None:
         check(isinstance(allow_localhost, bool), "invalid", "allow_localhost: expected True or False")
         check(isinstance(timeout, (int, float)) and 0 < timeout < 2**31, "invalid", "timeout: expected seconds, more than 0")
         check(isinstance(max_retries, int) and max_retries >= 0, "invalid", "max_retries: expected 0 or more")
 
-        self._transport = Transport(timeout, max_retries, "unreachable", lambda url: gate_addresses(url, allow_localhost))
+        proxy_url = trim(proxy or "")
+        check(isinstance(proxy_by_name, bool), "invalid", "proxy_by_name: expected True or False")
+        check(proxy_url or not proxy_by_name, "invalid", "proxy_by_name needs the option proxy")
+        tunnels = Proxy(proxy_url, proxy_by_name) if proxy_url else None
+
+        dial = partial(connect_to_gate, allow_localhost=allow_localhost, proxy=tunnels)
+        self._transport = Transport(timeout, max_retries, "unreachable", dial)
         self._resolver = Resolver(trim(resolver), timeout, max_retries)
         self._identity = Identity(trim(id), signing_key, self._resolver)
         self._vaults = Vaults(self._identity, self._resolver, self._transport)
 
-    def resolve(self, id: str, *, fresh: bool = False) -> dict[str, Any]:
+    def resolve(self, id: str, *, fresh: bool = False, deadline: float | None = None) -> dict[str, Any]:
         """Return the verified record of a passport or an organisation. fresh bypasses the resolver's cache.
 
         Look at its "status". While its country is unreachable, its "proof" has "stale".
         """
-        return self._resolver.resolve(trim(id), fresh)
+        return self._resolver.resolve(Deadline(deadline), trim(id), fresh)
 
     def request(
         self, *, purpose: str, classes: list[str], life: str, redirect_uri: str,
         shapes: list[str] | None = None, since: str | None = None, frequency: str | None = None, retention: str | None = None,
         onward: Literal["none", "processors"] | None = None, terms: Terms | None = None,
-        consideration: dict[str, Any] | None = None, valid_for: int = 3600,
+        consideration: dict[str, Any] | None = None, valid_for: int = 3600, deadline: float | None = None,
     ) -> SignedRequest:
         """Sign a request for one customer. It fails if a wallet would reject it, as with "use-not-accredited".
 
@@ -85,24 +107,30 @@ class Company:
             detail["terms"] = {"uri": terms.uri, "s256": to_base64(hashlib.sha256(document).digest())}
 
         given = {term: value for term, value in detail.items() if value is not None}
-        return self._identity.sign_request(given, redirect_uri, valid_for)
+        return self._identity.sign_request(Deadline(deadline), given, redirect_uri, valid_for)
 
-    def accept(self, request_text: str | None, callback: str, *, on_replaced: OnReplaced | None = None) -> Access:
+    def accept(
+        self, request_text: str | None, callback: str | URL, *,
+        on_replaced: OnReplaced | None = None, deadline: float | None = None,
+    ) -> Access:
         """Fetch the grant that a callback names, and verify that it has exactly the requested terms.
 
         The reason is "access-denied" if the customer declined.
 
         Args:
-            request_text: Take it from the browser's session, and delete it there afterwards. Never find it by a value in the
-                callback: an attacker could then attach a foreign grant to a customer's account.
+            request_text: Take it from the open requests of this browser's session, and close it afterwards. With another
+                session's request, an attacker could attach a foreign grant to a customer's account.
             callback: The URL at which the browser has returned, or its path and query.
             on_replaced: As for resume.
         """
-        check(isinstance(callback, str), "invalid", "callback: expected the URL at which the browser has returned, as a string")
-        check_on_replaced(on_replaced)
-        request = self._identity.read_request(request_text)
+        is_url = isinstance(callback, str) or str(callback).startswith(("http://", "https://", "/"))
+        check(is_url, "invalid", "callback: expected the URL at which the browser has returned, such as request.url")
+        check_function("on_replaced", on_replaced)
+
+        limit = Deadline(deadline)
+        request = self._identity.read_request(limit, request_text)
         try:
-            connection = self._vaults.connect(read_callback(callback.strip(), request["state"]), is_new=True)
+            connection = self._vaults.connect(limit, read_callback(str(callback).strip(), request["state"]), is_new=True)
         except DcannError as error:
             if error.reason != "replaced":
                 raise
@@ -111,7 +139,7 @@ class Company:
         check_answers(connection.grant.claims, request)
         return Access(Session(self._vaults, connection, on_replaced))
 
-    def resume(self, grant_text: str, *, on_replaced: OnReplaced | None = None) -> Access:
+    def resume(self, grant_text: str, *, on_replaced: OnReplaced | None = None, deadline: float | None = None) -> Access:
         """Continue with a stored grant, or with the grant that has replaced it.
 
         Args:
@@ -120,21 +148,48 @@ class Company:
             on_replaced: Called after a renewal or a vault move. Store the new grant in place of the old one, whose vault
                 may close. It must not read through the same Access.
         """
-        check_on_replaced(on_replaced)
+        check_function("on_replaced", on_replaced)
         stored = read_stored(grant_text)
-        connection = self._vaults.follow(stored)
+        connection = self._vaults.follow(Deadline(deadline), stored)
         if connection.grant.name != stored.name and on_replaced:
             on_replaced(describe(connection.grant))
         return Access(Session(self._vaults, connection, on_replaced))
 
-    def give_up(self, grant_text: str) -> None:
+    def changes(
+        self, provider: str, cursor: str | None = None, *,
+        on_reset: Callable[[], object] | None = None, deadline: float | None = None,
+    ) -> Changes:
+        """Return the grants that a provider reports as revoked or replaced since a cursor.
+
+        They are unverified hints: call resume for those that you have stored for this provider, and act on its result.
+
+        Args:
+            provider: As in access.grant.provider.
+            cursor: From the last call for this provider, or None at first.
+            on_reset: Called if the feed may lack changes, as after the vault's restore. You must then resume all grants of
+                the provider. Without it, the call fails with the reason "reset".
+        """
+        check_function("on_reset", on_reset)
+        check(cursor is None or is_feed_cursor(cursor), "invalid", "cursor: expected the cursor of an earlier call, or None")
+
+        changes, is_complete = read_feed(Deadline(deadline), self._vaults, trim(provider), cursor or "")
+        if is_complete:
+            return changes
+        if not on_reset:
+            message = f"the feed of {provider} is incomplete: pass on_reset, and resume all grants of that provider"
+            raise DcannError("reset", message)
+        on_reset()
+        return changes
+
+    def give_up(self, grant_text: str, *, deadline: float | None = None) -> None:
         """End a stored grant permanently, or its successor. It also succeeds if the grant has already ended."""
         stored = read_stored(grant_text)
+        limit = Deadline(deadline)
         try:
-            if not self._vaults.revoke(stored):
+            if not self._vaults.revoke(limit, stored):
                 # Verify the successor first, or a gate could make the company give up another customer's grant.
-                successor = self._vaults.follow(stored).grant
-                check(self._vaults.revoke(successor), "unavailable", "the grant was replaced meanwhile: try again")
+                successor = self._vaults.follow(limit, stored).grant
+                check(self._vaults.revoke(limit, successor), "unavailable", "the grant was replaced meanwhile: try again")
         except DcannError as error:
             if error.reason not in ("revoked", "expired"):
                 raise
@@ -159,9 +214,9 @@ def to_iri(prefix: str, name: str) -> str:
     return name if "#" in str(name) else f"{prefix}{name}"
 
 
-def check_on_replaced(on_replaced: OnReplaced | None) -> None:
-    check(on_replaced is None or callable(on_replaced), "invalid", "on_replaced: expected a function")
-    check(not inspect.iscoroutinefunction(on_replaced), "invalid", "on_replaced is never awaited: pass an ordinary function")
+def check_function(name: str, value: object) -> None:
+    check(value is None or callable(value), "invalid", f"{name}: expected a function")
+    check(not inspect.iscoroutinefunction(value), "invalid", f"{name} is never awaited: pass an ordinary function")
 
 
 def read_stored(text: str) -> JWS:

@@ -2,29 +2,39 @@
 
 import socket
 import threading
-import time
 from collections.abc import Callable
 from concurrent.futures import FIRST_COMPLETED, Future, wait
 from functools import partial
 from itertools import zip_longest
 from typing import TypeVar
+from urllib.parse import SplitResult
+
+from ._deadline import seconds_until
 
 T = TypeVar("T")
 
 ATTEMPT_DELAY = 0.25
 
 
-def connect(addresses: list[str], port: int, timeout: float) -> socket.socket:
+def connect_to(url: SplitResult, end: float) -> socket.socket:
+    """Connect to a trusted server. end is on the clock time.monotonic."""
+    return connect(addresses_of(url, end), port_of(url), end)
+
+
+def connect(addresses: list[str], port: int, end: float) -> socket.socket:
     """Connect to the first address that responds."""
-    end = time.monotonic() + timeout
-    return race(addresses, lambda address: open_socket(address, port, end))
+    return race(addresses, lambda address: socket.create_connection((address, port), seconds_until(end)))
 
 
-def open_socket(address: str, port: int, end: float) -> socket.socket:
-    remaining = end - time.monotonic()
-    if remaining <= 0:
-        raise TimeoutError("timed out")
-    return socket.create_connection((address, port), remaining)
+def port_of(url: SplitResult) -> int:
+    return url.port or (443 if url.scheme == "https" else 80)
+
+
+def addresses_of(url: SplitResult, end: float) -> list[str]:
+    lookup = in_thread(lambda: socket.getaddrinfo(url.hostname, None, type=socket.SOCK_STREAM))  # it has no timeout
+    if not wait([lookup], seconds_until(end)).done:
+        raise TimeoutError("the DNS lookup timed out")
+    return [str(found[4][0]) for found in lookup.result()]
 
 
 def race(addresses: list[str], open_one: Callable[[str], socket.socket]) -> socket.socket:
@@ -76,5 +86,8 @@ def in_thread(call: Callable[[], T]) -> Future[T]:
         except Exception as error:
             future.set_exception(error)
 
-    threading.Thread(target=run, daemon=True).start()
+    try:
+        threading.Thread(target=run, daemon=True).start()
+    except RuntimeError:  # as in an atexit handler
+        run()
     return future

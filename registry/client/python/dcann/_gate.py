@@ -6,7 +6,9 @@ from collections.abc import Callable
 from urllib.parse import urlencode, urlsplit
 
 from ._checks import check_metadata
+from ._deadline import Deadline
 from ._errors import DcannError, check
+from ._grants import DAY
 from ._http import Reply, T, Transport
 from ._requests import Identity
 from ._rules import JSON, integer, is_label, matches, members
@@ -25,57 +27,90 @@ class Gate:
     def __init__(self, transport: Transport, provider: str, issuer: str) -> None:
         self._transport = transport
         self._expect_gate_headers = False
+        self.has_feed = False
         self.provider = provider
         self.issuer = issuer
 
-    def discover(self) -> None:
+    def discover(self, deadline: Deadline) -> None:
         """Fetch the gate's metadata (RFC 8414), and check that the gate is the provider's."""
         url = urlsplit(self.issuer)
+        address = f"{url.scheme}://{url.netloc}/.well-known/oauth-authorization-server{url.path[:-1]}"
 
         def attempt() -> None:
-            reply = self._send("GET", f"{url.scheme}://{url.netloc}/.well-known/oauth-authorization-server{url.path[:-1]}", {})
-            check_metadata(read_json(reply, "issuer"), self.provider, self.issuer)
+            reply = self._transport.send(deadline, "GET", address, {})
+            self._check_success(reply)
+            metadata = read_json(reply, "issuer")
+            check_metadata(metadata, self.provider, self.issuer)
+
+            features = metadata.get("dcann_features")
+            self.has_feed = isinstance(features, list) and "news" in features
             self._expect_gate_headers = has_gate_headers(reply)
-        self._transport.retrying(attempt)
+        self._transport.retrying(deadline, attempt)
 
-    def token(self, company: Identity, scope: str) -> JSON:
-        kid = company.kid()
+    def token(self, deadline: Deadline, company: Identity, scope: str) -> JSON:
+        """Get an access token. If this machine's clock may be why the gate refuses, try once more with the gate's."""
+        kid = company.kid(deadline)
 
-        def attempt() -> JSON:
-            now = int(time.time())
+        def send(iat: int) -> Reply:
             jti = secrets.token_urlsafe(16)  # a gate accepts an assertion only once
-            claims = {"iss": company.id, "sub": company.id, "aud": self.issuer, "jti": jti, "iat": now, "exp": now + 60}
+            claims = {"iss": company.id, "sub": company.id, "aud": self.issuer, "jti": jti, "iat": iat, "exp": iat + 60}
             form = urlencode({
                 "grant_type": "client_credentials", "scope": scope, "client_id": company.id,
                 "client_assertion_type": "urn:ietf:params:oauth:client-assertion-type:jwt-bearer",
                 "client_assertion": company.key.sign(kid, "JWT", claims),
             })
             headers = {"Content-Type": "application/x-www-form-urlencoded"}
-            return read_json(self._send("POST", f"{self.issuer}dcann/token", headers, form.encode()), "access_token")
+            return self._transport.send(deadline, "POST", f"{self.issuer}dcann/token", headers, form.encode())
 
-        token = self._transport.retrying(attempt)
+        def attempt() -> JSON:
+            iat = int(time.time())
+            reply = send(iat)
+            try:
+                self._check_success(reply)
+            except DcannError as error:
+                gate_time = time_of(reply) or iat
+                if error.reason != "unauthorised" or gate_time == iat:
+                    raise
+                reply = send(gate_time)
+                self._check_success(reply)
+            return read_json(reply, "access_token")
+
+        token = self._transport.retrying(deadline, attempt)
         check(is_token(token), "wrong-gate", f"the gate at {self.issuer} returned an invalid token")
         return token
 
-    def call(self, method: str, route: str, token: str, consume: Callable[[Reply], T]) -> T:
+    def call(self, deadline: Deadline, method: str, route: str, token: str, consume: Callable[[Reply], T]) -> T:
         """Call a route below the issuer. A failure of consume is retried too."""
         is_listing = "?" in route
         headers = {"Authorization": f"Bearer {token}", "Accept": "application/json" if is_listing else "*/*"}
-        return self._transport.retrying(lambda: consume(self._send(method, self.issuer + route, headers)))
 
-    def _send(self, method: str, url: str, headers: dict[str, str], body: bytes | None = None) -> Reply:
-        reply = self._transport.send(method, url, headers, body)
+        def attempt() -> T:
+            reply = self._transport.send(deadline, method, self.issuer + route, headers)
+            self._check_success(reply)
+            return consume(reply)
+        return self._transport.retrying(deadline, attempt)
+
+    def _check_success(self, reply: Reply) -> None:
         if reply.status == 200 and (has_gate_headers(reply) or not self._expect_gate_headers):
-            return reply
+            return
 
         problem = reply.json()
         reason = rejection_reason(reply, problem)
         if reason:
             message = str(problem.get("detail") or problem.get("error_description") or "the vault rejected the request")
-            raise DcannError(reason, message, status=reply.status, retry_after=reply.retry_after, problem=problem)
+            raise DcannError(
+                reason, message, status=reply.status, retry_after=reply.retry_after, problem=problem, request_id=reply.request_id,
+            )
 
         message = f"the response from {self.issuer} (status {reply.status}) is not from the vault's gate"
-        raise DcannError("rate" if reply.status == 429 else "unreachable", message, retry_after=reply.retry_after)
+        reason = "rate" if reply.status == 429 else "unreachable"
+        raise DcannError(reason, message, retry_after=reply.retry_after, request_id=reply.request_id)
+
+
+def time_of(reply: Reply) -> int | None:
+    """Return a reply's Date, at most a day from this machine's time. Otherwise a gate could get assertions for any date."""
+    now = int(time.time())
+    return None if reply.date is None else min(max(reply.date, now - DAY), now + DAY)
 
 
 def rejection_reason(reply: Reply, problem: JSON) -> str | None:

@@ -14,17 +14,19 @@ import threading
 import time
 from collections.abc import Callable, Generator
 from contextlib import closing
-from functools import cached_property
+from email.utils import mktime_tz, parsedate_tz
+from functools import cached_property, partial
 from http.client import HTTPConnection, HTTPException, HTTPResponse
 from typing import Any, TypeVar, cast
 from urllib.parse import SplitResult, urlsplit
 
-from ._connect import connect
+from ._deadline import Deadline, seconds_until
 from ._errors import DcannError, check
 from ._rules import JSON, matches
 
 T = TypeVar("T")
 Chunks = Generator[bytes, None, None]
+Dial = Callable[[SplitResult, float], socket.socket]  # connects to a URL's host, until a time of time.monotonic
 
 CHUNK = 64 << 10
 MAX_JSON = 8 << 20
@@ -36,27 +38,25 @@ MAX_RETRY_DELAY = 5
 NETWORK_ERRORS = (OSError, HTTPException, ValueError)
 
 
-class DeadlineReader(io.RawIOBase):
-    """Reads a socket until a deadline. A socket's own timeout starts again with every byte."""
+class TimedReader(io.RawIOBase):
+    """Reads a socket for timeout seconds, and never after end. A socket's own timeout starts again with every byte."""
 
-    def __init__(self, sock: socket.socket) -> None:
+    def __init__(self, sock: socket.socket, timeout: float, end: float) -> None:
         self._socket = sock
         self._file = sock.makefile("rb", buffering=0)
-        self._timeout = sock.gettimeout() or 0
+        self._timeout = timeout
+        self._end = end
         self._received = 0
-        self.extend_deadline()
+        self.restart_timeout()
 
-    def extend_deadline(self) -> None:
-        self._deadline = time.monotonic() + self._timeout
+    def restart_timeout(self) -> None:
+        self._until = min(time.monotonic() + self._timeout, self._end)
 
     def readable(self) -> bool:
         return True
 
     def readinto(self, buffer: Any) -> int | None:
-        remaining = self._deadline - time.monotonic()
-        if remaining <= 0:
-            raise TimeoutError("timed out")
-        self._socket.settimeout(remaining)
+        self._socket.settimeout(seconds_until(self._until))
         size = self._file.readinto(buffer)
         self._received += size or 0
         return size
@@ -85,10 +85,10 @@ class Reply(HTTPResponse):
 
     chunks: Chunks
 
-    def __init__(self, sock: socket.socket, *args: Any, **kwargs: Any) -> None:
+    def __init__(self, sock: socket.socket, *args: Any, timeout: float, end: float, **kwargs: Any) -> None:
         super().__init__(sock, *args, **kwargs)
         self.fp.close()
-        self.reader = DeadlineReader(sock)
+        self.reader = TimedReader(sock, timeout, end)
         self._buffer = ReplyBuffer(self.reader)
         self.fp = self._buffer
 
@@ -109,9 +109,23 @@ class Reply(HTTPResponse):
         return len(lengths) == 1 and not self._buffer.has_surplus
 
     @property
+    def date(self) -> int | None:
+        return parse_date(self.headers.get("Date", ""))
+
+    @property
     def retry_after(self) -> int | None:
         value = self.headers.get("Retry-After", "")
-        return int(value) if matches(r"\d{1,9}")(value) else None
+        if matches(r"\d{1,9}")(value):
+            return int(value)
+
+        seconds = (parse_date(value) or 0) - (self.date or int(time.time()))
+        return seconds if seconds > 0 else None
+
+    @property
+    def request_id(self) -> str | None:
+        """The X-Request-Id, if it is safe to log."""
+        value = self.getheader("X-Request-Id", "").strip()
+        return value if matches(r"[\w.-]{1,64}")(value) else None
 
     def json(self) -> JSON:
         """Return the body's JSON object, or an empty one for anything else, such as a proxy's page."""
@@ -120,6 +134,14 @@ class Reply(HTTPResponse):
         except (ValueError, RecursionError):
             return {}
         return value if isinstance(value, dict) else {}
+
+
+def parse_date(text: str) -> int | None:
+    try:
+        parts = parsedate_tz(text)
+        return mktime_tz(parts) if parts else None
+    except (ValueError, OverflowError):
+        return None
 
 
 def read_all(chunks: Chunks, max_bytes: int, what: str) -> bytes:
@@ -134,34 +156,37 @@ def read_all(chunks: Chunks, max_bytes: int, what: str) -> bytes:
 class Transport:
     """A thread-safe pool of connections to one kind of server. reason is that of a network failure."""
 
-    def __init__(self, timeout: float, max_retries: int, reason: str, addresses: Callable[[SplitResult], list[str]]) -> None:
+    def __init__(self, timeout: float, max_retries: int, reason: str, dial: Dial) -> None:
         self._timeout = timeout
         self._max_retries = max_retries
         self._reason = reason
-        self._addresses = addresses
+        self._dial = dial
 
         self._lock = threading.Lock()
         self._idle: dict[tuple[int, str, str], list[tuple[HTTPConnection, float]]] = {}
 
-    def send(self, method: str, address: str, headers: dict[str, str], body: bytes | None = None) -> Reply:
+    def send(self, deadline: Deadline, method: str, address: str, headers: dict[str, str], body: bytes | None = None) -> Reply:
+        deadline.check()
         url = urlsplit(address)
         target = f"{url.path}?{url.query}" if url.query else url.path
         connection = None
         try:
-            connection = self._take_idle(url) or self._connect(url)
-            connection.sock.settimeout(self._timeout)
+            connection = self._take_idle(url) or self._connect(deadline, url)
+            connection.sock.settimeout(seconds_until(deadline.limit(self._timeout)))
+            connection.response_class = cast(Any, partial(Reply, timeout=self._timeout, end=deadline.end))
             connection.request(method, target, body, {"Host": url.netloc, "User-Agent": "dcann-python", **headers})
             reply = cast(Reply, connection.getresponse())
         except NETWORK_ERRORS as error:
             if connection:
                 connection.close()
+            deadline.check()
             raise DcannError(self._reason, f"the request to {url.netloc} failed: {error}") from error
 
-        reply.chunks = self._chunks(url, connection, reply)
+        reply.chunks = self._chunks(deadline, url, connection, reply)
         next(reply.chunks)  # starts the generator, so that closing it closes the connection
         return reply
 
-    def retrying(self, call: Callable[[], T]) -> T:
+    def retrying(self, deadline: Deadline, call: Callable[[], T]) -> T:
         """Repeat a call after retryable errors. A long Retry-After is left to the application."""
         for retries in range(self._max_retries):
             try:
@@ -171,7 +196,7 @@ class Transport:
                 delay = max(backoff, error.retry_after or 0)
                 if not error.retryable or delay > MAX_RETRY_DELAY:
                     raise
-            time.sleep(delay)
+            time.sleep(min(delay, deadline.remaining()))
         return call()
 
     def close(self) -> None:
@@ -186,31 +211,30 @@ class Transport:
     def _tls(self) -> ssl.SSLContext:
         return ssl.create_default_context()
 
-    def _connect(self, url: SplitResult) -> HTTPConnection:
-        port = url.port or (443 if url.scheme == "https" else 80)
-        sock = connect(self._addresses(url), port, self._timeout)
-        sock.settimeout(self._timeout)
+    def _connect(self, deadline: Deadline, url: SplitResult) -> HTTPConnection:
+        sock = self._dial(url, deadline.limit(self._timeout))
+        sock.settimeout(seconds_until(deadline.limit(self._timeout)))
         sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         if url.scheme == "https":
             sock = self._tls.wrap_socket(sock, server_hostname=url.hostname)
 
         connection = HTTPConnection(url.netloc)
         connection.auto_open = 0  # it must never resolve the name itself
-        connection.response_class = Reply
         connection.sock = sock
         return connection
 
-    def _chunks(self, url: SplitResult, connection: HTTPConnection, reply: Reply) -> Chunks:
+    def _chunks(self, deadline: Deadline, url: SplitResult, connection: HTTPConnection, reply: Reply) -> Chunks:
         is_complete = False
         try:
             yield b""
             while chunk := reply.read(CHUNK):
                 yield chunk
-                reply.reader.extend_deadline()
+                reply.reader.restart_timeout()
             if reply.length:
                 raise ConnectionError("the connection was closed")
             is_complete = True
         except NETWORK_ERRORS as error:
+            deadline.check()
             raise DcannError(self._reason, f"the response from {url.netloc} is incomplete: {error}") from error
         finally:
             reply.close()

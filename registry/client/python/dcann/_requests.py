@@ -6,6 +6,7 @@ import time
 from dataclasses import dataclass
 from urllib.parse import urlsplit
 
+from ._deadline import Deadline
 from ._errors import DcannError, check
 from ._grants import DAY, DAYS, MAX_LIFE_DAYS, check_permission, days_of, is_web_url
 from ._jws import JWS, SigningKey, decode_multikey
@@ -28,6 +29,11 @@ class SignedRequest:
 
     text: str
 
+    @property
+    def state(self) -> str:
+        """The callback's query has the same state. It tells a session's requests apart."""
+        return str(JWS(self.text, "request", "invalid").claims["state"])
+
     def link(self, wallet_url: str) -> str:
         """Return the URL to which you redirect the customer."""
         scheme, _, rest = str(wallet_url).strip().partition("://")
@@ -43,16 +49,16 @@ class Identity:
         self.key = SigningKey(pem)
         self._resolver = resolver
 
-    def kid(self) -> str:
+    def kid(self, deadline: Deadline) -> str:
         """Return the name under which the company's record lists the key."""
         def find(company: JSON) -> str:
             for key in signing_keys(company):
                 if decode_multikey(key["key"]) == self.key.public and "retired" not in key:
                     return f"{self.id}#{key['id']}"
             raise DcannError("key-gone", f"signing_key is not a current signing key of {self.id}: see dcann org show")
-        return self._resolver.with_party(self.id, find)
+        return self._resolver.with_party(deadline, self.id, find)
 
-    def sign_request(self, detail: JSON, redirect_uri: str, valid_for: int) -> SignedRequest:
+    def sign_request(self, deadline: Deadline, detail: JSON, redirect_uri: str, valid_for: int) -> SignedRequest:
         """Check a request as a wallet will, and sign it."""
         is_life = matches(DAYS)(detail.get("life")) and days_of(detail["life"]) <= MAX_LIFE_DAYS
         check(is_life, "invalid", f"life: expected P1D to P{MAX_LIFE_DAYS}D")
@@ -63,8 +69,8 @@ class Identity:
             needed = shape_named(name).data_class
             check(needed in detail["class"], "invalid", f"the shape {name} needs the class {needed}")
 
-        kid = self.kid()
-        self._resolver.with_party(self.id, lambda company: check_accredited(company, detail, redirect_uri))
+        kid = self.kid(deadline)
+        self._resolver.with_party(deadline, self.id, lambda company: check_accredited(company, detail, redirect_uri))
 
         now = int(time.time())
         claims = {
@@ -74,7 +80,7 @@ class Identity:
         }
         return SignedRequest(self.key.sign(kid, "oauth-authz-req+jwt", claims))
 
-    def read_request(self, text: str | None) -> JSON:
+    def read_request(self, deadline: Deadline, text: str | None) -> JSON:
         """Parse a request from a session. Check its signature, in case the customer can edit the session."""
         check(text, "wrong-answer", "this session has no open request: send a new one")
         request = JWS(text, "request", "invalid")
@@ -85,7 +91,7 @@ class Identity:
             is_signed = any(request.is_signed_by(key["key"]) for key in signing_keys(company))
             is_own = is_signed and request.claims.get("iss") == self.id
             check(is_own, "wrong-answer", "the request is not signed with a key of this company: send a new one")
-        self._resolver.with_party(self.id, check_own)
+        self._resolver.with_party(deadline, self.id, check_own)
 
         types = [detail["type"] for detail in request.claims["authorization_details"]]
         check(types == ["urn:dcann:strand"], "invalid", "sign-in and identity links need the connector")

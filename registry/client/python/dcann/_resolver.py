@@ -2,8 +2,9 @@
 
 from collections.abc import Callable
 
-from ._addresses import all_addresses
 from ._checks import check_fresh
+from ._connect import connect_to
+from ._deadline import Deadline
 from ._errors import DcannError, check
 from ._http import T, Transport
 from ._rules import JSON, is_http_url, is_id
@@ -18,15 +19,15 @@ class Resolver:
     def __init__(self, url: str, timeout: float, max_retries: int) -> None:
         check(is_http_url(url), "invalid", "resolver: expected the URL of your dcann resolver, such as http://127.0.0.1:7506")
         self._url = url.rstrip("/")
-        self.transport = Transport(timeout, max_retries, "resolver-unreachable", all_addresses)
+        self.transport = Transport(timeout, max_retries, "resolver-unreachable", connect_to)
 
-    def resolve(self, id: str, fresh: bool) -> JSON:
-        return self.transport.retrying(lambda: self.resolve_once(id, fresh))
+    def resolve(self, deadline: Deadline, id: str, fresh: bool) -> JSON:
+        return self.transport.retrying(deadline, lambda: self.resolve_once(deadline, id, fresh))
 
-    def resolve_once(self, id: str, fresh: bool) -> JSON:
+    def resolve_once(self, deadline: Deadline, id: str, fresh: bool) -> JSON:
         check(is_id(id), "invalid", f"{id!r:.80}: expected an identifier such as did:dcann:fr:bciq…")
         query = "?consistency=linearizable" if fresh else ""
-        reply = self.transport.send("GET", f"{self._url}/v1/records/{id}{query}", {})
+        reply = self.transport.send(deadline, "GET", f"{self._url}/v1/records/{id}{query}", {})
         body = reply.json()
 
         if reply.status == 200 and body.get("id") == id:
@@ -40,27 +41,29 @@ class Resolver:
         if "dcann" in str(body.get("type")):  # a proxy's 404 does not prove that a record is absent
             reason = REASONS.get(reply.status, reason)
             detail = body.get("detail", "")
-        raise DcannError(reason, f"cannot resolve {id}: {detail}", status=reply.status, retry_after=reply.retry_after)
 
-    def party(self, id: str, fresh: bool) -> JSON:
+        message = f"cannot resolve {id}: {detail}"
+        raise DcannError(reason, message, status=reply.status, retry_after=reply.retry_after, request_id=reply.request_id)
+
+    def party(self, deadline: Deadline, id: str, fresh: bool) -> JSON:
         """Return a record, which has only its id if it does not exist."""
         try:
-            return self.resolve(id, fresh)
+            return self.resolve(deadline, id, fresh)
         except DcannError as error:
             if error.reason != "not-found":
                 raise
             return {"id": id}
 
-    def with_party(self, id: str, validate: Callable[[JSON], T], refuse_stale: bool = False) -> T:
+    def with_party(self, deadline: Deadline, id: str, validate: Callable[[JSON], T], refuse_stale: bool = False) -> T:
         """Call validate with a record. The cached record may lack a new key, so after a failure bypass the cache once."""
         def attempt(party: JSON) -> T:
             if refuse_stale:
                 check_fresh(party)
             return validate(party)
 
-        cached = self.party(id, fresh=False)
+        cached = self.party(deadline, id, fresh=False)
         try:
             return attempt(cached)
         except DcannError:
             pass
-        return attempt(self.party(id, fresh=True))
+        return attempt(self.party(deadline, id, fresh=True))

@@ -17,6 +17,10 @@ def integer(low: int, high: int) -> Rule:
     return lambda value: type(value) is int and low <= value <= high
 
 
+def or_null(rule: Rule) -> Rule:
+    return lambda value: value is None or rule(value)
+
+
 def unique_list(rule: Rule, max_length: int) -> Rule:
     def is_valid(value: Any) -> bool:
         if not isinstance(value, list) or not 0 < len(value) <= max_length:

@@ -4,6 +4,7 @@ import threading
 import time
 from collections.abc import Callable
 
+from ._deadline import Deadline
 from ._errors import DcannError, check
 from ._grants import Grant, describe
 from ._http import Reply, T
@@ -12,6 +13,8 @@ from ._vaults import Connection, Vaults
 
 OnReplaced = Callable[[Grant], object]
 Paths = dict[str, str]  # from a strand's current or former path to its current one
+
+MAX_WAIT = 3600  # a lock takes no infinite timeout
 
 
 class Session:
@@ -24,23 +27,28 @@ class Session:
         self._paths = {path: path for path in connection.grant.claims["paths"]}
         self.connection = connection
 
-    def current(self, rejected: Connection | None = None) -> tuple[Connection, Paths]:
+    def current(self, deadline: Deadline, rejected: Connection | None = None) -> tuple[Connection, Paths]:
         """Return a connection with a valid token. rejected is one that has just failed."""
         earlier_failure = self._last_failure
-        with self._renewing:
+        while not self._renewing.acquire(timeout=min(deadline.remaining(), MAX_WAIT)):
+            deadline.check()
+        try:
             if self.connection is rejected or time.time() >= self.connection.renew_at:
                 # Share a failure that came while this thread waited, or each thread would wait for a dead gate in turn.
                 if self._last_failure and self._last_failure is not earlier_failure:
                     raise self._last_failure
-                self._renew()
+                self._renew(deadline)
             return self.connection, self._paths
+        finally:
+            self._renewing.release()
 
-    def _renew(self) -> None:
+    def _renew(self, deadline: Deadline) -> None:
         old = self.connection.grant
         try:
-            renewed = self._vaults.follow(old)
+            renewed = self._vaults.follow(deadline, old)
         except DcannError as error:
-            self._last_failure = error
+            if error.reason != "aborted":  # the next thread may have more time
+                self._last_failure = error
             raise
 
         if renewed.grant.name != old.name and self._on_replaced:
@@ -48,20 +56,20 @@ class Session:
         self._paths = move_paths(self._paths, old.claims, renewed.grant.claims)
         self.connection = renewed
 
-    def get(self, strand: str, route: str, consume: Callable[[Reply], T]) -> T:
+    def get(self, deadline: Deadline, strand: str, route: str, consume: Callable[[Reply], T]) -> T:
         """Get a route below a strand. Try once more if a new token, grant or URL may help."""
         def send(connection: Connection, paths: Paths) -> T:
             check(strand in paths, "outside-grant", f"the grant does not cover the strand {strand}: list the files again")
-            return connection.gate.call("GET", f"{paths[strand]}/{route}", connection.token, consume)
+            return connection.gate.call(deadline, "GET", f"{paths[strand]}/{route}", connection.token, consume)
 
-        connection, paths = self.current()
+        connection, paths = self.current(deadline)
         try:
             return send(connection, paths)
         except DcannError as error:
             gate = connection.gate
-            if error.status not in (401, 403) and not self._vaults.new_issuer(gate.provider, gate.issuer, error):
+            if error.status not in (401, 403) and not self._vaults.new_issuer(deadline, gate.provider, gate.issuer, error):
                 raise
-        return send(*self.current(rejected=connection))
+        return send(*self.current(deadline, rejected=connection))
 
 
 def move_paths(paths: Paths, old: JSON, new: JSON) -> Paths:

@@ -94,9 +94,22 @@ def month_of_file(shape: str, name: str) -> str | None:
     return found[1] if found and is_month(found[1]) else None
 
 
+def refuse_constant(name: str) -> None:
+    raise ValueError(f"{name} is not JSON")
+
+
+def is_well_formed(record: JSON) -> bool:
+    """Whether no string has a lone surrogate, which UTF-8 cannot encode."""
+    try:
+        json.dumps(record, ensure_ascii=False).encode()
+    except (UnicodeEncodeError, RecursionError):
+        return False
+    return True
+
+
 def parse_line(line: bytes) -> Any:
     try:
-        return json.loads(line.decode()) if len(line) <= MAX_LINE else None
+        return json.loads(line.decode(), parse_constant=refuse_constant) if len(line) <= MAX_LINE else None
     except (ValueError, RecursionError):
         return None
 
@@ -120,7 +133,9 @@ def parse_records(shape: Shape, content: bytes, month: str) -> tuple[list[JSON],
             skipped += 1
         else:
             records.append(record)
-    return records, skipped
+
+    valid = list(filter(is_well_formed, records))
+    return valid, skipped + len(records) - len(valid)
 
 
 def claimed_signer(content: bytes) -> str | None:

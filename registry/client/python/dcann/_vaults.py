@@ -5,6 +5,7 @@ from dataclasses import dataclass, field
 
 from . import _checks as checks
 from ._checks import GrantAddress
+from ._deadline import Deadline
 from ._errors import DcannError, check
 from ._gate import Gate, read_json
 from ._grants import parse_grant
@@ -30,6 +31,15 @@ class Connection:
     paths: dict[str, list[str]]
 
 
+@dataclass(frozen=True)
+class Login:
+    """A token for the company itself, which opens no data."""
+
+    gate: Gate
+    token: str = field(repr=False)
+    renew_at: float
+
+
 class Vaults:
     def __init__(self, identity: Identity, resolver: Resolver, transport: Transport) -> None:
         self._identity = identity
@@ -40,31 +50,40 @@ class Vaults:
         self._gates: dict[str, tuple[Gate, float]] = {}
         self._recheck_at: dict[str, float] = {}
 
-    def connect(self, address: GrantAddress, is_new: bool) -> Connection:
+    def connect(self, deadline: Deadline, address: GrantAddress, is_new: bool) -> Connection:
         """Get a token, and verify its grant. No record may be stale for a grant that is new to the company."""
         requested_at = time.time()
-        gate, token = self._token(address.provider, f"grant:{address.name}", is_new)
+        gate, token = self._token(deadline, address.provider, f"grant:{address.name}", is_new)
         grant = parse_grant(token.get("grant"), "wrong-gate")
 
         checks.check_claims(grant, address, self._identity.id)
-        self._resolver.with_party(grant.claims["iss"], lambda holder: checks.check_signature(grant, holder), is_new)
-        self._resolver.with_party(self._identity.id, lambda company: checks.check_epoch(grant, company), is_new)
+        self._resolver.with_party(deadline, grant.claims["iss"], lambda holder: checks.check_signature(grant, holder), is_new)
+        self._resolver.with_party(deadline, self._identity.id, lambda company: checks.check_epoch(grant, company), is_new)
         paths = checks.usable_paths(grant, gate.issuer, token.get("authorization_details", []))
 
-        life = min(token["expires_in"], MAX_TOKEN_SECONDS)
-        renew_at = min(requested_at + life * 0.75, grant.claims["exp"])
+        renew_at = min(requested_at + usable_life(token), grant.claims["exp"])
         return Connection(grant, gate, token["access_token"], renew_at, paths)
 
-    def follow(self, stored: JWS) -> Connection:
+    def login(self, deadline: Deadline, provider: str) -> Login:
+        requested_at = time.time()
+        gate, token = self._token(deadline, provider, "grantee", refuse_stale=False)
+        return Login(gate, token["access_token"], requested_at + usable_life(token))
+
+    def follow(self, deadline: Deadline, stored: JWS) -> Connection:
         """Connect to a stored grant, or to the grant that has replaced it."""
         address = GrantAddress(stored.claims["aud"], stored.name)
         replaced: list[str] = []
         while True:
             try:
-                connection = self.connect(address, is_new=bool(replaced))
+                connection = self.connect(deadline, address, is_new=bool(replaced))
                 break
             except DcannError as error:
-                outcome = self._error_at_inactive(address) if error.reason == "provider-inactive" else error
+                if not replaced and error.reason == "unauthorised" and has_expired(stored):
+                    # Gates forget old grants. A login rules out the other causes, such as the company's key.
+                    self.login(deadline, address.provider)
+                    raise DcannError("expired", "the grant has expired: send a new request") from None
+
+                outcome = self._error_at_inactive(deadline, address) if error.reason == "provider-inactive" else error
                 if not outcome or outcome.reason != "replaced":
                     raise
             successor = checks.read_successor(outcome.problem, len(replaced))
@@ -75,24 +94,25 @@ class Vaults:
             checks.check_succeeds(connection.grant.claims, stored.claims, replaced[-1])
         return connection
 
-    def revoke(self, grant: JWS) -> bool:
+    def revoke(self, deadline: Deadline, grant: JWS) -> bool:
         """End a grant at its gate. Return False if the grant may live on in a successor."""
         route = f"dcann/grants/{grant.name}"
         try:
-            gate, token = self._token(grant.claims["aud"], "grantee", refuse_stale=False)
-            body = gate.call("DELETE", route, token["access_token"], lambda reply: read_json(reply, "receipt"))
+            login = self.login(deadline, grant.claims["aud"])
+            body = login.gate.call(deadline, "DELETE", route, login.token, lambda reply: read_json(reply, "receipt"))
         except DcannError as error:
-            if error.reason != "provider-inactive":
+            is_forgotten = error.reason == "not-found" and has_expired(grant)
+            if not is_forgotten and error.reason != "provider-inactive":
                 raise
             return False
 
         receipt = JWS(body["receipt"], "receipt", "wrong-gate").claims
-        is_for_grant = receipt.get("iss") == gate.provider and receipt.get("grant") == grant.name
+        is_for_grant = receipt.get("iss") == login.gate.provider and receipt.get("grant") == grant.name
         has_ended = receipt.get("event") in ("revoked", "replaced")
         check(is_for_grant and has_ended, "wrong-gate", "the gate returned no receipt for the end of the grant")
         return receipt.get("event") == "revoked"
 
-    def new_issuer(self, provider: str, issuer: str, error: DcannError) -> str | None:
+    def new_issuer(self, deadline: Deadline, provider: str, issuer: str, error: DcannError) -> str | None:
         """Return the provider's new URL, if a change of URL explains an error at the old one."""
         if error.reason not in ("unreachable", "wrong-gate", "unauthorised", "not-found"):
             return None
@@ -101,43 +121,53 @@ class Vaults:
         if fresh:
             self._recheck_at[provider] = time.time() + RECHECK_INTERVAL
         try:
-            party = self._resolver.resolve_once(provider, fresh)
+            party = self._resolver.resolve_once(deadline, provider, fresh)
             checks.check_fresh(party)
             current = checks.issuer_of(party)
         except DcannError:
+            deadline.check()
             return None  # the caller reports the gate's error
         return None if current == issuer else current
 
-    def _token(self, provider: str, scope: str, refuse_stale: bool) -> tuple[Gate, JSON]:
-        issuer = self._resolver.with_party(provider, checks.issuer_of, refuse_stale)
+    def _token(self, deadline: Deadline, provider: str, scope: str, refuse_stale: bool) -> tuple[Gate, JSON]:
+        issuer = self._resolver.with_party(deadline, provider, checks.issuer_of, refuse_stale)
         try:
-            return self._token_at(provider, issuer, scope)
+            return self._token_at(deadline, provider, issuer, scope)
         except DcannError as error:
-            moved = self.new_issuer(provider, issuer, error)
+            moved = self.new_issuer(deadline, provider, issuer, error)
             if not moved:
                 raise
-        return self._token_at(provider, moved, scope)
+        return self._token_at(deadline, provider, moved, scope)
 
-    def _token_at(self, provider: str, issuer: str, scope: str) -> tuple[Gate, JSON]:
+    def _token_at(self, deadline: Deadline, provider: str, issuer: str, scope: str) -> tuple[Gate, JSON]:
         gate, expiry = self._gates.get(provider, (None, 0.0))
         if not gate or gate.issuer != issuer or time.time() >= expiry:
             gate = Gate(self._transport, provider, issuer)
-            gate.discover()
+            gate.discover(deadline)
             self._gates[provider] = (gate, time.time() + DISCOVERY_TTL)
-        return gate, gate.token(self._identity, scope)
+        return gate, gate.token(deadline, self._identity, scope)
 
-    def _error_at_inactive(self, address: GrantAddress) -> DcannError | None:
+    def _error_at_inactive(self, deadline: Deadline, address: GrantAddress) -> DcannError | None:
         """Ask a suspended or closed provider for a token, only to learn of a successor from the error.
 
         That needs no trust in the provider, since the holder has signed the successor.
         """
-        party = self._resolver.party(address.provider, fresh=False)
+        party = self._resolver.party(deadline, address.provider, fresh=False)
         endpoints = party.get("record", {}).get("endpoints") or party.get("lastEndpoints")
         if not endpoints or party.get("organisation", {}).get("status") == "pending":  # nobody has accredited that URL
             return None
 
         try:
-            self._token_at(address.provider, endpoints[0]["url"], f"grant:{address.name}")
+            self._token_at(deadline, address.provider, endpoints[0]["url"], f"grant:{address.name}")
         except DcannError as error:
+            deadline.check()
             return error
         return None
+
+
+def usable_life(token: JSON) -> float:
+    return float(min(token["expires_in"], MAX_TOKEN_SECONDS)) * 0.75
+
+
+def has_expired(grant: JWS) -> bool:
+    return bool(time.time() >= grant.claims["exp"])

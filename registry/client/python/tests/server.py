@@ -38,14 +38,14 @@ class Handler(BaseHTTPRequestHandler):
     def do_GET(self):
         test = self.server.test
         test.requests.append(self.path)
-        form = parse_qs(self.rfile.read(int(self.headers.get("Content-Length", 0))).decode())
-        route = test.routes.get(self.path) or self.play(test.vector, form)
+        self.form = parse_qs(self.rfile.read(int(self.headers.get("Content-Length", 0))).decode())
+        route = test.routes.get(self.path) or self.play(test.vector, self.form)
         if callable(route):
             route(self)
         else:
             self.send(*route)
 
-    do_POST = do_GET
+    do_POST = do_DELETE = do_CONNECT = do_GET
 
     def play(self, vector, form):
         path, _, query = self.path.partition("?")
@@ -64,8 +64,8 @@ class Handler(BaseHTTPRequestHandler):
 
     def send(self, status, body, headers=GATE):
         text = body if isinstance(body, str) else json.dumps(body)
-        content = text.replace("https://gates.example", self.server.test.origin).encode()
-        self.send_response(status)
+        content = text.replace("https://gates.example", self.server.test.origin).encode("latin-1")
+        self.send_response_only(status)
         for name, value in {"Content-Length": len(content), **headers}.items():
             self.send_header(name, value)
         self.end_headers()

@@ -6,6 +6,7 @@ import pickle
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
+from itertools import product
 from pathlib import Path
 from unittest import mock
 
@@ -14,7 +15,7 @@ from cryptography.hazmat.primitives.serialization import (
     BestAvailableEncryption, Encoding, NoEncryption, PrivateFormat, PublicFormat,
 )
 
-from dcann import Terms
+from dcann import DcannError, Terms
 from dcann._jws import JWS, SigningKey, to_base64
 
 from .server import GATE, KEY, PEM, SHARED, VECTORS, ServerTest
@@ -39,11 +40,11 @@ class ContendedLock:
         self.barrier = threading.Barrier(threads)
         self.lock = threading.Lock()
 
-    def __enter__(self):
+    def acquire(self, timeout):
         self.barrier.wait()
-        self.lock.acquire()
+        return self.lock.acquire(timeout=timeout)
 
-    def __exit__(self, *_):
+    def release(self):
         self.lock.release()
 
 
@@ -54,6 +55,7 @@ class Requests(ServerTest):
 
         company = self.company()
         request = company.request(**WANTED, terms=Terms("https://shop.example/privacy", "privacy"))
+        self.assertEqual(request.state, JWS(request.text, "request", "invalid").claims["state"])
         self.assertEqual(terms_of(request.text), terms_of(SHARED["requests"]["full"]))
 
         with self.fails("use-not-accredited"):
@@ -123,6 +125,13 @@ class Requests(ServerTest):
                 with self.fails("invalid") as caught:
                     self.company(signing_key=key)
                 self.assertRegex(caught.exception.message, f"private key, but found {found}(: [a-zA-Z ,-]+)?$")
+
+    def test_callback_may_be_a_url_object(self):
+        self.vector = VECTORS["accept: full permission"]
+        url = mock.Mock(__str__=lambda _: self.vector["callback"])
+        self.assertEqual(self.company().accept(SHARED["requests"]["full"], url).grant.name, self.vector["grant"])
+        with self.fails("invalid"):
+            self.company().accept(SHARED["requests"]["full"], {"state": "x"})
 
     def test_missing_or_edited_request_is_refused(self):
         self.vector = VECTORS["accept: full permission"]
@@ -239,12 +248,33 @@ class Network(ServerTest):
         error = pickle.loads(pickle.dumps(caught.exception))  # as task queues do
         self.assertEqual((error.retryable, error.retry_after), (True, 3600))
 
+    def test_retry_after_may_be_a_date(self):
+        dates = {"Date": "Mon, 04 Jan 2027 10:00:00 GMT", "Retry-After": "Mon, 04 Jan 2027 10:02:00 GMT"}
+        self.routes[FILE] = (429, "Slow down", dates)
+        with self.fails("rate") as caught:
+            self.resume().read("a.txt")
+        self.assertEqual(caught.exception.retry_after, 120)
+
+    def test_error_has_a_valid_request_id_as_a_field_and_not_in_its_message(self):
+        company = self.company()
+        access = self.resume()
+        calls = [lambda: access.read("a.txt"), lambda: company.resolve(SHARED["company"])]
+
+        for sent, headers, call in product(["r-1_2.x", "x" * 65, "a b", "a\xe9", ""], [GATE, {}], calls):
+            response = (500, {"reason": "internal"}, headers | {"X-Request-Id": sent})
+            self.routes = {FILE: response, f"/v1/records/{SHARED['company']}": response}
+            with self.assertRaises(DcannError) as caught:
+                call()
+            error = pickle.loads(pickle.dumps(caught.exception))
+            self.assertEqual(error.request_id, sent if sent == "r-1_2.x" else None)
+            self.assertNotIn("r-1_2", f"{error} {error!r}")
+
 
 class Files(ServerTest):
     def test_listings_have_pages_and_folders_and_no_name_leaves_the_strand(self):
         access = self.resume()
         self.routes["/one/s/1/?after="] = listing(["a"], next="a")
-        self.routes["/one/s/1/?after=a"] = listing(["b c/"])
+        self.routes["/one/s/1/?after=a"] = listing(["b c/"], next=None)
         self.routes["/one/s/1/b%20c/?after="] = listing(["d\u205220"])
         self.assertEqual([file.name for file in access.files()], ["a", "b c/d%20"])
 

@@ -1,8 +1,12 @@
 """Runs the vectors that this library shares with those for Go and JavaScript."""
 
+import json
 import unittest
+from unittest import mock
 
+from dcann import Changes
 from dcann._addresses import is_public
+from dcann._jws import to_base64
 from dcann._shapes import SHAPES, month_of_file, parse_records
 
 from .server import SHARED, ServerTest, load
@@ -32,6 +36,53 @@ class GrantVectors(ServerTest):
             grant = call().grant
             self.assertEqual(grant.name, vector["grant"])
             self.assertEqual(reported, [grant] if stored and stored != grant.text else [])
+
+
+class RecordVectors(ServerTest):
+    def test_records_skip_lines_that_are_not_unicode_json(self):
+        vectors = load("resolver/company/testdata/records.json")
+        self.routes["/one/s/1/purchase/?after="] = (200, {"items": [{"name": "2026-03.own.ndjson"}]})
+        self.routes["/one/s/1/purchase/2026-03.own.ndjson"] = (200, "\n".join(vector["line"] for vector in vectors))
+
+        on_skipped = mock.Mock()
+        names = [record["name"] for record in self.resume().records("purchase", on_skipped=on_skipped)]
+        self.assertEqual(names, [vector["name"] for vector in vectors if "name" in vector])
+        on_skipped.assert_called_once_with(mock.ANY, len(vectors) - len(names))
+
+
+class FeedVectors(ServerTest):
+    def test_vectors(self):
+        for vector in load("resolver/company/testdata/changes.json"):
+            with self.subTest(vector["about"]):
+                self.serve(vector.get("pages", {}))
+                self.run_vector(vector)
+
+    def serve(self, pages):
+        self.vector = {
+            "metadata": {"dcann_features": ["news"] if pages else []},
+            "tokens": {"/one grantee": {"access_token": "token", "expires_in": 300}},
+        }
+        self.routes = {}
+        for cursor, page in pages.items():
+            if page.get("receipts"):
+                page["receipts"] = [{"receipt": f"e30.{to_base64(json.dumps(r).encode())}.AAAA"} for r in page["receipts"]]
+            self.routes[f"/one/dcann/news?after={cursor}&rewind=short"] = (200, page)
+
+    def run_vector(self, vector):
+        def changes(**options):
+            return self.company().changes(SHARED["metadata"]["/one"]["dcann_provider"], "c0", **options)
+
+        if "reason" in vector:
+            with self.fails(vector["reason"]):
+                changes()
+            return
+
+        on_reset = mock.Mock()
+        self.assertEqual(changes(on_reset=on_reset), Changes(vector["grants"], vector["cursor"]))
+        self.assertEqual(on_reset.called, "reset" in vector)
+        if "reset" in vector:
+            with self.fails("reset"):
+                changes()
 
 
 class OtherVectors(unittest.TestCase):

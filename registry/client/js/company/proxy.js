@@ -1,0 +1,82 @@
+// Opens tunnels to gates through the company's HTTP proxy (RFC 9110, section 9.3.6).
+import { Buffer } from 'node:buffer'
+import { once } from 'node:events'
+import http from 'node:http'
+import { isIPv6 } from 'node:net'
+import { unescape } from 'node:querystring'
+import { addressesOf, connect, race } from './connect.js'
+import { check, DcannError } from './errors.js'
+
+export class HttpProxy {
+  #url
+  #byName
+
+  /**
+   * @param {string} text
+   * @param {boolean} byName
+   */
+  constructor(text, byName) {
+    const address = text.includes('://') ? text : `http://${text}`
+    const url = URL.canParse(address) ? new URL(address) : undefined
+    const isValid = url?.protocol === 'http:' && url.pathname === '/' && !url.search && !url.hash
+    check(isValid, 'invalid', 'proxy: expected http://HOST:PORT, optionally with a percent-encoded USER:PASSWORD@')
+    this.#url = url
+    this.#byName = byName
+  }
+
+  /**
+   * Tunnels to an address that lookup has allowed, unless the proxy resolves names.
+   * @param {AbortSignal} signal
+   * @param {string} host
+   * @param {number} port
+   * @param {import('./connect.js').Lookup} [lookup]
+   */
+  async connect(signal, host, port, lookup) {
+    if (this.#byName) return this.#tunnel(signal, host, port)
+
+    const addresses = await addressesOf(host, lookup).catch((cause) => {
+      if (cause instanceof DcannError) throw cause
+      throw new Error(`${cause.message}: if only the proxy can resolve names, set proxyByName`, { cause })
+    })
+    return race(signal, addresses, (signal, address) => this.#tunnel(signal, address, port))
+  }
+
+  /**
+   * @param {AbortSignal} signal
+   * @param {string} host
+   * @param {number} port
+   */
+  async #tunnel(signal, host, port) {
+    const { hostname, username, password } = this.#url
+    const proxy = `the proxy ${this.#url.host}`
+    const target = isIPv6(host) ? `[${host}]:${port}` : `${host}:${port}`
+
+    /** @type {Record<string, string>} */
+    const headers = { host: target, connection: 'keep-alive' }
+    if (username || password) {
+      const credentials = Buffer.from(unescape(`${username}:${password}`))
+      headers['proxy-authorization'] = `Basic ${credentials.toString('base64')}`
+    }
+
+    /** @type {import('node:net').Socket | undefined} */
+    let socket
+    let status
+    try {
+      socket = await connect(signal, hostname.replace(/^\[|\]$/g, ''), Number(this.#url.port || 80))
+      const request = http.request({ method: 'CONNECT', path: target, headers, createConnection: () => socket })
+      request.on('error', () => {}) // it can fail again after an abort
+      const [response] = await once(request.end(), 'connect', { signal })
+      status = response.statusCode
+    } catch (cause) {
+      socket?.destroy()
+      throw new Error(`no response from ${proxy}: ${/** @type {Error} */ (cause).message}`, { cause })
+    }
+    if (status >= 200 && status < 300) return socket
+
+    socket.destroy()
+    const message = `${proxy} has refused a tunnel to ${target} with status ${status}`
+    check(status !== 401 && status !== 407, 'proxy-refused', `${message}: check the user and password in proxy`)
+    check(status >= 500 || status === 408 || status === 429, 'proxy-refused', `${message}: ask its operator`)
+    throw new Error(message)
+  }
+}
