@@ -161,7 +161,8 @@ tools_of() {
       need_python
       [ "$form" = whole ] || return 0
       need /usr/lib/python3/dist-packages/jwcrypto=python3-jwcrypto ruby=ruby /usr/share/doc/ruby-jwt=ruby-jwt \
-        /usr/share/perl5/Crypt/JWT.pm=libcrypt-jwt-perl chromium-headless-shell=chromium-headless-shell
+        /usr/share/perl5/Crypt/JWT.pm=libcrypt-jwt-perl chromium-headless-shell=chromium-headless-shell tinyproxy=tinyproxy-bin
+      need_networks
       need_modules internal/e2e/browser
       ;;
     interop)

@@ -31,3 +31,7 @@ test('the customer approves, and then revokes', async () => {
   customer('grant', 'revoke', access.grant.name)
   await assert.rejects(access.records('purchase').next(), { reason: 'revoked' })
 })
+
+test('a grant has expired', async () => {
+  await assert.rejects(company.resume(demo.expired_grant), { reason: 'expired' })
+})

@@ -39,3 +39,8 @@ class Sandbox(unittest.TestCase):
         with self.assertRaises(DcannError) as caught:
             next(access.records("purchase"))
         self.assertEqual(caught.exception.reason, "revoked")
+
+    def test_grant_has_expired(self) -> None:
+        with self.assertRaises(DcannError) as caught:
+            company.resume(demo["expired_grant"])
+        self.assertEqual(caught.exception.reason, "expired")

@@ -1,6 +1,6 @@
 // shop.mjs
 import { randomUUID } from 'node:crypto'
-import { readFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { Company, DcannError } from '@dcann/client/company'
 import express from 'express'
 import session from 'express-session'
@@ -11,24 +11,36 @@ const company = new Company({ id: COMPANY, signingKey, resolver: RESOLVER, allow
 const wanted = { purpose: 'ServicePersonalisation', classes: ['PurchasesAndSpendingHabit'], life: 'P90D' }
 const app = express().use(session({ secret: randomUUID(), resave: false, saveUninitialized: false }))
 
+// Each file in this directory stands for a row of your database. In production, the row belongs to an account.
+mkdirSync('grants', { recursive: true })
+const save = (file, { text, name, provider }) => writeFileSync(file, JSON.stringify({ text, name, provider, due: 0 }))
+
 app.get('/connect', async (req, res) => {
   const request = await company.request({ ...wanted, shapes: ['purchase'], redirectUri: `${SITE}/callback` })
-  req.session.request = request.text
+  req.session.requests = { ...req.session.requests, [request.state]: request.text } // one for each tab
   res.redirect(request.link(WALLET_URL))
 })
 
 app.get('/callback', async (req, res) => {
-  const access = await company.accept(req.session.request, req.url)
-  delete req.session.request
-  req.session.grant = access.grant.text // in production, store it with the customer's account
+  const { requests = {}, accepted = [] } = req.session
+  if (accepted.includes(req.query.grant)) return res.redirect('/purchases') // a repeated callback
+
+  const { grant } = await company.accept(requests[req.query.state], req.url, { signal: AbortSignal.timeout(20_000) })
+  save(`grants/${grant.name}`, grant)
+  delete requests[req.query.state]
+  req.session.accepted = [...accepted, grant.name]
   res.redirect('/purchases')
 })
 
 app.get('/purchases', async (req, res) => {
-  if (!req.session.grant) return res.redirect('/connect')
-  const access = await company.resume(req.session.grant, { onReplaced: (grant) => (req.session.grant = grant.text) })
+  const file = `grants/${req.session.accepted?.at(-1)}`
+  if (!existsSync(file)) return res.redirect('/connect')
+
+  const signal = AbortSignal.timeout(60_000)
+  const { text } = JSON.parse(readFileSync(file, 'utf8'))
+  const access = await company.resume(text, { onReplaced: (grant) => save(file, grant), signal })
   const purchases = []
-  for await (const purchase of access.records('purchase')) purchases.push(purchase)
+  for await (const purchase of access.records('purchase', { signal })) purchases.push(purchase)
   res.json(purchases)
 })
 

@@ -1,9 +1,10 @@
 # shop.py
+import json
 from os import environ as env, urandom
 from pathlib import Path
 from urllib.parse import urlsplit
 
-from dcann import Company, DcannError
+from dcann import Company, DcannError, Grant
 from flask import Flask, redirect, request, session
 from flask.typing import ResponseReturnValue
 
@@ -12,29 +13,44 @@ company = Company(id=env["COMPANY"], signing_key=key, resolver=env["RESOLVER"], 
 app = Flask(__name__)
 app.secret_key = urandom(32)
 
+# Each file in this directory stands for a row of your database. In production, the row belongs to an account.
+Path("grants").mkdir(exist_ok=True)
+
+
+def save(file: Path, grant: Grant) -> None:
+    file.write_text(json.dumps({"text": grant.text, "name": grant.name, "provider": grant.provider, "due": 0}))
+
 
 @app.get("/connect")
 def connect() -> ResponseReturnValue:
     signed = company.request(purpose="ServicePersonalisation", classes=["PurchasesAndSpendingHabit"], life="P90D",
                              shapes=["purchase"], redirect_uri=env["SITE"] + "/callback")
-    session["request"] = signed.text
+    session["requests"] = session.get("requests", [])[-2:] + [[signed.state, signed.text]]  # three tabs fit in a cookie
     return redirect(signed.link(env["WALLET_URL"]))
 
 
 @app.get("/callback")
 def callback() -> ResponseReturnValue:
-    access = company.accept(session.get("request"), request.url)
-    del session["request"]
-    session["grant"] = access.grant.text  # in production, store it with the customer's account
+    accepted = session.get("accepted", [])
+    if request.args.get("grant") in accepted:  # a repeated callback
+        return redirect("/purchases")
+
+    requests = dict(session.get("requests", []))
+    grant = company.accept(requests.pop(request.args.get("state"), None), request.url, deadline=20).grant
+    save(Path("grants", grant.name), grant)
+    session.update(requests=list(requests.items()), accepted=accepted[-2:] + [grant.name])
     return redirect("/purchases")
 
 
 @app.get("/purchases")
 def purchases() -> ResponseReturnValue:
-    if "grant" not in session:
+    file = Path("grants", session.get("accepted", ["none"])[-1])
+    if not file.exists():
         return redirect("/connect")
-    access = company.resume(session["grant"], on_replaced=lambda grant: session.update(grant=grant.text))
-    return list(access.records("purchase"))
+
+    text = json.loads(file.read_text())["text"]
+    access = company.resume(text, on_replaced=lambda grant: save(file, grant), deadline=20)
+    return list(access.records("purchase", deadline=40))
 
 
 @app.errorhandler(DcannError)

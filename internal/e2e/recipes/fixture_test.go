@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -31,6 +32,7 @@ type fixture struct {
 	dir       string            // has the programs of docs/recipes, those of testdata, and the installed client
 	compilers map[string]string // the paths of tsc, by a name for its version
 	variables map[string]string // of the shell in which the page was typed
+	prefix    []string          // runs a command in the fixture's namespaces, if it has any
 }
 
 func newFixture(t *testing.T) *fixture {
@@ -107,9 +109,9 @@ func (s *fixture) startShell(t *testing.T, commands string) {
 	// bash -a exports every variable. The shell saves them to a file, and then waits, which keeps its servers running.
 	saved := filepath.Join(s.dir, "variables.json")
 	const save = `node -p 'JSON.stringify(process.env)' > "$1"; wait`
-	shell := exec.Command("bash", "-aeuo", "pipefail", "-c", commands+save, "bash", saved)
-	shell.Dir = s.dir
+	shell := s.command("bash", "-aeuo", "pipefail", "-c", commands+save, "bash", saved)
 	shell.Env = append(os.Environ(),
+		"project="+s.dir,
 		"PATH="+filepath.Dir(proc.Binary(t))+":"+os.Getenv("PATH"),
 		"TMPDIR="+t.TempDir(),
 		"XDG_DATA_HOME="+t.TempDir(),
@@ -127,7 +129,8 @@ func (s *fixture) startShell(t *testing.T, commands string) {
 
 // command returns a command that runs in the project, and knows the address of the resolver.
 func (s *fixture) command(name string, args ...string) *exec.Cmd {
-	cmd := exec.Command(name, args...)
+	words := slices.Concat(s.prefix, []string{name}, args)
+	cmd := exec.Command(words[0], words[1:]...)
 	cmd.Dir = s.dir
 	cmd.Env = append(os.Environ(), "RESOLVER="+s.variables["RESOLVER"])
 	return cmd

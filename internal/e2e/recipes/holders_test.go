@@ -23,10 +23,15 @@ type holder struct {
 // newHolder makes a passport with a private strand on the command line, and grants that.
 func (s *fixture) newHolder(t *testing.T) *holder {
 	t.Helper()
+	return s.newHolderAt(t, s.variables["vault"])
+}
+
+func (s *fixture) newHolderAt(t *testing.T, provider string) *holder {
+	t.Helper()
 	dir := t.TempDir()
 	h := &holder{fixture: s, sheet: filepath.Join(dir, "sheet"), wallet: filepath.Join(dir, "wallet")}
 	s.shell(t, `dcann --wallet "$1" wallet init --sheet "$2"
-		dcann --wallet "$1" vault add purchases --class PurchasesAndSpendingHabit --provider "$vault" --yes`, h.wallet, h.sheet)
+		dcann --wallet "$1" vault add purchases --class PurchasesAndSpendingHabit --provider "$3" --yes`, h.wallet, h.sheet, provider)
 	h.approve(t)
 	return h
 }

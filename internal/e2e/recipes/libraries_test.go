@@ -12,11 +12,25 @@ import (
 )
 
 // language has the commands for one company library, in a project that has installed it.
-type language struct{ name, shop, sandboxTest, download string }
+type language struct{ name, shop, daily, sandboxTest, download, read string }
 
 var languages = []language{
-	{"JavaScript", "node shop.mjs", "node --test sandbox_test.mjs", "node download.mjs"},
-	{"Python", "venv/bin/python shop.py", "venv/bin/python -m unittest sandbox_test", "venv/bin/python download.py"},
+	{
+		name:        "JavaScript",
+		shop:        "node shop.mjs",
+		daily:       `node "$project/daily.mjs"`,
+		sandboxTest: "node --test sandbox_test.mjs",
+		download:    "node download.mjs",
+		read:        "node read.mjs",
+	},
+	{
+		name:        "Python",
+		shop:        "venv/bin/python shop.py",
+		daily:       `"$project/venv/bin/python" "$project/daily.py"`,
+		sandboxTest: "venv/bin/python -m unittest sandbox_test",
+		download:    "venv/bin/python download.py",
+		read:        "venv/bin/python read.py",
+	},
 }
 
 // installWheel builds the wheel, and installs it in a virtual environment that has Debian's other packages.
@@ -59,6 +73,18 @@ func TestLibrariesStreamFiles(t *testing.T) {
 	s.installWheel(t)
 
 	t.Run("over TLS", s.testLibraryTLS)
+
+	t.Run("with a wrong clock", func(t *testing.T) {
+		h := s.newHolder(t)
+		s.shell(t, `printf hello | dcann --wallet "$1" vault put purchases/a.txt -`, h.wallet)
+		for _, l := range languages {
+			for shift, want := range map[string]string{"-600": "hello", "80000": "hello", "90000": "unauthorised"} {
+				if got := s.shell(t, `CLOCK_SHIFT=$1 `+l.read+` "$2"`, shift, h.grant.Text()); got != want {
+					t.Errorf("%s, with a clock that is %s s ahead: got %q, want %q", l.name, shift, got, want)
+				}
+			}
+		}
+	})
 
 	t.Run("across a vault move", func(t *testing.T) {
 		const name = "a b/50%20 é#?.txt"

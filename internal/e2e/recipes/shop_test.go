@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -20,6 +21,8 @@ import (
 )
 
 const tea = `{"id":"1","orderDate":"2026-03-14","seller":"S","name":"Oolong","orderQuantity":1,"price":"4.50","priceCurrency":"EUR"}`
+
+var deletedOne = regexp.MustCompile(`^deleted grants/\w+: revoked$`)
 
 // visitor is a customer at an example shop, with a browser's cookies.
 type visitor struct {
@@ -41,9 +44,16 @@ func (s *fixture) testShop(t *testing.T, l language, company string) {
 	v.expect("altered price", v.approveWithPrice(v.connect(), price), `"wrong-answer"`)
 	v.dcann("grant", "revoke", "Tea Shop")
 
-	callback := v.approveWithPrice(v.connect(), nil)
-	v.expect("approved", callback, "Oolong")
-	v.expect("callback used twice", callback, `"wrong-answer"`)
+	firstTab := v.connect()
+	v.connect()
+	callback := v.approveWithPrice(firstTab, nil)
+	stranger := visitor{v.holder, t, v.site, filepath.Join(t.TempDir(), "cookies")}
+	stranger.connect()
+	stranger.expect("callback in another session", callback, `"wrong-answer"`)
+	v.expect("approved in the first of two tabs", callback, "Oolong")
+	v.expect("repeated callback", callback, "Oolong")
+	v.expect("another grant for the closed request", v.approveWithPrice(firstTab, nil), `"wrong-answer"`)
+	v.dcann("grant", "revoke", string(v.grant.Name))
 
 	v.dcann("grant", "renew", "--yes", "Tea Shop")
 	v.expect("renewed", purchases, "Oolong")
@@ -51,6 +61,10 @@ func (s *fixture) testShop(t *testing.T, l language, company string) {
 	v.expect("moved", purchases, "Oolong")
 	v.dcann("grant", "revoke", "Tea Shop")
 	v.expect("revoked", purchases, `"revoked"`)
+
+	if got := s.shell(t, `COMPANY=$1 `+l.daily+`; ls grants`, company); !deletedOne.MatchString(got) {
+		t.Fatalf("the daily job and ls printed %q, want one deleted grant, and no other", got)
+	}
 
 	// Both sides rotate their keys, while the resolver still caches the old ones.
 	shop.Stop(os.Kill)
@@ -62,6 +76,7 @@ func (s *fixture) testShop(t *testing.T, l language, company string) {
 	v.loseDevice(t)
 	s.startShop(t, l, company)
 	v.expect("new keys", v.dcann("grant", "approve", "--yes", v.connect()), "Oolong")
+	s.shell(t, "rm -r grants cursors.json")
 }
 
 func (s *fixture) startShop(t *testing.T, l language, company string) *proc.Process {
@@ -117,5 +132,6 @@ func (v visitor) approveWithPrice(link string, price *grant.Consideration) strin
 	check(v.t, err)
 	_, err = gate.As(signer("auth"), vault.ScopeHolder).Deposit(v.t.Context(), g)
 	check(v.t, err)
+	v.grant = g
 	return request.Approved(g)
 }

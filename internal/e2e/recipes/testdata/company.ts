@@ -1,5 +1,5 @@
 // Compiles only if the company library has precise types.
-import { Company, DcannError, type Access, type Grant, type VaultFile } from '@dcann/client/company'
+import { Company, DcannError, type Access, type Grant, type Reason, type VaultFile } from '@dcann/client/company'
 
 export async function total(company: Company, stored: string, save: (grant: Grant) => Promise<void>): Promise<number> {
   const access: Access = await company.resume(stored, { onReplaced: save })
@@ -19,3 +19,16 @@ export async function total(company: Company, stored: string, save: (grant: Gran
 
 export const read = (access: Access, file: VaultFile): Promise<Uint8Array> => access.read(file, { maxBytes: 100 })
 export const canRetry = (error: unknown): boolean => error instanceof DcannError && error.retryable
+
+export async function ended(company: Company, grant: Grant, cursor?: string): Promise<string[]> {
+  const changes = await company.changes(grant.provider, cursor, { onReset() {}, signal: AbortSignal.timeout(5000) })
+  return changes.grants
+}
+
+export function reasons(error: DcannError, known: Reason): boolean {
+  // @ts-expect-error: there is no such reason
+  error.hasReason('revokd')
+
+  const text: string = error.reason
+  return error.hasReason('revoked', known) || error.reason === 'from-a-newer-gate' || text === error.requestId
+}
