@@ -105,6 +105,9 @@ var halfBlocks = map[[2]bool]rune{{false, false}: ' ', {true, false}: '▀', {fa
 var (
 	sheetNote  = regexp.MustCompile(`#[^\r\n]*`)
 	sheetToken = regexp.MustCompile(sheetMark + `\w*|did:[a-z0-9:]*|[a-z]+:|[a-z]+|[0-9]+`)
+
+	// spacedID matches a whole identifier that may have white space in it: the browser wallet shows it in groups of four.
+	spacedID = regexp.MustCompile(`did:[\s\pZ]*dcann:[\s\pZ]*[a-z]{2}:(?:[\s\pZ]*[a-z2-7]){56}\b`)
 )
 
 // Parse reads a sheet as it was saved, typed or scanned. It does not check that the words belong
@@ -115,9 +118,14 @@ func Parse(text []byte) (s Sheet, err error) {
 		return s, invalid("%v", err)
 	}
 
+	content := strings.ToLower(string(sheetNote.ReplaceAll(plain, nil)))
+	content = spacedID.ReplaceAllStringFunc(content, func(id string) string {
+		return strings.Join(strings.Fields(id), "")
+	})
+
 	words := map[int]string{}
 	next := 1
-	for _, token := range sheetToken.FindAllString(strings.ToLower(string(sheetNote.ReplaceAll(plain, nil))), -1) {
+	for _, token := range sheetToken.FindAllString(content, -1) {
 		switch number, notNumber := strconv.Atoi(token); {
 		case strings.HasPrefix(token, sheetMark) && token != sheetMark+"1":
 			return s, invalid("the recovery sheet has the format %.30s, but this program reads version 1; use a newer release", token)

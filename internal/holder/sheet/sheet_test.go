@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -63,7 +64,12 @@ func TestParseAcceptsCommonEncodingsAndLayouts(t *testing.T) {
 		short += word[:4] + ", "
 	}
 
+	// The browser wallet shows the identifier in groups of four, on several lines.
+	grouped := id[:13] + "\n" + regexp.MustCompile(`.{4}`).ReplaceAllString(id[13:], "$0 ")
+
 	for name, saved := range map[string]string{
+		"grouped identifier": grouped + strings.Join(example.Words, " "),
+		"grouped, no-break":  strings.ReplaceAll(grouped, " ", "\u00a0") + columns,
 		"as printed":         text,
 		"scanned":            example.line(),
 		"BOM and CRLF":       "\ufeff" + strings.ReplaceAll(text, "\n", "\r\n"),

@@ -17,6 +17,9 @@ const binarySignatures = ['%PDF', 'PK\x03\x04', '{\\rtf', '\x89PNG', '\xff\xd8\x
 // The version line, an identifier, a label, a word, or the number of a word.
 const tokenPattern = /dcann-recovery-\w*|did:[a-z0-9:]*|[a-z]+:|[a-z]+|[0-9]+/g
 
+// A whole identifier that may have white space in it: a wallet shows it in groups of four.
+const spacedIdentifier = /did:\s*dcann:\s*[a-z]{2}:(?:\s*[a-z2-7]){56}\b/g
+
 /** The longest sheet that is read, in bytes. */
 export const maxSheet = 64 << 10
 
@@ -132,7 +135,8 @@ export function parseSheet(source, wordList, { mistyped } = {}) {
   if (binarySignatures.some((start) => text.startsWith(start))) throw new SheetError('not-text')
 
   const ascii = text.replaceAll('\0', '').replace(/[\x80-\uffff]/g, ' ') // also from UTF-16
-  const plain = ascii.replace(/#[^\r\n]*/g, '').toLowerCase()
+  const withoutNotes = ascii.replace(/#[^\r\n]*/g, '').toLowerCase()
+  const plain = withoutNotes.replace(spacedIdentifier, (id) => id.replace(/\s/g, ''))
 
   const words = Array(wordCount).fill('')
   let id = ''
@@ -141,7 +145,8 @@ export function parseSheet(source, wordList, { mistyped } = {}) {
     if (token.startsWith(versionPrefix)) {
       if (token !== versionPrefix + '1') throw new SheetError('version')
     } else if (token.startsWith('did:')) {
-      if (!mistyped && !isIdentifier(token)) throw new SheetError('identifier')
+      const mayBeRepaired = mistyped && !token.endsWith(':') // else its groups would be read as words
+      if (!mayBeRepaired && !isIdentifier(token)) throw new SheetError('identifier')
       id = token
     } else if (/^\d/.test(token)) {
       wordNumber = Number(token)

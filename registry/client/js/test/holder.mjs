@@ -67,6 +67,7 @@ await test('a sheet is read as people scan, save or type it', () => {
     Buffer.from('\ufeff' + savedSheet.replaceAll('\n', '\r\n'), 'utf16le'),
     `Passport: “${id.toUpperCase()}”\u00a0${abbreviated.join(', ')}`,
     `${id} ${numbered.toReversed().join('\n')}`,
+    `${id.slice(0, 13)}\n${id.slice(13).replace(/.{4}/g, '$& ')}${words.join(' ')}`,
   ]
   for (const input of inputs) deepStrictEqual(client.parseSheet(input, wordList), sheet)
 })
