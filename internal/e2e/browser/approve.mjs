@@ -4,6 +4,7 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { newPhone, test } from './lib/index.mjs'
+import { msg } from './lib/texts.mjs'
 import { confirmSheet, press, readSheet } from './test/steps-passport.mjs'
 
 const [link, dir] = process.argv.slice(2)
@@ -13,10 +14,10 @@ test(
   async () => {
     const phone = await newPhone()
     await phone.page.goto(link)
-    await press(phone, 'Yes, with a new passport')
+    await press(phone, msg('first.yes'))
 
     const { id, words } = await readSheet(phone)
-    await press(phone, 'I have my sheet')
+    await press(phone, msg('begin.sheet.done'))
 
     const isAnswer = (request) => request.isNavigationRequest() && new URL(request.url()).searchParams.has('grant')
     const [answer] = await Promise.all([phone.page.waitForRequest(isAnswer), confirmSheet(phone, words)])

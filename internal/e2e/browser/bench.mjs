@@ -6,6 +6,7 @@ import * as client from '../../../registry/client/js/index.js'
 import { fetchJSON, hostURL } from './lib/http.mjs'
 import { newPhone, test, testbed, until } from './lib/index.mjs'
 import { summarise } from './lib/measure.mjs'
+import { msg } from './lib/texts.mjs'
 import { personalisation, purchases, requestLink, signerOf, waitForText } from './test/steps-grants.mjs'
 import { createPassport } from './test/steps-passport.mjs'
 
@@ -103,15 +104,16 @@ async function measure(phone, hash, title) {
   return Math.round(shown)
 }
 
-/** Runs in the page. It unlocks the wallet at once, and resolves window.measured when rows or an error appear. */
-function watch() {
+/**
+ * Runs in the page. It unlocks the wallet at once, and resolves window.measured when rows or an error appear.
+ * @param {string} unlockText the text of the button that unlocks
+ */
+function watch(unlockText) {
   window.measured = new Promise((done) => {
     let pressed = false
     new MutationObserver(() => {
       const main = document.querySelector('main:not([inert])')
-      const open = [...(main?.querySelectorAll('button') ?? [])].find(
-        (button) => button.textContent === 'Open my passport',
-      )
+      const open = [...(main?.querySelectorAll('button') ?? [])].find((button) => button.textContent === unlockText)
       if (open && !pressed) open.click()
       pressed ||= Boolean(open)
 
@@ -123,7 +125,7 @@ function watch() {
   })
 }
 
-test("from a company's link to Yes, with a round trip of 100 ms", async () => {
+test("from a company's link to Allow, with a round trip of 100 ms", async () => {
   const phone = await newPhone()
   await phone.cdp.send('Network.enable')
   await phone.cdp.send('Network.emulateNetworkConditions', {
@@ -144,7 +146,7 @@ test("from a company's link to Yes, with a round trip of 100 ms", async () => {
 test(`${strands} strands, ${grants} grants, ${grants * receiptsOfGrant} receipts`, async () => {
   const phone = await newPhone()
   await phone.open()
-  await phone.page.getByRole('link', { name: 'Get a passport' }).waitFor()
+  await phone.page.getByRole('link', { name: msg('welcome.begin') }).waitFor()
 
   const bytes = await phone.page.evaluate(() =>
     performance.getEntries().reduce((sum, e) => sum + (e.encodedBodySize ?? 0), 0),
@@ -152,19 +154,19 @@ test(`${strands} strands, ${grants} grants, ${grants * receiptsOfGrant} receipts
   console.log(`first load: ${Math.ceil(bytes / 1000)} KB compressed`)
 
   const grant = await fill(await createPassport(phone))
-  await phone.page.addInitScript(watch)
+  await phone.page.addInitScript(watch, msg('welcome.open'))
   console.log(`ms from the navigation to the first rows, with signing in: least, median and most of ${rounds} loads`)
 
   const cases = [
-    { name: 'Link to question', hash: await requestLink(), title: 'Corner Shop asks for your data' },
-    { name: 'My data', hash: '#/data' },
+    { name: 'Link to question', hash: await requestLink(), title: msg('request.title', { company: 'Corner Shop' }) },
+    { name: msg('tab.data'), hash: '#/data' },
     { name: 'A folder', hash: '#/data/folder-1', title: 'Folder 1' },
-    { name: 'Permissions', hash: '#/permissions' },
-    { name: 'Who looked', hash: '#/looked' },
+    { name: msg('tab.permissions'), hash: '#/permissions' },
+    { name: msg('tab.looked'), hash: '#/looked' },
     { name: 'A permission', hash: `#/permissions/${grant}`, title: 'Corner Shop' },
-    { name: 'Benefits', hash: '#/benefits' },
-    { name: 'Safety', hash: '#/safety' },
-    { name: 'History', hash: '#/history' },
+    { name: msg('tab.benefits'), hash: '#/benefits' },
+    { name: msg('tab.safety'), hash: '#/safety' },
+    { name: msg('history.title'), hash: '#/history' },
   ]
 
   for (const { name, hash, title = name } of cases) {
@@ -175,5 +177,5 @@ test(`${strands} strands, ${grants} grants, ${grants * receiptsOfGrant} receipts
   }
 
   await measure(phone, `#/company/${testbed.shop.id}`, 'Corner Shop')
-  await waitForText(phone, `Current (${grants.toLocaleString('en')})`)
+  await waitForText(phone, msg('permissions.open', { count: grants }))
 })

@@ -4,9 +4,9 @@ import { newPhone, test } from './lib/index.mjs'
 import { followDemo } from './test/steps-demo.mjs'
 
 const captions = {
-  'demo-request': 'Her first yes',
-  'demo-shop': 'The shop uses her vault',
-  'demo-looked': 'She sees who looked',
+  'demo-request': 'A shop asks for your data',
+  'demo-shop': 'The shop uses your vault',
+  'demo-looked': 'You see every access',
 }
 
 const style = `body { display: flex; gap: 28px; width: max-content; margin: 0; padding: 28px 28px 0; background: #e9edf2 }

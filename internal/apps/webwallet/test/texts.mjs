@@ -67,8 +67,24 @@ test('every key in the code has an English text', async () => {
   deepStrictEqual(missing, [])
 })
 
+test('every key in the browser journeys has an English text', async () => {
+  const e2e = new URL('../../../e2e/', import.meta.url)
+  const keys = ['browser/', 'browser/test/', 'platforms/webkit/'].flatMap((folder) => {
+    const dir = new URL(folder, e2e)
+    const scripts = readdirSync(dir).filter((name) => name.endsWith('.mjs'))
+    const source = scripts.map((name) => readFileSync(new URL(name, dir), 'utf8')).join('\n')
+    return [...source.matchAll(/\b(?:msg\w*|rowButton)\(\s*'([^']+)'/g)].map((call) => call[1])
+  })
+  ok(keys.length > 100, `found ${keys.length} keys in the journeys, want over 100`)
+
+  const first = await load('texts', 'en')
+  const more = await load('texts/more', 'en')
+  const missing = keys.filter((key) => !(key in first) && !(key in more))
+  deepStrictEqual(missing, [])
+})
+
 test('the review tells a renewed grant from a newly given one', async () => {
   await loadMoreTexts()
-  match(reviewed({ content: { iat: 1, exp: 2 } }, 'Purchases'), /^Purchases · given /)
+  match(reviewed({ content: { iat: 1, exp: 2 } }, 'Purchases'), /^Purchases · approved /)
   match(reviewed({ content: { iat: 1, exp: 2, replaces: 'old' } }, 'Purchases'), /^Purchases · renewed or moved /)
 })

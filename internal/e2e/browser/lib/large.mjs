@@ -1,16 +1,8 @@
 // Shows a screen of the wallet with large text or in another language, and finds what no longer fits.
 import { languages } from '../../../../internal/apps/webwallet/page/ui/text.js'
+import { texts } from './texts.mjs'
 
 /** @import { Page } from 'playwright-core' */
-
-/** The wallet's texts, by language and key. */
-const texts = {}
-
-for (const code of Object.keys(languages)) {
-  const main = await import(`../../../../internal/apps/webwallet/page/texts/${code}.js`)
-  const more = await import(`../../../../internal/apps/webwallet/page/texts/more/${code}.js`)
-  texts[code] = { ...main.default, ...more.default }
-}
 
 /**
  * The languages beside the one in which Chromium shows the wallet. Other pages and browsers have none.

@@ -55,10 +55,13 @@ export class WebDriver {
     return this.#find(`//body[contains(., "${text}")]`)
   }
 
-  /** @param {string} text with which a button or link begins */
-  async press(text) {
+  /**
+   * @param {string} text with which a button or link begins
+   * @param {string} [within] the XPath of an element that contains it
+   */
+  async press(text, within = '') {
     const begins = `starts-with(normalize-space(), "${text}") or starts-with(@aria-label, "${text}")`
-    const element = await this.#find(`(//button | //a)[${begins}]`)
+    const element = await this.#find(`(${within}//button[not(@disabled)] | ${within}//a)[${begins}]`)
     await this.run('arguments[0].scrollIntoView({ block: "center" })', element) // clear of the wallet's tabs
     await this.call(`/element/${element[elementKey]}/click`, {})
   }

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { dcann, newPhone, test, until } from '../lib/index.mjs'
 import { freePorts, startVault } from '../lib/testbed.mjs'
+import { msg } from '../lib/texts.mjs'
 import { addFolder, chooseFiles, upload, waitForText } from './steps-grants.mjs'
 import { createPassport, unlockWallet, visit, waitForError } from './steps-passport.mjs'
 
@@ -37,9 +38,9 @@ test('she reaches her files at a provider that has closed its record, and stores
   // The old file is still listed, and a new one is refused.
   await phone.open()
   await unlockWallet(phone)
-  await visit(phone, '#/data/purchases', 'Purchases')
+  await visit(phone, '#/data/purchases', msg('shapes.purchase'))
   await waitForText(phone, 'a.txt')
   await chooseFiles(phone, ['b.txt', 'secret'])
-  await waitForError(phone, 'not accredited at present')
+  await waitForError(phone, msg('error.gate.provider-inactive'))
   assert.equal(await phone.page.locator('main a[href*="/file/"]').count(), 1)
 })

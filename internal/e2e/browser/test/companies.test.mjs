@@ -3,7 +3,8 @@ import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { checkScreen, newPhone, test, testbed } from '../lib/index.mjs'
-import { addFolder, openAsGrantee, requestLink, upload, waitForGrant, waitForText } from './steps-grants.mjs'
+import { msg, msgFirst, msgLike, msgOnly, rowButton } from '../lib/texts.mjs'
+import { addFolder, openAsGrantee, requestLink, revoke, upload, waitForGrant, waitForText } from './steps-grants.mjs'
 import { grantOne } from './steps-move.mjs'
 import {
   answerDialog,
@@ -16,7 +17,7 @@ import {
   waitForScreen,
 } from './steps-passport.mjs'
 
-const consentTitle = 'Corner Shop asks for your data'
+const consentTitle = msg('request.title', { company: 'Corner Shop' })
 
 // One holder gives the shop grants ("permissions" on screen), and then revokes them. Each numbered step builds on the
 // grants of the steps before. `openAsGrantee` uses a grant as the shop, and so asserts that it is live. `checkScreen`
@@ -39,12 +40,12 @@ test('a company has one row; a narrower yes ends the first; she is told what rem
       await box.setChecked((await box.inputValue()) === folder)
     }
 
-    if (days) await phone.page.getByLabel('Allow it for').selectOption(days)
-    await press(phone, 'Yes, allow')
+    if (days) await phone.page.getByLabel(msg('request.days')).selectOption(days)
+    await press(phone, msg('request.yes'))
     if (days) {
-      await phone.page.getByRole('dialog', { name: 'This yes gives less than before' }).waitFor()
+      await phone.page.getByRole('dialog', { name: msg('company.narrower') }).waitFor()
       await checkScreen(phone.page, 'request-narrower')
-      await answerDialog(phone, 'End it, and allow less')
+      await answerDialog(phone, msg('company.narrower.yes'))
     }
 
     const name = await waitForGrant(phone)
@@ -55,42 +56,50 @@ test('a company has one row; a narrower yes ends the first; she is told what rem
 
   await createPassport(phone)
   await addFolder(phone, 'Purchases')
-  await waitForText(phone, /^Private$/)
+  await waitForText(phone, msgOnly('folder.granted'))
 
   // 1. An equal grant leaves the first one live. A narrower one ends both.
   const firstGrant = await approve('purchases')
   const equalGrant = await approve('purchases')
   await openAsGrantee(firstGrant)
 
-  const narrowerGrant = await approve('purchases', { notice: 'yes to Corner Shop before', days: '7' })
+  const narrowerGrant = await approve('purchases', {
+    notice: msg('company.has', { company: 'Corner Shop' }),
+    days: '7',
+  })
   await assertRevoked(firstGrant)
   await assertRevoked(equalGrant)
 
   await openAsGrantee(narrowerGrant)
-  await waitForText(phone, 'Shared with 1 company')
-  assert.doesNotMatch(await phone.page.locator('main').innerText(), /Private/)
+  await waitForText(phone, msg('folder.shared', { count: 1 }))
+  assert.doesNotMatch(await phone.page.locator('main').innerText(), msgLike('folder.granted'))
 
   // 2. The shop gets more grants, at two vaults, and still has one row.
   const appendGrant = await grantOne(phone, { detail: { actions: ['append'] } })
   await phone.page.goto(testbed.shop.url)
   await followLink(phone, 'Connect your passport')
   await unlockWallet(phone)
-  await press(phone, 'Yes, allow')
+  await press(phone, msg('request.yes'))
   await followLink(phone, 'See or end what we may do')
   await unlockWallet(phone)
   await waitForScreen(phone, 'Corner Shop')
-  await waitForText(phone, 'Current (3)') // narrowerGrant, appendGrant, and the grant from the shop's own site
+  await waitForText(phone, msg('permissions.open', { count: 3 })) // narrowerGrant, appendGrant, and the grant from the shop's own site
 
   // Two paid grants at Vault Two make five.
   await addFolder(phone, 'Returns', { vault: 'Vault Two' })
   const paidTerms = { consideration: { kind: 'money', amount: '0.25', currency: 'EUR', per: 'once' } }
-  const paidGrant = await approve('returns', { notice: 'May add to: Purchases', detail: paidTerms })
-  await approve('returns', { notice: 'May read: Returns', detail: paidTerms })
+  const paidGrant = await approve('returns', { notice: msg('may.append', { what: 'Purchases' }), detail: paidTerms })
+  await approve('returns', { notice: msg('may.read', { what: 'Returns' }), detail: paidTerms })
   await openAsGrantee(paidGrant, testbed.vault2)
 
-  await visit(phone, '#/permissions', 'Permissions')
-  await waitForText(phone, 'Current (1)') // this screen counts companies, not grants
-  const texts = ['May read: Purchases', 'May read and add to: Purchases', 'May read: Returns', 'Paid: €0.25 once']
+  await visit(phone, '#/permissions', msg('tab.permissions'))
+  await waitForText(phone, msg('permissions.open', { count: 1 })) // this screen counts companies, not grants
+  const texts = [
+    msg('may.read', { what: 'Purchases' }),
+    msg('may.append+read', { what: 'Purchases' }),
+    msg('may.read', { what: 'Returns' }),
+    msg('grant.paid', { reward: msg('reward.once', { amount: '€0.25' }) }),
+  ]
   for (const text of texts) {
     await waitForText(phone, text)
   }
@@ -98,38 +107,39 @@ test('a company has one row; a narrower yes ends the first; she is told what rem
   // 3. Revoking one of the five grants offers to revoke the other four.
   await checkScreen(phone.page, 'companies')
   await followLink(phone, 'Corner Shop')
-  await waitForText(phone, 'Current (5)')
-  await waitForText(phone, 'Replaced by a newer yes')
+  await waitForText(phone, msg('permissions.open', { count: 5 }))
+  await waitForText(phone, msg('status.superseded'))
   await checkScreen(phone.page, 'company')
-  await press(phone, 'Take back: May add to: Purchases')
+  await revoke(phone, rowButton('grant.revoke', msg('may.append', { what: 'Purchases' })))
   await phone.page
-    .getByRole('dialog', { name: 'Corner Shop still has 4 other permissions' })
-    .getByText('May read: Returns')
+    .getByRole('dialog', { name: msg('company.remains', { company: 'Corner Shop', count: 4 }) })
+    .getByText(msg('may.read', { what: 'Returns' }))
     .waitFor()
   await checkScreen(phone.page, 'company-remains')
   await assertRevoked(appendGrant)
 
   // 4. The holder accepts while Vault Two is unreachable. The grants at Vault One end all the same.
   await phone.page.route(`${testbed.vault2.url}/**`, (route) => route.abort())
-  await answerDialog(phone, 'Take all back')
-  await waitForError(phone, /At Vault Two, this is not taken back yet: “May read: Returns”\. Anything/)
+  await answerDialog(phone, msg('company.revoke'))
+  const remaining = msg('company.left', { vault: 'Vault Two', what: msg('may.read', { what: 'Returns' }) })
+  await waitForError(phone, `${remaining} ${msg('company.unknown', { company: 'Corner Shop', vault: 'Vault Two' })}`)
   await checkScreen(phone.page, 'company-left')
   await assertRevoked(narrowerGrant)
 
   await openAsGrantee(paidGrant, testbed.vault2)
-  await visit(phone, '#/permissions', 'Permissions')
-  await waitForText(phone, 'Your permissions at Vault Two are missing')
-  assert.doesNotMatch(await phone.page.locator('main').innerText(), /Ended/i)
+  await visit(phone, '#/permissions', msg('tab.permissions'))
+  await waitForText(phone, msg('permissions.unreached', { vault: 'Vault Two' }))
+  assert.doesNotMatch(await phone.page.locator('main').innerText(), msgLike('permissions.ended'))
 
   // 5. The holder takes the unreachable vault's folder out of her passport. The wallet still remembers the pending
   // revocation, and repeats it when it is next opened.
-  await press(phone, 'See how')
-  await answerDialog(phone, 'Take out of my passport')
-  await waitForScreen(phone, 'My data')
+  await press(phone, msg('takeOut.how'))
+  await answerDialog(phone, msg('takeOut'))
+  await waitForScreen(phone, msg('tab.data'))
   await phone.page.reload()
   await unlockWallet(phone)
-  await visit(phone, '#/permissions', 'Permissions')
-  await waitForText(phone, 'no confirmation yet from Vault Two')
+  await visit(phone, '#/permissions', msg('tab.permissions'))
+  await waitForText(phone, msgLike('company.unconfirmed', { vaults: 'Vault Two' }))
   await checkScreen(phone.page, 'company-unconfirmed')
 
   // 6. The pending revocation must spare a later grant, even if the vault's clock dates that grant earlier. Moving the
@@ -142,7 +152,7 @@ test('a company has one row; a narrower yes ends the first; she is told what rem
   })
 
   const laterGrant = await approve('purchases')
-  await visit(phone, '#/permissions', 'Permissions')
+  await visit(phone, '#/permissions', msg('tab.permissions'))
 
   // Vault Two is reachable again, so the reopened wallet repeats the revocation. A stored revocation lists the `vaults`
   // that have not confirmed it: once that member is gone from localStorage, the retry has finished.
@@ -150,15 +160,15 @@ test('a company has one row; a narrower yes ends the first; she is told what rem
   await phone.page.reload()
   await unlockWallet(phone)
   await phone.page.waitForFunction(() => !Object.values(localStorage).some((text) => text.includes('"vaults":')))
-  await waitForScreen(phone, 'Permissions')
-  await phone.page.getByText('no confirmation yet').waitFor({ state: 'detached' })
+  await waitForScreen(phone, msg('tab.permissions'))
+  await phone.page.getByText(msgLike('company.unconfirmed')).waitFor({ state: 'detached' })
   await openAsGrantee(laterGrant)
   await assertRevoked(paidGrant, testbed.vault2)
 
   // 7. The company screen copes with an organisation without grants, and with a text that is no identifier.
   await visit(phone, `#/company/${encodeURIComponent(testbed.vault.id)}`, 'Vault One')
-  await waitForText(phone, 'has no permission')
-  await visit(phone, '#/company/Call%20this%20number', 'My data')
+  await waitForText(phone, msgLike('company.none'))
+  await visit(phone, '#/company/Call%20this%20number', msg('tab.data'))
 
   // 8. The shop's site, which was connected in step 2, notices that its grant was revoked in step 4.
   await phone.page.goto(testbed.shop.url)
@@ -178,9 +188,9 @@ test('a vault that cannot sign ends the grant, and only the receipt is missing',
     return route.fulfill({ response, status: 503, json: { reason: 'unavailable', ended: true } })
   })
 
-  await visit(phone, '#/permissions', 'Permissions')
-  await press(phone, 'Take back: Corner Shop')
-  await waitForError(phone, /^The vault says that it has ended the permission\. Only its receipt is still missing/)
+  await visit(phone, '#/permissions', msg('tab.permissions'))
+  await revoke(phone, rowButton('grant.revoke', 'Corner Shop'))
+  await waitForError(phone, msgFirst('error.grant.unreceipted'))
   assert.equal(await phone.page.getByRole('dialog').count(), 0)
   await assert.rejects(openAsGrantee(grant), { reason: 'revoked' })
 })
@@ -194,9 +204,9 @@ test('a picture that is not shown says why', async () => {
   await phone.page.locator('main input[type=file]').setInputFiles(join(testbed.dir, 'large.jpg'))
   await waitForText(phone, 'large.jpg')
   await visit(phone, '#/data/photos/file/large.jpg', 'large.jpg')
-  await waitForText(phone, 'too large to show here: the limit is 25 MB')
+  await waitForText(phone, msg('file.large', { most: '25 MB' }))
   await visit(phone, '#/data/photos/file/phone.heic', 'phone.heic')
-  await waitForText(phone, 'a picture in this format')
+  await waitForText(phone, msg('file.format'))
 })
 
 test('Chromium would put the wallet on a home screen', async () => {

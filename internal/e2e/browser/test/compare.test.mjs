@@ -6,6 +6,7 @@ import { join } from 'node:path'
 import { fetchText, hostURL } from '../lib/http.mjs'
 import { checkScreen, dcann, newPhone, register, test, testbed, until } from '../lib/index.mjs'
 import { dcannServer, freePorts } from '../lib/testbed.mjs'
+import { msg, msgFirst, msgLike, msgOnly } from '../lib/texts.mjs'
 import { waitForText } from './steps-grants.mjs'
 import {
   answerDialog,
@@ -69,46 +70,49 @@ test('she answers a coalition, sees her place in a group that nobody learns, and
   const { page } = phone
   await createPassport(phone)
   await until('the host to find the offer', async () => (await fetchText(hostURL('/v1/offers'))).includes(club.id))
-  await visit(phone, '#/benefits', 'Benefits')
-  await followLink(phone, /^Compare/)
-  await waitForScreen(phone, 'Compare')
+  await visit(phone, '#/benefits', msg('tab.benefits'))
+  await followLink(phone, msgFirst('compare.title'))
+  await waitForScreen(phone, msg('compare.title'))
   await checkScreen(page, 'compare-list')
   await followLink(phone, /Savers Club/)
   await waitForScreen(phone, title)
-  await waitForText(phone, 'There are no results yet')
+  await waitForText(phone, msg('compare.waiting.quarter'))
 
   // The holder answers, and then changes her answer.
-  await followLink(phone, 'Answer the questions')
-  await waitForScreen(phone, 'Your answer')
-  await page.getByLabel('Age in years').selectOption('30 to under 40')
-  await press(phone, 'Answer and allow')
-  await waitForError(phone, 'Choose a range for each question')
-  await page.getByLabel('Savings in EUR').selectOption('0 to under 1,000')
+  await followLink(phone, msg('compare.answer'))
+  await waitForScreen(phone, msg('compare.yours'))
+  await page.getByLabel('Age in years').selectOption(msg('compare.range', { from: 30, to: 40 }))
+  await press(phone, msg('compare.allow'))
+  await waitForError(phone, msg('error.compare.incomplete'))
+  await page.getByLabel('Savings in EUR').selectOption(msg('compare.range', { from: 0, to: 1000 }))
   await checkScreen(page, 'compare-answer')
-  await press(phone, 'Answer and allow')
+  await press(phone, msg('compare.allow'))
   await waitForScreen(phone, title)
-  await followLink(phone, 'Change my answer')
-  await waitForScreen(phone, 'Your answer')
-  await page.getByLabel('Savings in EUR').selectOption('20,000 to under 100,000')
-  await press(phone, 'Save')
+  await followLink(phone, msg('compare.change'))
+  await waitForScreen(phone, msg('compare.yours'))
+  await page.getByLabel('Savings in EUR').selectOption(msg('compare.range', { from: 20_000, to: 100_000 }))
+  await press(phone, msg('compare.save'))
   await waitForScreen(phone, title)
-  await waitForText(phone, '20,000 to under 100,000')
+  await waitForText(phone, msg('compare.range', { from: 20_000, to: 100_000 }))
 
-  await visit(phone, '#/data', 'My data')
-  await waitForText(phone, /^Comparison: Savings$/)
+  await visit(phone, '#/data', msg('tab.data'))
+  await waitForText(phone, msgOnly('folder.answer', { topic: 'Savings' }))
 
   // The browser never sent the grant to the coalition, which learns of it from the vault's receipts.
   await membersJoining
   assert.match(await dcann('coalition publish --data club'), /: 301 counted$/)
-  await visit(phone, '#/compare', 'Compare')
+  await visit(phone, '#/compare', msg('compare.title'))
   await followLink(phone, /Savers Club/)
-  await waitForText(phone, 'have less than you')
-  assert.match(await page.locator('tr.own').innerText(), /^20,000 to under 100,000\s+You/)
+  await waitForText(phone, msgLike('compare.rank'))
+  assert.match(
+    await page.locator('tr.own').innerText(),
+    new RegExp(`^${msg('compare.range', { from: 20_000, to: 100_000 })}\\s+${msg('compare.you')}`),
+  )
   await checkScreen(page, 'compare-chart')
 
   // Choosing a group sends no request to the coalition.
   const earlierRequestCount = phone.requests.length
-  await page.getByLabel('From').selectOption('30')
+  await page.getByLabel(msg('compare.from')).selectOption('30')
   await dcann('wallet init --sheet comparer.txt', { wallet: 'comparer' })
 
   const expected = JSON.parse(await dcann(`compare show ${club.id} age=30..99 -o json`, { wallet: 'comparer' }))
@@ -118,9 +122,9 @@ test('she answers a coalition, sees her place in a group that nobody learns, and
   )
 
   // A group that is too small gets no table.
-  await page.getByLabel('To under').selectOption('30')
-  assert.equal(await page.getByLabel('From').inputValue(), '0')
-  await waitForText(phone, 'fewer than 200 people')
+  await page.getByLabel(msg('compare.to')).selectOption('30')
+  assert.equal(await page.getByLabel(msg('compare.from')).inputValue(), '0')
+  await waitForText(phone, msg('compare.small', { least: 200 }))
   assert.equal(await page.getByRole('table').count(), 0)
 
   await checkScreen(page, 'compare-small')
@@ -142,15 +146,15 @@ test('she answers a coalition, sees her place in a group that nobody learns, and
       body: [header, Buffer.from(JSON.stringify(altered)).toString('base64url'), signature].join('.'),
     }),
   )
-  await visit(phone, '#/compare', 'Compare')
+  await visit(phone, '#/compare', msg('compare.title'))
   await followLink(phone, /Savers Club/)
-  await waitForError(phone, 'does not pass the checks')
+  await waitForError(phone, msg('error.compare.false'))
 
   // The holder can withdraw while the coalition's server is down.
   await club.stop()
-  await press(phone, 'Withdraw my answer')
-  await answerDialog(phone, 'Withdraw')
-  await waitForScreen(phone, 'Compare')
+  await press(phone, msg('compare.withdraw'))
+  await answerDialog(phone, msg('compare.withdraw.yes'))
+  await waitForScreen(phone, msg('compare.title'))
   await club.start()
   await until('the coalition to forget her', async () => (await countMembers()) === 300)
 })

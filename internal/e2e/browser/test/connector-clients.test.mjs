@@ -11,6 +11,7 @@ import * as client from 'openid-client'
 import { startConnector } from '../lib/connector.mjs'
 import { checkScreen, newPhone, test, testbed } from '../lib/index.mjs'
 import { freePorts, repository, Server } from '../lib/testbed.mjs'
+import { msg } from '../lib/texts.mjs'
 import { press, waitForError, waitForScreen } from './steps-passport.mjs'
 
 const manual = readFileSync(join(repository, 'docs/apps/connector.md'), 'utf8')
@@ -185,7 +186,7 @@ test('openid-client, oauth2-proxy, mod_auth_openidc and Authlib sign her in, and
 
   const goToWallet = async (app) => {
     await phone.page.goto(app.url)
-    await waitForScreen(phone, 'Sign in to Tea Shop')
+    await waitForScreen(phone, msg('login.title', { company: 'Tea Shop' }))
   }
   const [node, proxy, apache, python] = apps
 
@@ -193,17 +194,17 @@ test('openid-client, oauth2-proxy, mod_auth_openidc and Authlib sign her in, and
   await phone.page.goto(node.url)
   await phone.page.getByText('Another wallet').click()
   await phone.page.getByLabel('Address of your wallet').fill('http://wallet.example')
-  await press(phone, 'Continue')
+  await press(phone, msg('continue'))
   await waitForError(phone, "not a wallet's address")
   await checkScreen(phone.page, 'connector-wallets')
   await phone.page.getByLabel('Address of your wallet').fill(testbed.wallet.url)
-  await press(phone, 'Continue')
-  await waitForScreen(phone, 'Tea Shop asks for your data')
+  await press(phone, msg('continue'))
+  await waitForScreen(phone, msg('request.title', { company: 'Tea Shop' }))
   await phone.page.locator('[name=name]').fill('Ada Example')
   await phone.page.locator('[name=email]').fill('ada@example.org')
   await phone.page.locator('[name=locality]').fill('Bonn')
   await phone.page.getByLabel('Vault One').check()
-  await press(phone, 'Yes, with a new passport')
+  await press(phone, msg('first.yes'))
   await phone.page.waitForURL(`${node.url}/**`)
 
   const [id] = (await phone.page.locator('body').innerText()).match(/did:\S+/) ?? []
@@ -218,7 +219,7 @@ test('openid-client, oauth2-proxy, mod_auth_openidc and Authlib sign her in, and
 
   for (const { app, text } of cases) {
     await goToWallet(app)
-    await press(phone, 'Sign in')
+    await press(phone, msg('login.yes'))
     await assertAppShows(app, text)
   }
 
@@ -230,7 +231,7 @@ test('openid-client, oauth2-proxy, mod_auth_openidc and Authlib sign her in, and
 
   // After a cancelled sign-in, the connector offers the choice of wallets again.
   await goToWallet(node)
-  await press(phone, 'Cancel')
+  await press(phone, msg('cancel'))
   await assertAppShows(node, 'access_denied')
 
   await phone.page.goto(node.url)

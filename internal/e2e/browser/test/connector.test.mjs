@@ -14,7 +14,8 @@ import { startConnector } from '../lib/connector.mjs'
 import { fetchJSON } from '../lib/http.mjs'
 import { dcann, newPhone, startDemo, test, testbed, until } from '../lib/index.mjs'
 import { bin, freePorts, repository, Server, startVault } from '../lib/testbed.mjs'
-import { downloadWith } from './steps-grants.mjs'
+import { msg } from '../lib/texts.mjs'
+import { downloadWith, revoke } from './steps-grants.mjs'
 import { createPassport, followLink, press, unlockWallet, visit, waitForScreen } from './steps-passport.mjs'
 
 /**
@@ -105,52 +106,55 @@ test('two companies follow her address through a change and a dead vault, until 
 
   const saveTown = async (town) => {
     await phone.page.locator('[name=locality]').fill(town)
-    await press(phone, 'Save')
+    await press(phone, msg('form.save'))
   }
 
   // The holder gives both companies her address.
   await beginSignIn(flowers)
   const { id } = await createPassport(phone, { vault: vault.name })
-  await phone.page.getByRole('link', { name: 'Fill it in' }).first().click()
+  await phone.page
+    .getByRole('link', { name: msg('request.fillIn') })
+    .first()
+    .click()
   await saveTown('Oldtown')
-  await waitForScreen(phone, 'Flower Post asks for your data')
-  await finishSignIn(flowers, 'Yes, allow')
+  await waitForScreen(phone, msg('request.title', { company: 'Flower Post' }))
+  await finishSignIn(flowers, msg('request.yes'))
   await beginSignIn(paper)
-  await press(phone, 'Sign in')
-  await finishSignIn(paper, 'Yes, allow')
+  await press(phone, msg('login.yes'))
+  await finishSignIn(paper, msg('request.yes'))
   for (const company of companies) assert.equal((await company.waitForEvent('granted')).data.customer, id)
   const town = async (company) => (await company.api(`${id}/records/address`)).record?.address.locality
 
   await phone.clearStorage() // all that the holder's other device has is the passkey
   await beginSignIn(flowers)
-  await finishSignIn(flowers, 'Sign in')
+  await finishSignIn(flowers, msg('login.yes'))
   assert.equal((await flowers.api(id)).permissions.length, 1)
 
   // Both companies learn of a change of address.
   await phone.open()
   await unlockWallet(phone)
-  await visit(phone, '#/details', 'Name and addresses')
+  await visit(phone, '#/details', msg('details.title'))
   await saveTown('Newtown')
-  await waitForScreen(phone, 'My data')
+  await waitForScreen(phone, msg('tab.data'))
   for (const company of companies) {
     await company.waitForEvent('changed')
     assert.equal(await town(company), 'Newtown')
   }
 
   // The vault dies, and the holder moves with a downloaded copy.
-  await visit(phone, '#/safety', 'Safety')
-  const copy = await downloadWith(phone, 'Download everything')
+  await visit(phone, '#/safety', msg('tab.safety'))
+  const copy = await downloadWith(phone, msg('data.download'))
   await vault.remove()
-  await visit(phone, '#/move-vault/copy', 'Move with my copy')
+  await visit(phone, '#/move-vault/copy', msg('moveCopy.title'))
   await phone.page
-    .getByLabel('Your copy')
+    .getByLabel(msg('moveCopy.file'))
     .setInputFiles({ name: 'copy.zip', mimeType: 'application/zip', buffer: readFileSync(copy) })
-  await press(phone, 'Continue')
+  await press(phone, msg('continue'))
   await phone.page.getByLabel('Vault Two').check()
-  await press(phone, 'Continue')
+  await press(phone, msg('continue'))
   for (const company of companies) await phone.page.getByRole('checkbox', { name: company.name }).check() // fails if one has two grants
-  await press(phone, 'Move now')
-  await waitForScreen(phone, 'You have moved to Vault Two')
+  await press(phone, msg('moveVault.go'))
+  await waitForScreen(phone, msg('moveVault.done', { to: 'Vault Two' }))
   for (const company of companies) {
     await company.waitForEvent('replaced')
     await until(`${company.name} to read on`, async () => (await town(company)) === 'Newtown')
@@ -158,12 +162,9 @@ test('two companies follow her address through a change and a dead vault, until 
 
   // Revoking one company's grant does not affect the other.
   await dcann(`connector backup --config ${flowers.connector.file} --to flowers.backup`)
-  await followLink(phone, 'Permissions')
-  const revoke = phone.page.getByRole('button', { name: /: Flower Post$/ })
-  await revoke.waitFor()
-
+  await followLink(phone, msg('tab.permissions'))
+  await revoke(phone, /: Flower Post$/)
   const pressedAt = Date.now()
-  await revoke.click()
   const revokedEvent = await flowers.waitForEvent('revoked')
   t.diagnostic(`from her press to the verified webhook: ${revokedEvent.receivedAt - pressedAt} ms`)
   assert.equal(revokedEvent.data.permission, flowers.events[0].data.permission)

@@ -6,6 +6,7 @@ import { join } from 'node:path'
 import { ZipWriter } from '../../../../internal/apps/webwallet/page/model/zip-writer.js'
 import { readZip } from '../../../../registry/client/js/zip.js'
 import { checkScreen, newPhone, test, testbed, until } from '../lib/index.mjs'
+import { msg, msgLike } from '../lib/texts.mjs'
 import { downloadWith, openAsGrantee, waitForText } from './steps-grants.mjs'
 import { damage, grantOne, setUpWithTerminal } from './steps-move.mjs'
 import { press, visit, waitForError, waitForScreen } from './steps-passport.mjs'
@@ -22,10 +23,12 @@ async function editZip(zip, edit) {
 }
 
 async function chooseCopy(phone, buffer) {
-  await visit(phone, '#/data', 'My data')
-  await visit(phone, '#/move-vault/copy', 'Move with my copy')
-  await phone.page.getByLabel('Your copy').setInputFiles({ name: 'copy.zip', mimeType: 'application/zip', buffer })
-  await press(phone, 'Continue')
+  await visit(phone, '#/data', msg('tab.data'))
+  await visit(phone, '#/move-vault/copy', msg('moveCopy.title'))
+  await phone.page
+    .getByLabel(msg('moveCopy.file'))
+    .setInputFiles({ name: 'copy.zip', mimeType: 'application/zip', buffer })
+  await press(phone, msg('continue'))
 }
 
 test('her vault dies, she moves with her copy, and the old permissions end when it is back', async () => {
@@ -43,10 +46,10 @@ test('her vault dies, she moves with her copy, and the old permissions end when 
   const untickedGrant = await grantOne(phone)
   const revokedGrant = await grantOne(phone)
 
-  await visit(phone, '#/safety', 'Safety')
-  await waitForText(phone, 'You have not downloaded a copy')
-  const path = await downloadWith(phone, 'Download everything')
-  await waitForError(phone, 'could not be read: purchases/damaged.txt')
+  await visit(phone, '#/safety', msg('tab.safety'))
+  await waitForText(phone, msg('copy.never'))
+  const path = await downloadWith(phone, msg('data.download'))
+  await waitForError(phone, msg('copy.missing', { names: 'purchases/damaged.txt' }))
 
   const zip = readFileSync(path)
   const index = JSON.parse(execFileSync('unzip', ['-p', path, indexName]))
@@ -60,14 +63,14 @@ test('her vault dies, she moves with her copy, and the old permissions end when 
   assert.deepEqual(index.strands[0].missing, ['damaged.txt'])
   assert.equal(index.grants.length, 3)
 
-  await visit(phone, '#/data', 'My data')
-  await visit(phone, '#/safety', 'Safety')
-  await waitForText(phone, 'Age of your last copy')
+  await visit(phone, '#/data', msg('tab.data'))
+  await visit(phone, '#/safety', msg('tab.safety'))
+  await waitForText(phone, msgLike('copy.age'))
   await checkScreen(phone.page, 'safety-copy')
 
   // After the copy, the holder gives one more permission here, and revokes one on her other device.
   const laterGrant = await grantOne(phone)
-  await waitForText(phone, 'Shared with 1 company') // the screen has read the holder's grants
+  await waitForText(phone, msg('folder.shared', { count: 1 })) // the screen has read the holder's grants
   await phone.page.route(`${testbed.vault.url}/**`, (route) => route.abort()) // so that this browser does not hear of the end
   await terminal(`grant revoke ${revokedGrant}`)
   await testbed.vault.stop()
@@ -75,23 +78,23 @@ test('her vault dies, she moves with her copy, and the old permissions end when 
   // A bad copy is refused before anything reaches the new vault.
   const earlierRequestCount = phone.requests.length
   const cases = [
-    { bad: Buffer.from('no ZIP'), complaint: 'not a copy of your data' },
-    { bad: zip.subarray(0, -30), complaint: 'it is incomplete' },
+    { bad: Buffer.from('no ZIP'), complaint: msg('error.copy.unreadable') },
+    { bad: zip.subarray(0, -30), complaint: msg('error.copy.unreadable') },
     {
       bad: await editZip(zip, (all) => ({ ...all, 'purchases/z.txt': 'lost' })),
-      complaint: '“purchases/z.txt” is damaged',
+      complaint: msg('error.copy.damaged', { name: 'purchases/z.txt' }),
     },
     {
       bad: await editZip(zip, (all) => ({ ...all, 'purchases/..\\..\\x': '' })),
-      complaint: 'an entry that no copy has',
+      complaint: msgLike('error.copy.dangerous'),
     },
     {
       bad: await editZip(zip, (all) => ({ ...all, [indexName]: all[indexName].replace(id, testbed.shop.id) })),
-      complaint: 'another passport',
+      complaint: msg('error.copy.foreign'),
     },
     {
       bad: await editZip(zip, (all) => ({ ...all, [indexName]: all[indexName].replace('"z.txt"', '"../z"') })),
-      complaint: 'index.json” is damaged',
+      complaint: msgLike('error.copy.damaged', { name: 'index.json' }),
     },
   ]
   for (const { bad, complaint } of cases) {
@@ -108,16 +111,16 @@ test('her vault dies, she moves with her copy, and the old permissions end when 
   const inFolder = (all) => Object.fromEntries(Object.entries(all).map(([name, text]) => [`x/${name}`, text]))
   await chooseCopy(phone, await editZip(zip, inFolder))
   await phone.page.getByLabel('Vault Two').check()
-  await press(phone, 'Continue')
-  await waitForText(phone, '1 folder · 4 files')
-  await waitForText(phone, 'could not be read: purchases/damaged.txt')
+  await press(phone, msg('continue'))
+  await waitForText(phone, `${msg('moveVault.folders', { count: 1 })} · ${msg('moveVault.files', { count: 4 })}`)
+  await waitForText(phone, msg('copy.missing', { names: 'purchases/damaged.txt' }))
   assert.equal(await phone.page.getByRole('checkbox', { checked: false }).count(), 4)
 
   for (const name of [keptGrant, laterGrant, revokedGrant]) await phone.page.locator(`input[value=${name}]`).check()
   await checkScreen(phone.page, 'move-copy')
-  await press(phone, 'Move now')
-  await waitForScreen(phone, 'You have moved to Vault Two')
-  await waitForText(phone, 'these companies cannot learn that you have moved to Vault Two')
+  await press(phone, msg('moveVault.go'))
+  await waitForScreen(phone, msg('moveVault.done', { to: 'Vault Two' }))
+  await waitForText(phone, msg('moveCopy.uninformed', { to: 'Vault Two' }))
   await checkScreen(phone.page, 'move-copy-done')
   assert.deepEqual(await files(), wantFiles)
 
@@ -132,7 +135,7 @@ test('her vault dies, she moves with her copy, and the old permissions end when 
   // The old vault is back. The wallet learns of the revocation, and ends the old grants.
   await testbed.vault.start()
   await phone.page.unrouteAll({ behavior: 'wait' })
-  await visit(phone, '#/data', 'My data')
+  await visit(phone, '#/data', msg('tab.data'))
   await until('the successor of the revoked grant to end', async () => (await countLiveSuccessors()) === 2)
 
   const oldGrants = [
@@ -150,8 +153,8 @@ test('her vault dies, she moves with her copy, and the old permissions end when 
     )
   }
 
-  await visit(phone, '#/move-vault', 'Move to another vault')
-  await waitForText(phone, 'Vault One still has folders that have moved to Vault Two')
+  await visit(phone, '#/move-vault', msg('moveVault.title'))
+  await waitForText(phone, msg('moveVault.left.after', { from: 'Vault One', to: 'Vault Two' }))
 })
 
 test('the browser and the command line each take the copy of the other', async () => {
@@ -167,7 +170,7 @@ test('the browser and the command line each take the copy of the other', async (
 
   // The browser and the command line write the same index, apart from its time.
   const grant = await grantOne(phone)
-  copyFileSync(await downloadWith(phone, 'Download everything'), join(testbed.dir, 'browser.zip'))
+  copyFileSync(await downloadWith(phone, msg('data.download')), join(testbed.dir, 'browser.zip'))
   await terminal('vault export first.zip')
 
   const [ofBrowser, ofTerminal] = ['browser.zip', 'first.zip'].map((name) =>
@@ -186,10 +189,10 @@ test('the browser and the command line each take the copy of the other', async (
   await testbed.vault.start()
   await chooseCopy(phone, readFileSync(join(testbed.dir, 'second.zip')))
   await phone.page.getByLabel('Vault One').check()
-  await press(phone, 'Continue')
+  await press(phone, msg('continue'))
   await phone.page.getByRole('checkbox').check()
-  await press(phone, 'Move now')
-  await waitForScreen(phone, 'You have moved to Vault One')
+  await press(phone, msg('moveVault.go'))
+  await waitForScreen(phone, msg('moveVault.done', { to: 'Vault One' }))
   assert.deepEqual(await files(), wantFiles)
 
   const successor = await phone.page.locator('main li .code').innerText()

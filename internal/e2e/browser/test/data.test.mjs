@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { checkScreen, newPhone, test, testbed } from '../lib/index.mjs'
+import { msg, msgOnly, rowButton } from '../lib/texts.mjs'
 import { addFolder, chooseFiles, downloadWith, upload, waitForText } from './steps-grants.mjs'
 import {
   answerDialog,
@@ -22,15 +23,15 @@ test('she keeps files, sees them only as text or pictures, takes them all, delet
   await checkScreen(phone.page, 'data-empty')
 
   // A folder needs a kind of data, and health data cannot be public.
-  await followLink(phone, 'Add a folder')
-  await press(phone, 'Add the folder')
-  await waitForError(phone, 'Choose at least one kind')
-  await phone.page.getByLabel('Kind of data').selectOption({ label: 'Health' })
-  await phone.page.getByLabel('Listed in public').check()
-  await press(phone, 'Add the folder')
-  await waitForError(phone, 'cannot be public')
+  await followLink(phone, msg('data.add'))
+  await press(phone, msg('form.add'))
+  await waitForError(phone, msg('error.form.kind'))
+  await phone.page.getByLabel(msg('form.kind')).selectOption({ label: msg('kind.Health') })
+  await phone.page.getByLabel(msg('folder.public')).check()
+  await press(phone, msg('form.add'))
+  await waitForError(phone, msg('error.form.special'))
   await checkScreen(phone.page, 'folder-add')
-  await visit(phone, '#/data', 'My data')
+  await visit(phone, '#/data', msg('tab.data'))
   await addFolder(phone, ' My Café! ', { tags: `Food, ${markup}` })
   await waitForScreen(phone, /^My cafe$/)
   await waitForText(phone, '#img-src-x-onerror-alert-1')
@@ -47,8 +48,8 @@ test('she keeps files, sees them only as text or pictures, takes them all, delet
     ['backup.bin', Buffer.alloc(200_000)],
   )
   await chooseFiles(phone, ['a%20b\u202e.txt', 'second'])
-  await answerDialog(phone, 'Replace it')
-  await phone.page.getByText('The file is in your vault').waitFor()
+  await answerDialog(phone, msg('file.replace'))
+  await phone.page.getByText(msg('folder.uploaded', { count: 1 })).waitFor()
   await waitForScreen(phone, /^My cafe$/) // the message comes before the new screen
   await checkScreen(phone.page, 'folder')
 
@@ -56,7 +57,7 @@ test('she keeps files, sees them only as text or pictures, takes them all, delet
     { name: `${markup}.html`, text: '<script>alert(1)</script>' },
     { name: 'drawing.svg', text: '<svg onload' },
     { name: 'export.csv', text: 'Brötchen;0,45' },
-    { name: 'backup.bin', text: 'only text and pictures' },
+    { name: 'backup.bin', text: msg('file.noView') },
     { name: 'a%20b_.txt', text: 'second' },
   ]
 
@@ -67,77 +68,77 @@ test('she keeps files, sees them only as text or pictures, takes them all, delet
     assert.equal(await phone.page.locator('main :is(img, script, iframe)').count(), 0)
 
     if (name === 'export.csv') await checkScreen(phone.page, 'file-text')
-    await followLink(phone, /^Back$/)
+    await followLink(phone, msgOnly('back'))
   }
 
   await followLink(phone, 'photo.png')
   await phone.page.waitForFunction(() => document.querySelector('main img')?.naturalWidth === 360)
   await checkScreen(phone.page, 'file-picture')
-  assert.deepEqual(readFileSync(await downloadWith(phone, 'Download')), picture)
+  assert.deepEqual(readFileSync(await downloadWith(phone, msg('file.download'))), picture)
 
-  await press(phone, 'Delete file')
+  await press(phone, msg('file.delete'))
   await waitForScreen(phone, /^My cafe$/)
 
   // The ZIP has six entries: the five remaining files and an index.
-  await visit(phone, '#/data', 'My data')
-  const zip = await downloadWith(phone, 'Download everything')
+  await visit(phone, '#/data', msg('tab.data'))
+  const zip = await downloadWith(phone, msg('data.download'))
   assert.match(execFileSync('unzip', ['-t', zip], { encoding: 'utf8' }), /(OK\s+.*){6}No errors/s)
   assert.equal(execFileSync('unzip', ['-p', zip, 'my-cafe/a%20b_.txt'], { encoding: 'utf8' }), 'second')
 
   // The deleted folder and the deleted picture can be brought back.
   await followLink(phone, 'My cafe')
-  await press(phone, 'Delete folder')
-  await answerDialog(phone, 'Delete folder')
-  await waitForText(phone, 'Nothing here yet')
-  await followLink(phone, 'Recently deleted')
-  await press(phone, 'Bring back: My cafe')
+  await press(phone, msg('folder.delete'))
+  await answerDialog(phone, msg('folder.delete'))
+  await waitForText(phone, msg('data.none'))
+  await followLink(phone, msg('deleted.title'))
+  await press(phone, rowButton('deleted.back', 'My cafe'))
   await waitForText(phone, 'photo.png')
   await checkScreen(phone.page, 'deleted')
-  await press(phone, 'Bring back: photo.png')
-  await phone.page.getByText('“photo.png” is back').waitFor()
+  await press(phone, rowButton('deleted.back', 'photo.png'))
+  await phone.page.getByText(msg('deleted.done', { name: 'photo.png' })).waitFor()
   await visit(phone, '#/data/my-cafe', 'My cafe')
   assert.equal(await phone.page.locator('a[href*="/file/"]').count(), 6)
 
   // Open to everyone, and then private again.
-  await followLink(phone, 'Open to everyone')
+  await followLink(phone, msg('publish.title'))
   const address = await phone.page.locator('main code').innerText()
   assert.ok(address.startsWith(testbed.vault.url))
   assert.equal((await fetch(`${address}a%2520b_.txt`)).status, 401)
 
   await checkScreen(phone.page, 'publish')
-  await press(phone, 'Open it to everyone')
-  await waitForText(phone, 'Who has permission')
+  await press(phone, msg('publish.yes'))
+  await waitForText(phone, msg('folder.readers'))
 
   const publicResponse = await fetch(`${address}a%2520b_.txt`)
   assert.equal(await publicResponse.text(), 'second')
   assert.equal(publicResponse.headers.get('link'), '<https://creativecommons.org/licenses/by/4.0/>; rel="license"')
 
   // A new licence replaces the old one.
-  await visit(phone, '#/data/my-cafe/publish', 'Open to everyone')
+  await visit(phone, '#/data/my-cafe/publish', msg('publish.title'))
   const licence = phone.page.locator('input[name="licence"]:not(:checked)').first()
   const uri = await licence.getAttribute('value')
   await phone.page.locator(`input[value="${uri}"]`).check()
-  await press(phone, 'Open it to everyone')
-  await waitForText(phone, 'Who has permission')
+  await press(phone, msg('publish.yes'))
+  await waitForText(phone, msg('folder.readers'))
   assert.equal((await fetch(`${address}a%2520b_.txt`)).headers.get('link'), `<${uri}>; rel="license"`)
 
-  await visit(phone, '#/permissions', 'Permissions')
-  await waitForText(phone, 'Current (1)')
-  await visit(phone, '#/data', 'My data')
-  await waitForText(phone, 'Open to everyone')
+  await visit(phone, '#/permissions', msg('tab.permissions'))
+  await waitForText(phone, msg('permissions.open', { count: 1 }))
+  await visit(phone, '#/data', msg('tab.data'))
+  await waitForText(phone, msg('publish.title'))
   await checkScreen(phone.page, 'data')
-  await visit(phone, '#/data/my-cafe/edit', 'Edit “My cafe”')
-  await phone.page.getByLabel('Private').check()
+  await visit(phone, '#/data/my-cafe/edit', msg('form.edit', { folder: 'My cafe' }))
+  await phone.page.getByLabel(msg('folder.granted')).check()
   await checkScreen(phone.page, 'folder-edit')
-  await press(phone, 'Save')
-  await answerDialog(phone, 'Save')
+  await press(phone, msg('form.save'))
+  await answerDialog(phone, msg('form.save'))
   await waitForScreen(phone, /^My cafe$/)
   assert.equal((await fetch(`${address}a%2520b_.txt`)).ok, false)
 
   // Listing a folder in public does not make its files readable.
-  await visit(phone, '#/data/my-cafe/edit', 'Edit “My cafe”')
-  await phone.page.getByLabel('Listed in public').check()
-  await press(phone, 'Save')
+  await visit(phone, '#/data/my-cafe/edit', msg('form.edit', { folder: 'My cafe' }))
+  await phone.page.getByLabel(msg('folder.public')).check()
+  await press(phone, msg('form.save'))
   await waitForScreen(phone, /^My cafe$/)
   assert.equal((await fetch(`${address}a%2520b_.txt`)).ok, false)
 })

@@ -5,6 +5,7 @@ import { readGrant } from '../../../../registry/client/js/index.js'
 import { shapes } from '../../../../registry/client/js/shapes.js'
 import { checkScreen, month, monthName, newPhone, register, test, until } from '../lib/index.mjs'
 import { freePorts } from '../lib/testbed.mjs'
+import { msg, msgFirst, msgLike } from '../lib/texts.mjs'
 import { addFolder, attestation, openLink, requestLink, waitForText } from './steps-grants.mjs'
 import {
   confirmSheet,
@@ -17,7 +18,7 @@ import {
   waitForScreen,
 } from './steps-passport.mjs'
 
-const consentTitle = 'Wine Shop asks for your data'
+const consentTitle = msg('request.title', { company: 'Wine Shop' })
 
 /**
  * Registers the company. `ask` returns its request link for some shapes (types of record, such as "email"). `yes`
@@ -43,7 +44,7 @@ async function setUp(phone) {
         links,
         detail: { class: names.map((name) => shapes[name].class), shapes: names, ...more },
       }),
-    async yes(button = 'Yes, allow') {
+    async yes(button = msg('request.yes')) {
       const before = deposits().length
       await press(phone, button)
       await phone.page.waitForURL(`${site}**`)
@@ -63,10 +64,10 @@ const daysOf = ({ content }) => (content.exp - content.iat) / 86400
 
 /** Creates a passport without a recovery sheet, from the choice of the country on. */
 async function createWithoutSheet(phone) {
-  await phone.page.getByLabel(/^Test country XZ/).check()
-  await press(phone, 'Start without a recovery sheet')
+  await phone.page.getByLabel(msgFirst('country.test', { code: 'XZ' })).check()
+  await press(phone, msg('addSheet.skip'))
   await phone.page.getByLabel('Vault One').check()
-  await press(phone, 'Use this vault')
+  await press(phone, msg('firstVault.done'))
 }
 
 test('each choice on the consent screen is signed as she made it, after each detour', async () => {
@@ -80,15 +81,15 @@ test('each choice on the consent screen is signed as she made it, after each det
   await phone.open(await ask(['name']))
   await waitForScreen(phone, consentTitle)
   await expandChoices(phone)
-  await phone.page.getByLabel('Allow it for').selectOption('30')
-  await waitForText(phone, '30 days, or until')
-  await followLink(phone, 'Get a passport with its recovery sheet')
+  await phone.page.getByLabel(msg('request.days')).selectOption('30')
+  await waitForText(phone, msg('request.long', { days: msg('days', { count: 30 }) }))
+  await followLink(phone, msg('first.sheet'))
   await createWithoutSheet(phone)
-  await waitForText(phone, '30 days, or until')
-  await followLink(phone, 'Fill it in')
-  await phone.page.getByLabel('Full name').fill('Ada Example')
-  await phone.page.getByLabel('Email address').fill('ada@example.org')
-  await press(phone, 'Save')
+  await waitForText(phone, msg('request.long', { days: msg('days', { count: 30 }) }))
+  await followLink(phone, msg('request.fillIn'))
+  await phone.page.getByLabel(msg('details.name')).fill('Ada Example')
+  await phone.page.getByLabel(msg('details.email')).fill('ada@example.org')
+  await press(phone, msg('form.save'))
   await waitForScreen(phone, consentTitle)
 
   const firstGrant = await yes()
@@ -98,29 +99,30 @@ test('each choice on the consent screen is signed as she made it, after each det
   await phone.open('#/identities/file')
   await unlockWallet(phone)
   const person = { given_name: 'Ada', family_name: 'Example', age_over_18: true }
-  await phone.page.getByLabel('Or paste its text').fill(await attestation(office, firstGrant.content.iss, person))
-  await press(phone, 'Add it')
-  await waitForScreen(phone, 'Identity document')
+  await phone.page.getByLabel(msg('linkFile.text')).fill(await attestation(office, firstGrant.content.iss, person))
+  await press(phone, msg('linkFile.add'))
+  await waitForScreen(phone, msg('link.kind.passport'))
 
   // For each choice: how to make it, how the screen shows it, and how the grant reflects it.
   const choices = {
     days: {
-      make: () => phone.page.getByLabel('Allow it for').selectOption('7'),
-      seen: () => waitForText(phone, '7 days, or until'),
+      make: () => phone.page.getByLabel(msg('request.days')).selectOption('7'),
+      seen: () => waitForText(phone, msg('request.long', { days: msg('days', { count: 7 }) })),
       signed: (grant) => daysOf(grant) === 7,
     },
     months: {
-      make: () => phone.page.getByLabel('First month to share').selectOption(month(0)),
-      seen: () => waitForText(phone, `Purchases since ${monthName(0)}`),
+      make: () => phone.page.getByLabel(msg('request.since')).selectOption(month(0)),
+      seen: () =>
+        waitForText(phone, msg('terms.shapes.since', { records: msg('shapes.purchase'), month: monthName(0) })),
       signed: ({ content }) => content.since === month(0),
     },
     strands: {
       make: () => phone.page.locator('[value=records-name]').uncheck(),
-      seen: () => waitForText(phone, 'Nothing for now, with what you have chosen'),
+      seen: () => waitForText(phone, msg('request.goes.nothing')),
       signed: ({ content }) => content.paths.length === 2 && !content.paths.includes(firstGrant.content.paths[0]),
     },
     claims: {
-      make: () => phone.page.getByLabel('First name').check(),
+      make: () => phone.page.getByLabel(msg('claim.given_name')).check(),
       seen: () => phone.page.locator('[value=given_name]:checked').waitFor(),
       signed: ({ shown }) => Object.keys(shown[0].claims).sort().join() === 'age_over_18,given_name',
     },
@@ -132,13 +134,13 @@ test('each choice on the consent screen is signed as she made it, after each det
   // Each detour leaves the consent screen, and returns to it.
   const detours = {
     async import() {
-      await followLink(phone, 'Import an export')
+      await followLink(phone, msg('import.title'))
       await phone.page
-        .getByLabel('Files', { exact: true })
+        .getByLabel(msg('import.files'), { exact: true })
         .setInputFiles({ name: 'a.csv', mimeType: 'text/csv', buffer: Buffer.from(csv) })
-      await press(phone, 'Read the files')
-      await press(phone, /^Import 1 record/)
-      await followLink(phone, 'Back to the request')
+      await press(phone, msg('import.read'))
+      await press(phone, msgFirst('import.store', { count: 1 }))
+      await followLink(phone, msg('import.return'))
     },
     async reload() {
       await checkScreen(phone.page, 'request-chosen')
@@ -146,18 +148,18 @@ test('each choice on the consent screen is signed as she made it, after each det
       await unlockWallet(phone)
     },
     async unlock() {
-      await press(phone, 'Lock')
+      await press(phone, msg('lock'))
       await unlockWallet(phone)
     },
     async vault(request) {
-      await addFolder(phone, 'Other', { kind: 'Name', vault: 'Vault Two' })
+      await addFolder(phone, 'Other', { kind: msg('kind.Name'), vault: 'Vault Two' })
       await visit(phone, request, consentTitle)
     },
     async sheet() {
-      await followLink(phone, 'Add your recovery sheet')
-      await press(phone, 'Make my sheet')
+      await followLink(phone, msg('addSheet.title'))
+      await press(phone, msg('addSheet.go'))
       const { words } = await readSheet(phone)
-      await press(phone, 'I have my sheet')
+      await press(phone, msg('begin.sheet.done'))
       await confirmSheet(phone, words)
     },
   }
@@ -167,7 +169,7 @@ test('each choice on the consent screen is signed as she made it, after each det
     const request = await ask(['name', 'email', 'purchase'], [link], { retention: `P${i + 1}D` })
     await phone.open(request)
     if (i > 0) await unlockWallet(phone)
-    await waitForText(phone, '90 days, or until')
+    await waitForText(phone, msg('request.long', { days: msg('days', { count: 90 }) }))
     await expandChoices(phone)
     for (const { make } of Object.values(choices)) await make()
     await takeDetour(request)
@@ -189,31 +191,31 @@ test('a sign-in asks once for a kind of data that she has added since her yes, a
 
   await phone.open('#/begin')
   await createWithoutSheet(phone)
-  await waitForScreen(phone, 'My data')
-  for (const name of ['Given', 'Secret']) await addFolder(phone, name, { kind: 'Name' })
+  await waitForScreen(phone, msg('tab.data'))
+  for (const name of ['Given', 'Secret']) await addFolder(phone, name, { kind: msg('kind.Name') })
 
   // The holder shares one of two folders. The next sign-in needs no new grant.
   await login()
-  await press(phone, 'Sign in')
+  await press(phone, msg('login.yes'))
   await phone.page.locator('[value=given]').check()
 
   const firstGrant = await yes()
   await login()
-  assert.equal(await yes('Sign in'), undefined)
+  assert.equal(await yes(msg('login.yes')), undefined)
 
   // A folder of another kind makes the wallet ask once more.
   await phone.open()
   await unlockWallet(phone)
   await until('the next second', () => Date.now() / 1000 > firstGrant.content.iat + 1)
-  await addFolder(phone, 'Mail', { kind: 'Email address' })
+  await addFolder(phone, 'Mail', { kind: msg('kind.EmailAddress') })
   await login()
-  await press(phone, 'Sign in')
+  await press(phone, msg('login.yes'))
   for (const folder of ['given', 'mail']) await phone.page.locator(`[value=${folder}]`).check()
   assert.equal(await phone.page.locator('[value=secret]').isChecked(), false)
   assert.equal((await yes()).content.paths.length, 2)
 
   await login()
-  assert.equal(await yes('Sign in'), undefined)
+  assert.equal(await yes(msg('login.yes')), undefined)
 })
 
 test('a sign-in asks once for earlier months and for new data at another vault, and months that she left out stay out', async () => {
@@ -227,34 +229,34 @@ test('a sign-in asks once for earlier months and for new data at another vault, 
   /** Requires that a sign-in asks for consent, and that the next one does not. Returns the grant's first month. */
   const assertAsksOnce = async (since, choose) => {
     await login(since)
-    await press(phone, 'Sign in')
+    await press(phone, msg('login.yes'))
     await waitForScreen(phone, consentTitle)
     await choose?.()
 
     const { content } = await yes()
     await until('the next second', () => Date.now() / 1000 > content.iat + 1)
     await login(since)
-    assert.equal(await yes('Sign in'), undefined)
+    assert.equal(await yes(msg('login.yes')), undefined)
     return content.since
   }
 
   await phone.open('#/begin')
   await createWithoutSheet(phone)
-  await waitForScreen(phone, 'My data')
+  await waitForScreen(phone, msg('tab.data'))
   assert.equal(await assertAsksOnce('2025-06'), '2025-06')
   assert.equal(await assertAsksOnce('2025-03'), '2025-03')
 
   // The holder narrows the months, and later requests keep her choice.
   await login('2025-01')
-  await press(phone, 'Sign in')
-  await phone.page.getByLabel('First month to share').selectOption(month(0))
-  await press(phone, 'Yes, allow')
-  assert.equal((await yes('End it, and allow less')).content.since, month(0))
+  await press(phone, msg('login.yes'))
+  await phone.page.getByLabel(msg('request.since')).selectOption(month(0))
+  await press(phone, msg('request.yes'))
+  assert.equal((await yes(msg('company.narrower.yes'))).content.since, month(0))
   assert.equal(await assertAsksOnce(undefined), month(0))
 
   await phone.open()
   await unlockWallet(phone)
-  await addFolder(phone, 'Mail', { kind: 'Email address', vault: 'Vault Two' })
+  await addFolder(phone, 'Mail', { kind: msg('kind.EmailAddress'), vault: 'Vault Two' })
   assert.equal(await assertAsksOnce(undefined), month(0))
 })
 
@@ -263,11 +265,11 @@ test('a sign-in does not pass off the grant of a failed try as her new choice', 
   const { ask, yes } = await setUp(phone)
   await phone.open('#/begin')
   await createWithoutSheet(phone)
-  await waitForScreen(phone, 'My data')
-  await addFolder(phone, 'Given', { kind: 'Name' })
+  await waitForScreen(phone, msg('tab.data'))
+  await addFolder(phone, 'Given', { kind: msg('kind.Name') })
   await phone.page.goto('about:blank')
   await phone.open(await ask(['name'], [{ type: 'urn:dcann:signin' }], { shapes: undefined }))
-  await press(phone, 'Sign in')
+  await press(phone, msg('login.yes'))
   await waitForScreen(phone, consentTitle)
 
   // The vault takes the grant, and then answers no more.
@@ -280,15 +282,15 @@ test('a sign-in does not pass off the grant of a failed try as her new choice', 
     return route.abort()
   })
 
-  await press(phone, 'Yes, allow')
+  await press(phone, msg('request.yes'))
   await phone.page.locator('.answer [role=alert]:not(:empty)').waitFor()
   await phone.page.unroute(isGrantsURL)
 
   // The second try, with fewer days, is told of the first grant and signs no other.
   await expandChoices(phone)
-  await phone.page.getByLabel('Allow it for').selectOption('7')
-  await press(phone, 'Yes, allow')
-  await waitForScreen(phone, 'You have said yes already')
+  await phone.page.getByLabel(msg('request.days')).selectOption('7')
+  await press(phone, msg('request.yes'))
+  await waitForScreen(phone, msg('request.answered'))
   assert.equal(await yes(/Wine Shop/), undefined)
 })
 
@@ -298,19 +300,19 @@ test('the main terms say that later data goes out too, and mark what a company d
   const term = (name) => phone.page.locator('.main-terms .facts > div', { hasText: name })
 
   const cases = [
-    { onward: 'none', words: 'To nobody', marks: 0 },
-    { onward: undefined, words: 'They do not say', marks: 1 },
+    { onward: 'none', words: msg('terms.onward.none'), marks: 0 },
+    { onward: undefined, words: msg('terms.unsaid'), marks: 1 },
   ]
 
   for (const { onward, words, marks } of cases) {
     await openLink(
       phone,
       await requestLink({ detail: { shapes: ['purchase'], onward } }),
-      'Corner Shop asks for your data',
+      msg('request.title', { company: 'Corner Shop' }),
     )
-    await term('They pass it on').getByText(words).waitFor()
-    assert.equal(await term('They pass it on').locator('.warning svg').count(), marks, words)
-    assert.match(await term('They may read').innerText(), /what you add later/)
+    await term(msg('terms.onward')).getByText(words).waitFor()
+    assert.equal(await term(msg('terms.onward')).locator('.warning svg').count(), marks, words)
+    assert.match(await term(msg('terms.read')).innerText(), msgLike('terms.later'))
   }
 
   await checkScreen(phone.page, 'request-unsaid')

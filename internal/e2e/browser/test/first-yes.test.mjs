@@ -9,8 +9,9 @@ import { firefox } from '../lib/firefox.mjs'
 import { checkScreen, dcann, newPhone, register, test, testbed, until } from '../lib/index.mjs'
 import { meter } from '../lib/meter.mjs'
 import { freePorts, repository, Server } from '../lib/testbed.mjs'
+import { msg, msgFirst, msgLike } from '../lib/texts.mjs'
 import { openAsGrantee, requestLink, waitForGrant, waitForRedirect, waitForText } from './steps-grants.mjs'
-import { answerDialog, press, unlockWallet, waitForError, waitForScreen } from './steps-passport.mjs'
+import { answerDialog, press, sheetAnswer, unlockWallet, waitForError, waitForScreen } from './steps-passport.mjs'
 
 /** Restarts a server with more settings, until the journey ends. */
 async function restartWithFlags(t, server, ...flags) {
@@ -68,7 +69,7 @@ async function startApplication(t, name, wallet = testbed.wallet.url) {
   return url
 }
 
-const firstYesLabel = 'Yes, with a new passport'
+const firstYesLabel = msg('first.yes')
 const button = (phone, name) => phone.page.getByRole('button', { name })
 const passkeyCount = async (phone) => (await phone.passkeys()).length
 
@@ -106,12 +107,14 @@ test('a first yes, a sign-in and a second company stay within their taps, screen
     { taps: 3, screens: 3, ceremonies: 2, words: 250 },
     async () => {
       await tap(signInLink, () => waitForScreen(phone, 'Sign in with your passport'))
-      await tap(button(phone, 'Test Wallet'), () => waitForScreen(phone, 'Bike Shop asks for your data'))
-      await phone.page.getByLabel('Full name').fill('Ada Example')
-      await phone.page.getByLabel('Email address').fill('ada@example.org')
+      await tap(button(phone, 'Test Wallet'), () =>
+        waitForScreen(phone, msg('request.title', { company: 'Bike Shop' })),
+      )
+      await phone.page.getByLabel(msg('details.name')).fill('Ada Example')
+      await phone.page.getByLabel(msg('details.email')).fill('ada@example.org')
 
       const [line, yes] = await Promise.all([
-        phone.page.getByText('A yes makes').boundingBox(),
+        phone.page.getByText(msgLike('first.suggested')).boundingBox(),
         button(phone, firstYesLabel).boundingBox(),
       ])
       assert.ok(
@@ -122,12 +125,12 @@ test('a first yes, a sign-in and a second company stay within their taps, screen
     },
   )
 
-  assert.match(shownText, /also get what you add later/)
+  assert.match(shownText, msgLike('terms.later'))
   assert.ok(new Set(shownText.toLowerCase().match(productTerms)).size <= 3, shownText)
 
   const signIn = async () => {
-    await tap(signInLink, () => waitForScreen(phone, 'Sign in to Bike Shop'))
-    await tap(button(phone, 'Sign in'), waitForApp)
+    await tap(signInLink, () => waitForScreen(phone, msg('login.title', { company: 'Bike Shop' })))
+    await tap(button(phone, msg('login.yes')), waitForApp)
   }
 
   await assertWithinLimits('returning', shop, { taps: 2, screens: 1, ceremonies: 1, words: 40 }, signIn)
@@ -141,12 +144,12 @@ test('a first yes, a sign-in and a second company stay within their taps, screen
 
   await assertWithinLimits('a new company', club, { taps: 4, screens: 3, ceremonies: 1, words: 215 }, async () => {
     await tap(signInLink, () => waitForScreen(phone, 'Sign in with your passport'))
-    await tap(button(phone, 'Test Wallet'), () => waitForScreen(phone, 'Sign in to Film Club'))
-    await tap(button(phone, 'Sign in'), () =>
+    await tap(button(phone, 'Test Wallet'), () => waitForScreen(phone, msg('login.title', { company: 'Film Club' })))
+    await tap(button(phone, msg('login.yes')), () =>
       Promise.all([waitForText(phone, 'Ada Example'), waitForText(phone, 'ada@example.org')]),
     )
-    await waitForText(phone, 'If you lose your passkey')
-    await tap(button(phone, 'Yes, allow'), waitForApp)
+    await waitForText(phone, msg('addSheet.risk'))
+    await tap(button(phone, msg('request.yes')), waitForApp)
   })
 })
 
@@ -154,7 +157,7 @@ test('a first yes goes on after a fault at each of its steps, with one passport 
   await suggestVaultOne(t)
   const app = await startApplication(t, 'Flaky Shop')
   const phone = await newPhone({ synced: true })
-  const waitForForm = () => waitForScreen(phone, 'Flaky Shop asks for your data')
+  const waitForForm = () => waitForScreen(phone, msg('request.title', { company: 'Flaky Shop' }))
   const beginSignIn = async () => {
     await phone.page.goto(`${app}/login`)
     await button(phone, 'Test Wallet').click()
@@ -164,18 +167,18 @@ test('a first yes goes on after a fault at each of its steps, with one passport 
   // Missing or invalid input is refused. The form then survives a change of language and going back.
   await beginSignIn()
   await press(phone, firstYesLabel)
-  await waitForError(phone, 'Fill in what they ask for')
+  await waitForError(phone, msg('error.first.empty'))
   await phone.page.locator('[name=name]:focus').waitFor()
-  await phone.page.getByLabel('Full name').fill('Ada Example')
-  await phone.page.getByLabel('Email address').fill('ada.example.org')
+  await phone.page.getByLabel(msg('details.name')).fill('Ada Example')
+  await phone.page.getByLabel(msg('details.email')).fill('ada.example.org')
   await press(phone, firstYesLabel)
-  await waitForError(phone, /email address/i)
-  await phone.page.getByLabel('Email address').fill('ada@example.org')
+  await waitForError(phone, msg('error.details.email'))
+  await phone.page.getByLabel(msg('details.email')).fill('ada@example.org')
   await checkScreen(phone.page, 'first-yes')
-  await phone.page.getByLabel('Language').selectOption('de')
-  await waitForScreen(phone, 'Flaky Shop bittet um Ihre Daten')
+  await phone.page.getByLabel(msg('language')).selectOption('de')
+  await waitForScreen(phone, msg('request.title', { company: 'Flaky Shop' }, 'de'))
   await checkScreen(phone.page, 'first-yes-de')
-  await phone.page.getByLabel('Sprache').selectOption('en')
+  await phone.page.getByLabel(msg('language', {}, 'de')).selectOption('en')
   await waitForForm()
   await phone.page.goBack()
   await beginSignIn()
@@ -196,8 +199,8 @@ test('a first yes goes on after a fault at each of its steps, with one passport 
 
     await press(phone, firstYesLabel)
     await phone.page.getByRole('dialog').or(phone.page.getByRole('alert')).waitFor() // the wallet may ask for a fresh tap
-    if (await phone.page.getByRole('dialog').count()) await answerDialog(phone, 'Cancel')
-    await waitForError(phone, /passkey/)
+    if (await phone.page.getByRole('dialog').count()) await answerDialog(phone, msg('cancel'))
+    await waitForError(phone, msg('error.passkey.declined'))
     if (wantPasskeys !== undefined) assert.equal(await passkeyCount(phone), wantPasskeys)
     await phone.page.reload()
     await waitForForm()
@@ -236,7 +239,10 @@ test('a first yes goes on after a fault at each of its steps, with one passport 
       fault = { matches, arrives }
       await press(phone, firstYesLabel)
       await waitForError(phone, /./)
-      assert.match(fault.step ?? (await phone.page.getByRole('alert').innerText()), new RegExp(`^Step ${step} of 4`))
+      assert.match(
+        fault.step ?? (await phone.page.getByRole('alert').innerText()),
+        msgFirst('step', { at: step, of: 4 }),
+      )
     }
 
     await phone.page.reload()
@@ -249,12 +255,12 @@ test('a first yes goes on after a fault at each of its steps, with one passport 
     arrives: true,
   }
   await press(phone, firstYesLabel)
-  await waitForError(phone, 'The vault does not answer')
+  await waitForError(phone, msg('error.gate.unreachable'))
   fault = undefined
   await phone.page.reload()
-  await waitForScreen(phone, 'Sign in to Flaky Shop')
+  await waitForScreen(phone, msg('login.title', { company: 'Flaky Shop' }))
   await checkScreen(phone.page, 'login-locked')
-  await press(phone, 'Sign in')
+  await press(phone, msg('login.yes'))
   await phone.page.getByText('ada@example.org"').waitFor()
   assert.equal(await passkeyCount(phone), 1)
 
@@ -272,16 +278,16 @@ test('a first yes goes on after a fault at each of its steps, with one passport 
   await secondPhone.page.route('**/dcann/places/*', (route) => route.abort())
   await secondPhone.page.goto(`${app}/login`)
   await button(secondPhone, 'Test Wallet').click()
-  await secondPhone.page.getByLabel('Email address').fill('bea@example.org')
+  await secondPhone.page.getByLabel(msg('details.email')).fill('bea@example.org')
   await press(secondPhone, firstYesLabel)
-  await waitForError(secondPhone, 'The vault does not answer')
+  await waitForError(secondPhone, msg('error.gate.unreachable'))
   await secondPhone.page.unrouteAll()
   await secondPhone.page.evaluate(() => sessionStorage.clear()) // a virtual passkey ends with its tab, so this stands for a new one
   await secondPhone.page.goto(`${app}/login`)
   await button(secondPhone, 'Test Wallet').click()
-  await press(secondPhone, 'Sign in')
-  await waitForText(secondPhone, 'You have nothing to give yet')
-  await press(secondPhone, 'Yes, allow')
+  await press(secondPhone, msg('login.yes'))
+  await waitForText(secondPhone, msg('request.goes.none'))
+  await press(secondPhone, msg('request.yes'))
   await secondPhone.page.waitForURL(`${app}/`)
   assert.equal(await passkeyCount(secondPhone), 1)
 })
@@ -325,22 +331,22 @@ test('a newcomer is refused a bad request, compares vaults, and gives her bank s
   const phone = await newPhone({ synced: true })
   const now = Math.floor(Date.now() / 1000)
   const cases = [
-    { changes: { by: stranger, iss: testbed.shop.id }, sentence: 'is forged' },
-    { changes: { by: stranger }, sentence: 'not accredited' },
+    { changes: { by: stranger, iss: testbed.shop.id }, sentence: msg('error.request.bad-signature') },
+    { changes: { by: stranger }, sentence: msg('error.request.grantee-inactive') },
   ]
 
   for (const { changes, sentence } of cases) {
     await phone.open(await requestLink(changes))
     await waitForError(phone, sentence)
-    assert.deepEqual(await phone.page.locator('main :is(button, input)').allInnerTexts(), ['Go to my data'])
-    await press(phone, 'Go to my data')
-    await waitForScreen(phone, 'Your data, on your terms')
+    assert.deepEqual(await phone.page.locator('main :is(button, input)').allInnerTexts(), [msg('request.home')])
+    await press(phone, msg('request.home'))
+    await waitForScreen(phone, msg('welcome.title'))
   }
 
   await phone.open(await requestLink({ iat: now - 700, exp: now - 100 }))
-  await waitForScreen(phone, 'The request of Corner Shop has expired')
+  await waitForScreen(phone, msg('request.expired', { company: 'Corner Shop' }))
   await checkScreen(phone.page, 'request-expired')
-  await press(phone, 'Go back to Corner Shop')
+  await press(phone, msg('request.return', { company: 'Corner Shop' }))
   await phone.page.waitForURL(`${testbed.shop.url}/`)
   assert.equal(await passkeyCount(phone), 0)
 
@@ -348,15 +354,17 @@ test('a newcomer is refused a bad request, compares vaults, and gives her bank s
   await phone.open(
     await requestLink({ by: company, detail: { class: [transaction], shapes: ['transaction'], since: '2026-02' } }),
   )
-  await waitForText(phone, 'data at Vault One (Free), which this wallet suggests')
+  await waitForText(phone, msgLike('first.suggested', { vault: 'Vault One (Free)' }))
 
-  const lastTerm = await phone.page.getByText('The company has signed this.').boundingBox()
-  const picker = await phone.page.getByLabel('an export').boundingBox()
+  const lastTerm = await phone.page.getByText(msg('terms.promised.note')).boundingBox()
+  const picker = await phone.page.getByLabel(msgLike('first.export')).boundingBox()
   assert.ok(lastTerm.y < picker.y, `the last term is at ${lastTerm.y}, below the file picker at ${picker.y}`)
   await checkScreen(phone.page, 'first-terms')
 
   const pick = (name, text) =>
-    phone.page.getByLabel('an export').setInputFiles({ name, mimeType: 'text/csv', buffer: Buffer.from(text) })
+    phone.page
+      .getByLabel(msgLike('first.export'))
+      .setInputFiles({ name, mimeType: 'text/csv', buffer: Buffer.from(text) })
   await pick('photo.csv', '\0\x01\x02')
   await waitForError(phone, 'photo.csv')
   await pick(
@@ -364,21 +372,29 @@ test('a newcomer is refused a bad request, compares vaults, and gives her bank s
     'Date,Description,Amount,Currency\n2026-01-15,Rent,-700.00,EUR\n' +
       '2026-02-15,Bakery,-4.20,EUR\n2026-03-15,Salary,2000.00,EUR\n',
   )
-  await press(phone, 'Continue')
-  await waitForText(phone, /^2 \w+ since February 2026/)
-  await phone.page.getByText('Change', { exact: true }).click()
+  await press(phone, msg('continue'))
+  await waitForText(
+    phone,
+    msgFirst('request.goes.since', { counted: msg('count.transaction', { count: 2 }), month: 'February 2026' }),
+  )
+  await phone.page.getByText(msg('first.change'), { exact: true }).click()
   await phone.page.getByLabel('Vault Two').check()
-  await waitForText(phone, '2 GB of space · €2.50 a month · Needs an invitation')
-  await waitForText(phone, 'Read their terms at vault.example')
+  await waitForText(
+    phone,
+    [msg('vaults.space', { size: '2 GB' }), msg('vaults.month', { amount: '€2.50' }), msg('vaults.invitation')].join(
+      ' · ',
+    ),
+  )
+  await waitForText(phone, msg('terms.link', { site: 'vault.example' }))
   await checkScreen(phone.page, 'first-export')
   await press(phone, firstYesLabel)
-  await waitForError(phone, 'Vault Two needs an invitation')
+  await waitForError(phone, msg('error.first.invitation', { vault: 'Vault Two' }))
   assert.equal(await passkeyCount(phone), 0)
 
-  await phone.page.getByLabel('Invitation code').fill('mistyped')
+  await phone.page.getByLabel(msg('form.invitation')).fill('mistyped')
   await press(phone, firstYesLabel)
-  await waitForError(phone, /invitation/)
-  await phone.page.getByLabel('Invitation code').fill(await dcann(`gate invite --admin ${socket}`))
+  await waitForError(phone, msg('error.gate.invitation'))
+  await phone.page.getByLabel(msg('form.invitation')).fill(await dcann(`gate invite --admin ${socket}`))
   await press(phone, firstYesLabel)
 
   const files = await openAsGrantee(await waitForGrant(phone), testbed.vault2, company)
@@ -412,23 +428,26 @@ test('after faults, she has seen the price, her first month holds, and her no le
   const buffer = Buffer.from(
     'Date,Description,Amount,Currency\n2026-01-15,Rent,-700.00,EUR\n2026-02-15,Bakery,-4.20,EUR\n',
   )
-  await phone.page.getByLabel('an export').setInputFiles({ name: 'bank.csv', mimeType: 'text/csv', buffer })
-  await press(phone, 'Continue')
-  await phone.page.getByText('Look at them').click()
-  await phone.page.getByLabel('First month to share').selectOption('2026-02')
+  await phone.page.getByLabel(msgLike('first.export')).setInputFiles({ name: 'bank.csv', mimeType: 'text/csv', buffer })
+  await press(phone, msg('continue'))
+  await phone.page.getByText(msg('request.look')).click()
+  await phone.page.getByLabel(msg('request.since')).selectOption('2026-02')
   await phone.page.unrouteAll({ behavior: 'wait' })
   await press(phone, firstYesLabel)
-  await waitForError(phone, 'Vault One costs €1.00 a month')
+  await waitForError(
+    phone,
+    msg('error.first.price', { vault: 'Vault One', price: msg('vaults.month', { amount: '€1.00' }) }),
+  )
   assert.equal(await passkeyCount(phone), 0)
 
   // An upload fails, and the holder reloads.
   await phone.page.route('**/*2026-02*', (route) => route.abort())
   await press(phone, firstYesLabel)
-  await waitForError(phone, 'The vault does not answer')
+  await waitForError(phone, msg('error.gate.unreachable'))
   await phone.page.unrouteAll({ behavior: 'wait' })
   await phone.page.reload()
-  await waitForText(phone, 'Vault One (€1.00 a month)')
-  await waitForText(phone, 'Pick your export again')
+  await waitForText(phone, `Vault One (${msg('vaults.month', { amount: '€1.00' })})`)
+  await waitForText(phone, msg('first.export.again'))
 
   // The vault stores the grant, but its response is lost. Declining must then revoke the grant.
   let grant
@@ -444,11 +463,11 @@ test('after faults, she has seen the price, her first month holds, and her no le
   })
 
   await press(phone, firstYesLabel)
-  await waitForError(phone, 'The vault does not answer')
+  await waitForError(phone, msg('error.gate.unreachable'))
   assert.equal(grant.content.since, '2026-02')
 
   await openAsGrantee(grant.name, testbed.vault, company)
-  await press(phone, 'No, decline')
+  await press(phone, msg('request.no'))
   assert.equal((await waitForRedirect(phone)).get('error'), 'access_denied')
   await assert.rejects(openAsGrantee(grant.name, testbed.vault, company), { reason: 'revoked' })
 })
@@ -463,20 +482,20 @@ test('the first yes in Firefox', async (t) => {
   await browser.fill('name', 'Ada Example')
   await browser.fill('email', 'ada@example.org')
   await browser.press(firstYesLabel)
-  await browser.says('Keep your recovery sheet') // Firefox's virtual passkey is not backed up
+  await browser.says(msg('begin.sheet')) // Firefox's virtual passkey is not backed up
 
   const [id, ...words] = await browser.run(
     'return [...document.querySelectorAll(".sheet .code, .sheet li")].map((e) => e.textContent.split(" ").at(-1))',
   )
-  await browser.press('I have my sheet')
-  await browser.says('Check your sheet')
+  await browser.press(msg('begin.sheet.done'))
+  await browser.says(msg('begin.words'))
   for (const name of await browser.run('return [...document.querySelectorAll("main input")].map((e) => e.name)')) {
-    await browser.fill(name, name.startsWith('w') ? words[name.slice(1) - 1] : id.slice(-6))
+    await browser.fill(name, sheetAnswer({ id, words }, name))
   }
 
-  await browser.press('Continue')
+  await browser.press(msg('continue'))
   await browser.says('ada@example.org')
   await browser.goto(`${app}/login`)
-  await browser.press('Sign in')
+  await browser.press(msg('login.yes'))
   await until('her second sign-in', async () => (await browser.run('return document.body.innerText')).startsWith(id))
 })

@@ -7,7 +7,8 @@ import { Gate, GateSession } from '../../../../registry/client/js/index.js'
 import { firefox } from '../lib/firefox.mjs'
 import { newPhone, test, testbed } from '../lib/index.mjs'
 import { repository } from '../lib/testbed.mjs'
-import { addFolder, openAsGrantee, openLink, requestLink, signerOf, waitForGrant } from './steps-grants.mjs'
+import { msg, serveEarlierModule } from '../lib/texts.mjs'
+import { addFolder, openAsGrantee, openLink, requestLink, revoke, signerOf, waitForGrant } from './steps-grants.mjs'
 import { createPassport, unlockWallet, visit } from './steps-passport.mjs'
 
 /** Creates a passport with the wallet of an earlier release, and then unlocks it with the present wallet. */
@@ -24,7 +25,7 @@ async function beginWithRelease(phone, release, options) {
     route.fulfill({ contentType: 'text/javascript', body: `import '${prefix}/internal/apps/webwallet/page/main.js'` }),
   )
   await phone.page.route(`**${prefix}/**`, (route) =>
-    route.fulfill({ path: new URL(route.request().url()).pathname.replace(prefix, dir) }),
+    serveEarlierModule(route, new URL(route.request().url()).pathname.replace(prefix, dir)),
   )
   await createPassport(phone, options)
   await phone.page.unrouteAll({ behavior: 'wait' })
@@ -37,8 +38,8 @@ async function beginWithRelease(phone, release, options) {
 /** Gives the shop a grant, and revokes it. Returns the alg in its header. */
 async function grantAndRevoke(phone) {
   await addFolder(phone, 'Receipts')
-  await openLink(phone, await requestLink(), 'Corner Shop asks for your data')
-  await phone.page.getByRole('button', { name: /^Yes/ }).click()
+  await openLink(phone, await requestLink(), msg('request.title', { company: 'Corner Shop' }))
+  await phone.page.getByRole('button', { name: msg('request.yes'), exact: true }).click()
   const name = await waitForGrant(phone)
 
   const gate = await Gate.discover({ id: testbed.vault.id, record: { endpoints: [{ url: `${testbed.vault.url}/` }] } })
@@ -46,11 +47,10 @@ async function grantAndRevoke(phone) {
 
   await phone.open()
   await unlockWallet(phone)
-  await visit(phone, '#/permissions', 'Permissions')
+  await visit(phone, '#/permissions', msg('tab.permissions'))
 
-  const revoke = phone.page.getByRole('button', { name: /: Corner Shop$/ })
-  await revoke.click()
-  await revoke.waitFor({ state: 'detached' })
+  await revoke(phone, /: Corner Shop$/)
+  await phone.page.getByRole('button', { name: /: Corner Shop$/ }).waitFor({ state: 'detached' })
   await assert.rejects(openAsGrantee(name), { reason: 'revoked' })
 
   return JSON.parse(Buffer.from(grant.split('.')[0], 'base64url')).alg

@@ -1,14 +1,16 @@
-// Tests answering a company's request, and the screens "Permissions" and "Who looked".
+// Tests answering a company's request, and the screens "Permissions" and "Activity".
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { dropResponse } from '../lib/http.mjs'
 import { checkScreen, newPhone, register, test, testbed } from '../lib/index.mjs'
+import { msg, msgFirst, msgLike, msgOnly, rowButton } from '../lib/texts.mjs'
 import {
   addFolder,
   downloadWith,
   openAsGrantee,
   openLink,
   requestLink,
+  revoke,
   upload,
   waitForGrant,
   waitForRedirect,
@@ -27,7 +29,7 @@ import {
   waitForScreen,
 } from './steps-passport.mjs'
 
-const consentTitle = 'Corner Shop asks for your data'
+const consentTitle = msg('request.title', { company: 'Corner Shop' })
 const markup = '"><img src=x onerror=alert(1)>'
 
 async function connect(phone) {
@@ -52,9 +54,9 @@ test('she says no, then yes; the shop reads; she sees it, renews and revokes; th
   await createPassport(phone)
   await addFolder(phone, 'Purchases')
   await upload(phone, ['2026.json', '{"Shoes":38}', 'application/json'])
-  await visit(phone, '#/permissions', 'Permissions')
+  await visit(phone, '#/permissions', msg('tab.permissions'))
   await checkScreen(phone.page, 'permissions-empty')
-  await visit(phone, '#/looked', 'Who looked')
+  await visit(phone, '#/looked', msg('tab.looked'))
   await checkScreen(phone.page, 'looked-empty')
 
   // The holder declines the first request.
@@ -68,16 +70,16 @@ test('she says no, then yes; the shop reads; she sees it, renews and revokes; th
     .evaluateAll((all) => all.map((button) => [button.className, button.offsetWidth, button.offsetTop]))
   assert.deepEqual(buttonStyles[0], buttonStyles[1], 'no and yes look alike')
 
-  await pressByKeyboard(phone, 'No, decline')
+  await pressByKeyboard(phone, msg('request.no'))
   await phone.page.getByText('You said no').waitFor()
 
   // She approves the second for seven days, and buys something.
   await connect(phone)
   await unlockWallet(phone)
-  await phone.page.getByLabel('Allow it for').selectOption('7 days')
+  await phone.page.getByLabel(msg('request.days')).selectOption(msg('days', { count: 7 }))
 
   const before = await phone.passkeyUses()
-  await pressByKeyboard(phone, 'Yes, allow')
+  await pressByKeyboard(phone, msg('request.yes'))
   await press(phone, 'Buy Coffee beans')
   assert.equal(
     await phone.passkeyUses(),
@@ -90,25 +92,28 @@ test('she says no, then yes; the shop reads; she sees it, renews and revokes; th
 
   // The receipts show the shop's accesses.
   await reopen(phone, '#/looked')
-  await waitForText(phone, 'Corner Shop read your data')
-  await waitForText(phone, 'Corner Shop added a file')
-  await waitForText(phone, 'order of all 3 receipts')
-  await waitForText(phone, /^2 accesses$/)
+  await waitForText(phone, msg('event.read', { company: 'Corner Shop' }))
+  await waitForText(phone, msg('event.appended', { company: 'Corner Shop' }))
+  await waitForText(phone, msg('looked.checked', { count: 3 }))
+  await waitForText(phone, msgOnly('looked.count', { count: 2 }))
   await checkScreen(phone.page, 'looked')
   assert.doesNotMatch(await phone.page.locator('main').innerText(), /\.json/)
 
-  await pressByKeyboard(phone, /^Corner Shop added a file/)
-  await waitForScreen(phone, /^Added on \d+ \w+ 20\d\d/)
+  await pressByKeyboard(phone, msgFirst('event.appended', { company: 'Corner Shop' }))
+  await waitForScreen(phone, msgOnly('file.added'))
   await waitForText(phone, 'Coffee beans')
 
   // After a renewal the shop can still read.
-  await pressByKeyboard(phone, 'Permissions')
-  await waitForScreen(phone, 'Permissions')
+  await pressByKeyboard(phone, msg('tab.permissions'))
+  await waitForScreen(phone, msg('tab.permissions'))
   await pressByKeyboard(phone, 'Corner Shop')
-  await press(phone, 'Renew')
-  await phone.page.getByRole('dialog').getByText('for 7 days from now').waitFor()
-  await answerDialog(phone, 'Renew')
-  await phone.page.getByText('The permission is renewed').waitFor()
+  await press(phone, msg('grant.renew'))
+  await phone.page
+    .getByRole('dialog')
+    .getByText(msgLike('grant.renew.body', { days: msg('days', { count: 7 }) }))
+    .waitFor()
+  await answerDialog(phone, msg('grant.renew'))
+  await phone.page.getByText(msg('grant.renewed')).waitFor()
   await waitForScreen(phone, 'Corner Shop') // the message comes before the new screen
   await checkScreen(phone.page, 'permission')
   await phone.page.goto(shopURL)
@@ -116,14 +121,20 @@ test('she says no, then yes; the shop reads; she sees it, renews and revokes; th
 
   // After the revocation it cannot.
   await reopen(phone, '#/permissions')
-  await waitForText(phone, 'Current (1)')
-  await pressByKeyboard(phone, 'Take back: Corner Shop')
-  await waitForText(phone, 'Taken back')
-  await waitForText(phone, /^Could read/)
+  await waitForText(phone, msg('permissions.open', { count: 1 }))
+  await pressByKeyboard(phone, rowButton('grant.revoke', 'Corner Shop'))
+  await phone.page.locator('dialog .danger:enabled').waitFor()
+  await phone.page.keyboard.press('Shift+Tab') // the focus begins on Cancel
+  await phone.page.keyboard.press('Enter')
+  await waitForText(phone, msg('status.revoked'))
+  await waitForText(phone, msgFirst('terms.ended.read'))
   await checkScreen(phone.page, 'permissions-revoked')
-  await pressByKeyboard(phone, /^Corner Shop Could read/)
-  await waitForText(phone, /^They could read/)
-  assert.doesNotMatch(await phone.page.locator('main').innerText(), /may read|add later/i)
+  await pressByKeyboard(phone, new RegExp(`^Corner Shop ${msgLike('could.append+read').source}`))
+  await waitForText(phone, msgFirst('terms.ended.read'))
+  assert.doesNotMatch(
+    await phone.page.locator('main').innerText(),
+    new RegExp(`${msg('terms.read')}|${msg('terms.later')}`, 'i'),
+  )
 
   await checkScreen(phone.page, 'permission-revoked')
   await phone.page.goto(shopURL)
@@ -134,9 +145,9 @@ test('a newcomer comes from the shop, gets a passport, and says yes with a new f
   const phone = await newPhone()
   await connect(phone)
   await createPassport(phone)
-  await waitForText(phone, 'the wallet starts an empty one')
+  await waitForText(phone, msg('request.newFolder'))
   await checkScreen(phone.page, 'request-newcomer')
-  await press(phone, 'Yes, allow')
+  await press(phone, msg('request.yes'))
   await press(phone, 'Buy Coffee beans')
   await phone.page.getByText('You have spent €14.50').waitFor()
 })
@@ -148,17 +159,17 @@ test('the empty folder of a yes is not one that she has taken out of her passpor
   await upload(phone, ['old.txt', 'private'])
 
   const folder = new URL(phone.page.url()).hash
-  await visit(phone, '#/data', 'My data')
+  await visit(phone, '#/data', msg('tab.data'))
   await phone.page.route(`${testbed.vault.url}/**`, (route) => route.abort())
-  await visit(phone, folder, /Purchases/)
-  await press(phone, 'Take out of my passport')
-  await answerDialog(phone, 'Take out of my passport')
-  await waitForScreen(phone, 'My data')
+  await visit(phone, folder, msg('shapes.purchase'))
+  await press(phone, msg('takeOut'))
+  await answerDialog(phone, msg('takeOut'))
+  await waitForScreen(phone, msg('tab.data'))
   await phone.page.unrouteAll({ behavior: 'wait' })
 
   await openLink(phone, await requestLink(), consentTitle)
-  await waitForText(phone, 'the wallet starts an empty one')
-  await press(phone, 'Yes, allow')
+  await waitForText(phone, msg('request.newFolder'))
+  await press(phone, msg('request.yes'))
 
   const files = await openAsGrantee(await waitForGrant(phone))
   await assert.rejects(files.get('old.txt'), { status: 404 })
@@ -177,28 +188,35 @@ test('a bad request gets a sentence and no answer; a good one gets one grant, an
   const now = Math.floor(Date.now() / 1000)
   const terms = (uri) => ({ uri, s256: 'A'.repeat(43) })
   const cases = [
-    { changes: { by: stranger, iss: testbed.shop.id }, sentence: 'is forged' },
-    { changes: { by: stranger, redirect_uri: 'http://localhost:1/' }, sentence: 'not accredited to ask' },
-    { changes: { iss: testbed.shop.id.replace(/.{8}$/, 'aaaaaaaa') }, sentence: 'not accredited to ask' },
-    { changes: { detail: { class: ['https://w3id.org/dpv/pd#Health'] } }, sentence: 'more than it is accredited for' },
-    { changes: { redirect_uri: `${testbed.vault.url}/` }, sentence: 'not the company’s' },
-    { changes: { redirect_uri: 'javascript:alert(1)' }, sentence: 'breaks the rules' },
-    { changes: { detail: { terms: terms('javascript:alert(1)') } }, sentence: 'breaks the rules' },
+    { changes: { by: stranger, iss: testbed.shop.id }, sentence: msg('error.request.bad-signature') },
+    { changes: { by: stranger, redirect_uri: 'http://localhost:1/' }, sentence: msg('error.request.grantee-inactive') },
+    { changes: { iss: testbed.shop.id.replace(/.{8}$/, 'aaaaaaaa') }, sentence: msg('error.request.grantee-inactive') },
+    {
+      changes: { detail: { class: ['https://w3id.org/dpv/pd#Health'] } },
+      sentence: msg('error.request.use-not-accredited'),
+    },
+    { changes: { redirect_uri: `${testbed.vault.url}/` }, sentence: msg('error.request.foreign-redirect') },
+    { changes: { redirect_uri: 'javascript:alert(1)' }, sentence: msg('error.request.invalid') },
+    { changes: { detail: { terms: terms('javascript:alert(1)') } }, sentence: msg('error.request.invalid') },
     {
       changes: { detail: { consideration: { kind: 'money', amount: markup, currency: 'EUR', per: 'once' } } },
-      sentence: 'breaks the rules',
+      sentence: msg('error.request.invalid'),
     },
   ]
 
   for (const { changes, sentence } of cases) {
-    await visit(phone, '#/data', 'My data')
-    await visit(phone, await requestLink(changes), 'This request cannot be answered')
+    await visit(phone, '#/data', msg('tab.data'))
+    await visit(phone, await requestLink(changes), msg('request.refused'))
     await waitForError(phone, sentence)
     assert.equal(await phone.page.locator('main :is(button, img, a:not([href="#/data"]))').count(), 0)
   }
 
   await checkScreen(phone.page, 'request-refused')
-  await visit(phone, await requestLink({ iat: now - 700, exp: now - 100 }), 'The request of Corner Shop has expired')
+  await visit(
+    phone,
+    await requestLink({ iat: now - 700, exp: now - 100 }),
+    msg('request.expired', { company: 'Corner Shop' }),
+  )
 
   // A valid request, with markup and a false name in the fields that the company chooses.
   const link = await requestLink({
@@ -214,12 +232,17 @@ test('a bad request gets a sentence and no answer; a good one gets one grant, an
       consideration: { kind: 'money', amount: '0.25', currency: 'EUR', per: 'access' },
     },
   })
-  await openLink(phone, link.slice(0, -9), 'Open a request')
-  await waitForError(phone, 'cut off')
+  await openLink(phone, link.slice(0, -9), msg('paste.title'))
+  await waitForError(phone, msg('error.request.cut-off'))
   await checkScreen(phone.page, 'paste')
   await openLink(phone, link, consentTitle)
 
-  const texts = ['At most 4 times in 30 days', '€0.25 for each access', 'For at most 30 days', 'terms at shop.example']
+  const texts = [
+    msg('terms.often.limit', { count: 4, days: msg('days', { count: 30 }) }),
+    msg('reward.access', { amount: '€0.25' }),
+    msg('terms.keep.days', { days: msg('days', { count: 30 }) }),
+    msg('terms.link', { site: 'shop.example' }),
+  ]
   for (const text of texts) {
     await waitForText(phone, text)
   }
@@ -240,19 +263,19 @@ test('a bad request gets a sentence and no answer; a good one gets one grant, an
       }),
   )
 
-  await press(phone, 'Yes, allow')
-  await waitForError(phone, 'Another tab')
+  await press(phone, msg('request.yes'))
+  await waitForError(phone, msg('error.otherTab'))
   await closeTab(phone, tab)
 
   // The vault takes the grant, and its answer is lost. A reload must not then say that there is no grant.
   await phone.page.route('**/dcann/grants', dropResponse, { times: 1 })
-  await press(phone, 'Yes, allow')
-  await waitForError(phone, 'The vault does not answer')
+  await press(phone, msg('request.yes'))
+  await waitForError(phone, msg('error.gate.unreachable'))
   await phone.page.reload()
   await unlockWallet(phone)
-  await waitForScreen(phone, 'You have said yes already')
+  await waitForScreen(phone, msg('request.answered'))
   await checkScreen(phone.page, 'request-answered')
-  await press(phone, 'Go back to Corner Shop')
+  await press(phone, msg('request.return', { company: 'Corner Shop' }))
 
   const query = await waitForRedirect(phone)
   assert.equal(query.get('state'), markup)
@@ -262,17 +285,17 @@ test('a bad request gets a sentence and no answer; a good one gets one grant, an
 
   // The two accesses have earned €0.25 each, and their receipts can be exported.
   await reopen(phone, '#/permissions')
-  await waitForText(phone, 'Current (1)')
+  await waitForText(phone, msg('permissions.open', { count: 1 }))
   await waitForText(phone, /^€0.50$/)
   await checkScreen(phone.page, 'permissions')
-  await visit(phone, '#/looked', 'Who looked')
+  await visit(phone, '#/looked', msg('tab.looked'))
 
-  const table = readFileSync(await downloadWith(phone, 'Save as a table'), 'utf8')
+  const table = readFileSync(await downloadWith(phone, msg('looked.table')), 'utf8')
   assert.match(
     table,
     /^\ufeff"Time \(UTC\)",.*\r\n"20[^"]+Z","file added","Corner Shop","Purchases",.*\r\n.*"read".*\r\n.*\r\n$/,
   )
-  assert.match(readFileSync(await downloadWith(phone, 'Save signed receipts'), 'utf8'), /^(ey[\w.-]+\n){4}$/)
+  assert.match(readFileSync(await downloadWith(phone, msg('looked.signed')), 'utf8'), /^(ey[\w.-]+\n){4}$/)
 
   // Cells that a spreadsheet would run as formulas are escaped.
   const escaped = await phone.page.evaluate(async () => {
@@ -290,7 +313,7 @@ test('a bad request gets a sentence and no answer; a good one gets one grant, an
       await route.fulfill({ response, body })
     })
 
-    await visit(phone, '#/data', 'My data')
+    await visit(phone, '#/data', msg('tab.data'))
     await visit(phone, hash, title)
     await waitForText(phone, sentence)
     await phone.page.unrouteAll({ behavior: 'wait' })
@@ -303,10 +326,10 @@ test('a bad request gets a sentence and no answer; a good one gets one grant, an
     receiptsRoute,
     (text) => text.split('\n').toSpliced(1, 1).join('\n'),
     '#/looked',
-    'Who looked',
-    'has left out receipts',
+    msg('tab.looked'),
+    msgLike('fault.missing'),
   )
-  await withAlteredResponse(receiptsRoute, forge, '#/looked', 'Who looked', 'without a valid signature')
+  await withAlteredResponse(receiptsRoute, forge, '#/looked', msg('tab.looked'), msgLike('fault.forged'))
   await checkScreen(phone.page, 'looked-fault')
 
   const holderRoute = /dcann\/holder/
@@ -316,12 +339,12 @@ test('a bad request gets a sentence and no answer; a good one gets one grant, an
     (text) => text.replace('"live"', '"revoked"'),
     grantHash,
     'Corner Shop',
-    'shows no signed receipt',
+    msgLike('why.unconfirmed'),
   )
-  await withAlteredResponse(holderRoute, forge, '#/permissions', 'Permissions', 'No company has')
+  await withAlteredResponse(holderRoute, forge, '#/permissions', msg('tab.permissions'), msg('permissions.none'))
   await visit(phone, grantHash, 'Corner Shop')
-  await press(phone, 'Take this permission back')
-  await waitForText(phone, 'has ended for good')
+  await revoke(phone)
+  await waitForText(phone, msg('why.revoked'))
 
   // The wallet repeats the revocation by itself. It warns only if the vault does not sign the end again.
   const sentMethods = []
@@ -336,7 +359,7 @@ test('a bad request gets a sentence and no answer; a good one gets one grant, an
     (text) => text.replace(/"revoked".*?}/, '"live"}'),
     grantHash,
     'Corner Shop',
-    'but lists it again',
+    msgLike('why.disputed'),
   )
   assert.ok(sentMethods.includes('DELETE'))
 })

@@ -1,6 +1,7 @@
 // Tests what the wallet's host serves to a real browser, and that the checks of all journeys can fail.
 import assert from 'node:assert/strict'
 import { checkScreen, newPhone, register, test, testbed, until } from '../lib/index.mjs'
+import { msg, msgLike } from '../lib/texts.mjs'
 import { waitForText } from './steps-grants.mjs'
 import { createPassport, visit } from './steps-passport.mjs'
 
@@ -31,8 +32,8 @@ test('the host lists countries and accredited vaults, and says which country is 
 
   const newcomer = await newPhone()
   await createPassport(newcomer)
-  await visit(newcomer, '#/first-vault', 'Choose your vault')
-  await waitForText(newcomer, 'The list may lack vaults from')
+  await visit(newcomer, '#/first-vault', msg('firstVault.title'))
+  await waitForText(newcomer, msgLike('vaults.incomplete'))
 
   await testbed.xy.start()
   await until('xy to be back', async () => (await fetchInPage(phone.page, '/providers.json')).unreachable.length === 0)
@@ -74,17 +75,17 @@ test('a journey notices a bad screen, an error, and a request that reaches the h
   // A screen of the wallet that breaks only with large text or in German.
   await phone.open()
   await phone.page.getByRole('heading', { level: 1 }).waitFor()
-  await phone.page.evaluate(() => {
+  await phone.page.evaluate((back) => {
     // each fits in English at 100%
     const cases = [
-      { text: 'Back', style: 'width: 3rem' },
+      { text: back, style: 'width: 3rem' },
       { text: 'Vault', style: 'width: 60px' },
       { text: 'x', style: 'width: 12rem' },
     ]
     for (const { text, style } of cases) {
       document.querySelector('main').append(Object.assign(document.createElement('p'), { textContent: text, style }))
     }
-  })
+  }, msg('back'))
 
   await assert.rejects(
     checkScreen(phone.page, 'large', { first: true }),

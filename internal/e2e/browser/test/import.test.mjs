@@ -5,6 +5,7 @@ import { createServer } from 'node:http'
 import { checkRecord, shapes } from '../../../../registry/client/js/shapes.js'
 import { xlsxFile } from '../../../../registry/client/js/test/formats.js'
 import { checkScreen, month, monthName, newPhone, register, test, testbed } from '../lib/index.mjs'
+import { msg, msgFirst, msgLike, rowButton } from '../lib/texts.mjs'
 import { chooseFiles, openAsGrantee, openLink, requestLink, waitForGrant, waitForText } from './steps-grants.mjs'
 import {
   answerDialog,
@@ -19,7 +20,7 @@ import {
 } from './steps-passport.mjs'
 
 const markup = '<img src=x onerror=alert(1)>'
-const consentTitle = 'Corner Shop asks for your data'
+const consentTitle = msg('request.title', { company: 'Corner Shop' })
 
 /** Private values in the exports, which must never leave the browser. */
 const privateValues = {
@@ -66,16 +67,16 @@ function amazonExport(months, ...more) {
 
 /** Chooses a file on the first screen of an import, and has it read. */
 async function readExport(phone, content) {
-  await waitForScreen(phone, 'Import an export')
+  await waitForScreen(phone, msg('import.title'))
   await phone.page
-    .getByLabel('Files', { exact: true })
+    .getByLabel(msg('import.files'), { exact: true })
     .setInputFiles({ name: `${privateValues.file}.csv`, mimeType: 'text/csv', buffer: Buffer.from(content) })
-  await press(phone, 'Read the files')
+  await press(phone, msg('import.read'))
 }
 
 async function confirmImport(phone, count) {
-  await press(phone, `Import ${count} records`)
-  await waitForScreen(phone, `${count} records are imported`)
+  await press(phone, msg('import.store', { count }))
+  await waitForScreen(phone, msg('import.done', { count }))
 }
 
 /** Returns the value that the screen lists under a label. */
@@ -87,10 +88,10 @@ const readFact = (phone, name) =>
 
 /** Imports from the start, up to the preview. */
 async function preview(phone, content) {
-  await visit(phone, '#/data', 'My data')
-  await followLink(phone, /Import an export/)
+  await visit(phone, '#/data', msg('tab.data'))
+  await followLink(phone, msg('import.title'))
   await readExport(phone, content)
-  await waitForScreen(phone, 'What the wallet found')
+  await waitForScreen(phone, msg('import.found'))
 }
 
 /** Notes every request of the page with its body. Playwright itself does not show a body that is a Blob. */
@@ -167,8 +168,8 @@ test('she imports an export, sees her chart, and the shop gets the last year and
   const phone = await newPhone()
   const sent = await recordRequests(phone)
   await createPassport(phone)
-  await followLink(phone, /Import an export/)
-  await waitForScreen(phone, 'Import an export')
+  await followLink(phone, msg('import.title'))
+  await waitForScreen(phone, msg('import.title'))
   assert.deepEqual(
     (await sent()).filter(({ url }) => url.includes('/js/import/')),
     [],
@@ -176,47 +177,57 @@ test('she imports an export, sees her chart, and the shop gets the last year and
 
   // A PDF is refused. An export with 13 valid orders gets a preview, before anything is uploaded.
   await readExport(phone, '%PDF-1.7\n\0\0')
-  await waitForError(phone, 'has the format PDF')
+  await waitForError(phone, msgLike('error.import.format', { format: 'PDF' }))
   await checkScreen(phone.page, 'import')
   await readExport(phone, amazonExport(countDown(14, 2), { status: 'Cancelled' }, { date: 'some day' }))
-  await waitForScreen(phone, 'What the wallet found')
-  assert.deepEqual(await Promise.all(['Found', 'Months', 'New', 'Left out'].map((name) => readFact(phone, name))), [
-    '13 purchases',
-    `${monthName(14)} to ${monthName(2)}`,
-    '13',
-    'Cancelled orders: 1',
-  ])
+  await waitForScreen(phone, msg('import.found'))
+  assert.deepEqual(
+    await Promise.all(
+      [msg('import.fact.found'), msg('import.fact.months'), msg('import.fact.new'), msg('import.fact.leftOut')].map(
+        (name) => readFact(phone, name),
+      ),
+    ),
+    [
+      msg('count.purchase', { count: 13 }),
+      `${monthName(14)} to ${monthName(2)}`,
+      '13',
+      msg('import.left.cancelled', { count: 1 }),
+    ],
+  )
 
-  await waitForText(phone, `Row 16 of ${privateValues.file}.csv`)
-  await waitForText(phone, 'No valid date · some day')
+  await waitForText(phone, msg('import.row', { at: 16, file: `${privateValues.file}.csv` }))
+  await waitForText(phone, `${msg('import.unread.date')} · some day`)
   assert.ok(await phone.page.getByLabel('Vault One').isChecked())
 
   await checkScreen(phone.page, 'import-preview')
   assert.equal(assertOnlyRecords(await sent()), 0)
   await confirmImport(phone, 13)
-  await followLink(phone, 'See your records')
-  await followLink(phone, /Spending on purchases/)
+  await followLink(phone, msg('import.see'))
+  await followLink(phone, msg('spending.purchase'))
   await waitForText(phone, '€120.00')
 
-  await visit(phone, '#/data/records-purchase', 'Purchases')
+  await visit(phone, '#/data/records-purchase', msg('shapes.purchase'))
   await chooseFiles(phone, ['diary.txt', 'Dear diary'])
   await phone.page.getByRole('link', { name: /diary\.txt/ }).waitFor()
   await openLink(phone, await requestLink(), consentTitle)
-  await waitForText(phone, `A yes gives your records of all years, back to ${monthName(14)}.`)
+  await waitForText(phone, msg('request.allYears', { month: monthName(14) }))
 
   // The shop asks for twelve months, in which ten of the orders lie.
   await phone.page.goto(testbed.shop.url)
   await followLink(phone, 'Share a year of purchases')
   await unlockWallet(phone)
-  await waitForText(phone, `Purchases since ${monthName(11)}`)
-  await waitForText(phone, `10 purchases since ${monthName(11)}`)
-  await phone.page.getByText('Look at them').click()
+  await waitForText(phone, msg('terms.shapes.since', { records: msg('shapes.purchase'), month: monthName(11) }))
+  await waitForText(
+    phone,
+    msg('request.goes.since', { counted: msg('count.purchase', { count: 10 }), month: monthName(11) }),
+  )
+  await phone.page.getByText(msg('request.look')).click()
   await waitForText(phone, `Coffee ${month(11)}`)
   assert.deepEqual(await phone.page.locator('details bdi').allInnerTexts(), coffees(11, 2).reverse())
 
   await checkScreen(phone.page, 'request-records')
   const shopRequest = phone.page.waitForRequest((request) => request.url().startsWith(testbed.shop.url))
-  await press(phone, 'Yes, allow')
+  await press(phone, msg('request.yes'))
 
   const grant = new URL((await shopRequest).url()).searchParams.get('grant')
   await phone.page.getByText(`We have read 10 purchases since ${month(11)}.`).waitFor()
@@ -231,24 +242,24 @@ test('she imports an export, sees her chart, and the shop gets the last year and
 
   // An overlapping export adds only its two new orders. Taking that import back removes only those.
   await reopen(phone, '#/permissions')
-  await waitForText(phone, `Purchases since ${monthName(11)}`)
+  await waitForText(phone, msg('terms.shapes.since', { records: msg('shapes.purchase'), month: monthName(11) }))
   await preview(phone, amazonExport(countDown(4, 0)))
-  assert.equal(await readFact(phone, 'New'), '2 (you have 3 already)')
+  assert.equal(await readFact(phone, msg('import.fact.new')), msg('import.new.some', { fresh: 2, old: 3 }))
 
-  await waitForText(phone, 'Your permission lets Corner Shop read')
+  await waitForText(phone, msgLike('import.readers', { companies: 'Corner Shop' }))
   await confirmImport(phone, 2)
   assert.deepEqual(await purchasesUnder(grant), coffees(11, 0))
 
   await preview(phone, amazonExport(countDown(4, 0)))
-  await waitForText(phone, 'There is nothing new to import.')
+  await waitForText(phone, msg('import.noneNew'))
 
-  await press(phone, 'Choose other files')
+  await press(phone, msg('import.other'))
   await phone.page
-    .getByRole('button', { name: /^Take back: Purchases/ })
+    .getByRole('button', { name: new RegExp(`^${rowButton('import.undo', msg('shapes.purchase'))}`) })
     .first()
     .click()
-  await answerDialog(phone, 'Take back')
-  await phone.page.getByText('2 records are deleted').waitFor()
+  await answerDialog(phone, msg('import.undo'))
+  await phone.page.getByText(msg('import.undone', { count: 2 })).waitFor()
   assert.deepEqual(await purchasesUnder(grant), coffees(11, 2))
 
   // A bank statement that raises questions: it has no currency, its dates are ambiguous (no day is above 12), and its
@@ -261,47 +272,50 @@ test('she imports an export, sees her chart, and the shop gets the last year and
         .map((row) => `${row};${privateValues.iban}`),
     ].join('\n')
   await readExport(phone, bankStatement(3))
-  await waitForScreen(phone, 'Check how it is read')
+  await waitForScreen(phone, msg('import.ask'))
   const visibleFields = () =>
     phone.page.locator('main :is(select, input):visible').evaluateAll((all) => all.map(({ id }) => id))
   assert.deepEqual(await visibleFields(), ['import-0-dateOrder', 'import-0-currency'])
 
   await checkScreen(phone.page, 'import-open-questions')
-  await press(phone, 'Continue')
-  await waitForError(phone, 'Answer the open questions first.')
-  await phone.page.getByLabel('How are dates written?').selectOption('dmy')
-  await phone.page.getByLabel('Which currency is it?').selectOption('EUR')
+  await press(phone, msg('continue'))
+  await waitForError(phone, msg('error.import.open'))
+  await phone.page.getByLabel(msg('import.q.dateOrder')).selectOption('dmy')
+  await phone.page.getByLabel(msg('import.q.currency')).selectOption('EUR')
   await waitForText(phone, '3 Apr 2025')
   assert.deepEqual(await visibleFields(), ['import-0-dateOrder', 'import-0-currency'])
 
-  await phone.page.getByText('Change how it is read').click()
-  await phone.page.getByLabel('Other party').selectOption('1')
-  await phone.page.getByLabel('What is an amount without a minus sign?').selectOption('received')
+  await phone.page.getByText(msg('import.change')).click()
+  await phone.page.getByLabel(msg('import.column.name')).selectOption('1')
+  await phone.page.getByLabel(msg('import.q.sign')).selectOption('received')
   await phone.page
     .locator('.row', { hasText: markup })
     .filter({ hasText: '3 Apr 2025' })
     .filter({ hasText: '-€12.50' })
     .waitFor()
   await checkScreen(phone.page, 'import-questions')
-  await press(phone, 'Continue')
+  await press(phone, msg('continue'))
   await confirmImport(phone, 2)
   await preview(phone, bankStatement(3, 6))
-  assert.equal(await readFact(phone, 'New'), '2 (you have 2 already)')
+  assert.equal(await readFact(phone, msg('import.fact.new')), msg('import.new.some', { fresh: 2, old: 2 }))
 
-  await waitForText(phone, `Bank transactions · Bank · ${privateValues.file}.csv`)
-  assert.match(await readFact(phone, 'Read as'), /^Day, month, year · .*EUR$/)
+  await waitForText(phone, `${msg('shapes.transaction')} · ${msg('source.bank')} · ${privateValues.file}.csv`)
+  assert.match(
+    await readFact(phone, msg('import.fact.readAs')),
+    new RegExp(`^${msg('import.q.dateOrder.dmy')} · .*EUR$`),
+  )
   await confirmImport(phone, 2)
-  await followLink(phone, 'See your records')
-  await waitForScreen(phone, 'Bank transactions')
+  await followLink(phone, msg('import.see'))
+  await waitForScreen(phone, msg('shapes.transaction'))
   await waitForText(phone, markup)
-  await followLink(phone, /Spending from your accounts/)
-  await waitForScreen(phone, 'Spending from your accounts')
+  await followLink(phone, msg('spending.transaction'))
+  await waitForScreen(phone, msg('spending.transaction'))
   await waitForText(phone, markup)
   await preview(phone, bankStatement(3))
-  await press(phone, 'Change how it is read')
-  await phone.page.getByLabel('Other party').selectOption('')
-  await press(phone, 'Continue')
-  await waitForText(phone, '2 new transactions have the day and amount of others')
+  await press(phone, msg('import.change'))
+  await phone.page.getByLabel(msg('import.column.name')).selectOption('')
+  await press(phone, msg('continue'))
+  await waitForText(phone, msg('import.alike', { count: 2 }))
 
   assert.equal(assertOnlyRecords(await sent()), 13 + 2 + 2 + 4) // the last import wrote two files anew
 })
@@ -320,43 +334,47 @@ test('she sees her sums, turns a sign round, and takes back an import that had a
       ...rows,
     ].join('\n')
   const sums = () =>
-    Promise.all(['Money in', 'Money out'].map(async (name) => (await readFact(phone, name)).replace(/^\D+/, '')))
-  await followLink(phone, /Import an export/)
+    Promise.all(
+      [msg('import.fact.in'), msg('import.fact.out')].map(async (name) =>
+        (await readFact(phone, name)).replace(/^\D+/, ''),
+      ),
+    )
+  await followLink(phone, msg('import.title'))
   await readExport(phone, file('2026-03-10,Bistro,40.00,USD,Posted'))
-  await waitForScreen(phone, 'Check how it is read')
-  await press(phone, 'Continue')
-  await waitForError(phone, 'Answer the open questions first.')
-  await phone.page.getByLabel('What does the status “Bounced” mean?').selectOption('unbooked')
-  await press(phone, 'Continue')
-  await waitForScreen(phone, 'What the wallet found')
+  await waitForScreen(phone, msg('import.ask'))
+  await press(phone, msg('continue'))
+  await waitForError(phone, msg('error.import.open'))
+  await phone.page.getByLabel(msg('import.doubt.status', { text: 'Bounced' })).selectOption('unbooked')
+  await press(phone, msg('continue'))
+  await waitForScreen(phone, msg('import.found'))
   assert.deepEqual(await sums(), ['128.20', '660.00'])
 
-  await waitForText(phone, 'A guess: a minus marks money that you spent')
-  await press(phone, 'Swap money in and out')
-  await waitForText(phone, 'No minus means spent')
+  await waitForText(phone, msg('import.note.sign'))
+  await press(phone, msg('import.turn'))
+  await waitForText(phone, msg('import.as.spent'))
   assert.deepEqual(await sums(), ['660.00', '128.20'])
-  assert.equal(await readFact(phone, 'Check'), 'Not confirmed by a balance')
-  assert.equal(await readFact(phone, 'Left out'), 'Payments that were not made: 1')
+  assert.equal(await readFact(phone, msg('import.fact.balance')), msg('import.unconfirmed'))
+  assert.equal(await readFact(phone, msg('import.fact.leftOut')), msg('import.left.unbooked', { count: 1 }))
 
   await checkScreen(phone.page, 'import-sums')
   await confirmImport(phone, 5)
 
   // The bistro has been booked later, and with a tip.
-  await press(phone, 'Other imports')
+  await press(phone, msg('import.more'))
   await readExport(phone, file('2026-03-12,Bistro,48.00,USD,Posted'))
-  await phone.page.getByLabel('What is an amount without a minus sign?').selectOption('spent')
-  await press(phone, 'Continue')
-  await waitForText(phone, 'This export covers the day of 1 transaction that you have, and lacks it.')
+  await phone.page.getByLabel(msg('import.q.sign')).selectOption('spent')
+  await press(phone, msg('continue'))
+  await waitForText(phone, msg('import.lacking', { count: 1 }))
   await checkScreen(phone.page, 'import-overlap')
-  await press(phone, /^Take back the import of/)
-  await answerDialog(phone, 'Take back')
+  await press(phone, msgFirst('import.undo.dated'))
+  await answerDialog(phone, msg('import.undo'))
   await confirmImport(phone, 5)
 })
 
 test('she imports a workbook with an unknown status and damaged letters', async () => {
   const phone = await newPhone()
   await createPassport(phone)
-  await followLink(phone, /Import an export/)
+  await followLink(phone, msg('import.title'))
 
   const day = new Date('2026-03-02')
   const rows = [
@@ -366,15 +384,15 @@ test('she imports a workbook with an unknown status and damaged letters', async 
     [day, '', 'Taxi', -18, 'Odottaa'],
   ]
   await readExport(phone, await xlsxFile({ rows }))
-  await phone.page.getByText('Change how it is read').click()
-  await waitForText(phone, 'The wallet also uses “Memo” for this.')
-  await phone.page.getByLabel('What does the status “Kirjattu” mean?').selectOption('booked')
-  await phone.page.getByLabel('What does the status “Odottaa” mean?').selectOption('unbooked')
-  await press(phone, 'Continue')
+  await phone.page.getByText(msg('import.change')).click()
+  await waitForText(phone, msg('import.column.also', { name: 'Memo' }))
+  await phone.page.getByLabel(msg('import.doubt.status', { text: 'Kirjattu' })).selectOption('booked')
+  await phone.page.getByLabel(msg('import.doubt.status', { text: 'Odottaa' })).selectOption('unbooked')
+  await press(phone, msg('continue'))
 
-  await waitForScreen(phone, 'What the wallet found')
-  await waitForText(phone, 'may be wrong, as in “BÃ¤cker”')
-  assert.equal(await readFact(phone, 'Money out'), '€704.20')
+  await waitForScreen(phone, msg('import.found'))
+  await waitForText(phone, msgLike('import.note.encoding', { text: 'BÃ¤cker' }))
+  assert.equal(await readFact(phone, msg('import.fact.out')), '€704.20')
 
   await checkScreen(phone.page, 'import-workbook')
   await confirmImport(phone, 2)
@@ -383,7 +401,7 @@ test('she imports a workbook with an unknown status and damaged letters', async 
 test('she corrects a currency, and keeps a payment that is called a balance', async () => {
   const phone = await newPhone()
   await createPassport(phone)
-  await followLink(phone, /Import an export/)
+  await followLink(phone, msg('import.title'))
 
   const file = [
     'Date,Text,Amount,Currency,Rate',
@@ -391,52 +409,52 @@ test('she corrects a currency, and keeps a payment that is called a balance', as
     '2026-03-03,Inn,-18.00,USD,0.90',
     '2026-03-09,Closing balance,-40.00,EUR,',
   ].join('\n')
-  const currency = phone.page.getByLabel('Is the amount in this row in USD?')
+  const currency = phone.page.getByLabel(msg('import.doubt.currency', { currency: 'USD' }))
   await readExport(phone, file)
   await waitForText(phone, '2026-03-03 · Inn · -18.00')
   await checkScreen(phone.page, 'import-currency')
   await currency.selectOption('yes')
-  await press(phone, 'Continue')
-  await waitForText(phone, 'This row is left out as a balance or a total')
+  await press(phone, msg('continue'))
+  await waitForText(phone, msg('import.assumed.balance'))
   await checkScreen(phone.page, 'import-assumed')
   await confirmImport(phone, 2)
 
   // The same file with other answers replaces the first import.
-  await press(phone, 'Other imports')
+  await press(phone, msg('import.more'))
   await readExport(phone, file)
-  await press(phone, 'Change what is assumed')
+  await press(phone, msg('import.assumed.change'))
   await currency.selectOption('no')
-  await phone.page.getByLabel('Is this row a payment or a balance?').selectOption('payment')
-  await press(phone, 'Continue')
-  await waitForText(phone, 'as in a wrong currency')
-  assert.equal(await readFact(phone, 'Money out'), '€63.00')
+  await phone.page.getByLabel(msg('import.doubt.row')).selectOption('payment')
+  await press(phone, msg('continue'))
+  await waitForText(phone, msg('import.lacking.note'))
+  assert.equal(await readFact(phone, msg('import.fact.out')), '€63.00')
 
-  await press(phone, /^Take back the import of/)
-  await answerDialog(phone, 'Take back')
+  await press(phone, msgFirst('import.undo.dated'))
+  await answerDialog(phone, msg('import.undo'))
   await confirmImport(phone, 3)
 
   // Another account's file is in cents, and has both amounts of a purchase abroad.
-  await press(phone, 'Other imports')
+  await press(phone, msg('import.more'))
   await readExport(
     phone,
     'Date,Text,Amount,Currency,Amount EUR\n2026-04-02,Bus,-250,EUR,-250\n2026-04-03,Cab,-2000,USD,-1800',
   )
-  await phone.page.getByLabel('Are they cents?').selectOption('cents')
-  await press(phone, 'Continue')
-  await waitForText(phone, 'The one in EUR counts')
-  assert.equal(await readFact(phone, 'Money out'), '€20.50')
+  await phone.page.getByLabel(msg('import.doubt.unit')).selectOption('cents')
+  await press(phone, msg('continue'))
+  await waitForText(phone, msg('import.assumed.converted', { currency: 'EUR' }))
+  assert.equal(await readFact(phone, msg('import.fact.out')), '€20.50')
 })
 
 test('she imports from a request and comes back; a stop and a full vault lose nothing', async (t) => {
   const phone = await newPhone()
   await createPassport(phone, { vault: 'Vault Two' })
-  await visit(phone, '#/first-vault', 'Choose your vault')
+  await visit(phone, '#/first-vault', msg('firstVault.title'))
   await phone.page.getByLabel('Vault One').check() // the holder's tick counts without the button
 
   const shopLink = await requestLink({ detail: { shapes: ['purchase'], since: month(20) } })
   await openLink(phone, shopLink, consentTitle)
-  await waitForText(phone, `You have nothing to give yet from ${monthName(20)} on.`)
-  await followLink(phone, 'Import an export')
+  await waitForText(phone, msg('request.goes.noneSince', { month: monthName(20) }))
+  await followLink(phone, msg('import.title'))
   await readExport(phone, amazonExport(countDown(11, 0)))
 
   // The uploads are held back until Stop is pressed.
@@ -445,11 +463,11 @@ test('she imports from a request and comes back; a stop and a full vault lose no
   await phone.page.route(records, (route) => stopped.then(() => route.continue()))
 
   const firstUpload = phone.page.waitForRequest(records)
-  await press(phone, 'Import 12 records')
+  await press(phone, msg('import.store', { count: 12 }))
   await firstUpload
-  await press(phone, 'Stop')
+  await press(phone, msg('import.stop'))
   resolve()
-  await waitForText(phone, 'You stopped after 4 of 12 records.')
+  await waitForText(phone, msg('import.stopped', { at: 4, of: 12 }))
   await phone.page.unroute(records)
 
   // The vault reaches its limit during the import.
@@ -462,42 +480,60 @@ test('she imports from a request and comes back; a stop and a full vault lose no
 
   t.after(() => restart())
   await restart('--max-files', '7') // one is the import's note
-  await press(phone, 'Import 12 records')
-  await waitForError(phone, /You have reached a limit of your vault.* So far 6 of 12 records are stored/)
+  await press(phone, msg('import.store', { count: 12 }))
+  await waitForError(phone, msgLike('error.import.failed', { why: msg('error.gate.quota'), at: 6, of: 12 }))
   await restart()
 
   // The holder comes back another day, and repeats it.
   await reopen(phone, shopLink)
-  await phone.page.getByText('Your import is not finished.').waitFor()
-  await waitForText(phone, `6 purchases since ${monthName(20)}`)
-  await visit(phone, `#/import/${encodeURIComponent(shopLink)}`, 'Import an export')
-  await waitForText(phone, 'Your last import did not finish.')
-  await waitForText(phone, '· Not finished')
+  await phone.page.getByText(msg('unfinished.import')).waitFor()
+  await waitForText(
+    phone,
+    msg('request.goes.since', { counted: msg('count.purchase', { count: 6 }), month: monthName(20) }),
+  )
+  await visit(phone, `#/import/${encodeURIComponent(shopLink)}`, msg('import.title'))
+  await waitForText(phone, msg('import.unfinished'))
+  await waitForText(phone, `· ${msg('import.partial')}`)
   await reopen(phone, shopLink)
-  await phone.page.getByText('Your import is not finished.').waitFor()
-  await visit(phone, `#/import/${encodeURIComponent(shopLink)}`, 'Import an export')
+  await phone.page.getByText(msg('unfinished.import')).waitFor()
+  await visit(phone, `#/import/${encodeURIComponent(shopLink)}`, msg('import.title'))
   await readExport(phone, amazonExport(countDown(11, 0)))
   await confirmImport(phone, 6)
-  await followLink(phone, 'Back to the request')
-  await waitForText(phone, `12 purchases since ${monthName(20)}`)
-  await phone.page.getByLabel('First month to share').selectOption(month(2))
-  await waitForText(phone, `3 purchases since ${monthName(2)}`)
-  await press(phone, 'Yes, allow')
+  await followLink(phone, msg('import.return'))
+  await waitForText(
+    phone,
+    msg('request.goes.since', { counted: msg('count.purchase', { count: 12 }), month: monthName(20) }),
+  )
+  await phone.page.getByLabel(msg('request.since')).selectOption(month(2))
+  await waitForText(
+    phone,
+    msg('request.goes.since', { counted: msg('count.purchase', { count: 3 }), month: monthName(2) }),
+  )
+  await press(phone, msg('request.yes'))
   assert.deepEqual(await purchasesUnder(await waitForGrant(phone)), coffees(2, 0))
 
   // The second import had all twelve, so they stay until the holder takes that back too.
   await reopen(phone, '#/import')
-  const imports = phone.page.getByRole('button', { name: /^Take back: Purchases/ })
+  const imports = phone.page.getByRole('button', {
+    name: new RegExp(`^${rowButton('import.undo', msg('shapes.purchase'))}`),
+  })
   await imports.nth(1).waitFor()
-  assert.equal(await phone.page.getByText(/not finish/i).count(), 0)
+  assert.equal(
+    await phone.page
+      .getByText(
+        new RegExp(['unfinished.import', 'import.partial', 'import.unfinished'].map((key) => msg(key)).join('|')),
+      )
+      .count(),
+    0,
+  )
 
   for (const { at, count } of [
     { at: 1, count: 0 },
     { at: 0, count: 12 },
   ]) {
     await imports.nth(at).click()
-    await answerDialog(phone, 'Take back')
-    await phone.page.getByText(`${count} records are deleted`).waitFor()
+    await answerDialog(phone, msg('import.undo'))
+    await phone.page.getByText(msg('import.undone', { count })).waitFor()
     await imports.nth(at).waitFor({ state: 'detached' })
   }
 
@@ -508,8 +544,8 @@ test('she imports from a request and comes back; a stop and a full vault lose no
   })
 
   await reopen(phone, await requestLink({ detail: { shapes: ['purchase'] } }))
-  await waitForText(phone, 'Vault One cannot limit a permission to some records')
-  assert.equal(await phone.page.getByRole('button', { name: 'Yes, allow' }).count(), 0)
+  await waitForText(phone, msg('error.request.noShapes', { vault: 'Vault One' }))
+  assert.equal(await phone.page.getByRole('button', { name: msg('request.yes') }).count(), 0)
 })
 
 test('she fills in her name from a request, and her yes covers the address that she has yet to add', async (t) => {
@@ -532,20 +568,23 @@ test('she fills in her name from a request, and her yes covers the address that 
   await openLink(
     phone,
     await requestLink({ by, detail, redirect_uri: `http://${domain}/back` }),
-    'Parcel Post asks for your data',
+    msg('request.title', { company: 'Parcel Post' }),
   )
-  await phone.page.getByRole('link', { name: 'Fill it in' }).first().click()
-  await phone.page.getByLabel('Full name').fill('Ada Lovelace')
-  await press(phone, 'Save')
-  await waitForScreen(phone, 'Parcel Post asks for your data')
+  await phone.page
+    .getByRole('link', { name: msg('request.fillIn') })
+    .first()
+    .click()
+  await phone.page.getByLabel(msg('details.name')).fill('Ada Lovelace')
+  await press(phone, msg('form.save'))
+  await waitForScreen(phone, msg('request.title', { company: 'Parcel Post' }))
   await waitForText(phone, 'Ada Lovelace')
-  await waitForText(phone, 'You have nothing to give yet.')
-  await waitForText(phone, 'They are told whenever this data changes')
+  await waitForText(phone, msg('request.goes.none'))
+  await waitForText(phone, msg('terms.subscribe'))
   await checkScreen(phone.page, 'request-name')
-  await press(phone, 'Yes, allow')
+  await press(phone, msg('request.yes'))
   await phone.page.getByText('Thank you').waitFor()
   await reopen(phone, '#/permissions')
   await waitForText(phone, 'Name and Email address')
   await followLink(phone, 'Parcel Post')
-  assert.equal(await readFact(phone, 'Folders'), 'Name and Email address')
+  assert.equal(await readFact(phone, msg('grant.folders')), 'Name and Email address')
 })

@@ -7,7 +7,8 @@ import { fetchText, hostURL } from '../lib/http.mjs'
 import { checkScreen, dcann, markSecret, newPhone, register, test, testbed, until } from '../lib/index.mjs'
 import { startLogin } from '../lib/login.mjs'
 import { dcannServer, freePorts } from '../lib/testbed.mjs'
-import { addFolder, attestation, requestLink, signerOf, waitForText } from './steps-grants.mjs'
+import { msg, msgLike, rowButton } from '../lib/texts.mjs'
+import { addFolder, attestation, requestLink, revoke, signerOf, waitForText } from './steps-grants.mjs'
 import {
   answerDialog,
   createPassport,
@@ -77,10 +78,10 @@ async function startAttestor(t) {
 /** Goes from the list of attestors to the login, presses a button there, and opens the wallet again. */
 async function logIn(phone, button = 'Log in') {
   await phone.page.getByLabel('Mobile One').check()
-  await press(phone, 'Log in there')
+  await press(phone, msg('linkAdd.go'))
   await phone.page.getByLabel('Customer').fill('ada')
   await press(phone, button)
-  await waitForText(phone, 'Open your passport to fetch your confirmation')
+  await waitForText(phone, msg('welcome.login'))
   await unlockWallet(phone)
 }
 
@@ -91,23 +92,23 @@ test('the shop asks for a mobile number; she has it confirmed at a real login, a
   await phone.page.goto(testbed.shop.url)
   await followLink(phone, /mobile number/)
   await unlockWallet(phone)
-  await waitForText(phone, 'You have not had this confirmed yet')
+  await waitForText(phone, msg('linkAsk.none'))
   await checkScreen(phone.page, 'request-link-missing')
-  await followLink(phone, 'Get it confirmed')
-  await waitForScreen(phone, 'Confirm your mobile number')
+  await followLink(phone, msg('linkAsk.get'))
+  await waitForScreen(phone, msg('link.get.mobile'))
   await checkScreen(phone.page, 'identity-add')
   await logIn(phone, 'Cancel')
-  await waitForError(phone, 'You did not log in')
-  await followLink(phone, 'Start again')
+  await waitForError(phone, msg('error.link.login-denied'))
+  await followLink(phone, msg('linkLogin.anew'))
 
   // Storing the attestation fails after the login's one-time code is spent. A reload must still finish.
   await phone.page.route(`${testbed.vault.url}/s/*/mobile-*`, (route) => route.abort(), { times: 1 })
   await logIn(phone)
-  await waitForError(phone, 'The vault does not answer')
+  await waitForError(phone, msg('error.gate.unreachable'))
   await checkScreen(phone.page, 'identity-unsaved')
   await phone.page.reload()
   await unlockWallet(phone)
-  await waitForScreen(phone, 'Corner Shop asks for your data')
+  await waitForScreen(phone, msg('request.title', { company: 'Corner Shop' }))
   await waitForText(phone, mobileNumber)
   await checkScreen(phone.page, 'request-link')
   assert.doesNotMatch(
@@ -116,7 +117,7 @@ test('the shop asks for a mobile number; she has it confirmed at a real login, a
     'the browser keeps the attestation',
   )
 
-  await press(phone, 'Yes, allow')
+  await press(phone, msg('request.yes'))
   await phone.page.waitForURL(`${testbed.shop.url}/**`)
   await phone.page.getByText(`Your number is ${mobileNumber}, confirmed by Mobile One`).waitFor()
   await checkScreen(phone.page, 'shop-mobile')
@@ -124,8 +125,8 @@ test('the shop asks for a mobile number; she has it confirmed at a real login, a
   // The grant shows the number, and no other claim of the login.
   await phone.open('#/looked')
   await unlockWallet(phone)
-  await waitForText(phone, 'Confirmed mobile number')
-  await followLink(phone, 'You gave Corner Shop permission')
+  await waitForText(phone, msg('link.asked.mobile'))
+  await followLink(phone, msg('event.granted', { company: 'Corner Shop' }))
   await waitForText(phone, mobileNumber)
   await checkScreen(phone.page, 'permission-link')
 
@@ -134,48 +135,51 @@ test('the shop asks for a mobile number; she has it confirmed at a real login, a
   assert.deepEqual(others, [])
 
   // A forged answer of an attestor is refused. A real renewal works.
-  await visit(phone, '#state=forged&code=forged', 'Nothing was confirmed')
-  await waitForError(phone, 'not begun in this browser')
-  await followLink(phone, 'Benefits')
-  await followLink(phone, 'Confirmed identities')
-  await followLink(phone, 'Mobile number')
-  await press(phone, 'Renew') // the login remembers the holder, or asks again
-  await phone.page.getByLabel('Customer').or(phone.page.getByText('Open your passport to fetch')).waitFor()
+  await visit(phone, '#state=forged&code=forged', msg('linkLogin.failed'))
+  await waitForError(phone, msg('error.link.foreign-login'))
+  await followLink(phone, msg('tab.benefits'))
+  await followLink(phone, msg('links.title'))
+  await followLink(phone, msg('link.kind.mobile'))
+  await press(phone, msg('link.renew')) // the login remembers the holder, or asks again
+  await phone.page
+    .getByLabel('Customer')
+    .or(phone.page.getByText(msg('welcome.login')))
+    .waitFor()
   if (await phone.page.getByLabel('Customer').isVisible()) {
     await phone.page.getByLabel('Customer').fill('ada')
     await press(phone, 'Log in')
   }
 
   await unlockWallet(phone)
-  await waitForScreen(phone, 'Mobile number')
+  await waitForScreen(phone, msg('link.kind.mobile'))
   await waitForText(phone, 'Corner Shop')
   await checkScreen(phone.page, 'identity')
 
   // The attestation and its grant survive a move to another vault.
-  await visit(phone, '#/move-vault', 'Move to another vault')
+  await visit(phone, '#/move-vault', msg('moveVault.title'))
   await phone.page.getByLabel('Vault Two').check()
-  await press(phone, 'Continue')
-  await waitForText(phone, 'Confirmed mobile number')
-  await press(phone, 'Move now')
-  await waitForScreen(phone, 'You have moved to Vault Two')
-  await visit(phone, '#/identities', 'Confirmed identities')
+  await press(phone, msg('continue'))
+  await waitForText(phone, msg('link.asked.mobile'))
+  await press(phone, msg('moveVault.go'))
+  await waitForScreen(phone, msg('moveVault.done', { to: 'Vault Two' }))
+  await visit(phone, '#/identities', msg('links.title'))
   await waitForText(phone, mobileNumber)
-  await visit(phone, '#/permissions', 'Permissions')
-  await waitForText(phone, 'Current (1)')
+  await visit(phone, '#/permissions', msg('tab.permissions'))
+  await waitForText(phone, msg('permissions.open', { count: 1 }))
   await followLink(phone, 'Corner Shop')
   await waitForText(phone, 'Vault Two')
   assert.deepEqual((await shownTo(testbed.shop, grantNameInURL(phone), testbed.vault2))[0].claims, first.claims)
 
-  await press(phone, 'Take this permission back')
-  await waitForText(phone, 'has ended for good')
+  await revoke(phone)
+  await waitForText(phone, msg('why.revoked'))
   await assert.rejects(shownTo(testbed.shop, grantNameInURL(phone), testbed.vault2), { reason: 'revoked' })
 
   // The same number cannot be confirmed for a second passport.
   const secondPhone = await newPhone()
   await createPassport(secondPhone)
-  await visit(secondPhone, '#/identities/add/mobile', 'Confirm your mobile number')
+  await visit(secondPhone, '#/identities/add/mobile', msg('link.get.mobile'))
   await logIn(secondPhone)
-  await waitForError(secondPhone, 'confirmed for another passport')
+  await waitForError(secondPhone, msg('error.link.account-linked'))
 })
 
 test('a link from a desk: bad ones get a sentence, only agreed claims go out, and its renewal reaches the company', async () => {
@@ -191,39 +195,45 @@ test('a link from a desk: bad ones get a sentence, only agreed claims go out, an
     ),
   ])
   const person = { given_name: markup, family_name: 'Example', birthdate: '1990-02-28', age_over_18: true }
-  await visit(phone, '#/identities', 'Confirmed identities')
+  await visit(phone, '#/identities', msg('links.title'))
   await checkScreen(phone.page, 'identities-empty')
-  await followLink(phone, 'Confirm an identity')
-  await followLink(phone, 'Add from a file')
+  await followLink(phone, msg('links.add'))
+  await followLink(phone, msg('linkFile.title'))
   await waitForText(phone, id)
 
   // An attestation is an SD-JWT: a signed part and its claims, joined by "~". These expire in five days.
   const expiringAttestation = await attestation(office, id, person)
   const otherAttestation = await attestation(office, id, { given_name: 'Eve' })
   const cases = [
-    { text: expiringAttestation.slice(0, -9), sentence: 'damaged or cut off' },
-    { text: await attestation(office, testbed.shop.id, person), sentence: 'for another passport' },
-    { text: await attestation(office, id, person, { exp: Math.floor(Date.now() / 1000) - 1 }), sentence: 'has ended' },
-    { text: await attestation(stranger, id, person), sentence: 'not accredited' },
-    { text: `${expiringAttestation.split('~')[0]}~${otherAttestation.split('~')[1]}~`, sentence: 'was altered' },
-    { text: 'x'.repeat(20_000), sentence: 'too long' },
-    { text: await attestation({ ...office, key: stranger.key }, id, person), sentence: 'signature does not count' },
+    { text: expiringAttestation.slice(0, -9), sentence: msg('error.link.invalid') },
+    { text: await attestation(office, testbed.shop.id, person), sentence: msg('error.link.not-yours') },
+    {
+      text: await attestation(office, id, person, { exp: Math.floor(Date.now() / 1000) - 1 }),
+      sentence: msg('error.link.link-expired'),
+    },
+    { text: await attestation(stranger, id, person), sentence: msg('error.link.attestor-inactive') },
+    {
+      text: `${expiringAttestation.split('~')[0]}~${otherAttestation.split('~')[1]}~`,
+      sentence: msg('error.link.false-link'),
+    },
+    { text: 'x'.repeat(20_000), sentence: msg('error.link.too-large') },
+    { text: await attestation({ ...office, key: stranger.key }, id, person), sentence: msg('error.link.false-link') },
   ]
 
   for (const { text, sentence } of cases) {
-    await phone.page.getByLabel('Or paste its text').fill(text)
-    await press(phone, 'Add it')
+    await phone.page.getByLabel(msg('linkFile.text')).fill(text)
+    await press(phone, msg('linkFile.add'))
     await waitForError(phone, sentence)
   }
 
   await checkScreen(phone.page, 'identity-file')
-  await phone.page.getByLabel('Or paste its text').fill(` "${expiringAttestation.replace(/.{70}/g, '$&\n')}"\n`)
-  await press(phone, 'Add it')
-  await waitForScreen(phone, 'Identity document')
+  await phone.page.getByLabel(msg('linkFile.text')).fill(` "${expiringAttestation.replace(/.{70}/g, '$&\n')}"\n`)
+  await press(phone, msg('linkFile.add'))
+  await waitForScreen(phone, msg('link.kind.passport'))
   await waitForText(phone, markup)
   await addFolder(phone, 'Purchases')
-  await visit(phone, '#/data', 'My data')
-  await waitForText(phone, 'Identity document: its confirmation ends on')
+  await visit(phone, '#/data', msg('tab.data'))
+  await waitForText(phone, msgLike('links.ending', { kind: msg('link.kind.passport') }))
   await checkScreen(phone.page, 'data-link-ending')
 
   // The company gets the required claim, and only the optional claim that the holder ticks.
@@ -236,17 +246,17 @@ test('a link from a desk: bad ones get a sentence, only agreed claims go out, an
         { vct: 'urn:dcann:link:passport', claims: ['age_over_18'], optional: ['given_name', 'family_name'], ...link },
       ],
     })
-  await visit(phone, await ask({ claims: ['birthdate'] }), 'This request cannot be answered')
-  await visit(phone, await ask({ assurance: 'high' }), 'Wine Shop asks for your data')
-  await waitForText(phone, 'not checked strictly enough')
-  await visit(phone, await ask(), 'Wine Shop asks for your data')
-  await waitForText(phone, 'They do not see: Date of birth')
-  await phone.page.getByLabel('First name').check()
+  await visit(phone, await ask({ claims: ['birthdate'] }), msg('request.refused'))
+  await visit(phone, await ask({ assurance: 'high' }), msg('request.title', { company: 'Wine Shop' }))
+  await waitForText(phone, msg('linkAsk.weak'))
+  await visit(phone, await ask(), msg('request.title', { company: 'Wine Shop' }))
+  await waitForText(phone, msg('linkAsk.withheld', { claims: msg('claim.birthdate') }))
+  await phone.page.getByLabel(msg('claim.given_name')).check()
   await checkScreen(phone.page, 'request-link-optional')
   assert.equal(await phone.page.locator('main img').count(), 0)
 
   await phone.page.route(`${site}**`, (route) => route.fulfill({ body: 'Thanks' }))
-  await press(phone, 'Yes, allow')
+  await press(phone, msg('request.yes'))
   await phone.page.waitForURL(`${site}**`)
 
   const agreedClaims = { given_name: markup, age_over_18: true }
@@ -270,23 +280,23 @@ test('a link from a desk: bad ones get a sentence, only agreed claims go out, an
   ])
   await phone.open('#/data')
   await unlockWallet(phone)
-  await followLink(phone, 'Renew: Identity document')
-  await followLink(phone, 'Renew with a file')
-  await phone.page.getByLabel('The file', { exact: true }).setInputFiles({
+  await followLink(phone, rowButton('link.renew', msg('link.kind.passport')))
+  await followLink(phone, msg('link.renew.file'))
+  await phone.page.getByLabel(msg('linkFile.file'), { exact: true }).setInputFiles({
     name: 'id.txt',
     mimeType: 'text/plain',
     buffer: Buffer.from(`\ufeff${renewedAttestation}\r\n`, 'utf16le'),
   })
-  await press(phone, 'Add it')
-  await waitForText(phone, 'One permission has your earlier confirmation')
+  await press(phone, msg('linkFile.add'))
+  await waitForText(phone, msgLike('link.behind'))
   await checkScreen(phone.page, 'identity-renewed')
-  await press(phone, 'Show the new one, with the same details')
-  await phone.page.getByText('Your permissions have the new confirmation').waitFor()
-  await visit(phone, '#/permissions', 'Permissions')
+  await press(phone, msg('link.update'))
+  await phone.page.getByText(msg('link.updated')).waitFor()
+  await visit(phone, '#/permissions', msg('tab.permissions'))
   await followLink(phone, 'Wine Shop')
-  await press(phone, 'Renew')
-  await answerDialog(phone, 'Renew')
-  await phone.page.getByText('The permission is renewed').waitFor()
+  await press(phone, msg('grant.renew'))
+  await answerDialog(phone, msg('grant.renew'))
+  await phone.page.getByText(msg('grant.renewed')).waitFor()
 
   const grantHash = new URL(phone.page.url()).hash
   const [newer] = await shownTo(company, grantNameInURL(phone))
@@ -294,16 +304,16 @@ test('a link from a desk: bad ones get a sentence, only agreed claims go out, an
   assert.equal(newer.name === shown.name, false)
 
   // Once the attestation is removed (here in German), its grant cannot be renewed.
-  await visit(phone, '#/identities', 'Confirmed identities')
-  await phone.page.getByLabel('Language').selectOption('de')
-  await waitForScreen(phone, 'Bestätigte Identitäten')
+  await visit(phone, '#/identities', msg('links.title'))
+  await phone.page.getByLabel(msg('language')).selectOption('de')
+  await waitForScreen(phone, msg('links.title', {}, 'de'))
   await checkScreen(phone.page, 'identities-german')
-  await followLink(phone, 'Ausweis')
-  await press(phone, 'Entfernen')
-  await answerDialog(phone, 'Entfernen')
-  await waitForText(phone, 'Noch ist nichts bestätigt')
+  await followLink(phone, msg('link.kind.passport', {}, 'de'))
+  await press(phone, msg('link.remove', {}, 'de'))
+  await answerDialog(phone, msg('link.remove', {}, 'de'))
+  await waitForText(phone, msg('links.none', {}, 'de'))
   await visit(phone, grantHash, 'Wine Shop')
-  await phone.page.getByLabel('Sprache').selectOption('en')
-  await press(phone, 'Renew')
-  await waitForError(phone, 'was removed')
+  await phone.page.getByLabel(msg('language', {}, 'de')).selectOption('en')
+  await press(phone, msg('grant.renew'))
+  await waitForError(phone, msg('error.grant.link'))
 })

@@ -10,6 +10,7 @@ import { join } from 'node:path'
 import { fetchJSON } from '../lib/http.mjs'
 import { checkScreen, newPhone, test, testbed, until } from '../lib/index.mjs'
 import { freePorts } from '../lib/testbed.mjs'
+import { msg, msgLike, rowButton } from '../lib/texts.mjs'
 import { openAsGrantee, waitForText } from './steps-grants.mjs'
 import { asOtherDevice, chooseVault, damage, grantOne, setUpWithTerminal } from './steps-move.mjs'
 import { answerDialog, press, unlockWallet, visit, waitForError, waitForScreen } from './steps-passport.mjs'
@@ -67,18 +68,18 @@ test('each of her devices finds, cancels and finishes a move of the other, and a
   async function beginFailingMove() {
     await chooseVault(phone, 'Vault Two')
     await phone.page.route(`${testbed.vault2.url}/s/*/b.txt`, (route) => route.abort(), { times: 1 })
-    await press(phone, 'Move now')
-    await waitForError(phone, 'The vault does not answer')
+    await press(phone, msg('moveVault.go'))
+    await waitForError(phone, msg('error.gate.unreachable'))
   }
 
   // Another browser finds an interrupted move, and cancels it.
   await beginFailingMove()
   await asOtherDevice(phone)
-  await waitForText(phone, 'Your move to another vault is not finished')
-  await visit(phone, '#/move-vault', 'Your move is not finished')
-  await press(phone, 'Give up')
-  await answerDialog(phone, 'Give up')
-  await waitForScreen(phone, 'Your folders stay at Vault One')
+  await waitForText(phone, msg('unfinished.move-vault'))
+  await visit(phone, '#/move-vault', msg('moveVault.resume.title'))
+  await press(phone, msg('moveVault.abandon'))
+  await answerDialog(phone, msg('moveVault.abandon'))
+  await waitForScreen(phone, msg('moveVault.cancelled', { from: 'Vault One' }))
   assert.deepEqual((await placesAt(phone, testbed.vault2)) ?? [], [])
   assert.equal((await placesAt(phone, testbed.vault))[0].to, undefined)
 
@@ -86,17 +87,17 @@ test('each of her devices finds, cancels and finishes a move of the other, and a
   await beginFailingMove()
   assert.match(await terminal('strand move --list'), /purchases.*copying/)
   await terminal(`strand move purchases --to ${testbed.vault2.id} --yes`)
-  await visit(phone, '#/data', 'My data')
-  await visit(phone, '#/move-vault', 'Move to another vault')
+  await visit(phone, '#/data', msg('tab.data'))
+  await visit(phone, '#/move-vault', msg('moveVault.title'))
   await assert.rejects(openAsGrantee(grant), { reason: 'replaced' })
 
   // A device that has never known the old vault finds its deleted files and its receipts.
   await asOtherDevice(phone)
-  await visit(phone, '#/looked', 'Who looked')
-  await waitForText(phone, 'order of all 3 receipts')
-  await visit(phone, '#/deleted', 'Recently deleted')
-  await press(phone, 'Bring back: b.txt')
-  await phone.page.getByText('“b.txt” is back').waitFor()
+  await visit(phone, '#/looked', msg('tab.looked'))
+  await waitForText(phone, msg('looked.checked', { count: 3 }))
+  await visit(phone, '#/deleted', msg('deleted.title'))
+  await press(phone, rowButton('deleted.back', 'b.txt'))
+  await phone.page.getByText(msg('deleted.done', { name: 'b.txt' })).waitFor()
   assert.deepEqual(await files(), { 'a.txt': 'first', 'b.txt': 'an old version' })
 
   // The command line stops after the swap, since a file is damaged.
@@ -108,12 +109,15 @@ test('each of her devices finds, cancels and finishes a move of the other, and a
 
   const repair = damage('vault2', 'damaged at the second vault')
   await assert.rejects(terminal(`strand move purchases --to ${testbed.vault.id} --yes`), { stderr: /damaged/ })
-  await visit(phone, '#/move-vault', 'Your move is not finished')
-  await press(phone, 'Finish the move')
-  await phone.page.getByRole('dialog').getByText('could not be copied: 0.txt').waitFor()
+  await visit(phone, '#/move-vault', msg('moveVault.resume.title'))
+  await press(phone, msg('moveVault.goOn'))
+  await phone.page
+    .getByRole('dialog')
+    .getByText(msgLike('moveVault.agree.damaged', { names: '0.txt' }))
+    .waitFor()
   await checkScreen(phone.page, 'move-damaged')
-  await answerDialog(phone, 'Keep it for now')
-  await waitForText(phone, 'without these damaged files: 0.txt')
+  await answerDialog(phone, msg('moveVault.agree.no'))
+  await waitForText(phone, msgLike('moveVault.stays.damaged', { names: '0.txt' }))
 
   // With the file repaired, the move can finish. It asks before it copies a file that was deleted since the swap.
   repair()
@@ -124,14 +128,17 @@ test('each of her devices finds, cancels and finishes a move of the other, and a
     await route.fulfill({ response, body: (await response.text()).replaceAll('c.txt', 'forgotten') })
   })
 
-  await visit(phone, '#/data', 'My data')
-  await visit(phone, '#/move-vault', 'Your move is not finished')
-  await press(phone, 'Finish the move')
-  await phone.page.getByRole('dialog').getByText('deleted them since you moved: c.txt').waitFor()
+  await visit(phone, '#/data', msg('tab.data'))
+  await visit(phone, '#/move-vault', msg('moveVault.resume.title'))
+  await press(phone, msg('moveVault.goOn'))
+  await phone.page
+    .getByRole('dialog')
+    .getByText(msg('moveVault.offer.late', { names: 'c.txt' }))
+    .waitFor()
   await checkScreen(phone.page, 'move-late')
-  await phone.page.getByLabel('Do not copy them').check()
-  await answerDialog(phone, 'Continue')
-  await waitForText(phone, 'and deleted at Vault Two')
+  await phone.page.getByLabel(msg('moveVault.offer.drop')).check()
+  await answerDialog(phone, msg('continue'))
+  await waitForText(phone, msgLike('moveVault.done.body', { from: 'Vault Two' }))
   assert.deepEqual(await files(), {
     '0.txt': 'damaged at the second vault',
     'a.txt': 'first',
@@ -162,27 +169,35 @@ test('after a theft she is offered the files of an undone move, and takes her fo
 
   // The holder gets the folder back, and is offered the file that only the second vault has.
   await asOtherDevice(phone)
-  await visit(phone, '#/deleted', 'Recently deleted')
-  await press(phone, 'Bring back: Purchases')
-  await phone.page.getByText('“Purchases” is back').waitFor()
-  await visit(phone, '#/move-vault', 'Your move was undone')
+  await visit(phone, '#/deleted', msg('deleted.title'))
+  await press(phone, rowButton('deleted.back', 'Purchases'))
+  await phone.page.getByText(msg('deleted.done', { name: 'Purchases' })).waitFor()
+  await visit(phone, '#/move-vault', msg('moveVault.resume.undone'))
   await checkScreen(phone.page, 'move-undone')
-  await press(phone, 'Compare and clear up')
-  await phone.page.getByRole('dialog').getByText('other content: late.txt').waitFor()
+  await press(phone, msg('moveVault.fetch'))
+  await phone.page
+    .getByRole('dialog')
+    .getByText(msg('moveVault.offer.body', { names: 'late.txt' }))
+    .waitFor()
   await checkScreen(phone.page, 'move-offer')
-  await answerDialog(phone, 'Continue')
-  await waitForScreen(phone, 'Your folders stay at Vault One')
+  await answerDialog(phone, msg('continue'))
+  await waitForScreen(phone, msg('moveVault.cancelled', { from: 'Vault One' }))
   assert.deepEqual((await placesAt(phone, testbed.vault2)) ?? [], [])
 
   // She restores the files to their state before the theft.
-  await visit(phone, '#/deleted', 'Recently deleted')
-  await phone.page.getByText('Take a folder back to a time').click()
-  await phone.page.getByLabel('Date and time').fill(new Date(before).toISOString().slice(0, 19).replace(/:00$/, ''))
+  await visit(phone, '#/deleted', msg('deleted.title'))
+  await phone.page.getByText(msg('deleted.at')).click()
+  await phone.page
+    .getByLabel(msg('deleted.at.time'))
+    .fill(new Date(before).toISOString().slice(0, 19).replace(/:00$/, ''))
   await checkScreen(phone.page, 'deleted-at')
-  await press(phone, 'Show what changes')
-  await phone.page.getByRole('dialog').getByText('so check them: late.txt').waitFor()
-  await answerDialog(phone, 'Bring back')
-  await phone.page.getByText('2 files are back').waitFor()
+  await press(phone, msg('deleted.at.look'))
+  await phone.page
+    .getByRole('dialog')
+    .getByText(msg('deleted.at.newer', { names: 'late.txt' }))
+    .waitFor()
+  await answerDialog(phone, msg('deleted.back'))
+  await phone.page.getByText(msg('deleted.at.done', { count: 2 })).waitFor()
   assert.deepEqual(await files(), { 'a.txt': 'hers', 'b.txt': 'hers too', 'late.txt': 'only at the second vault' })
 })
 
@@ -231,8 +246,8 @@ test('a slow upload is refused, Retry-After is waited for, and an upstream is re
   await phone.page.route(`${testbed.vault2.url}/s/*/b.txt`, (route) => route.fulfill({ status: 201, headers }), {
     times: 1,
   })
-  await press(phone, 'Move now')
-  await waitForScreen(phone, 'You have moved to Vault Two')
+  await press(phone, msg('moveVault.go'))
+  await waitForScreen(phone, msg('moveVault.done', { to: 'Vault Two' }))
   assert.equal(uploadStatus, 409)
   assert.ok(
     phone.requests.some(
@@ -242,22 +257,22 @@ test('a slow upload is refused, Retry-After is waited for, and an upstream is re
   assert.deepEqual(await files(), { 'a.txt': 'first', 'b.txt': 'second' })
 
   // With an upstream, a deletion is final, so the wallet asks first.
-  await visit(phone, '#/deleted', 'Recently deleted')
-  await waitForText(phone, 'Vault Two keeps no deleted files')
+  await visit(phone, '#/deleted', msg('deleted.title'))
+  await waitForText(phone, msg('deleted.final', { vault: 'Vault Two' }))
   await visit(phone, '#/data/purchases/file/b.txt', 'b.txt')
-  await press(phone, 'Delete file')
-  await phone.page.getByRole('dialog').getByText('cannot be brought back').waitFor()
-  await answerDialog(phone, 'Delete file')
-  await waitForScreen(phone, 'Purchases')
+  await press(phone, msg('file.delete'))
+  await phone.page.getByRole('dialog').getByText(msgLike('deleted.final')).waitFor()
+  await answerDialog(phone, msg('file.delete'))
+  await waitForScreen(phone, msg('shapes.purchase'))
 
   await chooseVault(phone, 'Vault One')
-  await waitForText(phone, 'Vault Two keeps no deleted files')
-  await press(phone, 'Move now')
-  await phone.page.getByRole('dialog').getByText('this cannot be undone').waitFor()
+  await waitForText(phone, msg('moveVault.final', { from: 'Vault Two' }))
+  await press(phone, msg('moveVault.go'))
+  await phone.page.getByRole('dialog').getByText(msgLike('moveVault.agree.final')).waitFor()
   assert.equal((await placesAt(phone, testbed.vault2)).length, 1)
 
-  await answerDialog(phone, 'Delete it')
-  await waitForText(phone, 'and deleted at Vault Two')
+  await answerDialog(phone, msg('moveVault.agree.yes'))
+  await waitForText(phone, msgLike('moveVault.done.body', { from: 'Vault Two' }))
   assert.deepEqual(await files(), { 'a.txt': 'first' })
 })
 
@@ -283,12 +298,12 @@ test('she moves to and from an earlier gate, and finishes a move that an earlier
   await grantOne(phone, { detail: { shapes: ['purchase'] } })
 
   await chooseVault(phone, 'Vault Two')
-  await waitForText(phone, 'Vault Two runs older software')
-  await waitForText(phone, 'Vault Two cannot limit a permission to some records')
+  await waitForText(phone, msg('moveVault.earlier', { to: 'Vault Two' }))
+  await waitForText(phone, msgLike('moveVault.shaped', { to: 'Vault Two' }))
   await checkScreen(phone.page, 'move-earlier')
   await phone.page.route(`${testbed.vault2.url}/dcann/grants`, (route) => route.abort(), { times: 1 })
-  await press(phone, 'Move now')
-  await waitForError(phone, 'The vault does not answer')
+  await press(phone, msg('moveVault.go'))
+  await waitForError(phone, msg('error.gate.unreachable'))
 
   // Rewrite the stored progress in an earlier wallet's format. The holder then changes a copied file, and goes on.
   const sha256 = (data) => createHash('sha256').update(data).digest()
@@ -311,8 +326,8 @@ test('she moves to and from an earlier gate, and finishes a move that an earlier
   await put('a.txt', 'changed after the swap')
   await phone.page.reload()
   await unlockWallet(phone)
-  await press(phone, 'Finish the move')
-  await waitForText(phone, 'and deleted at Vault One')
+  await press(phone, msg('moveVault.goOn'))
+  await waitForText(phone, msgLike('moveVault.done.body', { from: 'Vault One' }))
   await assert.rejects(openAsGrantee(grant), { reason: 'replaced' })
   assert.deepEqual(await files(), { 'a.txt': 'changed after the swap', 'b.txt': 'second' })
 
@@ -328,16 +343,16 @@ test('she moves to and from an earlier gate, and finishes a move that an earlier
     { times: 1 },
   )
 
-  await press(phone, 'Move now')
-  await waitForText(phone, 'and deleted at Vault Two')
+  await press(phone, msg('moveVault.go'))
+  await waitForText(phone, msgLike('moveVault.done.body', { from: 'Vault Two' }))
   assert.deepEqual(await files(), { 'a.txt': 'changed after the swap', 'b.txt': 'second', 'slow.txt': 'slow' })
 
-  await visit(phone, '#/deleted', 'Recently deleted')
+  await visit(phone, '#/deleted', msg('deleted.title'))
   await phone.page
     .getByRole('listitem')
     .filter({ hasText: 'Vault Two' })
-    .getByRole('button', { name: 'Bring back: a.txt' })
+    .getByRole('button', { name: rowButton('deleted.back', 'a.txt') })
     .click()
-  await phone.page.getByText('“a.txt” is back').waitFor()
+  await phone.page.getByText(msg('deleted.done', { name: 'a.txt' })).waitFor()
   assert.equal((await files())['a.txt'], 'first')
 })

@@ -7,7 +7,8 @@ import { createServer } from 'node:http'
 import { join } from 'node:path'
 import { dropResponse, fetchJSON, fetchText, hostURL } from '../lib/http.mjs'
 import { checkScreen, dcann, markSecret, newPhone, register, test, testbed, until } from '../lib/index.mjs'
-import { addFolder, downloadWith, upload, waitForText } from './steps-grants.mjs'
+import { msg, msgLike, rowButton } from '../lib/texts.mjs'
+import { addFolder, downloadWith, revoke, upload, waitForText } from './steps-grants.mjs'
 import { createPassport, followLink, press, visit, waitForError, waitForScreen } from './steps-passport.mjs'
 
 const markup = '<img src=x onerror=alert(1)> Tandems for less'
@@ -86,7 +87,7 @@ const titlesIn = (phone, heading) =>
 async function reopen(phone, hash, title) {
   await phone.page.goto('about:blank')
   await phone.open(hash)
-  await press(phone, 'Open my passport')
+  await press(phone, msg('welcome.open'))
   await waitForScreen(phone, title)
 }
 
@@ -97,22 +98,22 @@ test('she finds offers by a wish and a tag, tells nobody before her yes, and see
   await upload(phone, ['2026.json', '{"Shoes":38}'])
 
   // The holder adds a wish, which is stored encrypted.
-  await followLink(phone, 'Benefits')
-  await waitForScreen(phone, 'Benefits')
+  await followLink(phone, msg('tab.benefits'))
+  await waitForScreen(phone, msg('tab.benefits'))
   await checkScreen(phone.page, 'benefits')
-  await followLink(phone, 'My wishes')
-  await waitForScreen(phone, 'My wishes')
-  await press(phone, 'Add the wish')
-  await waitForError(phone, 'Name the thing that you are looking for')
+  await followLink(phone, msg('wishes.title'))
+  await waitForScreen(phone, msg('wishes.title'))
+  await press(phone, msg('wishes.add'))
+  await waitForError(phone, msgLike('error.wishes.text'))
   markSecret('green tandem')
-  await phone.page.getByLabel('What are you looking for?').fill(' a green  tandem ')
-  await phone.page.getByLabel('Until the end of').selectOption({ index: 3 })
+  await phone.page.getByLabel(msg('wishes.what')).fill(' a green  tandem ')
+  await phone.page.getByLabel(msg('wishes.until')).selectOption({ index: 3 })
 
   const wishUpload = phone.page.waitForRequest(
     (request) => request.method() === 'PUT' && request.url().endsWith('.sealed'),
   )
-  await press(phone, 'Add the wish')
-  await phone.page.getByRole('button', { name: 'Remove: a green tandem' }).waitFor()
+  await press(phone, msg('wishes.add'))
+  await phone.page.getByRole('button', { name: rowButton('wishes.remove', 'a green tandem') }).waitFor()
   await checkScreen(phone.page, 'wishes')
 
   const put = await wishUpload
@@ -123,16 +124,20 @@ test('she finds offers by a wish and a tag, tells nobody before her yes, and see
 
   // Offers that match the wish or the folder's tag come first, also in an emptied browser.
   await phone.clearStorage()
-  await reopen(phone, '#/offers', 'Offers')
-  assert.deepEqual(await titlesIn(phone, 'For you (3)'), ['Tell us how you ride', 'Pick our coffee', markup])
-  assert.ok((await titlesIn(phone, 'Other offers')).includes('A bell'))
+  await reopen(phone, '#/offers', msg('offers.title'))
+  assert.deepEqual(await titlesIn(phone, msg('offers.hers', { count: 3 })), [
+    'Tell us how you ride',
+    'Pick our coffee',
+    markup,
+  ])
+  assert.ok((await titlesIn(phone, msgLike('offers.others'))).includes('A bell'))
   await checkScreen(phone.page, 'offers')
 
   // Opening an offer makes no request. The wallet's polling of the registry and the browser's request for the icon do
   // not count.
   const before = phone.requests.length
   await followLink(phone, 'Tandems for less')
-  await waitForScreen(phone, 'An offer of City Cycles')
+  await waitForScreen(phone, msg('offers.of', { company: 'City Cycles' }))
   await checkScreen(phone.page, 'offer')
 
   const sentURLs = phone.requests.slice(before).map((r) => r.url())
@@ -142,9 +147,9 @@ test('she finds offers by a wish and a tag, tells nobody before her yes, and see
   )
 
   // Declining tells neither a registry nor the company which offer the holder has looked at.
-  await press(phone, 'Choose what to share')
-  await press(phone, 'No, decline')
-  await waitForScreen(phone, 'Offers')
+  await press(phone, msg('offers.choose'))
+  await press(phone, msg('request.no'))
+  await waitForScreen(phone, msg('offers.title'))
 
   const lookUps = phone.requests.filter((r) => r.url().includes('/v1/records/')).map((r) => decodeURIComponent(r.url()))
   const cycles = (await phone.page.getByRole('link', { name: 'A bell' }).getAttribute('href')).split('/')[2]
@@ -155,35 +160,35 @@ test('she finds offers by a wish and a tag, tells nobody before her yes, and see
   assert.deepEqual(new Set(requestedPaths), new Set(['/.well-known/dcann-offers']))
 
   await followLink(phone, 'Pick our coffee')
-  await waitForScreen(phone, 'An offer of Corner Shop')
-  await press(phone, 'Choose what to share')
-  await waitForText(phone, 'Your answer')
+  await waitForScreen(phone, msg('offers.of', { company: 'Corner Shop' }))
+  await press(phone, msg('offers.choose'))
+  await waitForText(phone, msg('request.answer'))
   await checkScreen(phone.page, 'offer-answer')
 
   // The vault takes the holder's yes, but its answer is lost. She opens the offer again, and goes to the shop with the
   // same grant.
   const coffeeOfferHash = new URL(phone.page.url()).hash
   await phone.page.route(`${testbed.vault.url}/dcann/grants`, dropResponse, { times: 1 })
-  await press(phone, 'Yes, allow')
-  await waitForError(phone, 'The vault does not answer')
-  await visit(phone, '#/benefits', 'Benefits')
-  await visit(phone, coffeeOfferHash, 'An offer of Corner Shop')
-  await press(phone, 'Choose what to share')
-  await waitForText(phone, 'You have accepted this offer')
+  await press(phone, msg('request.yes'))
+  await waitForError(phone, msg('error.gate.unreachable'))
+  await visit(phone, '#/benefits', msg('tab.benefits'))
+  await visit(phone, coffeeOfferHash, msg('offers.of', { company: 'Corner Shop' }))
+  await press(phone, msg('offers.choose'))
+  await waitForText(phone, msg('offers.accepted.note'))
   await checkScreen(phone.page, 'offer-accepted')
-  await press(phone, 'Go to Corner Shop')
+  await press(phone, msg('offers.tell', { company: 'Corner Shop' }))
 
   const welcome = phone.page.getByText('Our offer is accepted, and brings 0.50 EUR for each access')
   await welcome.waitFor()
 
   // What the holder has taken back, she can accept anew.
-  await reopen(phone, coffeeOfferHash, 'An offer of Corner Shop')
-  await followLink(phone, 'See the permission')
-  await press(phone, 'Take this permission back')
-  await waitForText(phone, 'This permission has ended for good')
-  await visit(phone, coffeeOfferHash, 'An offer of Corner Shop')
-  await press(phone, 'Choose what to share')
-  await press(phone, 'Yes, allow')
+  await reopen(phone, coffeeOfferHash, msg('offers.of', { company: 'Corner Shop' }))
+  await followLink(phone, msg('request.see'))
+  await revoke(phone)
+  await waitForText(phone, msg('why.revoked'))
+  await visit(phone, coffeeOfferHash, msg('offers.of', { company: 'Corner Shop' }))
+  await press(phone, msg('offers.choose'))
+  await press(phone, msg('request.yes'))
   await welcome.waitFor()
   assert.deepEqual(await phone.context.cookies(), [], 'the shop attaches the grant to no session')
 
@@ -197,40 +202,40 @@ test('she finds offers by a wish and a tag, tells nobody before her yes, and see
     await route.fulfill({ json: list })
   })
 
-  await reopen(phone, `#/offers/${cycles}/bell`, 'This offer cannot be shown')
-  await visit(phone, '#/offers', 'Offers')
+  await reopen(phone, `#/offers/${cycles}/bell`, msg('offers.refused'))
+  await visit(phone, '#/offers', msg('offers.title'))
   assert.doesNotMatch(await phone.page.locator('main').innerText(), /A bell|999/)
 
   await followLink(phone, 'Pick our coffee')
-  await waitForText(phone, 'You have accepted this offer')
+  await waitForText(phone, msg('offers.accepted.note'))
 
-  await visit(phone, '#/owed', 'What I am owed')
+  await visit(phone, '#/owed', msg('statement.title'))
   await waitForText(phone, 'Corner Shop · €0.50')
   await checkScreen(phone.page, 'owed')
   assert.match(
-    readFileSync(await downloadWith(phone, 'Save as a table'), 'utf8'),
+    readFileSync(await downloadWith(phone, msg('looked.table')), 'utf8'),
     /\r\n"Corner Shop","did:[^"]+","bciq\w+","beans",.*,"0","1","0.50","EUR","access","","0.50","complete"\r\n[^\n]*"0.00","complete"\r\n$/,
   )
 
   // The vault that the holder has left is gone, and with it the grant that has earned the money.
-  await visit(phone, '#/move-vault', 'Move to another vault')
+  await visit(phone, '#/move-vault', msg('moveVault.title'))
   await phone.page.getByLabel('Vault Two').check()
-  await press(phone, 'Continue')
-  await press(phone, 'Move now')
-  await waitForScreen(phone, 'You have moved to Vault Two')
+  await press(phone, msg('continue'))
+  await press(phone, msg('moveVault.go'))
+  await waitForScreen(phone, msg('moveVault.done', { to: 'Vault Two' }))
   await phone.page.route(`${testbed.vault.url}/**`, (route) => route.abort())
-  await visit(phone, '#/owed', 'What I am owed')
-  await waitForText(phone, 'Your permissions at Vault One are missing here')
+  await visit(phone, '#/owed', msg('statement.title'))
+  await waitForText(phone, msg('permissions.unreached', { vault: 'Vault One' }))
   await checkScreen(phone.page, 'owed-incomplete')
   assert.match(
-    readFileSync(await downloadWith(phone, 'Save as a table'), 'utf8'),
+    readFileSync(await downloadWith(phone, msg('looked.table')), 'utf8'),
     /"receipts"\r\n[^\n]*"incomplete"\r\n$/,
   )
 
-  await phone.page.getByLabel('Language').selectOption('de')
-  await visit(phone, '#/offers', 'Angebote')
+  await phone.page.getByLabel(msg('language')).selectOption('de')
+  await visit(phone, '#/offers', msg('offers.title', {}, 'de'))
   await checkScreen(phone.page, 'offers-german')
-  await visit(phone, '#/wishes', 'Meine Wünsche')
-  await press(phone, 'Entfernen: a green tandem')
-  await waitForText(phone, 'Sie haben noch keine Wünsche')
+  await visit(phone, '#/wishes', msg('wishes.title', {}, 'de'))
+  await press(phone, `${msg('wishes.remove', {}, 'de')}: a green tandem`)
+  await waitForText(phone, msg('wishes.none', {}, 'de'))
 })

@@ -6,6 +6,7 @@ import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { newPhone, test, testbed, until } from '../lib/index.mjs'
 import { repository } from '../lib/testbed.mjs'
+import { msg, serveEarlierModule } from '../lib/texts.mjs'
 import { addFolder, requestLink, waitForText } from './steps-grants.mjs'
 import { createPassport, press, unlockWallet, visit, waitForScreen } from './steps-passport.mjs'
 
@@ -114,7 +115,7 @@ test('what 895a4e1 has stored opens, a tab follows each upgrade to the same plac
     ({ pathname }) => /^\/(page|registry)\/.*\.js$/.test(pathname),
     (route) => {
       const { pathname } = new URL(route.request().url())
-      return route.fulfill({ path: join(releaseDir, pathname.startsWith('/page/') ? wallet : '', pathname) })
+      return serveEarlierModule(route, join(releaseDir, pathname.startsWith('/page/') ? wallet : '', pathname))
     },
   )
 
@@ -123,30 +124,30 @@ test('what 895a4e1 has stored opens, a tab follows each upgrade to the same plac
   await phone.page.unrouteAll({ behavior: 'wait' })
 
   // The earlier modules are gone now, so the next screen reloads the tab into the present release.
-  await visit(phone, '#/history', 'Welcome back')
+  await visit(phone, '#/history', msg('welcome.back'))
   phone.requests.length = 0 // those of the earlier release
   await unlockWallet(phone)
-  await waitForScreen(phone, 'History')
-  await visit(phone, '#/data', 'My data')
+  await waitForScreen(phone, msg('history.title'))
+  await visit(phone, '#/data', msg('tab.data'))
   await waitForText(phone, 'Kept')
 
   // Simulate another upgrade: modules answer 404 once, so the tab reloads, locked, at the same route.
   await phone.page.route('**/files/**', (route) => route.fulfill({ status: 404 }), { times: 1 })
   await phone.page.route('**/ui/upgrade.js', (route) => route.fulfill({ status: 404 }), { times: 1 })
-  await visit(phone, '#/help', 'Help')
-  await phone.page.getByRole('button', { name: 'Lock' }).waitFor({ state: 'detached' })
-  await visit(phone, '#/welcome', 'Welcome back')
+  await visit(phone, '#/help', msg('help'))
+  await phone.page.getByRole('button', { name: msg('lock') }).waitFor({ state: 'detached' })
+  await visit(phone, '#/welcome', msg('welcome.back'))
   await unlockWallet(phone)
 
   // A second tab has no passkey to unlock with, so it draws the wallet's frame directly to get the button Lock.
   const tab = await phone.context.newPage()
   await tab.goto(`${testbed.wallet.url}/#/help`)
-  await tab.getByRole('heading', { name: 'Help' }).waitFor()
+  await tab.getByRole('heading', { name: msg('help') }).waitFor()
   await tab.evaluate(async () => {
     const { drawFrame } = await import(new URL('ui/frame.js', document.scripts[0].src))
     return drawFrame({ access: 'public' }, {})
   })
 
-  await press({ page: tab }, 'Lock')
-  await waitForScreen(phone, 'Welcome back')
+  await press({ page: tab }, msg('lock'))
+  await waitForScreen(phone, msg('welcome.back'))
 })

@@ -7,11 +7,13 @@ import { createServer, request } from 'node:http'
 import { join } from 'node:path'
 import { shapes } from '../../../../registry/client/js/shapes.js'
 import { checkScreen, dcann, newPhone, register, test, testbed } from '../lib/index.mjs'
+import { msg, msgFirst, msgLike, msgOnly, rowButton } from '../lib/texts.mjs'
 import {
   addFolder,
   downloadWith,
   openAsGrantee,
   requestLink,
+  revoke,
   upload,
   waitForRedirect,
   waitForText,
@@ -29,13 +31,13 @@ import {
   waitForScreen,
 } from './steps-passport.mjs'
 
-const consentTitle = 'Corner Shop asks for your data'
+const consentTitle = msg('request.title', { company: 'Corner Shop' })
 const viewport = { width: 390, height: 844 }
 
 test("an app's embedded browser sends her to her own, with the request", async () => {
   const link = await requestLink()
   const address = `${testbed.wallet.url}/${link}`
-  const advice = 'open this page in your browser'
+  const advice = msg('embedded.advice')
 
   // As on iOS: passkeys seem available, but every prompt is refused.
   const ios = await newPhone({ viewport })
@@ -49,15 +51,15 @@ test("an app's embedded browser sends her to her own, with the request", async (
   await waitForScreen(ios, consentTitle)
   assert.equal(ios.page.url(), address)
 
-  await press(ios, 'Open my passport')
+  await press(ios, msg('welcome.open'))
   await waitForError(ios, advice)
   await checkScreen(ios.page, 'embedded-prompt')
 
   // The prompt fails on a screen with another address.
   await expandOtherOptions(ios)
-  await followLink(ios, 'Get a passport')
-  await ios.page.getByLabel(/^Test country XZ/).check()
-  await press(ios, 'Start without a recovery sheet')
+  await followLink(ios, msg('welcome.begin'))
+  await ios.page.getByLabel(msgFirst('country.test', { code: 'XZ' })).check()
+  await press(ios, msg('addSheet.skip'))
   await waitForError(ios, advice)
   assert.equal(ios.page.url(), address)
 
@@ -67,8 +69,8 @@ test("an app's embedded browser sends her to her own, with the request", async (
   await android.open(link)
   await waitForText(android, advice)
   await checkScreen(android.page, 'embedded-no-passkeys', { first: true })
-  await press(android, 'Copy the link')
-  await android.page.getByText('The link is copied').waitFor()
+  await press(android, msg('embedded.copy'))
+  await android.page.getByText(msg('embedded.copied')).waitFor()
   assert.equal(await android.page.evaluate(() => navigator.clipboard.readText()), address)
   assert.equal(android.page.url(), address)
 })
@@ -89,18 +91,17 @@ test("the consent screen's first view has what she decides on, in each language"
       onward: 'processors',
     },
   })
-  const facts = {
-    de: [`${name} bittet`, 'versand.example', 'seit Januar 2026', 'Einziger Zweck', '90 Tage, oder', 'Nur an Firmen'],
-    en: [
-      `${name} asks`,
-      'versand.example',
-      'since January 2026',
-      'They use it only for',
-      '90 days, or',
-      'Only to firms',
-    ],
-  }
-
+  /** @type {(language: string, month: string) => string[]} */
+  const factsIn = (language, month) => [
+    msg('request.title', { company: name }, language),
+    'versand.example',
+    month,
+    msg('terms.purpose', {}, language),
+    msg('request.long', { days: msg('days', { count: 90 }, language) }, language),
+    msg('terms.keep', {}, language),
+    msg('terms.onward.processors', {}, language),
+  ]
+  const facts = { de: factsIn('de', 'Januar 2026'), en: factsIn('en', 'January 2026') }
   const phone = await newPhone({ viewport })
   async function checkFirstView(screen) {
     for (const [language, texts] of Object.entries(facts)) {
@@ -139,8 +140,8 @@ test('with a wrong clock she grants, signs in and revokes', async () => {
     await phone.page.clock.setSystemTime(Date.now() + seconds * 1000)
     const link = await requestLink({ links: [{ type: 'urn:dcann:signin' }] })
     await phone.open(link)
-    await press(phone, 'Sign in')
-    await press(phone, 'Yes, allow')
+    await press(phone, msg('login.yes'))
+    await press(phone, msg('request.yes'))
     await waitForRedirect(phone)
 
     const { name } = JSON.parse(
@@ -150,8 +151,8 @@ test('with a wrong clock she grants, signs in and revokes', async () => {
 
     await phone.open('#/permissions')
     await unlockWallet(phone)
-    await press(phone, 'Take back: Corner Shop')
-    await phone.page.getByText('All taken back').waitFor()
+    await revoke(phone, rowButton('grant.revoke', 'Corner Shop'))
+    await phone.page.getByText(msgLike('company.revoked')).waitFor()
     await assert.rejects(openAsGrantee(name), { reason: 'revoked' }, `${seconds} s`)
   }
 })
@@ -182,60 +183,60 @@ test('a grant that the wallet cannot read is shown, and ends with the others or 
     await route.fulfill({ response, json })
   })
 
-  await visit(phone, '#/permissions', 'Permissions')
-  await waitForText(phone, 'Cannot be read (2)')
+  await visit(phone, '#/permissions', msg('tab.permissions'))
+  await waitForText(phone, msg('unreadable.title', { count: 2 }))
   await waitForText(phone, opaqueGrant)
   await checkScreen(phone.page, 'unreadable', { first: true })
 
-  await visit(phone, '#/move-vault', 'Move to another vault')
+  await visit(phone, '#/move-vault', msg('moveVault.title'))
   await phone.page.getByLabel('Vault Two').check()
-  await press(phone, 'Continue')
-  await waitForText(phone, '2 permissions that this wallet cannot read do not move')
+  await press(phone, msg('continue'))
+  await waitForText(phone, msg('unreadable.move', { count: 2 }))
   await checkScreen(phone.page, 'unreadable-move')
 
   // This browser has kept the grants as it signed them. Another one cannot put them into the holder's copy.
   await asOtherDevice(phone)
-  await downloadWith(phone, 'Download everything')
-  await waitForError(phone, '2 permissions that this wallet cannot read are not in the copy')
+  await downloadWith(phone, msg('data.download'))
+  await waitForError(phone, msg('unreadable.copy', { count: 2 }))
 
   // The request that revokes the newer grant is lost, and is repeated when the holder next opens the wallet.
   await visit(phone, `#/company/${testbed.shop.id}`, 'Corner Shop')
   await phone.page.route(`**/dcann/grants/${newerGrant}`, (route) => route.abort(), { times: 1 })
-  await press(phone, 'Take all back')
-  await waitForError(phone, '2 permissions that this wallet cannot read are not taken back')
+  await revoke(phone, msg('company.revoke'))
+  await waitForError(phone, msg('unreadable.left', { count: 2 }))
   await assertRevoked(plainGrant)
 
   await openAsGrantee(newerGrant)
   await phone.page.reload()
   await unlockWallet(phone)
-  await waitForText(phone, 'Cannot be read (1)')
+  await waitForText(phone, msg('unreadable.title', { count: 1 }))
   await assertRevoked(newerGrant)
 
   // The opaque grant names no readable company, so it must be revoked on its own.
-  await press(phone, 'Take all back')
-  await waitForError(phone, 'may be theirs too')
+  await revoke(phone, msg('company.revoke'))
+  await waitForError(phone, msgLike('error.company.unreadable'))
   await checkScreen(phone.page, 'unreadable-left')
   await openAsGrantee(opaqueGrant)
-  await visit(phone, `#/permissions/${opaqueGrant}`, 'Permissions')
+  await visit(phone, `#/permissions/${opaqueGrant}`, msg('tab.permissions'))
   await waitForText(phone, opaqueGrant)
-  await visit(phone, '#/data', 'My data')
-  await waitForText(phone, 'May be shared')
-  assert.doesNotMatch(await phone.page.locator('main').innerText(), /Private/)
+  await visit(phone, '#/data', msg('tab.data'))
+  await waitForText(phone, msg('unreadable.badge'))
+  assert.doesNotMatch(await phone.page.locator('main').innerText(), msgLike('folder.granted'))
 
-  await visit(phone, '#/data/purchases', 'Purchases')
+  await visit(phone, '#/data/purchases', msg('shapes.purchase'))
   await waitForText(phone, opaqueGrant)
   await checkScreen(phone.page, 'unreadable-folder')
-  await press(phone, /^Take back: Unknown company/)
-  await waitForText(phone, /^Private$/)
+  await revoke(phone, new RegExp(`^${rowButton('grant.revoke', msg('unreadable.nobody'))}`))
+  await waitForText(phone, msgOnly('folder.granted'))
   await assertRevoked(opaqueGrant)
 
   // Deleting a folder revokes its unreadable grants, which would otherwise come back with the folder.
   newerGrant = await grantOne(phone)
-  await visit(phone, '#/data/purchases', 'Purchases')
-  await waitForText(phone, 'Cannot be read (1)')
-  await press(phone, 'Delete folder')
-  await answerDialog(phone, 'Delete folder')
-  await waitForText(phone, 'Nothing here yet')
+  await visit(phone, '#/data/purchases', msg('shapes.purchase'))
+  await waitForText(phone, msg('unreadable.title', { count: 1 }))
+  await press(phone, msg('folder.delete'))
+  await answerDialog(phone, msg('folder.delete'))
+  await waitForText(phone, msg('data.none'))
   await assertRevoked(newerGrant)
   await phone.page.unrouteAll({ behavior: 'wait' })
 })
@@ -290,8 +291,11 @@ test('a local file that changes stops no other, and her copy arrives over a line
   await phone.page.getByRole('dialog').waitFor()
   for (const path of [small, large]) utimesSync(path, 1e9, 1e9)
   rmSync(gone)
-  await phone.page.getByRole('dialog').getByRole('button', { name: 'Replace' }).click()
-  await waitForError(phone, 'on this device: small.txt, large.bin and gone.txt')
+  await phone.page
+    .getByRole('dialog')
+    .getByRole('button', { name: msg('file.replace') })
+    .click()
+  await waitForError(phone, msg('error.upload.local', { names: 'small.txt, large.bin and gone.txt' }))
   await waitForText(phone, 'film.bin')
   await checkScreen(phone.page, 'upload-local')
 
@@ -300,6 +304,6 @@ test('a local file that changes stops no other, and her copy arrives over a line
   await phone.page.route('**/film.bin', (route) =>
     route.continue({ url: route.request().url().replace(testbed.vault.url, connection.url) }),
   )
-  assert.ok(readFileSync(await downloadWith(phone, 'Download this folder')).includes(content))
+  assert.ok(readFileSync(await downloadWith(phone, msg('folder.download'))).includes(content))
   assert.ok(connection.breaks >= 3, `${connection.breaks} breaks`)
 })

@@ -6,6 +6,7 @@ import { createServer } from 'node:http'
 import { join } from 'node:path'
 import { fetchJSON, fetchText, hostURL } from '../lib/http.mjs'
 import { checkScreen, dcann, newPhone, test, testbed } from '../lib/index.mjs'
+import { msg, msgFirst, msgLike } from '../lib/texts.mjs'
 import {
   answerDialog,
   confirmSheet,
@@ -13,6 +14,7 @@ import {
   followLink,
   press,
   readSheet,
+  sheetAnswer,
   typeSheet,
   unlockWallet,
   visit,
@@ -27,8 +29,8 @@ const recordOf = (id) => fetchJSON(`${testbed.xz.url}/v1/records/${id}`)
 /** @param {import('../lib/phone.mjs').Phone} phone */
 async function beginAndReadSheet(phone) {
   await phone.open('#/begin')
-  await phone.page.getByLabel(/^Test country XZ/).check()
-  await press(phone, 'Continue')
+  await phone.page.getByLabel(msgFirst('country.test', { code: 'XZ' })).check()
+  await press(phone, msg('continue'))
   return readSheet(phone)
 }
 
@@ -53,22 +55,25 @@ test('a passkey alone opens the passport, also after the storage was cleared', a
     'the words are stored',
   )
 
-  await visit(phone, '#/safety', 'Safety')
+  await visit(phone, '#/safety', msg('tab.safety'))
   await checkScreen(phone.page, 'safety')
 
-  await press(phone, 'Lock')
-  await waitForScreen(phone, 'Welcome back')
+  await press(phone, msg('lock'))
+  await waitForScreen(phone, msg('welcome.back'))
   await checkScreen(phone.page, 'welcome-back')
 
   await phone.clearStorage()
   await phone.open('#/history')
   await unlockWallet(phone)
-  await waitForScreen(phone, 'History')
-  assert.deepEqual(await phone.page.locator('.row-title').allInnerTexts(), ['Device added', 'Passport created'])
+  await waitForScreen(phone, msg('history.title'))
+  assert.deepEqual(await phone.page.locator('.row-title').allInnerTexts(), [
+    msg('change.device.added', { count: 1 }),
+    msg('change.create'),
+  ])
 
-  await phone.page.getByLabel('Language').selectOption('de')
-  await waitForScreen(phone, 'Verlauf')
-  await visit(phone, '#/safety', 'Sicherheit')
+  await phone.page.getByLabel(msg('language')).selectOption('de')
+  await waitForScreen(phone, msg('history.title', {}, 'de'))
+  await visit(phone, '#/safety', msg('tab.safety', {}, 'de'))
   await checkScreen(phone.page, 'safety-german')
 })
 
@@ -78,19 +83,19 @@ test('without PRF the browser keeps the keys, and the sheet stands in when they 
   const sheet = await createPassport(phone, { prf: false })
   await phone.page.reload()
   await unlockWallet(phone)
-  await visit(phone, '#/safety', 'Safety')
-  await phone.page.getByText('so this browser keeps them').waitFor()
+  await visit(phone, '#/safety', msg('tab.safety'))
+  await phone.page.getByText(msg('passkey.inBrowser.note')).waitFor()
 
   await phone.clearStorage()
   await phone.open()
-  await press(phone, 'Open my passport')
-  await waitForError(phone, 'add this device with your recovery sheet')
-  await followLink(phone, 'Use my passport on this device too')
+  await press(phone, msg('welcome.open'))
+  await waitForError(phone, msg('error.passkey.noKeys'))
+  await followLink(phone, msg('welcome.add'))
   await typeSheet(phone, sheet)
-  await press(phone, 'Create a passkey')
+  await press(phone, msg('passkey.create'))
   await phone.page.getByRole('dialog').waitFor()
   await checkScreen(phone.page, 'no-prf')
-  await answerDialog(phone, 'Keep them in this browser')
+  await answerDialog(phone, msg('passkey.inBrowser.yes'))
   await waitForSignIn(phone)
   assert.equal((await recordOf(sheet.id)).record.rotation.length, 3)
 })
@@ -114,16 +119,16 @@ test('a passport is made by keyboard alone, with a clock that is a day ahead, an
   }
 
   await phone.open()
-  await waitForScreen(phone, 'Your data, on your terms')
-  await tabToAndPress('Get a passport')
-  await waitForScreen(phone, 'Get your passport')
-  assert.equal(await phone.page.title(), 'Get your passport · Data passport')
+  await waitForScreen(phone, msg('welcome.title'))
+  await tabToAndPress(msg('welcome.begin'))
+  await waitForScreen(phone, msg('begin.title'))
+  assert.equal(await phone.page.title(), `${msg('begin.title')} · ${msg('app')}`)
 
-  await tabToAndPress('Test country XY', 'ArrowDown')
-  await tabToAndPress('Continue')
+  await tabToAndPress(msg('country.test', { code: 'XY' }), 'ArrowDown')
+  await tabToAndPress(msg('continue'))
   const { id, words } = await readSheet(phone)
-  await tabToAndPress('I have my sheet')
-  await waitForScreen(phone, 'Check your sheet')
+  await tabToAndPress(msg('begin.sheet.done'))
+  await waitForScreen(phone, msg('begin.words'))
 
   // The check asks for three words. Their first four letters suffice, in any case.
   for (let i = 0; i < 3; i++) {
@@ -132,36 +137,52 @@ test('a passport is made by keyboard alone, with a clock that is a day ahead, an
     await phone.page.keyboard.type(` ${words[position - 1].slice(0, 4).toUpperCase()}`)
   }
 
-  await phone.page.keyboard.press('Tab')
-  await phone.page.keyboard.type(id.slice(-6).toUpperCase())
+  // It also asks for three groups of the identifier.
+  for (let i = 0; i < 3; i++) {
+    await phone.page.keyboard.press('Tab')
+    const name = await phone.page.locator(':focus').getAttribute('name')
+    await phone.page.keyboard.type(sheetAnswer({ id, words }, name).toUpperCase())
+  }
   await phone.page.keyboard.press('Enter')
-  await waitForScreen(phone, 'Protect it with a passkey')
-  await tabToAndPress('Create a passkey')
-  await waitForScreen(phone, 'Choose your vault')
+  await waitForScreen(phone, msg('passkey.title'))
+  await tabToAndPress(msg('passkey.create'))
+  await waitForScreen(phone, msg('firstVault.title'))
   assert.equal((await recordOf(id)).seq, 1)
 
   // After 16 idle minutes the wallet is locked.
   await phone.page.clock.setSystemTime(Date.now() + 86_400_000 + 16 * 60_000)
   await phone.page.keyboard.press('Shift')
-  await waitForScreen(phone, 'Welcome back')
+  await waitForScreen(phone, msg('welcome.back'))
 })
 
 test('a wrong word, a lost answer and a reload lose nothing of a new passport', async () => {
   const phone = await newPhone()
   const sheet = await beginAndReadSheet(phone)
-  await press(phone, 'I have my sheet')
+  await press(phone, msg('begin.sheet.done'))
   await confirmSheet(
     phone,
     sheet.words.map((word) => (word === 'zoo' ? 'able' : 'zoo')),
   )
-  await waitForError(phone, /Word \d+ is wrong/)
-  await confirmSheet(phone, sheet.words, sheet.id.slice(0, -1))
-  await waitForError(phone, 'The number ends differently')
+  await waitForError(phone, msgLike('error.sheet.wrong'))
+
+  // Each of the three groups of the identifier is checked: one from each half, and the last.
+  const prefixLength = sheet.id.lastIndexOf(':') + 1
+  for (const [from, to] of [
+    [4, 28],
+    [28, 52],
+    [52, 56],
+  ]) {
+    const id = sheet.id.slice(0, prefixLength + from) + '9'.repeat(to - from) + sheet.id.slice(prefixLength + to)
+    await press(phone, msg('begin.words.back'))
+    await press(phone, msg('begin.sheet.done'))
+    await confirmSheet(phone, sheet.words, id)
+    await waitForError(phone, msg('error.sheet.group'))
+  }
 
   await phone.page.reload()
-  await followLink(phone, 'Go on with that sheet')
-  await phone.page.getByLabel('The 24 words').fill(sheet.words.join('\n')) // the wallet remembers the number
-  await press(phone, 'Continue')
+  await followLink(phone, msg('begin.earlier.link'))
+  await phone.page.getByLabel(msg('recover.words')).fill(sheet.words.join('\n')) // the wallet remembers the number
+  await press(phone, msg('continue'))
 
   // The registry accepts the operation, but its response is lost.
   await phone.page.route(
@@ -173,8 +194,8 @@ test('a wrong word, a lost answer and a reload lose nothing of a new passport', 
     { times: 1 },
   )
 
-  await press(phone, 'Create a passkey')
-  await waitForError(phone, 'may or may not have gone through')
+  await press(phone, msg('passkey.create'))
+  await waitForError(phone, msg('error.unanswered'))
   await checkScreen(phone.page, 'unanswered')
   await phone.open('#/welcome')
   await phone.page.reload()
@@ -193,15 +214,18 @@ test('another result of the PRF, or a passkey that she does not confirm, opens n
       get({ publicKey: { ...options.publicKey, extensions: { prf: { eval: { first: new Uint8Array(1) } } } } })
   })
 
-  await press(phone, 'Open my passport')
-  await waitForError(phone, 'gives keys that your passport does not know')
+  await press(phone, msg('welcome.open'))
+  await waitForError(phone, msg('error.passkey.unlisted'))
   await phone.page.reload()
   await unlockWallet(phone)
 
-  await press(phone, 'Lock')
+  await press(phone, msg('lock'))
   await phone.cdp.send('WebAuthn.setUserVerified', { authenticatorId: phone.authenticatorId, isUserVerified: false })
-  await press(phone, 'Open my passport')
-  await waitForError(phone, 'Your passkey was not confirmed')
+  await press(phone, msg('welcome.open'))
+  await waitForError(phone, msg('error.passkey.missing'))
+  await checkScreen(phone.page, 'no-passkey')
+  await followLink(phone, msg('welcome.useSheet'))
+  await waitForScreen(phone, msg('add-device.title'))
 })
 
 test('a dead country makes no passport, and one that exists still opens', async () => {
@@ -209,19 +233,19 @@ test('a dead country makes no passport, and one that exists still opens', async 
   const newcomerPhone = await newPhone()
   await createPassport(phone, { country: 'xy' })
   await newcomerPhone.open('#/begin')
-  await newcomerPhone.page.getByLabel(/^Test country XY/).check()
+  await newcomerPhone.page.getByLabel(msgFirst('country.test', { code: 'XY' })).check()
   await testbed.xy.stop()
-  await press(newcomerPhone, 'Continue')
-  await waitForError(newcomerPhone, 'The registry cannot answer right now')
+  await press(newcomerPhone, msg('continue'))
+  await waitForError(newcomerPhone, msg('error.registry.unavailable'))
 
   await phone.open('#/safety')
   await phone.page.reload()
   await unlockWallet(phone)
-  await phone.page.getByText('You can still take back permissions').waitFor()
+  await phone.page.getByText(msg('banner.offline')).waitFor()
   await testbed.xy.start()
   await phone.page.evaluate(() => dispatchEvent(new Event('online'))) // makes the wallet poll at once
-  await phone.page.getByText('You can still take back permissions').waitFor({ state: 'detached', timeout: 120_000 })
-  await press(newcomerPhone, 'Continue')
+  await phone.page.getByText(msg('banner.offline')).waitFor({ state: 'detached', timeout: 120_000 })
+  await press(newcomerPhone, msg('continue'))
   await readSheet(newcomerPhone)
 })
 
@@ -240,14 +264,14 @@ test('the wallet does not run in a frame, even if a proxy drops its headers', as
   await phone.page.goto(`http://localhost:${site.address().port}/`)
 
   const frame = phone.page.frameLocator('iframe')
-  await frame.getByText('Another site is showing the wallet').waitFor()
+  await frame.getByText(msg('error.framed')).waitFor()
   assert.equal(await frame.getByRole('button').count(), 0)
 })
 
 test('the command line takes over a passport of the browser, from the saved sheet', async () => {
   const phone = await newPhone()
   const { id, words } = await beginAndReadSheet(phone)
-  const [saved] = await Promise.all([phone.page.waitForEvent('download'), press(phone, 'Save as a file')])
+  const [saved] = await Promise.all([phone.page.waitForEvent('download'), press(phone, msg('begin.save'))])
   await saved.saveAs(join(testbed.dir, 'of-browser.txt'))
   assert.ok(
     readFileSync(join(testbed.dir, 'of-browser.txt'), 'utf8').includes(testbed.wallet.url),
@@ -265,30 +289,30 @@ test('the command line takes over a passport of the browser, from the saved shee
   const shots = process.env.JOURNEY_SHOTS
   if (shots) await phone.page.screenshot({ path: join(shots, 'sheet-print.png'), fullPage: true })
   await phone.page.emulateMedia({ media: null })
-  await press(phone, 'I have my sheet')
+  await press(phone, msg('begin.sheet.done'))
   await confirmSheet(phone, words)
-  await press(phone, 'Create a passkey')
-  await press(phone, 'Choose later')
+  await press(phone, msg('passkey.create'))
+  await press(phone, msg('firstVault.later'))
 
   await dcann('wallet recover --yes of-browser.txt', { wallet: 'of-browser' })
   assert.equal((await recordOf(id)).seq, 2)
   await phone.open('#/safety')
   await phone.page.reload()
   await unlockWallet(phone)
-  await phone.page.getByText('This device was taken out of your passport').waitFor()
+  await phone.page.getByText(msg('safety.removed')).waitFor()
 })
 
 test('the browser joins a passport of the command line, from its file', async () => {
   const id = await dcann('wallet init --sheet of-terminal.txt', { wallet: 'of-terminal' })
   const phone = await newPhone()
   await phone.open('#/add-device')
-  await waitForScreen(phone, 'Use your recovery sheet')
+  await waitForScreen(phone, msg('add-device.title'))
   await checkScreen(phone.page, 'add-device')
 
-  const file = phone.page.getByLabel('The saved file')
+  const file = phone.page.getByLabel(msg('recover.file'))
   await file.setInputFiles({ name: 'sheet.pdf', mimeType: 'application/pdf', buffer: Buffer.from('%PDF-1.7') })
-  await press(phone, 'Continue')
-  await waitForError(phone, 'cannot read PDFs or documents')
+  await press(phone, msg('continue'))
+  await waitForError(phone, msg('error.sheet.not-text'))
 
   const text = readFileSync(join(testbed.dir, 'of-terminal.txt'), 'utf8')
   await file.setInputFiles({
@@ -296,18 +320,18 @@ test('the browser joins a passport of the command line, from its file', async ()
     mimeType: 'text/plain',
     buffer: Buffer.from(`\ufeff${text}`, 'utf16le'),
   })
-  await phone.page.getByText('cannot read PDFs or documents').waitFor({ state: 'detached' })
-  await press(phone, 'Continue')
-  await press(phone, 'Create a passkey')
+  await phone.page.getByText(msg('error.sheet.not-text')).waitFor({ state: 'detached' })
+  await press(phone, msg('continue'))
+  await press(phone, msg('passkey.create'))
   await waitForSignIn(phone)
-  await visit(phone, '#/safety', 'Safety')
+  await visit(phone, '#/safety', msg('tab.safety'))
   await phone.page.getByText(id, { exact: true }).waitFor()
 
   // The browser removes the command line's keys, which were the first.
-  await phone.page.getByRole('button', { name: /^Remove the device/ }).click()
+  await phone.page.getByRole('button', { name: msgFirst('safety.remove.label') }).click()
   await checkScreen(phone.page, 'remove-device')
-  await answerDialog(phone, 'Remove')
-  await phone.page.getByText('The device was removed').waitFor()
+  await answerDialog(phone, msg('safety.remove'))
+  await phone.page.getByText(msg('safety.remove.done')).waitFor()
 
   const { record } = await recordOf(id)
   assert.equal(record.rotation.length, 2)
@@ -332,7 +356,7 @@ test('hostile names of countries and vaults stay text', async () => {
   }
 
   await phone.open('#/begin')
-  await phone.page.getByText(`Run by ${name}`).waitFor()
+  await phone.page.getByText(msg('begin.operator', { operator: name })).waitFor()
   await checkScreen(phone.page, 'hostile-country')
   await phone.open('#/%3Cimg%20src=x%3E%')
   await createPassport(phone, { vault: name })

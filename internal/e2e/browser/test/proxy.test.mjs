@@ -3,12 +3,14 @@
 import assert from 'node:assert/strict'
 import { readGrant } from '../../../../registry/client/js/index.js'
 import { newPhone, test, testbed, until } from '../lib/index.mjs'
+import { msg, msgLike, rowButton } from '../lib/texts.mjs'
 import {
   addFolder,
   chooseFiles,
   downloadWith,
   openAsGrantee,
   requestLink,
+  revoke,
   waitForRedirect,
   waitForText,
 } from './steps-grants.mjs'
@@ -51,7 +53,7 @@ async function reopen(phone) {
   await phone.page.goto('about:blank')
   await phone.open()
   await unlockWallet(phone)
-  await waitForScreen(phone, 'My data')
+  await waitForScreen(phone, msg('tab.data'))
 }
 
 /**
@@ -59,10 +61,10 @@ async function reopen(phone) {
  * grant, and the request.
  */
 async function approveWithFault(phone, fault, changes) {
-  await visit(phone, await requestLink(changes), 'Corner Shop asks for your data')
+  await visit(phone, await requestLink(changes), msg('request.title', { company: 'Corner Shop' }))
   await phone.page.route('**/dcann/grants', fault, { times: 1 })
-  const [deposit] = await Promise.all([phone.page.waitForRequest('**/dcann/grants'), press(phone, 'Yes, allow')])
-  await waitForError(phone, 'The vault does not answer')
+  const [deposit] = await Promise.all([phone.page.waitForRequest('**/dcann/grants'), press(phone, msg('request.yes'))])
+  await waitForError(phone, msg('error.gate.unreachable'))
 
   const init = { method: 'POST', headers: deposit.headers(), body: deposit.postData() }
   return { name: (await readGrant(init.body)).name, init }
@@ -76,15 +78,15 @@ test('her no and her revocation hold, whatever the proxy does', async () => {
   // The gate stores the grant, and is unreachable when the holder then declines.
   const storedGrant = await approveWithFault(phone, loseResponse)
   await phone.page.route(`${testbed.vault.url}/**`, proxyPage(404))
-  await press(phone, 'No, decline')
-  await waitForError(phone, 'Your earlier yes may have reached the vault')
+  await press(phone, msg('request.no'))
+  await waitForError(phone, msgLike('error.request.unsettled'))
   await openAsGrantee(storedGrant.name)
   await reopen(phone)
   await waitForRevocation(storedGrant.name)
 
   // The proxy delivers the grant only after the holder has declined.
   const delayedGrant = await approveWithFault(phone, proxyPage(504))
-  await press(phone, 'No, decline')
+  await press(phone, msg('request.no'))
   assert.equal((await waitForRedirect(phone)).get('error'), 'access_denied')
 
   await fetch(`${testbed.vault.url}/dcann/grants`, delayedGrant.init)
@@ -94,7 +96,7 @@ test('her no and her revocation hold, whatever the proxy does', async () => {
   // A reload locks the wallet before the holder cancels a sign-in.
   const signInGrant = await approveWithFault(phone, loseResponse, { links: [{ type: 'urn:dcann:signin' }] })
   await phone.page.reload()
-  await press(phone, 'Cancel')
+  await press(phone, msg('cancel'))
   assert.equal((await waitForRedirect(phone)).get('error'), 'access_denied')
   await assert.rejects(openAsGrantee(signInGrant.name), { reason: 'revoked' })
 
@@ -103,16 +105,19 @@ test('her no and her revocation hold, whatever the proxy does', async () => {
   const name = await grantOne(phone)
   await visit(phone, `#/permissions/${name}`, 'Corner Shop')
   await phone.page.route('**/dcann/grants', proxyPage(504), { times: 1 })
-  await press(phone, 'Renew')
+  await press(phone, msg('grant.renew'))
 
-  const [renewal] = await Promise.all([phone.page.waitForRequest('**/dcann/grants'), answerDialog(phone, 'Renew')])
-  await waitForError(phone, 'The vault does not answer')
+  const [renewal] = await Promise.all([
+    phone.page.waitForRequest('**/dcann/grants'),
+    answerDialog(phone, msg('grant.renew')),
+  ])
+  await waitForError(phone, msg('error.gate.unreachable'))
   await phone.page.route('**/dcann/grants/*', proxyPage(404))
-  await press(phone, 'Take this permission back')
-  await answerDialog(phone, 'Cancel')
-  await waitForError(phone, 'not taken back yet')
-  await visit(phone, '#/permissions', 'Permissions')
-  await waitForText(phone, 'no confirmation yet from Vault One')
+  await revoke(phone)
+  await answerDialog(phone, msg('cancel'))
+  await waitForError(phone, msg('error.grant.silent'))
+  await visit(phone, '#/permissions', msg('tab.permissions'))
+  await waitForText(phone, msgLike('grant.unconfirmed', { vaults: 'Vault One' }))
   await reopen(phone)
   await waitForRevocation(name)
   await waitForRevocation((await readGrant(renewal.postData())).name) // so it cannot come alive if it arrives late
@@ -125,28 +130,28 @@ test('no file is lost to a page, a repeat, a move or the closing of her passport
   // The proxy's own page with status 200 does not count as a stored file.
   await phone.page.route('**/s/*/nowhere.txt', proxyPage(200))
   await chooseFiles(phone, ['nowhere.txt', 'text'])
-  await waitForError(phone, 'The vault does not answer')
+  await waitForError(phone, msg('error.gate.unreachable'))
 
   // The holder restores the good version of a file, and the response is lost. Neither a second press nor a reloaded
   // list may bring the bad version back.
   await put('a.txt', 'good')
   for (const atOnce of [true, false]) {
     await put('a.txt', 'rubbish')
-    await visit(phone, '#/data', 'My data')
-    await visit(phone, '#/deleted', 'Recently deleted')
+    await visit(phone, '#/data', msg('tab.data'))
+    await visit(phone, '#/deleted', msg('deleted.title'))
     await phone.page.route('**/dcann/deleted/*', loseResponse, { times: 1 })
 
-    const newest = phone.page.getByRole('button', { name: 'Bring back: a.txt' }).first()
+    const newest = phone.page.getByRole('button', { name: rowButton('deleted.back', 'a.txt') }).first()
     await newest.click()
-    await waitForError(phone, 'The vault does not answer')
+    await waitForError(phone, msg('error.gate.unreachable'))
     if (atOnce) {
       await newest.click()
     } else {
-      await visit(phone, '#/data', 'My data')
-      await visit(phone, '#/deleted', 'Recently deleted')
+      await visit(phone, '#/data', msg('tab.data'))
+      await visit(phone, '#/deleted', msg('deleted.title'))
     }
 
-    await phone.page.getByText(atOnce ? '“a.txt” is back' : 'Your last try has worked').waitFor()
+    await phone.page.getByText(atOnce ? msg('deleted.done', { name: 'a.txt' }) : msgLike('deleted.cameBack')).waitFor()
     assert.deepEqual(await files(), { 'a.txt': 'good' })
   }
 
@@ -166,27 +171,30 @@ test('no file is lost to a page, a repeat, a move or the closing of her passport
     { times: 1 },
   )
 
-  await press(phone, 'Move now')
-  await answerDialog(phone, 'Delete it')
-  await waitForText(phone, 'their copies stay')
+  await press(phone, msg('moveVault.go'))
+  await answerDialog(phone, msg('moveVault.agree.yes'))
+  await waitForText(phone, msgLike('moveVault.found.spared'))
   assert.deepEqual(await files(), { 'a.txt': 'good', 'b.txt': 'her last' })
 
   async function download() {
-    await visit(phone, '#/safety', 'Safety')
-    await downloadWith(phone, 'Download everything')
+    await visit(phone, '#/safety', msg('tab.safety'))
+    await downloadWith(phone, msg('data.download'))
   }
 
   async function closePassport() {
-    await visit(phone, '#/leave', 'Close my passport')
-    await press(phone, 'Delete and close')
-    await answerDialog(phone, 'Delete and close')
+    await visit(phone, '#/leave', msg('leave.title'))
+    await press(phone, msg('leave.close'))
+    await answerDialog(phone, msg('leave.close'))
   }
 
   // Another device adds a file after the download. Closing the passport warns of that, and blocks writes meanwhile.
   await download()
   await put('after.txt', 'after the copy')
   await closePassport()
-  await phone.page.getByRole('dialog').getByText('may lack files of Purchases').waitFor()
+  await phone.page
+    .getByRole('dialog')
+    .getByText(msg('leave.changed.body', { folders: 'Purchases' }))
+    .waitFor()
   await assert.rejects(put('frozen.txt', 'refused'))
 
   // The tab dies at that warning. A browser without the stored progress can still call the closing off.
@@ -194,10 +202,10 @@ test('no file is lost to a page, a repeat, a move or the closing of her passport
     localStorage.removeItem(Object.keys(localStorage).find((key) => key.endsWith('/steps'))),
   )
   await reopen(phone)
-  await waitForText(phone, 'You began to close your passport')
-  await visit(phone, '#/leave', 'Close my passport')
-  await press(phone, 'Keep my passport')
-  await phone.page.getByText('You began this before').waitFor({ state: 'detached' })
+  await waitForText(phone, msg('unfinished.leave'))
+  await visit(phone, '#/leave', msg('leave.title'))
+  await press(phone, msg('leave.stay'))
+  await phone.page.getByText(msg('leave.begun')).waitFor({ state: 'detached' })
   await put('thawed.txt', 'stored')
 
   // The proxy's own page does not count as a confirmed deletion.
@@ -206,12 +214,15 @@ test('no file is lost to a page, a repeat, a move or the closing of her passport
     times: 1,
   })
   await closePassport()
-  await phone.page.getByRole('dialog').getByText('Vault Two has not confirmed').waitFor()
-  await answerDialog(phone, 'Try later')
-  await waitForText(phone, 'You began this before')
-  await press(phone, 'Delete and close')
-  await answerDialog(phone, 'Delete and close')
-  await waitForScreen(phone, 'Your passport is closed')
+  await phone.page
+    .getByRole('dialog')
+    .getByText(msg('error.vault.undeleted', { vault: 'Vault Two' }))
+    .waitFor()
+  await answerDialog(phone, msg('leave.later'))
+  await waitForText(phone, msg('leave.begun'))
+  await press(phone, msg('leave.close'))
+  await answerDialog(phone, msg('leave.close'))
+  await waitForScreen(phone, msg('leave.closed'))
 })
 
 test('a vault without a gate is named as a possible cause', async () => {
@@ -233,9 +244,12 @@ test('a vault without a gate is named as a possible cause', async () => {
     await phone.page.goto('about:blank')
     await phone.open('#/data/purchases')
     await unlockWallet(phone)
-    await waitForError(phone, 'The vault does not answer')
+    await waitForError(phone, msg('error.gate.unreachable'))
     assert.equal(
-      await phone.page.getByRole('alert').filter({ hasText: 'runs a “gate”' }).count(),
+      await phone.page
+        .getByRole('alert')
+        .filter({ hasText: msg('error.gate.not-discovered') })
+        .count(),
       mayHaveNoGate ? 1 : 0,
     )
   }

@@ -5,6 +5,7 @@ import { createHash } from 'node:crypto'
 import { signText } from '../../../../registry/client/js/jws.js'
 import { fetchText, hostURL } from '../lib/http.mjs'
 import { checkScreen, markSecret, month, newPhone, test, testbed, until } from '../lib/index.mjs'
+import { msg, msgFirst, msgLike, msgOnly, rowButton } from '../lib/texts.mjs'
 import { addFolder, signerOf, waitForText } from './steps-grants.mjs'
 import {
   answerDialog,
@@ -52,9 +53,9 @@ function otherDevice(phone, shape) {
 async function createStrand(phone, shape, kind, title) {
   await addFolder(phone, `records ${shape}`, { kind })
   await visit(phone, `#/records/${shape}`, title)
-  await waitForText(phone, 'no such records yet')
-  await followLink(phone, /^Back$/)
-  await waitForScreen(phone, 'My data')
+  await waitForText(phone, msg('records.none'))
+  await followLink(phone, msgOnly('back'))
+  await waitForScreen(phone, msg('tab.data'))
   return otherDevice(phone, shape)
 }
 
@@ -86,40 +87,40 @@ const chartRows = (phone, heading, nth = 0) =>
     .evaluateAll((rows) => rows.map((row) => [...row.cells].map((cell) => cell.textContent)))
 
 async function search(phone, query) {
-  await phone.page.getByLabel('Search for').fill(query)
-  await press(phone, 'Search')
+  await phone.page.getByLabel(msg('records.query')).fill(query)
+  await press(phone, msg('records.search'))
 }
 
 async function testDetailsForm(phone) {
-  await followLink(phone, 'Name and addresses')
-  await phone.page.getByLabel('Full name').fill(` Ada  ${markup}`)
-  await phone.page.getByLabel('Email address').fill('ada.example.org')
-  await phone.page.getByLabel('Town or city').fill('Bonn')
-  await press(phone, 'Save')
-  await waitForError(phone, 'not an email address')
+  await followLink(phone, msg('details.title'))
+  await phone.page.getByLabel(msg('details.name')).fill(` Ada  ${markup}`)
+  await phone.page.getByLabel(msg('details.email')).fill('ada.example.org')
+  await phone.page.getByLabel(msg('details.locality')).fill('Bonn')
+  await press(phone, msg('form.save'))
+  await waitForError(phone, msg('error.details.email'))
   assert.deepEqual(
     phone.requests.filter((r) => r.method() === 'PUT'),
     [],
   )
 
-  await phone.page.getByLabel('Email address').fill('ada@example.org')
-  await press(phone, 'Save')
-  await waitForScreen(phone, 'My data')
+  await phone.page.getByLabel(msg('details.email')).fill('ada@example.org')
+  await press(phone, msg('form.save'))
+  await waitForScreen(phone, msg('tab.data'))
   await waitForText(phone, 'Postal address, Email address and Name')
 
-  await followLink(phone, 'Name and addresses')
-  await waitForScreen(phone, 'Name and addresses')
-  assert.equal(await phone.page.getByLabel('Full name').inputValue(), `Ada ${markup}`)
+  await followLink(phone, msg('details.title'))
+  await waitForScreen(phone, msg('details.title'))
+  assert.equal(await phone.page.getByLabel(msg('details.name')).inputValue(), `Ada ${markup}`)
 
   await checkScreen(phone.page, 'details')
 
   // Another device changes the address while the form is open. Saving keeps what that device has added.
   const address = otherDevice(phone, 'address')
   await address.put('current', toNDJSON([{ id: 'a', floor: 2, address: { locality: 'Bonn', country: 'DE' } }]))
-  await phone.page.getByLabel('Town or city').fill('Köln')
-  await phone.page.getByLabel('Email address').fill('')
-  await press(phone, 'Save')
-  await waitForScreen(phone, 'My data')
+  await phone.page.getByLabel(msg('details.locality')).fill('Köln')
+  await phone.page.getByLabel(msg('details.email')).fill('')
+  await press(phone, msg('form.save'))
+  await waitForScreen(phone, msg('tab.data'))
   assert.deepEqual(JSON.parse(await address.get('current')), {
     id: 'a',
     floor: 2,
@@ -129,53 +130,53 @@ async function testDetailsForm(phone) {
 }
 
 async function testSpendingCharts(phone) {
-  await followLink(phone, 'Spending on purchases')
+  await followLink(phone, msg('spending.purchase'))
   await waitForText(phone, '€137.60') // not the purchase of two years ago, the yen, or the same money at the holder's bank
-  assert.deepEqual(await chartRows(phone, 'Seller'), [
+  assert.deepEqual(await chartRows(phone, msg('spending.seller')), [
     ['Amazon', '€102.60'],
     [markup, '€20.00'],
     ['Corner Shop', '€15.00'],
   ])
-  assert.deepEqual(await chartRows(phone, 'Seller', 1), [['Amazon', 'JP¥1,200']])
-  assert.equal((await chartRows(phone, 'Month')).length, 12)
+  assert.deepEqual(await chartRows(phone, msg('spending.seller'), 1), [['Amazon', 'JP¥1,200']])
+  assert.equal((await chartRows(phone, msg('records.month'))).length, 12)
 
-  await waitForText(phone, '1 line is not a valid record')
+  await waitForText(phone, msgLike('records.bad'))
   await checkScreen(phone.page, 'spending')
-  await phone.page.getByLabel('Period').selectOption({ label: 'All months' })
+  await phone.page.getByLabel(msg('chart.period')).selectOption({ label: msg('records.allMonths') })
   await waitForText(phone, '€637.60')
-  await visit(phone, '#/records/transaction', 'Bank transactions')
-  await waitForText(phone, '2 transactions')
+  await visit(phone, '#/records/transaction', msg('shapes.transaction'))
+  await waitForText(phone, msg('count.transaction', { count: 2 }))
   await checkScreen(phone.page, 'transactions')
-  await followLink(phone, 'Spending from your accounts')
-  await waitForText(phone, 'In EUR')
-  assert.deepEqual(await chartRows(phone, 'Seller'), [['Amazon', '€102.60']])
+  await followLink(phone, msg('spending.transaction'))
+  await waitForText(phone, msg('spending.in', { currency: 'EUR' }))
+  assert.deepEqual(await chartRows(phone, msg('spending.seller')), [['Amazon', '€102.60']])
 }
 
 async function testTags(phone) {
-  await visit(phone, '#/tags', 'Tags')
-  await waitForText(phone, '23 purchases of coffee in a year')
-  await waitForText(phone, 'registry can see it')
-  await phone.page.getByText('Read the rules').click()
-  await waitForText(phone, 'At least 6 purchases with the word coffee, espresso')
+  await visit(phone, '#/tags', msg('tags.title'))
+  await waitForText(phone, msg('tags.reason.coffee', { count: 23 }))
+  await waitForText(phone, msg('tags.seen'))
+  await phone.page.getByText(msg('tags.rules')).click()
+  await waitForText(phone, msg('tags.rule.purchase', { count: 6, words: 'coffee, espresso' }))
   await checkScreen(phone.page, 'tags')
-  await press(phone, 'Confirm: coffee')
+  await press(phone, rowButton('tags.confirm', 'coffee'))
   await until('the host to collect', async () => (await fetchText(hostURL('/v1/offers'))).includes('Corner Shop'))
-  await followLink(phone, 'See the offers')
+  await followLink(phone, msg('wishes.offers'))
   await phone.page.getByRole('link', { name: /Pick our coffee.*#coffee/ }).waitFor()
-  await visit(phone, '#/tags', 'Tags')
-  await press(phone, 'Remove: coffee')
-  await waitForText(phone, '23 purchases of coffee in a year')
+  await visit(phone, '#/tags', msg('tags.title'))
+  await press(phone, rowButton('tags.remove', 'coffee'))
+  await waitForText(phone, msg('tags.reason.coffee', { count: 23 }))
 }
 
 async function testDeletion(phone, purchases) {
-  const remove = (name) => phone.page.getByRole('button', { name: `Delete: ${name}` }).click()
-  await visit(phone, '#/records/purchase', 'Purchases')
+  const remove = (name) => phone.page.getByRole('button', { name: rowButton('records.delete', name) }).click()
+  await visit(phone, '#/records/purchase', msg('shapes.purchase'))
   await remove('Mug')
-  await phone.page.getByRole('dialog').getByText('Its signature is removed').waitFor()
+  await phone.page.getByRole('dialog').getByText(msg('records.delete.signed')).waitFor()
   await checkScreen(phone.page, 'record-delete')
-  await answerDialog(phone, 'Delete')
-  await waitForText(phone, '“Mug” is deleted')
-  assert.equal(await phone.page.getByText('Signed by').count(), 0)
+  await answerDialog(phone, msg('records.delete'))
+  await waitForText(phone, msg('records.deleted', { name: 'Mug' }))
+  assert.equal(await phone.page.getByText(msgLike('records.signed')).count(), 0)
   assert.match(await purchases.get(`${month(0)}.added-a`), /^\{"id":"s2".*\}\n$/)
 
   // Another device adds a record between this one's read and its write.
@@ -192,8 +193,8 @@ async function testDeletion(phone, purchases) {
   })
 
   await remove(markup)
-  await answerDialog(phone, 'Delete')
-  await waitForText(phone, `“${markup}” is deleted`)
+  await answerDialog(phone, msg('records.delete'))
+  await waitForText(phone, msg('records.deleted', { name: markup }))
   assert.equal(
     await purchases.get(name),
     concurrentLine +
@@ -209,10 +210,10 @@ async function testDeletion(phone, purchases) {
     await route.fulfill({ response, json: { ...(await response.json()), dcann_features: [] } })
   })
 
-  await press(phone, 'Delete all: Amazon')
-  await phone.page.getByRole('dialog').getByText('This cannot be undone').waitFor()
-  await answerDialog(phone, 'Delete')
-  await waitForText(phone, /^2 purchases$/)
+  await press(phone, rowButton('records.deleteAll', 'Amazon'))
+  await phone.page.getByRole('dialog').getByText(msg('records.delete.final')).waitFor()
+  await answerDialog(phone, msg('records.delete'))
+  await waitForText(phone, msgOnly('count.purchase', { count: 2 }))
   assert.equal(await purchases.get(name), undefined)
 }
 
@@ -223,7 +224,7 @@ test('she keeps her addresses, searches her records, sees her spending, confirms
   await testDetailsForm(phone)
 
   // Store 29 purchases: 22 of coffee beans, an old one, three of this month, and three that the shop has signed.
-  const purchases = await createStrand(phone, 'purchase', 'Purchases and spending', 'Purchases')
+  const purchases = await createStrand(phone, 'purchase', msg('kind.PurchasesAndSpendingHabit'), 'Purchases')
   for (let monthsAgo = 1; monthsAgo < 12; monthsAgo++) {
     const beans = [1, 2].map((n) =>
       purchase(`c${monthsAgo}-${n}`, monthsAgo, 'Kaffeebohnen', `${(monthsAgo % 7) + n - 1}.10`),
@@ -252,7 +253,7 @@ test('she keeps her addresses, searches her records, sees her spending, confirms
     (await signAsShop(id, toNDJSON([ofShop('s3', 'Cup')]))).replace('Cup', 'Jug'),
   )
 
-  const bank = await createStrand(phone, 'transaction', 'Payments and transfers', 'Bank transactions')
+  const bank = await createStrand(phone, 'transaction', msg('kind.Transaction'), msg('shapes.transaction'))
   await bank.put(
     `${month(0)}.bank-joint`,
     toNDJSON(
@@ -269,20 +270,20 @@ test('she keeps her addresses, searches her records, sees her spending, confirms
   )
   await checkScreen(phone.page, 'data-records')
 
-  await followLink(phone, /^Purchases/)
-  await press(phone, 'Show more')
+  await followLink(phone, msgFirst('shapes.purchase'))
+  await press(phone, msg('more'))
   await waitForText(phone, 'Coffee machine')
-  await waitForText(phone, /^29 purchases$/)
+  await waitForText(phone, msgOnly('count.purchase', { count: 29 }))
   await search(phone, 'BOHNEN amazon')
-  await waitForText(phone, /^22 purchases$/)
-  await phone.page.getByLabel('Month').selectOption(month(0))
-  await waitForText(phone, 'No record was found')
+  await waitForText(phone, msgOnly('count.purchase', { count: 22 }))
+  await phone.page.getByLabel(msg('records.month')).selectOption(month(0))
+  await waitForText(phone, msg('records.noMatch'))
   await search(phone, '')
-  await waitForText(phone, /^6 purchases$/)
+  await waitForText(phone, msgOnly('count.purchase', { count: 6 }))
   assert.deepEqual(await phone.page.locator('main .badge').allInnerTexts(), [
-    'Signed by Corner Shop',
-    'Signed by Corner Shop',
-    'Its signature does not count',
+    msg('records.signed', { company: 'Corner Shop' }),
+    msg('records.signed', { company: 'Corner Shop' }),
+    msg('records.void'),
   ])
   assert.equal(await phone.page.locator('main img').count(), 0)
 
@@ -295,7 +296,7 @@ test('she keeps her addresses, searches her records, sees her spending, confirms
 test('with 200,000 plays, a screen reads only the months that it shows', async (t) => {
   const phone = await newPhone()
   await createPassport(phone)
-  const plays = await createStrand(phone, 'listening', 'Favourite music', 'Listening history')
+  const plays = await createStrand(phone, 'listening', msg('kind.FavouriteMusic'), msg('shapes.listening'))
 
   // Store 100 monthly files of 2,000 plays. Every fourth play is of one of a few favourite tracks.
   for (let monthsAgo = 0; monthsAgo < 100; monthsAgo++) {
@@ -330,23 +331,30 @@ test('with 200,000 plays, a screen reads only the months that it shows', async (
   assert.equal(
     await countReads(
       'the list',
-      () => followLink(phone, /^Listening history/),
-      '8,000 plays in the months read so far',
+      () => followLink(phone, msgFirst('shapes.listening')),
+      msg('records.soFar', { counted: msg('count.listening', { count: 8000 }) }),
     ),
     4,
   )
-  assert.equal(await phone.page.getByRole('button', { name: 'Delete: ' }).count(), 25)
-  assert.equal(await countReads('a search of all', () => search(phone, 'track 11899'), /^1 play$/), 100)
+  assert.equal(await phone.page.getByRole('button', { name: rowButton('records.delete', '') }).count(), 25)
   assert.equal(
-    await countReads('the chart of a year', () => followLink(phone, 'What you play most'), '24,000 plays'),
+    await countReads('a search of all', () => search(phone, 'track 11899'), msgOnly('count.listening', { count: 1 })),
+    100,
+  )
+  assert.equal(
+    await countReads(
+      'the chart of a year',
+      () => followLink(phone, msg('plays.listening')),
+      msg('count.listening', { count: 24_000 }),
+    ),
     12,
   )
-  assert.equal((await chartRows(phone, 'Track'))[0][0], 'Track 10 · Artist 10')
+  assert.equal((await chartRows(phone, msg('plays.title.listening')))[0][0], 'Track 10 · Artist 10')
 
   await checkScreen(phone.page, 'plays')
   await countReads(
     'the chart of all',
-    () => phone.page.getByLabel('Period').selectOption({ label: 'All months' }),
-    '200,000 plays',
+    () => phone.page.getByLabel(msg('chart.period')).selectOption({ label: msg('records.allMonths') }),
+    msg('count.listening', { count: 200_000 }),
   )
 })

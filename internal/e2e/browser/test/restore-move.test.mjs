@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { dcann, newPhone, test, testbed, until } from '../lib/index.mjs'
+import { msg, msgFirst } from '../lib/texts.mjs'
 import { addFolder } from './steps-grants.mjs'
 import { answerDialog, createPassport, press, reopen, waitForScreen } from './steps-passport.mjs'
 import { backUp, restore } from './steps-restore.mjs'
@@ -16,9 +17,9 @@ async function resolveAsNewReader(id) {
 
 /** @param {Phone} phone */
 async function finishMove(phone) {
-  await waitForScreen(phone, 'Finish the move')
-  await press(phone, 'Finish the move')
-  await waitForScreen(phone, 'Safety')
+  await waitForScreen(phone, msg('move.end'))
+  await press(phone, msg('move.end'))
+  await waitForScreen(phone, msg('tab.safety'))
 }
 
 /**
@@ -31,9 +32,9 @@ async function loseMove(country) {
   await backUp(country)
 
   await reopen(phone, '#/move-country')
-  await phone.page.getByLabel(/^Test country XZ/).check()
-  await press(phone, 'Begin the move')
-  await answerDialog(phone, 'Begin the move')
+  await phone.page.getByLabel(msgFirst('country.test', { code: 'XZ' })).check()
+  await press(phone, msg('move.begin'))
+  await answerDialog(phone, msg('move.begin'))
   await finishMove(phone)
   await addFolder(phone, 'Letters')
 
@@ -46,9 +47,9 @@ async function loseMove(country) {
 /** @param {Phone} phone */
 async function repair(phone) {
   await reopen(phone)
-  await waitForScreen(phone, 'Repair your passport')
-  await press(phone, 'Sign them again')
-  await waitForScreen(phone, 'Your passport is complete')
+  await waitForScreen(phone, msg('repair.title'))
+  await press(phone, msg('repair.sign'))
+  await waitForScreen(phone, msg('repair.done'))
 }
 
 test('she repeats a move that her old country has lost', async () => {
@@ -62,14 +63,14 @@ test('she repeats a move that her old country has lost', async () => {
   await repair(phone)
   await until('a new reader to find her in xz', async () => (await resolveAsNewReader(id)).head === before.head)
   await reopen(phone, '#/safety')
-  await phone.page.getByText('Test country XZ', { exact: true }).waitFor()
+  await phone.page.getByText(msg('country.test', { code: 'XZ' }), { exact: true }).waitFor()
 
   // The old country's log now has other entries than her history, so it could never take her back.
   await reopen(phone, '#/move-country')
-  await phone.page.getByLabel(/^Test country XY/).check()
-  await press(phone, 'Begin the move')
-  await answerDialog(phone, 'Begin the move')
-  await phone.page.getByText('That country cannot take your passport').waitFor()
+  await phone.page.getByLabel(msgFirst('country.test', { code: 'XY' })).check()
+  await press(phone, msg('move.begin'))
+  await answerDialog(phone, msg('move.begin'))
+  await phone.page.getByText(msg('error.move.restored')).waitFor()
   assert.equal((await resolveAsNewReader(id)).head, before.head)
 })
 

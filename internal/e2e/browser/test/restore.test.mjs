@@ -4,7 +4,8 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fetchJSON } from '../lib/http.mjs'
 import { checkScreen, dcann, newPhone, test, testbed, until } from '../lib/index.mjs'
-import { addFolder, openAsGrantee, upload, waitForText } from './steps-grants.mjs'
+import { msg, msgFirst } from '../lib/texts.mjs'
+import { addFolder, openAsGrantee, revoke, upload, waitForText } from './steps-grants.mjs'
 import { grantOne } from './steps-move.mjs'
 import {
   answerDialog,
@@ -35,7 +36,7 @@ async function passportAtHost(id) {
 async function addDevice(phone, sheet) {
   await phone.open('#/add-device')
   await typeSheet(phone, sheet)
-  await press(phone, 'Create a passkey')
+  await press(phone, msg('passkey.create'))
   await waitForSignIn(phone)
 }
 
@@ -62,16 +63,16 @@ test('she repairs her passport after a restore, and the stolen key stays out', a
 
   // The backup lacks the removal of the holder's stolen laptop, and a folder. Of a second passport, it lacks a device
   // and its folder.
-  await visit(phone, '#/safety', 'Safety')
-  await press(phone, 'That was me')
-  await answerDialog(phone, 'That was me')
-  await waitForText(phone, 'No change to your passport needs your attention')
+  await visit(phone, '#/safety', msg('tab.safety'))
+  await press(phone, msg('safety.mine'))
+  await answerDialog(phone, msg('safety.mine'))
+  await waitForText(phone, msg('safety.fine'))
   await phone.page
-    .getByRole('button', { name: /^Remove the device/ })
+    .getByRole('button', { name: msgFirst('safety.remove.label') })
     .last()
     .click()
-  await answerDialog(phone, 'Remove')
-  await waitForScreen(phone, 'Your passport is up to date')
+  await answerDialog(phone, msg('safety.remove'))
+  await waitForScreen(phone, msg('review.none'))
   await addFolder(phone, 'Letters')
   await upload(phone, ['letter.txt', 'Dear Alice'])
 
@@ -79,42 +80,42 @@ test('she repairs her passport after a restore, and the stolen key stays out', a
   await addDevice(unlistedDevice, secondSheet)
   await Promise.all([
     addFolder(unlistedDevice, 'Notes', { vault: 'Vault One' }),
-    answerDialog(unlistedDevice, 'Yes, that is all'),
+    answerDialog(unlistedDevice, msg('complete.yes')),
   ])
   await restore('xz')
 
   // The phone has seen the lost changes, and offers the repair. The tablet has not, and cannot repair.
   await until('the host to miss the changes', async () => (await passportAtHost(sheet.id)).lost)
   await reopen(phone)
-  await waitForScreen(phone, 'Repair your passport')
-  await waitForText(phone, 'Device removed')
-  await waitForText(phone, 'Added at Vault One: Letters')
-  assert.equal(await phone.page.getByText('Was this you?').count(), 0)
+  await waitForScreen(phone, msg('repair.title'))
+  await waitForText(phone, msg('change.device.removed', { count: 1 }))
+  await waitForText(phone, msg('change.strand.added', { vault: 'Vault One', names: 'Letters' }))
+  assert.equal(await phone.page.getByText(msg('safety.news')).count(), 0)
   await checkScreen(phone.page, 'repair')
 
   await reopen(tablet)
-  await waitForText(tablet, 'This browser has not seen the lost changes')
+  await waitForText(tablet, msg('repair.elsewhere'))
   await checkScreen(tablet.page, 'repair-elsewhere')
   await visit(tablet, '#/add-device', /./)
   await typeSheet(tablet, sheet)
-  await waitForError(tablet, 'Repair it on a device that you already use')
+  await waitForError(tablet, msg('error.repair.first'))
 
   // Revoking works before the repair.
   await visit(phone, `#/permissions/${revokedGrant}`, /Corner Shop/)
   await checkScreen(phone.page, 'repair-revoke')
-  await press(phone, 'Take this permission back')
-  await waitForText(phone, 'has ended for good')
+  await revoke(phone)
+  await waitForText(phone, msg('why.revoked'))
   await phone.page.getByRole('dialog').press('Escape') // the shop keeps its other permission
 
   // The restore has made the laptop's key valid again. The thief uses it to remove the holder's devices, with an
   // operation that has the sequence number of a lost change.
   await dcann('key new --out thief.pem')
   await dcann('passport rotate --yes --proof-wait 0 --rotation thief.pem', { wallet: 'stolen-laptop' })
-  await followLink(phone, 'Repair it')
-  await waitForText(phone, 'a thief may be using a device')
+  await followLink(phone, msg('banner.lost.link'))
+  await waitForText(phone, msg('repair.theft'))
   await checkScreen(phone.page, 'repair-theft')
-  await press(phone, 'Sign them again')
-  await waitForScreen(phone, 'Your passport is complete')
+  await press(phone, msg('repair.sign'))
+  await waitForScreen(phone, msg('repair.done'))
   await checkScreen(phone.page, 'repair-done')
   assert.deepEqual((await passportAtHost(sheet.id)).record, beforeRestore.record)
 
@@ -126,13 +127,13 @@ test('she repairs her passport after a restore, and the stolen key stays out', a
 
   // A device that the restored passport does not list begins with the sheet.
   await reopen(unlistedDevice)
-  await waitForText(unlistedDevice, 'Begin with your recovery sheet')
+  await waitForText(unlistedDevice, msg('repair.needsSheet'))
   await checkScreen(unlistedDevice.page, 'repair-sheet')
-  await followLink(unlistedDevice, 'Use my recovery sheet')
+  await followLink(unlistedDevice, msg('repair.sheet'))
   await typeSheet(unlistedDevice, secondSheet)
-  await press(unlistedDevice, 'Create a passkey')
-  await waitForText(unlistedDevice, 'Added at Vault One: Notes')
-  await press(unlistedDevice, 'Sign them again')
-  await waitForScreen(unlistedDevice, 'Your passport is complete')
+  await press(unlistedDevice, msg('passkey.create'))
+  await waitForText(unlistedDevice, msg('change.strand.added', { vault: 'Vault One', names: 'Notes' }))
+  await press(unlistedDevice, msg('repair.sign'))
+  await waitForScreen(unlistedDevice, msg('repair.done'))
   assert.equal((await passportAtHost(secondSheet.id)).record.rotation.length, 2)
 })

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { fetchJSON, fetchText } from '../lib/http.mjs'
 import { checkScreen, newPhone, test, testbed, until } from '../lib/index.mjs'
+import { msg, msgFirst, msgLike, rowButton } from '../lib/texts.mjs'
 import { addFolder, openAsGrantee, waitForText } from './steps-grants.mjs'
 import { chooseVault, grantOne } from './steps-move.mjs'
 import {
@@ -38,7 +39,7 @@ async function connectShop(phone, signIn) {
   await expandOtherOptions(phone)
 
   const result = await signIn()
-  await press(phone, 'Yes, allow')
+  await press(phone, msg('request.yes'))
   await waitForScreen(phone, 'Your purchases')
 
   const url = phone.page.url()
@@ -49,8 +50,8 @@ async function connectShop(phone, signIn) {
 
 /** @type {(phone: Phone, prf: boolean) => Promise<void>} */
 async function createPasskey(phone, prf) {
-  await press(phone, 'Create a passkey')
-  if (!prf) await answerDialog(phone, 'Keep them in this browser')
+  await press(phone, msg('passkey.create'))
+  if (!prf) await answerDialog(phone, msg('passkey.inBrowser.yes'))
 }
 
 /**
@@ -96,7 +97,7 @@ for (const prf of [true, false]) {
     )
     await tablet.open('#/add-device')
     await typeSheet(tablet, sheet)
-    await waitForScreen(tablet, 'Protect it with a passkey') // it asks nothing about the folder that the holder has added
+    await waitForScreen(tablet, msg('passkey.title')) // it asks nothing about the folder that the holder has added
     await createPasskey(tablet, prf)
     await waitForSignIn(tablet)
 
@@ -111,53 +112,56 @@ for (const prf of [true, false]) {
     assert.equal(await holderGrantWorks(), true)
     assert.equal(await thiefGrantWorks(), true)
 
-    await followLink(stolenPhone, 'Check it now')
-    await stolenPhone.page.getByText('Was this you?').waitFor()
-    await press(stolenPhone, 'That was me')
-    await answerDialog(stolenPhone, 'That was me')
-    await stolenPhone.page.getByText('No change to your passport needs your attention').waitFor()
-    await stolenPhone.page.getByRole('button', { name: /^Remove the device/ }).click()
-    await answerDialog(stolenPhone, 'Remove')
-    await waitForScreen(stolenPhone, 'Your passport is up to date')
+    await followLink(stolenPhone, msg('banner.news.link'))
+    await stolenPhone.page.getByText(msg('safety.news')).waitFor()
+    await press(stolenPhone, msg('safety.mine'))
+    await answerDialog(stolenPhone, msg('safety.mine'))
+    await stolenPhone.page.getByText(msg('safety.fine')).waitFor()
+    await stolenPhone.page.getByRole('button', { name: msgFirst('safety.remove.label') }).click()
+    await answerDialog(stolenPhone, msg('safety.remove'))
+    await waitForScreen(stolenPhone, msg('review.none'))
 
     // The tablet raises the alarm, and the holder recovers with the sheet.
     if (!prf) await tablet.page.evaluate(() => dispatchEvent(new Event('focus'))) // makes the wallet poll at once
-    await tablet.page.getByRole('link', { name: 'Check it now' }).click({ timeout: 120_000 }) // the holder has touched nothing
-    await tablet.page.getByText(/can undo this for another 7[12] hours/).waitFor()
+    await tablet.page.getByRole('link', { name: msg('banner.news.link') }).click({ timeout: 120_000 }) // the holder has touched nothing
+    await tablet.page
+      .getByText(msgLike('safety.left'))
+      .filter({ hasText: /7[12] hours/ })
+      .waitFor()
     await maybeCheck(tablet, 'alarm')
-    await followLink(tablet, 'That was not me')
-    await waitForScreen(tablet, 'Get your passport back')
+    await followLink(tablet, msg('safety.notMine'))
+    await waitForScreen(tablet, msg('recover.title'))
     await typeSheet(tablet, { ...sheet, words: sheet.words.with(1, sheet.words[1] === 'zoo' ? 'able' : 'zoo') })
-    await waitForError(tablet, 'Word 2 is wrong')
+    await waitForError(tablet, msg('error.sheet.wrong', { place: 2 }))
     await maybeCheck(tablet, 'recover')
     await typeSheet(tablet, sheet)
-    assert.ok(await tablet.page.getByLabel('Device removed').isChecked())
+    assert.ok(await tablet.page.getByLabel(msg('change.device.removed', { count: 1 })).isChecked())
 
     await maybeCheck(tablet, 'recover-changes')
-    await press(tablet, 'Continue')
+    await press(tablet, msg('continue'))
     await maybeCheck(tablet, 'recover-passkey')
     await createPasskey(tablet, prf)
-    await waitForScreen(tablet, 'Which permissions do you keep?')
+    await waitForScreen(tablet, msg('review.title'))
     assert.equal(await holderGrantWorks(), false)
     assert.equal(await thiefGrantWorks(), false)
 
     // The recovery has stopped both grants. The holder keeps only her own.
-    await press(tablet, 'Decide later')
-    await tablet.page.getByRole('link', { name: 'Continue' }).click()
+    await press(tablet, msg('review.later'))
+    await tablet.page.getByRole('link', { name: msg('continue') }).click()
     await tablet.page.getByRole('checkbox').nth(1).check() // the older one
     await maybeCheck(tablet, 'review')
-    await press(tablet, 'Keep these, end the others')
-    await tablet.page.getByText('Your permissions are up to date').waitFor()
+    await press(tablet, msg('review.apply'))
+    await tablet.page.getByText(msg('review.done')).waitFor()
     assert.equal(await holderGrantWorks(), true)
     assert.equal(await thiefGrantWorks(), false)
 
-    await visit(tablet, '#/add', 'Add a folder')
-    await tablet.page.getByLabel('Kind of data').selectOption({ index: 2 })
-    await press(tablet, 'Add the folder')
+    await visit(tablet, '#/add', msg('data.add'))
+    await tablet.page.getByLabel(msg('form.kind')).selectOption({ index: 2 })
+    await press(tablet, msg('form.add'))
     await tablet.page.getByRole('dialog').waitFor()
     await maybeCheck(tablet, 'complete')
-    await answerDialog(tablet, 'Yes, that is all')
-    await tablet.page.getByText('Saved', { exact: true }).waitFor()
+    await answerDialog(tablet, msg('complete.yes'))
+    await tablet.page.getByText(msg('form.saved'), { exact: true }).waitFor()
 
     // Only the keys of the sheet and of the new passkey remain. The list of strands (folders) is padded to eight.
     const { record } = await recordOf('xz', sheet.id)
@@ -165,16 +169,16 @@ for (const prf of [true, false]) {
     assert.equal(record.keys.length, 2)
     assert.equal(record.strands.length, 8)
 
-    await visit(tablet, '#/history', 'History')
+    await visit(tablet, '#/history', msg('history.title'))
     await tablet.page
       .getByRole('listitem')
-      .filter({ hasText: 'Undone', hasNotText: 'Earlier' })
-      .getByText('Device removed')
+      .filter({ hasText: msg('history.undone'), hasNotText: msg('change.recover') })
+      .getByText(msg('change.device.removed', { count: 1 }))
       .waitFor()
     await maybeCheck(tablet, 'history')
 
     await reopen(stolenPhone, '#/data')
-    await stolenPhone.page.getByText('This device was taken out of your passport').waitFor()
+    await stolenPhone.page.getByText(msg('safety.removed')).waitFor()
   })
 
   test(`a passport moves to another country with its grant, although she is interrupted, ${variant}`, async () => {
@@ -184,11 +188,11 @@ for (const prf of [true, false]) {
       reads: shopCanRead,
     } = await connectShop(phone, () => createPassport(phone, { country: 'xy', prf }))
     await reopen(phone, '#/move-country')
-    await phone.page.getByLabel(/^Test country XZ/).check()
+    await phone.page.getByLabel(msgFirst('country.test', { code: 'XZ' })).check()
     await maybeCheck(phone, 'move')
-    await press(phone, 'Begin the move')
-    await answerDialog(phone, 'Begin the move')
-    await waitForScreen(phone, 'Finish the move')
+    await press(phone, msg('move.begin'))
+    await answerDialog(phone, msg('move.begin'))
+    await waitForScreen(phone, msg('move.end'))
     await maybeCheck(phone, 'move-finish')
 
     // Each variant has another interruption: a lost request to the old registry, or a tab that hangs.
@@ -196,29 +200,29 @@ for (const prf of [true, false]) {
       await phone.clearStorage()
       await reopen(phone)
       await phone.page.route('**/v1/departures', (route) => route.abort(), { times: 1 })
-      await press(phone, 'Finish the move')
-      await waitForError(phone, 'No answer came')
+      await press(phone, msg('move.end'))
+      await waitForError(phone, msg('error.network'))
       await reopen(phone)
-      await phone.page.getByText('The move of your passport is not finished').getByRole('link').click()
+      await phone.page.getByText(msg('unfinished.move-country')).getByRole('link').click()
     } else {
       const firstTab = phone
       const stalled = phone.page.waitForRequest('**/v1/arrivals')
       await firstTab.page.route('**/v1/arrivals', () => {})
-      await press(firstTab, 'Finish the move')
+      await press(firstTab, msg('move.end'))
       await stalled
       phone = await secondTab(firstTab)
-      await press(phone, 'Finish the move')
-      await waitForError(phone, 'Another tab or window is doing this')
+      await press(phone, msg('move.end'))
+      await waitForError(phone, msg('error.otherTab'))
       await closeTab(phone, firstTab.page)
     }
 
     const departure = phone.page.waitForResponse(
       (response) => response.url().endsWith('/v1/departures') && response.ok(),
     )
-    await press(phone, 'Finish the move')
+    await press(phone, msg('move.end'))
     await departure
-    await waitForScreen(phone, 'Safety')
-    await phone.page.getByText('Test country XZ', { exact: true }).waitFor()
+    await waitForScreen(phone, msg('tab.safety'))
+    await phone.page.getByText(msg('country.test', { code: 'XZ' }), { exact: true }).waitFor()
     assert.equal((await recordOf('xy', id)).status, 'moved')
     assert.equal((await recordOf('xz', id)).status, 'active')
     await until('the shop to read again', shopCanRead)
@@ -228,9 +232,9 @@ for (const prf of [true, false]) {
 
     await phone.clearStorage()
     await reopen(phone, '#/data')
-    await phone.page.getByRole('link', { name: /Purchases/ }).waitFor() // only the new registry can have told
-    await visit(phone, '#/history', 'History')
-    await phone.page.getByText('Move to Test country XZ begun').waitFor()
+    await phone.page.getByRole('link', { name: msg('shapes.purchase') }).waitFor() // only the new registry can have told
+    await visit(phone, '#/history', msg('history.title'))
+    await phone.page.getByText(msg('change.transfer', { country: msg('country.test', { code: 'XZ' }) })).waitFor()
   })
 
   test(`she leaves although her vault was away at first, and erases her passport, ${variant}`, async () => {
@@ -242,31 +246,31 @@ for (const prf of [true, false]) {
     await reopen(phone, '#/leave')
     await maybeCheck(phone, 'leave')
     await testbed.vault.stop()
-    await press(phone, 'Delete and close')
-    await answerDialog(phone, 'Delete and close')
+    await press(phone, msg('leave.close'))
+    await answerDialog(phone, msg('leave.close'))
     await phone.page.getByRole('dialog').getByText('Vault One').waitFor()
     await maybeCheck(phone, 'leave-anyway')
-    await answerDialog(phone, 'Try later')
+    await answerDialog(phone, msg('leave.later'))
     assert.equal((await recordOf('xy', id)).status, 'active')
 
     // With the vault back, closing deletes the folder there.
     await testbed.vault.start()
     await reopen(phone)
-    await phone.page.getByText('You began to close your passport').getByRole('link').click()
+    await phone.page.getByText(msg('unfinished.leave')).getByRole('link').click()
 
     const deletion = phone.page.waitForResponse(
       (r) => r.request().method() === 'DELETE' && r.url().includes('/places/') && r.ok(),
     )
-    await press(phone, 'Delete and close')
-    await answerDialog(phone, 'Delete and close')
+    await press(phone, msg('leave.close'))
+    await answerDialog(phone, msg('leave.close'))
     await deletion
-    await waitForScreen(phone, 'Erase your passport')
+    await waitForScreen(phone, msg('leave.erase'))
     assert.equal(await shopCanRead(), false)
 
     await maybeCheck(phone, 'erase')
-    await press(phone, 'Erase for good')
-    await answerDialog(phone, 'Erase for good')
-    await waitForScreen(phone, 'Your passport is erased')
+    await press(phone, msg('leave.erase.button'))
+    await answerDialog(phone, msg('leave.erase.button'))
+    await waitForScreen(phone, msg('leave.erased'))
     await maybeCheck(phone, 'erased')
     assert.equal((await recordOf('xy', id)).status, 'erased')
     assert.ok(
@@ -283,10 +287,10 @@ test('the sheet calls off a move, and brings a closed passport back', async () =
   async function undo(link) {
     await followLink(phone, link)
     await typeSheet(phone, sheet)
-    await waitForScreen(phone, 'Were these changes yours?')
-    await press(phone, 'Continue')
-    await press(phone, 'Confirm with your passkey')
-    await waitForScreen(phone, 'Your passport is up to date')
+    await waitForScreen(phone, msg('recover.changes'))
+    await press(phone, msg('continue'))
+    await press(phone, msg('recover.confirm'))
+    await waitForScreen(phone, msg('review.none'))
 
     const { status, to, record } = await recordOf('xz', sheet.id)
     assert.equal(status, 'active')
@@ -294,21 +298,21 @@ test('the sheet calls off a move, and brings a closed passport back', async () =
     assert.equal(record.rotation.length, 2)
   }
 
-  await visit(phone, '#/move-country', 'Move to another country')
-  await phone.page.getByLabel(/^Test country XY/).check()
-  await press(phone, 'Begin the move')
-  await answerDialog(phone, 'Begin the move')
-  await waitForScreen(phone, 'Moving to Test country XY')
+  await visit(phone, '#/move-country', msg('move.title'))
+  await phone.page.getByLabel(msgFirst('country.test', { code: 'XY' })).check()
+  await press(phone, msg('move.begin'))
+  await answerDialog(phone, msg('move.begin'))
+  await waitForScreen(phone, msg('move.waiting', { country: msg('country.test', { code: 'XY' }) }))
   await checkScreen(phone.page, 'move-waiting')
-  await undo('Call off the move')
+  await undo(msg('move.callOff.link'))
   await checkScreen(phone.page, 'review-none')
 
-  await visit(phone, '#/leave', 'Close my passport')
-  await press(phone, 'Delete and close')
-  await answerDialog(phone, 'Delete and close')
-  await waitForScreen(phone, 'Your passport is closed')
+  await visit(phone, '#/leave', msg('leave.title'))
+  await press(phone, msg('leave.close'))
+  await answerDialog(phone, msg('leave.close'))
+  await waitForScreen(phone, msg('leave.closed'))
   await checkScreen(phone.page, 'closed')
-  await undo('Bring it back')
+  await undo(msg('leave.closed.back'))
 })
 
 test('a new phone names each change, mends the number, and says what an undo costs', async () => {
@@ -317,54 +321,54 @@ test('a new phone names each change, mends the number, and says what an undo cos
   const sheet = await createPassport(oldPhone)
   await addFolder(oldPhone, 'Diary')
   await chooseVault(oldPhone, 'Vault Two')
-  await press(oldPhone, 'Move now')
-  await waitForScreen(oldPhone, 'You have moved to Vault Two')
+  await press(oldPhone, msg('moveVault.go'))
+  await waitForScreen(oldPhone, msg('moveVault.done', { to: 'Vault Two' }))
   await addFolder(oldPhone, 'Notes', { vault: 'Vault Two' })
 
   /** @param {Phone} on */
   const titles = (on) => on.page.locator('.choice .row-title').allInnerTexts()
   const wantTitles = [
-    'Added at Vault One: Diary',
-    'Moved to Vault Two: Diary',
-    'Added at Vault Two: Notes',
-    'All of them were mine',
+    msg('change.strand.added', { vault: 'Vault One', names: 'Diary' }),
+    msg('change.strand.moved', { vault: 'Vault Two', names: 'Diary' }),
+    msg('change.strand.added', { vault: 'Vault Two', names: 'Notes' }),
+    msg('recover.changes.none'),
   ]
-  await visit(oldPhone, '#/recover', 'Get your passport back')
+  await visit(oldPhone, '#/recover', msg('recover.title'))
   await typeSheet(oldPhone, sheet)
-  await waitForScreen(oldPhone, 'Were these changes yours?')
+  await waitForScreen(oldPhone, msg('recover.changes'))
   assert.deepEqual(await titles(oldPhone), wantTitles)
-  assert.equal(await oldPhone.page.getByText('Yours', { exact: true }).count(), 3)
+  assert.equal(await oldPhone.page.getByText(msg('change.hers'), { exact: true }).count(), 3)
 
   await phone.open()
-  await followLink(phone, 'Help')
-  await phone.page.getByText('What if I lose my phone?').click()
+  await followLink(phone, msg('help'))
+  await phone.page.getByText(msg('help.lost')).click()
   await checkScreen(phone.page, 'help')
-  await followLink(phone, 'I lost my phone')
+  await followLink(phone, msg('welcome.lost'))
 
   // One wrong character in the passport's number is corrected, but only with the right words.
   const countSearches = () =>
     phone.requests.filter((r) => r.method() === 'POST' && r.url().includes('/v1/resolve')).length
   const id = sheet.id.slice(0, 30) + (sheet.id[30] === 'a' ? 'b' : 'a') + sheet.id.slice(31)
   await typeSheet(phone, { id, words: `${'abandon '.repeat(23)}art`.split(' ') }) // another sheet's words
-  await waitForError(phone, 'number is mistyped')
+  await waitForError(phone, msg('error.sheet.identifier'))
   await typeSheet(phone, { ...sheet, id })
-  await waitForText(phone, 'The number had a mistake')
+  await waitForText(phone, msg('recover.mended'))
   await waitForText(phone, sheet.id)
   assert.equal(countSearches(), 4, 'each of two tries asks each of two countries once')
   assert.deepEqual(await titles(phone), wantTitles)
-  assert.equal(await phone.page.getByText('Yours', { exact: true }).count(), 0)
-  assert.ok(await phone.page.getByLabel('All of them were mine').isChecked())
+  assert.equal(await phone.page.getByText(msg('change.hers'), { exact: true }).count(), 0)
+  assert.ok(await phone.page.getByLabel(msg('recover.changes.none')).isChecked())
   await checkScreen(phone.page, 'recover-named')
 
-  await visit(phone, '#/help', 'Help')
-  await followLink(phone, 'Back')
-  await waitForScreen(phone, 'Get your passport back')
+  await visit(phone, '#/help', msg('help'))
+  await followLink(phone, msg('back'))
+  await waitForScreen(phone, msg('recover.title'))
   await phone.page
-    .getByLabel('photo of the QR code')
+    .getByLabel(msg('recover.file'))
     .setInputFiles({ name: 'photo.png', mimeType: 'image/png', buffer: await phone.page.screenshot() })
   await phone.page.evaluate(() => delete window.BarcodeDetector)
-  await press(phone, 'Continue')
-  await waitForError(phone, 'This browser cannot read a QR code')
+  await press(phone, msg('continue'))
+  await waitForError(phone, msg('error.sheet.noScanner'))
 
   // Chromium on Linux has no BarcodeDetector. This stand-in decodes nothing: it shows only what the page does with an
   // answer.
@@ -379,18 +383,18 @@ test('a new phone names each change, mends the number, and says what an undo cos
   )
 
   // Undoing the move also undoes the later folder. Both folders can be brought back.
-  await press(phone, 'Continue')
-  await phone.page.getByLabel('Moved to Vault Two').check()
-  await press(phone, 'Continue')
-  await waitForText(phone, /^Diary: back at Vault One.*from Vault Two/)
-  await waitForText(phone, /^Notes: taken out.*stay at Vault Two/)
+  await press(phone, msg('continue'))
+  await phone.page.getByLabel(msgLike('change.strand.moved', { vault: 'Vault Two' })).check()
+  await press(phone, msg('continue'))
+  await waitForText(phone, msgFirst('undo.strand.moved', { names: 'Diary', from: 'Vault One', vault: 'Vault Two' }))
+  await waitForText(phone, msgFirst('undo.strand.added', { names: 'Notes', vault: 'Vault Two' }))
   await checkScreen(phone.page, 'recover-cost')
   await createPasskey(phone, true)
-  await followLink(phone, 'See what was deleted')
-  await press(phone, 'Bring back: Diary')
-  await phone.page.getByText('“Diary” is back').waitFor()
-  await press(phone, 'Bring back: Notes')
-  await answerDialog(phone, 'Yes, that is all')
-  await phone.page.getByText('“Notes” is back').waitFor()
-  await visit(phone, '#/move-vault', 'Your move was undone')
+  await followLink(phone, msg('review.deleted.link'))
+  await press(phone, rowButton('deleted.back', 'Diary'))
+  await phone.page.getByText(msg('deleted.done', { name: 'Diary' })).waitFor()
+  await press(phone, rowButton('deleted.back', 'Notes'))
+  await answerDialog(phone, msg('complete.yes'))
+  await phone.page.getByText(msg('deleted.done', { name: 'Notes' })).waitFor()
+  await visit(phone, '#/move-vault', msg('moveVault.resume.undone'))
 })

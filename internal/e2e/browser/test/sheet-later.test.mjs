@@ -4,6 +4,7 @@
 import assert from 'node:assert/strict'
 import { dropResponse, fetchJSON } from '../lib/http.mjs'
 import { checkScreen, dcann, newPhone, test, testbed } from '../lib/index.mjs'
+import { msg, msgFirst } from '../lib/texts.mjs'
 import { downloadWith, waitForText } from './steps-grants.mjs'
 import {
   answerDialog,
@@ -20,9 +21,9 @@ import {
 
 /** @import { Phone } from '../lib/phone.mjs' */
 
-const startButton = 'Start without a recovery sheet'
-const addSheetTitle = 'Add your recovery sheet'
-const noSheetWarning = 'You have no recovery sheet yet'
+const startButton = msg('addSheet.skip')
+const addSheetTitle = msg('addSheet.title')
+const noSheetWarning = msg('addSheet.notice')
 
 /** @param {string} id */
 const recordOf = (id) => fetchJSON(`${testbed.xz.url}/v1/records/${id}`)
@@ -54,7 +55,7 @@ function sentOperations(phone) {
 async function openBegin(phone, quirk) {
   await phone.page.goto('about:blank')
   await phone.open('#/begin')
-  await phone.page.getByLabel(/^Test country XZ/).check()
+  await phone.page.getByLabel(msgFirst('country.test', { code: 'XZ' })).check()
   await phone.page.evaluate((quirk) => {
     let tapped = false
     addEventListener(
@@ -92,8 +93,8 @@ async function openBegin(phone, quirk) {
  */
 async function finishSetUp(phone) {
   await phone.page.getByLabel('Vault One').check()
-  await press(phone, 'Use this vault')
-  await waitForScreen(phone, 'My data')
+  await press(phone, msg('firstVault.done'))
+  await waitForScreen(phone, msg('tab.data'))
   return sentOperations(phone).at(-1).id
 }
 
@@ -113,10 +114,10 @@ async function onClearedBrowser(phone) {
  */
 async function checkInBothLanguages(phone, name, title, german) {
   await checkScreen(phone.page, name)
-  await phone.page.getByLabel('Language').selectOption('de')
+  await phone.page.getByLabel(msg('language')).selectOption('de')
   await waitForScreen(phone, german)
   await checkScreen(phone.page, `${name}-german`)
-  await phone.page.getByLabel('Sprache').selectOption('en')
+  await phone.page.getByLabel(msg('language', {}, 'de')).selectOption('en')
   await waitForScreen(phone, title)
 }
 
@@ -129,67 +130,67 @@ test('a passport that was made without a sheet gets one, is stolen, and is recov
   const id = await finishSetUp(phone)
   assert.deepEqual(await phone.page.evaluate('prompts'), ['create', 'get'])
   await waitForText(phone, noSheetWarning)
-  await checkInBothLanguages(phone, 'no-sheet', 'My data', 'Meine Daten')
+  await checkInBothLanguages(phone, 'no-sheet', msg('tab.data'), msg('tab.data', {}, 'de'))
 
-  await followLink(phone, /Import an export/)
+  await followLink(phone, msg('import.title'))
   const csv =
     'Website,Order ID,Order Date,Currency,Unit Price,Total Owed,ASIN,Quantity,Order Status,Product Name\n' +
     [1, 2].map((n) => `Amazon.de,302-${n},2025-03-01T12:00:00Z,EUR,10,10,B0${n},1,Closed,Coffee\n`).join('')
   await phone.page
-    .getByLabel('Files', { exact: true })
+    .getByLabel(msg('import.files'), { exact: true })
     .setInputFiles({ name: 'a.csv', mimeType: 'text/csv', buffer: Buffer.from(csv) })
-  await press(phone, 'Read the files')
-  await press(phone, 'Import 2 records')
-  await waitForScreen(phone, '2 records are imported')
+  await press(phone, msg('import.read'))
+  await press(phone, msg('import.store', { count: 2 }))
+  await waitForScreen(phone, msg('import.done', { count: 2 }))
 
   // The wallet asks for a sheet in an emptied browser, and insists on one before a move.
   await onClearedBrowser(phone)
   await waitForScreen(phone, addSheetTitle)
-  await checkInBothLanguages(phone, 'add-sheet', addSheetTitle, 'Notfallblatt hinzufügen')
-  await press(phone, 'Not now')
+  await checkInBothLanguages(phone, 'add-sheet', addSheetTitle, msg('addSheet.title', {}, 'de'))
+  await press(phone, msg('addSheet.later'))
   await waitForText(phone, noSheetWarning)
-  await visit(phone, '#/leave', 'Close my passport')
-  await waitForText(phone, 'You have no recovery sheet, so nothing can bring it back')
+  await visit(phone, '#/leave', msg('leave.title'))
+  await waitForText(phone, msg('leave.closes.noSheet'))
 
   for (const hash of ['#/move-country', '#/move-vault', '#/move-vault/copy']) {
-    await visit(phone, '#/safety', 'Safety')
+    await visit(phone, '#/safety', msg('tab.safety'))
     await visit(phone, hash, addSheetTitle)
-    await waitForText(phone, 'You need it before you move')
+    await waitForText(phone, msg('addSheet.lead.move'))
   }
 
-  await visit(phone, '#/safety', 'Safety')
-  await waitForText(phone, 'This device')
+  await visit(phone, '#/safety', msg('tab.safety'))
+  await waitForText(phone, msg('safety.thisDevice'))
   await checkScreen(phone.page, 'safety-no-sheet')
   await visit(phone, '#/import', addSheetTitle)
-  await press(phone, 'Make my sheet')
+  await press(phone, msg('addSheet.go'))
   const abandonedSheet = await readSheet(phone)
 
   await phone.page.reload() // that sheet never gets into the passport
   await unlockWallet(phone)
-  await waitForText(phone, 'The sheet that you were shown earlier does not work')
+  await waitForText(phone, msg('addSheet.unused'))
 
   // The second sheet is added exactly once, although the registry's response is lost.
   const before = await recordOf(id)
-  await press(phone, 'Make my sheet')
+  await press(phone, msg('addSheet.go'))
   const sheet = await readSheet(phone)
   assert.notDeepEqual(sheet.words, abandonedSheet.words)
 
-  const file = await downloadWith(phone, 'Save as a file')
-  await press(phone, 'I have my sheet')
+  const file = await downloadWith(phone, msg('begin.save'))
+  await press(phone, msg('begin.sheet.done'))
   await phone.page.route('**/v1/operations', dropResponse, { times: 1 })
   await confirmSheet(phone, sheet.words)
-  await waitForError(phone, 'may or may not have gone through')
-  await press(phone, 'Continue')
-  await phone.page.getByText('Destroy the one that you were shown earlier').waitFor()
-  await answerDialog(phone, 'Got it')
-  await waitForScreen(phone, 'Import an export')
+  await waitForError(phone, msg('error.unanswered'))
+  await press(phone, msg('continue'))
+  await phone.page.getByText(msg('addSheet.done.earlier')).waitFor()
+  await answerDialog(phone, msg('understood'))
+  await waitForScreen(phone, msg('import.title'))
 
   const after = await recordOf(id)
   assert.deepEqual(after.seq, before.seq + 1)
   assert.equal(after.finalAt, undefined)
   assert.deepEqual({ ...after.record, rotation: after.record.rotation.slice(1) }, before.record)
 
-  await visit(phone, '#/data', 'My data')
+  await visit(phone, '#/data', msg('tab.data'))
   assert.equal(await phone.page.getByText(noSheetWarning).count(), 0)
 
   await phone.page.evaluate(async () => {
@@ -206,21 +207,21 @@ test('a passport that was made without a sheet gets one, is stolen, and is recov
   })
 
   await onClearedBrowser(phone) // the holder's own device has the same passkey, and leads her to the sheet that she has
-  await waitForText(phone, 'Your recovery sheet was taken out of your passport')
-  await visit(phone, '#/safety', 'Safety')
-  await followLink(phone, 'That was not me')
-  await waitForScreen(phone, 'Get your passport back')
+  await waitForText(phone, msg('addSheet.taken'))
+  await visit(phone, '#/safety', msg('tab.safety'))
+  await followLink(phone, msg('safety.notMine'))
+  await waitForScreen(phone, msg('recover.title'))
 
   // On a new phone, the sheet undoes the theft and removes the stolen key.
   const replacementPhone = await newPhone()
   await replacementPhone.open('#/recover')
   await typeSheet(replacementPhone, sheet)
-  assert.ok(await replacementPhone.page.getByLabel('Recovery sheet taken out').isChecked())
+  assert.ok(await replacementPhone.page.getByLabel(msg('change.sheet')).isChecked())
 
-  await press(replacementPhone, 'Continue')
-  await press(replacementPhone, 'Create a passkey')
-  await waitForScreen(replacementPhone, 'Your passport is up to date')
-  await visit(replacementPhone, '#/records/purchase', 'Purchases')
+  await press(replacementPhone, msg('continue'))
+  await press(replacementPhone, msg('passkey.create'))
+  await waitForScreen(replacementPhone, msg('review.none'))
+  await visit(replacementPhone, '#/records/purchase', msg('shapes.purchase'))
   await waitForText(replacementPhone, 'Coffee')
 
   const { record } = await recordOf(id)
@@ -235,7 +236,7 @@ test('the throw-away key has no power after the handover, whatever has interrupt
   const phone = await newPhone({ synced: true })
   await openBegin(phone, 'cancel-create')
   await press(phone, startButton)
-  await waitForError(phone, 'Your passkey was not confirmed')
+  await waitForError(phone, msg('error.passkey.declined'))
   assert.doesNotMatch(await phone.page.getByRole('alert').innerText(), /sheet/)
   assert.deepEqual(sentOperations(phone), [])
 
@@ -243,13 +244,13 @@ test('the throw-away key has no power after the handover, whatever has interrupt
   await openBegin(phone)
   await phone.page.route('**/v1/operations', (route) => route.abort(), { times: 1 })
   await press(phone, startButton)
-  await waitForError(phone, 'may or may not have gone through')
+  await waitForError(phone, msg('error.unanswered'))
   await openBegin(phone)
   await phone.page.route('**/v1/operations', (route) =>
     sentOperations(phone).length > 1 ? dropResponse(route) : route.continue(),
   )
   await press(phone, startButton)
-  await waitForError(phone, 'may or may not have gone through')
+  await waitForError(phone, msg('error.unanswered'))
   await phone.page.unroute('**/v1/operations')
 
   await openBegin(phone)
@@ -276,12 +277,12 @@ test('the throw-away key has no power after the handover, whatever has interrupt
   assert.equal((await phone.passkeys()).length, 1)
 
   await followLink(phone, addSheetTitle)
-  await press(phone, 'Make my sheet')
+  await press(phone, msg('addSheet.go'))
   const { words } = await readSheet(phone)
-  const file = await downloadWith(phone, 'Save as a file')
-  await press(phone, 'I have my sheet')
+  const file = await downloadWith(phone, msg('begin.save'))
+  await press(phone, msg('begin.sheet.done'))
   await confirmSheet(phone, words)
-  await waitForScreen(phone, 'Safety')
+  await waitForScreen(phone, msg('tab.safety'))
 
   // The throw-away key can neither update the passport, nor undo either of the two later changes.
   const refusals = await phone.page.evaluate(async (id) => {
@@ -321,8 +322,8 @@ test('a passport that somebody else has changed before the handover is not used'
   const phone = await newPhone({ synced: true })
   await openBegin(phone, 'cancel-get')
   await press(phone, startButton)
-  await answerDialog(phone, 'Cancel')
-  await waitForError(phone, 'Your passkey was not confirmed')
+  await answerDialog(phone, msg('cancel'))
+  await waitForError(phone, msg('error.passkey.declined'))
   await openBegin(phone)
   await phone.page.evaluate(async () => {
     // an attacker lists the passkey below the throw-away key
@@ -339,7 +340,7 @@ test('a passport that somebody else has changed before the handover is not used'
   })
 
   await press(phone, startButton)
-  await waitForError(phone, 'nothing was stored or shared')
+  await waitForError(phone, msg('error.begin.stopped'))
   const hijackedId = sentOperations(phone).at(-1).id
   await press(phone, startButton)
   assert.notEqual(await finishSetUp(phone), hijackedId)
@@ -351,7 +352,7 @@ test('an attempt whose create has become too old begins again', async () => {
   await phone.page.clock.setSystemTime(Date.now() - 11 * 60_000)
   await phone.page.route('**/v1/operations', (route) => route.abort(), { times: 1 })
   await press(phone, startButton)
-  await waitForError(phone, 'may or may not have gone through')
+  await waitForError(phone, msg('error.unanswered'))
   await openBegin(phone)
   await press(phone, startButton)
   await finishSetUp(phone)
@@ -375,7 +376,7 @@ test('a secret as an array, only at the first use, or after a fresh tap gives th
     if (quirk === 'tap') {
       await phone.page.getByRole('dialog').waitFor()
       await checkScreen(phone.page, 'fresh-tap')
-      await answerDialog(phone, 'Use your passkey')
+      await answerDialog(phone, msg('passkey.tap.yes'))
     }
 
     await finishSetUp(phone)
@@ -390,16 +391,16 @@ test('a passkey that gives another secret at its first use never gets the passpo
   for (const quirk of ['unsteady', 'random']) {
     await openBegin(phone, quirk)
     await press(phone, startButton)
-    await waitForError(phone, 'gave different keys at its first use')
+    await waitForError(phone, msg('error.passkey.unsteady'))
   }
 
   await openBegin(phone, 'unsteady')
-  await press(phone, 'Continue')
+  await press(phone, msg('continue'))
   const { words } = await readSheet(phone)
-  await press(phone, 'I have my sheet')
+  await press(phone, msg('begin.sheet.done'))
   await confirmSheet(phone, words)
-  await press(phone, 'Create a passkey')
-  await waitForError(phone, 'gave different keys at its first use')
+  await press(phone, msg('passkey.create'))
+  await waitForError(phone, msg('error.passkey.unsteady'))
   assert.deepEqual(
     sentOperations(phone).map((op) => op.act),
     ['create', 'create'],
@@ -411,13 +412,13 @@ test('a passkey without a backup or a PRF gets the passport only together with a
     const phone = await newPhone(options)
     await openBegin(phone)
     await press(phone, startButton)
-    if (options.prf === false) await answerDialog(phone, 'Keep them in this browser')
+    if (options.prf === false) await answerDialog(phone, msg('passkey.inBrowser.yes'))
 
     const { id, words } = await readSheet(phone)
     if (!options.synced) await checkScreen(phone.page, 'sheet-at-once')
     assert.equal((await recordOf(id)).seq, 0)
 
-    await press(phone, 'I have my sheet')
+    await press(phone, msg('begin.sheet.done'))
     await confirmSheet(phone, words)
     await finishSetUp(phone)
     assert.deepEqual(
@@ -427,6 +428,6 @@ test('a passkey without a backup or a PRF gets the passport only together with a
 
     await phone.page.reload()
     await unlockWallet(phone)
-    await waitForScreen(phone, 'My data')
+    await waitForScreen(phone, msg('tab.data'))
   }
 })

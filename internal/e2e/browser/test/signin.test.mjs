@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import { checkScreen, dcann, newPhone, register, test, testbed } from '../lib/index.mjs'
+import { msg } from '../lib/texts.mjs'
 import { waitForText } from './steps-grants.mjs'
 import { createPassport, press, waitForScreen } from './steps-passport.mjs'
 
@@ -43,48 +44,51 @@ test('she gives her name and addresses from an empty vault, and then signs in wi
   await beginSignIn(requestFlags('name,email,address'))
   await checkScreen(phone.page, 'login-new')
   const { id } = await createPassport(phone)
-  await waitForScreen(phone, 'Book Club asks for your data')
-  await waitForText(phone, 'All companies see the same')
-  await phone.page.getByRole('link', { name: 'Fill it in' }).first().click()
+  await waitForScreen(phone, msg('request.title', { company: 'Book Club' }))
+  await waitForText(phone, msg('login.note'))
+  await phone.page
+    .getByRole('link', { name: msg('request.fillIn') })
+    .first()
+    .click()
   await phone.page.locator('[name=name]').fill('Ada Example')
   await phone.page.locator('[name=email]').fill('ada@example.org')
   await phone.page.locator('[name=locality]').fill('Exampleton')
-  await press(phone, 'Save')
-  await waitForScreen(phone, 'Book Club asks for your data')
+  await press(phone, msg('form.save'))
+  await waitForScreen(phone, msg('request.title', { company: 'Book Club' }))
   await waitForText(phone, 'Exampleton')
 
-  const firstGrant = await finishSignIn('Yes, allow')
+  const firstGrant = await finishSignIn(msg('request.yes'))
   assert.deepEqual(firstGrant.passport, id)
   assert.equal(firstGrant.locations.length, 3)
 
   // Later sign-ins that ask for the same or less reuse that grant.
   await beginSignIn(requestFlags('name,email,address'))
   await checkScreen(phone.page, 'login')
-  assert.equal((await finishSignIn('Sign in')).name, firstGrant.name)
+  assert.equal((await finishSignIn(msg('login.yes'))).name, firstGrant.name)
 
   await phone.clearStorage() // all that the holder's other device has is the passkey
   await beginSignIn(requestFlags('email'))
-  assert.equal((await finishSignIn('Sign in')).name, firstGrant.name)
+  assert.equal((await finishSignIn(msg('login.yes'))).name, firstGrant.name)
 
   // A sign-in that asks for no data tells only the passport's identifier.
   await beginSignIn()
-  assert.deepEqual(await finishSignIn('Sign in'), { passport: id })
+  assert.deepEqual(await finishSignIn(msg('login.yes')), { passport: id })
   await phone.clearStorage() // a browser that knows nothing asks for the holder's passkey, and makes no second passport
   await beginSignIn()
   await checkScreen(phone.page, 'login-unknown')
-  assert.deepEqual(await finishSignIn('Sign in'), { passport: id })
+  assert.deepEqual(await finishSignIn(msg('login.yes')), { passport: id })
 
   // Other terms need a new consent.
   await beginSignIn(`${requestFlags('email')} --retention P30D`)
-  await press(phone, 'Sign in')
-  await waitForScreen(phone, 'Book Club asks for your data')
+  await press(phone, msg('login.yes'))
+  await waitForScreen(phone, msg('request.title', { company: 'Book Club' }))
   await beginSignIn(requestFlags('name')) // only the fragment changes, so the wallet stays open
-  await waitForText(phone, 'You have allowed what they ask for')
-  assert.equal((await finishSignIn('Sign in')).name, firstGrant.name)
+  await waitForText(phone, msg('login.covered'))
+  assert.equal((await finishSignIn(msg('login.yes'))).name, firstGrant.name)
 
   await beginSignIn()
-  await press(phone, 'Cancel')
+  await press(phone, msg('cancel'))
   await phone.page.waitForURL(/error=access_denied/)
   await phone.open()
-  await waitForScreen(phone, 'Welcome back')
+  await waitForScreen(phone, msg('welcome.back'))
 })

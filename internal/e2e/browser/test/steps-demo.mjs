@@ -2,6 +2,8 @@
 import assert from 'node:assert/strict'
 import { newPhone, startDemo } from '../lib/index.mjs'
 import { phoneSize } from '../lib/phone.mjs'
+import { msg, msgLike } from '../lib/texts.mjs'
+import { revoke } from './steps-grants.mjs'
 import { followLink, press, waitForScreen } from './steps-passport.mjs'
 
 /**
@@ -15,12 +17,12 @@ export async function followDemo(see, flags = []) {
     await page.goto(links.shop)
     await followLink(phone, 'Connect your passport')
     await page.waitForURL(`${links.wallet}#*`)
-    await waitForScreen(phone, 'Corner Shop asks for your data')
-    await page.getByText('Vault One (Free)').waitFor()
-    await page.getByRole('heading', { name: 'Not limited' }).waitFor()
+    await waitForScreen(phone, msg('request.title', { company: 'Corner Shop' }))
+    await page.getByText(`Vault One (${msg('vaults.free')})`).waitFor()
+    await page.getByRole('heading', { name: msg('terms.unlimited') }).waitFor()
     await see(page, 'demo-request')
     await assertPickerVisibleOnLaptop(page)
-    await press(phone, 'Yes, with a new passport')
+    await press(phone, msg('first.yes'))
 
     await page.getByText('has no purchases of yours yet').waitFor()
     const cases = [
@@ -35,13 +37,16 @@ export async function followDemo(see, flags = []) {
     await see(page, 'demo-shop')
 
     await page.goto(links.wallet)
-    await press(phone, 'Open my passport')
-    await followLink(phone, 'Who looked')
-    await page.getByText('Corner Shop added a file').first().waitFor()
+    await press(phone, msg('welcome.open'))
+    await followLink(phone, msg('tab.looked'))
+    await page
+      .getByText(msg('event.appended', { company: 'Corner Shop' }))
+      .first()
+      .waitFor()
     await see(page, 'demo-looked')
 
-    await followLink(phone, 'Permissions')
-    await page.getByRole('button', { name: /: Corner Shop$/ }).click()
+    await followLink(phone, msg('tab.permissions'))
+    await revoke(phone, /: Corner Shop$/)
     await page.getByRole('button', { name: /: Corner Shop$/ }).waitFor({ state: 'detached' })
     await see(page, 'demo-revoked')
 
@@ -57,7 +62,7 @@ export async function followDemo(see, flags = []) {
 }
 
 /**
- * Checks that Yes and No do not cover the file picker, and that both are in view without scrolling.
+ * Checks that Allow and Decline do not cover the file picker, and that both are in view without scrolling.
  * @param {import('playwright-core').Page} page
  */
 async function assertPickerVisibleOnLaptop(page) {
@@ -65,7 +70,7 @@ async function assertPickerVisibleOnLaptop(page) {
   await page.setViewportSize(laptop)
   await page.evaluate(() => scrollTo(0, 0))
 
-  const picker = await page.getByLabel('an export').boundingBox()
+  const picker = await page.getByLabel(msgLike('first.export')).boundingBox()
   const buttons = await page.locator('.decision').boundingBox()
   assert.ok(picker && buttons)
   const positions = JSON.stringify({ picker, buttons })

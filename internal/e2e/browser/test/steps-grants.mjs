@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs'
 import { Files, Gate, GateSession, importKey } from '../../../../registry/client/js/index.js'
 import { signText } from '../../../../registry/client/js/jws.js'
 import { testbed } from '../lib/index.mjs'
+import { msg, msgOnly } from '../lib/texts.mjs'
 import { press, visit, waitForScreen } from './steps-passport.mjs'
 
 /** @import { Phone } from '../lib/phone.mjs' */
@@ -19,19 +20,39 @@ export const personalisation = 'https://w3id.org/dpv#ServicePersonalisation'
 export const waitForText = (phone, text) => phone.page.locator('main:not([inert])').getByText(text).first().waitFor()
 
 /**
+ * Confirms the dialog that every revocation opens.
+ * @param {Phone} phone
+ */
+export function confirmRevocation(phone) {
+  const dialog = phone.page.getByRole('dialog', { name: msgOnly('grant.revoke.title') })
+  const button = (/** @type {string} */ key) => dialog.getByRole('button', { name: msg(key), exact: true })
+  return button('grant.revoke').or(button('company.revoke')).click()
+}
+
+/**
+ * Presses a button that revokes, and confirms. By default it is the button on a permission's own screen.
+ * @param {Phone} phone
+ * @param {string | RegExp} [name]
+ */
+export async function revoke(phone, name = msg('grant.revoke')) {
+  await press(phone, name)
+  await confirmRevocation(phone)
+}
+
+/**
  * Adds a folder, and waits for its screen.
  * @param {Phone} phone
  * @param {string} name
  * @param {{kind?: string, tags?: string, vault?: string}} [more]
  */
-export async function addFolder(phone, name, { kind = 'Purchases and spending', tags = '', vault } = {}) {
-  await visit(phone, '#/add', 'Add a folder')
-  await phone.page.getByLabel('Kind of data').selectOption({ label: kind })
-  await phone.page.getByLabel('Name (optional)').fill(name)
-  await phone.page.getByLabel('Tags (optional)').fill(tags)
+export async function addFolder(phone, name, { kind = msg('kind.PurchasesAndSpendingHabit'), tags = '', vault } = {}) {
+  await visit(phone, '#/add', msg('data.add'))
+  await phone.page.getByLabel(msg('form.kind')).selectOption({ label: kind })
+  await phone.page.getByLabel(msg('form.name')).fill(name)
+  await phone.page.getByLabel(msg('form.tags')).fill(tags)
   if (vault) await phone.page.getByLabel(vault).check()
-  await press(phone, 'Add the folder')
-  await waitForText(phone, 'This folder is empty')
+  await press(phone, msg('form.add'))
+  await waitForText(phone, msg('folder.empty'))
 }
 
 /**
@@ -41,7 +62,7 @@ export async function addFolder(phone, name, { kind = 'Purchases and spending', 
  */
 export async function chooseFiles(phone, ...files) {
   const opening = phone.page.waitForEvent('filechooser')
-  await press(phone, 'Add files')
+  await press(phone, msg('folder.upload'))
   const chooser = await opening
   await chooser.setFiles(
     files.map(([name, content, mimeType = 'text/plain']) => ({ name, mimeType, buffer: Buffer.from(content) })),
@@ -122,9 +143,9 @@ export async function requestLink({ by = testbed.shop, detail, links = [], ...cl
  * @type {(phone: Phone, link: string, title: string | RegExp) => Promise<void>}
  */
 export async function openLink(phone, link, title) {
-  await visit(phone, '#/request', 'Open a request')
-  await phone.page.getByLabel('The link').fill(`https://other-wallet.example/${link}`)
-  await press(phone, 'Show the request')
+  await visit(phone, '#/request', msg('paste.title'))
+  await phone.page.getByLabel(msg('paste.link')).fill(`https://other-wallet.example/${link}`)
+  await press(phone, msg('paste.open'))
   await waitForScreen(phone, title)
 }
 

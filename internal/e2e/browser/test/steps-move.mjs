@@ -2,6 +2,7 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { dcann, testbed } from '../lib/index.mjs'
+import { msg, msgOnly } from '../lib/texts.mjs'
 import { addFolder, requestLink, waitForGrant } from './steps-grants.mjs'
 import { createPassport, press, unlockWallet, visit, waitForScreen } from './steps-passport.mjs'
 
@@ -19,8 +20,8 @@ export async function grantOne(phone, changes) {
   const frequency = `${900 + requestCount}/P1D`
   requestCount++
   const link = await requestLink({ ...changes, detail: { frequency, ...changes?.detail } })
-  await visit(phone, link, 'Corner Shop asks for your data')
-  await press(phone, 'Yes, allow')
+  await visit(phone, link, msg('request.title', { company: 'Corner Shop' }))
+  await press(phone, msg('request.yes'))
 
   const name = await waitForGrant(phone)
   await phone.open()
@@ -82,11 +83,11 @@ export function damage(gate, content) {
  * @param {string} vault
  */
 export async function chooseVault(phone, vault) {
-  await visit(phone, '#/data', 'My data')
-  await visit(phone, '#/move-vault', 'Move to another vault')
+  await visit(phone, '#/data', msg('tab.data'))
+  await visit(phone, '#/move-vault', msg('moveVault.title'))
   await phone.page.getByLabel(vault).check()
-  await press(phone, 'Continue')
-  await waitForScreen(phone, new RegExp(`to ${vault}\\?$`))
+  await press(phone, msg('continue'))
+  await waitForScreen(phone, msgOnly('moveVault.confirm', { to: vault }))
 }
 
 /**

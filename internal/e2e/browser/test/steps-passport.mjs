@@ -1,5 +1,6 @@
 // Shared steps of the journeys: moving through the wallet, and creating, unlocking and recovering a passport.
 import { checkScreen, markSecret, until } from '../lib/index.mjs'
+import { msg, msgFirst } from '../lib/texts.mjs'
 
 /** @import { Phone } from '../lib/phone.mjs' */
 
@@ -36,7 +37,7 @@ export const waitForError = (phone, text) => phone.page.getByRole('alert').filte
  * @param {Phone} phone
  */
 export async function waitForSignIn(phone) {
-  await phone.page.getByRole('button', { name: 'Lock' }).waitFor()
+  await phone.page.getByRole('button', { name: msg('lock') }).waitFor()
   await phone.page.locator('main:not([inert]) h1').waitFor()
 }
 
@@ -73,7 +74,7 @@ const lastRead = new WeakMap()
  * @type {(phone: Phone) => Promise<Sheet>}
  */
 export async function readSheet(phone) {
-  await waitForScreen(phone, 'Keep your recovery sheet')
+  await waitForScreen(phone, msg('begin.sheet'))
   const lines = await phone.page.locator('.sheet li').allInnerTexts()
   const words = lines.map((line) => line.split(' ')[1])
   markSecret(words.join(' '), words.slice(0, 4).join(' '))
@@ -84,19 +85,31 @@ export async function readSheet(phone) {
 }
 
 /**
+ * Returns what a field of the sheet's check asks for.
+ * @param {Sheet} sheet
+ * @param {string} name of the field: w7 for the seventh word, or g2 for the third group of the identifier
+ */
+export function sheetAnswer({ id, words }, name) {
+  if (name === 'tail') return id.slice(-6) // in the wallet of an earlier release
+
+  const number = Number(name.slice(1))
+  if (name.startsWith('w')) return words[number - 1]
+  const start = 'did:dcann:xz:'.length + 4 * number
+  return id.slice(start, start + 4)
+}
+
+/**
  * Passes the check of the recovery sheet. `id` defaults to that of the sheet that was read last.
  * @type {(phone: Phone, words: string[], id?: string) => Promise<void>}
  */
 export async function confirmSheet(phone, words, id = lastRead.get(phone)?.id ?? '') {
-  await waitForScreen(phone, 'Check your sheet')
-  for (const input of await phone.page.getByRole('textbox', { name: /^Word/ }).all()) {
-    const name = await input.getAttribute('name') // such as w7, for the seventh word
-    const position = Number(name?.slice(1))
-    await input.fill(words[position - 1])
+  await waitForScreen(phone, msg('begin.words'))
+  for (const input of await phone.page.getByRole('textbox').all()) {
+    const name = await input.getAttribute('name')
+    await input.fill(sheetAnswer({ id, words }, name ?? ''))
   }
 
-  await phone.page.getByLabel('Last 6 characters').fill(id.slice(-6))
-  await press(phone, 'Continue')
+  await press(phone, msg('continue'))
 }
 
 /**
@@ -129,26 +142,26 @@ export async function createPassport(phone, { country = 'xz', vault = 'Vault One
   if (!phone.page.url().includes('dcann-wallet')) await phone.open()
   await expandOtherOptions(phone)
   await maybeCheck('welcome')
-  await followLink(phone, 'Get a passport')
-  await phone.page.getByLabel(new RegExp(`^Test country ${country.toUpperCase()}`)).check()
+  await followLink(phone, msg('welcome.begin'))
+  await phone.page.getByLabel(msgFirst('country.test', { code: country.toUpperCase() })).check()
   await maybeCheck('begin-country')
-  await press(phone, 'Continue')
+  await press(phone, msg('continue'))
 
   const sheet = await readSheet(phone)
   await maybeCheck('begin-sheet')
-  await press(phone, 'I have my sheet')
+  await press(phone, msg('begin.sheet.done'))
   await maybeCheck('begin-words')
   await confirmSheet(phone, sheet.words)
 
-  await waitForScreen(phone, 'Protect it with a passkey')
+  await waitForScreen(phone, msg('passkey.title'))
   await maybeCheck('begin-passkey')
-  await press(phone, 'Create a passkey')
-  if (!prf) await answerDialog(phone, 'Keep them in this browser')
+  await press(phone, msg('passkey.create'))
+  if (!prf) await answerDialog(phone, msg('passkey.inBrowser.yes'))
 
   await phone.page.getByLabel(vault).check()
   await maybeCheck('begin-vault')
-  await press(phone, 'Use this vault')
-  await phone.page.getByRole('heading', { name: 'Choose your vault' }).waitFor({ state: 'detached' })
+  await press(phone, msg('firstVault.done'))
+  await phone.page.getByRole('heading', { name: msg('firstVault.title') }).waitFor({ state: 'detached' })
   await waitForSignIn(phone)
   return sheet
 }
@@ -158,7 +171,7 @@ export async function createPassport(phone, { country = 'xz', vault = 'Vault One
  * @param {Phone} phone
  */
 export async function unlockWallet(phone) {
-  await press(phone, 'Open my passport')
+  await press(phone, msg('welcome.open'))
   await waitForSignIn(phone)
 }
 
@@ -177,7 +190,7 @@ export async function reopen(phone, hash) {
  * @type {(phone: Phone, sheet: Sheet) => Promise<void>}
  */
 export async function typeSheet(phone, { id, words }) {
-  await phone.page.getByLabel('Passport number').fill(id)
-  await phone.page.getByLabel('The 24 words').fill(words.join(' '))
-  await press(phone, 'Continue')
+  await phone.page.getByLabel(msg('sheet.number')).fill(id)
+  await phone.page.getByLabel(msg('recover.words')).fill(words.join(' '))
+  await press(phone, msg('continue'))
 }

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { readdirSync, rmSync } from 'node:fs'
 import { until } from '../../browser/lib/testbed.mjs'
+import { msg } from '../../browser/lib/texts.mjs'
 import { startWebKit } from './browser.mjs'
 
 /** @typedef {import('../../browser/lib/webdriver.mjs').WebDriver} WebDriver */
@@ -13,8 +14,8 @@ const { DEMO_SHOP, DEMO_WALLET, DEMO_EXPLORER, DEMO_ORDERS } = process.env
 async function connectAndBuy(browser) {
   await browser.goto(DEMO_SHOP)
   await browser.press('Connect your passport')
-  await browser.press('Yes, with a new passport')
-  await browser.press('Use your passkey')
+  await browser.press(msg('first.yes'))
+  await browser.press(msg('passkey.tap.yes'))
   await browser.press('Buy Coffee beans')
   await browser.says('You have spent €14.50')
 }
@@ -22,19 +23,19 @@ async function connectAndBuy(browser) {
 /** @param {WebDriver} browser */
 async function importOrders(browser) {
   await browser.goto(DEMO_WALLET)
-  await browser.press('Open my passport')
-  await browser.press('Not now')
-  await browser.press('Import an export')
+  await browser.press(msg('welcome.open'))
+  await browser.press(msg('addSheet.later'))
+  await browser.press(msg('import.title'))
   await browser.chooseFile(DEMO_ORDERS)
-  await browser.press('Read the files')
-  await browser.press('Import 72')
-  await browser.says('records are imported')
+  await browser.press(msg('import.read'))
+  await browser.press(msg('import.store', { count: 72 }))
+  await browser.says(msg('import.done', { count: 72 }))
 }
 
 /** @param {WebDriver} browser */
 async function downloadCopy(browser) {
-  await browser.press('My data')
-  await browser.press('Download everything')
+  await browser.press(msg('tab.data'))
+  await browser.press(msg('data.download'))
 
   const content = await until('a whole ZIP file', () => {
     const copy = readdirSync('.').find((name) => name.endsWith('.zip'))
@@ -49,11 +50,12 @@ async function downloadCopy(browser) {
 
 /** @param {WebDriver} browser */
 async function revoke(browser) {
-  await browser.press('Who looked')
-  await browser.says('Corner Shop added a file')
-  await browser.press('Permissions')
-  await browser.press('Take')
-  await browser.says('Taken back')
+  await browser.press(msg('tab.looked'))
+  await browser.says(msg('event.appended', { company: 'Corner Shop' }))
+  await browser.press(msg('tab.permissions'))
+  await browser.press(msg('grant.revoke'))
+  await browser.press(msg('grant.revoke'), '//dialog')
+  await browser.says(msg('status.revoked'))
 
   await browser.goto(DEMO_SHOP)
   await browser.says('You have taken your permission back')

@@ -187,7 +187,7 @@ export async function createPasskey(id, name) {
  * @returns {Promise<Device>}
  */
 export async function usePasskey(only) {
-  const { credential, secret } = await runPrompt(assertionPrompt(only?.credential))
+  const { credential, secret } = await (only ? runPrompt(assertionPrompt(only.credential)) : pickPasskey())
   const { userHandle: handle } = /** @type {AuthenticatorAssertionResponse} */ (credential.response)
   const id = only?.id ?? passportOfHandle(new Uint8Array(handle ?? new ArrayBuffer(0)))
   if (!id) throw new Problem('error.passkey.foreign')
@@ -199,6 +199,16 @@ export async function usePasskey(only) {
   if (secret.length === 0) throw new Problem('error.passkey.noKeys')
   const keys = await deriveKeys(secret)
   return toDevice(id, credential, keys, { inBrowser: false })
+}
+
+/** Lets the holder pick any passkey. A browser reports a device without one exactly as it does a cancelled prompt. */
+async function pickPasskey() {
+  try {
+    return await runPrompt(assertionPrompt(undefined))
+  } catch (error) {
+    if (error instanceof Problem && error.key === 'error.passkey.declined') error.key = 'error.passkey.missing'
+    throw error
+  }
 }
 
 /**

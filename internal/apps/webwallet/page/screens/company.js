@@ -19,11 +19,13 @@ import { redraw } from '../ui/router.js'
 import { t } from '../ui/text.js'
 import { companyName, granteeName, listOf } from '../ui/words.js'
 import { owedCard } from './owed-card.js'
+import { confirmRevocation } from './revoke-dialog.js'
 import { offerTakeOut } from './take-out.js'
 import { unreadableSection } from './unreadable.js'
 
 /** @import { VerifiedGrant } from '../model/permissions.js' */
 /** @import { Session } from '../model/session.js' */
+/** @import { ButtonOptions } from '../ui/actions.js' */
 /** @import { Context } from '../ui/router.js' */
 
 /** @param {Context} context */
@@ -42,7 +44,7 @@ export default async function companyScreen({ session, params: [id], signal }) {
     await unconfirmedNotices(session, signal, id),
     unreachableNotices(unreachable, 'permissions.unreached'),
     mayHaveAccess
-      ? actions(button(t('company.revoke'), () => revokeCompany(session, id, title), { kind: 'danger' }))
+      ? actions(revokeAllButton(session, id, title, t('company.revoke'), { kind: 'danger' }))
       : emptyState('key', paragraph(t('company.none', { company: title }))),
     await unreadableSection(session, listing.unreadable),
     await grantSection(session, 'permissions.open', active),
@@ -151,11 +153,15 @@ async function offerTakeOutIfUnreachable(session, grants, error) {
 }
 
 /**
- * Revokes a grant, and says what its company still has.
+ * Revokes a grant if the holder confirms, and says what its company still has.
  * @param {Session} session
  * @param {VerifiedGrant} grant
  */
 export async function revokeGrant(session, grant) {
+  const company = granteeName(grant)
+  const confirmed = await confirmRevocation(company, t('grant.revoke'), scopeText(session, grant))
+  if (!confirmed) return
+
   try {
     await revokeWithRetry(session, grant)
   } catch (error) {
@@ -165,7 +171,6 @@ export async function revokeGrant(session, grant) {
   }
 
   const id = grant.content.grantee.id
-  const company = granteeName(grant)
   const [{ open: active, unreadable }] = await Promise.all([grantsOfCompany(session, id), redraw()])
   const unreadableCount = unreadable.filter((other) => other.company === id).length
   if (active.length + unreadableCount === 0) return toast(t('grant.revoked', { company }))
@@ -176,8 +181,25 @@ export async function revokeGrant(session, grant) {
     unreadableCount > 0 && notice('warning', t('unreadable.left', { count: unreadableCount })),
   ]
   const question = { title, body, yes: t('company.revoke'), no: t('company.keep'), danger: true }
-  const confirmed = await confirm(question)
-  if (confirmed) await revokeCompany(session, id, company)
+  const revokesRest = await confirm(question)
+  if (revokesRest) await revokeCompany(session, id, company)
+}
+
+/**
+ * A button that revokes all grants of a company, if the holder confirms.
+ * @param {Session} session
+ * @param {string} id
+ * @param {string} company its name
+ * @param {string} text
+ * @param {ButtonOptions} options
+ */
+export function revokeAllButton(session, id, company, text, options) {
+  async function confirmAndRevoke() {
+    const confirmed = await confirmRevocation(company, text)
+    if (confirmed) await revokeCompany(session, id, company)
+  }
+
+  return button(text, confirmAndRevoke, options)
 }
 
 /**
@@ -186,7 +208,7 @@ export async function revokeGrant(session, grant) {
  * @param {string} id
  * @param {string} company its name
  */
-export async function revokeCompany(session, id, company) {
+async function revokeCompany(session, id, company) {
   const { left: remaining, unreadable, count: revokedCount, error, unreached } = await withdrawAll(session, id)
   if (revokedCount > 0 || !error) await redraw()
   if (!error && unreadable.length > 0) throw new Problem('error.company.unreadable', { company })

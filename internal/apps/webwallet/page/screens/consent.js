@@ -99,7 +99,7 @@ export async function refusedPage(session, error, request, homeLink) {
 }
 
 /**
- * Shows who asks for what, with the main terms first. Yes and No stay in view, but never cover the main terms.
+ * Shows who asks for what, with the main terms first. Allow and Decline stay in view, but never cover the main terms.
  * @param {Host} host
  * @param {GrantRequest} request
  * @param {Company} company
@@ -193,8 +193,8 @@ export function daysChoice(decision) {
 }
 
 /**
- * A form that ends with Yes and No, which look alike. Progress and errors stand with them.
- * @param {string} text of Yes
+ * A form that ends with Allow and Decline, which look alike. Progress and errors stand with them.
+ * @param {string} text of Allow
  * @param {Parameters<typeof form>[1]} onYes
  * @param {() => unknown} onNo
  * @param {Child[]} children
@@ -204,7 +204,26 @@ export function decisionForm(text, onYes, onNo, ...children) {
   element.classList.add('answer')
   // Move the buttons, which are the form's last child, into the bar that stays in view.
   element.append(h('div', { class: 'decision' }, element.lastElementChild))
+  element.addEventListener('keydown', (event) => focusNextOnEnter(element, event))
   return element
+}
+
+/**
+ * Makes Enter in a field go on to the next field, or to Allow. By default it would submit the form, and so approve the
+ * request before the holder has finished.
+ * @param {HTMLElement} element the form
+ * @param {KeyboardEvent} event
+ */
+function focusNextOnEnter(element, event) {
+  const { key, target, isComposing } = event
+  if (key !== 'Enter' || isComposing) return
+  if (!(target instanceof HTMLInputElement) || target.type === 'file') return
+  event.preventDefault()
+
+  /** @type {NodeListOf<HTMLElement>} */
+  const controls = element.querySelectorAll('input:not([type=file]), select, [type=submit]')
+  const shown = [...controls].filter((control) => !control.closest('details:not([open]), [hidden], :disabled'))
+  shown[shown.indexOf(target) + 1]?.focus()
 }
 
 /**

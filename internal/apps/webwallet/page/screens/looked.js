@@ -1,4 +1,4 @@
-// The tab "Who looked": a timeline and a chart of accesses, from the vaults' signed receipts (the ledger), and their
+// The tab "Activity": a timeline and a chart of accesses, from the vaults' signed receipts (the ledger), and their
 // export.
 // An entry is the content of one receipt. As in a JWT, `iat` is its time in seconds, and `iss` the vault that issued
 // it.

@@ -88,7 +88,7 @@ function grantActions(session, grant) {
   }
 
   return actions(
-    !ended && button(t('grant.revoke.long'), () => revokeGrant(session, grant), { kind: 'danger' }),
+    !ended && button(t('grant.revoke'), () => revokeGrant(session, grant), { kind: 'danger' }),
     status === 'paused' && button(t('grant.confirm'), resume),
     isRenewable && button(t('grant.renew'), () => confirmAndRenew(session, grant)),
     successor && link(t('grant.next'), `#/permissions/${successor.name}`),

@@ -12,7 +12,7 @@ import { emptyState, list, note, page, paragraph, row, section, stack } from '..
 import { whenShown } from '../ui/router.js'
 import { t } from '../ui/text.js'
 import { granteeName } from '../ui/words.js'
-import { revokeCompany, unconfirmedNotices } from './company.js'
+import { revokeAllButton, unconfirmedNotices } from './company.js'
 import { owedCard, owedFrame } from './owed-card.js'
 import { offerTakeOut } from './take-out.js'
 import { unreadableSection } from './unreadable.js'
@@ -164,6 +164,6 @@ async function companyRow(session, grants, isComplete) {
   const title = granteeName(grant)
   const href = isComplete && grants.length === 1 ? `#/permissions/${grant.name}` : `#/company/${id}`
   const text = t(active.length > 1 || !isComplete ? 'company.revoke' : 'grant.revoke')
-  const revoke = button(text, () => revokeCompany(session, id, title), { label: `${text}: ${title}` })
+  const revoke = revokeAllButton(session, id, title, text, { label: `${text}: ${title}` })
   return grantRow({ grant, title, href, end: active.length > 0 && revoke }, detail)
 }

@@ -17,7 +17,7 @@ import { card, choices, field, note, notice, page, points, section } from '../ui
 import { enterSession, show } from '../ui/router.js'
 import { t } from '../ui/text.js'
 import { authorBadge, changeSummary, timeAndSigner, undoConsequences } from './changes.js'
-import { secretField } from './sheet.js'
+import { groupedId, secretField } from './sheet.js'
 import { localhostWarning, newPasskey, openSession } from './sign-in.js'
 
 /** @import { Change } from '../../../../../registry/client/js/index.js' */
@@ -111,7 +111,7 @@ function blockingChange({ open: undoable, key }) {
  */
 function correctedIdNotice({ idCorrected, passport }) {
   if (!idCorrected) return undefined
-  return notice('warning', t('recover.mended'), h('span', { class: 'code number', translate: 'no' }, passport.id))
+  return notice('warning', t('recover.mended'), groupedId(passport.id))
 }
 
 /**
@@ -122,7 +122,7 @@ function correctedIdNotice({ idCorrected, passport }) {
 function suggestedUndo(context, opened) {
   const { open: undoable, evidence } = opened
   const blocking = blockingChange(opened)
-  // The Safety screen has shown these changes, and the holder has not acknowledged them.
+  // The Security screen has shown these changes, and the holder has not acknowledged them.
   const unacknowledged = context.session?.news.map((change) => change.name)
   const suspect = firstSuspect(undoable, evidence) ?? undoable.find((change) => unacknowledged?.includes(change.name))
   if (!blocking) return suspect

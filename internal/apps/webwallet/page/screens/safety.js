@@ -1,4 +1,4 @@
-// Safety: warnings, devices, and the ways to recover, move and leave.
+// Security: warnings, devices, and the ways to recover, move and leave.
 // A passport's `rotation` keys may change it: first the recovery sheet's, if there is one, and then one for each
 // device. A change leads from the record `base` to `record`. `session.news` has the changes that were made elsewhere
 // and are not acknowledged yet.

@@ -4,7 +4,7 @@ import { listedWord, qrCode, sheetLine, sheetText } from '../../../../../registr
 import { Problem } from '../model/problem.js'
 import { actions, button, form } from '../ui/actions.js'
 import { h, svg } from '../ui/dom.js'
-import { download, field, note, notice, page } from '../ui/parts.js'
+import { download, field, note, notice, page, section } from '../ui/parts.js'
 import { show } from '../ui/router.js'
 import { t } from '../ui/text.js'
 
@@ -12,8 +12,35 @@ import { t } from '../ui/text.js'
 /** @import { Host } from '../model/host.js' */
 /** @import { ShowProgress } from '../ui/actions.js' */
 
-/** How many characters from the end of the passport's id are typed back. */
-const idSuffixLength = 6
+/**
+ * Splits a passport's id into its prefix, such as did:dcann:de:, and 14 groups of four characters.
+ * @param {string} id
+ */
+function splitId(id) {
+  const prefix = id.slice(0, id.lastIndexOf(':') + 1)
+  const groups = id.slice(prefix.length).match(/.{1,4}/g) ?? []
+  return { prefix, groups }
+}
+
+/**
+ * A passport's id in groups of four. The gaps are only style, so a copy of the text has no spaces.
+ * @param {string} id
+ */
+export function groupedId(id) {
+  const { prefix, groups } = splitId(id)
+  const parts = [prefix, ...groups].map((part) => h('span', null, part))
+  return h('span', { class: 'code number grouped', translate: 'no' }, parts)
+}
+
+/**
+ * Picks a random index from each of several runs of equal length, which follow each other from index 0 on.
+ * @param {number} runs
+ * @param {number} length
+ */
+function pickFromRuns(runs, length) {
+  const bytes = [...crypto.getRandomValues(new Uint8Array(runs))]
+  return bytes.map((byte, run) => length * run + (byte % length))
+}
 
 /**
  * Shows a new sheet to print or save, and then a second page on which the holder types parts of it back.
@@ -56,7 +83,7 @@ export function recoverySheetPage(host, sheet, onVerified, options = {}) {
 }
 
 /**
- * Asks for three of the words and the end of the id, to check that the holder has kept the sheet.
+ * A spot check of the holder's copy: it asks for three of the words, and for three groups of the id.
  * @param {Host} host
  * @param {Sheet} sheet
  * @param {(showProgress: ShowProgress) => unknown} onVerified
@@ -65,7 +92,11 @@ export function recoverySheetPage(host, sheet, onVerified, options = {}) {
  */
 function checkForm(host, { id, words }, onVerified, backButton) {
   // One random word from each third of the 24, counted from 1.
-  const positions = [...crypto.getRandomValues(new Uint8Array(3))].map((byte, third) => 8 * third + (byte % 8) + 1)
+  const positions = pickFromRuns(3, 8).map((index) => index + 1)
+  // One random group from each half of the id, and the last. The first group is the same in every id.
+  const { groups } = splitId(id)
+  const lastGroup = groups.length - 1
+  const groupIndexes = [...pickFromRuns(2, 6).map((index) => index + 1), lastGroup]
 
   /**
    * @param {FormData} data
@@ -86,24 +117,26 @@ function checkForm(host, { id, words }, onVerified, backButton) {
         throw new Problem('error.sheet.wrong', { place: position })
       }
     }
-    if (!typed('tail').endsWith(id.slice(-idSuffixLength))) throw new Problem('error.sheet.tail')
+    for (const index of groupIndexes) {
+      if (!typed(`g${index}`).endsWith(groups[index])) throw new Problem('error.sheet.group')
+    }
     await onVerified(showProgress)
   }
+
+  const wordFields = positions.map((position) =>
+    field({ label: t('begin.word', { place: position }) }, h('input', { name: `w${position}`, ...secretField })),
+  )
+  // A group is named by the one before it, since a saved file has no gaps to count.
+  const groupFields = groupIndexes.map((index) => {
+    const label = index === lastGroup ? t('begin.group.last') : t('begin.group', { previous: groups[index - 1] })
+    return field({ label }, h('input', { name: `g${index}`, class: 'code', ...secretField }))
+  })
 
   return form(
     { text: t('continue'), beside: [backButton] },
     submit,
-    h(
-      'div',
-      { class: 'word-fields' },
-      positions.map((position) =>
-        field({ label: t('begin.word', { place: position }) }, h('input', { name: `w${position}`, ...secretField })),
-      ),
-    ),
-    field(
-      { label: t('begin.tail', { count: idSuffixLength }) },
-      h('input', { name: 'tail', class: 'code', ...secretField }),
-    ),
+    section(t('begin.words.legend'), h('div', { class: 'word-fields' }, wordFields)),
+    section(t('begin.groups'), note(t('begin.groups.hint')), h('div', { class: 'word-fields' }, groupFields)),
   )
 }
 
@@ -134,7 +167,7 @@ function sheetView(sheet) {
     'section',
     { class: 'sheet', translate: 'no' },
     h('h2', null, t('sheet.title')),
-    h('div', null, note(t('sheet.number')), h('p', { class: 'code number' }, sheet.id)),
+    h('div', null, note(t('sheet.number')), groupedId(sheet.id)),
     h(
       'ol',
       { lang: 'en' },

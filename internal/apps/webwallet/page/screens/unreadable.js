@@ -10,6 +10,7 @@ import { notice, row, section } from '../ui/parts.js'
 import { redraw } from '../ui/router.js'
 import { t } from '../ui/text.js'
 import { companyName } from '../ui/words.js'
+import { confirmRevocation } from './revoke-dialog.js'
 
 /** @import { Session } from '../model/session.js' */
 /** @import { Unreadable } from '../model/unreadable.js' */
@@ -42,6 +43,9 @@ async function unreadableRow(session, grant) {
   }
 
   const revoke = async () => {
+    const confirmed = await confirmRevocation(company, t('grant.revoke'))
+    if (!confirmed) return
+
     try {
       await revokeByName(session, grant)
     } catch (error) {

@@ -33,6 +33,8 @@ export default {
   'unfinished.import': 'Ihr Import ist nicht abgeschlossen.',
   'unfinished.identity-login': 'Eine neue Bestätigung liegt noch nicht in Ihrem Tresor.',
   'unfinished.move-vault': 'Ihr Wechsel des Tresors ist nicht fertig.',
+  'unfinished.move-country': 'Der Umzug Ihres Passes ist nicht abgeschlossen.',
+  'unfinished.leave': 'Sie haben begonnen, Ihren Pass stillzulegen, und nicht abgeschlossen.',
   'banner.details': 'Einzelheiten',
 
   // Welcome
@@ -50,6 +52,7 @@ export default {
   'welcome.add': 'Meinen Pass auch auf diesem Gerät nutzen',
   'welcome.lost': 'Mein Telefon ist verloren oder gestohlen',
   'welcome.sheet': 'Mit Ihrem Notfallblatt',
+  'welcome.useSheet': 'Notfallblatt verwenden',
   'welcome.local':
     'Diese Wallet läuft auf Ihrem eigenen Computer. Ein anderes Programm darauf könnte unter derselben Adresse eine Seite ' +
     'zeigen und nach Ihrem Passkey fragen. Bestätigen Sie nur auf einer Seite, die Sie selbst geöffnet haben.',
@@ -84,11 +87,18 @@ export default {
     'Bewahren Sie das Blatt nicht auf diesem Gerät auf. Wenn Sie es speichern, drucken Sie die Datei oder legen Sie sie auf ' +
     'einen USB-Stick, und löschen Sie sie hier: Ein Dieb, der sie findet, hat Ihren Pass für immer.',
   'begin.sheet.done': 'Ich habe mein Blatt',
-  'begin.words': 'Prüfen Sie Ihr Blatt',
+  'begin.words': 'Stichprobe zu Ihrem Blatt',
   'begin.words.lead':
-    'Tippen Sie drei Wörter und das Ende der Nummer von Ihrem Blatt ab, damit Sie wissen, dass es stimmt.',
+    'Geben Sie einige Angaben von Ihrem Blatt ein. Das ist nur eine Stichprobe; vergewissern Sie sich, dass auch der ' +
+    'Rest stimmt.',
   'begin.word': 'Wort {place}',
-  'begin.tail': 'Letzte {count} Zeichen der Nummer',
+  'begin.words.legend': 'Wörter',
+  'begin.groups': 'Datenpass-Nummer',
+  'begin.groups.hint':
+    'Suchen Sie die unten genannten Gruppen in Ihrer Nummer und geben Sie jeweils die vier Zeichen danach ein, dann ' +
+    'die letzten vier.',
+  'begin.group': 'Nach {previous}',
+  'begin.group.last': 'Letzte vier',
   'begin.words.back': 'Blatt noch einmal zeigen',
   'sheet.title': 'Notfallblatt Ihres Datenpasses',
   'sheet.number': 'Datenpass-Nummer',
@@ -123,14 +133,14 @@ export default {
   'error.noTestCountry':
     'Unter localhost bedient die Wallet nur Testländer, und es gibt keines. Öffnen Sie sie unter dcann-wallet.localhost.',
 
-  // Safety and history
+  // Security and history
   'safety.fine': 'Keine Änderung an Ihrem Pass braucht Ihre Aufmerksamkeit.',
   'safety.news': 'Waren Sie das?',
   'safety.removed': 'Dieses Gerät wurde aus Ihrem Pass entfernt',
   'safety.left': 'Ihr Notfallblatt kann das noch {left} lang rückgängig machen, bis {time}.',
   'safety.final':
-    'Das lässt sich nicht mehr rückgängig machen. Solange Ihr Notfallblatt im Pass steht, sperrt es weiterhin alle anderen ' +
-    'Geräte aus.',
+    'Das lässt sich nicht mehr rückgängig machen. Solange Ihr Notfallblatt gültig ist, können Sie damit alle anderen ' +
+    'Geräte entfernen.',
   'safety.notMine': 'Das war ich nicht',
   'safety.mine': 'Das war ich',
   'safety.mine.title': 'Haben Sie alle diese Änderungen gemacht?',
@@ -173,84 +183,6 @@ export default {
   'history.note':
     'Dieses Gerät hat die Signatur jeder Änderung geprüft. Ihre Freigaben stehen nicht hier: ' +
     'Nur Ihr Tresor bewahrt sie auf.',
-
-  // Moving to another country
-  'move.title': 'In ein anderes Land umziehen',
-  'move.lead': 'Ihr Pass wird zurzeit hier geführt: {country}.',
-  'move.keeps': 'Datenpass-Nummer, Daten und Freigaben bleiben, wie sie sind.',
-  'move.wait':
-    'Zuerst gilt eine Wartezeit: {wait}. So lange funktioniert Ihr Pass, aber Sie können keine Daten oder Geräte hinzufügen ' +
-    'oder entfernen.',
-  'move.finish':
-    'Danach kommen Sie wieder hierher und schließen den Umzug ab. Bis dahin erreichen weder Sie noch ein Unternehmen Ihre Daten.',
-  'move.left': { one: 'Ihr Pass kann noch einmal umziehen.', other: 'Ihr Pass kann noch {count}-mal umziehen.' },
-  'move.nowhere': 'Diese Wallet kennt kein anderes Land.',
-  'move.noMore': 'Ihr Pass ist viermal umgezogen und kann nicht noch einmal umziehen.',
-  'move.to': 'Umziehen nach',
-  'move.begin': 'Umzug beginnen',
-  'move.confirm': 'Nach {country} umziehen?',
-  'move.confirm.body':
-    '{wait} lang kann Ihr Notfallblatt den Umzug absagen. Danach führt nur ein weiterer Umzug zurück.',
-  'move.beginning': 'Ihr Land wird benachrichtigt …',
-  'move.waiting': 'Umzug nach {country}',
-  'move.comeBack':
-    'Kommen Sie bald nach dem {time} wieder, um den Umzug abzuschließen. Von da an bis zum Abschluss erreicht niemand Ihre ' +
-    'Daten. Tragen Sie es in Ihren Kalender ein: Die Wallet kann Sie nicht erinnern.',
-  'move.works': 'Bis dahin gelten Ihre Freigaben wie bisher.',
-  'move.callOff': 'Bis dahin kann Ihr Notfallblatt den Umzug absagen.',
-  'move.callOff.link': 'Umzug absagen',
-  'move.end': 'Umzug abschließen',
-  'move.end.lead': 'Die Wartezeit ist um: {from} hat Ihren Pass freigegeben, und {to} kann ihn übernehmen.',
-  'move.end.tell': 'Ihr Pass ist in {to} angekommen. Nur {from} weiß das noch nicht und bewahrt seine Kopie noch auf.',
-  'move.end.paused': 'Bis zum Abschluss erreichen weder Sie noch ein Unternehmen Ihre Daten. Nichts geht verloren.',
-  'move.ending': 'Ihr Pass wird übergeben …',
-  'move.done': 'Ihr Pass ist in {to} angekommen',
-  'unfinished.move-country': 'Der Umzug Ihres Passes ist nicht abgeschlossen.',
-  'error.move.recipient':
-    'Dieses Land antwortet nicht oder nimmt gerade keine Pässe an; es ist nichts geschehen. Versuchen Sie es später noch einmal.',
-  'error.move.restored':
-    'Dieses Land kann Ihren Pass nicht aufnehmen: Ein früherer Umzug ging verloren, als ein Register auf eine Sicherung zurückgesetzt wurde. Ihr Pass bleibt, wo er ist, und kann in ein anderes Land umziehen.',
-
-  // Leaving
-  'leave.title': 'Meinen Pass stilllegen',
-  'leave.lead': 'Das geschieht, in dieser Reihenfolge.',
-  'leave.deletes': 'Alle Ihre Freigaben enden, und Ihre Daten werden in jedem Tresor gelöscht.',
-  'leave.closes': 'Ihr Pass wird stillgelegt. {wait} lang kann Ihr Notfallblatt ihn zurückholen.',
-  'leave.erases': 'Danach können Sie wiederkommen und ihn endgültig aus dem Register löschen.',
-  'leave.copies': 'Was Unternehmen schon gelesen haben, bleibt so lange bei ihnen, wie sie es zugesagt haben.',
-  'leave.download': 'Laden Sie zuerst herunter, was Sie behalten wollen, unter',
-  'leave.close': 'Löschen und stilllegen',
-  'leave.confirm': 'Alle Daten löschen und den Pass stilllegen?',
-  'leave.confirm.body': 'Ihre Freigaben enden endgültig. Ihre Dateien sind einige Tage später endgültig fort.',
-  'leave.deleting': 'Ihre Daten werden gelöscht …',
-  'leave.closing': 'Ihr Pass wird stillgelegt …',
-  'leave.begun':
-    'Sie haben damit schon begonnen; ein Teil Ihrer Daten kann bereits gelöscht sein. Fahren Sie fort oder behalten Sie den ' +
-    'Pass mit dem, was übrig ist.',
-  'leave.stay': 'Pass behalten',
-  'leave.anyway': 'Nicht alle Daten wurden gelöscht',
-  'leave.anyway.body':
-    'Wenn Sie den Pass jetzt stilllegen, kann kein Unternehmen den Rest lesen, aber Sie können ihn nicht mehr selbst löschen.',
-  'leave.anyway.yes': 'Trotzdem stilllegen',
-  'leave.later': 'Später versuchen',
-  'leave.closed': 'Ihr Pass ist stillgelegt',
-  'leave.closed.lead': 'Kein Unternehmen kann mehr etwas darüber lesen.',
-  'leave.closed.undo':
-    'Bis {time} kann Ihr Notfallblatt ihn zurückholen. Wenn Sie ihn nicht selbst stillgelegt haben, tun Sie das jetzt.',
-  'leave.closed.later': 'Öffnen Sie die Wallet danach noch einmal, um ihn endgültig zu löschen.',
-  'leave.closed.back': 'Zurückholen',
-  'leave.erase': 'Ihren Pass löschen',
-  'leave.erase.lead': 'Er ist stillgelegt, und die Frist zum Zurückholen ist abgelaufen.',
-  'leave.erase.what': 'Das Register löscht seinen Verlauf, seine Schlüssel und wo Ihre Daten lagen.',
-  'leave.erase.stays': 'Es bleibt nur der Vermerk, dass diese Nummer gelöscht wurde.',
-  'leave.erase.button': 'Endgültig löschen',
-  'leave.erase.confirm': 'Ihren Pass endgültig löschen?',
-  'leave.erase.final': 'Niemand kann das rückgängig machen.',
-  'leave.erased': 'Ihr Pass ist gelöscht',
-  'leave.erased.lead':
-    'Sie können das Notfallblatt vernichten und den Passkey in den Einstellungen Ihres Geräts löschen.',
-  'leave.start': 'Zum Anfang',
-  'unfinished.leave': 'Sie haben begonnen, Ihren Pass stillzulegen, und nicht abgeschlossen.',
 
   // The first vault, and permissions after a recovery
   'firstVault.title': 'Wählen Sie Ihren Tresor',
@@ -341,6 +273,9 @@ export default {
   'error.deactivated': 'Ihr Pass ist stillgelegt. In den ersten Tagen danach kann Ihr Notfallblatt ihn zurückholen.',
   'error.passkey.declined':
     'Ihr Passkey wurde nicht bestätigt, also ist nichts geschehen. Sie können es noch einmal versuchen.',
+  'error.passkey.missing':
+    'Ihr Passkey wurde nicht bestätigt. Ist er auf diesem Gerät, versuchen Sie es noch einmal. Sonst können Sie ' +
+    'dieses Gerät mit Ihrem Notfallblatt hinzufügen.',
   'error.passkey.failed':
     'Dieses Gerät konnte keinen Passkey nutzen. Schalten Sie die Bildschirmsperre ein und versuchen Sie es noch einmal, oder ' +
     'nehmen Sie ein anderes Gerät.',
@@ -387,6 +322,7 @@ export default {
   // Her data and permissions
   more: 'Mehr anzeigen',
   days: { one: '1 Tag', other: '{count} Tage' },
+  years: { one: '1 Jahr', other: '{count} Jahre' },
   'data.lead': 'Ihre Ordner, und wer sie lesen darf.',
   'data.lost':
     '{vault} ist auf einen früheren Stand zurückgefallen. Was dort zwischen {from} und {to} gespeichert wurde, kann verloren ' +
@@ -575,12 +511,12 @@ export default {
   'terms.promised': '{company} verspricht',
   'terms.enforced.more': 'Außerdem durchgesetzt',
   'terms.unlimited': 'Nicht begrenzt',
-  'terms.promised.more': 'Außerdem versprochen',
   'terms.promised.note':
-    'Das Unternehmen hat das unterschrieben. Kein Tresor kann es durchsetzen, sobald Daten gelesen sind.',
+    'Das Unternehmen hat seine Versprechen unterschrieben. Ihr Tresor kann sie aber nicht durchsetzen, sobald Ihre ' +
+    'Daten gelesen sind.',
   'terms.purpose': 'Einziger Zweck',
-  'terms.reward': 'Was Sie bekommen',
-  'terms.keep': 'Aufbewahrung',
+  'terms.reward': 'Sie erhalten',
+  'terms.keep': 'Speicherung',
   'terms.keep.days': 'Höchstens {days}',
   'terms.onward': 'Weitergabe',
   'terms.onward.none': 'An niemanden',
@@ -589,11 +525,11 @@ export default {
   'terms.link': 'Bedingungen auf {site} lesen',
   'terms.licence': 'Lizenz auf {site} lesen',
   'kind.special': 'Sensibel',
-  'reward.none': 'Keine Zahlung, kein Rabatt',
   'reward.discount': '{percent} % Rabatt',
   'reward.once': 'Einmalig {amount}',
   'reward.access': '{amount} je Zugriff',
   'reward.days': { one: '{amount} pro Tag', other: '{amount} alle {count} Tage' },
+  'reward.years': { one: '{amount} pro Jahr', other: '{amount} alle {count} Jahre' },
 
   // Records in a request and in a permission
   'terms.shapes.since': '{records} seit {month}',

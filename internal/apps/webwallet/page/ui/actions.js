@@ -1,6 +1,6 @@
 // Buttons and forms. They show a busy state while their action runs, and its error beside them if it fails.
 import { h } from './dom.js'
-import { explain } from './errors.js'
+import { explain, remedyLink } from './errors.js'
 import { icon } from './icons.js'
 import { notice } from './parts.js'
 import { followUpgrade } from './upgrade.js'
@@ -44,7 +44,7 @@ export async function runAction(control, action) {
     })
   } catch (error) {
     await followUpgrade(error)
-    const message = h('div', { role: 'alert', class: 'error' }, notice('danger', explain(error)))
+    const message = h('div', { role: 'alert', class: 'error' }, notice('danger', explain(error), remedyLink(error)))
     lastErrors.set(group, message)
     if (group.isConnected) group.before(message)
     else document.querySelector('.page-head')?.after(message) // the holder has gone on to another screen

@@ -14,6 +14,9 @@ import { t } from './text.js'
  * @property {boolean} [danger]
  */
 
+/** How long a dangerous button ignores taps. It may appear under the finger between the two taps of a double tap. */
+const doubleTapMs = 500
+
 /**
  * Asks a question in a modal dialog. Escape and a change of screen both mean no.
  * @param {Question} question
@@ -22,8 +25,18 @@ import { t } from './text.js'
 export function confirm({ title, body, yes, no = t('cancel'), danger }) {
   const onYes = () => dialog.close('yes')
   const onNo = () => dialog.close()
+  const yesButton = h(
+    'button',
+    { type: 'button', class: `button ${danger ? 'danger' : 'primary'}`, onclick: onYes },
+    yes,
+  )
+  if (danger) {
+    yesButton.disabled = true
+    setTimeout(() => yesButton.removeAttribute('disabled'), doubleTapMs)
+  }
+
   const buttons = [
-    h('button', { type: 'button', class: `button ${danger ? 'danger' : 'primary'}`, onclick: onYes }, yes),
+    yesButton,
     no && h('button', { type: 'button', class: 'button secondary', autofocus: true, onclick: onNo }, no),
   ]
 

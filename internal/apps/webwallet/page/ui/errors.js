@@ -1,7 +1,20 @@
 // Turns any error into words that say what happened and what to do.
 import { PassportFull, Refusal, RegistryError, SheetError } from '../../../../../registry/client/js/index.js'
 import { isOutage, Problem } from '../model/problem.js'
+import { h } from './dom.js'
 import { dateTime, durationText, hasText, t } from './text.js'
+
+/** The errors after which the recovery sheet is the way into the passport. */
+const needingSheet = ['error.passkey.missing', 'error.passkey.noKeys', 'error.passkey.unlisted']
+
+/**
+ * Returns a link to the screen that helps after an error, if there is one.
+ * @param {unknown} error
+ */
+export function remedyLink(error) {
+  if (!(error instanceof Problem) || !needingSheet.includes(error.key)) return undefined
+  return h('div', null, h('a', { href: '#/add-device' }, t('welcome.useSheet')))
+}
 
 /**
  * Returns the message for an error. A server's own text is never shown: it is in another language, and may be hostile.

@@ -33,6 +33,7 @@ const isSignedIn = () => document.body.classList.contains('signed-in')
 
 /** Puts the frame into the document, and sets up automatic locking. */
 export function mountFrame() {
+  replace(main, document.querySelector('.loading')) // from index.html. It stays until the first screen is ready
   replace(document.body, header, h('div', { class: 'content' }, banners, main, footer), toasts)
   otherTabs.addEventListener('message', lock)
   addEventListener('pageshow', ({ persisted }) => {

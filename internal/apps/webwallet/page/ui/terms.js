@@ -24,7 +24,7 @@ import { days, kindName, purposeName, recordsIn, rewardText } from './words.js'
  * @property {IconName} icon
  * @property {string} label
  * @property {Child} value
- * @property {boolean} [main] whether the holder must see it before approving
+ * @property {boolean} [main] of an enforced term: whether it stands above the buttons. All promises do
  * @property {boolean} [unlimited] the vault enforces nothing here
  */
 
@@ -104,7 +104,7 @@ function enforcedTerms(permission, context) {
 const noPromise = () => h('span', { class: 'unsaid warning' }, icon('warning'), t('terms.unsaid'))
 
 /**
- * The terms that the company only promises: purpose, reward, retention, and passing the data on.
+ * The terms that the company only promises: purpose, any reward, retention, and passing the data on.
  * @param {Permission} permission
  * @returns {Term[]}
  */
@@ -112,17 +112,16 @@ function promisedTerms(permission) {
   const retention = permission.retention
     ? t('terms.keep.days', { days: days(daysOf(permission.retention)) })
     : noPromise()
-  return [
-    { icon: 'info', label: t('terms.purpose'), value: purposeName(permission.purpose), main: true },
+  const onward = permission.onward ? t(`terms.onward.${permission.onward}`) : noPromise()
+
+  /** @type {Term[]} */
+  const all = [
+    { icon: 'info', label: t('terms.purpose'), value: purposeName(permission.purpose) },
     { icon: 'good', label: t('terms.reward'), value: rewardText(permission) },
     { icon: 'trash', label: t('terms.keep'), value: retention },
-    {
-      icon: 'leave',
-      label: t('terms.onward'),
-      value: permission.onward ? t(`terms.onward.${permission.onward}`) : noPromise(),
-      main: true,
-    },
+    { icon: 'leave', label: t('terms.onward'), value: onward },
   ]
+  return all.filter(({ value }) => value)
 }
 
 /** @param {Term[]} items */
@@ -136,15 +135,13 @@ function withIcons(items) {
 }
 
 /**
+ * The link to the company's own terms, and the warning that no vault enforces a promise.
  * @param {Permission} permission
- * @param {Term[]} items
  */
-const promisesCard = (permission, items) =>
-  card(
-    withIcons(items),
-    permission.terms && h('p', null, externalLink('terms.link', permission.terms.uri)),
-    note(t('terms.promised.note')),
-  )
+const promiseNotes = (permission) => [
+  permission.terms && h('p', null, externalLink('terms.link', permission.terms.uri)),
+  note(t('terms.promised.note')),
+]
 
 /** @param {Term[]} items */
 const limitsAmong = (items) => items.filter(({ unlimited }) => !unlimited)
@@ -175,27 +172,26 @@ export function terms(permission, context) {
     ]
   }
 
-  return [
-    ...vaultSections,
-    section(t('terms.promised', { company: context.company }), promisesCard(permission, promisedTerms(permission))),
-  ]
+  const promises = card(withIcons(promisedTerms(permission)), promiseNotes(permission))
+  return [...vaultSections, section(t('terms.promised', { company: context.company }), promises)]
 }
 
 /**
- * Which data, for how long, for what, and who else gets it, in little room.
+ * Which data, for how long, and all that the company promises, in little room.
  * @param {Permission} permission
  * @param {Context} context
  */
 export function mainTerms(permission, context) {
   /**
    * @param {string} title
-   * @param {Term[]} all
+   * @param {Term[]} items
    * @returns {HTMLElement}
    */
-  const group = (title, all) =>
-    section(title, facts(all.filter(({ main }) => main).map(({ label, value }) => [label, value])))
+  const group = (title, items) => section(title, facts(items.map(({ label, value }) => [label, value])))
+
+  const enforced = enforcedTerms(permission, context).filter(({ main }) => main)
   return [
-    group(t('terms.enforced'), enforcedTerms(permission, context)),
+    group(t('terms.enforced'), enforced),
     group(t('terms.promised', { company: context.company }), promisedTerms(permission)),
   ]
 }
@@ -208,10 +204,9 @@ export function mainTerms(permission, context) {
 export function furtherTerms(permission, context) {
   const enforced = enforcedTerms(permission, context).filter(({ main }) => !main)
   const limits = limitsAmong(enforced)
-  const promises = promisedTerms(permission).filter(({ main }) => !main)
   return [
+    promiseNotes(permission),
     limits.length > 0 && section(t('terms.enforced.more'), card(withIcons(limits))),
     ...unlimitedSections(enforced),
-    section(t('terms.promised.more'), promisesCard(permission, promises)),
   ]
 }

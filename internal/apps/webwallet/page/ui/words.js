@@ -158,8 +158,16 @@ export function sizeText(bytes) {
   return roundedUp.toLocaleString(locale(), { style: 'unit', unit })
 }
 
-/** @param {number} count */
-export const days = (count) => t('days', { count })
+const daysPerYear = 365
+
+/** @param {number} count of days */
+const isWholeYears = (count) => count > 0 && count % daysPerYear === 0
+
+/**
+ * A number of days, or of years if it is a multiple of 365.
+ * @param {number} count
+ */
+export const days = (count) => (isWholeYears(count) ? t('years', { count: count / daysPerYear }) : t('days', { count }))
 
 /**
  * @param {string} amount a decimal number
@@ -187,16 +195,18 @@ export function earningsText({ sums, partial }) {
 }
 
 /**
- * What the holder gets for a permission.
+ * What the holder gets for a permission, or an empty string if there is no payment or discount.
  * @param {Permission} permission
  */
 export function rewardText({ consideration }) {
-  if (!consideration) return t('reward.none')
+  if (!consideration) return ''
   if (consideration.kind === 'discount') return t('reward.discount', { percent: consideration.percent })
-  return t(daysOf(consideration.per) ? 'reward.days' : `reward.${consideration.per}`, {
-    amount: money(consideration.amount, consideration.currency),
-    count: daysOf(consideration.per),
-  })
+
+  const amount = money(consideration.amount, consideration.currency)
+  const period = daysOf(consideration.per)
+  if (!period) return t(`reward.${consideration.per}`, { amount })
+  if (isWholeYears(period)) return t('reward.years', { amount, count: period / daysPerYear })
+  return t('reward.days', { amount, count: period })
 }
 
 /** The licences that the holder can choose, by the names of their texts. */

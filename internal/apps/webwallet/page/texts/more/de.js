@@ -371,7 +371,7 @@ export default {
     'Ihr Pass ist nicht fertig; nichts wurde gespeichert oder geteilt. Sie können es noch einmal versuchen.',
 
   // Permissions
-  'permissions.lead': 'Wem Sie ja gesagt haben. Ein Widerruf wirkt sofort und ist endgültig.',
+  'permissions.lead': 'Unternehmen, mit denen Sie Daten teilen. Sie können jederzeit widerrufen.',
   'permissions.none': 'Kein Unternehmen hat eine Freigabe. Wenn eines fragt und Sie ja sagen, steht es hier.',
   'permissions.urgent': 'Bitte prüfen ({count})',
   'permissions.open': 'Laufend ({count})',
@@ -391,7 +391,8 @@ export default {
   'grant.vault': 'Tresor',
   'grant.given': 'Erteilt',
   'grant.revoke': 'Widerrufen',
-  'grant.revoke.long': 'Diese Freigabe widerrufen',
+  'grant.revoke.title': 'Freigabe für {company} widerrufen?',
+  'grant.revoke.body': 'Der Zugriff endet sofort und endgültig. Bereits gelesene Daten werden dadurch nicht gelöscht.',
   'grant.revoked': 'Freigabe widerrufen: {company}',
   'grant.renew': 'Verlängern',
   'grant.renew.title': 'Freigabe verlängern?',
@@ -400,7 +401,7 @@ export default {
   'grant.confirm': 'Sie gilt weiter',
   'grant.confirmed': 'Die Freigabe gilt wieder',
   'grant.next': 'Neuere Freigabe ansehen',
-  'grant.paid': 'Vergütet: {reward}',
+  'grant.paid': 'Sie erhalten: {reward}',
   'terms.ended': 'Was sie erlaubte',
   'terms.ended.read': 'Lesen war erlaubt',
   'terms.ended.append': 'Ergänzen war erlaubt, Lesen nicht',
@@ -645,9 +646,10 @@ export default {
   'error.tags.full': 'Der Ordner hat {count} Stichwörter; mehr geht nicht. Entfernen Sie zuerst eines.',
 
   // The recovery sheet in use, and the changes of a passport
-  'error.sheet.tail':
-    'Die Nummer endet anders. Vergleichen Sie sie ganz mit dem Blatt: Die Wörter allein bringen Ihren Pass nicht zurück.',
   'recover.title': 'Holen Sie Ihren Pass zurück',
+  'error.sheet.group':
+    'Diese Zeichen passen nicht zu Ihrer Nummer. Vergleichen Sie die ganze Nummer mit dem Blatt: Die Wörter allein ' +
+    'bringen Ihren Pass nicht zurück.',
   'recover.lead':
     'Ihr Notfallblatt ist stärker als jedes Telefon. Handeln Sie sofort, wenn ein Dieb Ihres haben könnte.',
   'recover.devices': 'Alle anderen Geräte werden aus Ihrem Pass ausgesperrt.',
@@ -659,7 +661,8 @@ export default {
   'add-device.passkey': 'Die Wörter bleiben auf diesem Gerät und werden danach vergessen.',
   'add-device.done': 'Dieses Gerät kann Ihren Pass jetzt öffnen',
   'recover.number.hint':
-    'Oder tippen Sie das Blatt ab. Seine Nummer beginnt mit did:dcann und ist nicht die Ihres Reisepasses.',
+    'Oder tippen Sie das Blatt ab. Seine Nummer beginnt mit did:dcann und ist nicht die Ihres Reisepasses. ' +
+    'Leerzeichen stören nicht.',
   'recover.words': 'Die 24 Wörter',
   'recover.words.hint':
     'Die ersten vier Buchstaben genügen. Oder scannen Sie den QR-Code mit der Kamera und fügen Sie den Text hier ein.',
@@ -809,7 +812,9 @@ export default {
     'Sie das Blatt ab.',
   'error.sheet.version': 'Dieses Blatt stammt von einer neueren Wallet. Nutzen Sie diese.',
   'error.sheet.identifier':
-    'Die Datenpass-Nummer ist vertippt. Vergleichen Sie sie mit dem Blatt: Sie hat 69 Zeichen und beginnt mit did:dcann.',
+    'Die Datenpass-Nummer stimmt nicht. Sie hat 69 Zeichen und beginnt mit did:dcann. Sie finden sie auch im QR-Code ' +
+    'des Blatts oder unter Sicherheit auf einem Gerät, das Ihren Pass noch öffnet. Auch Ihr Tresor-Anbieter und ' +
+    'Unternehmen mit einer Freigabe kennen sie.',
   'error.sheet.no-identifier': 'Die Datenpass-Nummer fehlt. Sie steht auf dem Blatt und beginnt mit did:dcann.',
   'error.sheet.surplus': 'Da ist ein Wort zu viel. Tippen Sie nur die 24 Wörter in ihrer Reihenfolge.',
   'error.sheet.unknown': 'Wort {place} kann auf keinem Blatt stehen. Sehen Sie noch einmal nach.',
@@ -818,6 +823,82 @@ export default {
   'error.sheet.wrong': 'Wort {place} ist falsch. Sehen Sie noch einmal auf das Blatt.',
   'error.sheet.several': 'Mehr als ein Wort oder die Reihenfolge ist falsch. Vergleichen Sie jedes Wort mit dem Blatt.',
   'error.sheet.other': 'Diese Wörter gehören nicht zu diesem Pass. Prüfen Sie, ob sie von einem anderen Blatt stammen.',
+
+  // Moving to another country
+  'move.title': 'In ein anderes Land umziehen',
+  'move.lead': 'Ihr Pass wird zurzeit hier geführt: {country}.',
+  'move.keeps': 'Datenpass-Nummer, Daten und Freigaben bleiben, wie sie sind.',
+  'move.wait':
+    'Zuerst gilt eine Wartezeit: {wait}. So lange funktioniert Ihr Pass, aber Sie können keine Daten oder Geräte hinzufügen ' +
+    'oder entfernen.',
+  'move.finish':
+    'Danach kommen Sie wieder hierher und schließen den Umzug ab. Bis dahin erreichen weder Sie noch ein Unternehmen Ihre Daten.',
+  'move.left': { one: 'Ihr Pass kann noch einmal umziehen.', other: 'Ihr Pass kann noch {count}-mal umziehen.' },
+  'move.nowhere': 'Diese Wallet kennt kein anderes Land.',
+  'move.noMore': 'Ihr Pass ist viermal umgezogen und kann nicht noch einmal umziehen.',
+  'move.to': 'Umziehen nach',
+  'move.begin': 'Umzug beginnen',
+  'move.confirm': 'Nach {country} umziehen?',
+  'move.confirm.body':
+    '{wait} lang kann Ihr Notfallblatt den Umzug absagen. Danach führt nur ein weiterer Umzug zurück.',
+  'move.beginning': 'Ihr Land wird benachrichtigt …',
+  'move.waiting': 'Umzug nach {country}',
+  'move.comeBack':
+    'Kommen Sie bald nach dem {time} wieder, um den Umzug abzuschließen. Von da an bis zum Abschluss erreicht niemand Ihre ' +
+    'Daten. Tragen Sie es in Ihren Kalender ein: Die Wallet kann Sie nicht erinnern.',
+  'move.works': 'Bis dahin gelten Ihre Freigaben wie bisher.',
+  'move.callOff': 'Bis dahin kann Ihr Notfallblatt den Umzug absagen.',
+  'move.callOff.link': 'Umzug absagen',
+  'move.end': 'Umzug abschließen',
+  'move.end.lead': 'Die Wartezeit ist um: {from} hat Ihren Pass freigegeben, und {to} kann ihn übernehmen.',
+  'move.end.tell': 'Ihr Pass ist in {to} angekommen. Nur {from} weiß das noch nicht und bewahrt seine Kopie noch auf.',
+  'move.end.paused': 'Bis zum Abschluss erreichen weder Sie noch ein Unternehmen Ihre Daten. Nichts geht verloren.',
+  'move.ending': 'Ihr Pass wird übergeben …',
+  'move.done': 'Ihr Pass ist in {to} angekommen',
+  'error.move.recipient':
+    'Dieses Land antwortet nicht oder nimmt gerade keine Pässe an; es ist nichts geschehen. Versuchen Sie es später noch einmal.',
+  'error.move.restored':
+    'Dieses Land kann Ihren Pass nicht aufnehmen: Ein früherer Umzug ging verloren, als ein Register auf eine Sicherung zurückgesetzt wurde. Ihr Pass bleibt, wo er ist, und kann in ein anderes Land umziehen.',
+
+  // Leaving
+  'leave.title': 'Meinen Pass stilllegen',
+  'leave.lead': 'Das geschieht, in dieser Reihenfolge.',
+  'leave.deletes': 'Alle Ihre Freigaben enden, und Ihre Daten werden in jedem Tresor gelöscht.',
+  'leave.closes': 'Ihr Pass wird stillgelegt. {wait} lang kann Ihr Notfallblatt ihn zurückholen.',
+  'leave.erases': 'Danach können Sie wiederkommen und ihn endgültig aus dem Register löschen.',
+  'leave.copies': 'Was Unternehmen schon gelesen haben, bleibt so lange bei ihnen, wie sie es zugesagt haben.',
+  'leave.download': 'Laden Sie zuerst herunter, was Sie behalten wollen, unter',
+  'leave.close': 'Löschen und stilllegen',
+  'leave.confirm': 'Alle Daten löschen und den Pass stilllegen?',
+  'leave.confirm.body': 'Ihre Freigaben enden endgültig. Ihre Dateien sind einige Tage später endgültig fort.',
+  'leave.deleting': 'Ihre Daten werden gelöscht …',
+  'leave.closing': 'Ihr Pass wird stillgelegt …',
+  'leave.begun':
+    'Sie haben damit schon begonnen; ein Teil Ihrer Daten kann bereits gelöscht sein. Fahren Sie fort oder behalten Sie den ' +
+    'Pass mit dem, was übrig ist.',
+  'leave.stay': 'Pass behalten',
+  'leave.anyway': 'Nicht alle Daten wurden gelöscht',
+  'leave.anyway.body':
+    'Wenn Sie den Pass jetzt stilllegen, kann kein Unternehmen den Rest lesen, aber Sie können ihn nicht mehr selbst löschen.',
+  'leave.anyway.yes': 'Trotzdem stilllegen',
+  'leave.later': 'Später versuchen',
+  'leave.closed': 'Ihr Pass ist stillgelegt',
+  'leave.closed.lead': 'Kein Unternehmen kann mehr etwas darüber lesen.',
+  'leave.closed.undo':
+    'Bis {time} kann Ihr Notfallblatt ihn zurückholen. Wenn Sie ihn nicht selbst stillgelegt haben, tun Sie das jetzt.',
+  'leave.closed.later': 'Öffnen Sie die Wallet danach noch einmal, um ihn endgültig zu löschen.',
+  'leave.closed.back': 'Zurückholen',
+  'leave.erase': 'Ihren Pass löschen',
+  'leave.erase.lead': 'Er ist stillgelegt, und die Frist zum Zurückholen ist abgelaufen.',
+  'leave.erase.what': 'Das Register löscht seinen Verlauf, seine Schlüssel und wo Ihre Daten lagen.',
+  'leave.erase.stays': 'Es bleibt nur der Vermerk, dass diese Nummer gelöscht wurde.',
+  'leave.erase.button': 'Endgültig löschen',
+  'leave.erase.confirm': 'Ihren Pass endgültig löschen?',
+  'leave.erase.final': 'Niemand kann das rückgängig machen.',
+  'leave.erased': 'Ihr Pass ist gelöscht',
+  'leave.erased.lead':
+    'Sie können das Notfallblatt vernichten und den Passkey in den Einstellungen Ihres Geräts löschen.',
+  'leave.start': 'Zum Anfang',
 
   // Help
   'help.what': 'Was ist ein Datenpass?',
@@ -925,7 +1006,7 @@ export default {
     'Was dieses Unternehmen gesendet hat, besteht die Prüfungen nicht und wird darum nicht gezeigt.',
   'error.compare.incomplete': 'Wählen Sie für jede Frage einen Bereich.',
 
-  // Who looked
+  // Activity
   'looked.lead':
     'Ihr Tresor signiert einen Beleg, bevor ein Unternehmen liest. Alles Lesen eines Ordners binnen einer Stunde zählt ' +
     'einmal.',
