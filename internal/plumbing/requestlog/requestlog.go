@@ -1,0 +1,101 @@
+// Package requestlog gives a server's responses their request IDs, and logs the requests that are slow or have failed.
+//
+// It writes no access log, which would record who has looked up whom. A line has the route's pattern, and never the path, the
+// query or the client's address.
+//
+// A handler adds what only it knows with the functions that take its http.ResponseWriter. Only the handler's own goroutine may
+// call them.
+package requestlog
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"log/slog"
+	"net/http"
+	"time"
+
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// slowAfter is the time to a response's headers from which a request is slow.
+const slowAfter = time.Second
+
+// Handler returns next with request IDs and log lines. A request that has passed another Handler is only passed on.
+func Handler(next http.Handler, log *slog.Logger) http.Handler {
+	return &handler{next: next, log: log, started: time.Now()}
+}
+
+type handler struct {
+	next    http.Handler
+	log     *slog.Logger
+	started time.Time // the origin for now
+
+	slowLines        lineLimit
+	unavailableLines lineLimit
+}
+
+// now reads only the monotonic clock, which costs half as much as time.Now.
+func (h *handler) now() time.Duration { return time.Since(h.started) }
+
+func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if find(w) != nil {
+		h.next.ServeHTTP(w, r)
+		return
+	}
+
+	// Responses are not pooled: a handler's timer may still set a deadline, which must not reach another client's connection.
+	res := &response{ResponseWriter: w, handler: h, request: r, began: h.now()}
+	if r.ContentLength != 0 {
+		res.timeBody()
+	}
+
+	h.next.ServeHTTP(res, res.request)
+	res.begin(http.StatusOK) // the handler may have written nothing
+}
+
+// report logs a request, if need be, when its response begins.
+func (h *handler) report(res *response, status int) {
+	if res.skipped {
+		return
+	}
+
+	took := res.duration()
+	failed := status >= http.StatusInternalServerError && !res.claimed
+	switch {
+	case failed && status == http.StatusInternalServerError:
+		h.write(slog.LevelError, "request failed", res.fields(status, took))
+	case failed && !res.isProbe() && res.request.Context().Err() == nil:
+		h.writeLimited(&h.unavailableLines, "request not answered", res, status, took)
+	case took >= slowAfter && !res.slowExpected:
+		h.writeLimited(&h.slowLines, "slow request", res, status, took)
+	}
+}
+
+func (h *handler) writeLimited(limit *lineLimit, message string, res *response, status int, took time.Duration) {
+	dropped, admitted := limit.admit(h.now())
+	if admitted {
+		h.write(slog.LevelWarn, message, append(res.fields(status, took), "not_logged_before", dropped))
+	}
+}
+
+func (h *handler) write(level slog.Level, message string, fields []any) {
+	h.log.Log(context.Background(), level, message, fields...)
+}
+
+// isProbe reports whether a monitor asks for the server's readiness. Its 503 is an answer, and no failure.
+func (res *response) isProbe() bool { return res.route == wire.PathReady }
+
+func (res *response) fields(status int, took time.Duration) []any {
+	fields := []any{
+		"route", cmp.Or(res.route, res.request.Pattern, "other"),
+		"method", fmt.Sprintf("%.10s", res.request.Method),
+		"status", status,
+		"duration", took.Round(time.Millisecond),
+		"request_id", res.requestID(),
+	}
+	if res.reason != "" {
+		fields = append(fields, "reason", res.reason)
+	}
+	return fields
+}
