@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/plumbing/service"
+	"github.com/dcann/dcann/node/internal/event"
 )
 
 // diskEvery is how often the node checks the free disk space in order to log a shortage.
@@ -82,18 +83,24 @@ func (n *Node) logPeerWarnings(logged []string) []string {
 		return nil
 	}
 
-	current := n.mesh.Warnings()
-	n.withSession(func(s *session) {
-		current = append(current, splitWarnings(s)...)
-		if warning := s.cluster.PeerWarning(); warning != "" {
-			current = append(current, warning)
+	var current []string
+	report := event.Logger(n.log)
+	add := func(kind event.Kind, warning string) {
+		if warning == "" {
+			return
 		}
-	})
-
-	for _, warning := range current {
+		current = append(current, warning)
 		if !slices.Contains(logged, warning) {
-			n.log.Warn("cluster", "what", warning, "listening_at", n.mesh.Addr())
+			report(kind, warning, "listening_at", n.mesh.Addr())
 		}
 	}
+
+	for _, warning := range n.mesh.Warnings() {
+		add(event.PeerPortProblem, warning)
+	}
+	n.withSession(func(s *session) {
+		add(event.RegistrySplit, s.cluster.SplitWarning())
+		add(event.MemberUnreachable, s.cluster.PeerWarning())
+	})
 	return current
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/dcann/dcann/internal/plumbing/errtext"
 	"github.com/dcann/dcann/internal/plumbing/readiness"
+	"github.com/dcann/dcann/internal/plumbing/requestlog"
 	"github.com/dcann/dcann/internal/plumbing/service"
 	"github.com/dcann/dcann/node/api"
 	"github.com/dcann/dcann/node/calls"
@@ -155,7 +156,6 @@ func (n *Node) clusterConfig(empty bool) cluster.Config {
 		n.waiting.Store(&what)
 		log.Info("waiting to begin", "for", what)
 	}
-	c.OnChange = func(what string) { n.log.Warn("cluster", "what", what) }
 
 	if n.config.Dev {
 		c.ClockRight = func(doubt string) bool {
@@ -286,6 +286,13 @@ func (n *Node) publicHandler() http.Handler {
 		if r.URL.Path == wire.PathLive {
 			_, _ = w.Write([]byte("ok\n"))
 			return
+		}
+
+		switch r.URL.Path {
+		case wire.PathReady, wire.PathMetrics:
+			requestlog.Skip(w) // monitors keep asking while the node waits to join
+		default:
+			requestlog.SetReason(w, "not ready")
 		}
 
 		why := n.whyNoSession()

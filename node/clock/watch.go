@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/node/files"
+	"github.com/dcann/dcann/node/internal/event"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -55,8 +56,11 @@ type Watch struct {
 	Right func(warning string) bool
 
 	// Changed gets a message for the operator when a warning begins, unless Right overrules it, and when a warning ends.
-	// It must be set before Check is called.
+	// It must be set before Check is called, unless Event is set.
 	Changed func(what string)
+
+	// Event takes the place of Changed inside a node.
+	Event event.Reporter
 
 	mu      sync.Mutex
 	boot    string
@@ -119,18 +123,26 @@ func (w *Watch) Check(leads bool) error {
 	switch {
 	case warning == previous: // nothing new to report
 	case warning == noWarning:
-		w.Changed(fmt.Sprintf("the clock of node %s is not doubted any more: it says %s", w.node, formatTime(now)))
+		w.report(event.ClockTrusted, fmt.Sprintf("the clock of node %s is not doubted any more: it says %s", w.node, formatTime(now)))
 	case w.Right(why):
 		w.Confirm()
 		return nil
 	default:
-		w.Changed(why)
+		w.report(event.ClockSuspect, why)
 	}
 
 	if warning == noWarning {
 		return nil
 	}
 	return &registry.Error{Kind: registry.Unavailable, Detail: why, RetryAfter: retryAfter}
+}
+
+func (w *Watch) report(kind event.Kind, what string) {
+	if w.Event == nil {
+		w.Changed(what)
+		return
+	}
+	w.Event(kind, what, "member", w.node)
 }
 
 // update checks the clock and stores the result. previous is the result of the last check.

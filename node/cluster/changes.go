@@ -10,6 +10,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/dcann/dcann/internal/plumbing/cause"
 	"github.com/dcann/dcann/node/archive"
 	"github.com/dcann/dcann/node/boltlog"
 	"github.com/dcann/dcann/node/calls"
@@ -66,7 +67,7 @@ func (c *Cluster) changesHeader() (h archive.ChangesHeader, _ error) {
 		return h, err
 	}
 	if diverged {
-		return h, calls.Unavailable("the registry has had no leader since its restore or recovery: wait until it is ready")
+		return h, calls.Unavailable("the registry has had %s since its restore or recovery: wait until it is ready", cause.PhraseNoLeader)
 	}
 
 	for {

@@ -40,6 +40,10 @@ func TestDivergedFollowerIsDetectedAndExits(t *testing.T) {
 			return messages.count(s.name, "differs from that of the majority") > 0
 		})
 
+		if !f.log.hasLine("level=ERROR", `msg="state mismatch"`, "component=cluster", "members="+s.name) {
+			t.Errorf("the log has no state mismatch of %s", s.name)
+		}
+
 		divergedNodes := func() (names []string) {
 			for _, n := range f.leader(s.name).Known().Nodes {
 				if n.Differs {

@@ -14,6 +14,7 @@ import (
 	"github.com/dcann/dcann/node/clock"
 	"github.com/dcann/dcann/node/cluster/internal/health"
 	"github.com/dcann/dcann/node/cluster/internal/report"
+	"github.com/dcann/dcann/node/internal/event"
 	"github.com/dcann/dcann/node/notary"
 	"github.com/dcann/dcann/node/raftlog"
 	"github.com/dcann/dcann/registry"
@@ -197,8 +198,10 @@ type Config struct {
 	Version string
 
 	// OnWait is called with what Open is waiting for. OnChange is called with events in the cluster that an operator
-	// should know of. Both get a message for the log. Either may be nil.
+	// should know of. Both get a sentence for the operator. Either may be nil. Open's logger gets the events too, with fields.
 	OnWait, OnChange func(what string)
+
+	event event.Reporter // set by Open
 
 	// Clock is the source of registry time. Default: the clocks of this machine.
 	Clock clock.Clocks

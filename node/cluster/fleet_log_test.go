@@ -3,6 +3,7 @@ package cluster
 import (
 	"fmt"
 	"log/slog"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -29,13 +30,24 @@ func (l *fleetLog) String() string {
 	return l.text.String()
 }
 
+// hasLine reports whether one line has all these fields, each as key=value.
+func (l *fleetLog) hasLine(fields ...string) bool {
+	for line := range strings.Lines(l.String()) {
+		line = strings.TrimSuffix(line, "\n") + " "
+		if !slices.ContainsFunc(fields, func(field string) bool { return !strings.Contains(line, " "+field+" ") }) {
+			return true
+		}
+	}
+	return false
+}
+
 // note adds a line about what the test does.
 func (l *fleetLog) note(format string, args ...any) { fmt.Fprintf(l, format+"\n", args...) }
 
 // of returns the logger of a node.
 func (l *fleetLog) of(name string) *slog.Logger {
 	short := func(_ []string, a slog.Attr) slog.Attr {
-		if a.Key == slog.TimeKey || a.Key == slog.LevelKey || a.Key == "component" {
+		if a.Key == slog.TimeKey {
 			return slog.Attr{}
 		}
 		return a

@@ -108,7 +108,7 @@ func (s *server) config(dir string) Config {
 	cfg := Config{
 		Dir: filepath.Join(dir, "raft"), Name: s.name, MinFree: 1, Net: s.f.net.of(s.name, s.address),
 		Address: s.address, Nodes: s.f.founders, Replica: s.replica,
-		Clock: steadyClock{}, OpenLog: openQuickLog, OnChange: func(string) {},
+		Clock: steadyClock{}, OpenLog: openQuickLog,
 		OnWait: func(what string) {
 			s.mu.Lock()
 			s.waiting = what
@@ -120,12 +120,6 @@ func (s *server) config(dir string) Config {
 	cfg.FoundingWait = 1 // one nanosecond; 0 would mean the default
 	if s.f.change != nil {
 		s.f.change(s.name, &cfg)
-	}
-
-	tell := cfg.OnChange
-	cfg.OnChange = func(what string) {
-		s.f.log.note("%s says: %s", s.name, what)
-		tell(what)
 	}
 	return cfg
 }

@@ -2,9 +2,11 @@ package cluster
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"log/slog"
+	"net"
 	"slices"
 	"strings"
 	"sync"
@@ -18,14 +20,19 @@ import (
 
 // RaftLogger returns a logger for hashicorp/raft and its transport. It writes to log.
 func RaftLogger(log *slog.Logger) hclog.Logger {
+	return newRaftLogger(log, func(string) bool { return false })
+}
+
+func newRaftLogger(log *slog.Logger, expectsFailure func(peer string) bool) hclog.Logger {
 	l := hclog.NewInterceptLogger(&hclog.LoggerOptions{Name: "raft", Level: hclog.Off, Output: io.Discard})
-	l.RegisterSink(&slogSink{log: log.With("component", "raft"), logged: map[string]time.Time{}})
+	l.RegisterSink(&slogSink{log: log.With("component", "raft"), expectsFailure: expectsFailure, logged: map[string]time.Time{}})
 	return l
 }
 
 // slogSink passes the messages of an hclog.Logger to a slog.Logger.
 type slogSink struct {
-	log *slog.Logger
+	log            *slog.Logger
+	expectsFailure func(peer string) bool // takes the peer's address or name
 
 	mu     sync.Mutex
 	logged map[string]time.Time // by peerFailure
@@ -43,6 +50,9 @@ func (s *slogSink) Accept(_ string, level hclog.Level, msg string, args ...any) 
 		slogLevel = slog.LevelInfo
 	case hclog.Error:
 		slogLevel = slog.LevelWarn
+		if s.isRoutine(msg, args) {
+			slogLevel = slog.LevelInfo
+		}
 	}
 	if slogLevel > slog.LevelDebug && s.isRepeated(peerFailure(msg, args)) {
 		slogLevel = slog.LevelDebug
@@ -65,6 +75,35 @@ func (s *slogSink) Accept(_ string, level hclog.Level, msg string, args ...any) 
 	s.log.Log(context.Background(), slogLevel, msg, args...)
 }
 
+// isRoutine reports whether one of Raft's errors is a normal part of an election, a removal or this node's shutdown.
+func (s *slogSink) isRoutine(msg string, args []any) bool {
+	if msg == "peer has newer term, stopping replication" {
+		return true
+	}
+	if peer := failedPeer(msg, args); peer != "" && s.expectsFailure(peer) {
+		return true
+	}
+
+	return slices.ContainsFunc(args, func(arg any) bool { // this node has closed the connection itself
+		err, _ := arg.(error)
+		return errors.Is(err, net.ErrClosed) || errors.Is(err, raft.ErrTransportShutdown)
+	})
+}
+
+// expectsFailure reports whether Raft's calls to a peer must fail, because this node is stopping or the peer was removed.
+func (c *Cluster) expectsFailure(peer string) bool {
+	if c.life.Context().Err() != nil {
+		return true
+	}
+	if !c.raft.HasStarted() {
+		return false
+	}
+
+	return !slices.ContainsFunc(c.raft.Members().Servers, func(member raft.Server) bool {
+		return string(member.ID) == peer || string(member.Address) == peer
+	})
+}
+
 // isRepeated reports whether a failure was logged within peerFailureInterval. If not, it counts as logged now.
 func (s *slogSink) isRepeated(failure string) bool {
 	if failure == "" {
@@ -82,17 +121,22 @@ func (s *slogSink) isRepeated(failure string) bool {
 
 // peerFailure returns a key for a message about a failed call to a peer, or "" for any other message.
 func peerFailure(msg string, args []any) string {
+	peer := failedPeer(msg, args)
+	if peer == "" || msg == "failed to heartbeat to" || msg == "failed to appendEntries to" { // the same RPC
+		return peer
+	}
+	return peer + " " + msg
+}
+
+// failedPeer returns the address or the name in a message about a failed call to a peer, or "" for any other message.
+func failedPeer(msg string, args []any) string {
 	i := slices.IndexFunc(args, func(arg any) bool { return arg == "peer" || arg == "target" || arg == "server-id" })
 	if !strings.HasPrefix(msg, "failed to ") || i < 0 || i == len(args)-1 {
 		return ""
 	}
 
-	peer := fmt.Sprint(args[i+1])
 	if server, ok := args[i+1].(raft.Server); ok {
-		peer = string(server.Address)
+		return string(server.Address)
 	}
-	if msg == "failed to heartbeat to" || msg == "failed to appendEntries to" { // the same RPC
-		return peer
-	}
-	return peer + " " + msg
+	return fmt.Sprint(args[i+1])
 }

@@ -2,7 +2,9 @@ package cluster
 
 import (
 	"bytes"
+	"io"
 	"log/slog"
+	"net"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -54,4 +56,27 @@ func TestRaftLogsEachDeadPeerOnceAMinute(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestRaftErrorsAreRoutineOnlyIfExpected(t *testing.T) {
+	t.Parallel()
+	tests := []struct {
+		msg  string
+		args []any
+		want string
+	}{
+		{"failed to heartbeat to", []any{"peer", raft.ServerAddress("removed:7500")}, "INFO"},
+		{"failed to appendEntries to", []any{"peer", raft.Server{Address: "removed:7500"}}, "INFO"},
+		{"failed to heartbeat to", []any{"peer", raft.ServerAddress("dead:7500")}, "WARN"},
+		{"failed to decode incoming command", []any{"error", &net.OpError{Op: "read", Err: net.ErrClosed}}, "INFO"},
+		{"failed to decode incoming command", []any{"error", io.ErrUnexpectedEOF}, "WARN"},
+	}
+	for _, tc := range tests {
+		var out bytes.Buffer
+		l := newRaftLogger(slog.New(slog.NewTextHandler(&out, nil)), func(peer string) bool { return peer == "removed:7500" })
+		l.Error(tc.msg, tc.args...)
+		if !strings.Contains(out.String(), "level="+tc.want) {
+			t.Errorf("got %s, want level %s", &out, tc.want)
+		}
+	}
 }

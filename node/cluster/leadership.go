@@ -10,6 +10,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/dcann/dcann/internal/plumbing/cause"
 	"github.com/dcann/dcann/node/begin"
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/cluster/internal/handover"
@@ -208,6 +209,6 @@ func (l *leadership) explainNoLeader(err error) error {
 	if l.raft.LeaderName() != "" {
 		return err
 	}
-	return calls.Unavailable("node %s sees no leader: a majority of the voters must be running and connected; "+
-		"nothing was written, try again", l.cfg.Name)
+	return calls.Unavailable("node %s sees %s: a majority of the voters must be running and connected; "+
+		"nothing was written, try again", l.cfg.Name, cause.PhraseNoLeader)
 }

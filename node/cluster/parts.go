@@ -38,7 +38,13 @@ func newCluster(cfg *Config, life *lifecycle.Lifetime, ready begin.Ready, watch 
 		reports:       new(report.Table),
 	}
 	c.machine = fsm.New(c.data.State, c.data.StateDir, storageHooks{c})
-	c.self = &membership.Self{Name: cfg.Name, Raft: c.raft, RemovedByOwnState: c.data.RemovedByOwnState, OnChange: cfg.OnChange}
+	c.self = &membership.Self{
+		Name:              cfg.Name,
+		Raft:              c.raft,
+		RemovedByOwnState: c.data.RemovedByOwnState,
+		LastContact:       func() time.Time { return c.raft.LastContact() },
+		Event:             cfg.event,
+	}
 	c.duplicates = &membership.Duplicates{Life: life, HasBegun: c.data.HasBegun, CopyError: c.data.CopyError, Others: c.others}
 	c.quarantine = &maintenance.Quarantine{
 		Name:      cfg.Name,
@@ -75,7 +81,7 @@ func (c *Cluster) buildClocks(watch *clock.Watch) {
 		Raft:        c.raft,
 		Reports:     c.reports,
 		IsSoleVoter: c.self.IsSoleVoter,
-		OnChange:    c.cfg.OnChange,
+		Event:       c.cfg.event,
 	}
 	c.freshness = &freshness{life: c.life, clocks: c.clocks, self: c.self}
 }
@@ -125,7 +131,7 @@ func (c *Cluster) buildHealth() {
 	c.health = &health.Monitor{
 		Name:        c.cfg.Name,
 		Life:        c.life,
-		OnChange:    c.cfg.OnChange,
+		Event:       c.cfg.event,
 		Contacts:    contacts,
 		Clocks:      c.clocks,
 		Storage:     storage,
@@ -181,7 +187,7 @@ func (c *Cluster) buildHandover() {
 		Replication:   c.replication,
 		Coordinator:   c.handover,
 		SetClockFault: c.leadership.clockFault.Set,
-		OnChange:      c.cfg.OnChange,
+		Event:         c.cfg.event,
 	}
 	c.candidacy = &handover.Candidacy{
 		Name:            c.cfg.Name,
@@ -270,7 +276,7 @@ func (c *Cluster) membershipSettings() membership.Settings {
 		Configured:      c.cfg.Nodes,
 		ElectionTimeout: c.cfg.HeartbeatTimeout,
 		ProposeTimeout:  c.cfg.ProposeTimeout,
-		OnChange:        c.cfg.OnChange,
+		Event:           c.cfg.event,
 	}
 }
 
@@ -304,7 +310,7 @@ func (c *Cluster) buildMaintenance() {
 		MaxLogBytes: c.cfg.TrailingBytes,
 		MinFree:     c.cfg.MinFree,
 		MeasureFree: c.health.Storage.Space.Measure,
-		OnChange:    c.cfg.OnChange,
+		Event:       c.cfg.event,
 		Life:        c.life,
 		Raft:        c.raft,
 		Log:         c.data.Log,
@@ -317,7 +323,7 @@ func (c *Cluster) buildMaintenance() {
 		MinFree:     c.cfg.MinFree,
 		MeasureFree: c.health.Storage.Space.Measure,
 		Now:         c.cfg.Clock.Now,
-		OnChange:    c.cfg.OnChange,
+		Event:       c.cfg.event,
 		Life:        c.life,
 		State:       c.data.State,
 		StateDir:    c.data.StateDir,
@@ -347,7 +353,7 @@ func (c *Cluster) buildMaintenance() {
 	c.comparer = &maintenance.Comparer{
 		Name:       c.cfg.Name,
 		Interval:   c.cfg.CompareEvery,
-		OnChange:   c.cfg.OnChange,
+		Event:      c.cfg.event,
 		Life:       c.life,
 		Raft:       c.raft,
 		Others:     c.others,
@@ -378,7 +384,7 @@ func (c *Cluster) buildPublishing() {
 		Zone:             c.cfg.Zone,
 		QuorumTimeout:    c.cfg.QuorumWait,
 		MaxUnsealed:      c.cfg.MaxUnsealed,
-		OnChange:         c.cfg.OnChange,
+		Event:            c.cfg.event,
 		Life:             c.life,
 		State:            c.data.State,
 		CommittedMembers: c.data.CommittedMembers,
@@ -401,7 +407,7 @@ func (c *Cluster) buildPublishing() {
 	c.publisher = &publish.Publisher{
 		Notary:           c.cfg.Notary,
 		Timeout:          c.cfg.ProposeTimeout,
-		OnChange:         c.cfg.OnChange,
+		Event:            c.cfg.event,
 		Life:             c.life,
 		State:            c.data.State,
 		CommittedMembers: c.data.CommittedMembers,
@@ -441,7 +447,7 @@ func (c *Cluster) newFilter() (*transport.Filter, error) {
 	return transport.NewFilter(transport.FilterConfig{
 		Name:            c.cfg.Name,
 		ElectionTimeout: c.cfg.HeartbeatTimeout,
-		OnChange:        c.cfg.OnChange,
+		Event:           c.cfg.event,
 		Life:            c.life,
 		Raft:            c.raft,
 		Participation:   c.participation,
@@ -465,7 +471,7 @@ func (c *Cluster) newFormerMembers(recovery *begin.RecoveryRecord) *transport.Fo
 		Raft:     c.raft,
 		Log:      c.data.Log,
 		State:    c.data.State,
-		OnChange: c.cfg.OnChange,
+		Event:    c.cfg.event,
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"sync"
 
+	"github.com/dcann/dcann/internal/plumbing/cause"
 	"github.com/dcann/dcann/node/begin"
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
@@ -65,7 +66,7 @@ func (r *reads) awaitRound(ctx context.Context, rounds *readRounds) (uint64, err
 	case <-round.done:
 		return round.index, round.err
 	case <-ctx.Done():
-		return 0, calls.Unavailable("leadership was not confirmed in time")
+		return 0, calls.Unavailable("leadership was not confirmed %s", cause.PhraseInTime)
 	case <-r.life.Closing():
 		return 0, lifecycle.ErrClosing
 	}
@@ -82,7 +83,8 @@ func (r *reads) WaitIndex(ctx context.Context, index uint64) error {
 	case errors.Is(err, context.Canceled):
 		return calls.Unavailable("the wait for index %d was given up", index)
 	}
-	return calls.Unavailable("this node has applied index %d: expected %d, which did not come in time", r.machine.Applied(), index)
+	return calls.Unavailable("this node has applied index %d: expected %d, which did not come %s",
+		r.machine.Applied(), index, cause.PhraseInTime)
 }
 
 // serveRounds runs one round after another, until the node closes. findIndex returns the read index of a round.

@@ -172,9 +172,15 @@ func TestScrubWaitsForDiskSpaceAndWarns(t *testing.T) {
 		p := f.closedPassport()
 		f.erase(p)
 		testkit.Eventually(t, "a warning", func() bool { return strings.Contains(warnings(), "erased data stays") })
+		testkit.Eventually(t, "an error in the log", func() bool {
+			return f.log.hasLine("level=ERROR", `msg="scrub failed"`, "component=cluster")
+		})
 
 		disk.free.Store(1 << 30)
 		time.Sleep(2 * scrubPeriod)
+		if !f.log.hasLine("level=INFO", `msg="scrub recovered"`, "component=cluster") {
+			t.Error("the log does not say that the scrub has recovered")
+		}
 		f.server("n1").mustBeClean(t, p)
 		if got := warnings(); got != "" {
 			t.Errorf("with space again, the node warns: %s", got)

@@ -19,6 +19,7 @@ import (
 	"github.com/dcann/dcann/node/cluster/internal/transport"
 	"github.com/dcann/dcann/node/files"
 	"github.com/dcann/dcann/node/fsm"
+	"github.com/dcann/dcann/node/internal/event"
 	"github.com/dcann/dcann/registry/state"
 )
 
@@ -86,6 +87,7 @@ func Open(ctx context.Context, cfg Config, st *state.Store, stateDir *fsm.Dir, l
 		return nil, err
 	}
 	cfg = cfg.withDefaults()
+	cfg.event = newReporter(log, cfg.OnChange)
 
 	if err := files.MakeDir(vfs.Default, cfg.Dir); err != nil {
 		return nil, err
@@ -102,7 +104,7 @@ func Open(ctx context.Context, cfg Config, st *state.Store, stateDir *fsm.Dir, l
 		return nil, err
 	}
 	watch.Right = cfg.ClockRight
-	watch.Changed = cfg.OnChange
+	watch.Event = cfg.event
 
 	life := lifecycle.New()
 	data, err := begin.OpenData(cfg.beginConfig(), st, stateDir, life.Fail)
@@ -114,16 +116,26 @@ func Open(ctx context.Context, cfg Config, st *state.Store, stateDir *fsm.Dir, l
 		return nil, errors.Join(err, data.Log.Close())
 	}
 
-	c, err := startNode(&cfg, life, ready, watch, RaftLogger(log))
+	c, err := startNode(&cfg, life, ready, watch, log)
 	if err != nil {
 		return nil, errors.Join(err, ready.Others.Close(), data.Log.Close())
 	}
 	return c, nil
 }
 
+// newReporter returns a Reporter that logs each event, and passes its sentence to onChange.
+func newReporter(log *slog.Logger, onChange func(what string)) event.Reporter {
+	logEvent := event.Logger(log)
+	return func(kind event.Kind, what string, fields ...any) {
+		logEvent(kind, what, fields...)
+		onChange(what)
+	}
+}
+
 // startNode starts Raft and the background loops.
-func startNode(cfg *Config, life *lifecycle.Lifetime, ready begin.Ready, watch *clock.Watch, logger hclog.Logger) (*Cluster, error) {
+func startNode(cfg *Config, life *lifecycle.Lifetime, ready begin.Ready, watch *clock.Watch, log *slog.Logger) (*Cluster, error) {
 	c := newCluster(cfg, life, ready, watch)
+	logger := newRaftLogger(log, c.expectsFailure)
 	filter, err := c.newFilter()
 	if err != nil {
 		return nil, err

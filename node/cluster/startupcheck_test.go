@@ -10,6 +10,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/begin"
 	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/internal/event"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -97,7 +98,7 @@ func TestStartupCheckIgnoresAReplicaOfAnotherRegistry(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
 		var logged []string
 		check := n.newStartupCheck()
-		check.OnChange = func(message string) { logged = append(logged, message) }
+		check.Event = func(_ event.Kind, message string, _ ...any) { logged = append(logged, message) }
 		check.AskKnown = func(context.Context, begin.Greeting) []begin.Answer {
 			return []begin.Answer{
 				{Peer: calls.Peer{Name: "r1"}, Hello: begin.HelloReply{Registry: []byte("another")}},

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/plumbing/sleep"
+	"github.com/dcann/dcann/node/internal/event"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/proof"
@@ -40,9 +41,11 @@ const (
 // Witnesses is the client for the witnesses and auditors of a trust file (C2SP tlog-witness). Each witness is asked in its
 // own goroutine, so that none delays another. Only one goroutine at a time may call the methods.
 type Witnesses struct {
+	// Event passes events to the function notify of NewWitnesses. A node replaces it before the first request.
+	Event event.Reporter
+
 	trust     *proof.Trust
 	transport http.RoundTripper
-	notify    func(string)
 	states    map[string]*witnessState // by name
 	work      sync.WaitGroup
 	endRound  func() // stops the retries for the previous checkpoint
@@ -105,7 +108,8 @@ func NewWitnesses(trust *proof.Trust, transport http.RoundTripper, notify func(s
 	}
 
 	ws := &Witnesses{
-		trust: trust, transport: transport, notify: notify, endRound: func() {},
+		trust: trust, transport: transport, endRound: func() {},
+		Event:  func(_ event.Kind, what string, _ ...any) { notify(what) },
 		states: map[string]*witnessState{}, cosigned: map[string]string{}, failures: map[string]error{},
 	}
 	for _, w := range trust.Witnesses("") { // all witnesses, for any log
@@ -302,9 +306,9 @@ func (ws *Witnesses) report(ctx context.Context, w proof.Witness, err error) {
 	switch {
 	case ctx.Err() != nil:
 	case err != nil && !a.failed:
-		ws.notify(fmt.Sprintf("witness %s does not cosign: %v", w.Name, err))
+		ws.Event(event.WitnessFailed, fmt.Sprintf("witness %s does not cosign: %v", w.Name, err), "witness", w.Name, "error", err)
 	case err == nil && a.failed:
-		ws.notify(fmt.Sprintf("witness %s cosigns again", w.Name))
+		ws.Event(event.WitnessRecovered, fmt.Sprintf("witness %s cosigns again", w.Name), "witness", w.Name)
 	}
 	a.failed = err != nil
 

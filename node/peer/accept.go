@@ -134,9 +134,9 @@ func (m *Mesh) handshake(l *link, conn *tls.Conn) (name string, target *layer, e
 // that kind.
 func (m *Mesh) authorize(l *link, name string, k kind) (*layer, error) {
 	if !m.config.Admit(name) {
-		return nil, fmt.Errorf("node %s knows no member named %q: if it is new, run dcann cluster join %s=HOST:PORT on a member",
-			m.config.Name, name, name)
+		return nil, m.refuseOutsider(name, k)
 	}
+	m.outsiders.Delete(name)
 
 	m.noteMember(l, name) // from here on, the link cannot be evicted
 	if k != kindRaft && k != kindCalls {

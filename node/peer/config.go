@@ -57,7 +57,7 @@ type Config struct {
 	// connect.
 	Admit func(name string) bool
 	// Log gets a warning for each refused connection, with the reason; at most one a second for each host.
-	// Nil logs nothing.
+	// The first calls of a node that Admit refuses are only INFO. Nil logs nothing.
 	Log *slog.Logger
 
 	// HandshakeTimeout covers an accepted connection until Raft or the HTTP server takes it.

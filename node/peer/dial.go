@@ -11,6 +11,8 @@ import (
 	"net/http"
 	"slices"
 	"time"
+
+	"github.com/dcann/dcann/internal/plumbing/cause"
 )
 
 // This file is the dialling side of a connection between two nodes. After the mutual TLS handshake, it sends one byte for
@@ -118,7 +120,7 @@ func readAnswer(conn io.Reader) error {
 		if _, err := io.ReadFull(conn, reason); err != nil {
 			return fmt.Errorf("the peer refused the connection without a reason: %w", err)
 		}
-		return fmt.Errorf("it refused: %q", reason)
+		return cause.InText(string(reason)).Mark(fmt.Errorf("it refused: %q", reason))
 	}
 	return fmt.Errorf("the peer answered with byte 0x%02x, expected '+' (accepted) or '-' (refused)", answer[0])
 }
@@ -138,7 +140,7 @@ func (m *Mesh) RoundTripper(address func(name string) (hostport string, ok bool)
 			}
 			where, ok := address(name)
 			if !ok {
-				return nil, fmt.Errorf("dial node %s: its address is not known", name)
+				return nil, cause.Errorf("dial node %s: %s", name, cause.PhraseAddressUnknown)
 			}
 
 			// net/http does not cancel a dial together with its request, since another request may use the connection.

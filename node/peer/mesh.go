@@ -3,7 +3,6 @@ package peer
 import (
 	"context"
 	"crypto/tls"
-	"errors"
 	"fmt"
 	"log/slog"
 	"net"
@@ -13,19 +12,22 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/dcann/dcann/internal/plumbing/cause"
 )
 
 // Mesh is a node's peer port and all of its connections to other nodes. The port carries two kinds of traffic over mutual
 // TLS: Raft, and calls (RPCs). Each kind has its own net.Listener, called a layer. Safe for concurrent use.
 type Mesh struct {
-	config   Config
-	log      *slog.Logger
-	network  network
-	listener net.Listener
-	identity atomic.Pointer[identity]
-	refusals refusals      // rate-limits the log lines about refused connections
-	done     chan struct{} // closed by Close
-	running  sync.WaitGroup
+	config    Config
+	log       *slog.Logger
+	network   network
+	listener  net.Listener
+	identity  atomic.Pointer[identity]
+	refusals  refusals      // rate-limits the log lines about refused connections
+	outsiders sync.Map      // name of a node that is no member -> the time.Time of its first refusal
+	done      chan struct{} // closed by Close
+	running   sync.WaitGroup
 
 	// For health.go.
 	reloadFails      atomic.Bool               // the certificate files cannot be read, or were refused
@@ -197,7 +199,7 @@ func (m *Mesh) Close() error {
 	return err
 }
 
-var errFull = errors.New("too many connections")
+var errFull = cause.Errorf("%s", cause.PhraseTooManyConnections)
 
 // add starts to track a connection. After an error, the caller must close conn. If another unauthenticated connection must
 // make room for this one, it is returned as evicted, and the caller must close it.
@@ -228,7 +230,7 @@ func (m *Mesh) assign(l *link, k kind) (to *layer, opened <-chan struct{}, err e
 	}
 	switch {
 	case to == nil:
-		return nil, m.opened, fmt.Errorf("node %s is not accepting connections for %s at the moment", m.config.Name, k)
+		return nil, m.opened, cause.Errorf("node %s %s for %s at the moment", m.config.Name, cause.PhraseNotAccepting, k)
 	case m.count[k] >= m.config.MaxConns:
 		return nil, nil, fmt.Errorf("%w: node %s has %d connections for %s, which is its limit", errFull, m.config.Name, m.count[k], k)
 	}

@@ -1,9 +1,14 @@
 package peer
 
 import (
+	"context"
+	"errors"
+	"log/slog"
 	"net"
 	"sync"
 	"time"
+
+	"github.com/dcann/dcann/internal/plumbing/cause"
 )
 
 const (
@@ -71,7 +76,35 @@ func (m *Mesh) logRefusal(remote net.Addr, name string, reason error) {
 	if err != nil {
 		host = remote.String()
 	}
-	if suppressed, ok := m.refusals.allow(host, time.Now()); ok {
-		m.log.Warn("connection refused", "remote", remote.String(), "peer", name, "reason", reason, "not_logged_before", suppressed)
+	level := slog.LevelWarn
+	if _, routine := errors.AsType[routineRefusal](reason); routine {
+		level = slog.LevelInfo
+		host += " routine" // must not hide a warning about the same host
 	}
+
+	if suppressed, ok := m.refusals.allow(host, time.Now()); ok {
+		m.log.Log(context.Background(), level, "connection refused",
+			"remote", remote.String(), "peer", name, "reason", reason, "not_logged_before", suppressed)
+	}
+}
+
+// outsiderGrace is how long a node with a valid certificate may call without being a member before that is a warning. A new
+// node calls until its operator joins it, and a removed node until its operator stops it.
+const outsiderGrace = 10 * time.Minute
+
+// routineRefusal is the refusal of a call within outsiderGrace.
+type routineRefusal struct{ error }
+
+func (r routineRefusal) Unwrap() error { return r.error }
+
+// refuseOutsider returns the error for a node that has a valid certificate and is no member. Its Raft messages are never routine.
+func (m *Mesh) refuseOutsider(name string, k kind) error {
+	err := cause.Errorf("node %s %s %q: if it is new, run dcann cluster join %s=HOST:PORT on a member",
+		m.config.Name, cause.PhraseNotMember, name, name)
+
+	first, _ := m.outsiders.LoadOrStore(name, time.Now())
+	if k == kindCalls && time.Since(first.(time.Time)) < outsiderGrace {
+		return routineRefusal{err}
+	}
+	return err
 }

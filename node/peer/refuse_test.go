@@ -6,9 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"net"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/dcann/dcann/internal/testkit"
@@ -415,4 +417,25 @@ func TestRefusalLogIsRateLimited(t *testing.T) {
 	if _, ok := r.allow("new", now.Add(refusalEvery)); !ok {
 		t.Error("allow for a new host after the others have expired = false, want true")
 	}
+}
+
+// A new or removed node calls for a while. That becomes a warning if it lasts, or if the node sends Raft messages.
+func TestOutsiderIsRoutineOnlyAtFirst(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var log logBuffer
+		m := &Mesh{log: slog.New(slog.NewTextHandler(&log, nil))}
+		expect := func(k kind, level string) {
+			t.Helper()
+			before := len(log.String())
+			m.logRefusal(&net.TCPAddr{}, "n9", m.refuseOutsider("n9", k))
+			if got := log.String()[before:]; !strings.Contains(got, "level="+level) {
+				t.Errorf("got %q, want a line at %s", got, level)
+			}
+		}
+
+		expect(kindCalls, "INFO")
+		expect(kindRaft, "WARN")
+		time.Sleep(outsiderGrace)
+		expect(kindCalls, "WARN")
+	})
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/dcann/dcann/node/cluster/internal/health"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
+	"github.com/dcann/dcann/node/internal/event"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -32,8 +33,8 @@ type StepDown struct {
 	Clocks        Clocks
 	Replication   Replication
 	Coordinator   *Coordinator
-	SetClockFault func(error)          // sets the error that writers get while this node leads with a wrong clock
-	OnChange      func(message string) // logs an event for the operator
+	SetClockFault func(error) // sets the error that writers get while this node leads with a wrong clock
+	Event         event.Reporter
 
 	count atomic.Uint64
 
@@ -116,7 +117,8 @@ func (s *StepDown) stepDown(term uint64, faults health.Faults, poll pollResult) 
 		return
 	}
 
-	s.countAndLog(term, fmt.Sprintf("node %s hands leadership over to the fitter node %s: %s", s.Name, successor, faults))
+	what := fmt.Sprintf("node %s hands leadership over to the fitter node %s: %s", s.Name, successor, faults)
+	s.countAndLog(term, what, "successor", successor)
 	err = s.Coordinator.TransferTo(successor)
 	if err == nil || !s.Raft.IsLeader() {
 		return
@@ -126,7 +128,7 @@ func (s *StepDown) stepDown(term uint64, faults health.Faults, poll pollResult) 
 		s.mute(term, faults)
 		return
 	}
-	s.OnChange(err.Error())
+	s.Event(event.TransferFailed, err.Error(), "member", s.Name, "successor", successor)
 	s.nextPollAt = time.Now().Add(retryDelay)
 }
 
@@ -136,10 +138,10 @@ func (s *StepDown) mute(term uint64, faults health.Faults) {
 	s.countAndLog(term, fmt.Sprintf("node %s falls silent, so that the others elect a leader: %s", s.Name, faults))
 }
 
-func (s *StepDown) countAndLog(term uint64, message string) {
+func (s *StepDown) countAndLog(term uint64, what string, fields ...any) {
 	if term != s.lastCountedTerm {
 		s.lastCountedTerm = term
 		s.count.Add(1)
 	}
-	s.OnChange(message)
+	s.Event(event.SteppingDown, what, append([]any{"member", s.Name, "term", term}, fields...)...)
 }

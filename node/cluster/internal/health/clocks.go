@@ -9,6 +9,7 @@ import (
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/clock"
 	"github.com/dcann/dcann/node/cluster/internal/report"
+	"github.com/dcann/dcann/node/internal/event"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/state"
 )
@@ -30,7 +31,7 @@ type Clocks struct {
 	Raft        Raft
 	Reports     *report.Table
 	IsSoleVoter func() bool
-	OnChange    func(message string) // logs an event for the operator
+	Event       event.Reporter
 
 	agreement atomic.Pointer[clockAgreement]
 	mismatch  atomic.Pointer[clockMismatch] // nil if the last comparison found the clock right
@@ -183,11 +184,13 @@ func (c *Clocks) LogTimeAhead(wasAhead bool) bool {
 	ahead := c.TimeAhead()
 	switch {
 	case ahead > 0 && !wasAhead:
-		c.OnChange(fmt.Sprintf("registry time is %s ahead of the clock of node %s: until the clock has caught up, "+
+		what := fmt.Sprintf("registry time is %s ahead of the clock of node %s: until the clock has caught up, "+
 			"all that is written is dated too late; dcann cluster check --config FILE lists it",
-			ahead.Round(time.Second), c.Name))
+			ahead.Round(time.Second), c.Name)
+		c.Event(event.TimeAhead, what, "member", c.Name, "ahead", ahead.Round(time.Second))
 	case ahead == 0 && wasAhead:
-		c.OnChange(fmt.Sprintf("registry time is not ahead of the clock of node %s any more", c.Name))
+		what := fmt.Sprintf("registry time is not ahead of the clock of node %s any more", c.Name)
+		c.Event(event.TimeCaughtUp, what, "member", c.Name)
 	}
 	return ahead > 0
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
+	"github.com/dcann/dcann/node/internal/event"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -41,9 +42,9 @@ type SignerCheck interface {
 // Monitor combines all health checks of this node into one Assessment. It only reads results that the checks have stored,
 // so it never waits for the disk, another node or Raft. It is safe for concurrent use.
 type Monitor struct {
-	Name     string // of this node
-	Life     *lifecycle.Lifetime
-	OnChange func(message string) // logs an event for the operator
+	Name  string // of this node
+	Life  *lifecycle.Lifetime
+	Event event.Reporter
 
 	Contacts    *Contacts
 	Clocks      *Clocks
@@ -130,13 +131,21 @@ func (m *Monitor) Run() {
 func (m *Monitor) logChanges(before, after Faults) {
 	for _, f := range after {
 		if !before.Has(f.Ability) {
-			m.OnChange(fmt.Sprintf("node %s is %s", m.Name, Describe(f)))
+			m.Event(faultEvent(f), fmt.Sprintf("node %s is %s", m.Name, Describe(f)), "member", m.Name, "ability", f.Ability)
 		}
 	}
 
 	for _, f := range before {
 		if !after.Has(f.Ability) {
-			m.OnChange(fmt.Sprintf("node %s has recovered (%s)", m.Name, f.Ability))
+			what := fmt.Sprintf("node %s has recovered (%s)", m.Name, f.Ability)
+			m.Event(event.NodeRecovered, what, "member", m.Name, "ability", f.Ability)
 		}
 	}
+}
+
+func faultEvent(fault wire.Sickness) event.Kind {
+	if fault.Fitness == wire.Unable {
+		return event.NodeUnable
+	}
+	return event.NodeImpaired
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/dcann/dcann/node/boltlog"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 	"github.com/dcann/dcann/node/fsm"
+	"github.com/dcann/dcann/node/internal/event"
 	"github.com/dcann/dcann/node/raftlog"
 	"github.com/dcann/dcann/registry/state"
 )
@@ -26,10 +27,10 @@ const (
 
 // Compactor truncates the Raft log and shrinks its file. It is safe for concurrent use.
 type Compactor struct {
-	MaxLogBytes int64                // the limit of the log
-	MinFree     uint64               // the bytes that must stay free on the disk
-	MeasureFree func() uint64        // returns the free bytes on the disk
-	OnChange    func(message string) // logs an event for the operator
+	MaxLogBytes int64         // the limit of the log
+	MinFree     uint64        // the bytes that must stay free on the disk
+	MeasureFree func() uint64 // returns the free bytes on the disk
+	Event       event.Reporter
 
 	Life      *lifecycle.Lifetime
 	Raft      SnapshotRaft
@@ -153,7 +154,8 @@ func (c *Compactor) Run() {
 		}
 		if err := c.Shrink(); err != nil {
 			lastFailure = time.Now()
-			c.OnChange(fmt.Sprintf("the file of the Raft log stays large, which slows writes: %v", err))
+			what := fmt.Sprintf("the file of the Raft log stays large, which slows writes: %v", err)
+			c.Event(event.CompactionFailed, what, "error", err)
 		}
 	})
 }

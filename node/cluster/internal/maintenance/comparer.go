@@ -11,6 +11,7 @@ import (
 
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
+	"github.com/dcann/dcann/node/internal/event"
 	"github.com/dcann/dcann/registry/state"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -26,9 +27,9 @@ type DiffersRequest struct {
 //
 // The leader compares periodically (this file) and when an operator asks (check.go). Comparer is safe for concurrent use.
 type Comparer struct {
-	Name     string               // of this node
-	Interval time.Duration        // between two periodic comparisons
-	OnChange func(message string) // logs an event for the operator
+	Name     string        // of this node
+	Interval time.Duration // between two periodic comparisons
+	Event    event.Reporter
 
 	Life       *lifecycle.Lifetime
 	Raft       Raft
@@ -105,13 +106,15 @@ func referenceHash(members []raft.Server, results []wire.NodeCheck, leader strin
 
 func (c *Comparer) logDifference(name string, index uint64, byMajority bool) {
 	if byMajority {
-		c.OnChange(fmt.Sprintf("the state of node %s differs from that of the majority as of entry %d: it is told to stop",
-			name, index))
+		what := fmt.Sprintf("the state of node %s differs from that of the majority as of entry %d: it is told to stop",
+			name, index)
+		c.Event(event.StateMismatch, what, "members", name, "index", index)
 		return
 	}
-	c.OnChange(fmt.Sprintf("the states of nodes %s and %s differ as of entry %d, and no majority of the voters agrees on one: "+
+	what := fmt.Sprintf("the states of nodes %s and %s differ as of entry %d, and no majority of the voters agrees on one: "+
 		"dcann cluster check --config FILE --full finds rows that are damaged; "+
-		"stop the node that is wrong, empty it (dcann cluster reset --config FILE), and start it again", c.Name, name, index))
+		"stop the node that is wrong, empty it (dcann cluster reset --config FILE), and start it again", c.Name, name, index)
+	c.Event(event.StateMismatch, what, "members", c.Name+","+name, "index", index)
 }
 
 // stopMember tells a member that its state is wrong. If the call fails, the next comparison repeats it.

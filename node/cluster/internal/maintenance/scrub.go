@@ -17,16 +17,17 @@ import (
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 	"github.com/dcann/dcann/node/fsm"
+	"github.com/dcann/dcann/node/internal/event"
 	"github.com/dcann/dcann/registry/state"
 )
 
 // Scrubber removes erased data from the files by a deadline, in bounded steps. It is safe for concurrent use.
 type Scrubber struct {
 	Schedule
-	MinFree     uint64               // the bytes that must stay free on the disk
-	MeasureFree func() uint64        // returns the free bytes on the disk
-	Now         func() time.Time     // the wall clock
-	OnChange    func(message string) // logs an event for the operator
+	MinFree     uint64           // the bytes that must stay free on the disk
+	MeasureFree func() uint64    // returns the free bytes on the disk
+	Now         func() time.Time // the wall clock
+	Event       event.Reporter
 
 	Life      *lifecycle.Lifetime
 	State     *state.Store
@@ -82,9 +83,9 @@ func (s *Scrubber) repeat(fault *lifecycle.LastError, job func(context.Context) 
 		fault.Set(err)
 		switch {
 		case err != nil && !wasFailing:
-			s.OnChange(fmt.Sprintf("scrub failed, erased data is still in the files: %v", err))
+			s.Event(event.ScrubFailed, fmt.Sprintf("scrub failed, erased data is still in the files: %v", err), "error", err)
 		case err == nil && wasFailing:
-			s.OnChange("the scrub works again")
+			s.Event(event.ScrubRecovered, "the scrub works again")
 		}
 	})
 }
@@ -144,8 +145,9 @@ func (s *Scrubber) expireSnapshots() error {
 
 	expired, err := s.StateDir.ExpireSnapshots(overdue, s.minSnapshotLifetime())
 	for _, snapshot := range expired {
-		s.OnChange(fmt.Sprintf("removing the snapshot %s, which would keep erased data past its deadline: "+
-			"its reader fails; make that faster, or raise erase-within", snapshot))
+		what := fmt.Sprintf("removing the snapshot %s, which would keep erased data past its deadline: "+
+			"its reader fails; make that faster, or raise erase-within", snapshot)
+		s.Event(event.SnapshotExpired, what, "snapshot", snapshot)
 	}
 	if err != nil {
 		return fmt.Errorf("a snapshot cannot be removed: %w", err)

@@ -13,6 +13,7 @@ import (
 	"github.com/dcann/dcann/node/begin"
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
+	"github.com/dcann/dcann/node/internal/event"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -78,7 +79,8 @@ func (c *Changer) demote(ctx context.Context, name string) error {
 	}
 
 	if slices.Contains(begin.VotersAmong(members), name) {
-		c.OnChange(fmt.Sprintf("node %s has lost its data: it votes again when it has caught up", name))
+		what := fmt.Sprintf("node %s has lost its data: it votes again when it has caught up", name)
+		c.Event(event.MemberLostData, what, "member", name)
 		future := c.Raft.DemoteVoter(raft.ServerID(name), anyConfigIndex, c.ProposeTimeout)
 		return c.awaitCommit(ctx, future)
 	}

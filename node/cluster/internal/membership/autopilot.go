@@ -12,6 +12,7 @@ import (
 
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 	"github.com/dcann/dcann/node/cluster/internal/report"
+	"github.com/dcann/dcann/node/internal/event"
 )
 
 // The settings of raft-autopilot.
@@ -172,8 +173,9 @@ func (d *delegate) lastResume(now time.Time) time.Time {
 
 // RemoveFailedServer implements autopilot.ApplicationIntegration.
 func (d *delegate) RemoveFailedServer(server *autopilot.Server) {
-	d.node.OnChange(fmt.Sprintf("node %s was silent for more than %s: it is taken out of the cluster",
-		server.Name, d.node.RemoveDeadAfter))
+	what := fmt.Sprintf("node %s was silent for more than %s: it is taken out of the cluster",
+		server.Name, d.node.RemoveDeadAfter)
+	d.node.Event(event.DeadMemberRemoved, what, "member", server.Name)
 	d.node.Raft.RemoveServer(server.ID, anyConfigIndex, d.node.ProposeTimeout)
 }
 

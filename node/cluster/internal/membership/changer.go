@@ -12,6 +12,7 @@ import (
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 	"github.com/dcann/dcann/node/cluster/internal/report"
+	"github.com/dcann/dcann/node/internal/event"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -134,7 +135,9 @@ func (c *Changer) Handle(ctx context.Context, from string, request Request) erro
 		return calls.ErrNoLeader
 	}
 
-	c.OnChange(fmt.Sprintf("node %s asks to %s", from, request.describe()))
+	what := fmt.Sprintf("node %s asks to %s", from, request.describe())
+	c.Event(event.ChangeRequested, what,
+		"from", from, "change", fmt.Sprintf("%.20s", request.Change), "member", fmt.Sprintf("%.63s", request.Name))
 
 	switch request.Change {
 	case ChangeJoin:
@@ -178,9 +181,13 @@ func (c *Changer) handleRemove(ctx context.Context, name string) error {
 		return calls.ErrNoLeader
 	}
 
-	c.OnChange(fmt.Sprintf("node %s leaves", name))
 	future := c.Raft.RemoveServer(raft.ServerID(name), anyConfigIndex, c.ProposeTimeout)
-	return c.awaitCommit(ctx, future)
+	if err := c.awaitCommit(ctx, future); err != nil {
+		return err
+	}
+
+	c.Event(event.MemberRemoved, fmt.Sprintf("node %s leaves", name), "member", name)
+	return nil
 }
 
 func (c *Changer) handleTransfer(ctx context.Context, name string) error {

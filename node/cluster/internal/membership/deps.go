@@ -12,6 +12,7 @@ import (
 	"github.com/dcann/dcann/node/begin"
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
+	"github.com/dcann/dcann/node/internal/event"
 )
 
 // Settings are the node's settings that concern membership.
@@ -20,7 +21,7 @@ type Settings struct {
 	Configured      []calls.Peer // the nodes that the settings list
 	ElectionTimeout time.Duration
 	ProposeTimeout  time.Duration
-	OnChange        func(message string) // logs an event for the operator
+	Event           event.Reporter
 }
 
 // Raft is what this package reads from Raft.

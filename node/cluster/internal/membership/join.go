@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/internal/event"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -99,9 +100,13 @@ func (c *Changer) handleJoin(ctx context.Context, request Request) error {
 	if err := c.Prober.Probe(ctx, request); err != nil {
 		return err
 	}
-	c.OnChange(fmt.Sprintf("node %s at %s joins", id, address))
 	future := c.Raft.AddNonvoter(id, address, anyConfigIndex, c.ProposeTimeout)
-	return c.awaitCommit(ctx, future)
+	if err := c.awaitCommit(ctx, future); err != nil {
+		return err
+	}
+
+	c.Event(event.MemberJoined, fmt.Sprintf("node %s at %s joins", id, address), "member", id, "address", address)
+	return nil
 }
 
 // rejoinVoter carries out a join for a node that is a voter already. At most, its address changes.
@@ -122,7 +127,11 @@ func (c *Changer) rejoinVoter(ctx context.Context, voter raft.Server, request Re
 	if err := c.Prober.Probe(ctx, request); err != nil {
 		return err
 	}
-	c.OnChange(fmt.Sprintf("node %s moves to %s", voter.ID, address))
 	future := c.Raft.AddVoter(voter.ID, address, anyConfigIndex, c.ProposeTimeout)
-	return c.awaitCommit(ctx, future)
+	if err := c.awaitCommit(ctx, future); err != nil {
+		return err
+	}
+
+	c.Event(event.MemberMoved, fmt.Sprintf("node %s moves to %s", voter.ID, address), "member", voter.ID, "address", address)
+	return nil
 }

@@ -3,18 +3,24 @@ package membership
 import (
 	"fmt"
 	"sync/atomic"
+	"time"
 
 	"github.com/dcann/dcann/node/begin"
 	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/internal/event"
 )
+
+// awayAfter is the time without a leader after which a node counts as having been away.
+const awayAfter = 30 * time.Second
 
 // Self caches two facts about this node's own membership: whether it is the only voter, and whether it was removed. Reading
 // them is cheap enough for every request. It is safe for concurrent use.
 type Self struct {
 	Name              string // of this node
 	Raft              Raft
-	RemovedByOwnState func() bool          // reports whether the committed configuration excludes this node
-	OnChange          func(message string) // logs an event for the operator
+	RemovedByOwnState func() bool      // reports whether the committed configuration excludes this node
+	LastContact       func() time.Time // returns when this node last heard from a leader
+	Event             event.Reporter
 
 	soleVoter       atomic.Bool
 	removed         atomic.Bool
@@ -45,9 +51,16 @@ func (s *Self) UpdateRemoved() {
 // RecordRemoval records whether other nodes say that this node was removed. It logs the removal when it is new.
 func (s *Self) RecordRemoval(removed bool) {
 	wasRemoved := s.reportedRemoved.Swap(removed)
-	if removed && !wasRemoved {
-		s.OnChange(RemovalMessage(s.Name))
+	if !removed || wasRemoved {
+		return
 	}
+
+	// The cluster removes only silent nodes by itself. So an operator has asked for the removal of a node that had contact.
+	kind := event.NodeRemoved
+	if time.Since(s.LastContact()) > awayAfter {
+		kind = event.NodeRemovedAway
+	}
+	s.Event(kind, RemovalMessage(s.Name), "member", s.Name)
 }
 
 // RemovedError returns the RemovalMessage of this node as an error of kind Unavailable.

@@ -13,6 +13,7 @@ import (
 
 	"github.com/dcann/dcann/node/begin"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
+	"github.com/dcann/dcann/node/internal/event"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -106,9 +107,10 @@ func (s *StartupCheck) markRolledBack(answer begin.Answer) error {
 			s.Name, answer.Peer.Name, answer.Hello.Reached.Index)
 	}
 
-	s.OnChange(fmt.Sprintf("the data of node %s are an older copy: node %s knows that they reached entry %d, "+
+	what := fmt.Sprintf("the data of node %s are an older copy: node %s knows that they reached entry %d, "+
 		"and they end before; it votes again when a leader has admitted it and it has caught up",
-		s.Name, answer.Peer.Name, answer.Hello.Reached.Index))
+		s.Name, answer.Peer.Name, answer.Hello.Reached.Index)
+	s.Event(event.OutdatedData, what, "member", s.Name, "index", answer.Hello.Reached.Index)
 	if err := s.Data.MarkForgot(); err != nil {
 		return err
 	}
@@ -142,7 +144,7 @@ func (s *StartupCheck) dropForeign(answers []begin.Answer, ownRegistry []byte, v
 		advice := ": give this node its own data directory back, or an empty one, and the others give it theirs"
 		return nil, &registry.Error{Kind: registry.Invalid, Detail: mismatch + advice}
 	}
-	s.OnChange(mismatch + ": they do not count here")
+	s.Event(event.ForeignData, mismatch+": they do not count here", "members", strings.Join(foreign, ","))
 	return kept, nil
 }
 

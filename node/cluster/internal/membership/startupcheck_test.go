@@ -6,6 +6,7 @@ import (
 
 	"github.com/dcann/dcann/node/begin"
 	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/internal/event"
 )
 
 // Only voters decide which registry a node's data belong to. Replicas with the data of another registry are left out,
@@ -18,7 +19,7 @@ func TestReplicasOfAnotherRegistryDoNotCount(t *testing.T) {
 		{Peer: calls.Peer{Name: "r2"}, Hello: begin.HelloReply{Registry: own}},
 	}
 
-	check := StartupCheck{Settings: Settings{Name: "n1", OnChange: func(string) {}}}
+	check := StartupCheck{Settings: Settings{Name: "n1", Event: func(event.Kind, string, ...any) {}}}
 	left, err := check.dropForeign(replies, own, []string{"n1"}) // n1 is the only voter
 	if err != nil || len(left) != 1 || left[0].Peer.Name != "r2" {
 		t.Errorf("got %+v, %v, want r2 alone", left, err)

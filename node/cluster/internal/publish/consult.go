@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
+	"github.com/dcann/dcann/node/internal/event"
 	"github.com/dcann/dcann/node/notary"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/merkle"
@@ -106,7 +107,8 @@ func (c *Cosigner) updateClient(term *lifecycle.LeaderTerm) {
 	c.term = nil
 	c.consulted = false
 	if trust != nil {
-		c.client = notary.NewWitnesses(trust, transport, c.OnChange)
+		c.client = notary.NewWitnesses(trust, transport, nil)
+		c.client.Event = c.Event
 		c.client.Remember(previous)
 	}
 	c.lastClient.Store(c.client)
@@ -132,7 +134,8 @@ func (c *Cosigner) prepareConsultation(first proof.Checkpoint, key string) error
 
 	last := log.Published()
 	if last == nil {
-		c.OnChange("a new log begins; the trust files of its witnesses, auditors and users need this line: log " + key)
+		what := "a new log begins; the trust files of its witnesses, auditors and users need this line: log " + key
+		c.Event(event.NewLog, what, "key", key)
 		last = new(state.Publication)
 	}
 	// The origin is the name of a log. A checkpoint that was published under another name says nothing about this log.

@@ -14,6 +14,7 @@ import (
 
 	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
+	"github.com/dcann/dcann/node/internal/event"
 	"github.com/dcann/dcann/node/notary"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/proof"
@@ -42,11 +43,11 @@ type WitnessFunc func(registry.Country) (*proof.Trust, http.RoundTripper)
 type Cosigner struct {
 	Name          string // of this node
 	Notary        *notary.Notary
-	Witnesses     WitnessFunc          // nil if none are configured
-	Zone          ZoneFunc             // nil if the node follows no root zone (the signed list of all registries)
-	QuorumTimeout time.Duration        // after this wait, a checkpoint is published without a quorum of cosignatures
-	MaxUnsealed   uint64               // a checkpoint is abandoned once this many newer entries wait for the next seal
-	OnChange      func(message string) // logs an event for the operator
+	Witnesses     WitnessFunc   // nil if none are configured
+	Zone          ZoneFunc      // nil if the node follows no root zone (the signed list of all registries)
+	QuorumTimeout time.Duration // after this wait, a checkpoint is published without a quorum of cosignatures
+	MaxUnsealed   uint64        // a checkpoint is abandoned once this many newer entries wait for the next seal
+	Event         event.Reporter
 
 	Life             *lifecycle.Lifetime
 	State            *state.Store
@@ -123,9 +124,10 @@ func (c *Cosigner) collect(ctx context.Context, term *lifecycle.LeaderTerm, chec
 	c.waitingSince = time.Time{}
 	if !quorum {
 		c.unwitnessed.Add(1)
-		c.OnChange(fmt.Sprintf("no quorum of witnesses has cosigned within %s, and within %s of the seal's time: "+
+		what := fmt.Sprintf("no quorum of witnesses has cosigned within %s, and within %s of the seal's time: "+
 			"the checkpoint is published without one, and clients that demand it refuse all proofs",
-			c.QuorumTimeout, proof.MaxSkew))
+			c.QuorumTimeout, proof.MaxSkew)
+		c.Event(event.NoWitnessQuorum, what, "size", checkpoint.Size)
 	}
 	return cosigned, nil
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
+	"github.com/dcann/dcann/node/internal/event"
 	"github.com/dcann/dcann/node/notary"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/proof"
@@ -22,9 +23,9 @@ const failureLogInterval = time.Minute
 //
 // Only the Sealer's goroutine publishes. HandleRoot (root.go) may be called concurrently.
 type Publisher struct {
-	Notary   *notary.Notary       // nil if this node has no checkpoint key
-	Timeout  time.Duration        // for proposing the checkpoint
-	OnChange func(message string) // logs an event for the operator
+	Notary  *notary.Notary // nil if this node has no checkpoint key
+	Timeout time.Duration  // for proposing the checkpoint
+	Event   event.Reporter
 
 	Life             *lifecycle.Lifetime
 	State            *state.Store
@@ -123,7 +124,7 @@ func (p *Publisher) sign(term *lifecycle.LeaderTerm, checkpoint proof.Checkpoint
 func (p *Publisher) logFailure(err error) {
 	if time.Since(p.failureLoggedAt) > failureLogInterval {
 		p.failureLoggedAt = time.Now()
-		p.OnChange("the log is not published: " + err.Error())
+		p.Event(event.PublishingFailed, "the log is not published: "+err.Error(), "error", err)
 	}
 }
 
@@ -131,6 +132,6 @@ func (p *Publisher) logFailure(err error) {
 func (p *Publisher) logRecovery() {
 	if !p.failureLoggedAt.IsZero() {
 		p.failureLoggedAt = time.Time{}
-		p.OnChange("the log is published again")
+		p.Event(event.PublishingRecovered, "the log is published again")
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/dcann/dcann/internal/plumbing/cause"
 	"github.com/dcann/dcann/internal/plumbing/errtext"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 	"github.com/dcann/dcann/node/notary"
@@ -148,5 +149,5 @@ func probeHTTP(ctx context.Context, transport http.RoundTripper, url string) err
 	if status < http.StatusBadRequest || status == http.StatusNotFound || status == http.StatusMethodNotAllowed {
 		return nil
 	}
-	return fmt.Errorf("status %d", status)
+	return cause.Status(status).Mark(fmt.Errorf("status %d", status))
 }

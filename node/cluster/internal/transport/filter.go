@@ -9,6 +9,7 @@ import (
 
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
+	"github.com/dcann/dcann/node/internal/event"
 	"github.com/dcann/dcann/node/raftlog"
 	"github.com/dcann/dcann/registry/state"
 )
@@ -17,7 +18,7 @@ import (
 type FilterConfig struct {
 	Name            string // of this node
 	ElectionTimeout time.Duration
-	OnChange        func(message string) // logs an event for the operator
+	Event           event.Reporter
 
 	Life          *lifecycle.Lifetime
 	Raft          Raft

@@ -8,6 +8,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/dcann/dcann/node/begin"
+	"github.com/dcann/dcann/node/internal/event"
 	"github.com/dcann/dcann/node/raftlog"
 	"github.com/dcann/dcann/registry/state"
 )
@@ -25,7 +26,7 @@ type FormerMembers struct {
 	Raft     Raft
 	Log      *raftlog.Log
 	State    *state.Store
-	OnChange func(message string) // logs an event for the operator
+	Event    event.Reporter
 
 	mu     sync.Mutex
 	logged map[string]bool // the former members that the operator was warned about
@@ -156,9 +157,10 @@ func (f *FormerMembers) warnOnce(name string) {
 	}
 	f.logged[name] = true
 
-	f.OnChange(fmt.Sprintf("node %s, without which the registry of node %s was recovered, runs with its data of before, "+
+	what := fmt.Sprintf("node %s, without which the registry of node %s was recovered, runs with its data of before, "+
 		"and is not listened to: %s. If it was joined again and leads by now, this node was away for too long: empty this one's",
-		name, f.Name, f.splitBrainAdvice()))
+		name, f.Name, f.splitBrainAdvice())
+	f.Event(event.RegistrySplit, what, "member", name)
 }
 
 // reject answers a vote request with "no", and any other request with err.

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/dcann/dcann/node/begin"
+	"github.com/dcann/dcann/node/internal/event"
 )
 
 // Node n1 was recovered at journal position 7 without its former member n2, which now calls it again. The operator is told
@@ -15,7 +16,7 @@ func TestFormerMemberWarningIsLoggedOnce(t *testing.T) {
 	former := &FormerMembers{
 		Name:     "n1",
 		Recovery: &begin.RecoveryRecord{Position: 7},
-		OnChange: func(what string) { messages = append(messages, what) },
+		Event:    func(_ event.Kind, what string, _ ...any) { messages = append(messages, what) },
 	}
 
 	former.warnOnce("n2")

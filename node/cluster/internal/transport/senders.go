@@ -3,6 +3,8 @@ package transport
 import (
 	"fmt"
 	"slices"
+
+	"github.com/dcann/dcann/node/internal/event"
 )
 
 // AcceptsSender reports whether Raft may read what the named node has sent. Raft itself follows any sender of a later term, and
@@ -31,6 +33,7 @@ func (f *Filter) logRefusal(name string) {
 		f.FormerMembers.warnOnce(name)
 		return
 	}
-	f.OnChange(fmt.Sprintf("Raft messages of node %s are refused, because node %s does not know it as a member: "+
-		"if it was removed, stop it", name, f.Name))
+	what := fmt.Sprintf("Raft messages of node %s are refused, because node %s does not know it as a member: "+
+		"if it was removed, stop it", name, f.Name)
+	f.Event(event.SenderRefused, what, "member", name)
 }

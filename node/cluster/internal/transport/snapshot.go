@@ -16,6 +16,7 @@ import (
 
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
+	"github.com/dcann/dcann/node/internal/event"
 )
 
 // offerInterval is how often a leader repeats the offer of a snapshot that was refused.
@@ -29,7 +30,8 @@ func (f *Filter) InstallSnapshot(
 	data io.Reader,
 ) error {
 	if err := f.OfferSnapshot(string(id), request.Size); err != nil {
-		f.OnChange(fmt.Sprintf("node %s needs a copy of the state, and cannot take it: %v", id, err))
+		what := fmt.Sprintf("node %s needs a copy of the state, and cannot take it: %v", id, err)
+		f.Event(event.SnapshotNotSent, what, "member", id, "error", err)
 		if snapshot, ok := data.(io.Closer); ok {
 			_ = snapshot.Close() // its hard links would keep old tables on the disk
 		}
@@ -132,7 +134,7 @@ func (f *Filter) endsTransfer(rpc raft.RPC, transfer *raft.InstallSnapshotReques
 // interruptSnapshot breaks the connection of a stalled snapshot, which makes the blocked Read fail.
 func (f *Filter) interruptSnapshot() {
 	if links, ok := f.Links.(calls.Interrupter); ok {
-		f.OnChange("nothing comes any more of the state that is being received: it will be sent anew")
+		f.Event(event.SnapshotStalled, "nothing comes any more of the state that is being received: it will be sent anew")
 		links.Interrupt()
 	}
 }

@@ -1,0 +1,109 @@
+// Package event defines the events that a node reports about its cluster. Each has a constant message and a level, so that an
+// operator can filter the log. docs/guides/monitoring.md lists those that need a person.
+package event
+
+import (
+	"context"
+	"log/slog"
+)
+
+// Kind is the message of an event in the log. Operators' filters match it, so it must not be reworded.
+type Kind string
+
+// Membership.
+const (
+	ChangeRequested   Kind = "membership change requested"
+	MemberJoined      Kind = "member joined"
+	MemberMoved       Kind = "member moved"
+	MemberRemoved     Kind = "member removed"
+	DeadMemberRemoved Kind = "dead member removed"
+	MemberLostData    Kind = "member lost its data"
+	NodeRemoved       Kind = "node removed"
+	NodeRemovedAway   Kind = "node removed while away"
+	OutdatedData      Kind = "outdated data"
+	ForeignData       Kind = "data of another registry"
+)
+
+// The network between the nodes.
+const (
+	MemberUnreachable Kind = "member unreachable"
+	PeerPortProblem   Kind = "peer port problem"
+	SenderRefused     Kind = "sender refused"
+	RegistrySplit     Kind = "registry split"
+	SnapshotNotSent   Kind = "snapshot not sent"
+	SnapshotStalled   Kind = "snapshot stalled"
+)
+
+// Health and time.
+const (
+	NodeUnable     Kind = "node unable to lead"
+	NodeImpaired   Kind = "node impaired"
+	NodeRecovered  Kind = "node recovered"
+	SteppingDown   Kind = "leader stepping down"
+	TransferFailed Kind = "leadership transfer failed"
+	ClockSuspect   Kind = "clock suspect"
+	ClockTrusted   Kind = "clock trusted"
+	TimeAhead      Kind = "registry time ahead"
+	TimeCaughtUp   Kind = "registry time caught up"
+)
+
+// Stored data.
+const (
+	StateMismatch    Kind = "state mismatch"
+	ScrubFailed      Kind = "scrub failed"
+	ScrubRecovered   Kind = "scrub recovered"
+	SnapshotExpired  Kind = "snapshot expired"
+	CompactionFailed Kind = "raft log compaction failed"
+)
+
+// The transparency log.
+const (
+	NewLog              Kind = "new log"
+	PublishingFailed    Kind = "publishing failed"
+	PublishingRecovered Kind = "publishing recovered"
+	NoWitnessQuorum     Kind = "no witness quorum"
+	WitnessFailed       Kind = "witness failed"
+	WitnessRecovered    Kind = "witness recovered"
+)
+
+// levels has the events that are not routine. ERROR needs a person now, and WARN needs one soon. All others are INFO.
+var levels = map[Kind]slog.Level{
+	StateMismatch:    slog.LevelError,
+	RegistrySplit:    slog.LevelError,
+	ScrubFailed:      slog.LevelError,
+	NodeUnable:       slog.LevelError,
+	ClockSuspect:     slog.LevelError,
+	PublishingFailed: slog.LevelError,
+	NoWitnessQuorum:  slog.LevelError,
+
+	DeadMemberRemoved: slog.LevelWarn,
+	MemberLostData:    slog.LevelWarn,
+	NodeRemovedAway:   slog.LevelWarn,
+	OutdatedData:      slog.LevelWarn,
+	ForeignData:       slog.LevelWarn,
+	MemberUnreachable: slog.LevelWarn,
+	PeerPortProblem:   slog.LevelWarn,
+	SenderRefused:     slog.LevelWarn,
+	SnapshotNotSent:   slog.LevelWarn,
+	SnapshotStalled:   slog.LevelWarn,
+	NodeImpaired:      slog.LevelWarn,
+	SteppingDown:      slog.LevelWarn,
+	TransferFailed:    slog.LevelWarn,
+	TimeAhead:         slog.LevelWarn,
+	SnapshotExpired:   slog.LevelWarn,
+	CompactionFailed:  slog.LevelWarn,
+	NewLog:            slog.LevelWarn,
+	WitnessFailed:     slog.LevelWarn,
+}
+
+// Reporter reports an event. what tells the operator what has happened and what to do. fields are keys and values, as in
+// package slog. Any goroutine may call it.
+type Reporter func(kind Kind, what string, fields ...any)
+
+// Logger returns a Reporter that writes to log.
+func Logger(log *slog.Logger) Reporter {
+	log = log.With("component", "cluster")
+	return func(kind Kind, what string, fields ...any) {
+		log.With(fields...).Log(context.Background(), levels[kind], string(kind), "what", what)
+	}
+}

@@ -1,0 +1,41 @@
+package event
+
+import (
+	"bytes"
+	"log/slog"
+	"maps"
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+func TestManualListsEventsAboveInfo(t *testing.T) {
+	page, err := os.ReadFile("../../../docs/guides/monitoring.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	listed := map[Kind]slog.Level{}
+	for _, row := range regexp.MustCompile("(?m)^\\| (ERROR|WARN) \\| `(.+?)` \\|").FindAllSubmatch(page, -1) {
+		var level slog.Level
+		if err := level.UnmarshalText(row[1]); err != nil {
+			t.Fatal(err)
+		}
+		listed[Kind(row[2])] = level
+	}
+	if !maps.Equal(listed, levels) {
+		t.Errorf("monitoring.md lists\n%v\nwant\n%v", listed, levels)
+	}
+}
+
+func TestRoutineEventIsShownAtDefaultLevel(t *testing.T) {
+	var out bytes.Buffer
+	report := Logger(slog.New(slog.NewTextHandler(&out, nil)))
+	report(MemberJoined, "node n4 joins", "member", "n4")
+
+	want := `level=INFO msg="member joined" component=cluster member=n4 what="node n4 joins"` + "\n"
+	if !strings.HasSuffix(out.String(), want) {
+		t.Errorf("got %s, want %s", &out, want)
+	}
+}
