@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/dcann/dcann/internal/plumbing/cause"
 	"github.com/dcann/dcann/internal/plumbing/hostfs"
 	"github.com/dcann/dcann/registry"
 )
@@ -62,8 +63,12 @@ func (f *Follower) withLock(do func(lockErr error) error) error {
 		if errors.Is(err, errLaterSpec) {
 			return invalid("cannot use the copy of the root zone in %s: %v", f.config.Dir, err)
 		}
-		return invalid("the copy of the zone in %s is damaged, or does not match the pinned root: %v: move it away to begin again",
-			f.config.Dir, err)
+		return &registry.Error{
+			Kind: registry.Invalid,
+			Detail: fmt.Sprintf("the copy of the zone in %s is damaged, or does not match the pinned root: %v: "+
+				"move it away to begin again", f.config.Dir, err),
+			Cause: cause.FileDamaged.Or(cause.Of(err)),
+		}
 	}
 	return do(lockErr)
 }

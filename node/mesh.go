@@ -17,6 +17,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/dcann/dcann/internal/plumbing/cause"
 	"github.com/dcann/dcann/internal/plumbing/service"
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/cluster"
@@ -237,7 +238,9 @@ func post(ctx context.Context, client *http.Client, name, method string, request
 	case len(reply) > calls.MaxCall:
 		return nil, fmt.Errorf("the reply has more than %d bytes", calls.MaxCall)
 	case response.StatusCode != http.StatusOK || !wire.IsMediaType(response.Header.Get("Content-Type"), "application/cbor"):
-		return nil, fmt.Errorf("status %d: %.200s", response.StatusCode, reply)
+		says := fmt.Sprintf("%.200s", reply)
+		why := cause.Status(response.StatusCode).Or(cause.InText(says))
+		return nil, why.Mark(fmt.Errorf("status %d: %s", response.StatusCode, says))
 	}
 	return reply, nil
 }

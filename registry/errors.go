@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/dcann/dcann/internal/plumbing/cause"
 	"github.com/dcann/dcann/registry/jws"
 )
 
@@ -52,6 +53,9 @@ type Error struct {
 
 	// Cause may tell a program more than Kind does. It is never sent.
 	Cause error
+
+	// RequestID is the ID under which the server has logged the request, if its response gave a valid one. It is not in Detail.
+	RequestID string
 }
 
 // Error implements error.
@@ -63,6 +67,9 @@ func (e *Error) Unwrap() error { return e.Kind }
 // Is reports whether the cause is target, for errors.Is.
 func (e *Error) Is(target error) bool { return e.Cause != nil && errors.Is(e.Cause, target) }
 
+// As lets errors.As find the constant that Cause may hold for this module's own health reports. It finds nothing else.
+func (e *Error) As(target any) bool { return cause.As(e.Cause, target) }
+
 // KindOf returns the kind of err, and Internal for an error without one.
 func KindOf(err error) Kind {
 	if k, ok := errors.AsType[Kind](err); ok {
@@ -71,9 +78,9 @@ func KindOf(err error) Kind {
 	return Internal
 }
 
-// Errorf returns an *Error of this kind.
+// Errorf returns an *Error of this kind. It does not wrap the errors among args.
 func Errorf(k Kind, format string, args ...any) error {
-	return &Error{Kind: k, Detail: fmt.Sprintf(format, args...)}
+	return &Error{Kind: k, Detail: fmt.Sprintf(format, args...), Cause: cause.Among(args...).Err()}
 }
 
 func invalid(format string, args ...any) error { return Errorf(Invalid, format, args...) }

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/dcann/dcann/internal/plumbing/cause"
 	"github.com/dcann/dcann/registry/audit"
 	"github.com/dcann/dcann/registry/proof"
 )
@@ -168,8 +169,8 @@ func (l *lookup) unknownSigner(s proof.Sealed, refusal error) error {
 	if l.zone != nil {
 		l.zone.Behind() // triggers a refresh of the root zone, the signed list of all countries' keys
 	}
-	refusal = fmt.Errorf("%w (if the registry was restored from a backup or has a new signing key, "+
-		"get the new trust file from the operator)", refusal)
+	refusal = cause.Errorf("%w (if the registry was restored from a backup or has a new signing key, %s from the operator)",
+		refusal, cause.PhraseUntrustedLog)
 
 	// It looks like a restore if a trusted log of the country has the same host, and all its trusted logs have lower epochs.
 	c, _ := (&proof.Bundle{Log: s.Log}).Checkpoint() // verify has parsed it
@@ -184,7 +185,7 @@ func (l *lookup) unknownSigner(s proof.Sealed, refusal error) error {
 	}
 
 	if restored {
-		return &Error{Kind: Unreachable, Detail: refusal.Error(), UnknownLog: l.trustsFile}
+		return &Error{Kind: Unreachable, Detail: refusal.Error(), UnknownLog: l.trustsFile, cause: cause.Of(refusal)}
 	}
 	return refusal
 }

@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"path/filepath"
 
+	"github.com/dcann/dcann/internal/plumbing/cause"
 	"github.com/dcann/dcann/internal/plumbing/hostfs"
 	"github.com/dcann/dcann/registry/audit"
 	"github.com/dcann/dcann/registry/merkle"
@@ -19,8 +20,8 @@ import (
 // This file detects corrupt values in a Cache. Apart from answers, the resolver never deletes or overwrites a corrupt value.
 // It may be the only record that would reveal a rollback, so the operator has to decide.
 
-var errDamaged = errors.New("the file is damaged: move it away to continue; the resolver then forgets the proofs that it held, " +
-	"and cannot detect a rollback of those records")
+var errDamaged = cause.Errorf("the file %s: move it away to continue; "+
+	"the resolver then forgets the proofs that it held, and cannot detect a rollback of those records", cause.PhraseDamaged)
 
 // checksumMember starts the last JSON member of a value in Logs. Without a checksum, a flipped digit in a stored
 // checkpoint would be blamed on the registry. It is optional, because earlier releases neither write nor read it.

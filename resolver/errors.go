@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/dcann/dcann/internal/plumbing/cause"
 	"github.com/dcann/dcann/internal/plumbing/outbound"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/audit"
@@ -55,14 +56,21 @@ type Error struct {
 	// The record is refused until its owner, or for a status the registry's operator, has signed that change again.
 	Lost bool
 
+	// RequestID is the ID under which the node has logged the failed request, if its response gave a valid one. It is not in Detail.
+	RequestID string
+
 	partial     bool // the country has proved the record, and only a provider's proof has failed
 	rateLimited bool // the node's rate limit was refusing requests
+	cause       cause.Cause
 }
 
 func (e *Error) Error() string { return e.Detail }
 
 // Unwrap returns the kind, for errors.Is.
 func (e *Error) Unwrap() error { return e.Kind }
+
+// As lets this module's health reports find the cause of the error. It finds nothing else.
+func (e *Error) As(target any) bool { return cause.As(e.cause.Err(), target) }
 
 // refusals maps each Kind to the registry.Kind that a server reports for it.
 var refusals = map[Kind]registry.Kind{
@@ -77,12 +85,14 @@ func (e *Error) Refusal() *registry.Error {
 	if e.Kind.outage() {
 		country = e.Country
 	}
-	return &registry.Error{Kind: refusals[e.Kind], Detail: e.Detail, RetryAfter: e.RetryAfter, Lost: e.Lost, Country: country}
+	return &registry.Error{
+		Kind: refusals[e.Kind], Detail: e.Detail, RetryAfter: e.RetryAfter, Lost: e.Lost, Country: country, Cause: e.cause.Err(),
+	}
 }
 
 // errorf and classify create the errors that may quote a URL. They remove its credentials.
 func errorf(k Kind, format string, args ...any) *Error {
-	return &Error{Kind: k, Detail: outbound.Redact(fmt.Sprintf(format, args...))}
+	return &Error{Kind: k, Detail: outbound.Redact(fmt.Sprintf(format, args...)), cause: cause.Among(args...)}
 }
 
 // classify converts an error of a lower package to an *Error. A node's claim that a record is unknown or gone has no proof,
@@ -92,8 +102,12 @@ func classify(err error) *Error {
 		return e
 	}
 
-	e := &Error{Kind: Unverifiable, Detail: outbound.Redact(err.Error())}
+	e := &Error{Kind: Unverifiable, Detail: outbound.Redact(err.Error()), cause: cause.Of(err)}
 	e.Lie, _ = errors.AsType[*audit.Lie](err)
+	if refusal, ok := errors.AsType[*registry.Error](err); ok {
+		e.RequestID = refusal.RequestID
+	}
+
 	switch kind := registry.KindOf(err); {
 	case errors.Is(err, proof.ErrStale):
 		e.Kind = Stale

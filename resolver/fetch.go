@@ -4,9 +4,11 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"net/http"
 	"slices"
 	"sync/atomic"
 
+	"github.com/dcann/dcann/internal/plumbing/cause"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
@@ -199,6 +201,7 @@ func (f *fetcher) ask(ctx context.Context, country registry.Country, home Regist
 
 		if e.Kind == Unreachable && (errors.Is(err, registry.Quota) || node.IsRateLimited()) {
 			e.rateLimited = true
+			e.cause = e.cause.Or(cause.Status(http.StatusTooManyRequests))
 			e.Detail += "; " + rateLimitCause
 		}
 

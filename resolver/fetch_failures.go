@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dcann/dcann/internal/plumbing/cause"
 	"github.com/dcann/dcann/internal/plumbing/errtext"
 	"github.com/dcann/dcann/internal/plumbing/outbound"
 	"github.com/dcann/dcann/registry"
@@ -75,12 +76,13 @@ func breakerFailure(e *Error, began time.Time, throttled bool) (failure transpor
 	}
 
 	// The text goes to other callers, so it names no record.
-	cause := errtext.CauseSuffix(e)
+	suffix := errtext.CauseSuffix(e)
 	if e.rateLimited {
-		cause = ": " + rateLimitCause
+		suffix = ": " + rateLimitCause
 	}
-	general := errorf(Unreachable, "no node of this country has returned a proof recently%s", cause)
+	general := errorf(Unreachable, "no node of this country has returned a proof recently%s", suffix)
 	general.UnknownLog = e.UnknownLog
+	general.cause = e.cause
 	failure.Country = general
 	return failure
 }
@@ -98,7 +100,7 @@ func admissionError(country registry.Country, err error) *Error {
 }
 
 func timeoutError(country registry.Country) *Error {
-	return errorf(Unreachable, "no node of country %s has answered in time", country)
+	return errorf(Unreachable, "no node of country %s has answered %s", country, cause.PhraseInTime)
 }
 
 // unfinishedError is the error for a caller that gives up while its fetch still runs. The nodes may not be at fault.
@@ -106,11 +108,11 @@ func (f *fetcher) unfinishedError(country registry.Country, home Registry) *Erro
 	for _, url := range home.Nodes {
 		node := f.transportOf(country).Node(url)
 		if node.IsRateLimited() {
-			return errorf(Unreachable, "cannot get a proof from country %s in time, because %s", country, rateLimitCause)
+			return errorf(Unreachable, "cannot get a proof from country %s %s, because %s", country, cause.PhraseInTime, rateLimitCause)
 		}
 		if err := node.Obstacle(); err != nil {
-			return errorf(Unreachable, "cannot reach country %s in time, because %s has failed%s",
-				country, outbound.Blame(err), errtext.CauseSuffix(err))
+			return errorf(Unreachable, "cannot reach country %s %s, because %v%s",
+				country, cause.PhraseInTime, outbound.Blame(err), errtext.CauseSuffix(err))
 		}
 	}
 	return timeoutError(country)

@@ -3,6 +3,7 @@ package resolver
 import (
 	"errors"
 
+	"github.com/dcann/dcann/internal/plumbing/cause"
 	"github.com/dcann/dcann/registry/grant"
 )
 
@@ -28,7 +29,7 @@ func Party(r *Result, err error) grant.Party {
 	}
 
 	// Some errors say something definite: there is no active record, or the passport is moving. All others mean "no proof".
-	unproved := &grant.Error{Reason: grant.CountryUnreachable, Detail: err.Error()}
+	unproved := &grant.Error{Reason: grant.CountryUnreachable, Detail: err.Error(), Cause: cause.Of(err).Err()}
 	if e, ok := errors.AsType[*Error](err); ok {
 		unproved.RetryAfter = e.RetryAfter
 		switch e.Kind {

@@ -8,10 +8,12 @@ import (
 	"errors"
 	"net"
 	"net/http"
+	"syscall"
 	"time"
 
 	"code.dny.dev/ssrf"
 
+	"github.com/dcann/dcann/internal/plumbing/cause"
 	"github.com/dcann/dcann/internal/plumbing/outbound"
 )
 
@@ -46,7 +48,15 @@ func newTransport(r route) http.RoundTripper {
 func newDialer() *net.Dialer {
 	d := outbound.NewDialer()
 	d.Timeout = 5 * time.Second
-	d.Control = ssrf.New(ssrf.WithAnyPort()).Safe
+
+	guard := ssrf.New(ssrf.WithAnyPort())
+	d.Control = func(network, address string, socket syscall.RawConn) error {
+		err := guard.Safe(network, address, socket)
+		if errors.Is(err, ssrf.ErrProhibitedIP) {
+			return cause.AddressNotPublic.Mark(err)
+		}
+		return err
+	}
 	return d
 }
 

@@ -19,11 +19,12 @@ import (
 
 	"github.com/dcann/dcann/internal/logrules"
 	"github.com/dcann/dcann/internal/pebbledisk"
+	"github.com/dcann/dcann/internal/plumbing/cause"
 	"github.com/dcann/dcann/registry/merkle"
 )
 
 // ErrDamaged is the kind of error for a state that must be rebuilt. After any other error, the call can be repeated.
-var ErrDamaged = errors.New("the auditor's state is damaged")
+var ErrDamaged = cause.FileDamaged.Mark(errors.New("the auditor's state is damaged"))
 
 func damaged(format string, args ...any) error {
 	return fmt.Errorf("%w: %s", ErrDamaged, fmt.Sprintf(format, args...))

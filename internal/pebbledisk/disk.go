@@ -4,7 +4,6 @@ package pebbledisk
 
 import (
 	"errors"
-	"fmt"
 	"os"
 	"strings"
 	"sync"
@@ -13,6 +12,8 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/dcann/dcann/internal/plumbing/cause"
 )
 
 // Disk tracks the errors of the store's disk. It is safe for concurrent use.
@@ -58,7 +59,7 @@ func (d *Disk) Configure(o *pebble.Options) {
 			}
 		},
 		DataCorruption: func(i pebble.DataCorruptionInfo) {
-			d.recordDamage(fmt.Errorf("the state's file %s is damaged: %v", i.Path, PlainError(i.Details)))
+			d.recordDamage(cause.Errorf("the state's file %s %s: %v", i.Path, cause.PhraseDamaged, PlainError(i.Details)))
 		},
 		FlushEnd: func(i pebble.FlushInfo) {
 			if i.Err == nil {

@@ -15,6 +15,7 @@ import (
 
 	"github.com/dcann/dcann/internal/auditstore"
 	"github.com/dcann/dcann/internal/logrules"
+	"github.com/dcann/dcann/internal/plumbing/cause"
 	"github.com/dcann/dcann/node/files"
 	"github.com/dcann/dcann/node/witness"
 	"github.com/dcann/dcann/registry"
@@ -93,18 +94,18 @@ func (l *replica) readAudited(open func(string) (proof.Checkpoint, error)) error
 }
 
 // errOwnFiles returns the error for damage that a rebuild cannot fix. Its kind is Invalid.
-func (l *replica) errOwnFiles(cause error) error {
+func (l *replica) errOwnFiles(why error) error {
 	remedy := "delete " + l.dir.File(auditedFile)
 	if _, err := os.Stat(l.dir.File(suspicionFile)); err == nil {
 		remedy += ", and move " + l.dir.File(suspicionFile) + " away"
 	}
 	return registry.Errorf(registry.Invalid, "the auditor's files are damaged, from a newer release, "+
-		"or for a key that the trust file lacks: %v: to audit from the first log entry again, %s", cause, remedy)
+		"or for a key that the trust file lacks: %v: to audit from the first log entry again, %s", why, remedy)
 }
 
 // markDamaged makes the next load rebuild the state.
-func (l *replica) markDamaged(cause error) {
-	l.logger.Warn("rebuilding the auditor's state from its log entries", "origin", l.target.Origin, "cause", cause)
+func (l *replica) markDamaged(why error) {
+	l.logger.Warn("rebuilding the auditor's state from its log entries", "origin", l.target.Origin, "cause", why)
 	l.stale = true
 	l.loaded = false
 }
@@ -130,7 +131,7 @@ func (l *replica) load(ctx context.Context) error {
 	if errors.Is(err, errBadLeaves) {
 		_ = l.state.Discard() // it may have been built from those leaves; if this fails, the next load finds it damaged
 		l.setActivity(0)
-		return l.errOwnFiles(fmt.Errorf("the auditor's file %s is damaged or was replaced: %v", l.dir.File(leavesFile), err))
+		return l.errOwnFiles(cause.Errorf("the auditor's file %s %s or was replaced: %v", l.dir.File(leavesFile), cause.PhraseDamaged, err))
 	}
 	if err != nil {
 		return err

@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"sort"
 
+	"github.com/dcann/dcann/internal/plumbing/cause"
 	"github.com/dcann/dcann/node/witness"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/merkle"
@@ -60,7 +61,7 @@ func readStoredLog(dir witness.Dir) (storedLog, error) {
 
 	audited, signed, err := parseAudited(string(text))
 	if err != nil {
-		return l, fmt.Errorf("%s is damaged: %w", dir.File(auditedFile), err)
+		return l, cause.FileDamaged.Mark(fmt.Errorf("%s is damaged: %w", dir.File(auditedFile), err))
 	}
 	l.size = audited.Size
 	l.origin = originOf(signed)

@@ -4,8 +4,8 @@ package auditor
 
 import (
 	"errors"
-	"fmt"
 
+	"github.com/dcann/dcann/internal/plumbing/cause"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/audit"
 	"github.com/dcann/dcann/registry/merkle"
@@ -46,7 +46,7 @@ func (l *replica) compareLocally(c proof.Checkpoint) error {
 // errDamagedLeaves is the error for a proof that the stored leaves no longer give. It does not end the audit, since the state
 // is intact, and RecheckLeaves repairs the leaves.
 func (l *replica) errDamagedLeaves(near int64) error {
-	return fmt.Errorf("the auditor's file %s is damaged near log entry %d: check the disk", l.dir.File(leavesFile), near)
+	return cause.Errorf("the auditor's file %s %s near log entry %d: check the disk", l.dir.File(leavesFile), cause.PhraseDamaged, near)
 }
 
 // finalSeal returns the seal of the checkpoint c, with its inclusion proof. A seal is the leaf with which the registry ends

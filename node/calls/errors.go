@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dcann/dcann/internal/plumbing/cause"
 	"github.com/dcann/dcann/internal/plumbing/errtext"
 	"github.com/dcann/dcann/registry"
 )
@@ -15,7 +16,9 @@ const RetryAfter = time.Second
 
 // Unavailable returns an error of kind registry.Unavailable, which tells the caller to retry after RetryAfter.
 func Unavailable(format string, args ...any) error {
-	return &registry.Error{Kind: registry.Unavailable, Detail: fmt.Sprintf(format, args...), RetryAfter: RetryAfter}
+	return &registry.Error{
+		Kind: registry.Unavailable, Detail: fmt.Sprintf(format, args...), RetryAfter: RetryAfter, Cause: cause.Among(args...).Err(),
+	}
 }
 
 // Unreached is the error of a call that got no answer. Its kind is Unavailable.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/fxamacker/cbor/v2"
 
+	"github.com/dcann/dcann/internal/plumbing/cause"
 	"github.com/dcann/dcann/internal/plumbing/peertext"
 	"github.com/dcann/dcann/internal/plumbing/silence"
 	"github.com/dcann/dcann/registry"
@@ -121,7 +122,9 @@ func (p *Problem) Err() error {
 	case p.Twin:
 		return ErrTwin
 	}
-	return &registry.Error{Kind: p.Kind, Detail: p.Detail, Head: p.Head, Country: p.Country, RetryAfter: p.RetryAfter}
+	return &registry.Error{
+		Kind: p.Kind, Detail: p.Detail, Head: p.Head, Country: p.Country, RetryAfter: p.RetryAfter, Cause: cause.InText(p.Detail).Err(),
+	}
 }
 
 // Reply encodes the answer to a call or, if err is not nil, the error.

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/cockroachdb/pebble/v2"
+
+	"github.com/dcann/dcann/internal/plumbing/cause"
 )
 
 // This file reports to /readyz whether the resolver's store can be read. A load balancer sends no lookups to a resolver that is
@@ -36,7 +38,7 @@ type faults struct {
 
 // noteDamage is pebble.EventListener.DataCorruption.
 func (f *faults) noteDamage(i pebble.DataCorruptionInfo) {
-	f.damage.Store(new(fmt.Errorf("%s is damaged: stop the resolver; %s", filepath.Base(i.Path), damageAdvice)))
+	f.damage.Store(new(cause.Errorf("%s %s: stop the resolver; %s", filepath.Base(i.Path), cause.PhraseDamaged, damageAdvice)))
 }
 
 // checkReadable returns why look-ups fail to read the store, or nil.

@@ -10,6 +10,7 @@ import (
 	"net/url"
 	"strings"
 
+	"github.com/dcann/dcann/internal/plumbing/cause"
 	"github.com/dcann/dcann/internal/plumbing/outbound"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
@@ -21,7 +22,9 @@ func (c *Client) refused(r call, res *http.Response, body []byte) error {
 	err := wire.ReadProblem(res.StatusCode, res.Header, body, now())
 	isProblem := wire.IsMediaType(res.Header.Get("Content-Type"), wire.TypeProblem)
 	if !isProblem {
-		err.Detail = notARegistry(r, res, body)
+		foreign := notARegistry(r, res, body)
+		err.Detail = foreign.Error()
+		err.Cause = cause.Of(foreign).Err()
 	}
 
 	// Other servers send problem documents too. A proxy's rate limit is no reason for new connections.
@@ -60,23 +63,26 @@ func noRegistryf(format string, args ...any) error {
 
 // notARegistry describes the server that answered instead of a registry, with what helps to find the right
 // address.
-func notARegistry(r call, res *http.Response, body []byte) string {
+func notARegistry(r call, res *http.Response, body []byte) error {
 	r.base = outbound.Shown(r.base)
 	if res.StatusCode == http.StatusBadRequest && strings.HasPrefix(r.base, "http:") && bytes.Contains(body, []byte("HTTPS")) {
-		return "registry " + r.base + " speaks https, not http: expected https" + strings.TrimPrefix(r.base, "http")
+		return cause.Errorf("registry %s %s: expected https%s", r.base, cause.PhraseOnlyHTTPS, strings.TrimPrefix(r.base, "http"))
 	}
 
 	expected := wire.TypeProblem
 	hint := ""
+	why := cause.Status(res.StatusCode)
 	if res.StatusCode < 300 {
 		expected = r.accept
 	}
 	if to := res.Header.Get("Location"); to != "" {
 		hint = fmt.Sprintf(" (it leads to %.200q)", to)
 	} else if typ := res.Header.Get("Content-Type"); len(body) > 0 && (typ == "" || wire.IsMediaType(typ, "text/plain")) {
-		hint = fmt.Sprintf(" (it says %.100q)", bytes.TrimSpace(body))
+		says := fmt.Sprintf("%.100s", bytes.TrimSpace(body))
+		hint = fmt.Sprintf(" (it says %q)", says)
+		why = why.Or(cause.InText(says))
 	}
-	return "registry " + r.base + " " + wire.Foreign(res.StatusCode, res.Header, expected) + hint
+	return why.Mark(fmt.Errorf("registry %s %s%s", r.base, wire.Foreign(res.StatusCode, res.Header, expected), hint))
 }
 
 // noAnswer is the error of a node that did not answer. Its kind is Unavailable.
@@ -90,26 +96,26 @@ func (n noAnswer) Unwrap() error { return n.cause }
 // says. If the caller has cancelled the call, the error wraps context.Canceled and has no kind.
 func unreachable(base string, err error) error {
 	base = outbound.Shown(base)
-	if cause, ok := errors.AsType[*url.Error](err); ok {
-		err = cause.Err
+	if outer, ok := errors.AsType[*url.Error](err); ok {
+		err = outer.Err
 	}
 
 	_, unproved := errors.AsType[*tls.CertificateVerificationError](err)
 	_, noTLS := errors.AsType[tls.RecordHeaderError](err)
-	switch party := outbound.Blame(err); {
+	switch blamed := outbound.Blame(err); {
 	case unproved:
 		return noRegistryf("registry %s: %v", base, err)
 	case errors.Is(err, http.ErrSchemeMismatch):
-		return noRegistryf("registry %s speaks http, not https: expected http%s", base, strings.TrimPrefix(base, "https"))
+		return noRegistryf("registry %s %s: expected http%s", base, cause.PhraseNoHTTPS, strings.TrimPrefix(base, "https"))
 	case noTLS, strings.Contains(err.Error(), "malformed HTTP response"): // net/http has no type for it
 		return noRegistryf("registry %s speaks another protocol than its URL says: %v", base, err)
 	case errors.Is(err, context.Canceled):
 		return fmt.Errorf("registry %s: %w", base, err)
-	case party != "":
-		return noAnswer{registry.Errorf(registry.Unavailable, "cannot reach registry %s, because %s has failed: %v", base, party, err)}
+	case blamed != nil:
+		return noAnswer{registry.Errorf(registry.Unavailable, "cannot reach registry %s, because %v: %v", base, blamed, err)}
 	}
 	if errors.Is(err, context.DeadlineExceeded) {
-		return noAnswer{registry.Errorf(registry.Unavailable, "registry %s did not answer in time", base)}
+		return noAnswer{registry.Errorf(registry.Unavailable, "registry %s did not answer %s", base, cause.PhraseInTime)}
 	}
 	return noAnswer{registry.Errorf(registry.Unavailable, "registry %s did not answer: %v", base, err)}
 }

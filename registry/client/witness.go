@@ -10,7 +10,9 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/dcann/dcann/internal/plumbing/cause"
 	"github.com/dcann/dcann/internal/plumbing/outbound"
+	"github.com/dcann/dcann/internal/plumbing/requestid"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/wire"
@@ -66,8 +68,13 @@ func (w Witness) ask(ctx context.Context, method, path string, content []byte) (
 		kind = registry.Unavailable
 	}
 
-	refusal := &registry.Error{Kind: kind,
-		Detail: fmt.Sprintf("%s answered with status %d: %.300q", shown, res.StatusCode, bytes.TrimSpace(text))}
+	says := fmt.Sprintf("%.300s", bytes.TrimSpace(text))
+	refusal := &registry.Error{
+		Kind:      kind,
+		Detail:    fmt.Sprintf("%s answered with status %d: %q", shown, res.StatusCode, says),
+		Cause:     cause.Status(res.StatusCode).Or(cause.InText(says)).Err(),
+		RequestID: requestid.In(res.Header),
+	}
 	if kind == registry.Unavailable {
 		refusal.RetryAfter = wire.ReadProblem(res.StatusCode, res.Header, nil, now()).RetryAfter
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/dcann/dcann/internal/plumbing/cause"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -49,6 +50,12 @@ type Error struct {
 	Provider   registry.ID   // Replaced: where the successor is
 	Successor  Name          // Replaced
 	Ended      bool          // of a revocation or a replacement: the gate has ended the grant, and only the receipt is missing
+
+	// Cause is for this module's own health reports. It is never sent, and errors.Is ignores it.
+	Cause error
+
+	// RequestID is the ID under which the gate has logged the request, if its response gave a valid one. It is not in Detail.
+	RequestID string
 }
 
 func (e *Error) Error() string { return e.Detail }
@@ -56,9 +63,12 @@ func (e *Error) Error() string { return e.Detail }
 // Unwrap returns the reason, for errors.Is.
 func (e *Error) Unwrap() error { return e.Reason }
 
+// As lets errors.As find the constant in Cause. It finds nothing else.
+func (e *Error) As(target any) bool { return cause.As(e.Cause, target) }
+
 // Errorf returns an *Error with this reason.
 func Errorf(r Reason, format string, args ...any) *Error {
-	return &Error{Reason: r, Detail: fmt.Sprintf(format, args...)}
+	return &Error{Reason: r, Detail: fmt.Sprintf(format, args...), Cause: cause.Among(args...).Err()}
 }
 
 // ReasonOf returns the reason of err, or "" if it has none.

@@ -1,6 +1,10 @@
 package merkle
 
-import "fmt"
+import (
+	"fmt"
+
+	"github.com/dcann/dcann/internal/plumbing/cause"
+)
 
 // Kind says what sort of thing went wrong. It is an error itself, for errors.Is(err, merkle.Unproven).
 type Kind string
@@ -24,5 +28,8 @@ func (e *Error) Error() string { return e.Msg }
 
 // Unwrap returns the kind, for errors.Is.
 func (e *Error) Unwrap() error { return e.Kind }
+
+// As lets this module's health reports find out that a file is damaged. It finds nothing else.
+func (e *Error) As(target any) bool { return e.Kind == Damaged && cause.As(cause.FileDamaged, target) }
 
 func errorf(k Kind, format string, args ...any) error { return &Error{k, fmt.Sprintf(format, args...)} }

@@ -12,6 +12,7 @@ import (
 	tlogproof "github.com/transparency-dev/formats/proof"
 	"golang.org/x/mod/sumdb/note"
 
+	"github.com/dcann/dcann/internal/plumbing/cause"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/merkle"
 )
@@ -211,13 +212,13 @@ func wrong(format string, args ...any) error {
 // Some errors of kind Unverifiable also wrap one of these reasons.
 var (
 	// ErrStale says that the seal was signed and cosigned, but more than MaxAge ago.
-	ErrStale = errors.New("the registry's signed timestamp (seal) is too old")
+	ErrStale = cause.Errorf("the registry's signed timestamp %s", cause.PhraseSealTooOld)
 
 	// ErrFewer says that a proof has fewer entries than were proved before.
 	ErrFewer = errors.New("the proof shows fewer log entries for the same item than an earlier proof did")
 
 	// ErrNoQuorum says that the checkpoint lacks cosignatures, and that nothing else is wrong with the bundle.
-	ErrNoQuorum = errors.New("the checkpoint lacks cosignatures from witnesses")
+	ErrNoQuorum = cause.Errorf("%s", cause.PhraseNoQuorum)
 
 	// ErrNotAdmitted says that the policy in force has a key which the verifier's root zone lacks.
 	ErrNotAdmitted = errors.New("the registry's policy has a key that the root zone lacks")

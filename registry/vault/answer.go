@@ -10,6 +10,8 @@ import (
 
 	"github.com/go-json-experiment/json"
 
+	"github.com/dcann/dcann/internal/plumbing/cause"
+	"github.com/dcann/dcann/internal/plumbing/requestid"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 )
@@ -81,6 +83,7 @@ func Refusal(answer *http.Response) error {
 	}
 	refusal := p.err(answer.StatusCode)
 	refusal.RetryAfter = max(refusal.RetryAfter, RetryAfter(answer.Header))
+	refusal.RequestID = requestid.In(answer.Header)
 	return refusal
 }
 
@@ -88,10 +91,13 @@ func Refusal(answer *http.Response) error {
 func foreign(vault string, answer *http.Response) error {
 	e := grant.Errorf(Unreachable, "%s does not answer: another server, such as a proxy, sent %d %s", vault,
 		answer.StatusCode, http.StatusText(answer.StatusCode))
+	e.Cause = cause.Status(answer.StatusCode).Err()
 	if limit := ReasonOf(answer.StatusCode); limit == RateLimited || limit == TooLarge {
 		e = grant.Errorf(limit, "a proxy in front of %s refuses the request: %s", vault, http.StatusText(answer.StatusCode))
 	}
+
 	e.RetryAfter = RetryAfter(answer.Header)
+	e.RequestID = requestid.In(answer.Header)
 	return e
 }
 
@@ -167,7 +173,7 @@ func (g *Gate) hasForm(r *http.Request, answer *http.Response) bool {
 func (g *Gate) decode(answer *http.Response, v any) error {
 	defer answer.Body.Close()
 	if err := json.UnmarshalRead(io.LimitReader(answer.Body, maxAnswer), v); err != nil {
-		return grant.Errorf(Unreachable, "the answer from %s did not come from a gate: %s", g.Issuer, plain(err.Error()))
+		return grant.Errorf(Unreachable, "the answer from %s did not come from a gate: %s", g.Issuer, plainError(err))
 	}
 	if !marked(answer.Header) && !complete(v) {
 		return foreign("the vault at "+g.Issuer, answer)

@@ -177,7 +177,7 @@ func (g *Gate) send(ctx context.Context, method, address string, header http.Hea
 		return nil, err
 	}
 	if err != nil {
-		return nil, grant.Errorf(Unreachable, "the vault at %s does not answer: %s", g.Issuer, plain(err.Error()))
+		return nil, grant.Errorf(Unreachable, "the vault at %s does not answer: %s", g.Issuer, plainError(err))
 	}
 
 	if err := g.CheckAnswer(r, answer); err != nil {

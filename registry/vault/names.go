@@ -1,12 +1,14 @@
 package vault
 
 import (
+	"errors"
 	"net/url"
 	"regexp"
 	"strings"
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/dcann/dcann/internal/plumbing/cause"
 	"github.com/dcann/dcann/registry/grant"
 )
 
@@ -94,6 +96,9 @@ func replaceBeforeHex(name, old, with string) string {
 
 // plain makes a stranger's text fit for a message.
 func plain(s string) string { return strings.Map(visible, s[:min(len(s), 600)]) }
+
+// plainError is plain for an error that may quote a stranger. It keeps only the cause.
+func plainError(err error) error { return cause.Of(err).Mark(errors.New(plain(err.Error()))) }
 
 func visible(c rune) rune {
 	if unsafe(c) {

@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/dcann/dcann/internal/plumbing/cause"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 )
@@ -112,6 +113,13 @@ func (p Problem) err(status int) *grant.Error {
 	if !registry.ValidLabel(string(e.Reason)) {
 		e.Reason = cmp.Or(ReasonOf(status), Unreachable)
 	}
+
+	why := cause.InText(e.Detail)
+	if e.Reason == Damaged {
+		why = why.Or(cause.FileDamaged)
+	}
+	e.Cause = why.Err()
+
 	if e.Detail == "" {
 		e.Detail = "the vault answered: " + http.StatusText(status)
 	}

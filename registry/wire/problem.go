@@ -1,6 +1,7 @@
 package wire
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math"
@@ -10,6 +11,8 @@ import (
 
 	"github.com/go-json-experiment/json"
 
+	"github.com/dcann/dcann/internal/plumbing/cause"
+	"github.com/dcann/dcann/internal/plumbing/requestid"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/internal/retryafter"
 	"github.com/dcann/dcann/registry/jws"
@@ -160,17 +163,16 @@ func (p Problem) Err() *registry.Error {
 		}
 	}
 
-	detail := p.Detail
-	if detail == "" {
-		detail = p.Title
-	}
+	detail := cmp.Or(p.Detail, p.Title)
+	why := cause.InText(detail)
 	if detail == "" {
 		detail = fmt.Sprintf("HTTP status %d", p.Status)
+		why = cause.Status(p.Status)
 	}
 
 	return &registry.Error{
 		Kind: kind, Detail: detail, Head: p.Head, Country: p.Country, Endpoints: p.Endpoints, After: p.After,
-		MinIndex: p.MinIndex, Lost: p.Lost,
+		MinIndex: p.MinIndex, Lost: p.Lost, Cause: why.Err(), RequestID: requestid.InURN(p.Instance),
 		RetryAfter: time.Duration(min(max(p.RetryAfter, 0), maxRetry)) * time.Second,
 	}
 }
@@ -191,21 +193,32 @@ func known(k registry.Kind) bool {
 // problem document, it did not come from a registry, and the error says so. If the body has no retryAfter,
 // the header Retry-After is used, in seconds or as a date. now is the reader's clock.
 func ReadProblem(status int, header http.Header, body []byte, now time.Time) *registry.Error {
-	p := Problem{Status: status, Detail: Foreign(status, header, TypeProblem)}
-	if IsMediaType(header.Get("Content-Type"), TypeProblem) {
-		var read Problem
-		if err := json.Unmarshal(body, &read); err == nil {
-			p = read
-			p.Status = status // the transport's status counts if they differ (RFC 9457, section 3.1.3)
-		} else {
-			p.Detail = fmt.Sprintf("answered %d %s with a problem document that cannot be read: %v", status, http.StatusText(status), err)
-		}
-	}
-
+	p, unread := decodeProblem(status, header, body)
 	if p.RetryAfter == 0 {
 		p.RetryAfter = int64(math.Ceil(retryafter.Parse(header, now).Seconds()))
 	}
-	return p.Err()
+
+	err := p.Err()
+	if unread != "" {
+		err.Detail = unread
+		err.Cause = cause.Status(status).Err()
+	}
+	err.RequestID = cmp.Or(requestid.In(header), err.RequestID)
+	return err
+}
+
+// decodeProblem returns the problem document in a response. If there is none, unread says why, and p has only the status.
+func decodeProblem(status int, header http.Header, body []byte) (p Problem, unread string) {
+	if !IsMediaType(header.Get("Content-Type"), TypeProblem) {
+		return Problem{Status: status}, Foreign(status, header, TypeProblem)
+	}
+	if err := json.Unmarshal(body, &p); err != nil {
+		return Problem{Status: status}, fmt.Sprintf("%s %d %s with a problem document that cannot be read: %v",
+			cause.PhraseAnswered, status, http.StatusText(status), err)
+	}
+
+	p.Status = status // the transport's status counts if they differ (RFC 9457, section 3.1.3)
+	return p, ""
 }
 
 // Foreign describes an answer whose media type is not the expected one.
@@ -214,8 +227,8 @@ func Foreign(status int, header http.Header, expected string) string {
 	if given := mediaType(header.Get("Content-Type")); given != "" {
 		what = fmt.Sprintf("%.60q", given)
 	}
-	return fmt.Sprintf("answered %d %s with %s: expected %s, so this is a proxy or another web server, not a registry",
-		status, http.StatusText(status), what, expected)
+	return fmt.Sprintf("%s %d %s with %s: expected %s, so this is a proxy or another web server, not a registry",
+		cause.PhraseAnswered, status, http.StatusText(status), what, expected)
 }
 
 // mediaType returns the media type in a Content-Type header, without parameters and in lower case.

@@ -14,7 +14,7 @@ import (
 	"golang.org/x/crypto/ssh"
 	"golang.org/x/crypto/ssh/agent"
 
-	"github.com/dcann/dcann/internal/plumbing/errtext"
+	"github.com/dcann/dcann/internal/plumbing/cause"
 	"github.com/dcann/dcann/registry/jws"
 )
 
@@ -85,8 +85,9 @@ func (k *AgentKey) Signer(timeout time.Duration) jws.PrivateKey {
 func (k *AgentKey) sign(ctx context.Context, input []byte) ([]byte, error) {
 	conn, err := new(net.Dialer).DialContext(ctx, "unix", k.socket)
 	if err != nil {
-		return nil, fmt.Errorf("no ssh-agent answers at the socket that the key file names (%s): start the agent",
-			cmp.Or(errtext.Cause(err), "cannot connect"))
+		why := cause.Of(err) // err names the socket
+		return nil, why.Mark(fmt.Errorf("no ssh-agent answers at the socket that the key file names (%s): start the agent",
+			cmp.Or(string(why), "cannot connect")))
 	}
 	defer conn.Close()
 	stop := context.AfterFunc(ctx, func() { _ = conn.Close() })

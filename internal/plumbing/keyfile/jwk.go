@@ -5,7 +5,6 @@ import (
 	"crypto/ed25519"
 	"crypto/elliptic"
 	"encoding/base64"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -23,7 +22,7 @@ type jwk struct {
 	Keys  []jwk  `json:"keys"`
 }
 
-var errDamagedJWK = errors.New("the JWK is damaged: expected JSON whose fields 'x', 'y' and 'd' belong to the same key, " +
+var errDamagedJWK = damaged("the JWK is damaged: expected JSON whose fields 'x', 'y' and 'd' belong to the same key, " +
 	"and each hold 32 bytes in base64url")
 
 func parseJWK(text []byte) (Key, error) {

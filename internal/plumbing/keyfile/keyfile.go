@@ -17,6 +17,7 @@ import (
 
 	"golang.org/x/crypto/ssh"
 
+	"github.com/dcann/dcann/internal/plumbing/cause"
 	"github.com/dcann/dcann/internal/plumbing/input"
 	"github.com/dcann/dcann/registry/jws"
 )
@@ -52,7 +53,7 @@ func Parse(file []byte) (Key, error) {
 	text = bytes.TrimSpace(input.PlainSpaces(text))
 	switch {
 	case len(text) == 0:
-		return Key{}, errors.New("the file is empty: expected a key")
+		return Key{}, fmt.Errorf("%w: expected a key", cause.FileEmpty)
 	case bytes.HasPrefix(text, []byte(agentKeyword)):
 		return parseAgentKey(string(text))
 	case bytes.Contains(text, []byte("\n"+agentKeyword+" ")):
@@ -98,7 +99,7 @@ func parsePEM(text []byte) (Key, error) {
 
 	switch {
 	case other == "":
-		return Key{}, errors.New("the PEM is damaged or cut short: expected base64 between the lines -----BEGIN and -----END")
+		return Key{}, damaged("the PEM is damaged or cut short: expected base64 between the lines -----BEGIN and -----END")
 	case len(keys) == 0:
 		return Key{}, fmt.Errorf("the file has a PEM block %.40q: expected a key", other)
 	case len(keys) > 1:
@@ -115,7 +116,7 @@ func parsePEM(text []byte) (Key, error) {
 			return public, err
 		}
 		if err != nil {
-			return Key{}, errors.New("the OpenSSH key is damaged or of an unsupported type: " + expectedKind)
+			return Key{}, damaged("the OpenSSH key is damaged or of an unsupported type: " + expectedKind)
 		}
 		return fromPrivate(key)
 	}
@@ -124,7 +125,9 @@ func parsePEM(text []byte) (Key, error) {
 
 const openSSHType = "OPENSSH PRIVATE KEY"
 
-var errNotDER = errors.New("the key is damaged or of an unsupported type: " + expectedKind)
+func damaged(message string) error { return cause.FileDamaged.Mark(errors.New(message)) }
+
+var errNotDER = damaged("the key is damaged or of an unsupported type: " + expectedKind)
 
 func parseDER(der []byte) (Key, error) {
 	if key, err := x509.ParsePKCS8PrivateKey(der); err == nil {

@@ -11,6 +11,7 @@ import (
 	"filippo.io/age/armor"
 	"golang.org/x/crypto/ssh"
 
+	"github.com/dcann/dcann/internal/plumbing/cause"
 	"github.com/dcann/dcann/internal/plumbing/input"
 )
 
@@ -66,7 +67,7 @@ func Unseal(file []byte, passphrase string) ([]byte, error) {
 		file, err = io.ReadAll(plain)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("the sealed file is damaged, or from a newer release: %w", err)
+		return nil, cause.FileDamaged.Mark(fmt.Errorf("the sealed file is damaged, or from a newer release: %w", err))
 	}
 	return file, nil
 }

@@ -8,6 +8,8 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
+
+	"github.com/dcann/dcann/internal/plumbing/cause"
 )
 
 // This file tells a failure of DNS or of this machine's proxy from a failure of the server.
@@ -19,26 +21,33 @@ func (e ProxyError) Error() string { return e.Err.Error() }
 func (e ProxyError) Unwrap() error { return e.Err }
 
 // errTunnel marks a failure that may lie beyond the proxy, such as a server that is down.
-var errTunnel = errors.New("the proxy has not opened a tunnel")
+var errTunnel = cause.Errorf("%s", cause.PhraseNoTunnel)
 
 // ErrProxyTimeout is the error for a proxy that neither opens nor refuses a tunnel.
 var ErrProxyTimeout = fmt.Errorf("%w in time", errTunnel)
 
-// Blame names what has failed a request before it reached its server, such as "DNS". Otherwise it returns "".
-func Blame(err error) string {
+// The results of Blame.
+var (
+	errBlameTunnel = cause.Errorf("the connection through %s", cause.PhraseProxyFailed)
+	errBlameProxy  = cause.Errorf("%s", cause.PhraseProxyFailed)
+	errBlameDNS    = errors.New("DNS has failed")
+)
+
+// Blame says what has failed a request before it reached its server, as in "DNS has failed". Otherwise it returns nil.
+func Blame(err error) error {
 	if errors.Is(err, errTunnel) {
-		return "the connection through the proxy"
+		return errBlameTunnel
 	}
 
 	_, refused := errors.AsType[ProxyError](err)
 	dial, _ := errors.AsType[*net.OpError](err)
 	if refused || dial != nil && dial.Op == "proxyconnect" {
-		return "the proxy"
+		return errBlameProxy
 	}
 	if _, ok := errors.AsType[*net.DNSError](err); ok {
-		return "DNS"
+		return errBlameDNS
 	}
-	return ""
+	return nil
 }
 
 // CheckConnect returns an error if a proxy has refused a tunnel. It implements http.Transport.OnProxyConnectResponse.
@@ -50,7 +59,7 @@ func CheckConnect(ctx context.Context, _ *url.URL, request *http.Request, respon
 	if response.StatusCode >= http.StatusInternalServerError {
 		return fmt.Errorf("%w to %s, and reports status %d", errTunnel, request.Host, response.StatusCode)
 	}
-	return ProxyError{fmt.Errorf("the proxy refuses CONNECT %s with status %d", request.Host, response.StatusCode)}
+	return ProxyError{cause.Errorf("%s %s with status %d", cause.PhraseProxyRefuses, request.Host, response.StatusCode)}
 }
 
 // Awaiting says what a dial waits for, until done is called. Under Failover, a request that times out meanwhile wraps onTimeout.
@@ -62,11 +71,11 @@ func Awaiting(ctx context.Context, onTimeout error) (done func()) {
 
 // explain adds to a timeout what the trip was waiting for, unless that was the server.
 func (t *trip) explain(r *http.Request, err error) error {
-	if !timedOut(r) || t.connected.Load() != nil || Blame(err) != "" {
+	if !timedOut(r) || t.connected.Load() != nil || Blame(err) != nil {
 		return err
 	}
-	if cause := t.awaiting.Load(); cause != nil {
-		return fmt.Errorf("%w (%w)", *cause, err)
+	if awaited := t.awaiting.Load(); awaited != nil {
+		return fmt.Errorf("%w (%w)", *awaited, err)
 	}
 
 	if t.failover.proxy == nil || t.tunnelled.Load() {

@@ -22,6 +22,7 @@ import (
 	"time"
 	"unicode"
 
+	"github.com/dcann/dcann/internal/plumbing/cause"
 	"github.com/dcann/dcann/internal/plumbing/input"
 	"github.com/dcann/dcann/internal/plumbing/outbound"
 	"github.com/dcann/dcann/internal/plumbing/pemfile"
@@ -115,7 +116,7 @@ func (o Options) watchCredential() (*pemfile.Watched[string], error) {
 			return "", err
 		}
 		if credential == "" && hadCredential {
-			return "", errors.New("upstream-auth-file: the file is empty")
+			return "", fmt.Errorf("upstream-auth-file: %w", cause.FileEmpty)
 		}
 
 		hadCredential = credential != ""

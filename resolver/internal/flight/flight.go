@@ -4,10 +4,11 @@ package flight
 
 import (
 	"context"
-	"errors"
 	"runtime"
 	"sync"
 	"sync/atomic"
+
+	"github.com/dcann/dcann/internal/plumbing/cause"
 )
 
 // Runner owns the goroutines of flights.
@@ -104,7 +105,7 @@ func (f *Flight[T]) Start(r *Runner) *Flight[T] {
 }
 
 // ErrUnfinished is the error of Wait if the caller's context ends first. The work continues.
-var ErrUnfinished = errors.New("the work has not finished in time")
+var ErrUnfinished = cause.Errorf("the work has not finished %s", cause.PhraseInTime)
 
 // Wait returns the result, or ErrUnfinished.
 func (f *Flight[T]) Wait(ctx context.Context) (none T, _ error) {

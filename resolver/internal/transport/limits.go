@@ -6,6 +6,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/dcann/dcann/internal/plumbing/cause"
 )
 
 // The limits on the fetches of one country.
@@ -17,7 +19,7 @@ const (
 // The errors of Limits.
 var (
 	ErrQueueFull = errors.New("too many fetches are waiting")
-	ErrBusy      = errors.New("other fetches have not finished in time")
+	ErrBusy      = cause.Errorf("other fetches have not finished %s", cause.PhraseInTime)
 )
 
 // Limits bounds the requests that a resolver sends to one country, and the memory of their responses.

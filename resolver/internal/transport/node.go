@@ -160,7 +160,7 @@ func (n *Node) noteResult(err error) {
 
 	n.lastResult = time.Now()
 	n.obstacle = nil
-	if outbound.Blame(err) != "" {
+	if outbound.Blame(err) != nil {
 		n.obstacle = err
 	}
 }

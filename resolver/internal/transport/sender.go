@@ -43,7 +43,7 @@ func (s Sender) RoundTrip(r *http.Request) (*http.Response, error) {
 		panic(result.panicked)
 	}
 
-	if cause := context.Cause(ctx); result.err != nil && silence.Is(cause) && outbound.Blame(result.err) == "" {
+	if cause := context.Cause(ctx); result.err != nil && silence.Is(cause) && outbound.Blame(result.err) == nil {
 		return nil, cause
 	}
 	return result.response, result.err

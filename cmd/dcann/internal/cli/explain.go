@@ -14,6 +14,7 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/wallet"
+	"github.com/dcann/dcann/resolver"
 )
 
 // Explain writes err to stderr. The kind of the problem comes first, because users look it up.
@@ -29,6 +30,7 @@ func Explain(s *program.Session, err error) {
 				text += ": try --registry " + program.Visible(typed.Endpoints[0])
 			}
 		}
+		text = withRequestID(text, requestIDOf(err))
 		fmt.Fprintf(s.Stderr, "dcann: %s: %s\n", program.Visible(string(kind)), program.VisibleLines(errtext.Once(outbound.Redact(text))))
 		return
 	}
@@ -38,13 +40,15 @@ func Explain(s *program.Session, err error) {
 		Detail string        `json:"detail"`
 		Head   registry.OpID `json:"head,omitempty"`
 
+		RequestID string `json:"requestId,omitempty"`
+
 		// For a write that the registry may have taken: the record that it creates or changes, the name of
 		// the object that was sent, the command that finishes the write, and the file that keeps the object.
 		ID     registry.ID   `json:"id,omitempty"`
 		Op     registry.OpID `json:"op,omitempty"`
 		Again  string        `json:"again,omitempty"`
 		Outbox string        `json:"outbox,omitempty"`
-	}{Kind: kind, Detail: err.Error()}
+	}{Kind: kind, Detail: err.Error(), RequestID: requestIDOf(err)}
 
 	if u, ok := errors.AsType[Unanswered](err); ok {
 		problem.Detail = u.Cause.Error()
@@ -61,6 +65,30 @@ func Explain(s *program.Session, err error) {
 
 	problem.Detail = errtext.Once(outbound.Redact(problem.Detail))
 	_ = program.WriteJSON(s.Stderr, map[string]any{"error": problem})
+}
+
+// requestIDOf returns the ID under which a server has logged the failed request, or "".
+func requestIDOf(err error) string {
+	if e, ok := errors.AsType[*registry.Error](err); ok && e.RequestID != "" {
+		return e.RequestID
+	}
+	if e, ok := errors.AsType[*grant.Error](err); ok && e.RequestID != "" {
+		return e.RequestID
+	}
+	if e, ok := errors.AsType[*resolver.Error](err); ok {
+		return e.RequestID
+	}
+	return ""
+}
+
+// withRequestID adds an ID to the first line of a message. The last line may be a command to copy.
+func withRequestID(text, id string) string {
+	if id == "" {
+		return text
+	}
+
+	first, _, _ := strings.Cut(text, "\n")
+	return first + " (request ID " + id + ")" + text[len(first):]
 }
 
 // kindOf returns the word by which users look an error up: that of a registry, or the reason of a gate.

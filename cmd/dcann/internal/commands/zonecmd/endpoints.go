@@ -13,10 +13,9 @@ import (
 	"sync"
 	"time"
 
-	"code.dny.dev/ssrf"
-
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/federation/fetch"
+	"github.com/dcann/dcann/internal/plumbing/cause"
 	"github.com/dcann/dcann/internal/plumbing/pemfile"
 	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/internal/program"
@@ -293,7 +292,7 @@ func isGuarded(ctx context.Context, url string) bool {
 	}
 	defer c.Close()
 	_, err = c.Registry(ctx)
-	return err != nil && strings.Contains(err.Error(), ssrf.ErrProhibitedIP.Error()) // the client does not wrap its causes
+	return cause.Of(err) == cause.AddressNotPublic
 }
 
 func describe(ctx context.Context, s *program.Session, url string) (wire.Registry, error) {
