@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/dcann/dcann/internal/plumbing/requestlog"
 	"github.com/dcann/dcann/internal/plumbing/service"
 	"github.com/dcann/dcann/internal/plumbing/sleep"
 )
@@ -43,6 +44,9 @@ func (f *frame) answerWhileOpening(ctx context.Context) {
 
 	starting := fmt.Errorf("the %s %w", f.kind.Name, ErrStarting)
 	h := probes{style: lines, server: f.describe(), health: func() ([]string, error) { return nil, starting }}
-	h.next = http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { Text(w, http.StatusServiceUnavailable, starting.Error()) })
+	h.next = http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		requestlog.Skip(w) // a scrape during the start
+		Text(w, http.StatusServiceUnavailable, starting.Error())
+	})
 	_ = servePrivate(ctx, l, h, f.Log) // the server starts without these answers too
 }

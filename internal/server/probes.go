@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"github.com/dcann/dcann/internal/plumbing/readiness"
+	"github.com/dcann/dcann/internal/plumbing/requestlog"
+	"github.com/dcann/dcann/registry/wire"
 )
 
 // ErrStarting is what Parts.Ready returns before it knows more. The frame does not log it.
@@ -46,11 +48,10 @@ func (p probes) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		p.next.ServeHTTP(w, r)
 	case name == "livez":
 		Text(w, http.StatusOK, "ok")
-	case name == "readyz" && readiness.Requested(r):
-		p.report().Write(w)
 	case name == "readyz":
-		p.ready(w)
+		p.ready(w, r)
 	case name == "metrics" && p.metrics != nil:
+		requestlog.SetRoute(w, wire.PathMetrics)
 		p.metrics.ServeHTTP(w, r)
 	default:
 		p.next.ServeHTTP(w, r)
@@ -73,7 +74,13 @@ func (p probes) report() readiness.Report {
 	return readiness.Report{Ready: true, Warnings: warnings, Server: p.server}
 }
 
-func (p probes) ready(w http.ResponseWriter) {
+func (p probes) ready(w http.ResponseWriter, r *http.Request) {
+	requestlog.SetRoute(w, wire.PathReady)
+	if readiness.Requested(r) {
+		p.report().Write(w)
+		return
+	}
+
 	switch warnings, err := p.health(); {
 	case err != nil && p.style.reasons:
 		Text(w, http.StatusServiceUnavailable, "not ready: "+err.Error())

@@ -14,6 +14,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"github.com/dcann/dcann/internal/plumbing/limit"
+	"github.com/dcann/dcann/internal/plumbing/requestlog"
 	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/trust/transportwatch"
@@ -128,6 +129,7 @@ func (p *proved) public(w http.ResponseWriter, r *http.Request) {
 		parts.Public.ServeHTTP(w, r)
 		return
 	}
+	requestlog.SetReason(w, "not ready")
 	Text(w, http.StatusServiceUnavailable, "not ready")
 }
 

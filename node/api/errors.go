@@ -1,20 +1,22 @@
 package api
 
 import (
+	"cmp"
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"maps"
 	"net/http"
 	"runtime/debug"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/labstack/echo/v4"
 
+	"github.com/dcann/dcann/internal/plumbing/errtext"
 	"github.com/dcann/dcann/internal/plumbing/limit"
+	"github.com/dcann/dcann/internal/plumbing/requestid"
+	"github.com/dcann/dcann/internal/plumbing/requestlog"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -128,9 +130,6 @@ func (s *router) reply(c echo.Context, rt *route, err error) {
 		h["Content-Type"] = []string{out.contentType}
 		h["Content-Length"] = []string{strconv.Itoa(len(out.body))}
 	}
-	if id, _ := c.Get(requestIDKey).(string); id != "" {
-		h["X-Request-Id"] = []string{id}
-	}
 	if out.retryAfter > 0 {
 		h["Retry-After"] = []string{strconv.FormatInt(out.retryAfter, 10)}
 	}
@@ -198,14 +197,20 @@ func (s *sharedState) problem(err error) wire.Problem {
 	return p
 }
 
-// logFailure logs a server error: always a 500, and a 502 or 503 only if logUnanswered is set. A failed readiness
-// probe is logged at most once a minute.
+// logFailure logs a server error: always a 500, and a 502 or 503 only if logUnanswered is set. Otherwise package requestlog
+// writes a line without the error's text. A failed readiness probe is logged at most once a minute.
 func (s *router) logFailure(c echo.Context, rt *route, status int, err error) {
-	args := append([]any{"route", rt.name, "method", c.Request().Method, "status", status}, failureAttrs(requestID(c), err)...)
+	w := c.Response().Writer
+	if status != http.StatusInternalServerError && !s.logUnanswered {
+		requestlog.SetReason(w, cmp.Or(errtext.Cause(err), string(registry.KindOf(err))))
+		return
+	}
+
+	args := append([]any{"route", rt.name, "method", c.Request().Method, "status", status}, failureAttrs(requestlog.Claim(w), err)...)
 	switch {
 	case status == http.StatusInternalServerError: // a bug, even if the client has disconnected
 		s.log.Error("request failed", args...)
-	case !s.logUnanswered || c.Request().Context().Err() != nil: // the client may have disconnected
+	case c.Request().Context().Err() != nil: // the client may have disconnected
 	case rt.name == wire.PathReady:
 		if wait := s.unreadyLines.Take(limit.Source{}, 1, time.Now()); wait == 0 {
 			s.log.Warn("not ready", args...)
@@ -236,43 +241,10 @@ func (s *sharedState) lineProblem(requestID string, err error) wire.Problem {
 }
 
 // instance returns the URI of a request for a problem document.
-func instance(requestID string) string { return "urn:request:" + requestID }
+func instance(requestID string) string { return requestid.URN + requestID }
 
-// Keys of an echo.Context.
-const (
-	requestIDKey = "request_id"
-	unreadKey    = "unread" // set if the body was not read to its end
-)
-
-// adoptRequestID uses the ID that the client gave its request, and echoes it. An invalid ID is replaced by a random one,
-// because the ID goes into the log.
-func adoptRequestID(c echo.Context, id string) {
-	if !validRequestID(id) {
-		id = rand.Text()
-	}
-	c.Set(requestIDKey, id)
-	c.Response().Header()["X-Request-Id"] = []string{id}
-}
-
-// validRequestID reports whether id has 1 to 64 characters of [A-Za-z0-9._-].
-func validRequestID(id string) bool {
-	if len(id) == 0 || len(id) > 64 {
-		return false
-	}
-	for i := range len(id) {
-		if !isAlphanumeric(id[i]) && strings.IndexByte("._-", id[i]) < 0 {
-			return false
-		}
-	}
-	return true
-}
+// unreadKey is set in an echo.Context if the body was not read to its end.
+const unreadKey = "unread"
 
 // requestID returns the ID of the request. It generates one at the first call, because most requests need none.
-func requestID(c echo.Context) string {
-	if id, ok := c.Get(requestIDKey).(string); ok {
-		return id
-	}
-	id := rand.Text()
-	c.Set(requestIDKey, id)
-	return id
-}
+func requestID(c echo.Context) string { return requestlog.ID(c.Response().Writer) }

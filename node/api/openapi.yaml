@@ -24,8 +24,8 @@ info:
     Reading needs no credentials. What is written is signed in its body, and nothing else authorises it. So any origin
     may read and write by browser: no cookie or other ambient credential is ever used. Every answer may have the
     headers `Access-Control-Allow-Origin`, `Access-Control-Expose-Headers` and `X-Content-Type-Options`. A client may
-    name its request in `X-Request-Id`, with 1 to 64 characters of `A-Za-z0-9._-`: the answer says it back, and the
-    node's log has it beside a failure. A page may read `Date`, and so sign by the node's clock.
+    name its request in `X-Request-Id`, with 1 to 64 characters of `A-Za-z0-9._-`: the response echoes it. Every
+    5xx response has this header, and the server logs a failure under its value. A page may read `Date`, and so sign by the node's clock.
 
     An ES256 signature may have either `s`. The registry stores and serves the form with the lower one.
 

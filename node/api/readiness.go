@@ -59,6 +59,7 @@ func (s *Server) registerReadiness(ready func() health) {
 			return preflight(c)
 		}
 
+		describeRequest(c, rt)
 		if err := check().err; err != nil {
 			s.reply(c, rt, err)
 			return nil

@@ -8,6 +8,7 @@ import (
 
 	"github.com/labstack/echo/v4"
 
+	"github.com/dcann/dcann/internal/plumbing/requestlog"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/state"
 	"github.com/dcann/dcann/registry/wire"
@@ -89,6 +90,9 @@ func (s *resolveHandlers) resolve(c echo.Context, target string, body []byte) er
 
 	if req.plainJSON {
 		labelAsJSON(c.Response())
+	}
+	if req.fresh.minIndex.Number() > 0 { // it may come from the body
+		requestlog.ExpectSlow(c.Response().Writer)
 	}
 
 	err := s.answer(c, req)

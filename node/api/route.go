@@ -10,6 +10,8 @@ import (
 	"github.com/labstack/echo/v4"
 
 	"github.com/dcann/dcann/internal/plumbing/limit"
+	"github.com/dcann/dcann/internal/plumbing/requestid"
+	"github.com/dcann/dcann/internal/plumbing/requestlog"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -27,11 +29,11 @@ type route struct {
 // router passes requests to their handlers, and renders the errors that they return (errors.go).
 type router struct {
 	*sharedState
-	echo   *echo.Echo
-	routes []*route
-	asOf   func() asOf // returns the headers that say how fresh this server's data is
-	// logUnanswered makes the router log 502 and 503. It is false in a resolver, which logs failed lookups elsewhere,
-	// without the DIDs that they were for.
+	echo    *echo.Echo
+	handler http.Handler // echo, with request IDs
+	routes  []*route
+	asOf    func() asOf // returns the headers that say how fresh this server's data is
+	// logUnanswered makes the router log each 502 and 503 with its error. It is false in a resolver, whose errors name DIDs.
 	logUnanswered bool
 	unreadyLines  *limit.Rates // of the log; monitors repeat a failed probe several times a second
 }
@@ -41,6 +43,7 @@ func newRouter(shared *sharedState, at func() asOf) *router {
 	r.echo.HideBanner = true
 	r.echo.HidePort = true
 	r.echo.HTTPErrorHandler = r.fail
+	r.handler = requestlog.Handler(r.echo, shared.log)
 	return r
 }
 
@@ -61,9 +64,7 @@ func (s *router) route(methods []string, path string, handle echo.HandlerFunc) *
 func (s *router) wrap(rt *route) echo.HandlerFunc {
 	return func(c echo.Context) error {
 		start := time.Now()
-		if id := c.Request().Header["X-Request-Id"]; id != nil {
-			adoptRequestID(c, id[0])
-		}
+		describeRequest(c, rt)
 
 		err := s.runLimited(c, rt)
 		if err != nil {
@@ -78,6 +79,20 @@ func (s *router) wrap(rt *route) echo.HandlerFunc {
 		}
 		rt.metrics.seconds.Observe(time.Since(start).Seconds())
 		return nil
+	}
+}
+
+// describeRequest tells package requestlog what it cannot know.
+func describeRequest(c echo.Context, rt *route) {
+	w := c.Response().Writer
+	requestlog.SetRoute(w, rt.name)
+	if c.Request().Header[requestid.Header] != nil {
+		requestlog.ID(w) // the response replaces an invalid ID
+	}
+
+	query := c.Request().URL.RawQuery
+	if strings.Contains(query, wire.ParamSealed+"=true") || strings.Contains(query, wire.ParamMinIndex+"=") {
+		requestlog.ExpectSlow(w)
 	}
 }
 

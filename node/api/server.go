@@ -52,7 +52,7 @@ func newBase(shared *sharedState, from recordSource, ready func() health) (*Serv
 }
 
 // Handler returns the handler for all routes.
-func (s *Server) Handler() http.Handler { return s.echo }
+func (s *Server) Handler() http.Handler { return s.handler }
 
 // HTTPServer returns an http.Server with the limits and time-outs that the handlers rely on. Before the
 // caller shuts it down, it must call s.Close, which ends the streams. Shutdown waits for all running

@@ -12,6 +12,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"github.com/dcann/dcann/internal/plumbing/caching"
+	"github.com/dcann/dcann/internal/plumbing/requestlog"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/audit"
 	"github.com/dcann/dcann/registry/wire"
@@ -47,7 +48,7 @@ func (w *Witness) Handler(more ...prometheus.Collector) http.Handler {
 	mux.Handle("POST "+wire.PathAddCheckpoint, w.handle(w.addCheckpoint))
 	mux.Handle("GET /{log}"+wire.PathCheckpoint, w.handle(w.latest))
 	mux.Handle("GET /{$}", w.handle(w.overview))
-	return caching.OffByDefault(mux)
+	return requestlog.Handler(caching.OffByDefault(mux), w.config.Log)
 }
 
 // Metrics returns the witness's own metrics, for a caller that serves /metrics itself.
@@ -70,7 +71,7 @@ func (w *Witness) handle(answer func(http.ResponseWriter, *http.Request) (string
 		case status != 0:
 			http.Error(out, err.Error(), status)
 		default:
-			w.config.Log.Error("cannot cosign", "error", err)
+			w.config.Log.Error("cannot cosign", "request_id", requestlog.Claim(out), "error", err)
 			http.Error(out, "the witness has failed with an internal error: its operator can find the cause in the server's log",
 				http.StatusInternalServerError)
 		}

@@ -1,7 +1,10 @@
 package gate
 
 import (
+	"net/http"
+
 	"github.com/dcann/dcann/internal/plumbing/limit"
+	"github.com/dcann/dcann/internal/plumbing/requestlog"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver/gate/internal/accounts"
 	"github.com/dcann/dcann/resolver/gate/internal/damage"
@@ -110,7 +113,7 @@ func (g *Gate) assembleRouter() {
 	issuers := parties.NewIssuers(g.provider)
 	limiter := &uploads.Limiter{MaxFileBytes: c.Limits.FileBytes, HasRoom: c.HasRoom}
 
-	g.router = &router{
+	routes := &router{
 		provider: g.provider,
 		issuers:  issuers,
 		handlers: &handlers{provider: g.provider, issuers: issuers, tokens: g.tokens, receipts: g.receipts, grants: g.grants,
@@ -126,6 +129,7 @@ func (g *Gate) assembleRouter() {
 		log:      c.Log,
 		onAnswer: c.OnAnswer,
 	}
+	g.handler = requestlog.Handler(http.HandlerFunc(routes.serve), c.Log)
 }
 
 // features returns what the gate always lists in its metadata.

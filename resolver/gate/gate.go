@@ -71,7 +71,7 @@ type Gate struct {
 	news        *news.Feed
 	maintenance *maintenance.Sweeper
 	reacceptor  *places.Reacceptor
-	router      *router
+	handler     http.Handler
 	health      storeHealth
 
 	stop    context.CancelFunc
@@ -175,7 +175,7 @@ func (g *Gate) Close() error {
 
 // ServeHTTP implements http.Handler. Give it all requests to the issuer's host, with Host and path unchanged. It
 // renews the deadlines of the connection during a file transfer.
-func (g *Gate) ServeHTTP(w http.ResponseWriter, r *http.Request) { g.router.serve(w, r) }
+func (g *Gate) ServeHTTP(w http.ResponseWriter, r *http.Request) { g.handler.ServeHTTP(w, r) }
 
 // Issuer returns the URL below which the gate answers, or "" until the provider's record was proved.
 func (g *Gate) Issuer() string {

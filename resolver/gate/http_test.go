@@ -2,14 +2,20 @@ package gate_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"regexp"
 	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/dcann/dcann/internal/testkit/gatetest"
+	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver/gate"
 	"github.com/dcann/dcann/resolver/gate/storage"
@@ -169,6 +175,9 @@ func TestBucketOutageGivesWarningAnd503(t *testing.T) {
 		s := newScene(t, nil)
 		blobs := &failingBlobs{Blobs: s.vault.Config.Blobs}
 		s.vault.Config.Blobs = blobs
+		log := must(os.Create(filepath.Join(t.TempDir(), "log")))
+		defer log.Close()
+		s.vault.Config.Log = slog.New(slog.NewTextHandler(log, nil))
 		g := s.vault.Sibling()
 		s.vault.Serve(g)
 
@@ -190,6 +199,14 @@ func TestBucketOutageGivesWarningAnd503(t *testing.T) {
 		s.notContains(body, "secret")
 		if answer.Header.Get("Retry-After") == "" {
 			t.Errorf("got the headers %v, want Retry-After", answer.Header)
+		}
+
+		// The client's error leads the operator to the line with the cause.
+		refusal, _ := errors.AsType[*grant.Error](s.read(s.holder()))
+		s.notContains(refusal.Error(), refusal.RequestID)
+		line := regexp.MustCompile(`route=data request_id=` + refusal.RequestID + ` .*secret.internal`)
+		if text := must(os.ReadFile(log.Name())); !line.Match(text) {
+			t.Errorf("the log has no line %s:\n%s", line, text)
 		}
 	})
 }

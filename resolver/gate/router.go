@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/plumbing/limit"
+	"github.com/dcann/dcann/internal/plumbing/requestlog"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/jws"
@@ -56,6 +57,7 @@ func (rt *router) serve(w http.ResponseWriter, r *http.Request) {
 	}
 
 	refusal := rt.clientError(c, err)
+	requestlog.SetReason(w, string(refusal.Reason))
 	if c.status != 0 { // the response has begun
 		rt.report(c, refusal.Reason, began)
 		panic(http.ErrAbortHandler) // abort, so that the client cannot mistake a partial response for a complete one
@@ -115,6 +117,9 @@ func (rt *router) route(c *call) error {
 	case !insideVault:
 		return grant.Errorf(vault.NotFound, "this URL is outside the vault: its URLs begin with %s", c.issuer.URL)
 	case !strings.HasPrefix(route, vault.PathReserved):
+		if c.r.Method == http.MethodPut || c.r.Method == http.MethodPost {
+			requestlog.ExpectSlow(c.w) // storing a file takes as long as the file is large
+		}
 		return c.dispatch("data", func(c *call) error { return rt.data.serve(c, route) },
 			http.MethodGet, http.MethodHead, http.MethodPut, http.MethodPost, http.MethodDelete)
 	case route == vault.PathToken:
@@ -151,6 +156,7 @@ func (rt *router) route(c *call) error {
 // metrics.
 func (c *call) dispatch(route string, handle func(*call) error, methods ...string) error {
 	c.route = route
+	requestlog.SetRoute(c.w, route)
 	if slices.Contains(methods, c.r.Method) {
 		return handle(c)
 	}
@@ -182,7 +188,7 @@ func (rt *router) clientError(c *call, err error) *grant.Error {
 		return grant.Errorf(vault.Invalid, "the connection closed before the request was complete: send it again")
 	}
 
-	rt.log.Error("a request failed", "route", c.route, "error", err)
+	rt.log.Error("a request failed", "route", c.route, "request_id", requestlog.Claim(c.w), "error", err)
 	switch {
 	case errors.Is(err, jws.ErrExternalSigner):
 		return grants.ErrCannotSign

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/explorer"
+	"github.com/dcann/dcann/internal/plumbing/requestlog"
 	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/program/render"
 	"github.com/dcann/dcann/registry"
@@ -40,6 +41,7 @@ func handle(h func(http.ResponseWriter, *http.Request) error) http.Handler {
 		// A handler may wait for a scan, which can take longer than the server's write timeout.
 		_ = http.NewResponseController(w).SetWriteDeadline(time.Time{}) // fails only if the browser has gone
 
+		requestlog.SetRoute(w, r.Pattern)
 		err := h(w, r)
 		if err == nil {
 			return

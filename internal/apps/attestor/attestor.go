@@ -22,6 +22,7 @@ import (
 
 	"github.com/go-json-experiment/json"
 
+	"github.com/dcann/dcann/internal/plumbing/requestlog"
 	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/internal/protocols/attest"
 	"github.com/dcann/dcann/registry"
@@ -102,6 +103,7 @@ func (a *Attestor) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	if a.NotReady() != nil {
+		requestlog.SetReason(w, "not ready")
 		http.Error(w, "This attestor is unavailable. Please try again later.", http.StatusServiceUnavailable)
 		return
 	}

@@ -13,6 +13,7 @@ import (
 	"golang.org/x/oauth2"
 
 	"github.com/dcann/dcann/internal/plumbing/elapsed"
+	"github.com/dcann/dcann/internal/plumbing/requestlog"
 	"github.com/dcann/dcann/internal/protocols/attest"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
@@ -121,7 +122,7 @@ func (a *Attestor) token(w http.ResponseWriter, r *http.Request) {
 
 	no, told := errors.AsType[*refusal](err)
 	if !told {
-		a.Log.Error("an attestation could not be issued", "error", err)
+		a.Log.Error("an attestation could not be issued", "request_id", requestlog.Claim(w), "error", err)
 		no = refuse(unavailable, "the attestor is unavailable: try again later")
 	}
 

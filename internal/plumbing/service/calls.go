@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/dcann/dcann/internal/plumbing/requestlog"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -30,7 +31,7 @@ var polled = []string{wire.PathLive, wire.PathReady, wire.PathMetrics}
 // scrapes are left out, unless a stranger makes them. Queries, headers and bodies can hold secrets, so a line has
 // only what the handler adds with NoteCall. Call LogCalls before s serves.
 func LogCalls(s *http.Server, log *slog.Logger) {
-	s.Handler = &callLog{next: s.Handler, log: log}
+	s.Handler = requestlog.Handler(&callLog{next: s.Handler, log: log}, log)
 	s.ConnContext = func(ctx context.Context, c net.Conn) context.Context {
 		return context.WithValue(ctx, callerKey{}, callerOf(c))
 	}
@@ -110,11 +111,16 @@ func (l *callLog) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	c := &call{ResponseWriter: w, status: http.StatusOK}
 	began := time.Now()
 	returned := false
+	isPolled := r.Method == http.MethodGet && slices.Contains(polled, r.URL.Path)
+	if !isPolled {
+		requestlog.Skip(w)
+	}
+
 	defer func() {
 		if c.stranger && !l.mayLogStranger() {
 			return
 		}
-		if !c.stranger && r.Method == http.MethodGet && slices.Contains(polled, r.URL.Path) {
+		if !c.stranger && isPolled {
 			return
 		}
 
@@ -122,6 +128,9 @@ func (l *callLog) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		outcome, level := c.outcome(returned)
 		args := slices.Concat(caller, []any{"call", fmt.Sprintf("%.10s %.100s", r.Method, r.URL.Path)}, c.notes,
 			[]any{"outcome", outcome, "status", c.status, "took", time.Since(began)})
+		if c.status >= http.StatusInternalServerError {
+			args = append(args, "request_id", requestlog.ID(w))
+		}
 		if c.failure != nil {
 			args = append(args, "error", c.failure)
 		}

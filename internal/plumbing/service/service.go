@@ -12,6 +12,7 @@ import (
 	"os"
 	"time"
 
+	"github.com/dcann/dcann/internal/plumbing/requestlog"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -164,10 +165,10 @@ func (s *Service) Close() error {
 }
 
 // HTTPServer returns an http.Server with the limits and time-outs of package wire. A handler that reads or
-// writes for longer than wire.AnswerTimeout must renew its deadlines.
+// writes for longer than wire.AnswerTimeout must renew its deadlines. The server logs slow and failed requests.
 func HTTPServer(handler http.Handler, log *slog.Logger) *http.Server {
 	return &http.Server{
-		Handler:           handler,
+		Handler:           requestlog.Handler(handler, log),
 		MaxHeaderBytes:    wire.MaxHeaderBytes,
 		ReadHeaderTimeout: wire.HeaderTimeout,
 		ReadTimeout:       wire.AnswerTimeout, // for a body that no handler reads

@@ -198,11 +198,21 @@ func (s serverCase) probe(ready server.Readiness, serial int64) error {
 func checkResponse(url, pattern string, serial int64) error {
 	client := &http.Client{Timeout: testkit.Patience, Transport: &http.Transport{DisableKeepAlives: true,
 		TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}}
-	answer, err := client.Get(url)
+	request, err := http.NewRequest(http.MethodGet, url, nil)
+	if err != nil {
+		return err
+	}
+	request.Header.Set("X-Request-Id", "probe-1")
+
+	answer, err := client.Do(request)
 	if err != nil {
 		return err
 	}
 	defer answer.Body.Close()
+	if id := answer.Header.Get("X-Request-Id"); id != "probe-1" {
+		return fmt.Errorf("%s answers with the request ID %q: expected an echo", url, id)
+	}
+
 	body, err := io.ReadAll(answer.Body)
 	output := fmt.Sprintf("%d %s", answer.StatusCode, body)
 	if err != nil || !regexp.MustCompile(pattern).MatchString(output) {

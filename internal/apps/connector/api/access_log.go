@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/plumbing/limit"
+	"github.com/dcann/dcann/internal/plumbing/requestlog"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 )
@@ -61,6 +62,7 @@ func (l *accessLog) record(c *call, reason grant.Reason) {
 
 	// A call that has failed may have sent or stored data, so its line is never skipped.
 	if c.begun || status >= http.StatusInternalServerError {
+		line = append(line, "request_id", requestlog.ID(c.w))
 		l.write(c, slog.LevelWarn, append(line, "outcome", "failed", "reason", string(reason)))
 		return
 	}

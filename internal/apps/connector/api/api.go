@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/apps/connector/customers"
+	"github.com/dcann/dcann/internal/plumbing/requestlog"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver"
@@ -96,6 +97,9 @@ func (a *api) handler(handle func(*call) error) http.HandlerFunc {
 		h.Set("Cache-Control", "no-store")
 		h.Set("X-Content-Type-Options", "nosniff")
 		h.Set("Content-Security-Policy", "sandbox; default-src 'none'")
+		if r.Method == http.MethodPost { // each uploads to a vault
+			requestlog.ExpectSlow(w)
+		}
 
 		ctx, cancel := context.WithCancel(r.Context())
 		defer cancel()

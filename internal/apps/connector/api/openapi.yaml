@@ -230,6 +230,7 @@ components:
       description: A refusal.
       headers:
         Retry-After: {schema: {type: string, pattern: "^[0-9]+$"}}
+        X-Request-Id: {description: "With every 5xx, the request's ID in the server's log. Any response echoes a valid ID from the request", schema: {type: string, pattern: "^[A-Za-z0-9._-]{1,64}$"}}
       content:
         application/problem+json:
           schema: {$ref: "#/components/schemas/Problem"}

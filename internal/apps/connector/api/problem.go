@@ -12,6 +12,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/dcann/dcann/internal/apps/connector/customers"
+	"github.com/dcann/dcann/internal/plumbing/requestlog"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver/gate/storage"
@@ -65,14 +66,16 @@ func (c *call) problem(err error) Problem {
 		p.Reason = vault.Unreachable
 		p.Detail = "no answer came in time: try again later"
 	case errors.Is(err, storage.ErrUnavailable), errors.Is(err, storage.ErrFull):
-		c.Log.Warn("an API request failed, because the connector's store is full or unavailable", "route", c.r.Pattern, "error", err)
+		c.Log.Warn("an API request failed, because the connector's store is full or unavailable",
+			"route", c.r.Pattern, "request_id", requestlog.ID(c.w), "error", err)
 		p.Reason = vault.Unavailable
 		p.Detail = "the connector's store is full or does not answer: try again later"
 		if errors.Is(err, storage.ErrReadOnly) {
 			p.Detail = "the connector's database is read-only: check whether its disk is full"
 		}
 	default:
-		c.Log.Error("a request to the API failed", "route", c.r.Pattern, "application", c.application.ID, "error", err)
+		c.Log.Error("a request to the API failed",
+			"route", c.r.Pattern, "application", c.application.ID, "request_id", requestlog.ID(c.w), "error", err)
 		p.Reason = vault.Internal
 		p.Detail = "the connector has failed: its log says why"
 	}
@@ -101,6 +104,9 @@ func (c *call) refuse(err error) {
 	}
 
 	p := c.problem(err)
+	if p.Status >= http.StatusInternalServerError {
+		requestlog.Claim(c.w) // for the access log
+	}
 	if p.RetryAfter > 0 {
 		c.w.Header().Set("Retry-After", strconv.FormatInt(p.RetryAfter, 10))
 	}

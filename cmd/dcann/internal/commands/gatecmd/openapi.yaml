@@ -369,6 +369,7 @@ components:
       description: A refusal
       headers:
         Retry-After: {description: Seconds, schema: {type: string, pattern: "^[0-9]+$"}}
+        X-Request-Id: {description: "With every 5xx, the request's ID in the server's log. Any response echoes a valid ID from the request", schema: {type: string, pattern: "^[A-Za-z0-9._-]{1,64}$"}}
         WWW-Authenticate: {description: With 401 and 403 (RFC 6750), schema: {type: string, pattern: ^Bearer}}
         Content-Range: {description: "With 416, the size of the file", schema: {type: string}}
       content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}

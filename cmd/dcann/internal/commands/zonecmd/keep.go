@@ -18,6 +18,7 @@ import (
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/federation/board"
 	"github.com/dcann/dcann/internal/plumbing/errtext"
+	"github.com/dcann/dcann/internal/plumbing/requestlog"
 	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/server"
 	"github.com/dcann/dcann/internal/server/process"
@@ -291,6 +292,7 @@ func (k *keeper) handler() http.Handler {
 		case errors.Is(err, fs.ErrNotExist):
 			http.NotFound(w, r)
 		case err != nil:
+			requestlog.SetReason(w, errtext.Cause(err))
 			http.Error(w, "the server cannot read this file of the root zone from its disk", http.StatusInternalServerError)
 		default:
 			defer f.Close()
