@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -33,13 +34,13 @@ func TestErrorNamesTheFailedPartyAndNoPassword(t *testing.T) {
 		dial  func(context.Context) error
 		want  string
 	}{
-		"an unknown name":                {dial: func(context.Context) error { return &net.DNSError{Err: "no such host"} }, want: "DNS"},
+		"an unknown name":                {dial: func(context.Context) error { return &net.DNSError{IsNotFound: true} }, want: "DNS"},
 		"silent DNS":                     {dial: silentDNS, want: "DNS"},
 		"a refusing proxy":               {proxy: refuses, want: "proxy"},
 		"a silent proxy":                 {proxy: hangs, want: "proxy"},
 		"a dead proxy":                   {proxy: hangs, dial: func(context.Context) error { return io.EOF }, want: "proxy"},
 		"a dead registry behind a proxy": {proxy: failsOnward, want: "proxy has not"},
-		"a dead registry":                {dial: func(context.Context) error { return errors.New("connection refused") }, want: "connection refused"},
+		"a dead registry":                {dial: func(context.Context) error { return syscall.ECONNREFUSED }, want: "connection refused"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			atDistance(t, func(d *distant) {

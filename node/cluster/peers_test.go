@@ -24,7 +24,7 @@ func TestCutOffNodeNamesTheCause(t *testing.T) {
 		var local lifecycle.LastError
 		call := func(ctx context.Context, links calls.Links, _ calls.Answer, name, method string, request []byte) ([]byte, error) {
 			if cutOff.Load() {
-				return nil, fmt.Errorf("%w: %w", calls.ErrNotSent, &net.DNSError{Name: host, Err: "no such host"})
+				return nil, fmt.Errorf("%w: %w", calls.ErrNotSent, &net.DNSError{Name: host, Err: "no such host", IsNotFound: true})
 			}
 			return links.Call(ctx, name, method, request)
 		}
