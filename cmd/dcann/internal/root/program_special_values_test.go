@@ -114,7 +114,12 @@ func TestConfigCheckNeedsNoTemporaryDirectory(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		e := newEmigrant(t, "xa")
 		e.writeFile("trust.txt", e.runLine("zone trust xa")+"\n")
-		t.Setenv("TMPDIR", e.writeFile("no-directory", ""))
+
+		// Behind a dangling link, as in a read-only directory, no file exists and not even root can create one.
+		if err := os.Symlink("absent", e.file("tmp")); err != nil {
+			t.Fatal(err)
+		}
+		t.Setenv("TMPDIR", e.file("tmp"))
 
 		for _, trust := range []string{"trust: trust.txt", "zone: zone\nzone-root: zone/1.root.json"} {
 			e.resultOf("config check %s", writeGateSettings(e.person, trust)).expect(program.ExitOK, "good for a gate")
