@@ -91,7 +91,8 @@ func TestDailyJob(t *testing.T) {
 	front.failResumes.Store(false)
 	j.run("the next run retries", "", "eve")
 
-	// The restore loses receipts that the jobs have read, and one that they have not.
+	// The restore loses a receipt that the jobs have read, and replays fay's revocation from the journal. It loses joe's grant
+	// altogether, so the gate can only say "unauthorised", and the job must keep that row.
 	s.shell(t, `dcann gate backup --data own --admin unix:own.sock --revocations own.journal --to own.backup`)
 	j.add("joe", own)
 	j.run("a grant after the backup", "joe", "")
@@ -100,7 +101,7 @@ func TestDailyJob(t *testing.T) {
 	gate.Stop(syscall.SIGTERM)
 	s.shell(t, `rm -r own; dcann gate restore --data own --revocations own.journal own.backup`)
 	s.startGate(t, "--http", address, "--sign-key", "own-2.pem")
-	j.run("a restore", "gus", "fay joe")
+	j.run("a restore", "gus", "fay")
 	j.run("no news after the restore", "", "")
 
 	j.revoke("gus")
