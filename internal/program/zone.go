@@ -26,9 +26,9 @@ func (z *ZoneFlags) set() *pflag.FlagSet {
 	if z.flags == nil {
 		z.flags = pflag.NewFlagSet("", pflag.ContinueOnError)
 		z.flags.StringSliceVar(&z.places, "zone", nil,
-			"`URL` or directory of the root zone; several with commas between (DCANN_ZONE)")
+			"root zone `URL` or directory; separate several with commas (DCANN_ZONE)")
 		z.flags.StringVar(&z.root, "zone-root", "",
-			"`file` with a root of the zone that you trust, such as 1.root.json (DCANN_ZONE_ROOT)")
+			"trusted root `file` of the zone, such as 1.root.json (DCANN_ZONE_ROOT)")
 	}
 	return z.flags
 }

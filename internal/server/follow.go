@@ -12,7 +12,7 @@ type Follow struct{ codes []string }
 // Add defines the flag. program.Set checks its values.
 func (s *Follow) Add(f *pflag.FlagSet) {
 	f.StringSliceVar(&s.codes, "follow", nil,
-		"`countries` whose logs to follow, such as de,fr: their changes count within seconds, and unchanged answers stay cached for a day")
+		"`countries` whose logs to follow, such as de,fr: changes apply within seconds, and unchanged records stay cached for a day")
 }
 
 // Countries returns the value of resolver.Options.Follow.

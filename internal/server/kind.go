@@ -126,9 +126,9 @@ func (s *Settings) SettingsHelp() string {
 	if s.kind.Short == nil || s.kind.Short("data") {
 		variables += " or DCANN_*"
 	}
-	return "\n\nSettings come from flags, then from variables (" + variables + "), then from\n" +
-		"the YAML file of --config. SIGHUP loads a renewed certificate. SIGTERM and SIGINT stop the\n" +
-		"server in good order; a second signal ends it at once."
+	return "\n\nFlags override environment variables (" + variables + "), which override\n" +
+		"the --config file. SIGHUP reloads the certificate. SIGTERM or SIGINT shuts the server down\n" +
+		"gracefully; a second signal stops it immediately."
 }
 
 // Serve completes the settings, and runs the server until ctx ends.

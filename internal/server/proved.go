@@ -39,7 +39,7 @@ type proved struct {
 }
 
 func (p *proved) Add(s *Settings) {
-	s.Flags.Float64Var(&p.rate, "requests-per-second", 20, "limit of one address, or never for no limit")
+	s.Flags.Float64Var(&p.rate, "requests-per-second", 20, "rate limit per client address, or never to disable")
 	program.AllowNever(s.Flags, "-1", "requests-per-second")
 	p.Role.Add(s)
 }

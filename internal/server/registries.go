@@ -37,7 +37,7 @@ const (
 // defaultNode is asked if neither --registry nor the trust file has an address. It is the default of the clients too.
 const defaultNode = "http://127.0.0.1:7400"
 
-const caUsage = "PEM `file` with the authorities that sign the certificates of the servers that it asks (default: the system's)"
+const caUsage = "PEM `file` of CA certificates for outgoing connections (default: the system CAs)"
 
 // registrySettings say which registries the server of an organisation believes.
 type registrySettings struct {
@@ -50,14 +50,14 @@ type registrySettings struct {
 
 func (s *registrySettings) add(f *pflag.FlagSet) {
 	f.StringVar(&s.trust, "trust", "",
-		"trust file with the logs to believe; with --zone, its witnesses are demanded instead of the zone's")
-	f.StringSliceVar(&s.nodes, "registry", nil, "with --trust alone: URLs of the nodes to ask (default: those in the trust file)")
+		"trust file with the trusted logs; with --zone, its witnesses are required instead of the zone's")
+	f.StringSliceVar(&s.nodes, "registry", nil, "with --trust alone: node URLs to query (default: from the trust file)")
 	f.StringVar(&s.ca, "ca", "", caUsage)
 	f.BoolVar(&s.proxyAll, "proxy-all", false, program.ProxyAllUsage)
 	f.BoolVar(&s.byName, "proxy-by-name", false, program.ProxyByNameUsage)
 	s.zone.Add(f)
-	f.DurationVar(&s.zoneRefresh, "zone-refresh", federation.DefaultRefresh, "how often the root zone is fetched: 1s to 1h")
-	f.DurationVar(&s.refresh, "refresh", resolver.DefaultRefresh, "how long a proved record is used without asking again: 1s to 5m")
+	f.DurationVar(&s.zoneRefresh, "zone-refresh", federation.DefaultRefresh, "root zone refresh interval: 1s to 1h")
+	f.DurationVar(&s.refresh, "refresh", resolver.DefaultRefresh, "how long a verified record is cached: 1s to 5m")
 	process.Mark(f, process.IsPath, "trust", "ca", "zone-root")
 }
 

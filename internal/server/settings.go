@@ -39,14 +39,14 @@ func (k Kind) NewSettings(a *program.Session) *Settings {
 	address, alias := k.addressNames()
 
 	s.common.Add(f)
-	f.StringVar(&c.Data, "data", "", "the "+k.Name+"'s own directory; one process at a time")
-	f.StringVar(&c.HTTP, address, k.HTTP, "address to answer at, host:port; port 0 picks a free one")
-	f.StringVar(&c.TLSCert, "tls-cert", "", "PEM certificate: serve HTTPS; reloaded when it changes")
-	f.StringVar(&c.TLSKey, "tls-key", "", "PEM key of --tls-cert")
-	f.DurationVar(&s.delay, "shutdown-delay", 0, "how long to serve on at a stop while /readyz fails, for load balancers")
+	f.StringVar(&c.Data, "data", "", "the "+k.Name+"'s data directory; one process at a time")
+	f.StringVar(&c.HTTP, address, k.HTTP, "listen address, host:port; port 0 picks a free port")
+	f.StringVar(&c.TLSCert, "tls-cert", "", "PEM certificate for HTTPS; reloaded when it changes")
+	f.StringVar(&c.TLSKey, "tls-key", "", "PEM private key for --tls-cert")
+	f.DurationVar(&s.delay, "shutdown-delay", 0, "how long to keep serving at shutdown while /readyz fails, for load balancers")
 	program.AllowNever(f, "0s", "shutdown-delay")
-	f.DurationVar(&c.Grace, "shutdown-grace", k.Grace, "how long requests may take to end at a stop")
-	f.StringVar(&s.readyFile, "ready-file", "", "file that has the server's addresses as JSON, once it has started")
+	f.DurationVar(&c.Grace, "shutdown-grace", k.Grace, "how long to wait for in-flight requests at shutdown")
+	f.StringVar(&s.readyFile, "ready-file", "", "file that receives the server's addresses as JSON after startup")
 	process.Mark(f, process.IsPath, "data", "tls-cert", "tls-key", "ready-file")
 
 	c.Public = !k.Quiet

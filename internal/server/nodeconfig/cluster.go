@@ -15,16 +15,16 @@ import (
 // addCluster adds the flags of a node in a cluster (DESIGN 9).
 func (s *Settings) addCluster(f *pflag.FlagSet) {
 	c := &s.Config
-	f.StringVar(&c.NodeListen, "node-listen", "", "host:port for the other nodes, mutual TLS; without it this node is alone")
-	f.StringVar(&c.NodeAddress, "node-address", "", "host:port where the others reach this node (default its own entry in --node, else --node-listen)")
-	f.StringSliceVar(&s.nodes, "node", nil, "a founding member, NAME=HOST:PORT; once for each, the same on all nodes; later, each present voter")
-	f.BoolVar(&c.ManualFounding, "manual-founding", false, "without data, wait for dcann cluster found rather than found a registry")
-	f.StringVar(&c.NodeCert, "node-cert", "", "PEM certificate for the other nodes, its DNS name the node's; reloaded when it changes")
-	f.StringVar(&c.NodeKey, "node-key", "", "PEM key of --node-cert, mode 0600")
-	f.StringVar(&c.NodeCA, "node-ca", "", "PEM certificates of the authority that all nodes' certificates are of; reloaded when they change")
-	f.BoolVar(&c.Replica, "replica", false, "a read replica: has everything, answers reads, never votes")
-	f.DurationVar(&c.RemoveDeadAfter, "remove-dead-after", 0, "a voter that is silent for so long is removed if three voters remain; or never (default 10m)")
-	f.DurationVar(&c.ElectionTimeout, "election-timeout", 0, "how long the leader may be silent before another is elected (default 500ms)")
+	f.StringVar(&c.NodeListen, "node-listen", "", "listen address for peers (mutual TLS), host:port; without it, the node runs standalone")
+	f.StringVar(&c.NodeAddress, "node-address", "", "host:port where other nodes reach this node (default its own entry in --node, else --node-listen)")
+	f.StringSliceVar(&s.nodes, "node", nil, "a founding member, NAME=HOST:PORT; repeat for each, identically on all nodes; later, list the current voters")
+	f.BoolVar(&c.ManualFounding, "manual-founding", false, "on an empty node, wait for dcann cluster found instead of bootstrapping a registry")
+	f.StringVar(&c.NodeCert, "node-cert", "", "PEM certificate for peer connections, with the node's name as its DNS name; reloaded when it changes")
+	f.StringVar(&c.NodeKey, "node-key", "", "PEM private key for --node-cert, mode 0600")
+	f.StringVar(&c.NodeCA, "node-ca", "", "PEM certificates of the CA that issues all node certificates; reloaded when they change")
+	f.BoolVar(&c.Replica, "replica", false, "run as a read replica, which has all data and serves reads, but never votes")
+	f.DurationVar(&c.RemoveDeadAfter, "remove-dead-after", 0, "remove a voter that is unreachable this long, if three voters remain; or never (default 10m)")
+	f.DurationVar(&c.ElectionTimeout, "election-timeout", 0, "how long to wait for the leader before starting an election (default 500ms)")
 }
 
 // ParsePeer reads NAME=HOST:PORT.

@@ -24,16 +24,16 @@ type BackupSettings struct {
 
 // Add adds the settings to a server's flags.
 func (b *BackupSettings) Add(f *pflag.FlagSet) {
-	f.StringVar(&b.Dir, "backup-dir", "", "where the backup and restore commands keep backups: a directory, or s3://BUCKET/PREFIX")
-	f.StringSliceVar(&b.Recipients, "backup-recipients", nil, "age public `keys` (age1…) to encrypt backups to; a bucket needs one")
-	f.StringVar(&b.server.Endpoint, "backup-endpoint", "", "`URL` of the backups' S3 server (default AWS_ENDPOINT_URL, or Amazon S3)")
-	f.StringVar(&b.server.Region, "backup-region", "", "region of the backups' bucket (default AWS_REGION, or what the server says)")
+	f.StringVar(&b.Dir, "backup-dir", "", "location for the backup and restore commands: a directory, or s3://BUCKET/PREFIX")
+	f.StringSliceVar(&b.Recipients, "backup-recipients", nil, "age public `keys` (age1…) to encrypt backups to; required for a bucket")
+	f.StringVar(&b.server.Endpoint, "backup-endpoint", "", "`URL` of the backup S3 server (default AWS_ENDPOINT_URL, or Amazon S3)")
+	f.StringVar(&b.server.Region, "backup-region", "", "region of the backup bucket (default AWS_REGION, or as reported by the server)")
 	f.StringVar(&b.server.CredentialsFile, "backup-credentials", "",
-		"`file` like ~/.aws/credentials with the keys of the backups' bucket (default: the AWS_ variables)")
+		"credentials `file` for the backup bucket, like ~/.aws/credentials (default: the AWS_ variables)")
 	f.BoolVar(&b.server.InstanceCredentials, "backup-instance-role", false,
-		"without other keys for the backups' bucket, use the cloud role of this machine or pod")
-	f.StringVar(&b.server.CAFile, "backup-ca", "", "PEM `file` of the authorities to verify the backups' S3 server against, instead of the system's")
-	f.StringVar(&b.server.Proxy, "backup-proxy", "", "`URL` of a proxy to the backups' S3 server (default HTTPS_PROXY)")
+		"use this machine's or pod's cloud role if the backup bucket has no other credentials")
+	f.StringVar(&b.server.CAFile, "backup-ca", "", "PEM `file` of CA certificates for the backup S3 server, instead of the system CAs")
+	f.StringVar(&b.server.Proxy, "backup-proxy", "", "proxy `URL` for the backup S3 server (default HTTPS_PROXY)")
 
 	Mark(f, IsPath, "backup-credentials", "backup-ca")
 	Mark(f, isPathOrURL, "backup-dir")

@@ -18,8 +18,8 @@ type Flags struct {
 
 // Add adds the flags to f.
 func (s *Flags) Add(f *pflag.FlagSet) {
-	f.StringVar(&s.file, "config", "", "YAML file with these flags as names, paths from its directory; flags and variables win over it")
-	f.StringSliceVar(&s.proxies, "trusted-proxies", nil, "addresses or networks whose X-Forwarded-For is believed, such as 10.0.0.0/8")
+	f.StringVar(&s.file, "config", "", "YAML file keyed by flag name; paths are relative to it; flags and environment override it")
+	f.StringSliceVar(&s.proxies, "trusted-proxies", nil, "addresses or networks of proxies trusted to set X-Forwarded-For, such as 10.0.0.0/8")
 	f.StringVar(&s.logFormat, "log-format", "text", "text or json")
 	f.StringVar(&s.logLevel, "log-level", "info", "debug, info, warn or error")
 }
@@ -57,7 +57,7 @@ const aliasAnnotation = "dcann_alias_of"
 
 // Alias gives a setting a second name, for the command line and for files. The second name has no variable.
 func Alias(flags *pflag.FlagSet, alias, name string) {
-	f := flags.VarPF(aliasValue{flags.Lookup(name)}, alias, "", "another name of --"+name)
+	f := flags.VarPF(aliasValue{flags.Lookup(name)}, alias, "", "alias of --"+name)
 	program.SetVariables(f)
 	f.Annotations[aliasAnnotation] = []string{name}
 }

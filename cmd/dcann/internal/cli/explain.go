@@ -143,8 +143,8 @@ func Writing(commands ...*cobra.Command) []*cobra.Command {
 		}
 		c.Long += `
 
-If no answer comes, or it was interrupted, type the same command again: what was signed is
-kept in a file beside the key until it is answered, and nothing is done twice.`
+After a timeout or an interruption, it is safe to rerun the command. The signed request is saved
+next to the key until the registry responds, and is applied only once.`
 	}
 	return commands
 }

@@ -52,7 +52,7 @@ type ShapeFlags struct {
 // Add adds the flags. usage is that of --shape.
 func (f *ShapeFlags) Add(to *pflag.FlagSet, usage string) {
 	to.StringSliceVar(&f.typed, "shape", nil, usage)
-	to.Var(&f.since, "since", "with --shape: only the records from this month on, such as 2026-01 (default: all)")
+	to.Var(&f.since, "since", "with --shape: limit to records from this month on, such as 2026-01 (default: all)")
 }
 
 // Read returns the names of the shapes, their classes and the first month. The error is a usage error.

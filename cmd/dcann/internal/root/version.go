@@ -52,11 +52,11 @@ func newVersionCommand(s *program.Session) *cobra.Command {
 	return &cobra.Command{
 		Use:   "version",
 		Short: "print the version",
-		Long: `Prints the build's version, the release number and the version of Go. The build's version is
-a tag, or else ends with the time and the hash of the commit.
+		Long: `Prints the build version, the release number and the Go version. The build version is a tag, or ends
+with the commit's time and hash.
 
-CHANGELOG.md lists each release with its number, date and commit. A build between two releases
-prints the number of the next one.`,
+CHANGELOG.md lists each release's number, date and commit. A build between releases prints the next
+release's number.`,
 		Example: `  dcann version
   dcann version -o json`,
 		Args: cli.Exactly(),

@@ -21,7 +21,7 @@ type Identities []string
 // AddTo gives a command the flag.
 func (files *Identities) AddTo(c *cobra.Command) {
 	c.Flags().StringArrayVar((*[]string)(files), "identity", nil,
-		"`file` with the age key that opens an encrypted backup, or - for standard input; can be repeated")
+		"age identity `file` to decrypt the backup, or - for standard input; can be repeated")
 }
 
 // Input returns a reader of backups with these keys.

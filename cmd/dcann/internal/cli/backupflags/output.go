@@ -38,18 +38,19 @@ type Output struct {
 
 const outputHelp = `
 
-The backup goes to the setting backup-dir, which is a directory or s3://BUCKET/PREFIX; --dir names
-another. It gets a dated name, which the command prints. It is verified while it is written, and
-appears only when it is whole and stored. With --to -, the exit code says whether it is whole.
+The backup is written to the backup-dir setting, or to --dir: a directory or s3://BUCKET/PREFIX. The
+command prints its timestamped name. The file is verified as it is written, and appears only once it
+is complete and stored. With --to -, check the exit code for completeness.
 
-Before and after the backup, --keep removes what is older than so many good backups of the same
-timeline, and never backups from before a restore or a lost disk. The backup is encrypted to all
-keys of the setting backup-recipients and of --recipient, so this machine needs no key that opens
-it. A bucket takes only encrypted backups. The command waits up to 5 minutes for a bucket, or as
-long as --retry says. The packages have a timer: see the manual's backups.md.
+--keep N deletes everything older than the last N good backups of the same timeline, before and
+after the backup. It never deletes backups from before a restore or a disk loss.
 
---every is for containers, which have no timer. The command then runs until it is stopped, and
-retries a failed backup. After a start, the interval counts from the newest backup.`
+The backup is encrypted to all keys in backup-recipients and --recipient, so this machine needs no
+decryption key. Buckets require encryption. An unavailable bucket is retried for 5 minutes, or for
+--retry.
+
+The packages include a timer: see backups.md in the manual. In containers, use --every, which keeps
+running and retries failed backups. After a restart, the interval counts from the newest backup.`
 
 // AddTo gives a command the flags and their help. The command calls Configure before all other methods.
 func (o *Output) AddTo(c *cobra.Command) {
@@ -58,11 +59,11 @@ func (o *Output) AddTo(c *cobra.Command) {
 
 	f := c.Flags()
 	f.StringVar(&o.To, "to", "", "new file to write, or - for standard output")
-	f.StringVar(&o.Dir, "dir", "", "existing directory or s3://BUCKET/PREFIX to write to, in place of the setting backup-dir")
-	f.StringVar(&o.defaultDir, "default-dir", "", "`directory` to write to if neither --dir nor the setting backup-dir names one")
-	f.IntVar(&o.Keep, "keep", 0, "how many good backups to keep; 0 keeps all")
-	f.Var(process.Size[uint64]{Bytes: &o.MinFree}, "min-free", "in a directory: fail rather than leave less free disk than this")
-	f.DurationVar(&o.Every, "every", 0, "keep running, and make a backup at this `interval`, such as 24h")
+	f.StringVar(&o.Dir, "dir", "", "existing directory or s3://BUCKET/PREFIX to write to; overrides backup-dir")
+	f.StringVar(&o.defaultDir, "default-dir", "", "fallback `directory` if neither --dir nor backup-dir is set")
+	f.IntVar(&o.Keep, "keep", 0, "number of good backups to keep; 0 keeps all")
+	f.Var(process.Size[uint64]{Bytes: &o.MinFree}, "min-free", "fail rather than leave less than this much free space in the directory")
+	f.DurationVar(&o.Every, "every", 0, "keep running, and back up at this `interval`, such as 24h")
 	f.StringArrayVar(&o.recipients, "recipient", nil, "encrypt to this age public `key` (age1…); can be repeated")
 	f.StringArrayVar(&o.recipientsFiles, "recipients-file", nil, "encrypt to the age public keys in this `file`; can be repeated")
 }

@@ -29,20 +29,20 @@ type Restore struct {
 
 const restoreHelp = `
 
-SOURCE is a directory or s3://BUCKET/PREFIX. Its default is the setting backup-dir. The command
-chooses the files there, and prints its plan; --plan stops after that. If two timelines ran side
-by side, as after a drill, it refuses until --timeline names one. SOURCE can also be a single
-backup, or - for standard input. Encrypted files need --identity.
+SOURCE is a directory or s3://BUCKET/PREFIX, and defaults to the backup-dir setting. The command
+selects the files and prints its plan; --plan stops there. SOURCE can also be a single backup, or -
+for standard input. Encrypted files need --identity.
 
-If a file is damaged or unreadable, the command takes others that reach the same recovery point. It
-waits up to 5 minutes for a bucket, or as long as --retry says, and then goes on where it was.
+--rehearse DIR runs a test restore, which is safe next to a running server. It restores into DIR,
+verifies the copy, and reports the result and the duration. It only reads the backups, and writes to
+no location in the settings. The copy is unencrypted, so delete it afterwards.
 
---rehearse DIR tests a backup, and is safe beside the running server. It restores into DIR alone,
-checks the copy, and says what it has found and how long that took. It only reads the backups, and
-writes to nothing that the settings name. The copy is not encrypted: remove it afterwards.
+For scheduled tests, add --unattended, which deletes the copy, and fails if the recovery point is
+older than --max-age. Run it on a machine without a server, with a second recipient's key.
 
---unattended is for a timer. The rehearsal then removes its copy, and fails if the recovery point is
-older than --max-age. Run it on a machine without a server, with the key of a second recipient.`
+If two timelines overlap, as after a drill, you must choose one with --timeline. If a file is
+damaged or unreadable, the command uses others that reach the same recovery point. It retries an
+unavailable bucket for 5 minutes, or for --retry, and resumes where it stopped.`
 
 // AddTo gives a command the flags, their help, and the optional argument SOURCE. The command calls Begin, Locate and Finish.
 func (r *Restore) AddTo(c *cobra.Command) {
@@ -51,14 +51,14 @@ func (r *Restore) AddTo(c *cobra.Command) {
 	r.identities.AddTo(c)
 
 	f := c.Flags()
-	f.StringVar(&r.Timeline, "timeline", "", "restore the timeline with this `ID`, which dcann backup list shows")
-	f.String("until", "", "restore no data from after this `time`, such as 2026-07-01T14:30:00Z")
-	f.BoolVar(&r.PlanOnly, "plan", false, "only print which files would be restored, by their names")
-	f.StringVar(&r.Rehearsal.Dir, "rehearse", "", "only test the backup, in this scratch `directory`, which must be empty if it exists")
+	f.StringVar(&r.Timeline, "timeline", "", "restore the timeline with this `ID`, from dcann backup list")
+	f.String("until", "", "restore only data up to this `time`, such as 2026-07-01T14:30:00Z")
+	f.BoolVar(&r.PlanOnly, "plan", false, "only print the names of the files that would be restored")
+	f.StringVar(&r.Rehearsal.Dir, "rehearse", "", "run a test restore in this scratch `directory`, which must be new or empty")
 	f.BoolVar(&r.Rehearsal.Unattended, "unattended", false,
-		"with --rehearse: leave nothing behind, and fail if the recovery point is too old")
+		"with --rehearse: delete the copy, and fail if the recovery point is too old")
 	f.DurationVar(&r.Rehearsal.MaxAge, "max-age", 0,
-		"with --unattended: the oldest good recovery point (default 1h; 30h for a gate's or a connector's full backup)")
+		"with --unattended: maximum age of the recovery point (default 1h; 30h for a gate's or a connector's full backup)")
 	f.StringVar(&r.Rehearsal.MetricsFile, "metrics-file", "",
 		"with --unattended: write the result to this `file`, for Prometheus's node exporter")
 }

@@ -126,7 +126,8 @@ Without a connector:
 To publish a request to all holders, see dcann offer --help.`,
 }, {
 	name: "holders", singular: "holder", title: "holders",
-	commands: "wallet vault grant receipts passport link offer wish owed compare sign submit",
+	commands: "wallet vault grant receipts passport",
+	byName:   "link offer wish owed compare sign submit",
 	steps: `A holder owns a passport, stores data in a vault, and decides which companies can read it.
 
 ` + nameRegistry + `

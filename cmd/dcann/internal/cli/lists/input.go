@@ -19,9 +19,9 @@ import (
 )
 
 // Help is the help of all commands that take a list.
-const Help = `A list is a file, or - for standard input. It has one identifier a line, or is a CSV file as a
-spreadsheet saves it, with any title, header and other columns. The column with the identifiers
-is found; if there are several, name one with --column.`
+const Help = `A list is a file, or - for standard input, with one identifier per line. It can also be a CSV export
+from a spreadsheet, with any title, header and extra columns. The identifier column is detected
+automatically; if there are several, choose one with --column.`
 
 // Flags are the flags of a command that takes a list.
 type Flags struct {
@@ -30,13 +30,13 @@ type Flags struct {
 
 // AddColumn adds --column.
 func (l *Flags) AddColumn(f *pflag.FlagSet) {
-	f.StringVar(&l.column, "column", "", "`name`, number or letter of the column with the identifiers (default: found)")
+	f.StringVar(&l.column, "column", "", "`name`, number or letter of the identifier column (default: detected)")
 }
 
 // Add adds --column and --out.
 func (l *Flags) Add(f *pflag.FlagSet) {
 	l.AddColumn(f)
-	f.StringVar(&l.Out, "out", "", "`file` for the answers to a list; the same command resumes an interrupted run within 6 hours")
+	f.StringVar(&l.Out, "out", "", "output `file` for a list's results; rerun within 6 hours to resume an interrupted run")
 }
 
 // IsList reports whether an argument names a list, and not an identifier. A file that is not there counts if its

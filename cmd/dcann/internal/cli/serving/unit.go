@@ -25,17 +25,17 @@ func NewUnitCommand(a *program.Session, server, words string, describe func(file
 	c := &cobra.Command{
 		Use:   "systemd-unit --config FILE",
 		Short: "print a systemd unit that keeps the " + server + " running",
-		Long: "Prints a unit that runs dcann " + words + ` with this file, and restarts it when it ends.
-The settings decide where it may write, and whether it may listen on a port below 1024. Print the
-unit again when they change.
+		Long: "Prints a systemd unit that runs dcann " + words + ` and restarts it if it exits.
+The settings in FILE determine its writable paths and whether it may bind ports below 1024, so
+regenerate the unit when they change.
 
-Give each server on a machine its own user. Without --user, the unit has the user of the deb's or
-the rpm's unit on this machine, or else dcann.`,
+Run each server on a machine as a separate user. --user defaults to the user in the installed deb or
+rpm unit, or else dcann.`,
 		Example: fmt.Sprintf("  %s systemd-unit --config /etc/dcann/%s.yaml > /etc/systemd/system/%s.service\n"+
 			"  systemctl daemon-reload && systemctl enable --now --no-block %[3]s", parent, server, name),
 		Args: cli.Exactly(),
 	}
-	config := c.Flags().String("config", "", "file for dcann "+words+" --config")
+	config := c.Flags().String("config", "", "configuration file for dcann "+words)
 	user := c.Flags().String("user", "dcann", "user that the "+server+" runs as")
 	c.RunE = func(*cobra.Command, []string) error {
 		a.Env = nil

@@ -22,7 +22,7 @@ func UseRegistryOf(s *program.Session, o holder.Owner) {
 }
 
 // SeeingKeyHelp is the help of --key for a command that only reads.
-const SeeingKeyHelp = "a rotation key, to which the registry shows the granted strands (default: one in your wallet directory)"
+const SeeingKeyHelp = "rotation key, needed to see private strands (default: one in your wallet directory)"
 
 // FetchGranted adds the granted strands to an inventory, by the key of --key or a rotation key in the wallet directory.
 // It returns an error only if --key fails at a node that has this read. Other failures are warnings.

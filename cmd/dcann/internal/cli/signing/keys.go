@@ -41,10 +41,10 @@ func addKeys(s *program.Session, r *registry.Record, past []registry.Accepted, a
 }
 
 // RotationHelp is the help of --rotation.
-const RotationHelp = "keys that own it, strongest first: key files, or Multikeys (z6Mk…) of keys kept elsewhere"
+const RotationHelp = "rotation keys, strongest first: key files, or Multikeys (z6Mk…) of keys stored elsewhere"
 
 // KeyHelp is the help of --key.
-const KeyHelp = "key file of a rotation key to sign with"
+const KeyHelp = "rotation key file to sign with"
 
 // KeyEdit is a change of the listed keys. It is applied in the order of the fields.
 type KeyEdit struct {

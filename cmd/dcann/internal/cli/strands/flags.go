@@ -21,7 +21,7 @@ func (s *Flags) Add(c *cobra.Command) {
 	f := c.Flags()
 	f.StringVar(&s.id, "id", "", "name of the strand in the passport, such as purchases")
 	f.StringVar(&s.Provider, "provider", "", "identifier of the vault provider")
-	f.StringVar(&s.path, "path", "", "where in the vault, such as s/8f3c")
+	f.StringVar(&s.path, "path", "", "path in the vault, such as s/8f3c")
 	s.AddDescription(c)
 }
 
@@ -29,9 +29,9 @@ func (s *Flags) Add(c *cobra.Command) {
 func (s *Flags) AddDescription(c *cobra.Command) {
 	f := c.Flags()
 	f.StringVar(&s.Visibility, "visibility", string(registry.Granted),
-		"public (needs --class), or granted: shown only with your permission")
-	f.StringSliceVar(&s.Class, "class", nil, "kinds of data, terms of "+dpv.PersonalDataPrefix+" (which may be left out)")
-	f.StringSliceVar(&s.Tags, "tag", nil, "words of your own, such as frequent-flyer")
+		"public (needs --class), or granted: private, shown only with your permission")
+	f.StringSliceVar(&s.Class, "class", nil, "data classes: terms from "+dpv.PersonalDataPrefix+" (the prefix is optional)")
+	f.StringSliceVar(&s.Tags, "tag", nil, "your own keywords, such as frequent-flyer")
 	cli.Choices(c, "visibility", string(registry.Public), string(registry.Granted))
 }
 
@@ -59,7 +59,7 @@ type Which struct{ ID, Digest string }
 
 // Add adds --id and --strand.
 func (w *Which) Add(f *pflag.FlagSet) {
-	f.StringVar(&w.ID, "id", "", "name of the strand: a public one, or one that your wallet directory keeps")
+	f.StringVar(&w.ID, "id", "", "strand name: a public strand, or one saved in your wallet directory")
 	f.StringVar(&w.Digest, "strand", "", "digest of the strand, instead of --id")
 }
 

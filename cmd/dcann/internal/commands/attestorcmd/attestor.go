@@ -44,12 +44,12 @@ func NewCommand(a *program.Session) *cobra.Command {
 	c := serving.Command(Kind, a, &cobra.Command{
 		Use:   "attestor --attestor DID --sign-key FILE --data DIR --kind KIND --oidc-issuer URL --oidc-client-id ID …",
 		Short: "run a server that attests identities by OpenID Connect login",
-		Long: `Runs an attestor until it is interrupted. A wallet sends a person here, she logs in at your OpenID
-Connect provider, and her passport gets an attestation of the claims that the provider gives.
+		Long: `Runs an attestor. A wallet redirects the holder here to log in at your OpenID Connect provider. The
+attestor then attests the provider's claims for the holder's passport.
 
-It answers below /dcann/attestor/ on your accredited domain. At the provider, register a client
-with the redirect URI https://DOMAIN/dcann/attestor/callback. One account gets links for one
-passport at a time. For checks in person, see dcann attest.`,
+It serves /dcann/attestor/ on your accredited domain. Register a client at the provider, with the
+redirect URI https://DOMAIN/dcann/attestor/callback. Each account can be linked to one passport at a
+time. For in-person checks, see dcann attest.`,
 		Example: `  dcann attestor --attestor did:dcann:fr:b… --sign-key sign.pem --data ./attestor --trust trust.txt --kind mobile \
       --oidc-issuer https://login.example --oidc-client-id dcann --oidc-client-secret-file secret.txt \
       --oidc-require-verified --wallet-url https://wallet.example/
@@ -63,9 +63,9 @@ func newReleaseCommand(a *program.Session) *cobra.Command {
 	return serving.Operating(Kind, a, &cobra.Command{
 		Use:   "release ACCOUNT|PASSPORT",
 		Short: "unlink a customer's lost passport, so that a new one can be linked",
-		Long: `Frees an account, which is named by its sub at your provider, or all accounts of a passport.
-Make sure first that it is your customer who asks. What the old passport has got counts until it
-expires, so until then the customer has two.`,
+		Long: `Unlinks an account, given by its sub at your provider, or all accounts of a passport. Verify first
+that the request comes from your customer. The old passport's links stay valid until they expire, so
+the customer has two linked passports until then.`,
 		Example: "  dcann attestor release --config attestor.yaml customer-4711",
 		Args:    cli.Exactly("ACCOUNT|PASSPORT"),
 	}, func(ctx context.Context, o *server.Operator, args []string) error {
@@ -95,24 +95,24 @@ type role struct {
 func (r *role) Add(s *server.Settings) {
 	f := s.Flags
 	p := &r.config.Provider
-	f.StringSliceVar(&r.kinds, "kind", nil, "what you confirm: passport, mobile, broadband or bank; several with commas")
-	f.StringVar(&r.assurance, "assurance", string(grant.AssuranceLow), "how well you know who logs in: low, substantial or high")
-	f.IntVar(&r.days, "days", int(grant.MaxAttestationLife), "life of an attestation, at most 90")
+	f.StringSliceVar(&r.kinds, "kind", nil, "kinds to attest, comma-separated: passport, mobile, broadband or bank")
+	f.StringVar(&r.assurance, "assurance", string(grant.AssuranceLow), "assurance level of your logins: low, substantial or high")
+	f.IntVar(&r.days, "days", int(grant.MaxAttestationLife), "validity of an attestation in days, at most 90")
 	f.StringSliceVar(&r.config.Wallets, "wallet-url", nil,
-		"`URL`s of the wallets in a browser that may get links; loopback always may")
+		"`URL` of each browser wallet allowed to receive links; loopback is always allowed")
 	f.StringVar(&p.Issuer, "oidc-issuer", "", "`URL` of your OpenID Connect provider")
-	f.StringVar(&p.ClientID, "oidc-client-id", "", "the attestor's client id there")
-	f.StringVar(&r.secretFile, "oidc-client-secret-file", "", "file with its client secret (default: none, for a public client)")
+	f.StringVar(&p.ClientID, "oidc-client-id", "", "the attestor's client ID at the provider")
+	f.StringVar(&r.secretFile, "oidc-client-secret-file", "", "file with the client secret (default: none, for a public client)")
 	f.StringVar(&r.keyFile, "oidc-client-key", "",
-		"`file` with a key for private_key_jwt, in place of a secret: P-256, Ed25519 or RSA")
-	f.StringVar(&p.KeyID, "oidc-client-key-id", "", "that key's kid at the provider (default: its thumbprint)")
-	f.BoolVar(&p.Push, "oidc-push", false, "push authorization requests (default: if the provider demands it of all clients)")
+		"key `file` for private_key_jwt, instead of a secret: P-256, Ed25519 or RSA")
+	f.StringVar(&p.KeyID, "oidc-client-key-id", "", "kid of --oidc-client-key at the provider (default: its thumbprint)")
+	f.BoolVar(&p.Push, "oidc-push", false, "use pushed authorization requests (default: if the provider requires them of all clients)")
 	f.BoolVar(&p.RequireVerified, "oidc-require-verified", false,
 		"attest a number or an e-mail address only if the provider's NAME_verified is true")
 	f.StringSliceVar(&p.Scopes, "oidc-scope", nil,
-		"scopes to ask for beside openid (default: profile, phone or address, by the kind)")
-	f.StringSliceVar(&p.Levels, "oidc-acr", nil, "values of acr, one of which a login must have (default: any login)")
-	f.StringSliceVar(&r.names, "oidc-claim", nil, "OURS=THEIRS: the provider's name of a claim, such as iban=account_iban")
+		"scopes to request besides openid (default: profile, phone or address, depending on the kind)")
+	f.StringSliceVar(&p.Levels, "oidc-acr", nil, "require one of these acr values (default: accept any login)")
+	f.StringSliceVar(&r.names, "oidc-claim", nil, "OURS=THEIRS: map a claim to the provider's name for it, such as iban=account_iban")
 	process.Mark(f, process.IsPath, "oidc-client-secret-file", "oidc-client-key")
 }
 

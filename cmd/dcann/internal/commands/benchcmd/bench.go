@@ -16,9 +16,9 @@ import (
 // NewCommand returns dcann bench with its commands.
 func NewCommand(a *program.Session) *cobra.Command {
 	return cli.Group("bench", "benchmark a registry",
-		`Makes passports by the million and asks for them, over HTTP, as anybody would: every
-passport is made by its own signed operation. Only answers with a status of 2xx are
-counted. Point it at a registry that you run to try things on; it writes to it.`,
+		`Creates and resolves passports in bulk, through the public HTTP API. Each passport is created by its
+own signed operation, and only 2xx responses are counted. The benchmarks write to the registry, so
+use them only on your own test registry.`,
 		newFillCommand(a), newWriteCommand(a), newResolveCommand(a), newBatchCommand(a),
 		newFirstCommand(a), newStoreCommand(a),
 		newSpreadCommand(a), newGapCommand(a), newVisibleCommand(a), newMembersCommand(a), newCustomersCommand(a))

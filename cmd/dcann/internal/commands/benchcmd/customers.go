@@ -26,12 +26,12 @@ func newCustomersCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "customers LINK --provider DID",
 		Short: "generate test holders who approve a company's request",
-		Long: `Makes passports that belong to nobody, for a company's own tests. Each gets a private strand with
-the file customer.json, and grants the request LINK of dcann request, as a wallet would. Their
-keys are thrown away. At the end, it prints a line for each: the grant, and the passport.
+		Long: `Creates synthetic holders for a company's tests. Each gets a passport and a private strand with the
+file customer.json, and approves LINK from dcann request as a wallet would. Their keys are
+discarded. At the end, the command prints each grant and its passport, one pair per line.
 
-The registry, the vaults and the company must be of test countries. The request must ask for no
-shape, identity link or sign-in.`,
+The registry, the vaults and the company must be in test countries. The request must not ask for a
+shape, an identity link or a sign-in.`,
 		Example: `  dcann bench customers "$link" --provider did:dcann:xz:b… -n 1000 > customers.txt`,
 		Args:    cli.Exactly("LINK"),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -39,8 +39,8 @@ shape, identity link or sign-in.`,
 			return runCustomers(c.Context(), opts)
 		},
 	}
-	c.Flags().StringSliceVar(&opts.providers, "provider", nil, "the providers whose vaults they use, in turn")
-	c.Flags().IntVarP(&opts.count, "count", "n", 1000, "how many")
+	c.Flags().StringSliceVar(&opts.providers, "provider", nil, "vault providers to use, round-robin")
+	c.Flags().IntVarP(&opts.count, "count", "n", 1000, "number of holders")
 	cli.Required(c, "provider")
 	return c
 }

@@ -57,12 +57,11 @@ func newFillCommand(a *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "fill -n N --ids FILE",
 		Short: "create test passports in batches",
-		Long: `Creates passports, each by its own signed operation, and writes their identifiers to
-a file, one a line, in their order. Started again with the same seed and file it goes
-on after the last identifier in it.
+		Long: `Creates passports, each with its own signed operation, and writes their identifiers to a file in
+order, one per line. Rerun it with the same seed and file to resume after the last identifier.
 
-With --accept K the provider accepts the strands of the first K passports; that and
---accreditation-key make the answers what a recipient sees in earnest.`,
+With --accept K, the provider accepts the strands of the first K passports. Together with
+--accreditation-key, that makes the responses look like those in production.`,
 		Example: `  dcann bench fill -n 1000000 --ids ids.txt --accreditation-key d/accreditation.pem --accept 10000`,
 		Args:    cli.Exactly(),
 		RunE: func(c *cobra.Command, _ []string) (err error) {
@@ -89,11 +88,11 @@ With --accept K the provider accepts the strands of the first K passports; that 
 		},
 	}
 
-	c.Flags().IntVarP(&f.n, "count", "n", 0, "how many passports there shall be")
-	c.Flags().IntVar(&f.batch, "batch", 500, "operations a request")
-	c.Flags().IntVar(&conns, "conns", 4, "connections")
+	c.Flags().IntVarP(&f.n, "count", "n", 0, "total number of passports")
+	c.Flags().IntVar(&f.batch, "batch", 500, "operations per request")
+	c.Flags().IntVar(&conns, "conns", 4, "number of connections")
 	c.Flags().StringVar(&ids, "ids", "", "file to write the identifiers to")
-	c.Flags().IntVar(&accept, "accept", 0, "how many strands the provider accepts, from the first passport on")
+	c.Flags().IntVar(&accept, "accept", 0, "number of strands that the provider accepts, starting with the first passport")
 	p.add(c)
 	cli.Required(c, "count", "ids")
 	return c

@@ -21,9 +21,9 @@ func newFirstCommand(a *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "first",
 		Short: "measure the time until a node first answers",
-		Long: `Asks for one passport, or without --id whether the node is ready, over and over until
-it answers with 200, and prints the milliseconds since the start, or since --since: how
-long a node takes to come back.`,
+		Long: `Measures how long a node takes to come back after a restart. It polls one passport, or the node's
+readiness without --id, until the status is 200. It prints the milliseconds since the command
+started, or since --since.`,
 		Example: `  dcann bench first --id did:dcann:xz:b… --since "$(date +%s%N)"`,
 		Args:    cli.Exactly(),
 		RunE: func(c *cobra.Command, _ []string) error {
@@ -56,9 +56,9 @@ long a node takes to come back.`,
 		},
 	}
 
-	c.Flags().StringVar(&id, "id", "", "the passport; empty: ask whether the node is ready")
-	c.Flags().Int64Var(&since, "since", 0, "when the clock started, in nanoseconds since 1970")
-	c.Flags().DurationVar(&patience, "patience", time.Minute, "when to give up")
+	c.Flags().StringVar(&id, "id", "", "passport to look up (default: poll readiness)")
+	c.Flags().Int64Var(&since, "since", 0, "start time, in nanoseconds since the Unix epoch")
+	c.Flags().DurationVar(&patience, "patience", time.Minute, "how long to wait before giving up")
 	return c
 }
 

@@ -69,11 +69,12 @@ func newGapCommand(a *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "gap --node URL,URL,… --read URL,… --ids FILE",
 		Short: "measure write downtime and failed reads, as during a failover",
-		Long: `Writes to the nodes of --node: a writer that gets no answer, or a refusal, sends the
-same operation to the next node, as a client would. Reads without a retry, bounded,
-from the nodes of --read. What happens to the cluster meanwhile is somebody else's to do:
-kill its leader, which --read should not name, and the report says how long the longest
-time without an acknowledged write was. An interrupt ends it early, with its report.`,
+		Long: `Reports the longest time without an acknowledged write. It writes to the --node nodes; after a
+timeout or an error, it sends the same operation to the next node, as a client would. It also sends
+bounded reads to the --read nodes, without retries.
+
+Cause the fault yourself while it runs: for example, kill the leader, and leave the leader out of
+--read. An interrupt ends the run early and prints the report.`,
 		Example: `  dcann bench gap --node $N1,$N2,$N3 --read $N2,$N3 --ids ids.txt --duration 10s & sleep 3; kill -9 $LEADER; wait`,
 		Args:    cli.Exactly(),
 		RunE: func(c *cobra.Command, _ []string) (err error) {
@@ -107,11 +108,11 @@ time without an acknowledged write was. An interrupt ends it early, with its rep
 
 	c.Flags().StringSliceVar(&nodes, "node", nil, "base URLs of the nodes to write to")
 	c.Flags().StringSliceVar(&read, "read", nil, "base URLs of the nodes to read from")
-	c.Flags().StringVar(&ids, "ids", "", "file of identifiers that dcann bench fill wrote")
-	c.Flags().IntVar(&g.writers, "conns", 16, "connections that write")
-	c.Flags().Float64Var(&g.writeRate, "rate", 0, "writes a second over all connections; 0: as fast as answers come")
-	c.Flags().Float64Var(&g.readRate, "read-rate", 200, "reads a second from each node")
-	c.Flags().DurationVar(&g.duration, "duration", 10*time.Second, "how long")
+	c.Flags().StringVar(&ids, "ids", "", "identifier file written by dcann bench fill")
+	c.Flags().IntVar(&g.writers, "conns", 16, "number of writing connections")
+	c.Flags().Float64Var(&g.writeRate, "rate", 0, "total writes per second; 0 is unlimited")
+	c.Flags().Float64Var(&g.readRate, "read-rate", 200, "reads per second from each node")
+	c.Flags().DurationVar(&g.duration, "duration", 10*time.Second, "how long to run")
 	p.add(c)
 	cli.Required(c, "node", "read", "ids")
 	return c

@@ -18,16 +18,16 @@ func newMembersCommand(a *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "members DID --provider DID",
 		Short: "generate test holders who answer a coalition's questions",
-		Long: `Makes passports that belong to nobody. Each gets a place at a vault, stores a random answer, and
-grants it to the coalition DID, as a wallet would. Their keys are thrown away.
+		Long: `Creates synthetic holders. Each gets a passport and a place at a vault, stores a random answer, and
+grants it to the coalition DID as a wallet would. Their keys are discarded.
 
-The registry, the vaults and the coalition must be of test countries. The coalition must demand
-no identity link.`,
+The registry, the vaults and the coalition must be in test countries. The coalition must not require
+an identity link.`,
 		Example: "  dcann bench members did:dcann:xz:b… --provider did:dcann:xz:b… -n 500",
 		Args:    cli.Exactly("DID"),
 	}
-	providers := c.Flags().StringSlice("provider", nil, "the providers whose vaults they use, in turn")
-	n := c.Flags().IntP("count", "n", 300, "how many")
+	providers := c.Flags().StringSlice("provider", nil, "vault providers to use, round-robin")
+	n := c.Flags().IntP("count", "n", 300, "number of holders")
 	cli.Required(c, "provider")
 	c.RunE = func(c *cobra.Command, args []string) error {
 		if *n < 1 || len(*providers) == 0 {

@@ -27,10 +27,10 @@ type peopleFlags struct {
 }
 
 func (f *peopleFlags) add(c *cobra.Command) {
-	c.Flags().StringVar(&f.seed, "seed", "1", "what the passports' keys follow from")
-	c.Flags().StringVar(&f.country, "country", "", "the registry's country; empty: ask it")
-	c.Flags().StringVar(&f.provider, "provider", "", "DID of the provider that holds the strands; empty: find or make one")
-	c.Flags().StringVar(&f.accreditation, "accreditation-key", "", "key file of the registry, to accredit a provider that is made")
+	c.Flags().StringVar(&f.seed, "seed", "1", "seed for the passports' keys")
+	c.Flags().StringVar(&f.country, "country", "", "the registry's country (default: query the registry)")
+	c.Flags().StringVar(&f.provider, "provider", "", "DID of the provider that hosts the strands (default: find or create one)")
+	c.Flags().StringVar(&f.accreditation, "accreditation-key", "", "the registry's accreditation key file, to accredit a newly created provider")
 }
 
 // people asks the registry for the country and the provider if the flags do not name them.

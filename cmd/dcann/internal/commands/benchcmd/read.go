@@ -20,8 +20,8 @@ type readFlags struct {
 
 func (f *readFlags) add(c *cobra.Command) {
 	f.loadFlags.add(c)
-	c.Flags().StringVar(&f.ids, "ids", "", "file of identifiers that dcann bench fill wrote")
-	c.Flags().StringVar(&f.dist, "dist", uniform, "zipf: 10,000 identifiers by Zipf's law; uniform: all alike")
+	c.Flags().StringVar(&f.ids, "ids", "", "identifier file written by dcann bench fill")
+	c.Flags().StringVar(&f.dist, "dist", uniform, "key distribution: uniform, or zipf (Zipf's law over 10,000 identifiers)")
 	cli.Required(c, "ids")
 }
 
@@ -63,7 +63,7 @@ func newBatchCommand(a *program.Session) *cobra.Command {
 		},
 	}
 	f.add(c)
-	c.Flags().IntVar(&size, "size", 1000, "identifiers a request")
+	c.Flags().IntVar(&size, "size", 1000, "identifiers per request")
 	return c
 }
 

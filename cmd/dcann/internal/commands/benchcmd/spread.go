@@ -19,8 +19,8 @@ func newSpreadCommand(a *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "spread --node URL,URL,…",
 		Short: "benchmark single writes across several nodes",
-		Long: `As dcann bench write, with the connections shared out among the nodes of a cluster
-and the operations in one queue for all. The figures are of all nodes together.`,
+		Long: `Works like dcann bench write, but spreads the connections across a cluster's nodes, with one shared
+queue of operations. The results are totals for all nodes.`,
 		Example: `  dcann bench spread --node http://127.0.0.1:7401,http://127.0.0.1:7402,http://127.0.0.1:7403`,
 		Args:    cli.Exactly(),
 		RunE: func(c *cobra.Command, _ []string) error {
@@ -58,7 +58,7 @@ and the operations in one queue for all. The figures are of all nodes together.`
 
 	f.add(c)
 	p.add(c)
-	c.Flags().IntVar(&presign, "presign", 100_000, "how many operations to sign before the clock starts; 2.5 KB each")
+	c.Flags().IntVar(&presign, "presign", 100_000, "number of operations to sign before timing starts; 2.5 KB each")
 	c.Flags().StringSliceVar(&nodes, "node", nil, "base URLs of the nodes")
 	cli.Required(c, "node")
 	return c

@@ -44,9 +44,8 @@ func newStoreCommand(a *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "store --data DIR",
 		Short: "measure the disk usage of a stopped node",
-		Long: `Opens the state of a node that is not running and tells how large it is and how long a
-snapshot takes. With --compact it then rewrites all of it, as a node does in time, and says
-how long that takes.`,
+		Long: `Opens a stopped node's state, and reports its size and how long a snapshot takes. --compact then
+rewrites the whole state, as a node eventually does, and reports how long that takes.`,
 		Example: `  dcann bench store --data ./d --compact`,
 		Args:    cli.Exactly(),
 		RunE: func(c *cobra.Command, _ []string) error {

@@ -91,9 +91,9 @@ func newVisibleCommand(a *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "visible --node URL,URL,… --ids FILE --accreditation-key KEY",
 		Short: "measure how long a revocation takes to reach every node",
-		Long: `Suspends the provider that dcann bench fill made, and lets it go on, in turn. After each
-statement every node is asked over and over, bounded, for a passport whose strand the
-provider accepted, until it shows the endpoint no more, or again.`,
+		Long: `Repeatedly suspends and reinstates the provider that dcann bench fill created. After each change, it
+polls every node with bounded reads of a passport that has an accepted strand there, until the
+endpoint disappears or reappears.`,
 		Example: `  dcann --registry $N1 bench visible --node $N1,$N2,$N3 --ids ids.txt --accreditation-key d/accreditation.pem`,
 		Args:    cli.Exactly(),
 		RunE: func(c *cobra.Command, _ []string) (err error) {
@@ -124,11 +124,11 @@ provider accepted, until it shows the endpoint no more, or again.`,
 		},
 	}
 
-	c.Flags().StringSliceVar(&nodes, "node", nil, "base URLs of the nodes that shall see it")
-	c.Flags().StringVar(&ids, "ids", "", "file that dcann bench fill --accept 1 or more wrote")
-	c.Flags().StringVar(&key, "accreditation-key", "", "key file of the registry")
-	c.Flags().IntVar(&count, "count", 20, "how many changes")
-	c.Flags().DurationVar(&v.patience, "patience", 30*time.Second, "when to give a node up")
+	c.Flags().StringSliceVar(&nodes, "node", nil, "base URLs of the nodes to poll")
+	c.Flags().StringVar(&ids, "ids", "", "identifier file written by dcann bench fill, with --accept 1 or more")
+	c.Flags().StringVar(&key, "accreditation-key", "", "the registry's accreditation key file")
+	c.Flags().IntVar(&count, "count", 20, "number of status changes")
+	c.Flags().DurationVar(&v.patience, "patience", 30*time.Second, "how long to wait for a node before giving up")
 	cli.Required(c, "node", "ids", "accreditation-key")
 	return c
 }

@@ -28,9 +28,8 @@ func newWriteCommand(a *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "write",
 		Short: "benchmark single writes",
-		Long: `Signs operations before the clock starts, then sends each in a request of its own.
-When they run out before --duration is over, the run ends early: its figures are of
-the time that it took.`,
+		Long: `Signs operations in advance, then sends one per request. If they run out before --duration, the run
+ends early, and the results cover the elapsed time.`,
 		Example: `  dcann bench write --duration 10s --conns 64`,
 		Args:    cli.Exactly(),
 		RunE: func(c *cobra.Command, _ []string) error {
@@ -62,9 +61,9 @@ the time that it took.`,
 
 	f.add(c)
 	p.add(c)
-	c.Flags().IntVar(&presign, "presign", 100_000, "how many operations to sign before the clock starts; 2.5 KB each")
-	c.Flags().BoolVar(&again, "again", false, "send them again and again: for a reference that looks at nothing")
-	c.Flags().StringVar(&sample, "sample", "", "send one operation only and write the answer, headers and body, to this file")
+	c.Flags().IntVar(&presign, "presign", 100_000, "number of operations to sign before timing starts; 2.5 KB each")
+	c.Flags().BoolVar(&again, "again", false, "resend the same operations in a loop, for a baseline server that validates nothing")
+	c.Flags().StringVar(&sample, "sample", "", "send one operation, and write the response headers and body to this file")
 	return c
 }
 
@@ -151,9 +150,9 @@ type loadFlags struct {
 }
 
 func (f *loadFlags) add(c *cobra.Command) {
-	c.Flags().IntVar(&f.conns, "conns", 64, "connections")
-	c.Flags().DurationVar(&f.duration, "duration", 10*time.Second, "how long")
-	c.Flags().Float64Var(&f.rate, "rate", 0, "requests a second over all connections; 0: as fast as answers come")
+	c.Flags().IntVar(&f.conns, "conns", 64, "number of connections")
+	c.Flags().DurationVar(&f.duration, "duration", 10*time.Second, "how long to run")
+	c.Flags().Float64Var(&f.rate, "rate", 0, "total requests per second; 0 is unlimited")
 }
 
 func (f *loadFlags) target(a *program.Session) (host, error) {

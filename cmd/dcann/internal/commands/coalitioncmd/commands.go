@@ -33,11 +33,11 @@ func NewCommand(a *program.Session) *cobra.Command {
 	c := serving.Command(Kind, a, &cobra.Command{
 		Use:   "coalition --coalition DID --sign-key FILE --questions FILE --class CLASS --data DIR",
 		Short: "run a server that publishes statistics for peer comparison",
-		Long: `Runs a coalition until it is interrupted. On its accredited domain it serves an offer and its
-questions. People who accept keep their answers in their own vaults. After each period the
-coalition reads them, and publishes a table of counts with noise. It stores no answer.
+		Long: `Runs a coalition, which serves an offer and its questions on its accredited domain. Holders who
+accept store their answers in their own vaults. After each period, the coalition reads the answers
+and publishes a table of counts with added noise. It stores no answers.
 
-It needs --trust, or --zone and --zone-root, as a gate does.`,
+Like a gate, it needs --trust, or --zone and --zone-root.`,
 		Example: `  dcann coalition --coalition did:dcann:fr:b… --sign-key sign.pem --questions savings.json \
     --class AgeRange,FinancialStatus --data ./coalition --trust trust.txt
   dcann coalition --config /etc/dcann/coalition.yaml`,
@@ -50,8 +50,8 @@ func newStatusCommand(a *program.Session) *cobra.Command {
 	return serving.Operating(Kind, a, &cobra.Command{
 		Use:   "status",
 		Short: "show the members at each vault, and when the next table is due",
-		Long: `Shows what the running coalition found when it last asked the vaults. These numbers have no
-noise: whoever gets them can tell when one person joins. Keep them to yourself.`,
+		Long: `Shows the results of the running coalition's last poll of the vaults. Keep these numbers private:
+they have no added noise, so they reveal when a single person joins.`,
 		Example: "  dcann coalition status --config coalition.yaml",
 		Args:    cli.Exactly(),
 	}, func(ctx context.Context, o *server.Operator, _ []string) error {
@@ -118,16 +118,16 @@ func newPublishCommand(a *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "publish",
 		Short: "read all answers now, and publish the table of this period",
-		Long: `Publishes the next table now, and does not wait for the end of its period. A period has only
-one table, so people who answer later count in the next one. Below 200 members no group can be
-compared: it then warns, and prompts first in a terminal.
+		Long: `Publishes the current period's table now, before the period ends. Each period has only one table, so
+later answers count towards the next. With fewer than 200 members, no group can be compared, so the
+command warns, and prompts in a terminal.
 
-If a vault is away, nothing is published and the exit code is 3.`,
+If a vault is unreachable, nothing is published and the exit code is 3.`,
 		Example: "  dcann coalition publish --config coalition.yaml",
 		Args:    cli.Exactly(),
 	}
-	partial := c.Flags().Bool("partial", false, "publish without the answers that cannot be read now, and without any vault beyond max-members")
-	yes := c.Flags().BoolP("yes", "y", false, "do not ask")
+	partial := c.Flags().Bool("partial", false, "publish without unreadable answers, and without vaults that exceed max-members")
+	yes := c.Flags().BoolP("yes", "y", false, "skip the confirmation prompt")
 	return serving.Operating(Kind, a, c, func(ctx context.Context, o *server.Operator, _ []string) (err error) {
 		var asked bool
 		if a.Interactive() && !*yes {

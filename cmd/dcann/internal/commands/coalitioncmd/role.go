@@ -52,15 +52,15 @@ type role struct {
 func (r *role) Add(s *server.Settings) {
 	f := s.Flags
 	f.StringVar(&r.questions, "questions", "", "JSON file with the questions and their ranges")
-	f.StringVar(&r.purpose, "purpose", "NonCommercialResearch", "purpose in the offer; the record needs it as an accredited use")
-	f.StringSliceVar(&r.classes, "class", nil, "classes of the data that the questions ask for")
+	f.StringVar(&r.purpose, "purpose", "NonCommercialResearch", "the offer's purpose; must be an accredited use in the record")
+	f.StringSliceVar(&r.classes, "class", nil, "data classes that the questions cover")
 	f.StringSliceVar(&r.tags, "tag", []string{"compare"}, "tags of the offer")
 	f.StringVar(&r.link, "link", "", "identity link that members must show: passport, mobile, broadband or bank (default: none)")
-	f.IntVar(&r.days, "days", 365, "life of a member's grant")
-	f.DurationVar(&r.config.Poll, "poll", 15*time.Minute, "how often vaults are asked who has joined and left: 1s to 24h")
-	f.DurationVar(&r.config.Wait, "wait", 6*time.Hour, "how long a table waits for a vault that is away: 0 to 168h")
-	f.IntVar(&r.config.MaxMembers, "max-members", 100_000, "members at one vault; while a vault has more, no table is published")
-	f.BoolVar(&r.private, "allow-private", false, "reach vaults at private addresses too")
+	f.IntVar(&r.days, "days", 365, "validity of a member's grant in days")
+	f.DurationVar(&r.config.Poll, "poll", 15*time.Minute, "how often to poll vaults for members who joined or left: 1s to 24h")
+	f.DurationVar(&r.config.Wait, "wait", 6*time.Hour, "how long a table waits for an unreachable vault: 0 to 168h")
+	f.IntVar(&r.config.MaxMembers, "max-members", 100_000, "maximum members per vault; no table is published while a vault exceeds it")
+	f.BoolVar(&r.private, "allow-private", false, "allow vaults at private addresses")
 	process.Mark(f, process.IsPath, "questions")
 }
 

@@ -30,21 +30,21 @@ type askFlags struct {
 
 func (r *askFlags) add(f *pflag.FlagSet) {
 	r.flags = f
-	f.StringVar(&r.Purpose, "purpose", "", "what the data is wanted for, such as ServicePersonalisation")
-	f.StringSliceVar(&r.Class, "class", nil, "classes of the data, such as PurchasesAndSpendingHabit")
-	r.shapes.Add(f, "only the records of these shapes, such as purchase; adds their classes to --class")
-	f.StringSliceVar(&r.actions, "action", []string{string(grant.Read)}, "read, append or both; with read also subscribe, to be told of changes")
-	f.StringArrayVar(&r.links, "link", nil, "`KIND[:CLAIM,…]`: an identity link, such as mobile:phone_number; once for each kind")
-	f.StringVar(&r.assurance, "assurance", "", "the lowest level of a link that you take: low, substantial or high (default: any)")
-	f.StringVar(&r.life, "life", "", "how long the grant lasts, such as P90D; at most "+grant.MaxLife.String())
-	f.StringVar(&r.frequency, "frequency", "", "at most so many accesses in so many days, such as 4/P30D")
-	f.StringVar(&r.retention, "retention", "", "promise to keep the data at most so long, such as P90D")
-	f.StringVar(&r.Onward, "onward", "", "promise to pass the data on only to: none or processors")
+	f.StringVar(&r.Purpose, "purpose", "", "why you need the data, such as ServicePersonalisation")
+	f.StringSliceVar(&r.Class, "class", nil, "data classes, such as PurchasesAndSpendingHabit")
+	r.shapes.Add(f, "limit to records of these shapes, such as purchase; adds their classes to --class")
+	f.StringSliceVar(&r.actions, "action", []string{string(grant.Read)}, "read, append or both; add subscribe to read for change notifications")
+	f.StringArrayVar(&r.links, "link", nil, "`KIND[:CLAIM,…]`: request an identity link, such as mobile:phone_number; once per kind")
+	f.StringVar(&r.assurance, "assurance", "", "minimum assurance level of a link: low, substantial or high (default: any)")
+	f.StringVar(&r.life, "life", "", "grant duration, such as P90D; at most "+grant.MaxLife.String())
+	f.StringVar(&r.frequency, "frequency", "", "maximum accesses per period, such as 4/P30D")
+	f.StringVar(&r.retention, "retention", "", "maximum time that you promise to retain the data, such as P90D")
+	f.StringVar(&r.Onward, "onward", "", "who you may share the data with: none or processors")
 	f.StringVar(&r.terms, "terms", "", "`URL` of your terms; needs --terms-file")
-	f.StringVar(&r.termsFile, "terms-file", "", "`file` with the terms as they are served there; its SHA-256 is signed")
+	f.StringVar(&r.termsFile, "terms-file", "", "local `file` identical to the served terms; its SHA-256 is signed")
 	f.StringVar(&r.pay, "pay", "", "promise money: AMOUNT/CURRENCY/PER, such as 2.50/EUR/P30D; PER may be once or access")
-	f.IntVar(&r.discount, "discount", 0, "promise a discount of so many `percent`")
-	f.StringVar(&r.RedirectURI, "redirect-uri", "", "`URL` that gets the answer, on your accredited domain")
+	f.IntVar(&r.discount, "discount", 0, "promise a discount, in `percent`")
+	f.StringVar(&r.RedirectURI, "redirect-uri", "", "`URL` that receives the response, on your accredited domain")
 }
 
 // signInAlone reports whether the flags ask for a sign-in, and say nothing of a permission.

@@ -24,14 +24,14 @@ type companyOptions struct {
 }
 
 func (a *companyOptions) addKeyFlags(c *cobra.Command) {
-	c.Flags().StringVar(&a.keyFile, "key", "", "key file of a sign key that the company's record lists")
+	c.Flags().StringVar(&a.keyFile, "key", "", "signing key file; must be listed in the company's record")
 	a.session.Zone.Add(c.Flags())
 }
 
 // addVaultFlags completes a command that reaches a vault. c must have its RunE.
 func (a *companyOptions) addVaultFlags(c *cobra.Command) *cobra.Command {
 	a.addKeyFlags(c)
-	c.Flags().BoolVar(&a.private, "allow-private", false, "reach a vault at a private or loopback address (DCANN_ALLOW_PRIVATE)")
+	c.Flags().BoolVar(&a.private, "allow-private", false, "allow vaults at private or loopback addresses (DCANN_ALLOW_PRIVATE)")
 	c.PreRunE = func(c *cobra.Command, _ []string) error { return a.session.FromEnv(c.Flags().Lookup("allow-private")) }
 	cli.Required(c, "key")
 	return c

@@ -21,10 +21,12 @@ import (
 // NewFetchCommand returns dcann fetch.
 func NewFetchCommand(s *program.Session) *cobra.Command {
 	return cli.Group("fetch", "access a holder's data under a grant",
-		`These commands find the person's vault by proved records, so they need a trust file or a root zone.
+		`These commands locate the holder's vault through verified records, so they need a trust file or a
+root zone.
 
-GRANT is a file with what dcann fetch grant has printed. If the person renews the grant or changes
-her vault, the grant has a successor. The commands verify it, use it, and add it to that file.`,
+GRANT is a file with the output of dcann fetch grant. If the holder renews the grant or changes
+vaults, a successor replaces the grant. The commands verify the successor, use it, and append it to
+the file.`,
 		newFetchGrantCommand(s), newFetchListCommand(s), newFetchGetCommand(s), newFetchRecordsCommand(s),
 		newFetchAppendCommand(s), newFetchReceiptsCommand(s), newFetchSuccessorCommand(s), newFetchGiveUpCommand(s))
 }
@@ -39,16 +41,16 @@ func newFetchGrantCommand(s *program.Session) *cobra.Command {
 	return opts.addVaultFlags(&cobra.Command{
 		Use:   "grant --key FILE LINK ANSWER",
 		Short: "verify a holder's answer to a request; prints the grant",
-		Long: `LINK is what dcann request has printed for this person. ANSWER is the URL at which she came
-back. The grant is fetched from her vault. It is printed if a proved key of her passport has
-signed it, and it says what was asked. If she said no, the exit code is 1.
+		Long: `Fetches a grant from the holder's vault, and prints it if it matches the request and is signed by a
+verified key of the holder's passport. LINK is the output of dcann request for this holder. ANSWER
+is the URL that the holder was redirected to. The exit code is 1 if the holder denied the request.
 
-The identity links that were asked for are verified too. Their claims go to standard error, and
-with -o json into the member links.
+Requested identity links are also verified. Their claims go to standard error, or to the "links"
+member with -o json.
 
-If LINK asks for a sign-in, that is verified too, and the grant may be an earlier one that covers
-the request. For a sign-in alone, her passport is printed. The command keeps no state: take each
-LINK only once, and only from the session that you made it for.`,
+If LINK requests a sign-in, that is verified too, and the grant may be an existing one that covers
+the request. For a sign-in alone, the command prints the holder's passport identifier. It keeps no
+state, so you must accept each LINK only once, and only from the session that it was created for.`,
 		Example: `  dcann fetch grant --key sign.pem "$link" 'https://shop.example/back?state=…' > alice.grant`,
 		Args:    cli.Exactly("LINK", "ANSWER"),
 		RunE: func(c *cobra.Command, args []string) error {

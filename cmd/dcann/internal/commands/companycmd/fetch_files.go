@@ -47,7 +47,7 @@ func newFetchListCommand(s *program.Session) *cobra.Command {
 	return opts.addVaultFlags(&cobra.Command{
 		Use:         "ls --key FILE GRANT",
 		Short:       "list the files that a grant lets you read",
-		Long:        `Prints the URL of each file; -o json adds name, size and time. A listing is an access, like a read.`,
+		Long:        `Prints each file's URL; -o json adds the name, size and time. A listing counts as an access.`,
 		Example:     `  dcann fetch ls --key sign.pem alice.grant`,
 		Args:        cli.Exactly("GRANT"),
 		Annotations: map[string]string{program.OnlyReads: "yes"},
@@ -89,8 +89,8 @@ func newFetchGetCommand(s *program.Session) *cobra.Command {
 	return opts.addVaultFlags(&cobra.Command{
 		Use:   "get --key FILE GRANT NAME|URL",
 		Short: "read a file under a grant",
-		Long: `Prints a file as it is, also with -o json. A terminal gets only what it can show. If the
-grant has one strand, the file's name is enough.`,
+		Long: `Prints a file unchanged, even with -o json. In a terminal, it prints only displayable content. If
+the grant covers one strand, the file name is enough.`,
 		Example: `  dcann fetch get --key sign.pem alice.grant 2026.json`,
 		Args:    cli.Exactly("GRANT", "NAME|URL"),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -173,14 +173,15 @@ func newFetchAppendCommand(s *program.Session) *cobra.Command {
 	c := opts.addVaultFlags(&cobra.Command{
 		Use:   "append --key FILE GRANT FILE",
 		Short: "append a file or records to a holder's strand; prints the new file's name",
-		Long: `Adds a file under a grant with the action append; - is standard input. The vault's receipt is
-verified, with the SHA-256 of the content. Each call adds a file. If no answer comes, a note stays
-beside GRANT, and the same command again adds the file only if the vault has no receipt of it.
+		Long: `Uploads a new file under a grant that has the append action, and verifies the vault's receipt
+against the content's SHA-256. FILE can be - for standard input. Each call adds a file. If the vault
+does not respond, a note is saved next to GRANT, and rerunning the command uploads the file only if
+the vault has no receipt for it.
 
-With --shape, FILE has one record on each line, and the grant must name that shape. If all
-records are valid, they are signed with your key, and added as one file for each month. Each
-file is an access. With -o json, each receipt is a line. It is safe to repeat the command:
-dcann fetch records gives a signed line once.`,
+With --shape, FILE has one record per line, and the grant must cover that shape. If all records are
+valid, they are signed with your key and uploaded as one file per month. Each file counts as an
+access. -o json prints one receipt per line. Rerunning is safe, because dcann fetch records skips
+duplicate signed lines.`,
 		Example: `  dcann fetch append --key sign.pem alice.grant order.json
   dcann fetch append --key sign.pem --shape purchase alice.grant orders.ndjson`,
 		Args: cli.Exactly("GRANT", "FILE"),
@@ -194,8 +195,8 @@ dcann fetch records gives a signed line once.`,
 		},
 	})
 	c.Flags().StringVar(&opts.location, "location", "", "`URL` of the strand, if the grant has several")
-	c.Flags().StringVar(&opts.mediaType, "type", "", "media type (default: by the file's extension)")
-	c.Flags().StringVar(&opts.shape, "shape", "", "check, sign and add records of this `shape`, such as purchase")
+	c.Flags().StringVar(&opts.mediaType, "type", "", "media type (default: from the file extension)")
+	c.Flags().StringVar(&opts.shape, "shape", "", "validate, sign and append records of this `shape`, such as purchase")
 	return c
 }
 

@@ -33,10 +33,12 @@ func newFetchReceiptsCommand(s *program.Session) *cobra.Command {
 	c := opts.addVaultFlags(&cobra.Command{
 		Use:   "receipts --key FILE GRANT",
 		Short: "list the receipts of all your grants at one vault",
-		Long: `Lists what the vault has signed about your grants, oldest first: given, read, added to,
-revoked, replaced, or restored from a backup. Each signature and each chain is checked. If a receipt
-is missing, out of order, or void because its key was stolen, the list goes on, and the exit
-code is 1. With -o json, each receipt is a line.`,
+		Long: `Lists the vault's signed receipts for your grants, oldest first: given, read, appended to, revoked,
+replaced, or restored from a backup. It verifies every signature and chain. -o json prints one
+receipt per line.
+
+If a receipt is missing, out of order, or void because its key was stolen, the listing continues and
+the exit code is 1.`,
 		Example:     `  dcann fetch receipts --key sign.pem alice.grant`,
 		Args:        cli.Exactly("GRANT"),
 		Annotations: map[string]string{program.OnlyReads: "yes"},
@@ -45,7 +47,7 @@ code is 1. With -o json, each receipt is a line.`,
 			return runFetchReceipts(c.Context(), opts)
 		},
 	})
-	c.Flags().StringVar(&opts.after, "after", "", "only those after the receipt with this `cursor`, which -o json shows")
+	c.Flags().StringVar(&opts.after, "after", "", "list only receipts after this `cursor`, from -o json")
 	return c
 }
 
@@ -94,7 +96,7 @@ func newFetchGiveUpCommand(s *program.Session) *cobra.Command {
 	return opts.addVaultFlags(&cobra.Command{
 		Use:     "give-up --key FILE GRANT",
 		Short:   "give up a grant that you no longer need",
-		Long:    `Ends the grant, or its successor, for good. The person sees that in her receipts.`,
+		Long:    `Permanently ends the grant, or its successor. The holder sees this in their receipts.`,
 		Example: `  dcann fetch give-up --key sign.pem alice.grant`,
 		Args:    cli.Exactly("GRANT"),
 		RunE: func(c *cobra.Command, args []string) error {

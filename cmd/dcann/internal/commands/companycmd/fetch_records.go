@@ -27,14 +27,14 @@ func newFetchRecordsCommand(s *program.Session) *cobra.Command {
 	c := opts.addVaultFlags(&cobra.Command{
 		Use:   "records --key FILE GRANT SHAPE",
 		Short: "read the records of a shape and their signers, as NDJSON or CSV",
-		Long: `Prints the valid records of a shape, oldest month first. Each is a line of JSON with the members
-record, source, file and signature: valid, none, void or unchecked. A valid signature has
-a signer, and a void or unchecked one has a reason. -o csv prints the shape's members as columns.
-Bad lines are skipped, and counted on standard error. All reads of a strand within an hour are
-one access. Months that all lie before the grant's first are refused.
+		Long: `Prints the valid records of a shape, oldest month first. Each is a JSON line with the members
+record, source, file and signature. signature is valid (with a signer), none, or void or unchecked
+(with a reason). -o csv prints the shape's fields as columns. All reads of a strand within an hour
+count as one access.
 
-If a signer's record cannot be proved now, or a file is damaged, the other records are printed,
-and the exit code is not 0.`,
+Invalid lines are skipped, and counted on standard error. A range that ends before the grant's first
+month is rejected. If a signer's record cannot be verified now, or a file is damaged, the other
+records are printed and the exit code is nonzero.`,
 		Example: `  dcann fetch records --key sign.pem alice.grant purchase
   dcann fetch records --key sign.pem --from 2026-01 --to 2026-03 -o csv alice.grant purchase > alice.csv`,
 		Args:        cli.Exactly("GRANT", "SHAPE"),

@@ -22,9 +22,9 @@ func newFetchSuccessorCommand(s *program.Session) *cobra.Command {
 	return opts.addVaultFlags(&cobra.Command{
 		Use:   "successor --key FILE GRANT NAME PROVIDER",
 		Short: "fetch the grant that replaces one whose vault is gone",
-		Long: `A dead vault cannot say where a grant went, so the person tells you the NAME of the new grant
-and its PROVIDER. The new grant is fetched from there. It is printed, and added to the file GRANT,
-if she has signed it as the successor of that grant, with the same terms.`,
+		Long: `Fetches a replacement grant when the old vault is gone and cannot redirect you. Get the new grant's
+NAME and PROVIDER from the holder. If the holder signed it as the successor of GRANT, with the same
+terms, it is printed and appended to the GRANT file.`,
 		Example: `  dcann fetch successor --key sign.pem alice.grant bciq… did:dcann:xz:b…`,
 		Args:    cli.Exactly("GRANT", "NAME", "PROVIDER"),
 		RunE: func(c *cobra.Command, args []string) error {

@@ -18,8 +18,8 @@ import (
 // NewOfferCommand returns dcann offer, with the commands of a company.
 func NewOfferCommand(s *program.Session) *cobra.Command {
 	return cli.Group("offer", "publish offers as a company, or find and accept them as a holder",
-		`An offer asks anybody for data, and says what she gets. A company keeps its offers in a file,
-and serves that at https://DOMAIN`+grant.PathOffers+`. The hosts of wallets collect these files.
+		`An offer is a public request for data that says what the holder gets in return. A company serves its
+offers as a file at https://DOMAIN`+grant.PathOffers+`, where wallet hosts collect them.
 
 Companies use add, list, withdraw, renew, check and take. Holders use find, show and accept.`,
 		newOfferAddCommand(s), newOfferListCommand(s), newOfferWithdrawCommand(s), newOfferRenewCommand(s),
@@ -27,7 +27,7 @@ Companies use add, list, withdraw, renew, check and take. Holders use find, show
 }
 
 func addFileFlag(c *cobra.Command, path *string) {
-	c.Flags().StringVar(path, "file", "dcann-offers", "`file` with your offers, which your web server serves")
+	c.Flags().StringVar(path, "file", "dcann-offers", "offers `file` that your web server serves")
 }
 
 func addValidFlag(c *cobra.Command, valid *time.Duration) {
@@ -51,7 +51,7 @@ func newOfferListCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:         "list",
 		Short:       "list the offers in your file",
-		Long:        "Lists the offers in the file, without a network. dcann offer check says which of them wallets take.",
+		Long:        "Lists the offers in the file, offline. To see which ones wallets accept, use dcann offer check.",
 		Example:     "  dcann offer list --file /srv/www" + grant.PathOffers,
 		Args:        cli.Exactly(),
 		Annotations: map[string]string{program.OnlyReads: "yes"},
@@ -80,8 +80,8 @@ func newOfferWithdrawCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "withdraw ID…",
 		Short: "remove offers from your file",
-		Long: `Takes offers out of the file. The hosts of wallets drop them when they next ask, usually within
-ten minutes. Grants that were given go on, and so does what you have promised in them.`,
+		Long: `Removes offers from the file. Wallet hosts drop them at their next poll, usually within ten minutes.
+Existing grants, and your promises in them, stay in force.`,
 		Example: "  dcann offer withdraw city-bike",
 		Args:    cli.AtLeast("ID"),
 	}

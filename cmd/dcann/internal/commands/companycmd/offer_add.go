@@ -30,20 +30,19 @@ func newOfferAddCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "add --key FILE --id ID --title TEXT --tag TAG --purpose PURPOSE --class CLASS --life DAYS … DID",
 		Short: "sign an offer, and add it to your file",
-		Long: `Signs an offer of the company DID, and adds it to the file, which it makes if there is none.
-The offer is first checked as a wallet will check it. One with the same --id is replaced.
+		Long: `Signs an offer for the company DID, and adds it to the offers file, creating the file if needed. It
+first validates the offer as a wallet would. An existing offer with the same --id is replaced.
 
-Wallets match the tags and the words of the title with what people look for. So give tags in
-the languages of your customers.`,
+Wallets match the tags and title against holders' wishes, so use tags in your customers' languages.`,
 		Example: `  dcann offer add --key sign.pem --id city-bike --title "10 % off a city bicycle" --tag bicycle,fahrrad \
       --purpose ServicePersonalisation --class PurchasesAndSpendingHabit --life P90D --discount 10 \
       --redirect-uri https://shop.example/accepted did:dcann:xz:b…`,
 		Args: cli.Exactly("DID"),
 	}
 	opts.add(c.Flags())
-	c.Flags().StringVar(&opts.listing.ID, "id", "", "your name for the offer, such as city-bike; grants that accept it have it")
-	c.Flags().StringVar(&opts.listing.Title, "title", "", "what people read, in at most 100 characters")
-	c.Flags().StringSliceVar(&opts.listing.Tags, "tag", nil, "1 to 16 words that say what it is about: a-z, 0-9 and -")
+	c.Flags().StringVar(&opts.listing.ID, "id", "", "your name for the offer, such as city-bike; recorded in the resulting grants")
+	c.Flags().StringVar(&opts.listing.Title, "title", "", "title shown to holders, at most 100 characters")
+	c.Flags().StringSliceVar(&opts.listing.Tags, "tag", nil, "1 to 16 keywords, using a-z, 0-9 and -")
 	addFileFlag(c, &opts.file)
 	addValidFlag(c, &opts.valid)
 	opts.addKeyFlags(c)

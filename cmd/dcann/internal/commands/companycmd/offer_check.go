@@ -24,17 +24,17 @@ func newOfferCheckCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "check DID",
 		Short: "verify the offers published on a company's domain",
-		Long: `Fetches the offers from the accredited domain of the company DID, as the host of a wallet does,
-and judges each line. If a wallet would leave one out, it says why, and the exit code is 1.
-With --file, it judges that file instead.`,
+		Long: `Fetches the offers from the accredited domain of the company DID, as a wallet host does, and
+validates each line. If a wallet would skip an offer, the command says why, and the exit code is 1.
+--file validates a local file instead.`,
 		Example:     "  dcann offer check did:dcann:xz:b…",
 		Args:        cli.Exactly("DID"),
 		Annotations: map[string]string{program.OnlyReads: "yes"},
 	}
 
-	c.Flags().StringVar(&opts.file, "file", "", "`file` to judge, in place of what the domain serves")
+	c.Flags().StringVar(&opts.file, "file", "", "validate this `file` instead of the published one")
 	c.Flags().BoolVar(&opts.private, "allow-private", false,
-		"reach a domain at a private or loopback address; the hosts of wallets never do")
+		"allow domains at private or loopback addresses, which wallet hosts never do")
 	s.Zone.Add(c.Flags())
 	c.RunE = func(c *cobra.Command, args []string) error {
 		opts.company = args[0]

@@ -28,9 +28,9 @@ func newOfferRenewCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "renew --key FILE [ID…]",
 		Short: "renew the offers in your file",
-		Long: `Signs offers anew, so that they are valid from now. Without IDs, it renews all offers that have
-not expired. Run it each week from a timer, and after a change of your key. An offer that a
-wallet would refuse stays as it is, and the exit code is 1.`,
+		Long: `Re-signs offers so that their validity starts now. Without IDs, it renews all unexpired offers. Run
+it weekly from a timer, and after changing your key. An offer that a wallet would reject is left
+unchanged, and the exit code is 1.`,
 		Example: "  dcann offer renew --key sign.pem --file /srv/www" + grant.PathOffers,
 		Args:    cobra.ArbitraryArgs,
 	}

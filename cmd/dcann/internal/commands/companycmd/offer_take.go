@@ -22,12 +22,12 @@ func newOfferTakeCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "take --key FILE ANSWER",
 		Short: "fetch and print the grant of a holder who has accepted an offer",
-		Long: `Takes the link by which a browser has come to the redirect URI of an offer. It fetches the
-grant from her vault, verifies it, and compares it with the offer in the file. Keep what it
-prints, for dcann fetch.
+		Long: `Fetches the grant from the holder's vault, verifies it against the offer in your file, and prints
+it. Save the output for dcann fetch. ANSWER is the URL with which the holder's browser reached the
+offer's redirect URI.
 
-Do not attach the grant to that browser's session or account: a person can pass her link on
-to somebody else. The grant itself names its passport.`,
+Do not attach the grant to that browser's session or account, because holders can forward their
+links. Use the passport named in the grant.`,
 		Example: `  dcann offer take --key sign.pem "$answer" > alice.grant`,
 		Args:    cli.Exactly("ANSWER"),
 	}

@@ -28,22 +28,22 @@ func NewRequestCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "request --key FILE --purpose PURPOSE --class CLASS --life DAYS --redirect-uri URL … DID",
 		Short: "create a permission request; prints the link for the holder",
-		Long: `Signs a request of the company DID, and prints it for the person's wallet. It is first checked
-as her wallet will check it: purpose, classes and bounds must lie within one accredited use,
-and the answer must go to the accredited domain.
+		Long: `Signs a request from the company DID, and prints it for the holder's wallet. It first validates the
+request as the wallet will: the purpose, classes and limits must fit one accredited use, and the
+response must go to the accredited domain.
 
-Make a request for each person, and keep it: dcann fetch grant compares her answer with it.
-To compare it in your own code, use -o json, which prints the state and the nonce beside the link.
+Create one request per holder, and save it: dcann fetch grant checks the response against it. To
+check the response in your own code, use -o json, which also prints the state and the nonce.
 
---shape asks only for records of a known form, which dcann shape list has, and --since only for
-those from a month on. She may choose a later month. A wallet of an earlier release refuses both.
+--shape requests only records of a known schema (see dcann shape list), and --since only those from
+a given month on. The holder can choose a later month. Wallets without shape support reject both.
 
---link asks for an identity that an attestor has confirmed: a kind, and after a colon the claims
-that you need. With ? at its end, she may withhold a claim. Without --class, you ask for links
-alone. Your accredited use needs the class of each claim.
+--link requests an attested identity: a kind, then a colon and the claims that you need. A trailing
+? makes a claim optional. Without --class, the request is for links only. Your accredited use must
+include each claim's class.
 
---sign-in asks her to prove that she holds her passport. She then gives no new grant if a live one
-covers the request. For a sign-in alone, leave out all flags of a permission.`,
+--sign-in asks the holder to prove control of their passport. No new grant is created if a live one
+covers the request. For a sign-in alone, omit all permission flags.`,
 		Example: `  dcann request --key sign.pem --purpose ServicePersonalisation --class PurchasesAndSpendingHabit \
       --life P90D --redirect-uri https://shop.example/back --wallet-url https://wallet.example/ did:dcann:xz:b…
   dcann request --key sign.pem --purpose ServicePersonalisation --shape purchase --since 2026-01 \
@@ -55,11 +55,11 @@ covers the request. For a sign-in alone, leave out all flags of a permission.`,
 	}
 	f := c.Flags()
 	opts.add(f)
-	f.BoolVar(&opts.SignIn, "sign-in", false, "ask her to sign in; dcann fetch grant verifies that")
-	f.StringVar(&opts.State, "state", "", "comes back in the answer (default: random)")
+	f.BoolVar(&opts.SignIn, "sign-in", false, "request a sign-in, which dcann fetch grant verifies")
+	f.StringVar(&opts.State, "state", "", "value to return in the response (default: random)")
 	f.StringVar(&opts.walletURL, "wallet-url", "",
-		"`URL` of a wallet that the link opens (default: print the request alone, to be copied)")
-	f.DurationVar(&opts.valid, "valid", time.Hour, "how long the request can be answered, at most 720h")
+		"`URL` of the wallet that the link opens (default: print only the request, for pasting)")
+	f.DurationVar(&opts.valid, "valid", time.Hour, "how long the request is valid, at most 720h")
 	opts.addKeyFlags(c)
 	c.RunE = func(c *cobra.Command, args []string) error {
 		opts.company = args[0]

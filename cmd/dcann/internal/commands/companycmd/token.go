@@ -19,8 +19,8 @@ func NewTokenCommand(s *program.Session) *cobra.Command {
 	return opts.addVaultFlags(&cobra.Command{
 		Use:   "token --key FILE GRANT",
 		Short: "get an access token for a grant, for curl and other clients",
-		Long: `Prints a bearer token that is valid for a few minutes, and names the locations that take it. Anybody
-with the token can use the grant, so send it nowhere else. GRANT is as for dcann fetch.`,
+		Long: `Prints a bearer token that is valid for a few minutes, and the locations that accept it. Anyone with
+the token can use the grant, so send it nowhere else. For GRANT, see dcann fetch.`,
 		Example: `  curl -H "Authorization: Bearer $(dcann token --key sign.pem alice.grant)" https://vault.example/s/k3v…/`,
 		Args:    cli.Exactly("GRANT"),
 		RunE: func(c *cobra.Command, args []string) error {

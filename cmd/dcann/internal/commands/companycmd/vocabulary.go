@@ -31,10 +31,9 @@ func NewVocabularyCommand(s *program.Session) *cobra.Command {
 	return &cobra.Command{
 		Use:   "vocabulary [WORD…]",
 		Short: "search the vocabulary of data classes and purposes",
-		Long: `Lists the terms that --class, --purpose and --use take: those of the W3C Data Privacy
-Vocabulary. With words, it lists the terms that have all of them, and the terms directly below.
-"special" marks a special category of data in the sense of Article 9 of the GDPR.
-If no term is found, the exit code is 1.`,
+		Long: `Lists the W3C Data Privacy Vocabulary terms that --class, --purpose and --use accept. With WORD
+arguments, it lists the terms that match all of them, and their direct children. "special" marks a
+special category of data under GDPR Article 9. The exit code is 1 if nothing matches.`,
 		Example: `  dcann vocabulary health
   dcann vocabulary -o json`,
 		RunE: func(_ *cobra.Command, words []string) error {

@@ -26,27 +26,26 @@ func NewCommand(a *program.Session, kinds ...process.Kind) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "check [FILE…]",
 		Short: "validate a server's configuration file and the files it refers to",
-		Long: `Reads each file as its server would at a start, and the keys, certificates, policy, trust file and
-root that it names. Run it on the server's machine and as its user, before a restart. The server may
-be running. The exit code is 2 if anything is wrong.
+		Long: `Validates each file as its server would at startup, including the keys, certificates, policy, trust
+file and zone root that it refers to. Run it before a restart, on the server's machine and as the
+server's user. The server can be running. The exit code is 2 if anything is wrong.
 
-It changes nothing and asks nobody, so it does not try addresses, the data, or a gate's database and
-bucket. It does find one address in two settings. The names of the settings tell whose file it is.
+The server type is detected from the setting names. The command changes nothing and makes no
+connections, so it does not test addresses, data, or a gate's database and bucket. It does detect an
+address that is used in two settings.
 
---show lists the settings that the next start would use, with the defaults. A running server may
-still use earlier ones. It hides passwords and the queries of URLs, and shows only the names in a
-nested setting.
+--show lists the settings for the next start, including defaults; a running server may still use
+older ones. It hides passwords and URL query strings, and shows only the names in nested settings.
 
-The default is the file that DCANN_CONFIG names, as in a container. DCANN_* variables count for that
-file, and for no other.`,
+FILE defaults to DCANN_CONFIG, as in a container. DCANN_* variables apply only to that file.`,
 		Example: `  dcann config check D/*/node.yaml
   dcann config check --show /etc/dcann/node.yaml
   dcann config check --server gate /etc/dcann/gate.yaml`,
 		Args:        cobra.ArbitraryArgs,
 		Annotations: map[string]string{program.OnlyReads: "yes"},
 	}
-	c.Flags().StringArrayVar(&flagged, "config", nil, "a `file` to check, as its server takes it")
-	c.Flags().StringVar(&name, "server", "", strings.Join(names, ", ")+" (default: the one that has the file's settings)")
+	c.Flags().StringArrayVar(&flagged, "config", nil, "a configuration `file` to check, passed as to its server")
+	c.Flags().StringVar(&name, "server", "", strings.Join(names, ", ")+" (default: detected from the settings)")
 	c.Flags().BoolVar(&show, "show", false, "print the settings that the next start would use, without secrets")
 	cli.Choices(c, "server", names...)
 	c.RunE = func(c *cobra.Command, args []string) error {

@@ -57,10 +57,10 @@ func newBackupCommand(a *program.Session) *cobra.Command {
 	c := serving.Operating(Kind, a, &cobra.Command{
 		Use:   "backup --config FILE [--dir DIR | --to FILE]",
 		Short: "back up a running connector to a directory, a bucket or a file",
-		Long: `Copies customers, permissions and events as of one moment, while the connector goes on.
+		Long: `Writes a consistent snapshot of a running connector's customers, permissions and events.
 
-Keep it secret: it names your customers' passports, and has the keys of ID tokens. It has none of
-their data, and neither your sign key nor your settings.`,
+Keep the backup secret: it contains your customers' passport identifiers and the keys for ID tokens.
+It does not contain customer data, your signing key or your settings.`,
 		Example: `  dcann connector backup --config connector.yaml --to connector-2026-07-01.backup
   dcann connector backup --config connector.yaml --keep 7`,
 		Args: cli.Exactly(),

@@ -21,12 +21,12 @@ func NewCommand(a *program.Session) *cobra.Command {
 	c := serving.Command(Kind, a, &cobra.Command{
 		Use:   "connector --config FILE",
 		Short: `give your web application "Sign in with your passport", an API and webhooks`,
-		Long: `Runs a connector until it is interrupted. To your applications it is an OpenID Connect provider, a
-REST API for your customers' data, and a sender of Standard Webhooks. So they need no DCANN code.
-It keeps grants and events, and none of your customers' data.
+		Long: `Runs a connector, which gives your applications an OpenID Connect provider, a REST API for customer
+data, and Standard Webhooks. The applications need no DCANN code. The connector stores grants and
+events, but no customer data.
 
-Begin with dcann connector init, which writes the settings. Browsers and vaults must reach --http
-on your accredited domain. Only your applications may reach --api.`,
+Start with dcann connector init, which writes the settings. Browsers and vaults must be able to
+reach --http on your accredited domain. Expose --api only to your applications.`,
 		Example: `  dcann connector --config connector/connector.yaml`,
 	})
 	c.AddCommand(newInitCommand(a), newExportCommand(a), newBackupCommand(a), newRestoreCommand(a), newRotateKeysCommand(a))

@@ -29,13 +29,13 @@ func newExportCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "export --secret-file FILE SHAPE OUT",
 		Short: "export all customers' records of one shape to a file",
-		Long: `Reads a shape for each customer of an application, through a running connector. OUT is CSV if its
-name ends in .csv, and NDJSON otherwise. Each record has its customer. A dead or slow vault delays
-no other.
+		Long: `Exports the records of one shape for all of an application's customers, through a running connector.
+OUT is CSV if its name ends in .csv, and NDJSON otherwise. Each record names its customer. A slow or
+unreachable vault does not delay the others.
 
-It prints the customers that it could not read, with the reason. If a vault has failed, or the run
-was interrupted, the exit code is not 0 and OUT.progress stays. Then the same command goes on, and
-adds only what is missing. Customers who have not allowed the shape do not change the exit code.`,
+The command lists the customers that it could not read, with the reason. If a vault fails or the run
+is interrupted, the exit code is nonzero and OUT.progress is kept; rerun the command to add what is
+missing. Customers who have not granted the shape do not affect the exit code.`,
 		Example: `  dcann connector export --secret-file shop.secret purchase purchases.csv
   dcann connector export --api http://connector:7481 --secret-file - --from 2026-01 purchase 2026.ndjson`,
 		Args: cli.Exactly("SHAPE", "OUT"),

@@ -55,15 +55,15 @@ func newInitCommand(a *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "init --dir DIR --name NAME --url URL --redirect-uri URL",
 		Short: "generate a connector's configuration and keys, and register your company",
-		Long: `Writes ` + settingsFile + `, keys and secrets into a directory, and registers the company with the uses
-that its scopes need. It then says what the registry's operator must accredit, and which paths of
-your domain must reach the connector. The connector believes the root zone or the trust file that
-this command has.
+		Long: `Writes ` + settingsFile + `, keys and secrets to a directory, and registers the company with the uses
+that its scopes need. It then prints what the registry operator must accredit, and which paths on
+your domain to route to the connector. The connector trusts the same root zone or trust file as
+this command.
 
-Repeat it at any time, with --dir alone. It never writes over a file. It adds the uses that new
-scopes in ` + settingsFile + ` need, and says what is still to do.
+You can rerun it at any time with only --dir; it never overwrites a file. It registers the uses
+that new scopes in ` + settingsFile + ` need, and prints the remaining steps.
 
-For a company that is registered already, give --company and --sign-key in place of --name.`,
+If the company is already registered, pass --company and --sign-key instead of --name.`,
 		Example: `  dcann connector init --dir connector --name "Corner Shop" --url https://shop.example/passport \
       --scope profile,address,purchases --redirect-uri https://shop.example/callback \
       --webhook https://shop.example/webhook --wallet-url https://wallet.example/

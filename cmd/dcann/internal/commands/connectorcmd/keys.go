@@ -24,11 +24,11 @@ func newRotateKeysCommand(a *program.Session) *cobra.Command {
 	return serving.Operating(Kind, a, &cobra.Command{
 		Use:   "rotate-keys",
 		Short: "replace the login keys at once, after a leak",
-		Long: `Run this if a copy of the connector's database, or a backup, has leaked. It replaces the keys that
-sign ID tokens and seal logins, at all connectors that share --store. Customers and their
-permissions stay. A login that is under way must begin again.
+		Long: `Replaces the keys that sign ID tokens and encrypt login state, on all connectors that share --store.
+Run it if a backup or a copy of the connector's database has leaked. Customers and their permissions
+are kept, but logins in progress must start again.
 
-Your applications may have cached the old public keys, so restart them afterwards.`,
+Restart your applications afterwards, because they may have cached the old public keys.`,
 		Example: "  dcann connector rotate-keys --config connector.yaml",
 		Args:    cli.Exactly(),
 	}, func(ctx context.Context, o *server.Operator, _ []string) error {

@@ -28,12 +28,12 @@ func newRestoreCommand(a *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "restore --config FILE [--identity KEY] [SOURCE]",
 		Short: "restore a connector from a backup",
-		Long: `Puts what dcann connector backup wrote into a new directory, or into an empty database. No connector
-may run there meanwhile. After a failure, run the command again.
+		Long: `Restores a backup from dcann connector backup into a new directory or an empty database. No
+connector may use the target during the restore. If the command fails, rerun it.
 
-The connector then reads the vaults' news since the backup, so it misses no revocation, and sends
-those events again under new ids. A customer who came later is back with her next login. A customer
-whom you have forgotten since is back too: forget her again.`,
+The restored connector catches up on vault events since the backup, so it misses no revocation, and
+resends those events with new IDs. Customers who signed up after the backup reappear at their next
+login. Customers that you have forgotten since the backup also reappear: forget them again.`,
 		Example: `  dcann connector restore --config connector.yaml --identity backup-key.txt
   dcann connector restore --rehearse scratch connector-2026-07-01.backup`,
 	}

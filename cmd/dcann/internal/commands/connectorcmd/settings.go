@@ -42,20 +42,20 @@ func (r *role) Add(s *server.Settings) {
 	f := s.Flags
 	c := &r.settings
 	f.StringVar(&c.URL, "url", "",
-		"the issuer: the `URL` at which browsers reach --http, on your accredited domain; it may have a path")
-	f.StringVar(&r.api, "api", defaultAPI, "host:port of the API, in plain HTTP; keep it private")
+		"issuer `URL`, where browsers reach --http on your accredited domain; may include a path")
+	f.StringVar(&r.api, "api", defaultAPI, "host:port of the API, served over plain HTTP; keep it private")
 	process.Mark(f, server.IsAddress, "api")
 	f.StringVar(&r.store, "store", "",
 		"postgres://USER@HOST/DATABASE, for several connectors, with the password in PGPASSWORD or PGPASSFILE "+
 			"(default DATA/"+rowsFile+")")
-	f.Uint64Var(&c.Epoch, "epoch", 1, "the company's epoch; after a sale nobody signs in until the new owner raises it")
-	f.DurationVar(&c.Poll, "poll", news.DefaultPoll, "how often each vault is asked for news, in case a notice is lost: 1s to 24h")
-	f.BoolVar(&r.private, "allow-private", false, "reach vaults at private addresses too")
-	f.Var(&r.scopes, "scopes", "what each scope asks for, by its name: months, and the flags of dcann request")
-	f.Var(&r.defaults, "scope-defaults", "the settings of each scope that does not have them itself, such as purpose and life")
+	f.Uint64Var(&c.Epoch, "epoch", 1, "the company's epoch; after a sale, sign-ins fail until the new owner raises it")
+	f.DurationVar(&c.Poll, "poll", news.DefaultPoll, "how often to poll each vault, in case a notification is lost: 1s to 24h")
+	f.BoolVar(&r.private, "allow-private", false, "allow vaults at private addresses")
+	f.Var(&r.scopes, "scopes", "what each scope requests, by scope name: months, and the flags of dcann request")
+	f.Var(&r.defaults, "scope-defaults", "default settings for all scopes, such as purpose and life")
 	f.Var(&r.applications, "applications",
 		"by client id: secret[-file], redirect-uris, scopes, require, webhook, webhook-secret[-file]")
-	f.Var(&r.wallets, "wallets", "the URL of each wallet that the login page suggests, by its name")
+	f.Var(&r.wallets, "wallets", "wallet URLs that the login page suggests, by name")
 	f.Var(&r.offers, "offers", "the offers to publish, by id: title, tags, scopes, application, redirect-uri")
 }
 

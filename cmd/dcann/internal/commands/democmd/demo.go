@@ -20,29 +20,28 @@ func NewCommand(s *program.Session, dcann demo.Dcann) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "demo",
 		Short: "run a local demo with registries, vaults and a shop",
-		Long: `Starts the registries of two countries, one on three nodes, two vaults and a shop on this
-machine. A provider registers its endpoint. A company resolves Alice's passport, and sees her
-vault and her keys. The Raft leader is killed, and her next change is still made and proved.
-The shop asks for her purchases, she says yes, and it reads them from a vault abroad. It is
-refused her health data, after she has revoked, and after it was sold. She changes her vault,
-and sees who read what. Every step verifies what it says.
+		Long: `Runs two countries' registries (one on three nodes), two vaults and a shop on this machine, and
+plays a story in which every step is verified. A provider registers its endpoint, and a company
+resolves Alice's passport to her vault and keys. The Raft leader is killed, and her next change
+still succeeds with a proof. Alice approves the shop's request, and the shop reads her purchases
+from a vault abroad. The shop is denied her health data, and loses access after a revocation and
+after it is sold. Alice moves to another vault, and sees who read what.
 
-Then all keeps running until you interrupt it, and you can be a holder yourself. It prints links
-to the shop, the wallet and the explorer for your browser. It also prints the issuer, the client and
-the secret of a connector, for your own web application at --app. The file env in its directory
-has the settings for your shell, and a customer's grant to the shop for your own tests.
-env.json has the same settings for programs.
---no-story gets there in a few seconds: it skips Alice's story, and starts one node for each
-country and no attestor.
+The servers then run until you interrupt them, so that you can be a holder yourself. The demo prints
+links to the shop, the wallet and the explorer, and a connector's issuer, client ID and secret for
+your own web application at --app. The file env in the demo's directory has shell settings, and a
+customer's grant to the shop for your tests. env.json has the same for programs.
 
---full tells the story of the registry instead, on three nodes, with the curl command for each
-step: a vault provider is accredited, a person makes a passport, the leader is killed,
-a key is stolen and the passport taken back, a node is caught with an altered store. Then a
-board admits a second country, which is cut off and suspended, and a passport moves away from it.
-At last Alice accepts an offer, shows a confirmed phone number, and compares herself with
-made-up people.
+--no-story starts in a few seconds: it skips the story and the attestor, and runs one node per
+country.
 
-Nothing leaves this machine; without --data nothing stays.`,
+--full plays the registry's story instead, on three nodes, with a curl command for each step. A
+provider is accredited, a passport is created, the leader is killed, a stolen passport is recovered,
+and a tampered node is detected. A board admits a second country, which is cut off and suspended,
+and a passport moves out of it. Finally, Alice accepts an offer, shows a verified phone number, and
+compares herself with synthetic peers.
+
+No data leaves this machine, and nothing is kept without --data.`,
 		Example: `  dcann demo
   dcann demo --no-story --data demo    then, in another terminal: . demo/env
   dcann demo --full
@@ -50,12 +49,12 @@ Nothing leaves this machine; without --data nothing stays.`,
 		Args: cli.Exactly(),
 	}
 
-	c.Flags().BoolVar(&o.Once, "once", false, "end after the story; the exit code says whether it went well")
-	c.Flags().BoolVar(&o.Full, "full", false, "tell the long story: failures, theft, proofs, federation, offers, links, comparison")
+	c.Flags().BoolVar(&o.Once, "once", false, "exit after the story; the exit code reports success or failure")
+	c.Flags().BoolVar(&o.Full, "full", false, "play the long story: failures, theft, proofs, federation, offers, links, comparison")
 	c.Flags().BoolVar(&o.NoStory, "no-story", false, "only start the registries, the vaults, the shop and the wallet")
-	c.Flags().StringVar(&o.Data, "data", "", "directory to keep the registry and the keys in (default: a temporary one)")
+	c.Flags().StringVar(&o.Data, "data", "", "directory for the registry's data and keys (default: a temporary directory)")
 	c.Flags().StringVar(&o.HTTP, "http", "", "address of the first node (default "+node.DefaultHTTP+", or a free port)")
-	c.Flags().StringVar(&o.App, "app", demo.DefaultApp, "`URL` of your own web application, which may use /callback and /webhook below it")
+	c.Flags().StringVar(&o.App, "app", demo.DefaultApp, "`URL` of your own web application, which may use /callback and /webhook under it")
 
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		if o.NoStory && (o.Once || o.Full) {

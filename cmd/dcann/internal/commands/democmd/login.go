@@ -15,13 +15,13 @@ func newLoginCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "login",
 		Short: "run a mock OpenID Connect provider, to try dcann attestor",
-		Long: `Serves a login at which anybody is whoever she types, and prints its issuer. It takes any client id
-and secret, and checks nothing. So it answers only on this machine.`,
+		Long: `Serves a mock login that accepts any identity, client ID and secret, and prints its issuer URL.
+Because it checks nothing, it listens only on loopback.`,
 		Example: "  dcann demo login --http localhost:7461",
 		Args:    cli.Exactly(),
 	}
 
-	address := c.Flags().String("http", "localhost:7461", "address on loopback, host:port")
+	address := c.Flags().String("http", "localhost:7461", "loopback listen address, host:port")
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		if !attest.OnLoopback("http://" + *address) {
 			return program.Usagef("--http %q: expected localhost:PORT or 127.0.0.1:PORT", *address)

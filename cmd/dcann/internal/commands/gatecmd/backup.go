@@ -36,17 +36,15 @@ func newBackupCommand(a *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "backup --config FILE [--journal] [--dir DIR | --to FILE]",
 		Short: "back up a running gate to a directory, a bucket or a file",
-		Long: `Copies the places, files, grants and receipts as of one moment, while the gate goes on. The files in
-the vault of --upstream are not in it.
+		Long: `Writes a consistent snapshot of a running gate's places, files, grants and receipts. The backup
+contains all your customers' data, but not the gate's keys or files stored in --upstream.
 
-A damaged file stops no backup of the others: the backup is written, and the exit code is 1.
+A restore replays later revocations, deletions and blocks from the gate's journal (--revocations).
+So each backup to a directory or bucket also copies the whole journal. --journal copies only new
+journal entries: run it every minute on every gate. It works while the gate is stopped, and ignores
+--keep.
 
-A backup has all your customers' data, and none of the gate's keys. It lacks later revocations,
-deletions and blocks: a restore takes them from the gate's journal, the file of --revocations.
-
-So a directory or a bucket also gets the whole journal with each backup. --journal adds only what
-is new in the journal: run it each minute, at every gate. It also works while the gate is stopped,
-and ignores --keep.`,
+If a file is damaged, the other files are still backed up, and the exit code is 1.`,
 		Example: `  dcann gate backup --config /etc/dcann/gate.yaml --keep 7
   dcann gate backup --config /etc/dcann/gate.yaml --journal
   dcann gate backup --config gate.yaml --to vault-2026-07-01.backup`,
@@ -55,8 +53,8 @@ and ignores --keep.`,
 
 	var o backupOptions
 	c.Flags().BoolVar(&o.withoutFiles, "without-files", false,
-		"leave out the content of files, for a bucket that has backups of its own")
-	c.Flags().BoolVar(&o.onlyJournal, "journal", false, "back up only what is new in the journal")
+		"omit file contents, for a bucket that is backed up separately")
+	c.Flags().BoolVar(&o.onlyJournal, "journal", false, "back up only new journal entries")
 	s := Kind.Share(a, c, "config", "data", "admin", "revocations")
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		socket, err := s.Socket()

@@ -22,12 +22,12 @@ func newCheckCommand(a *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "check",
 		Short: "test a gate's access to its database, bucket and upstream",
-		Long: `Writes to each server that the settings name, reads back, and deletes what it wrote. At an upstream
-it makes a scratch folder below the root, and finds out the server's habits there. It touches no
-customer's data, and the gate may run meanwhile.
+		Long: `Tests each configured storage server by writing, reading back and deleting test data. On an
+upstream, it creates a scratch folder under the root to probe the server's behaviour. It touches no
+customer data, and is safe while the gate is running.
 
-A test is ok, has a note, or has failed. A note says what the server does, and what follows from it.
-The exit code is 1 if a test has failed.`,
+Each test passes, fails, or has a note that explains a server's behaviour and its consequences. The
+exit code is 1 if a test fails.`,
 		Example: `  dcann gate check --config gate.yaml
   dcann gate check --upstream https://dav.internal/vault/ --upstream-auth-file credential`,
 		Args:        cli.Exactly(),

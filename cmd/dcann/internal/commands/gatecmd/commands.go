@@ -43,13 +43,14 @@ func newPlaceCommand(a *program.Session) *cobra.Command {
 	add := atGate(a, &cobra.Command{
 		Use:   "add PASSPORT ID PATH",
 		Short: "assign an existing storage account to a passport",
-		Long: `Gives the passport a place for its strand ID at PATH, such as a customer's folder in the vault of
---upstream. Its holder can then read and write all below PATH, so make sure first that the passport
-is your customer's. No place may contain another. The command can be repeated.
+		Long: `Assigns PATH to a passport as the place for its strand ID, such as a customer's existing folder in
+the --upstream vault. The holder can then read and write everything under PATH, so verify first that
+the passport belongs to your customer. Places cannot be nested. The command is safe to rerun, and
+warns if the upstream has no such folder.
 
-It warns if the upstream has no such folder. If the folder has a name that cannot be the path of a
-strand, such as anna@example.org, the place gets a random path that leads to it. No gate of an
-earlier release starts on the store afterwards; with --store, run dcann gate upgrade first.`,
+If the folder name is not a valid strand path, such as anna@example.org, the place gets a random
+path that maps to it. Gates without that feature then refuse to start on the store; with --store,
+run dcann gate upgrade first.`,
 		Example: "  dcann gate place add --config gate.yaml did:dcann:fr:b… purchases accounts/4711",
 		Args:    cli.Exactly("PASSPORT", "ID", "PATH"),
 	}, func(ctx context.Context, o *operator, args []string) error {
@@ -72,18 +73,19 @@ earlier release starts on the store afterwards; with --store, run dcann gate upg
 	remove := atGate(a, &cobra.Command{
 		Use:   "remove PATH",
 		Short: "revoke the grants of a place, and delete it with its files",
-		Long: `Deletes a place as its holder could. The holder can bring it back for four days; the grants stay
-revoked. With --upstream, the files are deleted in that vault at once.
+		Long: `Deletes a place and revokes its grants, as its holder could. The holder can undelete the place for
+four days, but the grants stay revoked. With --upstream, the files are deleted from that vault
+immediately.
 
-With --invitations, a customer whose last place you remove needs a new invitation, also to bring
-the place back.`,
+With --invitations, removing a customer's last place means that they need a new invitation, even to
+undelete it.`,
 		Example: "  dcann gate place remove --config gate.yaml s/k3v…",
 		Args:    cli.Exactly("PATH"),
 	}, func(ctx context.Context, o *operator, args []string) error {
 		return o.change(ctx, pathRemovePlace, call{Path: args[0]}, "removed the place at %s", args[0])
 	})
 	c := cli.Group("place", "manage customers' storage locations (places)",
-		"A place is where a gate keeps one strand of a passport.", newPlaceListCommand(a), add, remove)
+		"A place is the folder in which a gate stores one strand of a passport.", newPlaceListCommand(a), add, remove)
 	c.Example = "  dcann gate place list --config gate.yaml"
 	return c
 }
@@ -92,16 +94,16 @@ func newPlaceListCommand(a *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "list",
 		Short: "list places and their sizes",
-		Long: `Lists the places in the order of passports. With --upstream, the gate knows no sizes.
+		Long: `Lists places, sorted by passport. With --upstream, sizes are unknown.
 
-A gate never deletes data because a registry says that a passport is gone. --gone lists such places,
-and you decide. It asks the registries about every customer.`,
+A gate never deletes data just because a registry reports that a passport is gone. --gone lists
+those places, so that you can decide. It looks up every customer in the registries.`,
 		Example:     "  dcann gate place list --config gate.yaml --gone",
 		Args:        cli.Exactly(),
 		Annotations: map[string]string{program.OnlyReads: "yes"},
 	}
-	passport := c.Flags().String("passport", "", "only the places of this passport")
-	gone := c.Flags().Bool("gone", false, "only the places of passports that are deactivated or erased")
+	passport := c.Flags().String("passport", "", "list only this passport's places")
+	gone := c.Flags().Bool("gone", false, "list only places of deactivated or erased passports")
 	return atGate(a, c, func(ctx context.Context, o *operator, _ []string) (err error) {
 		in := call{Gone: *gone}
 		if c.Flags().Changed("passport") {
@@ -152,8 +154,9 @@ func newBlockCommand(a *program.Session, blocked bool) *cobra.Command {
 	if blocked {
 		c.Use = "block PASSPORT"
 		c.Short = "block a customer"
-		c.Long = `A blocked passport gets no new place, file or grant, and no company reads under its grants. Its holder
-can still read and delete the data, and revoke. Nothing is deleted, and dcann gate unblock undoes it.`
+		c.Long = `Blocks a passport from adding places, files or grants, and stops companies from reading under its
+grants. The holder can still read and delete data, and revoke grants. Nothing is deleted. Undo it
+with dcann gate unblock.`
 	}
 	c.Example = "  dcann gate " + c.Name() + " --config gate.yaml did:dcann:fr:b…"
 
@@ -170,8 +173,8 @@ func newFileCommand(a *program.Session) *cobra.Command {
 	remove := atGate(a, &cobra.Command{
 		Use:   "remove PATH",
 		Short: "remove a file permanently",
-		Long: `Removes a file and its earlier versions, so that its holder cannot bring it back. PATH is the path
-of the place, a slash, and the name of the file. Backups that have the file keep it.`,
+		Long: `Permanently removes a file and its earlier versions; the holder cannot undelete it. PATH is the
+place's path, a slash, and the file name. Existing backups still contain the file.`,
 		Example: "  dcann gate file remove --config gate.yaml s/k3v…/2026.json",
 		Args:    cli.Exactly("PATH"),
 	}, func(ctx context.Context, o *operator, args []string) error {
@@ -179,7 +182,7 @@ of the place, a slash, and the name of the file. Backups that have the file keep
 	})
 
 	c := cli.Group("file", "list damaged and orphaned files, and remove a customer's file",
-		"A disk may damage a file. A provider may have to remove one, for example by an order of a court.",
+		"Finds files that are damaged or orphaned, and removes files, for example under a court order.",
 		newDamagedCommand(a), newOrphansCommand(a), remove)
 	c.Example = remove.Example
 	return c
@@ -189,12 +192,14 @@ func newUpgradeCommand(a *program.Session) *cobra.Command {
 	return atGate(a, &cobra.Command{
 		Use:   "upgrade",
 		Short: "upgrade a shared store's format, after all its gates are upgraded",
-		Long: `Run this at one gate, after you have upgraded all gates that share --store. They then renew the
-secret of their tokens each hour, so that earlier copies of the database open nothing. They also
-take grants that are limited to shapes and months, or have the action subscribe.
+		Long: `Upgrades the format of a shared store. Run it on one gate, after upgrading all gates that share
+--store. This cannot be undone: gates that do not support the new format stop serving, and no longer
+start on the store.
 
-A gate of an earlier release stops serving, and no longer starts on the store. That cannot be
-undone. The command can be repeated. A gate without --store does not need it.`,
+The gates then rotate their token secret every hour, so old database copies give no access. They
+also accept grants that are limited to shapes and months, or have the subscribe action.
+
+The command is safe to rerun. A gate without --store does not need it.`,
 		Example: "  dcann gate upgrade --config gate.yaml",
 		Args:    cli.Exactly(),
 	}, func(ctx context.Context, o *operator, _ []string) error {
@@ -206,12 +211,12 @@ func newRotateSecretCommand(a *program.Session) *cobra.Command {
 	return atGate(a, &cobra.Command{
 		Use:   "rotate-secret",
 		Short: "replace the secret of access tokens at once, after a leak",
-		Long: `A copy of the gate's database holds the secret of its access tokens, which opens every vault for up
-to 65 minutes. Run this at one gate if such a copy has leaked. When the command returns, all gates
-that share --store refuse the old secret.
+		Long: `Replaces the secret behind the gate's access tokens. Run it on one gate if a copy of the database
+has leaked: the secret in that copy gives access to every vault for up to 65 minutes. When the
+command returns, all gates that share --store reject the old secret.
 
-Grants stay valid, and wallets and companies get new tokens by themselves. An upload that begins
-with an old token may have to be repeated.`,
+Grants stay valid, and wallets and companies get new tokens automatically. An upload started with an
+old token may need to be retried.`,
 		Example: "  dcann gate rotate-secret --config gate.yaml",
 		Args:    cli.Exactly(),
 	}, func(ctx context.Context, o *operator, _ []string) error {

@@ -94,20 +94,19 @@ func newCustomerListCommand(a *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "list",
 		Short: "list customers and their usage in a month",
-		Long: `Lists each customer with what the gate keeps for her now, and with her usage in one month (UTC): the
-most that the gate has kept, with deleted versions, and the bytes that it has sent and received.
-The traffic of other gates on the same store is up to a minute old. With --upstream, the gate knows
-only the traffic. -o csv and -o json give exact numbers.
+		Long: `Lists each customer's current storage, and their usage in one month (UTC): peak storage including
+deleted versions, and bytes sent and received. -o csv and -o json give exact numbers. Traffic from
+other gates on the same store can lag by a minute. With --upstream, only traffic is known.
 
-The list leaves out customers who joined after that month. The status is "left" if a customer moved
-away or closed her passport before that month. To find out, the gate looks up each customer's passport,
-at most 100 a second. With --retry, the list goes on after a restart of the gate.`,
+Customers who joined after that month are omitted. The status is "left" if a customer moved away or
+closed their passport before that month. To determine that, the gate looks up every passport, at up
+to 100 per second. With --retry, the listing resumes after a gate restart.`,
 		Example:     "  dcann gate customer list --config gate.yaml --month 2026-07 -o csv > july.csv",
 		Args:        cli.Exactly(),
 		Annotations: map[string]string{cli.PrintsCSV: "yes", program.OnlyReads: "yes"},
 	}
 	var month cli.MonthFlag
-	c.Flags().Var(&month, "month", "the month of the usage, such as 2026-07 (default: this month)")
+	c.Flags().Var(&month, "month", "month to report, such as 2026-07 (default: this month)")
 	return atGate(a, c, func(ctx context.Context, o *operator, _ []string) error {
 		billed := cmp.Or(string(month), thisMonth())
 		all, err := fetchCustomers(ctx, o, billed)
@@ -196,7 +195,7 @@ func newCustomerShowCommand(a *program.Session) *cobra.Command {
 	return ofCustomer(a, &cobra.Command{
 		Use:         "show PASSPORT",
 		Short:       "show a customer's details and monthly usage",
-		Long:        "Shows a customer's label, plan and quota, her data, and her usage. -o csv gives a row for each month.",
+		Long:        "Shows a customer's label, plan, quota, stored data and usage. -o csv prints one row per month.",
 		Annotations: map[string]string{cli.PrintsCSV: "yes", program.OnlyReads: "yes"},
 	}, func(ctx context.Context, o *operator, id registry.ID) error {
 		var c gate.Customer
@@ -241,8 +240,8 @@ func newCustomerSetCommand(a *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "set PASSPORT",
 		Short: "change a customer's label, plan or quota",
-		Long: `Changes what its flags name. A quota of 0 gives her that of the gate again. A quota below what she
-keeps deletes nothing: she can add no file until she is below it.`,
+		Long: `Changes only the values that you pass. A quota of 0 restores the gate's default. A quota below
+current usage deletes nothing, but blocks new files until usage is below it.`,
 		Example: "  dcann gate customer set --config gate.yaml --plan plus --quota 50GiB did:dcann:fr:b…",
 	}
 	profile := addProfileFlags(c)
@@ -263,7 +262,7 @@ keeps deletes nothing: she can add no file until she is below it.`,
 // confirmFlag adds --yes, and returns a function that asks before something is destroyed.
 func confirmFlag(a *program.Session, c *cobra.Command) func(ctx context.Context, of gate.Customer, question string) error {
 	prompt := &cli.Prompt{Session: a}
-	c.Flags().BoolVarP(&prompt.Yes, "yes", "y", false, "do not ask: needed without a terminal")
+	c.Flags().BoolVarP(&prompt.Yes, "yes", "y", false, "skip the confirmation prompt; required without a terminal")
 	return func(ctx context.Context, of gate.Customer, question string) error {
 		lines := []string{fmt.Sprintf("%s %q has %s", of.Passport, of.Label, describeData(of))}
 		if of.Status == "" {
@@ -285,12 +284,12 @@ func newPurgeCommand(a *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "purge PASSPORT",
 		Short: "purge a customer's deleted and overwritten file versions now",
-		Long: `A gate keeps what a customer deletes or overwrites for four days, and that can fill her quota. This
-removes it at once, so that she can no longer bring it back. Her current files stay. A restore with
-the journal purges the same versions again.
+		Long: `Permanently removes a customer's deleted and overwritten file versions. The gate normally keeps them
+for four days, which can fill the quota. After a purge, the customer cannot undelete them. Current
+files are not affected. A restore with the journal purges the same versions again.
 
-Check by your own means that the request is hers. Her device cannot purge, because a thief who has
-it could then destroy her data for good.`,
+Verify independently that the request comes from the customer. Wallets cannot purge, because a thief
+with the device could then destroy data permanently.`,
 	}
 	confirm := confirmFlag(a, c)
 	return ofCustomer(a, c, func(ctx context.Context, o *operator, id registry.ID) error {

@@ -19,13 +19,13 @@ func newDamagedCommand(a *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "damaged",
 		Short: "list the files whose content is missing or has changed",
-		Long: `Lists what reads, backups and the weekly scrub have found: since when, why, the blob, the passport
-and the file. To mend a file, put a good copy of its blob back into the bucket or below DATA/files.
-The gate checks it again within an hour. With --upstream, the gate knows of no damage.`,
+		Long: `Lists the damaged files found by reads, backups and the weekly scrub, with the time, cause, blob,
+passport and file name. To repair a file, copy a good version of its blob into the bucket or
+DATA/files. The gate rechecks it within an hour. With --upstream, the gate cannot detect damage.`,
 		Example: "  dcann gate file damaged --config gate.yaml --scrub",
 		Args:    cli.Exactly(),
 	}
-	scrub := c.Flags().Bool("scrub", false, "first read all files now, at full speed")
+	scrub := c.Flags().Bool("scrub", false, "first read and verify all files, at full speed")
 
 	return atGate(a, c, func(ctx context.Context, o *operator, _ []string) error {
 		var all []gate.DamagedFile

@@ -25,16 +25,18 @@ func newEraseCommand(a *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "erase PASSPORT",
 		Short: "erase all data of a customer permanently",
-		Long: `Revokes the customer's grants, and removes her places, files, deleted versions, grants, receipts, label
-and usage. With --upstream, it deletes her folders there. Nothing can be brought back, so save her
-usage for your last bill first. A restore that has the gate's journal erases her again.
+		Long: `Permanently erases a customer. It revokes their grants, and deletes their places, files, deleted
+versions, grants, receipts, label and usage. With --upstream, it also deletes their folders there.
+This cannot be undone, so export their usage for the final bill first. A restore that has the gate's
+journal repeats the erasure.
 
-Her orphaned files (see dcann gate file orphans) and a few other remains take a search of the whole
-vault. Unless the vault is tiny, the gate does that in the background, and the command says so.
+Finding orphaned files (see dcann gate file orphans) and a few other leftovers requires a scan of
+the whole vault. Unless the vault is tiny, the scan runs in the background, and the command says so.
 
-With several gates, run it at each: every gate has its own cache of passports. It can be repeated.`,
+With several gates, run the command on each, because each gate caches passports. It is safe to
+rerun.`,
 	}
-	wait := c.Flags().Bool("wait", false, "search the whole vault for her remains now, at full speed")
+	wait := c.Flags().Bool("wait", false, "scan the whole vault for leftovers now, at full speed")
 	confirm := confirmFlag(a, c)
 	return ofCustomer(a, c, func(ctx context.Context, o *operator, id registry.ID) error {
 		var found []gate.Customer

@@ -41,11 +41,11 @@ func setIf[V any](to, from *V) {
 func addProfileFlags(c *cobra.Command) func() profileChanges {
 	var t gate.Profile
 	f := c.Flags()
-	f.StringVar(&t.Label, "label", "", "your name or number for the customer; only you see it")
-	f.StringVar(&t.Plan, "plan", "", "the name of her plan, for your bills")
+	f.StringVar(&t.Label, "label", "", "your own name or number for the customer; visible only to you")
+	f.StringVar(&t.Plan, "plan", "", "the customer's plan name, for billing")
 	f.Var(process.Size[int64]{Bytes: &t.QuotaBytes}, "quota",
-		"all her files together, such as 50GiB, in place of the gate's max-bytes")
-	f.Int64Var(&t.QuotaFiles, "quota-files", 0, "the number of her files, in place of the gate's max-files")
+		"storage quota, such as 50GiB; overrides the gate's max-bytes")
+	f.Int64Var(&t.QuotaFiles, "quota-files", 0, "maximum number of files; overrides the gate's max-files")
 	return func() profileChanges {
 		return profileChanges{given(f.Changed("label"), &t.Label), given(f.Changed("plan"), &t.Plan),
 			given(f.Changed("quota"), &t.QuotaBytes), given(f.Changed("quota-files"), &t.QuotaFiles)}
@@ -75,13 +75,13 @@ func newInviteCommand(a *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "invite",
 		Short: "create an invitation code for one new customer",
-		Long: `Prints a code for one passport. A gate that runs with --invitations gives a passport its first
-place only with such a code. The gate keeps only its hash. The customer who redeems the code gets
-its label, plan and quota.`,
+		Long: `Prints an invitation code for one passport. A gate with --invitations requires a code before it
+gives a passport its first place. The customer who redeems the code gets its label, plan and quota.
+The gate stores only the code's hash.`,
 		Example: `  dcann gate invite --config gate.yaml --valid 48h --label "Anna Berg" --plan plus --quota 50GiB`,
 		Args:    cli.Exactly(),
 	}
-	valid := c.Flags().Duration("valid", 14*24*time.Hour, "how long the code can be used")
+	valid := c.Flags().Duration("valid", 14*24*time.Hour, "how long the code is valid")
 	profile := addProfileFlags(c)
 
 	return atGate(a, c, func(ctx context.Context, o *operator, _ []string) error {
@@ -100,16 +100,17 @@ func newInvitationCommand(a *program.Session) *cobra.Command {
 	list := atGate(a, &cobra.Command{
 		Use:         "list",
 		Short:       "list invitations, and who has redeemed them",
-		Long:        "Lists the invitations of dcann gate invite, oldest first. The gate does not know their codes.",
+		Long:        "Lists the invitations from dcann gate invite, oldest first. The gate does not store their codes.",
 		Example:     "  dcann gate invitation list --config gate.yaml -o csv",
 		Args:        cli.Exactly(),
 		Annotations: map[string]string{cli.PrintsCSV: "yes", program.OnlyReads: "yes"},
 	}, listInvitations)
 
 	cancel := atGate(a, &cobra.Command{
-		Use:     "cancel ID",
-		Short:   "cancel an unused invitation",
-		Long:    "Makes the code invalid, and removes the invitation with its label. ID is as in dcann gate invitation list.",
+		Use:   "cancel ID",
+		Short: "cancel an unused invitation",
+		Long: `Invalidates the code, and deletes the invitation and its label. Get ID from
+dcann gate invitation list.`,
 		Example: "  dcann gate invitation cancel --config gate.yaml 3f9c0a17be42",
 		Args:    cli.Exactly("ID"),
 	}, func(ctx context.Context, o *operator, args []string) error {
@@ -120,7 +121,7 @@ func newInvitationCommand(a *program.Session) *cobra.Command {
 		return o.Did(in, "cancelled the invitation %s", args[0])
 	})
 
-	c := cli.Group("invitation", "list and cancel invitations", "dcann gate invite makes an invitation.", list, cancel)
+	c := cli.Group("invitation", "list and cancel invitations", "To create an invitation, use dcann gate invite.", list, cancel)
 	c.Example = list.Example
 	return c
 }

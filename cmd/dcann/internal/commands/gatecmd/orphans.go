@@ -17,15 +17,16 @@ func newOrphansCommand(a *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "orphans",
 		Short: "list the stored files that are missing from the gate's index",
-		Long: `After a restore or a failover, the bucket or DATA/files can have files that the store has forgotten.
-With --upstream, they are folders. Such an orphan may be a customer's only copy, so the gate keeps it.
+		Long: `Lists orphans: files in the bucket or DATA/files that are missing from the store after a restore or
+failover. With --upstream, they are folders. The gate keeps them, because an orphan may be a
+customer's only copy.
 
-Erasing a customer deletes her traceable orphans. An untraceable orphan was stored by an earlier
-release or by another program: look at its content, and return or delete it yourself.`,
+Erasing a customer deletes the orphans that can be traced to them. For an untraceable orphan,
+written by another program or an older gate, inspect the content, and return or delete it yourself.`,
 		Example: "  dcann gate file orphans --config gate.yaml",
 		Args:    cli.Exactly(),
 	}
-	passport := c.Flags().String("passport", "", "only the orphans of this passport")
+	passport := c.Flags().String("passport", "", "list only this passport's orphans")
 	return atGate(a, c, func(ctx context.Context, o *operator, _ []string) (err error) {
 		var in call
 		if c.Flags().Changed("passport") {

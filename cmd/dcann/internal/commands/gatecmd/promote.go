@@ -14,17 +14,20 @@ func newPromoteCommand(a *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "promote",
 		Short: "confirm that a restored gate replaces the original",
-		Long: `A restored gate serves, but it cannot tell a dead original from a stopped one. So its jobs delete
-nothing in the bucket or the upstream until you promote it. Never start the original afterwards.
-The same holds for a gate on a copy of the database, and after all gates have got new journals.
+		Long: `Confirms that this gate replaces the original, so that its background jobs may delete data in the
+bucket or upstream. Never start the original afterwards.
 
-The command watches the bucket for half a minute, and refuses if the original still runs. Run it at
-one of the gates that share --store. It can be repeated.`,
+Run it after a restore, on a copy of the database, or after all gates have been given new journals.
+Until then, the gate serves requests but its jobs delete nothing there, because it cannot tell
+whether the original is lost or only stopped.
+
+The command watches the bucket for 30 seconds, and refuses if the original is still running. Run it
+on one of the gates that share --store. It is safe to rerun.`,
 		Example: "  dcann gate promote --config gate.yaml",
 		Args:    cli.Exactly(),
 	}
 	prompt := &cli.Prompt{Session: a}
-	c.Flags().BoolVarP(&prompt.Yes, "yes", "y", false, "do not ask: needed without a terminal")
+	c.Flags().BoolVarP(&prompt.Yes, "yes", "y", false, "skip the confirmation prompt; required without a terminal")
 
 	return atGate(a, c, func(ctx context.Context, o *operator, _ []string) error {
 		lines := []string{"this gate will delete the files that its own store no longer needs, even if the original still needs them"}

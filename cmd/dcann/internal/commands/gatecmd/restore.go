@@ -41,24 +41,22 @@ func newRestoreCommand(a *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "restore --config FILE [--identity KEY] [SOURCE]",
 		Short: "restore a gate from a backup",
-		Long: `Puts what dcann gate backup wrote into a new directory, or into an empty database. No gate may run
-there meanwhile. After a failure, run the command again.
+		Long: `Restores a backup from dcann gate backup into a new directory or an empty database. No gate may use
+the target during the restore. If the command fails, rerun it. With a bucket or an upstream, start
+the restored gate, then run dcann gate promote. A bucket that a running gate uses is rejected.
 
-A backup lacks later revocations, deletions and blocks. So the restore replays the journals of all
-gates to their ends, also with --until. It takes the gate's own journal (--revocations) and those
-of --replay. For the others, it takes the copies in the directory or bucket of SOURCE.
+To recover later revocations, deletions and blocks, the restore replays every gate's journal to the
+end, even with --until. It reads this gate's journal (--revocations) and those given with --replay.
+For other gates, it uses the copies in the SOURCE directory or bucket.
 
-A copy lacks the revocations after its time. So if a journal is missing, or only a copy, all grants
-are paused until their holders confirm them. Run --plan first: it prints the time of the copies,
-and --accept-journal-copy with that time keeps the grants working. Accesses since the backup are
-forgotten, so the frequencies of grants count anew.
+A copy may miss recent revocations. So if a journal is missing or is only a copy, all grants are
+paused until their holders confirm them. To keep grants working instead, run --plan, and pass the
+copy time that it prints to --accept-journal-copy. Accesses since the backup are lost, so the
+grants' frequency limits start counting again.
 
-The restore refuses a bucket that a running gate uses. With a bucket or an upstream, start the
-restored gate, and then run dcann gate promote.
-
---migrate moves a single gate to other stores. Make the backup while the gate runs with --read-only,
-and leave it so until it starts on the new stores, with the same journal. No write is lost then.
-The command refuses a backup that is older than the gate's last write.`,
+--migrate moves a single gate to other stores without losing writes. Take the backup while the gate
+runs with --read-only. Keep it read-only until it starts on the new stores, with the same journal.
+The command rejects a backup that is older than the gate's last write.`,
 		Example: `  dcann gate restore --config /etc/dcann/gate.yaml --plan
   dcann gate restore --config /etc/dcann/gate.yaml --identity backup-key.txt
   dcann gate restore --config gate.yaml --identity backup-key.txt --accept-journal-copy 2026-07-01T14:30:00Z
@@ -71,11 +69,11 @@ The command refuses a backup that is older than the gate's last write.`,
 
 	o.AddTo(c)
 	c.Flags().StringArrayVar(&o.replay, "replay", nil,
-		"another gate's journal, or one that dcann backup list shows; can be repeated")
+		"another gate's journal, or a copy from dcann backup list; can be repeated")
 	c.Flags().String(backups.AcceptFlag, "",
-		"keep grants working if the copies of journals reach this `time`; later revocations are lost")
+		"keep grants working if the journal copies reach this `time`; later revocations are lost")
 	c.Flags().BoolVar(&o.migrate, "migrate", false,
-		"move to other stores without loss: the gate must have been read-only since before the backup")
+		"move to other stores without loss; the gate must have been read-only since before the backup")
 	c.RunE = func(c *cobra.Command, args []string) error {
 		err := o.complete(c, args)
 		if err == nil {

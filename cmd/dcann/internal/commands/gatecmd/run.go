@@ -29,15 +29,16 @@ func NewCommand(a *program.Session) *cobra.Command {
 	c := serving.Command(Kind, a, &cobra.Command{
 		Use:   "gate --provider DID --sign-key FILE --data DIR (--trust FILE | --zone URL --zone-root FILE)",
 		Short: "run a vault server that enforces its customers' grants",
-		Long: `Runs a provider's gate until it is interrupted. Holders keep their files and grants there, and
-companies read what a grant allows. The gate answers below the first endpoint in the provider's
-record. It proves every passport and company itself.
+		Long: `Runs a provider's gate, where holders store their files and grants, and companies read what a grant
+allows. The gate serves the first endpoint in the provider's record. It verifies every passport and
+company itself.
 
-Alone, the gate is a whole vault with all its data under --data. With --upstream it guards a vault
-that exists. Several gates of one provider share --store, and --bucket or --upstream.
+By default, the gate is a complete vault that stores everything under --data. With --upstream, it
+controls access to an existing vault. To run several gates, let them share --store, and --bucket or
+--upstream.
 
-Its unit reads secrets such as PGPASSWORD from a file beside the configuration, with the ending
-.env: for gate.yaml, that is gate.env.`,
+The systemd unit reads secrets such as PGPASSWORD from a .env file next to the configuration:
+gate.env for gate.yaml.`,
 		Example: `  dcann gate --provider did:dcann:fr:b… --sign-key sign.pem --data ./vault --trust trust.txt
   dcann gate --config /etc/dcann/gate.yaml`,
 	})

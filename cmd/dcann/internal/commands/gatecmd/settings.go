@@ -42,20 +42,20 @@ func (r *role) Add(s *server.Settings) {
 	r.addLimits(f)
 	r.follow.Add(f)
 	f.DurationVar(&r.outage, "outage", gate.DefaultOutage,
-		"how long reads under a grant go on while a country is unreachable: 5m to 12h")
+		"how long grants keep allowing reads while a country is unreachable: 5m to 12h")
 	f.StringVar(&r.revocations, "revocations", "",
-		"the journal, which gets each revocation, deletion and block; put it on another disk (default DATA/"+revocationsFile+")")
-	f.BoolVar(&r.invitations, "invitations", false, "take new customers only with a code from dcann gate invite")
-	f.StringVar(&r.price, "price", "", `what wallets show as your price: free, or such as "2.50 EUR/month" or "20 EUR/year"`)
+		"journal file of revocations, deletions and blocks; put it on another disk (default DATA/"+revocationsFile+")")
+	f.BoolVar(&r.invitations, "invitations", false, "require a code from dcann gate invite for new customers")
+	f.StringVar(&r.price, "price", "", `the price that wallets show, such as free, "2.50 EUR/month" or "20 EUR/year"`)
 	f.StringVar(&r.terms, "terms", "", "https URL of your terms for customers, which wallets link to")
-	f.BoolVar(&r.noNotices, "no-notices", false, "never call companies: they learn of revocations and changes only when they ask")
-	f.BoolVar(&r.readOnly, "read-only", false, "take no writes, while you move to another store: holders can still read and revoke")
+	f.BoolVar(&r.noNotices, "no-notices", false, "do not notify companies: they must poll for revocations and changes")
+	f.BoolVar(&r.readOnly, "read-only", false, "reject writes during a migration to another store; holders can still read and revoke")
 	f.DurationVar(&r.keepGrants, "keep-grants", 0,
-		"remove a grant and its receipts this long after its expiry, such as 8760h for a year (default never: keep them for good)")
+		"delete a grant and its receipts this long after it expires, such as 8760h for a year (default never: keep them permanently)")
 	program.AllowNever(f, "0s", "keep-grants")
-	f.DurationVar(&r.scrubEvery, "scrub-files-every", gate.DefaultScrubEvery, "how often the gate reads and checks all files: at least 24h")
+	f.DurationVar(&r.scrubEvery, "scrub-files-every", gate.DefaultScrubEvery, "how often to read and verify all files: at least 24h")
 	f.Var(&r.acceptLoss, "accept-loss",
-		"serve although the stores lack data from before this time, such as 2026-07-01T12:00:00Z; the gate's error gives the value")
+		"serve even though the stores have lost data from before this time, such as 2026-07-01T12:00:00Z; the gate's error gives the value")
 	process.Mark(f, process.IsPath, "revocations")
 }
 
@@ -83,18 +83,18 @@ func (r *role) addLimits(f *pflag.FlagSet) {
 	r.minFree = defaultMinFree
 	l := &r.limits
 
-	f.Int64Var(&l.Places, "max-places", l.Places, "places of a passport")
-	f.Int64Var(&l.Files, "max-files", l.Files, "files of a passport")
-	f.Var(process.Size[int64]{Bytes: &l.Bytes}, "max-bytes", "all files of a passport together, in bytes or as 512MiB")
-	f.Var(process.Size[int64]{Bytes: &l.FileBytes}, "max-file-bytes", "one file")
-	f.Int64Var(&l.Grants, "max-grants", l.Grants, "live grants of a passport")
-	f.Int64Var(&l.Deposits, "max-deposits", l.Deposits, "new grants of a passport in a day")
-	f.Int64Var(&l.AppendFiles, "max-append-files", l.AppendFiles, "files that a company may add under one grant")
-	f.Var(process.Size[int64]{Bytes: &l.AppendBytes}, "max-append-bytes", "bytes that a company may add under one grant")
-	f.Float64Var(&l.RequestsPerSecond, "requests-per-second", l.RequestsPerSecond, "limit of one address, or never for no limit")
+	f.Int64Var(&l.Places, "max-places", l.Places, "maximum places per passport")
+	f.Int64Var(&l.Files, "max-files", l.Files, "maximum files per passport")
+	f.Var(process.Size[int64]{Bytes: &l.Bytes}, "max-bytes", "storage quota per passport, in bytes or as 512MiB")
+	f.Var(process.Size[int64]{Bytes: &l.FileBytes}, "max-file-bytes", "maximum file size")
+	f.Int64Var(&l.Grants, "max-grants", l.Grants, "maximum live grants per passport")
+	f.Int64Var(&l.Deposits, "max-deposits", l.Deposits, "maximum new grants per passport per day")
+	f.Int64Var(&l.AppendFiles, "max-append-files", l.AppendFiles, "maximum files that a company can append per grant")
+	f.Var(process.Size[int64]{Bytes: &l.AppendBytes}, "max-append-bytes", "maximum bytes that a company can append per grant")
+	f.Float64Var(&l.RequestsPerSecond, "requests-per-second", l.RequestsPerSecond, "rate limit per client address, or never to disable")
 	f.Float64Var(&l.LookupsPerSecond, "lookups-per-second", l.LookupsPerSecond,
-		"limit of one address for requests that make the gate ask a registry, or never for no limit")
-	f.Var(process.Size[uint64]{Bytes: &r.minFree}, "min-free", "free disk under --data below which uploads are refused")
+		"rate limit per client address for requests that cause a registry lookup, or never to disable")
+	f.Var(process.Size[uint64]{Bytes: &r.minFree}, "min-free", "reject uploads when free space under --data falls below this")
 	program.AllowNever(f, "-1", "requests-per-second", "lookups-per-second")
 }
 

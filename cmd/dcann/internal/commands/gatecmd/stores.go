@@ -45,11 +45,11 @@ func (s *storeSettings) add(f *pflag.FlagSet) {
 	f.StringVar(&s.bucket, "bucket", "",
 		"s3://BUCKET[/PREFIX] for the files, with keys in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY (default DATA/"+filesDir+")")
 	f.StringVar(&s.bucketOptions.Endpoint, "bucket-endpoint", "",
-		"URL of the bucket's server (default AWS_ENDPOINT_URL, or Amazon S3)")
+		"URL of the bucket's S3 server (default AWS_ENDPOINT_URL, or Amazon S3)")
 	f.StringVar(&s.bucketOptions.Region, "bucket-region", "", "region of the bucket (default AWS_REGION)")
 	f.BoolVar(&s.bucketOptions.InstanceCredentials, "bucket-instance-role", false,
-		"without keys, ask the cloud's metadata service for those of this machine")
-	f.StringVar(&s.upstream, "upstream", "", "URL of a vault that exists and keeps the files: WebDAV, Solid or another HTTP store")
+		"if no credentials are set, get this machine's from the cloud metadata service")
+	f.StringVar(&s.upstream, "upstream", "", "URL of an existing vault that stores the files: WebDAV, Solid or another HTTP store")
 	f.StringVar(&s.upstreamAuth, "upstream-auth-file", "",
 		"file with the gate's Authorization header for --upstream, such as: Bearer …")
 	process.Mark(f, process.IsPath, "upstream-auth-file")

@@ -22,9 +22,9 @@ import (
 // NewCompareCommand returns dcann compare.
 func NewCompareCommand(s *program.Session) *cobra.Command {
 	return cli.Group("compare", "compare your answers with those of your peers",
-		`A coalition asks a few questions with fixed ranges. Your answer stays in your vault, and the
-coalition may read it until you withdraw it. After each period it publishes counts with noise.
-DID is the coalition's identifier.`,
+		`A coalition asks a few questions with fixed answer ranges. Your answer stays in your vault, where
+the coalition can read it until you withdraw it. After each period, the coalition publishes counts
+with added noise. DID is the coalition's identifier.`,
 		newCompareQuestionsCommand(s), newCompareAnswerCommand(s), newCompareShowCommand(s), newCompareWithdrawCommand(s))
 }
 
@@ -56,7 +56,7 @@ func newCompareQuestionsCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:         "questions DID",
 		Short:       "show a coalition's questions",
-		Long:        "Shows the name of each question, its words, and the numbers at which its ranges begin.",
+		Long:        "Shows each question's name and text, and the lower bounds of its ranges.",
 		Example:     "  dcann compare questions did:dcann:xz:b…",
 		Args:        cli.Exactly("DID"),
 		Annotations: map[string]string{program.OnlyReads: "yes"},
@@ -147,9 +147,9 @@ func newCompareAnswerCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "answer DID NAME=NUMBER…",
 		Short: "answer a coalition's questions, or change your answer",
-		Long: `Writes the range that each number is in, and not the number, to a strand of its own. It then shows
-what the coalition asks for, and grants that if you say yes. The coalition sees your ranges and
-your passport. Others see only counts with noise.`,
+		Long: `Stores the range that each number falls in, not the number itself, in a separate strand. It then
+shows the coalition's request, and prompts you to grant it. The coalition sees your ranges and your
+passport. Everyone else sees only counts with added noise.`,
 		Example: "  dcann compare answer did:dcann:xz:b… age=34 income=31000 value=12000",
 		Args:    cli.AtLeast("DID", "NAME=NUMBER"),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -161,7 +161,7 @@ your passport. Others see only counts with noise.`,
 
 	opts.AddFlags(s, c, true)
 	c.Flags().StringVar(&opts.provider, "provider", "",
-		"identifier of the provider that keeps the answer (default: that of your strands)")
+		"identifier of the provider that stores the answer (default: your strands' provider)")
 	c.Flags().StringVar(&opts.invitation, "invitation", "", invitationHelp)
 	return c
 }
@@ -210,10 +210,9 @@ type compareWithdrawOptions struct {
 func newCompareWithdrawCommand(s *program.Session) *cobra.Command {
 	opts := new(compareWithdrawOptions)
 	c := &cobra.Command{
-		Use:   "withdraw DID",
-		Short: "revoke your answer, and delete it",
-		Long: "Revokes the coalition's grant, and deletes the strand of your answer. Tables that are published stay " +
-			"as they are.",
+		Use:     "withdraw DID",
+		Short:   "revoke your answer, and delete it",
+		Long:    "Revokes the coalition's grant, and deletes the strand with your answer. Published tables do not change.",
 		Example: "  dcann compare withdraw did:dcann:xz:b…",
 		Args:    cli.Exactly("DID"),
 		RunE: func(c *cobra.Command, args []string) error {

@@ -36,11 +36,11 @@ func newCompareShowCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "show DID [NAME=FROM..TO…]",
 		Short: "show a group's results, and your rank",
-		Long: `Fetches the whole table and verifies it. Your group is added up here, so nobody learns which you
-chose. It has all members, unless you narrow it: NAME=FROM..TO takes the ranges that have these
-numbers and those between, and NAME=NUMBER takes one range.
+		Long: `Downloads and verifies the whole table, and totals your group locally, so nobody learns which group
+you chose. By default the group is all members. NAME=FROM..TO narrows it to the ranges from FROM to
+TO, and NAME=NUMBER to one range.
 
-A group of fewer than 200 gets no chart and no rank, since the noise would hide too much.`,
+Groups of fewer than 200 get no chart or rank, because the noise would dominate.`,
 		Example:     "  dcann compare show did:dcann:xz:b… age=30..49",
 		Args:        cli.AtLeast("DID"),
 		Annotations: map[string]string{program.OnlyReads: "yes"},

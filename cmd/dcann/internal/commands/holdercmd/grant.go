@@ -19,16 +19,16 @@ import (
 // NewGrantCommand returns dcann grant.
 func NewGrantCommand(s *program.Session) *cobra.Command {
 	return cli.Group("grant", "approve, list and revoke permissions",
-		`A grant lets one company read, or add to, some of your strands, for a purpose and a time.
-Your vault keeps it and enforces it. No registry sees it.
+		`A grant lets one company read or append to some of your strands, for a stated purpose and a limited
+time. Your vault stores and enforces it. No registry sees it.
 
-GRANT is the name of a grant, or its beginning as dcann grant list shows it. The name or
-identifier of a company stands for all grants to it that have not ended.`,
+GRANT is a grant's name, or the prefix shown by dcann grant list. A company's name or identifier
+selects all its grants that have not ended.`,
 		newGrantApproveCommand(s), newGrantDenyCommand(s), newGrantListCommand(s), newGrantShowCommand(s),
 		newGrantRenewCommand(s), newGrantRevokeCommand(s), newGrantConfirmCommand(s), newGrantOpenCommand(s))
 }
 
-const sinceUsage = "give records only from this month on, such as 2026-06; no earlier than the company asks for"
+const sinceUsage = "share records only from this month on, such as 2026-06; no earlier than requested"
 
 // lifeFlag is --days.
 type lifeFlag struct {
@@ -79,22 +79,22 @@ func newGrantApproveCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "approve LINK",
 		Short: "approve a company's request; prints the response link",
-		Long: `Checks that the request in a link is signed by an accredited company, asks for no more than
-it is accredited for, and sends the answer to its own domain. It then shows the request in
-words, with the name that the registry has, and asks you. If you say yes, it signs the grant
-and hands it to your vault.
+		Long: `Shows a company's request in plain language, with the company's registered name, and prompts you. If
+you approve, it signs the grant and stores it in your vault. It first checks that an accredited
+company signed the request, that the request stays within its accreditation, and that the response
+goes to its own domain. LINK can be - for standard input.
 
-If the request asks for records, such as purchases since January, you see how many you would give.
-With --since you give fewer months.
+The command prints a link: open it in your browser to notify the company. If you decline, the link
+says so, and the exit code is 1.
 
-If the request asks for one of your identity links, you see the values that it would show. A
-claim that the company calls optional is left out, unless you agree to it or name it with --show.
+If the request is for records, such as purchases since January, you see how many you would share.
+Use --since to share fewer months.
 
-If the request asks for a sign-in, the answer proves that you hold your passport. You give no new
-grant if a live one covers the request.
+If it is for an identity link, you see the values that you would disclose. Optional claims are left
+out, unless you agree to them or list them in --show.
 
-It prints a link: open that in your browser to tell the company. If you say no, the link
-says so, and the exit code is 1. LINK may be - for standard input.`,
+If it is for a sign-in, the response proves that you hold your passport. No new grant is created if
+a live one covers the request.`,
 		Example: `  dcann grant approve 'https://wallet.example/#request=eyJ…'
   dcann grant approve --strand purchases --days 30 --yes "$link"`,
 		Args: cli.AtLeast("LINK"),
@@ -105,11 +105,11 @@ says so, and the exit code is 1. LINK may be - for standard input.`,
 	}
 	opts.AddFlags(s, c, true)
 	c.Flags().StringSliceVar(&opts.strands, "strand", nil,
-		"the strands to grant, all in one vault (default: all that have only such data)")
+		"strands to grant, all in one vault (default: all that contain only the requested data)")
 	c.Flags().StringSliceVar(&opts.showing.Links, "link", nil,
-		"the identity links to show, as dcann link list names them (default: those that last longest)")
-	c.Flags().StringSliceVar(&opts.showing.Claims, "show", nil, "optional claims that you agree to show, such as given_name")
-	opts.days.add(c, 0, "a shorter life than the company asks for")
+		"identity links to disclose, from dcann link list (default: those that expire last)")
+	c.Flags().StringSliceVar(&opts.showing.Claims, "show", nil, "optional claims to disclose, such as given_name")
+	opts.days.add(c, 0, "grant access for fewer days than requested")
 	c.Flags().Var(&opts.since, "since", sinceUsage)
 	return c
 }
@@ -163,9 +163,9 @@ func newGrantDenyCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "deny LINK",
 		Short: "deny a company's request; prints the response link",
-		Long: `Prints the link that tells the company that your answer is no. It says nothing about you.
-You need not answer a request at all. If your vault has not answered an earlier yes to this
-request, that grant is revoked.`,
+		Long: `Prints a link that tells the company that you decline. The link reveals nothing about you. You can
+also simply ignore a request. If you approved this request earlier and your vault never confirmed
+it, that grant is revoked.`,
 		Example: `  dcann grant deny 'https://wallet.example/#request=eyJ…'`,
 		Args:    cli.AtLeast("LINK"),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -202,8 +202,8 @@ func newGrantOpenCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "open STRAND… --licence URI",
 		Short: "let anyone read public strands under a licence; prints the grant's name",
-		Long: `Lets anyone read public strands without a token. Your vault names the licence in each answer,
-and writes no receipts of reads. Copies that were made stay when you revoke it.`,
+		Long: `Lets anyone read public strands without a token. Your vault states the licence in every response,
+and writes no receipts for these reads. Revoking the grant does not affect copies already made.`,
 		Example: `  dcann grant open recipes --licence https://creativecommons.org/licenses/by/4.0/`,
 		Args:    cli.AtLeast("STRAND"),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -214,8 +214,8 @@ and writes no receipts of reads. Copies that were made stay when you revoke it.`
 
 	opts.AddFlags(s, c, true)
 	c.Flags().StringVar(&opts.licence, "licence", "", "`URI` of the licence")
-	opts.shapes.Add(c.Flags(), "only the records of these shapes, such as listening (default: all files)")
-	opts.days.add(c, 365, "life of the grant")
+	opts.shapes.Add(c.Flags(), "limit to records of these shapes, such as listening (default: all files)")
+	opts.days.add(c, 365, "grant duration in days")
 	cli.Required(c, "licence")
 	return c
 }

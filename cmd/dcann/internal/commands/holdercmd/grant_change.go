@@ -49,16 +49,17 @@ func newGrantRevokeCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "revoke GRANT…",
 		Short: "revoke grants immediately and permanently",
-		Long: `Ends grants. Once your vault has answered, it lets no read through, and your wallet keeps its
-signed receipt of that. What the company has read before, it keeps as long as it has promised.
-If no answer comes, the exit code is 3, and the next command that lists your grants finishes it.
-It also works if this machine's clock is wrong, and for a grant that this wallet cannot read.
+		Long: `Permanently revokes grants, including their successors from renewals or moves. Once your vault
+confirms, it allows no more reads, and your wallet saves the signed receipt. The company can keep
+data that it has already read, for as long as it promised.
 
-The successors that a renewal or a move has given a grant end with it. A grant that a restored
-vault has lost, and does not take again, is dropped without a receipt.
+If the company has other grants, the command lists them ("remaining" in JSON). To revoke them all,
+pass the company's name.
 
-If the company still has other grants, it lists them; in JSON, under remaining. The company's name
-ends all of them.`,
+If the vault does not respond, the exit code is 3, and the next command that lists your grants
+completes the revocation. Revoking works even if this machine's clock is wrong, or this wallet
+cannot read the grant. A grant that a restored vault has lost and does not accept again is dropped
+without a receipt.`,
 		Example: `  dcann grant revoke bciqk3v5xa2m
   dcann grant revoke "Corner Shop"`,
 		Args: cli.AtLeast("GRANT"),
@@ -110,8 +111,8 @@ func newGrantRenewCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "renew GRANT…",
 		Short: "renew grants, starting now",
-		Long: `Signs the same grant anew with this device's key, and ends the old one. Your vault sends the
-company on to the successor, so it need not ask you again.`,
+		Long: `Signs a new grant with the same terms, using this device's key, and ends the old one. Your vault
+redirects the company to the new grant, so it does not have to ask you again.`,
 		Example: `  dcann grant renew bciqk3v5xa2m --days 30`,
 		Args:    cli.AtLeast("GRANT"),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -120,7 +121,7 @@ company on to the successor, so it need not ask you again.`,
 		},
 	}
 	opts.AddFlags(s, c, true)
-	opts.days.add(c, 0, "a shorter life than you gave at first")
+	opts.days.add(c, 0, "renew for fewer days than the original grant")
 	return c
 }
 
@@ -148,9 +149,9 @@ func newGrantConfirmCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "confirm GRANT…",
 		Short: "reactivate grants that a restored vault has paused or lost",
-		Long: `A vault that was restored from a backup may not know what you have revoked since, so it
-pauses your grants. Confirm those that still hold, and revoke the others. A lost grant that
-another device has replaced is dropped, and its successor holds.`,
+		Long: `Reactivates grants after your vault was restored from a backup. A restored vault pauses your grants,
+because it may have missed revocations. Confirm the ones that you still want, and revoke the rest.
+If another device has replaced a lost grant, that grant is dropped and its successor applies.`,
 		Example: `  dcann grant confirm bciqk3v5xa2m`,
 		Args:    cli.AtLeast("GRANT"),
 		RunE: func(c *cobra.Command, args []string) error {

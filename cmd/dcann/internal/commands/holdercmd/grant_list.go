@@ -30,17 +30,17 @@ func newGrantListCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "list",
 		Short: "list your grants",
-		Long: `Lists the grants that have not ended, at all your vaults. The status is live, or says why a
-grant allows nothing now:
+		Long: `Lists the grants that have not ended, across all your vaults. The status is "live", or explains why
+the grant is not working:
 
   paused, missing   the vault was restored from a backup: dcann grant confirm, or revoke
   key-gone          the key that signed it was removed: dcann grant renew, or revoke
-  unconfirmed       the vault says that it has ended, but shows no receipt: dcann grant revoke
-  unknown           the vault does not answer; the exit code is 3
-  unreadable        a newer release may have signed it, and it may be in force: upgrade, or revoke
+  unconfirmed       the vault reports it as ended, but has no receipt: dcann grant revoke
+  unknown           the vault is unreachable; the exit code is 3
+  unreadable        possibly signed by a newer release, and possibly active: upgrade, or revoke
 
-Any other is the reason that the vault gives the company. Those that lie with the company, such
-as epoch-changed after a sale, show with --check.`,
+Any other status is the error that the vault returns to the company. Problems on the company's side,
+such as epoch-changed after a sale, appear only with --check.`,
 		Example: `  dcann grant list
   dcann grant list --all -o json`,
 		Args:        cli.Exactly(),
@@ -50,8 +50,8 @@ as epoch-changed after a sale, show with --check.`,
 		},
 	}
 	opts.AddFlags(s, c, false)
-	c.Flags().BoolVar(&opts.check, "check", false, "look the companies up; their registry can then tell whom you grant to")
-	c.Flags().BoolVar(&opts.all, "all", false, "also those that were revoked, replaced or dropped, or have expired")
+	c.Flags().BoolVar(&opts.check, "check", false, "look up the companies; this reveals to their registry who has your grants")
+	c.Flags().BoolVar(&opts.all, "all", false, "include revoked, replaced, dropped and expired grants")
 	return c
 }
 

@@ -19,15 +19,15 @@ import (
 // NewLinkCommand returns dcann link.
 func NewLinkCommand(s *program.Session) *cobra.Command {
 	return cli.Group("link", "link your passport to your existing identities",
-		`An attestor, such as your bank or your telephone company, confirms that your passport is its
-customer's. That link counts for at most 90 days. It lies in your vault, in the strand
-identity-links. A company sees only the claims that it asks for and that you agree to, when you
-type dcann grant approve. dcann org list --role attestor shows the attestors.`,
+		`An identity link is a statement by an attestor, such as your bank or phone company, that your
+passport belongs to its customer. It is valid for up to 90 days, and is stored in your vault, in the
+identity-links strand. A company sees only the claims that it requests and that you approve with
+dcann grant approve. To find attestors, run dcann org list --role attestor.`,
 		newLinkGetCommand(s), newLinkAddCommand(s), newLinkListCommand(s), newLinkRemoveCommand(s))
 }
 
 func addLinkPlace(c *cobra.Command, at *holder.LinkPlace) {
-	c.Flags().StringVar((*string)(&at.Provider), "provider", "", "the vault for your first link (default: that of your strands)")
+	c.Flags().StringVar((*string)(&at.Provider), "provider", "", "vault provider for your first link (default: your strands' provider)")
 	c.Flags().StringVar(&at.Invitation, "invitation", "", invitationHelp)
 }
 
@@ -48,8 +48,8 @@ func newLinkGetCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "get ATTESTOR",
 		Short: "get or renew an identity link by logging in at an attestor",
-		Long: `Prints an address, and waits. Open it in a browser on this machine, and log in as you always do at
-that attestor. The link is verified, and kept in your vault. The attestor learns your passport.`,
+		Long: `Prints a URL and waits. Open it in a browser on this machine, and log in to the attestor as usual.
+The link is then verified and stored in your vault. The attestor learns your passport identifier.`,
 		Example: `  dcann link get --kind mobile did:dcann:xz:b…`,
 		Args:    cli.Exactly("ATTESTOR"),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -60,7 +60,7 @@ that attestor. The link is verified, and kept in your vault. The attestor learns
 
 	opts.AddFlags(s, c, true)
 	c.Flags().StringVar(&opts.kind, "kind", "", "passport, mobile, broadband or bank (default: the attestor's only kind)")
-	c.Flags().DurationVar(&opts.wait, "wait", 15*time.Minute, "how long you may take to log in")
+	c.Flags().DurationVar(&opts.wait, "wait", 15*time.Minute, "how long to wait for the login")
 	cli.Choices(c, "kind", cli.LinkKinds...)
 	addLinkPlace(c, &opts.at)
 	return c
@@ -100,8 +100,8 @@ func newLinkAddCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "add FILE",
 		Short: "import an identity link from an attestor's file",
-		Long: "Verifies what dcann attest has printed for your passport, and keeps it in your vault. " +
-			"FILE may be - for standard input.",
+		Long: `Verifies an identity link that dcann attest created for your passport, and stores it in your vault.
+FILE can be - for standard input.`,
 		Example: `  dcann link add passport.sd-jwt`,
 		Args:    cli.Exactly("FILE"),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -144,8 +144,8 @@ func newLinkListCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "list",
 		Short: "list your identity links, and warn of those that expire within 14 days",
-		Long: `Lists your links. The status is live, or says why a company would refuse the link now, such as
-link-expired or attestor-inactive.`,
+		Long: `Lists your identity links. The status is "live", or the reason why a company would reject the link,
+such as link-expired or attestor-inactive.`,
 		Example:     `  dcann link list`,
 		Args:        cli.Exactly(),
 		Annotations: map[string]string{program.OnlyReads: "yes"},
@@ -186,8 +186,8 @@ func newLinkRemoveCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "remove LINK",
 		Short: "delete an identity link from your vault",
-		Long: `LINK is a name from dcann link list, or a kind of which you have one link. Grants that show the
-link go on: end them with dcann grant revoke.`,
+		Long: `Deletes an identity link. LINK is a name from dcann link list, or a kind if you have only one link
+of that kind. Grants that disclose the link stay active: end them with dcann grant revoke.`,
 		Example: `  dcann link remove mobile`,
 		Args:    cli.Exactly("LINK"),
 		RunE: func(c *cobra.Command, args []string) error {

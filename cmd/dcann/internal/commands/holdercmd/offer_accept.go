@@ -81,9 +81,10 @@ type offerShowOptions struct {
 func NewOfferShowCommand(s *program.Session) *cobra.Command {
 	opts := &offerShowOptions{session: s}
 	c := &cobra.Command{
-		Use:         "show OFFER",
-		Short:       "describe an offer in plain language",
-		Long:        "Shows what an offer asks and promises. It fetches the whole list, so nobody learns which offer you look at.",
+		Use:   "show OFFER",
+		Short: "describe an offer in plain language",
+		Long: `Shows what an offer requests and promises. It downloads the whole list, so nobody learns which offer
+you view.`,
 		Example:     "  dcann offer show city-bike@shop.example",
 		Args:        cli.Exactly("OFFER"),
 		Annotations: map[string]string{program.OnlyReads: "yes"},
@@ -130,11 +131,12 @@ func NewOfferAcceptCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "accept OFFER",
 		Short: "accept an offer; prints the link that notifies the company",
-		Long: `Proves the company at its registry, checks the offer, shows it in words, and asks you. If you say
-yes, it signs the grant and hands it to your vault. Open the link that it prints: until then,
-the company knows nothing. If you have accepted the offer already, it prints that link again.
+		Long: `Verifies the company and the offer, shows the offer in plain language, and prompts you. If you
+accept, it signs the grant and stores it in your vault. Open the printed link to notify the company,
+which learns nothing until then.
 
-OFFER is ID@DOMAIN, as dcann offer find lists it.`,
+OFFER is ID@DOMAIN, from dcann offer find. If you have already accepted the offer, the command
+prints the link again.`,
 		Example: "  dcann offer accept city-bike@shop.example",
 		Args:    cli.Exactly("OFFER"),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -145,8 +147,8 @@ OFFER is ID@DOMAIN, as dcann offer find lists it.`,
 	opts.AddFlags(s, c, true)
 	walletHostFlag(c)
 	c.Flags().StringSliceVar(&opts.strands, "strand", nil,
-		"the strands to grant, all in one vault (default: all that have only such data)")
-	opts.days.add(c, 0, "a shorter life than the company asks for")
+		"strands to grant, all in one vault (default: all that contain only the requested data)")
+	opts.days.add(c, 0, "grant access for fewer days than requested")
 	c.Flags().Var(&opts.since, "since", sinceUsage)
 	return c
 }

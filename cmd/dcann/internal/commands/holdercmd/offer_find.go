@@ -25,7 +25,7 @@ import (
 
 func walletHostFlag(c *cobra.Command) {
 	c.Flags().String("wallet-url", "http://dcann-wallet.localhost:7440/",
-		"`URL` of the wallet whose host collects offers (DCANN_WALLET_URL)")
+		"`URL` of the wallet host that collects offers (DCANN_WALLET_URL)")
 }
 
 // listedOffers fetches the whole list of the host that walletHostFlag names. It sets host to that host's time.
@@ -118,10 +118,10 @@ func NewOfferFindCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "find",
 		Short: "list the offers that match your wishes and tags, best first",
-		Long: `Fetches all offers that the host of a wallet has collected, and matches them on this machine
-with your wishes (dcann wish) and the tags of your strands. Neither is sent anywhere.
+		Long: `Downloads all offers that a wallet host has collected, and matches them locally against your wishes
+(dcann wish) and your strands' tags. Wishes and tags never leave this machine.
 
-Money comes first, by its sum over the life of the grant; then discounts.`,
+Offers that pay are listed first, by their total over the grant's duration, followed by discounts.`,
 		Example:     "  dcann offer find --wallet-url https://wallet.example/",
 		Args:        cli.Exactly(),
 		Annotations: map[string]string{program.OnlyReads: "yes"},
@@ -131,8 +131,8 @@ Money comes first, by its sum over the life of the grant; then discounts.`,
 	}
 	opts.AddFlags(s, c, false)
 	walletHostFlag(c)
-	c.Flags().BoolVar(&opts.all, "all", false, "also those that fit no wish and no tag")
-	c.Flags().IntVar(&opts.limit, "limit", 50, "list at most so many; 0: all")
+	c.Flags().BoolVar(&opts.all, "all", false, "include offers that match no wish or tag")
+	c.Flags().IntVar(&opts.limit, "limit", 50, "maximum number of offers; 0 lists all")
 	return c
 }
 

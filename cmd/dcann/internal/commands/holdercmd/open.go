@@ -39,9 +39,9 @@ func (a *Access) AddFlags(s *program.Session, c *cobra.Command, asks bool) {
 	a.prompt.Session = s
 	s.Zone.Add(c.Flags())
 	c.Flags().BoolVar(&a.allowPrivate, "allow-private", false,
-		"reach a vault at a private or loopback address, such as your own (DCANN_ALLOW_PRIVATE)")
+		"allow vaults at private or loopback addresses (DCANN_ALLOW_PRIVATE)")
 	if asks {
-		c.Flags().BoolVarP(&a.prompt.Yes, "yes", "y", false, "do not ask: needed without a terminal")
+		c.Flags().BoolVarP(&a.prompt.Yes, "yes", "y", false, "skip the confirmation prompt; required without a terminal")
 	}
 }
 

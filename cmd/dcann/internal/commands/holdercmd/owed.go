@@ -26,13 +26,13 @@ func NewOwedCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "owed [GRANT…]",
 		Short: "show what each company owes you, also as CSV",
-		Long: `Lists each grant that promises you money or a discount, and adds the money up for each company.
-The receipts are checked as dcann receipts checks them, with the same exit codes. Nobody here
-moves money, or knows what was paid.
+		Long: `Lists the grants that promise you money or a discount, and totals the money per company. It verifies
+receipts like dcann receipts, with the same exit codes. DCANN does not transfer money, and does not
+know what has been paid.
 
-An amount for some days counts for each whole day. One that is due once does not count again
-for a successor. GRANT may be the name or identifier of a company. -o csv prints the table that
-the wallet in a browser saves, for a spreadsheet.`,
+Periodic amounts accrue for each full day. A one-time amount is not due again for a successor grant.
+GRANT can be a company's name or identifier. -o csv prints the same table that the browser wallet
+saves.`,
 		Example: `  dcann owed
   dcann owed -o csv "Corner Shop" > statement.csv`,
 		Args:        cobra.ArbitraryArgs,

@@ -23,12 +23,13 @@ func NewPassportCloseCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "close --out FILE",
 		Short: "export your data, delete it at all vaults, and deactivate your passport",
-		Long: `Ends the passport of your wallet, and begins at its vaults. It stops all writes, revokes all grants,
-saves your files, grants and receipts as dcann vault export does, deletes your places, and
-deactivates the passport. That includes places at vaults that you have left.
+		Long: `Closes your wallet's passport, and deletes its data at all vaults, including vaults that you have
+left. It stops all writes, revokes all grants, and exports your files, grants and receipts like
+dcann vault export. It then deletes your places and deactivates the passport.
 
-It deletes nothing unless every vault has answered and the copy is whole. If it is interrupted,
-type it again. After 72 hours, dcann passport erase removes the passport from its registry.`,
+Nothing is deleted unless every vault has responded and the export is complete. If the command is
+interrupted, rerun it. After 72 hours, you can remove the passport from its registry with
+dcann passport erase.`,
 		Example: `  dcann passport close --out last-copy.zip`,
 		Args:    cli.Exactly(),
 		RunE: func(c *cobra.Command, _ []string) error {
@@ -41,8 +42,8 @@ type it again. After 72 hours, dcann passport erase removes the passport from it
 		},
 	}
 	opts.AddFlags(s, c, true)
-	c.Flags().StringVar(&opts.out, "out", "", "the ZIP file for your files, grants and receipts")
-	c.Flags().BoolVar(&opts.abandon, "abandon", false, "give up damaged files, and what a vault keeps that does not answer")
+	c.Flags().StringVar(&opts.out, "out", "", "ZIP file for your files, grants and receipts")
+	c.Flags().BoolVar(&opts.abandon, "abandon", false, "continue without damaged files, and without data at unreachable vaults")
 	cli.Required(c, "out")
 	return c
 }

@@ -27,12 +27,12 @@ func NewReceiptsCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "receipts [GRANT…]",
 		Short: "list who has read your data, and what you are owed",
-		Long: `Lists what your vaults have signed: each grant, each access, each revocation. One access is
-up to an hour of reads of one strand. It also adds up the money that companies have promised.
+		Long: `Lists your vaults' signed receipts for every grant, access and revocation, and totals the money that
+companies have promised. One access covers up to an hour of reads of one strand. The receipts are
+saved in your wallet directory as evidence.
 
-Each signature is verified, and that no receipt of a grant is missing or follows its
-revocation. If one is, the exit code is 1. Your wallet directory keeps them as evidence.
-After the restore of a vault from a backup, it is no fault that receipts are lost.`,
+The exit code is 1 if a signature is invalid, or a receipt is missing or follows its grant's
+revocation. Receipts lost in a vault's restore from a backup do not count as an error.`,
 		Example: `  dcann receipts
   dcann receipts -o json bciqk3v5xa2m`,
 		Args:        cobra.ArbitraryArgs,

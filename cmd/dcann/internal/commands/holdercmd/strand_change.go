@@ -26,8 +26,8 @@ func NewStrandEditCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "edit STRAND",
 		Short: "change the classes, tags or visibility of a strand in a vault",
-		Long: `Changes what you name, and leaves the rest. The strand's gate learns of it first, so its
-grants go on. A grant stops for a strand that gets a class which the grant lacks.`,
+		Long: `Changes only the values that you pass. The strand's gate is updated first, so its grants keep
+working. If you add a class that a grant does not cover, that grant stops working for this strand.`,
 		Example: `  dcann strand edit purchases --tag groceries,books`,
 		Args:    cli.Exactly("STRAND"),
 		RunE: func(c *cobra.Command, args []string) error {

@@ -28,18 +28,20 @@ func NewStrandMoveCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "move STRAND… --to DID",
 		Short: "move strands to another provider, with their files and grants",
-		Long: `Copies the files to the new provider, compares them, changes your passport, gives each grant that
-you confirm a successor there, compares again, and deletes the old place. The old vault sends
-companies on to the new one, so they need not ask you again. Strands that share a grant move together.
+		Long: `Moves strands to another provider, and deletes them at the old one. It copies and compares the
+files, updates your passport, and creates a successor for each grant that you confirm. It then
+compares the files again, and deletes the old place. The old vault redirects companies, so they do
+not have to ask you again. Strands that share a grant move together.
 
-If it is interrupted, type it again on any of your devices, or add --cancel. From the first
-comparison on, the old place takes no writes. It is not deleted while it has a damaged file, and
-only with --yes at a vault that keeps no deleted files. A transfer that stands still ends after a
-minute, or --timeout.
+The old place is read-only from the first comparison on. If the move is interrupted, rerun the
+command on any of your devices, or add --cancel. A stalled transfer times out after a minute, or
+--timeout. The old place is not deleted while it has a damaged file. If its vault does not keep
+deleted files, deleting it requires --yes.
 
-If the old vault is dead, --from-copy takes files and grants from what dcann vault export or your
-browser has saved. Only the grants that you name go along, since you may have revoked one after
-the copy. Nothing is deleted, and your wallet keeps trying to end the old grants.`,
+If the old vault is gone, --from-copy reads the files and grants from an export by
+dcann vault export or the browser wallet. Only the grants that you name are moved, because you may
+have revoked some since the export. Nothing is deleted, and your wallet keeps trying to revoke the
+old grants.`,
 		Example: `  dcann strand move purchases --to did:dcann:xz:b…
   dcann strand move --list
   dcann strand move purchases --cancel
@@ -63,17 +65,17 @@ the copy. Nothing is deleted, and your wallet keeps trying to end the old grants
 	f := c.Flags()
 	f.StringVar(&opts.to, "to", "", "identifier of the new provider")
 	f.StringVar(&opts.move.Invitation, "invitation", "", invitationHelp)
-	f.BoolVar(&opts.list, "list", false, "list the moves that are unfinished or were undone")
+	f.BoolVar(&opts.list, "list", false, "list unfinished and undone moves")
 	f.BoolVar(&opts.cancel, "cancel", false,
-		"keep the strand where your passport has it, and delete its place at the other vault")
+		"keep the strand where your passport points now, and delete its place at the other vault")
 	f.BoolVar(&opts.move.Abandon, "abandon", false,
-		"give up damaged files, what a copy lacks, a place whose vault does not answer, and the old place of an earlier move")
-	f.BoolVar(&opts.move.Finish, "finish", false, "also merge and delete an old place whose move no vault lists as unfinished")
+		"give up damaged files, files missing from a copy, a place at an unreachable vault, and an earlier move's old place")
+	f.BoolVar(&opts.move.Finish, "finish", false, "also merge and delete an old place, even if no vault lists its move as unfinished")
 	f.BoolVar(&opts.move.KeepDeleted, "keep-deleted", false,
-		"when you finish a move: do not copy again what you have deleted at the new vault")
-	f.StringVar(&opts.fromCopy, "from-copy", "", "take the files and grants from this copy, not from the old vault")
+		"when finishing a move, do not recopy files that you deleted at the new vault")
+	f.StringVar(&opts.fromCopy, "from-copy", "", "read the files and grants from this export instead of the old vault")
 	f.StringArrayVar(&opts.grants, "grant", nil,
-		"with --from-copy: a grant that goes along, or a company for all its grants (default: prompt in a terminal; none with --yes)")
+		"with --from-copy: a grant to move, or a company for all its grants (default: prompt in a terminal; none with --yes)")
 	return c
 }
 

@@ -22,13 +22,13 @@ import (
 // NewVaultCommand returns dcann vault.
 func NewVaultCommand(s *program.Session) *cobra.Command {
 	return cli.Group("vault", "store and manage your files at a provider",
-		`A vault keeps each of your strands as a folder of files. A file is named STRAND/NAME, such as
-purchases/2026/march.json. The provider can read what it keeps. Begin with dcann wallet init.`,
+		`A vault stores each of your strands as a folder of files. Files are addressed as STRAND/NAME, such
+as purchases/2026/march.json. The provider can read your files. Start with dcann wallet init.`,
 		newVaultAddCommand(s), newVaultPutCommand(s), newVaultGetCommand(s), newVaultLsCommand(s), newVaultRmCommand(s),
 		newVaultUndeleteCommand(s), newVaultExportCommand(s))
 }
 
-const invitationHelp = "the code that the provider has given you, if it wants one"
+const invitationHelp = "invitation code, if the provider requires one"
 
 type vaultAddOptions struct {
 	Access
@@ -42,9 +42,9 @@ func newVaultAddCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "add STRAND --class CLASS [--provider DID]",
 		Short: "set up storage at a provider, and add its strand to your passport",
-		Long: `Gets an empty place from a provider's gate, and adds a strand for it to your passport. Its
-classes say what kind of data it holds: a company gets a strand only if it asks for all of them.
-If it is interrupted, type it again.`,
+		Long: `Creates an empty place at a provider's gate, and adds a strand for it to your passport. The classes
+describe its data: a company can access the strand only if it requests all of them. If the command
+is interrupted, rerun it.`,
 		Example: `  dcann vault add purchases --class PurchasesAndSpendingHabit --provider did:dcann:xz:b…
   dcann vault add health --class Health`,
 		Args: cli.Exactly("STRAND"),
@@ -55,7 +55,7 @@ If it is interrupted, type it again.`,
 	}
 
 	opts.AddFlags(s, c, true)
-	c.Flags().StringVar(&opts.flags.Provider, "provider", "", "identifier of the provider (default: that of your other strands)")
+	c.Flags().StringVar(&opts.flags.Provider, "provider", "", "identifier of the provider (default: your other strands' provider)")
 	c.Flags().StringVar(&opts.invitation, "invitation", "", invitationHelp)
 	opts.flags.AddDescription(c)
 	cli.Required(c, "class")
@@ -102,7 +102,7 @@ func newVaultLsCommand(s *program.Session) *cobra.Command {
 		},
 	}
 	opts.AddFlags(s, c, false)
-	c.Flags().BoolVar(&opts.deleted, "deleted", false, "list what was deleted or overwritten, and can be brought back")
+	c.Flags().BoolVar(&opts.deleted, "deleted", false, "list deleted and overwritten files that can be restored")
 	return c
 }
 
@@ -166,10 +166,12 @@ func newVaultRmCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "rm STRAND[/NAME]",
 		Short: "delete a file, or a whole strand",
-		Long: `Deletes a file. With only a strand, it asks first, and then revokes the strand's grants,
-deletes all its files, and takes it out of your passport. For four days dcann vault undelete
-brings the files back, but no grant. A vault before another server keeps no deleted files:
-the command says so before it deletes.`,
+		Long: `Deletes a file or a whole strand. For a strand, it prompts, then revokes the strand's grants,
+deletes all its files, and removes it from your passport. dcann vault undelete can restore the files
+for four days, but not the grants.
+
+A vault that stores its files on an upstream server does not keep deleted files. In that case, the
+command warns you first.`,
 		Example: `  dcann vault rm purchases/2026.json
   dcann vault rm purchases`,
 		Args: cli.Exactly("STRAND[/NAME]"),
@@ -208,12 +210,13 @@ func newVaultUndeleteCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "undelete STRAND[/NAME]",
 		Short: "restore files deleted or overwritten in the last four days",
-		Long: `Brings back the last version of a file; what has its name now is deleted in turn. With only a
-strand, it brings back the strand if that is gone, and each file that is missing in it.
-With --at, it gives each file the version that it had at that time, and names the files that
-are new since. If the strand has moved since, a file without such a version gets its oldest.
-It also finds what was deleted at the vault that the strand has moved from.
-dcann vault ls --deleted lists all versions.`,
+		Long: `Restores a file's previous version; the current version, if any, becomes a deleted version. Given
+only a strand, it restores all the strand's missing files, and the strand itself if it was deleted.
+dcann vault ls --deleted lists all versions, and files deleted at the strand's previous vault are
+found too.
+
+--at restores each file to its version at that time, and lists the files created since. If the
+strand has moved since then, a file without such a version gets its oldest one.`,
 		Example: `  dcann vault undelete purchases/2026.json
   dcann vault undelete purchases
   dcann vault undelete purchases --at 2026-03-01T12:00:00Z`,
@@ -225,8 +228,8 @@ dcann vault ls --deleted lists all versions.`,
 	}
 
 	opts.AddFlags(s, c, false)
-	c.Flags().StringVar(&opts.version, "version", "", "bring back this version, as dcann vault ls --deleted shows it")
-	c.Flags().StringVar(&opts.at, "at", "", "bring back the versions of this `time`, such as 2026-03-01T12:00:00Z")
+	c.Flags().StringVar(&opts.version, "version", "", "restore this version, from dcann vault ls --deleted")
+	c.Flags().StringVar(&opts.at, "at", "", "restore the versions from this `time`, such as 2026-03-01T12:00:00Z")
 	return c
 }
 

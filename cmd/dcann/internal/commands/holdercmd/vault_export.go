@@ -25,18 +25,18 @@ func newVaultExportCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "export FILE",
 		Short: "export all your files, grants and receipts to a ZIP file",
-		Long: `Writes your copy: the files of all strands with their times and digests, your grants, and their
-receipts. It has no keys, and is not encrypted. With it, dcann strand move --from-copy takes you
-away from a vault that is dead.
+		Long: `Exports the files of all strands with their times and digests, your grants, and their receipts. The
+export contains no keys, and is not encrypted. If your vault disappears, dcann strand move
+--from-copy restores the export to another provider.
 
-The copy is read back before it gets its name. A damaged file or a silent vault is named, the
-rest is saved, and the command fails. Such an incomplete copy is discarded if it adds nothing to
-the copy at FILE.
+The export is read back before it gets its final name. If a file is damaged or a vault is
+unreachable, the command reports it, saves the rest, and fails. An incomplete export is discarded if
+it adds nothing to the one at FILE.
 
-What an older copy at FILE has is kept, unless you are known to have deleted or overwritten it.
-Files that changed without a record, as in your provider's own web app, go to NAME.replaced.TIME.zip.
-If more is missing, the whole older copy stays as NAME.TIME.zip. If a vault seems to have lost
-files, the new copy gets that name instead, and the command fails.`,
+Data in an existing export at FILE is preserved, unless you are known to have deleted or overwritten
+it. Files that changed without a record, as in your provider's own web app, are saved in
+NAME.replaced.TIME.zip. If anything else is missing, the whole old export is kept as NAME.TIME.zip.
+If a vault appears to have lost files, the new export gets that name instead, and the command fails.`,
 		Example: `  dcann vault export copy.zip`,
 		Args:    cli.Exactly("FILE"),
 		RunE: func(c *cobra.Command, args []string) error {

@@ -35,18 +35,18 @@ func newVaultGetCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "get STRAND[/NAME] [--out FILE]",
 		Short: "download a file or a folder from a strand",
-		Long: `Prints a file as it is, also with -o json. A terminal gets only what it can show, since a
-company may have written the file. With --out, the file there is whole, or stays as it was.
+		Long: `Prints a file unchanged, even with -o json. In a terminal, it prints only displayable content,
+because a company may have written the file. --out writes the file atomically.
 
-For a strand, or a folder of it that ends in a slash, --out is the directory that gets its
-files. Those that are there with the same content are skipped, others with their names are
-replaced, and none is deleted. No link is followed out of that directory. A file that cannot be
-fetched or written is named, the others are fetched, and the exit code is 1. A file is never replaced
-by one with a different name, such as a.pdf by A.pdf on a disk that ignores case.
+For a strand, or a folder with a trailing slash, --out is the target directory. Identical local
+files are skipped, and differing files with the same name are overwritten. Nothing is deleted, and
+links out of the directory are not followed. A file never overwrites one with a different name, such
+as A.pdf and a.pdf on a case-insensitive disk. If a file cannot be downloaded or written, the
+command reports it, continues, and exits with 1.
 
-If the connection breaks, or stands still for a minute or --timeout, the download continues where
-it stopped. It tries that for 15 seconds, or a longer --retry. If the file has changed meanwhile,
-the exit code is 3. A vault that limits requests is waited for a minute, --timeout or --retry.`,
+If the connection drops, or stalls for a minute or --timeout, the download resumes. It retries for
+15 seconds, or --retry if longer. If the file has changed in the meantime, the exit code is 3. If
+the vault limits requests, the command waits for a minute, --timeout or --retry.`,
 		Example: `  dcann vault get purchases/2026.json
   dcann vault get purchases/scans/march.pdf --out march.pdf
   dcann vault get purchases/scans/ --out Scans`,
@@ -57,7 +57,7 @@ the exit code is 3. A vault that limits requests is waited for a minute, --timeo
 		},
 	}
 	opts.AddFlags(s, c, false)
-	c.Flags().StringVar(&opts.out, "out", "", "`file` or directory to write it to")
+	c.Flags().StringVar(&opts.out, "out", "", "`file` or directory to write to")
 	return c
 }
 

@@ -33,18 +33,18 @@ func newVaultPutCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "put STRAND[/NAME] FILE…",
 		Short: "upload files and folders to a strand",
-		Long: `Stores files and folders in a strand, or in a folder of it that ends in a slash. They keep their
-names; FOLDER/. is only what is in the folder. With STRAND/NAME, one file or folder gets that
-name; - is standard input. A file that has the name already is replaced, and can be brought
-back for four days.
+		Long: `Uploads files and folders to a strand, or to a folder in it with a trailing slash. They keep their
+names; FOLDER/. uploads only the folder's contents. With STRAND/NAME, a single file or folder is
+stored under that name; - reads standard input. An existing file is overwritten, and can be
+undeleted for four days.
 
-Files that you name are always stored. In a folder, those that the vault has with the same
-content are skipped, so after an interruption the same command goes on. A file that cannot be
-stored, or changes during its upload, is named, and the others are stored. The exit code is then 1,
-or 2 if you have named a file that cannot be read. If you name one that does not exist, nothing is stored.
+Files named on the command line are always uploaded. Inside folders, unchanged files are skipped, so
+rerunning the command resumes an interrupted upload.
 
-A transfer that stands still ends after a minute, or --timeout.
-A vault that limits requests is waited for just as long, or for --retry.`,
+If a file fails or changes during its upload, the command reports it, continues, and exits with 1,
+or with 2 if a named file is unreadable. If a named file does not exist, nothing is uploaded. A
+stalled transfer times out after a minute, or --timeout. If the vault limits requests, the command
+waits equally long, or for --retry.`,
 		Example: `  dcann vault put purchases 2026.json
   dcann vault put purchases/scans/ *.pdf
   dcann vault put purchases Receipts

@@ -19,8 +19,8 @@ import (
 // NewWalletCommand returns dcann wallet.
 func NewWalletCommand(s *program.Session) *cobra.Command {
 	return cli.Group("wallet", "create, recover, export or serve a wallet",
-		`Your wallet directory (--wallet) keeps one passport with this device's keys. Commands about
-that passport then need neither its identifier, nor --key, nor --registry.`,
+		`Your wallet directory (--wallet) holds one passport and this device's keys. Commands for that
+passport do not need its identifier, --key or --registry.`,
 		newWalletInitCommand(s), newWalletShowCommand(s), newWalletRecoverCommand(s),
 		newWalletExportCommand(s), newWalletImportCommand(s))
 }
@@ -35,12 +35,12 @@ func newWalletInitCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "init [--sheet FILE]",
 		Short: "create keys, a passport and its recovery sheet",
-		Long: `Makes a passport at --registry, and this device's three keys: one changes the passport, one
-signs grants, one opens your vaults. It then prints the recovery sheet: the identifier, 24
-words and a QR code. The words are a stronger key, which the wallet does not keep. Put them on
-paper: only they get the passport back when the device is lost or stolen.
+		Long: `Creates a passport at --registry, and three keys for this device: one to change the passport, one to
+sign grants, and one to access your vaults. It then prints the recovery sheet: the identifier, 24
+words and a QR code. The words encode a stronger key, which the wallet does not store. Keep them on
+paper: they are the only way to recover the passport if the device is lost or stolen.
 
-If it is interrupted, type it again: it goes on with the same passport.`,
+If the command is interrupted, rerun it to continue with the same passport.`,
 		Example: `  dcann wallet init --registry https://registry.example
   id=$(dcann wallet init --sheet sheet.txt)`,
 		Args: cli.Exactly(),

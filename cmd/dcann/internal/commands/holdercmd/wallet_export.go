@@ -37,11 +37,11 @@ func newWalletExportCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "export FILE",
 		Short: "export your wallet directory to a passphrase-encrypted file",
-		Long: `Writes your keys, strands, grants, receipts and proofs to a new file: a backup, or the way to
-another machine. Keys outside the wallet directory are not in it, and neither is your sheet.
+		Long: `Writes your keys, strands, grants, receipts and proofs to a new file, as a backup or to move to
+another machine. It does not include your recovery sheet, or keys outside the wallet directory.
 
-The passphrase is that of --passphrase-file or DCANN_PASSPHRASE, or else you type it twice.
-The file is a tar.gz that is sealed with age, so other tools open it too.`,
+The passphrase comes from --passphrase-file or DCANN_PASSPHRASE, or you are prompted twice. The file
+is an age-encrypted tar.gz, so other tools can open it.`,
 		Example: `  dcann wallet export wallet.age`,
 		Args:    cli.Exactly("FILE"),
 		RunE: func(_ *cobra.Command, args []string) error {
@@ -49,7 +49,7 @@ The file is a tar.gz that is sealed with age, so other tools open it too.`,
 			return runWalletExport(opts)
 		},
 	}
-	c.Flags().BoolVar(&opts.plain, "no-passphrase", false, "do not seal it: whoever reads the file has your keys")
+	c.Flags().BoolVar(&opts.plain, "no-passphrase", false, "do not encrypt the file; anyone who can read it gets your keys")
 	return c
 }
 
@@ -98,11 +98,11 @@ func newWalletImportCommand(s *program.Session) *cobra.Command {
 	return &cobra.Command{
 		Use:   "import FILE",
 		Short: "import a wallet directory from an export",
-		Long: `Makes the wallet directory from a file of dcann wallet export: all of it, or nothing. The
-directory must be new or empty, so nothing is written over.
+		Long: `Creates the wallet directory from a dcann wallet export file, atomically. The directory must be new
+or empty, so nothing is overwritten.
 
-The copy has the same keys as the original. If the old device is lost, or if you want keys for
-each device, use dcann wallet recover instead.`,
+The copy has the same keys as the original. If the old device is lost, or you want separate keys per
+device, use dcann wallet recover instead.`,
 		Example: `  dcann wallet import wallet.age
   dcann wallet import --wallet restored wallet.age`,
 		Args: cli.Exactly("FILE"),

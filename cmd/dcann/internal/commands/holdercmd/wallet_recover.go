@@ -34,17 +34,18 @@ func newWalletRecoverCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "recover [SHEET | --key FILE DID]",
 		Short: "recover your passport on this device, and lock out stolen keys",
-		Long: `Reads your recovery sheet from a file, or as you type it. It makes new keys, puts them into
-the passport in the place of all weaker ones, and finds your strands and vaults.
+		Long: `Recovers your passport with your recovery sheet, read from a file or typed in. It generates new
+keys, replaces all weaker keys in the passport with them, and finds your strands and vaults.
 
-It first goes through the changes of the last 72 hours. The first one that was not yours is
-undone, with all after it; the others become final. With --yes, that is the first that did more
-than add or remove strands.
+It first reviews the last 72 hours of changes with you. The first change that was not yours is
+undone, along with all later ones. Earlier changes become final. --yes undoes from the first change
+that did more than add or remove strands.
 
-The grants that the removed keys have signed stop. At a terminal you keep or revoke each. With
---yes they wait for dcann grant renew or dcann grant revoke, since a thief may have signed them.
+Grants signed by the removed keys stop working. In a terminal, you keep or revoke each one. With
+--yes, they stay inactive until you run dcann grant renew or dcann grant revoke, because a thief may
+have signed them.
 
-A silent vault does not stop the recovery: the exit code is 0, a warning names the vault, and
+An unreachable vault does not stop the recovery. The exit code is 0, a warning names the vault, and
 -o json has "incomplete": true.`,
 		Example: `  dcann wallet recover --registry https://registry.example sheet.txt
   dcann wallet recover --keep-keys                             a second device; type the sheet
@@ -56,8 +57,8 @@ A silent vault does not stop the recovery: the exit code is 0, a warning names t
 		},
 	}
 	f := c.Flags()
-	f.StringVar(&opts.undo, "undo", "", "the first operation that was not yours, or none (default: ask)")
-	f.BoolVar(&opts.claim.KeepKeys, "keep-keys", false, "remove no key: your other devices go on working")
+	f.StringVar(&opts.undo, "undo", "", "the first operation that was not yours, or none (default: prompt)")
+	f.BoolVar(&opts.claim.KeepKeys, "keep-keys", false, "keep the existing keys, so that your other devices keep working")
 	f.StringVar(&opts.keyFile, "key", "", signing.KeyHelp+", instead of a sheet")
 	opts.AddFlags(s, c, true)
 	return c

@@ -22,9 +22,9 @@ func newWalletShowCommand(s *program.Session) *cobra.Command {
 	return &cobra.Command{
 		Use:   "show",
 		Short: "show the passport of your wallet directory",
-		Long: `Shows the wallet's directory, its passport, the registry that it asks, the names of this
-device's keys, and the age of the last copy that dcann vault export has made here. It needs no
-network. What the passport holds, dcann passport show says.`,
+		Long: `Shows the wallet's directory, passport and registry, this device's key names, and the age of the
+last dcann vault export on this device. It works offline. For the passport's contents, use
+dcann passport show.`,
 		Example:     `  dcann wallet show`,
 		Args:        cli.Exactly(),
 		Annotations: map[string]string{program.OnlyReads: "yes"},

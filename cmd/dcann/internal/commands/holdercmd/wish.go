@@ -21,7 +21,8 @@ import (
 // NewWishCommand returns dcann wish.
 func NewWishCommand(s *program.Session) *cobra.Command {
 	return cli.Group("wish", "manage the wishes that offers are matched against",
-		"dcann offer find lists the offers that fit your wishes. These stay in your wallet directory.",
+		`dcann offer find lists the offers that match your wishes. Wishes are stored in your wallet
+directory.`,
 		newWishAddCommand(s), newWishListCommand(s), newWishRmCommand(s))
 }
 
@@ -43,7 +44,7 @@ func newWishAddCommand(s *program.Session) *cobra.Command {
 			return runWishAdd(opts)
 		},
 	}
-	c.Flags().StringVar(&opts.until, "until", "", "its last `day`, such as 2027-03-15; or a month, such as 2027-03 or March")
+	c.Flags().StringVar(&opts.until, "until", "", "last `day` of the wish, such as 2027-03-15; or a month, such as 2027-03 or March")
 	return c
 }
 

@@ -14,15 +14,15 @@ import (
 // NewCommand returns dcann key.
 func NewCommand(s *program.Session) *cobra.Command {
 	return cli.Group("key", "generate and inspect keys",
-		`A key is a file, for Ed25519 or ECDSA P-256. Its public half is written as a Multikey,
-z6Mk… or zDn…, and is what a passport lists. dcann writes PKCS#8 in PEM, with mode 0600. It also
-reads SEC1, DER, JWK and the keys of OpenSSH. Where a key is only listed, its public half is enough.
+		`A key is an Ed25519 or ECDSA P-256 key file. Its public key is written as a Multikey (z6Mk… or
+zDn…), which is what a passport lists. dcann writes PKCS#8 PEM with mode 0600, and also reads SEC1,
+DER, JWK and OpenSSH keys. To list a key in a record, the public key is enough.
 
-For a key in a hardware module, the file has two lines: "ssh-agent" with the path of the agent's
-socket, and the key's line of ssh-add -L. The manual's guides/hardware.md has the steps.
+Key files can be anywhere. Named keys are stored in your wallet directory (--wallet). Commands
+accept a key's name in place of a file, unless a file with that name exists.
 
-A key file can be anywhere. A key with a name is a file in your wallet directory (--wallet):
-other commands take the name where they take a file, unless a file of that name is there.`,
+For a key in a hardware module, the file has two lines: "ssh-agent" followed by the agent's socket
+path, and the key's line from ssh-add -L. See guides/hardware.md in the manual.`,
 		newNewCommand(s), newShowCommand(s), newListCommand(s), newSealCommand(s), newUnsealCommand(s))
 }
 

@@ -28,8 +28,8 @@ func newNewCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "new (--out FILE | --name NAME)",
 		Short: "generate a key; prints the public key",
-		Long: `Makes a private key, writes it to a file that only you can read, and prints the
-public half. An existing file is never written over.`,
+		Long: `Generates a private key, writes it to a file that only you can read, and prints the public key. It
+never overwrites an existing file.`,
 		Example: `  dcann key new --out alice.pem
   dcann key new --alg ES256 --name phone
   dcann key new --seal --out safe.pem`,
@@ -40,8 +40,8 @@ public half. An existing file is never written over.`,
 	f := c.Flags()
 	f.StringVar(&opts.alg, "alg", string(jws.Ed25519), "Ed25519, or ES256 (ECDSA P-256)")
 	f.StringVar(&opts.out, "out", "", "file to write the private key to")
-	f.StringVar(&opts.name, "name", "", "name to keep the key under in your wallet directory, instead of --out")
-	f.BoolVar(&opts.seal, "seal", false, "seal the key with a passphrase, as dcann key seal does")
+	f.StringVar(&opts.name, "name", "", "store the key under this name in your wallet directory, instead of --out")
+	f.BoolVar(&opts.seal, "seal", false, "encrypt the key with a passphrase, like dcann key seal")
 	cli.Choices(c, "alg", string(jws.Ed25519), string(jws.ES256))
 	return c
 }

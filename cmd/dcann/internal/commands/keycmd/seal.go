@@ -26,11 +26,11 @@ func newSealCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "seal KEY…",
 		Short: "encrypt keys with a passphrase, or change their passphrase",
-		Long: `Replaces each key file by an age file with a passphrase, which age --decrypt opens too.
-All commands and servers take a sealed key where they take a key. They read the passphrase
-from --passphrase-file or DCANN_PASSPHRASE, or else ask for it at a terminal.
+		Long: `Encrypts each key file in place with a passphrase, in a format that age --decrypt can also open. If
+you lose the passphrase, the key is lost. Existing copies of the file are not affected.
 
-Nobody can open the key without the passphrase. Older copies of the file stay as they are.`,
+All commands and servers accept encrypted keys. They read the passphrase from --passphrase-file or
+DCANN_PASSPHRASE, or prompt for it in a terminal.`,
 		Example: `  dcann key seal alice.pem
   dcann key seal --passphrase-file old.txt --new-passphrase-file new.txt sign.pem`,
 		Args: cli.AtLeast("KEY"),
@@ -40,7 +40,7 @@ Nobody can open the key without the passphrase. Older copies of the file stay as
 		},
 	}
 	c.Flags().StringVar(&opts.newPassphraseFile, "new-passphrase-file", "",
-		"`file` with the passphrase that replaces the present one")
+		"`file` with the new passphrase")
 	return c
 }
 
@@ -64,7 +64,7 @@ func newUnsealCommand(s *program.Session) *cobra.Command {
 	return &cobra.Command{
 		Use:     "unseal KEY…",
 		Short:   "remove the passphrase from keys",
-		Long:    `Replaces each sealed key file by the file that was sealed, with mode 0600.`,
+		Long:    `Decrypts each key file in place, restoring the original file with mode 0600.`,
 		Example: `  dcann key unseal alice.pem`,
 		Args:    cli.AtLeast("KEY"),
 		RunE:    func(_ *cobra.Command, args []string) error { return runUnseal(s, hostfs.ExpandWildcards(args)) },

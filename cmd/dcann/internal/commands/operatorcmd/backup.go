@@ -28,21 +28,21 @@ func NewBackupCommand(a *program.Session, ofGate, ofConnector ShowBackup) *cobra
 	c := &cobra.Command{
 		Use:   "backup --config FILE [--changes] [--dir DIR | --to FILE]",
 		Short: "back up a running registry to a directory, a bucket or a file",
-		Long: `Copies all that a running node has, as of one moment, into one file with checksums, while the
-node goes on. Any node can be asked; a read replica spares the others the reading. The node
-first reads all of its state, minutes for a large one, so that no damage gets into the backup.
+		Long: `Writes a consistent, checksummed snapshot of a running node to a single file. Any node can be backed
+up; using a read replica keeps the load off the voters. The node first reads its whole state to
+check for corruption, which takes minutes on a large registry.
 
-A node refuses if it cannot confirm that it has every acknowledged write: the cluster has no
-leader, or the node is cut off or no longer a member. Ask another node. If there is none, --stale
-takes what the node has, and says as of when that is.
+The backup includes private strands, so protect it like a node's disk. It does not include the
+accreditation key or the node certificates.
 
---changes writes a change file: only what has changed since this node's last file. Run it each
-minute. It writes a missing or truncated file again. It first makes a full backup if there is none
-to follow, if the node no longer has the changes, or if the node may have been rolled back. It
-ignores --keep: change files expire with the full backups. So do the files of removed nodes.
+--changes writes a change file, an incremental backup since this node's last file. Run it every
+minute. It rewrites a missing or truncated file. It first takes a full backup if there is none to
+build on, if the node no longer has the changes, or if the node may have been rolled back. It
+ignores --keep: change files expire with the full backups, as do the files of removed nodes.
 
-The file holds everything, also what people share with a few only: keep it as safe as a node.
-The accreditation key is not in it, nor are the certificates of the nodes.`,
+A node refuses the backup unless it can confirm that it has every acknowledged write. That fails if
+the cluster has no leader, or the node is partitioned or was removed. Use another node, or as a last
+resort --stale, which backs up what the node has and prints its age.`,
 		Example: `  dcann backup --config D/r1/node.yaml --to xa-2026-07-01.backup
   dcann backup --config /etc/dcann/node.yaml --keep 7
   dcann backup --config /etc/dcann/node.yaml --changes
@@ -52,7 +52,7 @@ The accreditation key is not in it, nor are the certificates of the nodes.`,
 
 	from.add(c)
 	c.Flags().BoolVar(&changes, "changes", false, "write only the changes since this node's last file")
-	c.Flags().BoolVar(&stale, "stale", false, "also from a node that cannot confirm that it has all that was acknowledged")
+	c.Flags().BoolVar(&stale, "stale", false, "back up even if the node may be missing acknowledged writes")
 
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		address, err := from.address(a, c)

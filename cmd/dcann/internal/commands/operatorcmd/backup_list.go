@@ -27,12 +27,12 @@ func newBackupListCommand(a *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "list [--config FILE] [DIR | BUCKET]",
 		Short: "list the backups in a directory or a bucket",
-		Long: `Lists the backups, each node's last change file, and the copies of a gate's journal, the oldest
-first. The default place is the setting backup-dir. The command reads only names: dcann backup
-show verifies a file. A file is "noncurrent" if a bucket has it only as an old version.
+		Long: `Lists the backups, each node's last change file, and the copies of a gate's journal, oldest first.
+The location defaults to the backup-dir setting. Only file names are read; to verify a file, use
+dcann backup show. "noncurrent" marks a file that a bucket has only as an old version.
 
---newest prints only the path of the latest backup that is not stale, damaged, empty or dated in
-the future. Like dcann restore, it refuses two timelines that ran side by side.`,
+--newest prints only the path of the latest backup that is not stale, damaged, empty or dated in the
+future. Like dcann restore, it fails if two timelines overlap.`,
 		Example: `  dcann backup list --config /etc/dcann/node.yaml
   dcann backup list /var/backups/dcann`,
 		Args:        cli.AtMost("DIR"),
@@ -41,7 +41,7 @@ the future. Like dcann restore, it refuses two timelines that ran side by side.`
 
 	addAnyConfig(c)
 	c.Flags().BoolVar(&o.newest, "newest", false, "print only the path of the newest good backup")
-	c.Flags().StringVar(&o.timeline, "timeline", "", "only the files of the timeline with this `ID`")
+	c.Flags().StringVar(&o.timeline, "timeline", "", "list only the timeline with this `ID`")
 
 	c.RunE = func(c *cobra.Command, args []string) error {
 		settings, err := settingsToRead(a, c, args)
@@ -57,7 +57,7 @@ the future. Like dcann restore, it refuses two timelines that ran side by side.`
 }
 
 func addAnyConfig(c *cobra.Command) {
-	c.Flags().String("config", "", "settings `file` of the node, gate or connector, for its backup-dir and the keys of a bucket")
+	c.Flags().String("config", "", "configuration `file` of the node, gate or connector, for backup-dir and bucket credentials")
 }
 
 // settingsToRead returns the backup settings of a command with addAnyConfig. A path among its arguments needs none.

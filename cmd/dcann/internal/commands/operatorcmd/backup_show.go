@@ -25,9 +25,9 @@ func newBackupShowCommand(a *program.Session, ofGate, ofConnector ShowBackup) *c
 	c := &cobra.Command{
 		Use:   "show FILE",
 		Short: "verify and describe a backup of a registry, a gate or a connector",
-		Long: `Reads the whole file, checks its checksums, and says whose backup it is and of when. It needs no
-node and writes nothing. The exit code is 1 if the backup is cut off or altered. FILE - reads
-standard input. FILE can also be in a bucket, as dcann backup list prints it.`,
+		Long: `Reads a whole backup, verifies its checksums, and prints its origin and time. It needs no node and
+writes nothing. FILE is a path, a bucket URL from dcann backup list, or - for standard input. The
+exit code is 1 if the backup is truncated or modified.`,
 		Example: `  dcann backup show xa-2026-07-01.backup
   dcann backup show --identity backup-key.txt xa.backup.age`,
 		Args:        cli.Exactly("FILE"),

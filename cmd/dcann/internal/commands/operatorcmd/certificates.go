@@ -27,20 +27,19 @@ func newClusterCertificatesCommand(a *program.Session) *cobra.Command {
 	var dir string
 	c := &cobra.Command{
 		Use:   "certificates (--config FILE | --dir DIR)",
-		Short: "show the certificate and the authorities that each node has loaded",
-		Long: `Shows each member's certificate, the authority that issued it, and the authorities that the member
-trusts, by the first digits of their SHA-256 fingerprints. The exit code is 3 if a member does not
-report them.
+		Short: "show the certificate and the CAs that each node has loaded",
+		Long: `Shows each member's certificate, its issuing CA, and the CAs that the member trusts, as shortened
+SHA-256 fingerprints. The exit code is 3 if a member does not report them.
 
---dir prints the same table for the files of dcann cluster renew. Once both tables are equal, every
-node uses its new files, and you can take the next step.`,
+--dir prints the same table for the files written by dcann cluster renew. When the two tables match,
+every node has loaded its new files, and you can take the next step.`,
 		Example: `  dcann cluster certificates --config D/n1/node.yaml
   dcann cluster certificates --dir D`,
 		Args: cli.Exactly(),
 	}
 
 	node.add(c)
-	c.Flags().StringVar(&dir, "dir", "", "show the files in this directory of dcann cluster init, and ask no node")
+	c.Flags().StringVar(&dir, "dir", "", "show the files in this dcann cluster init directory, without querying any node")
 
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		if dir != "" && (node.file != "" || node.admin != "") {

@@ -23,25 +23,24 @@ func newClusterCheckCommand(a *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "check --config FILE [--full | --without NAME,…]",
 		Short: "check that all nodes have the same state, or that one can be stopped",
-		Long: `Compares the running hash over everything that the nodes have applied, at one index. Nodes
-that applied the same have the same hash; the exit code is 1 if one differs or does not
-answer. --full also reads the Raft log and every row of every node, and compares the rows with
-the hash: it takes as long as reading the disk does, and finds what was damaged there. What is
-wrong with a node, and what to do, stands beside it.
+		Long: `Checks that all nodes have the same state, by comparing their running hashes of all applied entries
+at one index. It prints any problem and its fix next to the node. The exit code is 1 if a node
+differs or does not respond.
 
-With --full, the node that you ask then verifies the signatures of all changed records as a client
-would, with at most half a core. A warning, and "histories" in JSON, give the number of unverifiable
-records and the time of the first bad entry. They do not change the exit code. If you give --timeout,
-the records that remain at that time are reported as unchecked.
+--full also detects disk corruption. Every node reads its Raft log and all its rows, and compares
+the rows with the hash, which takes as long as reading the disk. The queried node then verifies the
+signatures of all changed records as a client would, using at most half a core. A warning
+("histories" in JSON) gives the number of unverifiable records and the time of the first bad entry,
+but does not affect the exit code. Records that remain after an explicit --timeout are reported as
+unchecked.
 
-While registry time is ahead of the clock, because one was wrong once, it also lists what
-was written since.
+--without NAME only checks whether that node can be stopped now. Run it before each stop in a
+rolling upgrade, once the previous node has restarted. The other voters must form a healthy
+majority, and must have contacted the leader since the command started. The command waits for that
+until --retry expires, then exits with 3. It exits with 1 immediately if NAME is not a member, or
+the cluster is too small to lose it.
 
---without NAME compares no hashes, and says whether that node can be stopped now. It can if the
-other voters are a healthy majority, and have reported to the leader since the command began.
-The command waits for that as long as --retry says, and then exits with 3. It exits with 1 at
-once if NAME is no member, or if the cluster is too small to spare it. Run it before each stop
-of a rolling upgrade, once the previous node has restarted.`,
+If a wrong clock has left registry time in the future, the check also lists the writes since then.`,
 		Example: `  dcann cluster check --config D/n1/node.yaml
   dcann cluster check --config D/n1/node.yaml --full -o json
   dcann cluster check --config D/n1/node.yaml --without n2 --retry 2m

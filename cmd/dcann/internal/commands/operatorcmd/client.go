@@ -39,8 +39,8 @@ type nodeFlags struct {
 
 func (o *nodeFlags) add(c *cobra.Command) {
 	f := c.Flags()
-	f.StringVar(&o.file, "config", "", "file that the node was started with (dcann serve --config), which says where its operator's address is")
-	f.StringVar(&o.admin, "admin", "", "the node's operator's address instead: unix:PATH; or host:port, which needs --config too")
+	f.StringVar(&o.file, "config", "", "the node's configuration file, used to find its admin address")
+	f.StringVar(&o.admin, "admin", "", "admin address to use instead: unix:PATH, or host:port together with --config")
 }
 
 // nodeAddress is where a node answers its operator.

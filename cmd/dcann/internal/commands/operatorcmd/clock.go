@@ -19,15 +19,16 @@ func newClusterConfirmClockCommand(a *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "confirm-clock --config FILE",
 		Short: "confirm that a node's clock is correct after a clock warning",
-		Long: `A node writes nothing while its clock may be wrong: after the clock was set by more than 5 s
-while the machine ran, when it is behind the registry's last entry, or when nothing was
-written for 30 days and the machine has booted since. What is written at a wrong time keeps
-it for ever. So look at the clock first, and set it if it is wrong: the node then goes on by
-itself. Only if it is right, give this command. It prints the time that it confirms.
+		Long: `Confirms that a node's clock is correct, so that the node accepts writes again, and prints the
+confirmed time. Check the clock first: a wrong timestamp in the log is permanent. If the clock is
+wrong, set it instead, and the node resumes automatically.
 
-It is about the clock of the node that it is given to, and no other: dcann cluster status
-says which nodes doubt theirs. A clock that is more than 5 s off those of most nodes stays
-refused.`,
+A node stops writing if its clock was stepped by more than 5 s while the machine was running, or is
+behind the registry's last entry. It also stops if nothing was written for 30 days and the machine
+has rebooted since. dcann cluster status shows which nodes have a clock warning.
+
+The command affects only the selected node. It cannot confirm a clock that differs from most nodes
+by more than 5 s.`,
 		Example: `  dcann cluster confirm-clock --config D/n1/node.yaml`,
 		Args:    cli.Exactly(),
 		RunE: func(c *cobra.Command, _ []string) error {

@@ -9,12 +9,12 @@ import (
 
 func NewClusterCommand(a *program.Session) *cobra.Command {
 	return cli.Group("cluster", "create and manage a registry's cluster",
-		`Three or five nodes are one registry that goes on when a minority of them fails; read
-replicas beside them answer reads and never vote. Begin with dcann cluster init.
+		`A cluster of three or five voters keeps working while a minority of them is down. Read replicas
+serve reads and never vote. Start with dcann cluster init.
 
-Commands on a running cluster may be given to any of its nodes, by the file that it was
-started with (--config D/n1/node.yaml) or its operator's address (--admin unix:PATH); the
-node hands them on to the one that leads. Only confirm-clock is about the node itself.`,
+You can send commands to any node of a running cluster, which forwards them to the leader. Select
+the node by its configuration file (--config D/n1/node.yaml) or its admin address (--admin
+unix:PATH). Only confirm-clock applies to the selected node itself.`,
 		newClusterInitCommand(a), newClusterStatusCommand(a), newClusterJoinCommand(a), newClusterRemoveCommand(a),
 		newClusterResetCommand(a), newClusterSecretCommand(a),
 		newClusterTransferCommand(a), newClusterCheckCommand(a), newClusterConfirmClockCommand(a), newClusterPolicyCommand(a),

@@ -34,9 +34,9 @@ const secondFounding = "servers that are rebuilt after the loss of all data woul
 // NewCountryCommand returns dcann country. nodeKind checks the node's settings.
 func NewCountryCommand(s *program.Session, nodeKind process.Kind) *cobra.Command {
 	return cli.Group("country", "set up the first country of a network, with all its servers",
-		`Sets up the servers of a registry, with a new root zone, auditors, resolvers, a witness, a gate
-and a wallet's host, for the units of the package. The manual's guides/first-day.md has all steps.
-To join a zone that exists, see dcann cluster init.`,
+		`Sets up a registry's servers with a new root zone, auditors, resolvers, a witness, a gate and a
+wallet host, for the packaged systemd units. See guides/first-day.md in the manual for all steps. To
+join an existing zone, use dcann cluster init.`,
 		newCountryInitCommand(s), newCountryPackCommand(s, nodeKind))
 }
 
@@ -55,27 +55,27 @@ func newCountryInitCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "init --dir DIR --country CC --domain DOMAIN --operator NAME --contact ADDRESS --member NAME=KEY…",
 		Short: "generate all servers' keys and configuration, and the zone's first proposal",
-		Long: `Writes a directory as dcann cluster init does, and adds:
+		Long: `Writes the same directory as dcann cluster init, and adds:
 
-  DIR/NAME/etc/          the other settings and keys of that node's server, with Caddy's and Prometheus's
-  DIR/proposal.json      founds the root zone with this country; the board signs it
-  DIR/provider-key.pem   for dcann org create: it owns the record of the vault's provider
-  DIR/backup-key.txt     the age key that opens the servers' backups; their settings have its public key
+  DIR/NAME/etc/          the server's other settings and keys, including Caddy's and Prometheus's
+  DIR/proposal.json      creates the root zone with this country; the board signs it
+  DIR/provider-key.pem   controls the vault provider's record; for dcann org create
+  DIR/backup-key.txt     the age key that decrypts the backups; the servers have its public key
 
-Give --node three times, and the registry survives the loss of any one server. Each server runs
-a node, an auditor and a resolver, and the zone leads clients to https://NAME.DOMAIN. The first
-also answers at zone, witness, vault and wallet.DOMAIN. The nodes reach each other at ADDRESS
+Pass --node three times, so that the registry survives the loss of any one server. Each server runs
+a node, an auditor and a resolver, and the zone directs clients to https://NAME.DOMAIN. The first
+server also serves the zone, witness, vault and wallet subdomains. Nodes reach each other at ADDRESS
 (default NAME.DOMAIN:7500), and Caddy reaches its node at HTTP (default 127.0.0.1:7400).
 
-Without --node there is one server, for a rehearsal. Its settings are in DIR/n1 and DIR/etc, and
-its node and auditor answer at registry and auditor.DOMAIN.
+Pass --manual-founding, and run dcann cluster found once, when all nodes are up. Otherwise the nodes
+bootstrap automatically, and rebuilt servers would bootstrap again and sign a second log.
 
-Give --manual-founding, and run dcann cluster found once, when all nodes run. Without it the nodes
-bootstrap by themselves, and rebuilt servers would do so again, and sign a second log.
+Board decisions need a majority. A proof needs a majority of the auditors, or one auditor if there
+are fewer than three servers. Once there is a second country, it also needs one witness.
 
-More than half of the board decides. A proof needs a majority of the auditors, or one auditor with
-fewer than three servers. It also needs one witness once there is a second country.
-A country such as xa makes the zone that of a test network. It needs no network.`,
+Without --node, you get a single trial server. Its settings are in DIR/n1 and DIR/etc, and its node
+and auditor are at registry.DOMAIN and auditor.DOMAIN. A test country such as xa creates a test
+zone. The command works offline.`,
 		Example: `  dcann country init --dir D --country fr --domain fr.example --operator "Registre national" \
       --node n1 --node n2 --node n3 --manual-founding \
       --contact ops@fr.example --member anna=z6Mk… --member ben=z6Mk… --member cleo=z6Mk…`,
@@ -84,15 +84,15 @@ A country such as xa makes the zone that of a test network. It needs no network.
 	}
 
 	f := c.Flags()
-	f.StringVar(&i.dir, "dir", "", "directory to write to: a new or empty one")
-	f.StringVar(&i.code, "country", "", "two letters, lower case")
-	f.StringVar(&i.domain, "domain", "", "the servers' names end in it, for good")
-	f.StringVar(&i.operator, "operator", "", "who runs the registry")
-	f.StringVar(&i.contact, "contact", "", "how the operator is reached; the zone and the nodes publish it")
-	f.StringArrayVar(&i.members, "member", nil, "a member of the board, with the key of dcann zone key: `NAME=KEY`; at least three")
-	f.StringArrayVar(&i.nodes, "node", nil, "a server with a node, `NAME[=ADDRESS[,HTTP]]`; once for each")
+	f.StringVar(&i.dir, "dir", "", "output directory; must be new or empty")
+	f.StringVar(&i.code, "country", "", "two-letter lower-case code")
+	f.StringVar(&i.domain, "domain", "", "parent domain of the servers' names; permanent")
+	f.StringVar(&i.operator, "operator", "", "name of the registry's operator")
+	f.StringVar(&i.contact, "contact", "", "the operator's contact address, published by the zone and the nodes")
+	f.StringArrayVar(&i.members, "member", nil, "a board member, `NAME=KEY`, with the key from dcann zone key; at least three")
+	f.StringArrayVar(&i.nodes, "node", nil, "a server with a node, `NAME[=ADDRESS[,HTTP]]`; can be repeated")
 	f.StringVar(&i.checkpointKey, "checkpoint-key", "", checkpointKeyHelp)
-	f.BoolVar(&i.manualFounding, "manual-founding", false, "nodes without data wait for dcann cluster found, or for a restore")
+	f.BoolVar(&i.manualFounding, "manual-founding", false, "make empty nodes wait for dcann cluster found, or for a restore")
 	cli.Required(c, "dir", "country", "domain", "operator", "contact", "member")
 	return c
 }

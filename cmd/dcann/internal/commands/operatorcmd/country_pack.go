@@ -26,18 +26,18 @@ func newCountryPackCommand(s *program.Session, nodeKind process.Kind) *cobra.Com
 	c := &cobra.Command{
 		Use:   "pack --dir DIR",
 		Short: "publish the signed zone, and write an archive for each server",
-		Long: `Publishes DIR/proposal.json to DIR/zone, as dcann zone publish does, and writes DIR/NAME.tar for
-each --node of dcann country init, or DIR/server.tar if there was none. An archive has the settings
-and keys of one server; the first server's also has the zone. No key of the board, of accreditation,
-of the nodes' authority, of the provider's record or of backups is in any. It needs no network.
+		Long: `Publishes DIR/proposal.json to DIR/zone, as dcann zone publish does. It then writes DIR/NAME.tar for
+each --node of dcann country init, or DIR/server.tar if there was none. Each archive has one
+server's settings and keys, and the first also has the zone. The archives never include the board's
+keys, or the accreditation, CA, provider record or backup keys. The command works offline.
 
-Unpack each once, as root, in / of a new server that has the package: each key then belongs to
-the user of its unit. It replaces the settings of Caddy and Prometheus.`,
+Unpack each archive once, as root, in / on a new server with the package installed. Each key is then
+owned by its unit's user. Unpacking overwrites the Caddy and Prometheus settings.`,
 		Example: `  dcann country pack --dir D
   ssh root@n1.fr.example tar -x -C / < D/n1.tar`,
 		Args: cli.Exactly(),
 	}
-	dir := c.Flags().String("dir", "", "the directory of dcann country init")
+	dir := c.Flags().String("dir", "", "directory created by dcann country init")
 	c.RunE = func(*cobra.Command, []string) error { return packCountry(s, nodeKind, *dir) }
 	cli.Required(c, "dir")
 	return c

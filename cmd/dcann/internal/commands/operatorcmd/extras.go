@@ -46,12 +46,12 @@ type extraFlags struct {
 }
 
 func (e *extraFlags) add(f *pflag.FlagSet) {
-	f.StringVar(&e.cert[0], "tls-cert", "", "PEM certificate for HTTPS, which is copied; {node} in the path is each node's name")
-	f.StringVar(&e.cert[1], "tls-key", "", "PEM key of --tls-cert, which is copied")
+	f.StringVar(&e.cert[0], "tls-cert", "", "PEM certificate for HTTPS, to copy; {node} in the path expands to each node's name")
+	f.StringVar(&e.cert[1], "tls-key", "", "PEM private key for --tls-cert, to copy")
 	f.StringSliceVar(&e.zone, "zone", nil, "`URL`s or directories of the root zone that the nodes follow")
-	f.StringVar(&e.root, "zone-root", "", "with --zone: a root of the zone that you trust, which is copied")
-	f.StringVar(&e.witnesses, "witnesses", "", "trust file with witnesses and their quorum, which is copied; the new log's line is added")
-	f.StringArrayVar(&e.settings, "set", nil, "`NAME=VALUE`: any other setting of dcann serve, as it is; {node} is each node's name")
+	f.StringVar(&e.root, "zone-root", "", "with --zone: trusted root file of the zone, to copy")
+	f.StringVar(&e.witnesses, "witnesses", "", "trust file with the witnesses and their quorum, to copy; the new log's line is added")
+	f.StringArrayVar(&e.settings, "set", nil, "`NAME=VALUE`: any other dcann serve setting, written verbatim; {node} expands to each node's name")
 }
 
 // read adds what the flags say to d.extras. d has its checkpoint key, if it is to have one.

@@ -19,13 +19,14 @@ func newClusterFoundCommand(a *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "found --config FILE",
 		Short: "bootstrap a new registry on nodes that have manual-founding set",
-		Long: `Nodes with the setting manual-founding, as in our container files, do not found a registry by
-themselves. Start all founding members, and run this on one of them. It ends when that node is ready.
+		Long: `Bootstraps a new registry on nodes that have manual-founding set, as the supplied container files
+do. Start all founding members, then run this command on one of them. It returns when that node is
+ready.
 
-Run it once in a registry's life, and never from a script that deploys the nodes. After the loss
-of all data, use dcann restore: a second founding would sign, under the old name and key, that
-the existing passports do not exist. So if the setting backup-dir is set, the command first looks
-there. It refuses if it finds the files of any registry, or if it cannot look.`,
+Run it only once per registry, and never from a deployment script. After losing all data, use
+dcann restore instead: a second bootstrap would sign, with the old name and key, that the existing
+passports do not exist. As a safeguard, if backup-dir is set, the command refuses to run if that
+location has files from any registry or cannot be listed.`,
 		Example: `  dcann cluster found --config D/n1/node.yaml --retry 2m`,
 		Args:    cli.Exactly(),
 	}

@@ -18,31 +18,32 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-const clusterInitLong = `Writes into a new directory what several nodes need to be one registry:
+const clusterInitLong = `Generates the configuration, certificates and keys for a cluster, in a new directory:
 
-  DIR/NAME/              all that node NAME needs; take it to the node's machine
-  DIR/NAME/node.yaml     for dcann serve --config; it explains itself
-  DIR/trust.txt          names the key of the log: publish it
-  DIR/accreditation.pem  signed the first policy, and says which organisations can be trusted
-  DIR/ca-key.pem         makes certificates for further nodes
+  DIR/NAME/              everything that node NAME needs; copy it to the node's machine
+  DIR/NAME/node.yaml     commented configuration for dcann serve --config
+  DIR/trust.txt          the log's public key; publish it
+  DIR/accreditation.pem  signs policies and accredits organisations
+  DIR/ca-key.pem         issues certificates for new nodes
 
-The last two are for no node: keep them where only the operator is.
+Keep the last two off the nodes, where only the operator can read them.
 
-A node is NAME=ADDRESS,HTTP: its name for ever, the HOST:PORT where the other nodes reach
-it, and the HOST:PORT of its public address. Three nodes go on when one fails, five when two
-do. A replica has everything and answers reads, and never votes; it is joined once the
-others run. Guard it like a voter. Nodes on different hosts can all have 0.0.0.0:443 for HTTP.
-If ADDRESS has a DNS name, the node listens for the others on all interfaces, at that port.
+Give each node as NAME=ADDRESS,HTTP: its permanent name, its HOST:PORT for other nodes, and its
+public HOST:PORT. Nodes on different hosts can all use 0.0.0.0:443 for HTTP. If ADDRESS has a DNS
+name, the node listens on that port on all interfaces.
 
-The files of --tls-cert, --tls-key, --zone-root and --witnesses are copied into each node's
-directory. --set writes any other setting. So for a certificate that is renewed on each
-machine, give its paths there: --set tls-cert=PATH --set tls-key=PATH.
+Three voters tolerate one failure, and five tolerate two. A read replica serves reads and never
+votes; join it once the voters are running. It has all the data, so protect it like a voter.
 
-With --add or --add-replica, a directory that was made before gets one node more, to join
-the running cluster. It copies from the voters that the setting node lists: their checkpoint key,
-zone, witnesses, contact, remove-dead-after and backup-* settings, and a certificate that they
-share; repeat the other --set. An operator with a certificate authority of their own needs none
-of this, only the same node.yaml.`
+The --tls-cert, --tls-key, --zone-root and --witnesses files are copied into each node's directory.
+--set writes any other setting. For a certificate that is renewed on each machine, use --set
+tls-cert=PATH --set tls-key=PATH.
+
+--add and --add-replica add a node to an existing DIR, ready to join the running cluster. It
+inherits these from the voters in the node setting: the checkpoint key, zone, witnesses, contact,
+remove-dead-after, backup-* and any shared certificate. Repeat all other --set flags.
+
+If you run your own CA, you can skip this command and write an equivalent node.yaml.`
 
 // clusterInit holds the flags of dcann cluster init.
 type clusterInit struct {
@@ -104,15 +105,15 @@ func newClusterInitCommand(a *program.Session) *cobra.Command {
 }
 
 func (i *clusterInit) flags(f *pflag.FlagSet) {
-	f.StringVar(&i.dir, "dir", "", "directory to write to: a new or empty one, but to add")
-	f.StringVar(&i.country, "country", "", "two letters, lower case; for tests a user-assigned one, such as xa")
-	f.StringArrayVar(&i.nodes, "node", nil, "a founding member, NAME=ADDRESS,HTTP; once for each")
-	f.StringArrayVar(&i.replicas, "replica", nil, "a read replica, NAME=ADDRESS,HTTP; once for each")
-	f.StringArrayVar(&i.add, "add", nil, "a further node for an existing DIR, NAME=ADDRESS,HTTP")
-	f.StringArrayVar(&i.addReplicas, "add-replica", nil, "a further read replica for an existing DIR, NAME=ADDRESS,HTTP")
-	f.StringVar(&i.policyFile, "policy", "", "signed first policy (dcann policy new), instead of a new one with a new accreditation key")
+	f.StringVar(&i.dir, "dir", "", "output directory; must be new or empty, except when adding a node")
+	f.StringVar(&i.country, "country", "", "two-letter lower-case code; for tests, a user-assigned code such as xa")
+	f.StringArrayVar(&i.nodes, "node", nil, "a founding member, NAME=ADDRESS,HTTP; can be repeated")
+	f.StringArrayVar(&i.replicas, "replica", nil, "a read replica, NAME=ADDRESS,HTTP; can be repeated")
+	f.StringArrayVar(&i.add, "add", nil, "add a voter to an existing DIR, NAME=ADDRESS,HTTP")
+	f.StringArrayVar(&i.addReplicas, "add-replica", nil, "add a read replica to an existing DIR, NAME=ADDRESS,HTTP")
+	f.StringVar(&i.policyFile, "policy", "", "signed first policy (dcann policy new) to use, instead of generating a policy and an accreditation key")
 	f.StringVar(&i.logHost, "log-host", node.TrialLogHost,
-		"the operator's host name, with which the name of the log begins; without it, only a test country signs its log")
+		"the operator's host name, which starts the log's name; without it, only a test country signs its log")
 	f.StringVar(&i.checkpointKey, "checkpoint-key", "", checkpointKeyHelp)
 	i.parts.add(f)
 	i.extra.add(f)
@@ -228,7 +229,7 @@ func (d *clusterDir) found(a *program.Session, country, policyFile, checkpointKe
 	return err
 }
 
-const checkpointKeyHelp = "key `file` that each voter gets to sign the log, such as one that names a key in an ssh-agent (default: a new key)"
+const checkpointKeyHelp = "key `file` that all voters use to sign the log; may refer to an ssh-agent key (default: a new key)"
 
 // firstCheckpointKey returns the content of the named key file or, if name is empty, of a new one.
 func firstCheckpointKey(a *program.Session, name string) ([]byte, error) {

@@ -23,19 +23,19 @@ func newClusterJoinCommand(a *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "join --config FILE NAME=HOST:PORT",
 		Short: "add a running node to the cluster",
-		Long: `Makes a node that was started and waits a member of the cluster. It first gets everything
-that the others have, and votes only when it has caught up, so that a join never costs the
-others their majority. The command ends when the node votes, a replica's when it is a member;
-interrupted, the node goes on to catch up, and the same command can be given again. If the node
-is already a member, the command only waits until it votes. After a node has lost its data, wait
-in that way before you touch another node.
+		Long: `Adds a started node to the cluster. The node votes only after it has caught up, so a join never
+endangers quorum. The command returns when the node votes or, for a replica, when it is a member. If
+you interrupt it, the node keeps catching up, and you can rerun it.
 
-A node gets no vote while it lacks something that the voters have for leading, such as the
-checkpoint key. The command then fails, and names what is missing.
+--config or --admin selects an existing member. HOST:PORT is where the members reach the new node
+(its node-address or node-listen). For a founding node, it must match the address in all nodes'
+settings.
 
---config and --admin name a node that is a member already. HOST:PORT is where the members
-reach the new node (its node-address or node-listen). For a founding node it is what the settings of
-all nodes say; another is refused, since these win.`,
+If the node is already a member, the command only waits until it votes. After a node has lost its
+data, wait this way before you touch another node.
+
+The command fails, and says what is missing, if the node lacks something that the voters have and a
+leader needs, such as the checkpoint key. The node gets no vote until then.`,
 		Example: `  dcann cluster init --dir D --add n4=127.0.0.1:7504,127.0.0.1:7404
   dcann serve --config D/n4/node.yaml &
   dcann cluster join --config D/n1/node.yaml n4=127.0.0.1:7504
@@ -44,7 +44,7 @@ all nodes say; another is refused, since these win.`,
 	}
 
 	node.add(c)
-	c.Flags().BoolVar(&replica, "replica", false, "as a read replica: it never votes (its node.yaml says replica: true)")
+	c.Flags().BoolVar(&replica, "replica", false, "join as a read replica, which never votes (requires replica: true in its node.yaml)")
 
 	c.RunE = func(c *cobra.Command, args []string) error {
 		p, err := nodeconfig.ParsePeer(args[0])
@@ -100,12 +100,11 @@ func newClusterRemoveCommand(a *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "remove --config FILE NAME",
 		Short: "remove a node from the cluster permanently",
-		Long: `Takes a member out of the cluster, whether it runs or is lost. The others go on without it:
-what counts as a majority becomes less. Stop the node before or after. To bring it back, start it
-and join it again.
+		Long: `Removes a running or lost member from the cluster. Quorum is then counted among the remaining
+voters. You can stop the node before or after. To add it back, start it and run dcann cluster join.
 
-A node that is only stopped for a while need not be removed. A voter that stays away is removed
-automatically after --remove-dead-after (dcann serve), if three voters remain.`,
+You do not need to remove a node for a short outage. A voter that stays down is removed
+automatically after --remove-dead-after (see dcann serve), provided that three voters remain.`,
 		Example: `  dcann cluster remove --config D/n1/node.yaml n3`,
 		Args:    cli.Exactly("NAME"),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -134,16 +133,16 @@ func newClusterTransferCommand(a *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "transfer --config FILE",
 		Short: "transfer leadership to another node",
-		Long: `Lets another member lead: the one named by --to, or else the healthiest. Done before the leader
-is stopped, writes pause for less than an election takes. A node that is stopped in good
-order does this by itself.`,
+		Long: `Transfers leadership to the member given by --to, or to the healthiest member. Doing this before you
+stop the leader pauses writes for less time than an election would. A leader that shuts down
+gracefully does it automatically.`,
 		Example: `  dcann cluster transfer --config D/n1/node.yaml
   dcann cluster transfer --config D/n1/node.yaml --to n2`,
 		Args: cli.Exactly(),
 	}
 
 	node.add(c)
-	c.Flags().StringVar(&to, "to", "", "name of the member that is to lead (default: any)")
+	c.Flags().StringVar(&to, "to", "", "name of the new leader (default: the healthiest member)")
 
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		address, err := node.address(a, c)

@@ -15,15 +15,16 @@ func newClusterOverruleCommand(a *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "overrule --config FILE WITNESS",
 		Short: "resume signing the log despite a witness's objection",
-		Long: `A registry signs nothing while a witness says that it has cosigned a history which the log
-lacks. If the nodes' files were put back from a copy, the witness is right: the next checkpoint
-would prove a fork, and clients would refuse the log for ever. Then go on with dcann backup and
-dcann restore, which begin a new log.
+		Long: `Makes the registry sign its log again, despite a witness's objection. A registry stops signing when
+a witness claims to have cosigned a history that the log does not contain. dcann cluster status
+shows the witness's name.
 
-Give this command to a voter only if you are sure that no files were put back. What the witness
-claims without proof then does not stop this log, until it has cosigned the log again. dcann
-cluster status shows its name. An objection that comes with the log's own signature cannot be
-overruled.`,
+Run this on a voter, and only if you are sure that no node's files were rolled back to a copy. If
+they were, the witness is right: the next checkpoint would prove a fork, and clients would reject
+the log permanently. In that case, use dcann backup and dcann restore to start a new log.
+
+The witness's unproven claims are ignored until it cosigns this log again. An objection that carries
+the log's own signature cannot be overruled.`,
 		Example: `  dcann cluster overrule --config D/n1/node.yaml xb`,
 		Args:    cli.Exactly("WITNESS"),
 		RunE: func(c *cobra.Command, args []string) error {

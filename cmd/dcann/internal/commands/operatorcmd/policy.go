@@ -19,9 +19,9 @@ import (
 
 func NewPolicyCommand(a *program.Session) *cobra.Command {
 	return cli.Group("policy", "create and sign a registry's policy",
-		`A policy names a registry's country, the keys that accredit organisations, and the
-numbers that every node must apply alike. It is signed by an accreditation key and given
-to the first start of the first node: dcann serve --policy FILE.`,
+		`A policy sets a registry's country, its accreditation keys, and the limits that all nodes enforce.
+It is signed with an accreditation key, and passed to the first node at its first start: dcann serve
+--policy FILE.`,
 		newPolicyNewCommand(a), newPolicyNextCommand(a), newPolicySubmitCommand(a), newPolicyShowCommand(a))
 }
 
@@ -34,14 +34,14 @@ type policyFlags struct {
 }
 
 func (o *policyFlags) add(f *pflag.FlagSet) {
-	f.StringSliceVar(&o.accreditation, "accreditation", nil, "accreditation keys beside --key: key files or Multikeys")
-	f.StringSliceVar(&o.service, "service", nil, "all accreditation keys that may only approve and suspend: key files or Multikeys")
-	f.StringSliceVar(&o.checkpoint, "checkpoint", nil, "all keys that may sign the log, as dcann trust prints them; needed to change the key")
-	f.DurationVar(&o.window, "recovery-window", registry.DefaultRecoveryWindow, "how long stronger keys can undo; less than 72h for test countries only")
-	f.DurationVar(&o.skew, "clock-skew", registry.DefaultClockSkew, "how far a signer's clock may be off")
-	f.IntVar(&o.perHour, "per-hour", registry.DefaultPerHour, "operations of one record in an hour")
-	f.IntVar(&o.perDay, "per-day", registry.DefaultPerDay, "operations of one record in a day")
-	f.IntVar(&o.ends, "deactivations-per-day", registry.DefaultDeactivations, "deactivations of one record in a day")
+	f.StringSliceVar(&o.accreditation, "accreditation", nil, "accreditation keys in addition to --key: key files or Multikeys")
+	f.StringSliceVar(&o.service, "service", nil, "all accreditation keys restricted to approving and suspending: key files or Multikeys")
+	f.StringSliceVar(&o.checkpoint, "checkpoint", nil, "all keys allowed to sign the log, as printed by dcann trust; required to change the key")
+	f.DurationVar(&o.window, "recovery-window", registry.DefaultRecoveryWindow, "how long a stronger key can undo an operation; under 72h only in test countries")
+	f.DurationVar(&o.skew, "clock-skew", registry.DefaultClockSkew, "maximum allowed error of a signer's clock")
+	f.IntVar(&o.perHour, "per-hour", registry.DefaultPerHour, "maximum operations per record per hour")
+	f.IntVar(&o.perDay, "per-day", registry.DefaultPerDay, "maximum operations per record per day")
+	f.IntVar(&o.ends, "deactivations-per-day", registry.DefaultDeactivations, "maximum deactivations per record per day")
 }
 
 // names returns the names of these flags.
@@ -135,8 +135,8 @@ func newPolicyNewCommand(a *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "new --country CC --key FILE --out FILE",
 		Short: "create and sign a registry's first policy",
-		Long: `Makes the first policy of a country's registry, signed by its accreditation key. Keep that
-key away from the nodes: its holder decides which organisations can be trusted.`,
+		Long: `Creates a registry's first policy, and signs it with the accreditation key. Keep that key off the
+nodes: whoever has it decides which organisations are trusted.`,
 		Example: `  dcann key new --out accreditation.pem
   dcann policy new --country fr --key accreditation.pem --out fr.jwt
   dcann serve --data /var/lib/dcann --policy fr.jwt`,
@@ -144,8 +144,8 @@ key away from the nodes: its holder decides which organisations can be trusted.`
 	}
 
 	f := c.Flags()
-	f.StringVar(&country, "country", "", "two letters, lower case; for tests a user-assigned one, such as xz")
-	f.StringVar(&keyFile, "key", "", "key file of the accreditation key to sign with")
+	f.StringVar(&country, "country", "", "two-letter lower-case code; for tests, a user-assigned code such as xz")
+	f.StringVar(&keyFile, "key", "", "accreditation key file to sign with")
 	f.StringVar(&out, "out", "", "file to write the signed policy to")
 	parts.add(f)
 
@@ -177,24 +177,24 @@ func newPolicyNextCommand(a *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "next --key FILE --out FILE",
 		Short: "create and sign the next version of the policy",
-		Long: `Fetches the policy in force from the registry, changes what is named, and signs the next
-with an accreditation key of the one in force. With --accreditation, those keys take the
-place of all accreditation keys: name the keys that stay, too.
+		Long: `Fetches the current policy from the registry, applies the flags that you pass, and signs the result
+with a current accreditation key. --accreditation replaces all accreditation keys, so also list
+those that you want to keep.
 
-An accreditation key that is also in --service is restricted: it approves and suspends, but the
-registry refuses its revocations, raised epochs and policies.`,
+An accreditation key that is also in --service is restricted. It can approve and suspend, but cannot
+revoke, raise an epoch or sign a policy.`,
 		Example: `  dcann policy next --key accreditation.pem --accreditation accreditation.pem,new.pem --out fr-2.jwt
   dcann policy submit --admin unix:/var/lib/dcann/admin.sock fr-2.jwt`,
 		Args: cli.Exactly(),
 	}
 
 	f := c.Flags()
-	f.StringVar(&keyFile, "key", "", "key file of an accreditation key in force to sign with")
+	f.StringVar(&keyFile, "key", "", "current accreditation key file to sign with")
 	successor := f.Bool("successor", false,
-		"the root zone has given the registry to you: --key replaces the accreditation keys in force")
+		"take over a registry that the root zone has assigned to you: --key replaces the current accreditation keys")
 	f.StringVar(&out, "out", "", "file to write the signed policy to")
 	parts.add(f)
-	f.Lookup("accreditation").Usage = "all accreditation keys from now on: key files or Multikeys"
+	f.Lookup("accreditation").Usage = "the complete new list of accreditation keys: key files or Multikeys"
 
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		key, err := a.Keyring().Key(keyFile)

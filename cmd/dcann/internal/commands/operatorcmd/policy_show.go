@@ -18,10 +18,10 @@ func newPolicyShowCommand(a *program.Session) *cobra.Command {
 	return &cobra.Command{
 		Use:   "show FILE",
 		Short: "show the contents of a signed policy",
-		Long: `Prints a policy, and verifies its signature by the key that it names, which is printed too:
-as a first policy must be, by one of its own accreditation keys; later ones are signed by one
-of the policy before, which the file does not tell. Whether it may follow the one in force is
-the registry's to say.`,
+		Long: `Prints a policy and its signing key, and verifies the signature. A first policy must be signed by
+one of its own accreditation keys. A later policy must be signed by a key from the previous policy,
+which the file alone cannot show. Only the registry can decide whether it may follow the current
+policy.`,
 		Example:     `  dcann policy show fr.jwt`,
 		Args:        cli.Exactly("FILE"),
 		Annotations: map[string]string{program.OnlyReads: "yes"},

@@ -16,7 +16,7 @@ func newClusterPolicyCommand(a *program.Session) *cobra.Command {
 	c := newPolicySubmitCommand(a)
 	c.Use = "policy --config FILE POLICY"
 	c.Short = "alias of dcann policy submit"
-	c.Long = "This is another name for dcann policy submit, which is the usual command."
+	c.Long = "Alias of dcann policy submit, which is the usual command."
 	c.Example = "  dcann cluster policy --config D/n1/node.yaml xa-2.jwt"
 	return c
 }
@@ -26,12 +26,11 @@ func newPolicySubmitCommand(a *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "submit --config FILE POLICY",
 		Short: "submit the next version of the policy to the registry",
-		Long: `Sends a signed policy to the cluster. From then on, all nodes apply it. dcann policy next makes
-the policy, and signs it with an accreditation key of the policy in force. The nodes' files of
-the first policy stay as they are.
+		Long: `Submits a policy from dcann policy next to the cluster, and all nodes apply it from then on. It must
+be signed with a current accreditation key. The first policy's file on each node is not changed.
 
-A node that follows a root zone refuses a policy with keys that the zone lacks, because resolvers
-would refuse the whole country. It says what to ask the board for.`,
+A node that follows a root zone rejects a policy with keys that are not in the zone, because
+resolvers would then reject the whole country. The error says what to request from the board.`,
 		Example: `  dcann policy next --key D/accreditation.pem --per-hour 20 --out xa-2.jwt
   dcann policy submit --config D/n1/node.yaml xa-2.jwt
   dcann policy submit --admin unix:/var/lib/dcann/admin.sock xa-2.jwt`,

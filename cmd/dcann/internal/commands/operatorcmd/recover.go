@@ -25,37 +25,36 @@ func newClusterRecoverCommand(a *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "recover --config FILE",
 		Short: "recover from permanent loss of quorum",
-		Long: `Makes a stopped node's data the registry's data, with this node as its only member. It is the
-last resort, when a majority of the voters will never come back. What the lost nodes had
-acknowledged and this one never got is lost: take the node that is furthest. A majority that
-comes back later must not be started again with its old data.
+		Long: `Turns a stopped node into a single-member cluster with that node's data. Use it only as a last
+resort, when a majority of the voters is permanently lost. Acknowledged writes that never reached
+this node are lost. Never restart the lost nodes with their old data.
 
-  1. Ask each node that is left how far it is: the column last of dcann cluster status. The
-     highest term is furthest, and among equal terms the highest entry. Then stop them all.
-  2. Recover on the one that is furthest, and start it: it leads alone.
-  3. Empty each other node with dcann cluster reset, start it, and dcann cluster join it.
-  4. The log has a new origin now: give witnesses and users the new log line of the trust file.
+  1. Run dcann cluster status on each surviving node, and compare the "last" column. The most
+     up-to-date node has the highest term, then the highest index. Stop all survivors.
+  2. Run this command on the most up-to-date node, and start it. It becomes the leader.
+  3. For each other node, run dcann cluster reset, start it, and run dcann cluster join.
+  4. The log now has a new origin. Send the trust file's new log line to witnesses and users.
 
-The survivor may be a read replica. It becomes a voter, so first delete its setting replica, and
-give it the voters' checkpoint-key and log-host; until then the command refuses. Also copy their
-settings witnesses, zone and zone-root. The node keeps every entry of its Raft log.
+Recover only one node: recovering two creates two separate registries. The command first probes the
+other known nodes for a few seconds. It refuses to run if a majority of the voters is reachable,
+counting this node, or if any node reports a leader. In that case, just start this node. --force
+skips the check.
 
-Do it on one node only: two that are recovered are two registries. So the command first asks
-the other nodes that this one knows, for a few seconds. It changes nothing when a majority of
-the voters, this node included, is there, or when one says that somebody leads. Then start
-this node instead. --force does not ask.
+The command also refuses if backup-dir has later writes than the node, or cannot be listed, because
+dcann restore may lose less data.
 
-The command also compares the node with the files in its backup-dir. It changes nothing if those
-have later writes, or cannot be listed: dcann restore may then lose less.`,
+You can recover a read replica, which becomes a voter and keeps its whole Raft log. First remove its
+replica setting, and give it the voters' checkpoint-key and log-host; the command refuses until you
+do. Also copy their witnesses, zone and zone-root settings.`,
 		Example: `  dcann cluster recover --config D/n2/node.yaml
   dcann serve --config D/n2/node.yaml
   dcann cluster join --config D/n2/node.yaml n1=127.0.0.1:7501`,
 		Args: cli.Exactly(),
 	}
 
-	c.Flags().StringVar(&o.config, "config", "", "file that the node is started with (dcann serve --config)")
-	c.Flags().BoolVar(&o.force, "force", false, "without asking the others whether they are lost")
-	c.Flags().BoolVar(&o.ignoreBackups, "ignore-backups", false, "even if the backups have later writes, or cannot be listed")
+	c.Flags().StringVar(&o.config, "config", "", "the node's configuration file (as for dcann serve --config)")
+	c.Flags().BoolVar(&o.force, "force", false, "skip the check that the other nodes are down")
+	c.Flags().BoolVar(&o.ignoreBackups, "ignore-backups", false, "recover even if the backups have later writes, or cannot be listed")
 
 	c.RunE = func(c *cobra.Command, _ []string) error { return runRecover(c.Context(), a, o) }
 	c.PreRunE = func(c *cobra.Command, _ []string) error { return a.FromEnv(c.Flags().Lookup("config")) }

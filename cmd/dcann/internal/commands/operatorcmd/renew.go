@@ -18,17 +18,17 @@ import (
 // maxCertificateDays is the validity of an authority in days. It is the most that --days accepts.
 const maxCertificateDays = int(peer.AuthorityValidity / (24 * time.Hour))
 
-const clusterRenewLong = `Makes new certificates, with new keys, for the nodes that dcann cluster init wrote to DIR, or
-for the nodes that are named. Take DIR/NAME/cert.pem and DIR/NAME/key.pem to the node's machine: a
-running node takes them up within 2 seconds, without a restart. dcann cluster status and the
-metric dcann_certificate_expiry_timestamp_seconds say what is in use.
+const clusterRenewLong = `Issues new certificates and keys for the named nodes, or for all nodes in DIR. Copy
+DIR/NAME/cert.pem and DIR/NAME/key.pem to each node's machine. A running node reloads them within 2
+seconds. dcann cluster status and the metric dcann_certificate_expiry_timestamp_seconds show what is
+in use.
 
-The authority that issues them ends too, and whoever copied its key, or that of a node, could
-be a node. To replace it, take each step to all machines before the next:
+Replace the CA before it expires, or if its key or a node's key has leaked: either key lets an
+attacker act as a node. Deploy each step to all machines before the next:
 
-  1. --add-authority    makes another; all nodes trust both (DIR/NAME/ca.pem)
-  2. without either     new certificates, by the newest authority
-  3. --drop-authorities all nodes trust the newest alone (DIR/NAME/ca.pem)`
+  1. --add-authority     creates a new CA; all nodes trust both (DIR/NAME/ca.pem)
+  2. neither flag        issues new certificates from the newest CA
+  3. --drop-authorities  all nodes trust only the newest CA (DIR/NAME/ca.pem)`
 
 func newClusterRenewCommand(a *program.Session) *cobra.Command {
 	var dir string
@@ -42,10 +42,10 @@ func newClusterRenewCommand(a *program.Session) *cobra.Command {
   dcann cluster renew --dir D --add-authority`,
 	}
 
-	c.Flags().StringVar(&dir, "dir", "", "directory that dcann cluster init made")
-	c.Flags().IntVar(&days, "days", maxCertificateDays, "days that the certificates are valid, if the authority is for so long")
-	c.Flags().BoolVar(&add, "add-authority", false, "make another authority, which all nodes trust too, and no certificates")
-	c.Flags().BoolVar(&drop, "drop-authorities", false, "let all nodes trust the newest authority alone, and make no certificates")
+	c.Flags().StringVar(&dir, "dir", "", "directory created by dcann cluster init")
+	c.Flags().IntVar(&days, "days", maxCertificateDays, "certificate validity in days, capped by the CA's")
+	c.Flags().BoolVar(&add, "add-authority", false, "create a new CA that all nodes also trust; issues no certificates")
+	c.Flags().BoolVar(&drop, "drop-authorities", false, "make all nodes trust only the newest CA; issues no certificates")
 
 	c.RunE = func(c *cobra.Command, names []string) error {
 		if add && drop {

@@ -23,26 +23,27 @@ func newClusterResetCommand(a *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "reset --config FILE [--purge]",
 		Short: "empty a stopped node, and keep its old data aside",
-		Long: `Empties a stopped node, so that it can join its cluster again or be restored from a backup. The
-Raft log and the state move into the subdirectory old-data-TIME of the data directory. Keys and
-other files stay. The emptied node never bootstraps a new registry. If the command is interrupted,
-run it again. On a node without data it succeeds, and keeps nothing.
+		Long: `Empties a stopped node, so that it can rejoin its cluster or be restored from a backup. The Raft log
+and the state are moved to old-data-TIME in the data directory; keys and other files stay. A reset
+node never bootstraps a new registry.
 
-The old data take disk space, and erasures do not reach them. So /readyz and dcann cluster status
-warn until you delete them with --purge. They may be the only copy, so --purge refuses until the
-node runs again as a member with data. It never touches the data that the node uses.
+The old data uses disk space, and erasures do not apply to it, so /readyz and dcann cluster status
+warn about it. --purge deletes it permanently, and never touches the node's live data. Because it
+may be the only copy, --purge refuses until the node is running again as a member with data.
 
-To undo a reset, stop the node, and reset it again if it was started or restored since. Then move
-the content of old-data-TIME back into the data directory, and remove the empty subdirectory.`,
+To undo a reset, stop the node, and reset it again if it has been started or restored since. Then
+move the contents of old-data-TIME back into the data directory, and remove the empty subdirectory.
+
+If the command is interrupted, rerun it. On a node without data, it succeeds and saves nothing.`,
 		Example: `  dcann cluster reset --config D/n1/node.yaml
   dcann cluster join --config D/n2/node.yaml n1=127.0.0.1:7501
   dcann cluster reset --config D/n1/node.yaml --purge`,
 		Args: cli.Exactly(),
 	}
 
-	c.Flags().StringVar(&from.file, "config", "", "file that the node is started with (dcann serve --config)")
-	c.Flags().BoolVar(&purge, "purge", false, "only delete the old data of earlier resets, once the node runs again")
-	c.Flags().BoolVar(&force, "force", false, "with --purge: even before that, as for a full disk or a retired node")
+	c.Flags().StringVar(&from.file, "config", "", "the node's configuration file (as for dcann serve --config)")
+	c.Flags().BoolVar(&purge, "purge", false, "only delete the old data from earlier resets, once the node is running again")
+	c.Flags().BoolVar(&force, "force", false, "with --purge: do not require a running member, as for a full disk or a retired node")
 
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		config, err := nodeconfig.ConfigOf(a, from.file)

@@ -34,16 +34,15 @@ func NewRestoreCommand(a *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "restore --config FILE [--identity KEY] [--until TIME] [SOURCE]",
 		Short: "restore a node or a cluster from a backup",
-		Long: `Restores a registry that has lost all its nodes' data. Stop every node, run this command on each
-voter, and start them. The data directory must be empty: dcann cluster reset empties it. If any
-node still has its data, see dcann cluster recover. The manual's disaster.md has all steps.
+		Long: `Restores a registry after all its nodes have lost their data. Stop every node, run this command on
+each voter, and start them again. The data directory must be empty: see dcann cluster reset. If any
+node still has its data, see dcann cluster recover instead. disaster.md in the manual has all steps.
 
-The command unpacks the best full backup, replays the change files of all nodes, and checks the
-state's hash after each. It then prints the recovery point: later writes are lost. A failed
-restore leaves nothing behind. If you name a single backup, only the change files of --changes are
-replayed.
+The command unpacks the best full backup, and replays all nodes' change files, verifying the state
+hash after each. It prints the recovery point: writes after that time are lost. A failed restore
+leaves nothing behind. If you name a single backup, only the change files in --changes are replayed.
 
-A node that is added to a running cluster needs no backup: it gets everything when it is joined.`,
+To add a node to a running cluster, you need no backup: joining copies all data.`,
 		Example: `  dcann restore --config /etc/dcann/node.yaml --identity backup-key.txt
   dcann restore --config /etc/dcann/node.yaml --identity backup-key.txt --until 2026-07-01T14:30:00Z
   dcann restore --config /etc/dcann/node.yaml --plan
@@ -54,8 +53,8 @@ A node that is added to a running cluster needs no backup: it gets everything wh
 
 	o.AddTo(c)
 	f := c.Flags()
-	f.StringVar(&o.config, "config", "", "file that the node will be started with (dcann serve --config)")
-	f.StringArrayVar(&o.changes, "changes", nil, "also take the files in this `directory` or bucket; can be repeated")
+	f.StringVar(&o.config, "config", "", "the node's configuration file (as for dcann serve --config)")
+	f.StringArrayVar(&o.changes, "changes", nil, "also use the files in this `directory` or bucket; can be repeated")
 
 	c.RunE = func(c *cobra.Command, args []string) error {
 		return o.Finish(c.Context(), "registry", o.run(a, c, args))

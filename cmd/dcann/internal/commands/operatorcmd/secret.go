@@ -26,21 +26,20 @@ func newClusterSecretCommand(a *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "secret --dir DIR",
 		Short: "print the nodes' settings and keys as a Kubernetes Secret",
-		Long: `Prints the Secret "keys" for the manifests of the manual's guides/containers.md. Apply it again after
-you have added or removed a node, renewed a certificate, or changed a setting.
+		Long: `Prints the Kubernetes Secret "keys" for the manifests in the manual's guides/containers.md. Reapply
+it after you add or remove a node, renew a certificate, or change a setting. The output contains
+unencrypted private keys: keep it out of logs and version control.
 
 The Secret has each node's settings, certificate and key as NAME.yaml, NAME.crt and NAME.key. It
-also has the other files in DIR/NAME that the settings name, such as the checkpoint key. The nodes
-share those files, so their copies must be equal. The keys of the certificate authority and of
-accreditation are neither needed nor printed.
-
-The output has secret keys, unencrypted: keep it out of logs and version control.`,
+also has the other files in DIR/NAME that the settings refer to, such as the checkpoint key. The
+nodes share those files, so all copies must be identical. The CA key and the accreditation key are
+neither needed nor printed.`,
 		Example: `  dcann cluster secret --dir country/D | kubectl -n dcann-country apply -f -`,
 		Args:    cli.Exactly(),
 		RunE:    func(*cobra.Command, []string) error { return runSecret(a, dir) },
 	}
 
-	c.Flags().StringVar(&dir, "dir", "", "directory that dcann cluster init made")
+	c.Flags().StringVar(&dir, "dir", "", "directory created by dcann cluster init")
 	cli.Required(c, "dir")
 	return c
 }

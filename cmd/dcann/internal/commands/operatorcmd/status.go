@@ -25,37 +25,36 @@ func newClusterStatusCommand(a *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "status --config FILE",
 		Short: "show the members of a cluster, with their role, lag and health",
-		Long: `Shows the members of a cluster as its leader sees them. Without a leader, it shows what the
-queried node knows.
+		Long: `Shows the members of a cluster as the leader sees them. Without a leader, the queried node knows
+only its own values, so query each node. Unknown values are shown as -.
 
-  role      leader, voter, replica (never votes), joining (no vote yet), or nonvoter (one of these)
-  last      the last index of the member's Raft log; without a leader, TERM/INDEX
+  role      leader, voter, replica (never votes), joining (no vote yet), or nonvoter (either of the last two)
+  last      the last index in the member's Raft log; without a leader, TERM/INDEX
   applied   the last index that the member has applied to its state
   lag       the commit index minus the applied index
-  contact   the time since the leader's last contact with it; "none" if it has had none in this term
+  contact   time since the leader last heard from the member; "none" if not in this term
   max-cluster-version
-            the highest cluster version that its release supports; the one in force is above the table
-  healthy   it had contact lately, has caught up, and has no fault
+            the highest cluster version that its release supports; the current one is above the table
+  healthy   the member was in contact recently, has caught up, and has no fault
 
-An unknown value is shown as -. Without a leader, a node knows only its own values, so query each.
-To choose the node for dcann cluster recover, take the highest term in the column last, and
-among equal terms the highest index.
+To choose a node for dcann cluster recover, take the highest term in the "last" column, then the
+highest index.
 
-The line below the table says whether clients could still write and get proofs after the loss
-of any one machine. It counts healthy voters, the root zone's endpoints that answer, and the
-witnesses and auditors that cosign. Servers with the same IP address count as one machine.
+The line below the table says whether writes and proofs would survive the loss of any one machine.
+It counts healthy voters, responding root zone endpoints, and cosigning witnesses and auditors.
+Servers with the same IP address count as one machine.
 
-Further lines say why a node is unhealthy, unreachable or gets no vote, and which witnesses have
-not cosigned the published checkpoint. They also name certificates that expire, a setting node
-that does not list the voters, and settings that differ between voters.
+Further lines explain why a node is unhealthy, unreachable or not voting, and list witnesses that
+have not cosigned the published checkpoint. They also report expiring certificates, a node setting
+that does not match the voters, and settings that differ between voters.
 
-With --check, the exit code is for a monitor:
+--check sets the exit code, for monitoring:
 
   0   all members are healthy, and nothing needs attention
   1   a member is unhealthy or unreachable, or there is a warning
-  3   there is no leader, or the queried node does not answer or is no member
+  3   there is no leader, or the queried node does not respond or is not a member
 
-Notes, the line about the loss of a machine, and "no witness is configured" do not count.`,
+Notes, the machine-loss line and "no witness is configured" do not affect the exit code.`,
 		Example: `  dcann cluster status --config D/n1/node.yaml
   dcann cluster status --config D/n1/node.yaml --check --retry 0s
   dcann cluster status --admin unix:/var/lib/dcann/admin.sock -o json`,

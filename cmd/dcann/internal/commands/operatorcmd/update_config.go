@@ -54,16 +54,16 @@ func newClusterUpdateConfigCommand(a *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "update-config --config FILE [FILE…]",
 		Short: "update the list of voters in configuration files",
-		Long: `Asks the cluster for its voters, and writes them into the setting node of each FILE, or without
-arguments into the file of --config. Run it on every node's machine after a voter has joined or
-left. A node needs that list when it starts with an empty disk or from a backup. It needs no
-restart now, unless an address in the list has changed.
+		Long: `Writes the cluster's current voters into the node setting of each FILE, or of the --config file if
+there are no arguments. Run it on every node's machine after a voter joins or leaves. A node needs
+this list when it starts with an empty disk or from a backup. No restart is needed unless an address
+in the list has changed.
 
-Where no node runs, as for the directory of dcann cluster init or before a restore, give the
-voters with --node. The command prints them in that form.
+If no node is running, as in the dcann cluster init directory or before a restore, pass the voters
+with --node. The command prints them in that format.
 
-The other settings and their comments stay, and so do a file's mode and owner. If one file would
-not be valid, no file changes.`,
+Other settings, comments, and each file's mode and owner are preserved. If any file would become
+invalid, no file is changed.`,
 		Example: `  dcann cluster update-config --config /etc/dcann/node.yaml
   dcann cluster update-config --config D/n1/node.yaml D/*/node.yaml
   dcann cluster update-config --node n1=10.0.0.1:7500,n2=10.0.0.2:7500,n4=10.0.0.4:7500 D/*/node.yaml`,
@@ -72,7 +72,7 @@ not be valid, no file changes.`,
 	}
 
 	u.node.add(c)
-	c.Flags().StringSliceVar(&u.voters, "node", nil, "all voters, as `NAME=HOST:PORT,…`, instead of asking the cluster")
+	c.Flags().StringSliceVar(&u.voters, "node", nil, "all voters, as `NAME=HOST:PORT,…`, instead of querying the cluster")
 	return c
 }
 

@@ -29,13 +29,13 @@ func newClusterUpgradeCommand(a *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "upgrade --config FILE",
 		Short: "raise the cluster version after all nodes are upgraded",
-		Long: `Completes a rolling upgrade. Stop, upgrade and start the nodes one at a time, then run this
-command once. It raises the cluster version to the highest that all members support, which
-enables that version's features. From then on, a release that does not support it refuses to
-start on this data.
+		Long: `Completes a rolling upgrade: run it once, after you have upgraded and restarted the nodes one at a
+time. It raises the cluster version to the highest that all members support, which enables that
+version's features. Afterwards, releases that do not support that version refuse to start on this
+data.
 
-The command names the members that hold the version back. It changes nothing while a member
-is unreachable. JSON, metrics and some messages call the cluster version "level".`,
+The command lists any members that hold the version back, and changes nothing while a member is
+unreachable. JSON, metrics and some messages call the cluster version "level".`,
 		Example: `  dcann cluster upgrade --config D/n1/node.yaml`,
 		Args:    cli.Exactly(),
 		RunE: func(c *cobra.Command, _ []string) error {

@@ -29,7 +29,7 @@ type examiner struct {
 }
 
 func (x *examiner) add(f *pflag.FlagSet) {
-	f.BoolVar(&x.private, "allow-private", false, "reach a domain at a private or loopback address")
+	f.BoolVar(&x.private, "allow-private", false, "allow domains at private or loopback addresses")
 }
 
 // open makes the client, which the caller closes.
@@ -76,23 +76,24 @@ func newAccreditCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "accredit --accreditation-key FILE|--unsigned FILE DID|UPDATE|LIST…",
 		Short: "review and accredit organisations, as the registry's operator",
-		Long: `Checks that https://DOMAIN` + accreditation.WellKnownOrganisation + ` lists the identifier. Then it shows
-what the organisation asks for, what has changed since its last accreditation and which names look
-alike, asks you, and signs. You must check yourself that the name and the LEI belong to it.
+		Long: `Checks that https://DOMAIN` + accreditation.WellKnownOrganisation + ` lists the identifier. It then shows the
+application, the changes since the last accreditation and any look-alike names, prompts you, and
+signs. You must verify yourself that the name and the LEI belong to the organisation.
 
-The domain must have a public address, unless you add --allow-private, or it is localhost:PORT
-in a test country. No redirect is followed.
-The certificate is checked against the system's authorities and those of --ca. If you have
-confirmed the domain in another way, dcann org status --status active skips this check.
+The domain must have a public address, unless you pass --allow-private or it is localhost:PORT in a
+test country. Redirects are not followed. The certificate is verified against the system CAs and
+--ca. If you have verified the domain another way, dcann org status --status active skips this
+check.
 
-UPDATE is the file of a signed update, with which an organisation asks to change its name, LEI,
-jurisdiction, roles or domain without an outage. The checks then apply to the new details. The
-update and your approval are sent together, at the time for which the update is signed. This
-command waits until then, or else dcann submit does.
+UPDATE is a signed update file, which lets an organisation change its name, LEI, jurisdiction, roles
+or domain without an outage. The checks then apply to the new details. This command, or
+dcann submit, waits until the update's signed time, and then sends it together with your approval.
 
 ` + lists.Help + `
-Of a list, it accredits those that wait and pass the check. With the column "head" of
-dcann org queue, it refuses an application that has changed since. The exit code is 1 if one is refused.`,
+
+From a list, the command accredits the pending organisations that pass the check. If the list has
+the "head" column from dcann org queue, applications that have changed since are rejected. The exit
+code is 1 if any is rejected.`,
 		Example: `  dcann org accredit --accreditation-key D/accreditation.pem did:dcann:xz:b…
   dcann org accredit --unsigned decisions.json update.txt
   dcann org queue -o csv > queue.csv
@@ -106,8 +107,8 @@ dcann org queue, it refuses an application that has changed since. The exit code
 	opts.add(f)
 	opts.examiner.add(f)
 	opts.list.AddColumn(f)
-	f.StringVar(&opts.unsigned, "unsigned", "", "new `file` for dcann sign; nothing is signed or sent")
-	f.BoolVarP(&opts.prompt.Yes, "yes", "y", false, "do not ask: needed without a terminal")
+	f.StringVar(&opts.unsigned, "unsigned", "", "write to this new `file` for dcann sign, without signing or sending")
+	f.BoolVarP(&opts.prompt.Yes, "yes", "y", false, "skip the confirmation prompt; required without a terminal")
 	return c
 }
 

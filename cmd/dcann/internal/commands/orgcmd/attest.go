@@ -34,9 +34,11 @@ func NewAttestCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "attest --attestor DID --sign-key FILE --kind KIND --claim NAME=VALUE… PASSPORT",
 		Short: "attest a holder's identity; prints the identity link",
-		Long: `Signs that PASSPORT belongs to the person with these claims. Give her the output as a file. She
-keeps it with dcann link add, or in her browser. Nothing is stored, so note in your own records
-which passport a customer has: she should have one at a time.
+		Long: `Signs an identity link, which states that PASSPORT belongs to the person with these claims. Give the
+output to the holder as a file, to import with dcann link add or in the browser wallet.
+
+The command stores nothing. Record each customer's passport yourself: a customer should have only
+one at a time. The claims for each kind are:
 
   passport    given_name, family_name, birthdate; age_over_18 follows from birthdate
   mobile      phone_number
@@ -48,12 +50,12 @@ which passport a customer has: she should have one at a time.
 	}
 	f := c.Flags()
 	f.StringVar(&opts.attestor, "attestor", "", "identifier of your organisation")
-	f.StringVar(&opts.keyFile, "sign-key", "", "key file of a sign key in its record")
+	f.StringVar(&opts.keyFile, "sign-key", "", "signing key file; must be listed in the attestor's record")
 	f.StringVar((*string)(&opts.content.Kind), "kind", "", "passport, mobile, broadband or bank")
 	f.StringVar((*string)(&opts.content.Assurance), "assurance", cli.AssuranceLevels[0],
-		"how well you have checked her: low, substantial or high")
-	f.StringArrayVar(&opts.claims, "claim", nil, "`NAME=VALUE` that you have checked; once for each claim")
-	f.IntVar(&opts.days, "days", int(grant.MaxAttestationLife), "life of the link, at most 90")
+		"how thoroughly you verified the person: low, substantial or high")
+	f.StringArrayVar(&opts.claims, "claim", nil, "a verified claim, `NAME=VALUE`; can be repeated")
+	f.IntVar(&opts.days, "days", int(grant.MaxAttestationLife), "validity of the link in days, at most 90")
 	s.Zone.Add(f)
 	cli.Required(c, "attestor", "sign-key", "kind", "claim")
 	cli.Choices(c, "kind", cli.LinkKinds...)

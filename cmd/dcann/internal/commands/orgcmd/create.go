@@ -24,14 +24,15 @@ func newCreateCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "create --rotation KEY[,KEY…] --name NAME --role ROLE …",
 		Short: "register an organisation; prints its identifier",
-		Long: `Registers an organisation and prints its identifier, alone, on standard output. It is
-pending until the registry's operator accredits it. With --domain, that needs a text file at
-https://DOMAIN` + accreditation.WellKnownOrganisation + ` that has the identifier on a line.
-A further line such as "contact: anna@shop.example" tells the operator whom to ask.
-The command prints that file, and where to apply.
+		Long: `Registers an organisation, and prints only its identifier on standard output. The organisation is
+pending until the registry operator accredits it. With --domain, you must serve a text file at
+https://DOMAIN` + accreditation.WellKnownOrganisation + ` with the identifier on its own line. Add a line such as
+"contact: anna@shop.example" so that the operator can reach you. The command prints this file, and
+where to apply.
 
-Give the domain now. To add or change it later is a change of identity, which the operator must
-approve. The same command again registers no second organisation, and prints the same identifier.`,
+Set the domain now: adding or changing it later is an identity change that the operator must
+approve. Repeating the command prints the same identifier, and does not register a second
+organisation.`,
 		Example: `  dcann org create --rotation vault.pem --sign-key vault-sign.pem --name "Vault One" \
       --role provider --domain vault.example --endpoint https://vault.example/
   dcann org create --rotation shop.pem --name Shop --role recipient --domain shop.example \

@@ -25,12 +25,12 @@ func newDeskCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "desk --data DIR",
 		Short: "serve a web page for reviewing accreditation applications",
-		Long: `Serves a page on this machine. A clerk reads applications there, and approves, declines or asks
-for papers. The page holds no key: she saves her decisions as one file, which dcann sign signs
-and dcann submit sends. Her notes stay in --data.
+		Long: `Serves a local web page where a clerk reviews applications, and approves, declines or requests
+documents. The page holds no key. The clerk saves the decisions as one file, to sign with dcann sign
+and send with dcann submit. Notes are stored in --data.
 
-The page's link has a secret token. It is in the file ` + desk.LinkFile + ` in --data, and a terminal shows it.
-For a new token, delete that file and start the command again.`,
+The page's URL contains a secret token. It is saved as ` + desk.LinkFile + ` in --data, and printed in a terminal.
+To rotate the token, delete that file and restart the command.`,
 		Example: `  dcann org desk --data desk
   dcann sign --key accreditation.pem --out signed.json decisions.json
   dcann submit signed.json`,

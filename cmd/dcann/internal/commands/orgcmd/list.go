@@ -48,8 +48,8 @@ func newListCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "list",
 		Short: "list and search organisations",
-		Long: `Lists the organisations that match all flags. Without --all, it prints the first page, and
-says how to get the next. dcann org queue lists all that waits for the registry's operator.`,
+		Long: `Lists the organisations that match all filters. Without --all, it prints the first page and how to
+get the next. For pending applications, use dcann org queue.`,
 		Example: `  dcann org list --role provider --status active
   dcann org list --name vault -o json`,
 		Args:        cli.Exactly(),
@@ -59,12 +59,12 @@ says how to get the next. dcann org queue lists all that waits for the registry'
 	f := c.Flags()
 	f.StringVar(&opts.role, "role", "", "provider, recipient or attestor")
 	f.StringVar(&opts.status, "status", "", "pending, active, suspended or revoked")
-	f.StringVar(&opts.query.Name, "name", "", "beginning of the name, whatever its case and accents")
+	f.StringVar(&opts.query.Name, "name", "", "name prefix, ignoring case and accents")
 	f.StringVar(&opts.query.Domain, "domain", "", "host name")
 	f.StringVar(&opts.query.LEI, "lei", "", "legal entity identifier")
-	f.StringVar(&opts.query.After, "after", "", "where the previous page ended")
-	f.IntVar(&opts.query.Limit, "limit", 0, fmt.Sprintf("entries of a page, at most %d (default %d)", wire.MaxPage, wire.DefaultPage))
-	f.BoolVar(&opts.all, "all", false, "all pages")
+	f.StringVar(&opts.query.After, "after", "", "cursor from the previous page")
+	f.IntVar(&opts.query.Limit, "limit", 0, fmt.Sprintf("entries per page, at most %d (default %d)", wire.MaxPage, wire.DefaultPage))
+	f.BoolVar(&opts.all, "all", false, "list all pages")
 	cli.Choices(c, "role", roles...)
 	cli.Choices(c, "status", "pending", "active", "suspended", "revoked")
 

@@ -19,11 +19,13 @@ import (
 func NewOrgCommand(s *program.Session) *cobra.Command {
 	deactivate := recordcmd.NewEndCommand(s, &cobra.Command{
 		Use: "deactivate --key FILE DID", Short: "deactivate an organisation",
+		Long: `Deactivates an organisation, so that it no longer resolves. A stronger rotation key can undo this
+for 72 hours, with dcann passport recover. After that, the deactivation is permanent.`,
 		Example: `  dcann org deactivate --key vault.pem did:dcann:xz:b…`,
 	}, false, wallet.Deactivate)
 	group := cli.Group("org", "register, look up and accredit companies and providers",
-		`An organisation registers itself with dcann org create. It is pending until the registry's
-operator has checked its identity, with dcann org accredit or on the page of dcann org desk.`,
+		`An organisation registers itself with dcann org create. It is pending until the registry operator
+verifies its identity and accredits it, with dcann org accredit or dcann org desk.`,
 		newShowCommand(s), newListCommand(s), recordcmd.NewHistoryCommand(s, "org"), recordcmd.NewCheckCommand(s, "org"),
 		newQueueCommand(s), newDeskCommand(s), newRecheckCommand(s), newSignedByCommand(s))
 	group.AddCommand(cli.Writing(newCreateCommand(s), newUpdateCommand(s), newAccreditCommand(s), newStatusCommand(s), deactivate,
@@ -42,15 +44,15 @@ type orgFlags struct {
 func (o *orgFlags) add(f *pflag.FlagSet) {
 	o.flags = f
 	f.StringVar(&o.name, "name", "", "legal name")
-	f.StringVar(&o.jurisdiction, "jurisdiction", "", "country whose law applies to it, two letters")
+	f.StringVar(&o.jurisdiction, "jurisdiction", "", "two-letter code of the country whose law applies")
 	f.StringSliceVar(&o.roles, "role", nil, "provider, recipient (or company), attestor")
-	f.StringVar(&o.domain, "domain", "", "host name, to be confirmed; in a test country also localhost:PORT")
+	f.StringVar(&o.domain, "domain", "", "host name, which the operator verifies; in a test country also localhost:PORT")
 	f.StringVar(&o.lei, "lei", "", "legal entity identifier, 20 characters (ISO 17442)")
-	f.StringSliceVar(&o.endpoints, "endpoint", nil, "of a provider: [PROTOCOL=]https://host/path/ (protocol: a URI, default "+
+	f.StringSliceVar(&o.endpoints, "endpoint", nil, "for a provider: [PROTOCOL=]https://host/path/ (protocol: a URI, default "+
 		registry.ProtocolHTTP+"); in a test country also http://localhost:PORT/")
-	f.StringArrayVar(&o.uses, "use", nil, "of a recipient: PURPOSE[+PURPOSE…]:CLASS[+CLASS…], what data is wanted for; "+
-		"then any of the bounds ,life=P397D ,frequency=4/P30D ,retention=P90D")
-	f.StringSliceVar(&o.signKeys, "sign-key", nil, "keys that sign for it: [ID=]FILE or [ID=]MULTIKEY")
+	f.StringArrayVar(&o.uses, "use", nil, "for a company: PURPOSE[+PURPOSE…]:CLASS[+CLASS…], which data it needs and why; "+
+		"then optional limits ,life=P397D ,frequency=4/P30D ,retention=P90D")
+	f.StringSliceVar(&o.signKeys, "sign-key", nil, "signing keys: [ID=]FILE or [ID=]MULTIKEY")
 }
 
 func (o *orgFlags) apply(r *registry.Record) error {

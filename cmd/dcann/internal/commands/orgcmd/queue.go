@@ -29,11 +29,11 @@ func newQueueCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "queue",
 		Short: "list pending accreditation applications, oldest first",
-		Long: `Lists new organisations, those that have changed their name, LEI, jurisdiction, roles or domain,
-and those that have added or changed a use. Each row has the result of the domain check, the
-contact that the domain names, look-alike names, and special categories of data.
+		Long: `Lists organisations that are new, have changed their name, LEI, jurisdiction, roles or domain, or
+have added or changed a use. Each row shows the domain check's result, the contact published on the
+domain, look-alike names, and special categories of data.
 
-A domain that has not answered within --wait is listed as unchecked.`,
+A domain that does not respond within --wait is listed as unchecked.`,
 		Example: `  dcann org queue
   dcann org queue --wait 5m -o csv > queue.csv`,
 		Args:        cli.Exactly(),
@@ -41,7 +41,7 @@ A domain that has not answered within --wait is listed as unchecked.`,
 		RunE:        func(c *cobra.Command, _ []string) error { return runQueue(c.Context(), s, opts) },
 	}
 	opts.add(c.Flags())
-	c.Flags().DurationVar(&opts.wait, "wait", time.Second, "how long to wait for all domains together; 0 asks none")
+	c.Flags().DurationVar(&opts.wait, "wait", time.Second, "total time to wait for domain checks; 0 skips them")
 	return c
 }
 
@@ -91,8 +91,8 @@ func newRecheckCommand(s *program.Session) *cobra.Command {
 		Use:   "recheck",
 		Short: "recheck the domains of all active organisations",
 		Long: `Lists the active organisations whose domain no longer confirms them. It needs no key and changes
-nothing, so a timer can run it. The exit code is 1 if a domain answers without the identifier,
-and otherwise 3 if one cannot be reached. Suspend an organisation with dcann org status.`,
+nothing, so you can run it from a timer. The exit code is 1 if a domain responds without the
+identifier, or else 3 if one is unreachable. To suspend an organisation, use dcann org status.`,
 		Example:     `  dcann org recheck -o csv > unconfirmed.csv`,
 		Args:        cli.Exactly(),
 		Annotations: map[string]string{cli.PrintsCSV: "yes", program.OnlyReads: "yes"},

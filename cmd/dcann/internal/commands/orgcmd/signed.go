@@ -21,13 +21,13 @@ func newSignedByCommand(s *program.Session) *cobra.Command {
 	return &cobra.Command{
 		Use:   "signed-by KEY",
 		Short: "list every status that an accreditation key has signed",
-		Long: `Lists the accreditations, suspensions and revocations that a key has signed, oldest first. After a
-theft, compare them with your own decisions: they stay in force when the key is withdrawn.
-KEY is a key file or a Multikey.
+		Long: `Lists the accreditations, suspensions and revocations signed by KEY, a key file or a Multikey,
+oldest first. After a key theft, compare them with your own decisions: removing the key does not
+undo them.
 
-The time is the registry's, and the name is the one that the status refers to. A status is
-"latest" until its organisation gets another. The command reads the registry's whole journal,
-so for a large country run it close to a node.`,
+Times are registry time, and each name is the one that the status applied to. "latest" marks an
+organisation's current status. The command reads the registry's whole journal, so run it close to a
+node in a large country.`,
 		Example: `  dcann org signed-by accreditation.pem
   dcann org signed-by z6Mk… -o json`,
 		Args:        cli.Exactly("KEY"),

@@ -37,9 +37,9 @@ type statusOptions struct {
 }
 
 func (o *statusOptions) add(f *pflag.FlagSet) {
-	f.StringVar(&o.keyFile, "accreditation-key", "", "key file of an accreditation key of the registry")
-	f.StringVar(&o.reason, "reason", "", "why, for everybody to read")
-	f.Uint64Var(&o.epoch, "epoch", 0, "number of the legal identity (default: unchanged, and 1 at first)")
+	f.StringVar(&o.keyFile, "accreditation-key", "", "the registry's accreditation key file")
+	f.StringVar(&o.reason, "reason", "", "reason for the decision; this is public")
+	f.Uint64Var(&o.epoch, "epoch", 0, "number of the legal identity (default: unchanged; initially 1)")
 }
 
 func newStatusCommand(s *program.Session) *cobra.Command {
@@ -47,18 +47,18 @@ func newStatusCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "status --accreditation-key FILE --status declined|suspended|revoked|active DID",
 		Short: "decline, suspend or revoke an organisation, as the registry's operator",
-		Long: `Suspends or revokes an organisation. A revocation is final, so a terminal waits ten seconds for Ctrl-C.
-A suspension has the same effect, and can be ended.
+		Long: `Suspends, revokes or declines an organisation. A revocation is permanent, so in a terminal the
+command waits ten seconds for Ctrl-C. A suspension has the same effect, but can be lifted.
 
---status declined ends a first application, with a suspension whose public reason begins with
+--status declined rejects a first application, as a suspension whose public reason starts with
 "declined". The applicant returns to dcann org queue when it changes its record.
 
-To accredit an organisation, or to end a suspension, the usual command is dcann org accredit.
---status active accredits too, but does not check the domain and does not prompt. It confirms
-the name, LEI, jurisdiction, roles, domain and uses that the record has now, and shows them.
+To accredit an organisation or lift a suspension, the usual command is dcann org accredit. --status
+active also accredits, but skips the domain check and the prompt. It approves and prints the
+record's current name, LEI, jurisdiction, roles, domain and uses.
 
-Raise --epoch when the legal identity changes, as in a merger or a sale. Grants to the old
-identity do not pass to the new one.`,
+Raise --epoch when the legal identity changes, as in a merger or a sale. Grants to the old identity
+do not carry over.`,
 		Example: `  dcann org status --accreditation-key d/accreditation.pem --status suspended --reason "lost data" did:dcann:xz:b…
   dcann org status --accreditation-key d/accreditation.pem --status revoked did:dcann:xz:b…`,
 		Args: cli.Exactly("DID"),
@@ -76,7 +76,7 @@ identity do not pass to the new one.`,
 	}
 	opts.add(c.Flags())
 	c.Flags().StringVar(&opts.status, "status", "", "active, suspended, revoked or declined")
-	c.Flags().BoolVarP(&opts.prompt.Yes, "yes", "y", false, "do not wait at a terminal before a revocation")
+	c.Flags().BoolVarP(&opts.prompt.Yes, "yes", "y", false, "skip the ten-second wait before a revocation")
 	cli.Required(c, "accreditation-key", "status")
 	cli.Choices(c, "status", decisions...)
 	return c

@@ -23,15 +23,15 @@ func NewStrandAcceptCommand(s *program.Session) *cobra.Command {
 	return acceptanceCommand(s, &cobra.Command{
 		Use:   "accept --key FILE [--id NAME | --strand STRAND] [--path PATH] [--provider DID] (DID… | LIST | -)",
 		Short: "confirm that you host a strand, as its provider",
-		Long: `Signs, with a key that the provider's record lists, that the provider holds this strand.
-From then on, the strand resolves to the provider's endpoint. dcann gate does this by itself.
+		Long: `Signs a statement that the provider hosts this strand, using a key from the provider's record. The
+strand then resolves to the provider's endpoint. dcann gate does this automatically.
 
-The holder writes the strand's path, and could name another customer's folder. So give the path
-that you gave out, with --path, or for a list with --path-column. The command then refuses a strand
-with another path, or with an unknown one. The path of a private strand is in its disclosure.
+The holder chooses the strand's path, and could point it at another customer's folder. So pass the
+path that you assigned, with --path or, for a list, --path-column. The command then rejects a strand
+whose path is different or unknown. A private strand's path is in its disclosure.
 
-If the passport lives in another country than the provider, --registry may be that of either.
-The statement goes to the passport's, with the proof of the provider's record.
+If the passport and the provider are in different countries, --registry can be either registry. The
+statement is sent to the passport's registry, with proof of the provider's record.
 
 ` + acceptListHelp,
 		Example: `  dcann strand accept --key vault.pem --id purchases --path s/8f3c did:dcann:xz:b…
@@ -45,7 +45,7 @@ func NewStrandWithdrawCommand(s *program.Session) *cobra.Command {
 	return acceptanceCommand(s, &cobra.Command{
 		Use:   "withdraw --key FILE [--id NAME | --strand STRAND] [--provider DID] (DID… | LIST | -)",
 		Short: "declare that you no longer host a strand, as its provider",
-		Long: `Takes an acceptance back: the strand leads nowhere until it is accepted again.
+		Long: `Withdraws the provider's acceptance. The strand no longer resolves until it is accepted again.
 
 ` + acceptListHelp,
 		Example: `  dcann strand withdraw --key vault.pem --id purchases did:dcann:xz:b…
@@ -77,16 +77,16 @@ func (o *acceptOptions) word() string {
 func acceptanceCommand(s *program.Session, c *cobra.Command, accepted bool) *cobra.Command {
 	opts := &acceptOptions{session: s, accepted: accepted}
 	f := c.Flags()
-	f.StringVar(&opts.keyFile, "key", "", "key file of a sign key of the provider")
-	f.StringVar(&opts.kid, "kid", "", "id of that key in the provider's record (default: found there)")
-	f.StringVar(&opts.provider, "provider", "", "identifier of the provider (default: the one the strand names)")
+	f.StringVar(&opts.keyFile, "key", "", "the provider's signing key file")
+	f.StringVar(&opts.kid, "kid", "", "ID of that key in the provider's record (default: detected)")
+	f.StringVar(&opts.provider, "provider", "", "identifier of the provider (default: from the strand)")
 	opts.Which.Add(f)
 	f.Lookup("strand").Usage = "disclosure or digest of the strand, instead of --id"
 	opts.list.Add(f)
-	f.StringVar(&opts.strandColumn, "strand-column", "", "`name`, number or letter of the column with the strands (default: found)")
+	f.StringVar(&opts.strandColumn, "strand-column", "", "`name`, number or letter of the strand column (default: detected)")
 	if accepted {
-		f.StringVar(&opts.path, "path", "", "the path that you gave the holder; a strand with another is refused")
-		f.StringVar(&opts.pathColumn, "path-column", "", "`name`, number or letter of the column with the paths that you gave out")
+		f.StringVar(&opts.path, "path", "", "the path that you assigned to the holder; any other path is rejected")
+		f.StringVar(&opts.pathColumn, "path-column", "", "`name`, number or letter of the column with the assigned paths")
 	}
 
 	c.Args = cli.AtLeast("DID")

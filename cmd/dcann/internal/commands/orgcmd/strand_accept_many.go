@@ -17,16 +17,16 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-const acceptListHelp = `Name a public strand by --id. Name any strand by --strand, with the disclosure that
-dcann strand add has printed, or with its digest and --provider.
+const acceptListHelp = `Select a public strand with --id. Select any strand with --strand, using the disclosure from
+dcann strand add, or its digest together with --provider.
 
 ` + lists.Help + `
 
-The strand of a row is that of --id, or else the disclosure, digest or name in a column of the list;
-digests need --provider. Each row is answered as by dcann resolve, also with -o csv and --out, and
-one that is refused stops no other. For a list, nothing is kept beside the key, and it is safe to
-run the command again. It skips a row if this key's same statement is in force. It cannot tell that
-for a private strand that is given by its digest.`
+Each row's strand comes from --id, or from a column with disclosures, digests or names; digests need
+--provider. Results are printed as by dcann resolve, including -o csv and --out. A rejected row does
+not stop the others. Lists save nothing next to the key, and are safe to rerun: a row is skipped if
+this key's identical statement is already in force. That cannot be detected for a private strand
+given by its digest.`
 
 const (
 	acceptingAtOnce = 64                              // statements of a list that are under way

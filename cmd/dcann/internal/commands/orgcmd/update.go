@@ -28,25 +28,27 @@ func newUpdateCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "update --key FILE … DID",
 		Short: "update an organisation's record",
-		Long: `Changes the details that the flags name, and keeps the rest.
+		Long: `Changes the details that you pass, and keeps the rest.
 
---endpoint replaces all endpoints, at once for all strands of the provider. To add one, also
-name those that stay. The command warns of each endpoint that goes. The first endpoint is the
-gate's URL. To move a gate, name the new URL first and keep the old one: it serves both for a day.
+--endpoint replaces all endpoints, immediately for all the provider's strands. To add one, also list
+the existing ones; the command warns about each one that it removes. The first endpoint is the
+gate's URL. To move a gate, list the new URL first and keep the old one: the gate serves both for a
+day.
 
---role replaces all roles, and --use all uses. A new or changed use waits for accreditation,
-and those that stay as they are remain accredited.
+--role replaces all roles, and --use replaces all uses. New or changed uses need accreditation;
+unchanged ones stay accredited.
 
-A change of name, LEI, jurisdiction, roles or domain makes the organisation pending until it is
-accredited again, so a terminal waits ten seconds for Ctrl-C. To avoid that outage, prepare the
-change with --unsigned, sign it for an agreed time with dcann sign --send-at, and hand the file
-to the registry's operator. Make no other update until that time.
+Changing the name, LEI, jurisdiction, roles or domain makes the organisation pending until it is
+accredited again, so in a terminal the command waits ten seconds for Ctrl-C. To avoid that outage,
+prepare the change with --unsigned, sign it for an agreed time with dcann sign --send-at, and give
+the file to the registry operator. Make no other update until that time.
 
---replace changes a sign key and loses nothing: the old key is retired, and what it has
-signed stays valid. When the list is full, the oldest retired key leaves it, with the same
-effect. For a gate, first list the new key with --sign-key and restart the gate with it.
-After --stolen, or --remove of a key that is not retired, accept that key's strands again. A gate
-does that by itself.`,
+--replace rotates a signing key: the old key is retired, and its signatures stay valid. When the key
+list is full, the oldest retired key is dropped, and its signatures stay valid too. For a gate,
+first add the new key with --sign-key, and restart the gate with it.
+
+After --stolen, or --remove of a key that is not retired, you must accept that key's strands again.
+A gate does this automatically.`,
 		Example: `  dcann org update --key vault.pem --endpoint https://new.vault.example/ did:dcann:xz:b…
   dcann org update --unsigned change.json --name "Vault Two" --domain two.example did:dcann:xz:b…
   dcann org update --key vault.pem --replace next.pem did:dcann:xz:b…
@@ -55,17 +57,17 @@ does that by itself.`,
 	f := c.Flags()
 	f.StringSliceVar(&opts.rotation, "rotation", nil, "new "+signing.RotationHelp)
 	f.StringSliceVar(&opts.replace, "replace", nil,
-		"retire a sign key and list its successor: [OLD-ID=]FILE or [OLD-ID=]MULTIKEY (default: the only key in use)")
-	f.StringSliceVar(&opts.retire, "retire", nil, "ids of listed keys that sign no more; what they have signed stays")
+		"retire a signing key and add its successor: [OLD-ID=]FILE or [OLD-ID=]MULTIKEY (default: the only key in use)")
+	f.StringSliceVar(&opts.retire, "retire", nil, "IDs of keys to retire; their existing signatures stay valid")
 	f.StringSliceVar(&opts.stolen, "stolen", nil,
-		"ID[=TIME]: nothing counts that this key has signed since TIME, such as 2030-01-31T12:00:00Z (default: ever)")
-	f.StringSliceVar(&opts.remove, "remove", nil, "ids of listed keys to take off; one that is not retired counts as stolen")
+		"ID[=TIME]: invalidate this key's signatures since TIME, such as 2030-01-31T12:00:00Z (default: all)")
+	f.StringSliceVar(&opts.remove, "remove", nil, "IDs of keys to remove; a key that is not retired counts as stolen")
 	opts.add(f)
 	f.Lookup("endpoint").Usage += "; replaces all endpoints"
 	recordcmd.BindChange(c, &opts.Change, recordcmd.Form{Unsigned: true}, func(ctx context.Context) error {
 		return runUpdate(ctx, opts)
 	})
-	f.Lookup("yes").Usage = "do not wait at a terminal before a change of identity"
+	f.Lookup("yes").Usage = "skip the ten-second wait before an identity change"
 	return c
 }
 

@@ -25,13 +25,13 @@ func newCreateCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "create --rotation KEY[,KEY…]",
 		Short: "create a passport; prints its identifier",
-		Long: `Makes a passport from key files, and prints its identifier on standard output.
-The usual command is dcann wallet init, which also makes the keys and a recovery sheet.
+		Long: `Creates a passport from key files, and prints its identifier on standard output.
+The usual command is dcann wallet init, which also generates the keys and a recovery sheet.
 
-The first rotation key is the strongest. Keep it in a safe: it takes the passport back from
-a thief of your everyday key. Listed keys (--grant-key, --auth-key) sign grants and logins,
-and cannot change the passport. You can add a first strand too (--id, --provider, …: see
-dcann strand add).`,
+The first rotation key is the strongest. Keep it in a safe: it recovers the passport if your
+everyday key is stolen. Listed keys (--grant-key, --auth-key) sign grants and logins, but cannot
+change the passport. You can also add a first strand with --id, --provider and related flags: see
+dcann strand add.`,
 		Example: `  dcann passport create --rotation safe.pem,daily.pem --grant-key phone.pem
   dcann passport create --rotation z6Mk…,daily.pem --key daily.pem
   id=$(dcann passport create --rotation alice.pem)`,
@@ -42,7 +42,7 @@ dcann strand add).`,
 	f.StringSliceVar(&opts.rotation, "rotation", nil, signing.RotationHelp)
 	opts.keys.addFlags(f)
 	f.StringVar(&opts.keyFile, "key", "", "rotation key to sign with (default: the first key file of --rotation)")
-	f.StringVar(&opts.country, "country", "", "country of birth (default: that of the registry)")
+	f.StringVar(&opts.country, "country", "", "country to create the passport in (default: the registry's)")
 	opts.strand.Add(c)
 	cli.Required(c, "rotation")
 	return c

@@ -23,14 +23,14 @@ type listedKeys struct{ grant, auth, remove []string }
 
 // addFlags adds --grant-key and --auth-key.
 func (k *listedKeys) addFlags(f *pflag.FlagSet) {
-	f.StringSliceVar(&k.grant, "grant-key", nil, "keys to list for signing grants: [ID=]FILE or [ID=]MULTIKEY")
-	f.StringSliceVar(&k.auth, "auth-key", nil, "keys to list for logging in: [ID=]FILE or [ID=]MULTIKEY")
+	f.StringSliceVar(&k.grant, "grant-key", nil, "grant-signing keys to add: [ID=]FILE or [ID=]MULTIKEY")
+	f.StringSliceVar(&k.auth, "auth-key", nil, "login keys to add: [ID=]FILE or [ID=]MULTIKEY")
 }
 
 // addEditFlags adds the flags of addFlags, and --remove.
 func (k *listedKeys) addEditFlags(f *pflag.FlagSet) {
 	k.addFlags(f)
-	f.StringSliceVar(&k.remove, "remove", nil, "ids of listed keys to remove")
+	f.StringSliceVar(&k.remove, "remove", nil, "IDs of listed keys to remove")
 }
 
 func (k *listedKeys) edit() signing.KeyEdit {
@@ -49,16 +49,16 @@ func newUpdateCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "update --key FILE DID",
 		Short: "add, retire or remove the keys that a passport lists",
-		Long: `Changes the listed keys. What is not named stays as it is: the record is fetched,
-its history verified, and signed anew as a whole.
+		Long: `Changes the listed keys that you name, and keeps everything else. It fetches the record, verifies
+its history, and signs the whole new record.
 
-A retired key signs nothing any more, but what it signed before stands. A removed key
-takes all that it signed with it.`,
+A retired key can no longer sign, but its existing signatures stay valid. Removing a key invalidates
+everything that it signed.`,
 		Example: `  dcann passport update --key alice.pem --grant-key phone.pem did:dcann:xz:b…
   dcann passport update --key alice.pem --retire grant-1 --grant-key grant-2=new.pem did:dcann:xz:b…`,
 	}
 	opts.keys.addEditFlags(c.Flags())
-	c.Flags().StringSliceVar(&opts.retire, "retire", nil, "ids of listed keys that sign no more")
+	c.Flags().StringSliceVar(&opts.retire, "retire", nil, "IDs of listed keys to retire")
 	form := recordcmd.Form{OwnDID: true, OwnKey: true, Unsigned: true}
 	return recordcmd.BindChange(c, &opts.change, form, func(ctx context.Context) error { return runUpdate(ctx, opts) })
 }
@@ -87,20 +87,20 @@ func newRotateCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "rotate --key FILE --rotation KEY[,KEY…] DID",
 		Short: "replace a passport's rotation keys, as after losing a device",
-		Long: `Replaces the rotation keys, strongest first. For 72 hours a key of the old rotation that is
-stronger than --key can undo that.
+		Long: `Replaces the rotation keys, strongest first. For 72 hours, an old rotation key that is stronger than
+--key can undo this.
 The usual command is dcann wallet recover, if you have a recovery sheet.
 
-Use this command after losing a device: it undoes nothing. Remove the device's listed keys with
---remove, since they can sign grants and open your vaults. The command names those that stay.
-If somebody has changed the passport with the device, use dcann passport recover instead.`,
+Use this command after losing a device: it undoes no changes. Also remove the device's listed keys
+with --remove, because they can sign grants and access your vaults. The command shows which remain.
+If someone has used the device to change the passport, use dcann passport recover instead.`,
 		Example: `  dcann passport rotate --key safe.pem --rotation newsafe.pem,daily.pem did:dcann:xz:b…
   dcann passport rotate --key safe.pem --rotation safe.pem,new.pem --remove grant-1 \
       --grant-key grant-2=new-grant.pem did:dcann:xz:b…`,
 	}
 	c.Flags().StringSliceVar(&opts.rotation, "rotation", nil, signing.RotationHelp)
 	opts.keys.addEditFlags(c.Flags())
-	form := recordcmd.Form{OwnDID: true, OwnKey: true, Unsigned: true, KeyHelp: " (of the old rotation)"}
+	form := recordcmd.Form{OwnDID: true, OwnKey: true, Unsigned: true, KeyHelp: ", from the current rotation"}
 	recordcmd.BindChange(c, &opts.change, form, func(ctx context.Context) error { return runRotate(ctx, opts) })
 	cli.Required(c, "rotation")
 	return c

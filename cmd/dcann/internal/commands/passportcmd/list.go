@@ -19,9 +19,9 @@ func newListCommand(s *program.Session) *cobra.Command {
 	return &cobra.Command{
 		Use:   "list",
 		Short: "list the passports in your wallet directory",
-		Long: `Lists the passports that this wallet directory has made, changed or checked, as it last saw
-them. It asks no registry, which would learn that they belong together. KEYS names the rotation
-keys that are in the wallet directory. A star marks the passport of dcann wallet init.`,
+		Long: `Lists the passports that this wallet directory has created, changed or checked, as last seen. It
+works offline, so no registry learns that they belong together. KEYS shows the rotation keys in the
+wallet directory. A star marks the passport from dcann wallet init.`,
 		Example:     `  dcann passport list`,
 		Args:        cli.Exactly(),
 		Annotations: map[string]string{program.OnlyReads: "yes"},

@@ -34,36 +34,33 @@ func newMoveCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "move --key FILE --to COUNTRY DID",
 		Short: "move a passport to the registry of another country",
-		Long: `Moves a passport, which keeps its identifier, its history and its strands. --registry is the
-registry that it leaves. There are four steps:
+		Long: `Moves a passport from --registry to another country, keeping its identifier, history and strands. A
+passport can move four times. Each move has four steps; rerun the command at any time to continue.
 
-  1. You sign a transfer. For 72 hours the passport resolves as before, and cannot be changed.
-     A key that is stronger than --key can undo it (dcann passport recover).
-  2. The old registry closes the passport. It does not resolve until step 3, so do not be late.
-  3. This command brings the proof of that to the new registry, with all granted strands, also
-     those of your other devices. What their providers have accepted stays accepted, unless they
-     declare a theft. The new log shows how many strands that are: see --discreet.
-  4. It shows the old registry that the passport has arrived. That one purges it 30 days later.
+  1. You sign a transfer. For 72 hours the passport still resolves but cannot be changed, and the
+     exit code is 3. A key stronger than --key can undo the transfer (dcann passport recover).
+  2. The old registry closes the passport. It does not resolve until step 3, so continue promptly.
+  3. The command sends proof of this to the new registry, with all private strands, including those
+     from your other devices. Providers' acceptances stay valid, unless they report a key theft.
+     The new log reveals the number of these strands: see --discreet.
+  4. The command proves the arrival to the old registry, which purges the passport 30 days later.
 
-Type the same command again at any time: it goes on with the next step. While step 1 lasts, the
-exit code is 3. A passport can move four times.
+If either registry loses a completed move in a restore, rerun the command. If the old registry lost
+it, --key must be a key that the passport had at the time of the backup. Later changes in the new
+country are kept, and the rerun does not count as a move.
 
-If either registry has lost a finished move in a restore, type the same command again. If it was
-the old one, --key must be a key that the passport had at the time of the backup. The passport
-in the new country keeps all later changes, and the repetition does not count as a move.
-
-Before step 1, the command asks the new country. If a restore has lost a part of an earlier stay
-there, that country cannot take the passport back, and the command signs nothing.`,
+Before step 1, the command checks with the new country. If a restore there has lost part of the
+passport's earlier stay, that country cannot accept it again, and nothing is signed.`,
 		Example: `  dcann passport move --key alice.pem --to de did:dcann:fr:b…
   dcann passport move --key alice.pem --to de --wait 73h did:dcann:fr:b…`,
 	}
 	f := c.Flags()
-	f.StringVar(&opts.to, "to", "", "the country to move to: two letters")
+	f.StringVar(&opts.to, "to", "", "two-letter code of the new country")
 	f.StringVar(&opts.toRegistry, "to-registry", "",
-		"base URL of its registry (default: as the old registry has it from the root zone)")
-	f.DurationVar(&opts.wait, "wait", time.Minute, "wait for step 2 if it is at most so far away")
+		"base URL of the new registry (default: from the old registry's copy of the root zone)")
+	f.DurationVar(&opts.wait, "wait", time.Minute, "wait for step 2 if it is due within this time")
 	f.BoolVar(&opts.discreet, "discreet", false,
-		"granted strands leave no trace in the new log; their providers must accept them again")
+		"keep private strands out of the new log; their providers must accept them again")
 	s.Zone.Add(f)
 	recordcmd.BindChange(c, &opts.change, recordcmd.Form{OwnDID: true, OwnKey: true}, func(ctx context.Context) error {
 		err := runMove(ctx, opts)

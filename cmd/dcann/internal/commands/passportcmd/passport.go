@@ -12,11 +12,11 @@ import (
 // NewPassportCommand returns dcann passport.
 func NewPassportCommand(s *program.Session) *cobra.Command {
 	c := cli.Group("passport", "create, update and recover a data passport",
-		`A passport is an identifier that you own by its rotation keys, strongest first. Any of
-them can change it. For 72 hours, a stronger key can undo what a weaker one did.
+		`A passport is an identifier that you control with a list of rotation keys, strongest first. Any of
+them can change it. For 72 hours, a stronger key can undo a weaker key's changes.
 
-Each change is shown in words before it is signed. If it removes anything, the command prompts
-at a terminal. Without a terminal, or with both --key and the identifier, it only warns.`,
+Each change is described before it is signed. In a terminal, the command prompts before it removes
+anything. Without a terminal, or with both --key and the identifier, it only warns.`,
 		newListCommand(s), newShowCommand(s), newMoveCommand(s),
 		recordcmd.OptionalDID(recordcmd.NewHistoryCommand(s, "passport")),
 		recordcmd.OptionalDID(recordcmd.NewCheckCommand(s, "passport")))
@@ -29,11 +29,11 @@ func newDeactivateCommand(s *program.Session) *cobra.Command {
 	return recordcmd.NewEndCommand(s, &cobra.Command{
 		Use:   "deactivate --key FILE DID",
 		Short: "deactivate a passport; a stronger key can undo this for 72 hours",
-		Long: `Ends a passport: it leads nowhere any more and is answered as deactivated. A stronger
-rotation key can undo it for 72 hours; after them it is final and can be erased.
+		Long: `Deactivates a passport, so that it resolves only as deactivated. A stronger rotation key can undo
+this for 72 hours. After that, it is permanent, and the passport can be erased.
 
-No vault lets a deactivated passport in, so its files and receipts would stay there out of your
-reach. If you have any, type dcann passport close instead: it saves and deletes them first.`,
+Vaults reject a deactivated passport, so you would lose access to any files and receipts that remain
+there. If you have any, use dcann passport close instead, which exports and deletes them first.`,
 		Example: `  dcann passport deactivate --key alice.pem did:dcann:xz:b…`,
 	}, true, wallet.Deactivate)
 }
@@ -42,8 +42,9 @@ func newEraseCommand(s *program.Session) *cobra.Command {
 	return recordcmd.NewEndCommand(s, &cobra.Command{
 		Use:   "erase --key FILE DID",
 		Short: "erase a deactivated passport from the registry permanently",
-		Long: `Removes the operations and strands of a passport that was deactivated more than 72 hours
-ago. That there was one, and its last operation's name, stay. Nothing brings it back.`,
+		Long: `Permanently removes the operations and strands of a passport that was deactivated more than 72 hours
+ago. This cannot be undone. The registry keeps only the fact that the passport existed, and its last
+operation's ID.`,
 		Example: `  dcann passport erase --key alice.pem did:dcann:xz:b…`,
 	}, true, wallet.Erase)
 }

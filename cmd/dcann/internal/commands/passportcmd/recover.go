@@ -30,20 +30,20 @@ func newRecoverCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "recover --key FILE [--undo OPERATION] [--rotation KEY,…] DID",
 		Short: "undo changes made by weaker keys in the last 72 hours",
-		Long: `Undoes an operation and all later ones, and restores the record that was in force before.
+		Long: `Undoes an operation and all later ones, and restores the record to its state before them.
 The usual command is dcann wallet recover, which needs only your recovery sheet. An organisation
 has no sheet, so it uses this command, with its own identifier.
 
-In the rotation of the restored record, --key must come before the keys that signed the undone
-operations. If only one operation can be undone, --undo is optional. If there are several, the
-command lists them, and you choose the first that is wrong.
+Your own later changes, including strands, are undone too. So if a key is only lost, use
+dcann passport rotate, which undoes nothing. Both commands show what they remove.
 
-Your own later changes are undone too, strands included. So if a key is only lost, use
-dcann passport rotate, which undoes nothing. Both commands say what they remove.
+--key must be stronger, in the restored record's rotation, than the keys that signed the undone
+operations. If only one operation can be undone, --undo is optional. Otherwise the command lists
+them, and you choose the first bad one.
 
-If a key was stolen, name new ones with --rotation, or the thief's key is restored too.
-If a device was stolen, also remove its listed keys with --remove: the grants that they have
-signed stop. The command says which listed keys stay.`,
+If a key was stolen, set new keys with --rotation, or the stolen key is restored too. If a device
+was stolen, also remove its listed keys with --remove, which invalidates the grants that they
+signed. The command shows which listed keys remain.`,
 		Example: `  dcann passport history did:dcann:xz:b…    find the first operation that was not yours
   dcann passport recover --key safe.pem --undo b… --rotation safe.pem,new.pem did:dcann:xz:b…
   dcann passport recover --key safe.pem --undo b… --rotation safe.pem --remove grant-1 did:dcann:xz:b…`,
@@ -52,7 +52,7 @@ signed stop. The command says which listed keys stay.`,
 	f.StringVar(&opts.undo, "undo", "", "the first operation to undo (see dcann passport history)")
 	f.StringSliceVar(&opts.rotation, "rotation", nil, "new "+signing.RotationHelp+" (default: as before)")
 	opts.keys.addEditFlags(f)
-	form := recordcmd.Form{OwnDID: true, Unsigned: true, KeyHelp: ", stronger than the signers of what is undone"}
+	form := recordcmd.Form{OwnDID: true, Unsigned: true, KeyHelp: "; must be stronger than the keys that signed the undone operations"}
 	return recordcmd.BindChange(c, &opts.change, form, func(ctx context.Context) error { return runRecover(ctx, opts) })
 }
 

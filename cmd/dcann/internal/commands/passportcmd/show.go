@@ -60,9 +60,9 @@ func newShowCommand(s *program.Session) *cobra.Command {
 	return opts.bind(&cobra.Command{
 		Use:   "show [--key FILE] DID",
 		Short: "show a passport's record",
-		Long: `Shows a record: its keys, the strands that anyone may see and where they lead. Its holder
-also sees her granted strands; dcann resolve shows only what others see.
-A deactivated or erased one is shown as what is left of it.`,
+		Long: `Shows a passport's keys, its public strands and their locations. The holder also sees private
+strands; dcann resolve shows only the public view. For a deactivated or erased passport, it shows
+what remains.`,
 		Example: `  dcann passport show did:dcann:xz:b…
   dcann passport show --key alice.pem -o json did:dcann:xz:b…`,
 		Annotations: map[string]string{program.OnlyReads: "yes"},

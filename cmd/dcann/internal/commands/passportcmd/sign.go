@@ -63,17 +63,17 @@ func NewSignCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "sign --key FILE [--out FILE] UNSIGNED",
 		Short: "sign a prepared change or decisions offline",
-		Long: `Signs the change that a command with --unsigned has written. It verifies the history in that
-file, says in words what the change does to it, and prompts in a terminal. It needs no network. Take
-the result to a machine that has one, and send it with dcann submit.
+		Long: `Signs a change that another command wrote with --unsigned. It works offline. It verifies the history
+in the file, describes the change, and prompts in a terminal. Copy the result to an online machine,
+and send it with dcann submit.
 
-It also signs the decisions of dcann org desk and dcann org accredit --unsigned, all in one run.
---key is then an accreditation key.
+It also signs all decisions in a file from dcann org desk or dcann org accredit --unsigned. --key is
+then an accreditation key.
 
-A registry takes a signature only near the time that it carries, by default within 10 minutes.
-If you need longer for the way, say how long with --send-in. This machine's clock must be right.
-An organisation that hands its update to the registry's operator sets the agreed time with
---send-at. The operator's approval then gets the same time.`,
+A registry accepts a signature only close to its timestamp, by default within 10 minutes, so this
+machine's clock must be correct. If you will submit the file later, pass --send-in. For an
+organisation's update that the registry operator will submit, set the agreed time with --send-at.
+The operator's approval then gets the same time.`,
 		Example: `  dcann passport rotate --unsigned change.json --rotation z6Mk…,new.pem did:dcann:xz:b…
   dcann sign --key safe.pem --send-in 30m --out signed.txt change.json
   dcann submit signed.txt`,
@@ -84,11 +84,11 @@ An organisation that hands its update to the registry's operator sets the agreed
 		},
 	}
 	f := c.Flags()
-	f.StringVar(&opts.keyFile, "key", "", signing.KeyHelp+"; for decisions, of an accreditation key")
-	f.StringVar(&opts.out, "out", "", "new `file` for what is signed (default: standard output)")
-	f.DurationVar(&opts.sendIn, "send-in", 0, "how long it takes until you can send it")
-	f.StringVar(&opts.sendAt, "send-at", "", "the `time` at which it will be sent, such as 2030-01-31T12:00:00Z")
-	f.BoolVarP(&opts.prompt.Yes, "yes", "y", false, "do not ask at a terminal; without one, nothing is asked")
+	f.StringVar(&opts.keyFile, "key", "", signing.KeyHelp+"; for decisions, an accreditation key")
+	f.StringVar(&opts.out, "out", "", "new `file` for the signed output (default: standard output)")
+	f.DurationVar(&opts.sendIn, "send-in", 0, "delay until the file will be submitted")
+	f.StringVar(&opts.sendAt, "send-at", "", "`time` at which the file will be submitted, such as 2030-01-31T12:00:00Z")
+	f.BoolVarP(&opts.prompt.Yes, "yes", "y", false, "skip the prompt; implied without a terminal")
 	cli.Required(c, "key")
 	return c
 }

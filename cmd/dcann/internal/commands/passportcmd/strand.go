@@ -25,10 +25,9 @@ import (
 // NewStrandCommand returns dcann strand with add, remove and list. The root command adds the others.
 func NewStrandCommand(s *program.Session) *cobra.Command {
 	return cli.Group("strand", "manage strands, the pointers from a passport to its data",
-		`A strand is one stream of a person's data in one vault: "my purchases are with this
-provider, under this path". The holder adds and removes it; the provider accepts or
-withdraws. It leads to the vault once both have signed. If the provider runs a gate,
-dcann vault add does all that in one command.`,
+		`A strand points to one stream of a person's data in one vault: "my purchases are with this provider,
+under this path". The holder adds or removes it, and the provider accepts or withdraws. It resolves
+to the vault once both have signed. If the provider runs a gate, dcann vault add does all of this.`,
 		append(cli.Writing(newStrandAddCommand(s), newStrandRemoveCommand(s)), newStrandListCommand(s))...)
 }
 
@@ -49,14 +48,14 @@ func newStrandAddCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "add --key FILE --id NAME --provider DID --path PATH DID",
 		Short: "add a strand to a passport; prints its digest",
-		Long: `Adds a strand to a passport, and prints its digest. Standard error has the strand's disclosure,
-from which the provider checks the path and accepts the strand.
+		Long: `Adds a strand to a passport, and prints its digest. The strand's disclosure goes to standard error;
+the provider needs it to check the path and accept the strand.
 The usual command is dcann vault add, which also gets a place and the provider's acceptance.
 
-The record lists the digest among decoys, which hide the number of strands. A granted strand is
-known only to the registry and to the parties you permit. Your wallet directory keeps it, since
-nothing proves that a registry gives all of them back. A public strand needs --class, and may
-have none of the special categories of data.`,
+The record lists the digest among decoys, to hide the number of strands. A private (granted) strand
+is known only to the registry and the parties that you permit. Your wallet directory keeps a copy,
+because a registry cannot prove that it returns all private strands. A public strand needs --class,
+and cannot have special categories of data.`,
 		Example: `  dcann strand add --key alice.pem --id purchases --provider did:dcann:xz:b… \
       --path s/8f3c --visibility public --class PurchasesAndSpendingHabit did:dcann:xz:b…`,
 	}
@@ -120,11 +119,11 @@ func newStrandRemoveCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "remove --key FILE (--id NAME | --strand DIGEST) DID",
 		Short: "remove a strand from a passport",
-		Long: `Removes a strand from a passport, and puts a decoy in its place. The files stay in the vault.
-The usual command is dcann vault rm, which deletes them too.
+		Long: `Removes a strand from a passport, and replaces it with a decoy. The files stay in the vault.
+The usual command is dcann vault rm, which also deletes them.
 
-With --id, it also finds the granted strands of your other devices: see dcann strand list. For
-the passport of dcann wallet init, it first revokes the strand's grants, if the vault answers.`,
+--id also finds private strands added on your other devices: see dcann strand list. For the passport
+from dcann wallet init, the command first revokes the strand's grants, if the vault is reachable.`,
 		Example: `  dcann strand remove --key alice.pem --id purchases did:dcann:xz:b…`,
 	}
 	opts.which.Add(c.Flags())

@@ -24,11 +24,11 @@ func newStrandListCommand(s *program.Session) *cobra.Command {
 	return opts.bind(&cobra.Command{
 		Use:   "list [--key FILE] DID",
 		Short: "list your passport's strands, including unpublished ones",
-		Long: `Lists the strands of a passport with their vaults, and asks only the registry.
+		Long: `Lists a passport's strands and their vaults, querying only the registry.
 The usual command is dcann vault ls, which also lists their files.
 
-The registry shows the granted strands to a rotation key, so this works on a new device too.
-Each is compared with what you have signed. Nothing proves that the registry leaves none out.`,
+Any rotation key can retrieve the private strands, so this also works on a new device. Each strand
+is checked against what you signed, but the registry cannot prove that the list is complete.`,
 		Example: `  dcann strand list
   dcann strand list --key alice.pem did:dcann:xz:b…`,
 		Annotations: map[string]string{program.OnlyReads: "yes"},

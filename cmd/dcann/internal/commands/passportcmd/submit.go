@@ -29,21 +29,20 @@ func NewSubmitCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "submit FILE",
 		Short: "submit a file that dcann sign has signed",
-		Long: `Sends a signed operation from a file, or from standard input for -, and keeps its proof.
-It is safe to send the same file again: a registry takes an operation only once.
+		Long: `Submits a signed operation from FILE, or - for standard input, and saves its proof. It is safe to
+submit the same file again: a registry applies each operation only once.
 
-Of a file of decisions, it sends each approval whose organisation has not changed since it was
-read. It prints the outcome of each, and the exit code is 1 if one is refused. For an
-organisation's handed-in update, it waits until the time for which that is signed, and then sends
-the update and its approval together.
+For a decisions file, it submits each approval whose organisation has not changed since the review,
+and prints each result. The exit code is 1 if any is rejected. If an approval includes an
+organisation's signed update, the command waits until the update's time, and submits both together.
 
-An update alone that changes an accredited identity causes an outage, so a terminal waits ten
-seconds for Ctrl-C.`,
+Submitted alone, an update to an accredited identity causes an outage, so in a terminal the command
+waits ten seconds for Ctrl-C.`,
 		Example: `  dcann submit signed.txt`,
 		Args:    cli.Exactly("FILE"),
 		RunE:    func(c *cobra.Command, args []string) error { return runSubmit(c.Context(), &prompt, args[0]) },
 	}
-	c.Flags().BoolVarP(&prompt.Yes, "yes", "y", false, "do not wait at a terminal before a change of identity")
+	c.Flags().BoolVarP(&prompt.Yes, "yes", "y", false, "skip the ten-second wait before an identity change")
 	return c
 }
 

@@ -30,10 +30,10 @@ func BindChange(c *cobra.Command, change *signing.Change, form Form, run func(co
 	keyHelp := signing.KeyHelp + form.KeyHelp
 	if form.OwnKey {
 		c.Use = strings.Replace(c.Use, "--key FILE", "[--key FILE]", 1)
-		keyHelp += " (default: that of dcann wallet init)"
+		keyHelp += " (default: the key from dcann wallet init)"
 	}
 	f.StringVar(&change.KeyFile, "key", "", keyHelp)
-	f.BoolVarP(&change.Yes, "yes", "y", false, "do not prompt; there is also no prompt without a terminal, or with both --key and DID")
+	f.BoolVarP(&change.Yes, "yes", "y", false, "skip the prompt; implied without a terminal, or with both --key and DID")
 	if form.Unsigned {
 		f.StringVar(&change.Unsigned, "unsigned", "", "instead of --key: write the change to this new `file`, for dcann sign")
 	}

@@ -53,21 +53,21 @@ func NewCheckCommand(s *program.Session, of string) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "check DID",
 		Short: "check your wallet's copy of a record against the registry's proof",
-		Long: `Fetches and verifies the proof of a record, and compares it with the proof that your wallet
-directory kept at the last change or check. It finds operations that were made without this
-wallet, and a registry that has lost or rewritten what it proved. It needs no key. Run it from
-a timer with --hook: what a thief did can be undone for 72 hours only.
+		Long: `Detects operations made without this wallet, and a registry that has lost or rewritten history. It
+verifies the record's current proof, and compares it with the proof saved in your wallet directory
+at the last change or check. It needs no key. The exit code is 0 if the record is as the wallet
+expects, and 1 otherwise.
 
-The hook is a program, which no shell starts. It gets a subject and a message as its two
-arguments, the message also on standard input, and these variables: NOTICE_EVENT (changed,
-unchecked or test), NOTICE_ID, and NOTICE_UNDO_UNTIL if anything can be undone. It is run for
-a change that you have not confirmed, and for a check that fails. It is run again each day
-while that lasts, and at the next check if it has failed itself.
+A thief's changes can only be undone for 72 hours, so run it from a timer, with --hook. The hook
+runs when there is an unconfirmed change or the check fails, and then daily while that lasts. If the
+hook itself fails, it runs again at the next check.
 
-Without a trust file (see dcann trust), the wallet takes the registry's word for its key
-at the first proof of each record, and demands the same key for that record from then on.
+The hook is executed without a shell. Its arguments are a subject and a message, which is also on
+standard input. It gets the variables NOTICE_EVENT (changed, unchecked or test), NOTICE_ID and, if
+anything can be undone, NOTICE_UNDO_UNTIL.
 
-The exit code is 0 if all is as the wallet knows it, and 1 if not.`,
+Without a trust file (see dcann trust), the wallet pins the registry's key at each record's first
+proof, and requires that key for the record from then on.`,
 		Example: fmt.Sprintf(`  dcann %s check did:dcann:xz:b…
   dcann %[1]s check --hook notify-send did:dcann:xz:b…
   dcann %[1]s check --mine b… did:dcann:xz:b…`, of),
@@ -76,11 +76,11 @@ The exit code is 0 if all is as the wallet knows it, and 1 if not.`,
 	}
 
 	f := c.Flags()
-	f.BoolVar(&opts.accept, "accept", false, "confirm that you made all changes that the wallet does not know, and give up those that a restore has lost")
-	f.StringSliceVar(&opts.mine, "mine", nil, "confirm that you made these `operations`; others are still reported")
-	f.StringVar(&opts.hook, "hook", "", "`program` that tells you of a change, or of checks that fail")
-	f.BoolVar(&opts.tryHook, "try-hook", false, "also run the hook with a message for a test")
-	f.DurationVar(&opts.grace, "grace", 6*time.Hour, "how long the registry may be out of reach before the hook is told")
+	f.BoolVar(&opts.accept, "accept", false, "confirm all unknown changes as yours, and discard changes that a restore has lost")
+	f.StringSliceVar(&opts.mine, "mine", nil, "confirm these `operations` as yours; others are still reported")
+	f.StringVar(&opts.hook, "hook", "", "`program` that notifies you of changes and failed checks")
+	f.BoolVar(&opts.tryHook, "try-hook", false, "also run the hook with a test message")
+	f.DurationVar(&opts.grace, "grace", 6*time.Hour, "how long the registry can be unreachable before the hook runs")
 	s.Zone.Add(f)
 
 	c.RunE = func(c *cobra.Command, args []string) error {

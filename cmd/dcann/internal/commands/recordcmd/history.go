@@ -38,9 +38,9 @@ func NewHistoryCommand(s *program.Session, of string) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "history DID",
 		Short: "list and verify all operations of a record",
-		Long: `Lists every operation of a record, oldest first, and says what each has changed. Undone operations
-are listed too. This machine verifies each signature, and the chain back to the first operation,
-whose hash is the identifier.`,
+		Long: `Lists all operations of a record, oldest first, including undone ones, and shows what each changed.
+It verifies every signature locally, and the chain back to the first operation, whose hash is the
+identifier.`,
 		Example:     fmt.Sprintf("  dcann %s history did:dcann:xz:b…\n  dcann %s history -o json did:dcann:xz:b…", of, of),
 		Args:        cli.Exactly("DID"),
 		Annotations: map[string]string{program.OnlyReads: "yes"},

@@ -23,20 +23,20 @@ func NewRepairCommand(s *program.Session, of string) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "repair --key FILE DID",
 		Short: "resubmit changes that the registry lost in a restore",
-		Long: `A registry that is restored from a backup may lose its last changes. Resolvers and vaults that
-saw them refuse the record until its owner has signed them again.
+		Long: `Resubmits changes that the registry lost when it was restored from a backup. Until you do, resolvers
+and vaults that saw those changes reject the record.
 
-The command lists what is lost, and signs the record of the proof in your wallet directory
-again. Use the wallet that made the last change. What others have signed since the restore is
-undone if your key is stronger, and otherwise overwritten. The old proof stays in proofs/lost.
+Run it with the wallet that made the last change. It lists what was lost, and re-signs the record
+from the proof in your wallet directory. Changes that others have signed since the restore are
+undone if your key is stronger, and otherwise overwritten. The old proof is kept in proofs/lost.
 
-If the lost change replaced your only key, run the command with the old key, then with the new.`,
+If the lost change replaced your only key, run the command with the old key, then with the new one.`,
 		Example: fmt.Sprintf("  dcann %s repair --key safe.pem did:dcann:xz:b…", of),
 	}
 	s.Zone.Add(c.Flags())
 	own := of == "passport"
 	if own {
-		c.Long += "\nIf a finished move to another country is lost, repeat it with dcann passport move."
+		c.Long += "\nIf a completed move to another country was lost, repeat it with dcann passport move."
 	}
 	return BindChange(c, &change, Form{OwnDID: own, OwnKey: own}, func(ctx context.Context) error { return runRepair(ctx, &change) })
 }

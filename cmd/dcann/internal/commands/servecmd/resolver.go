@@ -41,28 +41,28 @@ func (r *resolverRole) Add(s *server.Settings) {
 
 	s.AddNetwork()
 	r.zone.Add(f)
-	f.DurationVar(&c.ZoneRefresh, "zone-refresh", federation.DefaultRefresh, "how often the root zone is fetched: 1s to 1h")
+	f.DurationVar(&c.ZoneRefresh, "zone-refresh", federation.DefaultRefresh, "root zone refresh interval: 1s to 1h")
 	f.StringVar(&r.trust, "trust", "",
-		"trust file: without a zone, the countries to answer for; with one, the witnesses to demand for those that it names")
+		"trust file: without a zone, the countries to serve; with a zone, the witnesses to require for the countries in it")
 	f.StringSliceVar(&r.nodes, "registry", nil,
-		"with --trust alone: URLs of the nodes to ask (DCANN_REGISTRY; default: those in the trust file)")
+		"with --trust alone: node URLs to query (DCANN_REGISTRY; default: from the trust file)")
 
-	f.DurationVar(&c.Refresh, "refresh", resolver.DefaultRefresh, "how long an answer is used without asking again: 1s to 5m")
+	f.DurationVar(&c.Refresh, "refresh", resolver.DefaultRefresh, "how long a result is cached: 1s to 5m")
 	r.follow.Add(f)
 	f.DurationVar(&c.MaxStale, "max-stale", resolver.LongestStale,
-		"greatest age of an answer while its country is unreachable: 5m to 24h")
+		"maximum age of a cached result while its country is unreachable: 5m to 24h")
 	f.DurationVar(&c.Deadline, "deadline", api.DefaultDeadline,
-		"how long a lookup waits for registries, and a batch for a silent one: 100ms to 20s")
+		"how long a lookup waits for registries, and a batch for an unresponsive one: 100ms to 20s")
 	f.DurationVar(&c.NodeTimeout, "node-timeout", 0,
-		"how long one node may take: 100ms to 1m (default: 2s of silence, or 30s in all)")
+		"timeout for one node: 100ms to 1m (default: 2s without data, or 30s in total)")
 
 	f.IntVar(&c.HTTP.RequestsPerSecond, "requests-per-second", api.DefaultRequestsPerSecond,
-		"for each address, or never for no limit")
+		"rate limit per client address, or never to disable")
 	f.IntVar(&c.MissesPerSecond, "misses-per-second", api.DefaultMissesPerSecond,
-		"lookups that miss the cache, for each address, or never for no limit. A burst may have 120 times as many. One identifier gets a tenth of both")
+		"cache misses per client address, or never to disable. Bursts can be 120 times as large. One identifier gets a tenth of both limits")
 	f.Var(process.Size[uint64]{Bytes: &c.MinFree}, "min-free",
-		"free disk space below which nothing new is proved, in bytes or as 256MiB (default 256MiB)")
-	f.BoolVar(&c.HTTP.LimitLoopback, "limit-loopback", false, "apply the limits to clients on this machine, too")
+		"stop fetching new proofs when free disk space falls below this, in bytes or as 256MiB (default 256MiB)")
+	f.BoolVar(&c.HTTP.LimitLoopback, "limit-loopback", false, "apply the rate limits to loopback clients too")
 
 	process.Mark(f, process.IsPath, "zone-root", "trust")
 	program.AllowNever(f, "-1", "requests-per-second", "misses-per-second")
@@ -154,15 +154,15 @@ func NewResolverCommand(a *program.Session) *cobra.Command {
 	return serving.Command(Resolver, a, &cobra.Command{
 		Use:   "resolver (--zone URL --zone-root FILE | --trust FILE) --data DIR",
 		Short: "run a verifying resolver for all countries",
-		Long: `Runs a validating resolver, until it is interrupted. Your programs ask it as they would ask
-a node: DID Resolution, /v1/records and /v1/resolve. It finds the country in the root zone,
-verifies what that answers, follows passports that have moved, and proves providers abroad.
-It believes only the root that you give it. Your programs believe it, so run it near them.
-With --trust and no root zone, it answers for the countries of that file.
+		Long: `Runs a verifying resolver, which serves the same lookup API as a node: DID Resolution, /v1/records
+and /v1/resolve. It finds each country in the root zone, verifies its responses, follows moved
+passports, and verifies foreign providers. It trusts only the root that you give it. Your programs
+trust the resolver, so run it close to them. With --trust and no root zone, it serves the countries
+in that file.
 
-Answers are cached under --data. While a country cannot be reached, its last answers are given
-with the header Dcann-Stale. A country that is suspended (403) or gives a wrong proof (502) is
-refused. Evidence of a lie is kept in evidence/ under --data, for dcann evidence.`,
+Results are cached under --data. While a country is unreachable, cached results are served with the
+Dcann-Stale header. Lookups fail with 403 for a suspended country, and 502 for an invalid proof.
+Evidence of misbehaviour is saved in evidence/ under --data, for dcann evidence.`,
 		Example: `  dcann resolver --zone https://zone.example --zone-root 1.root.json --data ./resolver
   dcann resolver --trust trust.txt --registry https://registry.example --data ./resolver
   curl http://127.0.0.1:7420/v1/records/did:dcann:fr:b…`,

@@ -30,23 +30,23 @@ func NewCommand(a *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "serve --data DIR",
 		Short: "run a registry node",
-		Long: `Runs a node until it is interrupted. All it must not lose is under --data.
+		Long: `Runs a registry node. All persistent data is stored under --data.
 
-A first start needs the signed policy of the registry (dcann policy new), or --dev, which
-makes a registry to try things on: the accreditation key is then DATA/accreditation.pem.
+The first start needs the registry's signed policy (dcann policy new). For a test registry, use
+--dev instead, which creates the accreditation key DATA/accreditation.pem. For a cluster,
+dcann cluster init writes each node's --config file. Without --node-listen, the node runs
+standalone.
 
-Every flag can also be set in the environment, as DCANN_ and its name in upper case with
-_ for -, or in the YAML file of --config under its name. A flag wins over the environment,
-the environment over the file. Relative paths in the file are from the file's directory.
+Every flag can also be set as an environment variable (DCANN_ plus its name in upper case, with _
+for -), or under its name in the --config YAML file. Flags override the environment, which overrides
+the file. Paths in the file are relative to its directory.
 
-SIGTERM and SIGINT stop the node in good order; the same signal again ends it at once. SIGHUP
-reloads: the node looks at once whether the files of its certificates, keys and authorities
-have changed (by itself it looks every 2 s). Other settings need a restart. SIGHUP never ends
-the node. The log goes to stderr. A node never waits for the reader of its log: lines that
-nobody reads in time are dropped, and the log says how many.
+SIGTERM or SIGINT shuts the node down gracefully; the same signal again stops it immediately. SIGHUP
+never stops the node: it reloads changed certificates, keys and CAs, which also happens
+automatically every 2 s. Other settings need a restart.
 
-Several nodes are one registry: dcann cluster init writes what each needs into a file for
---config. Without --node-listen a node is alone.`,
+Logs go to standard error. Logging never blocks the node: if the reader is too slow, lines are
+dropped, and their number is logged.`,
 		Example: `  dcann serve --dev --country xz --data ./d
   dcann serve --data /var/lib/dcann --policy fr.jwt --http :443 --tls-cert c.pem --tls-key k.pem
   DCANN_DATA=/var/lib/dcann dcann serve --config /etc/dcann.yaml

@@ -42,11 +42,11 @@ type walletRole struct {
 func (r *walletRole) Add(s *server.Settings) {
 	r.resolverRole.Add(s)
 	s.Flags.StringVar(&r.name, "host-name", webwallet.LocalName,
-		"name in the wallet's URL; passkeys belong to it: never change it")
+		"host name in the wallet's URL; passkeys are bound to it, so never change it")
 	s.Flags.StringVar(&r.suggestVault, "suggest-vault", "",
-		"identifier of the provider whose vault the page suggests to new holders; default: they choose from the list")
+		"identifier of the provider that the page suggests to new holders; default: they choose from the list")
 	s.Flags.DurationVar(&r.offersRefresh, "offers-refresh", offers.DefaultRefresh,
-		"how often each company is asked for its offers: 1s to 24h, or never")
+		"how often to fetch each company's offers: 1s to 24h, or never")
 	program.AllowNever(s.Flags, "0s", "offers-refresh")
 }
 
@@ -82,15 +82,15 @@ func NewWalletCommand(a *program.Session) *cobra.Command {
 	return serving.Command(Wallet, a, &cobra.Command{
 		Use:   "serve (--zone URL --zone-root FILE | --trust FILE) --data DIR",
 		Short: "serve the browser wallet",
-		Long: `Serves the wallet as a web page, until it is interrupted. In it a person gets a passport with a
-passkey, keeps data in vaults, answers companies, and sees who looked. The server holds no key
-and no account. It hands out the page's files, and proves records as dcann resolver does.
-It also collects the offers of accredited companies from their domains, for /v1/offers.
+		Long: `Serves the browser wallet, where people create a passport with a passkey, store data in vaults,
+respond to requests, and see who accessed their data. The server holds no keys or accounts. It
+serves the page, and verifies records like dcann resolver. It also collects offers from accredited
+companies' domains, for /v1/offers.
 
-Whoever serves the page can use its holders' keys: run it yourself, or use a host that you
-trust. On your own machine, open http://dcann-wallet.localhost:7440/. For others, give
---host-name and a certificate. Requests for any other name are refused; plain localhost works
-only if all countries are test countries.`,
+Whoever serves the page can use its holders' keys, so run it yourself or use a host that you trust.
+For local use, open http://dcann-wallet.localhost:7440/. To serve others, set --host-name and a
+certificate. Requests for any other host name are rejected; plain localhost works only if all
+countries are test countries.`,
 		Example: `  dcann wallet serve --zone https://zone.example --zone-root 1.root.json --data ./host
   dcann wallet serve --config wallet.yaml --host-name wallet.example --listen :443`,
 	})
@@ -147,9 +147,9 @@ func NewWalletFilesCommand(a *program.Session) *cobra.Command {
 	return &cobra.Command{
 		Use:   "files",
 		Short: "print the SHA-256 of each file of the browser wallet",
-		Long: `Prints the SHA-256 and the path of each file that dcann wallet serve hands out. Every host of
-this release serves the same bytes, so you can compare what a host sends you. That shows nothing
-about what it sends to others, or later.`,
+		Long: `Prints the SHA-256 and path of each file that dcann wallet serve serves. All hosts on this release
+serve identical files, so you can check what a host sends you. That proves nothing about what it
+sends to others, or later.`,
 		Example: `  dcann wallet files
   curl -s https://wallet.example/ | sha256sum`,
 		Args: cli.Exactly(),

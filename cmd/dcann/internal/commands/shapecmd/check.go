@@ -40,12 +40,12 @@ func newCheckCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "check FILE|FOLDER…",
 		Short: "validate each line of a file as a record",
-		Long: `Counts the valid records of each FILE, and says what is wrong with its first 20 bad lines. If a
-line is bad, the exit code is 1. A signature in the file is skipped, and not verified.
-A FOLDER stands for all its .ndjson files, also those in its subfolders.
+		Long: `Counts the valid records in each FILE, and explains its first 20 invalid lines. The exit code is 1
+if any line is invalid. Signatures are skipped, not verified. A FOLDER is searched recursively for
+.ndjson files.
 
-A path such as purchase/2026-03.amazon.ndjson names the shape, and the month in which each record
-must lie. For any other FILE, and for - as standard input, give --shape.`,
+A path such as purchase/2026-03.amazon.ndjson determines the shape, and the month that every record
+must belong to. For any other FILE, or - for standard input, pass --shape.`,
 		Example: `  dcann shape check purchase/2026-03.amazon.ndjson
   dcann shape check --shape purchase orders.ndjson`,
 		Args:        cli.AtLeast("FILE"),

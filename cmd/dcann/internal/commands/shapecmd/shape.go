@@ -17,8 +17,8 @@ import (
 // NewCommand returns dcann shape.
 func NewCommand(s *program.Session) *cobra.Command {
 	return cli.Group("shape", "inspect record schemas (shapes), and validate files",
-		`A shape says what one record looks like, such as a purchase. A file has one record on each line,
-as JSON. A company asks for shapes with dcann request --shape, and then knows what it will read.`,
+		`A shape is the schema of one kind of record, such as a purchase. Files have one JSON record per
+line. A company requests shapes with dcann request --shape, so it knows the format of what it reads.`,
 		newListCommand(s), newShowCommand(s), newCheckCommand(s))
 }
 
@@ -62,7 +62,7 @@ func newShowCommand(s *program.Session) *cobra.Command {
 	return &cobra.Command{
 		Use:   "show SHAPE",
 		Short: "show a shape's fields and an example, or its JSON Schema",
-		Long:  "Shows the members of a record, and an example. With -o json it prints the shape's JSON Schema.",
+		Long:  "Shows a shape's fields and an example record. -o json prints its JSON Schema.",
 		Example: `  dcann shape show purchase
   dcann shape show purchase -o json > purchase.schema.json`,
 		Args:        cli.Exactly("SHAPE"),

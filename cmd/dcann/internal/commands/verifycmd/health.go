@@ -27,15 +27,16 @@ func NewHealthCommand(s *program.Session) *cobra.Command {
 	return &cobra.Command{
 		Use:   "health [URL…]",
 		Short: "check whether a server, or each node of a registry, is ready",
-		Long: `Requests /readyz of any DCANN server, and prints the answer with its warnings. The exit code is 3
-if a server is not ready or does not answer. With --retry, it waits.
+		Long: `Requests /readyz from any DCANN server, and prints the response with its warnings. The exit code is
+3 if a server is not ready or is unreachable. Use --retry to wait. The container image has no shell
+or curl, so use this command as its health check.
 
-Several URLs, also with commas between, get a row each. Without a URL, it checks each node that
---registry or DCANN_REGISTRY names. A single URL with a path is used as it is; in a list, a path is
-that of the server's base. A row shows the role and version, and a node's lag: how far its data may
-be behind the leader's.
+Without a URL, it checks every node in --registry or DCANN_REGISTRY. With several URLs, as arguments
+or comma-separated, it prints one row each: the role, the version, and for a node its lag, which is
+how far its data may be behind the leader's.
 
-It is the health check for a container, whose image has neither a shell nor curl.`,
+A single URL with a path is requested unchanged. In a list, a path is treated as the server's base
+path.`,
 		Example: `  dcann health http://127.0.0.1:7400
   dcann health https://n1.fr.example,https://n2.fr.example,https://n3.fr.example
   dcann health --retry 60s https://vault.example/dcann/readyz`,

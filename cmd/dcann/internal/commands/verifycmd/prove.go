@@ -23,18 +23,18 @@ func NewProveCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "prove DID",
 		Short: "fetch the proof of a record, for dcann verify",
-		Long: `Prints the bundle that proves what a record is, or that it does not exist. The bundle covers
-everything that the registry has acknowledged before the call. A long history has several
-pages, one a line. This command checks nothing: dcann verify does.
+		Long: `Prints a bundle that proves a record's current state, or that the record does not exist. The bundle
+covers all writes acknowledged before the request. A long history is printed as several pages, one
+per line. This command verifies nothing: use dcann verify.
 
-To keep a proof, keep a copy of today's trust file beside it. With a root zone, dcann zone trust
-prints that file. A later one refuses the proof once a checkpoint key or a witness key is retired.`,
+To archive a proof, save today's trust file with it; with a root zone, dcann zone trust prints that
+file. A later trust file rejects the proof once a checkpoint key or witness key is retired.`,
 		Example: `  dcann prove did:dcann:xz:b… > bundle.json
   dcann prove --version bciq… did:dcann:xz:b… | dcann verify -`,
 		Args:        cli.Exactly("DID"),
 		Annotations: map[string]string{program.OnlyReads: "yes"},
 	}
-	c.Flags().StringVar(&opts.version, "version", "", "an operation of the record: prove the record as that operation left it")
+	c.Flags().StringVar(&opts.version, "version", "", "prove the record as of this operation")
 	c.RunE = func(c *cobra.Command, args []string) error {
 		opts.id = args[0]
 		return runProve(c.Context(), opts)

@@ -25,8 +25,8 @@ type resolveFlags struct {
 }
 
 func (r *resolveFlags) addTrust(s *program.Session, f *pflag.FlagSet) {
-	f.BoolVar(&r.unverified, "unverified", false, "do not verify the answers, although there is a trust file")
-	f.StringVar(&r.hint, "hint", "", "with --zone: `country` to ask first for a passport whose old country has left the zone")
+	f.BoolVar(&r.unverified, "unverified", false, "skip verification, even if there is a trust file")
+	f.StringVar(&r.hint, "hint", "", "with --zone: `country` to query first for a passport whose old country has left the zone")
 	s.Zone.Add(f)
 }
 
@@ -63,34 +63,34 @@ func NewResolveCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "resolve (DID… | FILE | -)",
 		Short: "look up passports and organisations, singly or in bulk",
-		Long: `Resolves passports and organisations. Several identifiers, or those of a list, are answered in
-order; -o json prints one answer a line, with the number of its input line. An identifier that
-cannot be resolved gets a line with the reason, and the others go on.
+		Long: `Resolves passports and organisations. With several identifiers or a list, the results are printed in
+input order; -o json prints one per line, with its input line number. If an identifier fails, its
+line gives the reason, and the others continue.
 
 ` + lists.Help + `
 
--o csv returns the rows with further columns for status, endpoints and grant keys. A cell that a
-spreadsheet would take for a formula gets a leading apostrophe. With --out, the same command
-resumes a run that was interrupted, or that met a registry that does not answer. It starts again
-if that run stopped more than 6 hours ago, or if the rows that it answered have changed.
+-o csv prints the input rows with extra columns for status, endpoints and grant keys. Cells that a
+spreadsheet would treat as formulas get a leading apostrophe. With --out, rerunning the command
+resumes after an interruption or a registry outage. It starts over if the earlier run stopped more
+than 6 hours ago, or the rows that it completed have changed.
 
-With a trust file (--trust, DCANN_TRUST, or trust.txt in your wallet directory), every answer is
-verified against the registry's log. The record and each provider in another country have their
-own time of proof; JSON and CSV have the oldest. The nodes are those of --registry, or else those
-in the trust file. Checkpoints, counts and evidence of misbehaviour are kept in resolver/ in your
-wallet directory, to detect a rollback. Without a trust file, nothing is verified: the command
-trusts the node, and the other countries that it refers to.
+With a trust file (--trust, DCANN_TRUST, or trust.txt in your wallet directory), every result is
+verified against the registry's log. The nodes come from --registry, or else from the trust file.
+With --zone and --zone-root, the root zone supplies every country's nodes and trust file. Otherwise
+nothing is verified: the command trusts the node, and the other countries that it refers to.
 
-With --zone and --zone-root, the root zone has the nodes and the trust file of every country.
+The record and each foreign provider have their own proof time; JSON and CSV show the oldest.
+Checkpoints, counts and evidence of misbehaviour are saved under resolver/ in your wallet directory,
+to detect rollbacks.
 
-An organisation's status is its accreditation: pending, active, suspended or revoked. In JSON,
-that is organisation.status, and status says only whether the record has ended.
+An organisation's status is its accreditation: pending, active, suspended or revoked. In JSON, that
+is organisation.status; status only says whether the record has ended.
 
-If a country is unreachable, a list waits for as long as --retry says. That time counts once for
-each country and outage. After a resolver's 429, it starts anew for each 1,000 identifiers.
+A list waits up to --retry for an unreachable country, once per country and outage. After a 429 from
+a resolver, the time restarts for every 1,000 identifiers.
 
-The exit code is 0 when every one was found, 1 when some were not, and 3 when asking again
-may find more.`,
+The exit code is 0 if all identifiers were found, 1 if some were not, and 3 if a retry may find
+more.`,
 		Example: `  dcann resolve did:dcann:xz:b…
   dcann resolve --trust trust.txt did:dcann:xz:b…
   dcann resolve --document did:dcann:xz:b…     the W3C DID Resolution result
@@ -103,9 +103,9 @@ may find more.`,
 		opts.args = args
 		return runResolve(c.Context(), opts)
 	}
-	c.Flags().BoolVar(&opts.document, "document", false, "the DID document with its metadata")
+	c.Flags().BoolVar(&opts.document, "document", false, "print the DID document with its metadata")
 	c.Flags().BoolVar(&opts.keepGoing, "keep-going", false,
-		"answer unavailable for a country that cannot be reached, and go on with the list")
+		"report \"unavailable\" for an unreachable country, and continue with the list")
 	opts.Add(c.Flags())
 	opts.addTrust(s, c.Flags())
 	return c

@@ -33,15 +33,14 @@ func NewTrustCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "trust [--key KEY --origin ORIGIN]",
 		Short: "print a trust file for a registry's log",
-		Long: `Prints a trust file (C2SP tlog-policy) that names the key of a registry's log, and requires
-no witness cosignature. Proofs are checked against such a file: the one of --trust, or trust.txt
-in your wallet directory.
+		Long: `Prints a trust file (C2SP tlog-policy) with the key of a registry's log and no required witnesses.
+Commands verify proofs against the file in --trust, or trust.txt in your wallet directory.
 
-Without flags, the registry is asked for its key. Compare that key with the one that the
-operator has published elsewhere. An operator makes the file from the checkpoint key itself.
+Without flags, it fetches the key from the registry: compare it with the key that the operator has
+published elsewhere. Operators can generate the file from the checkpoint key, with --key.
 
-A leader confirms that the log is still in use. If there is none within --retry, the command prints
-the nodes' last log with a warning. It fails if a node was restored and has not begun its new log.`,
+The leader confirms that the log is current. If there is no leader within --retry, the command
+prints the nodes' last log with a warning. It fails if a restored node has not started its new log.`,
 		Example: `  dcann trust > trust.txt
   dcann trust --key checkpoint-key.pem --origin registry.example/fr`,
 		Args:        cli.Exactly(),

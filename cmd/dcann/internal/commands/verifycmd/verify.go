@@ -34,22 +34,22 @@ func NewVerifyCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "verify BUNDLE… [GRANT…]",
 		Short: "verify proofs and grants offline",
-		Long: `Checks bundles against a trust file (--trust, or see dcann trust), without a network.
-A bundle comes from dcann prove, from GET /v1/records/DID/bundle, or from proofs/ in your
-wallet directory. BUNDLE - reads standard input.
+		Long: `Verifies bundles offline against a trust file (--trust; see dcann trust). Bundles come from
+dcann prove, GET /v1/records/DID/bundle, or proofs/ in your wallet directory. Use - for standard
+input.
 
-To prove where the strands of a passport lead, name the bundles of their providers first.
-That works for providers in the passport's country. For others, use dcann resolve.
+To verify where a passport's strands point, list their providers' bundles first. This works only for
+providers in the passport's country; for others, use dcann resolve.
 
-GRANT is a file with a grant, or the grant itself. It is checked against the bundle of the passport
-that has signed it. The command says who has granted what to whom, and until when. A revoked grant
-still passes: only the gate of her vault knows of a revocation.
+GRANT is a grant, or a file that contains one. It is verified against the signing passport's bundle,
+and the command prints who granted what to whom, and until when. A revoked grant still passes,
+because only the holder's vault knows about revocations.
 
-A bundle that is older than 5 minutes is refused, because the record may have changed. With
---at seal, an old one proves what was true at its time. If a key that signed it has been retired
-since, it needs the trust file of the day on which you saved it.
+Bundles older than 5 minutes are rejected, because the record may have changed. Use --at seal to
+verify an old bundle as of its own time. If one of its signing keys has since been retired, you need
+the trust file from the day that you saved it.
 
-The exit code is 0 if all bundles and grants are good, and 1 if one is refused.`,
+The exit code is 0 if all bundles and grants are valid, and 1 otherwise.`,
 		Example: `  dcann verify --trust trust.txt bundle.json
   dcann verify --trust trust.txt vault.json alice.json
   dcann verify --trust trust.txt alice.json alice.grant

@@ -37,19 +37,17 @@ func NewWatchCommand(s *program.Session) *cobra.Command {
 		Short: "watch passports or a registry for changes",
 		Long: watchAnswersHelp + `
 
-Otherwise it prints the journal of one registry, unverified: every change as it happens,
-in order. It takes up the stream again when it breaks. Passports appear by a key that takes
-the identifier to compute: with identifiers, only their own entries are shown, by name.
+In all other cases, it streams one registry's journal, unverified and in order, and reconnects
+automatically. Passports appear under a key derived from their identifier. If you pass identifiers,
+only their entries are shown, by name. To resume later, pass the last cursor (the first column) to
+--after.
 
-To go on later, give --after the last cursor that was printed, the first column.
+A restore or a recovery can lose changes. If you have seen a lost change, a line on standard error
+gives a cursor. Discard all changes after that cursor; the changes that follow replace them. With
+-o json, the stream also contains {"forgetAfter":"CURSOR"}.
 
-A registry can lose changes, in a restore from a backup or in a recovery. If you have seen a lost
-change, a line on standard error names a cursor. Forget all changes after that cursor: the
-changes that follow replace them. With -o json, the line {"forgetAfter":"CURSOR"} also stands
-among the changes.
-
-If the registry has none of the changes up to --after, the command fails. Check that the cursor
-is from this registry. If it is, forget everything and begin with --after start.`,
+The command fails if the registry has none of the changes up to --after. Check that the cursor is
+from this registry. If it is, discard everything and restart with --after start.`,
 		Example: `  dcann watch customers.csv
   dcann watch --answers did:dcann:xz:b… -o json
   dcann watch customers.csv --until-now        what has changed since the last run
@@ -60,13 +58,13 @@ is from this registry. If it is, forget everything and begin with --after start.
 		Annotations: map[string]string{program.OnlyReads: "yes"},
 	}
 	f := c.Flags()
-	f.StringVar(&opts.after, "after", wire.CursorStart, "cursor after which to begin, as printed; start is the beginning of the journal")
+	f.StringVar(&opts.after, "after", wire.CursorStart, "resume after this cursor; start is the beginning of the journal")
 	f.BoolVar(&opts.untilNow, "until-now", false, "stop after one round of a list, or at the end of the journal")
-	f.BoolVar(&opts.seals, "seals", false, "print the seals of the log, too: all changes before a seal are in its root")
-	f.BoolVar(&opts.answers, "answers", false, "report what changes the answers for these identifiers, as for a list")
+	f.BoolVar(&opts.seals, "seals", false, "also print the log's seals; a seal's root covers all earlier changes")
+	f.BoolVar(&opts.answers, "answers", false, "report changes to these identifiers' results, as for a list")
 	f.StringVar(&opts.state, "state", "",
-		"`file` that keeps the last answers (default: one for this list, in watch/ in your wallet directory)")
-	f.DurationVar(&opts.every, "every", 0, "how often a round begins (default: a pause as long as the round took, and at least 5s)")
+		"`file` that stores the last results (default: one per list, under watch/ in your wallet directory)")
+	f.DurationVar(&opts.every, "every", 0, "interval between rounds (default: pause as long as the last round took, and at least 5s)")
 	opts.AddColumn(f)
 	opts.addTrust(s, f)
 	c.RunE = func(c *cobra.Command, args []string) error {

@@ -19,20 +19,22 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-const watchAnswersHelp = `With a list, or with --answers and identifiers, it reports whatever changes their verified answers:
-a vault moves or withdraws, a provider is suspended, keys change, a passport moves or ends. It
-resolves all of them in rounds, as dcann resolve does: with a trust file, or in all countries of
-a root zone. With -o json, each line has the changes of one identifier and its new answer.
-As in dcann resolve, the time of --retry starts anew for each batch or verified identifier.
+const watchAnswersHelp = `Watches passports or a whole registry for changes.
+
+With a list, or with --answers and identifiers, it reports changes to their verified results: a
+vault moves or withdraws, a provider is suspended, keys change, or a passport moves or ends. It
+resolves them in rounds like dcann resolve, with a trust file or a root zone. -o json prints one
+line per identifier, with its changes and its new result. --retry restarts for each batch or
+verified identifier.
 
 ` + lists.Help + `
 
-The last answers are kept in --state, so a later run reports what has changed meanwhile. The
-first answer for an identifier is not reported. An outage is reported only on standard error.
-With --until-now, the exit code is then 3, or 1 if an answer failed its verification.
+The last results are saved in --state, so the next run reports what changed in between. An
+identifier's first result is not reported. Outages are reported only on standard error; with
+--until-now, the exit code is then 3, or 1 if a result failed verification.
 
-Without --state, a list is known by the name of its file. A piped list that has changed goes on
-from the last answers of any piped list: if several jobs pipe lists, give each its own --state.`
+Without --state, a list is identified by its file name. A piped list that has changed continues from
+the last results of any piped list, so give each job that pipes a list its own --state.`
 
 // shortestRest is the least pause between two rounds without --every.
 const shortestRest = 5 * time.Second

@@ -34,23 +34,24 @@ func NewAuditCommand(s *program.Session) *cobra.Command {
 	return serving.Command(Auditor, s, &cobra.Command{
 		Use:   "audit --data DIR [URL]",
 		Short: "audit a registry by replaying its log",
-		Long: `Follows the log at URL from where it left off, until it is interrupted. The trust file (--trust)
-must name the log. URL can be several nodes with commas between. The auditor computes the
-log and the map from the leaves, and checks that every seal names that map, that seqs rise by
-one, that time never falls and is within 5 minutes of this clock, and that an erase follows
-only a deactivation that is final. Once a minute it says how far it is.
+		Long: `Audits the log at URL continuously, resuming where it last stopped. The log must be in the trust
+file (--trust). URL can be a comma-separated list of nodes. Progress is reported once a minute.
 
-With --key and --name it also answers as a witness (see dcann witness --help), but cosigns
-only what it has replayed. Its /readyz also names a registry that fails. It needs 82 bytes of
-disk for each leaf, and about 100 bytes of disk and 16 of memory for each record and strand.
+The auditor recomputes the log and the map from the leaves. It checks that every seal matches that
+map, and that sequence numbers increase by one. Time must never go backwards, and must be within 5
+minutes of the local clock. An erase may only follow a final deactivation.
+
+With --key and --name, it also acts as a witness (see dcann witness --help), but cosigns only what
+it has replayed. Its /readyz also reports a failing registry. It needs 82 bytes of disk per leaf,
+plus about 100 bytes of disk and 16 bytes of memory per record and strand.
 
 If the registry breaks a rule, the auditor replays the log to confirm that. It then keeps a file
 for dcann evidence, and exits with code 1, now and at every later start. A registry that is down,
-or whose clock is wrong, gets no cosignature, and is retried. After a restore, the auditor says
-how many entries of each type the new log lacks, and cosigns it all the same.
+or whose clock is wrong, gets no cosignature, and is retried. After a restore, the auditor reports
+how many entries of each type the new log lacks, and still cosigns it.
 
-With --zone and --zone-root instead of URL, it is an auditor that the root zone recognises. It
-then needs a key, audits every country, and goes on with the others when one has lied.`,
+With --zone and --zone-root instead of URL, it runs as one of the root zone's auditors, and needs a
+key. It audits every country, and continues with the others if one misbehaves.`,
 		Example: `  dcann audit --trust trust.txt --data ./a --once http://127.0.0.1:7400
   dcann audit --trust trust.txt --data ./a --key auditor.pem --name example.org/auditor https://registry.example`,
 		Args: cobra.ArbitraryArgs,
@@ -65,8 +66,8 @@ type auditorRole struct {
 
 func (r *auditorRole) Add(s *server.Settings) {
 	r.cosigning.Add(s)
-	s.Flags.StringVar(&r.urls, "url", "", "the argument `URL`, as a setting for --config")
-	s.Flags.BoolVar(&r.once, "once", false, "end when the published log is audited, or at the first error")
+	s.Flags.StringVar(&r.urls, "url", "", "the `URL` argument, for use in the --config file")
+	s.Flags.BoolVar(&r.once, "once", false, "exit after auditing the published log, or on the first error")
 }
 
 var errWhatToAudit = program.Usagef("dcann audit expects one URL, or else --zone, --zone-root and --key: see dcann audit --help")

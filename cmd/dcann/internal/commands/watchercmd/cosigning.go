@@ -33,8 +33,8 @@ func (p *cosigning) Add(s *server.Settings) {
 	s.AddNetwork()
 	process.AddPassphrase(f)
 	p.zoneFlags.Add(f)
-	f.StringVar(&p.key, "key", "", "Ed25519 key that cosigns, and does nothing else (dcann key new)")
-	f.StringVar(&p.name, "name", "", "name of the key: your host name and perhaps a path, such as example.org/witness")
+	f.StringVar(&p.key, "key", "", "Ed25519 cosigning key; use it for nothing else (dcann key new)")
+	f.StringVar(&p.name, "name", "", "key name: your host name and an optional path, such as example.org/witness")
 	f.StringVar(&s.Session.TrustFile, "trust", "", "trust `file` with the logs (DCANN_TRUST; default: the wallet's trust.txt)")
 	process.Mark(f, process.IsPath, "key", "trust", "zone-root")
 }

@@ -20,14 +20,14 @@ func NewEvidenceCommand(s *program.Session) *cobra.Command {
 	return &cobra.Command{
 		Use:   "evidence FILE",
 		Short: "verify evidence of a log's misbehaviour offline",
-		Long: `Checks a file that a resolver, a witness or an auditor has kept, against the keys in the trust
-file (--trust). It needs nothing but these two files, and need not believe whoever sent the
-evidence: only signatures count.
+		Long: `Verifies an evidence file from a resolver, a witness or an auditor against the keys in the trust
+file (--trust). It needs only these two files. You do not have to trust the sender, because only
+signatures count.
 
-The claim "clock" is weaker than the others. It rests on the clocks of the witnesses that it
-names, and anybody can bring an old checkpoint to a witness that has seen no newer one.
+The exit code is 0 if the file proves misbehaviour, and 1 if it proves nothing.
 
-The exit code is 0 if the lie is proved, and 1 if the file proves nothing.`,
+A "clock" claim is weaker than the others. It relies on the named witnesses' clocks, and anyone can
+submit an old checkpoint to a witness that has not seen a newer one.`,
 		Example: `  dcann evidence --trust trust.txt fork.evidence`,
 		Args:    cli.Exactly("FILE"),
 		RunE: func(_ *cobra.Command, args []string) error {

@@ -102,20 +102,20 @@ func NewWitnessCommand(s *program.Session) *cobra.Command {
 	c := serving.Command(Witness, s, &cobra.Command{
 		Use:   "witness --data DIR --key KEY --name NAME",
 		Short: "run a witness that cosigns append-only logs",
-		Long: `Runs a witness (C2SP tlog-witness) for the logs in the trust file (--trust), until it is
-interrupted. They need not be registries. A witness cosigns a checkpoint only if it extends
-the last one, which it keeps under --data. So a log cannot show two histories to clients
-that demand its cosignature. It does not look into the log: dcann audit does.
+		Long: `Runs a witness (C2SP tlog-witness) for the logs in the trust file (--trust), which need not be
+registries. A witness cosigns a checkpoint only if it extends the previous one, stored under --data.
+A log therefore cannot show two histories to clients that require this cosignature. To check a log's
+contents, use dcann audit.
 
-Give the log's operator the output of dcann witness key and your address. They become a line
-of the trust file, "witness NAME KEY URL", which the nodes get with dcann serve --witnesses.
+Send the log's operator your URL and the output of dcann witness key. The operator adds the line
+"witness NAME KEY URL" to the trust file for dcann serve --witnesses.
 
-With --zone and --zone-root it is the cosigner of a country, and needs no trust file: it
-follows the root zone, and cosigns the logs of the other countries.
+With --zone and --zone-root, it runs as a country's cosigner and needs no trust file. It follows the
+root zone, and cosigns the other countries' logs.
 
-If a log forks, the witness logs an error, and keeps a file for dcann evidence. GET / and /metrics
-say so, and what it has cosigned. /readyz is 503 while it cannot store a checkpoint. Never put
-back an older copy of --data: begin again with a new key.`,
+If a log forks, the witness logs an error and saves a file for dcann evidence. GET / and /metrics
+report forks and what was cosigned. /readyz returns 503 while checkpoints cannot be stored. Never
+restore an older copy of --data: start over with a new key instead.`,
 		Example: `  dcann key new --out witness.pem
   dcann witness key --key witness.pem --name example.org/witness
   dcann witness --trust trust.txt --data ./w --key witness.pem --name example.org/witness`,
@@ -129,8 +129,8 @@ func newKeyCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "key --key KEY --name NAME",
 		Short: "print the public key of a witness or an auditor, for trust files",
-		Long: `Prints the key as a line "witness" of a trust file needs it. An auditor has such a line too.
-Never use one key for both: what it cosigns as a witness could be passed off as audited.`,
+		Long: `Prints the public key in the format for a trust file's "witness" line, which auditors also use.
+Never use one key for both roles: its witness cosignatures could be passed off as audits.`,
 		Example: `  echo "witness one $(dcann witness key --key w.pem --name example.org/w) https://w.example.org"`,
 		Args:    cli.Exactly(),
 	}

@@ -26,36 +26,36 @@ func newEntryCommand(s *program.Session, read ReadNode) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "entry --cluster DIR --operator NAME --contact ADDRESS",
 		Short: "print a country's entry, to apply for admission to the zone",
-		Long: `Prints a country's entry for the root zone, from the directory that dcann cluster init wrote. It
-has only public keys. The board gives it to dcann zone init or propose, with --country.
+		Long: `Prints a country's root zone entry, from the dcann cluster init directory. It contains only public
+keys. The board passes it to dcann zone init or propose, with --country.
 
-It asks each endpoint whose it is, and warns if this registry does not answer there. So start
-the nodes first: a wrong endpoint in the zone takes another decision of the board.
+Start the nodes first. The command probes each endpoint, and warns if this registry does not respond
+there. Correcting a wrong endpoint later requires another board decision.
 
-After a restore or recovery, the entry names the new log, whose number the endpoints give. With
---offline, it names the registry's first log. An operator who takes over a country restores its
-backup, starts the nodes, and adds --successor and --registry.
+After a restore or recovery, the entry names the new log, whose number comes from the endpoints.
+With --offline, it names the registry's first log. To take over a country, restore its backup, start
+the nodes, and pass --successor and --registry.
 
-The accreditation keys are those of the newest policy that a chain of signatures links to the
-first policy in DIR. A later key gets a warning, unless DIR has its private or public key file.
-With --offline the keys are the first policy's, so edit the file if they changed.
+The accreditation keys come from the newest policy whose signatures chain back to the first policy
+in DIR. A key added later causes a warning, unless DIR has its private or public key file.
+With --offline, the keys come from the first policy, so edit the output if they have changed.
 
 If the registry has no leader within --retry, the entry names the nodes' last log, with a warning.
-The command fails if a node was restored and has not begun its new log.`,
+The command fails if a restored node has not started its new log.`,
 		Example: `  dcann zone entry --cluster D --operator "Registry of France" --contact ops@registry.example \
       --endpoint https://registry.example > fr.json`,
 		Args: cli.Exactly(),
 	}
 
 	f := c.Flags()
-	dir := f.String("cluster", "", "the directory of dcann cluster init")
-	f.StringVar(&entry.Operator, "operator", "", "who runs the registry")
-	f.StringVar(&entry.Contact, "contact", "", "how the operator is reached")
+	dir := f.String("cluster", "", "directory created by dcann cluster init")
+	f.StringVar(&entry.Operator, "operator", "", "name of the registry's operator")
+	f.StringVar(&entry.Contact, "contact", "", "the operator's contact address")
 	f.StringSliceVar(&entry.Endpoints, "endpoint", nil, "base `URL`s of the nodes (default: from their addresses and certificates)")
 	cosigner := f.String("cosigner", "",
-		"the witness that the country runs for the others: `KEY@URL`, with the output of dcann witness key")
-	successor := f.String("successor", "", "your accreditation `key`, if you take the country over: a key file or a Multikey")
-	offline := f.Bool("offline", false, "do not try the endpoints")
+		"the witness that this country runs for the others: `KEY@URL`, with the key from dcann witness key")
+	successor := f.String("successor", "", "your accreditation `key`, if you are taking over the country: a key file or a Multikey")
+	offline := f.Bool("offline", false, "do not probe the endpoints")
 
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		entry.Cosigner.Key, entry.Cosigner.URL, _ = strings.Cut(*cosigner, "@")

@@ -63,21 +63,21 @@ func newKeepCommand(s *program.Session) *cobra.Command {
 	c := serving.Command(Keeper, s, &cobra.Command{
 		Use:   "keep --dir DIR --data DIR --key ONLINE-KEY",
 		Short: "re-sign the zone periodically, so that it does not expire",
-		Long: `Signs snapshot and timestamp at its start and every hour, until it is interrupted. The online
-key can change nothing else. Without this, resolvers mark their answers after 24 hours, and
-refuse all after 7 days.
+		Long: `Re-signs the zone's snapshot and timestamp at startup and every hour. The online key cannot change
+anything else. If the keeper stops, resolvers mark their results after 24 hours, and reject all
+lookups after 7 days.
 
---dir may be put back from an older backup: at its start and every minute, the keeper asks the
-zone's registries, and takes a newer zone that verifies. --once does not ask. The keeper also has
-a copy under --data, best on another disk, and signs nothing that is older than that copy.
+With --http, it serves the zone at /zone/. Its /metrics and /readyz warn when a file is halfway to
+expiry.
 
-With --http it serves the zone at /zone/, and /metrics and /readyz, which warn when half of a
-file's validity is over.`,
+You can restore --dir from an older backup. At startup and every minute, the keeper checks the
+zone's registries for a newer zone, and adopts it if it verifies; --once skips this. The keeper also
+stores a copy under --data, ideally on another disk, and never signs anything older than that copy.`,
 		Example: `  dcann zone keep --dir /srv/zone --data /var/lib/dcann-zone --key online.pem --http :7480
   dcann zone keep --config /etc/dcann/keeper.yaml`,
 	})
 
-	unit := c.Flags().Bool("systemd-unit", false, "print a unit that runs this command, and end")
+	unit := c.Flags().Bool("systemd-unit", false, "print a systemd unit for this command, and exit")
 	run := c.RunE
 	c.RunE = func(c *cobra.Command, args []string) error {
 		if *unit {
@@ -130,7 +130,7 @@ func (k *keeper) Add(s *server.Settings) {
 	s.AddNetwork()
 	f.StringVar(&k.dir, "dir", "", "the zone's directory")
 	f.StringVar(&k.keyName, "key", "", "the online key")
-	f.BoolVar(&k.once, "once", false, "sign once, and end")
+	f.BoolVar(&k.once, "once", false, "sign once, and exit")
 	process.Mark(f, process.IsPath, "dir", "key")
 }
 

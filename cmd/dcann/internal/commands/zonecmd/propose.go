@@ -41,20 +41,20 @@ type changes struct {
 func (c *changes) add(f *pflag.FlagSet) {
 	c.flags = f
 	f.StringVar(&c.out, "out", "", "file for the proposal; it must not exist")
-	f.StringArrayVar(&c.members, "member", nil, "a member of the board, or a new key for one: `NAME=KEY`")
-	f.IntVar(&c.threshold, "threshold", 0, "how many members must sign")
-	f.StringVar(&c.online, "online-key", "", "the key of dcann zone keep")
-	f.StringArrayVar(&c.countries, "country", nil, "`file` with the entry of a country that is admitted or changed")
-	f.StringArrayVar(&c.auditors, "auditor", nil, "a recognised auditor: `KEY@URL`, with the output of dcann witness key")
-	f.IntVar(&c.quorum.Witnesses, "need-witnesses", 0, "how many other countries must cosign a log")
-	f.IntVar(&c.quorum.Auditors, "need-auditors", 0, "how many auditors must cosign a log")
-	f.StringVar(&c.why.Decision, "decision", "", "the board's decision, such as the number of its minutes; for a status or a new log")
-	f.StringVar(&c.why.Reason, "reason", "", "why a country gets its status")
+	f.StringArrayVar(&c.members, "member", nil, "add a board member, or replace a member's key: `NAME=KEY`")
+	f.IntVar(&c.threshold, "threshold", 0, "number of members who must sign")
+	f.StringVar(&c.online, "online-key", "", "the key that dcann zone keep signs with")
+	f.StringArrayVar(&c.countries, "country", nil, "entry `file` of a country to admit or update")
+	f.StringArrayVar(&c.auditors, "auditor", nil, "a recognised auditor: `KEY@URL`, with the key from dcann witness key")
+	f.IntVar(&c.quorum.Witnesses, "need-witnesses", 0, "number of other countries that must cosign a log")
+	f.IntVar(&c.quorum.Auditors, "need-auditors", 0, "number of auditors that must cosign a log")
+	f.StringVar(&c.why.Decision, "decision", "", "reference to the board's decision, such as its minutes number; for a status or a new log")
+	f.StringVar(&c.why.Reason, "reason", "", "reason for a country's status")
 }
 
-const countryHelp = `A country sends its entry as a file. The cosigner is its own dcann witness, and is optional.
-So is "witnessedBy", the codes of the countries that witness it, if not all others do.
-Third-party cosigners may have ML-DSA-44 keys. Releases before 0.3.0 refuse such a zone.
+const countryHelp = `A country submits its entry as a file like the one below. The optional cosigner is the country's own
+dcann witness. The optional "witnessedBy" lists the codes of the countries that witness it, if not
+all others do. Third-party cosigners can use ML-DSA-44 keys, which require release 0.3.0 or later.
 
   {"code": "fr", "operator": "Registre national", "contact": "ops@registry.example",
    "endpoints": ["https://registry.example"],
@@ -67,17 +67,17 @@ func newInitCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "init --member NAME=KEY… --threshold N --online-key KEY --out PROPOSAL",
 		Short: "create the first proposal of a zone",
-		Long: `Writes the proposal that founds a zone. Each KEY is the output of dcann zone key. The
-members then sign it, and dcann zone publish makes the zone's directory. Its 1.root.json is
-what everybody pins. Countries can be in it already: see dcann zone propose --help.
-With three or more auditors, --need-auditors defaults to a majority of them.`,
+		Long: `Writes the proposal that creates a zone. Each KEY is the output of dcann zone key. The members then
+sign it, and dcann zone publish creates the zone's directory, whose 1.root.json all clients pin. The
+proposal can already include countries: see dcann zone propose --help. With three or more auditors,
+--need-auditors defaults to a majority.`,
 		Example: `  dcann zone init --member anna=z6Mk… --member ben=z6Mk… --member cleo=z6Mk… --threshold 2 \
     --online-key z6Mk… --out first.json`,
 		Args: cli.Exactly(),
 		RunE: func(*cobra.Command, []string) error { return change.propose(nil) },
 	}
 	change.add(c.Flags())
-	c.Flags().BoolVar(&change.test, "test", false, "a test network, for ever: countries such as xa, http, and private addresses")
+	c.Flags().BoolVar(&change.test, "test", false, "create a permanent test network, which allows countries such as xa, http and private addresses")
 	cli.Required(c, "member", "threshold", "online-key", "out")
 	return c
 }
@@ -88,14 +88,14 @@ func newProposeCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "propose --dir DIR --out PROPOSAL",
 		Short: "create a proposal to change the zone, and show its changes",
-		Long: `Writes a proposal for the members to sign. Only one proposal can follow each version.
+		Long: `Writes a proposal for the board members to sign. Only one proposal can follow each zone version. The
+board's signatures are valid for a year, so propose --renew after six months.
 
-A change of the board needs enough signatures of the present board and of the new one. So
-the others can replace a key that is lost or stolen, as long as they are still enough. What
-the board signs is valid for a year: propose --renew after half of it.
+Changing the board requires enough signatures from both the current and the new board. The other
+members can therefore replace a lost or stolen key, as long as they meet the threshold.
 
-Admit a witness or an auditor first, and raise the quorum once it cosigns. Otherwise clients
-refuse all countries until their nodes have taken it up.
+Admit a witness or an auditor first, and raise the quorum only once it cosigns. Otherwise clients
+reject all countries until their nodes start using it.
 
 ` + countryHelp,
 		Example: `  dcann zone propose --dir zone --out p.json --country fr.json --decision 2027/3 --reason admitted
@@ -108,9 +108,9 @@ refuse all countries until their nodes have taken it up.
 	change.add(f)
 	f.StringVar(&dir, "dir", "", "the zone's directory")
 	f.StringArrayVar(&change.statuses, "status", nil, "`CODE=STATUS`: active, suspended, leaving or left")
-	f.StringArrayVar(&change.removed, "remove-member", nil, "`name` of a member who leaves the board")
-	f.StringArrayVar(&change.dropped, "remove-auditor", nil, "`name` in the key of an auditor")
-	f.BoolVar(&change.renew, "renew", false, "sign the root for another year, too")
+	f.StringArrayVar(&change.removed, "remove-member", nil, "remove the board member with this `name`")
+	f.StringArrayVar(&change.dropped, "remove-auditor", nil, "remove the auditor with this key `name`")
+	f.BoolVar(&change.renew, "renew", false, "also re-sign the root for another year")
 
 	c.RunE = func(*cobra.Command, []string) error {
 		base, err := board.Published(federation.Dir(dir), nil)

@@ -78,12 +78,13 @@ func newStatusCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "status --zone URL --zone-root FILE",
 		Short: "show the zone, and check each country against its witnesses",
-		Long: `Refreshes the copy of the zone in your wallet directory, and shows how long its files are valid
-and which countries it has. It has each registry prove its checkpoint and the zone that it
-follows, and compares that with what the other countries have cosigned. So a split view shows,
-and its evidence is kept for dcann evidence. With -o json it prints the whole zone.
+		Long: `Refreshes the copy of the zone in your wallet directory, and shows its countries and when its files
+expire. To detect split views, it asks each registry to prove its checkpoint and zone version, and
+compares them with what the other countries have cosigned. Evidence is saved for dcann evidence.
+-o json prints the whole zone.
 
-The exit code is 1 if a registry's answer was wrong, 3 if one was missing or stale, and otherwise 0.`,
+The exit code is 1 if a registry's response is invalid, 3 if one is missing or stale, and otherwise
+0.`,
 		Example:     `  dcann zone status --zone https://zone.example --zone-root 1.root.json`,
 		Args:        cli.Exactly(),
 		Annotations: map[string]string{program.OnlyReads: "yes"},
@@ -157,8 +158,8 @@ func newVerifyCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "verify --zone URL --zone-root FILE",
 		Short: "verify a zone's files as a new client would",
-		Long: `Checks all signatures from the pinned root on, the times, and the rules for countries, at each
-place of --zone. It asks no registry and remembers nothing, so it cannot see a rollback.`,
+		Long: `Verifies each --zone location: all signatures from the pinned root onwards, the times, and the rules
+for countries. It queries no registry and keeps no state, so it cannot detect a rollback.`,
 		Example: `  dcann zone verify --zone /srv/zone --zone-root 1.root.json`,
 		Args:    cli.Exactly(),
 	}
@@ -196,12 +197,12 @@ func newTrustCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "trust --zone URL --zone-root FILE COUNTRY",
 		Short: "print a country's trust file from the zone",
-		Long: `Prints what clients demand of a country by default: for dcann verify and evidence, or
-to edit. If dcann resolve has both the zone and a trust file, the file says whose signatures
-the countries in it need.
+		Long: `Prints the trust file that clients use for a country by default. Use it with dcann verify and
+evidence, or edit it. If dcann resolve has both a zone and a trust file, the file decides which
+signatures its countries need.
 
-The file also lists all other logs of the zone, in lines that begin with #dcann-former-log.
-Those keys count only for the earlier history of a passport that has moved.`,
+The zone's other logs are listed in lines that start with #dcann-former-log. Their keys are used
+only for the earlier history of moved passports.`,
 		Example:     `  dcann zone trust --zone https://zone.example --zone-root 1.root.json fr > trust.txt`,
 		Args:        cli.Exactly("COUNTRY"),
 		Annotations: map[string]string{program.OnlyReads: "yes"},

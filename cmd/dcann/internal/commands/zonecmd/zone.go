@@ -26,13 +26,12 @@ import (
 // NewCommand returns dcann zone.
 func NewCommand(s *program.Session, read ReadNode) *cobra.Command {
 	return cli.Group("zone", "manage the root zone, the signed list of countries",
-		`The root zone says which countries belong to the network, where their registries are, and
-which keys they sign with. It is a directory of static files (TUF). A board signs it, and no
-member can do that alone.
+		`The root zone lists the network's countries, their registries' addresses and their signing keys. It
+is a directory of static files (TUF). A board signs it, and no member can sign it alone.
 
-Each change takes three steps: somebody writes a proposal (init the first time, then propose),
-enough members sign it, and somebody publishes it. The proposal is one file, which can travel
-on a stick together with the zone's directory. Between changes, dcann zone keep must run.`,
+Each change takes three steps: write a proposal (init the first time, then propose), have enough
+members sign it, and publish it. A proposal is a single file, so it can travel on a USB stick with
+the zone's directory. Between changes, dcann zone keep must be running.`,
 		newKeyCommand(s), newInitCommand(s), newProposeCommand(s), newSignCommand(s), newPublishCommand(s),
 		newEntryCommand(s, read), newKeepCommand(s), newStatusCommand(s), newVerifyCommand(s), newTrustCommand(s))
 }
@@ -42,8 +41,8 @@ func newKeyCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "key --out FILE",
 		Short: "generate a board member's key, or the online key",
-		Long: `Makes an Ed25519 key, and prints its public half for dcann zone init or propose. A member
-makes it on a machine without a network, and keeps it there.`,
+		Long: `Generates an Ed25519 key, and prints its public key for dcann zone init or propose. Board members
+should generate and keep their keys on an offline machine.`,
 		Example: `  dcann zone key --out anna.pem`,
 		Args:    cli.Exactly(),
 	}
@@ -71,22 +70,22 @@ func newSignCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "sign [--dir DIR --zone-root FILE] [--key KEY] PROPOSAL",
 		Short: "review and sign a proposal, as a board member",
-		Long: `Shows the settings that a proposal removes (-) and adds (+), and whose signatures it still needs.
-With --key, it adds yours to the file. Read it without --key first. It needs no network.
+		Long: `Shows the settings that a proposal removes (-) and adds (+), and whose signatures are missing.
+Review it without --key first, then pass --key to add your signature to the file. It works offline.
 
-The changes are found by comparing with the zone in --dir. Whoever brought that directory
-could have forged it, so it is checked against --zone-root: keep 1.root.json beside your key.
-Only the first proposal of a zone needs neither flag. The directory could also be an old one,
-so KEY.signed notes the version that you signed last.`,
+The proposal is compared with the zone in --dir. That directory could be forged, so it is verified
+against --zone-root: keep 1.root.json next to your key. It could also be outdated, so KEY.signed
+records the last version that you signed. Only a zone's first proposal needs neither --dir nor
+--zone-root.`,
 		Example: `  dcann zone sign --dir /stick/zone --zone-root 1.root.json /stick/proposal.json
   dcann zone sign --dir /stick/zone --zone-root 1.root.json --key anna.pem /stick/proposal.json`,
 		Args: cli.Exactly("PROPOSAL"),
 	}
 
-	c.Flags().StringVar(&dir, "dir", "", "a copy of the zone as it is published now")
-	c.Flags().StringVar(&root, "zone-root", "", "your own copy of a root of the zone")
-	c.Flags().StringVar(&key, "key", "", "your key; without it, nothing is signed")
-	c.Flags().BoolVar(&instead, "instead", false, "the proposal that you signed last was given up: sign this one for the same version")
+	c.Flags().StringVar(&dir, "dir", "", "a copy of the currently published zone")
+	c.Flags().StringVar(&root, "zone-root", "", "your own trusted root file of the zone")
+	c.Flags().StringVar(&key, "key", "", "your key file; without it, the proposal is only shown")
+	c.Flags().BoolVar(&instead, "instead", false, "sign a second proposal for the same version, because the one that you signed was abandoned")
 
 	c.RunE = func(_ *cobra.Command, args []string) error {
 		beside := flock.New(filepath.Dir(args[0]), flock.SetFlag(os.O_RDONLY))
@@ -166,9 +165,9 @@ func newPublishCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "publish --dir DIR --key ONLINE-KEY PROPOSAL…",
 		Short: "publish a proposal that enough board members have signed",
-		Long: `Writes the files of a proposal into the zone's directory, which any web server can serve.
-If members have signed copies of the proposal, name them all. If the command is cut off, type
-it again. If the proposal has a new online key, give that one, and restart dcann zone keep.`,
+		Long: `Writes a signed proposal's files into the zone's directory, which any web server can serve. If
+members signed separate copies, pass all of them. If the proposal changes the online key, pass the
+new key, and restart dcann zone keep. If the command is interrupted, rerun it.`,
 		Example: `  dcann zone publish --dir /srv/zone --key online.pem proposal.json`,
 		Args:    cobra.ArbitraryArgs,
 	}
