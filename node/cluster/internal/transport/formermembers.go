@@ -137,10 +137,11 @@ func (f *FormerMembers) termAt(index uint64) (uint64, error) {
 // splitBrainAdvice tells the operator how to choose between the two clusters. The program cannot choose: the node may have
 // been recovered while the majority was alive and only partitioned from it.
 func (f *FormerMembers) splitBrainAdvice() string {
-	return fmt.Sprintf("the registry has two sides now, and one must go. "+
-		"dcann watch --registry URL --until-now --after %d lists, asked of a node of each side, what only that side has. "+
-		"If one side has written nothing since they parted, it goes; if both have, the one with less, and its holders sign again. "+
-		"Stop the nodes of that side, empty them (dcann cluster reset --config FILE), start them, and join them to the other",
+	return fmt.Sprintf("the registry is split, and one side must be discarded. Block clients from the old side, and back up both sides. "+
+		"Run dcann watch --registry URL --until-now --after %d against each side to list the writes that only that side has. "+
+		"Keep the recovered side, unless it has no writes of its own and its new log never reached clients. "+
+		"Stop the other side's nodes, empty them (dcann cluster reset --config FILE), start them, and join them to the side you kept. "+
+		"Ask the signers of the discarded writes to repeat them, key recoveries first",
 		f.Recovery.Position)
 }
 

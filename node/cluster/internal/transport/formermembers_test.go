@@ -28,9 +28,10 @@ func TestFormerMemberWarningIsLoggedOnce(t *testing.T) {
 	for _, part := range []string{
 		"n1",
 		"n2",
-		"one must go",
-		"--until-now --after 7 lists",
-		"if both have",
+		"back up both sides",
+		"--until-now --after 7 against each side",
+		"Keep the recovered side, unless it has no writes of its own and its new log never reached clients",
+		"key recoveries first",
 		"empty them (dcann cluster reset --config FILE), start them, and join them",
 	} {
 		if !strings.Contains(messages[0], part) {
