@@ -16,8 +16,8 @@ var secrets = map[string]struct {
 }{
 	"a holder's or an organisation's first rotation key": {noTest: "no key outranks it"},
 	"the password or key for another service":            {noTest: "that service refuses it"},
-	"the credentials of the backups' bucket":             {noTest: "the bucket's server refuses them"},
-	"the key of a TLS certificate":                       {noTest: "the certificate's authority revokes it"},
+	"the backup bucket's credentials":                    {noTest: "the bucket's server refuses them"},
+	"a TLS key":                                          {noTest: "the certificate's authority revokes it"},
 
 	"a weaker rotation key":                    {start: leakRotationKey},
 	"a device's grant and auth keys":           {start: leakDeviceKeys},
@@ -25,21 +25,21 @@ var secrets = map[string]struct {
 	"a company's or a coalition's signing key": {start: leakCompanyKey},
 	"an attestor's signing key":                {start: leakAttestorKey},
 
-	"a gate's token secret":                  {start: leakTokenSecret},
-	"a connector's login keys":               {start: leakLoginKeys},
-	"an application's secret":                {start: leakApplicationSecret},
-	"a webhook's secret":                     {start: leakWebhookSecret},
-	"the age key of backups":                 {start: leakBackupKey},
-	"the age key of the weekly test restore": {start: leakBackupKey},
+	"a gate's token secret":         {start: leakTokenSecret},
+	"a connector's login keys":      {start: leakLoginKeys},
+	"an application's secret":       {start: leakApplicationSecret},
+	"a webhook secret":              {start: leakWebhookSecret},
+	"the backup key":                {start: leakBackupKey},
+	"the weekly test restore's key": {start: leakBackupKey},
 
-	"an accreditation key":                   {start: leakAccreditationKey},
-	"the link of the clerk's page":           {start: leakDeskLink},
-	"the checkpoint key":                     {start: leakCheckpointKey},
-	"the key of a node, or of the nodes' CA": {start: leakNodeKey, realTime: true},
-	"a node's admin token":                   {start: leakAdminToken},
-	"a witness's or an auditor's key":        {start: leakWitnessKey},
-	"a board member's key":                   {start: leakMemberKey},
-	"the zone's online key":                  {start: leakOnlineKey},
+	"an accreditation key":            {start: leakAccreditationKey},
+	"the clerk's link":                {start: leakDeskLink},
+	"the checkpoint key":              {start: leakCheckpointKey},
+	"a node's key, or the CA key":     {start: leakNodeKey, realTime: true},
+	"a node's admin token":            {start: leakAdminToken},
+	"a witness's or an auditor's key": {start: leakWitnessKey},
+	"a board member's key":            {start: leakMemberKey},
+	"the zone's online key":           {start: leakOnlineKey},
 }
 
 func TestEverySecretOfTheManualHasARow(t *testing.T) {
