@@ -6,11 +6,14 @@ import "fmt"
 
 // This file has the jobs that found a registry, back it up, and bring it back after a loss.
 
-const inDeployment = "cd ~/dcann-deploy\n"
+// enterDeployment makes each new shell begin in the deployment's directory, with the page's function "on".
+func (o *operator) enterDeployment() {
+	o.prelude = "cd ~/dcann-deploy\n" + o.commandsOf("Run a command on a node")
+}
 
 func found(o *operator) {
 	o.follow("Prepare the files")
-	o.prelude = inDeployment
+	o.enterDeployment()
 	o.nameBucket()
 	if o.engine == compose {
 		o.follow("Prepare the engine")

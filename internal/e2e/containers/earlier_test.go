@@ -64,7 +64,7 @@ func deployEarlier(o *operator) {
 	o.wantMembers(3, 0)
 
 	o.sections = present
-	o.prelude = inDeployment
+	o.enterDeployment()
 }
 
 // checkMove checks that a move fails no request, and keeps the volumes and the backups.

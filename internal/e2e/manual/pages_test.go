@@ -21,11 +21,12 @@ const defaultAddress = "127.0.0.1:7400"
 // quickStartLines is how much the README's commands may print, so that a reader sees all of it on one screen.
 const quickStartLines = 25
 
-// enterProject changes to a new directory that has our client, below one that has the other npm packages.
+// enterProject changes to a new directory that has our client and the recipes, below one that has the other npm packages.
 const enterProject = `cd "$(mktemp -d)"
 mkdir -p project/node_modules/@dcann
 ln -s "$OLDPWD/internal/e2e/recipes/node_modules" .
 ln -s "$OLDPWD/registry/client/js" project/node_modules/@dcann/client
+cp "$OLDPWD"/docs/recipes/*.mjs project
 cd project
 `
 
@@ -69,7 +70,7 @@ func typePages(t *testing.T, run shell) {
 				if strings.Contains(text, "dcann coalition publish") {
 					testkit.AvoidMonthEnd(e2e.Timeout) // a coalition publishes by itself then
 				}
-				printed := typePage(t, run, withFixture(t, name, text))
+				printed := typePage(t, run, withFixture(t, name, withExtraCommands(t, name, text)))
 				if lines := strings.Count(printed, "\n"); page == "README.md" && lines > quickStartLines {
 					t.Errorf("the quick start prints %d lines, want at most %d:\n%s", lines, quickStartLines, printed)
 				}

@@ -47,3 +47,20 @@ func withFixture(t *testing.T, name, text string) string {
 	text = strings.ReplaceAll(text, "https://n1.fr.example", "http://"+defaultAddress)
 	return productionPath.ReplaceAllString(text, testkit.SocketDir(t)+"/$1")
 }
+
+// withExtraCommands adds commands that a page describes but does not show. They are in testdata/extra/NAME.md, whose first line
+// is the heading of the page before which they run.
+func withExtraCommands(t *testing.T, name, text string) string {
+	t.Helper()
+	file := fixtures + "extra/" + name + ".md"
+	if _, err := os.Stat(filepath.Join(e2e.Root(), file)); errors.Is(err, fs.ErrNotExist) {
+		return text
+	}
+
+	heading, commands, _ := strings.Cut(e2e.ReadFile(t, file), "\n")
+	before, after, found := strings.Cut(text, "\n"+heading+"\n")
+	if !found {
+		t.Fatalf("%s names the heading %q, which its page does not have", file, heading)
+	}
+	return before + commands + "\n" + heading + "\n" + after
+}

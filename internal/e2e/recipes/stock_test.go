@@ -39,8 +39,10 @@ func stockLibraries(t *testing.T) []library {
 		if programs[cells[1]] == nil {
 			t.Fatalf("testdata/stock has no program in %s", cells[1])
 		}
-		name, _, _ := strings.Cut(cells[2], ",")
-		libraries = append(libraries, library{name: name, command: programs[cells[1]], takesEd25519: cells[3] == "yes"})
+		for listed := range strings.SplitSeq(cells[2], "; ") {
+			name, _, _ := strings.Cut(listed, ",")
+			libraries = append(libraries, library{name: name, command: programs[cells[1]], takesEd25519: cells[3] == "yes"})
+		}
 	}
 	if len(libraries) < 12 {
 		t.Fatalf("docs/reference/jwt.md lists %d libraries, want at least 12", len(libraries))

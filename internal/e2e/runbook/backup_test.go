@@ -100,7 +100,7 @@ func procedureBucket(t *testing.T) {
 	d.expectRecords(ids, voters...)
 
 	// The restored registry has a new log, whose key must be in the country's entry for the root zone.
-	d.section("The board's decision").all()
+	d.section("Your zone entry").all()
 	trust := d.mustRun("dcann trust --registry https://n1.fr.example")
 	key := regexp.MustCompile(`registry\.fr\.example/xa/\d+\+\S+`).FindString(trust)
 	if entry := d.mustRun("cat fr.json"); key == "" || !strings.Contains(entry, key) {

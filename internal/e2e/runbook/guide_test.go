@@ -119,7 +119,7 @@ var procedures = map[string]func(*testing.T){
 	"Prepare the servers":                   nil, // with the bucket
 	"Start the nodes":                       nil, // with the bucket
 	"Choosing a timeline":                   nil, // with the bucket
-	"The board's decision":                  nil, // with the bucket
+	"Your zone entry":                       nil, // with the bucket
 	"Cleaning up":                           nil, // with the bucket
 	"Backing up before a change":            procedureBackup,
 	"Restoring from directories":            nil, // with the backup
