@@ -17,9 +17,14 @@ import { press, waitForError, waitForScreen } from './steps-passport.mjs'
 const manual = readFileSync(join(repository, 'docs/apps/connector.md'), 'utf8')
 
 /** Returns the block under a heading of the manual, with an application's values in place of the examples. */
-function fromManual(heading, { issuer, id, secret, url }) {
+function fromManual(heading, app) {
   const [, block] = manual.match(new RegExp(`^#+ ${heading}\n[^]*?^\`\`\`\\w+\n([^]*?)^\`\`\``, 'm'))
-  return block
+  return configure(block, app)
+}
+
+/** Puts an application's values in place of the examples. */
+function configure(source, { issuer, id, secret, url }) {
+  return source
     .replaceAll('https://shop.example/id', issuer)
     .replaceAll('https://shop.example', url)
     .replaceAll('CLIENT_ID', id)
@@ -140,12 +145,13 @@ async function startApache(t, app) {
 }
 
 async function startAuthlib(t, app) {
+  const recipe = readFileSync(join(repository, 'docs/recipes/authlib_login.py'), 'utf8')
   await runApp(t, app, [
     '/usr/bin/python3',
     '-m',
     'flask',
     '--app',
-    writeAppFile(app, 'shop.py', fromManual('Authlib', app)),
+    writeAppFile(app, 'shop.py', configure(recipe, app)),
     'run',
     '--port',
     String(app.port),

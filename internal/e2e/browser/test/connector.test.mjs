@@ -189,10 +189,12 @@ test('two companies follow her address through a change and a dead vault, until 
 test(
   "the manual's applications sign her in on the demo, show her purchases, and hear of her revocation",
   async (t) => {
-    const manual = ['companies', 'connector']
-      .map((page) => readFileSync(join(repository, `docs/apps/${page}.md`), 'utf8'))
-      .join('')
-    const codeBlock = (language) => manual.match(new RegExp(`^\`\`\`${language}\n([^]*?)^\`\`\``, 'm'))[1]
+    const read = (path) => readFileSync(join(repository, 'docs', path), 'utf8')
+    const sources = {
+      js: read('apps/companies.md').match(/^```js\n([^]*?)^```/m)[1],
+      python: read('recipes/app.py'),
+      html: read('recipes/button.html'),
+    }
     const dir = join(testbed.dir, 'applications')
     mkdirSync(dir)
     symlinkSync(join(repository, 'internal/e2e/browser/node_modules'), join(dir, 'node_modules'))
@@ -232,15 +234,15 @@ test(
     ]
 
     for (const { language, file, program } of cases) {
-      assert.ok(codeBlock(language).split('\n').filter(Boolean).length < 40, `${file} has 40 lines or more`)
-      writeFileSync(join(dir, file), codeBlock(language))
+      assert.ok(sources[language].split('\n').filter(Boolean).length < 40, `${file} has 40 lines or more`)
+      writeFileSync(join(dir, file), sources[language])
       const app = new Server(file, ['/bin/bash', ...inDemo(`exec '${program}' ${file}`)], () => fetch(url))
       t.after(() => app.remove())
       await app.start()
 
       const phone = await newPhone()
       await phone.page.goto(url)
-      if (language === 'js') await phone.page.setContent(codeBlock('html'))
+      if (language === 'js') await phone.page.setContent(sources.html)
       await followLink(phone, 'Sign in with your passport')
       await phone.page.getByRole('button', { name: new URL(demo.links.wallet).host }).click()
       await phone.page.waitForURL(`${demo.links.wallet}#*`)
