@@ -9,7 +9,7 @@ import (
 	"github.com/dcann/dcann/internal/e2e"
 )
 
-const dependenciesPage = "docs/reference/dependencies.md"
+const dependenciesPage = "DEPENDENCIES.md"
 
 var namedRow = regexp.MustCompile("(?m)^\\| `([^`]+)` \\| [^|]+ \\|$")
 
