@@ -120,21 +120,21 @@ func (v view) refuse(verdict accreditation.Verdict, form url.Values) string {
 	deceptive := accreditation.CheckName(v.Name)
 	switch {
 	case form.Get("read") != v.Read():
-		return "The application has changed since you opened it. Read it again."
+		return "The application has changed since you opened it. Review it again."
 	case v.Waits == "" && (!approved || v.Unapproved() == nil):
-		return "Nothing of this organisation waits for a decision."
+		return "This organisation has nothing awaiting a decision."
 	case verdict != "" && !verdict.Known():
-		return "There is no such decision."
+		return "Choose one of the decisions below."
 	case len([]rune(v.Typed)) > maxNote:
 		return fmt.Sprintf("The note is too long. Shorten it to %d characters.", maxNote)
 	case verdict == accreditation.Declined && v.Typed == "":
-		return "Write the reason into the note."
+		return "Enter your reason in the note."
 	case verdict == accreditation.PapersAsked && v.Typed == "":
-		return "Write into the note which papers you need."
+		return "List the documents you need in the note."
 	case approved && deceptive != nil:
-		return "It cannot be approved: " + deceptive.Error()
+		return "This application cannot be approved: " + deceptive.Error()
 	case approved && len(v.Warnings()) > 0 && form.Get("warned") != v.Warned():
-		return "Look into each warning, and tick the box."
+		return "Review each warning, then tick the box."
 	}
 	return ""
 }

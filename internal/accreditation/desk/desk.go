@@ -126,7 +126,7 @@ func (d *Desk) handler() http.Handler {
 		token, _, below := strings.Cut(strings.TrimPrefix(r.URL.Path, "/"), "/")
 		switch {
 		case !IsLoopback((&url.URL{Host: r.Host}).Hostname()): // DNS rebinding
-			http.Error(w, "This page answers only at a loopback address, such as 127.0.0.1.", http.StatusForbidden)
+			http.Error(w, "This page is only available at a loopback address, such as 127.0.0.1.", http.StatusForbidden)
 		case subtle.ConstantTimeCompare([]byte(token), []byte(d.token)) != 1:
 			http.Error(w, "The link's access token is missing or wrong. Ask the person who started dcann org desk for the full link.",
 				http.StatusForbidden)

@@ -108,7 +108,7 @@ func (d *Desk) list(w http.ResponseWriter, r *http.Request) error {
 	q := r.URL.Query()
 	verdict := accreditation.Verdict(q.Get("show"))
 	words := strings.Fields(names.Fold(q.Get("q")))
-	tabs := []tab{{Label: "To decide"}, {Verdict: accreditation.PapersAsked, Label: "Papers asked"},
+	tabs := []tab{{Label: "To review"}, {Verdict: accreditation.PapersAsked, Label: "Documents requested"},
 		{Verdict: accreditation.Approved, Label: "Approved"}, {Verdict: accreditation.Declined, Label: "Declined"}}
 	for i := range tabs {
 		tabs[i].Current = tabs[i].Verdict == verdict && len(words) == 0

@@ -81,7 +81,7 @@ func TestDeskViewsAndDecisionsShareOneList(t *testing.T) {
 		// An application that has changed replaces its row, and its former name warns no more.
 		a.update(bank, "--name", "Falcon")
 		browse(t, link+"application?id="+bank, nil, 200, "Changed since your decision")
-		if got := browse(t, link, nil, 200, "To decide (2)"); strings.Contains(got, "Look-alike") || strings.Contains(got, "Sparkasse") {
+		if got := browse(t, link, nil, 200, "To review (2)"); strings.Contains(got, "Look-alike") || strings.Contains(got, "Sparkasse") {
 			t.Errorf("the list still has the former name:\n%s", got)
 		}
 		list.expectScans(t, "after views and decisions", 1)
@@ -117,7 +117,7 @@ func TestDeskWaitsForSlowListOnlyWhereItMustBeFresh(t *testing.T) {
 		list := newSlowList(t, a.registryProxy.URL)
 		list.pageDelay.Store(int64(600 * time.Millisecond))
 		link, _ := startDesk(t, list.url, a.file("desk"), freeAddress(t))
-		browse(t, link, nil, 200, "To decide (15)")
+		browse(t, link, nil, 200, "To review (15)")
 
 		// The list is kept for ten times the duration of its scan, which took 9 seconds.
 		time.Sleep(70 * time.Second)

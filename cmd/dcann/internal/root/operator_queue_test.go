@@ -205,12 +205,12 @@ func TestDesk(t *testing.T) {
 		browse(t, page, form, 409, "has changed since you opened it")
 		page, form = open(firm, "approved", "")
 		a.apply("Firm 1", "--use", "Marketing:Location") // the same record, signed in the same second, would be the same organisation
-		browse(t, link+"refresh", nil, 200, "To decide (4)")
-		browse(t, page, form, 409, "Look into each warning")
+		browse(t, link+"refresh", nil, 200, "To review (4)")
+		browse(t, page, form, 409, "Review each warning")
 
 		// Declining needs a reason. This one must later be escaped in HTML and in CSV.
 		page, form = open(firm, "declined", "")
-		browse(t, page, form, 409, "Write the reason")
+		browse(t, page, form, 409, "Enter your reason")
 		form.Set("note", "=1+1 <b>")
 		browse(t, page, form, 200, "Declined (1)")
 

@@ -134,13 +134,14 @@ test(
     await page.getByText('1 application found').waitFor()
     await click('link', imitators[0])
     await click('button', 'Approve')
-    await page.getByRole('alert').getByText('Look into each warning').waitFor()
+    await page.getByRole('alert').getByText('Review each warning').waitFor()
+    await page.getByText('--status declined --reason').waitFor()
     await checkScreen(page, 'desk-look-alike')
-    await page.getByLabel('Note').fill('=1+1 <b>Imitates</b> Firm 1')
+    await page.getByLabel('Private note').fill('=1+1 <b>Imitates</b> Firm 1')
     await click('button', 'Decline')
     await click('link', imitators[1])
-    await page.getByLabel('Note').fill('An extract from the trade register')
-    await click('button', 'Ask for papers')
+    await page.getByLabel('Private note').fill('An extract from the trade register')
+    await click('button', 'Request documents')
 
     for (const name of honestNames) {
       await click('link', name)
@@ -158,10 +159,10 @@ test(
     await page.getByText('=1+1 <b>Imitates</b> Firm 1').waitFor()
     await checkScreen(page, 'desk-declined')
     assert.match(
-      readFileSync(await download('Save all as a spreadsheet'), 'utf8'),
+      readFileSync(await download('Download all as a spreadsheet'), 'utf8'),
       /,"'=HYPERLINK.*,declined,'=1\+1 <b>/s,
     )
-    const decisions = await download('Save the decisions')
+    const decisions = await download('Download the decisions')
 
     // One applicant changes its name after the approval. Signing works offline, and submitting twice is harmless.
     await dcann(['org', 'update', '--key', 'applicant.pem', '--name', 'Central Bank', ids['Kino Central']])
@@ -179,7 +180,7 @@ test(
       assert.match(submission.stdout, /refused +Kino Central .*has changed since it was read/)
     }
 
-    await click('link', 'To decide (0)')
+    await click('link', 'To review (0)')
     await click('link', 'Refresh')
     await page.getByRole('link', { name: 'Approved (0)' }).waitFor()
     await click('link', 'Central Bank')
