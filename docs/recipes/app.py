@@ -33,7 +33,7 @@ def callback() -> ResponseReturnValue:
 @app.get("/")
 def home() -> ResponseReturnValue:
     if "passport" not in session:
-        return '<a href="/login">Sign in with your passport</a>'
+        return '<a href="/login">Sign in with your data passport</a>'
     purchases = api(f"/v1/customers/{session['passport']}/records/purchase", format="csv")
     return f"{session['passport']}\n{purchases.text}", purchases.status_code, {"Content-Type": "text/plain; charset=utf-8"}
 

@@ -287,6 +287,12 @@ func (w *World) CompanyAt(domain string, most *registry.Bounds) Organisation {
 		Uses: []registry.Purpose{{Purpose: []string{Purpose}, Class: []string{Purchases, Interest}, Max: most}}})
 }
 
+// CompanyNamed returns a recipient like Company's, with another name. This registry cannot rename an organisation.
+func (w *World) CompanyNamed(name string) Organisation {
+	return w.organisation(registry.Record{Name: name, Domain: "shop.example", Roles: []registry.Role{registry.RoleRecipient},
+		Uses: []registry.Purpose{{Purpose: []string{Purpose}, Class: []string{Purchases}}}})
+}
+
 // Provider returns a provider with this endpoint, and no gate.
 func (w *World) Provider(endpoint string) Organisation {
 	if w.public {

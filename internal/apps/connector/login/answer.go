@@ -25,8 +25,9 @@ const (
 )
 
 var (
-	errDenied = oidc.ErrAccessDenied().WithDescription("the person said no")
-	errUsed   = oidc.ErrAccessDenied().WithDescription("the answer was used before, or has reached another browser: sign in again")
+	errDenied    = oidc.ErrAccessDenied().WithDescription("the person said no")
+	errCancelled = oidc.ErrAccessDenied().WithDescription("the person cancelled the sign-in")
+	errUsed      = oidc.ErrAccessDenied().WithDescription("the answer was used before, or has reached another browser: sign in again")
 )
 
 // code is what an authorization code has inside.

@@ -71,7 +71,7 @@ func TestInvalidWalletAnswersAreRejected(t *testing.T) {
 
 func TestLoginCompletesOnceAndOnlyInOriginalBrowser(t *testing.T) {
 	s := newFixture(t)
-	const elsewhere = "began in another browser"
+	const elsewhere = "started in another browser"
 	otherBrowser, ownBrowser := s.browser(), s.browser()
 	own := ownBrowser.begin("openid")
 
@@ -90,7 +90,7 @@ func TestLoginCompletesOnceAndOnlyInOriginalBrowser(t *testing.T) {
 	answer = approvalURL(s.alice, own, nil)
 	twin := ownBrowser.clone()
 	code := ownBrowser.code(answer)
-	s.expectResponse(ownBrowser.send(answer, nil), 400, "is finished")
+	s.expectResponse(ownBrowser.send(answer, nil), 400, "already been completed")
 	s.expectErrorRedirect(twin.send(answer, nil), "access_denied", "used before")
 	s.expectResponse(s.redeem(code), 200, "id_token") // a reload has not ended her login
 	ownBrowser.code(approvalURL(s.alice, second, nil))

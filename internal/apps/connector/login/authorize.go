@@ -229,12 +229,18 @@ func (p *Provider) loginOf(r *http.Request, keys *keySet, id string) (*login, bo
 	return l, slices.Contains(app.RedirectURIs, l.RedirectURI)
 }
 
-// choose sends the browser to her wallet. Another site cannot choose for her: it does not know the login's id.
+// choose sends the browser to the chosen wallet, or back to the application after Cancel. Another site cannot choose for the
+// customer: it does not know the login's id.
 func (p *Provider) choose(w http.ResponseWriter, r *http.Request, keys *keySet) error {
 	l, ok := p.loginOf(r, keys, r.PostFormValue("login"))
 	if !ok {
 		return errNoLogin
 	}
+	if r.PostForm.Has("cancel") {
+		p.jar.dropLogin(w, l.ID)
+		return p.turnBack(w, r, l, errCancelled)
+	}
+
 	typed := r.PostFormValue("wallet")
 	wallet, ok := p.config.walletURL(typed)
 	if !ok {

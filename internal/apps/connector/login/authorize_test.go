@@ -105,8 +105,8 @@ func TestChooserAcceptsOnlyHTTPSWalletsAndRemembersLast(t *testing.T) {
 
 	// ui_locales overrides the browser's language.
 	b.header.Set("Accept-Language", "fr, de-AT;q=0.8, en;q=0.5")
-	s.expectResponse(b.authorize(), 200, "Mit Ihrem Pass anmelden")
-	s.expectResponse(b.authorize("ui_locales", "en-GB"), 200, "Sign in with your passport")
+	s.expectResponse(b.authorize(), 200, "Mit Ihrem Datenpass anmelden")
+	s.expectResponse(b.authorize("ui_locales", "en-GB"), 200, "Sign in with your data passport")
 
 	// Outside a test country, localhost is refused too.
 	s.config.ID = registry.ID(strings.Replace(string(s.shop.ID), ":"+string(rogue.Country)+":", ":fr:", 1))
@@ -208,11 +208,11 @@ func TestReturningCustomerSkipsChooser(t *testing.T) {
 	if back := s.callbackQuery(b.send(approvalURL(holder, rogue.Must(grant.ParseLink(to)), nil), nil)); back.Get("code") == "" {
 		t.Fatalf("second login: the application got %v, want a code", back)
 	}
-	s.expectResponse(b.authorize("prompt", "select_account"), 200, "Used last time")
+	s.expectResponse(b.authorize("prompt", "select_account"), 200, "Last used")
 
 	signIn()
 	b.authorize() // after an abandoned login, the chooser is shown again
-	s.expectResponse(b.authorize(), 200, "Used last time")
+	s.expectResponse(b.authorize(), 200, "Last used")
 }
 
 func TestChooserNamesEachWalletInWords(t *testing.T) {
@@ -223,7 +223,7 @@ func TestChooserNamesEachWalletInWords(t *testing.T) {
 	b := s.browser()
 	b.chooseWallet(b.authorize(), "typed.example")
 	tests := map[string][]string{
-		"en": {"First", "Wallet that this site suggests", "Your own wallet"},
+		"en": {"First", "Suggested wallet", "Your wallet"},
 		"de": {"First", "Von dieser Website empfohlene Wallet", "Ihre eigene Wallet"},
 	}
 

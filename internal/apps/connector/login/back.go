@@ -19,7 +19,7 @@ func (p *Provider) turnBack(w http.ResponseWriter, r *http.Request, l *login, er
 	reason := grant.ReasonOf(err)
 	refusal, ok := errors.AsType[*oidc.Error](err)
 	switch {
-	case err == errDenied:
+	case err == errDenied || err == errCancelled:
 		p.denied.Add(1)
 	case ok:
 		p.refused.Add(1)
@@ -46,7 +46,7 @@ func (p *Provider) failure(ctx context.Context, err error) {
 
 func outage(err error) string {
 	if reason := grant.ReasonOf(err); reason != "" {
-		return string(reason) + ": a registry or her vault does not answer now, so try again later"
+		return string(reason) + ": a registry or the customer's vault is not responding, so try again later"
 	}
 	if errors.Is(err, jws.ErrExternalSigner) {
 		return "the connector cannot sign now, so try again later"

@@ -65,6 +65,7 @@ func misconfigured(detail string) error { return &stop{http.StatusBadRequest, "s
 // view is what the template shows: a stop, a form for the application, a redirect, or the wallets.
 type view struct {
 	Language, Host string
+	Company        *identity // may be nil
 	Text           map[string]string
 	Style          template.CSS
 
@@ -142,12 +143,17 @@ func (p *Provider) page(handle func(http.ResponseWriter, *http.Request, *keySet)
 			p.failure(r.Context(), err)
 			s = &stop{http.StatusServiceUnavailable, "notNow", ""}
 		}
+
+		if s.status == http.StatusBadRequest { // the other errors must cause no lookup: they are for floods and outages
+			p.refreshIdentity(r.Context())
+		}
 		_ = p.show(w, s.status, view{Language: languageOf(r), Stop: s.text, Detail: s.detail}) // tests show that it renders
 	}), maxForm)
 }
 
 // showWallets shows the choice, with the wallet of her last login first. refused may be nil.
 func (p *Provider) showWallets(w http.ResponseWriter, r *http.Request, l *login, refused *string) error {
+	p.refreshIdentity(r.Context())
 	v := view{Language: l.Language, Action: p.issuer.Path + pathWallet, Login: l.ID, Typed: refused}
 	for _, wallet := range p.config.Wallets {
 		wallet.URL, _ = p.config.walletURL(wallet.URL)
@@ -180,6 +186,7 @@ func isAddressOf(name, address string) bool {
 
 func (p *Provider) show(w http.ResponseWriter, status int, v view) error {
 	v.Host = p.issuer.Host
+	v.Company = p.identity.Load()
 	v.Text = texts[v.Language]
 	v.Style = template.CSS(pageCSS)
 	v.Script = submit

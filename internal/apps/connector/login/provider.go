@@ -44,6 +44,8 @@ type Provider struct {
 	rows   outcomes
 	jar    cookies
 
+	identity atomic.Pointer[identity] // nil while it is unknown, or the company is not accredited
+
 	pages, burns *limit.Rates
 	allBurns     *limit.Buckets[struct{}]
 
@@ -54,7 +56,7 @@ type Provider struct {
 type Stats struct {
 	Begun    uint64 // the page was shown
 	SignedIn uint64
-	Denied   uint64 // she said no
+	Denied   uint64 // the customer declined or cancelled
 	Refused  uint64 // the request or the answer was wrong, or the company may not ask
 	Failed   uint64 // a registry, a vault or the store did not answer
 }

@@ -3,34 +3,37 @@ package login
 // texts are the page's words by language.
 var texts = map[string]map[string]string{
 	"en": {
-		"title":    "Sign in with your passport",
-		"intro":    "Choose your wallet. No passport yet? You get one there.",
-		"other":    "Another wallet",
-		"last":     "Used last time",
-		"address":  "Address of your wallet",
+		"title":    "Sign in with your data passport",
+		"intro":    "Choose your wallet. If you don't have a data passport yet, you can create one there.",
+		"other":    "Use another wallet",
+		"last":     "Last used",
+		"address":  "Wallet address",
 		"continue": "Continue",
-		"notHTTPS": "That is not a wallet's address. Type one such as https://wallet.example.",
-		"stopped":  "This sign-in cannot go on",
-		"noLogin": "It is finished, has expired, or began in another browser. Go back to the site and sign in " +
-			"again, with cookies allowed. If somebody sent you the link, do not give them this page's address.",
-		"setUp":      "The site is not set up correctly. Please tell its operator:",
-		"tooMany":    "Too many sign-ins have come from your network. Wait a minute, and load this page again.",
-		"background": "A page has loaded this address in the background. Open it as a page of its own to sign in.",
-		"notNow":     "Signing in does not work at the moment. Try again in a few minutes.",
+		"notHTTPS": "Enter a valid wallet address, such as https://wallet.example.",
+		"stopped":  "We couldn't sign you in",
+		"noLogin": "This sign-in has expired, has already been completed, or was started in another browser. " +
+			"Make sure cookies are allowed, then go back to the site and try again. " +
+			"If someone sent you the link, don't share this page's address with them.",
+		"setUp":      "This site isn't set up correctly. Please send this message to its support team:",
+		"tooMany":    "There have been too many sign-in attempts from your network. Wait a minute, then reload this page.",
+		"background": "Another page tried to load this sign-in in the background. Open it in its own tab to continue.",
+		"notNow":     "Sign-in is temporarily unavailable. Try again in a few minutes.",
 		"toTheSite":  "Signing in to",
-		"suggested":  "Wallet that this site suggests",
-		"own":        "Your own wallet",
+		"suggested":  "Suggested wallet",
+		"own":        "Your wallet",
+		"cancel":     "Cancel",
+		"goTo":       "Go to",
 	},
 	"de": {
-		"title":    "Mit Ihrem Pass anmelden",
-		"intro":    "Wählen Sie Ihre Wallet. Noch keinen Pass? Dort bekommen Sie einen.",
+		"title":    "Mit Ihrem Datenpass anmelden",
+		"intro":    "Wählen Sie Ihre Wallet. Wenn Sie noch keinen Datenpass haben, können Sie dort einen erstellen.",
 		"other":    "Andere Wallet",
 		"last":     "Zuletzt benutzt",
 		"address":  "Adresse Ihrer Wallet",
 		"continue": "Weiter",
 		"notHTTPS": "Das ist keine Adresse einer Wallet. Geben Sie eine wie https://wallet.example ein.",
-		"stopped":  "Diese Anmeldung geht nicht weiter",
-		"noLogin": "Sie ist beendet, abgelaufen oder wurde in einem anderen Browser begonnen. " +
+		"stopped":  "Wir konnten Sie nicht anmelden",
+		"noLogin": "Diese Anmeldung ist schon abgeschlossen, abgelaufen oder wurde in einem anderen Browser begonnen. " +
 			"Gehen Sie zurück zur Website, erlauben Sie Cookies und melden Sie sich neu an. " +
 			"Wenn Ihnen jemand den Link geschickt hat, geben Sie die Adresse dieser Seite nicht weiter.",
 		"setUp":      "Die Website ist nicht richtig eingerichtet. Bitte teilen Sie ihrem Betreiber mit:",
@@ -40,5 +43,7 @@ var texts = map[string]map[string]string{
 		"toTheSite":  "Anmeldung bei",
 		"suggested":  "Von dieser Website empfohlene Wallet",
 		"own":        "Ihre eigene Wallet",
+		"cancel":     "Abbrechen",
+		"goTo":       "Weiter zu",
 	},
 }

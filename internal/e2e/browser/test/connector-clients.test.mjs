@@ -198,12 +198,12 @@ test('openid-client, oauth2-proxy, mod_auth_openidc and Authlib sign her in, and
 
   // At the first application, the user chooses a wallet, creates a passport and consents.
   await phone.page.goto(node.url)
-  await phone.page.getByText('Another wallet').click()
-  await phone.page.getByLabel('Address of your wallet').fill('http://wallet.example')
+  await phone.page.getByText('Use another wallet').click()
+  await phone.page.getByLabel('Wallet address').fill('http://wallet.example')
   await press(phone, msg('continue'))
-  await waitForError(phone, "not a wallet's address")
+  await waitForError(phone, 'Enter a valid wallet address')
   await checkScreen(phone.page, 'connector-wallets')
-  await phone.page.getByLabel('Address of your wallet').fill(testbed.wallet.url)
+  await phone.page.getByLabel('Wallet address').fill(testbed.wallet.url)
   await press(phone, msg('continue'))
   await waitForScreen(phone, msg('request.title', { company: 'Tea Shop' }))
   await phone.page.locator('[name=name]').fill('Ada Example')
@@ -232,7 +232,7 @@ test('openid-client, oauth2-proxy, mod_auth_openidc and Authlib sign her in, and
   // An answer cannot be replayed.
   const lastAnswer = phone.requests.findLast((r) => r.url().startsWith(`${connector.issuer}/answer`))
   await phone.page.goto(lastAnswer.url())
-  await waitForScreen(phone, 'This sign-in cannot go on')
+  await waitForScreen(phone, "We couldn't sign you in")
   await checkScreen(phone.page, 'connector-stopped')
 
   // After a cancelled sign-in, the connector offers the choice of wallets again.
@@ -241,6 +241,6 @@ test('openid-client, oauth2-proxy, mod_auth_openidc and Authlib sign her in, and
   await assertAppShows(node, 'access_denied')
 
   await phone.page.goto(node.url)
-  await phone.page.getByRole('button', { name: 'Used last time' }).waitFor()
+  await phone.page.getByRole('button', { name: 'Last used' }).waitFor()
   await checkScreen(phone.page, 'connector-returning')
 })

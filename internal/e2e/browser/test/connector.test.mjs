@@ -243,7 +243,7 @@ test(
       const phone = await newPhone()
       await phone.page.goto(url)
       if (language === 'js') await phone.page.setContent(sources.html)
-      await followLink(phone, 'Sign in with your passport')
+      await followLink(phone, 'Sign in with your data passport')
       await phone.page.getByRole('button', { name: new URL(demo.links.wallet).host }).click()
       await phone.page.waitForURL(`${demo.links.wallet}#*`)
       await phone.page.goto(await shell('dcann grant approve --yes "$1"', phone.page.url())) // the holder's wallet is the command line

@@ -86,7 +86,7 @@ test('a first yes, a sign-in and a second company stay within their taps, screen
   ])
   const phone = await newPhone({ synced: true })
   const { tap, count } = await meter(phone)
-  const signInLink = phone.page.getByRole('link', { name: 'Sign in with your passport' })
+  const signInLink = phone.page.getByRole('link', { name: 'Sign in with your data passport' })
   const waitForApp = () => phone.page.getByText('ada@example.org"').waitFor()
 
   /** Runs a task, checks its counts against the limits, and returns all text that was shown. */
@@ -106,7 +106,7 @@ test('a first yes, a sign-in and a second company stay within their taps, screen
     shop,
     { taps: 3, screens: 3, ceremonies: 2, words: 250 },
     async () => {
-      await tap(signInLink, () => waitForScreen(phone, 'Sign in with your passport'))
+      await tap(signInLink, () => waitForScreen(phone, 'Sign in with your data passport'))
       await tap(button(phone, 'Test Wallet'), () =>
         waitForScreen(phone, msg('request.title', { company: 'Bike Shop' })),
       )
@@ -143,7 +143,7 @@ test('a first yes, a sign-in and a second company stay within their taps, screen
   )
 
   await assertWithinLimits('a new company', club, { taps: 4, screens: 3, ceremonies: 1, words: 215 }, async () => {
-    await tap(signInLink, () => waitForScreen(phone, 'Sign in with your passport'))
+    await tap(signInLink, () => waitForScreen(phone, 'Sign in with your data passport'))
     await tap(button(phone, 'Test Wallet'), () => waitForScreen(phone, msg('login.title', { company: 'Film Club' })))
     await tap(button(phone, msg('login.yes')), () =>
       Promise.all([waitForText(phone, 'Ada Example'), waitForText(phone, 'ada@example.org')]),
@@ -477,7 +477,7 @@ test('the first yes in Firefox', async (t) => {
   await suggestVaultOne(t)
   const app = await startApplication(t, 'Fox Shop')
   await browser.goto(app)
-  await browser.press('Sign in with your passport')
+  await browser.press('Sign in with your data passport')
   await browser.press('Test Wallet')
   await browser.fill('name', 'Ada Example')
   await browser.fill('email', 'ada@example.org')

@@ -20,7 +20,7 @@ var Kind = server.Kind{Name: "connector", Organisation: "company", HTTP: "127.0.
 func NewCommand(a *program.Session) *cobra.Command {
 	c := serving.Command(Kind, a, &cobra.Command{
 		Use:   "connector --config FILE",
-		Short: `give your web application "Sign in with your passport", an API and webhooks`,
+		Short: `give your web application "Sign in with your data passport", an API and webhooks`,
 		Long: `Runs a connector, which gives your applications an OpenID Connect provider, a REST API for customer
 data, and Standard Webhooks. The applications need no DCANN code. The connector stores grants and
 events, but no customer data.

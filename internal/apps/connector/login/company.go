@@ -1,0 +1,42 @@
+package login
+
+import (
+	"context"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/resolver"
+)
+
+// identityTimeout limits how long a page waits for the company's record. The page also works without it.
+const identityTimeout = 2 * time.Second
+
+// identity is what the pages show of the company. It comes from the verified record, and never from a request.
+type identity struct{ Name, Domain string }
+
+// URL returns the home page of the registered domain.
+func (i identity) URL() string {
+	if strings.HasPrefix(i.Domain, "localhost:") { // only test countries allow this
+		return "http://" + i.Domain + "/"
+	}
+	return "https://" + i.Domain + "/"
+}
+
+// refreshIdentity updates p.identity from the company's record, which is usually cached. During an outage the last identity
+// stays. A company that is not accredited has none, since nobody has checked its name and domain.
+func (p *Provider) refreshIdentity(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, identityTimeout)
+	defer cancel()
+
+	self := resolver.Party(p.config.Resolver.Find(ctx, string(p.config.ID), resolver.Query{RecordOnly: true}))
+	if self.Unproved != nil {
+		return
+	}
+
+	if self.Record == nil || self.Standing != registry.OrgActive || self.Epoch != p.config.Epoch {
+		p.identity.Store(nil)
+		return
+	}
+	p.identity.Store(&identity{Name: self.Record.Name, Domain: self.Record.Domain})
+}
