@@ -9,6 +9,7 @@ import (
 
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/internal/explorer"
+	"github.com/dcann/dcann/internal/explorer/apireference"
 	"github.com/dcann/dcann/internal/plumbing/limit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/resolver"
@@ -21,8 +22,8 @@ import (
 // explorerAnswers is how many records the explorer's resolver caches.
 const explorerAnswers = 1000
 
-// serveExplorer mounts the explorer on the API server of s. With a root zone, the explorer resolves the records of all
-// countries. Without a root zone, it resolves only this registry's records.
+// serveExplorer mounts the explorer and the API reference on the API server of s. With a root zone, the explorer resolves
+// the records of all countries. Without a root zone, it resolves only this registry's records.
 func (n *Node) serveExplorer(s *session) {
 	c := explorer.Config{
 		Trust:       ownLog{n, s},
@@ -30,7 +31,7 @@ func (n *Node) serveExplorer(s *session) {
 		Countries:   func() []registry.Country { return []registry.Country{n.Country()} },
 		OnlyCountry: n.Country,
 		Clients:     &limit.Clients{Proxies: n.config.TrustedProxies, LoopbackToo: n.config.LimitLoopback},
-		Basis:       "this node itself, which is no protection against its operator",
+		Basis:       "this node itself, which offers no protection against its operator",
 	}
 	if n.zone != nil {
 		c.Trust = n.zone.Follower
@@ -41,6 +42,7 @@ func (n *Node) serveExplorer(s *session) {
 	s.explored = resolver.New(c.Trust, resolver.Options{Cache: resolver.NewMemory(explorerAnswers), Backoff: true})
 	c.Resolver = s.explored
 	explorer.New(c).Mount(s.api)
+	apireference.Mount(s.api, apireference.Node)
 }
 
 // ownLog lets the explorer resolve against this node when there is no root zone. As a resolver.Trust, it trusts the

@@ -58,22 +58,22 @@ func TestExplorerOfANodeWithoutAZone(t *testing.T) {
 		{"/style.css", 200, "--accent"},
 		// An identifier is recognised in capitals, and with quotes and punctuation around it.
 		{"/record?id=" + url.QueryEscape(` "`+strings.ToUpper(string(op.ID))+`".`), 200, "This record has 1 operation;"},
-		{"/record?id=" + string(op.ID), 200, "No witness was demanded"},
-		{"/record?id=" + string(absent), 404, "proves that it never had"},
-		{"/record?id=" + strings.Replace(string(absent), ":xz:", ":fr:", 1), 404, "has no keys of FR"},
+		{"/record?id=" + string(op.ID), 200, "No witnesses were required"},
+		{"/record?id=" + string(absent), 404, "has never held a record"},
+		{"/record?id=" + strings.Replace(string(absent), ":xz:", ":fr:", 1), 404, "have the keys for FR"},
 		// The visitor's input is escaped.
 		{"/record?id=" + url.QueryEscape(`"><script>`), 200, `value="&#34;&gt;&lt;script&gt;"`},
 		{"/record?id=" + string(op.ID), 200, "Operation 0: create"},
 		{"/record?id=" + string(op.ID), 200, `href="../v1/records/` + string(op.ID) + `/jwks"`},
 		// A fragment of an identifier is an error. Other text is searched for as a name.
-		{"/record?id=" + string(op.ID)[:40], 400, "Not an identifier"},
-		{"/record?id=" + string(op.ID)[13:50], 400, "Not an identifier"},
-		{"/record?id=Alice", 200, "None was found"},
-		{"/log?country=xz", 200, "nobody but the operator"},
-		{"/log?country=fr", 404, "No such country"},
-		{"/organisations?country=xz", 200, "The registry lists none."},
-		{"/organisations?country=xz&name=" + url.QueryEscape("<b>"), 200, "lists none with such a name"},
-		{"/nothing/here", 404, "No such page"},
+		{"/record?id=" + string(op.ID)[:40], 400, "Invalid identifier"},
+		{"/record?id=" + string(op.ID)[13:50], 400, "Invalid identifier"},
+		{"/record?id=Alice", 200, "No results"},
+		{"/log?country=xz", 200, "only the operator vouches"},
+		{"/log?country=fr", 404, "Country not found"},
+		{"/organisations?country=xz", 200, "lists no accredited organisations"},
+		{"/organisations?country=xz&name=" + url.QueryEscape("<b>"), 200, "No accredited organisations match"},
+		{"/nothing/here", 404, "Page not found"},
 	} {
 		status, page := r.explore(t, c.route, c.want)
 		if status != c.status || strings.Contains(page, "<script") || strings.Contains(page, `"<b>`) {

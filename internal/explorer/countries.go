@@ -68,16 +68,16 @@ func (e *Explorer) healthOf(ctx context.Context, c country) health {
 		p, _, err := e.config.Resolver.Inspect(ctx, c.Code)
 		switch {
 		case err == nil:
-			return health{"good", "Responding", "Its answers are proved.", p}
+			return health{"good", "Responding", "Its responses are verified.", p}
 		case c.Period.Status == federation.Left:
-			return health{Tone: "plain", Label: "Has left", Sentence: "It is no longer part of the network."}
+			return health{Tone: "plain", Label: "Left the network", Sentence: "This country is no longer part of the network."}
 		case errors.Is(err, resolver.Suspended):
-			return health{Tone: "danger", Label: "Suspended", Sentence: "The board has suspended it. Its answers do not count."}
+			return health{Tone: "danger", Label: "Suspended", Sentence: "The federation's board has suspended this registry, so its responses are rejected."}
 		case errors.Is(err, resolver.Unverifiable):
-			return health{Tone: "danger", Label: "Unverifiable", Sentence: "It answers with a wrong proof. Its answers are refused."}
+			return health{Tone: "danger", Label: "Unverifiable", Sentence: "This registry is sending invalid proofs, so its responses are rejected."}
 		}
 		return health{Tone: "warning", Label: "No recent proof",
-			Sentence: "Its nodes do not answer, or its newest checkpoint is old or lacks the signatures of its witnesses."}
+			Sentence: "Either its nodes aren't responding, or its latest checkpoint is too old or is missing witness signatures."}
 	})
 }
 

@@ -74,9 +74,11 @@ var files embed.FS
 var pages = template.Must(template.New("").Funcs(Words).ParseFS(files, "pages/*.html"))
 
 // ServeStyle answers with the style sheet of the pages.
-func ServeStyle(w http.ResponseWriter, r *http.Request) {
+func ServeStyle(w http.ResponseWriter, r *http.Request) { serveFile(w, r, "pages/style.css") }
+
+func serveFile(w http.ResponseWriter, r *http.Request, name string) {
 	w.Header().Set("Cache-Control", "max-age=3600")
-	http.ServeFileFS(caching.OffForErrors(w), r, files, "pages/style.css")
+	http.ServeFileFS(caching.OffForErrors(w), r, files, name)
 }
 
 // page is what a template gets.
@@ -139,6 +141,9 @@ func (e *Explorer) serve(w http.ResponseWriter, r *http.Request) error {
 	case route == "style.css":
 		ServeStyle(w, r)
 		return nil
+	case route == "home.js": // for the server's home page, which also uses the style sheet
+		serveFile(w, r, "pages/home.js")
+		return nil
 	}
 
 	ctx, cancel := context.WithTimeout(r.Context(), deadline)
@@ -167,9 +172,9 @@ func (e visit) page(ctx context.Context, route string, r *http.Request) page {
 		p.Typed = q.Get("id")
 		return p
 	case route != "log" && route != "organisations":
-		return message(http.StatusNotFound, "No such page", "The explorer has no page with this address.")
+		return message(http.StatusNotFound, "Page not found", "There is no page at this address.")
 	case !known:
-		return message(http.StatusNotFound, "No such country", "This server knows no country with this code.")
+		return message(http.StatusNotFound, "Country not found", "This server doesn't cover a country with this code.")
 	case route == "log":
 		return e.log(ctx, c)
 	}
@@ -179,7 +184,7 @@ func (e visit) page(ctx context.Context, route string, r *http.Request) page {
 // basis names where the keys of registries and witnesses come from.
 func (e *Explorer) basis() string {
 	if e.config.Zone() != nil {
-		return "the root zone, which the board has signed"
+		return "the root zone, the list of countries signed by the federation's board"
 	}
 	return e.config.Basis
 }

@@ -1,9 +1,11 @@
 package explorer
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/http"
+	"slices"
 	"sync"
 	"time"
 
@@ -25,7 +27,7 @@ const (
 	scanTime = 2 * time.Second // for a list at one node; the proofs need the rest of the deadline
 )
 
-var notAName = message(http.StatusBadRequest, "Not a name", "No organisation can have this name. Type how its name begins.")
+var notAName = message(http.StatusBadRequest, "Invalid search", "Enter the start of an organisation's name, its domain or its LEI.")
 
 // listing is a page of one country's accredited organisations. The list is a node's word, and each row is proved.
 // So a node can leave an organisation out, but cannot add or alter one.
@@ -35,6 +37,7 @@ type listing struct {
 	Proved     []*resolver.Result
 	Unproved   int
 	Unfinished bool // the search has stopped before the page was full
+	Truncated  bool // the search by domain or LEI has stopped early
 }
 
 // organisations shows the accredited organisations of one country.
@@ -50,15 +53,15 @@ func (e visit) organisations(ctx context.Context, c country, name, after string)
 	case errors.Is(err, registry.Invalid):
 		return notAName
 	case err != nil:
-		return message(http.StatusServiceUnavailable, "No list now", e.unproved(ctx, c))
+		return message(http.StatusServiceUnavailable, "List unavailable", e.unproved(ctx, c))
 	}
-	return page{template: "organisations", Title: "Accredited in " + countryName(c.Code), Content: found}
+	return page{template: "organisations", Title: "Accredited organisations in " + countryName(c.Code), Content: found}
 }
 
-// search shows the accredited organisations of all countries whose names begin with name. It names the countries that it could
-// not search.
+// search shows the accredited organisations of all countries whose names begin with name, or that have it as their domain
+// or LEI. It names the countries that it could not search.
 func (e visit) search(ctx context.Context, name string) page {
-	// Each registry gets one question, so that counts once. Otherwise a large federation would use up a budget in one search.
+	// A search counts once for all registries. Otherwise a large federation would use up a budget in one search.
 	if e.ask("") != nil {
 		return busy
 	}
@@ -78,12 +81,12 @@ func (e visit) search(ctx context.Context, name string) page {
 	for i, l := range listings {
 		if errs[i] != nil {
 			content.Failed = append(content.Failed, l)
-		} else if len(l.Proved) > 0 || l.Unproved > 0 || l.Next != "" {
+		} else if len(l.Proved) > 0 || l.Unproved > 0 || l.Next != "" || l.Truncated {
 			content.Found = append(content.Found, l)
 		}
 	}
 
-	p := page{template: "search", Title: "Organisations", Content: content}
+	p := page{template: "search", Title: "Search results", Content: content}
 	switch err := errors.Join(errs...); {
 	case content.Found != nil:
 	case errors.Is(err, errBusy):
@@ -100,8 +103,14 @@ func (e visit) search(ctx context.Context, name string) page {
 func (e visit) list(ctx context.Context, c country, q wire.OrganisationQuery) (listing, error) {
 	l := listing{country: c, Name: q.Name}
 	q.Status = registry.OrgActive
-	var listed wire.OrganisationPage
+	var exact, listed wire.OrganisationPage
 	err := e.atANode(ctx, c, func(node *client.Client, _ resolver.Registry) (err error) {
+		if q.After == "" {
+			exact, err = e.scanExact(ctx, node, q.Name)
+			if err != nil {
+				return err
+			}
+		}
 		listed, err = e.scan(ctx, node, q)
 		return err
 	})
@@ -109,12 +118,20 @@ func (e visit) list(ctx context.Context, c country, q wire.OrganisationQuery) (l
 		return l, err
 	}
 
-	found := make([]*resolver.Result, len(listed.Organisations))
+	claimed := exact.Organisations
+	for _, o := range listed.Organisations {
+		isExact := slices.ContainsFunc(exact.Organisations, func(other wire.Record) bool { return other.ID == o.ID })
+		if !isExact {
+			claimed = append(claimed, o)
+		}
+	}
+
+	found := make([]*resolver.Result, len(claimed))
 	var work errgroup.Group
 	work.SetLimit(proofsAtOnce)
 	for i := range found {
 		work.Go(func() (err error) {
-			found[i], err = e.prove(ctx, listed.Organisations[i])
+			found[i], err = e.prove(ctx, claimed[i])
 			return err
 		})
 	}
@@ -130,8 +147,22 @@ func (e visit) list(ctx context.Context, c country, q wire.OrganisationQuery) (l
 		}
 	}
 	l.Next = listed.Next
-	l.Unfinished = l.Next != "" && len(found) < q.Limit
+	l.Unfinished = l.Next != "" && len(listed.Organisations) < q.Limit
+	l.Truncated = exact.Next != ""
 	return l, nil
+}
+
+// scanExact returns the organisations that have a visitor's text as their domain or LEI. Next is not empty if there may be more.
+func (e visit) scanExact(ctx context.Context, node *client.Client, typed string) (found wire.OrganisationPage, _ error) {
+	for _, q := range exactQueries(typed) {
+		page, err := e.scan(ctx, node, q)
+		if err != nil {
+			return found, err
+		}
+		found.Organisations = append(found.Organisations, page.Organisations...)
+		found.Next = cmp.Or(found.Next, page.Next)
+	}
+	return found, nil
 }
 
 // scan reads a node's list until it has q.Limit organisations. Each page after the first counts against the visitor's budget.

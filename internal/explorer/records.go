@@ -27,6 +27,7 @@ type recordPage struct {
 	Basis     string
 	Providers map[registry.ID]string // names
 	History   *history               // nil if it cannot be proved now
+	Standing  *orgStatus             // nil unless the record is an organisation's
 
 	DocumentURL, JWKSetURL string
 }
@@ -34,32 +35,33 @@ type recordPage struct {
 // unproved says why a country gives no answer.
 func (e *Explorer) unproved(ctx context.Context, c country) string {
 	if h := e.healthOf(ctx, c); h.Tone != "good" {
-		return "The registry of " + countryName(c.Code) + " gives no answer that counts. " + h.Sentence
+		return "The registry of " + countryName(c.Code) + " can't be used right now. " + h.Sentence
 	}
-	return "The registry of " + countryName(c.Code) + " does not answer. Try again later."
+	return "We can't reach the registry of " + countryName(c.Code) + ". Try again later."
 }
 
-// find answers the search field, which takes an identifier or the name of an organisation.
+// find answers the search field, which takes an identifier, or an organisation's name, domain or LEI.
 func (e visit) find(ctx context.Context, typed, before string) page {
 	id, err := input.ID(typed)
 	if err == nil {
-		return e.lookUp(ctx, id, before)
+		return e.lookUp(ctx, id, before, false)
 	}
 
 	// A mistyped identifier is not sent to all countries as a name.
 	name := input.Trim(typed)
 	if name == "" || partOfID.MatchString(name) {
-		return message(http.StatusBadRequest, "Not an identifier",
-			"An identifier begins with did:dcann: and has 69 characters. ("+err.Error()+")")
+		return message(http.StatusBadRequest, "Invalid identifier",
+			"An identifier starts with did:dcann: and is 69 characters long. ("+err.Error()+")")
 	}
 	return e.search(ctx, name)
 }
 
 var partOfID = regexp.MustCompile(`(?i)\b(did:|dcann:|bciq[a-z2-7]{4})`)
 
-// lookUp shows one record, or its absence, with what the proof says. before selects a page of its history.
-func (e visit) lookUp(ctx context.Context, id registry.ID, before string) page {
-	r, err := e.config.Resolver.Find(ctx, string(id), resolver.Query{Miss: e.ask})
+// lookUp shows one record, or its absence, with what the proof says. before selects a page of its history. fresh
+// bypasses the resolver's cache.
+func (e visit) lookUp(ctx context.Context, id registry.ID, before string, fresh bool) page {
+	r, err := e.config.Resolver.Find(ctx, string(id), resolver.Query{Miss: e.ask, Fresh: fresh})
 	status := http.StatusOK
 	if refusal, ok := errors.AsType[*resolver.Error](err); ok && refusal.Result != nil {
 		r = refusal.Result
@@ -74,15 +76,15 @@ func (e visit) lookUp(ctx context.Context, id registry.ID, before string) page {
 	case errors.Is(err, errBusy):
 		return busy
 	case err != nil && !known && e.config.Zone() != nil:
-		return message(http.StatusNotFound, "Not in the network",
-			"The root zone does not list "+countryName(id.Country())+", so nothing of this identifier can be proved.")
+		return message(http.StatusNotFound, "Country not in the network",
+			"The root zone does not list "+countryName(id.Country())+", so this identifier can't be verified.")
 	case err != nil && !known:
-		return message(http.StatusNotFound, "Another country",
-			"This server has no keys of "+countryName(id.Country())+", so it cannot prove anything of this identifier.")
+		return message(http.StatusNotFound, "Country not covered",
+			"This server doesn't have the keys for "+countryName(id.Country())+", so it can't verify this identifier.")
 	case errors.Is(err, resolver.Unverifiable):
-		return message(http.StatusBadGateway, "A wrong proof", "The registry's answer for this identifier does not verify, so it is not shown.")
+		return message(http.StatusBadGateway, "Verification failed", "The registry sent an invalid proof, so this record isn't shown.")
 	case err != nil:
-		return message(http.StatusServiceUnavailable, "No proof now", e.unproved(ctx, c))
+		return message(http.StatusServiceUnavailable, "Record unavailable", e.unproved(ctx, c))
 	}
 
 	if p, withheld := e.withheldPage(ctx, c, r); withheld {
@@ -90,7 +92,7 @@ func (e visit) lookUp(ctx context.Context, id registry.ID, before string) page {
 	}
 
 	home, _ := proof.SplitOrigin(r.Proof.Origin)
-	content := recordPage{Result: r, Asked: id, Home: home, Basis: e.basis()}
+	content := recordPage{Result: r, Asked: id, Home: home, Basis: e.basis(), Standing: statusOf(r)}
 	if r.Record != nil {
 		base := e.baseURL(ctx, home)
 		// A browser would download the default media type, instead of showing it.
@@ -98,7 +100,10 @@ func (e visit) lookUp(ctx context.Context, id registry.ID, before string) page {
 		content.JWKSetURL = base + wire.PathRecords + string(id) + wire.SuffixJWKS
 	}
 	if r.Head != "" && !r.Proof.Stale {
-		content.History, _ = e.historyOf(ctx, r, home, before) // the page says that it is missing
+		content.History, err = e.historyOf(ctx, r, home, before) // after an error, the page says that the history is missing
+		if errors.Is(err, errOutdated) && !fresh {
+			return e.lookUp(ctx, id, before, true)
+		}
 	}
 	content.Providers = e.providerNames(ctx, r.Strands)
 	return page{template: "record", status: status, Title: titleOf(r), Content: content}
@@ -150,11 +155,11 @@ func (p recordPage) Stolen(k registry.Key) bool {
 func titleOf(r *resolver.Result) string {
 	switch record := r.Content(); {
 	case r.Status == "":
-		return "No such record"
+		return "Record not found"
 	case record != nil && record.Name != "":
 		return record.Name
 	case r.Kind == registry.Organisation:
-		return "An organisation"
+		return "Organisation"
 	}
-	return "A data passport"
+	return "Data passport"
 }

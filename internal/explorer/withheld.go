@@ -19,8 +19,8 @@ type orders struct {
 // withheldRecord is all that is shown of a withheld organisation.
 type withheldRecord struct {
 	ID        registry.ID
-	Status    registry.OrgStatus
-	Reference string // empty if the registry could not be asked
+	Status    orgStatus // without a reason
+	Reference string    // empty if the registry could not be asked
 }
 
 // withheldPage returns the page that replaces an organisation's, if its registry withholds it. The registry's word counts only
@@ -30,16 +30,16 @@ func (e *Explorer) withheldPage(ctx context.Context, c country, r *resolver.Resu
 		return page{}, false
 	}
 
-	content := withheldRecord{ID: r.ID, Status: r.Organisation.Status}
+	content := withheldRecord{ID: r.ID, Status: decided(r.Organisation.Status, "")}
 	published := e.ordersOf(ctx, c)
 	if published.err != nil {
-		return page{template: "withheld", status: http.StatusServiceUnavailable, Title: "An organisation", Content: content}, true
+		return page{template: "withheld", status: http.StatusServiceUnavailable, Title: "Organisation", Content: content}, true
 	}
 
 	for _, w := range published.withheld {
 		if w.ID == r.ID {
 			content.Reference = w.Reference
-			return page{template: "withheld", Title: "A withheld organisation", Content: content}, true
+			return page{template: "withheld", Title: "Organisation details withheld", Content: content}, true
 		}
 	}
 	return page{}, false

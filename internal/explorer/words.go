@@ -21,13 +21,18 @@ var Words = template.FuncMap{
 	"purposes": func(iris []string) string { return labels(iris, dpv.Purpose) },
 	"bounds":   bounds,
 	"role": func(r registry.Role) string {
-		return cmp.Or(map[registry.Role]string{registry.RoleProvider: "vault", registry.RoleRecipient: "asks for data"}[r], string(r))
+		return cmp.Or(roleNames[r], string(r))
 	},
 	"use":  func(u registry.Use) string { return cmp.Or(keyUses[u], string(u)) },
 	"unix": func(seconds int64) time.Time { return time.Unix(seconds, 0) },
 	"when": when,
 	"at":   func(t wire.Time) string { return when(t.Millis().Time()) },
 	"next": func(n uint64) int64 { return int64(n) + 1 },
+}
+
+var roleNames = map[registry.Role]string{
+	registry.RoleProvider:  "vault provider",
+	registry.RoleRecipient: "data recipient",
 }
 
 var keyUses = map[registry.Use]string{
@@ -68,13 +73,13 @@ func bounds(b *registry.Bounds) string {
 	var all []string
 	days := func(d registry.Days) string { return count(int64(d), "day", "days") }
 	if b.Life > 0 {
-		all = append(all, "for "+days(b.Life))
+		all = append(all, "access for "+days(b.Life))
 	}
 	if !b.Frequency.IsZero() {
-		all = append(all, count(int64(b.Frequency.N), "access", "accesses")+" in "+days(b.Frequency.Per))
+		all = append(all, count(int64(b.Frequency.N), "access", "accesses")+" every "+days(b.Frequency.Per))
 	}
 	if b.Retention > 0 {
-		all = append(all, "kept for "+days(b.Retention))
+		all = append(all, "data kept for "+days(b.Retention))
 	}
 	return strings.Join(all, "; ")
 }

@@ -1170,7 +1170,10 @@ paths:
       tags: [node]
       operationId: getIndex
       x-dcann-resolver: also
-      summary: Links to the explorer and this file, and at a node to the registry's description
+      summary: The server's home page
+      description: |
+        Shows the server's health, and a node's country, role and log or a resolver's countries. The status is 200 even if the
+        server is not ready. It links to the explorer at `/explorer/`, and to a browsable form of this file at `/docs/`.
       responses:
         "200":
           description: A page for people

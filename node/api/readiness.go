@@ -19,16 +19,21 @@ type health struct {
 	err       error  // why the server is not ready
 }
 
+// report returns the JSON form of /readyz.
+func (h health) report() readiness.Report {
+	report := readiness.Report{Ready: h.err == nil, Warnings: h.warnings, Server: h.Server}
+	if h.err != nil {
+		report.Problem = strings.TrimPrefix(wire.ProblemOf(h.err).Detail, "not ready: ")
+	}
+	return report
+}
+
 // writeHealth answers GET /readyz.
 func writeHealth(c echo.Context, h health) error {
 	switch {
 	case readiness.Requested(c.Request()):
-		report := readiness.Report{Ready: h.err == nil, Warnings: h.warnings, Server: h.Server}
-		if h.err != nil {
-			report.Problem = strings.TrimPrefix(wire.ProblemOf(h.err).Detail, "not ready: ")
-		}
 		setCommonHeaders(c.Response().Header())
-		report.Write(c.Response())
+		h.report().Write(c.Response())
 		return nil
 	case h.err != nil:
 		return h.err
@@ -38,17 +43,19 @@ func writeHealth(c echo.Context, h health) error {
 	return writeText(c, "ok\n")
 }
 
-// registerReadiness registers /readyz.
-func (s *Server) registerReadiness(ready func() health) {
-	check := func() health {
-		h := ready()
-		h.Version = s.config.Version
-		if s.config.Stopping != nil && s.config.Stopping() {
-			h.err = notReady(listener.ErrStopping)
-		}
-		return h
+// checkHealth returns what /readyz and the home page report.
+func (s *Server) checkHealth() health {
+	h := s.ready()
+	h.Version = s.config.Version
+	if s.config.Stopping != nil && s.config.Stopping() {
+		h.err = notReady(listener.ErrStopping)
 	}
-	probe := func(c echo.Context) error { return writeHealth(c, check()) }
+	return h
+}
+
+// registerReadiness registers /readyz.
+func (s *Server) registerReadiness() {
+	probe := func(c echo.Context) error { return writeHealth(c, s.checkHealth()) }
 	rt := s.route([]string{http.MethodGet, http.MethodHead}, wire.PathReady, probe)
 	rt.unlimited = true
 
@@ -60,7 +67,7 @@ func (s *Server) registerReadiness(ready func() health) {
 		}
 
 		describeRequest(c, rt)
-		if err := check().err; err != nil {
+		if err := s.checkHealth().err; err != nil {
 			s.reply(c, rt, err)
 			return nil
 		}

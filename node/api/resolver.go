@@ -36,6 +36,9 @@ type ResolverConfig struct {
 	// Role is what the JSON form of /readyz calls the server. Default "resolver".
 	Role string
 
+	// Countries returns the countries that the home page lists. It may be nil.
+	Countries func(context.Context) []registry.Country
+
 	// Deadline is the timeout for the lookup of one identifier at the registries. In a batch, it is how long the identifier's
 	// country may send nothing.
 	Deadline time.Duration
@@ -73,7 +76,7 @@ func NewResolver(config Config, rc ResolverConfig, log *slog.Logger) (*Server, e
 	s.metrics.inUse("lines", func() float64 { return 0 }) // a resolver takes no writes, but has the metrics of a node
 
 	s.route([]string{http.MethodGet, http.MethodHead}, wire.PathRecords+":did"+wire.SuffixBundle, p.bundle).vary = valueVaryCoding
-	s.registerIndex("resolver")
+	s.registerIndex(p.index)
 	for _, path := range []string{"/v1/*", wire.PathRecords + ":did/*"} {
 		s.echo.RouteNotFound(path, func(echo.Context) error {
 			return &httpError{problem: wire.BlankProblem(http.StatusNotFound, "a resolver serves only the paths that "+

@@ -19,6 +19,7 @@ type Server struct {
 	resolves *resolveHandlers
 	writes   *writeHandlers // nil in a resolver
 	events   *eventHandlers // nil in a resolver
+	ready    func() health
 	closing  sync.Once
 }
 
@@ -46,7 +47,8 @@ func newBase(shared *sharedState, from recordSource, ready func() health) (*Serv
 		return nil, err
 	}
 	s := &Server{router: newRouter(shared, from.asOf), resolves: &resolveHandlers{sharedState: shared, records: from, cache: cache}}
-	s.registerReads(ready)
+	s.ready = ready
+	s.registerReads()
 	go shared.throttle.watch()
 	return s, nil
 }
@@ -75,7 +77,7 @@ func (s *Server) Close() {
 
 // registerReads registers the routes of both nodes and resolvers (DESIGN 12). Every route with GET also has HEAD. A route's
 // field vary is the header Vary of its errors, and unlimited exempts it from the limits on requests and memory.
-func (s *Server) registerReads(ready func() health) {
+func (s *Server) registerReads() {
 	get := []string{http.MethodGet, http.MethodHead}
 	post := []string{http.MethodPost}
 
@@ -91,7 +93,7 @@ func (s *Server) registerReads(ready func() health) {
 	s.route(get, wire.PathTerms, s.resolves.static("text/html; charset=utf-8", termsPage))
 	s.route(get, wire.PathContext, s.resolves.static(wire.TypeJSONLD, []byte(contextFile)))
 	s.route(get, wire.PathLive, s.live).unlimited = true
-	s.registerReadiness(ready)
+	s.registerReadiness()
 	metrics := s.route(get, wire.PathMetrics, s.serveMetrics())
 	metrics.unlimited = true
 	metrics.vary = valueVaryBoth
@@ -129,5 +131,5 @@ func (s *Server) register(local *localState) {
 	s.route(get, wire.PathEvents+wire.SuffixJSON, s.events.eventsAsJSON).vary = valueVaryCoding
 	s.route(get, wire.PathOrganisations, records.organisations).vary = valueVaryCoding
 	s.route(get, wire.PathRegistry, status.registry)
-	s.registerIndex("registry")
+	s.registerIndex(status.index)
 }

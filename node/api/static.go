@@ -1,9 +1,7 @@
 package api
 
 import (
-	"bytes"
 	_ "embed"
-	"html/template"
 	"net/http"
 
 	"github.com/labstack/echo/v4"
@@ -17,21 +15,6 @@ import (
 //
 //go:embed ns.html
 var termsPage []byte
-
-// indexTemplate is the answer to GET /. Its links are relative, because a proxy may put the server under a path.
-//
-//go:embed index.html
-var indexTemplate string
-
-// registerIndex registers the page at /, which leads to the explorer. role is "registry" or "resolver".
-func (s *Server) registerIndex(role string) {
-	content := struct{ Role, Contact string }{role, s.config.Contact}
-	var page bytes.Buffer
-	if err := template.Must(template.New("index").Parse(indexTemplate)).Execute(&page, content); err != nil {
-		panic(err) // a bug in the embedded file
-	}
-	s.route([]string{http.MethodGet, http.MethodHead}, "/", s.resolves.static("text/html; charset=utf-8", page.Bytes()))
-}
 
 // contextFile is the JSON-LD context of the terms, as a file.
 const contextFile = `{"@context":` + wire.ContextTerms + "}\n"

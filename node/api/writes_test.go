@@ -329,6 +329,13 @@ func TestConsistencyLevels(t *testing.T) {
 		}
 		f.get(wire.PathLive).want(t, 200)
 
+		// The home page shows the reason as text, and still has the status 200.
+		cl.ready = errors.New("<b>no leader</b>\u200f")
+		home := string(f.get("/").want(t, 200).body)
+		if !strings.Contains(home, "Not ready") || !strings.Contains(home, "&lt;b&gt;no leader&lt;/b&gt;\u200f</bdi>") {
+			t.Errorf("the home page of an unhealthy node lacks its state or the reason:\n%s", home)
+		}
+
 		// Repeated probes do not flood the log.
 		if lines := strings.Count(f.log.String(), "route="+wire.PathReady); lines != 1 {
 			t.Errorf("two failed probes left %d lines in the log, want 1", lines)

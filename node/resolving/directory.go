@@ -63,17 +63,19 @@ func (s *Server) Countries(ctx context.Context) (all []Country) {
 	return all
 }
 
+func (s *Server) countryCodes(ctx context.Context) (codes []registry.Country) {
+	for _, c := range s.Countries(ctx) {
+		codes = append(codes, c.Code)
+	}
+	return codes
+}
+
 // serveExplorer adds the routes of the explorer, a web page for looking records up.
 func (s *Server) serveExplorer(trust resolver.Trust, transport http.RoundTripper) {
 	c := explorer.Config{Resolver: s.resolver, Trust: trust, Transport: transport, Basis: "this resolver's trust file",
-		Clients: &limit.Clients{Proxies: s.config.HTTP.TrustedProxies, LoopbackToo: s.config.HTTP.LimitLoopback},
-		Zone:    func() *federation.Zone { return nil },
-		Countries: func() (codes []registry.Country) {
-			for _, c := range s.Countries(context.Background()) {
-				codes = append(codes, c.Code)
-			}
-			return codes
-		}}
+		Clients:   &limit.Clients{Proxies: s.config.HTTP.TrustedProxies, LoopbackToo: s.config.HTTP.LimitLoopback},
+		Zone:      func() *federation.Zone { return nil },
+		Countries: func() []registry.Country { return s.countryCodes(context.Background()) }}
 	if s.zone != nil {
 		c.Zone = s.zone.Zone
 	}

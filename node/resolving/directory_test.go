@@ -90,7 +90,7 @@ func TestListsAreWholeOrSaySo(t *testing.T) {
 
 		page := explore(s, "organisations?country="+string(country.Code))
 		warns := strings.Contains(page, "This list is incomplete")
-		if strings.Count(page, "record?id=") != test.vaults || warns == test.complete || strings.Contains(page, "lists none") {
+		if strings.Count(page, "record?id=") != test.vaults || warns == test.complete || strings.Contains(page, "lists no accredited") {
 			t.Errorf("%+v: the explorer shows\n%s", test, page)
 		}
 	}

@@ -153,7 +153,7 @@ func Open(c Config, log *slog.Logger) (s *Server, err error) {
 			Help: "Files with evidence against a log."}, func() float64 { return float64(s.evidence()) }))
 
 	s.api, err = api.NewResolver(c.HTTP, api.ResolverConfig{Resolver: s.resolver, Health: s.health, Deadline: c.Deadline,
-		MissesPerSecond: c.MissesPerSecond, Role: c.Role}, log)
+		MissesPerSecond: c.MissesPerSecond, Role: c.Role, Countries: s.countryCodes}, log)
 	if err != nil {
 		s.resolver.Close()
 		return nil, errors.Join(err, s.store.db.Close())

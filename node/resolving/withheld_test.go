@@ -13,6 +13,9 @@ import (
 // The registry claims to withhold its vault and its passport. The explorer follows that only for a proved suspension or revocation.
 func TestExplorerHidesWithheldOrganisation(t *testing.T) {
 	const reference = "case &lt;12&gt;"
+	labels := map[registry.OrgStatus]string{
+		registry.OrgActive: "Accredited", registry.OrgSuspended: "Suspended", registry.OrgRevoked: "Revoked",
+	}
 	for name, test := range map[string]struct {
 		status          registry.OrgStatus
 		listed, answers bool
@@ -47,8 +50,11 @@ func TestExplorerHidesWithheldOrganisation(t *testing.T) {
 
 			page := explore(s, "record?id="+string(r.Vault))
 			hidden := !strings.Contains(page, r.Head(r.Vault).Record.Name)
-			if hidden != test.hidden || !strings.Contains(page, test.want) || !strings.Contains(page, string(test.status)) {
+			if hidden != test.hidden || !strings.Contains(page, test.want) || !strings.Contains(page, ">"+labels[test.status]+"<") {
 				t.Errorf("want %+v, got\n%s", test, page)
+			}
+			if showsDecisions := strings.Contains(page, "Registry decision"); showsDecisions == test.hidden {
+				t.Errorf("decisions shown: got %v, want them unless the organisation is withheld:\n%s", showsDecisions, page)
 			}
 			if page := explore(s, "record?id="+string(r.Alice)); !strings.Contains(page, "Public strands") {
 				t.Errorf("the passport is not shown:\n%s", page)

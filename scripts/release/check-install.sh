@@ -48,6 +48,7 @@ check_archive() {
     grep -qF "pkg:golang/$module@${release/+/%2B}" ./*.cdx.json
     grep -qF "$module $release (" /usr/local/share/doc/dcann/copyright
   done </run/modules
+  grep -qF 'SmartBear Software' /usr/local/share/doc/dcann/copyright # Swagger UI's notice
   story
   block Remove 3
   [ -z "$(find /usr/local/bin /usr/local/share -type f -path '*dcann*')" ]

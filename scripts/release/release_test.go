@@ -146,6 +146,16 @@ func TestReleaseCarriesEveryPage(t *testing.T) {
 	}
 }
 
+func TestSwaggerUIHasItsNotices(t *testing.T) {
+	var c component
+	if err := c.readNotices([]string{filepath.Join("../..", swaggerUI)}); err != nil {
+		t.Fatal(err)
+	}
+	if got := strings.Join(c.licences, " "); !strings.Contains(got, "Apache-2.0") || !strings.Contains(got, "MIT") {
+		t.Errorf("got the licences %s, want Apache-2.0, and MIT for its libraries", got)
+	}
+}
+
 func TestModuleWithoutLicenceIsRefused(t *testing.T) {
 	dir := t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, "LICENSE"), []byte("All rights reserved.\n"), 0o644); err != nil {

@@ -69,7 +69,13 @@ func (r *release) components(t target) ([]component, error) {
 	if err != nil {
 		return nil, err
 	}
-	return append(all, embedded...), nil
+	all = append(all, embedded...)
+
+	swagger, err := r.swaggerComponent()
+	if err != nil {
+		return nil, err
+	}
+	return append(all, swagger), nil
 }
 
 func (c *component) readNotices(dirs []string) error {

@@ -12,6 +12,7 @@ import (
 const (
 	pageLock      = "scripts/noble/package-lock.json"
 	pageLibraries = "internal/apps/webwallet/page/lib" // has their licence
+	swaggerUI     = "internal/explorer/apireference/swagger-ui"
 )
 
 // pageComponents returns the npm packages that the program embeds in the browser wallet's page.
@@ -44,4 +45,16 @@ func (r *release) pageComponents() ([]component, error) {
 		all = append(all, c)
 	}
 	return all, nil
+}
+
+// swaggerComponent returns Swagger UI, which the program embeds in the API reference through a Go module.
+func (r *release) swaggerComponent() (component, error) {
+	version, err := os.ReadFile(r.source(swaggerUI + "/VERSION"))
+	if err != nil {
+		return component{}, err
+	}
+
+	c := component{path: "swagger-ui", version: strings.TrimSpace(string(version)), npm: true}
+	err = c.readNotices([]string{r.source(swaggerUI)})
+	return c, err
 }

@@ -93,6 +93,8 @@ func TestHostServesOnlyItsNamesAndPaths(t *testing.T) {
 		{public, "10.0.0.1/metrics", 200},
 		{public, "wallet.example/ns", 404},
 		{public, "wallet.example/explorer/", 404},
+		{public, "wallet.example/docs/", 404},
+		{public, "wallet.example/docs/swagger-ui-bundle.js", 404},
 		{public, "wallet.example/page/", 404},
 		{public, "wallet.example/page/package.json", 404},
 		{public, "wallet.example/page/../host.go", 404},

@@ -29,6 +29,16 @@ func Is(status registry.OrgStatus, reason string) bool {
 	return declined
 }
 
+// Explanation returns the operator's own words in a status's reason: the whole reason, unless the status is a decline.
+func Explanation(status registry.OrgStatus, reason string) string {
+	if !Is(status, reason) {
+		return reason
+	}
+
+	_, explanation, _ := strings.Cut(reason, ":")
+	return strings.TrimSpace(explanation)
+}
+
 // Reapplied reports whether a declined organisation has changed its record since. head is the seq of its newest operation.
 func Reapplied(status registry.OrgStatus, reason string, head uint64) bool {
 	seq, declined := parse(status, reason)

@@ -14,7 +14,12 @@ import (
 func TestIndexPageOfANode(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
-		expectIndexLinks(t, address, "explorer/style.css", "explorer/", "openapi.yaml", ".well-known/dcann-registry")
+		newPerson(t, address).mustRun("trust", "--retry", "2m") // waits for the first checkpoint
+		expectIndexLinks(t, address, "explorer/style.css", "explorer/home.js", "explorer/", "docs/", "openapi.yaml",
+			".well-known/dcann-registry", "explorer/log?country=xz")
+		for _, want := range []string{"DCANN registry of XZ", ">leader<", ">Ready", "s ago"} {
+			browse(t, address+"/", nil, http.StatusOK, want)
+		}
 	})
 }
 
@@ -29,7 +34,8 @@ func TestIndexPageOfAResolver(t *testing.T) {
 			"--listen", address, "--min-free", "1MiB")
 		defer resolver.Stop(os.Interrupt)
 		p.mustRun("health", "--retry", "2m", "http://"+address)
-		expectIndexLinks(t, "http://"+address, "explorer/style.css", "explorer/", "openapi.yaml")
+		expectIndexLinks(t, "http://"+address, "explorer/style.css", "explorer/home.js", "explorer/", "docs/", "openapi.yaml",
+			"explorer/log?country=xz")
 	})
 }
 
@@ -50,7 +56,7 @@ func expectIndexLinks(t *testing.T, address string, want ...string) {
 	}
 
 	var links []string
-	for _, match := range regexp.MustCompile(`href="([^":]*)"`).FindAllStringSubmatch(get(""), -1) {
+	for _, match := range regexp.MustCompile(`(?:href|src)="([^":]*)"`).FindAllStringSubmatch(get(""), -1) {
 		links = append(links, match[1])
 		if strings.TrimSpace(get(match[1])) == "" {
 			t.Errorf("%s is empty", match[1])

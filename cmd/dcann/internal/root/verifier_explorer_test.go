@@ -3,6 +3,9 @@ package root
 import (
 	"io"
 	"net/http"
+	"net/url"
+	"regexp"
+	"strings"
 	"testing"
 
 	"github.com/dcann/dcann/internal/program"
@@ -36,9 +39,9 @@ func TestExplorerShowsKeysProvidersAndHistory(t *testing.T) {
 		for query, want := range map[string][]string{
 			passport: {"<b>grant-1</b>", "signs grants", "<bdi>Vault</bdi>", "<code>" + impostor, "!Impostor",
 				"Operation 3: update", "strands changed", "!diary", "../1.0/identifiers/" + passport},
-			p.id: {">retired ", ">stolen<", "key sign-2 declared stolen", "!Newest operations"},
+			p.id: {">retired ", ">stolen<", "key sign-2 declared stolen", "!Latest operations"},
 			// The page of the history before operation 2.
-			p.id + "&before=2": {"key sign-1 retired", "!Operation 2", "Newest operations"},
+			p.id + "&before=2": {"key sign-1 retired", "!Operation 2", "Latest operations"},
 			// A search for a part of a name, with a leading space.
 			"+vau": {"<bdi>Vault</bdi>", "!Impostor"},
 		} {
@@ -46,6 +49,82 @@ func TestExplorerShowsKeysProvidersAndHistory(t *testing.T) {
 			page := string(rogue.Must(io.ReadAll(answer.Body)))
 			answer.Body.Close()
 			commandResult{t: t, code: answer.StatusCode, stdout: page}.expect(http.StatusOK, want...)
+		}
+	})
+}
+
+// explore checks the explorer's page for a search text. A text after "!" must be absent. Tags count as one space.
+func (a *applicants) explore(typed string, want ...string) {
+	a.t.Helper()
+	page := browse(a.t, a.registryProxy.URL+"/explorer/record?id="+url.QueryEscape(typed), nil, http.StatusOK, "")
+	text := strings.Join(strings.Fields(regexp.MustCompile(`<[^>]*>`).ReplaceAllString(page, " ")), " ")
+	for _, part := range want {
+		part, absent := strings.CutPrefix(part, "!")
+		if strings.Contains(text, part) == absent {
+			a.t.Errorf("%s: has %q: got %v, want %v, in\n%s", typed, part, absent, !absent, text)
+		}
+	}
+}
+
+// Each page is opened right after a change, while the explorer's cache still has the version before it.
+func TestExplorerShowsOneStatusForAnOrganisation(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		const banner = "Not accredited."
+		a := newApplicants(t)
+		id := a.apply("Tax Office")
+		decide := func(status, reason string) {
+			a.mustRun("org", "status", "--accreditation-key", a.key, "--status", status, "--reason", reason, id)
+		}
+		expect := func(want ...string) {
+			t.Helper()
+			a.mustRun("prove", id) // waits until the log has the change
+			a.explore(id, append(want, "!Status active", "!declined at operation")...)
+		}
+		expect("Status Awaiting review Registry", banner, "(unverified)", "!Registry decision")
+
+		decide("declined", "no <b>papers</b>")
+		const reason = "no &lt;b&gt;papers&lt;/b&gt;"
+		expect("Status Declined Reason "+reason, banner)
+
+		// A reason stands only beside its own decision.
+		a.update(id, "--name", "Firm")
+		expect("Status Awaiting review Registry", banner, "Registry decision Declined", "Reason: "+reason+" Operation 0")
+		decide("active", "papers checked")
+		expect("Status Accredited Reason papers checked", "!"+banner, "!(unverified)", "Reason: papers checked Operation 1")
+		a.update(id, "--name", "Bank")
+		expect("Status Awaiting review Registry", banner, "Reason: papers checked Operation 1")
+
+		decide("suspended", "lost data")
+		expect("Status Suspended Reason lost data", banner)
+		decide("revoked", "forged papers")
+		expect("Status Revoked Reason forged papers", banner, "Reason: forged papers Registry decision Suspended")
+		a.mustRun("org", "deactivate", "--key", a.file("org.pem"), "--yes", id)
+		expect("Status Revoked Reason forged papers", banner)
+
+		id = a.apply("Short-lived")
+		decide("active", "papers checked")
+		a.mustRun("org", "deactivate", "--key", a.file("org.pem"), "--yes", id)
+		expect("Status Closed Registry", banner, "Registry decision Accredited")
+	})
+}
+
+func TestExplorerSearchesByDomainAndLEI(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		const lei = "529900T8BM49AURSDO55"
+		a := newApplicants(t)
+		a.setStatus(a.apply("Hotels Ltd", "--domain", "booking.com", "--lei", lei), "active")
+		a.setStatus(a.apply("Booking.com Travel", "--domain", "travel.example"), "active")
+		a.setStatus(a.apply("Both.example", "--domain", "both.example"), "active")
+		a.mustRun("prove", a.apply("Impostor", "--domain", "booking.com", "--lei", lei))
+
+		a.explore("Booking.com", "Hotels Ltd", "Booking.com Travel", "!Impostor")
+		a.explore("https://www.booking.com/hotels", "Hotels Ltd", "!Travel", "!Impostor")
+		a.explore(strings.ToLower(lei), "Hotels Ltd", "!Travel", "!Impostor")
+		a.explore("booking.org", "No results")
+
+		page := browse(t, a.registryProxy.URL+"/explorer/organisations?country=xz&name=both.example", nil, http.StatusOK, "")
+		if n := strings.Count(page, "Both.example"); n != 1 {
+			t.Errorf("an organisation whose name and domain both match is listed %d times, want once:\n%s", n, page)
 		}
 	})
 }

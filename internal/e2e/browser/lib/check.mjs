@@ -47,7 +47,7 @@ async function violations(page, rules) {
 }
 
 /**
- * Saves STEM-phone.png, -dark, -desk, and for a language -de and -de-large.
+ * Saves STEM-phone.png, -dark, -desk, -desk-dark, and for a language -de and -de-large.
  * @param {Page} page
  * @param {string} stem
  * @param {string[]} languages
@@ -71,6 +71,9 @@ async function saveShots(page, stem, languages) {
 
   await page.setViewportSize(deskSize)
   await shoot('desk')
+  await page.emulateMedia({ colorScheme: 'dark' })
+  await shoot('desk-dark')
+  await page.emulateMedia({ colorScheme: 'light' })
 }
 
 /**

@@ -29,7 +29,7 @@ test('the explorer shows countries, organisations, a proof and the log', async (
 
   // Only accredited organisations are listed, and a hostile name stays text.
   await page.getByRole('link', { name: 'Organisations in XZ' }).click()
-  await reloadUntil('May ask for Interest, for Marketing. At most: for 30 days; 4 accesses in 30 days.')
+  await reloadUntil('Can request Interest. Purpose: Marketing. Limits: access for 30 days; 4 accesses every 30 days.')
   assert.equal(await page.getByRole('link', { name: hostile }).count(), 1)
   assert.equal((await page.locator('img, script').count()) + (await page.getByText('Not accredited').count()), 0)
   await checkScreen(page, 'explorer-organisations')
@@ -37,7 +37,7 @@ test('the explorer shows countries, organisations, a proof and the log', async (
   // An organisation is found by a part of its name, and a passport by its identifier.
   await page.getByLabel('Identifier').fill('vault o')
   await page.keyboard.press('Enter')
-  await page.getByText('People cannot be found by name.').waitFor()
+  await page.getByText("You can't search for people by name.").waitFor()
   await checkScreen(page, 'explorer-search')
   await page.getByRole('link', { name: 'Vault One' }).click()
   await page.getByRole('definition').getByText(testbed.vault.url).waitFor()
@@ -70,5 +70,63 @@ test('the explorer shows countries, organisations, a proof and the log', async (
   await page.goto(`${testbed.xz.url}/explorer/`)
   await reloadUntil('No recent proof')
   await page.goto(`${testbed.xz.url}/explorer/record?id=vault`)
-  await page.getByText('These countries could not be searched now: XY').waitFor()
+  await page.getByText("We couldn't search these countries: XY").waitFor()
+})
+
+test("an organisation's page warns unless it is accredited, and shows names and reasons as text", async () => {
+  const name = 'Tax <img src=x onerror=alert(1)> \u05de\u05e1'
+  const reason = '<b>Forged</b> papers \u05de\u05e1'
+  const { id } = await register(name, '--role recipient --domain tax.example --use Marketing:Interest', {
+    accredited: false,
+  })
+
+  const { page } = await newPhone()
+  const banner = page.getByRole('note')
+  const status = page.getByRole('definition').first()
+  const decide = async (decision, why) => {
+    await dcann([
+      'org',
+      'status',
+      '--accreditation-key',
+      'xz/accreditation.pem',
+      '--status',
+      decision,
+      '--reason',
+      why,
+      id,
+    ])
+    await dcann(['prove', id])
+    await page.reload()
+  }
+
+  await page.goto(`${testbed.xz.url}/explorer/record?id=${id}`)
+  assert.equal(await status.innerText(), 'Awaiting review')
+  assert.equal(await page.locator('h1 bdi').innerText(), name)
+  assert.match(await banner.innerText(), /Not accredited/)
+  await checkScreen(page, 'explorer-awaiting-review')
+
+  await decide('declined', 'No extract from the trade register')
+  assert.equal(await status.innerText(), 'Declined')
+  await checkScreen(page, 'explorer-declined')
+
+  await decide('active', 'Documents checked')
+  assert.equal(await status.innerText(), 'Accredited')
+  assert.equal(await banner.count(), 0)
+
+  await page.getByLabel('Identifier').fill('tax.example')
+  await page.keyboard.press('Enter')
+  await page.getByRole('link', { name }).click()
+  await page.waitForURL((url) => url.searchParams.get('id') === id)
+
+  await decide('revoked', reason)
+  assert.equal(await status.innerText(), 'Revoked')
+  assert.match(await banner.innerText(), /revoked/)
+  assert.equal(await page.locator('bdi', { hasText: reason }).count(), 2) // beside the status, and in the history
+  assert.equal(await page.locator('img, script').count(), 0)
+  await checkScreen(page, 'explorer-revoked')
+
+  // A search text can have any character. It must not reverse the sentence around it.
+  const typed = '<i>\u202eknaB\u200f x'
+  await page.goto(`${testbed.xz.url}/explorer/record?id=${encodeURIComponent(typed)}`)
+  assert.equal(await page.locator('.lead bdi').textContent(), typed)
 })

@@ -10,6 +10,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/serving"
 	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/internal/explorer/apireference"
 	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/server"
 	"github.com/dcann/dcann/internal/server/process"
@@ -123,6 +124,9 @@ func (r *resolverRole) Open(_ context.Context, env *server.Env) (*server.Parts, 
 	if err != nil {
 		return nil, err
 	}
+
+	// The wallet's host opens a resolver too, and must serve no script but the wallet's. So this is not in openResolver.
+	apireference.Mount(s.API(), apireference.Resolver)
 	return partsOf(s), nil
 }
 

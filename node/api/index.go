@@ -1,0 +1,82 @@
+package api
+
+import (
+	"bytes"
+	"context"
+	_ "embed"
+	"html/template"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/labstack/echo/v4"
+
+	"github.com/dcann/dcann/internal/explorer"
+	"github.com/dcann/dcann/internal/plumbing/readiness"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/state"
+)
+
+// This file serves the home page. It shows only what /readyz, the registry's description and the published checkpoint make
+// public. It asks no other server, so it also works on a node without a leader.
+
+// indexHTML has relative links, because a proxy may put the server under a path.
+//
+//go:embed index.html
+var indexHTML string
+
+var indexTemplate = template.Must(template.New("index").Funcs(explorer.Words).Parse(indexHTML))
+
+// indexPage is the content of the home page.
+type indexPage struct {
+	Resolver  bool
+	Countries []registry.Country // a node has one, or none before its first policy
+	Health    readiness.Report
+	Contact   string
+
+	Checkpoint *state.Publication // nil at a resolver, and before a node's first checkpoint
+	Age        time.Duration      // of Checkpoint
+}
+
+// ExampleID returns a well-formed identifier that no record can have: its hash is all zeros.
+func (p indexPage) ExampleID() string {
+	return "did:dcann:" + string(p.Countries[0]) + ":bciq" + strings.Repeat("a", 52)
+}
+
+// registerIndex registers the page at /. describe returns the parts that differ between nodes and resolvers.
+func (s *Server) registerIndex(describe func(context.Context) indexPage) {
+	s.route([]string{http.MethodGet, http.MethodHead}, "/", func(c echo.Context) error {
+		content := describe(c.Request().Context())
+		content.Health = s.checkHealth().report()
+		content.Contact = s.config.Contact
+
+		var page bytes.Buffer
+		if err := indexTemplate.Execute(&page, content); err != nil {
+			return err
+		}
+
+		return s.resolves.static("text/html; charset=utf-8", page.Bytes())(c)
+	})
+}
+
+// index describes a node.
+func (s statusHandlers) index(context.Context) indexPage {
+	page := indexPage{Checkpoint: s.state.Log().Published()}
+	if policy := s.state.Policy(); policy != nil {
+		page.Countries = []registry.Country{policy.Country}
+	}
+	if page.Checkpoint != nil {
+		age := s.config.Clock.Now().Sub(page.Checkpoint.Time)
+		page.Age = max(age, 0).Truncate(time.Second)
+	}
+	return page
+}
+
+// index describes a resolver.
+func (p *resolverRecords) index(ctx context.Context) indexPage {
+	page := indexPage{Resolver: true}
+	if p.Countries != nil {
+		page.Countries = p.Countries(ctx)
+	}
+	return page
+}
