@@ -53,14 +53,3 @@ func (s *servers) startConnector(ctx context.Context) error {
 	s.fleet.others = append(s.fleet.others, p)
 	return start(ctx, p)
 }
-
-// connectorHint tells a developer what his application needs.
-const connectorHint = `
-Sign in to your own application with OpenID Connect (docs/apps/companies.md):
-   issuer    $issuer
-   client    app, with the scopes openid profile email address purchases
-   secret    $secret
-   api       $api
-   redirect  $app/callback (change it with --app)
-   webhook   $app/webhook, signed with $webhook_secret
-`

@@ -80,8 +80,8 @@ func (h *handover) startWebsite() (stop func(), _ error) {
 	return serveOn(listener, website(http.Dir(h.sh.vars["www"]), app)), nil
 }
 
-// invite writes the settings of a new holder to a file, and prints her links. Her wallet is one of the
-// demonstration, so that a real one stays as it is.
+// invite writes the settings of a new holder to a file, and prints what to open. The settings name a wallet of
+// the demonstration, so that a real one stays as it is.
 func (h *handover) invite(file string) error {
 	h.sh.vars["resolver"] = urlOf(h.sh.vars["explorer"])
 	h.sh.vars["wallet_url"] = h.servers.walletURL()
@@ -89,31 +89,34 @@ func (h *handover) invite(file string) error {
 		return err
 	}
 
-	h.sh.vars["explorer_url"] = "http://" + localhost(h.sh.vars["explorer"]) + "/explorer/"
-	fmt.Fprint(h.sh.out, h.sh.expand(connectorHint))
-	fmt.Fprintf(h.sh.out, `
-In your browser:
-   shop      %-34s create a passport and share your purchases
-   wallet    %-34s create a passport, or open an existing one
-   explorer  %-34s browse countries and accredited organisations
-Sample orders to import into the wallet: %s
-For a terminal (docs/apps/holders.md): . %s
-Then check the Raft nodes with: dcann health "$nodes"
-`, h.sh.vars["site"]+"/", h.servers.walletURL(), h.sh.vars["explorer_url"], h.sh.vars["orders"], quoted(file))
-
-	start := startWithLookup
-	if h.sh.vars["alice"] == "" {
-		start = startWithShop
+	explorer := "http://" + localhost(h.sh.vars["explorer"]) + "/explorer/"
+	text := fmt.Sprintf(closing, h.sh.vars["orders"], quoted(file),
+		h.sh.vars["site"]+"/", h.servers.walletURL(), explorer, h.sh.vars["registry"]+"/")
+	if alice := h.sh.vars["alice"]; alice != "" { // without the story, there is no Alice
+		text += fmt.Sprintf(closingLookup, explorer, alice, h.sh.vars["resolver"], alice)
 	}
-	fmt.Fprint(h.sh.out, "\nThe servers keep running until Ctrl-C.\n"+h.sh.expand(start))
+	fmt.Fprint(h.sh.out, text)
 	return nil
 }
 
-// The demo ends with one place to start. The README shows the lookup with its answer. Without the story, there is no Alice.
+// The demo ends with what to open. The README shows the lookup with its response.
 const (
-	startWithLookup = `Start here: open Alice's passport in the explorer, or look it up from another terminal.
-   ${explorer_url}record?id=$alice
-   curl -s $resolver/v1/records/$alice
+	closing = `
+The demo keeps running until you press Ctrl-C.
+Sample orders to import into the wallet: %s
+For a terminal (docs/apps/holders.md): . %s
+   Then check the Raft nodes with: dcann health "$nodes"
+   That file also has the connector's settings and secrets, for your own application (docs/apps/companies.md).
+
+Open in your browser:
+   shop      %-34s start here: create a passport and share your purchases
+   wallet    %-34s import your data, and see who has accessed it
+   explorer  %-34s browse countries and accredited organisations
+   node      %-34s see a registry node's health, and try its API
 `
-	startWithShop = "Start here: open the shop in your browser.\n   $site/\n"
+	closingLookup = `
+Look up Alice's passport in the explorer, or from another terminal:
+   %srecord?id=%s
+   curl -s %s/v1/records/%s
+`
 )

@@ -28,9 +28,9 @@ from a vault abroad. The shop is denied her health data, and loses access after 
 after it is sold. Alice moves to another vault, and sees who read what.
 
 The servers then run until you interrupt them, so that you can be a holder yourself. The demo prints
-links to the shop, the wallet and the explorer, and a connector's issuer, client ID and secret for
-your own web application at --app. The file env in the demo's directory has shell settings, and a
-customer's grant to the shop for your tests. env.json has the same for programs.
+links to the shop, the wallet, the explorer and a node's home page. The file env in the demo's
+directory has shell settings, a connector's issuer and secrets for your own web application at
+--app, and a customer's grant to the shop for your tests. env.json has the same for programs.
 
 --no-story starts in a few seconds: it skips the story and the attestor, and runs one node per
 country.
