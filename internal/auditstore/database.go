@@ -101,7 +101,7 @@ func (d *database) options(lock *pebble.Lock) *pebble.Options {
 		DisableWAL:                  true, // the file of leaves replaces it
 		FormatMajorVersion:          pebble.FormatTableFormatV6,
 		MemTableStopWritesThreshold: memTables - 1,
-		L0CompactionThreshold:       4, // each further sublevel costs a read for each leaf
+		L0CompactionThreshold:       8, // four sublevels: each costs a read for each leaf, but a compaction rewrites the next level
 		L0StopWritesThreshold:       32,
 		Logger:                      quietLogger{},
 	}
