@@ -17,12 +17,14 @@ func TestManualListsEventsAboveInfo(t *testing.T) {
 	}
 
 	listed := map[Kind]slog.Level{}
-	for _, row := range regexp.MustCompile("(?m)^\\| (ERROR|WARN) \\| `(.+?)` \\|").FindAllSubmatch(page, -1) {
+	for _, row := range regexp.MustCompile(`(?s)- \*\*(ERROR|WARN):\*\*(.+?)\.\n`).FindAllSubmatch(page, -1) {
 		var level slog.Level
 		if err := level.UnmarshalText(row[1]); err != nil {
 			t.Fatal(err)
 		}
-		listed[Kind(row[2])] = level
+		for _, message := range regexp.MustCompile("`(.+?)`").FindAllSubmatch(row[2], -1) {
+			listed[Kind(message[1])] = level
+		}
 	}
 	if !maps.Equal(listed, levels) {
 		t.Errorf("monitoring.md lists\n%v\nwant\n%v", listed, levels)
