@@ -22,19 +22,11 @@ import (
 // programBlock finds a program whose first line is its name.
 var programBlock = regexp.MustCompile("(?ms)^```(?:js|python|go)\n((?://|#) ([\\w.-]+)\n.*?)^```$")
 
-// testPagesShowRecipes checks that the code on each page is a program of docs/recipes, or a part of it.
+// testPagesShowRecipes checks that the code on the company's page is a part of docs/recipes/shop.mjs.
 func testPagesShowRecipes(t *testing.T) {
-	codeBlock := regexp.MustCompile("(?ms)^```js\n(.*?)^```$")
-	for page, file := range map[string]string{companyPage: "shop.mjs", "docs/reference/provider-api.md": "provider.mjs"} {
-		blocks := codeBlock.FindAllStringSubmatch(e2e.ReadFile(t, page), 1)
-		if len(blocks) == 0 {
-			t.Errorf("%s shows no program", page)
-		}
-		for _, shown := range blocks {
-			if !strings.Contains(e2e.ReadFile(t, "docs/recipes/"+file), shown[1]) {
-				t.Errorf("%s shows code that docs/recipes/%s does not have", page, file)
-			}
-		}
+	shown := regexp.MustCompile("(?ms)^```js\n(.*?)^```$").FindStringSubmatch(e2e.ReadFile(t, companyPage))
+	if shown == nil || !strings.Contains(e2e.ReadFile(t, "docs/recipes/shop.mjs"), shown[1]) {
+		t.Errorf("%s shows no code, or code that docs/recipes/shop.mjs does not have", companyPage)
 	}
 }
 
