@@ -47,7 +47,7 @@ export default {
   'welcome.see': 'See who accessed your data, and stop sharing at any time',
   'welcome.begin': 'Get a passport',
   'welcome.open': 'Open my passport',
-  'welcome.opening': 'Opening your passport…',
+  'welcome.opening': 'Opening…',
   'welcome.request': 'Open your passport to review this request. Nothing is shared until you approve it.',
   'welcome.add': 'Add this device to my passport',
   'welcome.lost': 'I lost my phone, or it was stolen',
@@ -443,7 +443,7 @@ export default {
 
   // A request, and the terms of a permission
   'request.title': '{company} is requesting your data',
-  'request.accredited': 'Accredited in {country}',
+  'request.accredited': 'Accredited: {country}',
   'request.long': '{days}, or until you stop sharing',
   'request.answer': 'Your choices',
   'request.folders': 'Folders to share',
@@ -466,7 +466,7 @@ export default {
   'login.alone': 'Signing in doesn’t share any of your files.',
   'login.covered': 'You’ve already approved this request. Signing in won’t share anything new.',
   'login.maybe': 'Anything new needs your approval.',
-  'login.same': 'They’ll see your data passport number. It’s the same for every company.',
+  'login.same': 'They’ll see your data passport number, the same for every company.',
   'login.yes': 'Sign in',
   'login.note': 'Approving also signs you in and shares your data passport number. It’s the same for every company.',
   'paste.title': 'Open a request',
@@ -508,7 +508,7 @@ export default {
   // Records in a request and in a permission
   'terms.shapes.since': '{records} since {month}',
   'terms.shapes.all': '{records} from all years',
-  'terms.later': 'Includes anything you add later.',
+  'terms.later': 'Includes data added later.',
   'terms.shapes.only': 'No other files.',
   'terms.shapes.in': 'These can be in folders of the following types:',
   'terms.shape.unknown': '“{shape}” records',
