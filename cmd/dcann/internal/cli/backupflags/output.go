@@ -38,12 +38,12 @@ type Output struct {
 
 const outputHelp = `
 
-The backup is written to the backup-dir setting, or to --dir: a directory or s3://BUCKET/PREFIX. The
-command prints its timestamped name. The file is verified as it is written, and appears only once it
-is complete and stored. With --to -, check the exit code for completeness.
+The destination is --dir, or else the backup-dir setting: a directory or s3://BUCKET/PREFIX. The
+command prints the file's timestamped name. The file is verified as it is written, and appears only
+once it is complete and stored. With --to -, only the exit code shows whether it is complete.
 
---keep N deletes everything older than the last N good backups of the same timeline, before and
-after the backup. It never deletes backups from before a restore or a disk loss.
+--keep N deletes backups older than the last N good ones in the same timeline. It prunes before and
+after each backup, and never deletes backups from before a restore or a disk loss.
 
 The backup is encrypted to all keys in backup-recipients and --recipient, so this machine needs no
 decryption key. Buckets require encryption. An unavailable bucket is retried for 5 minutes, or for

@@ -28,7 +28,7 @@ func newClusterStatusCommand(a *program.Session) *cobra.Command {
 		Long: `Shows the members of a cluster as the leader sees them. Without a leader, the queried node knows
 only its own values, so query each node. Unknown values are shown as -.
 
-  role      leader, voter, replica (never votes), joining (no vote yet), or nonvoter (either of the last two)
+  role      leader, voter, replica (never votes), joining (no vote yet), or nonvoter (replica or joining)
   last      the last index in the member's Raft log; without a leader, TERM/INDEX
   applied   the last index that the member has applied to its state
   lag       the commit index minus the applied index

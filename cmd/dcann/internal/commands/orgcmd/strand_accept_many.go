@@ -24,9 +24,9 @@ dcann strand add, or its digest together with --provider.
 
 Each row's strand comes from --id, or from a column with disclosures, digests or names; digests need
 --provider. Results are printed as by dcann resolve, including -o csv and --out. A rejected row does
-not stop the others. Lists save nothing next to the key, and are safe to rerun: a row is skipped if
-this key's identical statement is already in force. That cannot be detected for a private strand
-given by its digest.`
+not stop the others. For a list, nothing is saved next to the key, but rerunning is safe: a row is
+skipped if this key's identical statement is already in force. That cannot be detected for a private
+strand given by its digest.`
 
 const (
 	acceptingAtOnce = 64                              // statements of a list that are under way

@@ -24,8 +24,8 @@ const watchAnswersHelp = `Watches passports or a whole registry for changes.
 With a list, or with --answers and identifiers, it reports changes to their verified results: a
 vault moves or withdraws, a provider is suspended, keys change, or a passport moves or ends. It
 resolves them in rounds like dcann resolve, with a trust file or a root zone. -o json prints one
-line per identifier, with its changes and its new result. --retry restarts for each batch or
-verified identifier.
+line per identifier, with its changes and its new result. The --retry timer restarts for each batch
+or verified identifier.
 
 ` + lists.Help + `
 
