@@ -7,7 +7,7 @@
  * @property {{description: string}} info
  * @property {{url: string}[]} servers
  * @property {{name: string}[]} tags
- * @property {Record<string, Record<string, Operation>>} paths
+ * @property {Record<string, Record<string, Operation> & {parameters?: Parameter[]}>} paths
  */
 
 const methods = ['get', 'post']
@@ -37,6 +37,21 @@ function keepResolverOperations(spec) {
 }
 
 /**
+ * Moves each path's parameters into its operations. Swagger UI loses them if an operation has references of its own.
+ * @param {Specification} spec
+ */
+function inlinePathParameters(spec) {
+  for (const item of Object.values(spec.paths)) {
+    const shared = item.parameters ?? []
+    delete item.parameters
+    for (const method of methods) {
+      const operation = item[method]
+      if (operation) operation.parameters = [...shared, ...(operation.parameters ?? [])]
+    }
+  }
+}
+
+/**
  * Returns the specification as this server's page shows it.
  * @param {Specification} original
  */
@@ -51,6 +66,7 @@ function adapt(original) {
     if (parameter.name === 'limit') parameter.example = 10
   }
 
+  inlinePathParameters(spec)
   if (document.body.dataset.server === 'resolver') keepResolverOperations(spec)
   return spec
 }
