@@ -62,8 +62,11 @@ func (l *accessLog) record(c *call, reason grant.Reason) {
 
 	// A call that has failed may have sent or stored data, so its line is never skipped.
 	if c.begun || status >= http.StatusInternalServerError {
-		line = append(line, "request_id", requestlog.ID(c.w))
-		l.write(c, slog.LevelWarn, append(line, "outcome", "failed", "reason", string(reason)))
+		line = append(line, "outcome", "failed", "reason", string(reason))
+		if status >= http.StatusInternalServerError {
+			line = append(line, "request_id", requestlog.ID(c.w))
+		}
+		l.write(c, slog.LevelWarn, line)
 		return
 	}
 
