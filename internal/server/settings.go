@@ -39,7 +39,7 @@ func (k Kind) NewSettings(a *program.Session) *Settings {
 	address, alias := k.addressNames()
 
 	s.common.Add(f)
-	f.StringVar(&c.Data, "data", "", "the "+k.Name+"'s data directory; one process at a time")
+	f.StringVar(&c.Data, "data", "", "the "+k.Name+"'s data directory; two servers cannot share one")
 	f.StringVar(&c.HTTP, address, k.HTTP, "listen address, host:port; port 0 picks a free port")
 	f.StringVar(&c.TLSCert, "tls-cert", "", "PEM certificate for HTTPS; reloaded when it changes")
 	f.StringVar(&c.TLSKey, "tls-key", "", "PEM private key for --tls-cert")

@@ -32,7 +32,7 @@ func (s *Settings) Add(f *pflag.FlagSet) {
 	c := &s.Config
 	s.Flags.Add(f)
 	process.AddPassphrase(f)
-	f.StringVar(&c.Data, "data", "", "the registry's data directory; one process at a time")
+	f.StringVar(&c.Data, "data", "", "the registry's data directory; two servers cannot share one")
 	f.StringVar(&c.Name, "name", node.DefaultName, "permanent name of this node")
 	f.StringVar(&c.HTTP, "http", node.DefaultHTTP, "public listen address, host:port; port 0 picks a free port")
 	f.StringVar(&c.TLSCert, "tls-cert", "", "PEM certificate for HTTPS; reloaded when it changes")

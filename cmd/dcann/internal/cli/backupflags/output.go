@@ -40,17 +40,20 @@ const outputHelp = `
 
 The destination is --dir, or else the backup-dir setting: a directory or s3://BUCKET/PREFIX. The
 command prints the file's timestamped name. The file is verified as it is written, and appears only
-once it is complete and stored. With --to -, only the exit code shows whether it is complete.
+once it is complete and stored. If you write to standard output (--to -), check the exit code:
+nothing else shows that the backup is complete.
 
---keep N deletes backups older than the last N good ones in the same timeline. It prunes before and
-after each backup, and never deletes backups from before a restore or a disk loss.
+--keep N deletes backups older than the last N good ones in the same timeline. A restore or a disk
+loss starts a new timeline, so backups from before it are never deleted. Pruning runs before and
+after each backup.
 
 The backup is encrypted to all keys in backup-recipients and --recipient, so this machine needs no
-decryption key. Buckets require encryption. An unavailable bucket is retried for 5 minutes, or for
---retry.
+decryption key. Buckets require encryption. An unavailable bucket is retried for 5 minutes; --retry
+changes that limit.
 
-The packages include a timer: see backups.md in the manual. In containers, use --every, which keeps
-running and retries failed backups. After a restart, the interval counts from the newest backup.`
+To schedule backups, use the packaged systemd timer: see backups.md in the manual. In containers,
+use --every, which keeps running and retries failed backups. After a restart, the interval counts
+from the newest backup.`
 
 // AddTo gives a command the flags and their help. The command calls Configure before all other methods.
 func (o *Output) AddTo(c *cobra.Command) {

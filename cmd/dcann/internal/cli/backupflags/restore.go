@@ -34,15 +34,16 @@ selects the files and prints its plan; --plan stops there. SOURCE can also be a 
 for standard input. Encrypted files need --identity.
 
 --rehearse DIR runs a test restore, which is safe next to a running server. It restores into DIR,
-verifies the copy, and reports the result and the duration. It only reads the backups, and writes to
-no location in the settings. The copy is unencrypted, so delete it afterwards.
+verifies the copy, and reports the result and the duration. It only reads the backups, and never
+writes to the locations in your configuration. The copy is unencrypted, so delete it afterwards.
 
 For scheduled tests, add --unattended, which deletes the copy, and fails if the recovery point is
-older than --max-age. Run it on a machine without a server, with a second recipient's key.
+older than --max-age. Run it on a machine that hosts no server. Give that machine its own key, and
+add the key as a second backup recipient.
 
 If two timelines overlap, as after a drill, you must choose one with --timeline. If a file is
 damaged or unreadable, the command uses others that reach the same recovery point. It retries an
-unavailable bucket for 5 minutes, or for --retry, and resumes where it stopped.`
+unavailable bucket for 5 minutes, and resumes where it stopped; --retry changes that limit.`
 
 // AddTo gives a command the flags, their help, and the optional argument SOURCE. The command calls Begin, Locate and Finish.
 func (r *Restore) AddTo(c *cobra.Command) {

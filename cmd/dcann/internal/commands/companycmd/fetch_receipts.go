@@ -94,9 +94,10 @@ func printReceipt(s *program.Session, r company.Receipt) error {
 func newFetchGiveUpCommand(s *program.Session) *cobra.Command {
 	opts := newGrantOptions(s)
 	return opts.addVaultFlags(&cobra.Command{
-		Use:     "give-up --key FILE GRANT",
-		Short:   "give up a grant that you no longer need",
-		Long:    `Permanently ends the grant, or its successor. The holder sees this in their receipts.`,
+		Use:   "give-up --key FILE GRANT",
+		Short: "give up a grant that you no longer need",
+		Long: `Permanently ends the grant. If the grant was replaced, it ends the successor. The holder sees this
+in their receipts.`,
 		Example: `  dcann fetch give-up --key sign.pem alice.grant`,
 		Args:    cli.Exactly("GRANT"),
 		RunE: func(c *cobra.Command, args []string) error {

@@ -33,7 +33,8 @@ connector may use the target during the restore. If the command fails, rerun it.
 
 The restored connector catches up on vault events since the backup, so it misses no revocation, and
 resends those events with new IDs. Customers who signed up after the backup reappear at their next
-login. Customers that you have forgotten since the backup also reappear: forget them again.`,
+login. Customers that you have deleted since the backup (DELETE /v1/customers/{did}) also reappear:
+delete them again.`,
 		Example: `  dcann connector restore --config connector.yaml --identity backup-key.txt
   dcann connector restore --rehearse scratch connector-2026-07-01.backup`,
 	}

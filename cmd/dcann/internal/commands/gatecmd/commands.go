@@ -73,9 +73,9 @@ run dcann gate upgrade first.`,
 	remove := atGate(a, &cobra.Command{
 		Use:   "remove PATH",
 		Short: "revoke the grants of a place, and delete it with its files",
-		Long: `Deletes a place and revokes its grants, as its holder could. The holder can undelete the place for
-four days, but the grants stay revoked. With --upstream, the files are deleted from that vault
-immediately.
+		Long: `Deletes a place (the folder with one strand's files) and revokes its grants, as if its holder had
+deleted it. The holder can undelete the place for four days, but the grants stay revoked. With
+--upstream, the files are deleted from that vault immediately.
 
 With --invitations, removing a customer's last place means that they need a new invitation, even to
 undelete it.`,
@@ -196,8 +196,8 @@ func newUpgradeCommand(a *program.Session) *cobra.Command {
 --store. This cannot be undone: gates that do not support the new format stop serving, and no longer
 start on the store.
 
-The gates then rotate their token secret every hour, so old database copies give no access. They
-also accept grants that are limited to shapes and months, or have the subscribe action.
+The gates then rotate their token secret every hour, so old database copies give no access. The
+gates also accept grants that are limited to shapes and months, or have the subscribe action.
 
 The command is safe to rerun. A gate without --store does not need it.`,
 		Example: "  dcann gate upgrade --config gate.yaml",
@@ -213,7 +213,8 @@ func newRotateSecretCommand(a *program.Session) *cobra.Command {
 		Short: "replace the secret of access tokens at once, after a leak",
 		Long: `Replaces the secret behind the gate's access tokens. Run it on one gate if a copy of the database
 has leaked: the secret in that copy gives access to every vault for up to 65 minutes. When the
-command returns, all gates that share --store reject the old secret.
+command returns, all gates that share --store reject the old secret. A shared store needs
+dcann gate upgrade first.
 
 Grants stay valid, and wallets and companies get new tokens automatically. An upload started with an
 old token may need to be retried.`,

@@ -286,7 +286,8 @@ func newPurgeCommand(a *program.Session) *cobra.Command {
 		Short: "purge a customer's deleted and overwritten file versions now",
 		Long: `Permanently removes a customer's deleted and overwritten file versions. The gate normally keeps them
 for four days, which can fill the quota. After a purge, the customer cannot undelete them. Current
-files are not affected. A restore with the journal purges the same versions again.
+files are not affected. The versions stay purged after a restore, provided that it replays the
+gate's journal.
 
 Verify independently that the request comes from the customer. Wallets cannot purge, because a thief
 with the device could then destroy data permanently.`,

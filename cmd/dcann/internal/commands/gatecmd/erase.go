@@ -27,8 +27,8 @@ func newEraseCommand(a *program.Session) *cobra.Command {
 		Short: "erase all data of a customer permanently",
 		Long: `Permanently erases a customer. It revokes their grants, and deletes their places, files, deleted
 versions, grants, receipts, label and usage. With --upstream, it also deletes their folders there.
-This cannot be undone, so export their usage for the final bill first. A restore that has the gate's
-journal repeats the erasure.
+This cannot be undone, so export their usage for the final bill first. The customer stays erased
+after a restore, provided that it replays the gate's journal.
 
 Finding orphaned files (see dcann gate file orphans) and a few other leftovers requires a scan of
 the whole vault. Unless the vault is tiny, the scan runs in the background, and the command says so.

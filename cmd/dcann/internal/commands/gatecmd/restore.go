@@ -43,7 +43,8 @@ func newRestoreCommand(a *program.Session) *cobra.Command {
 		Short: "restore a gate from a backup",
 		Long: `Restores a backup from dcann gate backup into a new directory or an empty database. No gate may use
 the target during the restore. If the command fails, rerun it. With a bucket or an upstream, start
-the restored gate, then run dcann gate promote. A bucket that a running gate uses is rejected.
+the restored gate, then run dcann gate promote. The restore refuses to run if a running gate uses
+the same --bucket.
 
 To recover later revocations, deletions and blocks, the restore replays every gate's journal to the
 end, even with --until. It reads this gate's journal (--revocations) and those given with --replay.
@@ -51,12 +52,12 @@ For other gates, it uses the copies in the SOURCE directory or bucket.
 
 A copy may miss recent revocations. So if a journal is missing or is only a copy, all grants are
 paused until their holders confirm them. To keep grants working instead, run --plan, and pass the
-copy time that it prints to --accept-journal-copy. Accesses since the backup are lost, so the
-grants' frequency limits start counting again.
+copy time that it prints to --accept-journal-copy. The record of accesses since the backup is lost,
+so the grants' frequency limits start counting again.
 
 --migrate moves a single gate to other stores without losing writes. Take the backup while the gate
-runs with --read-only. Keep it read-only until it starts on the new stores, with the same journal.
-The command rejects a backup that is older than the gate's last write.`,
+runs with --read-only. Keep the gate read-only until you restart it on the new stores, with the same
+journal. The command rejects a backup that is older than the gate's last write.`,
 		Example: `  dcann gate restore --config /etc/dcann/gate.yaml --plan
   dcann gate restore --config /etc/dcann/gate.yaml --identity backup-key.txt
   dcann gate restore --config gate.yaml --identity backup-key.txt --accept-journal-copy 2026-07-01T14:30:00Z

@@ -58,8 +58,8 @@ pass the company's name.
 
 If the vault does not respond, the exit code is 3, and the next command that lists your grants
 completes the revocation. Revoking works even if this machine's clock is wrong, or this wallet
-cannot read the grant. A grant that a restored vault has lost and does not accept again is dropped
-without a receipt.`,
+cannot read the grant. If a vault has lost the grant in a restore and refuses to store it again,
+your wallet drops the grant without a receipt.`,
 		Example: `  dcann grant revoke bciqk3v5xa2m
   dcann grant revoke "Corner Shop"`,
 		Args: cli.AtLeast("GRANT"),

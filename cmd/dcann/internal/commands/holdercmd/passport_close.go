@@ -43,7 +43,7 @@ dcann passport erase.`,
 	}
 	opts.AddFlags(s, c, true)
 	c.Flags().StringVar(&opts.out, "out", "", "ZIP file for your files, grants and receipts")
-	c.Flags().BoolVar(&opts.abandon, "abandon", false, "continue without damaged files, and without data at unreachable vaults")
+	c.Flags().BoolVar(&opts.abandon, "abandon", false, "close even if files are damaged or vaults are unreachable; you lose that data")
 	cli.Required(c, "out")
 	return c
 }

@@ -34,11 +34,11 @@ compares the files again, and deletes the old place. The old vault redirects com
 not have to ask you again. Strands that share a grant move together.
 
 The old place is read-only from the first comparison on. If the move is interrupted, rerun the
-command on any of your devices, or add --cancel. A stalled transfer times out after a minute, or
---timeout. The old place is not deleted while it has a damaged file. If its vault does not keep
-deleted files, deleting it requires --yes.
+command on any of your devices, or add --cancel. A stalled transfer times out after a minute;
+--timeout changes that limit. The old place is not deleted while it has a damaged file. If its vault
+does not keep deleted files, deleting it requires --yes.
 
-If the old vault is gone, --from-copy reads the files and grants from an export by
+If the old vault is gone, --from-copy reads the files and grants from an export made with
 dcann vault export or the browser wallet. Only the grants that you name are moved, because you may
 have revoked some since the export. Nothing is deleted, and your wallet keeps trying to revoke the
 old grants.`,
@@ -69,7 +69,7 @@ old grants.`,
 	f.BoolVar(&opts.cancel, "cancel", false,
 		"keep the strand where your passport points now, and delete its place at the other vault")
 	f.BoolVar(&opts.move.Abandon, "abandon", false,
-		"give up damaged files, files missing from a copy, a place at an unreachable vault, and an earlier move's old place")
+		"accept losing damaged files, files missing from the export, and data left at an unreachable vault or by an earlier move")
 	f.BoolVar(&opts.move.Finish, "finish", false, "also merge and delete an old place, even if no vault lists its move as unfinished")
 	f.BoolVar(&opts.move.KeepDeleted, "keep-deleted", false,
 		"when finishing a move, do not recopy files that you deleted at the new vault")

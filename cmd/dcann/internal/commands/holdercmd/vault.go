@@ -212,8 +212,8 @@ func newVaultUndeleteCommand(s *program.Session) *cobra.Command {
 		Short: "restore files deleted or overwritten in the last four days",
 		Long: `Restores a file's previous version; the current version, if any, becomes a deleted version. Given
 only a strand, it restores all the strand's missing files, and the strand itself if it was deleted.
-dcann vault ls --deleted lists all versions, and files deleted at the strand's previous vault are
-found too.
+It also restores files that were deleted at the strand's previous vault. To list all versions, run
+dcann vault ls --deleted.
 
 --at restores each file to its version at that time, and lists the files created since. If the
 strand has moved since then, a file without such a version gets its oldest one.`,

@@ -36,15 +36,15 @@ func newVaultPutCommand(s *program.Session) *cobra.Command {
 		Long: `Uploads files and folders to a strand, or to a folder in it with a trailing slash. They keep their
 names; FOLDER/. uploads only the folder's contents. With STRAND/NAME, a single file or folder is
 stored under that name; - reads standard input. An existing file is overwritten, and can be
-undeleted for four days.
+undeleted for four days, unless the vault stores its files on an upstream server.
 
 Files named on the command line are always uploaded. Inside folders, unchanged files are skipped, so
 rerunning the command resumes an interrupted upload.
 
 If a file fails or changes during its upload, the command reports it, continues, and exits with 1,
 or with 2 if a named file is unreadable. If a named file does not exist, nothing is uploaded. A
-stalled transfer times out after a minute, or --timeout. If the vault limits requests, the command
-waits equally long, or for --retry.`,
+stalled transfer times out after a minute; --timeout changes that limit. If the vault rate-limits
+requests, the command waits up to the same limit, which --retry can extend.`,
 		Example: `  dcann vault put purchases 2026.json
   dcann vault put purchases/scans/ *.pdf
   dcann vault put purchases Receipts

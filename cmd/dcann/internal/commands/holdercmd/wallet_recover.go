@@ -38,8 +38,9 @@ func newWalletRecoverCommand(s *program.Session) *cobra.Command {
 keys, replaces all weaker keys in the passport with them, and finds your strands and vaults.
 
 It first reviews the last 72 hours of changes with you. The first change that was not yours is
-undone, along with all later ones. Earlier changes become final. --yes undoes from the first change
-that did more than add or remove strands.
+undone, along with all later ones. Earlier changes become final. With --yes and no --undo, there is
+no review: the first change that did more than add or remove strands is undone, with all later ones,
+even if you made them.
 
 Grants signed by the removed keys stop working. In a terminal, you keep or revoke each one. With
 --yes, they stay inactive until you run dcann grant renew or dcann grant revoke, because a thief may

@@ -101,6 +101,7 @@ func newWishRmCommand(s *program.Session) *cobra.Command {
 	return &cobra.Command{
 		Use:     "rm WORDS…",
 		Short:   "remove a wish",
+		Long:    "Removes a wish from your wallet. WORDS is its text, as shown by dcann wish list.",
 		Example: `  dcann wish rm a bicycle`,
 		Args:    cli.AtLeast("WORDS"),
 		RunE: func(_ *cobra.Command, args []string) error {

@@ -36,9 +36,10 @@ The backup includes private strands, so protect it like a node's disk. It does n
 accreditation key or the node certificates.
 
 --changes writes a change file, an incremental backup since this node's last file. Run it every
-minute. It rewrites a missing or truncated file. It first takes a full backup if there is none to
-build on, if the node no longer has the changes, or if the node may have been rolled back. It
-ignores --keep: change files expire with the full backups, as do the files of removed nodes.
+minute. If an earlier change file is missing or truncated, it writes those changes again. It first
+takes a full backup if there is none to build on, if the node no longer has the changes, or if the
+node may have been rolled back. It ignores --keep: old change files, and the files of removed nodes,
+are deleted when a full backup prunes.
 
 A node refuses the backup unless it can confirm that it has every acknowledged write. That fails if
 the cluster has no leader, or the node is partitioned or was removed. Use another node, or as a last

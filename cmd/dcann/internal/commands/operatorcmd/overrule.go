@@ -19,9 +19,10 @@ func newClusterOverruleCommand(a *program.Session) *cobra.Command {
 a witness claims to have cosigned a history that the log does not contain. dcann cluster status
 shows the witness's name.
 
-Run this on a voter, and only if you are sure that no node's files were rolled back to a copy. If
-they were, the witness is right: the next checkpoint would prove a fork, and clients would reject
-the log permanently. In that case, use dcann backup and dcann restore to start a new log.
+Run this on a voter, and only if you are sure that no node's files were rolled back to an earlier
+copy, such as a disk snapshot. If they were, the witness is right: the next checkpoint would prove a
+fork, and clients would reject the log permanently. In that case, use dcann backup and
+dcann restore to start a new log.
 
 The witness's unproven claims are ignored until it cosigns this log again. An objection that carries
 the log's own signature cannot be overruled.`,

@@ -33,7 +33,8 @@ this node are lost. Never restart the lost nodes with their old data.
      up-to-date node has the highest term, then the highest index. Stop all survivors.
   2. Run this command on the most up-to-date node, and start it. It becomes the leader.
   3. For each other node, run dcann cluster reset, start it, and run dcann cluster join.
-  4. The log now has a new origin. Send the trust file's new log line to witnesses and users.
+  4. The registry's signed log now has a new name (origin). Run dcann trust, and send the new
+     "log" line to witnesses and users.
 
 Recover only one node: recovering two creates two separate registries. The command first probes the
 other known nodes for a few seconds. It refuses to run if a majority of the voters is reachable,

@@ -27,14 +27,16 @@ func newClusterResetCommand(a *program.Session) *cobra.Command {
 and the state are moved to old-data-TIME in the data directory; keys and other files stay. A reset
 node never bootstraps a new registry.
 
-The old data uses disk space, and erasures do not apply to it, so /readyz and dcann cluster status
-warn about it. --purge deletes it permanently, and never touches the node's live data. Because it
-may be the only copy, --purge refuses until the node is running again as a member with data.
+The old data uses disk space, and keeps personal data that is later erased from the registry, so
+/readyz and dcann cluster status warn about it. --purge deletes it permanently, and never touches
+the node's live data. Because it may be the only copy, --purge refuses until the node is running
+again as a member with data.
 
 To undo a reset, stop the node, and reset it again if it has been started or restored since. Then
 move the contents of old-data-TIME back into the data directory, and remove the empty subdirectory.
 
-If the command is interrupted, rerun it. On a node without data, it succeeds and saves nothing.`,
+If the command is interrupted, rerun it. If the node is already empty, it succeeds and creates no
+old-data-TIME.`,
 		Example: `  dcann cluster reset --config D/n1/node.yaml
   dcann cluster join --config D/n2/node.yaml n1=127.0.0.1:7501
   dcann cluster reset --config D/n1/node.yaml --purge`,

@@ -38,9 +38,10 @@ func NewRestoreCommand(a *program.Session) *cobra.Command {
 each voter, and start them again. The data directory must be empty: see dcann cluster reset. If any
 node still has its data, see dcann cluster recover instead. disaster.md in the manual has all steps.
 
-The command unpacks the best full backup, and replays all nodes' change files, verifying the state
-hash after each. It prints the recovery point: writes after that time are lost. A failed restore
-leaves nothing behind. If you name a single backup, only the change files in --changes are replayed.
+The command unpacks the full backup that leads to the latest recovery point, and replays all nodes'
+change files, verifying the state hash after each. It prints the recovery point: writes after that
+time are lost. A failed restore leaves nothing behind. If you name a single backup, only the change
+files in --changes are replayed.
 
 To add a node to a running cluster, you need no backup: joining copies all data.`,
 		Example: `  dcann restore --config /etc/dcann/node.yaml --identity backup-key.txt

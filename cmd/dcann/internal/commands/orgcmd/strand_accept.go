@@ -45,7 +45,7 @@ func NewStrandWithdrawCommand(s *program.Session) *cobra.Command {
 	return acceptanceCommand(s, &cobra.Command{
 		Use:   "withdraw --key FILE [--id NAME | --strand STRAND] [--provider DID] (DID… | LIST | -)",
 		Short: "declare that you no longer host a strand, as its provider",
-		Long: `Withdraws the provider's acceptance. The strand no longer resolves until it is accepted again.
+		Long: `Withdraws a provider's acceptance of a strand, which then does not resolve until accepted again.
 
 ` + acceptListHelp,
 		Example: `  dcann strand withdraw --key vault.pem --id purchases did:dcann:xz:b…

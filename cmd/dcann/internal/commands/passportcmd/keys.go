@@ -89,11 +89,14 @@ func newRotateCommand(s *program.Session) *cobra.Command {
 		Short: "replace a passport's rotation keys, as after losing a device",
 		Long: `Replaces the rotation keys, strongest first. For 72 hours, an old rotation key that is stronger than
 --key can undo this.
-The usual command is dcann wallet recover, if you have a recovery sheet.
+
+This is a low-level command. The usual command is dcann wallet recover, which needs your recovery
+sheet.
 
 Use this command after losing a device: it undoes no changes. Also remove the device's listed keys
-with --remove, because they can sign grants and access your vaults. The command shows which remain.
-If someone has used the device to change the passport, use dcann passport recover instead.`,
+with --remove, because they can sign grants and access your vaults. Removing a key invalidates the
+grants that it signed. The command shows which keys remain. If someone has used the device to change
+the passport, use dcann passport recover instead.`,
 		Example: `  dcann passport rotate --key safe.pem --rotation newsafe.pem,daily.pem did:dcann:xz:b…
   dcann passport rotate --key safe.pem --rotation safe.pem,new.pem --remove grant-1 \
       --grant-key grant-2=new-grant.pem did:dcann:xz:b…`,

@@ -41,7 +41,7 @@ passport can move four times. Each move has four steps; rerun the command at any
      exit code is 3. A key stronger than --key can undo the transfer (dcann passport recover).
   2. The old registry closes the passport. It does not resolve until step 3, so continue promptly.
   3. The command sends proof of this to the new registry, with all private strands, including those
-     from your other devices. Providers' acceptances stay valid, unless they report a key theft.
+     from your other devices. Acceptances stay valid, unless their provider reports a key theft.
      The new log reveals the number of these strands: see --discreet.
   4. The command proves the arrival to the old registry, which purges the passport 30 days later.
 
@@ -49,8 +49,9 @@ If either registry loses a completed move in a restore, rerun the command. If th
 it, --key must be a key that the passport had at the time of the backup. Later changes in the new
 country are kept, and the rerun does not count as a move.
 
-Before step 1, the command checks with the new country. If a restore there has lost part of the
-passport's earlier stay, that country cannot accept it again, and nothing is signed.`,
+Before step 1, the command checks with the new country. If the passport was registered there before,
+and a restore has lost part of that history, the country cannot accept it again, and nothing is
+signed.`,
 		Example: `  dcann passport move --key alice.pem --to de did:dcann:fr:b…
   dcann passport move --key alice.pem --to de --wait 73h did:dcann:fr:b…`,
 	}

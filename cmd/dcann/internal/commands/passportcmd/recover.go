@@ -31,15 +31,16 @@ func newRecoverCommand(s *program.Session) *cobra.Command {
 		Use:   "recover --key FILE [--undo OPERATION] [--rotation KEY,…] DID",
 		Short: "undo changes made by weaker keys in the last 72 hours",
 		Long: `Undoes an operation and all later ones, and restores the record to its state before them.
-The usual command is dcann wallet recover, which needs only your recovery sheet. An organisation
-has no sheet, so it uses this command, with its own identifier.
+
+This is a low-level command. The usual command is dcann wallet recover, which needs only your
+recovery sheet. An organisation has no sheet, so it uses this command, with its own identifier.
 
 Your own later changes, including strands, are undone too. So if a key is only lost, use
 dcann passport rotate, which undoes nothing. Both commands show what they remove.
 
---key must be stronger, in the restored record's rotation, than the keys that signed the undone
-operations. If only one operation can be undone, --undo is optional. Otherwise the command lists
-them, and you choose the first bad one.
+--key must be stronger than the keys that signed the undone operations: it must come before them in
+the restored record's list of rotation keys. If only one operation can be undone, --undo is
+optional. Otherwise the command lists them, and you choose the first bad one.
 
 If a key was stolen, set new keys with --rotation, or the stolen key is restored too. If a device
 was stolen, also remove its listed keys with --remove, which invalidates the grants that they

@@ -119,8 +119,10 @@ func newStrandRemoveCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "remove --key FILE (--id NAME | --strand DIGEST) DID",
 		Short: "remove a strand from a passport",
-		Long: `Removes a strand from a passport, and replaces it with a decoy. The files stay in the vault.
-The usual command is dcann vault rm, which also deletes them.
+		Long: `Removes a strand from a passport, and replaces it with a decoy, to hide how many strands you have.
+The files stay in the vault.
+
+This is a low-level command. The usual command is dcann vault rm, which also deletes the files.
 
 --id also finds private strands added on your other devices: see dcann strand list. For the passport
 from dcann wallet init, the command first revokes the strand's grants, if the vault is reachable.`,

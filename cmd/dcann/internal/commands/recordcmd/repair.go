@@ -27,8 +27,9 @@ func NewRepairCommand(s *program.Session, of string) *cobra.Command {
 and vaults that saw those changes reject the record.
 
 Run it with the wallet that made the last change. It lists what was lost, and re-signs the record
-from the proof in your wallet directory. Changes that others have signed since the restore are
-undone if your key is stronger, and otherwise overwritten. The old proof is kept in proofs/lost.
+from the proof in your wallet directory. Changes that others have signed since the restore do not
+survive: if your key is stronger, the command undoes them, and otherwise it overwrites them with an
+update. The old proof is kept in proofs/lost.
 
 If the lost change replaced your only key, run the command with the old key, then with the new one.`,
 		Example: fmt.Sprintf("  dcann %s repair --key safe.pem did:dcann:xz:b…", of),
