@@ -2,7 +2,11 @@ package resolver_test
 
 import (
 	"strings"
+	"testing"
 	"time"
+
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/resolver"
 )
 
 // These scenarios check the rows of the contract about load: a resolver never multiplies it, and does not hold its callers in an outage.
@@ -90,6 +94,21 @@ func halfQuota(r *run) {
 			break
 		}
 	}
+}
+
+// A moment's limit must not fail a burst of lookups, although their retries need tokens.
+func TestBurstOutlastsBriefRateLimit(t *testing.T) {
+	t.Parallel()
+	resolver.PrepareCoders()
+	testkit.Virtual(t, func(t *testing.T) {
+		r := newRun(t, 1)
+		r.setup = setup{seed: 1, frontEnd: httpServer, topology: requestBalancer, workload: steady, roundTrip: 300 * time.Millisecond, http2: true}
+		r.startCounted()
+		r.network.schedule(rateLimit, "xz", time.Second)
+
+		r.wantResults(r.uncachedLoad(500, 200*time.Millisecond), 3*time.Second)
+		r.finish()
+	})
 }
 
 // The list is not retried. Its rows wait for the quota inside the resolver.

@@ -54,6 +54,8 @@ func (f *fetcher) newLookup(country registry.Country, home Registry, url string)
 // the records of its vault providers. If an outage prevents only the proof of a provider, keep still gets the partial answer.
 func (f *fetcher) fetch(ctx context.Context, country registry.Country, id registry.ID, home Registry, q Query,
 	keep answerSaver) (*answer, *Error) {
+	home.inList = q.Batch != nil || q.forBatch
+
 	// A Batch may have prefetched the proof. Only the first attempt gets it; the pointer is atomic since attempts can overlap.
 	var ahead atomic.Pointer[prefetched]
 	if q.Batch != nil && !q.byHash && !q.past() {
@@ -123,6 +125,10 @@ func (f *fetcher) askGuarded(ctx context.Context, country registry.Country, id r
 		return nil, admissionError(country, err)
 	}
 	defer done()
+
+	if !home.inList {
+		ctx = transport.WithRetryBudget(ctx)
+	}
 
 	began := f.options.Now()
 	generation := f.store.generations.generation(id)

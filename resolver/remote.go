@@ -78,14 +78,29 @@ func (r *remote) senderOf(request *http.Request) http.RoundTripper {
 	switch {
 	case strings.HasSuffix(request.URL.Path, wire.PathBundles):
 		sender.Kind = transport.Bulk
-		return sender // if a rate limit refuses it, each lookup asks for its own bundle
+		return withKnownSize{r.cache, sender} // if a rate limit refuses it, each lookup asks for its own bundle
 	case asksToWait(request):
 		sender.Kind = transport.Waiting
 		if sender.Silence > 0 {
 			sender.Silence += wire.MaxWait
 		}
 	}
-	return transport.WithinQuota{Sender: sender}
+	return transport.WithinQuota{Node: sender.Node, Next: withKnownSize{r.cache, sender}}
+}
+
+// withKnownSize asks for a bundle together with the consistency proof from the stored checkpoint. A retry must name the checkpoint
+// that is stored by then, or its proof would cost further requests.
+type withKnownSize struct {
+	cache countryStore
+	next  http.RoundTripper
+}
+
+func (w withKnownSize) RoundTrip(request *http.Request) (*http.Response, error) {
+	if path := request.URL.Path; strings.HasSuffix(path, wire.SuffixBundle) || strings.HasSuffix(path, wire.PathBundles) {
+		request = request.Clone(request.Context())
+		request.Header.Set(wire.HeaderKnownSize, strconv.FormatInt(w.cache.knownSize(), 10))
+	}
+	return w.next.RoundTrip(request)
 }
 
 func (r *remote) isRateLimited() bool { return r.state.transport.Node(r.url).IsRateLimited() }
@@ -105,14 +120,8 @@ func (r *remote) takeLong(ctx context.Context) (release func(), _ error) {
 	return release, nil
 }
 
-// RoundTrip sends a request to the node, within Options.Silence. With a bundle, it asks for the consistency proof from the stored
-// checkpoint, and keeps that for checkConsistency.
+// RoundTrip sends a request to the node, within Options.Silence. It keeps the consistency proof that comes with a bundle for checkConsistency.
 func (r *remote) RoundTrip(request *http.Request) (*http.Response, error) {
-	if path := request.URL.Path; strings.HasSuffix(path, wire.SuffixBundle) || strings.HasSuffix(path, wire.PathBundles) {
-		request = request.Clone(request.Context())
-		request.Header.Set(wire.HeaderKnownSize, strconv.FormatInt(r.cache.knownSize(), 10))
-	}
-
 	if r.oneConnection {
 		request = request.WithContext(outbound.WithBulk(request.Context(), outbound.Bulk{Weight: 1}))
 	}

@@ -34,6 +34,7 @@ type Registry struct {
 	startAt  string // the node that one fetch asks first; if empty, the node that has answered last
 
 	oneConnection bool // the requests of this fetch, also of its shared steps, open no further connection
+	inList        bool // this fetch is for a row of a list
 }
 
 // basis identifies all that a registry's answers are verified against.

@@ -20,7 +20,7 @@ type Country struct {
 
 	copies   budget // for copies of a stalled request
 	attempts budget // for attempts beside a slow one
-	retries  *retryBudget
+	retries  retryBudget
 
 	mu        sync.Mutex
 	nodes     map[string]*Node // by URL
@@ -29,7 +29,7 @@ type Country struct {
 
 // NewCountry returns the state of a registry that has not been contacted. now is the clock of its breaker.
 func NewCountry(now func() time.Time) *Country {
-	return &Country{Limits: newLimits(), Breaker: &Breaker{now: now}, retries: newRetryBudget(), nodes: map[string]*Node{}}
+	return &Country{Limits: newLimits(), Breaker: &Breaker{now: now}, nodes: map[string]*Node{}}
 }
 
 // Node returns the state of one of the country's servers.

@@ -34,7 +34,11 @@ type Node struct {
 	bulk       flow
 	obstacle   error // of the last request, if DNS or the proxy has failed it
 	lastResult time.Time
-	refusal    refusal // the last one of its rate limit
+
+	// Its rate limit.
+	refusal     refusal   // the last one
+	waiting     int       // requests that wait for a token
+	lastGivenUp time.Time // when one of them last stopped waiting without a token
 }
 
 // flow summarises the responses to a set of requests.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"net/http"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/dcann/dcann/internal/plumbing/sleep"
@@ -12,27 +11,22 @@ import (
 )
 
 // This file repeats the requests that a node's rate limit has refused. A first request is always sent, so the quota is used.
-// Retries are paid for by good responses, so they cannot multiply the load.
+// The retries of single lookups also need a token (retrybudget.go), so they cannot multiply the load.
 
-const (
-	retryBurst        = 16 // as many as a list has rows under way
-	responsesPerRetry = 4
-
-	// One retry in this time needs no token. It finds out whether the limit has ended, if all callers are waiting.
-	freeRetryEvery = time.Second
-
-	// A node counts as rate-limited for this long after its Retry-After, and as responding for this long after a good response.
-	limitMemory = 3 * time.Second
-)
+// A node counts as rate-limited for this long after its Retry-After, and as responding for this long after a good response.
+const limitMemory = 3 * time.Second
 
 // WithinQuota is an http.RoundTripper for requests without a body. After a 429 with Retry-After, it waits for that time and for the
 // country's budget, and repeats the request. It returns the 429 once no caller waits any more, or the request's time is too short.
-type WithinQuota struct{ Sender Sender }
+type WithinQuota struct {
+	Node *Node
+	Next http.RoundTripper // sends to Node
+}
 
 // RoundTrip implements http.RoundTripper.
 func (w WithinQuota) RoundTrip(r *http.Request) (*http.Response, error) {
-	node := w.Sender.Node
-	response, err := w.Sender.RoundTrip(r)
+	node := w.Node
+	response, err := w.Next.RoundTrip(r)
 
 	for isRefused(response) {
 		last := node.lastRefusal()
@@ -41,8 +35,8 @@ func (w WithinQuota) RoundTrip(r *http.Request) (*http.Response, error) {
 		}
 
 		response.Body.Close()
-		response, err = w.Sender.RoundTrip(r)
-		if !isRefused(response) {
+		response, err = w.Next.RoundTrip(r)
+		if !isRefused(response) && hasRetryBudget(r.Context()) {
 			node.country.retries.refund()
 		}
 	}
@@ -64,6 +58,8 @@ type refusal struct {
 func (r refusal) end() time.Time { return r.at.Add(r.retryAfter) }
 
 func (n *Node) refused(retryAfter time.Duration) {
+	n.country.retries.noteRefusal()
+
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.refusal = refusal{time.Now(), retryAfter}
@@ -75,10 +71,15 @@ func (n *Node) lastRefusal() refusal {
 	return n.refusal
 }
 
-// IsRateLimited reports whether the node has recently refused a request with status 429.
+// IsRateLimited reports whether the node has recently refused a request with status 429, or such a request still waits for its retry.
 func (n *Node) IsRateLimited() bool {
-	last := n.lastRefusal()
-	return time.Since(last.at) < min(last.retryAfter, LongestPause)+limitMemory
+	n.mu.Lock()
+	defer n.mu.Unlock()
+
+	if n.waiting > 0 || time.Since(n.lastGivenUp) < limitMemory {
+		return true
+	}
+	return time.Since(n.refusal.at) < min(n.refusal.retryAfter, LongestPause)+limitMemory
 }
 
 // IsThrottled reports whether one of these nodes accepts some requests, while its rate limit refuses others.
@@ -116,13 +117,13 @@ func (c *Country) leastLimited(urls []string, preferred int) int {
 // MayFollow reports whether a fetch that began at first may make a further attempt at n. If both are rate-limited, that is a retry, and
 // waits like one.
 func (n *Node) MayFollow(ctx context.Context, first *Node) bool {
-	if !first.IsRateLimited() || !n.IsRateLimited() {
+	if !hasRetryBudget(ctx) || !first.IsRateLimited() || !n.IsRateLimited() {
 		return true
 	}
 	return n.awaitRetry(ctx, n.lastRefusal())
 }
 
-// awaitRetry waits for the Retry-After of a refusal, and then for a token. It reports whether the request may be sent.
+// awaitRetry waits for the Retry-After of a refusal, and then for a token if ctx needs one. It reports whether the request may be sent.
 func (n *Node) awaitRetry(ctx context.Context, after refusal) bool {
 	wait := time.Until(after.end())
 	if deadline, ok := ctx.Deadline(); ok && wait > time.Until(deadline) {
@@ -135,61 +136,25 @@ func (n *Node) awaitRetry(ctx context.Context, after refusal) bool {
 			return false
 		}
 	}
-	return n.country.retries.await(ctx)
-}
 
-// retryBudget is a token bucket for the retries of one country.
-type retryBudget struct {
-	turn chan struct{} // semaphore for the one request that waits for the next token. The others queue for it, so that none starves
-
-	mu        sync.Mutex
-	debt      int // in responses
-	lastRetry time.Time
-}
-
-func newRetryBudget() *retryBudget { return &retryBudget{turn: make(chan struct{}, 1)} }
-
-// await takes a token. It returns false if ctx ends first, or if the request's callers leave.
-func (b *retryBudget) await(ctx context.Context) bool {
-	select {
-	case b.turn <- struct{}{}:
-		defer func() { <-b.turn }()
-	case <-ctx.Done():
-		return false
+	if !hasRetryBudget(ctx) {
+		return true
 	}
-
-	for !flight.Abandoned(ctx) {
-		if b.take() {
-			return true
-		}
-		if !sleep.For(ctx, checkEvery) {
-			break
-		}
-	}
-	return false
+	return n.awaitToken(ctx)
 }
 
-func (b *retryBudget) take() bool {
-	b.mu.Lock()
-	defer b.mu.Unlock()
+func (n *Node) awaitToken(ctx context.Context) bool {
+	n.mu.Lock()
+	n.waiting++
+	n.mu.Unlock()
 
-	if b.debt+responsesPerRetry <= retryBurst*responsesPerRetry {
-		b.debt += responsesPerRetry
-	} else if time.Since(b.lastRetry) < freeRetryEvery {
-		return false
+	granted := n.country.retries.await(ctx)
+
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.waiting--
+	if !granted {
+		n.lastGivenUp = time.Now()
 	}
-	b.lastRetry = time.Now()
-	return true
-}
-
-// earn counts a good response.
-func (b *retryBudget) earn() { b.repay(1) }
-
-// refund returns the token of a retry that was not refused. So when a limit ends, each round trip frees more of the waiting requests.
-func (b *retryBudget) refund() { b.repay(responsesPerRetry) }
-
-func (b *retryBudget) repay(responses int) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.debt = max(0, b.debt-responses)
+	return granted
 }

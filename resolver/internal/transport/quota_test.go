@@ -21,11 +21,11 @@ var (
 
 // sendWithinQuota returns the status of the response, or 0.
 func sendWithinQuota(ctx context.Context, node *Node, s *script, timeout time.Duration) int {
-	ctx, cancel := context.WithTimeout(ctx, timeout)
+	ctx, cancel := context.WithTimeout(WithRetryBudget(ctx), timeout)
 	defer cancel()
 
 	r, _ := http.NewRequestWithContext(ctx, http.MethodGet, "http://node", nil)
-	response, err := WithinQuota{Sender{Node: node, Next: s, MaxBytes: 100}}.RoundTrip(r)
+	response, err := WithinQuota{Node: node, Next: Sender{Node: node, Next: s, MaxBytes: 100}}.RoundTrip(r)
 	if err != nil {
 		return 0
 	}
