@@ -111,7 +111,7 @@ func compareLogs(ctx context.Context, former, later storedLog) (Loss, error) {
 	defer laterFile.Close()
 
 	loss := Loss{Former: former.origin, Entries: map[registry.EntryType]int64{}}
-	from := firstDifference(formerFile, laterFile, min(former.size-1, later.size))
+	from := intactPrefix(formerFile, laterFile, min(former.size-1, later.size))
 	laterLeaves := bufio.NewReaderSize(section(laterFile, from, later.size), 256<<10)
 	other := make([]byte, merkle.LeafSize)
 
@@ -136,14 +136,28 @@ func compareLogs(ctx context.Context, former, later storedLog) (Loss, error) {
 	return loss, nil
 }
 
-// firstDifference returns the index of the first of n leaves that differs between two files, or n. Two logs never agree again
-// once they have parted, because each leaf has a time and a salted hash. An unreadable leaf counts as different.
-func firstDifference(a, b io.ReaderAt, n int64) int64 {
-	var leafA, leafB [merkle.LeafSize]byte
-	return int64(sort.Search(int(n), func(i int) bool {
-		offset := int64(i) * merkle.LeafSize
-		_, errA := a.ReadAt(leafA[:], offset)
-		_, errB := b.ReadAt(leafB[:], offset)
-		return errA != nil || errB != nil || leafA != leafB
-	}))
+// intactPrefix returns an index, at most n, before which two audited logs have the same entries. It searches for their last shared
+// seal, whose root covers all earlier entries. Any other shared leaf proves nothing: a dishonest restore can replace one entry,
+// and keep those after it.
+func intactPrefix(a, b io.ReaderAt, n int64) int64 {
+	return int64(sort.Search(int(n), func(i int) bool { return !agreeUpToSeal(a, b, int64(i), n) }))
+}
+
+// agreeUpToSeal reports whether two files have the same leaves from an index up to the next seal, which must come before end.
+// An unreadable leaf counts as different.
+func agreeUpToSeal(a, b io.ReaderAt, from, end int64) bool {
+	var rawA, rawB [merkle.LeafSize]byte
+	for index := from; index < end; index++ {
+		_, errA := a.ReadAt(rawA[:], index*merkle.LeafSize)
+		_, errB := b.ReadAt(rawB[:], index*merkle.LeafSize)
+		if errA != nil || errB != nil || rawA != rawB {
+			return false
+		}
+
+		leaf, err := merkle.ParseLeaf(rawA[:])
+		if err == nil && leaf.Type() == merkle.TypeSeal {
+			return true
+		}
+	}
+	return false
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
 )
 
@@ -85,5 +86,43 @@ func TestLossIsUnknownWithoutTheFormerLog(t *testing.T) {
 	mustSucceed(os.Truncate(leaves, 100))
 	if got, err := f.Loss(t.Context(), f.Origin); err == nil {
 		t.Errorf("the former log is cut off: got %+v, want an error", got)
+	}
+}
+
+// restoreReplacing continues in a new log that has another passport at one index, and all other entries in their old places.
+func (h *history) restoreReplacing(index int) {
+	former := h.leaves
+	h.restoreTo(index)
+	h.ledger = h.restored(index)
+	h.epoch = h.Epoch
+
+	h.append(rogue.Must(merkle.NewLeaf(merkle.TypeCreate, h.newKey(), 0, former[index].Time(), h.newKey())))
+	for _, leaf := range former[index+1:] {
+		if leaf.Type() == merkle.TypeSeal {
+			leaf = rogue.Must(merkle.NewSeal(h.whole.Root(), h.epoch, leaf.Time()))
+		}
+		h.append(leaf)
+	}
+}
+
+// A dishonest restore can make the two logs agree again after they have parted. Only their seals then show the difference.
+func TestLossCountsReplacedEntry(t *testing.T) {
+	t.Parallel()
+	for _, index := range []int{0, 7, 301, 598} {
+		h := newHistory(t, 1)
+		for range 120 {
+			for range 4 {
+				h.add(merkle.TypeCreate, h.newKey(), 0)
+			}
+			h.seal()
+		}
+
+		h.restoreReplacing(index)
+		h.expectApproval()
+
+		got, err := h.Loss(t.Context(), h.Origin)
+		if want := (counts{registry.EntryCreate: 1}); err != nil || !maps.Equal(got.Entries, want) {
+			t.Errorf("with leaf %d replaced: got %v, %v, want %v", index, got.Entries, err, want)
+		}
 	}
 }
