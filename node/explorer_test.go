@@ -57,7 +57,7 @@ func TestExplorerOfANodeWithoutAZone(t *testing.T) {
 		{"/", 200, "no protection against its operator"},
 		{"/style.css", 200, "--accent"},
 		// An identifier is recognised in capitals, and with quotes and punctuation around it.
-		{"/record?id=" + url.QueryEscape(` "`+strings.ToUpper(string(op.ID))+`".`), 200, "This record has 1 operation;"},
+		{"/record?id=" + url.QueryEscape(` "`+strings.ToUpper(string(op.ID))+`".`), 200, "This record has 1 operation."},
 		{"/record?id=" + string(op.ID), 200, "No witnesses were required"},
 		{"/record?id=" + string(absent), 404, "has never held a record"},
 		{"/record?id=" + strings.Replace(string(absent), ":xz:", ":fr:", 1), 404, "have the keys for FR"},

@@ -16,9 +16,13 @@ const (
 	shownBytes = 200 // of a file
 )
 
+const importHint = "Or import the sample orders: in your wallet, open My data, choose Import your data, and select " +
+	exportFile + ". The demo printed its path in your terminal. Then reload this page."
+
 // showPage gives a browser the example shop's own page, and curl the same in plain text.
 func showPage(w http.ResponseWriter, r *http.Request, p shop.Page) {
 	if strings.Contains(r.Header.Get("Accept"), "text/html") {
+		p.Hint = importHint
 		shop.ShowHTML(w, r, p)
 		return
 	}

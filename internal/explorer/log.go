@@ -57,7 +57,7 @@ func (e visit) log(ctx context.Context, c country) page {
 	})
 
 	content.Health = e.healthOf(ctx, c)
-	return page{template: "log", Title: "Public log of " + countryName(c.Code), Content: content}
+	return page{template: "log", Title: "Public log for " + countryName(c.Code), Content: content}
 }
 
 // point says that a log had so many entries at a time.

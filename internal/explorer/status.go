@@ -20,9 +20,9 @@ var (
 	statusDeclined = orgStatus{Label: "Declined", Tone: "danger",
 		Warning: "The registry declined this organisation's application."}
 	statusSuspended = orgStatus{Label: "Suspended", Tone: "danger",
-		Warning: "The registry has suspended this organisation."}
+		Warning: "The registry has suspended this organisation's accreditation."}
 	statusRevoked = orgStatus{Label: "Revoked", Tone: "danger",
-		Warning: "The registry has permanently revoked this organisation."}
+		Warning: "The registry has permanently revoked this organisation's accreditation."}
 	statusClosed = orgStatus{Label: "Closed", Tone: "warning",
 		Warning: "This organisation has closed its record."}
 )

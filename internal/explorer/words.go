@@ -73,13 +73,13 @@ func bounds(b *registry.Bounds) string {
 	var all []string
 	days := func(d registry.Days) string { return count(int64(d), "day", "days") }
 	if b.Life > 0 {
-		all = append(all, "access for "+days(b.Life))
+		all = append(all, "permission lasts up to "+days(b.Life))
 	}
 	if !b.Frequency.IsZero() {
-		all = append(all, count(int64(b.Frequency.N), "access", "accesses")+" every "+days(b.Frequency.Per))
+		all = append(all, "used up to "+count(int64(b.Frequency.N), "time", "times")+" every "+days(b.Frequency.Per))
 	}
 	if b.Retention > 0 {
-		all = append(all, "data kept for "+days(b.Retention))
+		all = append(all, "data kept for up to "+days(b.Retention))
 	}
 	return strings.Join(all, "; ")
 }

@@ -80,7 +80,7 @@ func (inv *Inventory) effects(before *registry.Record, op registry.Content, comp
 	l := inv.History.Lineage()
 	switch op.Act {
 	case registry.Create:
-		e.add(false, "%s made", l.Kind)
+		e.add(false, "%s created", l.Kind)
 	case registry.Deactivate:
 		e.add(true, "%s deactivated: it leads nowhere, and its keys and grants count no more", l.Kind)
 		for _, d := range inv.among(before.Strands) {
@@ -122,9 +122,9 @@ func (e *Effects) rotation(before, after []jws.Multikey) {
 	reordered := !slices.Equal(without(before, gone), without(after, added))
 	for i, key := range after {
 		if slices.Contains(added, key) {
-			e.add(false, "rotation key %s added, as number %d of %d", key, i+1, len(after))
+			e.add(false, "rotation key %s added at position %d of %d", key, i+1, len(after))
 		} else if reordered {
-			e.add(false, "rotation key %s moved from number %d to %d", key, slices.Index(before, key)+1, i+1)
+			e.add(false, "rotation key %s moved from position %d to %d", key, slices.Index(before, key)+1, i+1)
 		}
 	}
 }
@@ -157,7 +157,7 @@ func (e *Effects) listed(previous, next *registry.Record, stolen []jws.Multikey)
 		switch {
 		case at < 0 && isStolen: // listed again only to declare the theft
 		case at < 0:
-			e.add(false, "key %s (%s) added, for %s", k.ID, k.Key, joined(k.Use))
+			e.add(false, "key %s (%s) added (use: %s)", k.ID, k.Key, joined(k.Use))
 		case !slices.Equal(k.Use, before[at].Use):
 			e.add(len(without(before[at].Use, k.Use)) > 0, "key %s changed: it is for %s", k.ID, joined(k.Use))
 		}

@@ -94,12 +94,12 @@ func (e *Effects) organisation(before, after *registry.Record) {
 
 	for _, u := range before.Uses {
 		if !slices.ContainsFunc(after.Uses, u.Equal) {
-			e.add(true, "use of %s for %s removed", terms(u.Class), terms(u.Purpose))
+			e.add(true, "data use removed: %s for %s", terms(u.Class), terms(u.Purpose))
 		}
 	}
 	for _, u := range after.Uses {
 		if !slices.ContainsFunc(before.Uses, u.Equal) {
-			e.add(false, "use of %s for %s added%s", terms(u.Class), terms(u.Purpose), boundsOf(u))
+			e.add(false, "data use added: %s for %s%s", terms(u.Class), terms(u.Purpose), boundsOf(u))
 		}
 	}
 }

@@ -20,6 +20,7 @@ type Page struct {
 	Vault string // at which the shop has read; empty if it has read nothing
 	Err   error  // why it has read nothing
 	Row   string // URL of the shop's row in her wallet
+	Hint  string // shown if she has no purchases yet
 
 	Purchases  []Purchase
 	Since      string // their first month; empty if the grant has all

@@ -118,7 +118,7 @@ test "$(grep -ciE '(start|begin) here' printed)" = 1
 test "$(grep -cF -e "$CONNECTOR_SECRET" -e "$CONNECTOR_WEBHOOK_SECRET" printed)" = 0
 grep -qF "$orders" printed
 curl -sf $(awk '/^   node +http/ { print $2 }' printed) > home.html
-grep -q 'DCANN registry of XZ' home.html
+grep -q 'DCANN registry for XZ' home.html
 curl -sf $(tail -n 2 printed | head -n 1) > explorer.html
 grep -q "$alice" explorer.html
 grep -q 'Vault Two' explorer.html

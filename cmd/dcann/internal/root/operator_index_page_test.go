@@ -17,7 +17,7 @@ func TestIndexPageOfANode(t *testing.T) {
 		newPerson(t, address).mustRun("trust", "--retry", "2m") // waits for the first checkpoint
 		expectIndexLinks(t, address, "explorer/style.css", "explorer/home.js", "explorer/", "docs/", "openapi.yaml",
 			".well-known/dcann-registry", "explorer/log?country=xz")
-		for _, want := range []string{"DCANN registry of XZ", ">leader<", ">Ready", "s ago"} {
+		for _, want := range []string{"DCANN registry for XZ", ">leader<", ">Ready", "s ago"} {
 			browse(t, address+"/", nil, http.StatusOK, want)
 		}
 	})

@@ -124,7 +124,7 @@ test("a node's home page and API reference work offline and behind a path prefix
   const base = await behindProxy(t, testbed.xz.url)
   const { page } = await offlinePhone(base)
   await page.goto(base)
-  await page.getByRole('heading', { name: 'DCANN registry of XZ' }).waitFor()
+  await page.getByRole('heading', { name: 'DCANN registry for XZ' }).waitFor()
   await page.getByRole('definition').getByText('leader').waitFor()
   await checkScreen(page, 'home-node')
 

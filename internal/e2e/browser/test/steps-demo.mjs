@@ -25,6 +25,7 @@ export async function followDemo(see, flags = []) {
     await press(phone, msg('first.yes'))
 
     await page.getByText('has no purchases of yours yet').waitFor()
+    await page.getByText('import the sample orders').waitFor()
     const cases = [
       { product: 'Coffee beans', sum: '14.50' },
       { product: 'Olive oil', sum: '25.50' },

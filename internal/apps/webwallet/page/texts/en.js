@@ -84,8 +84,8 @@ export default {
   'begin.print': 'Print',
   'begin.save': 'Save as a file',
   'begin.sheet.note':
-    'Don’t keep the sheet on this device. If you save the file, print it or move it to a USB stick, then delete it ' +
-    'here. Anyone who finds it can take over your passport permanently.',
+    'Don’t keep the sheet on this device. If you save it as a file, delete the file once you’ve printed it or copied ' +
+    'it to a USB stick. Anyone who finds the sheet can take over your passport permanently.',
   'begin.sheet.done': 'I’ve saved my sheet',
   'begin.words': 'Spot-check your sheet',
   'begin.words.lead':
@@ -94,8 +94,8 @@ export default {
   'begin.words.legend': 'Recovery words',
   'begin.groups': 'Data passport number',
   'begin.groups.hint':
-    'Find each group shown below in your number, and enter the four characters that follow it. Then enter the last ' +
-    'four.',
+    'Your number is written in groups of four characters. Enter the group that comes after each one shown, then the ' +
+    'last group.',
   'begin.group': 'After {previous}',
   'begin.group.last': 'Last four',
   'begin.words.back': 'Show sheet again',
@@ -103,14 +103,14 @@ export default {
   'sheet.number': 'Data passport number',
   'sheet.code': 'QR code containing your number and words',
   'sheet.warning':
-    'Keep this sheet somewhere safe. Anyone who has it can take over your passport. It can’t be replaced, and no ' +
-    'legitimate company will ever ask for it.',
+    'Keep this sheet somewhere safe. Anyone who has it can take over your passport. The sheet can’t be replaced, and ' +
+    'no legitimate company will ever ask for it.',
   'sheet.use':
     'If you lose your phone, open {address} on any phone or computer right away. Choose “I lost my phone” and enter ' +
     'the details from this sheet.',
   'sheet.elsewhere':
-    'If that site is no longer available, you can use this sheet in another DCANN wallet you trust, or with “dcann ' +
-    'wallet recover”.',
+    'If that site is no longer available, you can use this sheet in another DCANN wallet you trust, or with the ' +
+    'command “dcann wallet recover”.',
   'passkey.title': 'Protect your passport with a passkey',
   'passkey.lead': 'From now on, you’ll open your passport the same way you unlock this device.',
   'passkey.how': 'A passkey uses your fingerprint, face or PIN instead of a password.',
@@ -139,8 +139,8 @@ export default {
   'safety.removed': 'This device was removed from your passport',
   'safety.left': 'You have {left} left to undo this with your recovery sheet (until {time}).',
   'safety.final':
-    'This change can’t be undone. As long as your recovery sheet is still valid, you can use it to remove all other ' +
-    'devices.',
+    'You can’t reverse this change, but you can still remove all other devices with your recovery sheet, as long as ' +
+    'it’s valid.',
   'safety.notMine': 'This wasn’t me',
   'safety.mine': 'This was me',
   'safety.mine.title': 'Did you make all of these changes?',
@@ -264,8 +264,7 @@ export default {
     'Your passport is closed. You can reopen it with your recovery sheet within a few days of closing it.',
   'error.passkey.declined': 'Your passkey wasn’t confirmed, so nothing was changed. You can try again.',
   'error.passkey.missing':
-    'Your passkey wasn’t confirmed. If it’s on this device, try again. If not, you can add this device with your ' +
-    'recovery sheet.',
+    'We couldn’t confirm your passkey. Try again, or use your recovery sheet to add this device.',
   'error.passkey.failed':
     'This device couldn’t use a passkey. Turn on its screen lock and try again, or use another device.',
   'error.passkey.foreign': 'That passkey isn’t for a data passport. Try again with a different one.',
@@ -485,7 +484,7 @@ export default {
   'terms.often.limit': { one: 'Up to once in {days}', other: 'Up to {count} times in {days}' },
   'terms.promised': 'Promised by {company}',
   'terms.enforced.more': 'Also enforced by your vault',
-  'terms.unlimited': 'Not limited',
+  'terms.unlimited': 'What isn’t limited',
   'terms.promised.note':
     'The company has signed its promises, but your vault can’t enforce them once your data has been read.',
   'terms.purpose': 'Purpose',
@@ -536,7 +535,7 @@ export default {
     'Approving shares your records from all years, going back to {month}. This request doesn’t let you choose a ' +
     'start month.',
   'grant.part': 'Includes',
-  'grant.part.all': 'All contents, from all years',
+  'grant.part.all': 'Everything, however old',
   'error.request.otherKinds':
     'Your records can’t be shared because their folder also has data types that this request doesn’t cover. You can ' +
     'change the folder’s data types in My data.',

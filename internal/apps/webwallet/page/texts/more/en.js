@@ -17,7 +17,7 @@ export default {
   'first.change': 'Change',
   'first.sheet': 'Get a passport with a recovery sheet',
   'first.links': 'To continue, you need a passport and a confirmed identity. We’ll bring you back here afterwards.',
-  'first.whole': 'They can read data from all years.',
+  'first.whole': 'They can read your full history.',
   'first.export': '{what}: import a file (optional)',
   'first.export.hint': 'The file itself stays on this device.',
   'first.export.again': 'Select your file again. This page no longer has it.',
@@ -323,9 +323,9 @@ export default {
     'You need a recovery sheet before you can move. It takes two minutes, and you’ll need a printer or a pen.',
   'addSheet.risk': 'If you lose your passkey, you’ll lose your passport.',
   'addSheet.lose':
-    'Without one, you’ll lose your passport and your data if you lose your passkey or this website shuts down.',
+    'Without a sheet, you’ll lose your passport and your data if you lose your passkey or this website shuts down.',
   'addSheet.theft':
-    'Without one, anyone who gets your passkey or controls this website can take over your passport permanently.',
+    'Without a sheet, anyone who gets your passkey or controls this website can take over your passport permanently.',
   'addSheet.stays': 'Your data and permissions won’t change.',
   'addSheet.unused': 'The sheet you saw earlier won’t work, because its setup wasn’t finished.',
   'addSheet.taken':
@@ -385,7 +385,8 @@ export default {
   'grant.revoke': 'Stop sharing',
   'grant.revoke.title': 'Stop sharing with {company}?',
   'grant.revoke.body':
-    'Access ends immediately, and you can’t undo this. It doesn’t delete data that’s already been read.',
+    'Access ends immediately. To share again, you’ll need to give a new permission. This doesn’t delete data the ' +
+    'company has already read.',
   'grant.revoked': 'Stopped sharing with {company}',
   'grant.renew': 'Renew',
   'grant.renew.title': 'Renew this permission?',
@@ -601,7 +602,7 @@ export default {
   'error.details.email': 'Enter a valid email address, such as ada@example.org.',
   'error.details.address': 'Part of the address is too long. Shorten it and try again.',
   'tags.title': 'Tags',
-  'tags.hint': 'Suggestions based on your records',
+  'tags.hint': 'Labels that help you find relevant offers',
   'tags.lead': 'Offers that match your tags appear first. Tags are only added when you confirm them.',
   'tags.seen':
     'Confirmed tags are added to a private folder, where your vault and your country’s registry can see them. ' +
@@ -649,13 +650,13 @@ export default {
   'recover.undo': 'You can undo any changes a thief made in the last few days.',
   'recover.grants': 'Your permissions will be paused, and you’ll choose which to keep.',
   'add-device.title': 'Use your recovery sheet',
-  'add-device.lead': 'Your recovery sheet proves the passport is yours, so you can open it on this device.',
+  'add-device.lead': 'To add this device, use your recovery sheet to prove the passport is yours.',
   'add-device.devices': 'Your other devices will keep working.',
   'add-device.passkey': 'Your recovery words never leave this device and aren’t saved.',
   'add-device.done': 'This device can now open your passport',
   'recover.number.hint':
-    'Or enter the details from your sheet. The number starts with did:dcann, and spaces are fine. It isn’t your ' +
-    'travel passport number.',
+    'No file or photo? Type the number and words from your sheet. The number starts with did:dcann, and spaces are ' +
+    'fine. It isn’t your travel passport number.',
   'recover.words': 'Your 24 words',
   'recover.words.hint':
     'The first four letters of each word are enough. You can also scan the QR code with your camera and paste the ' +
@@ -847,7 +848,7 @@ export default {
     'backup. Your passport stays where it is, and you can move it to a different country.',
 
   // Leaving
-  'leave.title': 'Close my passport',
+  'leave.title': 'Delete my data and close my passport',
   'leave.lead': 'Here’s what will happen:',
   'leave.deletes': 'All your permissions end, and your data is deleted from every vault.',
   'leave.closes': 'Your passport is closed. You have {wait} to reopen it with your recovery sheet.',
@@ -1012,8 +1013,8 @@ export default {
   'looked.timeline': 'Timeline',
   'looked.export': 'Save a copy',
   'looked.export.note':
-    'Your vault signs each entry, so it can’t later deny one you’ve saved. If a vault shared your data secretly, it ' +
-    'wouldn’t show up here.',
+    'Your vault signs each entry, so a saved copy is proof of what it recorded. If a vault shared your data ' +
+    'secretly, it wouldn’t show up here.',
   'looked.table': 'Download as CSV',
   'looked.signed': 'Download signed receipts',
   'looked.progress': '{count} receipts verified…',
@@ -1344,8 +1345,8 @@ export default {
   'copy.never': 'You haven’t downloaded a copy in this browser.',
   'copy.age': 'Your last copy from this browser is {age} old ({time}).',
   'copy.why':
-    'Download your files, permissions and receipts as one ZIP file. You can use it to move even if your vault shuts ' +
-    'down. It isn’t encrypted, so keep it safe.',
+    'Download your files, permissions and receipts as one ZIP file. You can use it to move to another vault, even if ' +
+    'yours shuts down. It isn’t encrypted, so keep it safe.',
   'copy.missing': 'These files couldn’t be read and are missing from the copy: {names}.',
   'copy.partial': '{name} (incomplete)',
   'copy.silent': 'Some data couldn’t be downloaded from {vaults}. Keep your older copy too.',
