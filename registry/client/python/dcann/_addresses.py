@@ -5,6 +5,7 @@ from ipaddress import ip_address, ip_network
 from urllib.parse import SplitResult
 
 from ._connect import addresses_of
+from ._deadline import Deadline
 from ._errors import check
 
 # The standard library's is_global differs between versions of Python, and allows multicast and NAT64.
@@ -33,13 +34,13 @@ def check_gate_url(url: SplitResult) -> None:
     check(is_public(str(literal)), "private-address", no_public_address(url))
 
 
-def gate_addresses(url: SplitResult, end: float, allow_localhost: bool) -> list[str]:
+def gate_addresses(deadline: Deadline, url: SplitResult, allow_localhost: bool) -> list[str]:
     """Return the IP addresses to connect to. The name is not resolved again, so DNS cannot change them."""
     if allow_localhost and url.hostname == "localhost":
-        return [address for address in addresses_of(url, end) if ip_address(address).is_loopback] or ["127.0.0.1"]
+        return [address for address in addresses_of(deadline, url) if ip_address(address).is_loopback] or ["127.0.0.1"]
 
     check_gate_url(url)
-    allowed = [address for address in addresses_of(url, end) if is_public(address)]
+    allowed = [address for address in addresses_of(deadline, url) if is_public(address)]
     check(allowed, "private-address", no_public_address(url))
     return allowed
 

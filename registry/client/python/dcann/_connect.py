@@ -1,5 +1,6 @@
 """Opens TCP connections. socket.create_connection waits for a dead address before it tries the next."""
 
+import math
 import socket
 import threading
 from collections.abc import Callable
@@ -9,20 +10,21 @@ from itertools import zip_longest
 from typing import TypeVar
 from urllib.parse import SplitResult
 
-from ._deadline import seconds_until
+from ._deadline import Deadline, seconds_until
 
 T = TypeVar("T")
 
 ATTEMPT_DELAY = 0.25
 
 
-def connect_to(url: SplitResult, end: float) -> socket.socket:
-    """Connect to a trusted server. end is on the clock time.monotonic."""
-    return connect(addresses_of(url, end), port_of(url), end)
+def connect_to(deadline: Deadline, url: SplitResult, timeout: float) -> socket.socket:
+    """Connect to a trusted server."""
+    addresses = addresses_of(deadline, url)
+    return connect(addresses, port_of(url), deadline.limit(timeout))
 
 
 def connect(addresses: list[str], port: int, end: float) -> socket.socket:
-    """Connect to the first address that responds."""
+    """Connect to the first address that responds. end is on the clock time.monotonic."""
     return race(addresses, lambda address: socket.create_connection((address, port), seconds_until(end)))
 
 
@@ -30,11 +32,18 @@ def port_of(url: SplitResult) -> int:
     return url.port or (443 if url.scheme == "https" else 80)
 
 
-def addresses_of(url: SplitResult, end: float) -> list[str]:
-    lookup = in_thread(lambda: socket.getaddrinfo(url.hostname, None, type=socket.SOCK_STREAM))  # it has no timeout
-    if not wait([lookup], seconds_until(end)).done:
-        raise TimeoutError("the DNS lookup timed out")
-    return [str(found[4][0]) for found in lookup.result()]
+def addresses_of(deadline: Deadline, url: SplitResult) -> list[str]:
+    """Resolve a name. The option timeout does not apply: if a name server is down, the system asks the next only after 5 s."""
+    def look_up() -> list[str]:
+        return [str(found[4][0]) for found in socket.getaddrinfo(url.hostname, None, type=socket.SOCK_STREAM)]
+
+    if deadline.end == math.inf:
+        return look_up()
+
+    lookup = in_thread(look_up)  # getaddrinfo cannot be interrupted
+    while not lookup.done():
+        wait([lookup], deadline.remaining())
+    return lookup.result()
 
 
 def race(addresses: list[str], open_one: Callable[[str], socket.socket]) -> socket.socket:

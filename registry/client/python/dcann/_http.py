@@ -26,7 +26,7 @@ from ._rules import JSON, matches
 
 T = TypeVar("T")
 Chunks = Generator[bytes, None, None]
-Dial = Callable[[SplitResult, float], socket.socket]  # connects to a URL's host, until a time of time.monotonic
+Dial = Callable[[Deadline, SplitResult, float], socket.socket]  # connects to a URL's host, with a timeout in seconds
 
 CHUNK = 64 << 10
 MAX_JSON = 8 << 20
@@ -212,7 +212,7 @@ class Transport:
         return ssl.create_default_context()
 
     def _connect(self, deadline: Deadline, url: SplitResult) -> HTTPConnection:
-        sock = self._dial(url, deadline.limit(self._timeout))
+        sock = self._dial(deadline, url, self._timeout)
         sock.settimeout(seconds_until(deadline.limit(self._timeout)))
         sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         if url.scheme == "https":

@@ -7,7 +7,7 @@ from urllib.parse import SplitResult, unquote_to_bytes, urlsplit
 
 from ._addresses import check_gate_url, gate_addresses
 from ._connect import connect, connect_to, port_of, race
-from ._deadline import seconds_until
+from ._deadline import Deadline
 from ._errors import check
 from ._http import NETWORK_ERRORS, Reply
 from ._rules import matches
@@ -31,27 +31,27 @@ class Proxy:
             encoded = base64.b64encode(unquote_to_bytes(f"{user}:{password}")).decode()
             self._authorization = f"Proxy-Authorization: Basic {encoded}\r\n"
 
-    def connect(self, url: SplitResult, end: float) -> socket.socket:
+    def connect(self, deadline: Deadline, url: SplitResult, timeout: float) -> socket.socket:
         """Tunnel to a public address of a gate, unless the proxy resolves names."""
         if self._by_name:
             check_gate_url(url)
-            return self._tunnel(str(url.hostname), port_of(url), end)
+            return self._tunnel(deadline, str(url.hostname), port_of(url), timeout)
 
         try:
-            addresses = gate_addresses(url, end, allow_localhost=False)
+            addresses = gate_addresses(deadline, url, allow_localhost=False)
         except OSError as error:
             raise OSError(f"{error}: if only the proxy can resolve names, set proxy_by_name") from error
-        return race(addresses, lambda address: self._tunnel(address, port_of(url), end))
+        return race(addresses, lambda address: self._tunnel(deadline, address, port_of(url), timeout))
 
-    def _tunnel(self, host: str, port: int, end: float) -> socket.socket:
+    def _tunnel(self, deadline: Deadline, host: str, port: int, timeout: float) -> socket.socket:
         proxy = f"the proxy {self._url.netloc}"
         target = f"[{host}]:{port}" if ":" in host else f"{host}:{port}"
 
         sock = None
         try:
-            sock = connect_to(self._url, end)
+            sock = connect_to(deadline, self._url, timeout)
             sock.sendall(f"CONNECT {target} HTTP/1.1\r\nHost: {target}\r\n{self._authorization}\r\n".encode())
-            with closing(Reply(sock, timeout=seconds_until(end), end=end)) as reply:
+            with closing(Reply(sock, timeout=timeout, end=deadline.end)) as reply:
                 reply.begin()
         except NETWORK_ERRORS as error:
             if sock:
@@ -67,7 +67,11 @@ class Proxy:
         raise OSError(message)
 
 
-def connect_to_gate(url: SplitResult, end: float, allow_localhost: bool, proxy: Proxy | None) -> socket.socket:
+def connect_to_gate(
+    deadline: Deadline, url: SplitResult, timeout: float, allow_localhost: bool, proxy: Proxy | None,
+) -> socket.socket:
     if proxy and url.hostname != "localhost":
-        return proxy.connect(url, end)
-    return connect(gate_addresses(url, end, allow_localhost), port_of(url), end)
+        return proxy.connect(deadline, url, timeout)
+
+    addresses = gate_addresses(deadline, url, allow_localhost)
+    return connect(addresses, port_of(url), deadline.limit(timeout))

@@ -2,6 +2,7 @@
 
 import socket
 import threading
+import time
 from concurrent.futures import ThreadPoolExecutor
 from unittest import mock
 
@@ -110,3 +111,29 @@ class Addresses(ServerTest):
         with mock.patch("socket.create_connection", wraps=socket.create_connection) as connect:
             self.resolve_at(["::1", "::1", "127.0.0.1"], timeout=30)
         self.assertEqual([call.args[0][0] for call in connect.call_args_list[:2]], ["::1", "127.0.0.1"])
+
+
+class Lookups(ServerTest):
+    def test_slow_lookup_does_not_use_up_the_timeout(self):
+        real_lookup = socket.getaddrinfo
+        real_clock = time.monotonic
+        lookups = []
+
+        def getaddrinfo(host, *args, **options):
+            lookups.append(host)
+            return real_lookup(host, *args, **options)
+
+        def monotonic():  # each lookup of a name takes a minute
+            return real_clock() + 60 * lookups.count("localhost")
+
+        for deadline in [None, 3600]:
+            company = self.company(resolver=f"http://localhost:{self.port}", timeout=30)
+            with self.subTest(deadline), mock.patch("socket.getaddrinfo", getaddrinfo), mock.patch("time.monotonic", monotonic):
+                company.resume(SHARED["grants"]["minimal"], deadline=deadline)
+
+    def test_deadline_ends_a_lookup(self):
+        released = threading.Event()
+        self.addCleanup(released.set)
+
+        with mock.patch("socket.getaddrinfo", lambda *args, **options: released.wait()), self.fails("aborted"):
+            self.company().resolve(SHARED["company"], deadline=0.1)
