@@ -11,8 +11,8 @@ import (
 )
 
 // OrganisationTheft is the advice for a change to an organisation that the organisation has not signed.
-const OrganisationTheft = "If not, undo it within 72 hours with a stronger rotation key: see dcann passport recover --help, " +
-	"which also recovers an organisation. Then tell the registry's operator"
+const OrganisationTheft = "If you did not sign that, undo it within 72 hours with a stronger rotation key: " +
+	"see dcann passport recover --help, which also recovers an organisation. Then tell the registry's operator"
 
 // hints has the text that follows the error of each tag. Its verbs take the subjects of the tag.
 var hints = map[errtag.Tag]string{
@@ -31,8 +31,8 @@ var hints = map[errtag.Tag]string{
 	errtag.SheetOutdated: ", or see dcann passport history %s",
 	errtag.ChangedElsewhere: ". If that was not you, undo it with a stronger key: see dcann passport recover --help, " +
 		"or dcann wallet recover for a recovery sheet. If it was, type: dcann passport check --accept %s",
-	errtag.OrganisationChanged: ". If you signed that, as for an update that the operator has sent, type: " +
-		"dcann org check --mine %s %s. " + OrganisationTheft,
+	errtag.OrganisationChanged: ". " + OrganisationTheft + ". If you signed that, as for an update that the operator has sent, type: " +
+		"dcann org check --mine %s %s",
 	errtag.ErasedElsewhere:  ". With --accept, the wallet gives up its proof of the earlier operations",
 	errtag.ProofUntrusted:   ". If the operator has announced a restore or a new key, name the new trust file with --trust",
 	errtag.ProofLate:        ": dcann passport check %s fetches it later",

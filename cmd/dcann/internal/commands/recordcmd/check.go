@@ -164,7 +164,7 @@ func (k *checker) organisationChanged(news wallet.News) error {
 	for _, o := range news.Operations {
 		ops = append(ops, string(o.Operation.Name))
 	}
-	return registry.Errorf(registry.Conflict, "the record was changed, but not by this wallet. %s", strings.Join(k.advice(ops), "\n"))
+	return registry.Errorf(registry.Conflict, "the record was changed, but not by this wallet. %s", strings.Join(k.advice(ops), " "))
 }
 
 // claim notes the operations of --mine as the wallet's own, and takes them out of the news.
@@ -224,11 +224,11 @@ func publicStrands(b *proof.Bundle) (list []registry.Disclosure) {
 	return list
 }
 
-// advice ends a notice about operations.
+// advice ends a notice about operations. The command comes last, so that it can be copied.
 func (k *checker) advice(ops []string) []string {
 	if k.of == "org" {
-		return []string{"If you signed that, as for an update that the operator has sent, type: " + k.claiming(ops),
-			hint.OrganisationTheft + "."}
+		return []string{hint.OrganisationTheft + ".",
+			"If you signed that, as for an update that the operator has sent, type: " + k.claiming(ops)}
 	}
 	return []string{"If that was not you, recover now with your sheet, in your wallet or with dcann wallet recover. " +
 		"With a key file, see dcann passport recover --help.", "If it was you, type: " + k.claiming(ops)}
