@@ -69,6 +69,9 @@ func (a *applicants) expect(code int, pattern string, args ...string) {
 	}
 }
 
+// requestLogLine matches the line for a slow or failed request. Its route is a pattern, so it lacks the secret of the desk's link.
+var requestLogLine = regexp.MustCompile(`time=\S+ level=WARN msg="(slow request|request not answered)" route="\w+ /[a-z.{}$/]*" .*\n`)
+
 // startDesk runs dcann org desk, and returns its link.
 func startDesk(t testing.TB, registry, dir, address string) (link string, stop func()) {
 	ctx, cancel := context.WithCancel(t.Context())
@@ -81,7 +84,8 @@ func startDesk(t testing.TB, registry, dir, address string) (link string, stop f
 
 	stop = sync.OnceFunc(func() {
 		cancel()
-		if output := <-ended; output != "open the link in "+dir+"/link.txt\n" {
+		output := requestLogLine.ReplaceAllString(<-ended, "")
+		if output != "open the link in "+dir+"/link.txt\n" {
 			t.Errorf("the desk has said %q: expected only where its link is", output)
 		}
 	})

@@ -113,7 +113,7 @@ func TestOrganisationIsToldHowToUndoTheft(t *testing.T) {
 		a.runLine("org check %s", id)
 		a.runLine("org update --wallet ./thief --key ./org.pem --use Marketing:Location %s", id)
 
-		const advice = `(?s)If you signed that.*org check .*--mine.*If not, undo it within 72 hours.*dcann passport recover`
+		const advice = `(?s)If you did not sign that, undo it within 72 hours.*dcann passport recover.*If you signed that.*org check .*--mine`
 		a.expect(program.ExitRefused, advice, "org", "check", id)
 		a.expect(program.ExitOK, advice, a.words("org update --proof-wait 1m --key ./org.pem --use Marketing:Age %s", id)...)
 

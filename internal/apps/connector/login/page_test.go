@@ -76,6 +76,7 @@ func TestErrorPageOmitsASuspendedCompany(t *testing.T) {
 	s.expectResponse(s.browser().send(expired, nil), 400, "<bdi>Shop</bdi>")
 
 	s.shop.Accredit(registry.OrgSuspended, 1)
+	s.Refresh() // the cached record expires
 	page := s.browser().send(expired, nil)
 	if page.StatusCode != 400 || strings.Contains(page.body, "<bdi>") || linkTarget.MatchString(page.body) {
 		t.Errorf("got %d, want 400 without the company's name and link:\n%s", page.StatusCode, page.body)

@@ -34,7 +34,7 @@ func FuzzRestore(f *testing.F) {
 	if err != nil {
 		f.Fatal(err)
 	}
-	if err := Write(f.Context(), &backup, &damage.Tracker{Store: s}, Header{Time: 1}); err != nil {
+	if err := Write(f.Context(), &backup, &damage.Tracker{Store: s}, Header{Time: 1}, []string{f.TempDir()}); err != nil {
 		f.Fatal(err)
 	}
 
