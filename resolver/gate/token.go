@@ -72,7 +72,7 @@ func (h *handlers) parseTokenRequest(c *call) (tokens.Request, error) {
 		return tokens.Request{}, grant.Errorf(vault.Unauthorised,
 			"client_id: expected the same as the issuer (iss) of the client assertion")
 	}
-	return tokens.Request{Scope: scope, Assertion: a, Issuer: audience, From: c.from}, nil
+	return tokens.Request{Scope: scope, Assertion: a, Issuer: audience, From: c.from, GrantText: form.Get("dcann_grant")}, nil
 }
 
 // claimedAudience returns the only audience of a JWT, or "". It checks nothing: grant.ParseAssertion does.

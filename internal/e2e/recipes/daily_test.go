@@ -47,7 +47,7 @@ func TestDailyJob(t *testing.T) {
 	own := s.registerProvider(t, strings.Replace(front.URL, "127.0.0.1", "localhost", 1)+"/")
 	gate := s.startGate(t, "--http", address, "--sign-key", "own-1.pem")
 
-	for _, name := range []string{"ann", "ben", "cleo", "dan", "eve", "fay", "gus"} {
+	for _, name := range []string{"ann", "ben", "cleo", "dan", "eve", "fay", "gus", "kim"} {
 		j.add(name, own)
 	}
 	j.add("hal", s.variables["vault"])
@@ -55,7 +55,7 @@ func TestDailyJob(t *testing.T) {
 	expired, err := grant.Parse(s.variables["expired_grant"])
 	check(t, err)
 	j.store("old", expired)
-	j.run("the first run", "ann ben cleo dan eve fay gus hal ida", "old")
+	j.run("the first run", "ann ben cleo dan eve fay gus hal ida kim", "old")
 	j.run("no news", "", "")
 
 	j.revoke("ann")
@@ -92,16 +92,18 @@ func TestDailyJob(t *testing.T) {
 	j.run("the next run retries", "", "eve")
 
 	// The restore loses a receipt that the jobs have read, and replays fay's revocation from the journal. It loses joe's grant
-	// altogether, so the gate can only say "unauthorised", and the job must keep that row.
+	// and the successor of kim's altogether: the journal has only their names.
 	s.shell(t, `dcann gate backup --data own --admin unix:own.sock --revocations own.journal --to own.backup`)
 	j.add("joe", own)
 	j.run("a grant after the backup", "joe", "")
 	j.revoke("fay")
 	j.revoke("joe")
+	j.wallet("kim", `grant renew --yes "Corner Shop"`)
+	j.revoke("kim")
 	gate.Stop(syscall.SIGTERM)
 	s.shell(t, `rm -r own; dcann gate restore --data own --revocations own.journal own.backup`)
 	s.startGate(t, "--http", address, "--sign-key", "own-2.pem")
-	j.run("a restore", "gus", "fay")
+	j.run("a restore", "gus", "fay joe kim")
 	j.run("no news after the restore", "", "")
 
 	j.revoke("gus")

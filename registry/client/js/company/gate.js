@@ -9,6 +9,7 @@ import { readObject, requestIdOf } from './http.js'
 /**
  * @import { Signal } from './abort.js'
  * @import { Reply, Transport } from './http.js'
+ * @typedef {{scope: string, dcann_grant?: string}} TokenParams
  */
 
 const isBearerToken = matches(/^[\w.~+/=-]+$/)
@@ -50,13 +51,13 @@ export class Gate {
    * Gets an access token. If this machine's clock may be why the gate refuses, it tries once more with the gate's.
    * @param {Signal} signal
    * @param {import('../form.js').Signer} signer
-   * @param {string} scope
+   * @param {TokenParams} params
    */
-  token(signal, signer, scope) {
+  token(signal, signer, params) {
     // A gate accepts an assertion only once, so each attempt signs its own.
     const send = async (/** @type {number} */ iat) => {
       const assertion = await clientAssertion(signer, this.issuer, iat)
-      const body = String(new URLSearchParams({ grant_type: 'client_credentials', scope, ...assertion }))
+      const body = String(new URLSearchParams({ grant_type: 'client_credentials', ...params, ...assertion }))
       const headers = { 'content-type': 'application/x-www-form-urlencoded' }
       return this.#transport.send(signal, `${this.issuer}dcann/token`, { method: 'POST', headers, body })
     }

@@ -10,6 +10,7 @@ import { Gate, readJSON } from './gate.js'
  * @import { Grant } from '../grants.js'
  * @import { Signal } from './abort.js'
  * @import { GrantAddress } from './checks.js'
+ * @import { TokenParams } from './gate.js'
  *
  * @typedef {object} Connection A verified grant, with a token for it.
  * @property {Grant} grant
@@ -53,11 +54,16 @@ export class Vaults {
    * @param {Signal} signal
    * @param {GrantAddress} address
    * @param {boolean} isNew the company has not accepted this grant before, so no record may be stale
+   * @param {Grant} [stored] this grant or a predecessor, with which a gate that has lost the grant can report its end
    * @returns {Promise<Connection>}
    */
-  async connect(signal, address, isNew) {
+  async connect(signal, address, isNew, stored) {
+    /** @type {TokenParams} */
+    const params = { scope: `grant:${address.name}` }
+    if (stored?.content.aud === address.provider) params.dcann_grant = stored.text
+
     const requestedAt = Date.now()
-    const { gate, token } = await this.#token(signal, address.provider, `grant:${address.name}`, isNew)
+    const { gate, token } = await this.#token(signal, address.provider, params, isNew)
     const grant = await convertRefusal(() => readGrant(token.grant), 'the gate returned an invalid grant', 'wrong-gate')
 
     checks.checkClaims(grant, address, this.#identity.id)
@@ -76,7 +82,7 @@ export class Vaults {
    */
   async login(signal, provider) {
     const requestedAt = Date.now()
-    const { gate, token } = await this.#token(signal, provider, 'grantee', false)
+    const { gate, token } = await this.#token(signal, provider, { scope: 'grantee' }, false)
     return { gate, token: token.access_token, renewAt: requestedAt + usableLife(token) }
   }
 
@@ -91,7 +97,7 @@ export class Vaults {
 
     for (let followed = 0; ; followed++) {
       try {
-        const connection = await this.connect(signal, address, followed > 0)
+        const connection = await this.connect(signal, address, followed > 0, stored)
         if (followed > 0) checks.checkSucceeds(connection.grant, stored, previous)
         return connection
       } catch (error) {
@@ -172,17 +178,17 @@ export class Vaults {
   /**
    * @param {Signal} signal
    * @param {string} provider
-   * @param {string} scope
+   * @param {TokenParams} params
    * @param {boolean} refuseStale
    */
-  async #token(signal, provider, scope, refuseStale) {
+  async #token(signal, provider, params, refuseStale) {
     const issuer = await this.#withParty(signal, provider, refuseStale, checks.issuerOf)
     try {
-      return await this.#tokenAt(signal, provider, issuer, scope)
+      return await this.#tokenAt(signal, provider, issuer, params)
     } catch (error) {
       const moved = await this.newIssuer(signal, { provider, issuer }, error)
       if (!moved) throw error
-      return this.#tokenAt(signal, provider, moved, scope)
+      return this.#tokenAt(signal, provider, moved, params)
     }
   }
 
@@ -190,9 +196,9 @@ export class Vaults {
    * @param {Signal} signal
    * @param {string} provider
    * @param {string} issuer
-   * @param {string} scope
+   * @param {TokenParams} params
    */
-  async #tokenAt(signal, provider, issuer, scope) {
+  async #tokenAt(signal, provider, issuer, params) {
     const signer = await this.#identity.signer(signal)
 
     let known = this.#gates.get(provider)
@@ -201,7 +207,7 @@ export class Vaults {
       await known.gate.discover(signal)
       this.#gates.set(provider, known)
     }
-    return { gate: known.gate, token: await known.gate.token(signal, signer, scope) }
+    return { gate: known.gate, token: await known.gate.token(signal, signer, params) }
   }
 
   /**
@@ -216,7 +222,7 @@ export class Vaults {
     if (!endpoints?.length || organisation?.status === 'pending') return undefined // nobody has accredited that URL
 
     try {
-      await this.#tokenAt(signal, provider, endpoints[0].url, `grant:${name}`)
+      await this.#tokenAt(signal, provider, endpoints[0].url, { scope: `grant:${name}` })
       return undefined
     } catch (error) {
       checkSignal(signal)

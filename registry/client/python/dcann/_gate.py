@@ -47,7 +47,7 @@ class Gate:
             self._expect_gate_headers = has_gate_headers(reply)
         self._transport.retrying(deadline, attempt)
 
-    def token(self, deadline: Deadline, company: Identity, scope: str) -> JSON:
+    def token(self, deadline: Deadline, company: Identity, params: dict[str, str]) -> JSON:
         """Get an access token. If this machine's clock may be why the gate refuses, try once more with the gate's."""
         kid = company.kid(deadline)
 
@@ -55,7 +55,7 @@ class Gate:
             jti = secrets.token_urlsafe(16)  # a gate accepts an assertion only once
             claims = {"iss": company.id, "sub": company.id, "aud": self.issuer, "jti": jti, "iat": iat, "exp": iat + 60}
             form = urlencode({
-                "grant_type": "client_credentials", "scope": scope, "client_id": company.id,
+                "grant_type": "client_credentials", **params, "client_id": company.id,
                 "client_assertion_type": "urn:ietf:params:oauth:client-assertion-type:jwt-bearer",
                 "client_assertion": company.key.sign(kid, "JWT", claims),
             })

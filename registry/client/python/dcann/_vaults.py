@@ -50,10 +50,17 @@ class Vaults:
         self._gates: dict[str, tuple[Gate, float]] = {}
         self._recheck_at: dict[str, float] = {}
 
-    def connect(self, deadline: Deadline, address: GrantAddress, is_new: bool) -> Connection:
-        """Get a token, and verify its grant. No record may be stale for a grant that is new to the company."""
+    def connect(self, deadline: Deadline, address: GrantAddress, is_new: bool, stored: JWS | None = None) -> Connection:
+        """Get a token, and verify its grant. No record may be stale for a grant that is new to the company.
+
+        stored is this grant or a predecessor, with which a gate that has lost the grant can report its end.
+        """
+        params = {"scope": f"grant:{address.name}"}
+        if stored and stored.claims["aud"] == address.provider:
+            params["dcann_grant"] = stored.text
+
         requested_at = time.time()
-        gate, token = self._token(deadline, address.provider, f"grant:{address.name}", is_new)
+        gate, token = self._token(deadline, address.provider, params, is_new)
         grant = parse_grant(token.get("grant"), "wrong-gate")
 
         checks.check_claims(grant, address, self._identity.id)
@@ -66,7 +73,7 @@ class Vaults:
 
     def login(self, deadline: Deadline, provider: str) -> Login:
         requested_at = time.time()
-        gate, token = self._token(deadline, provider, "grantee", refuse_stale=False)
+        gate, token = self._token(deadline, provider, {"scope": "grantee"}, refuse_stale=False)
         return Login(gate, token["access_token"], requested_at + usable_life(token))
 
     def follow(self, deadline: Deadline, stored: JWS) -> Connection:
@@ -75,7 +82,7 @@ class Vaults:
         replaced: list[str] = []
         while True:
             try:
-                connection = self.connect(deadline, address, is_new=bool(replaced))
+                connection = self.connect(deadline, address, is_new=bool(replaced), stored=stored)
                 break
             except DcannError as error:
                 if not replaced and error.reason == "unauthorised" and has_expired(stored):
@@ -129,23 +136,23 @@ class Vaults:
             return None  # the caller reports the gate's error
         return None if current == issuer else current
 
-    def _token(self, deadline: Deadline, provider: str, scope: str, refuse_stale: bool) -> tuple[Gate, JSON]:
+    def _token(self, deadline: Deadline, provider: str, params: dict[str, str], refuse_stale: bool) -> tuple[Gate, JSON]:
         issuer = self._resolver.with_party(deadline, provider, checks.issuer_of, refuse_stale)
         try:
-            return self._token_at(deadline, provider, issuer, scope)
+            return self._token_at(deadline, provider, issuer, params)
         except DcannError as error:
             moved = self.new_issuer(deadline, provider, issuer, error)
             if not moved:
                 raise
-        return self._token_at(deadline, provider, moved, scope)
+        return self._token_at(deadline, provider, moved, params)
 
-    def _token_at(self, deadline: Deadline, provider: str, issuer: str, scope: str) -> tuple[Gate, JSON]:
+    def _token_at(self, deadline: Deadline, provider: str, issuer: str, params: dict[str, str]) -> tuple[Gate, JSON]:
         gate, expiry = self._gates.get(provider, (None, 0.0))
         if not gate or gate.issuer != issuer or time.time() >= expiry:
             gate = Gate(self._transport, provider, issuer)
             gate.discover(deadline)
             self._gates[provider] = (gate, time.time() + DISCOVERY_TTL)
-        return gate, gate.token(deadline, self._identity, scope)
+        return gate, gate.token(deadline, self._identity, params)
 
     def _error_at_inactive(self, deadline: Deadline, address: GrantAddress) -> DcannError | None:
         """Ask a suspended or closed provider for a token, only to learn of a successor from the error.
@@ -158,7 +165,7 @@ class Vaults:
             return None
 
         try:
-            self._token_at(deadline, address.provider, endpoints[0]["url"], f"grant:{address.name}")
+            self._token_at(deadline, address.provider, endpoints[0]["url"], {"scope": f"grant:{address.name}"})
         except DcannError as error:
             deadline.check()
             return error

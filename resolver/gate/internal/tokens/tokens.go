@@ -43,6 +43,7 @@ type Request struct {
 	Assertion *grant.Assertion
 	Issuer    string
 	From      limit.Source
+	GrantText string // optional and unchecked: the grant that the client has stored, for lostEnding
 }
 
 // Issue authenticates the client, and returns its token.
@@ -71,9 +72,15 @@ func (tk *Service) Issue(ctx context.Context, req Request) (answer vault.Token, 
 func (tk *Service) forGrant(ctx context.Context, name grant.Name, req Request, answer *vault.Token) (jws.Multikey, error) {
 	var row rows.Grant
 	var signed rows.GrantTexts
+	var isLost bool
 	err := tk.Store.View(ctx, func(t *rows.Txn) error {
 		isGrantee := t.Get(rows.PrefixGrant+string(name), &row) && row.Content.Grantee.ID == req.Assertion.Client
-		if !isGrantee || !t.Get(rows.PrefixGrantTexts+string(name), &signed) {
+		if isGrantee && t.Get(rows.PrefixGrantTexts+string(name), &signed) {
+			return nil
+		}
+
+		row.Deposit, isLost = lostEnding(t, name, req)
+		if !isLost {
 			return errNotGrantee
 		}
 		return nil
@@ -85,6 +92,10 @@ func (tk *Service) forGrant(ctx context.Context, name grant.Name, req Request, a
 	key, err := tk.authenticate(ctx, req.From, req.Assertion, vault.ScopeOf(name))
 	if err != nil {
 		return "", err
+	}
+
+	if isLost {
+		return "", grant.CheckScope(&row.Content, &grant.Facts{Deposit: row.Deposit})
 	}
 
 	const noAction = "" // makes Authorize check only that the grant is valid

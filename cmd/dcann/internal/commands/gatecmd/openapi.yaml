@@ -56,6 +56,11 @@ paths:
                     A JWT whose `iss` and `sub` are the client's identifier, and whose `aud` is the issuer. It lives at
                     most 5 minutes, and its `jti` counts once. An `auth` key of a passport signs for the scope `holder`,
                     and a `sign` key of an organisation for the others.
+                dcann_grant:
+                  type: string
+                  description: >-
+                    The text of the scope's grant, or of a predecessor at this provider. With it, the gate reports
+                    the end of a grant that it has lost in a restore. Any other text is ignored.
       responses:
         "200": {description: The token, content: {application/json: {schema: {$ref: "#/components/schemas/Token"}}}}
         default:
