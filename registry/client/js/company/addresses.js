@@ -3,6 +3,8 @@ import { lookup } from 'node:dns'
 import { BlockList, isIP, isIPv4 } from 'node:net'
 import { check, DcannError } from './errors.js'
 
+/** @typedef {(host: string, options: any, callback: (...result: any[]) => void) => void} Lookup as dns.lookup */
+
 /** @param {string[]} ranges */
 function subnets(ranges) {
   const list = new BlockList()

@@ -4,7 +4,7 @@ import { once, setMaxListeners } from 'node:events'
 import net from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 
-/** @typedef {(host: string, options: any, callback: (...result: any[]) => void) => void} Lookup as dns.lookup */
+/** @import { Lookup } from './addresses.js' */
 
 const attemptDelay = 250
 

@@ -29,7 +29,7 @@ export class HttpProxy {
    * @param {AbortSignal} signal
    * @param {string} host
    * @param {number} port
-   * @param {import('./connect.js').Lookup} [lookup]
+   * @param {import('./addresses.js').Lookup} [lookup]
    */
   async connect(signal, host, port, lookup) {
     if (this.#byName) return this.#tunnel(signal, host, port)
