@@ -11,6 +11,7 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
+	"github.com/dcann/dcann/internal/plumbing/cause"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 	"github.com/dcann/dcann/resolver/gate/storage"
@@ -144,7 +145,8 @@ func (t *tx) has(key string) bool { return t.get(key, new(any)) }
 func (t *tx) decode(key string, value []byte, v any) bool {
 	if json.Unmarshal(value, v) != nil { // neither the key nor the decoder's message: both may name a passport
 		kind, _, _ := strings.Cut(key, "/")
-		t.fail(fmt.Errorf("a row of the kind %q is damaged: restore the connector's store from a backup", kind))
+		damaged := fmt.Errorf("a row of the kind %q is damaged: restore the connector's store from a backup", kind)
+		t.fail(cause.FileDamaged.Mark(damaged))
 	}
 	return t.err == nil
 }

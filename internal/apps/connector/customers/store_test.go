@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/apps/connector/customers"
+	"github.com/dcann/dcann/internal/plumbing/cause"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
@@ -171,8 +172,12 @@ func TestVerifyFindsUnreadableRows(t *testing.T) {
 	for _, test := range tests {
 		rows := newRows(t)
 		rogue.Must(0, rows.Update(t.Context(), func(tx storage.Tx) error { return tx.Put(test.key, []byte(test.value)) }))
-		if _, err := customers.Verify(t.Context(), rows); !strings.Contains(fmt.Sprint(err), test.wantErr) {
+		_, err := customers.Verify(t.Context(), rows)
+		if !strings.Contains(fmt.Sprint(err), test.wantErr) {
 			t.Errorf("%s: got %v, want %q", test.key, err, test.wantErr)
+		}
+		if got := cause.Of(err); (got == cause.FileDamaged) != strings.Contains(test.wantErr, "damaged") {
+			t.Errorf("%s: got the cause %q for %v", test.key, got, err)
 		}
 	}
 }
