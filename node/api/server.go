@@ -19,7 +19,6 @@ type Server struct {
 	resolves *resolveHandlers
 	writes   *writeHandlers // nil in a resolver
 	events   *eventHandlers // nil in a resolver
-	ready    func() health
 	closing  sync.Once
 }
 
