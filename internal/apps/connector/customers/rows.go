@@ -17,7 +17,7 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
-// format is the version of the rows (registry/STORED-FORMATS.md).
+// format is the version of the rows (docs/reference/formats.md).
 const format = 1
 
 // The keys. Values are JSON. A subject is the SHA-256 of a passport, and a time is in microseconds; both are hexadecimal.
