@@ -103,7 +103,7 @@ Without a connector:
 
 2. Register, and declare which data you need and why.
   dcann vocabulary purchases
-  shop=$(dcann org create --rotation shop.pem --sign-key sign.pem --name "Corner Shop" --role recipient \
+  shop=$(dcann org create --rotation shop.pem --sign-key sign.pem --name "Corner Shop" --role company \
       --domain shop.example --use ServicePersonalisation:PurchasesAndSpendingHabit)
 
 3. Serve the file described by dcann org create, and ask the registry operator to accredit you.

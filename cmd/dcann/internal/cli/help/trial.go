@@ -19,7 +19,7 @@ In a test country such as xz, a domain can be localhost:PORT. Its URLs then begi
   for key in vault vault-sign shop shop-sign; do dcann key new --out $key.pem; done
   vault=$(dcann org create --rotation vault.pem --sign-key vault-sign.pem --name "Vault One" --role provider \
       --domain localhost:7430 --endpoint http://localhost:7430/)
-  shop=$(dcann org create --rotation shop.pem --sign-key shop-sign.pem --name "Corner Shop" --role recipient \
+  shop=$(dcann org create --rotation shop.pem --sign-key shop-sign.pem --name "Corner Shop" --role company \
       --domain localhost:7450 --use ServicePersonalisation:PurchasesAndSpendingHabit)
 
 3. The operator accredits both. Nothing serves their domains yet, so this skips the domain check of dcann org accredit.

@@ -35,7 +35,7 @@ approve. Repeating the command prints the same identifier, and does not register
 organisation.`,
 		Example: `  dcann org create --rotation vault.pem --sign-key vault-sign.pem --name "Vault One" \
       --role provider --domain vault.example --endpoint https://vault.example/
-  dcann org create --rotation shop.pem --name Shop --role recipient --domain shop.example \
+  dcann org create --rotation shop.pem --name Shop --role company --domain shop.example \
       --use ServicePersonalisation:PurchasesAndSpendingHabit,life=P90D,frequency=4/P30D`,
 		Args: cli.Exactly(),
 	}
