@@ -20,13 +20,30 @@ func (r *run) startCounted() {
 }
 
 func pausedRegistry(r *run) {
+	r.topology = pick(r.random, requestBalancer, requestBalancer, r.topology)
+	r.pauseAndRecover(pick(r.random, 1, 2, 2, 3))
+}
+
+// With a single long queue, most responses stay quick, so the requests in that queue look lost.
+func TestRegistryRecoversAfterPauseOfOneNode(t *testing.T) {
+	t.Parallel()
+	resolver.PrepareCoders()
+	testkit.Virtual(t, func(t *testing.T) {
+		r := newRun(t, 7)
+		r.frontEnd = httpServer
+		r.topology = requestBalancer
+		r.pauseAndRecover(1)
+		r.finish()
+	})
+}
+
+func (r *run) pauseAndRecover(nodes int) {
 	const (
 		throughput = 4 // of one node
 		before     = 2 * time.Second
 		pause      = 8 * time.Second
 		recovery   = 50 * time.Second
 	)
-	r.topology = pick(r.random, requestBalancer, requestBalancer, r.topology)
 	r.startCounted()
 
 	// Only a balancer of requests spreads one resolver's lookups evenly. Otherwise one node may get all of them.
@@ -36,7 +53,7 @@ func pausedRegistry(r *run) {
 	}
 	r.network.setThroughput(throughput)
 
-	paused := []string{"xz0", "xz1", "xz2"}[:pick(r.random, 1, 2, 2, 3)]
+	paused := []string{"xz0", "xz1", "xz2"}[:nodes]
 	time.AfterFunc(before, func() { r.network.pause(pause, paused...) })
 	recovered := time.Now().Add(before + pause + recovery)
 	calls := r.uncachedLoad(rate, time.Until(recovered)+5*time.Second)

@@ -240,7 +240,10 @@ func newAddress(r *run) {
 
 // Without a fault, the resolver abandons a request only if a copy has made it needless.
 func slowNodes(r *run) {
-	const burst = 15
+	burst := 15
+	if r.foreignProvider {
+		burst += 10 // each country has its own two budgets
+	}
 	r.workload = pick(r.random, steady, mixed)
 	r.startWarm()
 	r.network.takeTraffic()

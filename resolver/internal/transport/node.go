@@ -49,10 +49,18 @@ type flow struct {
 
 	// The time to the first byte, smoothed as in RFC 6298.
 	latency, variation time.Duration
+	lastSlow           time.Time // when latency was last at least shortestStall
 }
 
-// isSlow reports whether even a usual response looks like a stall. Requests then probably wait in queues of different lengths.
-func (f *flow) isSlow() bool { return f.latency >= shortestStall }
+// slowMemory is how long a node counts as slow after it has become quicker. Its longest queue drains last, and unseen, since copies
+// overtake the requests in it. Free copies would fill the other queues again.
+const slowMemory = 30 * time.Second
+
+// isSlow reports whether even a usual response looks like a stall, or recently did. Requests then probably wait in queues of
+// different lengths.
+func (f *flow) isSlow() bool {
+	return f.latency >= shortestStall || time.Since(f.lastSlow) < slowMemory
+}
 
 // flowsOf returns the flows that a request is part of, the most specific first. The caller holds n.mu.
 func (n *Node) flowsOf(kind Kind) []*flow {
@@ -92,6 +100,9 @@ func (n *Node) completed(kind Kind, sent time.Time, latency time.Duration) {
 	if f := flows[0]; kind != Waiting {
 		f.variation += ((f.latency - latency).Abs() - f.variation) / 4
 		f.latency += (latency - f.latency) / 8
+		if f.latency >= shortestStall {
+			f.lastSlow = time.Now()
+		}
 	}
 }
 
