@@ -34,7 +34,7 @@ type Breaker struct {
 	unreached []string          // the records of consecutive fetches that reached no node, up to BreakAfter
 	country   outage            // zero while the breaker is closed
 	probe     *probe            // the one fetch that runs while the breaker is half open; otherwise nil
-	rejected  time.Time         // when the country's pause last rejected a fetch
+	rejected  time.Time         // when the country's pause last rejected a fetch, or a probe in steady traffic ended
 	records   map[string]outage // failures of single records
 }
 
@@ -180,9 +180,15 @@ func (b *Breaker) tryAdmit(record string) (_ *probe, isOwn bool, _ error) {
 func (b *Breaker) leave(p *probe) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.probe == p {
-		b.endProbe()
+	if b.probe != p {
+		return
 	}
+
+	// A probe can end without a report. The next one then follows with no pause, and so with no rejection.
+	if p != nil && p.began.Sub(b.rejected) <= steadyGap {
+		b.rejected = b.now()
+	}
+	b.endProbe()
 }
 
 // Report updates the breaker with the result of a fetch. It returns for how long the record will now be rejected.

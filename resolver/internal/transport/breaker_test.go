@@ -127,3 +127,24 @@ func TestCallerLeavesSilentProbeOnlyUnderSteadyTraffic(t *testing.T) {
 		})
 	}
 }
+
+func TestProbeWithoutReportKeepsTrafficSteady(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		breaker := NewCountry(time.Now).Breaker
+		for i := range BreakAfter {
+			breaker.Admit(t.Context(), "keys", strconv.Itoa(i))
+			breaker.Report("keys", strconv.Itoa(i), unreached())
+		}
+		breaker.Admit(t.Context(), "keys", "rejected")
+		time.Sleep(ShortestPause)
+
+		done, _ := breaker.Admit(t.Context(), "keys", "first probe")
+		time.Sleep(2 * steadyGap)
+		done()
+		breaker.Admit(t.Context(), "keys", "second probe")
+
+		if !breaker.expectsFailure("keys") {
+			t.Error("callers wait for the second probe as after a quiet time")
+		}
+	})
+}
