@@ -94,7 +94,7 @@ test('her vault dies, she moves with her copy, and the old permissions end when 
     },
     {
       bad: await editZip(zip, (all) => ({ ...all, [indexName]: all[indexName].replace('"z.txt"', '"../z"') })),
-      complaint: msgLike('error.copy.damaged', { name: 'index.json' }),
+      complaint: msg('error.copy.damaged', { name: indexName }),
     },
   ]
   for (const { bad, complaint } of cases) {

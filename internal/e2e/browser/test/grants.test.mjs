@@ -161,7 +161,7 @@ test('the empty folder of a yes is not one that she has taken out of her passpor
   const folder = new URL(phone.page.url()).hash
   await visit(phone, '#/data', msg('tab.data'))
   await phone.page.route(`${testbed.vault.url}/**`, (route) => route.abort())
-  await visit(phone, folder, msg('shapes.purchase'))
+  await visit(phone, folder, msg('kind.PurchasesAndSpendingHabit'))
   await press(phone, msg('takeOut'))
   await answerDialog(phone, msg('takeOut'))
   await waitForScreen(phone, msg('tab.data'))

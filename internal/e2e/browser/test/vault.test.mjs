@@ -133,7 +133,7 @@ test('her vault is restored and she confirms a permission; it dies and she takes
   await phone.page.getByRole('dialog').waitFor()
   await checkScreen(phone.page, 'take-out')
   await answerDialog(phone, msg('cancel'))
-  await waitForError(phone, msg('error.grant.silent'))
+  await waitForError(phone, msgLike('company.left', { vault: 'Vault Two' }))
   await visit(phone, '#/looked', msg('tab.looked'))
   await waitForText(phone, msg('looked.unreached', { vault: 'Vault Two' }))
   await visit(phone, '#/data/purchases', msg('shapes.purchase'))
