@@ -28,17 +28,21 @@ async function placesAt(phone, vault) {
   return places
 }
 
-/** Begins an upload as another device would, and returns a function that ends it and gives its status. */
+/**
+ * Begins an upload as another device would, and returns a function that ends it and gives its status. A gate gives up
+ * on an upload that is silent for a minute, so begin it as late as possible.
+ */
 async function slowUpload(phone, vault, name) {
   const { path } = (await placesAt(phone, vault)).find(({ id }) => id === 'purchases')
   const headers = { authorization: await tokenAt(phone, vault), 'content-length': 4, expect: '100-continue' }
   const upload = request(`${vault.url}/${path}/${name}`, { method: 'PUT', headers })
   await once(upload, 'continue') // the gate has begun to read
+  const answered = once(upload, 'response') // the gate may answer before the end
   upload.write('sl')
 
   return async () => {
     upload.end('ow')
-    const [response] = await once(upload, 'response')
+    const [response] = await answered
     response.resume()
     return response.statusCode
   }
@@ -220,9 +224,15 @@ test('a slow upload is refused, Retry-After is waited for, and an upstream is re
   await put('a.txt', 'first')
   await put('b.txt', 'second')
 
-  // An upload to the old vault ends just before the swap, and must be refused.
+  // An upload to the old vault begins just before its folder is frozen, ends just before the swap, and must be refused.
   await chooseVault(phone, 'Vault Two')
-  const endUpload = await slowUpload(phone, testbed.vault, 'slow.txt')
+  let endUpload
+  await phone.page.route(`${testbed.vault.url}/dcann/places/purchases`, async (route) => {
+    const freezes = route.request().postDataJSON()?.freeze
+    if (freezes) endUpload ??= await slowUpload(phone, testbed.vault, 'slow.txt')
+    await route.continue()
+  })
+
   let uploadStatus
   await phone.page.route(
     `${testbed.xz.url}/v1/operations*`,
