@@ -84,9 +84,9 @@ func (s *slogSink) isRoutine(msg string, args []any) bool {
 		return true
 	}
 
-	return slices.ContainsFunc(args, func(arg any) bool { // this node has closed the connection itself
+	return slices.ContainsFunc(args, func(arg any) bool { // this node has ended the connection or the work itself
 		err, _ := arg.(error)
-		return errors.Is(err, net.ErrClosed) || errors.Is(err, raft.ErrTransportShutdown)
+		return errors.Is(err, net.ErrClosed) || errors.Is(err, raft.ErrTransportShutdown) || errors.Is(err, context.Canceled)
 	})
 }
 

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"bytes"
+	"context"
 	"io"
 	"log/slog"
 	"net"
@@ -70,6 +71,7 @@ func TestRaftErrorsAreRoutineOnlyIfExpected(t *testing.T) {
 		{"failed to heartbeat to", []any{"peer", raft.ServerAddress("dead:7500")}, "WARN"},
 		{"failed to decode incoming command", []any{"error", &net.OpError{Op: "read", Err: net.ErrClosed}}, "INFO"},
 		{"failed to decode incoming command", []any{"error", io.ErrUnexpectedEOF}, "WARN"},
+		{"Error when computing next state", []any{"error", context.Canceled}, "INFO"}, // autopilot, when its leader steps down
 	}
 	for _, tc := range tests {
 		var out bytes.Buffer
