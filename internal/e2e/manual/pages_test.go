@@ -36,6 +36,9 @@ var (
 	// sourceBlock finds a Go or JavaScript file whose first line is its name.
 	sourceBlock = regexp.MustCompile("(?ms)^```(?:go|js)\n(// (\\w+\\.(?:go|mjs))\n.*?)^```$")
 
+	// npmInstall finds the sentence that sets up a Node.js project, wherever its line breaks.
+	npmInstall = regexp.MustCompile("run\\s+`npm install (jose`|\\./dcann-client)")
+
 	pageAddress = regexp.MustCompile(`(127\.0\.0\.1|localhost):[0-9]{4}\b`)
 	devNode     = regexp.MustCompile(`(?m)dcann serve --dev .*$`)
 )
@@ -147,7 +150,7 @@ func typePage(t *testing.T, run shell, text string) string {
 
 	// Join the blocks into one script, which prints a marker after each so that the output can be split again.
 	var commands strings.Builder
-	if strings.Contains(text, "run `npm install jose`") || strings.Contains(text, "run `npm install ./dcann-client") {
+	if npmInstall.MatchString(text) {
 		commands.WriteString(enterProject)
 	}
 
