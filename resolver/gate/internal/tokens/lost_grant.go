@@ -1,6 +1,7 @@
 package tokens
 
 import (
+	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
@@ -12,11 +13,11 @@ import (
 // maxSuccessors limits the rows that one unauthenticated request reads. Clients follow no longer chain.
 const maxSuccessors = 32
 
-// lostEnding returns how a lost grant has ended, if the request's text shows that the client is its grantee. The caller must
+// lostEnding returns how a lost grant has ended, if text shows that the client is its grantee. The caller must
 // still authenticate the client.
-func lostEnding(t *rows.Txn, name grant.Name, req Request) (grant.Deposit, bool) {
-	stored, err := grant.Parse(req.GrantText)
-	if err != nil || stored.Grantee.ID != req.Assertion.Client || !leadsTo(t, stored, name) {
+func lostEnding(t *rows.Txn, name grant.Name, text string, client registry.ID) (grant.Deposit, bool) {
+	stored, err := grant.Parse(text)
+	if err != nil || stored.Grantee.ID != client || !leadsTo(t, stored, name) {
 		return grant.Deposit{}, false
 	}
 

@@ -79,7 +79,7 @@ func (tk *Service) forGrant(ctx context.Context, name grant.Name, req Request, a
 			return nil
 		}
 
-		row.Deposit, isLost = lostEnding(t, name, req)
+		row.Deposit, isLost = lostEnding(t, name, req.GrantText, req.Assertion.Client)
 		if !isLost {
 			return errNotGrantee
 		}
