@@ -26,15 +26,15 @@ func (p SafePromoter) AddVoter(id raft.ServerID, _ raft.ServerAddress, _ uint64,
 			continue
 		}
 		if server.Suffrage == raft.Voter {
-			return failedFuture{fmt.Errorf("cannot promote node %s: it is already a voter", id)}
+			return finishedFuture{} // an error would make the autopilot warn about a routine join
 		}
 		return p.Raft.AddVoter(id, server.Address, index, timeout)
 	}
-	return failedFuture{fmt.Errorf("cannot promote node %s to voter: it is not a member any more", id)}
+	return finishedFuture{fmt.Errorf("cannot promote node %s to voter: it is not a member any more", id)}
 }
 
-// failedFuture is the raft.IndexFuture of a change that was refused before it reached Raft.
-type failedFuture struct{ err error }
+// finishedFuture is the raft.IndexFuture of a change that was refused or needless, and so never reached Raft.
+type finishedFuture struct{ err error }
 
-func (f failedFuture) Error() error { return f.err }
-func (failedFuture) Index() uint64  { return 0 }
+func (f finishedFuture) Error() error { return f.err }
+func (finishedFuture) Index() uint64  { return 0 }

@@ -3,7 +3,6 @@ package membership
 import (
 	"io"
 	"runtime/debug"
-	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -90,10 +89,9 @@ func TestRemovedNodeIsNotPromoted(t *testing.T) {
 			time.Sleep(time.Millisecond)
 		}
 
-		// A voter is not promoted again.
-		err = promoter.AddVoter("n3", "where n3 was before", 0, time.Minute).Error()
-		if err == nil || !strings.Contains(err.Error(), "already a voter") {
-			t.Errorf("second promotion of n3: got %v, want an error that it is already a voter", err)
+		// A second promotion succeeds at once. If it reached Raft, it could not be committed either.
+		if err := promoter.AddVoter("n3", "where n3 was before", 0, time.Minute).Error(); err != nil {
+			t.Errorf("second promotion of n3: %v", err)
 		}
 	})
 }
