@@ -20,7 +20,7 @@ var (
 )
 
 // sendWithinQuota returns the status of the response, or 0.
-func sendWithinQuota(ctx context.Context, node *Node, s *script, timeout time.Duration) int {
+func sendWithinQuota(ctx context.Context, node *Node, s http.RoundTripper, timeout time.Duration) int {
 	ctx, cancel := context.WithTimeout(WithRetryBudget(ctx), timeout)
 	defer cancel()
 
@@ -74,6 +74,19 @@ func TestRefusedRequestIsNotRepeatedAfterItsCallerHasLeft(t *testing.T) {
 	})
 }
 
+// endingLimit refuses all requests until a time, and accepts those after it.
+type endingLimit struct {
+	until          time.Time
+	before, beyond script
+}
+
+func (l *endingLimit) RoundTrip(r *http.Request) (*http.Response, error) {
+	if time.Now().After(l.until) {
+		return l.beyond.RoundTrip(r)
+	}
+	return l.before.RoundTrip(r)
+}
+
 func TestWaitingRequestsShareFewRetriesAndAllSucceedWhenLimitEnds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const (
@@ -82,7 +95,9 @@ func TestWaitingRequestsShareFewRetriesAndAllSucceedWhenLimitEnds(t *testing.T) 
 			most     = requests + retryBurst + int(limited/freeRetryEvery)
 		)
 		node := NewCountry(time.Now).Node("a")
-		s := &script{replies: []reply{refused}}
+		s := &endingLimit{until: time.Now().Add(limited)}
+		s.before.replies = []reply{refused}
+		s.beyond.replies = []reply{accepted}
 
 		var callers sync.WaitGroup
 		for range requests {
@@ -93,12 +108,9 @@ func TestWaitingRequestsShareFewRetriesAndAllSucceedWhenLimitEnds(t *testing.T) 
 			})
 		}
 
-		time.Sleep(limited)
-		synctest.Wait()
-		if got := int(s.sent.Load()); got > most {
+		callers.Wait()
+		if got := int(s.before.sent.Load()); got > most {
 			t.Errorf("under the limit: got %d requests, want at most %d", got, most)
 		}
-		s.replies = []reply{accepted}
-		callers.Wait()
 	})
 }
