@@ -26,7 +26,7 @@ func newRotateKeysCommand(a *program.Session) *cobra.Command {
 		Short: "replace the login keys at once, after a leak",
 		Long: `Replaces the keys that sign ID tokens and encrypt login state, on all connectors that share --store.
 Run it if a backup or a copy of the connector's database has leaked. Customers and their permissions
-are kept, but logins in progress must start again.
+are kept. Logins in progress must start again, and existing access tokens stop working.
 
 Restart your applications afterwards, because they may have cached the old public keys.`,
 		Example: "  dcann connector rotate-keys --config connector.yaml",
