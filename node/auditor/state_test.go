@@ -2,13 +2,13 @@ package auditor
 
 import (
 	"bytes"
-	"context"
 	"errors"
 	"io/fs"
 	"log/slog"
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -18,12 +18,10 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 
-	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/audit"
 	"github.com/dcann/dcann/registry/merkle"
-	"github.com/dcann/dcann/registry/proof"
 )
 
 // damageLeaf changes the commitment of a stored leaf.
@@ -93,6 +91,22 @@ func TestMissingStateIsBuiltFromTheLeaves(t *testing.T) {
 	mustSucceed(os.RemoveAll(f.file(stateDir)))
 	f.damageLeaf(100)
 	f.expectAudit(withoutTiles, registry.Invalid, "damaged")
+}
+
+// Deleting the file of audited entries is the documented way to start again. The state is then ahead, but not damaged.
+func TestStateAheadOfAuditIsDiscarded(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	f.Grow(2 * tileWidth)
+	v := f.Seal()
+	f.expectAudit(v, nil, "")
+
+	log := f.captureLog()
+	mustSucceed(os.Remove(f.file(auditedFile)))
+	f.expectAudit(v, nil, "")
+	if log.Len() > 0 {
+		t.Errorf("the auditor has logged %q: want no report of damage", log)
+	}
 }
 
 func TestDamagedStateFilesAreRebuilt(t *testing.T) {
@@ -240,56 +254,24 @@ func TestRecheckRepairsLeaves(t *testing.T) {
 	}
 }
 
-// After a restore the auditor rewinds its state, although the request that has started this ends, and closes the former log.
-// The lost entries include a change of an old passport, and new passports.
-func TestRewindOutlivesItsRequest(t *testing.T) {
+func TestRecheckRejectsOtherLeaves(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
-	log := f.captureLog()
-	f.Grow(4 * tileWidth)
-	backup := f.Fork()
-	f.Deactivate()
 	f.Grow(2 * tileWidth)
-	f.expectAudit(f.Seal(), nil, "")
+	v := f.Seal()
+	f.expectAudit(v, nil, "")
+	f.damageLeaf(100)
+	before := rogue.Must(os.ReadFile(f.file(leavesFile)))
 
-	f.Registry = f.Restore(backup)
-	f.SetRegistry(rogue.Must(proof.ParseLogs([]byte("log "+f.Key()))), f.config.Nodes)
-	f.Update()
-	restored := f.Seal()
+	swapped := slices.Clone(v.Leaves)
+	slices.Reverse(swapped[10:20])
+	f.node.Show(v.With(swapped))
 
-	request, endRequest := context.WithCancel(t.Context())
-	f.node.Answer(func(w http.ResponseWriter, r *http.Request) {
-		endRequest()
-		restored.ServeHTTP(w, r)
-	})
-	if err := f.Audit(request, restored.Note); !errors.Is(err, registry.Unavailable) {
-		t.Fatalf("got %v, want Unavailable", err)
+	err := f.RecheckLeaves(t.Context())
+	if !errors.Is(err, registry.Unavailable) || !strings.Contains(err.Error(), "differ from the audited ones") {
+		t.Errorf("got %v, want Unavailable because the entries differ", err)
 	}
-	testkit.Eventually(t, "the rewind", func() bool {
-		p := f.Progress()
-		return p.Origin == f.Origin && p.Audited == 4*tileWidth && p.Activity == 0
-	})
-
-	f.expectAudit(restored, nil, "")
-	if len(f.replicas) != 1 || log.Len() > 0 {
-		t.Errorf("%d logs are open, and the auditor has logged %q: want one log, and no rebuild", len(f.replicas), log)
-	}
-}
-
-// If a restore loses many subjects, the rewind takes a part of them at a time. It must not fall back to a full audit.
-// This test changes a variable, and so does not run in parallel.
-func TestRewindInSeveralPasses(t *testing.T) {
-	defer func(usual int64) { minPassSubjects = usual }(minPassSubjects)
-	minPassSubjects = 50
-
-	h := newHistory(t, 1)
-	log := h.captureLog()
-	h.addRandom(6 * tileWidth)
-	h.seal()
-	h.restoreTo(4*tileWidth + 10)
-	h.expectApproval()
-
-	if log.Len() > 0 {
-		t.Errorf("the auditor has logged %q: want no rebuild", log)
+	if !bytes.Equal(rogue.Must(os.ReadFile(f.file(leavesFile))), before) {
+		t.Error("the auditor has stored entries that it never audited")
 	}
 }
