@@ -25,9 +25,18 @@ func found(o *operator) {
 	o.createBucket()
 
 	o.follow("Bootstrap the registry")
+	o.awaitFoundersVotes()
 	o.wantMembers(3, 0)
 	o.createPassports(10)
 	o.wantProof()
+}
+
+// awaitFoundersVotes waits until all members vote. cluster found returns when its own node is ready. A founder that was still
+// waiting at the first election joins without a vote, and cluster status --check counts it as healthy meanwhile.
+func (o *operator) awaitFoundersVotes() {
+	o.t.Helper()
+	allVote := o.on("node-0", "cluster status -o json | jq -e '.nodes | all(.voter)'")
+	o.shell("until " + allVote + "; do sleep 1; done")
 }
 
 func backUpAndRehearse(o *operator) {

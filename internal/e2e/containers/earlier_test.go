@@ -54,6 +54,7 @@ func deployEarlier(o *operator) {
 	o.prelude = o.commandsOf("Shell functions")
 	o.follow("Start the nodes")
 	o.follow("Found the registry")
+	o.awaitFoundersVotes()
 	o.follow("Backups")
 	o.createPassports(10)
 	o.deployOtherServers()
