@@ -27,6 +27,10 @@ const (
 // addGateAndConnector adds a vault, a shop and their customer, each at a site of its own. All are registered in xa: a wallet
 // follows no referral to another country at a private address, and the sites have such addresses.
 func (r *run) addGateAndConnector() {
+	// Wallets and browsers use HTTP/2. With HTTP/1.1, a request can take a spare connection that the server has just closed for
+	// sending no header, and net/http repeats no POST or PUT.
+	r.Site("holder").Client.Transport.(*http.Transport).ForceAttemptHTTP2 = true
+
 	var provider *Provider
 	var customer registry.ID
 	r.setUp(r.addConnector,
