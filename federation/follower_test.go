@@ -18,8 +18,8 @@ import (
 
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/federation/board"
+	"github.com/dcann/dcann/internal/core/trust/zonewatch"
 	"github.com/dcann/dcann/internal/testkit/rogue"
-	"github.com/dcann/dcann/internal/trust/zonewatch"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/resolver"
 )

@@ -8,8 +8,8 @@ import (
 	"net/http"
 
 	"github.com/dcann/dcann/federation"
-	"github.com/dcann/dcann/internal/explorer"
-	"github.com/dcann/dcann/internal/explorer/apireference"
+	"github.com/dcann/dcann/internal/core/explorer"
+	"github.com/dcann/dcann/internal/core/explorer/apireference"
 	"github.com/dcann/dcann/internal/plumbing/limit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/resolver"

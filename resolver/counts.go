@@ -5,7 +5,7 @@ import (
 	"errors"
 	"maps"
 
-	"github.com/dcann/dcann/internal/protocols/repair"
+	"github.com/dcann/dcann/internal/core/protocols/repair"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"

@@ -8,7 +8,7 @@ import (
 	"maps"
 	"time"
 
-	"github.com/dcann/dcann/internal/protocols/repair"
+	"github.com/dcann/dcann/internal/core/protocols/repair"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/merkle"

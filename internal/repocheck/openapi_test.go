@@ -12,7 +12,7 @@ import (
 // A generated client must survive a release that adds a member. The servers' own tests close the schemas in memory.
 func TestOpenAPIAnswersAllowNewMembers(t *testing.T) {
 	t.Parallel()
-	for _, dir := range []string{"node/api", "cmd/dcann/internal/commands/gatecmd", "internal/apps/connector/api"} {
+	for _, dir := range []string{"node/api", "cmd/dcann/internal/apps/gatecmd", "internal/apps/connector/api"} {
 		var file struct {
 			Paths      any
 			Components map[string]map[string]any

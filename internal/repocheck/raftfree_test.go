@@ -15,7 +15,7 @@ func TestOnlyNodesImportRaft(t *testing.T) {
 		"internal/plumbing/service",
 		"cmd/dcann/internal/commands/watchercmd",
 		"cmd/dcann/internal/commands/zonecmd",
-		"cmd/dcann/internal/commands/gatecmd",
+		"cmd/dcann/internal/apps/gatecmd",
 	} {
 		if packages[root] == nil {
 			t.Fatalf("there is no package %s", root)

@@ -14,10 +14,10 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/dcann/dcann/internal/core/trust/transportwatch"
 	"github.com/dcann/dcann/internal/plumbing/service"
 	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/server/process"
-	"github.com/dcann/dcann/internal/trust/transportwatch"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/resolver"
 )

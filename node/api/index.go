@@ -11,7 +11,7 @@ import (
 
 	"github.com/labstack/echo/v4"
 
-	"github.com/dcann/dcann/internal/explorer"
+	"github.com/dcann/dcann/internal/core/explorer"
 	"github.com/dcann/dcann/internal/plumbing/readiness"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/state"

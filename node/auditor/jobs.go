@@ -6,7 +6,7 @@ import (
 	"context"
 	"errors"
 
-	"github.com/dcann/dcann/internal/auditstore"
+	"github.com/dcann/dcann/internal/core/audit/auditstore"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/audit"
 	"github.com/dcann/dcann/registry/proof"

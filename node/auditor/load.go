@@ -13,8 +13,8 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"github.com/dcann/dcann/internal/auditstore"
-	"github.com/dcann/dcann/internal/logrules"
+	"github.com/dcann/dcann/internal/core/audit/auditstore"
+	"github.com/dcann/dcann/internal/core/audit/logrules"
 	"github.com/dcann/dcann/internal/plumbing/cause"
 	"github.com/dcann/dcann/node/files"
 	"github.com/dcann/dcann/node/witness"

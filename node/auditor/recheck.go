@@ -9,7 +9,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/dcann/dcann/internal/auditstore"
+	"github.com/dcann/dcann/internal/core/audit/auditstore"
 	"github.com/dcann/dcann/registry/merkle"
 )
 

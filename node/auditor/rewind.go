@@ -12,7 +12,7 @@ import (
 	"os"
 	"slices"
 
-	"github.com/dcann/dcann/internal/auditstore"
+	"github.com/dcann/dcann/internal/core/audit/auditstore"
 	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
 )

@@ -10,8 +10,8 @@ import (
 	"os"
 	"slices"
 
-	"github.com/dcann/dcann/internal/auditstore"
-	"github.com/dcann/dcann/internal/logrules"
+	"github.com/dcann/dcann/internal/core/audit/auditstore"
+	"github.com/dcann/dcann/internal/core/audit/logrules"
 	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
 )

@@ -13,7 +13,7 @@ import (
 	"os"
 	"slices"
 
-	"github.com/dcann/dcann/internal/logrules"
+	"github.com/dcann/dcann/internal/core/audit/logrules"
 	"github.com/dcann/dcann/node/files"
 	"github.com/dcann/dcann/node/witness"
 	"github.com/dcann/dcann/registry/audit"

@@ -9,9 +9,9 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/dcann/dcann/federation"
-	"github.com/dcann/dcann/internal/explorer"
+	"github.com/dcann/dcann/internal/core/explorer"
+	"github.com/dcann/dcann/internal/core/protocols/directory"
 	"github.com/dcann/dcann/internal/plumbing/limit"
-	"github.com/dcann/dcann/internal/protocols/directory"
 	"github.com/dcann/dcann/node/api"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"

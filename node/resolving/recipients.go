@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 
-	"github.com/dcann/dcann/internal/protocols/directory"
+	"github.com/dcann/dcann/internal/core/protocols/directory"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/resolver"
 )

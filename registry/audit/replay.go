@@ -5,7 +5,7 @@ import (
 	"io"
 	"slices"
 
-	"github.com/dcann/dcann/internal/logrules"
+	"github.com/dcann/dcann/internal/core/audit/logrules"
 	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
 )

@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/dcann/dcann/internal/pebbledisk"
+	"github.com/dcann/dcann/internal/plumbing/pebbledisk"
 )
 
 // Compact runs a full compaction, so that the files hold only live data. Pebble's background compactions reach the

@@ -10,8 +10,8 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 
-	"github.com/dcann/dcann/internal/pebbledisk"
-	"github.com/dcann/dcann/internal/protocols/decline"
+	"github.com/dcann/dcann/internal/core/protocols/decline"
+	"github.com/dcann/dcann/internal/plumbing/pebbledisk"
 	"github.com/dcann/dcann/registry"
 )
 

@@ -6,7 +6,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 
-	"github.com/dcann/dcann/internal/pebbledisk"
+	"github.com/dcann/dcann/internal/plumbing/pebbledisk"
 )
 
 // This file has the readers for committed rows. The third implementation of reader is writer, which also sees

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/dcann/dcann/internal/core/protocols/repair"
 	"github.com/dcann/dcann/internal/plumbing/errtag"
 	"github.com/dcann/dcann/internal/plumbing/hostfs"
-	"github.com/dcann/dcann/internal/protocols/repair"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/durable"
 	"github.com/dcann/dcann/registry/proof"

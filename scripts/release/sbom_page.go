@@ -12,7 +12,7 @@ import (
 const (
 	pageLock      = "scripts/noble/package-lock.json"
 	pageLibraries = "internal/apps/webwallet/page/lib" // has their licence
-	swaggerUI     = "internal/explorer/apireference/swagger-ui"
+	swaggerUI     = "internal/core/explorer/apireference/swagger-ui"
 )
 
 // pageComponents returns the npm packages that the program embeds in the browser wallet's page.

@@ -18,7 +18,7 @@ import (
 	"golang.org/x/oauth2"
 
 	"github.com/dcann/dcann/internal/apps/attestor"
-	"github.com/dcann/dcann/internal/protocols/attest"
+	"github.com/dcann/dcann/internal/apps/protocols/attest"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/gatetest"
 	"github.com/dcann/dcann/internal/testkit/rogue"

@@ -24,7 +24,7 @@ import (
 	"golang.org/x/oauth2"
 
 	"github.com/dcann/dcann/internal/apps/attestor"
-	"github.com/dcann/dcann/internal/protocols/attest"
+	"github.com/dcann/dcann/internal/apps/protocols/attest"
 	"github.com/dcann/dcann/internal/testkit/gatetest"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry/grant"

@@ -13,7 +13,7 @@ import (
 	"github.com/go-json-experiment/json"
 	"golang.org/x/oauth2"
 
-	"github.com/dcann/dcann/internal/protocols/attest"
+	"github.com/dcann/dcann/internal/apps/protocols/attest"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/jws"

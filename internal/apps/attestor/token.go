@@ -12,9 +12,9 @@ import (
 
 	"golang.org/x/oauth2"
 
+	"github.com/dcann/dcann/internal/apps/protocols/attest"
 	"github.com/dcann/dcann/internal/plumbing/elapsed"
 	"github.com/dcann/dcann/internal/plumbing/requestlog"
-	"github.com/dcann/dcann/internal/protocols/attest"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"

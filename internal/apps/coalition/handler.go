@@ -9,7 +9,7 @@ import (
 
 	"golang.org/x/sync/semaphore"
 
-	"github.com/dcann/dcann/internal/protocols/compare"
+	"github.com/dcann/dcann/internal/apps/protocols/compare"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/resolver/company"
 )

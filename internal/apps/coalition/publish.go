@@ -10,8 +10,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/dcann/dcann/internal/apps/protocols/compare"
 	"github.com/dcann/dcann/internal/plumbing/sleep"
-	"github.com/dcann/dcann/internal/protocols/compare"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )

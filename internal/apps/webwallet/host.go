@@ -12,7 +12,7 @@ import (
 	"strings"
 	"sync/atomic"
 
-	"github.com/dcann/dcann/internal/protocols/offers"
+	"github.com/dcann/dcann/internal/apps/protocols/offers"
 	"github.com/dcann/dcann/node/resolving"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"

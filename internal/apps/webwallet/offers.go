@@ -9,7 +9,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"github.com/dcann/dcann/federation/fetch"
-	"github.com/dcann/dcann/internal/protocols/offers"
+	"github.com/dcann/dcann/internal/apps/protocols/offers"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 	"github.com/dcann/dcann/resolver"

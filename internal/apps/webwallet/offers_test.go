@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/dcann/dcann/federation/fetch"
-	"github.com/dcann/dcann/internal/protocols/offers"
+	"github.com/dcann/dcann/internal/apps/protocols/offers"
 	"github.com/dcann/dcann/registry"
 )
 

@@ -41,7 +41,7 @@ var mutants = []mutant{
 	},
 	{
 		name:     "without the comparison",
-		file:     "internal/holder/move_files.go",
+		file:     "internal/apps/holder/move_files.go",
 		function: "func (c *copier) untilEqual(ctx context.Context) error {",
 		scenes:   "write during a move",
 		reason:   lostInMove,

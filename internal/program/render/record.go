@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/dcann/dcann/internal/core/protocols/decline"
 	"github.com/dcann/dcann/internal/program"
-	"github.com/dcann/dcann/internal/protocols/decline"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/dpv"
 	"github.com/dcann/dcann/registry/jws"

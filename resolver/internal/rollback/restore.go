@@ -3,7 +3,7 @@ package rollback
 import (
 	"cmp"
 
-	"github.com/dcann/dcann/internal/protocols/repair"
+	"github.com/dcann/dcann/internal/core/protocols/repair"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/proof"
 )

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/dcann/dcann/internal/protocols/repair"
+	"github.com/dcann/dcann/internal/core/protocols/repair"
 	"github.com/dcann/dcann/registry/merkle"
 )
 

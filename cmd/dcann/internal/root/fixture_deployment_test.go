@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/internal/holder"
+	"github.com/dcann/dcann/internal/apps/holder"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/dpv"

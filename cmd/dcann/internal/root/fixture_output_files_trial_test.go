@@ -12,8 +12,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dcann/dcann/internal/apps/holder/sheet"
 	"github.com/dcann/dcann/internal/backups"
-	"github.com/dcann/dcann/internal/holder/sheet"
 	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/testkit/faultproxy"
 )

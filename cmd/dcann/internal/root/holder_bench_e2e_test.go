@@ -13,9 +13,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/core/walletdir"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/proc"
-	"github.com/dcann/dcann/internal/walletfile"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/dpv"
 	"github.com/dcann/dcann/registry/grant"
@@ -159,7 +159,7 @@ func BenchmarkGrantList(b *testing.B) {
 		content.Path = g.Paths[0]
 	}
 
-	h.check(walletfile.Write(h.file("wallet", "grants", string(g.Name)+".json"),
+	h.check(walletdir.Write(h.file("wallet", "grants", string(g.Name)+".json"),
 		map[string]any{"v": 1, "grant": g.Text(), "company": "shop", "receipts": receipts}))
 
 	_, took, peak := h.run("grant", "list")

@@ -10,9 +10,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/internal/holder"
+	"github.com/dcann/dcann/internal/apps/holder"
+	"github.com/dcann/dcann/internal/core/walletdir"
 	"github.com/dcann/dcann/internal/program"
-	"github.com/dcann/dcann/internal/walletfile"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/registry/wire"
 	"github.com/dcann/dcann/resolver/gate"
@@ -155,10 +155,10 @@ func TestMoveBegunByOlderWalletResumes(t *testing.T) {
 		// Strip the members that older wallets did not write.
 		var note map[string]any
 		path := d.laptop.file("wallet/moves/purchases.json")
-		d.check(walletfile.Read(path, &note))
+		d.check(walletdir.Read(path, &note))
 		delete(note, "to")
 		delete(note, "fresh")
-		d.check(walletfile.Write(path, note))
+		d.check(walletdir.Write(path, note))
 
 		d.laptop.upload("purchases/2026.json", "boots")
 		d.laptop.mustRun(d.moveArgs()...)

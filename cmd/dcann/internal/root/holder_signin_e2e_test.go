@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/internal/holder"
+	"github.com/dcann/dcann/internal/apps/holder"
 	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry/grant"
 )

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/internal/holder/sheet"
+	"github.com/dcann/dcann/internal/apps/holder/sheet"
 	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"

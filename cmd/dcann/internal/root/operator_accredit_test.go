@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/dcann/dcann/internal/accreditation"
+	"github.com/dcann/dcann/internal/core/accreditation"
 	"github.com/dcann/dcann/internal/program"
 )
 

@@ -15,7 +15,7 @@ import (
 
 	"golang.org/x/term"
 
-	"github.com/dcann/dcann/internal/accreditation"
+	"github.com/dcann/dcann/internal/core/accreditation"
 	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/rogue"

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dcann/dcann/internal/accreditation"
+	"github.com/dcann/dcann/internal/core/accreditation"
 	"github.com/dcann/dcann/internal/program"
 )
 

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/changes"
-	"github.com/dcann/dcann/internal/inventory"
+	"github.com/dcann/dcann/internal/core/walletdir/inventory"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/api"
 	"github.com/dcann/dcann/registry"

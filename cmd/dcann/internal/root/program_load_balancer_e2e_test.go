@@ -19,7 +19,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/internal/apps/webwallet"
-	"github.com/dcann/dcann/internal/explorer"
+	"github.com/dcann/dcann/internal/core/explorer"
 	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/server"
 	"github.com/dcann/dcann/internal/testkit"

@@ -18,8 +18,8 @@ import (
 
 	"github.com/gofrs/flock"
 
+	"github.com/dcann/dcann/internal/apps/protocols/recordtext"
 	"github.com/dcann/dcann/internal/plumbing/table"
-	"github.com/dcann/dcann/internal/protocols/recordtext"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/durable"
 	"github.com/dcann/dcann/resolver/company"

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dcann/dcann/internal/protocols/acceptance"
+	"github.com/dcann/dcann/internal/core/protocols/acceptance"
 	"github.com/dcann/dcann/registry"
 	registryclient "github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/grant"

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"reflect"
 
-	"github.com/dcann/dcann/internal/inventory"
+	"github.com/dcann/dcann/internal/core/walletdir/inventory"
 	"github.com/dcann/dcann/internal/plumbing/errtag"
 	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"

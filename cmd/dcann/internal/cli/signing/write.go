@@ -7,8 +7,8 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/proving"
-	"github.com/dcann/dcann/internal/holder/passports"
-	"github.com/dcann/dcann/internal/inventory"
+	"github.com/dcann/dcann/internal/core/walletdir/inventory"
+	"github.com/dcann/dcann/internal/core/walletdir/passports"
 	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"

@@ -10,8 +10,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/apps/protocols/compare"
 	"github.com/dcann/dcann/internal/program"
-	"github.com/dcann/dcann/internal/protocols/compare"
 )
 
 func newMembersCommand(a *program.Session) *cobra.Command {

@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 
-	"github.com/dcann/dcann/internal/protocols/acceptance"
+	"github.com/dcann/dcann/internal/core/protocols/acceptance"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/proof"

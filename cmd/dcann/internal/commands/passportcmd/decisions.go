@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/dcann/dcann/internal/accreditation"
+	"github.com/dcann/dcann/internal/core/accreditation"
 	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry/durable"
 	"github.com/dcann/dcann/registry/wire"

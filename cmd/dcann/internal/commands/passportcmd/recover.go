@@ -11,7 +11,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/signing"
 	"github.com/dcann/dcann/cmd/dcann/internal/commands/recordcmd"
-	"github.com/dcann/dcann/internal/inventory"
+	"github.com/dcann/dcann/internal/core/walletdir/inventory"
 	"github.com/dcann/dcann/internal/plumbing/skew"
 	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"

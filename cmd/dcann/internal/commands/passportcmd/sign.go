@@ -12,8 +12,8 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/signing"
-	"github.com/dcann/dcann/internal/accreditation"
-	"github.com/dcann/dcann/internal/inventory"
+	"github.com/dcann/dcann/internal/core/accreditation"
+	"github.com/dcann/dcann/internal/core/walletdir/inventory"
 	"github.com/dcann/dcann/internal/plumbing/input"
 	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"

@@ -16,10 +16,10 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/serving"
+	"github.com/dcann/dcann/internal/apps/protocols/offers"
 	"github.com/dcann/dcann/internal/apps/webwallet"
 	"github.com/dcann/dcann/internal/plumbing/caching"
 	"github.com/dcann/dcann/internal/program"
-	"github.com/dcann/dcann/internal/protocols/offers"
 	"github.com/dcann/dcann/internal/server"
 	"github.com/dcann/dcann/node/api"
 	"github.com/dcann/dcann/registry"

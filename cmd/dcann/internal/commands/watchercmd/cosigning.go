@@ -5,7 +5,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/federation"
-	"github.com/dcann/dcann/internal/auditstore"
+	"github.com/dcann/dcann/internal/core/audit/auditstore"
 	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/server"
 	"github.com/dcann/dcann/internal/server/process"

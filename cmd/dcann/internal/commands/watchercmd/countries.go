@@ -12,8 +12,8 @@ import (
 	"sync/atomic"
 
 	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/internal/core/trust/zonewatch"
 	"github.com/dcann/dcann/internal/server"
-	"github.com/dcann/dcann/internal/trust/zonewatch"
 	"github.com/dcann/dcann/node/witness"
 	"github.com/dcann/dcann/registry/proof"
 )

@@ -1,6 +1,6 @@
 // Copies the files of a strand from its place at one vault to its place at another (FORMAT.md, "Moving a strand"). "The
 // swap" is the change of the passport that replaces the source by the target: before it the holder writes to the
-// source, and after it to the target. internal/holder/move_files.go has the same in Go.
+// source, and after it to the target. internal/apps/holder/move_files.go has the same in Go.
 //
 // A strand is one of the holder's data folders, and a place is its storage at one vault.
 import { sha256, toHex } from '../../../../../registry/client/js/bytes.js'

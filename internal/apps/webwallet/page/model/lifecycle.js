@@ -1,5 +1,5 @@
 // Computes the status of a grant, and the steps that replace it with a successor. These functions do no I/O.
-// internal/holder/lifecycle has the same in Go, and the test vectors for both: change a rule there first.
+// internal/apps/holder/lifecycle has the same in Go, and the test vectors for both: change a rule there first.
 import { withClaims } from '../../../../../registry/client/js/claims.js'
 import { checkAccredited, covers, isActive, isOpen, Refusal } from '../../../../../registry/client/js/index.js'
 

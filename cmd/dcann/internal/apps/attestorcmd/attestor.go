@@ -1,0 +1,274 @@
+// Package attestorcmd is dcann attestor: the settings and the commands around package attestor.
+package attestorcmd
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/serving"
+	"github.com/dcann/dcann/internal/apps/attestor"
+	"github.com/dcann/dcann/internal/apps/protocols/attest"
+	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/internal/plumbing/pemfile"
+	"github.com/dcann/dcann/internal/plumbing/service"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/server"
+	"github.com/dcann/dcann/internal/server/process"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+)
+
+// Kind is the server.
+var Kind = server.Kind{Name: "attestor", Organisation: "attestor", HTTP: "127.0.0.1:7460", Grace: 10 * time.Second,
+	New: func() server.Role { return server.Proved(new(role)) }}
+
+const (
+	accountsFile = "accounts.db"
+	pathRelease  = "/v1/release"
+)
+
+// NewCommand returns dcann attestor.
+func NewCommand(a *program.Session) *cobra.Command {
+	c := serving.Command(Kind, a, &cobra.Command{
+		Use:   "attestor --attestor DID --sign-key FILE --data DIR --kind KIND --oidc-issuer URL --oidc-client-id ID …",
+		Short: "run a server that attests identities by OpenID Connect login",
+		Long: `Runs an attestor. A wallet redirects the holder here to log in at your OpenID Connect provider. The
+attestor then attests the provider's claims for the holder's passport.
+
+It serves /dcann/attestor/ on your accredited domain. Register a client at the provider, with the
+redirect URI https://DOMAIN/dcann/attestor/callback. Each account can be linked to one passport at a
+time. For in-person checks, see dcann attest.`,
+		Example: `  dcann attestor --attestor did:dcann:fr:b… --sign-key sign.pem --data ./attestor --trust trust.txt --kind mobile \
+      --oidc-issuer https://login.example --oidc-client-id dcann --oidc-client-secret-file secret.txt \
+      --oidc-require-verified --wallet-url https://wallet.example/
+  dcann attestor --config /etc/dcann/attestor.yaml`,
+	})
+	c.AddCommand(newReleaseCommand(a))
+	return c
+}
+
+func newReleaseCommand(a *program.Session) *cobra.Command {
+	return serving.Operating(Kind, a, &cobra.Command{
+		Use:   "release ACCOUNT|PASSPORT",
+		Short: "unlink a customer's lost passport, so that a new one can be linked",
+		Long: `Unlinks an account, given by its sub at your provider, or all accounts of a passport. Verify first
+that the request comes from your customer. The old passport's links stay valid until they expire, so
+the customer has two linked passports until then.`,
+		Example: "  dcann attestor release --config attestor.yaml customer-4711",
+		Args:    cli.Exactly("ACCOUNT|PASSPORT"),
+	}, func(ctx context.Context, o *server.Operator, args []string) error {
+		var links []attestor.Link
+		if err := o.Call(ctx, pathRelease+"?"+url.Values{"who": {program.CleanID(args[0])}}.Encode(), &links); err != nil {
+			return err
+		}
+		return a.Show(links, func(w io.Writer) {
+			for _, l := range links {
+				fmt.Fprintf(w, "released from %s, whose link counts until %s\n", l.Passport,
+					time.Unix(l.Until, 0).UTC().Format(time.RFC3339))
+			}
+		})
+	})
+}
+
+// role has the attestor's own settings.
+type role struct {
+	config                attestor.Config
+	kinds, names          []string
+	assurance, secretFile string
+	secret                *pemfile.Watched[string] // nil without secretFile
+	keyFile               string
+	days                  int
+}
+
+func (r *role) Add(s *server.Settings) {
+	f := s.Flags
+	p := &r.config.Provider
+	f.StringSliceVar(&r.kinds, "kind", nil, "kinds to attest, comma-separated: passport, mobile, broadband or bank")
+	f.StringVar(&r.assurance, "assurance", string(grant.AssuranceLow), "assurance level of your logins: low, substantial or high")
+	f.IntVar(&r.days, "days", int(grant.MaxAttestationLife), "validity of an attestation in days, at most 90")
+	f.StringSliceVar(&r.config.Wallets, "wallet-url", nil,
+		"`URL` of each browser wallet allowed to receive links; loopback is always allowed")
+	f.StringVar(&p.Issuer, "oidc-issuer", "", "`URL` of your OpenID Connect provider")
+	f.StringVar(&p.ClientID, "oidc-client-id", "", "the attestor's client ID at the provider")
+	f.StringVar(&r.secretFile, "oidc-client-secret-file", "", "file with the client secret (default: none, for a public client)")
+	f.StringVar(&r.keyFile, "oidc-client-key", "",
+		"key `file` for private_key_jwt, instead of a secret: P-256, Ed25519 or RSA")
+	f.StringVar(&p.KeyID, "oidc-client-key-id", "", "kid of --oidc-client-key at the provider (default: its thumbprint)")
+	f.BoolVar(&p.Push, "oidc-push", false, "use pushed authorization requests (default: if the provider requires them of all clients)")
+	f.BoolVar(&p.RequireVerified, "oidc-require-verified", false,
+		"attest a number or an e-mail address only if the provider's NAME_verified is true")
+	f.StringSliceVar(&p.Scopes, "oidc-scope", nil,
+		"scopes to request besides openid (default: profile, phone or address, depending on the kind)")
+	f.StringSliceVar(&p.Levels, "oidc-acr", nil, "require one of these acr values (default: accept any login)")
+	f.StringSliceVar(&r.names, "oidc-claim", nil, "OURS=THEIRS: map a claim to the provider's name for it, such as iban=account_iban")
+	process.Mark(f, process.IsPath, "oidc-client-secret-file", "oidc-client-key")
+}
+
+func (r *role) Check(*server.Settings) (err error) {
+	c := &r.config
+	if len(r.kinds) == 0 || c.Provider.Issuer == "" || c.Provider.ClientID == "" {
+		return program.Usagef("--kind, --oidc-issuer and --oidc-client-id are required: see dcann attestor --help")
+	}
+
+	for _, typed := range r.kinds {
+		kind, err := grant.ParseLinkKind(strings.ToLower(input.Trim(typed)))
+		if err != nil {
+			return program.Usagef("--kind: %v", err)
+		}
+		c.Kinds = append(c.Kinds, kind)
+	}
+
+	c.Life = registry.Days(r.days)
+	if r.days < 1 || r.days > int(grant.MaxAttestationLife) {
+		return program.Usagef("--days is %d: expected 1 to 90", r.days)
+	}
+	if c.Assurance, err = grant.ParseAssurance(strings.ToLower(input.Trim(r.assurance))); err != nil {
+		return program.Usage(err)
+	}
+
+	for i, typed := range c.Wallets {
+		u, err := webURL("wallet-url", typed)
+		if err != nil {
+			return err
+		}
+		// A browser names its own page in this form.
+		u.Path = cmp.Or(u.Path, "/")
+		u.Host = strings.ToLower(u.Host)
+		c.Wallets[i] = u.String()
+	}
+
+	return r.checkProvider()
+}
+
+func (r *role) checkProvider() error {
+	p := &r.config.Provider
+	p.Issuer = input.Trim(p.Issuer)
+	p.Names = map[string]string{}
+
+	if _, err := webURL("oidc-issuer", p.Issuer); err != nil {
+		return err
+	}
+	if r.keyFile != "" && r.secretFile != "" {
+		return program.Usagef("--oidc-client-key and --oidc-client-secret-file are both set: expected one of them")
+	}
+	if r.keyFile == "" && p.KeyID != "" {
+		return program.Usagef("--oidc-client-key-id needs --oidc-client-key")
+	}
+
+	for _, pair := range r.names {
+		ours, theirs, _ := strings.Cut(input.Token(pair), "=")
+		has := func(k grant.LinkKind) bool { return slices.Contains(k.Claims(), ours) }
+		p.Names[ours] = theirs
+		if theirs == "" || !slices.ContainsFunc(r.config.Kinds, has) {
+			return program.Usagef("--oidc-claim is %q: expected OURS=THEIRS, "+
+				"where OURS is a claim that this attestor confirms (these depend on --kind), "+
+				"and THEIRS is the login provider's name for that claim", pair)
+		}
+	}
+	return nil
+}
+
+func (r *role) Load(s *server.Settings) (err error) {
+	p := &r.config.Provider
+	if r.keyFile != "" {
+		if p.Key, err = readClientKey(s.Session.Keyring(), r.keyFile); err != nil {
+			return program.Usagef("--oidc-client-key: %w", err)
+		}
+	}
+
+	if r.secretFile == "" {
+		return nil
+	}
+	r.secret, err = pemfile.Watch(r.secretFile, r.readSecret)
+	if err != nil {
+		return err
+	}
+	p.CurrentSecret = r.secret.Value
+	return nil
+}
+
+func (r *role) readSecret() (string, error) {
+	text, err := program.ReadText(r.secretFile, 4<<10)
+	if err != nil {
+		return "", program.Usagef("--oidc-client-secret-file: %w", err)
+	}
+
+	secret := strings.TrimSpace(string(text))
+	if secret == "" || strings.Contains(secret, "\n") {
+		return "", program.Usagef("--oidc-client-secret-file: expected the secret alone in %s, on one line", r.secretFile)
+	}
+	return secret, nil
+}
+
+// webURL reads a setting that is a URL. The message leaves it out, since it may hold a password.
+func webURL(setting, typed string) (*url.URL, error) {
+	text := input.Trim(typed)
+	u, err := url.Parse(text)
+	plain := err == nil && u.Host != "" && u.User == nil
+	secure := plain && (u.Scheme == "https" || attest.OnLoopback(text))
+	if !secure || strings.ContainsAny(text, "?#") || len(text) >= grant.MaxURL {
+		return nil, program.Usagef("--%s: expected https://host/…, or http on loopback, without a user name, a query or a fragment",
+			setting)
+	}
+	return u, nil
+}
+
+func (r *role) Open(ctx context.Context, env *server.Env) (*server.Parts, error) {
+	transport, err := env.Session.Network().Transport()
+	if err != nil {
+		return nil, err
+	}
+
+	logins := prometheus.NewCounterVec(prometheus.CounterOpts{Name: "dcann_attestor_logins_total",
+		Help: "Logins by their end: attested, or the error."}, []string{"result"})
+	logins.WithLabelValues("attested") // these start at 0, so that the first one shows as a rise
+	logins.WithLabelValues("server_error")
+	env.Metrics.MustRegister(logins)
+
+	c := r.config
+	if slices.Contains(c.Kinds, grant.LinkMobile) && !c.Provider.RequireVerified {
+		env.Log.Warn("this attestor confirms mobile numbers even if the login provider has not verified them: to prevent this, " +
+			"set --oidc-require-verified")
+	}
+	c.Provider.Client = &http.Client{Transport: transport, Timeout: 10 * time.Second}
+	c.Signer = env.Signer
+	c.Resolver = env.Resolver
+	c.Log = env.Log
+	c.Now = time.Now
+	c.OnLogin = func(result string) { logins.WithLabelValues(result).Inc() }
+
+	if c.Accounts, err = attestor.OpenAccounts(filepath.Join(env.Service.Data, accountsFile)); err != nil {
+		return nil, program.Usage(err)
+	}
+	handler, err := attestor.New(c)
+	if err != nil {
+		return nil, cmp.Or(c.Accounts.Close(), err)
+	}
+	handler.Refresh(ctx) // so a good start logs no warning
+
+	admin := http.NewServeMux()
+	admin.Handle("POST "+pathRelease, server.Answer(func(call *http.Request) ([]attestor.Link, error) {
+		links, err := c.Accounts.Release(call.FormValue("who"))
+		if err == nil && links == nil {
+			err = fmt.Errorf("%.80q is not an account or passport that has an identity link at this attestor",
+				call.FormValue("who"))
+		}
+		service.NoteCall(call, "released", len(links))
+		return links, err
+	}))
+
+	return &server.Parts{Public: handler, Admin: admin, Run: server.Runs(handler.Run), Close: c.Accounts.Close,
+		Ready: func() ([]string, error) { return r.secret.Warnings("oidc-client-secret-file"), handler.NotReady() }}, nil
+}

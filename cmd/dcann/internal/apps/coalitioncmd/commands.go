@@ -1,0 +1,157 @@
+package coalitioncmd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/serving"
+	"github.com/dcann/dcann/internal/apps/coalition"
+	"github.com/dcann/dcann/internal/apps/protocols/compare"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/server"
+)
+
+// The calls at the operator's socket.
+const (
+	pathStatus  = "/status"
+	pathPoll    = "/poll"
+	pathPublish = "/publish"
+)
+
+// NewCommand returns dcann coalition, with the operator's commands below it.
+func NewCommand(a *program.Session) *cobra.Command {
+	c := serving.Command(Kind, a, &cobra.Command{
+		Use:   "coalition --coalition DID --sign-key FILE --questions FILE --class CLASS --data DIR",
+		Short: "run a server that publishes statistics for peer comparison",
+		Long: `Runs a coalition, which serves an offer and its questions on its accredited domain. Holders who
+accept store their answers in their own vaults. After each period, the coalition reads the answers
+and publishes a table of counts with added noise. It stores no answers.
+
+Like a gate, it needs --trust, or --zone and --zone-root.`,
+		Example: `  dcann coalition --coalition did:dcann:fr:b… --sign-key sign.pem --questions savings.json \
+    --class AgeRange,FinancialStatus --data ./coalition --trust trust.txt
+  dcann coalition --config /etc/dcann/coalition.yaml`,
+	})
+	c.AddCommand(newStatusCommand(a), newPublishCommand(a))
+	return c
+}
+
+func newStatusCommand(a *program.Session) *cobra.Command {
+	return serving.Operating(Kind, a, &cobra.Command{
+		Use:   "status",
+		Short: "show the members at each vault, and when the next table is due",
+		Long: `Shows the results of the running coalition's last poll of the vaults. Keep these numbers private:
+they have no added noise, so they reveal when a single person joins.`,
+		Example: "  dcann coalition status --config coalition.yaml",
+		Args:    cli.Exactly(),
+	}, func(ctx context.Context, o *server.Operator, _ []string) error {
+		var s coalition.Status
+		if err := o.Call(ctx, pathStatus, &s); err != nil {
+			return err
+		}
+		return a.Show(s, func(w io.Writer) { program.PrintTable(w, statusRows(s)) })
+	})
+}
+
+func statusRows(s coalition.Status) [][]string {
+	rows := [][]string{{"benchmark", s.Benchmark}, {"state", cmp.Or(s.Problem, s.Failure, "ready")},
+		{"published", cmp.Or(s.Published, "nothing yet")}, {"next", s.Next + ", due " + s.Due.Format(time.DateOnly)}}
+	if s.Count != nil {
+		rows = append(rows, []string{"last count", inWords(s.Count)})
+	}
+	if s.Polled.IsZero() {
+		return append(rows, []string{"last poll", "none since the start"}, []string{"members", "not known yet"})
+	}
+
+	rows = append(rows, []string{"last poll", s.Polled.UTC().Format(time.RFC3339)})
+	if len(s.Gates) != 1 {
+		rows = append(rows, []string{"members", fmt.Sprintf("%d in all", membersIn(s))})
+	}
+	for _, provider := range slices.Sorted(maps.Keys(s.Gates)) {
+		gate := s.Gates[provider]
+		rows = append(rows, []string{"members", fmt.Sprintf("%d at %s: %s", gate.Members, provider, cmp.Or(gate.Problem, "ok"))})
+	}
+	return rows
+}
+
+func membersIn(s coalition.Status) (all int) {
+	for _, gate := range s.Gates {
+		all += gate.Members
+	}
+	return all
+}
+
+// warnIfFew warns if a table of n members is of no use, and reports whether it has.
+func warnIfFew(a *program.Session, n int) bool {
+	if n < compare.MinGroup {
+		a.Say("WARNING: a group needs %d members to be compared, and the table has only %d in all. Once this table is published, "+
+			"no larger one can replace it in the same period.",
+			compare.MinGroup, n)
+	}
+	return n < compare.MinGroup
+}
+
+// askIfFew asks before a period is spent on too few members. It polls first, since many may have joined just now.
+func askIfFew(ctx context.Context, a *program.Session, o *server.Operator) (asked bool, _ error) {
+	var s coalition.Status
+	if err := o.Call(ctx, pathPoll, &s); err != nil || !warnIfFew(a, membersIn(s)) {
+		return false, err
+	}
+	yes, err := a.Ask(ctx, "Publish it all the same?")
+	if err == nil && !yes {
+		err = errors.New("you said no, so nothing was published")
+	}
+	return true, err
+}
+
+func newPublishCommand(a *program.Session) *cobra.Command {
+	c := &cobra.Command{
+		Use:   "publish",
+		Short: "read all answers now, and publish the table of this period",
+		Long: `Publishes the current period's table now, before the period ends. Each period has only one table, so
+later answers count towards the next. With fewer than 200 members, no group can be compared, so the
+command warns, and prompts in a terminal.
+
+If a vault is unreachable, nothing is published and the exit code is 3.`,
+		Example: "  dcann coalition publish --config coalition.yaml",
+		Args:    cli.Exactly(),
+	}
+	partial := c.Flags().Bool("partial", false, "publish without unreadable answers, and without vaults that exceed max-members")
+	yes := c.Flags().BoolP("yes", "y", false, "skip the confirmation prompt")
+	return serving.Operating(Kind, a, c, func(ctx context.Context, o *server.Operator, _ []string) (err error) {
+		var asked bool
+		if a.Interactive() && !*yes {
+			if asked, err = askIfFew(ctx, a, o); err != nil {
+				return err
+			}
+		}
+		var count coalition.Count
+		if err := o.Call(ctx, fmt.Sprintf("%s?partial=%t", pathPublish, *partial), &count); err != nil {
+			return err
+		}
+		if !asked {
+			warnIfFew(a, count.Outcomes[coalition.Counted])
+		}
+		return a.Show(count, func(w io.Writer) { _ = program.PrintLine(w, "published %s", inWords(&count)) })
+	})
+}
+
+func inWords(c *coalition.Count) string {
+	var parts []string
+	for _, o := range coalition.Outcomes {
+		if n := c.Outcomes[o]; n > 0 || o == coalition.Counted {
+			parts = append(parts, fmt.Sprintf("%d %s", n, o))
+		}
+	}
+	return c.Period + ": " + strings.Join(parts, ", ")
+}

@@ -1,0 +1,215 @@
+// Package coalitioncmd is dcann coalition: the settings and metrics of the server in role.go, and the operator's
+// commands in commands.go.
+package coalitioncmd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/dcann/dcann/internal/apps/coalition"
+	"github.com/dcann/dcann/internal/apps/protocols/compare"
+	"github.com/dcann/dcann/internal/core/protocols/directory"
+	"github.com/dcann/dcann/internal/plumbing/formatversion"
+	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/internal/plumbing/service"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/server"
+	"github.com/dcann/dcann/internal/server/process"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/dpv"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/resolver/company"
+	"github.com/dcann/dcann/resolver/gate/storage/boltdb"
+)
+
+// Kind is the server.
+var Kind = server.Kind{Name: "coalition", Organisation: "coalition", HTTP: "127.0.0.1:7470", Grace: 10 * time.Second,
+	New: func() server.Role { return server.Proved(new(role)) }}
+
+const (
+	rowsFile     = "coalition.db"
+	markerFile   = "published"
+	listTakes    = 5 * time.Minute // for the providers of one country
+	maxProviders = 2000            // of one country
+)
+
+type role struct {
+	config                   coalition.Config
+	questions, purpose, link string
+	classes, tags            []string
+	days                     int
+	private                  bool
+}
+
+func (r *role) Add(s *server.Settings) {
+	f := s.Flags
+	f.StringVar(&r.questions, "questions", "", "JSON file with the questions and their ranges")
+	f.StringVar(&r.purpose, "purpose", "NonCommercialResearch", "the offer's purpose; must be an accredited use in the record")
+	f.StringSliceVar(&r.classes, "class", nil, "data classes that the questions cover")
+	f.StringSliceVar(&r.tags, "tag", []string{"compare"}, "tags of the offer")
+	f.StringVar(&r.link, "link", "", "identity link that members must show: passport, mobile, broadband or bank (default: none)")
+	f.IntVar(&r.days, "days", 365, "validity of a member's grant in days")
+	f.DurationVar(&r.config.Poll, "poll", 15*time.Minute, "how often to poll vaults for members who joined or left: 1s to 24h")
+	f.DurationVar(&r.config.Wait, "wait", 6*time.Hour, "how long a table waits for an unreachable vault: 0 to 168h")
+	f.IntVar(&r.config.MaxMembers, "max-members", 100_000, "maximum members per vault; no table is published while a vault exceeds it")
+	f.BoolVar(&r.private, "allow-private", false, "allow vaults at private addresses")
+	process.Mark(f, process.IsPath, "questions")
+}
+
+func (r *role) Check(*server.Settings) (err error) {
+	switch {
+	case r.questions == "" || len(r.classes) == 0:
+		return errors.New("--questions and --class are required: see dcann coalition --help")
+	case r.days < 1 || r.days > int(grant.MaxLife):
+		return fmt.Errorf("--days is %d: expected 1 to %d", r.days, int(grant.MaxLife))
+	case r.config.MaxMembers < 1:
+		return fmt.Errorf("--max-members is %d: expected at least 1", r.config.MaxMembers)
+	}
+
+	l := grant.Listing{Tags: r.tags, Ask: grant.Ask{Life: registry.Days(r.days),
+		Permission: grant.Permission{Retention: 1, Onward: grant.OnwardNone}}}
+	if l.Purpose, err = term(input.Purposes, dpv.PurposePrefix, r.purpose); err != nil {
+		return fmt.Errorf("--purpose: %w", err)
+	}
+	for _, typed := range r.classes {
+		class, err := term(input.Classes, dpv.PersonalDataPrefix, typed)
+		if err != nil {
+			return fmt.Errorf("--class: %w", err)
+		}
+		l.Class = append(l.Class, class)
+	}
+	if r.link != "" {
+		kind, err := grant.ParseLinkKind(r.link)
+		if err != nil {
+			return fmt.Errorf("--link: %w", err)
+		}
+		l.Links = []grant.LinkAsk{{Kind: kind}}
+	}
+	r.config.Listing = l
+
+	return cmp.Or(server.Between("poll", r.config.Poll, time.Second, 24*time.Hour),
+		server.Between("wait", r.config.Wait, 0, 7*24*time.Hour))
+}
+
+func (r *role) Load(*server.Settings) error {
+	text, err := program.ReadJSON(r.questions, 4*compare.MaxQuestions)
+	if err == nil {
+		r.config.Questions, err = parseQuestions(text)
+	}
+	if err != nil {
+		return fmt.Errorf("--questions %s: %w", r.questions, err)
+	}
+	return coalition.CheckOffer(r.config.Listing, r.config.Questions)
+}
+
+// parseQuestions is compare.ParseQuestions with the line of a mistyped member, and what may be meant.
+func parseQuestions(text []byte) (*compare.Questions, error) {
+	q, err := compare.ParseQuestions(text)
+	var written compare.Questions
+	if err != nil {
+		if plain := input.Unmarshal(text, &written); plain != nil && formatversion.CheckJSON("", text, 1) == nil {
+			return nil, plain
+		}
+	}
+	return q, err
+}
+
+// term returns the IRI of a term of the vocabulary.
+func term(v input.Vocabulary, prefix, typed string) (string, error) {
+	name, err := v.Term(typed)
+	return prefix + strings.TrimPrefix(name, prefix), err
+}
+
+func (r *role) Open(ctx context.Context, env *server.Env) (*server.Parts, error) {
+	transport, err := env.Session.Network().Transport()
+	if !r.private { // package company adds localhost, where both parties are of test countries
+		transport, err = env.Session.Network().GuardedTransport()
+	}
+	if err != nil {
+		return nil, err
+	}
+	rows, err := boltdb.Open(filepath.Join(env.Service.Data, rowsFile))
+	if err != nil {
+		return nil, err
+	}
+
+	config := r.config
+	config.Signer = env.Signer
+	config.Resolver = env.Resolver
+	config.Rows = rows
+	config.Log = env.Log
+	config.Now = time.Now
+	config.Marker = filepath.Join(env.Service.Data, markerFile)
+	config.Company = company.New(env.Signer, env.Resolver, company.Options{Transport: transport})
+	config.Providers = func(ctx context.Context) ([]registry.ID, error) { return providers(ctx, env.Registries) }
+	c, err := coalition.New(ctx, config)
+	if err != nil {
+		return nil, errors.Join(err, rows.Close())
+	}
+
+	env.Metrics.MustRegister(prometheus.CollectorFunc(func(to chan<- prometheus.Metric) { collect(c.Status(), to) }))
+	admin := http.NewServeMux()
+	admin.Handle("POST "+pathStatus, server.Answer(func(*http.Request) (coalition.Status, error) { return c.Status(), nil }))
+	admin.Handle("POST "+pathPoll, server.Answer(func(r *http.Request) (coalition.Status, error) {
+		err := c.PollNow(r.Context())
+		return c.Status(), err
+	}))
+	admin.Handle("POST "+pathPublish, server.Answer(func(r *http.Request) (*coalition.Count, error) {
+		service.NoteCall(r, "partial", r.FormValue("partial"))
+		return c.Publish(r.Context(), r.FormValue("partial") == "true")
+	}))
+
+	return &server.Parts{Public: c.Handler(), Admin: admin, Run: server.Runs(c.Run),
+		Ready: func() ([]string, error) { return health(c.Status()) },
+		Close: func() error {
+			config.Company.Close()
+			return rows.Close()
+		}}, nil
+}
+
+func health(s coalition.Status) (warnings []string, notReady error) {
+	if s.Problem != "" {
+		notReady = errors.New(s.Problem)
+	}
+	if s.Failure != "" {
+		warnings = append(warnings, s.Failure)
+	}
+	for provider, gate := range s.Gates {
+		if gate.Problem != "" {
+			warnings = append(warnings, program.Visible(fmt.Sprintf("the vault of %s: %s", provider, gate.Problem)))
+		}
+	}
+	return warnings, notReady
+}
+
+// providers lists the active providers of all countries. That is a node's word: each is proved before its gate is asked.
+func providers(ctx context.Context, r *server.Registries) (all []registry.ID, failed error) {
+	for _, country := range r.Countries() {
+		listed, err := providersIn(ctx, r, country)
+		for _, entry := range listed {
+			all = append(all, entry.ID)
+		}
+		failed = errors.Join(failed, err)
+	}
+	return all, failed
+}
+
+func providersIn(ctx context.Context, r *server.Registries, country registry.Country) ([]directory.Entry, error) {
+	home, err := r.Trust.Registry(ctx, country)
+	if err != nil {
+		return nil, err
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, listTakes)
+	defer cancel()
+	nodes := directory.Registry{Country: country, Nodes: home.Nodes, Transport: cmp.Or(home.Transport, r.Options.Transport)}
+	return nodes.Active(ctx, registry.RoleProvider, maxProviders)
+}

@@ -1,0 +1,81 @@
+// Package democmd is dcann demo. Package demo has its stories.
+package democmd
+
+import (
+	"net/url"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/apps/demo"
+	"github.com/dcann/dcann/internal/plumbing/limit"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/node"
+)
+
+// NewCommand returns dcann demo.
+func NewCommand(s *program.Session, dcann demo.Dcann) *cobra.Command {
+	o := demo.Options{Dcann: dcann}
+	c := &cobra.Command{
+		Use:   "demo",
+		Short: "run a local demo with registries, vaults and a shop",
+		Long: `Runs two countries' registries (one on three nodes), two vaults and a shop on this machine, and
+plays a story in which every step is verified. A provider registers its endpoint, and a company
+resolves Alice's passport to her vault and keys. The Raft leader is killed, and her next change
+still succeeds with a proof. Alice approves the shop's request, and the shop reads her purchases
+from a vault abroad. The shop is denied her health data, and loses access after a revocation and
+after it is sold. Alice moves to another vault, and sees who read what.
+
+The servers then run until you interrupt them, so that you can be a holder yourself. The demo prints
+links to the shop, the wallet, the explorer and a node's home page. The file env in the demo's
+directory has shell settings, a connector's issuer and secrets for your own web application at
+--app, and a customer's grant to the shop for your tests. env.json has the same for programs.
+
+--no-story starts in a few seconds: it skips the story and the attestor, and runs one node per
+country.
+
+--full plays the registry's story instead, on three nodes, with a curl command for each step. A
+provider is accredited, a passport is created, the leader is killed, a stolen passport is recovered,
+and a tampered node is detected. A board admits a second country, which is cut off and suspended,
+and a passport moves out of it. Finally, Alice accepts an offer, shows a verified phone number, and
+compares herself with synthetic peers.
+
+No data leaves this machine, and nothing is kept without --data.`,
+		Example: `  dcann demo
+  dcann demo --no-story --data demo    then, in another terminal: . demo/env
+  dcann demo --full
+  dcann demo --once && echo it works`,
+		Args: cli.Exactly(),
+	}
+
+	c.Flags().BoolVar(&o.Once, "once", false, "exit after the story; the exit code reports success or failure")
+	c.Flags().BoolVar(&o.Full, "full", false, "play the long story: failures, theft, proofs, federation, offers, links, comparison")
+	c.Flags().BoolVar(&o.NoStory, "no-story", false, "only start the registries, the vaults, the shop and the wallet")
+	c.Flags().StringVar(&o.Data, "data", "", "directory for the registry's data and keys (default: a temporary directory)")
+	c.Flags().StringVar(&o.HTTP, "http", "", "address of the first node (default "+node.DefaultHTTP+", or a free port)")
+	c.Flags().StringVar(&o.App, "app", demo.DefaultApp, "`URL` of your own web application, which may use /callback and /webhook under it")
+
+	c.RunE = func(c *cobra.Command, _ []string) error {
+		if o.NoStory && (o.Once || o.Full) {
+			return program.Usagef("--once and --full cannot be used with --no-story")
+		}
+		o.App = strings.TrimSuffix(strings.TrimSpace(o.App), "/")
+		if !isLocalApp(o.App) {
+			return program.Usagef("--app %q: expected an address on this machine, such as %s", o.App, demo.DefaultApp)
+		}
+
+		return demo.Run(c.Context(), s, o)
+	}
+	c.AddCommand(newLoginCommand(s))
+	return c
+}
+
+// isLocalApp reports whether app is a plain HTTP address on this machine, without a query or a fragment.
+func isLocalApp(app string) bool {
+	u, err := url.Parse(app)
+	if err != nil || u.Scheme != "http" {
+		return false
+	}
+	return limit.NamesLoopback(u.Host) && !strings.ContainsAny(app, "?#")
+}

@@ -1,0 +1,38 @@
+package democmd
+
+import (
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/apps/demo"
+	"github.com/dcann/dcann/internal/apps/protocols/attest"
+	"github.com/dcann/dcann/internal/program"
+)
+
+func newLoginCommand(s *program.Session) *cobra.Command {
+	c := &cobra.Command{
+		Use:   "login",
+		Short: "run a mock OpenID Connect provider, to try dcann attestor",
+		Long: `Serves a mock login that accepts any identity, client ID and secret, and prints its issuer URL.
+Because it checks nothing, it listens only on loopback.`,
+		Example: "  dcann demo login --http localhost:7461",
+		Args:    cli.Exactly(),
+	}
+
+	address := c.Flags().String("http", "localhost:7461", "loopback listen address, host:port")
+	c.RunE = func(c *cobra.Command, _ []string) error {
+		if !attest.OnLoopback("http://" + *address) {
+			return program.Usagef("--http %q: expected localhost:PORT or 127.0.0.1:PORT", *address)
+		}
+		issuer, err := demo.ServeLogin(c.Context(), *address)
+		if err != nil {
+			return program.Usage(err)
+		}
+		fmt.Fprintln(s.Stdout, issuer)
+		<-c.Context().Done()
+		return nil
+	}
+	return c
+}

@@ -1,0 +1,116 @@
+package gatecmd
+
+import (
+	"context"
+	"errors"
+	"path/filepath"
+	"syscall"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/serving"
+	"github.com/dcann/dcann/internal/core/trust/followwatch"
+	"github.com/dcann/dcann/internal/core/trust/transportwatch"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/server"
+	"github.com/dcann/dcann/internal/server/process"
+	"github.com/dcann/dcann/node/files"
+	"github.com/dcann/dcann/resolver/gate"
+)
+
+// Kind is the server.
+var Kind = server.Kind{Name: "gate", Title: "DCANN gate", Organisation: "provider", HTTP: "127.0.0.1:7430",
+	Grace: 10 * time.Second, Watchdog: time.Minute, Secrets: true, Backups: true, Ballast: 16 << 20,
+	New: func() server.Role { return new(role) }}
+
+// NewCommand returns dcann gate, with the provider's commands below it.
+func NewCommand(a *program.Session) *cobra.Command {
+	c := serving.Command(Kind, a, &cobra.Command{
+		Use:   "gate --provider DID --sign-key FILE --data DIR (--trust FILE | --zone URL --zone-root FILE)",
+		Short: "run a vault server that enforces its customers' grants",
+		Long: `Runs a provider's gate, where holders store their files and grants, and companies read what a grant
+allows. The gate serves the first endpoint in the provider's record. It verifies every passport and
+company itself.
+
+By default, the gate is a complete vault that stores everything under --data. With --upstream, it
+controls access to an existing vault. To run several gates, let them share --store, and --bucket or
+--upstream.
+
+The systemd unit reads secrets such as PGPASSWORD from a .env file next to the configuration:
+gate.env for gate.yaml.`,
+		Example: `  dcann gate --provider did:dcann:fr:b… --sign-key sign.pem --data ./vault --trust trust.txt
+  dcann gate --config /etc/dcann/gate.yaml`,
+	})
+	c.AddCommand(newInviteCommand(a), newInvitationCommand(a), newCustomerCommand(a), newPlaceCommand(a),
+		newBlockCommand(a, true), newBlockCommand(a, false), newRotateSecretCommand(a),
+		newFileCommand(a), newCheckCommand(a), newBackupCommand(a), newRestoreCommand(a), newPromoteCommand(a), newUpgradeCommand(a))
+	return c
+}
+
+func (r *role) Open(ctx context.Context, env *server.Env) (*server.Parts, error) {
+	if err := env.OpenRegistries(); err != nil {
+		return nil, err
+	}
+	guarded, err := env.Session.Network().GuardedTransport()
+	if err != nil {
+		return nil, err
+	}
+
+	data := env.Service.Data
+	stores, err := r.stores.open(ctx, data)
+	if err != nil {
+		return nil, err
+	}
+	if err := r.stores.checkSwitch(ctx, data, stores.rows); err != nil {
+		return nil, errors.Join(err, stores.close())
+	}
+
+	if r.stores.store != "" && r.stores.bucket == "" && r.stores.upstream == "" {
+		env.Log.Warn("the customers' files are in the local --data directory, so only one gate may use the --store database: " +
+			"to run several gates, keep the files in --bucket or --upstream")
+	}
+	if r.stores.store == "" && sameDisk(data, filepath.Dir(r.revocationsPath(env.Settings))) {
+		env.Log.Warn("the journal and the store share a disk, " +
+			"so revocations can be lost if that disk fails or is restored from a snapshot: put --revocations on another disk")
+	}
+
+	resolving := env.Registries.Options
+	resolving.Follow = r.follow.Countries()
+
+	m := newMonitor(env)
+	g, err := gate.New(ctx, gate.Config{
+		Provider: env.Signer.ID, Key: env.Signer.Key, KeyID: env.Signer.KeyID,
+		Rows: stores.rows, Blobs: stores.blobs, Upstream: stores.upstream, Revocations: r.revocationsPath(env.Settings),
+		Trust: env.Registries.Trust, Resolver: resolving, Outage: r.outage,
+		Invitations: r.invitations, Price: r.price, Terms: r.terms,
+		Limits: r.limits, NoNotices: r.noNotices, NoticeTransport: guarded,
+		KeepGrants: r.keepGrants, ReadOnly: r.readOnly, AcceptLoss: r.acceptLoss.at, ScrubEvery: r.scrubEvery, TempDir: data,
+		TrustedProxies: env.Service.TrustedProxies, LimitLoopback: env.Service.LimitLoopback,
+		Log: env.Log, OnAnswer: m.count,
+		HasRoom: func() bool {
+			free, err := files.Free(data)
+			return err != nil || free >= r.minFree
+		},
+	})
+	if err != nil {
+		return nil, errors.Join(err, stores.close())
+	}
+
+	env.Metrics.MustRegister(damagedGauge(g), &backlogCollector{gate: g}, followwatch.Metrics(g.FollowLag), transportwatch.New(g.ResolverStats))
+	return &server.Parts{
+		Public: m.withOpenAPI(g), Admin: adminHandler(g, r.newBackupServer(ctx, env, g)),
+		ProbesAt: m.reserved, Ready: m.ready, Alive: m.stuck,
+		OutlivesCache:  true, // holders can still revoke
+		OutlivesSigner: true,
+		Run:            server.Runs(func(ctx context.Context) { process.Every(ctx, readyEvery, func() { m.look(ctx, g, env.Log) }) }),
+		Describe:       func(ready *server.Readiness) { ready.Issuer = g.Issuer() },
+		Close:          func() error { return errors.Join(g.Close(), stores.close()) },
+	}, nil
+}
+
+// sameDisk reports whether two directories are known to be on one file system.
+func sameDisk(a, b string) bool {
+	var first, second syscall.Stat_t
+	return syscall.Stat(a, &first) == nil && syscall.Stat(b, &second) == nil && first.Dev == second.Dev
+}

@@ -1,0 +1,236 @@
+package holdercmd
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/apps/holder"
+	"github.com/dcann/dcann/internal/apps/protocols/compare"
+	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/registry"
+)
+
+// NewCompareCommand returns dcann compare.
+func NewCompareCommand(s *program.Session) *cobra.Command {
+	return cli.Group("compare", "compare your answers with those of your peers",
+		`A coalition asks a few questions with fixed answer ranges. Your answer stays in your vault, where
+the coalition can read it until you withdraw it. After each period, the coalition publishes counts
+with added noise. DID is the coalition's identifier.`,
+		newCompareQuestionsCommand(s), newCompareAnswerCommand(s), newCompareShowCommand(s), newCompareWithdrawCommand(s))
+}
+
+func fetchCoalition(ctx context.Context, p *holder.Passport, typed string) (*compare.Coalition, error) {
+	id, err := coalitionID(typed)
+	if err != nil {
+		return nil, err
+	}
+	return p.Coalitions.Fetch(ctx, id)
+}
+
+// coalitionID is program.ParseID, with a message for whoever types the coalition's name.
+func coalitionID(typed string) (registry.ID, error) {
+	id, err := program.ParseID(typed)
+	if err != nil && !strings.Contains(strings.ToLower(typed), "did:") {
+		err = program.Usagef("%.60q: expected the coalition's identifier, which begins with did:dcann: (to find it, run dcann org list)",
+			typed)
+	}
+	return id, err
+}
+
+type compareQuestionsOptions struct {
+	Access
+	coalition string
+}
+
+func newCompareQuestionsCommand(s *program.Session) *cobra.Command {
+	opts := new(compareQuestionsOptions)
+	c := &cobra.Command{
+		Use:         "questions DID",
+		Short:       "show a coalition's questions",
+		Long:        "Shows each question's name and text, and the lower bounds of its ranges.",
+		Example:     "  dcann compare questions did:dcann:xz:b…",
+		Args:        cli.Exactly("DID"),
+		Annotations: map[string]string{program.OnlyReads: "yes"},
+		RunE: func(c *cobra.Command, args []string) error {
+			opts.coalition = args[0]
+			return withPassport(c.Context(), opts, runCompareQuestions)
+		},
+	}
+	opts.AddFlags(s, c, false)
+	return c
+}
+
+func runCompareQuestions(ctx context.Context, opts *compareQuestionsOptions, p *holder.Passport) error {
+	c, err := fetchCoalition(ctx, p, opts.coalition)
+	if err != nil {
+		return err
+	}
+	q := c.Questions
+	return opts.session.Show(q, func(w io.Writer) {
+		_ = program.PrintLine(w, "%s asks, for a table each %s: %s", c.Party.Record.Name, q.Every, q.Texts["en"]["title"])
+		rows := [][]string{{"NAME", "QUESTION", "RANGES FROM"}}
+		for _, name := range q.Names() {
+			rows = append(rows, []string{name, q.Texts["en"][name], strings.Trim(fmt.Sprint(q.EdgesOf(name)), "[]")})
+		}
+		program.PrintTable(w, rows)
+	})
+}
+
+var decimals = regexp.MustCompile(`^(.*\d)([.,])(\d\d?)$`) // three digits are thousands
+
+// roundedDown reads a number. Ranges begin at whole numbers, so the result is in the same range as what was typed.
+func roundedDown(typed string) (int64, error) {
+	m := decimals.FindStringSubmatch(input.Trim(typed))
+	if m == nil || strings.Contains(m[1], m[2]) {
+		return strconv.ParseInt(input.Whole(typed), 10, 64)
+	}
+	n, err := strconv.ParseInt(input.Whole(m[1]), 10, 63)
+	if m[1][0] == '-' && strings.Trim(m[3], "0") != "" {
+		n--
+	}
+	return n, err
+}
+
+// typedRanges reads arguments of the form NAME=NUMBER or NAME=FROM..TO, and returns the ranges that have these numbers.
+func typedRanges(q *compare.Questions, names, args []string) (compare.Group, error) {
+	all := compare.Group{}
+	for _, arg := range args {
+		name, typed, ok := strings.Cut(arg, "=")
+		name = strings.ToLower(input.Trim(name))
+		if _, twice := all[name]; !ok || twice || !slices.Contains(names, name) {
+			return nil, program.Usagef("%.40q: expected NAME=NUMBER, with each name only once. The names are %s", arg,
+				strings.Join(names, ", "))
+		}
+
+		from, to, isSpan := strings.Cut(typed, "..")
+		if !isSpan {
+			to = from
+		}
+		var span [2]int
+		for i, text := range []string{from, to} {
+			n, err := roundedDown(text)
+			span[i] = q.EdgesOf(name).Range(n)
+			switch {
+			case err != nil:
+				return nil, program.Usagef("%.40q: expected a number without a unit, such as 850 or 850.50", arg)
+			case span[i] < 0:
+				return nil, program.Usagef("%.40q is too low: the lowest answer that this question allows is %d",
+					arg, q.EdgesOf(name)[0])
+			case span[i] < span[0]:
+				return nil, program.Usagef("%.40q: expected the lower number first", arg)
+			}
+		}
+		all[name] = span
+	}
+	return all, nil
+}
+
+type compareAnswerOptions struct {
+	Access
+	provider   string
+	invitation string
+	coalition  string
+	numbers    []string
+}
+
+func newCompareAnswerCommand(s *program.Session) *cobra.Command {
+	opts := new(compareAnswerOptions)
+	c := &cobra.Command{
+		Use:   "answer DID NAME=NUMBER…",
+		Short: "answer a coalition's questions, or change your answer",
+		Long: `Stores the range that each number falls in, not the number itself, in a separate strand. It then
+shows the coalition's request, and prompts you to grant it. The coalition sees your ranges and your
+passport. Everyone else sees only counts with added noise.`,
+		Example: "  dcann compare answer did:dcann:xz:b… age=34 income=31000 value=12000",
+		Args:    cli.AtLeast("DID", "NAME=NUMBER"),
+		RunE: func(c *cobra.Command, args []string) error {
+			opts.coalition = args[0]
+			opts.numbers = args[1:]
+			return withPassport(c.Context(), opts, runCompareAnswer)
+		},
+	}
+
+	opts.AddFlags(s, c, true)
+	c.Flags().StringVar(&opts.provider, "provider", "",
+		"identifier of the provider that stores the answer (default: your strands' provider)")
+	c.Flags().StringVar(&opts.invitation, "invitation", "", invitationHelp)
+	return c
+}
+
+func runCompareAnswer(ctx context.Context, opts *compareAnswerOptions, p *holder.Passport) error {
+	c, err := fetchCoalition(ctx, p, opts.coalition)
+	if err != nil {
+		return err
+	}
+
+	q := c.Questions
+	answer := compare.Answer{}
+	typed, err := typedRanges(q, q.Names(), opts.numbers)
+	if err != nil {
+		return err
+	}
+	for _, name := range q.Names() {
+		span, ok := typed[name]
+		answer[name] = span[0]
+		if !ok || span[0] != span[1] {
+			return program.Usagef("an answer is missing or is a range: expected %s=NUMBER (%s), with one number",
+				name, q.Texts["en"][name])
+		}
+	}
+
+	for _, name := range q.Names() {
+		opts.session.Say("%s: %s", q.Texts["en"][name], q.EdgesOf(name).Words(answer[name], answer[name]))
+	}
+	g, err := p.Coalitions.Answer(ctx, c, answer, registry.ID(program.CleanID(opts.provider)), opts.invitation)
+	if err != nil {
+		return err
+	}
+
+	if len(c.Offer.Links) > 0 {
+		opts.session.Say("your answer counts only in comparison tables that are made before your identity link expires: " +
+			"after that, get a new link, and answer again")
+	}
+	return opts.session.Did(map[string]any{"answer": answer, "grant": g.Name}, "your answer counts from the next table on")
+}
+
+type compareWithdrawOptions struct {
+	Access
+	coalition string
+}
+
+func newCompareWithdrawCommand(s *program.Session) *cobra.Command {
+	opts := new(compareWithdrawOptions)
+	c := &cobra.Command{
+		Use:     "withdraw DID",
+		Short:   "revoke your answer, and delete it",
+		Long:    "Revokes the coalition's grant, and deletes the strand with your answer. Published tables do not change.",
+		Example: "  dcann compare withdraw did:dcann:xz:b…",
+		Args:    cli.Exactly("DID"),
+		RunE: func(c *cobra.Command, args []string) error {
+			opts.coalition = args[0]
+			return withPassportToRevoke(c.Context(), opts, runCompareWithdraw)
+		},
+	}
+	opts.AddFlags(s, c, true)
+	return c
+}
+
+func runCompareWithdraw(ctx context.Context, opts *compareWithdrawOptions, p *holder.Passport) error {
+	id, err := coalitionID(opts.coalition)
+	if err != nil {
+		return err
+	}
+	if err := p.Coalitions.Withdraw(ctx, id); err != nil {
+		return err
+	}
+	return opts.session.Did(map[string]any{"withdrawn": id}, "your answer is deleted, and is in no later table")
+}

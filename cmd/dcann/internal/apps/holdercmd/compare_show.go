@@ -1,0 +1,126 @@
+package holdercmd
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/apps/holder"
+	"github.com/dcann/dcann/internal/apps/protocols/compare"
+	"github.com/dcann/dcann/internal/program"
+)
+
+// standing is the result of dcann compare show.
+type standing struct {
+	Period string        `json:"period"`
+	Edges  compare.Edges `json:"edges"`
+	Group  compare.Group `json:"group"`
+	compare.Distribution
+	Answer compare.Answer `json:"answer,omitzero"`
+	Rank   *compare.Rank  `json:"rank,omitzero"`
+}
+
+type compareShowOptions struct {
+	Access
+	coalition string
+	ranges    []string
+}
+
+func newCompareShowCommand(s *program.Session) *cobra.Command {
+	opts := new(compareShowOptions)
+	c := &cobra.Command{
+		Use:   "show DID [NAME=FROM..TO…]",
+		Short: "show a group's results, and your rank",
+		Long: `Downloads and verifies the whole table, and totals your group locally, so nobody learns which group
+you chose. By default the group is all members. NAME=FROM..TO narrows it to the ranges from FROM to
+TO, and NAME=NUMBER to one range.
+
+Groups of fewer than 200 get no chart or rank, because the noise would dominate.`,
+		Example:     "  dcann compare show did:dcann:xz:b… age=30..49",
+		Args:        cli.AtLeast("DID"),
+		Annotations: map[string]string{program.OnlyReads: "yes"},
+		RunE: func(c *cobra.Command, args []string) error {
+			opts.coalition = args[0]
+			opts.ranges = args[1:]
+			return withPassport(c.Context(), opts, runCompareShow)
+		},
+	}
+	opts.AddFlags(s, c, false)
+	return c
+}
+
+func runCompareShow(ctx context.Context, opts *compareShowOptions, p *holder.Passport) error {
+	c, err := fetchCoalition(ctx, p, opts.coalition)
+	if err != nil {
+		return err
+	}
+	q := c.Questions
+	group, err := typedRanges(q, q.Names()[:len(q.By)], opts.ranges)
+	if err != nil {
+		return err
+	}
+
+	table, err := c.Table(ctx)
+	if err != nil {
+		return err
+	}
+	s := standing{Period: table.Period, Edges: q.Edges, Group: group, Distribution: table.Distribution(group)}
+
+	answer, counts, err := p.Coalitions.Answered(ctx, c)
+	if err != nil {
+		return err
+	}
+	s.Answer = answer
+	if answer != nil {
+		s.Rank = s.Distribution.Rank(answer[compare.Value])
+		if !counts {
+			opts.session.Say("your answer cannot be counted now: give the coalition access to it with dcann compare answer")
+		}
+	}
+
+	return opts.session.Show(s, func(w io.Writer) { s.print(w, c) })
+}
+
+func (s standing) print(w io.Writer, c *compare.Coalition) {
+	q := c.Questions
+	texts := c.Questions.Texts["en"]
+
+	who := []string{}
+	for _, name := range q.Names() {
+		if span, ok := s.Group[name]; ok {
+			who = append(who, texts[name]+": "+q.By[name].Words(span[0], span[1]))
+		}
+	}
+	if len(who) == 0 {
+		who = []string{"All members"}
+	}
+
+	_ = program.PrintLine(w, "%s, %s, by %s", texts["title"], s.Period, c.Party.Record.Name)
+	if s.Size < compare.MinGroup {
+		_ = program.PrintLine(w, "%s. That is fewer than %d people: too few to compare.", strings.Join(who, "; "), compare.MinGroup)
+		return
+	}
+	_ = program.PrintLine(w, "%s. That is %d people, ±%d.", strings.Join(who, "; "), s.Size, s.SizeError)
+
+	const width = 30 // of the longest bar
+	rows := [][]string{{texts[compare.Value], fmt.Sprintf("People, ±%d", s.CountError), ""}}
+	for i, n := range s.Counts {
+		bar := strings.Repeat("█", int(max(n, 0)*width/slices.Max(s.Counts)))
+		if s.Answer != nil && s.Answer[compare.Value] == i {
+			bar += " ← you"
+		}
+		rows = append(rows, []string{q.Edges.Words(i, i), fmt.Sprint(max(n, 0)), bar})
+	}
+	program.PrintTable(w, rows)
+
+	if r := s.Rank; r != nil {
+		_ = program.PrintLine(w, "About %d%% have less than you: between %d%% and %d%%.", r.Percent, r.Low, r.High)
+	} else {
+		_ = program.PrintLine(w, "To see your place: dcann compare answer")
+	}
+}

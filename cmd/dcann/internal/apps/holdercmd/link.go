@@ -1,0 +1,208 @@
+package holdercmd
+
+import (
+	"context"
+	"regexp"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/apps/holder"
+	"github.com/dcann/dcann/internal/apps/protocols/attest"
+	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/program/render"
+	"github.com/dcann/dcann/registry/grant"
+)
+
+// NewLinkCommand returns dcann link.
+func NewLinkCommand(s *program.Session) *cobra.Command {
+	return cli.Group("link", "link your passport to your existing identities",
+		`An identity link is a statement by an attestor, such as your bank or phone company, that your
+passport belongs to its customer. It is valid for up to 90 days, and is stored in your vault, in the
+identity-links strand. A company sees only the claims that it requests and that you approve with
+dcann grant approve. To find attestors, run dcann org list --role attestor.`,
+		newLinkGetCommand(s), newLinkAddCommand(s), newLinkListCommand(s), newLinkRemoveCommand(s))
+}
+
+func addLinkPlace(c *cobra.Command, at *holder.LinkPlace) {
+	c.Flags().StringVar((*string)(&at.Provider), "provider", "", "vault provider for your first link (default: your strands' provider)")
+	c.Flags().StringVar(&at.Invitation, "invitation", "", invitationHelp)
+}
+
+func linked(s *program.Session, l *holder.Link) error {
+	return s.Did(l, "%s confirms until %s: %s", l.By, l.Expires.Format(time.DateOnly), attest.InWords(l.Attested))
+}
+
+type linkGetOptions struct {
+	Access
+	at       holder.LinkPlace
+	kind     string
+	wait     time.Duration
+	attestor string
+}
+
+func newLinkGetCommand(s *program.Session) *cobra.Command {
+	opts := new(linkGetOptions)
+	c := &cobra.Command{
+		Use:   "get ATTESTOR",
+		Short: "get or renew an identity link by logging in at an attestor",
+		Long: `Prints a URL and waits. Open it in a browser on this machine, and log in to the attestor as usual.
+The link is then verified and stored in your vault. The attestor learns your passport identifier.`,
+		Example: `  dcann link get --kind mobile did:dcann:xz:b…`,
+		Args:    cli.Exactly("ATTESTOR"),
+		RunE: func(c *cobra.Command, args []string) error {
+			opts.attestor = args[0]
+			return withPassport(c.Context(), opts, runLinkGet)
+		},
+	}
+
+	opts.AddFlags(s, c, true)
+	c.Flags().StringVar(&opts.kind, "kind", "", "passport, mobile, broadband or bank (default: the attestor's only kind)")
+	c.Flags().DurationVar(&opts.wait, "wait", 15*time.Minute, "how long to wait for the login")
+	cli.Choices(c, "kind", cli.LinkKinds...)
+	addLinkPlace(c, &opts.at)
+	return c
+}
+
+func runLinkGet(ctx context.Context, opts *linkGetOptions, p *holder.Passport) error {
+	id, err := program.ParseID(opts.attestor)
+	if err != nil {
+		return err
+	}
+
+	l, err := p.Links.Get(ctx, id, grant.LinkKind(opts.kind), opts.at, opts.wait, func(name, url string) {
+		opts.session.Say("to log in at %s, open this address in a browser on this machine:", name)
+		if opts.session.Output == "json" {
+			opts.session.Say("%s", url)
+		} else {
+			_ = program.PrintLine(opts.session.Stdout, "%s", url)
+		}
+	})
+	if err != nil {
+		return err
+	}
+	return linked(opts.session, l)
+}
+
+// attestationText finds an attestation, also in quotes or in the output of -o json.
+var attestationText = regexp.MustCompile(`eyJ[\w-]+\.[\w-]+\.[\w~-]+`)
+
+type linkAddOptions struct {
+	Access
+	at   holder.LinkPlace
+	file string
+}
+
+func newLinkAddCommand(s *program.Session) *cobra.Command {
+	opts := new(linkAddOptions)
+	c := &cobra.Command{
+		Use:   "add FILE",
+		Short: "import an identity link from an attestor's file",
+		Long: `Verifies an identity link that dcann attest created for your passport, and stores it in your vault.
+FILE can be - for standard input.`,
+		Example: `  dcann link add passport.sd-jwt`,
+		Args:    cli.Exactly("FILE"),
+		RunE: func(c *cobra.Command, args []string) error {
+			opts.file = args[0]
+			return withPassport(c.Context(), opts, runLinkAdd)
+		},
+	}
+	opts.AddFlags(s, c, true)
+	addLinkPlace(c, &opts.at)
+	return c
+}
+
+func runLinkAdd(ctx context.Context, opts *linkAddOptions, p *holder.Passport) error {
+	read := program.ReadText
+	if opts.file == "-" {
+		read = func(_ string, limit int) ([]byte, error) { return opts.session.ReadStdin(ctx, "the link", limit) }
+	}
+	text, err := read(opts.file, 16*grant.MaxAttestation)
+	if err != nil {
+		return err
+	}
+	attestation, err := grant.ParseAttestation(attestationText.FindString(input.Token(string(text))))
+	if err != nil {
+		return program.Usagef("%s: expected the complete output of dcann attest: %v", opts.file, err)
+	}
+
+	l, err := p.Links.Add(ctx, attestation, opts.at)
+	if err != nil {
+		return err
+	}
+	return linked(opts.session, l)
+}
+
+type linkListOptions struct {
+	Access
+}
+
+func newLinkListCommand(s *program.Session) *cobra.Command {
+	opts := new(linkListOptions)
+	c := &cobra.Command{
+		Use:   "list",
+		Short: "list your identity links, and warn of those that expire within 14 days",
+		Long: `Lists your identity links. The status is "live", or the reason why a company would reject the link,
+such as link-expired or attestor-inactive.`,
+		Example:     `  dcann link list`,
+		Args:        cli.Exactly(),
+		Annotations: map[string]string{program.OnlyReads: "yes"},
+		RunE: func(c *cobra.Command, _ []string) error {
+			return withPassport(c.Context(), opts, runLinkList)
+		},
+	}
+	opts.AddFlags(s, c, false)
+	return c
+}
+
+func runLinkList(ctx context.Context, opts *linkListOptions, p *holder.Passport) error {
+	list, err := p.Links.List(ctx)
+	if err != nil {
+		return err
+	}
+
+	if list == nil {
+		opts.session.Say("you have no links that confirm your identity: see dcann link --help")
+	}
+	for _, l := range list {
+		p.Links.WarnOfEnd(l)
+	}
+
+	return render.ShowTable(opts.session, list, "LINK\tSTATUS\tUNTIL\tBY\tASSURANCE\tCLAIMS", func(l *holder.Link) []string {
+		return []string{l.Name, l.Status, l.Expires.Format(time.DateOnly), l.By, string(l.Assurance),
+			attest.InWords(l.Attested)}
+	})
+}
+
+type linkRemoveOptions struct {
+	Access
+	link string
+}
+
+func newLinkRemoveCommand(s *program.Session) *cobra.Command {
+	opts := new(linkRemoveOptions)
+	c := &cobra.Command{
+		Use:   "remove LINK",
+		Short: "delete an identity link from your vault",
+		Long: `Deletes an identity link. LINK is a name from dcann link list, or a kind if you have only one link
+of that kind. Grants that disclose the link stay active: end them with dcann grant revoke.`,
+		Example: `  dcann link remove mobile`,
+		Args:    cli.Exactly("LINK"),
+		RunE: func(c *cobra.Command, args []string) error {
+			opts.link = args[0]
+			return withPassport(c.Context(), opts, runLinkRemove)
+		},
+	}
+	opts.AddFlags(s, c, false)
+	return c
+}
+
+func runLinkRemove(ctx context.Context, opts *linkRemoveOptions, p *holder.Passport) error {
+	l, err := p.Links.Remove(ctx, input.Trim(opts.link))
+	if err != nil {
+		return err
+	}
+	return opts.session.Did(l, "deleted your %s link of %s", l.Kind, l.By)
+}

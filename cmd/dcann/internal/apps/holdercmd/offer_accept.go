@@ -1,0 +1,170 @@
+package holdercmd
+
+import (
+	"cmp"
+	"context"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/apps/holder"
+	"github.com/dcann/dcann/internal/apps/protocols/offers"
+	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/internal/plumbing/skew"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/registry"
+)
+
+// namedOffer returns the checked offer ID@DOMAIN or ID@DID.
+func namedOffer(ctx context.Context, s *program.Session, typed string) (offers.Listed, error) {
+	name := strings.ToLower(input.Token(typed))
+	if !strings.Contains(name, "@") {
+		return offers.Listed{}, program.Usagef("%.80q: expected ID@DOMAIN, as dcann offer find lists it", typed)
+	}
+
+	host := new(skew.Clock)
+	listed, err := listedOffers(ctx, s, host)
+	if err != nil {
+		return offers.Listed{}, err
+	}
+	all := listed
+	listed = slices.DeleteFunc(slices.Clone(all), func(o offers.Listed) bool {
+		return name != offerName(o) && name != o.ID+"@"+string(o.Company)
+	})
+
+	switch len(listed) {
+	case 0:
+		return offers.Listed{}, registry.Errorf(registry.NotFound, "the wallet host lists no offer %.120q%s", name,
+			cmp.Or(input.Suggest(nearOffers(name, all)), ": it may have ended"))
+	case 1:
+		return listed[0], checkOffer(s, listed[0], host)
+	}
+	return offers.Listed{}, program.Usagef(
+		"%d companies have the offer %s: choose one by typing ID@DID, "+
+			"where DID is the field 'companyId' in the output of dcann offer find -o json",
+		len(listed), name)
+}
+
+// nearOffers returns the offers that a name may be a slip for, in its id or else in its domain.
+func nearOffers(name string, all []offers.Listed) (near []string) {
+	id, at, _ := strings.Cut(name, "@")
+	var ids, domains []string
+	for _, o := range all {
+		if at == o.Party.Record.Domain || at == string(o.Company) {
+			ids = append(ids, o.ID)
+		} else if o.ID == id {
+			domains = append(domains, o.Party.Record.Domain)
+		}
+	}
+
+	for _, meant := range input.Nearest(id, ids) {
+		near = append(near, meant+"@"+at)
+	}
+	if ids == nil {
+		for _, meant := range input.Nearest(at, domains) {
+			near = append(near, id+"@"+meant)
+		}
+	}
+	return near
+}
+
+type offerShowOptions struct {
+	session *program.Session
+	offer   string
+}
+
+// NewOfferShowCommand returns dcann offer show.
+func NewOfferShowCommand(s *program.Session) *cobra.Command {
+	opts := &offerShowOptions{session: s}
+	c := &cobra.Command{
+		Use:   "show OFFER",
+		Short: "describe an offer in plain language",
+		Long: `Shows what an offer requests and promises. It downloads the whole list, so nobody learns which offer
+you view.`,
+		Example:     "  dcann offer show city-bike@shop.example",
+		Args:        cli.Exactly("OFFER"),
+		Annotations: map[string]string{program.OnlyReads: "yes"},
+		RunE: func(c *cobra.Command, args []string) error {
+			opts.offer = args[0]
+			return runOfferShow(c.Context(), opts)
+		},
+	}
+	walletHostFlag(c)
+	return c
+}
+
+func runOfferShow(ctx context.Context, opts *offerShowOptions) error {
+	listed, err := namedOffer(ctx, opts.session, opts.offer)
+	if err != nil {
+		return err
+	}
+
+	o := foundOfferOf(offers.Ranked{Listed: listed})
+	return opts.session.Show(o, func(w io.Writer) {
+		_ = program.PrintLine(w, "%s offers until %s, in its own words: %s", o.Company, o.Expires.Format(time.DateOnly), o.Title)
+		_ = program.PrintLine(w, "Your vault enforces:")
+		for _, sentence := range o.Enforced {
+			_ = program.PrintLine(w, "  %s", sentence)
+		}
+		_ = program.PrintLine(w, "Promised, and beyond what a vault can enforce:")
+		for _, sentence := range o.Promised {
+			_ = program.PrintLine(w, "  %s", sentence)
+		}
+	})
+}
+
+type offerAcceptOptions struct {
+	Access
+	strands []string
+	days    lifeFlag
+	since   cli.MonthFlag
+	offer   string
+}
+
+// NewOfferAcceptCommand returns dcann offer accept.
+func NewOfferAcceptCommand(s *program.Session) *cobra.Command {
+	opts := new(offerAcceptOptions)
+	c := &cobra.Command{
+		Use:   "accept OFFER",
+		Short: "accept an offer; prints the link that notifies the company",
+		Long: `Verifies the company and the offer, shows the offer in plain language, and prompts you. If you
+accept, it signs the grant and stores it in your vault. Open the printed link to notify the company,
+which learns nothing until then.
+
+OFFER is ID@DOMAIN, from dcann offer find. If you have already accepted the offer, the command
+prints the link again.`,
+		Example: "  dcann offer accept city-bike@shop.example",
+		Args:    cli.Exactly("OFFER"),
+		RunE: func(c *cobra.Command, args []string) error {
+			opts.offer = args[0]
+			return withPassport(c.Context(), opts, runOfferAccept)
+		},
+	}
+	opts.AddFlags(s, c, true)
+	walletHostFlag(c)
+	c.Flags().StringSliceVar(&opts.strands, "strand", nil,
+		"strands to grant, all in one vault (default: all that contain only the requested data)")
+	opts.days.add(c, 0, "grant access for fewer days than requested")
+	c.Flags().Var(&opts.since, "since", sinceUsage)
+	return c
+}
+
+func runOfferAccept(ctx context.Context, opts *offerAcceptOptions, p *holder.Passport) error {
+	life, err := opts.days.life()
+	if err != nil {
+		return err
+	}
+	listed, err := namedOffer(ctx, opts.session, opts.offer)
+	if err != nil {
+		return err
+	}
+	answer, err := p.Consent.AcceptOffer(ctx, listed.Offer, opts.strands, life, string(opts.since))
+	if err != nil {
+		return err
+	}
+	return showAnswer(opts.session, answer)
+}

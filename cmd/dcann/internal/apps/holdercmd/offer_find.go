@@ -1,0 +1,174 @@
+package holdercmd
+
+import (
+	"context"
+	"net"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/apps/holder"
+	"github.com/dcann/dcann/internal/apps/holder/wishes"
+	"github.com/dcann/dcann/internal/apps/protocols/offers"
+	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/internal/plumbing/skew"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/program/render"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+)
+
+func walletHostFlag(c *cobra.Command) {
+	c.Flags().String("wallet-url", "http://dcann-wallet.localhost:7440/",
+		"`URL` of the wallet host that collects offers (DCANN_WALLET_URL)")
+}
+
+// listedOffers fetches the whole list of the host that walletHostFlag names. It sets host to that host's time.
+func listedOffers(ctx context.Context, s *program.Session, host *skew.Clock) ([]offers.Listed, error) {
+	flag := s.Command.Flags().Lookup("wallet-url")
+	if err := s.FromEnv(flag); err != nil {
+		return nil, err
+	}
+	u, err := url.Parse(input.Link(flag.Value.String()))
+	isWeb := err == nil && (u.Scheme == "https" || u.Scheme == "http")
+	if !isWeb || u.Host == "" || u.User != nil {
+		return nil, program.Usagef("--wallet-url: expected https://host/")
+	}
+
+	transport, err := s.Network().Transport()
+	if err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, max(s.Timeout, 5*time.Minute)) // the list may be long
+	defer cancel()
+	body, err := offers.Get(ctx, clockReader{belowLocalhost{transport}, host}, u.Scheme+"://"+u.Host+offers.Path, offers.MaxListBytes)
+	if err != nil {
+		return nil, err
+	}
+	return offers.ParseList(body, skew.Read(s.Now(), host).Server)
+}
+
+// checkOffer checks a listed offer at the corrected time.
+func checkOffer(s *program.Session, o offers.Listed, host *skew.Clock) error {
+	clocks := skew.Read(s.Now(), host)
+	return clocks.Explain(o.Check(clocks.Correct()), "wallet host")
+}
+
+// clockReader sets a clock from each response.
+type clockReader struct {
+	next  http.RoundTripper
+	clock *skew.Clock
+}
+
+func (t clockReader) RoundTrip(r *http.Request) (*http.Response, error) {
+	sent := time.Now()
+	answer, err := t.next.RoundTrip(r)
+	if err == nil {
+		t.clock.Observe(sent, answer.Header)
+	}
+	return answer, err
+}
+
+// belowLocalhost reaches the names below localhost on this machine, as browsers do. Not every name server knows them.
+type belowLocalhost struct{ http.RoundTripper }
+
+func (t belowLocalhost) RoundTrip(r *http.Request) (*http.Response, error) {
+	if r.URL.Scheme == "http" && r.URL.Port() != "" && strings.HasSuffix(r.URL.Hostname(), ".localhost") {
+		r = r.Clone(r.Context())
+		r.URL.Host = net.JoinHostPort("localhost", r.URL.Port())
+	}
+	return t.RoundTripper.RoundTrip(r)
+}
+
+// foundOffer is a verified offer, as the holder's commands show it.
+type foundOffer struct {
+	Name      string      `json:"name"` // ID@DOMAIN
+	Company   string      `json:"company"`
+	CompanyID registry.ID `json:"companyId"`
+	Title     string      `json:"title"`
+	Gives     string      `json:"gives"`
+	Expires   time.Time   `json:"expires"`
+	Wishes    []string    `json:"wishes"` // hers, which it matches
+	Tags      []string    `json:"tags"`   // the same
+	grant.Words
+	Text string `json:"offer"`
+}
+
+func offerName(o offers.Listed) string { return o.ID + "@" + o.Party.Record.Domain }
+
+func foundOfferOf(r offers.Ranked) foundOffer {
+	return foundOffer{offerName(r.Listed), r.Party.Record.Name, r.Company, r.Title, render.Gives(r.Offer), r.Expires.UTC(),
+		r.Wishes, r.Tags, r.Words(), r.Text()}
+}
+
+type offerFindOptions struct {
+	Access
+	all   bool
+	limit int
+}
+
+// NewOfferFindCommand returns dcann offer find.
+func NewOfferFindCommand(s *program.Session) *cobra.Command {
+	opts := new(offerFindOptions)
+	c := &cobra.Command{
+		Use:   "find",
+		Short: "list the offers that match your wishes and tags, best first",
+		Long: `Downloads all offers that a wallet host has collected, and matches them locally against your wishes
+(dcann wish) and your strands' tags. Wishes and tags never leave this machine.
+
+Offers that pay are listed first, by their total over the grant's duration, followed by discounts.`,
+		Example:     "  dcann offer find --wallet-url https://wallet.example/",
+		Args:        cli.Exactly(),
+		Annotations: map[string]string{program.OnlyReads: "yes"},
+		RunE: func(c *cobra.Command, _ []string) error {
+			return withPassport(c.Context(), opts, runOfferFind)
+		},
+	}
+	opts.AddFlags(s, c, false)
+	walletHostFlag(c)
+	c.Flags().BoolVar(&opts.all, "all", false, "include offers that match no wish or tag")
+	c.Flags().IntVar(&opts.limit, "limit", 50, "maximum number of offers; 0 lists all")
+	return c
+}
+
+func runOfferFind(ctx context.Context, opts *offerFindOptions, p *holder.Passport) error {
+	wanted, err := wishes.Read(opts.session.Wallet)
+	if err != nil {
+		return err
+	}
+	host := new(skew.Clock)
+	listed, err := listedOffers(ctx, opts.session, host)
+	if err != nil {
+		return err
+	}
+
+	var list []foundOffer
+	for _, r := range offers.Rank(listed, p.Vaults.Tags(), wanted, opts.session.Now()) {
+		if !opts.all && !r.Matches() {
+			continue
+		}
+		if opts.limit > 0 && len(list) == opts.limit {
+			opts.session.Say("there are more than %d offers: --limit 0 lists them all", opts.limit)
+			break
+		}
+		if err := checkOffer(opts.session, r.Listed, host); err != nil {
+			opts.session.Say("WARNING: an offer of %s was skipped: %v", r.Company, err)
+			continue
+		}
+		list = append(list, foundOfferOf(r))
+	}
+
+	if list == nil && !opts.all && listed != nil {
+		opts.session.Say("no offer fits your wishes or tags: --all lists all %d", len(listed))
+	} else if list == nil {
+		opts.session.Say("the wallet host has no offers")
+	}
+	return render.ShowTable(opts.session, list, "OFFER\tFROM\tYOU GET\tFITS\tTITLE", func(o foundOffer) []string {
+		return []string{o.Name, o.Company, o.Gives, strings.Join(slices.Concat(o.Wishes, o.Tags), ", "), o.Title}
+	})
+}

@@ -1,0 +1,78 @@
+package holdercmd
+
+import (
+	"context"
+	"errors"
+	"io"
+	"strconv"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/apps/holder"
+	"github.com/dcann/dcann/internal/apps/holder/debts"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/program/render"
+)
+
+type owedOptions struct {
+	Access
+	grants []string
+}
+
+// NewOwedCommand returns dcann owed.
+func NewOwedCommand(s *program.Session) *cobra.Command {
+	opts := new(owedOptions)
+	c := &cobra.Command{
+		Use:   "owed [GRANT…]",
+		Short: "show what each company owes you, also as CSV",
+		Long: `Lists the grants that promise you money or a discount, and totals the money per company. It verifies
+receipts like dcann receipts, with the same exit codes. DCANN does not transfer money, and does not
+know what has been paid.
+
+Periodic amounts accrue for each full day. A one-time amount is not due again for a successor grant.
+GRANT can be a company's name or identifier. -o csv prints the same table that the browser wallet
+saves.`,
+		Example: `  dcann owed
+  dcann owed -o csv "Corner Shop" > statement.csv`,
+		Args:        cobra.ArbitraryArgs,
+		Annotations: map[string]string{cli.PrintsCSV: "yes", program.OnlyReads: "yes"},
+		RunE: func(c *cobra.Command, args []string) error {
+			opts.grants = args
+			return withPassport(c.Context(), opts, runOwed)
+		},
+	}
+	opts.AddFlags(s, c, false)
+	return c
+}
+
+func runOwed(ctx context.Context, opts *owedOptions, p *holder.Passport) error {
+	grants, unreached := p.Grants.WholeHistory(ctx, opts.grants...)
+	if grants == nil && unreached != nil {
+		return unreached
+	}
+	statement, faults := p.Receipts.Debts(ctx, grants)
+	if faults != nil && unreached != nil { // the exit code is that of the fault
+		unreached = withoutKind(unreached)
+	}
+
+	if opts.session.Output == "csv" {
+		_, err := io.WriteString(opts.session.Stdout, statement.CSV())
+		return errors.Join(faults, unreached, err)
+	}
+
+	if statement.Lines == nil {
+		opts.session.Say("no company has promised you anything")
+	}
+	return errors.Join(faults, unreached, opts.session.Show(statement, func(w io.Writer) {
+		render.WriteTable(w, statement.Lines, "COMPANY\tPROMISE\tFROM\tDAYS\tACCESSES\tOWED\tGRANT", func(l debts.Line) []string {
+			return []string{l.Company, l.Promise.String(), l.From, strconv.FormatInt(l.Days, 10),
+				strconv.FormatInt(l.Accesses, 10),
+				l.Owed + render.After(" ", l.Promise.Currency), string(l.Grant[:holder.ShortName])}
+		})
+		for _, t := range statement.Totals {
+			_ = program.PrintLine(w, "%s owes you %s%s %s", t.Company, map[bool]string{false: "at least "}[t.Complete], t.Owed,
+				t.Currency)
+		}
+	}))
+}

@@ -1,0 +1,270 @@
+package holdercmd
+
+import (
+	"context"
+	"errors"
+	"io"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/strands"
+	"github.com/dcann/dcann/internal/apps/holder"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/program/render"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/dpv"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// NewVaultCommand returns dcann vault.
+func NewVaultCommand(s *program.Session) *cobra.Command {
+	return cli.Group("vault", "store and manage your files at a provider",
+		`A vault stores each of your strands as a folder of files. Files are addressed as STRAND/NAME, such
+as purchases/2026/march.json. The provider can read your files. Start with dcann wallet init.`,
+		newVaultAddCommand(s), newVaultPutCommand(s), newVaultGetCommand(s), newVaultLsCommand(s), newVaultRmCommand(s),
+		newVaultUndeleteCommand(s), newVaultExportCommand(s))
+}
+
+const invitationHelp = "invitation code, if the provider requires one"
+
+type vaultAddOptions struct {
+	Access
+	flags      strands.Flags
+	invitation string
+	strand     string
+}
+
+func newVaultAddCommand(s *program.Session) *cobra.Command {
+	opts := new(vaultAddOptions)
+	c := &cobra.Command{
+		Use:   "add STRAND --class CLASS [--provider DID]",
+		Short: "set up storage at a provider, and add its strand to your passport",
+		Long: `Creates an empty place at a provider's gate, and adds a strand for it to your passport. The classes
+describe its data: a company can access the strand only if it requests all of them. If the command
+is interrupted, rerun it.`,
+		Example: `  dcann vault add purchases --class PurchasesAndSpendingHabit --provider did:dcann:xz:b…
+  dcann vault add health --class Health`,
+		Args: cli.Exactly("STRAND"),
+		RunE: func(c *cobra.Command, args []string) error {
+			opts.strand = args[0]
+			return withPassport(c.Context(), opts, runVaultAdd)
+		},
+	}
+
+	opts.AddFlags(s, c, true)
+	c.Flags().StringVar(&opts.flags.Provider, "provider", "", "identifier of the provider (default: your other strands' provider)")
+	c.Flags().StringVar(&opts.invitation, "invitation", "", invitationHelp)
+	opts.flags.AddDescription(c)
+	cli.Required(c, "class")
+	return c
+}
+
+func runVaultAdd(ctx context.Context, opts *vaultAddOptions, p *holder.Passport) error {
+	want := registry.Strand{ID: opts.strand, Provider: registry.ID(opts.flags.Provider),
+		Visibility: registry.Visibility(opts.flags.Visibility),
+		Class:      cli.Expand(dpv.PersonalDataPrefix, opts.flags.Class), Tags: opts.flags.Tags}
+	added, err := p.Vaults.Add(ctx, want, opts.invitation)
+	if err != nil {
+		return err
+	}
+	return opts.session.Did(added, "%s keeps your strand %s. Put files there with: dcann vault put %[2]s FILE", added.Vault,
+		added.ID)
+}
+
+// inVault splits STRAND/NAME.
+func inVault(arg string) (strand, name string) {
+	strand, name, _ = strings.Cut(arg, "/")
+	return strand, name
+}
+
+type vaultLsOptions struct {
+	Access
+	deleted bool
+	path    string
+}
+
+func newVaultLsCommand(s *program.Session) *cobra.Command {
+	opts := new(vaultLsOptions)
+	c := &cobra.Command{
+		Use:   "ls [STRAND[/FOLDER]]",
+		Short: "list your strands, or the files of one",
+		Example: `  dcann vault ls
+  dcann vault ls purchases/2026
+  dcann vault ls --deleted`,
+		Args:        cli.AtMost("STRAND"),
+		Annotations: map[string]string{program.OnlyReads: "yes"},
+		RunE: func(c *cobra.Command, args []string) error {
+			opts.path = strings.Join(args, "")
+			return withPassport(c.Context(), opts, runVaultLs)
+		},
+	}
+	opts.AddFlags(s, c, false)
+	c.Flags().BoolVar(&opts.deleted, "deleted", false, "list deleted and overwritten files that can be restored")
+	return c
+}
+
+func runVaultLs(ctx context.Context, opts *vaultLsOptions, p *holder.Passport) error {
+	if err := p.Closing.Closed(); err != nil {
+		return err
+	}
+
+	strand, folder := inVault(opts.path)
+	switch {
+	case opts.deleted:
+		list, unreached := p.Trash.List(ctx, strand, folder)
+		return errors.Join(showDeleted(opts.session, list), unreached, p.Vaults.Incomplete())
+	case strand == "":
+		return errors.Join(showStrands(opts.session, p.Vaults.Strands(ctx)), p.Vaults.Incomplete())
+	}
+
+	s, path, err := p.Vaults.Place(ctx, strand)
+	if err != nil {
+		return err
+	}
+	p.Vaults.WarnOfLosses(ctx, s)
+	items, err := s.List(ctx, path, folder)
+	if err != nil {
+		return err
+	}
+
+	moves, _ := p.Moves.Announced(ctx, strand)
+	warnOfMoves(opts.session, moves)
+	return render.ShowTable(opts.session, items, "SIZE\tMODIFIED\tNAME", func(f vault.Item) []string {
+		if strings.HasSuffix(f.Name, "/") {
+			return []string{"", "", f.Name}
+		}
+		if f.Damaged {
+			f.Name += "  (DAMAGED)"
+		}
+		return []string{program.ByteCount(f.Size), render.When(f.Modified), f.Name}
+	})
+}
+
+func showStrands(session *program.Session, list []holder.Strand) error {
+	return render.ShowTable(session, list, "STRAND\tVAULT\tVISIBILITY\tCLASS", func(s holder.Strand) []string {
+		return []string{s.ID, s.Vault, string(s.Visibility),
+			strings.ReplaceAll(strings.Join(s.Class, ","), dpv.PersonalDataPrefix, "")}
+	})
+}
+
+func showDeleted(s *program.Session, list []holder.Deleted) error {
+	return render.ShowTable(s, list, "DELETED\tKEPT UNTIL\tSIZE\tVERSION\tNAME", func(d holder.Deleted) []string {
+		return []string{render.When(d.Deleted.Deleted), render.When(d.Until), program.ByteCount(d.Size), d.ID, d.Place + "/" + d.Name}
+	})
+}
+
+type vaultRmOptions struct {
+	Access
+	path string
+}
+
+func newVaultRmCommand(s *program.Session) *cobra.Command {
+	opts := new(vaultRmOptions)
+	c := &cobra.Command{
+		Use:   "rm STRAND[/NAME]",
+		Short: "delete a file, or a whole strand",
+		Long: `Deletes a file or a whole strand. For a strand, it prompts, then revokes the strand's grants,
+deletes all its files, and removes it from your passport. dcann vault undelete can restore the files
+for four days, but not the grants.
+
+A vault that stores its files on an upstream server does not keep deleted files. In that case, the
+command warns you first.`,
+		Example: `  dcann vault rm purchases/2026.json
+  dcann vault rm purchases`,
+		Args: cli.Exactly("STRAND[/NAME]"),
+		RunE: func(c *cobra.Command, args []string) error {
+			opts.path = args[0]
+			return withPassport(c.Context(), opts, runVaultRm)
+		},
+	}
+	opts.AddFlags(s, c, true)
+	return c
+}
+
+func runVaultRm(ctx context.Context, opts *vaultRmOptions, p *holder.Passport) error {
+	strand, name := inVault(opts.path)
+	if strand == opts.path { // "purchases/$file" with a variable that is not set must not delete the strand
+		if err := p.Vaults.Remove(ctx, strand); err != nil {
+			return err
+		}
+		return opts.session.Did(fileView{Strand: strand}, "strand %s is deleted", strand)
+	}
+	if err := p.Trash.DeleteFile(ctx, strand, name); err != nil {
+		return err
+	}
+	return opts.session.Did(fileView{Strand: strand, Name: name}, "deleted %s", opts.path)
+}
+
+type vaultUndeleteOptions struct {
+	Access
+	version string
+	at      string
+	path    string
+}
+
+func newVaultUndeleteCommand(s *program.Session) *cobra.Command {
+	opts := new(vaultUndeleteOptions)
+	c := &cobra.Command{
+		Use:   "undelete STRAND[/NAME]",
+		Short: "restore files deleted or overwritten in the last four days",
+		Long: `Restores a file's previous version; the current version, if any, becomes a deleted version. Given
+only a strand, it restores all the strand's missing files, and the strand itself if it was deleted.
+It also restores files that were deleted at the strand's previous vault. To list all versions, run
+dcann vault ls --deleted.
+
+--at restores each file to its version at that time, and lists the files created since. If the
+strand has moved since then, a file without such a version gets its oldest one.`,
+		Example: `  dcann vault undelete purchases/2026.json
+  dcann vault undelete purchases
+  dcann vault undelete purchases --at 2026-03-01T12:00:00Z`,
+		Args: cli.Exactly("STRAND[/NAME]"),
+		RunE: func(c *cobra.Command, args []string) error {
+			opts.path = args[0]
+			return withPassport(c.Context(), opts, runVaultUndelete)
+		},
+	}
+
+	opts.AddFlags(s, c, false)
+	c.Flags().StringVar(&opts.version, "version", "", "restore this version, from dcann vault ls --deleted")
+	c.Flags().StringVar(&opts.at, "at", "", "restore the versions from this `time`, such as 2026-03-01T12:00:00Z")
+	return c
+}
+
+func runVaultUndelete(ctx context.Context, opts *vaultUndeleteOptions, p *holder.Passport) error {
+	strand, name := inVault(opts.path)
+	sel := holder.Selection{File: name, Version: opts.version}
+	if opts.session.Command.Flags().Changed("at") {
+		var err error
+		sel.At, err = time.Parse(time.RFC3339, strings.ToUpper(strings.TrimSpace(opts.at)))
+		if err != nil || opts.version != "" {
+			return program.Usagef("--at %.40q: expected a time with its zone, such as 2026-03-01T12:00:00Z; also, "+
+				"--at cannot be used with --version", opts.at)
+		}
+		if time.Since(sel.At) > 4*24*time.Hour {
+			opts.session.Say("WARNING: a vault keeps versions for four days, and --at is further back than that, " +
+				"so some versions from that time may be gone")
+		}
+	}
+
+	back, err := p.Trash.Undelete(ctx, strand, sel)
+	for _, d := range back {
+		opts.session.Say("brought back %s/%s", d.Place, d.Name)
+	}
+	if name == "" {
+		moves, _ := p.Moves.Unfinished(ctx, strand)
+		warnOfMoves(opts.session, moves)
+	}
+
+	switch {
+	case err != nil:
+		return err
+	case back == nil && !sel.At.IsZero():
+		opts.session.Say("nothing was restored: no file of %s had a different version at the time given with --at", strand)
+	case back == nil:
+		opts.session.Say("no file of %s was missing, so nothing was restored", strand)
+	}
+	return opts.session.Show(back, func(io.Writer) {})
+}

@@ -1,0 +1,249 @@
+package holdercmd
+
+import (
+	"context"
+	"errors"
+	"io"
+	"io/fs"
+	"mime"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"golang.org/x/text/unicode/norm"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/apps/holder"
+	"github.com/dcann/dcann/internal/plumbing/hostfs"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+type vaultPutOptions struct {
+	Access
+	to    string
+	files []string
+}
+
+func newVaultPutCommand(s *program.Session) *cobra.Command {
+	opts := new(vaultPutOptions)
+	c := &cobra.Command{
+		Use:   "put STRAND[/NAME] FILE…",
+		Short: "upload files and folders to a strand",
+		Long: `Uploads files and folders to a strand, or to a folder in it with a trailing slash. They keep their
+names; FOLDER/. uploads only the folder's contents. With STRAND/NAME, a single file or folder is
+stored under that name; - reads standard input. An existing file is overwritten, and can be
+undeleted for four days, unless the vault stores its files on an upstream server.
+
+Files named on the command line are always uploaded. Inside folders, unchanged files are skipped, so
+rerunning the command resumes an interrupted upload.
+
+If a file fails or changes during its upload, the command reports it, continues, and exits with 1,
+or with 2 if a named file is unreadable. If a named file does not exist, nothing is uploaded. A
+stalled transfer times out after a minute; --timeout changes that limit. If the vault rate-limits
+requests, the command waits up to the same limit, which --retry can extend.`,
+		Example: `  dcann vault put purchases 2026.json
+  dcann vault put purchases/scans/ *.pdf
+  dcann vault put purchases Receipts
+  echo '{"size":38}' | dcann vault put purchases/shoes.json -`,
+		Args: cli.AtLeast("STRAND[/NAME]", "FILE"),
+		RunE: func(c *cobra.Command, args []string) error {
+			opts.to = args[0]
+			opts.files = hostfs.ExpandWildcards(args[1:])
+			return withPassport(c.Context(), opts, runVaultPut)
+		},
+	}
+	opts.AddFlags(s, c, false)
+	return c
+}
+
+func runVaultPut(ctx context.Context, opts *vaultPutOptions, p *holder.Passport) (err error) {
+	strand, name := inVault(opts.to)
+	u := &uploads{batch: batch{session: opts.session}, strand: strand, taken: map[string]bool{}}
+	for _, file := range opts.files {
+		if err := u.plan(name, file); err != nil {
+			return program.Usage(err)
+		}
+	}
+
+	if u.vault, u.place, err = p.Vaults.Place(ctx, strand); err != nil {
+		return err
+	}
+	if err := u.list(ctx); err != nil {
+		return err
+	}
+
+	err = u.run(ctx, func(ctx context.Context, t *transfer) error {
+		if t.size < 0 { // a stream cannot be read again
+			return u.put(ctx, t)
+		}
+		return p.Vaults.Persist(ctx, func() error { return u.put(ctx, t) })
+	})
+	if err != nil {
+		return err
+	}
+	return u.finish("stored")
+}
+
+// uploads is the batch of dcann vault put.
+type uploads struct {
+	batch
+	strand string
+	taken  map[string]bool // names, in the normal form by which a gate compares them
+	vault  *vault.Session
+	place  string
+}
+
+// plan adds an argument to the batch. So what is wrong with any argument shows before the first file is sent.
+func (u *uploads) plan(name, file string) error {
+	if name == "" || strings.HasSuffix(name, "/") {
+		if file == "-" {
+			return program.Usagef("a file read from standard input needs a name: expected %s/%sNAME", u.strand, name)
+		}
+		if base := filepath.Base(file); base != "." && base != ".." && base != string(filepath.Separator) {
+			name += base
+		}
+	}
+
+	t := &transfer{fileView: fileView{Strand: u.strand, Name: name, File: file}, size: -1, named: true}
+	if file == "-" {
+		return u.add(t)
+	}
+	info, err := os.Stat(file)
+	switch {
+	case err != nil:
+		return err
+	case info.IsDir():
+		return u.planFolder(name, file)
+	case info.Mode().IsRegular():
+		t.size = info.Size()
+	}
+	return u.add(t)
+}
+
+// planFolder adds the files below a folder. It follows links to files, and none to folders, which could form a circle.
+func (u *uploads) planFolder(name, folder string) error {
+	name = strings.TrimSuffix(name, "/")
+	if name != "" {
+		if err := vault.CheckName(name); err != nil {
+			return err
+		}
+	}
+
+	entries, err := os.ReadDir(folder)
+	for _, e := range entries {
+		t := &transfer{fileView: fileView{Strand: u.strand, Name: path.Join(name, e.Name()), File: filepath.Join(folder, e.Name())}}
+		if fault := u.planEntry(t, e); fault != nil {
+			u.leaveOut(t.File, fault)
+		}
+	}
+	return err
+}
+
+// planEntry adds one entry of a folder. The error says why the entry is left out.
+func (u *uploads) planEntry(t *transfer, e fs.DirEntry) error {
+	if e.IsDir() {
+		return u.planFolder(t.Name, t.File)
+	}
+
+	info, err := os.Stat(t.File)
+	if err != nil {
+		return err
+	}
+	if !info.Mode().IsRegular() {
+		return errors.New("the path is a link to a folder, or a special file: only regular files can be stored")
+	}
+	t.size = info.Size()
+	return u.add(t)
+}
+
+func (u *uploads) add(t *transfer) error {
+	key := norm.NFC.String(t.Name)
+	if u.taken[key] {
+		return program.Usagef("two files would both be stored as %s/%s: to store several files, end the destination with a slash, "+
+			"and make sure that their names differ",
+			t.Strand, t.Name)
+	}
+	if err := vault.CheckName(t.Name); err != nil {
+		return err
+	}
+	u.files = append(u.files, t)
+	u.taken[key] = true
+	return nil
+}
+
+// list notes what the vault has under the names of the files in folders. A file that she names is never skipped: storing
+// it again mends damage that the vault has not noticed.
+func (u *uploads) list(ctx context.Context) error {
+	if !slices.ContainsFunc(u.files, func(t *transfer) bool { return !t.named }) {
+		return nil
+	}
+	if !u.vault.Gate.Has(vault.FeatureDigests) {
+		u.say("this vault reports no file digests, so unchanged files cannot be skipped")
+		return nil
+	}
+
+	listed := map[string]bool{}
+	there := map[string]vault.Item{}
+	for _, t := range u.files {
+		if t.named {
+			continue
+		}
+		if folder, _ := path.Split(t.Name); !listed[folder] {
+			items, err := u.vault.List(ctx, u.place, folder)
+			if err != nil && !ofOneFile(err) {
+				return err
+			}
+			for _, item := range items {
+				there[folder+item.Name] = item
+			}
+			listed[folder] = true
+		}
+
+		var exact bool
+		t.there, exact = there[t.Name]
+		if !exact {
+			t.there = there[norm.NFC.String(t.Name)]
+		}
+	}
+	return nil
+}
+
+func (u *uploads) put(ctx context.Context, t *transfer) (err error) {
+	from := &source{reader: u.session.Stdin}
+	if t.File != "-" {
+		file, err := os.Open(t.File)
+		if err != nil {
+			return fileError{program.Usage(err)}
+		}
+		defer file.Close()
+		from = sourceOf(file)
+	}
+
+	up := vault.Upload{Body: io.TeeReader(from, &u.batch), Size: from.size(), Type: mime.TypeByExtension(path.Ext(t.Name))}
+
+	// Hashing a huge file takes minutes. That is worthwhile only if the vault may have it already, from before its limit was lowered.
+	if err := u.vault.Gate.CheckSize(up.Size); err != nil && up.Size != t.there.Size {
+		return err
+	}
+	if up.Size >= 0 && u.vault.Gate.Has(vault.FeatureDigests) {
+		if up.SHA256, err = from.digest(); err != nil {
+			return fileError{program.Usage(err)}
+		}
+		t.Skipped = up.SHA256 == t.there.SHA256 && !t.there.Damaged
+		if t.Skipped {
+			return nil
+		}
+	}
+
+	if err := u.vault.Put(ctx, u.place, t.Name, up); err != nil {
+		return from.explain(err, up.SHA256)
+	}
+	if t.named {
+		u.say("stored %s/%s", t.Strand, t.Name)
+	}
+	return nil
+}

@@ -1,0 +1,176 @@
+package holdercmd
+
+import (
+	"bufio"
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/apps/holder/archive"
+	"github.com/dcann/dcann/internal/plumbing/keyfile"
+	"github.com/dcann/dcann/internal/plumbing/outfile"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/program/render"
+)
+
+// exported is the result of dcann wallet export and import.
+type exported struct {
+	File   string `json:"file"`
+	Wallet string `json:"wallet"`
+	Files  int    `json:"files"`
+	Sealed bool   `json:"sealed"`
+}
+
+type walletExportOptions struct {
+	session *program.Session
+	plain   bool
+	file    string
+}
+
+func newWalletExportCommand(s *program.Session) *cobra.Command {
+	opts := &walletExportOptions{session: s}
+	c := &cobra.Command{
+		Use:   "export FILE",
+		Short: "export your wallet directory to a passphrase-encrypted file",
+		Long: `Writes your keys, strands, grants, receipts and proofs to a new file, as a backup or to move to
+another machine. It does not include your recovery sheet, or keys outside the wallet directory.
+
+The passphrase comes from --passphrase-file or DCANN_PASSPHRASE, or you are prompted twice. The file
+is an age-encrypted tar.gz, so other tools can open it.`,
+		Example: `  dcann wallet export wallet.age`,
+		Args:    cli.Exactly("FILE"),
+		RunE: func(_ *cobra.Command, args []string) error {
+			opts.file = args[0]
+			return runWalletExport(opts)
+		},
+	}
+	c.Flags().BoolVar(&opts.plain, "no-passphrase", false, "do not encrypt the file; anyone who can read it gets your keys")
+	return c
+}
+
+func runWalletExport(opts *walletExportOptions) error {
+	if opts.session.Wallet == "" {
+		return cli.ErrNoWallet
+	}
+	if err := cli.CheckNewFile(opts.file); err != nil {
+		return program.Usage(err)
+	}
+
+	content, files, err := archive.Export(opts.session.Wallet)
+	if err == nil && !opts.plain {
+		content, err = seal(opts.session, content)
+	}
+	if err == nil {
+		err = outfile.Save(opts.file, bytes.NewReader(content), outfile.Refuse)
+	}
+	if err != nil {
+		return program.ConfigError(err)
+	}
+
+	care := "Nobody can open it without the passphrase, not even you"
+	if opts.plain {
+		care = "It is not sealed: whoever reads it has your keys"
+	}
+	v := exported{opts.file, string(opts.session.Wallet), files, !opts.plain}
+	return opts.session.Did(v, "%s has %s of %s. %s", v.File, render.Counted(files, "file", "files"), v.Wallet, care)
+}
+
+func seal(s *program.Session, content []byte) ([]byte, error) {
+	passphrase, err := s.Keyring().NewPassphrase("", false)
+	if err != nil {
+		return nil, err
+	}
+	return keyfile.Seal(content, passphrase)
+}
+
+type walletImportOptions struct {
+	session *program.Session
+	file    string
+}
+
+func newWalletImportCommand(s *program.Session) *cobra.Command {
+	opts := &walletImportOptions{session: s}
+	return &cobra.Command{
+		Use:   "import FILE",
+		Short: "import a wallet directory from an export",
+		Long: `Creates the wallet directory from a dcann wallet export file, atomically. The directory must be new
+or empty, so nothing is overwritten.
+
+The copy has the same keys as the original. If the old device is lost, or you want separate keys per
+device, use dcann wallet recover instead.`,
+		Example: `  dcann wallet import wallet.age
+  dcann wallet import --wallet restored wallet.age`,
+		Args: cli.Exactly("FILE"),
+		RunE: func(_ *cobra.Command, args []string) error {
+			opts.file = args[0]
+			return runWalletImport(opts)
+		},
+	}
+}
+
+func runWalletImport(opts *walletImportOptions) error {
+	if opts.session.Wallet == "" {
+		return cli.ErrNoWallet
+	}
+	v, err := importWallet(opts.session, opts.file)
+	if err != nil {
+		return program.ConfigError(err)
+	}
+	return opts.session.Did(v, "%s has %s now. To see what has changed since the export: dcann passport check", v.Wallet,
+		render.Counted(v.Files, "file", "files"))
+}
+
+func importWallet(s *program.Session, file string) (v exported, err error) {
+	if err := archive.CheckEmpty(s.Wallet); err != nil { // before she types a passphrase
+		return v, err
+	}
+	content, sealed, err := readExport(file)
+	if err != nil {
+		return v, err
+	}
+
+	v = exported{File: file, Wallet: string(s.Wallet), Sealed: sealed}
+	if v.Sealed {
+		if content, err = s.Keyring().Unseal(file, content); err != nil {
+			return v, program.Usage(fmt.Errorf("%s: %w", file, err))
+		}
+	}
+	v.Files, err = archive.Import(s.Wallet, content)
+	return v, err
+}
+
+// readExport reads a file of dcann wallet export. It refuses another file by its beginning or its size, before it reads on.
+func readExport(file string) (content []byte, sealed bool, _ error) {
+	const limit = archive.MaxExport / 2 * 3 // the armor of a seal adds a third
+	f, err := os.Open(file)
+	if err != nil {
+		return nil, false, program.Usage(err)
+	}
+	defer f.Close()
+
+	r := bufio.NewReaderSize(f, keyfile.MaxBytes)
+	start, err := r.Peek(keyfile.MaxBytes)
+	if err != nil && err != io.EOF {
+		return nil, false, program.Usage(err)
+	}
+	_, err = keyfile.Parse(start)
+	sealed = errors.Is(err, keyfile.ErrSealed)
+	if !sealed {
+		if err := archive.CheckStart(start); err != nil {
+			return nil, false, err
+		}
+	}
+	if info, err := f.Stat(); err == nil && info.Size() > limit {
+		return nil, false, program.Usagef("the file %s is too large (%s): the limit for a wallet export is %s",
+			file, program.ByteCount(info.Size()),
+			program.ByteCount(limit))
+	}
+
+	content, err = program.ReadLimited(r, file, limit)
+	return content, sealed, err
+}

@@ -1,0 +1,179 @@
+package holdercmd
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/cli/signing"
+	"github.com/dcann/dcann/internal/apps/holder"
+	"github.com/dcann/dcann/internal/apps/holder/sheet"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/internal/program/render"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/jws"
+)
+
+type walletRecoverOptions struct {
+	Access
+	claim   holder.Claim
+	undo    string
+	keyFile string
+	arg     string
+}
+
+func newWalletRecoverCommand(s *program.Session) *cobra.Command {
+	opts := new(walletRecoverOptions)
+	c := &cobra.Command{
+		Use:   "recover [SHEET | --key FILE DID]",
+		Short: "recover your passport on this device, and lock out stolen keys",
+		Long: `Recovers your passport with your recovery sheet, read from a file or typed in. It generates new
+keys, replaces all weaker keys in the passport with them, and finds your strands and vaults.
+
+It first reviews the last 72 hours of changes with you. The first change that was not yours is
+undone, along with all later ones. Earlier changes become final. With --yes and no --undo, there is
+no review: the first change that did more than add or remove strands is undone, with all later ones,
+even if you made them.
+
+Grants signed by the removed keys stop working. In a terminal, you keep or revoke each one. With
+--yes, they stay inactive until you run dcann grant renew or dcann grant revoke, because a thief may
+have signed them.
+
+An unreachable vault does not stop the recovery. The exit code is 0, a warning names the vault, and
+-o json has "incomplete": true.`,
+		Example: `  dcann wallet recover --registry https://registry.example sheet.txt
+  dcann wallet recover --keep-keys                             a second device; type the sheet
+  dcann wallet recover --keep-keys --key safe.pem did:dcann:xz:b…   a passport that has no sheet`,
+		Args: cli.AtMost("SHEET"),
+		RunE: func(c *cobra.Command, args []string) error {
+			opts.arg = strings.Join(args, "")
+			return runWalletRecover(c.Context(), opts)
+		},
+	}
+	f := c.Flags()
+	f.StringVar(&opts.undo, "undo", "", "the first operation that was not yours, or none (default: prompt)")
+	f.BoolVar(&opts.claim.KeepKeys, "keep-keys", false, "keep the existing keys, so that your other devices keep working")
+	f.StringVar(&opts.keyFile, "key", "", signing.KeyHelp+", instead of a sheet")
+	opts.AddFlags(s, c, true)
+	return c
+}
+
+func runWalletRecover(ctx context.Context, opts *walletRecoverOptions) error {
+	if err := readRecovery(ctx, opts.session, &opts.claim, opts.arg, opts.keyFile); err != nil {
+		return program.ConfigError(err)
+	}
+	opts.claim.Choose = func(changes []holder.Change) (registry.OpID, error) { return chooseUndo(ctx, opts, changes) }
+	return opts.withDevice(ctx, func(dev *holder.Device) error { return recoverWallet(ctx, opts, dev) })
+}
+
+// readRecovery sets the passport and the key of r.
+func readRecovery(ctx context.Context, s *program.Session, r *holder.Claim, arg, keyFile string) (err error) {
+	if keyFile != "" {
+		r.Passport, err = program.ParseID(arg)
+		r.Key = func([]jws.Multikey) (jws.PrivateKey, error) {
+			key, err := s.Keyring().Key(keyFile)
+			return key.PrivateKey, err
+		}
+		return err
+	}
+
+	var text []byte
+	if arg == "" || arg == "-" {
+		if s.Interactive() {
+			s.Say("type the identifier and the 24 words of your recovery sheet, then Enter and Ctrl-D")
+		}
+		text, err = s.ReadStdin(ctx, "the sheet", sheet.MaxBytes)
+	} else {
+		text, err = program.ReadAtMost(arg, sheet.MaxBytes)
+		if errors.Is(err, fs.ErrNotExist) && strings.Contains(arg, " ") {
+			err = program.Usagef("there is no such file. To type the words of your recovery sheet, " +
+				"omit the argument and enter them at the prompt, since arguments are saved in your shell's history")
+		}
+	}
+	if err != nil {
+		return err
+	}
+
+	paper, err := sheet.Parse(text)
+	r.Passport = paper.Passport
+	r.Key = paper.Key
+	return err
+}
+
+// chooseUndo is holder.Claim.Choose.
+func chooseUndo(ctx context.Context, opts *walletRecoverOptions, changes []holder.Change) (registry.OpID, error) {
+	s := opts.session
+	undo := opts.undo
+	asks := undo == "" && opts.prompt.Asks()
+	for _, c := range changes {
+		s.Say("%s: somebody %s (operation %s)", c.Time.UTC().Format(time.RFC3339), c.Words, c.Op)
+		for _, effect := range c.Effects {
+			s.Say("  %s", effect.Text)
+		}
+		if asks {
+			if hers, err := s.Ask(ctx, "Was that you?"); err != nil || !hers {
+				return c.Op, err
+			}
+		}
+	}
+
+	at := slices.IndexFunc(changes, func(c holder.Change) bool { return string(c.Op) == undo || undo == "" && c.Suspect })
+	noneSuspect := undo == "" && at < 0
+	switch {
+	case undo == "" && !opts.prompt.Yes && !asks:
+		return "", program.Usagef("there is no terminal for a prompt: use --undo to name the first listed change that was not yours. " +
+			"Or add --undo none to keep all the changes, " +
+			"or --yes to undo everything from the first change that did more than add or remove strands")
+	case asks || undo == "none" || noneSuspect:
+		return "", nil
+	case at < 0:
+		return "", program.Usagef("--undo %.80q: expected one of the operations listed above, or the word 'none'", undo)
+	}
+	return changes[at].Op, nil
+}
+
+func recoverWallet(ctx context.Context, opts *walletRecoverOptions, dev *holder.Device) error {
+	s := opts.session
+	p, done, err := dev.Recover(ctx, opts.claim)
+	if err != nil {
+		return err
+	}
+	if done.Undone != "" {
+		s.Say("operation %s and all later operations were undone. To see whether files were deleted, run dcann vault ls --deleted",
+			done.Undone)
+	}
+	s.Say("this wallet has the passport now, with %s", render.Counted(len(done.Strands), "strand", "strands"))
+
+	// The registry enforces the recovery, and a repeat would replace the keys again. So a silent vault is only a warning.
+	moves, err := p.Moves.Unfinished(ctx)
+	if err != nil {
+		s.Say("WARNING: not all your vaults were checked for unfinished moves: %v", err)
+		done.Incomplete = true
+	}
+	warnOfMoves(s, moves)
+
+	if done.Grants, err = p.Recovery.Review(ctx, opts.prompt.Asks()); err != nil {
+		s.Say("WARNING: not all your grants could be checked: %v. Check them with dcann grant list", err)
+		done.Incomplete = true
+		if !opts.claim.KeepKeys || done.Undone != "" {
+			s.Say("a vault that has not answered may accept the removed keys, and the grants that they signed, " +
+				"until it sees the recovery in the registry")
+		}
+	}
+	for _, g := range done.Grants {
+		if g.Status == string(grant.KeyGone) {
+			s.Say("the grant that you gave on %s to %s has stopped working. To keep it: dcann grant renew %s",
+				g.Issued.Format(time.RFC3339),
+				g.Company, short(g))
+		}
+	}
+
+	return s.ShowName(done, "passport", string(done.ID))
+}

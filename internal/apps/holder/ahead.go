@@ -1,0 +1,155 @@
+package holder
+
+import (
+	"context"
+	"slices"
+	"sync"
+
+	"github.com/dcann/dcann/internal/core/walletdir/inventory"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// This file starts the reads of a command before it needs them. Each proof of an organisation waits for the registry's next
+// checkpoint, which takes seconds in a busy country. Meanwhile the command reads the passport, and connects to her vault.
+
+// pending is a read that runs in the background.
+type pending[T any] struct {
+	done  chan struct{} // closed once the other fields are set
+	value T
+	err   error
+}
+
+func begin[T any](running *sync.WaitGroup, read func() (T, error)) *pending[T] {
+	p := &pending[T]{done: make(chan struct{})}
+	running.Go(func() {
+		defer close(p.done)
+		p.value, p.err = read()
+	})
+	return p
+}
+
+func (p *pending[T]) wait(ctx context.Context) (none T, _ error) {
+	select {
+	case <-p.done:
+		return p.value, p.err
+	case <-ctx.Done():
+		return none, registry.Errorf(registry.Unavailable, "no answer has come in time: %v", context.Cause(ctx))
+	}
+}
+
+// OpenFor is Open for a command that answers a request. Call stop when the request is answered, also after an error.
+func (dev *Device) OpenFor(ctx context.Context, r *grant.Request) (_ *Passport, stop func(), _ error) {
+	var running sync.WaitGroup
+	ctx, cancel := context.WithCancel(ctx)
+	stop = func() {
+		cancel()
+		running.Wait()
+	}
+
+	rec, err := dev.newRecord()
+	if err != nil {
+		return nil, stop, err
+	}
+	p := newPassport(rec)
+
+	p.Consent.parties.beginProof(ctx, &running, r.Company)
+	for _, provider := range providersFor(r, dev.keptStrands()) {
+		p.Consent.parties.beginProof(ctx, &running, provider)
+	}
+
+	if err := rec.open(ctx); err != nil {
+		return nil, stop, err
+	}
+
+	// Only now is it known which strands are in force. A vault that she has left must not hear of her.
+	for _, provider := range providersFor(r, rec.strands()) {
+		p.Consent.parties.beginProof(ctx, &running, provider)
+		p.Consent.gates.beginDiscovery(ctx, &running, provider)
+	}
+	return p, stop, nil
+}
+
+// keptStrands returns the strands in force by the kept proof, as far as the wallet directory has them.
+func (dev *Device) keptStrands() []registry.Disclosure {
+	kept := dev.keptRecord(dev.Owner.Passport)
+	all, _ := dev.Wallet.Dir.Strands(dev.Owner.Passport) // record.open reports a damaged file
+	return slices.DeleteFunc(all, func(d registry.Disclosure) bool { return !slices.Contains(kept.Strands, d.Digest) })
+}
+
+// keptRecord returns the last record in the kept proof of id, or an empty one.
+func (dev *Device) keptRecord(id registry.ID) *registry.Record {
+	records := inventory.Records(dev.operationsInKeptProof(id))
+	if len(records) == 0 {
+		return new(registry.Record)
+	}
+	return records[len(records)-1]
+}
+
+// providersFor returns the providers that an answer to the request will probably ask. A sign-in looks for a grant at each vault.
+func providersFor(r *grant.Request, strands []registry.Disclosure) (ids []registry.ID) {
+	if r.SignInAlone() {
+		return nil
+	}
+	for _, d := range strands {
+		if r.SignIn || r.Covers(d.Strand.Class) {
+			ids = append(ids, d.Strand.Provider)
+		}
+	}
+	return unique(ids)
+}
+
+// beginProof starts the proof of an organisation, unless that has begun.
+func (ps *parties) beginProof(ctx context.Context, running *sync.WaitGroup, id registry.ID) {
+	if ps.proving[id] != nil {
+		return
+	}
+	at := ps.device.Client // record.open may replace it meanwhile
+	ps.proving[id] = begin(running, func() (grant.Party, error) { return ps.prove(ctx, at, id) })
+}
+
+// awaitProof returns the result of beginProof, once. Without that, it calls prove.
+func (ps *parties) awaitProof(ctx context.Context, id registry.ID) (grant.Party, error) {
+	proof := ps.proving[id]
+	if proof == nil {
+		return ps.prove(ctx, ps.device.Client, id)
+	}
+	delete(ps.proving, id)
+	return proof.wait(ctx)
+}
+
+// gateAt names a gate by its provider and that provider's first endpoint.
+type gateAt struct {
+	provider registry.ID
+	endpoint string
+}
+
+// beginDiscovery reads the public metadata of a gate, at the endpoint in the provider's kept proof.
+func (gs *gates) beginDiscovery(ctx context.Context, running *sync.WaitGroup, provider registry.ID) {
+	kept := gs.device.keptRecord(provider)
+	transport, err := gs.transport(provider)
+	if err != nil || len(kept.Endpoints) == 0 {
+		return
+	}
+
+	at := gateAt{provider, kept.Endpoints[0].URL}
+	gs.discovering[at] = begin(running, func() (*vault.Gate, error) { return vault.Discover(ctx, provider, kept, transport) })
+}
+
+// discover returns a provider's gate. The result of beginDiscovery serves once, if the proved record has the same endpoint.
+func (gs *gates) discover(ctx context.Context, provider registry.ID, proved grant.Party) (*vault.Gate, error) {
+	if proved.Record != nil && len(proved.Record.Endpoints) > 0 {
+		at := gateAt{provider, proved.Record.Endpoints[0].URL}
+		if discovery := gs.discovering[at]; discovery != nil {
+			delete(gs.discovering, at)
+			return discovery.wait(ctx)
+		}
+	}
+
+	transport, err := gs.transport(provider)
+	if err != nil {
+		return nil, err
+	}
+	return vault.DiscoverLast(ctx, provider, proved, transport)
+}

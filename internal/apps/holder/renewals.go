@@ -1,0 +1,72 @@
+package holder
+
+import (
+	"context"
+	"iter"
+	"slices"
+
+	"github.com/dcann/dcann/internal/core/walletdir"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// A renewal is noted in the old grant's file before it is sent. Otherwise one that reaches the gate late would outlive
+// the old grant's revocation, or stay in force beside the successor of a repeat.
+
+// renewalsInFlight yields the noted successors of old that its vault has not confirmed or listed, and may still get.
+func (st *grantStore) renewalsInFlight(old *Grant) iter.Seq2[depositNote, *Grant] {
+	return func(yield func(depositNote, *Grant) bool) {
+		for _, note := range old.renewals {
+			g, err := st.parse(note.Grant)
+			pending := err == nil && st.byName[g.Name] == nil && st.device.Wallet.Now().Sub(note.Sent) < inFlight
+			if pending && !yield(note, g) {
+				return
+			}
+		}
+	}
+}
+
+// renewing reports whether a renewal of g is in flight. It may arrive even after g has ended.
+func (st *grantStore) renewing(g *Grant) bool {
+	for range st.renewalsInFlight(g) {
+		return true
+	}
+	return false
+}
+
+// toRevoke reports whether revoking g with its renewals in flight would change anything.
+func (st *grantStore) toRevoke(g *Grant) bool { return g.toRevoke() || st.renewing(g) }
+
+// cancelRenewals adds the renewals in flight to the store as grants to revoke, and returns them.
+func (st *grantStore) cancelRenewals(old *Grant) (cancelled []*Grant) {
+	for _, g := range st.renewalsInFlight(old) {
+		g.revoking = true
+		st.keep(g)
+		cancelled = append(cancelled, g)
+	}
+	return cancelled
+}
+
+// send deposits g as the successor of old, or else a renewal in flight that says the same. It returns the one that it has
+// sent, also with an error.
+func (su *Successors) send(ctx context.Context, old, g *Grant) (*Grant, error) {
+	if g.Provider != old.Provider { // a move keeps its own state
+		return g, su.grants.send(ctx, g)
+	}
+
+	for _, earlier := range su.store.renewalsInFlight(old) {
+		if earlier.key == g.key && sameAnswer(&earlier.grant.Content, &g.grant.Content) {
+			g = earlier
+		}
+	}
+
+	before := old.renewals
+	old.renewals = append(slices.Clone(before), depositNote{walletdir.Version, g.Text, su.device.Wallet.Now().UTC()})
+	su.store.keep(old)
+
+	err := su.grants.send(ctx, g)
+	if vault.Refused(err) {
+		old.renewals = before
+		su.store.keep(old)
+	}
+	return g, err
+}

@@ -1,0 +1,52 @@
+// Package wishes keeps what a holder looks for among offers, in her wallet directory.
+package wishes
+
+import (
+	"errors"
+	"io/fs"
+
+	"github.com/rogpeppe/go-internal/lockedfile"
+
+	"github.com/dcann/dcann/internal/apps/protocols/offers"
+	"github.com/dcann/dcann/internal/core/walletdir"
+	"github.com/dcann/dcann/registry/durable"
+	"github.com/dcann/dcann/registry/wallet"
+)
+
+const wishesFile = "wishes.json"
+
+type keptWishes struct {
+	V      int           `json:"v"`
+	Wishes []offers.Wish `json:"wishes"`
+}
+
+// Read returns the wishes of a wallet directory.
+func Read(dir wallet.Dir) ([]offers.Wish, error) {
+	var kept keptWishes
+	if err := walletdir.Read(walletdir.Path(dir, wishesFile), &kept); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
+	return kept.Wishes, nil
+}
+
+// Change stores what edit makes of the wishes, and returns that. Commands that run at once take turns.
+func Change(dir wallet.Dir, edit func([]offers.Wish) ([]offers.Wish, error)) ([]offers.Wish, error) {
+	if err := durable.MakeDir(string(dir), 0o700); err != nil {
+		return nil, err
+	}
+	unlock, err := lockedfile.MutexAt(walletdir.Path(dir, "wishes.lock")).Lock()
+	if err != nil {
+		return nil, err
+	}
+	defer unlock()
+
+	all, err := Read(dir)
+	if err != nil {
+		return nil, err
+	}
+	all, err = edit(all)
+	if err != nil {
+		return nil, err
+	}
+	return all, walletdir.Write(walletdir.Path(dir, wishesFile), keptWishes{walletdir.Version, all})
+}
