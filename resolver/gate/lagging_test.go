@@ -39,10 +39,15 @@ func TestLaggingNodeDoesNotEndAKnownRecord(t *testing.T) {
 					s.vault.Serve(sibling)
 					s.wantReason(c.want, s.read(s.shopSession(g)))
 
-					_ = sibling.Places(t.Context(), gate.PlaceFilter{Gone: true}, func(p gate.PlaceInfo) error {
+					err := sibling.Places(t.Context(), gate.PlaceFilter{Gone: true}, func(p gate.PlaceInfo) error {
 						t.Errorf("the active passport %s is listed as gone, want no such place", p.Passport)
 						return nil
 					})
+					if id == s.alice.ID {
+						s.wantReason(c.want, err)
+					} else {
+						s.noError(err) // the listing looks up only holders
+					}
 
 					// With a current node again, the grant works.
 					w.Fail(id, nil)

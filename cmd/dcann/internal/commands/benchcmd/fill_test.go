@@ -11,14 +11,17 @@ import (
 func TestFillResumesOnlyFromFileOfIdentifiers(t *testing.T) {
 	id := string(testProvider) + "\n"
 	gap := strings.Repeat("\x00", lineLen)
-	for content, accepted := range map[string]bool{
-		"":          true,
-		id + id[:9]: true, // an interrupted write
-		gap + id:    true, // a batch that never finished
+	const refused = -1
+	for content, want := range map[string]int64{
+		"":                 0,
+		id + id:            2,
+		id + id[:9]:        1, // an interrupted write
+		gap + id:           0, // a batch that never finished
+		id + id + gap + id: 2,
 
-		"her notes\n":                          false,
-		"\x00\x00\x00 a video":                 false,
-		string(testProvider) + ",a customer\n": false,
+		"some notes\n":                         refused,
+		"\x00\x00\x00 a video":                 refused,
+		string(testProvider) + ",a customer\n": refused,
 	} {
 		file, err := os.Create(filepath.Join(t.TempDir(), "ids"))
 		if err != nil {
@@ -28,8 +31,12 @@ func TestFillResumesOnlyFromFileOfIdentifiers(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		if _, err := (&fill{file: file}).resume(); (err == nil) != accepted {
-			t.Errorf("%q: got %v: expected it to be accepted: %v", content, err, accepted)
+		got, err := (&fill{file: file}).resume()
+		if err != nil {
+			got = refused
+		}
+		if got != want {
+			t.Errorf("%q: resumes at %d (%v): expected %d", content, got, err, want)
 		}
 		file.Close()
 	}
