@@ -10,11 +10,11 @@ import (
 	"github.com/dcann/dcann/internal/e2e/released"
 )
 
-// The last release keeps no state, and appends leaves behind the back of today's. So the first upgrade finds no state, and the
-// second an older one. With one auditor stopped, each new proof needs the cosignature of the one under test.
+// The auditor of 0.17.0 keeps no state, and appends leaves behind the back of today's. So the first upgrade finds no state, and
+// the second an older one. With one auditor stopped, each new proof needs the cosignature of the one under test.
 func TestAuditorSurvivesUpgradeRollbackAndSecondUpgrade(t *testing.T) {
 	t.Parallel()
-	s := siteOf(t, released.Last())
+	s := siteOf(t, released.All()[releaseIndex("51c9d0b")]) // the last whose auditor keeps no state
 	c := newAuditedCountry(s)
 	s.stopServer("audit-n3", syscall.SIGTERM)
 	c.expectNewProof()
