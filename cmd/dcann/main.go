@@ -1,7 +1,7 @@
 // Command dcann is the whole of DCANN in one binary: a registry node, a person's wallet, the tools of
 // organisations and operators, and a demonstration of them all.
 //
-// internal/root lists the commands, which are in internal/commands. What they share is in internal/cli.
+// internal/root lists the commands, which are in internal/commands and internal/apps. What they share is in internal/cli.
 package main
 
 import "github.com/dcann/dcann/cmd/dcann/internal/root"
