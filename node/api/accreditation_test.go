@@ -162,8 +162,8 @@ func TestNodeDoesNotReportVaultAbroadAsAbsent(t *testing.T) {
 		}
 
 		for _, service := range []string{"?service=" + d.Strand.ID, "%23" + d.Strand.ID} {
-			if a := b.abroad.get(path+service).want(t, http.StatusNotImplemented); !bytes.Contains(a.body, []byte("ask a resolver")) {
-				t.Errorf("%s: got %s, want the advice to ask a resolver", service, a.body)
+			if a := b.abroad.get(path+service).want(t, http.StatusNotImplemented); !bytes.Contains(a.body, []byte("use a resolver")) {
+				t.Errorf("%s: got %s, want the advice to use a resolver", service, a.body)
 			}
 		}
 		b.abroad.get(path+"?service=another").want(t, http.StatusNotFound)

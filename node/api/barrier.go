@@ -87,7 +87,7 @@ func (s *localState) bounded() (asOf, error) {
 	age, known := s.cluster.Staleness()
 	if !known || age > wire.MaxStaleness {
 		return asOf{}, &registry.Error{Kind: registry.Unavailable, RetryAfter: time.Second,
-			Detail: "this node's data may be too old for a bounded read: try again, or ask another node"}
+			Detail: "this node's data may be too old for a bounded read: try again, or use another node"}
 	}
 	return s.asOfAge(age, true), nil
 }

@@ -83,8 +83,8 @@ func (b *timedBody) Read(p []byte) (int, error) {
 	refill := time.Duration(n) * time.Second / wire.BodyRate
 	b.silenceLeft = min(b.silenceLeft-took+refill, b.maxSilence)
 	if errors.Is(err, os.ErrDeadlineExceeded) {
-		detail := fmt.Sprintf("the body came too slowly: expected %d bytes a second, no silence of %v, and all of it within %v. "+
-			"Send it again, or less at a time", wire.BodyRate, b.maxSilence, b.timeout)
+		detail := fmt.Sprintf("the request body arrived too slowly: expected at least %d bytes a second, no pause of %v, "+
+			"and the whole body within %v. Retry, or send a smaller request", wire.BodyRate, b.maxSilence, b.timeout)
 		err = &httpError{problem: wire.BlankProblem(http.StatusRequestTimeout, detail)}
 	}
 

@@ -32,10 +32,10 @@ func newBudget(m *metrics, name, what string, total, share int64) *limit.Budget 
 	refused := m.limited.WithLabelValues(name)
 	b := &limit.Budget{Total: total, Share: share, Short: requestBytes, Refuse: func(kind registry.Kind) error {
 		refused.Inc()
-		detail := "this node has as many " + what + " under way as it can: ask again, or ask another node"
+		detail := "this node is at its limit for concurrent " + what + ": retry, or use another node"
 		if kind == registry.Quota { // the client's share is used up, not the total
-			detail = "more " + what + " at a time from this address, or from its IPv6 /48, than its share: " +
-				"wait for the end of some. See limits at " + wire.PathRegistry
+			detail = "too many concurrent " + what + " from this address, or from its IPv6 /48: " +
+				"wait for some to finish. See limits at " + wire.PathRegistry
 		}
 		return &registry.Error{Kind: kind, RetryAfter: wire.RetryBusy, Detail: detail}
 	}}

@@ -50,8 +50,8 @@ func (s *localState) validateCursor(c wire.Cursor) (wire.Cursor, error) {
 
 // cursorAdvice is for a cursor that this registry never issued. It asks for a check first, so that a client does not discard
 // good data because of a typing error.
-const cursorAdvice = "Check the cursor. If it is as a registry told it, that was another registry, or this one was restored " +
-	"from a backup or founded anew: then forget all that was read, and go on with after=start"
+const cursorAdvice = "Check the cursor for typing errors. If it is correct, it came from another registry, or this registry " +
+	"was restored from a backup or recreated. In that case, discard all events that you have read, and resume with after=start"
 
 // validateCursorIn is validateCursor for a journal that has this history of incarnations, and ends at the position end.
 func validateCursorIn(history state.Incarnations, end uint64, c wire.Cursor) (wire.Cursor, error) {
@@ -68,11 +68,11 @@ func validateCursorIn(history state.Incarnations, end uint64, c wire.Cursor) (wi
 		if position > 0 {
 			last = wire.CursorAt(history.Present().Number, position-1)
 		}
-		return c, divergedError(last, "cursor %s: the registry was restored or recovered since, "+
-			"and its journal has other entries from position %d on. Forget what was read from position %d on, "+
-			"and go on with after=%s", c, position, position, last)
+		return c, divergedError(last, "cursor %s: the registry has since been restored or recovered, "+
+			"and its events differ from position %d onwards. Discard the events that you have read from position %d onwards, "+
+			"and resume with after=%s", c, position, position, last)
 	case c.Next > end:
-		return c, divergedError(wire.Cursor{}, "cursor %s: the journal has %d entries, the first at position 0. "+cursorAdvice, c, end)
+		return c, divergedError(wire.Cursor{}, "cursor %s: the journal has only %d entries, numbered from 0. "+cursorAdvice, c, end)
 	case c.Incarnation == 0:
 		c.Incarnation = history.Present().Number
 	}
@@ -84,12 +84,12 @@ func validateMinIndex(history state.Incarnations, c wire.Cursor) error {
 	_, index, known := history.Shared(c.Incarnation)
 	switch {
 	case !known:
-		return lostIndexError("0", "min_index %s: this registry has no incarnation %d: it was founded anew, "+
-			"or the index is of another registry. Ask without min_index", c, c.Incarnation)
+		return lostIndexError("0", "min_index %s: this registry has no incarnation %d: the registry was recreated, "+
+			"or the index came from another registry. Retry without min_index", c, c.Incarnation)
 	case c.Number() > index:
 		kept := wire.CursorAt(history.Present().Number, index)
-		return lostIndexError(kept.String(), "min_index %s: the registry was restored or recovered since, and what was written after "+
-			"index %d is lost. Write again what is missing, and ask with min_index=%s or without", c, index, kept)
+		return lostIndexError(kept.String(), "min_index %s: the registry has since been restored or recovered, and writes after "+
+			"index %d were lost. Resubmit any missing writes, then retry with min_index=%s or without min_index", c, index, kept)
 	}
 	return nil
 }

@@ -46,21 +46,21 @@ func TestEventCursorIsValidatedAcrossRestores(t *testing.T) {
 		"a number alone, beyond the end": {
 			history: restoredTwice,
 			after:   "7", suggested: "start",
-			detail: "the journal has 7 entries, the first at position 0. Check the cursor",
+			detail: "the journal has only 7 entries, numbered from 0. Check the cursor",
 		},
 		"beyond the end": {
 			history: restoredTwice,
 			after:   "300.7", suggested: "start",
-			detail: "the journal has 7 entries, the first at position 0. Check the cursor",
+			detail: "the journal has only 7 entries, numbered from 0. Check the cursor",
 		},
 		"before the histories diverge": {history: restoredTwice, after: "100.2", accepted: "100.2"},
 		"after the histories diverge": {
 			history: restoredTwice,
 			after:   "100.3", suggested: "300.2",
-			detail: "other entries from position 3 on. Forget what was read from position 3 on, and go on with after=300.2",
+			detail: "Discard the events that you have read from position 3 onwards, and resume with after=300.2",
 		},
 		"of the first restore, and before it": {history: restoredTwice, after: "200.2", accepted: "200.2"},
-		"of the first restore":                {history: restoredTwice, after: "200.5", suggested: "300.2", detail: "go on with after=300.2"},
+		"of the first restore":                {history: restoredTwice, after: "200.5", suggested: "300.2", detail: "resume with after=300.2"},
 		"of another registry": {
 			history:   restoredTwice,
 			after:     "150.1",
@@ -70,7 +70,7 @@ func TestEventCursorIsValidatedAcrossRestores(t *testing.T) {
 		"nothing is shared": {
 			history: founded,
 			after:   "500.0", suggested: "start",
-			detail: "Forget what was read from position 0 on, and go on with after=start",
+			detail: "Discard the events that you have read from position 0 onwards, and resume with after=start",
 		},
 		"at level 1":           {history: nil, after: "6", accepted: "6"},
 		"at level 1, of later": {history: nil, after: "100.1", suggested: "start", detail: "no incarnation 100"},

@@ -43,7 +43,7 @@ func (u didURL) check() *resolutionError {
 		return refused(wire.InvalidDIDURL, "the DID URL has an empty fragment: expected a name after #")
 	case method != "dcann":
 		return refused(wire.MethodNotSupported,
-			"method "+quoted(method)+": this registry answers for did:dcann only")
+			"method "+quoted(method)+": this registry resolves only did:dcann")
 	}
 	return nil
 }

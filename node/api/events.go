@@ -102,7 +102,7 @@ func (s *eventHandlers) validateStart(want *eventQuery) (err error) {
 	want.after, err = s.validateCursor(want.after)
 	if refusal, ok := errors.AsType[*registry.Error](err); ok && want.resumed {
 		refusal.Detail = wire.HeaderLastEventID + ", " + refusal.Detail +
-			". Leave the header out then, as it goes before the parameter"
+			". Also remove this header, because it overrides the parameter"
 	}
 	return err
 }

@@ -56,7 +56,7 @@ var accreditedSets = map[registry.Role]representation{
 func renderAccreditedSet(buffer []byte, v *state.View, role registry.Role, now registry.Millis) (*rendered, error) {
 	if v.Proof != nil && v.Proof.Stale {
 		return nil, &registry.Error{Kind: registry.Unavailable, RetryAfter: time.Second,
-			Detail: fmt.Sprintf("there is no current proof that %s is accredited, because its registry gives none now: try again", v.ID)}
+			Detail: fmt.Sprintf("cannot confirm that %s is still accredited, because its registry is not serving a current proof: try again", v.ID)}
 	}
 
 	o := v.Organisation

@@ -33,7 +33,7 @@ func newLimits(c Config, m *metrics) *limits {
 	l := &limits{
 		Clients: limit.Clients{Proxies: c.TrustedProxies, LoopbackToo: c.LimitLoopback},
 		scrapes: limit.NewRates(scrapesPerSecond, scrapeBurst),
-		memory:  newBudget(m, "memory", "answers", c.MemoryBytes, c.MemoryBytes),
+		memory:  newBudget(m, "memory", "responses", c.MemoryBytes, c.MemoryBytes),
 		streams: newBudget(m, "streams", "streams of events", int64(c.MaxStreams), wire.MaxStreamsPerAddress),
 		batches: newBudget(m, "batches", "batches of operations", cmp.Or(int64(c.MaxBatches), limit.NoTotal),
 			wire.MaxBatchesPerAddress),
@@ -55,7 +55,7 @@ func newLimits(c Config, m *metrics) *limits {
 func (l *limits) request(from limit.Source, n float64) error {
 	if wait := l.requests.Take(from, n, time.Now()); wait > 0 {
 		return &registry.Error{Kind: registry.Quota, RetryAfter: wait,
-			Detail: "more requests from this address than the registry's limit: see requestsPerSecond at /.well-known/dcann-registry"}
+			Detail: "too many requests from this address: see requestsPerSecond at /.well-known/dcann-registry"}
 	}
 	return nil
 }
@@ -77,7 +77,7 @@ func (l *limits) creation(r *http.Request) (refund func(), err error) {
 
 	if wait := l.creations.Take(from, 1, time.Now()); wait > 0 {
 		return nil, &registry.Error{Kind: registry.Quota, RetryAfter: wait,
-			Detail: "more records created from this address than the registry's limit: see creationsPerHour at /.well-known/dcann-registry"}
+			Detail: "too many records created from this address: see creationsPerHour at /.well-known/dcann-registry"}
 	}
 	return func() { l.creations.Give(from, 1, time.Now()) }, nil
 }

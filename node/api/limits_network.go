@@ -50,7 +50,7 @@ func hourlyRates(n int) *limit.Rates {
 func (q networkQuota) creation() (refund func(), err error) {
 	if wait := q.rates.Take(wholeNetwork, 1, time.Now()); wait > 0 {
 		return nil, &registry.Error{Kind: registry.Quota, RetryAfter: wait,
-			Detail: fmt.Sprintf("more records created from this network than the registry's operator allows it: %d an hour", q.PerHour)}
+			Detail: fmt.Sprintf("too many records created from this network: the registry's operator allows %d an hour", q.PerHour)}
 	}
 	return func() { q.rates.Give(wholeNetwork, 1, time.Now()) }, nil
 }

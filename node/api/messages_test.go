@@ -71,7 +71,7 @@ func TestWrongCursorsAreNamed(t *testing.T) {
 		}
 
 		p = f.get(wire.PathEvents+"?after=start", wire.HeaderLastEventID, "999").problem(t, registry.Conflict)
-		if !strings.HasPrefix(p.Detail, wire.HeaderLastEventID) || !strings.Contains(p.Detail, "Leave the header out") {
+		if !strings.HasPrefix(p.Detail, wire.HeaderLastEventID) || !strings.Contains(p.Detail, "remove this header") {
 			t.Errorf("Last-Event-ID beyond the end: got %q, want the header's name and the advice to leave it out", p.Detail)
 		}
 

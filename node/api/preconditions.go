@@ -19,14 +19,14 @@ func evalPreconditions(r *http.Request, etag string) (notModified bool, err erro
 	const strongly, weakly = false, true // how ETags are compared
 	if list := r.Header["If-Match"]; list != nil && !(exists && etagMatches(list, etag, strongly)) {
 		if etag == "" {
-			return false, preconditionFailed("If-Match", "nothing at this address has an ETag. Leave the header out")
+			return false, preconditionFailed("If-Match", "this resource has no ETag. Remove the header")
 		}
-		return false, preconditionFailed("If-Match", "the ETag is "+etag+" now. Read again what has changed, or leave the header out")
+		return false, preconditionFailed("If-Match", "the ETag is now "+etag+". Fetch the resource again, or remove the header")
 	}
 
 	if list := r.Header["If-None-Match"]; list != nil && exists && etagMatches(list, etag, weakly) {
 		if !reads {
-			return false, preconditionFailed("If-None-Match", "the ETag is still "+etag+". Leave the header out, or use GET, which answers 304 then")
+			return false, preconditionFailed("If-None-Match", "the ETag is still "+etag+". Remove the header, or use GET, which returns 304 in this case")
 		}
 		return true, nil
 	}

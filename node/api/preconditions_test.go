@@ -135,9 +135,9 @@ func TestPreconditionFailedNamesHeader(t *testing.T) {
 		tag := f.get(did).Header.Get("Etag")
 
 		for _, c := range []struct{ path, header, value, want string }{
-			{did, "If-Match", `"x"`, "If-Match is not met: the ETag is " + tag + " now"},
+			{did, "If-Match", `"x"`, "If-Match is not met: the ETag is now " + tag},
 			{did, "If-None-Match", tag, "If-None-Match is not met: the ETag is still " + tag},
-			{wire.PathResolve, "If-Match", "*", "If-Match is not met: nothing at this address has an ETag"},
+			{wire.PathResolve, "If-Match", "*", "If-Match is not met: this resource has no ETag"},
 		} {
 			var p wire.Problem
 			decode(t, f.post(c.path, wire.TypeJSON, nil, c.header, c.value).want(t, http.StatusPreconditionFailed).body, &p)

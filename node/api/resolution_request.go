@@ -126,7 +126,7 @@ func (r *resolution) parse(target, query string, body []byte, accept []string) *
 	}
 	if u.path != "" {
 		return refused(wire.DIDNotFound,
-			"the DID URL has the path "+quoted(u.path)+": this method gives paths no meaning")
+			"the DID URL has the path "+quoted(u.path)+": did:dcann does not support paths")
 	}
 
 	if rerr := r.parseOptions(options); rerr != nil {
@@ -156,7 +156,7 @@ func readOptions(didQuery, query string, body []byte) (url.Values, *resolutionEr
 	for name := range options {
 		if !slices.Contains(knownOptions, name) {
 			return options, refused(wire.FeatureNotSupported,
-				"option "+quoted(name)+" is not known here: expected one of "+strings.Join(knownOptions, ", "))
+				"option "+quoted(name)+" is not supported: expected one of "+strings.Join(knownOptions, ", "))
 		}
 	}
 	if err != nil {

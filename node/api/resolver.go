@@ -80,7 +80,7 @@ func NewResolver(config Config, rc ResolverConfig, log *slog.Logger) (*Server, e
 	for _, path := range []string{"/v1/*", wire.PathRecords + ":did/*"} {
 		s.echo.RouteNotFound(path, func(echo.Context) error {
 			return &httpError{problem: wire.BlankProblem(http.StatusNotFound, "a resolver serves only the paths that "+
-				"/openapi.yaml marks with x-dcann-resolver: ask a node for histories, searches and writes")}
+				"/openapi.yaml marks with x-dcann-resolver: use a registry node for histories, searches and writes")}
 		})
 	}
 	return s, nil
@@ -135,7 +135,7 @@ func (p *resolverRecords) checkHealth() (warnings []string, _ error) {
 // readBarrier never waits, and returns empty freshness headers. A resolver takes these headers from each record's proof.
 func (p *resolverRecords) readBarrier(_ context.Context, f freshness) (asOf, error) {
 	if f.minIndex != (wire.Cursor{}) {
-		return asOf{}, invalid("min_index: a resolver has no Raft index to wait for: ask with consistency=linearizable, " +
+		return asOf{}, invalid("min_index: a resolver has no Raft index to wait for: use consistency=linearizable, " +
 			"which bypasses its cache")
 	}
 	return asOf{}, nil

@@ -232,8 +232,8 @@ func TestResolverCacheDropsOutdatedResponses(t *testing.T) {
 		b.askResolver(t, path+"?min_index=3").problem(t, registry.Invalid)
 		b.askResolver(t, wire.RecordPath(registry.NewID("xq", alice.id.Create()))).problem(t, registry.Misdirected)
 		a := rogue.Must(b.resolver.exchange(http.MethodGet, path+wire.SuffixOperations, nil, nil))
-		if !bytes.Contains(a.body, []byte("ask a node")) {
-			t.Errorf("a route that only nodes serve: got %s, want the advice to ask a node", a.body)
+		if !bytes.Contains(a.body, []byte("use a registry node")) {
+			t.Errorf("a route that only nodes serve: got %s, want the advice to use a node", a.body)
 		}
 		if log := b.resolver.log.String(); strings.Contains(log, "did:") {
 			t.Errorf("the log names a record: %s", log)

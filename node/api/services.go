@@ -93,8 +93,8 @@ func missingPart(v *state.View, fragment, detail string) error {
 		case kind != "":
 			return registry.Errorf(kind, "%s: there is no proof from country %s, where its provider is", withheld, country)
 		case s.Withheld == registry.ProviderForeign:
-			return refused(wire.FeatureNotSupported, fmt.Sprintf("%s: its provider is in country %s, for which this server does not "+
-				"answer: ask a resolver that knows both countries", withheld, country))
+			return refused(wire.FeatureNotSupported, fmt.Sprintf("%s: its provider is in country %s, which this server does not "+
+				"cover: use a resolver that covers both countries", withheld, country))
 		}
 		return refused(wire.DIDNotFound, withheld)
 	}

@@ -193,7 +193,7 @@ func (s *sharedState) serveMetrics() echo.HandlerFunc {
 			s.metrics.limited.WithLabelValues("scrapes").Inc()
 			return &registry.Error{Kind: registry.Quota, RetryAfter: wait,
 				Detail: fmt.Sprintf("the metrics were read more than %d times a second from this address: "+
-					"the operator's listener has them without a limit", scrapesPerSecond)}
+					"the operator's listener serves them without a limit", scrapesPerSecond)}
 		}
 		if err := checkPreconditions(c.Request()); err != nil {
 			return err

@@ -27,7 +27,7 @@ func (s statusHandlers) zoneFile(c echo.Context) error {
 
 	f, err := s.config.ZoneFile(r.Context(), c.Param("file"))
 	if errors.Is(err, fs.ErrNotExist) {
-		return registry.Errorf(registry.NotFound, "this node has no such file of the root zone, "+
+		return registry.Errorf(registry.NotFound, "this node has no such root zone file, "+
 			"or is not configured to fetch a root zone")
 	}
 	if err != nil {

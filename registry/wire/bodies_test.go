@@ -133,7 +133,7 @@ func TestBodiesRoundTripAsJSON(t *testing.T) {
 func TestFailedResolutionHasNullDocument(t *testing.T) {
 	t.Parallel()
 	text, err := wire.Encode(wire.Resolution{Metadata: wire.ResolutionMetadata{Error: wire.DIDNotFound.Error("no")}})
-	want := `{"didDocument":null,"didResolutionMetadata":{"error":{"type":"https://www.w3.org/ns/did#NOT_FOUND","title":"Not found","detail":"no"}},"didDocumentMetadata":{}}`
+	want := `{"didDocument":null,"didResolutionMetadata":{"error":{"type":"https://www.w3.org/ns/did#NOT_FOUND","title":"The resource was not found","detail":"no"}},"didDocumentMetadata":{}}`
 	if err != nil || string(text) != want {
 		t.Errorf("encodes as\n%s %v, expected\n%s", text, err, want)
 	}

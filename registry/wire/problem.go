@@ -33,22 +33,22 @@ var kinds = []struct {
 	status int
 	title  string
 }{
-	{registry.Invalid, http.StatusBadRequest, "The request is not of the required form"},
-	{registry.Unauthorised, http.StatusUnauthorized, "The request does not prove who asks"},
-	{registry.Forbidden, http.StatusForbidden, "The signer is not entitled to this"},
+	{registry.Invalid, http.StatusBadRequest, "The request is invalid"},
+	{registry.Unauthorised, http.StatusUnauthorized, "The request is not authenticated"},
+	{registry.Forbidden, http.StatusForbidden, "The signer does not have permission"},
 	{registry.BadSignature, http.StatusForbidden, "The signature is invalid"},
-	{registry.NotFound, http.StatusNotFound, "There is no such thing here"},
-	{registry.Conflict, http.StatusConflict, "What this rests on has changed"},
+	{registry.NotFound, http.StatusNotFound, "The resource was not found"},
+	{registry.Conflict, http.StatusConflict, "The request conflicts with the current state"},
 	{registry.Gone, http.StatusGone, "The record was deactivated or erased"},
 	{registry.TooLarge, http.StatusRequestEntityTooLarge, "The request is too large"},
-	{registry.Misdirected, http.StatusMisdirectedRequest, "Another country answers for this identifier"},
+	{registry.Misdirected, http.StatusMisdirectedRequest, "The identifier belongs to another country's registry"},
 	{registry.Quota, http.StatusTooManyRequests, "Too many requests"},
-	{registry.Unverifiable, http.StatusBadGateway, "An answer could not be proved"},
+	{registry.Unverifiable, http.StatusBadGateway, "The registry's response could not be verified"},
 	{registry.Unavailable, http.StatusServiceUnavailable, "The service is temporarily unavailable"},
 	{registry.Suspended, http.StatusForbidden, "The root zone has suspended this country"},
-	{registry.InTransit, http.StatusConflict, "The passport is between two countries"},
-	{registry.Stale, http.StatusServiceUnavailable, "The country's answer is too old"},
-	{registry.Internal, http.StatusInternalServerError, "The registry failed"},
+	{registry.InTransit, http.StatusConflict, "The passport is moving to another country"},
+	{registry.Stale, http.StatusServiceUnavailable, "The registry's response is too old"},
+	{registry.Internal, http.StatusInternalServerError, "Internal server error"},
 }
 
 // StatusOf returns the HTTP status of an error kind, or 500 for a kind that is not in the table.

@@ -106,15 +106,15 @@ var codes = map[ResolutionCode]struct {
 	kind   registry.Kind // as which clients report it
 	title  string
 }{
-	InvalidDID:                 {http.StatusBadRequest, registry.Invalid, "Not a DID"},
-	InvalidDIDURL:              {http.StatusBadRequest, registry.Invalid, "Not a DID URL that can be dereferenced"},
-	InvalidOptions:             {http.StatusBadRequest, registry.Invalid, "The options are not of the required form"},
-	DIDNotFound:                {http.StatusNotFound, registry.NotFound, "Not found"},
-	RepresentationNotSupported: {http.StatusNotAcceptable, registry.Invalid, "No such representation"},
-	MethodNotSupported:         {http.StatusNotImplemented, registry.Invalid, "Not a method of this registry"},
-	FeatureNotSupported:        {http.StatusNotImplemented, registry.Invalid, "Not a feature of this registry"},
-	InvalidDIDDocument:         {http.StatusInternalServerError, registry.Internal, "The document is not valid"},
-	InternalError:              {http.StatusInternalServerError, registry.Internal, "The registry failed"},
+	InvalidDID:                 {http.StatusBadRequest, registry.Invalid, "The DID is invalid"},
+	InvalidDIDURL:              {http.StatusBadRequest, registry.Invalid, "The DID URL is invalid"},
+	InvalidOptions:             {http.StatusBadRequest, registry.Invalid, "The resolution options are invalid"},
+	DIDNotFound:                {http.StatusNotFound, registry.NotFound, "The resource was not found"},
+	RepresentationNotSupported: {http.StatusNotAcceptable, registry.Invalid, "The requested media type is not supported"},
+	MethodNotSupported:         {http.StatusNotImplemented, registry.Invalid, "The DID method is not supported"},
+	FeatureNotSupported:        {http.StatusNotImplemented, registry.Invalid, "The requested feature is not supported"},
+	InvalidDIDDocument:         {http.StatusInternalServerError, registry.Internal, "The DID document is invalid"},
+	InternalError:              {http.StatusInternalServerError, registry.Internal, "Internal server error"},
 }
 
 // Status returns the HTTP status of a code.
