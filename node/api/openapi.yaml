@@ -2045,6 +2045,12 @@ components:
         after: {$ref: "#/components/schemas/Cursor"}
         minIndex: {$ref: "#/components/schemas/Index"}
         lost: {type: boolean, description: "With 502 from a resolver: the proof is good, but a restore has lost a change that was proved before"}
+        didDocument: {type: "null", description: Only in an error from DID Resolution.}
+        didResolutionMetadata: {$ref: "#/components/schemas/ErrorMetadata", description: Only in an error from DID Resolution.}
+        didDocumentMetadata: {$ref: "#/components/schemas/NoMetadata", description: Only in an error from DID Resolution.}
+        contentStream: {type: "null", description: Only in an error from dereferencing a DID URL.}
+        dereferencingMetadata: {$ref: "#/components/schemas/ErrorMetadata", description: Only in an error from dereferencing a DID URL.}
+        contentMetadata: {$ref: "#/components/schemas/NoMetadata", description: Only in an error from dereferencing a DID URL.}
     Record:
       type: object
       required: [id, kind, status]
