@@ -55,6 +55,7 @@ func TestExplorerOfANodeWithoutAZone(t *testing.T) {
 	}{
 		{"", 200, "Responding"},
 		{"/", 200, "no protection against its operator"},
+		{"/", 200, `<a href="../">Home</a> <a href="../docs/">API reference</a>`},
 		{"/style.css", 200, "--accent"},
 		// An identifier is recognised in capitals, and with quotes and punctuation around it.
 		{"/record?id=" + url.QueryEscape(` "`+strings.ToUpper(string(op.ID))+`".`), 200, "This record has 1 operation."},

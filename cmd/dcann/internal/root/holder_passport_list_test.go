@@ -137,9 +137,9 @@ func testRemovalWarnings(_ *testing.T, h keyHolder) {
 	h.mustRun(h.addStrandArgs("health", "phone")...)
 	h.expectExit(program.ExitOK, "these keys stay listed: grant-1 (grant)",
 		"passport", "rotate", "--key", h.file("safe"), "--rotation", rotation, h.id)
-	h.expectExit(program.ExitOK, "removed: the grants that it has signed stop",
+	h.expectExit(program.ExitOK, "removed: the grants that it signed are no longer valid",
 		"passport", "rotate", "--key", h.file("safe"), "--rotation", h.file("safe"), "--remove", "grant-1", h.id)
-	h.expectExit(program.ExitOK, "WARNING: to be signed: strand health at Vault One ended with it",
+	h.expectExit(program.ExitOK, "WARNING: to be signed: strand health at Vault One deactivated too",
 		h.onNewDevice("passport", "deactivate", "--key", h.file("safe"), h.id)...)
 }
 

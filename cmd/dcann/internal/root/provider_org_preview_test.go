@@ -17,11 +17,11 @@ func TestOrgUpdateWarnsOfDestructiveChangesAtEveryStep(t *testing.T) {
 		p := registerProvider(t)
 		for _, c := range []struct{ file, flags, want string }{
 			{"./a", "--stolen sign-1=1999-01-01T00:00:00Z --sign-key ./new.pem",
-				"key sign-1 declared stolen: this voids all that it has signed since 1999-01-01T00:00:00Z, acceptances too"},
+				"key sign-1 declared stolen: this invalidates everything it has signed since 1999-01-01T00:00:00Z, including acceptances"},
 			{"./b", "--remove sign-1,sign-2", "removed while in use, so it counts as stolen"},
-			{"./c", "--stolen sign-1", "key sign-1 declared stolen: this voids all that it has ever signed"},
+			{"./c", "--stolen sign-1", "key sign-1 declared stolen: this invalidates everything it has ever signed"},
 			{"./d", "--endpoint https://b.example/,https://c.example/", "endpoint https://a.example/ removed"},
-			{"./e", "--name Other", "not active unless this identity is accredited"},
+			{"./e", "--name Other", "not active until the new identity is accredited"},
 		} {
 			// A text after "!" must be absent. The registry refuses the direct update, so that the offline steps can make it.
 			preview := []string{c.want, "WARNING: to be signed", "!retired", "!no longer valid", "!b.example/ removed"}

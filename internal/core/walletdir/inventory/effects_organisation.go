@@ -46,12 +46,12 @@ func hasRetirement(r *registry.Record, k registry.Key) bool {
 
 // voided says what an organisation loses with a key that was stolen at a Unix time, or at an unknown time (0).
 func voided(r *registry.Record, since int64) string {
-	text := "this voids all that it has ever signed"
+	text := "this invalidates everything it has ever signed"
 	if since > 0 {
-		text = "this voids all that it has signed since " + stamp(time.Unix(since, 0))
+		text = "this invalidates everything it has signed since " + stamp(time.Unix(since, 0))
 	}
 	if r.HasRole(registry.RoleProvider) {
-		text += ", acceptances too, whose strands lead nowhere until another key accepts them"
+		text += ", including acceptances, so those strands have no endpoint until another key accepts them"
 	}
 	return text
 }
@@ -77,8 +77,8 @@ func (e *Effects) organisation(before, after *registry.Record) {
 	member("domain", func(r *registry.Record) string { return r.Domain })
 	member("LEI", func(r *registry.Record) string { return r.LEI })
 	if before.Kind != "" && !before.SameIdentity(after) {
-		e.add(true, "identity changed: the organisation is not active unless this identity is accredited; until then, "+
-			"grants to it pause, and the strands in its vault show no endpoints")
+		e.add(true, "identity changed: the organisation is not active until the new identity is accredited; meanwhile, "+
+			"grants to it are paused, and the strands in its vault show no endpoints")
 	}
 
 	member("endpoints", func(r *registry.Record) string {
@@ -89,7 +89,7 @@ func (e *Effects) organisation(before, after *registry.Record) {
 		return joined(urls)
 	})
 	for _, at := range without(before.Endpoints, after.Endpoints) {
-		e.add(true, "endpoint %s removed: no strand leads there any more", endpointText(at))
+		e.add(true, "endpoint %s removed: strands no longer resolve to it", endpointText(at))
 	}
 
 	for _, u := range before.Uses {
