@@ -37,16 +37,16 @@ const unknownProduct grant.Reason = "unknown-product"
 
 // messages has words for the reasons that a customer meets most often.
 var messages = map[grant.Reason]string{
-	company.OfferEnded:     "That offer has ended, so we read nothing. You can take your permission back.",
-	company.Denied:         "You said no, and that is fine. We have read nothing.",
+	company.OfferEnded:     "That offer has ended, so we haven't read any of your data. You can stop sharing in your wallet.",
+	company.Denied:         "You declined our request, so we haven't read any of your data.",
 	company.WrongAnswer:    "This browser is not connected to a passport.",
-	grant.Revoked:          "You have taken your permission back. We can no longer see your purchases.",
-	grant.Expired:          "Your permission has run out. We can no longer see your purchases.",
-	grant.EpochChanged:     "This shop has a new owner, and your permission does not pass to a buyer.",
-	grant.LinkExpired:      "The confirmation of your number has run out. Please get a new one in your wallet.",
-	grant.AttestorInactive: "Who has confirmed your number is no longer accredited.",
-	grant.FalseLink:        "The confirmation of your number is not genuine.",
-	unknownProduct:         "We do not sell that.",
+	grant.Revoked:          "You have stopped sharing. We can no longer see your purchases.",
+	grant.Expired:          "Your permission has expired. We can no longer see your purchases.",
+	grant.EpochChanged:     "This shop has a new owner, so your earlier permission no longer applies.",
+	grant.LinkExpired:      "Your mobile number confirmation has expired. Please get a new one in your wallet.",
+	grant.AttestorInactive: "The organisation that confirmed your number is no longer accredited.",
+	grant.FalseLink:        "Your mobile number confirmation is not valid.",
+	unknownProduct:         "We don't sell that product.",
 }
 
 // Status returns the page's HTTP status.
@@ -93,12 +93,12 @@ func viewOf(p Page) view {
 	v := view{Page: p, Name: Name, Products: products}
 	v.Retry = p.Status() == http.StatusServiceUnavailable
 	if v.Retry {
-		v.Message = "We cannot reach your vault or the registry just now. Please try again in a moment."
+		v.Message = "We can't reach your vault or the registry right now. Please try again in a moment."
 	} else if p.Err != nil {
-		v.Message = cmp.Or(messages[grant.ReasonOf(p.Err)], "Your vault does not let us in any more.")
+		v.Message = cmp.Or(messages[grant.ReasonOf(p.Err)], "We no longer have access to your vault.")
 	}
 	if p.Accepted != nil {
-		v.Message = "Thank you. Our offer is accepted, and brings " + p.Accepted.Consideration.String() + "."
+		v.Message = "Thank you for accepting our offer. You will receive " + p.Accepted.Consideration.String() + "."
 	}
 
 	sums := map[string]float64{}

@@ -71,14 +71,14 @@ func TestShopReadsAndAppendsPurchases(t *testing.T) {
 	}
 
 	// A grant of records covers the last year.
-	connect("/ask-records", "€20.00, most of it on &lt;b&gt;Tea", "2 purchases since 20", "not in the sum: 1.")
+	connect("/ask-records", "€20.00, mostly on &lt;b&gt;Tea", "2 purchases since 20", "leaves out 1 not paid in euros.")
 	visit("POST", "/buy")
-	visit("GET", "/", "€31.00", "3 purchases since", "Signed by us: 1.")
+	visit("GET", "/", "€31.00", "3 purchases since", ", including 1 from this shop.")
 
 	// A grant of files also covers the old purchase: 20 + 20 + 11. The fixture's file a.txt cannot be read as purchases.
-	connect("/ask", "€51.00", "4 purchases.", "as purchases: 1.")
+	connect("/ask", "€51.00", "4 purchases, including 1 from", "We skipped 1 file ")
 	visit("POST", "/buy")
-	visit("GET", "/", "€62.00", "4 purchases.")
+	visit("GET", "/", "€62.00", "4 purchases, including 1 from")
 }
 
 func TestSinceCoversTwelveMonths(t *testing.T) {

@@ -2,6 +2,7 @@ package shop
 
 import (
 	"errors"
+	"html"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -40,7 +41,7 @@ func TestShopRefusesAnotherBrowsersAnswer(t *testing.T) {
 			request.AddCookie(&http.Cookie{Name: cookieName, Value: cookie})
 		}
 		site.ServeHTTP(answer, request)
-		if answer.Code != http.StatusForbidden || !strings.Contains(answer.Body.String(), messages[want]) {
+		if answer.Code != http.StatusForbidden || !strings.Contains(answer.Body.String(), html.EscapeString(messages[want])) {
 			t.Errorf("cookie %q: got %d %s, want 403 %s", cookie, answer.Code, answer.Body, want)
 		}
 	}
@@ -59,7 +60,7 @@ func TestPageSumsPurchasesAndEscapesHTML(t *testing.T) {
 	})
 
 	page := answer.Body.String()
-	for _, want := range []string{"€42.50, most of it on shoes", "&lt;script&gt;tea", "&lt;i&gt;Vault", "as purchases: 1."} {
+	for _, want := range []string{"€42.50, mostly on shoes", "&lt;script&gt;tea", "&lt;i&gt;Vault", "We skipped 1 file that"} {
 		if !strings.Contains(page, want) {
 			t.Errorf("the page lacks %q:\n%s", want, page)
 		}

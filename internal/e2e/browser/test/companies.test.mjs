@@ -80,7 +80,7 @@ test('a company has one row; a narrower yes ends the first; she is told what rem
   await followLink(phone, 'Connect your passport')
   await unlockWallet(phone)
   await press(phone, msg('request.yes'))
-  await followLink(phone, 'See or end what we may do')
+  await followLink(phone, 'Manage our access')
   await unlockWallet(phone)
   await waitForScreen(phone, 'Corner Shop')
   await waitForText(phone, msg('permissions.open', { count: 3 })) // narrowerGrant, appendGrant, and the grant from the shop's own site
@@ -172,7 +172,7 @@ test('a company has one row; a narrower yes ends the first; she is told what rem
 
   // 8. The shop's site, which was connected in step 2, notices that its grant was revoked in step 4.
   await phone.page.goto(testbed.shop.url)
-  await phone.page.getByText('You have taken your permission back').waitFor()
+  await phone.page.getByText('You have stopped sharing').waitFor()
 })
 
 test('a vault that cannot sign ends the grant, and only the receipt is missing', async () => {

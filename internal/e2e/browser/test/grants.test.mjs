@@ -71,7 +71,7 @@ test('she says no, then yes; the shop reads; she sees it, renews and revokes; th
   assert.deepEqual(buttonStyles[0], buttonStyles[1], 'no and yes look alike')
 
   await pressByKeyboard(phone, msg('request.no'))
-  await phone.page.getByText('You said no').waitFor()
+  await phone.page.getByText('You declined our request').waitFor()
 
   // She approves the second for seven days, and buys something.
   await connect(phone)
@@ -138,7 +138,7 @@ test('she says no, then yes; the shop reads; she sees it, renews and revokes; th
 
   await checkScreen(phone.page, 'permission-revoked')
   await phone.page.goto(shopURL)
-  await phone.page.getByText('You have taken your permission back').waitFor()
+  await phone.page.getByText('You have stopped sharing').waitFor()
 })
 
 test('a newcomer comes from the shop, gets a passport, and says yes with a new folder', async () => {

@@ -230,7 +230,7 @@ test('she imports an export, sees her chart, and the shop gets the last year and
   await press(phone, msg('request.yes'))
 
   const grant = new URL((await shopRequest).url()).searchParams.get('grant')
-  await phone.page.getByText(`We have read 10 purchases since ${month(11)}.`).waitFor()
+  await phone.page.getByText(`We found 10 purchases since ${month(11)}.`).waitFor()
   assert.deepEqual(await purchasesUnder(grant), coffees(11, 2))
 
   // The shop gets neither an older month, nor another file, nor the import's list of ids.

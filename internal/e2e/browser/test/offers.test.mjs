@@ -178,7 +178,7 @@ test('she finds offers by a wish and a tag, tells nobody before her yes, and see
   await checkScreen(phone.page, 'offer-accepted')
   await press(phone, msg('offers.tell', { company: 'Corner Shop' }))
 
-  const welcome = phone.page.getByText('Our offer is accepted, and brings 0.50 EUR for each access')
+  const welcome = phone.page.getByText('You will receive 0.50 EUR for each access')
   await welcome.waitFor()
 
   // What the holder has taken back, she can accept anew.

@@ -24,19 +24,19 @@ test('the shop shows her purchases as text, adds one, and says so when she has s
   const payload = link.split('.').at(-2)
   const request = JSON.parse(Buffer.from(payload, 'base64url'))
   await page.goto(`${request.redirect_uri}?state=${request.state}&error=access_denied`)
-  await page.getByText('You said no').waitFor()
+  await page.getByText('You declined our request').waitFor()
 
   // She approves a second request, and buys something.
   await page.goto(await asCustomer(['grant', 'approve', '--yes', await newRequestLink()]))
   await page.getByText('<img src=x onerror=alert(1)>').waitFor()
   await page.getByRole('button', { name: 'Buy Coffee beans' }).click()
-  await page.getByText('You have spent €54.50, most of it on Shoes').waitFor()
+  await page.getByText('You have spent €54.50, mostly on Shoes').waitFor()
   await checkScreen(page, 'shop-purchases')
   assert.equal(JSON.parse(await asCustomer('vault ls purchases -o json')).length, 2)
 
   await asCustomer(`grant revoke ${testbed.shop.id}`)
   await page.reload()
-  await page.getByText('You have taken your permission back').waitFor()
+  await page.getByText('You have stopped sharing').waitFor()
   assert.doesNotMatch(await page.locator('main').innerText(), /Shoes/)
   await checkScreen(page, 'shop-revoked')
 })

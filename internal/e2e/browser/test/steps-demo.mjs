@@ -24,7 +24,7 @@ export async function followDemo(see, flags = []) {
     await assertPickerVisibleOnLaptop(page)
     await press(phone, msg('first.yes'))
 
-    await page.getByText('has no purchases of yours yet').waitFor()
+    await page.getByText('has no purchases yet').waitFor()
     await page.getByText('import the sample orders').waitFor()
     const cases = [
       { product: 'Coffee beans', sum: '14.50' },
@@ -52,7 +52,7 @@ export async function followDemo(see, flags = []) {
     await see(page, 'demo-revoked')
 
     await page.goto(links.shop)
-    await page.getByText('You have taken your permission back').waitFor()
+    await page.getByText('You have stopped sharing').waitFor()
 
     await page.goto(links.explorer)
     await page.getByText('Registry-xy').first().waitFor()

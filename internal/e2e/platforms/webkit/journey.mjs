@@ -58,7 +58,7 @@ async function revoke(browser) {
   await browser.says(msg('status.revoked'))
 
   await browser.goto(DEMO_SHOP)
-  await browser.says('You have taken your permission back')
+  await browser.says('You have stopped sharing')
 }
 
 // WebKitGTK's own cryptography refuses about one Ed25519 key in 200. Only after such a refusal does the journey begin again.
