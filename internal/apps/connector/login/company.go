@@ -13,7 +13,10 @@ import (
 const identityTimeout = 2 * time.Second
 
 // identity is what the pages show of the company. It comes from the verified record, and never from a request.
-type identity struct{ Name, Domain string }
+type identity struct {
+	Name   string
+	Domain string // empty if the company has no home page to link to
+}
 
 // URL returns the home page of the registered domain.
 func (i identity) URL() string {
@@ -38,5 +41,10 @@ func (p *Provider) refreshIdentity(ctx context.Context) {
 		p.identity.Store(nil)
 		return
 	}
-	p.identity.Store(&identity{Name: self.Record.Name, Domain: self.Record.Domain})
+
+	shown := &identity{Name: self.Record.Name, Domain: self.Record.Domain}
+	if shown.URL() == p.config.Issuer+"/" { // the connector has the whole domain, and serves no home page
+		shown.Domain = ""
+	}
+	p.identity.Store(shown)
 }

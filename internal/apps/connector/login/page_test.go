@@ -70,6 +70,21 @@ func TestErrorPageLinksOnlyToTheRegisteredDomain(t *testing.T) {
 	}
 }
 
+// A connector answers 404 at its own root, so a link there would be a dead end.
+func TestErrorPageDoesNotLinkToTheConnectorItself(t *testing.T) {
+	s := newFixture(t)
+	for issuer, wantLink := range map[string]bool{"https://shop.example": false, "https://id.shop.example": true} {
+		s.config.Issuer = issuer
+		s.restart()
+
+		page := s.browser().send(issuer+"/answer?state=x", nil)
+		s.expectResponse(page, 400, "<bdi>Shop</bdi>")
+		if got := linkTarget.MatchString(page.body); got != wantLink {
+			t.Errorf("issuer %s: the page has a link: got %v, want %v\n%s", issuer, got, wantLink, page.body)
+		}
+	}
+}
+
 func TestErrorPageOmitsASuspendedCompany(t *testing.T) {
 	s := newFixture(t)
 	const expired = issuer + "/answer?state=x"
