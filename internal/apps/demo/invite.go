@@ -90,33 +90,42 @@ func (h *handover) invite(file string) error {
 	}
 
 	explorer := "http://" + localhost(h.sh.vars["explorer"]) + "/explorer/"
-	text := fmt.Sprintf(closing, h.sh.vars["orders"], quoted(file),
-		h.sh.vars["site"]+"/", h.servers.walletURL(), explorer, h.sh.vars["registry"]+"/")
+	node := h.sh.vars["registry"] + "/"
+
+	text := closingHead
 	if alice := h.sh.vars["alice"]; alice != "" { // without the story, there is no Alice
 		text += fmt.Sprintf(closingLookup, explorer, alice, h.sh.vars["resolver"], alice)
 	}
+	text += fmt.Sprintf(closingRegistry, explorer, node+"docs/", node)
+	text += fmt.Sprintf(closingApps, h.sh.vars["site"]+"/", h.servers.walletURL(), h.sh.vars["orders"], quoted(file))
 	fmt.Fprint(h.sh.out, text)
 	return nil
 }
 
-// The demo ends with what to open. The README shows the lookup with its response.
+// The demo ends with what to open: first the registry, then the applications. The README shows the lookup with its response.
 const (
-	closing = `
+	closingHead = `
 The demo keeps running until you press Ctrl-C.
+`
+	closingLookup = `
+Start here: look up Alice's passport in your browser, or from another terminal.
+   %srecord?id=%s
+   curl -s %s/v1/records/%s
+`
+	closingRegistry = `
+Explore the registry:
+   explorer  %-34s browse countries and accredited organisations
+   API       %-34s read the reference, and try its requests
+   node      %-34s see a registry node's health
+`
+	closingApps = `
+Try the applications built on it:
+   shop      %-34s create a passport and share your purchases (needs a passkey)
+   wallet    %-34s import your data, and see who has accessed it
+
 Sample orders to import into the wallet: %s
 For a terminal (docs/apps/holders.md): . %s
    Then check the Raft nodes with: dcann health "$nodes"
    That file also has the connector's settings and secrets, for your own application (docs/apps/companies.md).
-
-Open in your browser:
-   shop      %-34s start here: create a passport and share your purchases
-   wallet    %-34s import your data, and see who has accessed it
-   explorer  %-34s browse countries and accredited organisations
-   node      %-34s see a registry node's health, and try its API
-`
-	closingLookup = `
-Look up Alice's passport in the explorer, or from another terminal:
-   %srecord?id=%s
-   curl -s %s/v1/records/%s
 `
 )

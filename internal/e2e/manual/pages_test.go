@@ -102,8 +102,8 @@ func TestTrialPage(t *testing.T) {
 	typePage(t, bash, "```sh\ncd \"$(mktemp -d)\"\n"+strings.Join(lines, "")+"```\n\n```text\n{\"shoes\":38}\n```\n")
 }
 
-// TestReadmeLookup follows the demo's last lines. The links must show a node's home page and Alice's passport, and the curl
-// command and its response must match the README. No secret may be printed.
+// TestReadmeLookup follows the demo's last lines. The first link must show Alice's passport, and others a node's home page
+// and API reference. The curl command and its response must match the README. No secret may be printed.
 func TestReadmeLookup(t *testing.T) {
 	t.Parallel()
 	shown := regexp.MustCompile("(?ms)^```text\n(\\$ curl .*?)^```$").FindStringSubmatch(e2e.ReadFile(t, "README.md"))
@@ -115,17 +115,21 @@ func TestReadmeLookup(t *testing.T) {
 touch printed
 dcann demo --data demo --http 127.0.0.1:0 >> printed &
 until grep -q /v1/records/ printed; do kill -0 $!; sleep 0.2; done
-tail -n 8 printed | head -n 1 | grep -q '^   shop .* start here'
+sed -n '/keeps running/,$p' printed | grep http > links
+grep -q "^Start here: look up Alice's passport" printed
+grep -q '^   shop .*needs a passkey' printed
 test "$(grep -ciE '(start|begin) here' printed)" = 1
 . demo/env
 test "$(grep -cF -e "$CONNECTOR_SECRET" -e "$CONNECTOR_WEBHOOK_SECRET" printed)" = 0
 grep -qF "$orders" printed
 curl -sf $(awk '/^   node +http/ { print $2 }' printed) > home.html
 grep -q 'DCANN registry for XZ' home.html
-curl -sf $(tail -n 2 printed | head -n 1) > explorer.html
+curl -sf $(awk '/^   API +http/ { print $2 }' printed) > reference.html
+grep -q 'API reference' reference.html
+curl -sf $(head -n 1 links) > explorer.html
 grep -q "$alice" explorer.html
 grep -q 'Vault Two' explorer.html
-lookup=$(tail -n 1 printed)
+lookup=$(sed -n 2p links)
 echo '$' $lookup
 $lookup
 echo

@@ -27,8 +27,8 @@ still succeeds with a proof. Alice approves the shop's request, and the shop rea
 from a vault abroad. The shop is denied her health data, and loses access after a revocation and
 after it is sold. Alice moves to another vault, and sees who read what.
 
-The servers then run until you interrupt them, so that you can be a holder yourself. The demo prints
-links to the shop, the wallet, the explorer and a node's home page. The file env in the demo's
+The servers then run until you interrupt them. The demo prints links to Alice's passport, the
+explorer, the API reference, a node's home page, the shop and the wallet. The file env in the demo's
 directory has shell settings, a connector's issuer and secrets for your own web application at
 --app, and a customer's grant to the shop for your tests. env.json has the same for programs.
 
