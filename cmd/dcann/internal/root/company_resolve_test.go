@@ -21,6 +21,30 @@ func resolveList(t *testing.T, url, list string, flags ...string) (code int, std
 	return code, out.String(), log.String()
 }
 
+// TestResolveAcceptsKid checks that the kid of a grant, DID#KEY, gives the same result as the identifier.
+func TestResolveAcceptsKid(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		address, _ := devNode(t)
+		p := newPerson(t, address, "alice.pem")
+		id := p.mustRun("passport", "create", "--rotation", p.file("alice.pem"))
+		p.mustRun("prove", id) // waits until the log has the passport
+		trust := p.writeFile("trust.txt", p.mustRun("trust")+"\n")
+
+		for _, rest := range [][]string{nil, {id}, {"--trust", trust}, {"--trust", trust, "--document"}} {
+			want := p.mustRun(append([]string{"resolve", id}, rest...)...)
+			if got := p.mustRun(append([]string{"resolve", id + "#grant-1"}, rest...)...); got != want {
+				t.Errorf("with %q: got\n%s\nwant\n%s", rest, got, want)
+			}
+		}
+
+		// The name of a list may have a # too.
+		list := p.writeFile("customers#2.txt", id+"\n")
+		if got := p.mustRun("resolve", list); !strings.Contains(got, id) {
+			t.Errorf("got %q, want the record of %s", got, id)
+		}
+	})
+}
+
 // TestResolveListContinuesAfterInvalidLines checks that every line of a long list gets its own numbered answer, whatever the
 // other lines are.
 func TestResolveListContinuesAfterInvalidLines(t *testing.T) {

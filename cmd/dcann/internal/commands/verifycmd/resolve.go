@@ -67,6 +67,9 @@ func NewResolveCommand(s *program.Session) *cobra.Command {
 input order; -o json prints one per line, with its input line number. If an identifier fails, its
 line gives the reason, and the others continue.
 
+An argument may also be the kid in a grant's header, DID#KEY. The command then prints the whole
+record of DID, where you can check that KEY is listed and not retired.
+
 ` + lists.Help + `
 
 -o csv prints the input rows with extra columns for status, endpoints and grant keys. Cells that a
@@ -93,6 +96,7 @@ The exit code is 0 if all identifiers were found, 1 if some were not, and 3 if a
 more.`,
 		Example: `  dcann resolve did:dcann:xz:b…
   dcann resolve --trust trust.txt did:dcann:xz:b…
+  dcann resolve 'did:dcann:xz:b…#grant-1'      the passport that a grant's kid names
   dcann resolve --document did:dcann:xz:b…     the W3C DID Resolution result
   dcann resolve - < identifiers.txt
   dcann resolve customers.csv -o csv --out resolved.csv`,
@@ -100,7 +104,9 @@ more.`,
 		Annotations: map[string]string{cli.PrintsCSV: "yes", program.OnlyReads: "yes"},
 	}
 	c.RunE = func(c *cobra.Command, args []string) error {
-		opts.args = args
+		for _, arg := range args {
+			opts.args = append(opts.args, withoutKeyID(arg))
+		}
 		return runResolve(c.Context(), opts)
 	}
 	c.Flags().BoolVar(&opts.document, "document", false, "print the DID document with its metadata")
@@ -109,6 +115,16 @@ more.`,
 	opts.Add(c.Flags())
 	opts.addTrust(s, c.Flags())
 	return c
+}
+
+// withoutKeyID turns the kid of a JWS, <identifier>#<key ID>, into the identifier. It returns any other argument unchanged.
+func withoutKeyID(arg string) string {
+	did, _, _ := strings.Cut(arg, "#")
+	id, err := input.ID(did)
+	if err != nil || did == arg {
+		return arg
+	}
+	return string(id)
 }
 
 func runResolve(ctx context.Context, opts *resolveOptions) error {
