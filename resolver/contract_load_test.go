@@ -2,10 +2,12 @@ package resolver_test
 
 import (
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
 	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/resolver"
 )
 
@@ -169,6 +171,53 @@ func hungRegistry(r *run) {
 	r.Logf("%d of %d callers have waited over 1.5 s", slow, len(calls))
 	if len(calls) == 0 || 100*slow > 5*len(calls) {
 		r.Error("want a confirmed outage, in which at most 5% of the callers wait that long")
+	}
+	r.wantRecovery(end)
+}
+
+func longRetryAfter(r *run) {
+	r.topology = pick(r.random, threeURLs, threeURLs, r.topology)
+	r.refuseBriefly(pick(r.random, 15, 45, 600, 86400))
+}
+
+// A server starts the breaker's probe in the background, so no caller ends its wait. In the Go package, the caller has no deadline.
+func TestLongRetryAfterEndsWithTheRefusals(t *testing.T) {
+	t.Parallel()
+	resolver.PrepareCoders()
+	for _, front := range []frontEnd{httpServer, goPackage} {
+		t.Run(string(front), func(t *testing.T) {
+			testkit.Virtual(t, func(t *testing.T) {
+				r := newRun(t, 1)
+				r.setup = setup{seed: 1, frontEnd: front, topology: threeURLs, workload: steady, roundTrip: 2 * time.Millisecond, http2: true}
+				r.refuseBriefly(600)
+				r.finish()
+			})
+		})
+	}
+}
+
+// refuseBriefly lets a proxy refuse all requests for a while, and ask for a pause of so many seconds. The callers' results have
+// expired, so a server can serve them as stale.
+func (r *run) refuseBriefly(retryAfter int) {
+	const lasts = 20 * time.Second
+	r.start()
+	cached := r.take(10)
+	r.lookUpWithRetries(cached, time.Minute)
+	time.Sleep(resolver.DefaultRefresh)
+
+	end := time.Now().Add(lasts)
+	r.network.add(fault{kind: rateLimit, servers: "xz", from: time.Now(), until: end, share: 1, retryAfter: retryAfter})
+
+	var callers sync.WaitGroup
+	defer callers.Wait()
+	for i := 0; time.Now().Before(end); i++ {
+		id := cached[i%len(cached)]
+		callers.Go(func() {
+			if c := r.lookUpWithRetries([]registry.ID{id}, 0); c.took > time.Minute {
+				r.Errorf("the Retry-After of %d s has held a caller: %s", retryAfter, c)
+			}
+		})
+		time.Sleep(time.Second)
 	}
 	r.wantRecovery(end)
 }

@@ -25,7 +25,7 @@ func TestContract(t *testing.T) {
 	checkContract(t, 1, scenarioCount)
 }
 
-const scenarioCount = 15
+const scenarioCount = 16
 
 // checkContract runs consecutive seeds. Any scenarioCount of them have each scenario.
 func checkContract(t *testing.T, first, seeds uint64) {
@@ -49,6 +49,7 @@ func checkContract(t *testing.T, first, seeds uint64) {
 		{"rate limit", halfQuota},
 		{"list through rate limit", listThroughRateLimit},
 		{"hung registry", hungRegistry},
+		{"long Retry-After", longRetryAfter},
 	}
 
 	resolver.PrepareCoders()

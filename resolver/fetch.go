@@ -187,13 +187,17 @@ func (f *fetcher) ask(ctx context.Context, country registry.Country, home Regist
 	var attempts atomic.Int64
 
 	winner := t.Try(ctx, home.Nodes, first, func(try context.Context, i int) transport.Outcome {
+		// The timeout includes the wait for a rate limit. A fetch may have no caller to end it, and a Retry-After can be a day.
+		attempt, cancel := context.WithTimeout(try, f.options.Timeout)
+		defer cancel()
+
 		node := t.Node(home.Nodes[i])
-		if attempts.Add(1) > 1 && !node.MayFollow(try, t.Node(home.Nodes[first])) {
+		if attempts.Add(1) > 1 && !node.MayFollow(attempt, t.Node(home.Nodes[first])) {
 			return transport.Failed
 		}
 
 		l := f.newLookup(country, home, home.Nodes[i])
-		err := l.askNode(try, q)
+		err := l.askNode(attempt, q)
 		if err == nil {
 			found[i] = &l.found
 			return transport.Succeeded
@@ -244,9 +248,6 @@ func (f *fetcher) useNextNode(ctx context.Context, trust Trust, country registry
 // askNode runs q against one node. If the node lags (errBehind), askNode retries twice with linearizable reads,
 // which make the node catch up.
 func (l *lookup) askNode(ctx context.Context, q nodeRequest) (err error) {
-	ctx, cancel := context.WithTimeout(ctx, l.options.Timeout)
-	defer cancel()
-
 	for _, how := range []wire.Consistency{"", wire.Linearizable, wire.Linearizable} {
 		if err := l.reset(how); err != nil {
 			return err

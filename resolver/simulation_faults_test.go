@@ -45,6 +45,7 @@ type fault struct {
 	from, until time.Time
 	share       float64 // of the requests; 1 also affects new connections
 	nth         int     // if not 0, only this request is affected
+	retryAfter  int     // of a 429, in seconds; the default is 1
 
 	seen   int
 	struck string // the first request that it has affected
@@ -102,7 +103,7 @@ func (f fault) deliver(w http.ResponseWriter, r *http.Request, healthy *httptest
 	case reset, switchedOff:
 		panic(http.ErrAbortHandler)
 	case rateLimit:
-		w.Header().Set("Retry-After", "1")
+		w.Header().Set("Retry-After", fmt.Sprint(cmp.Or(f.retryAfter, 1)))
 		rogue.Refuse(w, registry.Quota)
 	case badGateway:
 		http.Error(w, "no upstream", http.StatusBadGateway)

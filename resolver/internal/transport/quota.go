@@ -115,7 +115,7 @@ func (c *Country) leastLimited(urls []string, preferred int) int {
 }
 
 // MayFollow reports whether a fetch that began at first may make a further attempt at n. If both are rate-limited, that is a retry, and
-// waits like one.
+// waits like one. Only the deadline of ctx bounds that wait.
 func (n *Node) MayFollow(ctx context.Context, first *Node) bool {
 	if !hasRetryBudget(ctx) || !first.IsRateLimited() || !n.IsRateLimited() {
 		return true
