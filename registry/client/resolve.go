@@ -25,16 +25,13 @@ import (
 //
 // It also asks again for identifiers whose country the resolver cannot reach (status 503), or whose provider's country.
 // There, Options.Retry counts once for each country and outage, across calls, and the last try may come up to a quarter of that time,
-// plus 2 s, later. If ctx has a deadline, these retries take at most half of the time that is left at the call. Resolve then
-// delivers those identifiers with their last answers. After a cancellation, it delivers none that were waiting.
+// plus 2 s, later. If ctx has a deadline, the retries of an outage take at most half of the time that is left when Resolve meets it,
+// and less if other countries have stayed down. Resolve then delivers those identifiers with their last answers. After a
+// cancellation, it delivers none that were waiting.
 func (c *Client) Resolve(ctx context.Context, ids []registry.ID, each func(wire.ResolveLine) error) error {
-	var outageDeadline time.Time
-	if deadline, ok := ctx.Deadline(); ok {
-		outageDeadline = time.Now().Add(time.Until(deadline) / 2)
-	}
-
+	down := outageDeadlines{}
 	for some := range slices.Chunk(ids, wire.MaxResolve) {
-		b := &resolveBatch{client: c, ids: some, each: each, began: time.Now(), outageDeadline: outageDeadline,
+		b := &resolveBatch{client: c, ids: some, each: each, began: time.Now(), down: down,
 			held: map[int]heldLine{}, unreachable: map[registry.ID]bool{}}
 		err := b.run(ctx)
 		if s, ok := err.(stopped); ok {
@@ -61,8 +58,8 @@ type resolveBatch struct {
 	heldBytes int
 	began     time.Time
 
-	unreachable    map[registry.ID]bool // providers whose outage is being retried
-	outageDeadline time.Time            // when the retries of outages end; zero if the caller has no deadline
+	unreachable map[registry.ID]bool // providers whose outage is being retried
+	down        outageDeadlines      // shared by all requests of the call
 }
 
 // heldLine is an answer that waits for its turn.
@@ -70,9 +67,10 @@ type heldLine struct {
 	wire.ResolveLine
 	size int
 
-	retried  bool        // it also waits for a better answer
-	inOutage bool        // this answer or an earlier one for the identifier has met an outage
-	awaits   registry.ID // the unreachable provider for which a record is retried
+	retried    bool             // it also waits for a better answer
+	outage     registry.Country // whose outage this answer or an earlier one for the identifier has met
+	retryUntil time.Time        // when the retries of that outage end; zero without an outage, or if the caller has no deadline
+	awaits     registry.ID      // the unreachable provider for which a record is retried
 
 	// These are of the latest response, which may be a refusal that has not replaced the record.
 	lastStatus int
@@ -112,8 +110,8 @@ func (b *resolveBatch) askUntilFinal(ctx context.Context) error {
 			return err
 		}
 
-		if ctx.Err() == nil && b.isTooLate(max(pause, b.pendingRefusal().RetryAfter)) {
-			b.endOutageRetries()
+		if ctx.Err() == nil {
+			b.endOutageRetries(max(pause, b.pendingRefusal().RetryAfter))
 			if err := b.deliver(ctx, false); err != nil {
 				return err
 			}
@@ -129,12 +127,13 @@ func (b *resolveBatch) askUntilFinal(ctx context.Context) error {
 	}
 }
 
-// askOnce gets one response for the unanswered identifiers. If it retries an outage, it gives up at outageDeadline, without an error.
+// askOnce gets one response for the unanswered identifiers. If it retries outages, it gives up when their time is over, without
+// an error.
 func (b *resolveBatch) askOnce(ctx context.Context) error {
 	request := ctx
-	if !b.outageDeadline.IsZero() && b.retriesOutage() {
+	if deadline := b.beginOutageRetry(); !deadline.IsZero() {
 		var cancel context.CancelFunc
-		request, cancel = context.WithDeadline(ctx, b.outageDeadline)
+		request, cancel = context.WithDeadline(ctx, deadline)
 		defer cancel()
 	}
 
@@ -144,30 +143,6 @@ func (b *resolveBatch) askOnce(ctx context.Context) error {
 		return nil
 	}
 	return err
-}
-
-// isTooLate reports whether a retry of an outage after this wait would leave the caller too little time.
-func (b *resolveBatch) isTooLate(wait time.Duration) bool {
-	return !b.outageDeadline.IsZero() && wait >= time.Until(b.outageDeadline)
-}
-
-func (b *resolveBatch) retriesOutage() bool {
-	for _, line := range b.held {
-		if line.retried && line.inOutage {
-			return true
-		}
-	}
-	return false
-}
-
-// endOutageRetries makes the answers final that wait for the end of an outage.
-func (b *resolveBatch) endOutageRetries() {
-	for index, line := range b.held {
-		if line.inOutage {
-			line.retried = false
-			b.held[index] = line
-		}
-	}
 }
 
 // classify decides whether a line is retried, which it is if its failure may end within the retry time. It also tracks the outages
@@ -182,14 +157,15 @@ func (b *resolveBatch) classify(line wire.ResolveLine, size int) heldLine {
 	switch {
 	case line.Status == http.StatusOK && line.Record != nil:
 		held.awaits = c.awaitedProvider(line.Record)
-		held.inOutage = held.awaits != ""
-		held.retried = held.inOutage
+		if held.awaits != "" {
+			held.outage = held.awaits.Country()
+			held.retried = true
+		}
 	case line.Status == http.StatusTooManyRequests:
 		held.retried = time.Since(b.began)+held.retryAfter <= c.options.Retry
 	case line.Status == http.StatusServiceUnavailable:
-		country := failedCountry(line)
-		held.inOutage = true
-		held.retried = country != "" && c.outages.Failed(string(country), line.ID, held.retryAfter)
+		held.outage = failedCountry(line)
+		held.retried = held.outage != "" && c.outages.Failed(string(held.outage), line.ID, held.retryAfter)
 	}
 	return held
 }
@@ -312,8 +288,16 @@ func (b *resolveBatch) receive(ctx context.Context, index int, line heldLine) er
 		line.awaits = before.awaits
 	}
 
-	line.inOutage = line.inOutage || before.inOutage
-	if line.inOutage && b.isTooLate(line.retryAfter) {
+	if before.outage != "" && !isTemporary && !lacksProvider(line.Record) {
+		delete(b.down, before.outage)
+	}
+
+	line.outage = cmp.Or(line.outage, before.outage)
+	line.retryUntil = before.retryUntil
+	if line.outage != "" && line.retryUntil.IsZero() {
+		line.retryUntil = b.down.deadline(ctx, line.outage)
+	}
+	if line.isTooLate(line.retryAfter) {
 		line.retried = false
 	}
 	if line.retried && line.awaits != "" {
@@ -341,8 +325,7 @@ func (b *resolveBatch) deliver(ctx context.Context, lastTry bool) error {
 		if !ok {
 			return nil
 		}
-		outOfTime := line.inOutage && b.isTooLate(0)
-		if line.retried && !lastTry && !outOfTime {
+		if line.retried && !lastTry && !line.isTooLate(0) {
 			return nil
 		}
 

@@ -336,3 +336,114 @@ func TestResolveDeliversRowsBehindOutageUnlessCancelled(t *testing.T) {
 		})
 	}
 }
+
+// requestsOf returns a list that Resolve sends in one request for each of ids. Those are the last rows of their requests.
+func requestsOf(ids ...registry.ID) (list []registry.ID) {
+	for _, id := range ids {
+		list = append(list, slices.Repeat([]registry.ID{"other"}, wire.MaxResolve-1)...)
+		list = append(list, id)
+	}
+	return list
+}
+
+// unavailableIn is unavailableLine for any country.
+func unavailableIn(country string) string { return strings.Replace(unavailableLine, "xa", country, 1) }
+
+// The call has 70 s, and the caller works on its first request until 37 s have passed. The row "late" then meets an outage of 2 s.
+func TestResolveRetriesShortOutageLateInItsDeadline(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		name    string
+		country string        // of the row "early"
+		outage  time.Duration // of that row, from the start
+		failed  []string
+	}{
+		{"first outage", "xa", 0, nil},
+		{"after a short outage", "xa", 2 * time.Second, nil},
+		{"beside a country that stays down", "xb", time.Hour, []string{"early"}},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			testkit.Virtual(t, func(t *testing.T) {
+				resolver := clientOf(t, Options{Retry: 2 * time.Minute}, scriptedBatches(func(id registry.ID, now time.Duration) string {
+					switch {
+					case id == "early" && now < c.outage:
+						return unavailableIn(c.country)
+					case id == "late" && now < 39*time.Second:
+						return unavailableLine
+					}
+					return foundLine
+				}))
+				ctx, cancel := context.WithTimeout(t.Context(), 70*time.Second)
+				defer cancel()
+
+				late := time.Now().Add(37 * time.Second)
+				var failed []string
+				err := resolver.Resolve(ctx, append(requestsOf("early"), "late"), func(line wire.ResolveLine) error {
+					if line.Status != http.StatusOK {
+						failed = append(failed, line.ID)
+					}
+					if line.ID == "early" {
+						time.Sleep(time.Until(late))
+					}
+					return nil
+				})
+				if err != nil || !slices.Equal(failed, c.failed) {
+					t.Errorf("got the failed rows %q and %v, want %q", failed, err, c.failed)
+				}
+			})
+		})
+	}
+}
+
+// Each request of the list has a row of a country that stays down. The call has 80 s.
+func TestDeadCountriesLeaveTimeForTheOtherRows(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		countries []registry.ID
+		within    time.Duration
+	}{
+		{[]registry.ID{"xa", "xa", "xa"}, 40 * time.Second},
+		{[]registry.ID{"xa", "xb", "xc"}, 60 * time.Second},
+	} {
+		testkit.Virtual(t, func(t *testing.T) {
+			resolver := clientOf(t, Options{Retry: 2 * time.Minute}, scriptedBatches(func(id registry.ID, _ time.Duration) string {
+				if id == "other" {
+					return foundLine
+				}
+				return unavailableIn(string(id))
+			}))
+			ctx, cancel := context.WithTimeout(t.Context(), 80*time.Second)
+			defer cancel()
+
+			began := time.Now()
+			list := requestsOf(c.countries...)
+			got, err := statuses(ctx, resolver, list...)
+			if took := time.Since(began); err != nil || len(got) != len(list) || took > c.within {
+				t.Errorf("%s: got %d rows and %v after %s, want %d within %s", c.countries, len(got), err, took, len(list), c.within)
+			}
+		})
+	}
+}
+
+// One response takes 37 s of the call's 70 s. Its first row has met an outage too, which has ended long before its last row.
+func TestResolveRetriesOutageLateInSlowResponse(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		options := Options{Retry: 2 * time.Minute, Timeout: time.Minute}
+		resolver := clientOf(t, options, scriptedBatches(func(id registry.ID, now time.Duration) string {
+			if id == "slow" {
+				time.Sleep(37*time.Second - now)
+			} else if now < 39*time.Second {
+				return unavailableLine
+			}
+			return foundLine
+		}))
+		ctx, cancel := context.WithTimeout(t.Context(), 70*time.Second)
+		defer cancel()
+
+		got, err := statuses(ctx, resolver, "early", "slow", "late")
+		if err != nil || !slices.Contains(got, "late 200") {
+			t.Errorf("got %q and %v, want a result for the last row", got, err)
+		}
+	})
+}
