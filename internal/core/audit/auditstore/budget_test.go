@@ -1,39 +1,134 @@
 package auditstore
 
 import (
+	"fmt"
+	"io"
 	"runtime/debug"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2"
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/dcann/dcann/registry/merkle"
 )
 
-// An auditor of many countries must fit into the same memory limit as an auditor of one.
+func must[T any](v T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return v
+}
+
+// openStores opens the empty stores of an auditor in a zone with so many countries. The caller closes them.
+func openStores(t *testing.T, budget *Budget, countries int) (stores []*Store) {
+	budget.SetLogs(countries)
+	disk := vfs.NewMem()
+	for i := range countries {
+		s := New(disk, fmt.Sprint("/country", i), budget)
+		if err := s.Open(); err != nil {
+			t.Fatal(err)
+		}
+		if err := s.LoadMap(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		stores = append(stores, s)
+	}
+	return stores
+}
+
+func closeStores(t *testing.T, stores []*Store) {
+	for _, s := range stores {
+		if err := s.Close(); err != nil {
+			t.Error(err)
+		}
+	}
+}
+
+// addSubject commits one more subject, and checks the stored ones against the map.
+func addSubject(t *testing.T, s *Store) {
+	t.Helper()
+	head := s.Head()
+	head.Size++
+	key := merkle.Key{byte(head.Size)}
+
+	update := must(s.Begin([]merkle.Key{key}))
+	opening, _ := update.Edit(key)
+	opening.Count = 1
+	if err := s.Commit(update, head, nil); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// memTableBytes returns the size of a memtable, from the file in which Pebble records its options.
+func memTableBytes(s *Store) (size int64) {
+	names := must(s.db.fs.List(s.db.dir))
+	names = slices.DeleteFunc(names, func(name string) bool { return !strings.HasPrefix(name, "OPTIONS-") })
+	file := must(s.db.fs.Open(s.db.dir + "/" + slices.Max(names)))
+	defer file.Close()
+
+	_, rest, _ := strings.Cut(string(must(io.ReadAll(file))), "mem_table_size=")
+	must(fmt.Sscan(rest, &size))
+	return size
+}
+
+// A small memtable makes Pebble rewrite a large state more often. The test changes the memory limit, so it does not run in parallel.
+func TestEmptyCountriesLeaveMemTablesToLargeOne(t *testing.T) {
+	defer debug.SetMemoryLimit(debug.SetMemoryLimit(2 << 30))
+	stores := openStores(t, new(Budget), 27)
+	defer closeStores(t, stores)
+
+	large := stores[0]
+	addSubject(t, large)
+	large.head.Subjects = 1_000_000
+	addSubject(t, large)
+	addSubject(t, large)
+
+	if got := memTableBytes(large); got != maxMemTableBytes {
+		t.Errorf("got memtables of %d bytes, want %d, as without other countries", got, maxMemTableBytes)
+	}
+}
+
+// An auditor of many countries must fit into the same memory limit as an auditor of one, while they grow one after another.
 func TestStoresShareOneBudget(t *testing.T) {
-	const limit = 8 << 30
+	const limit = 512 << 20
 	defer debug.SetMemoryLimit(debug.SetMemoryLimit(limit))
+	var budget Budget
+	stores := openStores(t, &budget, 5)
+	cache := budget.cache
+	if cache.MaxSize() != limit/cacheShare {
+		t.Errorf("got a cache of %d bytes, want %d", cache.MaxSize(), limit/cacheShare)
+	}
 
-	for _, logs := range []int{1, 30, 250} {
-		var budget Budget
-		budget.SetLogs(logs)
-		caches := map[*pebble.Cache]bool{}
-		var allMemTables uint64
-		for range logs {
-			cache, memTableBytes := budget.acquire()
-			caches[cache] = true
-			allMemTables += memTables * memTableBytes
+	for _, grown := range stores {
+		grown.head.Subjects = 1_000_000
+		for _, s := range slices.Concat(stores, stores, stores) {
+			addSubject(t, s)
+			requireWithinBudget(t, stores, cache)
 		}
+	}
 
-		size := budget.cache.MaxSize()
-		if len(caches) != 1 || size != limit/cacheShare || allMemTables > uint64(size/2) {
-			t.Errorf("%d logs: got %d caches of %d bytes and %d bytes of memtables, want one cache of %d that they fill at most half",
-				logs, len(caches), size, allMemTables, limit/cacheShare)
+	want := cache.MaxSize() / 2 / memTables / int64(len(stores))
+	for i, s := range stores {
+		if got := memTableBytes(s); got != want {
+			t.Errorf("store %d: got memtables of %d bytes, want an equal share of %d", i, got, want)
 		}
+	}
 
-		for range logs {
-			budget.release()
-		}
-		if budget.cache != nil {
-			t.Errorf("%d logs: the cache outlives its last store", logs)
-		}
+	closeStores(t, stores)
+	if budget.cache != nil {
+		t.Error("the cache outlives its last store")
+	}
+}
+
+func requireWithinBudget(t *testing.T, stores []*Store, cache *pebble.Cache) {
+	t.Helper()
+	var total int64
+	for _, s := range stores {
+		total += memTables * memTableBytes(s)
+	}
+	if stores[0].db.budget.cache != cache || total > cache.MaxSize()/2 {
+		t.Fatalf("got %d bytes of memtables, want at most half of one cache of %d", total, cache.MaxSize())
 	}
 }

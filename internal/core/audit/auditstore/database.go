@@ -25,7 +25,7 @@ type database struct {
 
 	pending chan error // gets the result of the call that runs in the background; nil if there is none
 
-	// The background call of open sets these.
+	// The background calls of open and resize set these.
 	lock *pebble.Lock
 	db   *pebble.DB
 }
@@ -64,7 +64,7 @@ func (d *database) wait() error {
 	}
 }
 
-// open opens or creates the database, unless it is open.
+// open opens or creates the database, unless it is open. Each use begins with it, because a resize that fails leaves it closed.
 func (d *database) open() error {
 	if err := d.wait(); err != nil || d.db != nil {
 		return err
@@ -79,19 +79,44 @@ func (d *database) openPebble() error {
 		return pebbledisk.PlainError(err)
 	}
 	lock, err := pebble.LockDirectory(d.dir, d.fs)
+	if _, ofSystem := errors.AsType[syscall.Errno](err); err != nil && !ofSystem { // closeAfterRecovery holds the lock
+		return fmt.Errorf("the auditor's state in %s still waits for a write that has failed: check the disk and its free space", d.dir)
+	}
 	if err != nil {
 		return fmt.Errorf("cannot lock the auditor's state in %s: %w", d.dir, pebbledisk.PlainError(err))
 	}
 
+	return d.openLocked(lock)
+}
+
+// openLocked opens the database under its lock, and releases the lock if that fails.
+func (d *database) openLocked(lock *pebble.Lock) error {
 	db, err := pebble.Open(d.dir, d.options(lock))
 	if err != nil {
-		d.budget.release()
+		d.budget.release(d)
 		_ = lock.Close() // the first error matters
 		return d.classify(err)
 	}
 	d.lock = lock
 	d.db = db
 	return nil
+}
+
+// resize opens the database anew if its share of the budget has changed, since Pebble cannot change the size of its memtables.
+func (d *database) resize(subjects int64) error {
+	if err := d.open(); err != nil || !d.budget.isResized(d, subjects) {
+		return err
+	}
+	if err := d.flush(); err != nil {
+		return err
+	}
+
+	d.start(func() error {
+		_ = d.db.Close() // all is flushed, and opening it shows any damage
+		d.db = nil
+		return d.openLocked(d.lock)
+	})
+	return d.wait()
 }
 
 // options acquires the store's share of the budget.
@@ -105,7 +130,7 @@ func (d *database) options(lock *pebble.Lock) *pebble.Options {
 		L0StopWritesThreshold:       32,
 		Logger:                      quietLogger{},
 	}
-	o.Cache, o.MemTableSize = d.budget.acquire()
+	o.Cache, o.MemTableSize = d.budget.acquire(d)
 	d.disk.Configure(o)
 
 	// Hashes do not compress. Reads are of ranges, which Bloom filters do not help.
@@ -174,7 +199,7 @@ func (d *database) closeNow() error {
 	closeErr := d.db.Close()
 	unlockErr := d.lock.Close()
 	d.db = nil
-	d.budget.release()
+	d.budget.release(d)
 	return pebbledisk.PlainError(errors.Join(closeErr, unlockErr))
 }
 

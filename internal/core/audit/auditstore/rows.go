@@ -71,7 +71,7 @@ func verified(key, stored []byte) ([]byte, error) {
 
 // get returns the value of a row with a checksum. It is nil if there is no such row.
 func (d *database) get(key []byte) ([]byte, error) {
-	if err := d.wait(); err != nil {
+	if err := d.open(); err != nil {
 		return nil, err
 	}
 	stored, closer, err := d.db.Get(key)

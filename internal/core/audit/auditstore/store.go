@@ -71,7 +71,7 @@ func (s *Store) Open() error {
 
 // LoadMap reads the top of the map, which Begin needs. It reads one short row for about eleven subjects.
 func (s *Store) LoadMap(ctx context.Context) error {
-	if err := s.db.wait(); err != nil {
+	if err := s.db.open(); err != nil {
 		return err
 	}
 	it, err := s.db.db.NewIter(rowsWith(bucketPrefix))
@@ -135,7 +135,7 @@ func (s *Store) Recheck() (r Recheck, _ error) {
 
 // SetRecheck stores the position. It becomes durable with the next flush.
 func (s *Store) SetRecheck(r Recheck) error {
-	if err := s.db.wait(); err != nil {
+	if err := s.db.open(); err != nil {
 		return err
 	}
 	value, _ := binary.Append(nil, binary.BigEndian, r) // fails only for a type without a fixed size
@@ -168,7 +168,7 @@ func (s *Store) LimitTail() error {
 	if s.head.Size-s.flushed < maxTail {
 		return nil
 	}
-	if err := s.db.wait(); err != nil {
+	if err := s.db.open(); err != nil {
 		return err
 	}
 

@@ -17,9 +17,10 @@ type Update struct {
 	batch  *pebble.Batch // has the hashes of the buckets that have changed
 }
 
-// Begin starts an update that may edit these subjects. It sorts keys. The update holds about 2 KB for each of them.
+// Begin starts an update that may edit these subjects. It sorts keys. The update holds about 2 KB for each of them. Any earlier
+// update must have been committed or dropped.
 func (s *Store) Begin(keys []merkle.Key) (*Update, error) {
-	if err := s.db.wait(); err != nil {
+	if err := s.db.resize(s.head.Subjects); err != nil {
 		return nil, err
 	}
 	it, err := s.db.db.NewIter(rowsWith(subjectPrefix))
