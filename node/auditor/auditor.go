@@ -21,7 +21,8 @@
 // replays the leaves that it lacks. A state that is ahead or damaged is rebuilt.
 //
 // Start reading at Auditor.Audit. replica.go validates new leaves, and download.go fetches them. load.go starts or rebuilds
-// the state, suspicion.go confirms a broken rule, rewind.go follows a restore, and recheck.go finds damaged leaves.
+// the state, suspicion.go confirms a broken rule, and rewind.go follows a restore. tail.go repairs the newest leaves, and
+// recheck.go the others.
 //
 // This package is an implementation detail of dcann, and is not meant for import. See "Packages to import" in
 // ARCHITECTURE.md.
@@ -231,6 +232,9 @@ func (a *Auditor) Audit(ctx context.Context, signed string) error {
 		}
 
 		return a.withState(long, l, func() error {
+			if err := l.checkTail(); err != nil {
+				return err
+			}
 			if err := a.catchUp(ctx, long, l, c); err != nil {
 				return err
 			}

@@ -183,8 +183,9 @@ func TestUnsignedDamageIsNotBlamedOnLog(t *testing.T) {
 	f.expectAudit(http.HandlerFunc(func(out http.ResponseWriter, _ *http.Request) { rogue.Refuse(out, registry.Invalid) }), registry.Unavailable, "")
 	f.expectAudit(v, nil, "")
 
-	// The auditor's own copy is damaged. Without its file of progress, it audits the log anew.
+	// The auditor's own copy is damaged, and it has no state. Without its file of progress, it audits the log anew.
 	f.restart()
+	mustSucceed(os.RemoveAll(f.file(stateDir)))
 	leaves := rogue.Must(os.ReadFile(f.file("leaves")))
 	leaves[merkle.LeafSize-1]++
 	mustSucceed(os.WriteFile(f.file("leaves"), leaves, 0o600))

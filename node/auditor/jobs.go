@@ -53,9 +53,11 @@ func errBusy(p Progress) error {
 }
 
 // withState loads the state of l, and runs work. If work suspects a broken rule or meets a damaged state, the state is rebuilt,
-// and work runs again. withState stores the evidence of a lie, and returns it as a Finding.
+// and work runs again. It also does after a repair of the newest leaves. withState stores the evidence of a lie, and returns it
+// as a Finding.
 func (a *Auditor) withState(long context.Context, l *replica, work func() error) error {
 	rebuilt := false
+	repaired := false
 	for {
 		err := l.load(long)
 		if errors.Is(err, registry.Invalid) {
@@ -64,6 +66,14 @@ func (a *Auditor) withState(long context.Context, l *replica, work func() error)
 		}
 		if err == nil {
 			err = work()
+		}
+
+		if errors.Is(err, errBadTail) && !repaired {
+			repaired = true
+			err = a.fromAnyNode(long, func(s source) error { return s.repairTail(long, l) })
+			if err == nil {
+				continue
+			}
 		}
 
 		if lie, ok := errors.AsType[*audit.Lie](err); ok {

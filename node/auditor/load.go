@@ -9,9 +9,9 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"slices"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"golang.org/x/mod/sumdb/note"
 
 	"github.com/dcann/dcann/internal/core/audit/auditstore"
 	"github.com/dcann/dcann/internal/core/audit/logrules"
@@ -37,12 +37,20 @@ func (a *Auditor) openReplica(origin string) (*replica, error) {
 		return nil, err
 	}
 
-	open := a.checkpointOpener(origin)
-	if err := l.readAudited(open); err != nil {
+	trust := a.registry.Load().trust
+	if err := l.readAudited(trust); err != nil {
 		return nil, err
 	}
-	if err := l.readSuspicion(open); err != nil {
+	if err := l.readSuspicion(trust); err != nil {
 		return nil, err
+	}
+
+	// Without a former log, all leaves are fetched. Loss reports any other error.
+	l.former, err = formerLog(a.config.Data, origin)
+	_, epoch := proof.SplitOrigin(origin)
+	needsRewind := epoch > 1 && l.audited.Size == 0
+	if needsRewind && l.former.size == 0 && isOfSystem(err) {
+		return nil, errFormerFile(err)
 	}
 
 	l.file, err = a.fs.OpenReadWrite(dir.File(leavesFile), vfs.WriteCategoryUnspecified)
@@ -50,22 +58,42 @@ func (a *Auditor) openReplica(origin string) (*replica, error) {
 		return nil, err
 	}
 	l.state = auditstore.New(a.fs, dir.File(stateDir), a.config.Budget)
-	l.former, _ = formerLog(a.config.Data, origin) // without it, all leaves are fetched; Loss reports the error
 	return l, nil
 }
 
-// checkpointOpener returns the function that reads a log's stored checkpoints. It verifies their signatures again if it can.
-// A restore can take a log out of the trust file while a suspicion about it is still open.
-func (a *Auditor) checkpointOpener(origin string) func(signed string) (proof.Checkpoint, error) {
-	trust := a.registry.Load().trust
-	if slices.ContainsFunc(trust.Logs(), func(log proof.Log) bool { return log.Origin == origin }) {
-		return trust.Open
+// openStored reads a stored checkpoint of the log. It verifies the signature again if the trust file still has its key. A rotation
+// takes a key out of the trust file, and a restore takes out the whole log, even while a suspicion about it is open.
+func (l *replica) openStored(trust *proof.Trust, signed string) (proof.Checkpoint, error) {
+	if !lacksKeyOf(trust, signed) {
+		return trust.Open(signed)
 	}
-	return proof.ParseCheckpoint
+
+	c, err := proof.ParseCheckpoint(signed)
+	if err == nil && c.Origin != l.target.Origin {
+		return c, fmt.Errorf("the stored checkpoint is of the log %.80q", c.Origin)
+	}
+	_, c.Epoch = proof.SplitOrigin(c.Origin)
+	l.unverified = true
+	return c, err
+}
+
+// lacksKeyOf reports whether a well-formed checkpoint names no key of a trusted log in its signatures.
+func lacksKeyOf(trust *proof.Trust, signed string) bool {
+	var verifiers []note.Verifier
+	for _, log := range trust.Logs() {
+		for _, key := range log.Keys {
+			verifier, _ := note.NewVerifier(key) // the trust file's parser has checked it
+			verifiers = append(verifiers, verifier)
+		}
+	}
+
+	_, err := note.Open([]byte(signed), note.VerifierList(verifiers...))
+	_, unknown := errors.AsType[*note.UnverifiedNoteError](err)
+	return unknown
 }
 
 // readAudited sets audited and target from auditedFile, if there is one.
-func (l *replica) readAudited(open func(string) (proof.Checkpoint, error)) error {
+func (l *replica) readAudited(trust *proof.Trust) error {
 	l.audited.Root = merkle.Log{}.Root()
 	text, err := os.ReadFile(l.dir.File(auditedFile))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -79,7 +107,7 @@ func (l *replica) readAudited(open func(string) (proof.Checkpoint, error)) error
 	if err != nil {
 		return l.errOwnFiles(err)
 	}
-	target, err := open(signed)
+	target, err := l.openStored(trust, signed)
 	if err != nil {
 		return l.errOwnFiles(err)
 	}
@@ -99,8 +127,8 @@ func (l *replica) errOwnFiles(why error) error {
 	if _, err := os.Stat(l.dir.File(suspicionFile)); err == nil {
 		remedy += ", and move " + l.dir.File(suspicionFile) + " away"
 	}
-	return registry.Errorf(registry.Invalid, "the auditor's files are damaged, from a newer release, "+
-		"or for a key that the trust file lacks: %v: to audit from the first log entry again, %s", why, remedy)
+	return registry.Errorf(registry.Invalid, "the auditor's files are damaged, or from a newer release: "+
+		"%v: to audit from the first log entry again, %s", why, remedy)
 }
 
 // markDamaged makes the next load rebuild the state.
@@ -145,6 +173,10 @@ func (l *replica) load(ctx context.Context) error {
 // loadState opens the state, and replays the audited leaves that it lacks.
 func (l *replica) loadState(ctx context.Context) error {
 	if err := l.openState(); err != nil {
+		return err
+	}
+	if err := l.checkTail(); err != nil {
+		l.setActivity(0)
 		return err
 	}
 	if err := l.state.LoadMap(ctx); err != nil {

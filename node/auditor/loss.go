@@ -70,7 +70,9 @@ func readStoredLog(dir witness.Dir) (storedLog, error) {
 
 // formerLog returns the country's log with the highest epoch below that of origin, or the zero value. Its host may differ,
 // because another operator may have taken the country over.
-func formerLog(data, origin string) (former storedLog, _ error) {
+//
+// It skips the directories that it cannot read, which may be those of other countries, and also returns their errors.
+func formerLog(data, origin string) (former storedLog, skipped error) {
 	dirs, err := logDirs(data)
 	if err != nil {
 		return former, err
@@ -84,7 +86,8 @@ func formerLog(data, origin string) (former storedLog, _ error) {
 			continue
 		}
 		if err != nil {
-			return former, err
+			skipped = errors.Join(skipped, err)
+			continue
 		}
 
 		itsCountry, itsEpoch := proof.SplitOrigin(l.origin)
@@ -93,7 +96,7 @@ func formerLog(data, origin string) (former storedLog, _ error) {
 			highest = itsEpoch
 		}
 	}
-	return former, nil
+	return former, skipped
 }
 
 // compareLogs counts the leaves of former that later does not have at the same position.

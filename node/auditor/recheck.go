@@ -21,6 +21,8 @@ const (
 	flushEveryTiles = 1024 * recheckTiles
 )
 
+var errOtherLeaves = errors.New("they differ from the audited ones")
+
 // RecheckLeaves takes one short step of a pass over the stored leaves of the last audited log. It replaces damaged leaves by
 // those of the registry. Call it about once a second, after a successful audit. A pass continues after a restart.
 func (a *Auditor) RecheckLeaves(ctx context.Context) error {
@@ -83,14 +85,19 @@ func (s source) recheckTile(ctx context.Context, l *replica, index int64) error 
 	if err != nil {
 		return err
 	}
-	writeErr := writeLeaves(l.file, index*tileWidth, leaves)
+	return l.replaceLeaves(index*tileWidth, leaves)
+}
+
+// replaceLeaves durably overwrites damaged leaves from an index on.
+func (l *replica) replaceLeaves(first int64, leaves []merkle.Leaf) error {
+	writeErr := writeLeaves(l.file, first, leaves)
 	syncErr := l.file.Sync()
 	if err := errors.Join(writeErr, syncErr); err != nil {
 		return err
 	}
 
 	l.logger.Warn("replaced damaged log entries by the registry's: check the disk",
-		"file", l.dir.File(leavesFile), "first", index*tileWidth, "count", tileWidth)
+		"file", l.dir.File(leavesFile), "first", first, "count", len(leaves))
 	return nil
 }
 
@@ -107,10 +114,15 @@ func (l *replica) tileHash(index int64) (merkle.Hash, error) {
 func (s source) fetchTile(ctx context.Context, l *replica, index int64, want merkle.Hash) ([]merkle.Leaf, error) {
 	leaves, err := s.node.Leaves(ctx, l.target, index)
 	if err == nil && hashOfTile(leaves) != want {
-		err = errors.New("they differ from the audited ones")
+		err = errOtherLeaves
 	}
 	if err != nil {
-		return nil, errNotServed(fmt.Errorf("the log entries from %d on, whose stored copy is damaged: %w", index*tileWidth, err))
+		return nil, errNotReplaced(index*tileWidth, err)
 	}
 	return leaves, nil
+}
+
+// errNotReplaced is the error for a node that does not serve the leaves from an index on, which a repair needs.
+func errNotReplaced(first int64, why error) error {
+	return errNotServed(fmt.Errorf("the log entries from %d on, whose stored copy is damaged: %w", first, why))
 }

@@ -36,6 +36,9 @@ type replica struct {
 	suspicion *suspicion       // nil if there is none
 	failed    error            // once set, no more leaves are validated
 
+	// unverified says that target was read from a file, and that the trust file lacks its key. It may be damaged, so it accuses nobody.
+	unverified bool
+
 	// After load, these cover exactly the audited leaves.
 	state  *auditstore.Store
 	log    merkle.Log // the right edge of the Merkle tree

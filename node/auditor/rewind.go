@@ -9,8 +9,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"slices"
+	"syscall"
 
 	"github.com/dcann/dcann/internal/core/audit/auditstore"
 	"github.com/dcann/dcann/registry/merkle"
@@ -52,16 +54,31 @@ func isUnusable(err error) bool {
 	return errors.Is(err, errNoRewind) || errors.Is(err, auditstore.ErrDamaged) || errors.Is(err, errBadLeaves)
 }
 
+// errFormerFile wraps the error of reading a file of the former log. If the system has caused it, the next audit tries again,
+// because the alternative takes days for a large log.
+func errFormerFile(err error) error {
+	if isOfSystem(err) {
+		return fmt.Errorf("cannot read the former log: %w", err)
+	}
+	return fmt.Errorf("%w: %v", errNoRewind, err)
+}
+
+// isOfSystem reports whether err is an error of the operating system that may end. A missing file does not return.
+func isOfSystem(err error) bool {
+	_, ofSystem := errors.AsType[syscall.Errno](err)
+	return ofSystem && !errors.Is(err, fs.ErrNotExist)
+}
+
 // copyFormerState replaces the empty state of l by a copy of the former log's.
 func (a *Auditor) copyFormerState(l *replica) error {
 	dir := l.former.dir.File(stateDir)
 	if _, err := os.Stat(dir); err != nil {
-		return fmt.Errorf("%w: %v", errNoRewind, err)
+		return errFormerFile(err)
 	}
 	former := auditstore.New(a.fs, dir, a.config.Budget)
 	defer former.Close() // nothing is written to it
 	if err := former.Open(); err != nil {
-		return fmt.Errorf("%w: %v", errNoRewind, err)
+		return err // only auditstore.ErrDamaged is final
 	}
 
 	if err := l.state.Discard(); err != nil {
@@ -77,7 +94,7 @@ func (a *Auditor) copyFormerState(l *replica) error {
 func (s source) rewind(ctx context.Context, l *replica) error {
 	formerLeaves, err := os.Open(l.former.dir.File(leavesFile))
 	if err != nil {
-		return fmt.Errorf("%w: %v", errNoRewind, err)
+		return errFormerFile(err)
 	}
 	defer formerLeaves.Close()
 

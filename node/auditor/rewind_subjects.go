@@ -76,7 +76,7 @@ func lostSubjects(formerLeaves *os.File, shared merkle.Log, former auditstore.He
 		return nil
 	})
 	if err != nil {
-		return nil, fmt.Errorf("%w: %v", errNoRewind, err)
+		return nil, errFormerFile(err)
 	}
 	if log.Root() != former.LogRoot {
 		return nil, errBadLeaves

@@ -4,9 +4,12 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"net/http"
 	"os"
+	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/dcann/dcann/internal/testkit"
@@ -14,6 +17,7 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/wire"
 )
 
 // After a restore the auditor rewinds its state, although the request that has started this ends, and closes the former log.
@@ -109,5 +113,90 @@ func TestDamagedLostLeafLeadsToFullAudit(t *testing.T) {
 	f.expectAudit(f.Seal(), nil, "")
 	if !strings.Contains(log.String(), "auditing a restored log from its first entry") {
 		t.Errorf("the log has %q, want a message about the full audit", log)
+	}
+}
+
+// The disk fills up at each stage of a rewind, from opening the former state to recording the result.
+func TestRewindOutlastsFullDisk(t *testing.T) {
+	t.Parallel()
+	for _, writes := range []int{0, 3, 8, 13, 21, 34} {
+		t.Run(fmt.Sprint(writes, " writes"), func(t *testing.T) {
+			t.Parallel()
+			h := newHistory(t, 1)
+			log := h.captureLog()
+			h.reopen()
+			h.addRandom(3 * tileWidth)
+			h.seal()
+			h.restoreTo(2*tileWidth + 10)
+
+			// The new log's files are created first, while its leaves are not served.
+			h.node.Answer(func(w http.ResponseWriter, r *http.Request) {
+				if r.URL.Path == wire.PathCheckpoint {
+					h.Seal().With(h.leaves).ServeHTTP(w, r)
+				}
+			})
+			if err := h.AuditPublished(t.Context()); !errors.Is(err, registry.Unavailable) {
+				t.Fatalf("without tiles: got %v, want Unavailable", err)
+			}
+
+			h.disk.fillAfter(writes)
+			for range 2 { // the second audit finds the stores that the first could not close
+				if err := h.audit(); err != nil && !strings.Contains(err.Error(), "space") {
+					t.Errorf("on a full disk: got %v, want an error that says so", err)
+				}
+			}
+
+			h.disk.free()
+			testkit.Eventually(t, "the audit of the new log", func() bool { return h.audit() == nil })
+			if log.Len() > 0 {
+				t.Errorf("the auditor has logged %q: want no audit from the first entry", log)
+			}
+		})
+	}
+}
+
+// An error of the system may end, so the rewind waits for that. A missing file does not return.
+func TestRewindWaitsOnlyForErrorsOfTheSystem(t *testing.T) {
+	t.Parallel()
+	for _, name := range []string{leavesFile, stateDir, auditedFile} {
+		for _, returns := range []bool{true, false} {
+			f := newFixture(t)
+			log := f.captureLog()
+			f.Grow(2 * tileWidth)
+			backup := f.Fork()
+			f.Grow(10)
+			f.expectAudit(f.Seal(), nil, "")
+			path := f.file(name)
+			f.continueFrom(backup)
+
+			mustSucceed(os.Rename(path, path+".away"))
+			mustSucceed(os.Symlink(path, path)) // a loop, which even root cannot open
+			f.expectAudit(f.Seal(), syscall.ELOOP, path)
+
+			mustSucceed(os.Remove(path))
+			if returns {
+				mustSucceed(os.Rename(path+".away", path))
+			}
+			f.expectAudit(f.Seal(), nil, "")
+			if returns && log.Len() > 0 {
+				t.Errorf("%s: the auditor has logged %q: want no audit from the first entry", name, log)
+			}
+		}
+	}
+}
+
+// A zone's auditor has the logs of all countries in one directory.
+func TestDamageInAnotherLogDoesNotHideFormerOne(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	f.expectAudit(f.Seal(), nil, "")
+	other := filepath.Join(f.config.Data, strings.Repeat("0", len(wire.OriginHash(""))))
+	mustSucceed(os.Mkdir(other, 0o700))
+	mustSucceed(os.WriteFile(filepath.Join(other, auditedFile), []byte("damaged"), 0o600))
+
+	want := f.Origin
+	f.restore(f.Fork())
+	if got := f.replicas[f.Origin].former.origin; got != want {
+		t.Errorf("got the former log %q, want %q", got, want)
 	}
 }

@@ -56,6 +56,26 @@ type source struct{ node *client.Client }
 
 // adopt checks that c is consistent with the largest checkpoint so far, and makes the larger one the target.
 func (s source) adopt(ctx context.Context, l *replica, c proof.Checkpoint) error {
+	err := s.compare(ctx, l, c)
+	if _, lied := errors.AsType[*audit.Lie](err); lied && l.unverified {
+		return registry.Errorf(registry.Invalid, "the log %s contradicts the checkpoint in the auditor's file %s, whose key the trust "+
+			"file lacks: the log has forked, or that file is damaged or from another registry. "+
+			"Keep the file, and add the former key to the trust file to find out which", c.Origin, auditedFile)
+	}
+	if err != nil {
+		return err
+	}
+
+	if c.Size >= l.target.Size {
+		l.target = c
+		l.unverified = false
+	}
+	l.publishProgress()
+	return nil
+}
+
+// compare returns an *audit.Lie if c and the target contradict each other.
+func (s source) compare(ctx context.Context, l *replica, c proof.Checkpoint) error {
 	// The consistency proof is built from the hashes (tiles) of the larger checkpoint's tree. If the local copy is that
 	// tree, use it: a node that has forked may not serve it any more.
 	if max(c.Size, l.target.Size) == l.log.Size() {
@@ -66,10 +86,6 @@ func (s source) adopt(ctx context.Context, l *replica, c proof.Checkpoint) error
 	if err != nil {
 		return errNotServed(err)
 	}
-	if c.Size > l.target.Size {
-		l.target = c
-	}
-	l.publishProgress()
 	return nil
 }
 

@@ -61,7 +61,7 @@ func (l *replica) saveSuspicion() error {
 }
 
 // readSuspicion sets the suspicion from its file, if there is one.
-func (l *replica) readSuspicion(open func(string) (proof.Checkpoint, error)) error {
+func (l *replica) readSuspicion(trust *proof.Trust) error {
 	e, err := readSuspicionFile(l.dir)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -73,7 +73,7 @@ func (l *replica) readSuspicion(open func(string) (proof.Checkpoint, error)) err
 		return l.errOwnFiles(err)
 	}
 
-	c, err := open(e.Checkpoints[0])
+	c, err := l.openStored(trust, e.Checkpoints[0])
 	if err != nil {
 		return l.errOwnFiles(err)
 	}

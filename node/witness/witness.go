@@ -23,6 +23,7 @@ import (
 	"log/slog"
 	"maps"
 	"os"
+	"path/filepath"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -143,11 +144,25 @@ func (w *Witness) readCheckpoint(path, origin string) (*proof.Checkpoint, error)
 		_, err = c.Unmarshal(text)
 	}
 	if err != nil || c.Origin != origin {
-		return nil, registry.Errorf(registry.Invalid, "the file %s is not a checkpoint of %s cosigned with this witness's key "+
+		return nil, w.errNotCosigned(path, origin)
+	}
+	return &proof.Checkpoint{Origin: origin, Size: int64(c.Size), Root: merkle.Hash(c.Hash), Note: string(text)}, nil
+}
+
+// errNotCosigned is the error for a stored checkpoint without the witness's cosignature. An auditor can do without the file,
+// because it compares each checkpoint with its own copy of the log.
+func (w *Witness) errNotCosigned(path, origin string) error {
+	if w.config.Approve == nil {
+		return registry.Errorf(registry.Invalid, "the file %s is not a checkpoint of %s cosigned with this witness's key "+
 			"and name: if you changed either, use the previous key and name; if the file is damaged, "+
 			"begin again with a new key and an empty directory", path, origin)
 	}
-	return &proof.Checkpoint{Origin: origin, Size: int64(c.Size), Root: merkle.Hash(c.Hash), Note: string(text)}, nil
+
+	return registry.Errorf(registry.Invalid, "the file %s is not a checkpoint of %s cosigned with this auditor's key and name: "+
+		"if you changed either by mistake, use the previous key and name. If you have replaced the key, or the file is damaged, "+
+		"delete %s and keep the other files, which let the auditor detect a fork. "+
+		"Only after a break-in or a rollback of the disk, begin again with a new key and an empty directory",
+		path, origin, filepath.Join(w.config.Data, "*", checkpointFile))
 }
 
 // Add cosigns a checkpoint that extends the last one of its log. It stores the checkpoint durably, and then returns the
