@@ -340,7 +340,7 @@ func (n *Node) adminCall(do func(*session, *http.Request) error) http.Handler {
 func (n *Node) respond(w http.ResponseWriter, r *http.Request, body any, err error) {
 	if err != nil {
 		service.NoteFailure(r, err)
-		n.writeProblem(w, err) // with all details: only the operator sees them
+		n.writeProblem(w, r, err) // with all details: only the operator sees them
 		return
 	}
 

@@ -37,12 +37,12 @@ func (n *Node) adminAccess(next http.Handler) http.Handler {
 		switch {
 		case api.FromPage(r), overTCP && !api.NamesLoopback(r.Host):
 			service.NoteStranger(r)
-			n.writeProblem(w, registry.Errorf(registry.Forbidden, "the node's admin routes are not for web pages: "+
+			n.writeProblem(w, r, registry.Errorf(registry.Forbidden, "the node's admin routes are not for web pages: "+
 				"expected a request without Origin and Sec-Fetch-Site headers, whose Host is localhost or a loopback address"))
 		case overTCP && subtle.ConstantTimeCompare([]byte(token), []byte(n.adminToken)) != 1:
 			service.NoteStranger(r)
 			w.Header().Set("WWW-Authenticate", "Bearer")
-			n.writeProblem(w, registry.Errorf(registry.Unauthorised, "the admin token is missing or wrong: "+
+			n.writeProblem(w, r, registry.Errorf(registry.Unauthorised, "the admin token is missing or wrong: "+
 				"send the token in the file %s of the node's data directory, as Authorization: Bearer TOKEN; with dcann, "+
 				"pass the node's settings file as --config", AdminTokenFile))
 		default:

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"path/filepath"
+	"strings"
 	"sync"
 	"time"
 
@@ -20,6 +21,7 @@ import (
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/cluster"
 	"github.com/dcann/dcann/node/fsm"
+	"github.com/dcann/dcann/node/internal/didproblem"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/state"
 	"github.com/dcann/dcann/registry/wire"
@@ -311,7 +313,7 @@ func (n *Node) publicHandler() http.Handler {
 			_, _ = w.Write(retryStream)
 			return
 		}
-		n.writeProblem(w, why)
+		n.writeProblem(w, r, why)
 	})
 }
 
@@ -368,10 +370,17 @@ func (n *Node) whyNoSession() *registry.Error {
 }
 
 // writeProblem writes err as a problem document, including its details.
-func (n *Node) writeProblem(w http.ResponseWriter, err error) {
+func (n *Node) writeProblem(w http.ResponseWriter, r *http.Request, err error) {
 	p := wire.ProblemOf(err)
 	p.Detail = err.Error()
-	body, err := wire.Encode(p)
+
+	// Without a session, nothing parses a request of DID Resolution. So the client gets the results of both functions.
+	whole := didproblem.Body{Problem: p}
+	if strings.HasPrefix(r.URL.Path, wire.PathIdentifiers) {
+		whole.Resolution = didproblem.Resolution(p)
+		whole.Dereferencing = didproblem.Dereferencing(p)
+	}
+	body, err := wire.Encode(whole)
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusInternalServerError)
 		return

@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -91,5 +92,25 @@ func TestNodeIsAliveWhileReopeningItsData(t *testing.T) {
 	n.sessionEnded.Store(&before)
 	if n.Alive(t.Context()) == nil {
 		t.Error("alive although it has been opening its data for far too long")
+	}
+}
+
+// A stock DID client reads only the metadata, so it would take a bare problem for a document without keys.
+func TestResolutionWithoutSessionHasErrorInItsMetadata(t *testing.T) {
+	t.Parallel()
+	n := new(Node)
+	n.waiting.Store(new("the other nodes"))
+	w := httptest.NewRecorder()
+	n.publicHandler().ServeHTTP(w, httptest.NewRequest(http.MethodGet, wire.PathIdentifiers+"did:dcann:xz:b", nil))
+
+	var result wire.Resolution
+	if err := wire.Decode(w.Body.Bytes(), &result); err != nil {
+		t.Fatal(err)
+	}
+	if e := result.Metadata.Error; e == nil || e.Type != wire.ResolutionBase+string(wire.InternalError) {
+		t.Errorf("got %s, want INTERNAL_ERROR in the metadata", w.Body)
+	}
+	if err := wire.ReadProblem(w.Code, w.Header(), w.Body.Bytes(), time.Now()); err.Kind != registry.Unavailable || err.RetryAfter == 0 {
+		t.Errorf("got the problem %+v, want Unavailable with a time to retry", err)
 	}
 }

@@ -167,7 +167,7 @@ func (s *router) errorResponseFor(c echo.Context, err error) errorResponse {
 		problem.Instance = instance(requestID(c))
 	}
 
-	body, encErr := wire.Encode(problem)
+	body, encErr := wire.Encode(problemBody(c, problem))
 	if encErr != nil { // the text is not UTF-8, which no message should quote
 		body = []byte(`{"type":"about:blank","title":"Internal Server Error","status":500}`)
 	}

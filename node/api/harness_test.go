@@ -254,8 +254,7 @@ func (a answer) want(t testing.TB, status int) answer {
 func (a answer) problem(t testing.TB, kind registry.Kind) wire.Problem {
 	t.Helper()
 	a.want(t, wire.StatusOf(kind))
-	var p wire.Problem
-	decode(t, a.body, &p)
+	p := a.decodeProblem(t)
 	if got := a.Header.Get("Content-Type"); got != wire.TypeProblem || p.Type != wire.ProblemBase+string(kind) || p.Status != a.StatusCode {
 		t.Fatalf("%s: content-type %s, problem %+v, want kind %s", a.Request.URL, got, p, kind)
 	}

@@ -139,8 +139,7 @@ func TestPreconditionFailedNamesHeader(t *testing.T) {
 			{did, "If-None-Match", tag, "If-None-Match is not met: the ETag is still " + tag},
 			{wire.PathResolve, "If-Match", "*", "If-Match is not met: this resource has no ETag"},
 		} {
-			var p wire.Problem
-			decode(t, f.post(c.path, wire.TypeJSON, nil, c.header, c.value).want(t, http.StatusPreconditionFailed).body, &p)
+			p := f.post(c.path, wire.TypeJSON, nil, c.header, c.value).want(t, http.StatusPreconditionFailed).decodeProblem(t)
 			if !strings.HasPrefix(p.Detail, c.want) {
 				t.Errorf("%s with %s: %s gives %q, want %q", c.path, c.header, c.value, p.Detail, c.want)
 			}

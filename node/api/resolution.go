@@ -104,13 +104,14 @@ func (s *resolveHandlers) resolve(c echo.Context, target string, body []byte) er
 	}
 
 	// Use the error format of DID Resolution where the specification has a code for the error. It has no code for a DID of
-	// another country, a timeout or a rate limit. These are sent as ordinary problem documents (RFC 9457).
+	// another country, a timeout or a rate limit. These are sent as problem documents (RFC 9457): see problemBody.
 	switch registry.KindOf(err) {
 	case registry.NotFound:
 		return req.refusal(refused(wire.DIDNotFound, err.Error()))
 	case registry.Internal:
 		return req.refusal(&resolutionError{code: wire.InternalError, cause: err})
 	}
+	c.Set(failedResolutionKey, req)
 	return err
 }
 
