@@ -1,15 +1,21 @@
 package auditstore
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"runtime/debug"
 	"slices"
 	"strings"
+	"sync/atomic"
+	"syscall"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 
 	"github.com/dcann/dcann/registry/merkle"
 )
@@ -130,5 +136,44 @@ func requireWithinBudget(t *testing.T, stores []*Store, cache *pebble.Cache) {
 	}
 	if stores[0].db.budget.cache != cache || total > cache.MaxSize()/2 {
 		t.Fatalf("got %d bytes of memtables, want at most half of one cache of %d", total, cache.MaxSize())
+	}
+}
+
+// A store that gets larger memtables is closed and opened again. The disk fails between the two.
+func TestResizeOutlastsFailingDisk(t *testing.T) {
+	for kind, fault := range map[errorfs.OpKind]error{errorfs.OpCreate: syscall.ENOSPC, errorfs.OpList: syscall.EMFILE} {
+		synctest.Test(t, func(t *testing.T) {
+			var failing atomic.Bool
+			disk := errorfs.Wrap(vfs.NewMem(), errorfs.InjectorFunc(func(op errorfs.Op) error {
+				if failing.Load() && op.Kind == kind {
+					return fault
+				}
+				return nil
+			}))
+			s := New(disk, "/state", new(Budget))
+			defer closeStores(t, []*Store{s})
+			if err := errors.Join(s.Open(), s.LoadMap(t.Context())); err != nil {
+				t.Fatal(err)
+			}
+			addSubject(t, s)
+			if err := s.Flush(); err != nil {
+				t.Fatal(err)
+			}
+
+			s.head.Subjects = 1_000_000
+			failing.Store(true)
+			if _, err := s.Begin(nil); !errors.Is(err, fault) || errors.Is(err, ErrDamaged) {
+				t.Errorf("got %v, want %v, and no damage", err, fault)
+			}
+
+			failing.Store(false)
+			time.Sleep(time.Minute)
+			must(s.Recheck())
+			addSubject(t, s)
+			addSubject(t, s)
+			if got := memTableBytes(s); got != maxMemTableBytes {
+				t.Errorf("after %v: got memtables of %d bytes, want %d", fault, got, maxMemTableBytes)
+			}
+		})
 	}
 }
