@@ -27,7 +27,8 @@ const (
 	// and restarted the member. So Join waits until a status report from before that restart is too old to count.
 	settingsTimeout = MaxSilence + time.Second
 
-	// faultTimeout is how long Join tolerates a fault of the new member's disk, clock or network, which may pass by itself.
+	// faultTimeout is how long Join tolerates a fault of the new member, which may pass by itself. Even a key that is not allowed
+	// may be right: an empty node replays the entries from before that key's rotation, and the fault then lingers for a moment.
 	faultTimeout = 15 * time.Second
 )
 
@@ -101,16 +102,18 @@ func (c *Changer) askForBlocker(ctx context.Context, name string) wire.Sickness 
 
 // checkBlocker returns Join's error if the blocker has lasted too long, or nil if waiting may still help.
 func checkBlocker(name string, blocker wire.Sickness, lasted time.Duration) error {
-	kind := registry.Unavailable
 	timeout := faultTimeout
-	// Missing settings and a key that cannot sign need an operator. Other faults may pass by themselves.
-	if blocker.Ability == abilitySettings || blocker.Ability == wire.AbilitySign {
-		kind = registry.Conflict
+	if blocker.Ability == abilitySettings {
 		timeout = settingsTimeout
 	}
-
 	if lasted < timeout {
 		return nil
+	}
+
+	// Missing settings and a key that still cannot sign need an operator. Other faults may pass by themselves.
+	kind := registry.Unavailable
+	if blocker.Ability == abilitySettings || blocker.Ability == wire.AbilitySign {
+		kind = registry.Conflict
 	}
 	return registry.Errorf(kind, "node %s gets no vote: %s. It stays a non-voting member, and is promoted once that is fixed",
 		name, blocker.Reason)

@@ -19,7 +19,7 @@ func TestCheckBlocker(t *testing.T) {
 		want    registry.Kind
 	}{
 		{abilitySettings, settingsTimeout, registry.Conflict},
-		{wire.AbilitySign, settingsTimeout, registry.Conflict},
+		{wire.AbilitySign, faultTimeout, registry.Conflict},
 		{wire.AbilityStore, faultTimeout, registry.Unavailable},
 		{wire.AbilityClock, faultTimeout, registry.Unavailable},
 		{wire.AbilityNetwork, faultTimeout, registry.Unavailable},
