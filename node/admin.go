@@ -142,8 +142,7 @@ func (n *Node) adminWrites(mux *http.ServeMux) {
 func (n *Node) adminCluster(mux *http.ServeMux) {
 	mux.Handle("GET "+wire.PathCluster, n.adminHandler(func(s *session, w http.ResponseWriter, r *http.Request) {
 		o, err := s.cluster.Overview(r.Context())
-		o.Warnings = n.warnings(s)
-		o.SilentWitnesses = silentWitnesses(n.cosigners(s.store.Log()))
+		n.addLogStatus(&o, s)
 		o.Survival = n.faultTolerance(r.Context(), s, o)
 		o.Country = string(n.Country())
 		addProfiles(&o, s.cluster.Profiles(r.Context(), o))

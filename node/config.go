@@ -120,7 +120,8 @@ type Config struct {
 	Zone     []string
 	ZoneRoot string
 
-	// ZoneRefresh is how often the zone is fetched, from 1 s to 1 h. Default 1 min.
+	// ZoneRefresh is how often the zone is fetched, from 1 s to 1 h. Default 5 s. When the board adds a required
+	// witness, lookups can fail for about this long.
 	ZoneRefresh time.Duration
 
 	// CA is a PEM file with authorities that may sign the certificates of the zone's hosts, of other countries and

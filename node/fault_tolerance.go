@@ -34,7 +34,8 @@ func (n *Node) faultTolerance(ctx context.Context, s *session, o wire.Overview) 
 	if urls := n.zone.endpoints(n.Country()); len(urls) > 0 {
 		groups = append(groups, endpointGroup(urls, n.zone.Transport()))
 	}
-	if trust, _ := n.witnessesOf(n.Country()); trust != nil {
+	// Without a checkpoint, the witnesses may not have been asked. The self-check below then fails.
+	if trust, _ := n.witnessesOf(n.Country()); trust != nil && s.store.Log().Published() != nil {
 		cosigned := n.cosigners(s.store.Log())
 		g := serverGroup{
 			needed:  "quorum of witnesses and auditors",

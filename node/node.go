@@ -15,7 +15,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/internal/plumbing/lastbackup"
 	"github.com/dcann/dcann/internal/plumbing/pemfile"
 	"github.com/dcann/dcann/internal/plumbing/service"
@@ -323,7 +322,7 @@ func (n *Node) Run(parent context.Context) error {
 	start("registry", func() error { return n.runSessions(ctx) })
 	if z := n.zone; z != nil {
 		defer z.Close()
-		work.Go(func() { z.Run(ctx, cmp.Or(n.config.ZoneRefresh, federation.DefaultRefresh), z.report) })
+		work.Go(func() { z.Run(ctx, cmp.Or(n.config.ZoneRefresh, defaultZoneRefresh), z.report) })
 		work.Go(func() { n.probeFromOutside(ctx) })
 	}
 	start("housekeeping", func() error {

@@ -121,8 +121,9 @@ func verifyOwn(s *session, trust *proof.Trust) error {
 	return err
 }
 
-// probeFromOutside resolves this registry through the addresses in the root zone, once per refresh interval of the
-// zone, until ctx is done. The probe detects a wrong address or certificate, and witnesses that have seen another log.
+// probeFromOutside resolves this registry through the addresses in the root zone, until ctx is done. It runs once a
+// minute, or at the interval Config.ZoneRefresh if that is set. It detects a wrong address or certificate, and witnesses
+// that have seen another log.
 func (n *Node) probeFromOutside(ctx context.Context) {
 	interval := cmp.Or(n.config.ZoneRefresh, federation.DefaultRefresh)
 	every := time.NewTicker(interval)
@@ -174,10 +175,11 @@ func (n *Node) warnings(s *session) (all []string) {
 	}
 
 	cosigners := n.cosigners(s.store.Log())
+	hasPublished := s.store.Log().Published() != nil // otherwise the witnesses may not have been asked
 	switch trust, _ := n.witnessesOf(n.Country()); {
 	case n.notary != nil && trust == nil && zoneWarning == "": // a zone that could not be fetched may list witnesses
 		all = append(all, wire.WarningNoWitness)
-	case trust != nil && !trust.IsQuorum(cosigners):
+	case trust != nil && hasPublished && !trust.IsQuorum(cosigners):
 		var missing errtext.List
 		for _, name := range silentWitnesses(cosigners) {
 			missing.Add(name, s.cluster.WitnessFailure(name))
@@ -185,6 +187,24 @@ func (n *Node) warnings(s *session) (all []string) {
 		all = append(all, "no quorum of witnesses has cosigned the published log: it lacks "+errtext.Public(missing.String()))
 	}
 	return all
+}
+
+// addLogStatus adds this node's warnings and the silent witnesses to the leader's overview.
+func (n *Node) addLogStatus(o *wire.Overview, s *session) {
+	for _, warning := range n.warnings(s) {
+		if !slices.Contains(o.Warnings, warning) {
+			o.Warnings = append(o.Warnings, warning)
+		}
+	}
+
+	switch {
+	case s.store.Log().Published() != nil:
+		o.SilentWitnesses = silentWitnesses(n.cosigners(s.store.Log()))
+	case n.notary == nil && !n.config.Replica:
+		o.Notes = append(o.Notes, "the registry serves no proofs: set 'checkpoint-key' and 'log-host' on all voters")
+	case s.store.Policy() != nil && s.store.Level() < state.LogLevel:
+		o.Notes = append(o.Notes, "the registry serves no proofs at this cluster version: run dcann cluster upgrade")
+	}
 }
 
 // listenerWarnings returns the warnings about this node's certificates and listeners. They have no path and no host.

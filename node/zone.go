@@ -29,6 +29,10 @@ import (
 // zoneDir is the directory under Config.Data with all files of the root zone that the node has followed.
 const zoneDir = "zone"
 
+// defaultZoneRefresh is shorter than the clients' federation.DefaultRefresh. A client that has a newer zone may require a
+// cosignature that the leader has not requested yet, and its lookups fail until the leader has that zone too.
+const defaultZoneRefresh = 5 * time.Second
+
 // rootZone keeps the node's copy of the root zone up to date. The root zone is the signed list of all countries'
 // registries, with their addresses, the keys of their transparency logs, and their witnesses (servers that cosign a log;
 // DESIGN 14). The node keeps running if the zone cannot be fetched, and only reports the error. A node without a zone has

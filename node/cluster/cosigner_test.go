@@ -8,9 +8,11 @@ import (
 	"net/http/httptest"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/plumbing/errtext"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/node/notary"
@@ -195,6 +197,44 @@ func TestCheckpointIsPublishedAfterQuorumTimeout(t *testing.T) {
 	})
 }
 
+// Only the leader consults the witnesses, but the operator may ask any node for the status.
+func TestFollowerShowsWhyLeaderDoesNotPublish(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		ws := newWitnessGroup(t, 1, 1)
+		ws.servers[0].Fail(registry.Unavailable)
+		f := startCluster(t, 3, func(_ string, c *Config) { ws.configure(c) })
+
+		for _, s := range f.servers {
+			testkit.Eventually(t, s.name+" shows the leader's warning", func() bool {
+				o, _ := s.node().Overview(t.Context())
+				return strings.Contains(strings.Join(o.Warnings, " "), "too few witnesses")
+			})
+		}
+	})
+}
+
+// When the board drops a dead witness, the leader does not wait out the timeout for that witness.
+func TestChangedQuorumEndsWaitForCosignatures(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		ws := newWitnessGroup(t, 1, 1)
+		var trust atomic.Pointer[proof.Trust]
+		trust.Store(ws.trust)
+		n := start(t, t.TempDir(), func(c *Config) {
+			ws.configure(c)
+			c.Witnesses = func(registry.Country) (*proof.Trust, http.RoundTripper) { return trust.Load(), ws }
+		})
+		ws.publishesWithQuorum(t, n)
+
+		ws.servers[0].Fail(registry.Unavailable)
+		_, op := newPassport()
+		position := n.mustSubmit(t, op).Position
+		testkit.Eventually(t, "the leader waits", func() bool { return ws.messages.count("does not cosign") > 0 })
+
+		trust.Store(nil)
+		testkit.Eventually(t, "the write is published", func() bool { return uint64(n.st.Log().Published().Size) > position })
+	})
+}
+
 // A new leader signs no checkpoint until the witnesses have said what they have seen. If they know a checkpoint that its
 // log lacks, it signs none at all, because that would fork the log.
 func TestNewLeaderAsksWitnessesBeforeSigning(t *testing.T) {
@@ -203,6 +243,10 @@ func TestNewLeaderAsksWitnessesBeforeSigning(t *testing.T) {
 		ws.servers[0].Fail(registry.Unavailable)
 		n := start(t, t.TempDir(), ws.configure)
 		testkit.Eventually(t, "the operator is told", func() bool { return ws.messages.count("not published", "too few witnesses") > 0 })
+		const warning = "the log is not published: the leader is waiting for a quorum of witnesses and auditors"
+		if got := n.Warnings(); len(got) != 1 || errtext.Public(got[0]) != warning || !strings.Contains(got[0], "; w0: ") {
+			t.Errorf("got the warnings %q, want %q with the witness's error as a detail", got, warning)
+		}
 		if ws.signatures() > 0 {
 			t.Errorf("%d checkpoints were signed before the witness answered, want 0", ws.signatures())
 		}
@@ -210,6 +254,9 @@ func TestNewLeaderAsksWitnessesBeforeSigning(t *testing.T) {
 		ws.servers[0].Show(ws.honest[0])
 		if !ws.publishesWithQuorum(t, n) {
 			t.Fatal("the checkpoint has no quorum, although the witness is back")
+		}
+		if got := n.Warnings(); len(got) > 0 {
+			t.Errorf("got the warnings %q after the witness is back, want none", got)
 		}
 
 		// All files are lost, the guard too. The log begins again under the old origin, and grows past the old

@@ -65,6 +65,11 @@ func (c *Cluster) localOverview() wire.Overview {
 		Removed:    c.self.IsRemoved(),
 	}
 
+	// Only the leader knows most reasons for this warning, and the operator may ask any node.
+	if warning := c.publisher.Warning(); warning != "" {
+		overview.Warnings = []string{warning}
+	}
+
 	reports := c.reports.All()
 	if !c.raft.IsLeader() {
 		reports = nil // they are left over from a term in which this node led

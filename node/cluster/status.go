@@ -154,6 +154,9 @@ func (c *Cluster) Warnings() (all []string) {
 	for _, fault := range c.health.Assess().All() {
 		all = append(all, "this node is "+health.Describe(fault))
 	}
+	if warning := c.publisher.Warning(); warning != "" {
+		all = append(all, warning)
+	}
 	if warning := c.ScrubWarning(); warning != "" {
 		all = append(all, warning)
 	}

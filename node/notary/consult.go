@@ -89,8 +89,7 @@ func (ws *Witnesses) Consult(ctx context.Context, q Consultation) error {
 	}
 
 	if !ws.trust.IsQuorum(agree) {
-		return fmt.Errorf("this node's log might be an old copy restored from a backup: it has %d entries, "+
-			"and too few witnesses have confirmed that they never saw a longer log%s",
+		return fmt.Errorf("too few witnesses have confirmed that they never saw a longer log than this one, of %d entries%s",
 			q.Next.Size, failures)
 	}
 	return nil

@@ -24,7 +24,7 @@ import (
 // ErrUnpublished means that no checkpoint has been published, so nothing can be proved. Its kind is Unavailable.
 var ErrUnpublished = registry.Errorf(registry.Unavailable,
 	"this registry has published no checkpoint of its log yet: try again; if this persists, "+
-		"its operator must check that its witnesses answer, or set checkpoint-key on all voters and run dcann cluster upgrade")
+		"its operator can find the cause with dcann cluster status")
 
 // Bundle returns one page of the proof of a record, or of its absence, as of the published seal. The bundle includes
 // the public strands, and the private ones whose clear text the client has sent in q.Disclosures. step is called for

@@ -48,7 +48,7 @@ func (s *Settings) Add(f *pflag.FlagSet) {
 
 	f.StringSliceVar(&c.Zone, "zone", nil, "URLs or absolute directories of the root zone, which the node follows and serves")
 	f.StringVar(&c.ZoneRoot, "zone-root", "", "with --zone: trusted root file of the zone, such as 1.root.json")
-	f.DurationVar(&c.ZoneRefresh, "zone-refresh", 0, "root zone refresh interval (default 1m)")
+	f.DurationVar(&c.ZoneRefresh, "zone-refresh", 0, "root zone refresh interval (default 5s)")
 	f.StringVar(&c.CA, "ca", "", "PEM file of CA certificates for zone hosts and witnesses, in addition to the system CAs (DCANN_CA)")
 	f.BoolVar(&c.ProxyAll, "proxy-all", false, program.ProxyAllUsage)
 	f.BoolVar(&c.ProxyByName, "proxy-by-name", false, program.ProxyByNameUsage)

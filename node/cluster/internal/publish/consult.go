@@ -9,7 +9,7 @@ package publish
 
 import (
 	"context"
-	"errors"
+	"fmt"
 	"time"
 
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
@@ -20,6 +20,8 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/state"
 )
+
+const errUnconfirmed publicError = "the leader is waiting for a quorum of witnesses and auditors"
 
 // consult returns nil if the checkpoint may be signed: a quorum of witnesses was consulted in this term, and no objection stands.
 // key is the public key with which this node would sign.
@@ -64,7 +66,7 @@ func (c *Cosigner) consult(ctx context.Context, term *lifecycle.LeaderTerm, chec
 		return err
 	}
 	if consultErr != nil {
-		return consultErr
+		return fmt.Errorf("%w: %w", errUnconfirmed, consultErr)
 	}
 
 	c.consulted = true
@@ -80,7 +82,7 @@ func (c *Cosigner) checkWitnessesKnown(key string) error {
 		return nil
 	}
 	if zone, _ := c.Zone(key); zone == (registry.ZoneVersion{}) {
-		return errors.New("the new log cannot be cosigned yet: this node is waiting for the root zone, " +
+		return publicError("the new log cannot be cosigned yet: this node is waiting for the root zone, " +
 			"which lists its witnesses")
 	}
 	return nil

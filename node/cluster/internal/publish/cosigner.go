@@ -142,12 +142,16 @@ func (c *Cosigner) checkObjections(ctx context.Context, term *lifecycle.LeaderTe
 }
 
 // waitContext returns the context for waiting on the witnesses. It ends after the timeout, or earlier if waiting has become
-// pointless: this node no longer leads, too many entries wait for the next seal, or a witness objects.
+// pointless: this node no longer leads, too many entries wait for the next seal, a witness objects, or the root zone has changed
+// the witnesses or their quorum.
 func (c *Cosigner) waitContext(
 	ctx context.Context, term *lifecycle.LeaderTerm, checkpoint proof.Checkpoint, timeout time.Duration,
 ) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
-	client := c.client // the goroutine must not read the field, which updateClient replaces
+
+	// The goroutine must not read these fields, which updateClient replaces.
+	client := c.client
+	trust := c.trust
 
 	c.Life.Go(func() {
 		defer cancel()
@@ -164,6 +168,10 @@ func (c *Cosigner) waitContext(
 			// the witness may still present the conflicting checkpoint, and so prove its objection.
 			signed := checkpoint.Note != ""
 			if signed && len(c.Objections.Store.Standing(checkpoint.Origin, client.Objections()...)) > 0 {
+				return
+			}
+
+			if latest, _ := c.Witnesses(c.State.Policy().Country); signed && !sameTrust(latest, trust) {
 				return
 			}
 

@@ -85,10 +85,11 @@ func (n *testNode) raiseLevel() {
 	n.apply(level)
 }
 
-func (n *testNode) installPolicy() {
+func (n *testNode) installPolicy(checkpointKeys ...string) {
 	key := testkit.Key()
 	policy := registry.DefaultPolicy("xz")
 	policy.Version = 1
+	policy.Checkpoint = checkpointKeys
 	policy.Accreditation = []jws.Multikey{key.Public().Multikey()}
 	policy.Iat = time.Now().Unix()
 	signed, err := policy.Sign(key)

@@ -21,7 +21,7 @@ const failureLogInterval = time.Minute
 // which is the leaf that closes a batch of entries. To publish one, the leader signs it, has external servers (the witnesses)
 // cosign it, and commits it through Raft, so that every node serves it. Clients' writes never wait for that.
 //
-// Only the Sealer's goroutine publishes. HandleRoot (root.go) may be called concurrently.
+// Only the Sealer's goroutine publishes. HandleRoot (root.go) and Warning (warning.go) may be called concurrently.
 type Publisher struct {
 	Notary  *notary.Notary // nil if this node has no checkpoint key
 	Timeout time.Duration  // for proposing the checkpoint
@@ -35,8 +35,9 @@ type Publisher struct {
 	Signer           *Signer
 	Cosigner         *Cosigner
 
-	signing         atomic.Bool // sign is running
-	failureLoggedAt time.Time   // zero while publishing works
+	signing         atomic.Bool             // sign is running
+	failure         atomic.Pointer[failure] // nil while publishing works
+	failureLoggedAt time.Time               // zero while publishing works
 }
 
 // publish publishes the checkpoint of the latest seal, unless that is done already. It returns false if the caller should try
@@ -92,6 +93,8 @@ func (p *Publisher) signAndPropose(ctx context.Context, term *lifecycle.LeaderTe
 	if err != nil {
 		return err
 	}
+	p.failure.Store(nil) // what has prevented the signature is over, and the wait for cosignatures can be long
+
 	cosigned, err := p.Cosigner.collect(ctx, term, checkpoint)
 	if err != nil {
 		return err
@@ -120,8 +123,9 @@ func (p *Publisher) sign(term *lifecycle.LeaderTerm, checkpoint proof.Checkpoint
 	return p.Signer.sign(checkpoint, configIndex)
 }
 
-// logFailure logs why nothing is published, at most once per failureLogInterval.
+// logFailure records why nothing is published, and logs it at most once per failureLogInterval.
 func (p *Publisher) logFailure(err error) {
+	p.failure.Store(&failure{term: p.Leader.Leading(), err: err})
 	if time.Since(p.failureLoggedAt) > failureLogInterval {
 		p.failureLoggedAt = time.Now()
 		p.Event(event.PublishingFailed, "the log is not published: "+err.Error(), "error", err)

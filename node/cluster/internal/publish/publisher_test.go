@@ -81,6 +81,22 @@ func TestPublishedLogIsNotContinuedWithAnotherKey(t *testing.T) {
 	n.wantSigned(false)
 }
 
+// A restore changes the log's name, so the policy's checkpoint keys no longer apply. Every voter says so, but none is unhealthy.
+func TestPolicyForAnotherLogIsAWarning(t *testing.T) {
+	n := newEmptyNode(t)
+	otherLog, err := notary.VerifierKey("registry.example/xz/7", n.Notary.Key.Public())
+	noError(t, err)
+	n.raiseLevel()
+	n.installPolicy(otherLog)
+	n.seal()
+	n.term = nil
+
+	if got := n.Warning(); !strings.Contains(got, "The policy's keys are for the log before a restore") {
+		t.Errorf("got the warning %q, want one that blames the policy", got)
+	}
+	noError(t, n.Signer.Fault())
+}
+
 // An objection is a witness's claim that it has cosigned a checkpoint which this log lacks.
 func TestObjectionFromAnotherVoterStopsSigningUntilOverruled(t *testing.T) {
 	n := newTestNode(t)

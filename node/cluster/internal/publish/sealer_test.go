@@ -16,7 +16,7 @@ func (w interruptingWriter) CheckSpace() error {
 func TestFirstEntryDuringStepWakesSealer(t *testing.T) {
 	n := newEmptyNode(t)
 	n.raiseLevel()
-	sealer := &Sealer{Life: n.Life, State: n.State, Writer: interruptingWriter{interrupt: n.installPolicy}}
+	sealer := &Sealer{Life: n.Life, State: n.State, Writer: interruptingWriter{interrupt: func() { n.installPolicy() }}}
 
 	pause, wakeOnGrowth := sealer.Step(t.Context())
 	if _, sealsEnabled := n.State.SealDue(); !sealsEnabled {

@@ -149,6 +149,26 @@ func (s *Signer) checkSettings() error {
 	return s.checkKey(key)
 }
 
+// checkFirstKey returns an error if the policy does not allow this node's key for a log that has no checkpoint yet.
+//
+// That is not a Fault. After a restore it holds for all voters alike, until the policy changes, so another leader would not help.
+func (s *Signer) checkFirstKey() error {
+	log := s.State.Log()
+	if s.Notary == nil || s.Replica || log.Published() != nil {
+		return nil
+	}
+	first, due := log.Unpublished(s.Notary.Host)
+	if !due {
+		return nil
+	}
+
+	key, err := notary.VerifierKey(first.Origin, s.Notary.Key.Public())
+	if err != nil {
+		return err
+	}
+	return s.checkKey(key)
+}
+
 // checkKey refuses a key that clients would not accept, so that a misconfigured voter does not replace good checkpoints by
 // useless ones. The registry's policy lists the allowed keys. If it lists none, only the log's current key is allowed.
 func (s *Signer) checkKey(key string) error {
@@ -157,9 +177,23 @@ func (s *Signer) checkKey(key string) error {
 		allowed = []string{published.Key}
 	}
 
-	if len(allowed) > 0 && !slices.Contains(allowed, key) {
-		return fmt.Errorf("the checkpoint key is not allowed: this node would sign as %s, but the registry allows only %v. "+
-			"Fix the settings 'checkpoint-key' and 'log-host', or allow the key with dcann policy next --checkpoint", key, allowed)
+	if len(allowed) == 0 || slices.Contains(allowed, key) {
+		return nil
 	}
-	return nil
+
+	advice := "Fix the settings 'checkpoint-key' and 'log-host', or allow the key with dcann policy next --checkpoint"
+	forSameLog := func(other string) bool { return epochOf(other) == epochOf(key) }
+	if !slices.ContainsFunc(allowed, forSameLog) {
+		advice = "The policy's keys are for the log before a restore or a recovery: allow this key with dcann policy next --checkpoint. " +
+			"In a federation, submit that policy once the root zone lists the key"
+	}
+	return publicError(fmt.Sprintf("the checkpoint key is not allowed: this node would sign as %s, but the registry allows only %v. %s",
+		key, allowed, advice))
+}
+
+// epochOf returns the number in the name of the log that a key signs. The key has the form ORIGIN+HASH+KEY.
+func epochOf(key string) uint64 {
+	origin, _, _ := strings.Cut(key, "+")
+	_, epoch := proof.SplitOrigin(origin)
+	return epoch
 }

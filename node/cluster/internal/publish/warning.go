@@ -1,0 +1,53 @@
+package publish
+
+// This file tells the operator why the registry's Merkle log is not published, in /readyz and dcann cluster status.
+
+import (
+	"cmp"
+	"errors"
+	"strings"
+
+	"github.com/dcann/dcann/internal/plumbing/errtext"
+	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
+)
+
+// failure is the error of a leader's last attempt to publish. It is outdated once the term has ended.
+type failure struct {
+	term *lifecycle.LeaderTerm
+	err  error
+}
+
+// publicError is an error whose text anybody may see: it has no path and no address.
+type publicError string
+
+func (e publicError) Error() string { return string(e) }
+
+// Warning returns why the log is not published, or "" if this node knows no reason. It may end in details for the operator
+// (errtext.WithDetails). It leaves out a fault of the signer and a witness's objection, which have their own warnings.
+func (p *Publisher) Warning() string {
+	err := cmp.Or(p.Signer.checkFirstKey(), p.lastFailure())
+	if err == nil || p.Signer.Fault() != nil || len(p.Cosigner.Objections.Standing()) > 0 {
+		return ""
+	}
+
+	summary := errtext.CauseOrLog(err)
+	if public, ok := errors.AsType[publicError](err); ok {
+		summary = public.Error()
+	}
+
+	warning := "the log is not published: " + summary
+	if summary != err.Error() {
+		warning = errtext.WithDetails(warning, errtext.ForOperator(err))
+	}
+	return strings.ToValidUTF8(warning, "?") // it travels between nodes
+}
+
+// lastFailure returns the error of the last attempt to publish, if this node has led since then.
+func (p *Publisher) lastFailure() error {
+	last := p.failure.Load()
+	term := p.Leader.Leading()
+	if last == nil || term == nil || last.term != term {
+		return nil
+	}
+	return last.err
+}
