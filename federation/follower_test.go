@@ -68,7 +68,7 @@ func TestFollowerRefusesBadZoneAndKeepsLastGoodOne(t *testing.T) {
 		},
 		"a rolled-back timestamp": {
 			timestamp(func(t *metadata.TimestampType) { t.Version-- }),
-			"timestamp was rolled back",
+			"its timestamp has version",
 		},
 		"a frozen timestamp": {
 			func(fx *fixture) { fx.now = fx.now.Add(25 * time.Hour) },
@@ -82,7 +82,7 @@ func TestFollowerRefusesBadZoneAndKeepsLastGoodOne(t *testing.T) {
 		"old targets under a new timestamp": {func(fx *fixture) {
 			suspend(fx)
 			fx.forgeSnapshot(1)
-		}, "rolled back to root version 1 and targets version 1"},
+		}, "it has root version 1 and targets version 1: expected at least 1 and 2. This copy is behind"},
 		"a root with one signature too few": {func(fx *fixture) {
 			forge(fx, "1.root.json", "2.root.json", func(r *metadata.RootType) { r.Version, r.Roles["root"].Threshold = 2, 1 }, "anna")
 		}, "got 1, want 2"},

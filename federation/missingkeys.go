@@ -14,14 +14,14 @@ import (
 // trigger them.
 
 const (
-	minRefreshInterval = 5 * time.Second // between two refreshes that a registry has triggered
+	minRefreshInterval = 5 * time.Second // between two futile refreshes that a registry has triggered
 	maxMissingKeys     = 1000            // limit for the size of missingKeys.refreshed
 )
 
 // missingKeys is the rate limiter of isNewest.
 type missingKeys struct {
 	sem       chan struct{}              // a mutex whose wait can be cancelled; guards the other fields
-	lastTry   time.Time                  // when the last refresh ended
+	lastTry   time.Time                  // the end of the last refresh that found no newer zone
 	refreshed map[[sha256.Size]byte]bool // hashes of the keys for which a refresh found no newer zone
 }
 
@@ -46,7 +46,13 @@ func (f *Follower) isNewest(ctx context.Context, node, key string, version regis
 	if f.config.Now().Sub(m.lastTry).Abs() < minRefreshInterval { // Abs, because the clock may have been set back
 		return false
 	}
-	defer func() { m.lastTry = f.config.Now() }()
+
+	// Only the board can make a refresh succeed, so a success does not count. The next decision may follow within seconds.
+	defer func() {
+		if unchanged() {
+			m.lastTry = f.config.Now()
+		}
+	}()
 
 	// Try the node first. An honest node has the zone that lists its key, even if the configured sources lag. A lying
 	// node has no such zone, so its error is ignored.

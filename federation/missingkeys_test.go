@@ -77,6 +77,22 @@ func TestUnknownCheckpointKeyTriggersZoneRefresh(t *testing.T) {
 	}
 }
 
+func TestSuccessfulZoneRefreshIsNotRateLimited(t *testing.T) {
+	t.Parallel()
+	fx := newFixture(t)
+	r := fx.newResolver(fx.follower)
+	defer r.Close()
+
+	for range 2 {
+		fx.now = fx.now.Add(time.Second)
+		fx.registry.Skew += time.Second
+		fx.rotateLog()
+		fx.node.Show(fx.registry.Seal())
+		result, err := r.Find(t.Context(), string(fx.registry.Alice), resolver.Query{Fresh: true})
+		fx.wantAnswer(false, result, err)
+	}
+}
+
 func TestAlteredCheckpointIsUnverifiableWhileZoneHostIsDown(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)

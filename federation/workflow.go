@@ -126,9 +126,16 @@ func keysOf(root *metadata.Metadata[metadata.RootType], role string) []string {
 	return nil
 }
 
+// lagsBehind explains an older zone. One fetch cannot tell a node or a mirror that is about to catch up from an attack.
+const lagsBehind = "This copy is behind, which is normal just after a change; if that lasts, it is outdated or was rolled back"
+
 // checkRollback rejects a zone that is older than the current one (5.4.3.1, 5.4.3.2, 5.5.5). Root and targets can never
 // go back, even after a change of keys.
 func (u *update) checkRollback(z *Zone) error {
+	if u.current != nil && u.current.Version.After(z.Version) {
+		return unverifiable("it has root version %d and targets version %d: expected at least %d and %d. %s",
+			z.Version.Root.Version, z.Version.Targets.Version, u.current.Version.Root.Version, u.current.Version.Targets.Version, lagsBehind)
+	}
 	if err := z.CheckBoardFollows(u.current); err != nil || u.current == nil {
 		return err
 	}
@@ -137,7 +144,7 @@ func (u *update) checkRollback(z *Zone) error {
 		r := z.Roles[i]
 		was := u.current.Roles[i].Version
 		if r.Version < was && u.trustsOnlineFiles() {
-			return unverifiable("the zone's %s was rolled back to version %d: expected at least %d", r.Name, r.Version, was)
+			return unverifiable("its %s has version %d: expected at least %d. %s", r.Name, r.Version, was, lagsBehind)
 		}
 	}
 
