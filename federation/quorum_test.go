@@ -8,6 +8,8 @@ import (
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/federation/board"
 	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/rogue"
+	"github.com/dcann/dcann/node/notary"
 	"github.com/dcann/dcann/registry/jws"
 )
 
@@ -29,6 +31,18 @@ func TestMembersAreWarnedOfAQuorumThatCannotBeMet(t *testing.T) {
 		}
 	}
 
+	// restored gives fr a new log, and these accreditation keys.
+	restored := func(successor jws.Multikey, keys ...jws.Multikey) func(proposal) {
+		return func(p proposal) {
+			fr := *p.Countries.Find("fr")
+			fr.Logs = []federation.Log{{Key: rogue.Must(notary.VerifierKey("fr.example/fr/7", testkit.Key().Public())), Successor: successor}}
+			fr.Accreditation = keys
+			p.SetCountry(fr, fx.period(""))
+		}
+	}
+	listed := base.Find("fr").Accreditation[0]
+	other := testkit.Key().Public().Multikey()
+
 	cases := map[string]struct {
 		change func(proposal)
 		want   []string // a part of each expected warning
@@ -40,7 +54,9 @@ func TestMembersAreWarnedOfAQuorumThatCannotBeMet(t *testing.T) {
 				p.SetCountry(newCountry("it"), fx.period(""))
 				p.Countries.Quorum.Witnesses = 3
 			},
-			[]string{"de cannot meet the quorum until a new witness cosigns: it needs 3, and 2", "ee cannot", "fr cannot"}},
+			[]string{"de cannot meet the quorum until a new witness cosigns: it needs 3, and 2", "ee cannot",
+				"Start the new witness before you publish: uncached lookups in fr then fail",
+				"needs all 3 witnesses of a country, so nothing new is proved while one is down: propose --need-witnesses 2"}},
 		"a suspension": {func(p proposal) { fx.must(p.SetStatus("ee", fx.period(federation.Suspended))) },
 			[]string{"de cannot meet the quorum of 2 countries, since it has only 1", "fr cannot"}},
 		"a country that is left alone": {func(p proposal) {
@@ -54,6 +70,11 @@ func TestMembersAreWarnedOfAQuorumThatCannotBeMet(t *testing.T) {
 		"a replaced accreditation key": {func(p proposal) {
 			p.Countries.Find("fr").Accreditation = []jws.Multikey{testkit.Key().Public().Multikey()}
 		}, []string{"fr loses the accreditation key " + string(base.Find("fr").Accreditation[0])}},
+		"a restore":                     {restored("", listed), nil},
+		"a restore that keeps the keys": {restored(""), nil},
+		"a restore with a further key":  {restored("", listed, other), []string{"fr gains the accreditation key " + string(other)}},
+		"a takeover":                    {restored(other, other), nil},
+		"a successor that is listed":    {restored(listed, other), []string{"fr loses the accreditation key", "fr gains"}},
 		"a witness's new key": {func(p proposal) { p.Countries.Find("fr").Cosigner = newCosigner("fr.example/witness", testkit.Key()) },
 			[]string{"de cannot meet the quorum until a new witness", "ee cannot"}},
 		"one auditor of three":  {ofThreeAuditors(1), []string{"propose --need-auditors 2"}},

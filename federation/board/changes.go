@@ -62,7 +62,8 @@ func (p *Proposal) Changes(base *federation.Zone) []string {
 }
 
 // accreditationWarnings has a line for each accreditation key that leaves the zone. Clients refuse a country whose policy lists
-// such a key, and a board that signs offline cannot see the policy.
+// such a key, and a board that signs offline cannot see the policy. It also has a line for each key that arrives with a new log,
+// because a restore may have lost the withdrawal of that key.
 func accreditationWarnings(cs federation.Countries, base *federation.Zone) (s textLines) {
 	if base == nil {
 		return nil
@@ -80,19 +81,42 @@ func accreditationWarnings(cs federation.Countries, base *federation.Zone) (s te
 					"/.well-known/dcann-registry", c.Code, key)
 			}
 		}
+
+		for _, key := range c.Accreditation {
+			if !slices.Contains(before.Accreditation, key) && changesLog(before, &c) {
+				s.add("WARNING: %s gains the accreditation key %s together with a new log: a restore may have brought back a withdrawn key. "+
+					"Before you sign, have its operator resubmit the lost policies, and confirm that this key is theirs", c.Code, key)
+			}
+		}
 	}
 	return s
 }
 
-// changesOperator reports whether a country gets a successor, who can replace the policy only after the zone has changed.
+// changesOperator reports whether a country gets a successor, who can replace the policy only after the zone has changed. A key
+// that the entry has already, or once had as a successor, is not a new operator's.
 func changesOperator(before, after *federation.Country) bool {
-	for _, l := range after.Logs {
-		same := func(old federation.Log) bool { return old.Key == l.Key && old.Successor == l.Successor }
-		if l.Successor != "" && !slices.ContainsFunc(before.Logs, same) {
-			return true
+	known := slices.Clone(before.Accreditation)
+	for _, l := range before.Logs {
+		known = append(known, l.Successor)
+	}
+	return slices.ContainsFunc(after.Logs, func(l federation.Log) bool { return l.Successor != "" && !slices.Contains(known, l.Successor) })
+}
+
+// changesLog reports whether a country signs a log under another name than before, as it does after a restore.
+func changesLog(before, after *federation.Country) bool {
+	old := currentOrigins(before)
+	return slices.ContainsFunc(currentOrigins(after), func(origin string) bool { return !slices.Contains(old, origin) })
+}
+
+// currentOrigins returns the names of the logs that a country signs. A log's key has the form ORIGIN+HASH+KEY.
+func currentOrigins(c *federation.Country) (origins []string) {
+	for _, l := range c.Logs {
+		if !l.Ended {
+			origin, _, _ := strings.Cut(l.Key, "+")
+			origins = append(origins, origin)
 		}
 	}
-	return false
+	return origins
 }
 
 // textLines collects formatted lines of output.

@@ -96,6 +96,8 @@ func encode(v any) ([]byte, error) {
 //
 // c.Logs are the signing keys of the country's transparency log. Each new key is recorded with why.Decision, the reference
 // to the board's decision. Existing keys that c does not list stay in the entry, marked as ended.
+//
+// If c has no accreditation keys, an existing country keeps its own.
 func (p *Proposal) SetCountry(c federation.Country, why federation.Period) {
 	all := &p.Countries.Countries
 	why.Status = federation.Active
@@ -108,6 +110,9 @@ func (p *Proposal) SetCountry(c federation.Country, why federation.Period) {
 	c.Status = old.Status
 	c.History = old.History
 	c.Logs = slices.Clone(c.Logs)
+	if len(c.Accreditation) == 0 {
+		c.Accreditation = old.Accreditation
+	}
 
 	// A key that is listed already keeps its decision. The exception is a new Successor, which hands the country to another
 	// operator, and so needs a new decision.

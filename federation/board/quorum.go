@@ -19,6 +19,7 @@ func AuditorMajority(n int) int {
 // country's answers only if enough others have cosigned its transparency log: witnesses, which other countries run, and
 // auditors. The result has one line for each problem. base is the current zone, or nil.
 func quorumWarnings(cs federation.Countries, base *federation.Zone) (s textLines) {
+	mostWitnesses := 0 // of any country
 	for i := range cs.Countries {
 		c := &cs.Countries[i]
 		if !c.Serves() {
@@ -26,6 +27,7 @@ func quorumWarnings(cs federation.Countries, base *federation.Zone) (s textLines
 		}
 
 		witnesses := cs.Witnesses(c)
+		mostWitnesses = max(mostWitnesses, len(witnesses))
 		quorum := cs.Quorum.Witnesses
 		switch n := len(witnesses); {
 		case n == 0 && quorum > 0:
@@ -46,9 +48,16 @@ func quorumWarnings(cs federation.Countries, base *federation.Zone) (s textLines
 		})
 		if need := min(quorum, len(witnesses)); len(staying) < need {
 			s.add("WARNING: %s cannot meet the quorum until a new witness cosigns: it needs %d, "+
-				"and %d of its witnesses cosign it today. Until then, resolvers have only stale answers of it",
+				"and %d of its witnesses cosign it today. Start the new witness before you publish: "+
+				"uncached lookups in %[1]s then fail for a few seconds, and otherwise until it runs",
 				c.Code, need, len(staying))
 		}
+	}
+
+	// A board gets here when a country leaves.
+	if majority := mostWitnesses/2 + 1; cs.Quorum.Witnesses == mostWitnesses && majority < mostWitnesses {
+		s.add("WARNING: the quorum needs all %d witnesses of a country, so nothing new is proved while one is down: "+
+			"propose --need-witnesses %d", mostWitnesses, majority)
 	}
 
 	// This is no rule of Countries.Validate: published zones must stay valid, and a disaster can call for a lower quorum.

@@ -60,6 +60,7 @@ func TestZoneEntryFollowsSignedPolicies(t *testing.T) {
 			"log-host: xa.example\nhttp: "+address+"\nadmin: "+freeAddress(t))
 		p.serveLine("serve --config ./alone.yaml")
 		const entry = "zone entry --cluster ./D --operator o --contact c"
+		const keepsZoneKeys = "the country keeps the keys that the root zone has"
 
 		next := p.runLine("key new --out ./next.pem")
 		p.runLine("policy next --key ./D/accreditation.pem --accreditation ./next.pem --out ./2.jwt")
@@ -84,8 +85,8 @@ func TestZoneEntryFollowsSignedPolicies(t *testing.T) {
 			io.WriteString(w, description)
 		}))
 		defer unsigned.Close()
-		p.resultOf(entry+" --retry 0 --endpoint %s", unsigned.URL).expect(program.ExitUnavailable,
-			"cannot fetch the signed policies", "no current accreditation key", "!z6Mk")
+		p.resultOf(entry+" --retry 0 --endpoint %s", unsigned.URL).expect(program.ExitOK,
+			"cannot fetch the signed policies", keepsZoneKeys, `"accreditationKeys": []`, "!z6Mk")
 
 		// Its word still counts against the chain that another node shows.
 		const conflict = "other accreditation keys in policy 2 than the signed policy 2"
@@ -93,5 +94,16 @@ func TestZoneEntryFollowsSignedPolicies(t *testing.T) {
 		p.resultOf("%s", both).expect(program.ExitOK, "!"+conflict)
 		description = strings.ReplaceAll(description, next, p.runLine("key new --out ./other.pem"))
 		p.resultOf("%s", both).expect(program.ExitOK, conflict)
+
+		// A successor has no first policy. Its chain begins with a policy that one of its own keys has signed.
+		settings := string(rogue.Must(os.ReadFile(p.file("D/n1/node.yaml"))))
+		p.writeFile("D/n1/node.yaml", strings.Replace(settings, "\npolicy:", "\n# policy:", 1))
+		p.resultOf(entry).expect(program.ExitOK, next, "!WARNING")
+		if err := os.Remove(p.file("D/accreditation.pem")); err != nil {
+			t.Fatal(err)
+		}
+		p.resultOf(entry).expect(program.ExitOK, keepsZoneKeys, "!z6Mk")
+		p.writeFile("D/second.pub", "")
+		p.resultOf(entry).expect(program.ExitUsage, "add --successor")
 	})
 }

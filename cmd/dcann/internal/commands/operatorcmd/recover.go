@@ -33,8 +33,8 @@ this node are lost. Never restart the lost nodes with their old data.
      up-to-date node has the highest term, then the highest index. Stop all survivors.
   2. Run this command on the most up-to-date node, and start it. It becomes the leader.
   3. For each other node, run dcann cluster reset, start it, and run dcann cluster join.
-  4. The registry's signed log now has a new name (origin). Run dcann trust, and send the new
-     "log" line to witnesses and users.
+  4. The registry's signed log now has a new name (origin). In a federation, send the board the
+     output of dcann zone entry. Otherwise, send the output of dcann trust to witnesses and users.
 
 Recover only one node: recovering two creates two separate registries. The command first probes the
 other known nodes for a few seconds. It refuses to run if a majority of the voters is reachable,
@@ -92,7 +92,11 @@ func runRecover(ctx context.Context, a *program.Session, o recoverOptions) error
 		"then empty the other nodes (dcann cluster reset --config FILE) and join them to it. "+
 		"If the voters have changed, end with dcann cluster update-config",
 		config.Name, without, done.Last)
-	a.Say("the registry will sign its log under a new origin (log name). Print its new trust file with dcann trust, " +
-		"and send it to the registry's witnesses, its users and the board of its root zone")
+	a.Say("the registry will sign its log under a new origin (log name)")
+	a.Say(newLogAdvice)
 	return nil
 }
+
+// newLogAdvice says how to get clients to accept the log that a restore or a recovery begins.
+const newLogAdvice = "once the registry runs, first resubmit any lost policies. In a federation, then send the board the output of " +
+	"dcann zone entry. Otherwise, send the output of dcann trust to the registry's witnesses and users"

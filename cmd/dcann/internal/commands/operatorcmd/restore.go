@@ -120,9 +120,8 @@ func runRestore(ctx context.Context, a *program.Session, o *restoreOptions, conf
 	o.sayReach(a, done)
 	if last, err := proof.ParseCheckpoint(done.State.Published); err == nil {
 		a.Say("the restored data has %d published entries of the log %s. "+
-			"The restore ends that log and starts one under a new origin (log name). Run dcann trust, "+
-			"and send the line that begins with 'log' to the registry's witnesses, its users and the board of its root zone",
-			last.Size, last.Origin)
+			"The restore ends that log and starts one under a new origin (log name)", last.Size, last.Origin)
+		a.Say(newLogAdvice)
 	}
 	a.Say("the registry will use this machine's clock, which says %s: if that is wrong, set the clock before you start the node",
 		a.Now().UTC().Format(time.RFC3339))

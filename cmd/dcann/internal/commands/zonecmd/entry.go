@@ -1,9 +1,7 @@
 package zonecmd
 
 import (
-	"context"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -15,10 +13,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/internal/program"
-	"github.com/dcann/dcann/node/notary"
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/registry/jws"
-	"github.com/dcann/dcann/registry/proof"
 )
 
 func newEntryCommand(s *program.Session, read ReadNode) *cobra.Command {
@@ -37,8 +32,10 @@ With --offline, it names the registry's first log. To take over a country, resto
 the nodes, and pass --successor and --registry.
 
 The accreditation keys come from the newest policy whose signatures chain back to the first policy
-in DIR. A key added later causes a warning, unless DIR has its private or public key file.
-With --offline, the keys come from the first policy, so edit the output if they have changed.
+in DIR or, after a takeover, to a key file in DIR. A key added later causes a warning, unless DIR
+has its private or public key file. If that policy cannot be verified, as just after a restore, the
+list is empty, and the country keeps the keys that the root zone has. With --offline, the keys come
+from the first policy and may have been withdrawn since, so check the output.
 
 If the registry has no leader within --retry, the entry names the nodes' last log, with a warning.
 The command fails if a restored node has not started its new log.`,
@@ -89,6 +86,8 @@ The command fails if a restored node has not started its new log.`,
 // Node has the settings of a node that an entry is made from.
 type Node struct {
 	Name, HTTP, Address, TLSCert, Policy, CheckpointKey, LogHost string
+
+	Country registry.Country // may be empty
 
 	Listed  bool // its own list of voters includes it, which may be outdated
 	Replica bool
@@ -153,58 +152,4 @@ func defaultEndpoints(s *program.Session, nodes []Node) (urls []string) {
 		}
 	}
 	return urls
-}
-
-// addKeys adds the keys of a registry, or those of a successor. The running registry is trusted only for the epoch of its
-// log: all keys come from the operator's own files, or are signed by those.
-func addKeys(ctx context.Context, s *program.Session, entry *federation.Country, dir string, voter Node, successor string,
-	answers []endpointAnswer) error {
-	var log federation.Log
-	var epoch uint64
-	switch {
-	case successor == "" && voter.Policy == "":
-		return program.Usagef("the configuration of node %s lacks the setting 'policy': "+
-			"if you are taking over the country from another operator, add --successor",
-			voter.Name)
-
-	case successor == "":
-		var policy *registry.Policy
-		text, err := program.ReadStatement(voter.Policy)
-		if err == nil {
-			policy, err = registry.ParsePolicy(text, nil)
-		}
-		if err != nil {
-			return fmt.Errorf("the setting 'policy' of node %s: %w", voter.Name, err)
-		}
-		entry.Code = policy.Country
-		epoch = latestEpoch(s, entry.Code, answers)
-		if entry.Accreditation, err = accreditationKeys(ctx, s, dir, policy, epoch, answers); err != nil {
-			return err
-		}
-
-	default:
-		key, _, err := s.Keyring().PublicKey(successor)
-		if err != nil {
-			return err
-		}
-		who, err := s.Network().Describe(ctx)
-		if err != nil {
-			return err
-		}
-		if who.Incarnation == nil || len(who.FormerCheckpoints) == 0 {
-			return program.Usagef("--successor is only for a registry that was restored from a backup, " +
-				"but the registry at --registry reports no log from before a restore")
-		}
-		entry.Code = who.Country
-		entry.Accreditation = []jws.Multikey{key}
-		log.Successor = key
-		epoch = who.Incarnation.Number
-	}
-
-	signer, err := s.Keyring().Key(voter.CheckpointKey)
-	if err == nil {
-		log.Key, err = notary.VerifierKey(proof.Origin(voter.LogHost, entry.Code, epoch), signer.Public())
-	}
-	entry.Logs = []federation.Log{log}
-	return err
 }

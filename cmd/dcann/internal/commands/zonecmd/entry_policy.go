@@ -23,23 +23,72 @@ type acceptedPolicy struct {
 	accepted registry.Millis // when the registry accepted it, according to a node; 0 for the first policy
 }
 
-// accreditationKeys returns the keys of the registry's current policy. A node's word can withdraw a key, but only a chain of
-// signed policies from first can add one. Otherwise an intruder on one node could get a key into the root zone. dir is the cluster's
-// directory.
-func accreditationKeys(ctx context.Context, s *program.Session, dir string, first *registry.Policy, epoch uint64,
-	answers []endpointAnswer) ([]jws.Multikey, error) {
-	answers = slices.DeleteFunc(slices.Clone(answers), func(a endpointAnswer) bool {
-		return a.err != nil || a.who.Country != first.Country || a.who.Policy.Version <= first.Version
-	})
+// policyRoot is what the operator has on file, and so where a chain of signed policies may begin.
+type policyRoot struct {
+	country registry.Country
+	first   *registry.Policy // nil after a takeover; the chain then begins with the first policy that one of own has signed
+	own     []jws.Multikey   // the keys in the cluster's directory
+}
 
-	chain, err := longestPolicyChain(ctx, s, first, epoch, answers)
+// chain returns the policies that are trusted without a signature.
+func (r policyRoot) chain() []acceptedPolicy {
+	if r.first == nil {
+		return nil
+	}
+	return []acceptedPolicy{{Policy: r.first}}
+}
+
+// next verifies a signed policy that extends chain.
+func (r policyRoot) next(chain []acceptedPolicy, signed string) (*registry.Policy, error) {
+	if len(chain) > 0 {
+		return registry.ParsePolicy([]byte(signed), chain[len(chain)-1].Policy)
+	}
+
+	p, err := registry.ParseSignedPolicy([]byte(signed))
 	if err != nil {
 		return nil, err
 	}
+	if p.Country != r.country || !slices.Contains(r.own, p.Signer) {
+		return nil, errors.New("the policy is another operator's")
+	}
+	return &p.Policy, p.CheckAgain(p.Version)
+}
+
+// accreditationKeys returns the keys of the registry's current policy. It returns none if it cannot verify that policy, and the
+// country then keeps the keys in the root zone. Only a chain of signed policies can add or remove a key. Otherwise an intruder on
+// one node could get a key into the root zone, or stop all lookups by getting one out.
+func accreditationKeys(ctx context.Context, s *program.Session, root policyRoot, epoch uint64,
+	answers []endpointAnswer) ([]jws.Multikey, error) {
+	answers = slices.DeleteFunc(slices.Clone(answers), func(a endpointAnswer) bool {
+		hasNothingNew := root.first != nil && a.who.Policy.Version <= root.first.Version
+		return a.err != nil || a.who.Country != root.country || hasNothingNew
+	})
+
+	chain, err := longestPolicyChain(ctx, s, root, epoch, answers)
+	if err != nil {
+		return nil, err
+	}
+	if len(chain) == 0 || !checkClaims(s, chain, epoch, answers) {
+		s.Say("WARNING: the current policy could not be verified, so the entry's accreditationKeys is empty, and the country keeps " +
+			"the keys that the root zone has. To change them, or to join a zone, list all of your keys there")
+		return nil, nil
+	}
+
+	keys := chain[len(chain)-1].Accreditation
+	if root.first == nil || !slices.Equal(keys, root.first.Accreditation) {
+		s.Say("the accreditation keys have changed since the first policy. Check that these are yours: %s", keys)
+		warnOfUnknownKeys(s, root, chain)
+	}
+	return keys, nil
+}
+
+// checkClaims compares the keys that the endpoints claim with the signed ones. It returns false if the current log has a later policy
+// than the chain, with other keys.
+func checkClaims(s *program.Session, chain []acceptedPolicy, epoch uint64, answers []endpointAnswer) (isCurrent bool) {
 	newest := chain[len(chain)-1]
+	isCurrent = true
 
 	// A withdrawn key can sign a forged chain, and its node can claim a later log. So endpoints of all logs are compared.
-	keys := slices.Clone(newest.Accreditation)
 	for _, a := range answers {
 		claimed := a.who.Policy
 		signed := newest
@@ -50,43 +99,36 @@ func accreditationKeys(ctx context.Context, s *program.Session, dir string, firs
 			continue
 		}
 
-		if claimed.Version <= newest.Version || epochOf(a.who) != epoch {
-			s.Say("WARNING: %s has other accreditation keys in policy %d than the signed policy %d. A restore has lost a policy, "+
-				"or a node is dishonest: check the entry's keys before you send it", a.url, claimed.Version, signed.Version)
+		if claimed.Version > newest.Version && epochOf(a.who) == epoch {
+			isCurrent = false
 			continue
 		}
-		s.Say("WARNING: %s has other accreditation keys in policy %d, but policies could be verified only up to %d. "+
-			"Only the keys that both list are kept: add your other keys to the entry", a.url, claimed.Version, newest.Version)
-		keys = slices.DeleteFunc(keys, func(k jws.Multikey) bool { return !slices.Contains(claimed.Accreditation, k) })
+		s.Say("WARNING: %s has other accreditation keys in policy %d than the signed policy %d. A restore has lost a policy, "+
+			"or a node is dishonest: check the entry's keys before you send it", a.url, claimed.Version, signed.Version)
 	}
-
-	if len(keys) == 0 {
-		return nil, registry.Errorf(registry.Unavailable, "no current accreditation key could be verified: fix the problems above, "+
-			"or use --offline and correct the entry's keys and log")
-	}
-	if !slices.Equal(keys, first.Accreditation) {
-		s.Say("the accreditation keys have changed since the first policy. Check that these are yours: %s", keys)
-		warnOfUnknownKeys(s, dir, keys, chain)
-	}
-	return keys, nil
+	return isCurrent
 }
 
-// warnOfUnknownKeys warns of each key that a thief may have added with a stolen one. The entry keeps such keys, because resolvers
-// reject a country whose entry lacks a key of its policy.
-func warnOfUnknownKeys(s *program.Session, dir string, keys []jws.Multikey, chain []acceptedPolicy) {
-	known := append(keysInFiles(dir), chain[0].Accreditation...)
-	for _, key := range keys {
+// warnOfUnknownKeys warns of each key of the newest policy that a thief may have added with a stolen one. The entry keeps such keys,
+// because resolvers reject a country whose entry lacks a key of its policy.
+func warnOfUnknownKeys(s *program.Session, root policyRoot, chain []acceptedPolicy) {
+	known := root.own
+	if root.first != nil {
+		known = slices.Concat(known, root.first.Accreditation)
+	}
+
+	for _, key := range chain[len(chain)-1].Accreditation {
 		if slices.Contains(known, key) {
 			continue
 		}
 
 		added := len(chain) - 1
-		for slices.Contains(chain[added-1].Accreditation, key) {
+		for added > 0 && slices.Contains(chain[added-1].Accreditation, key) {
 			added--
 		}
-		s.Say("WARNING: policy %d added the accreditation key %s at %s, and no key file in %s shows that key. "+
+		s.Say("WARNING: policy %d added the accreditation key %s at %s, and no key file in the cluster's directory shows that key. "+
 			"If it is not yours, do not send this entry: remove the key with dcann policy next, and run this command again",
-			chain[added].Version, key, wire.Time(chain[added].accepted), dir)
+			chain[added].Version, key, wire.Time(chain[added].accepted))
 	}
 }
 
@@ -106,24 +148,24 @@ func keysInFiles(dir string) (keys []jws.Multikey) {
 	return keys
 }
 
-// longestPolicyChain returns first and the signed policies that follow it, from the endpoints of the log with this epoch.
-func longestPolicyChain(ctx context.Context, s *program.Session, first *registry.Policy, epoch uint64,
+// longestPolicyChain returns the policies that follow from root, from the endpoints of the log with this epoch. It may be empty.
+func longestPolicyChain(ctx context.Context, s *program.Session, root policyRoot, epoch uint64,
 	answers []endpointAnswer) ([]acceptedPolicy, error) {
-	longest := []acceptedPolicy{{Policy: first}}
+	longest := root.chain()
 	signed := map[uint64]string{} // by version
 	for _, a := range answers {
 		if epochOf(a.who) != epoch {
 			continue
 		}
-		entries, err := fetchPolicies(ctx, s, a.url, first.Country)
+		entries, err := fetchPolicies(ctx, s, a.url, root.country)
 		if err != nil {
 			s.Say("WARNING: cannot fetch the signed policies from %s: %v", a.url, err)
 			continue
 		}
 
-		chain := []acceptedPolicy{{Policy: first}}
+		chain := root.chain()
 		for _, entry := range entries {
-			next, err := registry.ParsePolicy([]byte(entry.JWS), chain[len(chain)-1].Policy)
+			next, err := root.next(chain, entry.JWS)
 			if err != nil {
 				continue // it does not extend the chain
 			}

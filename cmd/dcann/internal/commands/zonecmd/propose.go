@@ -55,6 +55,7 @@ func (c *changes) add(f *pflag.FlagSet) {
 const countryHelp = `A country submits its entry as a file like the one below. The optional cosigner is the country's own
 dcann witness. The optional "witnessedBy" lists the codes of the countries that witness it, if not
 all others do. Third-party cosigners can use ML-DSA-44 keys, which require release 0.3.0 or later.
+If "accreditationKeys" is empty, the country keeps the keys that the zone has.
 
   {"code": "fr", "operator": "Registre national", "contact": "ops@registry.example",
    "endpoints": ["https://registry.example"],
@@ -94,8 +95,10 @@ board's signatures are valid for a year, so propose --renew after six months.
 Changing the board requires enough signatures from both the current and the new board. The other
 members can therefore replace a lost or stolen key, as long as they meet the threshold.
 
-Admit a witness or an auditor first, and raise the quorum only once it cosigns. Otherwise clients
-reject all countries until their nodes start using it.
+The quorum must be more than half of each country's witnesses, so the decision that admits the third
+or the fifth country must also raise --need-witnesses. Start a new country's witness before you
+publish. If the quorum needs it, uncached lookups in the other countries fail until it cosigns: for a
+few seconds if it is running. Admit an auditor first, and raise --need-auditors once it cosigns.
 
 ` + countryHelp,
 		Example: `  dcann zone propose --dir zone --out p.json --country fr.json --decision 2027/3 --reason admitted
@@ -223,6 +226,9 @@ func (c *changes) changeCountries(p *board.Proposal) error {
 			if input.Doubt(code) != "" {
 				c.Say("WARNING: %s: %s", path, input.Doubt(code))
 			}
+		}
+		if old := p.Countries.Find(country.Code); old != nil && len(country.Accreditation) == 0 {
+			c.Say("%s lists no accreditation keys, so %s keeps those of the zone: %s", path, old.Code, old.Accreditation)
 		}
 		p.SetCountry(country, c.why)
 	}

@@ -38,6 +38,8 @@ type finding struct {
 	Kind     resolver.Kind `json:"kind,omitzero"` // empty if all is well
 	Detail   string        `json:"detail"`
 	Evidence string        `json:"evidence,omitzero"` // path of a file for dcann evidence
+
+	NodeWarnings []string `json:"nodeWarnings,omitempty"` // from /readyz, after a failure; unverified
 }
 
 func statusOf(z *federation.Zone, now time.Time) status {
@@ -65,6 +67,9 @@ func (st status) show(s *program.Session) error {
 				if f.Evidence != "" {
 					line("", "evidence: %s", f.Evidence)
 				}
+				for _, warning := range f.NodeWarnings {
+					line("", "a node says: %s", program.Visible(warning))
+				}
 			}
 		}
 
@@ -81,7 +86,7 @@ func newStatusCommand(s *program.Session) *cobra.Command {
 		Long: `Refreshes the copy of the zone in your wallet directory, and shows its countries and when its files
 expire. To detect split views, it asks each registry to prove its checkpoint and zone version, and
 compares them with what the other countries have cosigned. Evidence is saved for dcann evidence.
--o json prints the whole zone.
+If a check fails, it adds the warnings of that country's nodes. -o json prints the whole zone.
 
 The exit code is 1 if a registry's response is invalid, 3 if one is missing or stale, and otherwise
 0.`,
@@ -129,6 +134,7 @@ func inspect(ctx context.Context, s *program.Session, zone *federation.Follower)
 				if e.Lie != nil {
 					f.Evidence = s.ResolverDir().Path(resolver.Evidence, resolver.EvidenceKey(e.Lie.Origin, e.Lie.Evidence.Claim))
 				}
+				f.NodeWarnings = nodeWarnings(ctx, c.Endpoints, zone.Transport())
 			}
 
 			<-turns

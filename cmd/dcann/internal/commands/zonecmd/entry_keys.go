@@ -1,0 +1,108 @@
+package zonecmd
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/node/notary"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/proof"
+)
+
+// This file adds the country code and the keys to a zone entry. The running registry is trusted only for the epoch of its log: all
+// keys come from the operator's own files, or are signed by those.
+
+// addKeys adds the keys of a registry, or those of a successor. dir is the cluster's directory.
+func addKeys(ctx context.Context, s *program.Session, entry *federation.Country, dir string, voter Node, successor string,
+	answers []endpointAnswer) (err error) {
+	entry.Logs = make([]federation.Log, 1)
+	own := keysInFiles(dir)
+
+	var epoch uint64
+	switch {
+	case successor != "":
+		epoch, err = addSuccessorKeys(ctx, s, entry, successor, own, answers)
+	case voter.Policy != "":
+		epoch, err = addFounderKeys(ctx, s, entry, voter, own, answers)
+	case slices.ContainsFunc(answers, func(a endpointAnswer) bool { return a.listsAny(voter.Country, own) }): // it has taken over
+		entry.Code = voter.Country
+		epoch = latestEpoch(s, entry.Code, answers)
+		entry.Accreditation, err = accreditationKeys(ctx, s, policyRoot{country: entry.Code, own: own}, epoch, answers)
+	default:
+		return program.Usagef("the configuration of node %s lacks the setting 'policy', and no endpoint's policy has a key of %s: "+
+			"if you are taking over the country from another operator, or keep your accreditation key elsewhere, add --successor",
+			voter.Name, dir)
+	}
+	if err != nil {
+		return err
+	}
+
+	signer, err := s.Keyring().Key(voter.CheckpointKey)
+	if err != nil {
+		return err
+	}
+	entry.Logs[0].Key, err = notary.VerifierKey(proof.Origin(voter.LogHost, entry.Code, epoch), signer.Public())
+	return err
+}
+
+// listsAny reports whether the endpoint claims that the country's policy has one of these accreditation keys.
+func (a endpointAnswer) listsAny(country registry.Country, keys []jws.Multikey) bool {
+	if a.err != nil || a.who.Country != country {
+		return false
+	}
+	return slices.ContainsFunc(keys, func(key jws.Multikey) bool { return slices.Contains(a.who.Policy.Accreditation, key) })
+}
+
+// addFounderKeys adds the code and the accreditation keys of an operator who has the registry's first policy. It returns the epoch
+// of the log.
+func addFounderKeys(ctx context.Context, s *program.Session, entry *federation.Country, voter Node, own []jws.Multikey,
+	answers []endpointAnswer) (epoch uint64, _ error) {
+	var first *registry.Policy
+	text, err := program.ReadStatement(voter.Policy)
+	if err == nil {
+		first, err = registry.ParsePolicy(text, nil)
+	}
+	if err != nil {
+		return 0, fmt.Errorf("the setting 'policy' of node %s: %w", voter.Name, err)
+	}
+
+	entry.Code = first.Country
+	epoch = latestEpoch(s, entry.Code, answers)
+	entry.Accreditation, err = accreditationKeys(ctx, s, policyRoot{country: entry.Code, first: first, own: own}, epoch, answers)
+	return epoch, err
+}
+
+// addSuccessorKeys adds the code and the accreditation keys of an operator who takes the country over, or has done so. It returns the
+// epoch of the log.
+func addSuccessorKeys(ctx context.Context, s *program.Session, entry *federation.Country, successor string, own []jws.Multikey,
+	answers []endpointAnswer) (epoch uint64, _ error) {
+	key, _, err := s.Keyring().PublicKey(successor)
+	if err != nil {
+		return 0, err
+	}
+	who, err := s.Network().Describe(ctx)
+	if err != nil {
+		return 0, err
+	}
+	if who.Incarnation == nil || len(who.FormerCheckpoints) == 0 {
+		return 0, program.Usagef("--successor is only for a registry that was restored from a backup, " +
+			"but the registry at --registry reports no log from before a restore")
+	}
+
+	entry.Code = who.Country
+	epoch = who.Incarnation.Number
+	if !slices.Contains(who.Policy.Accreditation, key) {
+		entry.Accreditation = []jws.Multikey{key}
+		entry.Logs[0].Successor = key
+		return epoch, nil
+	}
+
+	// Naming this key as a successor would let it replace the policy even after it has been withdrawn.
+	s.Say("the policy has the key %s already, so this entry is not a takeover", key)
+	entry.Accreditation, err = accreditationKeys(ctx, s, policyRoot{country: entry.Code, own: append(own, key)}, epoch, answers)
+	return epoch, err
+}

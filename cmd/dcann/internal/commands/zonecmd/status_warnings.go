@@ -1,0 +1,65 @@
+package zonecmd
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/dcann/dcann/internal/plumbing/readiness"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// Limits on what the nodes of one country can add to the output.
+const (
+	maxReadinessBytes = 64 << 10
+	maxNodeWarnings   = 8
+)
+
+// nodeWarnings returns the distinct warnings in the endpoints' /readyz. A client sees only that a proof is missing or old, while
+// the leader knows why.
+func nodeWarnings(ctx context.Context, endpoints []string, transport http.RoundTripper) (all []string) {
+	ctx, cancel := context.WithTimeout(ctx, tryWait)
+	defer cancel()
+
+	reports := make([]readiness.Report, len(endpoints))
+	var work sync.WaitGroup
+	for i, endpoint := range endpoints {
+		// The check of the registry has reported an endpoint that does not respond.
+		work.Go(func() { reports[i], _ = fetchReadiness(ctx, endpoint, transport) })
+	}
+	work.Wait()
+
+	for _, report := range reports {
+		for _, warning := range report.Warnings {
+			warning = fmt.Sprintf("%.1000s", warning)
+			if warning != wire.WarningNoWitness && !slices.Contains(all, warning) {
+				all = append(all, warning)
+			}
+		}
+	}
+	return all[:min(len(all), maxNodeWarnings)]
+}
+
+func fetchReadiness(ctx context.Context, endpoint string, transport http.RoundTripper) (report readiness.Report, _ error) {
+	url := strings.TrimSuffix(endpoint, "/") + wire.PathReady + "?" + readiness.Query
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
+	if err != nil {
+		return report, err
+	}
+	response, err := transport.RoundTrip(request)
+	if err != nil {
+		return report, err
+	}
+	defer response.Body.Close()
+
+	body, err := io.ReadAll(io.LimitReader(response.Body, maxReadinessBytes))
+	if err != nil {
+		return report, err
+	}
+	err = wire.Decode(body, &report)
+	return report, err
+}
