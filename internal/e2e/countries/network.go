@@ -217,8 +217,7 @@ func (n *network) addCountry(nodes int) *country {
 		"--recovery-window 2s --per-hour 1000 --per-day 1000 --set shutdown-delay=0s%s", c.code, members)
 
 	var err error
-	c.client, err = client.New(strings.Join(urls, ","),
-		client.Options{Transport: direct.Transport, Retry: 3 * time.Minute, Consistency: wire.Linearizable})
+	c.client, err = client.New(strings.Join(urls, ","), clientOptions)
 	n.must(err)
 	n.countries = append(n.countries, c)
 	return c
@@ -267,6 +266,8 @@ func (n *network) decide(format string, args ...any) {
 
 // direct uses no proxy.
 var direct = &http.Client{Timeout: 5 * time.Minute, Transport: &http.Transport{MaxIdleConnsPerHost: 64, DisableCompression: true}}
+
+var clientOptions = client.Options{Transport: direct.Transport, Retry: 3 * time.Minute, Consistency: wire.Linearizable}
 
 // get returns an answer with its body.
 func get(url string) (*http.Response, []byte, error) { return read(direct.Get(url)) }

@@ -210,9 +210,9 @@ func (a *attack) nodesFollow() {
 	}
 }
 
-func (a *attack) follows(p *process) {
-	want := fmt.Sprintf("dcann_zone_version{role=\"targets\"} %d\n", a.decisions+1)
-	a.until("the zone at "+p.name, func() error {
+func (n *network) follows(p *process) {
+	want := fmt.Sprintf("dcann_zone_version{role=\"targets\"} %d\n", n.decisions+1)
+	n.until("the zone at "+p.name, func() error {
 		_, body, err := get(p.url() + "/metrics")
 		if err == nil && !strings.Contains(string(body), want) {
 			return fmt.Errorf("its metrics lack %q", want)

@@ -1,0 +1,200 @@
+//go:build e2e && linux
+
+package countries
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/dcann/dcann/registry/wire"
+)
+
+const (
+	lookupPause = 200 * time.Millisecond
+
+	// slowLookup is the time between two results from which on the wait counts as an outage, even if no lookup has failed.
+	slowLookup = 2 * time.Second
+)
+
+// lookups looks passports up at each resolver, past its cache, and measures the outages.
+type lookups struct {
+	*network
+	resolvers []*process
+	people    []*person
+	watchers  []*watcher
+	decided   time.Time // the board's last decision in this step
+	over      atomic.Bool
+}
+
+// watcher looks one passport up at one resolver. It measures from its first result on.
+type watcher struct {
+	resolver *process
+	person   *person
+
+	mu       sync.Mutex
+	last     answer    // the latest fresh result
+	lastAt   time.Time // when it arrived
+	failure  error     // of the latest lookup
+	outage   time.Duration
+	returned time.Time // the end of the latest outage
+	cause    error     // the last failure of that outage; nil if the lookup was only slow
+}
+
+// watch creates a passport in a country, and starts to look it up.
+func (l *lookups) watch(c *country) {
+	p := newPerson(c, c.vault)
+	_, err := c.client.Submit(l.ctx, p.signed[0].Bytes())
+	l.must(err)
+	l.accept(p, c)
+	l.people = append(l.people, p)
+
+	for _, resolver := range l.resolvers {
+		w := &watcher{resolver: resolver, person: p, failure: errors.New("no lookup has ended")}
+		l.watchers = append(l.watchers, w)
+		l.work.Go(func() {
+			for !l.over.Load() {
+				l.must(w.lookUp())
+				l.sleep(lookupPause)
+			}
+		})
+	}
+}
+
+func (l *lookups) stop() { l.over.Store(true) }
+
+// lookUp returns an error only for a wrong result. A stale result counts as a failed lookup.
+func (w *watcher) lookUp() error {
+	got := answer{asked: time.Now()}
+	res, body, failure := get(w.resolver.url() + wire.RecordPath(w.person.id) + "?consistency=linearizable")
+
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if failure == nil && res.StatusCode != http.StatusOK {
+		failure = wire.ReadProblem(res.StatusCode, res.Header, body, got.asked)
+	}
+	if failure != nil {
+		w.failure = failure
+		return nil
+	}
+
+	got.stale = res.Header.Get(wire.HeaderStale) == "true"
+	if err := wire.Decode(body, &got.record); err != nil {
+		return err
+	}
+	if len(got.record.Strands) == 1 && got.record.Strands[0].Endpoint == nil && w.lastAt.IsZero() {
+		return nil // the provider's acceptance is not published yet
+	}
+	if err := got.judge(w.person.history(), w.person.endpoint(), w.last.record.Seq, time.Time{}); err != nil {
+		return fmt.Errorf("WRONG RESULT of %s: %w: %s", w.resolver.name, err, body)
+	}
+	if got.stale || got.record.Strands[0].Endpoint == nil {
+		w.failure = fmt.Errorf("the result is stale or lacks the endpoint: %s", body)
+		return nil
+	}
+
+	w.recordResult(got)
+	return nil
+}
+
+// recordResult ends any outage. The caller holds mu.
+func (w *watcher) recordResult(got answer) {
+	now := time.Now()
+	if gap := now.Sub(w.lastAt); !w.lastAt.IsZero() && (w.failure != nil || gap > slowLookup) {
+		w.outage += gap
+		w.returned = now
+		w.cause = w.failure
+	}
+
+	w.last = got
+	w.lastAt = now
+	w.failure = nil
+}
+
+// await waits until each watcher has begun a lookup that shows the passport's newest operation. A resolver with the default interval
+// may not know a new country for a minute, so it waits for such a watcher only once that has had a result.
+func (l *lookups) await() {
+	since := time.Now()
+	for _, w := range l.watchers {
+		mayLackCountry := w.resolver == l.resolver && w.person != l.people[0]
+		l.until(fmt.Sprintf("lookups of %s at %s", w.person.id, w.resolver.name), func() error {
+			newest := uint64(len(w.person.history()) - 1)
+			w.mu.Lock()
+			defer w.mu.Unlock()
+
+			isCurrent := w.last.asked.After(since) && w.last.record.Seq == newest
+			if isCurrent || mayLackCountry && w.lastAt.IsZero() {
+				return nil
+			}
+			return errors.Join(errors.New("there is no current result"), w.failure)
+		})
+	}
+}
+
+// changeAndAwait replaces the key of each passport, and waits until the resolvers show the new one.
+func (l *lookups) changeAndAwait() {
+	for _, p := range l.people {
+		l.rotate(p)
+	}
+	l.await()
+}
+
+func (l *lookups) noteDecision() { l.decided = time.Now() }
+
+// reset begins the measurement of a step.
+func (l *lookups) reset() {
+	l.decided = time.Time{}
+	for _, w := range l.watchers {
+		w.mu.Lock()
+		w.outage = 0
+		w.returned = time.Time{}
+		w.cause = nil
+		w.mu.Unlock()
+	}
+}
+
+// report describes the longest outage of each watched country since reset, at any resolver.
+func (l *lookups) report() string {
+	var parts []string
+	for _, p := range l.people {
+		outage, returned := l.longestOutage(p)
+		part := fmt.Sprintf("%s %4.1f s without lookups", p.home.code, outage.Seconds())
+		if !l.decided.IsZero() && returned.After(l.decided) {
+			part += fmt.Sprintf(", back %.1f s after the decision", returned.Sub(l.decided).Seconds())
+		}
+		parts = append(parts, part)
+	}
+	return strings.Join(parts, "; ")
+}
+
+// causes returns a line for each watcher with a failed lookup since reset.
+func (l *lookups) causes() (lines string) {
+	for _, w := range l.watchers {
+		w.mu.Lock()
+		if w.cause != nil {
+			lines += fmt.Sprintf("\n%s at %s, %.1f s: %.400v", w.person.home.code, w.resolver.name, w.outage.Seconds(), w.cause)
+		}
+		w.mu.Unlock()
+	}
+	return lines
+}
+
+func (l *lookups) longestOutage(p *person) (outage time.Duration, returned time.Time) {
+	for _, w := range l.watchers {
+		if w.person != p {
+			continue
+		}
+
+		w.mu.Lock()
+		outage = max(outage, w.outage)
+		if w.returned.After(returned) {
+			returned = w.returned
+		}
+		w.mu.Unlock()
+	}
+	return outage, returned
+}

@@ -1,0 +1,361 @@
+//go:build e2e && linux
+
+package countries
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/go-json-experiment/json"
+
+	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/internal/testkit/rogue"
+	"github.com/dcann/dcann/node"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/wallet"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// TestFederationLifetime takes one federation through the manual's procedures, one after another, while companies look passports up.
+// It fails for a wrong result, and for an outage that does not end. With -v, it prints the seconds without lookups for each step.
+//
+// DCANN=FILE tries another binary.
+func TestFederationLifetime(t *testing.T) {
+	err := withNetwork(t.Context(), false, os.Getenv("DCANN"), func(n *network) {
+		f := foundFederation(t, n)
+		defer f.lookups.stop()
+
+		f.step("admit the second country", func() { f.admit("") })
+		f.step("admit the third country", func() { f.admit("--need-witnesses 2") })
+		f.step("add a spare accreditation key", f.addSpareKey)
+		f.step("rotate the checkpoint key", f.rotateCheckpointKey)
+		f.step("rebuild a voter", f.rebuildVoter)
+		f.step("replace an auditor's key", f.replaceAuditorKey)
+		f.step("restore", f.restoreAfterRotation)
+		f.step("take over", f.takeOver)
+		f.step("add the successor's spare key", f.addSpareKey)
+		f.step("restore the successor", f.restoreAfterTakeover)
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// lifetime is a federation whose first country has an eventful history.
+type lifetime struct {
+	*network
+	t       *testing.T
+	lookups *lookups
+	auditor *process // the first of three
+
+	// These describe the first country, under its current operator.
+	first   *country
+	cluster string // the directory of dcann cluster init
+	witness string // KEY@URL
+}
+
+// foundFederation starts one country with three voters and three auditors, of which two must cosign.
+func foundFederation(t *testing.T, n *network) *lifetime {
+	f := &lifetime{network: n, t: t, first: n.addCountry(3), cluster: "xa"}
+	f.witness = n.cosigner("witness", "xa")
+
+	zone := "--need-witnesses 1"
+	for _, name := range []string{"audit3", "audit2", "audit1"} {
+		zone += " --auditor " + n.cosigner("audit", name)
+	}
+	f.auditor = n.processes[len(n.processes)-1]
+
+	// All other servers have their default intervals. This resolver stands for one whose minute ends just after each decision.
+	early := n.addResolver("early", "--zone-refresh 1s")
+	n.begin(func(*country) string { return "--offline --cosigner " + f.witness }, zone, "")
+
+	f.lookups = &lookups{network: n, resolvers: []*process{n.resolver, early}}
+	f.lookups.watch(f.first)
+	f.settle()
+	return f
+}
+
+// step runs a procedure, waits until lookups work, and reports the outage.
+func (f *lifetime) step(name string, procedure func()) {
+	f.lookups.reset()
+	procedure()
+	f.settle()
+	f.t.Logf("%-30s %s%s", name, f.lookups.report(), f.lookups.causes())
+}
+
+// settle waits until lookups work under the board's last decision. Only then does it write, because a write causes a checkpoint,
+// which might end an outage that an idle registry would still have.
+func (f *lifetime) settle() {
+	f.awaitZone(f.lookups.resolvers[1])
+	f.lookups.await()
+	for _, c := range f.countries {
+		f.awaitZone(c.nodes...)
+	}
+	f.lookups.changeAndAwait()
+}
+
+func (f *lifetime) awaitZone(servers ...*process) {
+	for _, p := range servers {
+		f.follows(p)
+	}
+}
+
+// decideWithoutKeyWarning has the board change the zone. It fails if the board is warned about an accreditation key.
+func (f *lifetime) decideWithoutKeyWarning(format string, args ...any) {
+	flags := fmt.Sprintf(format, args...)
+	draft := fmt.Sprintf("draft-%d.json", f.decisions)
+	if changes := f.dcann("zone propose --dir zone --reason draft --decision 0 --out %s %s", draft, flags); hasKeyWarning(changes) {
+		f.must(errors.New(changes))
+	}
+
+	f.decide("%s", flags)
+	f.lookups.noteDecision()
+}
+
+func hasKeyWarning(changes string) bool {
+	return strings.Contains(changes, "loses the accreditation key") || strings.Contains(changes, "gains the accreditation key")
+}
+
+// admit follows "Joining a root zone". The new country starts its node and its witness first.
+func (f *lifetime) admit(quorum string) {
+	started := len(f.processes)
+	c := f.addCountry(1)
+	witness := f.cosigner("witness", string(c.code))
+	for _, p := range f.processes[started:] {
+		f.start(p)
+		f.await(p.url()+wire.PathLive, "")
+	}
+
+	entry := f.dcann("zone entry --retry 3m --cluster %s --operator %[1]s --contact %[1]s --cosigner %s", c.code, witness)
+	f.must(os.WriteFile(f.path("entry.json"), []byte(entry), 0o600))
+	f.decideWithoutKeyWarning("--country entry.json %s", quorum)
+
+	// The second country is one of the others when the third is admitted.
+	if len(f.countries) == 2 {
+		c.vault = f.newVault(c)
+		f.lookups.watch(c)
+	}
+}
+
+// await waits until a GET succeeds, and its body has this text.
+func (f *lifetime) await(url, text string) {
+	f.until(fmt.Sprintf("%s shows %q", url, text), func() error {
+		res, body, err := get(url)
+		if err == nil && (res.StatusCode != http.StatusOK || !strings.Contains(string(body), text)) {
+			return fmt.Errorf("%s: %.1000s", res.Status, body)
+		}
+		return err
+	})
+}
+
+// entry follows "Your zone entry" for the first country.
+func (f *lifetime) entry(flags string) (entry federation.Country) {
+	text := f.dcann("zone entry --retry 3m --cluster %s --operator %[1]s --contact %[1]s --cosigner %s %s", f.cluster, f.witness, flags)
+	f.must(json.Unmarshal([]byte(text), &entry))
+	return entry
+}
+
+func (f *lifetime) publish(entry federation.Country) {
+	f.must(os.WriteFile(f.path("entry.json"), rogue.Must(json.Marshal(entry)), 0o600))
+	f.decideWithoutKeyWarning("--country entry.json")
+}
+
+// config returns the flag for the settings of one of the first country's nodes.
+func (f *lifetime) config(i int) string {
+	return fmt.Sprintf("--config %s/n%d/node.yaml", f.cluster, i)
+}
+
+// submitPolicy signs the first country's next policy with these flags, and submits it.
+func (f *lifetime) submitPolicy(format string, args ...any) {
+	f.dcann("policy next --retry 3m --registry %s --key %s/accreditation.pem --out policy.jwt %s",
+		f.first.nodes[0].url(), f.cluster, fmt.Sprintf(format, args...))
+	f.dcann("policy submit --retry 3m %s policy.jwt", f.config(0))
+	f.must(os.Remove(f.path("policy.jwt")))
+}
+
+// addSpareKey follows "Changing the policy".
+func (f *lifetime) addSpareKey() {
+	spare := f.cluster + "/accreditation-2.pem"
+	f.dcann("key new --out %s", spare)
+
+	entry := f.entry("")
+	entry.Accreditation = append(entry.Accreditation, f.publicKey(spare))
+	f.publish(entry)
+	f.submitPolicy("--accreditation %s/accreditation.pem,%s", f.cluster, spare)
+}
+
+func (f *lifetime) publicKey(file string) jws.Multikey {
+	return rogue.Must(wallet.ReadKey(f.path(file))).Public().Multikey()
+}
+
+// rotateCheckpointKey follows "Changing the checkpoint key".
+func (f *lifetime) rotateCheckpointKey() {
+	f.dcann("key new --out next-key.pem")
+	trust := f.dcann("trust --key next-key.pem --origin xa.example/xa")
+	next := rogue.Must(proof.ParseTrust([]byte(trust + "\n"))).Logs()[0].Keys[0]
+
+	entry := f.entry("")
+	old := entry.Logs[0].Key
+	entry.Logs = append(entry.Logs, federation.Log{Key: next})
+	f.publish(entry)
+	f.submitPolicy("--checkpoint %s,%s", old, next)
+
+	key := rogue.Must(os.ReadFile(f.path("next-key.pem")))
+	for i, p := range f.first.nodes {
+		f.must(os.WriteFile(f.path(fmt.Sprintf("xa/n%d/%s", i, node.CheckpointKeyFile)), key, 0o600))
+		f.dcann("cluster check %s --without n%d --retry 3m", f.config(i), i)
+		f.stop(p)
+		f.start(p)
+		f.dcann("health --retry 3m %s", p.url())
+	}
+
+	f.submitPolicy("--checkpoint %s", next)
+	f.publish(f.entry(""))
+}
+
+// stop ends a server as systemctl does.
+func (f *lifetime) stop(p *process) {
+	if p.running.Stop(syscall.SIGTERM) != 0 {
+		f.must(errors.New(p.running.Report()))
+	}
+	p.kill()
+}
+
+// rebuildVoter follows "Rebuilding a server". The empty node replays entries that allow only the old checkpoint key.
+func (f *lifetime) rebuildVoter() {
+	lost := f.first.nodes[2]
+	lost.kill()
+	f.must(os.RemoveAll(f.path("xa/n2/data")))
+
+	f.start(lost)
+	f.dcann("cluster join %s --retry 1m n2=%s", f.config(0), lost.peer)
+}
+
+// replaceAuditorKey replaces the key of an auditor whose disk is trusted. The auditor keeps what it has audited.
+func (f *lifetime) replaceAuditorKey() {
+	f.stop(f.auditor)
+	f.must(os.Remove(f.path("audit1.pem")))
+	f.dcann("key new --out audit1.pem")
+
+	cosigned := rogue.Must(filepath.Glob(f.path("audit1-cosigner/*/checkpoint")))
+	if len(cosigned) == 0 {
+		f.must(errors.New("the auditor has stored no checkpoint"))
+	}
+	for _, file := range cosigned {
+		f.must(os.Remove(file))
+	}
+
+	f.start(f.auditor)
+	f.decideWithoutKeyWarning("--auditor %s@%s", f.dcann("witness key --key audit1.pem --name audit1.example/cosigner"), f.auditor.url())
+
+	// A checkpoint does not wait long for a cosignature that its quorum does not need, so a later one may be the first to have it.
+	f.awaitZone(f.first.nodes...)
+	f.until("the new key cosigns", func() error {
+		f.lookups.changeAndAwait()
+		_, metrics, err := get(f.first.nodes[0].url() + wire.PathMetrics)
+		if err == nil && !strings.Contains(string(metrics), `dcann_witness_cosigned{witness="auditor:audit1.example/cosigner"} 1`) {
+			return errors.New("the published checkpoint lacks its cosignature")
+		}
+		return err
+	})
+}
+
+// loseCountry backs the first country up, and stops its nodes. It returns the backup's file.
+func (f *lifetime) loseCountry() string {
+	file := fmt.Sprintf("%d.backup", f.decisions)
+	f.dcann("backup --retry 3m %s --to %s", f.config(0), file)
+	for _, p := range f.first.nodes {
+		p.kill()
+	}
+	return file
+}
+
+// restoreFrom follows "Restoring a registry", up to the point at which the nodes are ready.
+func (f *lifetime) restoreFrom(backup string) {
+	f.atOnce(len(f.first.nodes), func(i int) { f.dcann("restore %s %s", f.config(i), backup) })
+	for _, p := range f.first.nodes {
+		f.start(p)
+	}
+	for _, p := range f.first.nodes {
+		f.dcann("health --retry 3m %s", p.url())
+	}
+}
+
+func (f *lifetime) resetAndRestore() {
+	backup := f.loseCountry()
+	f.atOnce(len(f.first.nodes), func(i int) { f.dcann("cluster reset %s", f.config(i)) })
+	f.restoreFrom(backup)
+}
+
+// restoreAfterRotation follows "The board's decision" for a policy that lists a checkpoint key.
+func (f *lifetime) restoreAfterRotation() {
+	f.resetAndRestore()
+
+	const cause = "the checkpoint key is not allowed"
+	for i, p := range f.first.nodes {
+		f.await(p.url()+wire.PathReady, cause)
+		if status := f.dcann("cluster status %s", f.config(i)); !strings.Contains(status, cause) || strings.Contains(status, "silent") {
+			f.must(fmt.Errorf("cluster status does not blame the policy alone:\n%s", status))
+		}
+	}
+	if status, _ := f.try("zone status --retry 0" + follow); !strings.Contains(status, cause) {
+		f.must(fmt.Errorf("zone status does not blame the policy:\n%s", status))
+	}
+
+	entry := f.entry("")
+	f.publish(entry)
+	f.submitPolicy("--checkpoint %s", entry.Logs[0].Key)
+	f.expectBothKeys()
+}
+
+// takeOver follows "Taking over a country". The successor has one node, and its own witness.
+func (f *lifetime) takeOver() {
+	heir := f.add("heir", "serve --config heir/n0/node.yaml --min-free 32MiB --http")
+	f.dcann("cluster init --dir heir --country xa --log-host heir.example --set policy= --set shutdown-delay=0s --node n0=%s,%s",
+		heir.peer, heir.address)
+	f.witness = f.cosigner("witness", "heir")
+	f.start(f.processes[len(f.processes)-1])
+
+	backup := f.loseCountry()
+	f.cluster = "heir"
+	f.first.nodes = []*process{heir}
+	f.first.client = rogue.Must(client.New(heir.url(), clientOptions))
+	f.restoreFrom(backup)
+
+	f.publish(f.entry("--successor heir/accreditation.pem --registry " + heir.url()))
+	f.awaitZone(heir)
+	f.submitPolicy("--successor")
+}
+
+// restoreAfterTakeover needs no further policy, because the successor's policy lists no checkpoint key.
+func (f *lifetime) restoreAfterTakeover() {
+	f.resetAndRestore()
+	entry := f.entry("")
+
+	// A real board takes longer than the leader waits for cosignatures. So the new log is published without them, and is then idle.
+	f.await(f.first.nodes[0].url()+wire.PathCheckpoint, "")
+	f.publish(entry)
+	f.expectBothKeys()
+}
+
+// expectBothKeys checks that the zone has the current operator's two accreditation keys, and no other.
+func (f *lifetime) expectBothKeys() {
+	var verified struct {
+		Zone federation.Countries `json:"zone"`
+	}
+	f.must(json.Unmarshal([]byte(f.dcann("zone verify -o json"+follow)), &verified))
+
+	want := []jws.Multikey{f.publicKey(f.cluster + "/accreditation.pem"), f.publicKey(f.cluster + "/accreditation-2.pem")}
+	if got := verified.Zone.Find(f.first.code).Accreditation; !slices.Equal(got, want) {
+		f.must(fmt.Errorf("the zone has the accreditation keys %s, want %s", got, want))
+	}
+}
