@@ -37,7 +37,8 @@ func (p *Publisher) Warning() string {
 
 	warning := "the log is not published: " + summary
 	if summary != err.Error() {
-		warning = errtext.WithDetails(warning, errtext.ForOperator(err))
+		details := strings.TrimPrefix(errtext.ForOperator(err), summary+": ")
+		warning = errtext.WithDetails(warning, details)
 	}
 	return strings.ToValidUTF8(warning, "?") // it travels between nodes
 }
