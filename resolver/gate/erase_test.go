@@ -245,3 +245,32 @@ func TestErasingACompanyThatGotAPlaceByMistakeKeepsItsReceipts(t *testing.T) {
 		s.wantReason(vault.NotFound, errOf(s.vault.Gate.Customers().Get(ctx, s.shop.ID)))
 	})
 }
+
+// An erase strips a grant's row of its paths and links. Its grantee must still learn how the grant has ended, and nobody else may.
+func TestGranteeLearnsEndOfErasedCustomersGrant(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newScene(t, nil)
+		ctx := t.Context()
+		live := s.giveGrant(nil)
+		moved := s.giveGrant(nil)
+		successor := *live
+		successor.Aud = s.shop.ID // stands for another provider
+		must(s.holder().Replace(ctx, moved.Name, &successor))
+		must(s.vault.Gate.Customers().Erase(ctx, s.alice.ID))
+
+		tokenError := func(by grant.Signer, g *grant.Grant) error {
+			return errOf(s.vault.Client().Token(ctx, by, vault.ScopeOf(g.Name)))
+		}
+		s.wantReason(grant.Revoked, tokenError(s.shop.Signer, live))
+
+		replaced, ok := errors.AsType[*grant.Error](tokenError(s.shop.Signer, moved))
+		if !ok || replaced.Reason != grant.Replaced || replaced.Provider != successor.Aud || replaced.Successor != successor.Name {
+			t.Errorf("the moved grant: got %+v, want its successor", replaced)
+		}
+
+		wrongKey := s.alice.Grant
+		wrongKey.ID = s.shop.ID
+		s.wantReason(vault.Unauthorised, tokenError(wrongKey, live))
+		s.wantReason(vault.Unauthorised, tokenError(s.vault.Signer, live))
+	})
+}

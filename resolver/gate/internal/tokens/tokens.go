@@ -101,7 +101,8 @@ func (tk *Service) forGrant(ctx context.Context, name grant.Name, req Request, a
 	const noAction = "" // makes Authorize check only that the grant is valid
 
 	// A grant may give no strand, and only show links (attestations about the holder). It has no locations to list.
-	if row.Content.LinksAlone() {
+	// The row of an erased holder's grant has no paths either, and Authorize reports how it has ended.
+	if len(row.Content.Paths) == 0 {
 		noPath := func([]string) string { return "" }
 		if _, err := tk.Access.Authorize(ctx, name, key, noAction, noPath); err != nil {
 			return "", err
