@@ -73,7 +73,7 @@ func newRendered(status int, contentType, vary []string, body []byte, v *state.V
 	if vary == nil || len(body) > autoLengthBytes {
 		a.length = []string{strconv.Itoa(len(body))}
 	}
-	if v.FinalAt != 0 && now <= v.FinalAt {
+	if showsFinalAt(v, now) {
 		a.expires = v.FinalAt
 	}
 	return a

@@ -155,7 +155,7 @@ func appendDocumentMetadata(dst []byte, v *state.View, now registry.Millis) []by
 	if v.Undone {
 		dst = append(dst, `,"undone":true`...)
 	}
-	if v.FinalAt != 0 && now <= v.FinalAt { // a change can still be undone
+	if showsFinalAt(v, now) {
 		dst = appendSecond(appendName(dst, "finalAt"), v.FinalAt)
 	}
 	if why := incomplete(v); why != "" {

@@ -21,7 +21,13 @@ const (
 	holder             // the passport's owner; also sees disclosures, and the content of a record that is not active
 )
 
-// appendRecord writes v as wire.Record. finalAt, the time until which a change can be undone, is left out once it has passed.
+// showsFinalAt reports whether a change can still be undone, as far as v shows. A resolver's view loses FinalAt with the first
+// proof after that time. Its clock does not count, because the change may have been undone since an earlier proof.
+func showsFinalAt(v *state.View, now registry.Millis) bool {
+	return v.FinalAt != 0 && (v.Proof != nil || now <= v.FinalAt)
+}
+
+// appendRecord writes v as wire.Record.
 func appendRecord(dst []byte, v *state.View, now registry.Millis) []byte {
 	return appendRecordFor(everybody, dst, v, now)
 }
@@ -42,7 +48,7 @@ func appendRecordFor(who audience, dst []byte, v *state.View, now registry.Milli
 	dst = appendUint(dst, "seq", v.Seq)
 	dst = appendTime(dst, "created", v.Created)
 	dst = appendTime(dst, "updated", v.Updated)
-	if v.FinalAt != 0 && now <= v.FinalAt {
+	if showsFinalAt(v, now) {
 		dst = appendTime(dst, "finalAt", v.FinalAt)
 	}
 	if v.Proof == nil { // only a node knows the position in its journal

@@ -563,3 +563,29 @@ func TestResolverShowsLastEndpointsOfClosedProvider(t *testing.T) {
 		}
 	})
 }
+
+// A deactivation without finalAt tells a company to delete data. So only a proof may remove finalAt, and never the resolver's clock.
+func TestResolverKeepsFinalAtOfStaleRecord(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		b := newTwoCountries(t, noMissLimit)
+		alice, _ := b.home.passport()
+		alice.rotation = alice.rotation[1:] // the weaker key signs, so the stronger one can undo that
+		alice.deactivate()
+
+		hasFinalAt := func(path string) bool { return bytes.Contains(b.askResolver(t, path).body, []byte(`"finalAt"`)) }
+		path := wire.RecordPath(alice.id)
+		if !hasFinalAt(path) {
+			t.Fatal("a new deactivation has no finalAt")
+		}
+
+		b.failure.Store(resolver.Unreachable)
+		time.Sleep(10 * time.Minute)
+		if !hasFinalAt(path) {
+			t.Error("a stale record has lost its finalAt, although the deactivation may have been undone")
+		}
+
+		b.failure.Store(resolver.Kind(""))
+		testkit.Eventually(t, "a newer proof removes finalAt", func() bool { return !hasFinalAt(path) })
+	})
+}
