@@ -40,9 +40,17 @@ func TestChangelogListsEveryRelease(t *testing.T) {
 		t.Errorf("CHANGELOG.md has the entries %v, want those of its table: %v", entries, rows)
 	}
 
-	printed := firstGroups(`const release = "(.*)"`, e2e.ReadFile(t, "cmd/dcann/internal/root/version.go"))
-	if !slices.Equal(printed, rows[:1]) {
-		t.Errorf("cmd/dcann/internal/root/version.go has the release %v, want the changelog's newest, %s", printed, rows[0])
+	// pip and npm tell an upgrade from the installed library by these numbers.
+	for _, stamp := range []struct{ file, pattern string }{
+		{"cmd/dcann/internal/root/version.go", `const release = "(.*)"`},
+		{"registry/client/python/pyproject.toml", `(?m)^version = "(.*)"`},
+		{"registry/client/js/package.json", `"version": "(.*)"`},
+		{"registry/client/js/package-lock.json", `"name": "@dcann/client",\s+"version": "(.*)"`},
+	} {
+		numbers := slices.Compact(firstGroups(stamp.pattern, e2e.ReadFile(t, stamp.file)))
+		if !slices.Equal(numbers, rows[:1]) {
+			t.Errorf("%s has the release %v, want the changelog's newest, %s", stamp.file, numbers, rows[0])
+		}
 	}
 }
 

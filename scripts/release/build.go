@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"encoding/json"
 	"fmt"
 	"os"
 	"os/exec"
@@ -63,6 +64,26 @@ func (r *release) identify(repository string) error {
 	earlier, err := git("tag", "--merged", "HEAD")
 	r.version = module.PseudoVersion("", highest(earlier), r.time, r.commit[:12])
 	return err
+}
+
+// libraryVersion returns the version of the npm tarball and the wheel. Without a tag, Go's version may begin with v0.0.0, and
+// would sort below every installed release. The libraries then get a pre-release of the number in package.json.
+func (r *release) libraryVersion() (string, error) {
+	if !module.IsPseudoVersion(r.version) {
+		return r.version, nil
+	}
+
+	content, err := os.ReadFile(r.source("registry", "client", "js", "package.json"))
+	if err != nil {
+		return "", err
+	}
+	var manifest struct{ Version string }
+	if err := json.Unmarshal(content, &manifest); err != nil {
+		return "", fmt.Errorf("read the client's package.json: %w", err)
+	}
+
+	snapshot := fmt.Sprintf("v%s-0.%s-%s", manifest.Version, r.time.Format(module.PseudoVersionTimestampFormat), r.commit[:12])
+	return highest(r.version + " " + snapshot), nil
 }
 
 func isVersion(v string) bool { return v != "" && semver.Canonical(v) == v }

@@ -91,7 +91,7 @@ check_npm() {
   local -x PATH=$node_path:$PATH npm_config_audit=false npm_config_update_notifier=false
   echo '{}' >package.json
   block 'The JavaScript client'
-  [ "v$(node -p 'require("./node_modules/@dcann/client/package.json").version')" = "$version" ]
+  [[ $(node -p 'require("./node_modules/@dcann/client/package.json").version') == "$number"* ]]
   [ -s node_modules/@dcann/client/resolver.d.ts ]
   node --input-type=module --eval 'import "@dcann/client"; import "@dcann/client/resolver"; import "@dcann/client/company"'
   node_modules/.bin/dcann-import --help >/dev/null
@@ -103,6 +103,7 @@ check_wheel() {
   local -x PATH=$PWD/venv/bin:$PATH PIP_NO_INDEX=1
   block 'The Python library'
   python3 -c 'from dcann import Company'
+  [[ $(python3 -c 'from importlib.metadata import version; print(version("dcann"))') == "$number"* ]]
 }
 
 node_path=$(dirname "$(command -v node)"):$(dirname "$(command -v npm)")
@@ -111,6 +112,7 @@ isolate
 cp -r "$1" /run/release
 cd /run/release
 version=$(version_in .)
+number=$(node -p 'require(process.argv[1]).version' "$clone/registry/client/js/package.json")
 block 'Check the files'
 check_archive
 check_image

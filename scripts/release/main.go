@@ -84,10 +84,14 @@ func (r *release) run(repository string, args []string) error {
 		return err
 	}
 
-	if err := r.writeNPM(); err != nil {
+	libraryVersion, err := r.libraryVersion()
+	if err != nil {
 		return err
 	}
-	if err := r.writeWheel(); err != nil {
+	if err := r.writeNPM(libraryVersion); err != nil {
+		return err
+	}
+	if err := r.writeWheel(libraryVersion); err != nil {
 		return err
 	}
 	if err := r.describe(); err != nil {
@@ -117,12 +121,12 @@ func parseTargets(args []string) (targets []target, err error) {
 }
 
 // writeWheel writes the Python library. Its builder is a command, so that tests can run it without making a release.
-func (r *release) writeWheel() error {
+func (r *release) writeWheel(version string) error {
 	out, err := filepath.Abs(r.out)
 	if err != nil {
 		return err
 	}
-	printed, err := output(exec.Command("go", "run", "-C", r.source("scripts", "release"), "./wheel", r.source(), r.version, out))
+	printed, err := output(exec.Command("go", "run", "-C", r.source("scripts", "release"), "./wheel", r.source(), version, out))
 	fmt.Print(printed)
 	return err
 }

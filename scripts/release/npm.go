@@ -13,14 +13,14 @@ import (
 	"strings"
 )
 
-// writeNPM writes the tarball of the JavaScript client, with the release's version. npm decides what is in it. The archive
+// writeNPM writes the tarball of the JavaScript client, with libraryVersion. npm decides what is in it. The archive
 // is written anew, because npm's bytes depend on the umask and on the version of Node.js.
-func (r *release) writeNPM() error {
+func (r *release) writeNPM(libraryVersion string) error {
 	if _, err := exec.LookPath("npm"); err != nil {
 		return fmt.Errorf("packing the JavaScript client needs Node.js and npm: %w", err)
 	}
 
-	version := strings.TrimPrefix(r.version, "v")
+	version := strings.TrimPrefix(libraryVersion, "v")
 	for _, args := range [][]string{
 		{"ci", "--include=dev", "--include=optional", "--ignore-scripts", "--prefer-offline", "--no-audit", "--no-fund"},
 		{"pkg", "set", "version=" + version},

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 	"testing/fstest"
+	"time"
 )
 
 // The version is the commit's highest semantic-version tag, or else a Go pseudo-version. The steps run in order in one
@@ -200,6 +201,27 @@ func TestUpgradeKeepsTheSharedUser(t *testing.T) {
 		_, err = os.Stat(filepath.Join(dir, "shared-user"))
 		if exists := err == nil; exists != want {
 			t.Errorf("with the users %q: shared-user exists: %t, want %t", users, exists, want)
+		}
+	}
+}
+
+func TestLibrariesCarryTheReleasesNumber(t *testing.T) {
+	r := release{work: t.TempDir(), commit: "abcdef0123456789", time: time.Date(2027, 1, 2, 3, 4, 5, 0, time.UTC)}
+	manifest := fstest.MapFS{"registry/client/js/package.json": {Data: []byte(`{"version": "0.19.0"}`)}}
+	if err := os.CopyFS(r.source(), manifest); err != nil {
+		t.Fatal(err)
+	}
+
+	for version, want := range map[string]string{
+		"v0.19.0":                                    "v0.19.0",
+		"v0.19.0-rc.1":                               "v0.19.0-rc.1",
+		"v0.0.0-20270102030405-abcdef012345":         "v0.19.0-0.20270102030405-abcdef012345",
+		"v0.18.1-0.20270102030405-abcdef012345":      "v0.19.0-0.20270102030405-abcdef012345",
+		"v0.19.0-rc.1.0.20270102030405-abcdef012345": "v0.19.0-rc.1.0.20270102030405-abcdef012345",
+	} {
+		r.version = version
+		if got, err := r.libraryVersion(); got != want || err != nil {
+			t.Errorf("%s: got %s, %v, want %s", version, got, err, want)
 		}
 	}
 }
