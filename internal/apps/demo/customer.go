@@ -66,8 +66,8 @@ func (c *customer) grantToShop(ctx context.Context) (_ *grant.Grant, err error) 
 	return grant.Parse(text)
 }
 
-// backdate signs a copy of a grant that ended a day before that one began. A wallet gives no grant of less than a day, which a test
-// cannot wait for.
+// backdate signs a copy of a grant that expired 30 days before that one began, so that a company's library reports it as ended.
+// A test cannot wait for that.
 func (c *customer) backdate(g *grant.Grant) (*grant.Grant, error) {
 	file, _ := wallet.Dir(c.sh.path("customer")).KeyFile("grant")
 	key, err := wallet.ReadKey(file)
@@ -78,7 +78,7 @@ func (c *customer) backdate(g *grant.Grant) (*grant.Grant, error) {
 	const day = 24 * 60 * 60
 	content := g.Content
 	content.Jti = ""
-	content.Exp = g.Iat - day
+	content.Exp = g.Iat - 30*day
 	content.Iat = content.Exp - (g.Exp - g.Iat)
 	return content.Sign(grant.Signer{ID: g.Iss, KeyID: g.KeyID, Key: key})
 }

@@ -46,6 +46,7 @@ var envVariables = [][2]string{
 	{"customer", "$customer"}, {"customer_wallet", "$dir/customer"}, {"customer_sheet", "$dir/customer-sheet.txt"},
 	{"shop_p256_key", "$dir/shop-p256.pem"}, {"export WALLET_URL", "$wallet_url"},
 	{"grant_provider", "$grant_provider"}, {"grant_name", "$grant_name"}, {"grant_nonce", "$grant_nonce"},
+	{"vault_pid", "$vault_pid"}, {"vault2_pid", "$vault2_pid"},
 	{"nodes", "$xz"}, // DCANN_REGISTRY stays a single URL, because programs append paths to it
 }
 

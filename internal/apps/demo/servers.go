@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"os"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -189,7 +190,7 @@ func (s *servers) accredit(ctx context.Context, command, id, country string) err
 		"prove "+id+at)
 }
 
-// startVaults registers two providers and starts their gates. It sets $vault and $vault2.
+// startVaults registers two providers and starts their gates. It sets $vault, $vault2, $vault_pid and $vault2_pid.
 func (s *servers) startVaults(ctx context.Context) error {
 	free, err := freeAddresses(2)
 	if err != nil {
@@ -205,7 +206,14 @@ func (s *servers) startVaults(ctx context.Context) error {
 			"--sign-key", "sign-1="+s.sh.path(v.id+"-sign.pem"), "--data", s.sh.path(v.id), "--ready-file", s.sh.path(v.id+".ready"),
 			"--refresh", "1s", "--min-free", minFree, "--price", "free"))
 	}
-	return start(ctx, s.fleet.others...)
+	if err := start(ctx, s.fleet.others...); err != nil {
+		return err
+	}
+
+	for _, gate := range s.fleet.others {
+		s.sh.vars[gate.name+"_pid"] = strconv.Itoa(gate.cmd.Process.Pid)
+	}
+	return nil
 }
 
 // localhost returns an address of 127.0.0.1 in the only form that a record may have.
