@@ -4,10 +4,44 @@ import { check, checkOptions, DcannError } from './errors.js'
 
 /** @typedef {AbortSignal | undefined} Signal */
 
+/** @type {WeakMap<AbortSignal, {callbacks: Set<() => void>, listener: () => void}>} */
+const subscriptions = new WeakMap()
+
+/**
+ * Whether a signal has fired because its deadline has passed, and not because the application has cancelled the call.
+ * @param {Signal} signal
+ */
+export const hasTimedOut = (signal) => signal?.reason?.name === 'TimeoutError'
+
 /** @param {AbortSignal} signal */
-function abortError({ reason }) {
-  const message = reason?.name === 'TimeoutError' ? "the call's deadline has passed" : 'the call was aborted'
-  return new DcannError('aborted', message, { cause: reason })
+function abortError(signal) {
+  const message = hasTimedOut(signal) ? "the call's deadline has passed" : 'the call was aborted'
+  return new DcannError('aborted', message, { cause: signal.reason })
+}
+
+/**
+ * Calls back when a signal fires, until the returned function is called. All calls that share a signal share one
+ * listener, since Node.js warns of a leak above ten.
+ * @param {AbortSignal} signal
+ * @param {() => void} callback
+ */
+function subscribe(signal, callback) {
+  let subscription = subscriptions.get(signal)
+  if (!subscription) {
+    /** @type {Set<() => void>} */
+    const callbacks = new Set()
+    subscription = { callbacks, listener: () => callbacks.forEach((call) => call()) }
+    subscriptions.set(signal, subscription)
+  }
+
+  const { callbacks, listener } = subscription
+  if (callbacks.size === 0) signal.addEventListener('abort', listener)
+  callbacks.add(callback)
+
+  return function unsubscribe() {
+    callbacks.delete(callback)
+    if (callbacks.size === 0) signal.removeEventListener('abort', listener)
+  }
 }
 
 /**
@@ -45,11 +79,25 @@ export async function waitFor(signal, promise, timeout) {
   })
 
   if (signal?.aborted) onAbort()
-  signal?.addEventListener('abort', onAbort)
+  const unsubscribe = signal ? subscribe(signal, onAbort) : undefined
   try {
     return await Promise.race([interrupted, promise])
   } finally {
     clearTimeout(timer)
-    signal?.removeEventListener('abort', onAbort)
+    unsubscribe?.()
+  }
+}
+
+/**
+ * Waits for some ms, or throws as soon as the signal fires.
+ * @param {Signal} signal
+ * @param {number} delay
+ */
+export async function sleep(signal, delay) {
+  let timer
+  try {
+    await waitFor(signal, new Promise((resolve) => (timer = setTimeout(resolve, delay))))
+  } finally {
+    clearTimeout(timer)
   }
 }

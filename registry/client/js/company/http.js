@@ -3,11 +3,11 @@
 import { Buffer } from 'node:buffer'
 import http from 'node:http'
 import https from 'node:https'
-import { setTimeout as sleep } from 'node:timers/promises'
 import { isObject, matches } from '../form.js'
-import { checkSignal, waitFor } from './abort.js'
+import { checkSignal, sleep, waitFor } from './abort.js'
 import { connect } from './connect.js'
 import { check, DcannError } from './errors.js'
+import { PendingSocket } from './pending-socket.js'
 
 /**
  * @import { Socket } from 'node:net'
@@ -64,7 +64,7 @@ export class Transport {
       proxy ? proxy.connect(connecting.signal, host, port, lookup) : connect(connecting.signal, host, port, lookup)
 
     // A runtime that ignores the agent's createConnection still checks addresses with lookup.
-    const options = { method, headers: { ...commonHeaders, ...headers }, lookup, open }
+    const options = { method, headers: { ...commonHeaders, ...headers }, lookup, open, connecting: connecting.signal }
     const request =
       url.protocol === 'https:'
         ? https.request(url, { ...options, agent: this.#https })
@@ -157,7 +157,7 @@ export class Transport {
         const backoff = Math.min(firstRetryDelay * 2 ** retries, maxRetryDelay) * (0.5 + Math.random() / 2)
         const delay = Math.max(backoff, (error.retryAfter ?? 0) * 1000)
         if (delay > maxRetryDelay) throw error
-        await sleep(delay, undefined, { signal }).catch(() => checkSignal(signal))
+        await sleep(signal, delay)
       }
     }
   }
@@ -177,12 +177,19 @@ export class Transport {
  */
 function newAgent(Agent) {
   const agent = /** @type {any} */ (new Agent({ keepAlive: true, timeout: 30_000 }))
-  const { createConnection, keepSocketAlive, reuseSocket } = agent
+  const { createSocket, createConnection, keepSocketAlive, reuseSocket } = agent
 
   /** @this {Socket} */
   function drop() {
     this.destroy()
   }
+
+  // Only the agent's own createSocket waits for the callback of createConnection.
+  agent.createSocket = (
+    /** @type {http.ClientRequest} */ request,
+    /** @type {object} */ options,
+    /** @type {unknown} */ done,
+  ) => createSocket.call(agent, request, { ...options, canWait: true }, done)
 
   agent.createConnection = (
     /** @type {any} */ options,
@@ -191,7 +198,10 @@ function newAgent(Agent) {
     const secure = (/** @type {Socket} */ socket) =>
       agent instanceof https.Agent ? createConnection.call(agent, { ...options, socket }) : socket
     const opened = options.open(options.host, Number(options.port)).then(secure)
+    if (!options.canWait) return new PendingSocket(opened, options.connecting)
+
     opened.then((/** @type {Socket} */ socket) => done(null, socket), done)
+    return undefined
   }
   agent.keepSocketAlive = (/** @type {Socket} */ socket) => keepSocketAlive.call(agent, socket.on('data', drop))
   agent.reuseSocket = (/** @type {Socket} */ socket, /** @type {http.ClientRequest} */ request) =>

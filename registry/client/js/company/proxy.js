@@ -1,11 +1,12 @@
 // Opens tunnels to gates through the company's HTTP proxy (RFC 9110, section 9.3.6).
 import { Buffer } from 'node:buffer'
-import { once } from 'node:events'
-import http from 'node:http'
+import { on } from 'node:events'
 import { isIPv6 } from 'node:net'
 import { unescape } from 'node:querystring'
 import { addressesOf, connect, race } from './connect.js'
 import { check, DcannError } from './errors.js'
+
+const maxHeadLength = 16 << 10
 
 export class HttpProxy {
   #url
@@ -51,11 +52,11 @@ export class HttpProxy {
     const proxy = `the proxy ${this.#url.host}`
     const target = isIPv6(host) ? `[${host}]:${port}` : `${host}:${port}`
 
-    /** @type {Record<string, string>} */
-    const headers = { host: target, connection: 'keep-alive' }
+    // http.request would not do: msw and nock replace its socket, and do not support CONNECT.
+    const lines = [`CONNECT ${target} HTTP/1.1`, `Host: ${target}`, 'Connection: keep-alive']
     if (username || password) {
       const credentials = Buffer.from(unescape(`${username}:${password}`))
-      headers['proxy-authorization'] = `Basic ${credentials.toString('base64')}`
+      lines.push(`Proxy-Authorization: Basic ${credentials.toString('base64')}`)
     }
 
     /** @type {import('node:net').Socket | undefined} */
@@ -63,10 +64,9 @@ export class HttpProxy {
     let status
     try {
       socket = await connect(signal, hostname.replace(/^\[|\]$/g, ''), Number(this.#url.port || 80))
-      const request = http.request({ method: 'CONNECT', path: target, headers, createConnection: () => socket })
-      request.on('error', () => {}) // it can fail again after an abort
-      const [response] = await once(request.end(), 'connect', { signal })
-      status = response.statusCode
+      socket.on('error', () => {}) // it can fail again after an abort
+      socket.write(`${lines.join('\r\n')}\r\n\r\n`)
+      status = await readStatus(signal, socket)
     } catch (cause) {
       socket?.destroy()
       throw new Error(`no response from ${proxy}: ${/** @type {Error} */ (cause).message}`, { cause })
@@ -79,4 +79,20 @@ export class HttpProxy {
     check(status >= 500 || status === 408 || status === 429, 'proxy-refused', `${message}: ask its operator`)
     throw new Error(message)
   }
+}
+
+/**
+ * Reads the head of the proxy's response. No byte of a tunnel follows it, since in TLS the client speaks first.
+ * @param {AbortSignal} signal
+ * @param {import('node:net').Socket} socket
+ */
+async function readStatus(signal, socket) {
+  let head = ''
+  for await (const [chunk] of on(socket, 'data', { signal, close: ['close'] })) {
+    head += chunk.toString('latin1')
+    const status = /^HTTP\/1\.\d (\d{3}).*?\n\r?\n/s.exec(head)?.[1]
+    if (status) return Number(status)
+    if (head.length > maxHeadLength) break
+  }
+  throw new Error(head ? 'it has sent no valid HTTP response' : 'the connection was closed')
 }

@@ -13,7 +13,8 @@ async function playWithProxy(t, proxyByName) {
     proxy.requests.push([req.url, req.headers['proxy-authorization']])
     t.after(() => socket.destroy())
     socket.on('error', () => {})
-    if (proxy.status) socket.end(`HTTP/1.1 ${proxy.status} No\r\n\r\n`)
+    if (proxy.garbage !== undefined) socket.end(proxy.garbage)
+    else if (proxy.status) socket.end(`HTTP/1.1 ${proxy.status} No\r\n\r\n`)
   })
   await once(server.listen(0, '127.0.0.1'), 'listening')
   t.after(() => server.close())
@@ -41,6 +42,11 @@ test("a proxy's refusal has a reason, and no password", async (t) => {
 
   proxy.status = undefined
   await failsWithoutPassword(world.resume({ signal: AbortSignal.timeout(300) }), 'aborted')
+
+  for (const garbage of ['', 'SSH-2.0\r\n\r\n', 'HTTP/1.1 200 OK\r\n', `HTTP/1.1 200 ${'x'.repeat(1 << 20)}`]) {
+    proxy.garbage = garbage
+    await assert.rejects(world.resume(), { reason: 'unreachable', message: /no response from the proxy/ })
+  }
 })
 
 for (const proxyByName of [false, true]) {
