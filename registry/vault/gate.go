@@ -116,12 +116,20 @@ func (g *Gate) Now() time.Time {
 // Token asks for an access token. by is an auth key for ScopeHolder, and a sign key otherwise. Its locations
 // lie under the issuer. Its grant is not verified.
 func (g *Gate) Token(ctx context.Context, by grant.Signer, scope Scope) (*Token, error) {
+	return g.token(ctx, by, scope, "")
+}
+
+// token is Token with the text of a stored grant, which may be empty.
+func (g *Gate) token(ctx context.Context, by grant.Signer, scope Scope, storedGrant string) (*Token, error) {
 	assertion, err := grant.Assert(by, g.Issuer, time.Now().Add(g.ahead))
 	if err != nil {
 		return nil, err
 	}
 	form := url.Values{"grant_type": {"client_credentials"}, "scope": {string(scope)}, "client_id": {string(by.ID)},
 		"client_assertion_type": {AssertionType}, "client_assertion": {assertion}}
+	if storedGrant != "" {
+		form.Set("dcann_grant", storedGrant)
+	}
 
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()

@@ -28,6 +28,10 @@ type Session struct {
 	// then, the read fails with Unavailable. With 0, the first break ends the download. Set it before the first call.
 	ResumeFor time.Duration
 
+	// StoredGrant is the text of the scope's grant, or of a predecessor at this provider. With it, a gate can report the end
+	// of a grant that it has lost in a restore. It may be empty. Set it before the first call.
+	StoredGrant string
+
 	by    grant.Signer
 	scope Scope
 
@@ -50,7 +54,7 @@ func (s *Session) Token(ctx context.Context) (*Token, error) {
 	}
 
 	now := time.Now()
-	t, err := s.Gate.Token(ctx, s.by, s.scope)
+	t, err := s.Gate.token(ctx, s.by, s.scope, s.StoredGrant)
 	if err != nil {
 		return nil, err
 	}

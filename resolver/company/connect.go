@@ -43,13 +43,13 @@ type connection struct {
 	classes map[string][]string // path -> classes of data, if the gate reports them
 }
 
-// connect gets a token for the grant with this name, and verifies the grant. verified is a grant whose signature was
-// checked before, or nil.
+// connect gets a token for the grant with this name, and verifies the grant. stored is that grant or a predecessor, with which
+// a gate that has lost the grant can report its end. verified is a grant whose signature was checked before. Both may be nil.
 func (c *Company) connect(ctx context.Context, provider registry.ID, name grant.Name,
-	verified *grant.Grant) (*connection, error) {
+	stored, verified *grant.Grant) (*connection, error) {
 	var conn *connection
 	err := c.atGate(ctx, provider, defaultTTL, func(d discovered) (err error) {
-		conn, err = c.connectAt(ctx, d.gate, provider, name, verified)
+		conn, err = c.connectAt(ctx, d.gate, provider, name, stored, verified)
 		return err
 	})
 	return conn, err
@@ -57,9 +57,13 @@ func (c *Company) connect(ctx context.Context, provider registry.ID, name grant.
 
 // connectAt is connect at a known gate.
 func (c *Company) connectAt(ctx context.Context, gate *vault.Gate, provider registry.ID, name grant.Name,
-	verified *grant.Grant) (*connection, error) {
-	requestedAt := time.Now()
+	stored, verified *grant.Grant) (*connection, error) {
 	session := gate.As(c.by, vault.ScopeOf(name))
+	if stored != nil && stored.Aud == provider {
+		session.StoredGrant = stored.Text()
+	}
+
+	requestedAt := time.Now()
 	t, err := session.Token(ctx)
 	if err != nil {
 		return nil, err
@@ -96,8 +100,8 @@ func (c *Company) connectAt(ctx context.Context, gate *vault.Gate, provider regi
 
 // reconnect is connect for a stored grant. If its provider is no longer active, it still asks that provider for a successor.
 func (c *Company) reconnect(ctx context.Context, provider registry.ID, name grant.Name,
-	verified *grant.Grant) (*connection, error) {
-	conn, err := c.connect(ctx, provider, name, verified)
+	stored, verified *grant.Grant) (*connection, error) {
+	conn, err := c.connect(ctx, provider, name, stored, verified)
 	if errors.Is(err, grant.ProviderInactive) {
 		replaced := c.replacedAt(ctx, provider, name)
 		err = cmp.Or(replaced, err)
@@ -124,6 +128,9 @@ func (c *Company) replacedAt(ctx context.Context, provider registry.ID, name gra
 	return nil
 }
 
+// errStillHonoured is the Cause of an expiry that this package has found, and that the gate has not confirmed.
+var errStillHonoured = errors.New("the gate has issued a token")
+
 // inForce refuses a grant that is no longer valid, even if a dishonest gate has issued a token for it. It takes the time from
 // the proof of the company's own record, or from the local clock if there is no fresh proof.
 func (c *Company) inForce(ctx context.Context, g *grant.Grant) error {
@@ -137,7 +144,9 @@ func (c *Company) inForce(ctx context.Context, g *grant.Grant) error {
 	}
 	switch {
 	case now.Unix() >= g.Exp:
-		return grant.Errorf(grant.Expired, "the grant %s has expired, although the provider %s still honours it", g.Name, g.Aud)
+		expired := grant.Errorf(grant.Expired, "the grant %s has expired, although the provider %s still honours it", g.Name, g.Aud)
+		expired.Cause = errStillHonoured
+		return expired
 	case g.Iat > now.Add(maxClockLead).Unix():
 		return grant.Errorf(vault.WrongGate, "the provider %s returned a grant that is dated in the future", g.Aud)
 	// An organisation's epoch rises when its legal identity changes, which ends its grants.
@@ -204,7 +213,7 @@ func (c *Company) ResumeAt(ctx context.Context, g *grant.Grant, provider registr
 
 // follow is connect for old, or for the grant that has replaced it.
 func (c *Company) follow(ctx context.Context, old, verified *grant.Grant) (*connection, error) {
-	conn, err := c.reconnect(ctx, old.Aud, old.Name, verified)
+	conn, err := c.reconnect(ctx, old.Aud, old.Name, old, verified)
 	return c.followFrom(ctx, old, conn, err)
 }
 
@@ -241,7 +250,7 @@ func (c *Company) successor(ctx context.Context, old *grant.Grant, last grant.Na
 		return nil, grant.Errorf(FalseSuccessor, "the gate says that the grant %s was replaced, but names no successor", last)
 	}
 
-	conn, err := c.reconnect(ctx, refusal.Provider, refusal.Successor, nil)
+	conn, err := c.reconnect(ctx, refusal.Provider, refusal.Successor, old, nil)
 	if err != nil {
 		return nil, err
 	}

@@ -6,6 +6,7 @@
 //	answer, err := access.Client().Get(access.Locations()[0] + "2026.json")
 //	for file, err := range access.Records(ctx, "purchase", company.Months{From: "2026-01"}) { … }
 //	access, err = c.Resume(ctx, stored)                  // on another day
+//	status, err := c.Status(ctx, stored)                 // daily; delete the data once status.State is Ended
 //
 // Neither the browser nor the vault is trusted. The vault's address comes from the proved record of an active provider.
 // A grant is accepted if a proved key of its passport has signed it, and it matches the request. When the holder

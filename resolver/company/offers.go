@@ -58,7 +58,7 @@ func (c *Company) AcceptOffer(ctx context.Context, offers []*grant.Offer, answer
 	if err != nil {
 		return nil, nil, err
 	}
-	conn, err := c.connect(ctx, provider, name, nil)
+	conn, err := c.connect(ctx, provider, name, nil, nil)
 	if err != nil {
 		return nil, nil, err
 	}

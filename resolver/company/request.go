@@ -57,7 +57,7 @@ func (c *Company) Accept(ctx context.Context, request *grant.Request, answer url
 		return nil, err
 	}
 
-	conn, err := c.connect(ctx, provider, name, nil)
+	conn, err := c.connect(ctx, provider, name, nil, nil)
 	if errors.Is(err, grant.Replaced) {
 		return nil, grant.Errorf(grant.Replaced, "the grant was replaced before it was fetched: ask the holder again")
 	}

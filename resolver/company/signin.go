@@ -118,7 +118,7 @@ func signerOf(statement *grant.SignIn, holder grant.Party) (jws.Multikey, error)
 // coveringAccess returns the Access of the grant that a verified sign-in names, after checking that it covers the request.
 // epoch is the company's current one; it rises when the company is sold or merged.
 func (c *Company) coveringAccess(ctx context.Context, ask grant.Ask, statement *grant.SignIn, epoch uint64) (*Access, error) {
-	conn, err := c.connect(ctx, statement.Provider, statement.Grant, nil)
+	conn, err := c.connect(ctx, statement.Provider, statement.Grant, nil, nil)
 	if errors.Is(err, grant.Replaced) {
 		return nil, grant.Errorf(grant.Replaced, "the grant was replaced before it was fetched: sign in again")
 	}

@@ -2,6 +2,7 @@ package company_test
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"net/http"
 	"net/http/httptest"
@@ -27,6 +28,7 @@ type vectorFile struct {
 	Records          map[string]*resolver.Result
 	Metadata         map[string]map[string]string
 	Vectors          []vector
+	StatusVectors    []vector
 }
 
 // vector plays the resolver and the gates of one case.
@@ -37,6 +39,7 @@ type vector struct {
 	Tokens                          map[string]map[string]any
 	Grant                           grant.Name
 	Reason                          grant.Reason
+	State                           company.State
 
 	shared *vectorFile
 }
@@ -72,6 +75,15 @@ func (v vector) RoundTrip(r *http.Request) (*http.Response, error) {
 		maps.Copy(metadata, v.Metadata)
 		body = metadata
 	} else {
+		// Only the stored grant's own provider gets its text.
+		var wantText string
+		if strings.HasPrefix(r.URL.Path, "/one/") {
+			wantText = v.shared.Grants[v.Stored]
+		}
+		if got := r.FormValue("dcann_grant"); got != "" && got != wantText {
+			return nil, errors.New("unexpected dcann_grant")
+		}
+
 		token := v.Tokens[strings.TrimSuffix(r.URL.Path, "/dcann/token")+" "+r.FormValue("scope")]
 		if token["error"] != nil {
 			w.WriteHeader(http.StatusBadRequest)
@@ -89,21 +101,47 @@ func TestVectors(t *testing.T) {
 	t.Parallel()
 	var file vectorFile
 	text := rogue.Must(os.ReadFile("testdata/vectors.json"))
-	if err := json.Unmarshal(text, &file, json.MatchCaseInsensitiveNames(true)); err != nil || len(file.Vectors) == 0 {
-		t.Fatalf("read %d vectors: %v", len(file.Vectors), err)
+	if err := json.Unmarshal(text, &file, json.MatchCaseInsensitiveNames(true)); err != nil || len(file.StatusVectors) == 0 {
+		t.Fatalf("read %d vectors: %v", len(file.Vectors)+len(file.StatusVectors), err)
 	}
 
 	for _, v := range file.Vectors {
 		v.shared = &file
 		t.Run(v.Name, v.run)
 	}
+	for _, v := range file.StatusVectors {
+		v.shared = &file
+		t.Run(v.Name, v.runStatus)
+	}
+}
+
+func (v vector) newCompany(options company.Options) *company.Company {
+	options.Transport = v
+	c := company.New(grant.Signer{ID: v.shared.Company, KeyID: "sign-1", Key: testkit.Key()}, nil, options)
+	c.SetFinder(v)
+	return c
+}
+
+func (v vector) runStatus(t *testing.T) {
+	got, err := v.newCompany(company.Options{}).Status(t.Context(), rogue.Must(grant.Parse(v.shared.Grants[v.Stored])))
+	if v.State == "" {
+		if grant.ReasonOf(err) != v.Reason {
+			t.Errorf("got %s and the error %q (%v), want the error %q", got.State, grant.ReasonOf(err), err, v.Reason)
+		}
+		return
+	}
+
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got.State != v.State || got.Reason != v.Reason || got.Grant.Name != v.Grant {
+		t.Errorf("got %s (%s) for %s, want %s (%s) for %s", got.State, got.Reason, got.Grant.Name, v.State, v.Reason, v.Grant)
+	}
 }
 
 func (v vector) run(t *testing.T) {
 	var reported grant.Name
-	options := company.Options{Transport: v, OnReplaced: func(_, g *grant.Grant) { reported = g.Name }}
-	c := company.New(grant.Signer{ID: v.shared.Company, KeyID: "sign-1", Key: testkit.Key()}, nil, options)
-	c.SetFinder(v)
+	c := v.newCompany(company.Options{OnReplaced: func(_, g *grant.Grant) { reported = g.Name }})
 
 	var access *company.Access
 	var err error

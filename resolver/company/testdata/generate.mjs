@@ -336,6 +336,98 @@ await succeed('replaces another grant', 'false-successor', { claims: { replaces:
 await succeed('no provider', 'false-successor', { pointer: { provider: undefined } })
 await succeed('invalid name', 'false-successor', { pointer: { successor: '../holder' } })
 
+// The state of a stored grant. The grant "old" expired years before the company's clock, which must not matter.
+
+const statusVectors = []
+const expiry = 1_600_000_000
+const oldTimes = { iat: expiry - 90 * day, exp: expiry }
+const old = await signGrant({ claims: oldTimes })
+const moved = await signGrant({ claims: { aud: two, replaces: old.name, iat: expiry - day, exp: expiry + 89 * day } })
+const foreign = await signGrant({ claims: { ...oldTimes, grantee: { id: stranger, epoch: 2 } } })
+Object.assign(grants, { old: old.text, foreign: foreign.text })
+
+/**
+ * Adds a call of status, whose result is a state and a reason, or only the reason of an error. The registry's time is
+ * `after` seconds after the grant's expiry. `first` and `second` are the token responses of the two providers.
+ */
+function status(name, state, reason, { after = -day, first, second, self = company(), stored = 'old', records }) {
+  const asOf = new Date((expiry + after) * 1000).toISOString()
+  const own = { [shop]: self && { ...self, proof: { asOf } } }
+  const tokens = { [`/one grant:${old.name}`]: first, [`/two grant:${moved.name}`]: second }
+  const grant = state && (state === 'active' && second ? moved.name : old.name)
+  statusVectors.push({ name: `status: ${name}`, stored, state, reason, grant, records: { ...records, ...own }, tokens })
+}
+
+const grace = 7 * day
+const longGrace = grace + 397 * day
+const works = { first: token(old, one) }
+const says = (reason) => ({ first: refusal(reason) })
+const pointer = { first: refusal('replaced', { provider: two, successor: moved.name }) }
+
+status('in force', 'active', undefined, works)
+status('six hours left', 'active', undefined, { ...works, after: -6 * 3600 })
+status('revoked', 'ended', 'revoked', says('revoked'))
+status('expired', 'ended', 'expired', { ...says('expired'), after: 0 })
+status('expired before the proof shows it', 'ended', 'expired', { ...says('expired'), after: -60 })
+status('expired, but the gate issues a token', 'paused', 'expired', { ...works, after: 0 })
+status('the gate issues a token after the grace', 'ended', 'expired', { ...works, after: grace })
+status('an earlier gate has erased the customer', 'paused', 'wrong-gate', { first: token({ text: '' }, one, []) })
+
+const temporary = [
+  'unavailable',
+  'unauthorised',
+  'paused',
+  'key-gone',
+  'strand-gone',
+  'country-suspended',
+  'from-a-newer-gate',
+]
+for (const reason of temporary) {
+  status(`${reason} before the expiry`, 'paused', reason, says(reason))
+  status(`${reason} until the grace ends`, 'paused', reason, { ...says(reason), after: grace - 1 })
+  status(`${reason} after the grace`, 'ended', 'expired', { ...says(reason), after: grace })
+}
+
+const movedTo = (second) => ({ ...pointer, second })
+status('moved', 'active', undefined, movedTo(token(moved, two)))
+status('moved, after the grace', 'active', undefined, { ...movedTo(token(moved, two)), after: grace })
+status('moved from a closed provider', 'active', undefined, { ...movedTo(token(moved, two)), ...withRecord(closed) })
+status('revoked successor', 'ended', 'revoked', movedTo(refusal('revoked')))
+status('failing successor', 'paused', 'unavailable', { ...movedTo(refusal('unavailable')), after: longGrace - 1 })
+status('failing successor that must have expired', 'ended', 'expired', {
+  ...movedTo(refusal('unavailable')),
+  after: longGrace,
+})
+status('false successor', 'paused', 'wrong-gate', { ...movedTo(token(old, two)), after: grace })
+
+status('removed key', 'paused', 'key-gone', { ...works, ...withRecord(listing({ id: 'grant-2' })) })
+status('suspended provider', 'paused', 'provider-inactive', { ...works, ...suspended })
+status('revoked by a suspended provider', 'paused', 'provider-inactive', { ...says('revoked'), ...suspended })
+status('closed provider', 'paused', 'provider-inactive', { ...says('unavailable'), ...withRecord(closed) })
+status('closed provider, after the grace', 'ended', 'expired', { ...works, ...withRecord(closed), after: grace })
+
+const inactive = says('passport-inactive')
+const gone = deactivated(records[holder])
+const erased = withRecord({ id: holder, kind: 'passport', status: 'erased', proof })
+const undoable = (finalAt) => withRecord({ ...gone, finalAt: new Date(finalAt * 1000).toISOString() })
+status('erased passport', 'ended', 'passport-inactive', { ...inactive, ...erased })
+status('erased passport at a failing vault', 'ended', 'passport-inactive', { ...says('unavailable'), ...erased })
+status('deactivated passport', 'ended', 'passport-inactive', { ...inactive, ...withRecord(gone) })
+status('deactivation that can be undone', 'paused', 'passport-inactive', { ...inactive, ...undoable(now + day) })
+status('finalAt before all clocks', 'paused', 'passport-inactive', { ...inactive, ...undoable(expiry - 9 * day) })
+status('stale deactivation', 'paused', 'passport-inactive', { ...inactive, ...withRecord(stale(gone)) })
+status('absent passport', 'paused', 'passport-inactive', { ...inactive, records: { [holder]: null } })
+status('revoked, and the passport is absent', 'ended', 'revoked', { ...says('revoked'), records: { [holder]: null } })
+
+for (const standing of ['suspended', 'revoked']) {
+  const self = company({ status: standing })
+  status(`${standing} company`, 'paused', 'grantee-inactive', { ...says('grantee-inactive'), self })
+}
+status('closed company', 'paused', 'grantee-inactive', { ...says('grantee-inactive'), self: deactivated(company()) })
+status('sold company', 'paused', 'epoch-changed', { ...works, self: company({ epoch: 3 }) })
+status('absent company', undefined, 'grantee-inactive', { ...says('revoked'), self: null })
+status("another company's grant", undefined, 'invalid', { stored: 'foreign', after: grace })
+
 const metadata = {}
 for (const [id, issuer] of Object.entries(issuers)) {
   const path = new URL(issuer).pathname.slice(0, -1)
@@ -344,6 +436,8 @@ for (const [id, issuer] of Object.entries(issuers)) {
 
 // One line for each vector keeps diffs readable.
 const shared = { now, company: shop, seed: sha256('shop').toString('hex'), requests, grants, records, metadata }
-const lines = vectors.map((vector) => `    ${JSON.stringify(vector)}`).join(',\n')
-const text = JSON.stringify({ ...shared, vectors: 'LINES' }, null, 2).replace('"LINES"', `[\n${lines}\n  ]`)
+const lines = (list) => `[\n${list.map((vector) => `    ${JSON.stringify(vector)}`).join(',\n')}\n  ]`
+const text = JSON.stringify({ ...shared, vectors: 'GRANTS', statusVectors: 'STATES' }, null, 2)
+  .replace('"GRANTS"', lines(vectors))
+  .replace('"STATES"', lines(statusVectors))
 writeFileSync(new URL('vectors.json', import.meta.url), `${text}\n`)

@@ -69,13 +69,13 @@ export function checkMetadata(metadata, provider, issuer) {
  * @param {Grant} grant as a gate has returned it
  * @param {GrantAddress} address
  * @param {string} company
+ * @param {number} [now] in seconds
  */
-export function checkClaims({ name, content }, address, company) {
+export function checkClaims({ name, content }, address, company, now = Date.now() / 1000) {
   check(name === address.name, 'wrong-gate', `the gate returned another grant than ${address.name}`)
   check(content.aud === address.provider, 'wrong-gate', 'the gate returned a grant for another vault')
   check(content.grantee.id === company, 'wrong-gate', 'the gate returned a grant for another company')
 
-  const now = Date.now() / 1000
   check(now < content.exp, 'expired', `the grant expired at ${formatTime(content.exp)}: send a new request`)
   check(content.iat <= now + maxClockLead, 'wrong-gate', 'the gate returned a grant that is dated in the future')
 }

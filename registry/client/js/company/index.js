@@ -11,6 +11,7 @@ import { Identity } from './identity.js'
 import { HttpProxy } from './proxy.js'
 import { Resolver } from './resolver.js'
 import { describe, Session } from './session.js'
+import { statusOf } from './status.js'
 import { Vaults } from './vaults.js'
 
 export * from './types.js'
@@ -99,10 +100,7 @@ export class Company {
    */
   async accept(requestText, callback, options = {}) {
     const { onReplaced, signal } = readAccessOptions(options)
-    const isURL = typeof callback === 'string' || callback instanceof URL || callback instanceof URLSearchParams
-    check(isURL, 'invalid', 'callback: expected the URL at which the browser has returned, such as req.url')
-    const [url] = String(callback).trim().split('#')
-    const query = new URLSearchParams(url.slice(url.indexOf('?') + 1))
+    const query = queryOf(callback)
 
     const { request, state } = await this.#identity.readRequest(signal, requestText)
     const connection = await this.#vaults.connect(signal, readCallback(query, state), true).catch((error) => {
@@ -128,8 +126,25 @@ export class Company {
   }
 
   /**
+   * Returns whether a stored grant is `active`, `paused` or `ended`. This machine's clock never ends a grant.
+   *
+   * If an `AbortSignal.timeout` fires at the vault, the result is as for any other outage. The call fails only if the
+   * text is not a grant to this company, if the company's own record cannot be resolved, or if you abort it.
+   * @param {string} grantText as for `resume`
+   * @param {import('./types.js').CallOptions} [options]
+   * @returns {Promise<import('./types.js').Status>}
+   */
+  async status(grantText, options = {}) {
+    const signal = signalOf(options)
+    const stored = await readStored(grantText)
+    const { id } = this.#identity
+    check(stored.content.grantee.id === id, 'invalid', `the stored grant is for another company than ${id}`)
+    return statusOf(signal, this.#resolver, this.#vaults, stored)
+  }
+
+  /**
    * Returns the grants that a provider reports as revoked or replaced since a cursor. They are unverified hints: call
-   * `resume` for those that you have stored for this provider, and act on its result.
+   * `status` for those that you have stored for this provider, and act on its result.
    * @param {string} provider as in `access.grant.provider`
    * @param {string | null} [cursor] from the last call for this provider; nothing at first
    * @param {import('./types.js').ChangesOptions} [options]
@@ -142,7 +157,7 @@ export class Company {
 
     const { isComplete, ...changes } = await readFeed(signal, this.#vaults, String(provider).trim(), cursor ?? '')
     if (!isComplete) {
-      const message = `the feed of ${provider} is incomplete: pass onReset, and resume all grants of that provider`
+      const message = `the feed of ${provider} is incomplete: pass onReset, and check all grants of that provider`
       check(onReset, 'reset', message)
       await onReset()
     }
@@ -173,6 +188,16 @@ export class Company {
     this.#transport.close()
     this.#resolver.close()
   }
+}
+
+/** @param {any} callback Next.js's req.nextUrl has the members of a URL, but is not one. */
+function queryOf(callback) {
+  const text = callback instanceof URLSearchParams ? String(callback) : (callback?.href ?? callback)
+  const message = 'callback: expected the URL at which the browser has returned, such as req.url'
+  check(typeof text === 'string', 'invalid', message)
+
+  const [url] = text.trim().split('#')
+  return new URLSearchParams(url.slice(url.indexOf('?') + 1))
 }
 
 /** @param {import('./types.js').AccessOptions} options */

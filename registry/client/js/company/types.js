@@ -61,6 +61,14 @@
  */
 
 /**
+ * @typedef {object} Status What to do with the data that was read under a grant.
+ * @property {'active' | 'paused' | 'ended'} state With `paused`, keep the data and ask again tomorrow. With `ended`,
+ *   delete it.
+ * @property {Reason | (string & {}) | undefined} reason Why the grant is not active. Log it, and act only on `state`.
+ * @property {Grant} grant The stored grant. If `state` is `active`, it may be a successor, which you store in its place.
+ */
+
+/**
  * @typedef {object} AccessOptions
  * @property {(grant: Grant) => unknown} [onReplaced] Called and awaited after a renewal or a vault move. Store the new
  *   grant in place of the old one, whose vault may close. It must not read through the same Access.
@@ -70,7 +78,7 @@
 /**
  * @typedef {object} ChangesOptions
  * @property {() => unknown} [onReset] Called and awaited if the feed may lack changes, as after the vault's restore.
- *   You must then resume all grants of the provider. Without it, the call fails with the reason `reset`.
+ *   You must then check all grants of the provider. Without it, the call fails with the reason `reset`.
  * @property {AbortSignal} [signal] As in CallOptions.
  */
 

@@ -55,9 +55,10 @@ export class Vaults {
    * @param {GrantAddress} address
    * @param {boolean} isNew the company has not accepted this grant before, so no record may be stale
    * @param {Grant} [stored] this grant or a predecessor, with which a gate that has lost the grant can report its end
+   * @param {number} [now] the time in seconds at which the grant must be valid; by default, that of this machine
    * @returns {Promise<Connection>}
    */
-  async connect(signal, address, isNew, stored) {
+  async connect(signal, address, isNew, stored, now) {
     /** @type {TokenParams} */
     const params = { scope: `grant:${address.name}` }
     if (stored?.content.aud === address.provider) params.dcann_grant = stored.text
@@ -66,7 +67,7 @@ export class Vaults {
     const { gate, token } = await this.#token(signal, address.provider, params, isNew)
     const grant = await convertRefusal(() => readGrant(token.grant), 'the gate returned an invalid grant', 'wrong-gate')
 
-    checks.checkClaims(grant, address, this.#identity.id)
+    checks.checkClaims(grant, address, this.#identity.id, now)
     await this.#withParty(signal, grant.content.iss, isNew, (holder) => checks.checkSignature(grant, holder))
     await this.#withParty(signal, this.#identity.id, isNew, (company) => checks.checkEpoch(grant, company))
     const paths = checks.usablePaths(grant, gate.issuer, token.authorization_details)
@@ -92,26 +93,60 @@ export class Vaults {
    * @param {Grant} stored
    */
   async follow(signal, stored) {
+    const { connection, error, isReplaced } = await this.tryFollow(signal, stored)
+    if (connection) return connection
+
+    if (!isReplaced && hasReason(error, 'unauthorised') && hasExpired(stored)) {
+      // Gates forget old grants. A login rules out the other causes, such as the company's key.
+      await this.login(signal, stored.content.aud)
+      throw new DcannError('expired', 'the grant has expired: send a new request')
+    }
+    throw error
+  }
+
+  /**
+   * Returns the connection or the error of `follow`, and whether a gate has said that the grant was replaced.
+   * @param {Signal} signal
+   * @param {Grant} stored
+   * @param {number} [now] as for connect
+   * @returns {Promise<{connection?: Connection, error?: unknown, isReplaced: boolean}>}
+   */
+  async tryFollow(signal, stored, now) {
     let address = { provider: stored.content.aud, name: stored.name }
     let previous = ''
 
-    for (let followed = 0; ; followed++) {
-      try {
-        const connection = await this.connect(signal, address, followed > 0, stored)
-        if (followed > 0) checks.checkSucceeds(connection.grant, stored, previous)
-        return connection
-      } catch (error) {
-        if (followed === 0 && hasReason(error, 'unauthorised') && hasExpired(stored)) {
-          // Gates forget old grants. A login rules out the other causes, such as the company's key.
-          await this.login(signal, address.provider)
-          throw new DcannError('expired', 'the grant has expired: send a new request')
+    try {
+      for (let followed = 0; ; followed++) {
+        const { connection, replacement } = await this.#reconnect(signal, address, followed > 0, stored, now)
+        if (connection) {
+          if (previous) checks.checkSucceeds(connection.grant, stored, previous)
+          return { connection, isReplaced: previous !== '' }
         }
 
-        const outcome = hasReason(error, 'provider-inactive') ? await this.#errorAtInactive(signal, address) : error
-        if (!(outcome instanceof DcannError) || outcome.reason !== 'replaced') throw error
         previous = address.name
-        address = checks.readSuccessor(outcome.problem ?? {}, followed)
+        address = checks.readSuccessor(replacement ?? {}, followed)
       }
+    } catch (error) {
+      return { error, isReplaced: previous !== '' }
+    }
+  }
+
+  /**
+   * As connect, but for a replaced grant it returns the gate's error document, also that of an inactive provider.
+   * @param {Signal} signal
+   * @param {GrantAddress} address
+   * @param {boolean} isNew
+   * @param {Grant} stored
+   * @param {number} [now]
+   * @returns {Promise<{connection?: Connection, replacement?: Record<string, unknown>}>}
+   */
+  async #reconnect(signal, address, isNew, stored, now) {
+    try {
+      return { connection: await this.connect(signal, address, isNew, stored, now) }
+    } catch (error) {
+      const outcome = hasReason(error, 'provider-inactive') ? await this.#errorAtInactive(signal, address) : error
+      if (!(outcome instanceof DcannError) || outcome.reason !== 'replaced') throw error
+      return { replacement: outcome.problem }
     }
   }
 

@@ -296,3 +296,18 @@ test('records skip bad lines and repeated appends, and report a damaged file las
   assert.deepEqual(skipped, [['purchase/2026-03.own.ndjson', 1]])
   await fails(collect(access.records('name')), 'outside-grant')
 })
+
+test("accept takes an object that only has a URL's members, as Next.js's req.nextUrl", async (t) => {
+  const vector = vectorNamed('accept: minimal permission')
+  const { company } = await play(t, vector)
+  const { grant } = await company.accept(shared.requests.minimal, { href: vector.callback })
+  assert.equal(grant.name, vector.grant)
+})
+
+test('status fails for a text that is no grant, and for a proof without a time', async (t) => {
+  const world = await play(t, vectorNamed('status: revoked'))
+  await fails(world.company.status('a.b.c'), 'invalid')
+
+  world.vector.records[shared.company].proof = {}
+  await fails(world.company.status(shared.grants.old), 'resolver-unreachable')
+})

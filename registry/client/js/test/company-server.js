@@ -10,7 +10,8 @@ import { Company } from '../company/index.js'
 export const testdata = (name) =>
   JSON.parse(readFileSync(new URL(`../../../../resolver/company/testdata/${name}`, import.meta.url)))
 export const shared = testdata('vectors.json')
-export const vectorNamed = (name) => structuredClone(shared.vectors.find((vector) => vector.name === name))
+const allVectors = [...shared.vectors, ...shared.statusVectors]
+export const vectorNamed = (name) => structuredClone(allVectors.find((vector) => vector.name === name))
 
 const der = Buffer.from(`302e020100300506032b657004220420${shared.seed}`, 'hex')
 export const signingKey = createPrivateKey({ key: der, format: 'der', type: 'pkcs8' }).export({

@@ -30,6 +30,8 @@ test('a signal ends each call at a silent server, and closes its connection', as
     [record, (options) => company.request({ ...wanted, ...options })],
     [record, (options) => company.accept(shared.requests.minimal, '/back', options)],
     [tokenRoute, (options) => world.resume(options)],
+    [record, (options) => company.status(shared.grants.minimal, options)],
+    [tokenRoute, (options) => company.status(shared.grants.minimal, options)],
     [tokenRoute, (options) => company.changes(provider, '', options)],
     [tokenRoute, (options) => company.giveUp(shared.grants.minimal, options)],
     [file, (options) => access.read('a.txt', options)],
@@ -106,6 +108,60 @@ test('a long-lived signal keeps no listener, and other values are refused', asyn
   assert.deepEqual(getEventListeners(signal, 'abort'), [])
 
   for (const options of [{ signal: 5000 }, signal]) await fails(world.resume(options), 'invalid')
+})
+
+test('many calls add one listener to the signal that they share, and it ends them all', async (t) => {
+  const world = await play(t, undefined, patient)
+  const calls = 20
+  const allArrived = new Promise((resolve) => {
+    let requests = 0
+    world.routes[tokenRoute] = (res) => {
+      requests++
+      if (requests % 2 === 0) send(res, 503, { reason: 'unavailable', retryAfter: 5 }) // half wait for a retry
+      if (requests === calls) resolve()
+    }
+  })
+
+  const controller = new AbortController()
+  const results = Array.from({ length: calls }, () => fails(world.resume({ signal: controller.signal }), 'aborted'))
+  await allArrived
+  const listeners = getEventListeners(controller.signal, 'abort').length
+  controller.abort()
+  await Promise.all(results)
+  assert.equal(listeners, 1)
+})
+
+/** Calls status, with a deadline that passes once each of these URLs was requested. They get no response. */
+async function statusWithSilent(world, ...urls) {
+  const controller = new AbortController()
+  const arrived = Promise.all(urls.map((url) => nextRequest(world, url)))
+  const result = world.company.status(shared.grants.old, { signal: controller.signal })
+  await arrived
+  controller.abort(new DOMException('too late', 'TimeoutError'))
+  return (await result).state
+}
+
+test("status takes a deadline for an outage at the vault, and for an error at the company's record", async (t) => {
+  const world = await play(t, vectorNamed('status: unavailable until the grace ends'), patient)
+  assert.equal(await statusWithSilent(world, tokenRoute), 'paused')
+
+  world.vector = vectorNamed('status: unavailable after the grace')
+  assert.equal(await statusWithSilent(world, tokenRoute), 'ended')
+  await fails(statusWithSilent(world, `/v1/records/${shared.company}`), 'aborted')
+})
+
+test("status asks the vault while the customer's country is silent, and the other way round", async (t) => {
+  const world = await play(t, vectorNamed('status: erased passport'), patient)
+  const passport = `/v1/records/${split(shared.grants.old).payload.iss}`
+
+  world.routes = { [tokenRoute]: () => {} }
+  const erased = await world.company.status(shared.grants.old, { signal: AbortSignal.timeout(2000) })
+  assert.deepEqual([erased.state, erased.reason], ['ended', 'passport-inactive'])
+
+  world.vector = vectorNamed('status: revoked')
+  world.routes = { [passport]: () => {} }
+  const revoked = await world.company.status(shared.grants.old, { signal: AbortSignal.timeout(2000) })
+  assert.deepEqual([revoked.state, revoked.reason], ['ended', 'revoked'])
 })
 
 /** Lets the gate's clock run ahead by some seconds. It returns the assertions' times, relative to the company's clock. */

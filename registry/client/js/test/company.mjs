@@ -26,6 +26,17 @@ for (const vector of shared.vectors) {
   })
 }
 
+for (const vector of shared.statusVectors) {
+  test(vector.name, async (t) => {
+    const { company } = await play(t, vector)
+    const result = company.status(shared.grants[vector.stored])
+    if (!vector.state) return assert.rejects(result, { name: 'DcannError', reason: vector.reason })
+
+    const { state, reason, grant } = await result
+    assert.deepEqual([state, reason, grant.name], [vector.state, vector.reason, vector.grant])
+  })
+}
+
 test('public addresses', () => {
   const addresses = testdata('addresses.json')
   assert.deepEqual([...addresses.public, ...addresses.other].filter(isPublic), addresses.public)

@@ -6,5 +6,6 @@ from ._company import Company
 from ._errors import DcannError, Reason
 from ._grants import Grant
 from ._requests import SignedRequest, Terms
+from ._status import Status
 
-__all__ = ["Access", "Changes", "Company", "DcannError", "Grant", "Reason", "SignedRequest", "Terms", "VaultFile"]
+__all__ = ["Access", "Changes", "Company", "DcannError", "Grant", "Reason", "SignedRequest", "Status", "Terms", "VaultFile"]

@@ -4,7 +4,6 @@ Each call of check has a vector in resolver/company/testdata/vectors.json that f
 """
 
 import math
-import time
 from typing import Any, NamedTuple
 from urllib.parse import parse_qs
 
@@ -57,13 +56,13 @@ def check_metadata(metadata: JSON, provider: str, issuer: str) -> None:
     check(metadata.get("dcann_provider") == provider, "wrong-gate", f"the gate at {issuer} does not belong to {provider}")
 
 
-def check_claims(grant: JWS, address: GrantAddress, company: str) -> None:
+def check_claims(grant: JWS, address: GrantAddress, company: str, now: float) -> None:
     claims = grant.claims
     check(grant.name == address.name, "wrong-gate", f"the gate returned another grant than {address.name}")
     check(claims["aud"] == address.provider, "wrong-gate", "the gate returned a grant for another vault")
     check(claims["grantee"]["id"] == company, "wrong-gate", "the gate returned a grant for another company")
-    check(time.time() < claims["exp"], "expired", "the grant has expired: send a new request")
-    check(claims["iat"] <= time.time() + MAX_CLOCK_LEAD, "wrong-gate", "the gate returned a grant that is dated in the future")
+    check(now < claims["exp"], "expired", "the grant has expired: send a new request")
+    check(claims["iat"] <= now + MAX_CLOCK_LEAD, "wrong-gate", "the gate returned a grant that is dated in the future")
 
 
 def check_signature(grant: JWS, holder: JSON) -> None:

@@ -19,6 +19,7 @@ from ._requests import Identity, SignedRequest, Terms
 from ._resolver import Resolver
 from ._session import OnReplaced, Session
 from ._shapes import CLASS_PREFIX
+from ._status import Status, status_of
 from ._vaults import Vaults
 
 
@@ -155,18 +156,29 @@ class Company:
             on_replaced(describe(connection.grant))
         return Access(Session(self._vaults, connection, on_replaced))
 
+    def status(self, grant_text: str, *, deadline: float | None = None) -> Status:
+        """Return whether a stored grant is "active", "paused" or "ended". This machine's clock never ends a grant.
+
+        grant_text is as for resume. If the deadline passes at the vault, the result is as for any other outage. The call
+        fails only if the text is not a grant to this company, or if the company's own record cannot be resolved.
+        """
+        stored = read_stored(grant_text)
+        own = self._identity.id
+        check(stored.claims["grantee"]["id"] == own, "invalid", f"the stored grant is for another company than {own}")
+        return status_of(Deadline(deadline), self._resolver, self._vaults, stored)
+
     def changes(
         self, provider: str, cursor: str | None = None, *,
         on_reset: Callable[[], object] | None = None, deadline: float | None = None,
     ) -> Changes:
         """Return the grants that a provider reports as revoked or replaced since a cursor.
 
-        They are unverified hints: call resume for those that you have stored for this provider, and act on its result.
+        They are unverified hints: call status for those that you have stored for this provider, and act on its result.
 
         Args:
             provider: As in access.grant.provider.
             cursor: From the last call for this provider, or None at first.
-            on_reset: Called if the feed may lack changes, as after the vault's restore. You must then resume all grants of
+            on_reset: Called if the feed may lack changes, as after the vault's restore. You must then check all grants of
                 the provider. Without it, the call fails with the reason "reset".
         """
         check_function("on_reset", on_reset)
@@ -176,7 +188,7 @@ class Company:
         if is_complete:
             return changes
         if not on_reset:
-            message = f"the feed of {provider} is incomplete: pass on_reset, and resume all grants of that provider"
+            message = f"the feed of {provider} is incomplete: pass on_reset, and check all grants of that provider"
             raise DcannError("reset", message)
         on_reset()
         return changes

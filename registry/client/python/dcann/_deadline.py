@@ -25,6 +25,10 @@ class Deadline:
     def check(self) -> None:
         self.remaining()
 
+    def half(self) -> "Deadline":
+        """Return a deadline for a step that may take half of the remaining time."""
+        return self if self.end == math.inf else Deadline(self.remaining() / 2)
+
     def limit(self, timeout: float) -> float:
         """Return the end of a step that may take timeout seconds."""
         return min(self.end, time.monotonic() + timeout)

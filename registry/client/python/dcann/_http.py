@@ -3,6 +3,7 @@
 It uses http.client, because it must choose the address that it connects to, and limit a response that trickles.
 """
 
+import base64
 import io
 import json
 import os
@@ -18,7 +19,7 @@ from email.utils import mktime_tz, parsedate_tz
 from functools import cached_property, partial
 from http.client import HTTPConnection, HTTPException, HTTPResponse
 from typing import Any, TypeVar, cast
-from urllib.parse import SplitResult, urlsplit
+from urllib.parse import SplitResult, unquote_to_bytes, urlsplit
 
 from ._deadline import Deadline, seconds_until
 from ._errors import DcannError, check
@@ -142,6 +143,12 @@ def parse_date(text: str) -> int | None:
         return mktime_tz(parts) if parts else None
     except (ValueError, OverflowError):
         return None
+
+
+def basic_authorization(credentials: str) -> str:
+    """Return the header's value for the percent-encoded USER:PASSWORD of a URL (RFC 7617)."""
+    user, _, password = credentials.partition(":")
+    return "Basic " + base64.b64encode(unquote_to_bytes(f"{user}:{password}")).decode()
 
 
 def read_all(chunks: Chunks, max_bytes: int, what: str) -> bytes:

@@ -1,15 +1,14 @@
 """Opens tunnels to gates through the company's HTTP proxy (RFC 9110, section 9.3.6)."""
 
-import base64
 import socket
 from contextlib import closing
-from urllib.parse import SplitResult, unquote_to_bytes, urlsplit
+from urllib.parse import SplitResult, urlsplit
 
 from ._addresses import check_gate_url, gate_addresses
 from ._connect import connect, connect_to, port_of, race
 from ._deadline import Deadline
 from ._errors import check
-from ._http import NETWORK_ERRORS, Reply
+from ._http import NETWORK_ERRORS, Reply, basic_authorization
 from ._rules import matches
 
 is_proxy_url = matches(r"(?i)http://([^/?#\[\]]*@)?([\w.-]+|\[[\da-f:.]+\])(:\d{1,5})?/?")
@@ -25,11 +24,7 @@ class Proxy:
 
         self._url = urlsplit(f"http://{server}")
         self._by_name = by_name
-        self._authorization = ""
-        if credentials:
-            user, _, password = credentials.partition(":")
-            encoded = base64.b64encode(unquote_to_bytes(f"{user}:{password}")).decode()
-            self._authorization = f"Proxy-Authorization: Basic {encoded}\r\n"
+        self._authorization = f"Proxy-Authorization: {basic_authorization(credentials)}\r\n" if credentials else ""
 
     def connect(self, deadline: Deadline, url: SplitResult, timeout: float) -> socket.socket:
         """Tunnel to a public address of a gate, unless the proxy resolves names."""

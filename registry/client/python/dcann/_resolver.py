@@ -1,12 +1,13 @@
 """Gets records from the company's own dcann resolver, which has verified their proofs."""
 
+import re
 from collections.abc import Callable
 
 from ._checks import check_fresh
 from ._connect import connect_to
 from ._deadline import Deadline
 from ._errors import DcannError, check
-from ._http import T, Transport
+from ._http import T, Transport, basic_authorization
 from ._rules import JSON, is_http_url, is_id
 
 REASONS = {
@@ -17,6 +18,11 @@ REASONS = {
 
 class Resolver:
     def __init__(self, url: str, timeout: float, max_retries: int) -> None:
+        self._headers: dict[str, str] = {}
+        if parts := re.fullmatch(r"(https?://)([^/?#]*)@(.*)", url):
+            url = parts[1] + parts[3]  # without the credentials, which must reach no message
+            self._headers["Authorization"] = basic_authorization(parts[2])
+
         check(is_http_url(url), "invalid", "resolver: expected the URL of your dcann resolver, such as http://127.0.0.1:7506")
         self._url = url.rstrip("/")
         self.transport = Transport(timeout, max_retries, "resolver-unreachable", connect_to)
@@ -27,7 +33,7 @@ class Resolver:
     def resolve_once(self, deadline: Deadline, id: str, fresh: bool) -> JSON:
         check(is_id(id), "invalid", f"{id!r:.80}: expected an identifier such as did:dcann:fr:bciq…")
         query = "?consistency=linearizable" if fresh else ""
-        reply = self.transport.send(deadline, "GET", f"{self._url}/v1/records/{id}{query}", {})
+        reply = self.transport.send(deadline, "GET", f"{self._url}/v1/records/{id}{query}", self._headers)
         body = reply.json()
 
         if reply.status == 200 and body.get("id") == id:

@@ -50,10 +50,13 @@ class Vaults:
         self._gates: dict[str, tuple[Gate, float]] = {}
         self._recheck_at: dict[str, float] = {}
 
-    def connect(self, deadline: Deadline, address: GrantAddress, is_new: bool, stored: JWS | None = None) -> Connection:
+    def connect(
+        self, deadline: Deadline, address: GrantAddress, is_new: bool, stored: JWS | None = None, now: float | None = None,
+    ) -> Connection:
         """Get a token, and verify its grant. No record may be stale for a grant that is new to the company.
 
         stored is this grant or a predecessor, with which a gate that has lost the grant can report its end.
+        now is the time at which the grant must be valid; by default, that of this machine.
         """
         params = {"scope": f"grant:{address.name}"}
         if stored and stored.claims["aud"] == address.provider:
@@ -63,7 +66,7 @@ class Vaults:
         gate, token = self._token(deadline, address.provider, params, is_new)
         grant = parse_grant(token.get("grant"), "wrong-gate")
 
-        checks.check_claims(grant, address, self._identity.id)
+        checks.check_claims(grant, address, self._identity.id, now or time.time())
         self._resolver.with_party(deadline, grant.claims["iss"], lambda holder: checks.check_signature(grant, holder), is_new)
         self._resolver.with_party(deadline, self._identity.id, lambda company: checks.check_epoch(grant, company), is_new)
         paths = checks.usable_paths(grant, gate.issuer, token.get("authorization_details", []))
@@ -78,28 +81,33 @@ class Vaults:
 
     def follow(self, deadline: Deadline, stored: JWS) -> Connection:
         """Connect to a stored grant, or to the grant that has replaced it."""
+        outcome, is_replaced = self.try_follow(deadline, stored)
+        if isinstance(outcome, Connection):
+            return outcome
+
+        if not is_replaced and outcome.reason == "unauthorised" and has_expired(stored):
+            # Gates forget old grants. A login rules out the other causes, such as the company's key.
+            self.login(deadline, stored.claims["aud"])
+            raise DcannError("expired", "the grant has expired: send a new request")
+        raise outcome
+
+    def try_follow(self, deadline: Deadline, stored: JWS, now: float | None = None) -> tuple[Connection | DcannError, bool]:
+        """Return the connection or the error of follow, and whether a gate has said that the grant was replaced."""
         address = GrantAddress(stored.claims["aud"], stored.name)
         replaced: list[str] = []
-        while True:
-            try:
-                connection = self.connect(deadline, address, is_new=bool(replaced), stored=stored)
-                break
-            except DcannError as error:
-                if not replaced and error.reason == "unauthorised" and has_expired(stored):
-                    # Gates forget old grants. A login rules out the other causes, such as the company's key.
-                    self.login(deadline, address.provider)
-                    raise DcannError("expired", "the grant has expired: send a new request") from None
+        try:
+            while True:
+                outcome = self._reconnect(deadline, address, bool(replaced), stored, now)
+                if isinstance(outcome, Connection):
+                    break
+                replaced.append(address.name)
+                address = checks.read_successor(outcome, len(replaced) - 1)
 
-                outcome = self._error_at_inactive(deadline, address) if error.reason == "provider-inactive" else error
-                if not outcome or outcome.reason != "replaced":
-                    raise
-            successor = checks.read_successor(outcome.problem, len(replaced))
-            replaced.append(address.name)
-            address = successor
-
-        if replaced:
-            checks.check_succeeds(connection.grant.claims, stored.claims, replaced[-1])
-        return connection
+            if replaced:
+                checks.check_succeeds(outcome.grant.claims, stored.claims, replaced[-1])
+            return outcome, bool(replaced)
+        except DcannError as error:
+            return error, bool(replaced)
 
     def revoke(self, deadline: Deadline, grant: JWS) -> bool:
         """End a grant at its gate. Return False if the grant may live on in a successor."""
@@ -135,6 +143,18 @@ class Vaults:
             deadline.check()
             return None  # the caller reports the gate's error
         return None if current == issuer else current
+
+    def _reconnect(
+        self, deadline: Deadline, address: GrantAddress, is_new: bool, stored: JWS, now: float | None,
+    ) -> Connection | JSON:
+        """As connect, but for a replaced grant return the gate's error document, also that of an inactive provider."""
+        try:
+            return self.connect(deadline, address, is_new, stored, now)
+        except DcannError as error:
+            outcome = self._error_at_inactive(deadline, address) if error.reason == "provider-inactive" else error
+            if not outcome or outcome.reason != "replaced":
+                raise
+            return outcome.problem
 
     def _token(self, deadline: Deadline, provider: str, params: dict[str, str], refuse_stale: bool) -> tuple[Gate, JSON]:
         issuer = self._resolver.with_party(deadline, provider, checks.issuer_of, refuse_stale)

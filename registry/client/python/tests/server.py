@@ -20,7 +20,7 @@ def load(path):
 
 
 SHARED = load("resolver/company/testdata/vectors.json")
-VECTORS = {vector["name"]: vector for vector in SHARED["vectors"]}
+VECTORS = {vector["name"]: vector for vector in SHARED["vectors"] + SHARED["statusVectors"]}
 KEY = Ed25519PrivateKey.from_private_bytes(bytes.fromhex(SHARED["seed"]))
 PEM = KEY.private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption()).decode()
 GATE = {"Dcann-Gate": "1"}

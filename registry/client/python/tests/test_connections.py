@@ -137,3 +137,18 @@ class Lookups(ServerTest):
 
         with mock.patch("socket.getaddrinfo", lambda *args, **options: released.wait()), self.fails("aborted"):
             self.company().resolve(SHARED["company"], deadline=0.1)
+
+
+class ResolverCredentials(ServerTest):
+    def test_credentials_in_the_url_are_sent_and_never_shown(self):
+        received = []
+
+        def refuse(handler):
+            received.append((handler.headers["Host"], handler.headers["Authorization"]))
+            handler.close_connection = True
+
+        self.routes[f"/v1/records/{SHARED['company']}"] = refuse
+        with self.fails("resolver-unreachable") as caught:
+            self.company(resolver=f"http://shop:s3cret%40@127.0.0.1:{self.port}/").resolve(SHARED["company"])
+        self.assertEqual(received, [(f"127.0.0.1:{self.port}", "Basic c2hvcDpzM2NyZXRA")])
+        self.assertNotIn("s3cret", str(caught.exception))

@@ -38,6 +38,26 @@ class GrantVectors(ServerTest):
             self.assertEqual(reported, [grant] if stored and stored != grant.text else [])
 
 
+class StatusVectors(ServerTest):
+    def test_vectors(self):
+        for vector in SHARED["statusVectors"]:
+            self.vector = vector
+            with self.subTest(vector["name"]), self.company() as company:
+                self.run_vector(company, vector)
+
+    def run_vector(self, company, vector):
+        stored = SHARED["grants"][vector["stored"]]
+        if "state" not in vector:
+            with self.fails(vector["reason"]):
+                company.status(stored)
+            return
+
+        status = company.status(stored)
+        self.assertEqual(
+            (status.state, status.reason, status.grant.name), (vector["state"], vector.get("reason"), vector["grant"]),
+        )
+
+
 class RecordVectors(ServerTest):
     def test_records_skip_lines_that_are_not_unicode_json(self):
         vectors = load("resolver/company/testdata/records.json")

@@ -1,0 +1,76 @@
+// Decides whether a stored grant has ended (FORMAT.md, "The state of a stored grant").
+import { day } from '../form.js'
+import { checkSignal, hasTimedOut } from './abort.js'
+import { check, DcannError } from './errors.js'
+import { describe } from './session.js'
+
+/**
+ * @import { Signal } from './abort.js'
+ * @import { Resolver } from './resolver.js'
+ */
+
+const expiryGrace = 7 * day // a vault that is down may have a renewal
+const maxSuccessorLife = 397 * day
+
+/**
+ * @param {Signal} signal
+ * @param {Resolver} resolver
+ * @param {import('./vaults.js').Vaults} vaults
+ * @param {import('../grants.js').Grant} stored
+ * @returns {Promise<import('./types.js').Status>}
+ */
+export async function statusOf(signal, resolver, vaults, stored) {
+  const now = await registryTime(signal, resolver, stored.content.grantee.id)
+
+  // The passport is resolved meanwhile, since either its country or the vault can use up the deadline.
+  const [passportEnded, { connection, error, isReplaced }] = await Promise.all([
+    passportHasEnded(signal, resolver, stored.content.iss),
+    vaults.tryFollow(signal, stored, now),
+  ])
+  if (connection) return { state: 'active', reason: undefined, grant: describe(connection.grant) }
+
+  if (!hasTimedOut(signal)) checkSignal(signal)
+  if (!(error instanceof DcannError)) throw error
+
+  const grant = describe(stored)
+  const isFromGate = error.problem !== undefined
+  const end = stored.content.exp + expiryGrace + (isReplaced ? maxSuccessorLife : 0)
+  if (isFromGate && error.hasReason('revoked', 'expired')) return { state: 'ended', reason: error.reason, grant }
+  if (now >= end) return { state: 'ended', reason: 'expired', grant }
+  if (passportEnded) return { state: 'ended', reason: 'passport-inactive', grant }
+  return { state: 'paused', reason: error.reason, grant }
+}
+
+/**
+ * Returns the time of the proof of the company's own record, in seconds. It is never ahead of the registry's clock.
+ * @param {Signal} signal
+ * @param {Resolver} resolver
+ * @param {string} company
+ */
+async function registryTime(signal, resolver, company) {
+  const { proof } = await resolver.party(signal, company, false)
+  check(proof, 'grantee-inactive', `the company ${company} does not exist`)
+
+  const time = Date.parse(proof.asOf) / 1000
+  check(time > 0, 'resolver-unreachable', `the resolver's proof for ${company} has no valid time`)
+  return time
+}
+
+/**
+ * Whether a passport is proved to be gone permanently. An absent one may return after a restore.
+ * @param {Signal} signal
+ * @param {Resolver} resolver
+ * @param {string} id
+ */
+async function passportHasEnded(signal, resolver, id) {
+  try {
+    const { status, finalAt, proof } = await resolver.resolveOnce(signal, id, false)
+
+    // Resolvers before 0.19.0 drop finalAt by their own clock, also from a stale record.
+    const isFinal = !finalAt && !proof?.stale
+    return status === 'erased' || (status === 'deactivated' && isFinal)
+  } catch (error) {
+    if (error instanceof DcannError) return false
+    throw error
+  }
+}

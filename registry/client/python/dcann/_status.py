@@ -1,0 +1,74 @@
+"""Decides whether a stored grant has ended (FORMAT.md, "The state of a stored grant")."""
+
+from dataclasses import dataclass
+from datetime import datetime
+from typing import Literal
+
+from ._deadline import Deadline
+from ._errors import DcannError, check
+from ._grants import DAY, MAX_LIFE_DAYS, Grant, describe
+from ._jws import JWS
+from ._resolver import Resolver
+from ._vaults import Connection, Vaults
+
+EXPIRY_GRACE = 7 * DAY  # a vault that is down may have a renewal
+
+
+@dataclass(frozen=True)
+class Status:
+    """What to do with the data that was read under a grant.
+
+    Attributes:
+        state: With "paused", keep the data and ask again tomorrow. With "ended", delete it.
+        reason: Why the grant is not active, as in DcannError. Log it, and act only on state.
+        grant: The stored grant. If state is "active", it may be a successor, which you store in its place.
+    """
+
+    state: Literal["active", "paused", "ended"]
+    reason: str | None
+    grant: Grant
+
+
+def status_of(deadline: Deadline, resolver: Resolver, vaults: Vaults, stored: JWS) -> Status:
+    now = registry_time(deadline, resolver, stored.claims["grantee"]["id"])
+
+    # The passport comes first and gets half the time, since either its country or the vault can use up the deadline.
+    passport_ended = passport_has_ended(deadline.half(), resolver, stored.claims["iss"])
+    outcome, is_replaced = vaults.try_follow(deadline, stored, now)
+    if isinstance(outcome, Connection):
+        return Status("active", None, describe(outcome.grant))
+
+    grant = describe(stored)
+    is_from_gate = bool(outcome.problem)
+    end = stored.claims["exp"] + EXPIRY_GRACE + (MAX_LIFE_DAYS * DAY if is_replaced else 0)
+    if is_from_gate and outcome.has_reason("revoked", "expired"):
+        return Status("ended", outcome.reason, grant)
+    if now >= end:
+        return Status("ended", "expired", grant)
+    if passport_ended:
+        return Status("ended", "passport-inactive", grant)
+    return Status("paused", outcome.reason, grant)
+
+
+def registry_time(deadline: Deadline, resolver: Resolver, company: str) -> float:
+    """Return the time of the proof of the company's own record. It is never ahead of the registry's clock."""
+    party = resolver.party(deadline, company, fresh=False)
+    check("proof" in party, "grantee-inactive", f"the company {company} does not exist")
+
+    try:
+        return datetime.fromisoformat(str(party["proof"].get("asOf")).replace("Z", "+00:00")).timestamp()
+    except ValueError:
+        raise DcannError("resolver-unreachable", f"the resolver's proof for {company} has no valid time") from None
+
+
+def passport_has_ended(deadline: Deadline, resolver: Resolver, id: str) -> bool:
+    """Whether a passport is proved to be gone permanently. An absent one may return after a restore."""
+    try:
+        passport = resolver.resolve_once(deadline, id, fresh=False)
+    except DcannError:
+        return False
+
+    # Resolvers before 0.19.0 drop finalAt by their own clock, also from a stale record.
+    is_final = not passport.get("finalAt") and not passport["proof"].get("stale")
+    status = passport.get("status")
+    return status == "erased" or (status == "deactivated" and is_final)

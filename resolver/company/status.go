@@ -1,0 +1,129 @@
+package company
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver"
+)
+
+// This file decides whether a stored grant has ended (FORMAT.md, "The state of a stored grant").
+
+// State says what to do with the data that was read under a grant.
+type State string
+
+// The states of a stored grant.
+const (
+	Active State = "active" // the grant works
+	Paused State = "paused" // the grant does not work now, but may again: keep the data, and ask again tomorrow
+	Ended  State = "ended"  // the grant will never work again: delete the data
+)
+
+// Status is the result of Company.Status.
+type Status struct {
+	State  State
+	Reason grant.Reason // why the grant is not Active. Log it, and act only on State
+	Grant  *grant.Grant // the stored grant; if State is Active, it may be a successor, which you store in its place
+}
+
+// expiryGrace is how long after its expiry a failing grant stays Paused. A vault that is down may have a renewal.
+const expiryGrace = 7 * 24 * time.Hour
+
+// Status reports whether a stored grant is Active, Paused or Ended. g is as for Resume, and a successor is also passed to
+// Options.OnReplaced. This machine's clock never ends a grant.
+//
+// Give ctx a deadline. If that passes at the vault, the result is as for any other outage. Status fails only if g is not a
+// grant to this company, if the company's own record cannot be resolved, if signing fails, or if ctx is cancelled.
+func (c *Company) Status(ctx context.Context, g *grant.Grant) (Status, error) {
+	if g == nil || g.Text() == "" || g.Grantee.ID != c.by.ID {
+		return Status{}, grant.Errorf(vault.Invalid, "expected a stored grant to the company %s, from grant.Parse", c.by.ID)
+	}
+	now, err := c.registryTime(ctx)
+	if err != nil {
+		return Status{}, err
+	}
+
+	// The passport is resolved meanwhile, since either its country or the vault can use up the deadline.
+	var lookup sync.WaitGroup
+	var passportEnded bool
+	lookup.Go(func() { passportEnded = c.passportHasEnded(ctx, g.Iss) })
+
+	conn, err := c.reconnect(ctx, g.Aud, g.Name, g, nil)
+	replaced := errors.Is(err, grant.Replaced)
+	conn, err = c.followFrom(ctx, g, conn, err)
+	lookup.Wait()
+
+	if err == nil {
+		return Status{State: Active, Grant: conn.grant}, nil
+	}
+	if errors.Is(ctx.Err(), context.Canceled) {
+		return Status{}, fmt.Errorf("check the grant %s: %w", g.Name, ctx.Err())
+	}
+	failure, ok := errors.AsType[*grant.Error](err)
+	if !ok {
+		return Status{}, err
+	}
+
+	end := time.Unix(g.Exp, 0).Add(expiryGrace)
+	if replaced {
+		end = end.Add(time.Duration(grant.MaxLife) * 24 * time.Hour)
+	}
+
+	switch {
+	case endedByGate(failure):
+		return Status{Ended, failure.Reason, g}, nil
+	case !now.Before(end):
+		return Status{Ended, grant.Expired, g}, nil
+	case passportEnded:
+		return Status{Ended, grant.PassportInactive, g}, nil
+	}
+	return Status{Paused, failure.Reason, g}, nil
+}
+
+func endedByGate(failure *grant.Error) bool {
+	isEnding := failure.Reason == grant.Revoked || failure.Reason == grant.Expired
+	return isEnding && failure.Cause != errStillHonoured
+}
+
+// registryTime returns the time of the proof of the company's own record. It is never ahead of the registry's clock.
+func (c *Company) registryTime(ctx context.Context) (time.Time, error) {
+	self, err := c.findAnyStatus(ctx, c.by.ID)
+	if err != nil {
+		if unproved := resolver.Party(nil, err).Unproved; unproved != nil {
+			return time.Time{}, unproved
+		}
+		return time.Time{}, grant.Errorf(grant.GranteeInactive, "the company %s does not exist", c.by.ID)
+	}
+
+	// A cached record is also returned after the deadline, and the vault would then count as down without having been asked.
+	if err := ctx.Err(); err != nil {
+		return time.Time{}, fmt.Errorf("resolve the company %s: %w", c.by.ID, err)
+	}
+	return self.Proof.AsOf.Millis().Time(), nil
+}
+
+// passportHasEnded reports whether a passport is proved to be gone permanently. An absent one may return after a restore.
+func (c *Company) passportHasEnded(ctx context.Context, id registry.ID) bool {
+	passport, err := c.findAnyStatus(ctx, id)
+	if err != nil {
+		return false
+	}
+
+	isFinal := passport.FinalAt == 0 && !passport.Proof.Stale
+	return passport.Status == registry.Erased || passport.Status == registry.Deactivated && isFinal
+}
+
+// findAnyStatus resolves a record, also if it is deactivated or erased.
+func (c *Company) findAnyStatus(ctx context.Context, id registry.ID) (*resolver.Result, error) {
+	found, err := c.resolver.Find(ctx, string(id), resolver.Query{RecordOnly: true})
+	if e, ok := errors.AsType[*resolver.Error](err); ok && e.Kind == resolver.Gone && e.Result != nil {
+		return e.Result, nil
+	}
+	return found, err
+}

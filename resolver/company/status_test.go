@@ -1,0 +1,88 @@
+package company_test
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/internal/testkit/gatetest"
+	"github.com/dcann/dcann/internal/testkit/memnet"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/company"
+)
+
+// The shared vectors have the rule of Status. These tests add what is particular to Go: contexts, and grants without a text.
+
+func silence(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }
+
+// wantState calls Status with a deadline of a second.
+func (s *scene) wantState(want company.State, g *grant.Grant) {
+	s.Helper()
+	ctx, cancel := context.WithTimeout(s.Context(), time.Second)
+	defer cancel()
+	if got, err := s.company.Status(ctx, g); err != nil || got.State != want {
+		s.Errorf("got %q (%s) and the error %v, want %s", got.State, got.Reason, err, want)
+	}
+}
+
+// waitAnHour lets all cached records expire.
+func (s *scene) waitAnHour() {
+	time.Sleep(time.Hour)
+	s.Pass(0)
+}
+
+func TestStatusAtSilentVault(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := cachingScene(t, memnet.Transport())
+		g := s.newAccess().Grant()
+		s.wantState(company.Active, g)
+
+		s.vault.Serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			_ = r.ParseForm() // the server notices a closed connection only after the body
+			silence(w, r)
+		}))
+		s.wantState(company.Paused, g)
+
+		cancelled, cancel := context.WithCancel(t.Context())
+		time.AfterFunc(time.Second, cancel)
+		if _, err := s.company.Status(cancelled, g); !errors.Is(err, context.Canceled) {
+			t.Errorf("after a cancellation: got the error %v, want context.Canceled", err)
+		}
+
+		passed, cancel := context.WithTimeout(t.Context(), 0)
+		defer cancel()
+		if got, err := s.company.Status(passed, g); err == nil {
+			t.Errorf("with a deadline that has already passed: got %s, want an error", got.State)
+		}
+
+		s.alice.Deactivate()
+		s.waitAnHour()
+		s.wantState(company.Ended, g)
+	})
+}
+
+func TestStatusWithSilentRegistry(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := cachingScene(t, memnet.Transport())
+		g := s.newAccess().Grant()
+		s.noError(errOf(s.alice.At(s.vault).Revoke(t.Context(), g.Name)))
+
+		s.World.Fail(s.alice.ID, silence)
+		s.waitAnHour()
+		s.wantState(company.Ended, g)
+
+		s.World.Fail(s.shop.ID, gatetest.Down)
+		s.waitAnHour()
+		s.wantReason(grant.CountryUnreachable, errOf(s.company.Status(t.Context(), g)))
+	})
+}
+
+func TestStatusNeedsTheGrantsText(t *testing.T) {
+	s := newScene(t)
+	g := s.newAccess().Grant()
+	s.wantReason(vault.Invalid, errOf(s.company.Status(t.Context(), nil)))
+	s.wantReason(vault.Invalid, errOf(s.company.Status(t.Context(), &grant.Grant{Name: g.Name, Content: g.Content})))
+}
