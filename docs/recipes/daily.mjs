@@ -1,42 +1,30 @@
 // daily.mjs
-import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { Company, DcannError } from '@dcann/client/company'
+import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { Company } from '@dcann/client/company'
 
 const { COMPANY, RESOLVER } = process.env
 const signingKey = readFileSync('sign.pem')
 const company = new Company({ id: COMPANY, signingKey, resolver: RESOLVER, allowLocalhost: true }) // for the demo
-const now = Date.now() / 1000
+const rows = readdirSync('grants').map((id) => ({ ...JSON.parse(readFileSync(`grants/${id}`)), file: `grants/${id}` }))
+const save = (file, { text, name, provider }) => writeFileSync(file, JSON.stringify({ text, name, provider }))
+let paused = 0
 
-const load = (file) => JSON.parse(readFileSync(file, 'utf8'))
-const update = (row, fields) => writeFileSync(row.file, JSON.stringify(Object.assign(row, fields)))
-const rows = readdirSync('grants').map((id) => ({ ...load(`grants/${id}`), file: `grants/${id}` }))
-const cursors = existsSync('cursors.json') ? load('cursors.json') : {}
-
-async function markChanged(provider, stored) {
-  let isReset = false
-  const { grants, cursor } = await company.changes(provider, cursors[provider], { onReset: () => (isReset = true) })
-  for (const row of stored) if (isReset || grants.includes(row.name)) update(row, { due: 0 })
-  cursors[provider] = cursor
+async function check({ file, text }) {
+  const { state, reason, grant } = await company.status(text, { signal: AbortSignal.timeout(10_000) })
+  if (state === 'active' && grant.text !== text) save(file, grant) // a successor
+  if (state === 'paused') paused++
+  if (state === 'ended') rmSync(file) // first delete all data that you have read under this grant
+  if (state !== 'active') console.log(`${state} ${file}: ${reason}`)
 }
 
-async function check(row) {
-  try {
-    const { text, name, provider, expiresAt } = (await company.resume(row.text)).grant
-    const due = name === row.name ? Math.min(now + 7 * 86_400, expiresAt / 1000) : 0
-    update(row, { text, name, provider, due })
-  } catch (error) {
-    if (!(error instanceof DcannError && error.hasReason('revoked', 'expired'))) throw error
-    rmSync(row.file) // first delete all data that you have read under this grant
-    console.log(`deleted ${row.file}: ${error.reason}`)
+async function checkProvider(provider) {
+  for (const row of rows.filter((row) => row.provider === provider)) {
+    await check(row).catch((error) => {
+      console.error(`failed ${row.file}: ${error.message}`)
+      process.exitCode = 1
+    })
   }
 }
 
-async function sync(provider) {
-  const report = (error) => console.error(`${provider}: ${error.reason}: ${error.message}`)
-  const stored = rows.filter((row) => row.provider === provider)
-  await markChanged(provider, stored).catch(report)
-  for (const row of stored) if (row.due <= now) await check(row).catch(report)
-}
-
-await Promise.all([...new Set(rows.map((row) => row.provider))].map(sync))
-writeFileSync('cursors.json', JSON.stringify(cursors))
+await Promise.all([...new Set(rows.map((row) => row.provider))].map(checkProvider))
+if (paused > rows.length / 10) process.exitCode = 1

@@ -19,6 +19,11 @@ async function connect(...decision) {
   return company.accept(request.text, callback)
 }
 
+async function stateOf(text) {
+  const { state } = await company.status(text, { signal: AbortSignal.timeout(5000) })
+  return state
+}
+
 test('the customer declines', async () => {
   await assert.rejects(connect('deny'), { reason: 'access-denied' })
 })
@@ -27,11 +32,19 @@ test('the customer approves, and then revokes', async () => {
   const access = await connect('approve', '--yes')
   const { value: purchase } = await access.records('purchase').next()
   assert.ok(purchase.price)
+  assert.equal(await stateOf(access.grant.text), 'active')
 
   customer('grant', 'revoke', access.grant.name)
   await assert.rejects(access.records('purchase').next(), { reason: 'revoked' })
+  assert.equal(await stateOf(access.grant.text), 'ended')
 })
 
 test('a grant has expired', async () => {
-  await assert.rejects(company.resume(demo.expired_grant), { reason: 'expired' })
+  assert.equal(await stateOf(demo.expired_grant), 'ended')
+})
+
+test('the vault is down', async (t) => {
+  process.kill(Number(demo.vault_pid), 'SIGSTOP')
+  t.after(() => process.kill(Number(demo.vault_pid), 'SIGCONT'))
+  assert.equal(await stateOf(demo.grant), 'paused')
 })

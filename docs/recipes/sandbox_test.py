@@ -1,6 +1,7 @@
 # sandbox_test.py: run it beside the directory demo, with python3 -m unittest sandbox_test
 import json
 import os
+import signal
 import subprocess
 import unittest
 from pathlib import Path
@@ -34,13 +35,18 @@ class Sandbox(unittest.TestCase):
     def test_customer_approves_and_then_revokes(self) -> None:
         access = connect("approve", "--yes")
         self.assertIn("price", next(access.records("purchase")))
+        self.assertEqual(company.status(access.grant.text).state, "active")
 
         customer("grant", "revoke", access.grant.name)
         with self.assertRaises(DcannError) as caught:
             next(access.records("purchase"))
         self.assertEqual(caught.exception.reason, "revoked")
+        self.assertEqual(company.status(access.grant.text).state, "ended")
 
     def test_grant_has_expired(self) -> None:
-        with self.assertRaises(DcannError) as caught:
-            company.resume(demo["expired_grant"])
-        self.assertEqual(caught.exception.reason, "expired")
+        self.assertEqual(company.status(demo["expired_grant"]).state, "ended")
+
+    def test_vault_is_down(self) -> None:
+        os.kill(int(demo["vault_pid"]), signal.SIGSTOP)
+        self.addCleanup(os.kill, int(demo["vault_pid"]), signal.SIGCONT)
+        self.assertEqual(company.status(demo["grant"], deadline=5).state, "paused")

@@ -13,7 +13,7 @@ const app = express().use(session({ secret: randomUUID(), resave: false, saveUni
 
 // Each file in this directory stands for a row of your database. In production, the row belongs to an account.
 mkdirSync('grants', { recursive: true })
-const save = (file, { text, name, provider }) => writeFileSync(file, JSON.stringify({ text, name, provider, due: 0 }))
+const save = (file, { text, name, provider }) => writeFileSync(file, JSON.stringify({ text, name, provider }))
 
 app.get('/connect', async (req, res) => {
   const request = await company.request({ ...wanted, shapes: ['purchase'], redirectUri: `${SITE}/callback` })

@@ -18,7 +18,7 @@ Path("grants").mkdir(exist_ok=True)
 
 
 def save(file: Path, grant: Grant) -> None:
-    file.write_text(json.dumps({"text": grant.text, "name": grant.name, "provider": grant.provider, "due": 0}))
+    file.write_text(json.dumps({"text": grant.text, "name": grant.name, "provider": grant.provider}))
 
 
 @app.get("/connect")

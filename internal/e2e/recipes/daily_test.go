@@ -3,190 +3,80 @@
 package recipes
 
 import (
-	"encoding/json"
+	"fmt"
 	"maps"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
 	"testing"
-	"time"
 
-	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/proc"
+	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// row is a file in the directory grants of the example shops.
-type row struct {
-	Text     string  `json:"text"`
-	Name     string  `json:"name"`
-	Provider string  `json:"provider"`
-	Due      float64 `json:"due"`
-}
-
-// dailyJobs runs the daily job of each language on a database of its own. Both databases get the same grants.
-type dailyJobs struct {
-	*fixture
-	t         *testing.T
-	customers map[string]*holder // by the name of their row
-	stored    map[string]bool    // the rows that must exist
-}
-
-// TestDailyJob takes docs/recipes/daily.* through all that can happen to a grant. Each run must resume exactly the expected
-// grants, so a deletion shows that the feed or a reset has led to it.
+// TestDailyJob runs docs/recipes/daily.*. TestStatus has the states themselves.
 func TestDailyJob(t *testing.T) {
 	t.Parallel()
 	s := newFixture(t)
 	s.installWheel(t)
-	j := dailyJobs{s, t, map[string]*holder{}, map[string]bool{}}
+	j := jobs{s, t, map[string]*holder{}, map[string]bool{}}
 
-	address := testkit.Address(t)
-	front := startFront(t, address)
-	own := s.registerProvider(t, strings.Replace(front.URL, "127.0.0.1", "localhost", 1)+"/")
-	gate := s.startGate(t, "--http", address, "--sign-key", "own-1.pem")
+	j.add("ann", s.variables["vault"])
+	j.add("ben", s.variables["vault2"])
+	j.add("cleo", s.variables["vault2"])
+	j.add("dan", s.variables["vault2"])
+	j.store("old", rogue.Must(grant.Parse(s.variables["expired_grant"])))
+	j.runDaily("the first run", "old", 0)
 
-	for _, name := range []string{"ann", "ben", "cleo", "dan", "eve", "fay", "gus", "kim"} {
-		j.add(name, own)
+	j.wallet("ben", `strand move purchases --to "$vault" --yes`)
+	j.runDaily("a move", "", 0)
+	for _, l := range languages {
+		if got := j.read(l)["ben"]; got.Text == j.customers["ben"].grant.Text() || got.Provider != s.variables["vault"] {
+			t.Errorf("%s: after a move, the row is %+v, want the successor", l.name, got)
+		}
 	}
-	j.add("hal", s.variables["vault"])
-	j.add("ida", s.variables["vault"])
-	expired, err := grant.Parse(s.variables["expired_grant"])
-	check(t, err)
-	j.store("old", expired)
-	j.run("the first run", "ann ben cleo dan eve fay gus hal ida kim", "old")
-	j.run("no news", "", "")
-
-	j.revoke("ann")
-	j.run("a revocation", "", "ann")
-
-	j.wallet("ben", `grant renew --yes "Corner Shop"`)
-	j.wallet("cleo", `strand move purchases --to "$vault2" --yes`)
-	j.run("a renewal and a move", "ben cleo", "")
-	j.run("the successors are still due", "ben cleo", "")
 	j.revoke("ben")
-	j.revoke("cleo")
-	j.run("revoked successors", "", "ben cleo")
+	j.runDaily("a revoked successor", "ben", 0)
 
-	front.setForged(j.customers["dan"].grant.Name, j.customers["hal"].grant.Name)
-	j.run("a feed that names a live grant, and another provider's", "dan", "")
-	front.setForged()
+	j.storeRow("bad", row{Text: "no grant", Provider: s.variables["vault2"]})
+	j.revoke("cleo")
+	j.runDaily("a failure before a revocation", "cleo", 1)
+	j.store("bad", j.customers["dan"].grant)
+
+	// Ann's vault falls silent. Her grant is one of nine, and then one of ten.
+	for i := range 6 {
+		j.store(fmt.Sprint("dan", i), j.customers["dan"].grant)
+	}
+	s.shell(t, `kill -STOP "$vault_pid"`)
+	defer s.shell(t, `kill -CONT "$vault_pid"`)
+	j.runDaily("more than a tenth is paused", "", 1)
+	j.store("dan6", j.customers["dan"].grant)
+	j.runDaily("a tenth is paused", "", 0)
 
 	j.revoke("dan")
-	gate.Stop(syscall.SIGTERM)
-	s.shell(t, `dcann key new --out own-2.pem
-		dcann org update --key own.pem --replace own-2.pem --yes "$own"
-		dcann prove "$own"`)
-	gate = s.startGate(t, "--http", address, "--sign-key", "own-2.pem")
-	j.run("a receipt with the provider's former key", "", "dan")
-
-	j.revoke("eve")
-	j.revoke("hal")
-	gate.Stop(syscall.SIGTERM)
-	j.run("a provider is down", "", "hal")
-	gate = s.startGate(t, "--http", address, "--sign-key", "own-2.pem", "--admin", "unix:own.sock")
-	front.failResumes.Store(true)
-	j.run("its feed works, but resume fails", "", "")
-	front.failResumes.Store(false)
-	j.run("the next run retries", "", "eve")
-
-	// The restore loses a receipt that the jobs have read, and replays fay's revocation from the journal. It loses joe's grant
-	// and the successor of kim's altogether: the journal has only their names.
-	s.shell(t, `dcann gate backup --data own --admin unix:own.sock --revocations own.journal --to own.backup`)
-	j.add("joe", own)
-	j.run("a grant after the backup", "joe", "")
-	j.revoke("fay")
-	j.revoke("joe")
-	j.wallet("kim", `grant renew --yes "Corner Shop"`)
-	j.revoke("kim")
-	gate.Stop(syscall.SIGTERM)
-	s.shell(t, `rm -r own; dcann gate restore --data own --revocations own.journal own.backup`)
-	s.startGate(t, "--http", address, "--sign-key", "own-2.pem")
-	j.run("a restore", "gus", "fay joe kim")
-	j.run("no news after the restore", "", "")
-
-	j.revoke("gus")
-	front.hideReceipts.Store(true)
-	j.run("a feed that hides a revocation", "", "")
-	j.skipWeek()
-	j.run("a week later", "ida", "gus")
-}
-
-func (j dailyJobs) add(name, provider string) {
-	j.customers[name] = j.newHolderAt(j.t, provider)
-	j.store(name, j.customers[name].grant)
-}
-
-func (j dailyJobs) store(name string, g *grant.Grant) {
-	j.stored[name] = true
-	for _, l := range languages {
-		j.write(l, name, row{Text: g.Text(), Name: string(g.Name), Provider: string(g.Aud)})
-	}
-}
-
-func (j dailyJobs) wallet(name, command string) {
-	j.t.Helper()
-	j.shell(j.t, `dcann --wallet "$1" `+command, j.customers[name].wallet)
-}
-
-func (j dailyJobs) revoke(name string) {
-	j.t.Helper()
-	j.wallet(name, `grant revoke "Corner Shop"`)
-}
-
-func (j dailyJobs) skipWeek() {
-	for _, l := range languages {
-		for name, r := range j.read(l) {
-			r.Due -= (7 * 24 * time.Hour).Seconds()
-			j.write(l, name, r)
+	for _, printed := range j.runDaily("revocations beside a silent vault", "bad dan dan0 dan1 dan2 dan3 dan4 dan5 dan6", 0) {
+		if strings.LastIndex(printed, "ended") > strings.Index(printed, "paused") {
+			t.Errorf("the silent vault has delayed another provider's grants:\n%s", printed)
 		}
 	}
 }
 
-// run runs both jobs. resumed and deleted list rows by name. A row counts as resumed if it has a new grant or a later due time.
-func (j dailyJobs) run(step, resumed, deleted string) {
+// runDaily runs both daily jobs, and returns what they print. deleted lists rows by name.
+func (j jobs) runDaily(step, deleted string, wantCode int) (printed []string) {
 	j.t.Helper()
 	for name := range strings.FieldsSeq(deleted) {
 		delete(j.stored, name)
 	}
 
 	for _, l := range languages {
-		before := j.read(l)
-		got := proc.Run(j.t, j.shellCommand(`cd "$1"; cp "$shop_key" sign.pem; COMPANY=$shop `+l.daily, l.name))
-		after := j.read(l)
-
-		left := slices.Sorted(maps.Keys(after))
-		changed := slices.DeleteFunc(slices.Clone(left), func(name string) bool {
-			return after[name].Name == before[name].Name && after[name].Due <= before[name].Due
-		})
+		got := proc.Run(j.t, j.jobCommand(l, l.daily))
+		left := slices.Sorted(maps.Keys(j.read(l)))
 		wantLeft := slices.Sorted(maps.Keys(j.stored))
-		if got.Code != 0 || !slices.Equal(left, wantLeft) || strings.Join(changed, " ") != resumed {
-			j.t.Fatalf("%s, %s: the job resumed %s and kept %s, want [%s] and %s. It exited with %d:\n%s%s",
-				step, l.name, changed, left, resumed, wantLeft, got.Code, got.Stdout, got.Stderr)
+		if got.Code != wantCode || !slices.Equal(left, wantLeft) {
+			j.t.Fatalf("%s, %s: the job kept %s and exited with %d, want %s and %d:\n%s%s",
+				step, l.name, left, got.Code, wantLeft, wantCode, got.Stdout, got.Stderr)
 		}
+		printed = append(printed, got.Stdout)
 	}
-}
-
-func (j dailyJobs) read(l language) map[string]row {
-	files, err := filepath.Glob(filepath.Join(j.dir, l.name, "grants", "*"))
-	check(j.t, err)
-
-	rows := map[string]row{}
-	for _, file := range files {
-		text, err := os.ReadFile(file)
-		check(j.t, err)
-		var r row
-		check(j.t, json.Unmarshal(text, &r))
-		rows[filepath.Base(file)] = r
-	}
-	return rows
-}
-
-func (j dailyJobs) write(l language, name string, r row) {
-	dir := filepath.Join(j.dir, l.name, "grants")
-	check(j.t, os.MkdirAll(dir, 0o700))
-	text, err := json.Marshal(r)
-	check(j.t, err)
-	check(j.t, os.WriteFile(filepath.Join(dir, name), text, 0o600))
+	return printed
 }

@@ -3,13 +3,19 @@
 package recipes
 
 import (
+	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"testing"
+	"time"
 
 	"github.com/dcann/dcann/internal/testkit/proc"
+	"github.com/dcann/dcann/internal/testkit/rogue"
+	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/registry/wallet"
 )
 
 // holder is a customer of the demo's shop, with the last grant that she has given.
@@ -54,6 +60,53 @@ func (h *holder) approve(t *testing.T) {
 	link := h.fixture.shell(t, `curl -sf "$site/ask"`)
 	answer := h.fixture.shell(t, `dcann --wallet "$1" grant approve --yes "$2"`, h.wallet, link)
 	h.grant = h.fixture.fetchGrant(t, link, answer)
+}
+
+// run runs a command of dcann with the holder's wallet.
+func (h *holder) run(t *testing.T, command string) {
+	t.Helper()
+	h.fixture.shell(t, `dcann --wallet "$1" `+command, h.wallet)
+}
+
+func (h *holder) signer(use string) grant.Signer {
+	key := rogue.Must(wallet.ReadKey(filepath.Join(h.wallet, "keys", use+".pem")))
+	return grant.Signer{ID: h.grant.Iss, KeyID: use + "-1", Key: key}
+}
+
+// deposit gives a grant that a wallet would not sign.
+func (h *holder) deposit(t *testing.T, content grant.Content) *grant.Grant {
+	t.Helper()
+	g, err := content.Sign(h.signer("grant"))
+	check(t, err)
+
+	const findIssuer = `node -p 'JSON.parse(process.argv[1]).record.endpoints[0].url' "$(curl -sf "$RESOLVER/v1/records/$1")"`
+	issuer := h.fixture.shell(t, findIssuer, string(g.Aud))
+	provider := &registry.Record{Endpoints: []registry.Endpoint{{Protocol: registry.ProtocolHTTP, URL: issuer}}}
+	gate, err := vault.Discover(t.Context(), g.Aud, provider, http.DefaultTransport)
+	check(t, err)
+	_, err = gate.As(h.signer("auth"), vault.ScopeHolder).Deposit(t.Context(), g)
+	check(t, err)
+	return g
+}
+
+// grantFor gives a copy of the last grant that expires after life. A wallet gives none of less than a day.
+func (h *holder) grantFor(t *testing.T, life time.Duration) *grant.Grant {
+	t.Helper()
+	content := h.grant.Content
+	content.Jti = ""
+	content.Exp = time.Now().Add(life).Unix()
+	return h.deposit(t, content)
+}
+
+// backdated signs a copy of the last grant that expired this long ago.
+func (h *holder) backdated(t *testing.T, ago time.Duration) *grant.Grant {
+	t.Helper()
+	content := h.grant.Content
+	content.Exp = time.Now().Add(-ago).Unix()
+	content.Iat = content.Exp - (h.grant.Exp - h.grant.Iat)
+	g, err := content.Sign(h.signer("grant"))
+	check(t, err)
+	return g
 }
 
 // loseDevice recovers the passport into a new wallet directory, which removes the keys that she had.

@@ -4,6 +4,7 @@ package recipes
 
 import (
 	"os/exec"
+	"path/filepath"
 	"strconv"
 	"strings"
 	"testing"
@@ -12,25 +13,35 @@ import (
 )
 
 // language has the commands for one company library, in a project that has installed it.
-type language struct{ name, shop, daily, sandboxTest, download, read string }
+type language struct{ name, shop, daily, changes, sandboxTest, download, read, status string }
 
 var languages = []language{
 	{
 		name:        "JavaScript",
 		shop:        "node shop.mjs",
 		daily:       `node "$project/daily.mjs"`,
+		changes:     `node "$project/changes.mjs"`,
 		sandboxTest: "node --test sandbox_test.mjs",
 		download:    "node download.mjs",
 		read:        "node read.mjs",
+		status:      "node status.mjs",
 	},
 	{
 		name:        "Python",
 		shop:        "venv/bin/python shop.py",
 		daily:       `"$project/venv/bin/python" "$project/daily.py"`,
+		changes:     `"$project/venv/bin/python" "$project/changes.py"`,
 		sandboxTest: "venv/bin/python -m unittest sandbox_test",
 		download:    "venv/bin/python download.py",
 		read:        "venv/bin/python read.py",
+		status:      "venv/bin/python status.py",
 	},
+}
+
+// intercepted has the Node.js library under the tools with which a company's tests mock other services.
+var intercepted = []language{
+	{name: "msw", download: "node --import ./with-msw.mjs download.mjs", read: "node --import ./with-msw.mjs read.mjs"},
+	{name: "nock", download: "node --import ./with-nock.mjs download.mjs", read: "node --import ./with-nock.mjs read.mjs"},
 }
 
 // installWheel builds the wheel, and installs it in a virtual environment that has Debian's other packages.
@@ -74,6 +85,8 @@ func TestLibrariesStreamFiles(t *testing.T) {
 
 	t.Run("over TLS", s.testLibraryTLS)
 
+	t.Run("under msw and nock", s.testInterception)
+
 	t.Run("with a wrong clock", func(t *testing.T) {
 		h := s.newHolder(t)
 		s.shell(t, `printf hello | dcann --wallet "$1" vault put purchases/a.txt -`, h.wallet)
@@ -107,6 +120,26 @@ func TestLibrariesStreamFiles(t *testing.T) {
 			}
 		}
 	})
+}
+
+// testInterception reads a file that needs backpressure, and repeats the library's tests of connecting.
+func (s *fixture) testInterception(t *testing.T) {
+	h := s.newHolder(t)
+	s.shell(t, `truncate -s 20M medium; dcann --wallet "$1" vault put purchases medium`, h.wallet)
+
+	for _, l := range intercepted {
+		h.approve(t)
+		s.download(t, l, h, "true", "medium 20971520")
+
+		tool := filepath.Join(s.dir, "with-"+l.name+".mjs")
+		for file, names := range map[string]string{"company-connections.mjs": "address", "company-proxy.mjs": "proxy"} {
+			cmd := exec.Command("node", "--import", tool, "--test-reporter=tap", "--test-name-pattern="+names, file)
+			cmd.Dir = "registry/client/js/test"
+			if printed := proc.Output(t, cmd); strings.Contains(printed, "# pass 0\n") {
+				t.Errorf("under %s, no test of %s has run:\n%s", l.name, file, printed)
+			}
+		}
+	}
 }
 
 func TestPythonLibrary(t *testing.T) {

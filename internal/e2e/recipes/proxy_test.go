@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -70,7 +71,7 @@ func TestLibrariesReadThroughProxy(t *testing.T) {
 		{"without the option", publicAddress, "", "HTTPS_PROXY=" + proxy + " ", "hello", ""},
 	} {
 		setAddress(c.address)
-		for _, l := range languages {
+		for _, l := range slices.Concat(languages, intercepted) {
 			before := readLog()
 			got := proc.Run(t, s.shellCommand(`PROXY=$1 `+c.prefix+l.read+` "$2"`, c.proxy, h.grant.Text()))
 			if got.Stdout != c.want+"\n" || strings.Contains(got.Stderr, "s3cret") {

@@ -4,7 +4,6 @@ package recipes
 
 import (
 	"net"
-	"net/http"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -13,16 +12,12 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/testkit/proc"
-	"github.com/dcann/dcann/internal/testkit/rogue"
-	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
-	"github.com/dcann/dcann/registry/vault"
-	"github.com/dcann/dcann/registry/wallet"
 )
 
 const tea = `{"id":"1","orderDate":"2026-03-14","seller":"S","name":"Oolong","orderQuantity":1,"price":"4.50","priceCurrency":"EUR"}`
 
-var deletedOne = regexp.MustCompile(`^deleted grants/\w+: revoked$`)
+var deletedOne = regexp.MustCompile(`^ended grants/\w+: revoked$`)
 
 // visitor is a customer at an example shop, with a browser's cookies.
 type visitor struct {
@@ -76,7 +71,7 @@ func (s *fixture) testShop(t *testing.T, l language, company string) {
 	v.loseDevice(t)
 	s.startShop(t, l, company)
 	v.expect("new keys", v.dcann("grant", "approve", "--yes", v.connect()), "Oolong")
-	s.shell(t, "rm -r grants cursors.json")
+	s.shell(t, "rm -r grants")
 }
 
 func (s *fixture) startShop(t *testing.T, l language, company string) *proc.Process {
@@ -113,25 +108,12 @@ func (v visitor) expect(step, url, want string) {
 // approveWithPrice deposits a grant with a price of the customer's own choice, and returns the callback. The gate takes any price.
 func (v visitor) approveWithPrice(link string, price *grant.Consideration) string {
 	v.t.Helper()
-	signer := func(use string) grant.Signer {
-		key := rogue.Must(wallet.ReadKey(filepath.Join(v.wallet, "keys", use+".pem")))
-		return grant.Signer{ID: v.grant.Iss, KeyID: use + "-1", Key: key}
-	}
-
 	_, text, _ := strings.Cut(link, "#request=")
 	request, err := grant.ParseRequest(text)
 	check(v.t, err)
 	content := request.Approve(v.grant.Aud, v.grant.Paths, 1, 0, time.Now())
 	content.Consideration = price
-	g, err := content.Sign(signer("grant"))
-	check(v.t, err)
-
-	issuer := v.fixture.shell(v.t, `node -p 'JSON.parse(process.argv[1]).record.endpoints[0].url' "$(curl -sf "$RESOLVER/v1/records/$vault")"`)
-	provider := &registry.Record{Endpoints: []registry.Endpoint{{Protocol: registry.ProtocolHTTP, URL: issuer}}}
-	gate, err := vault.Discover(v.t.Context(), g.Aud, provider, http.DefaultTransport)
-	check(v.t, err)
-	_, err = gate.As(signer("auth"), vault.ScopeHolder).Deposit(v.t.Context(), g)
-	check(v.t, err)
+	g := v.deposit(v.t, content)
 	v.grant = g
 	return request.Approved(g)
 }

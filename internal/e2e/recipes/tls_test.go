@@ -9,6 +9,7 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -26,7 +27,7 @@ func (s *fixture) testLibraryTLS(t *testing.T) {
 
 	h := s.newHolder(t)
 	s.shell(t, `printf hello | dcann --wallet "$1" vault put purchases/a.txt -`, h.wallet)
-	for _, l := range languages {
+	for _, l := range slices.Concat(languages, intercepted) {
 		h.approve(t)
 		for _, c := range []struct{ name, url, ca, want string }{
 			{"unknown CA", proxy.URL, "", "signed certificate"},

@@ -1,5 +1,6 @@
 // Compiles only if the company library has precise types.
 import { Company, DcannError, type Access, type Grant, type Reason, type VaultFile } from '@dcann/client/company'
+import type { Status } from '@dcann/client/company'
 
 export async function total(company: Company, stored: string, save: (grant: Grant) => Promise<void>): Promise<number> {
   const access: Access = await company.resume(stored, { onReplaced: save })
@@ -23,6 +24,13 @@ export const canRetry = (error: unknown): boolean => error instanceof DcannError
 export async function ended(company: Company, grant: Grant, cursor?: string): Promise<string[]> {
   const changes = await company.changes(grant.provider, cursor, { onReset() {}, signal: AbortSignal.timeout(5000) })
   return changes.grants
+}
+
+export async function hasEnded(company: Company, grant: Grant): Promise<boolean> {
+  const status: Status = await company.status(grant.text, { signal: AbortSignal.timeout(5000) })
+  // @ts-expect-error: there is no such state
+  if (status.state === 'revoked') return true
+  return status.state === 'ended'
 }
 
 export function reasons(error: DcannError, known: Reason): boolean {

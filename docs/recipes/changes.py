@@ -1,0 +1,68 @@
+# changes.py: a daily job for many grants, which checks only those that are due
+import json
+import logging
+import time
+from concurrent.futures import ThreadPoolExecutor
+from os import environ as env
+from pathlib import Path
+
+from dcann import Company, DcannError
+
+key = Path("sign.pem").read_bytes()
+company = Company(id=env["COMPANY"], signing_key=key, resolver=env["RESOLVER"], allow_localhost=True)  # for the demo
+now = time.time()
+
+rows = {file: json.loads(file.read_text()) for file in Path("grants").iterdir()}
+cursor_file = Path("cursors.json")
+cursors = json.loads(cursor_file.read_text()) if cursor_file.exists() else {}
+
+
+def update(file: Path, **fields: object) -> None:
+    rows[file].update(fields)
+    file.write_text(json.dumps(rows[file]))
+
+
+def mark_changed(provider: str, stored: list[Path]) -> None:
+    def mark_all() -> None:
+        for file in stored:
+            update(file, due=0)
+
+    changes = company.changes(provider, cursors.get(provider), on_reset=mark_all)
+    for file in stored:
+        if rows[file]["name"] in changes.grants:
+            update(file, due=0)
+    cursors[provider] = changes.cursor
+
+
+def check(file: Path) -> None:
+    try:
+        status = company.status(rows[file]["text"], deadline=10)
+    except DcannError as error:
+        logging.error("%s: %s", rows[file]["provider"], error)
+        return
+
+    grant = status.grant
+    if status.state == "active":
+        due = min(now + 7 * 86_400, grant.expires_at.timestamp()) if grant.name == rows[file]["name"] else 0
+        update(file, text=grant.text, name=grant.name, provider=grant.provider, due=due)
+    if status.state == "ended":
+        file.unlink()  # first delete all data that you have read under this grant
+    if status.state != "active":
+        print(f"{status.state} {file}: {status.reason}")
+
+
+def sync(provider: str) -> None:
+    stored = [file for file, row in rows.items() if row["provider"] == provider]
+    try:
+        mark_changed(provider, stored)
+    except DcannError as error:
+        logging.error("%s: %s", provider, error)
+
+    for file in stored:
+        if rows[file].get("due", 0) <= now:
+            check(file)
+
+
+with ThreadPoolExecutor(max_workers=100) as pool:
+    list(pool.map(sync, {row["provider"] for row in rows.values()}))
+cursor_file.write_text(json.dumps(cursors))
