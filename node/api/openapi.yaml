@@ -2,86 +2,1022 @@ openapi: 3.1.0
 info:
   title: DCANN registry
   version: "1"
-  summary: The HTTP surface of one country's registry of data passports
+  summary: Look up data passports, register vault endpoints and follow changes
   description: |
-    Bodies are camelCase; times are RFC 3339 in UTC with milliseconds; what is absent is left out, never
-    null. DID Resolution (`/1.0/identifiers/`) follows the W3C's rules instead: absent objects are null and
-    times have no fractions. A later release may add members to an answer: ignore those that you do not know.
+    The DCANN registry maps a person's **data passport** to their public keys and to the vaults that store their data.
+    Companies look up passports here, and vault providers register their endpoints. To look up a passport, put its
+    decentralised identifier (DID) in place of this example:
 
-    A resolver (`dcann resolver`) answers the operations that are marked `x-dcann-resolver: also`, for all
-    countries. What only a resolver sends is marked `x-dcann-resolver: only`. What is marked `x-dcann-node: always`
-    is required of a node, and a resolver may leave it out. At a resolver, `noCache` and `consistency=linearizable`
-    pass its cache, `min_index` is refused, and 421 says that the root zone has no such country.
+    ```sh
+    curl 'http://127.0.0.1:7400/v1/records/did:dcann:xz:bciqkn7qfyrf6p3wyuszkcw4nkx5nilt5jn5cxd2xnjgpinyvrevr3ea'
+    ```
 
-    A query parameter that an operation does not list is refused with 400, by DID Resolution with 501. An empty
-    value (except that of `relativeRef`) and a parameter that is given twice are refused with 400. Only `/livez`,
-    `/readyz`, `/metrics` and files ignore unknown parameters.
+    In the response, each **strand** points to one kind of data in one vault. The passport's holder gives a company
+    access to that data by signing a **grant**. The registry never sees the data or the grant.
 
-    Errors are problem documents (RFC 9457) whose `type` is `https://dcann.org/problems/<kind>`: the schema
-    `Problem` lists the kinds. What HTTP itself has a status for (404 of a path, 405 with `Allow`, 408, 415) has the
-    type `about:blank`.
+    Two kinds of server offer this API. A **node** belongs to one country's registry and supports every operation. A
+    **resolver** supports only lookups, but covers all countries and verifies each result against the registry's public log.
 
-    Reading needs no credentials. What is written is signed in its body, and nothing else authorises it. So any origin
-    may read and write by browser: no cookie or other ambient credential is ever used. Every answer may have the
-    headers `Access-Control-Allow-Origin`, `Access-Control-Expose-Headers` and `X-Content-Type-Options`. A client may
-    name its request in `X-Request-Id`, with 1 to 64 characters of `A-Za-z0-9._-`: the response echoes it. Every
-    5xx response has this header, and the server logs a failure under its value. A page may read `Date`, and so sign by the node's clock.
+    Reads need no account or API key. To write, sign a JWT and send it to any node. For example, a provider registers
+    its endpoint with `POST /v1/operations`.
 
-    An ES256 signature may have either `s`. The registry stores and serves the form with the lower one.
+    ## Authentication
 
-    Two kinds of requests are refused before they reach an operation. The answer is then text or HTML, without
-    `Cache-Control` and the headers for browsers:
+    Reads are public. A write is authorised only by the signature in its body. The API never uses cookies or other ambient
+    credentials, so web pages on any origin can call it.
 
-    - What is not valid HTTP, such as a path with `%zz`, is 400. HTTP/2 resets the stream instead.
-    - Headers of more than 16 KiB are 431. HTTP/1.1 may let up to 4 KiB more pass. HTTP/2 counts 32 bytes more for
-      each field, and announces its limit as SETTINGS_MAX_HEADER_LIST_SIZE. If one field alone exceeds that limit,
-      or all together far exceed it, the node closes the connection, and so ends all other requests on it.
+    Sign with `ES256` or `Ed25519`. The algorithm name `EdDSA` is not accepted, so `ES256` is the easier choice with most
+    libraries. An ES256 signature may have a high or a low `s` value. The registry stores and serves the low form.
 
-    A connection is closed that takes more than 10 s for the headers of a request, 2 min from one request to the
-    next, or 30 s to take in the next 64 KiB of an answer, or that reads a long answer at less than 16 KiB a
-    second; an answer of at most 64 KiB ends within 50 s. A body that is silent for 10 s, comes more slowly than
-    2048 bytes a second, or takes more than 5 min, is refused with 408: send it again. What has to wait for the
-    cluster (a write, `min_index`, linearizable, any read of a node that has just started) waits at most 10 s,
-    while no node leads about 2 s; then it is 503. Every 503 has `Retry-After`, and another node of the country
-    may answer at once.
+    The signing time (`iat`) must be close to the registry's clock: within 10 minutes by default. If your clock may be
+    wrong, take the time from the `Date` response header, which browsers can read too.
 
-    Requests are limited per network address: see `requestsPerSecond` and `creationsPerHour` at
-    `/.well-known/dcann-registry`. An IPv6 address counts as its /64, and a /48 may have 8 times as much.
-    A batch of identifiers counts as one more request for every 100 of them, a batch of operations as one more for each,
-    a page as one more for every 10 operations or organisations that the node looks at to make it. At a time an address
-    may have 32 streams of events, 2 batches of operations and 8 batches of identifiers, 32 pages of histories or
-    organisations, and answers that take a quarter of the memory that the node has left for answers. It may read the
-    metrics 2 times a second. A refusal is 429 with `Retry-After`.
-    A node serves 1000 streams at a time; beyond, and when its memory for answers is used up, it is 503.
+    ## Errors
 
-    Three reads answer with NDJSON. Each has a twin whose path ends in `.json`, and which answers with one JSON value: use
-    these in a generated client.
+    Errors are returned as `application/problem+json` (RFC 9457). Branch on `type`, and show `detail` to people. The `type`
+    is `https://dcann.org/problems/<kind>`, and the `Problem` schema lists every kind. Plain HTTP errors have the type
+    `about:blank`. These are 404 for an unknown path, 405 (with an `Allow` header), 408, 412 and 415.
 
-    A page ends when it has about 1 MiB, so it may have fewer entries than `limit`, or none, although there are more:
-    only a page without `next` is the last.
+    | Status | Meaning | What to do |
+    | --- | --- | --- |
+    | 400, 403 | The request is invalid or not permitted | Fix the problem described in `detail` |
+    | 404 | The record does not exist | Check the identifier |
+    | 409 | The request conflicts with the current state | Read the record again, or follow the advice in `detail` |
+    | 410 | The record was deactivated or erased | Do not retry |
+    | 421 | The record is in another country | Use a resolver, or one of the nodes in `endpoints` |
+    | 429 | You exceeded a rate limit | Retry after the seconds in `Retry-After` |
+    | 503 | The server is temporarily unavailable | Try another node of the country now, or retry after `Retry-After` |
 
-    `HEAD` is answered wherever `GET` is. `If-Match` and `If-None-Match` count everywhere (RFC 9110, section
-    13): a condition that is not met is 412, or 304 if `If-None-Match` says that a client has the answer to its
-    `GET` already. An answer to `GET` without `ETag` matches only `*`. Where only `POST` is answered, there is
-    nothing to match: `If-Match` is always 412, and `If-None-Match` is always met.
+    Every 429 and 503 response has a `Retry-After` header.
 
-    An error has `Vary` where the good answer has it. Batches, lists of bundles, histories, organisations, pages of events, events as NDJSON with
-    `follow=false`, and this file come compressed if `Accept-Encoding` names gzip or zstd: `Content-Encoding` says
-    so. Answers of less than 1 KiB are never compressed, and others are not while the node is short of memory.
+    To trace a request, send an `X-Request-Id` header with 1 to 64 characters from `A-Za-z0-9._-`, and the response echoes
+    it. Every 5xx response has this header, and the server logs the failure under its value.
+
+    Two kinds of request are rejected before they reach the API. These responses are text or HTML, and have no
+    `Cache-Control` or CORS headers:
+
+    - Invalid HTTP, such as a path that contains `%zz`, returns 400. HTTP/2 resets the stream instead.
+    - Headers of more than 16 KiB return 431. HTTP/1.1 may allow up to 4 KiB more. HTTP/2 adds 32 bytes for each field, and
+      announces its limit in `SETTINGS_MAX_HEADER_LIST_SIZE`. If a single field exceeds that limit, or all fields together
+      exceed it by far, the node closes the connection, which also ends any other requests on it.
+
+    ## Pagination
+
+    If a list has more results, the response includes `next`. Pass that value as the `after` parameter to get the next page.
+
+    A page ends at about 1 MiB, so it can have fewer items than `limit`, or even none, while more remain. Keep paging until
+    a response has no `next`.
+
+    ## Consistency
+
+    You can read from any node of a country. The `consistency` parameter sets how fresh the data must be:
+
+    | Value | The response includes |
+    | --- | --- |
+    | `bounded` (default) | Every write that was acknowledged more than 5 seconds ago |
+    | `linearizable` | Every write that was acknowledged before your request |
+    | `stale` | Whatever the node has, however old |
+
+    To read your own write, pass the `Dcann-Index` header from its response as the `min_index` parameter.
+
+    Some requests have to wait for the cluster: writes, reads with `min_index` or `linearizable`, and any read from a node
+    that has just started. They wait at most 10 seconds, or about 2 seconds if the cluster has no leader, and then return 503.
+
+    ## Limits
+
+    Rate limits apply to each IP address. For this registry's values, see `requestsPerSecond` and `creationsPerHour` at
+    `/.well-known/dcann-registry`. An IPv6 /64 counts as one address, and a /48 gets 8 times the limit. If you exceed a
+    limit, you receive 429 with a `Retry-After` header.
+
+    Large requests count as more than one:
+
+    - A batch lookup costs one extra request for every 100 identifiers.
+    - A batch of operations costs one extra request for each operation.
+    - A page costs one extra request for every 10 operations or organisations that the node examines to build it.
+
+    Each address can read the metrics 2 times a second, and can have the following in progress at once:
+
+    - 32 event streams
+    - 2 batches of operations
+    - 8 batch lookups
+    - 32 pages of histories or organisations
+    - responses that use up to a quarter of the node's remaining memory for responses
+
+    A node serves 1000 streams in total. Beyond that, or when its memory for responses is used up, it returns 503.
+
+    The server closes a connection if the client:
+
+    - takes more than 10 seconds to send the request headers
+    - is idle for 2 minutes between requests
+    - takes 30 seconds to read the next 64 KiB of a response, or reads a long response at less than 16 KiB a second. A
+      response of up to 64 KiB ends within 50 seconds
+
+    A request body fails with 408 if it stalls for 10 seconds, arrives at less than 2048 bytes a second, or takes more than
+    5 minutes. You can safely send it again.
+
+    ## Conventions
+
+    - **JSON.** Field names are in camelCase. Absent fields are omitted, never `null`. Later releases may add fields to
+      responses, so ignore any that you do not recognise.
+    - **Times** are RFC 3339 in UTC, with milliseconds. DID Resolution (`/1.0/identifiers/`) follows the W3C's rules
+      instead: its times have no fractions, and its absent objects are `null`.
+    - **Query parameters.** An unknown parameter returns 400, or 501 in DID Resolution. Only `/livez`, `/readyz`, `/metrics`
+      and static files ignore unknown parameters. A repeated parameter returns 400, and so does an empty value, except for
+      `relativeRef`.
+    - **NDJSON.** Three reads return one JSON value per line. Each has a variant whose path ends in `.json` and that returns
+      a single JSON value. Use those variants in generated clients.
+    - **Conditional requests.** Every path supports `If-Match` and `If-None-Match` (RFC 9110, section 13). A failed condition
+      returns 412, except that a `GET` whose `If-None-Match` matches returns 304. A `GET` response without an `ETag` matches
+      only `*`. On paths that support only `POST`, `If-Match` always fails and `If-None-Match` always passes.
+    - **Compression.** If `Accept-Encoding` includes `gzip` or `zstd`, the server compresses batches, lists of bundles,
+      histories, organisation lists, event pages, NDJSON events with `follow=false`, and the OpenAPI file, and sets
+      `Content-Encoding`. Responses of less than 1 KiB are never compressed, and nothing is compressed while the node is
+      short of memory. An error has the same `Vary` header as the successful response.
+    - **Headers.** Any response may include `Access-Control-Allow-Origin`, `Access-Control-Expose-Headers` and
+      `X-Content-Type-Options`. Every path that supports `GET` also supports `HEAD`.
+
+    The examples in this reference come from `dcann demo`, which runs the test countries `xz` and `xy`. Their identifiers do
+    not exist in your registry. `FORMAT.md`, the specification of signed data and proofs, is in the `registry` directory of
+    DCANN's source code.
+
+    ## Resolvers
+
+    To run a resolver, use `dcann resolver`. The OpenAPI file marks how it differs from a node:
+
+    | Extension | Meaning |
+    | --- | --- |
+    | `x-dcann-resolver: also` | Resolvers support this operation too, for all countries |
+    | `x-dcann-resolver: only` | Only resolvers return this response, header or field |
+    | `x-dcann-node: always` | Nodes always send this header, but resolvers may omit it |
+
+    At a resolver, `noCache` and `consistency=linearizable` bypass the cache, and `min_index` is rejected. A 421 means that
+    the country is not in the root zone, the signed list of all registries.
   license:
     name: Apache-2.0
     identifier: Apache-2.0
 servers:
   - url: /
-    description: The node that serves this file. Every node of a country answers alike
+    description: The server that provides this file. All nodes of a country return the same data.
 security: []
 tags:
-  - {name: resolution, description: W3C DID Resolution v1}
-  - {name: reading, description: "Records, history, events"}
-  - {name: writing, description: Signed operations and statements}
-  - {name: proofs, description: "The published log, and bundles that prove answers offline"}
-  - {name: node, description: The registry and this node}
+  - name: reading
+    description: Look up passports, keys and organisations, and follow changes.
+  - name: writing
+    description: Register an endpoint, update a record, and submit other signed changes.
+  - name: resolution
+    description: Look up the same records as DID documents, with W3C DID Resolution v1.
+  - name: proofs
+    description: Download the public log and proofs, to verify results without trusting the server.
+  - name: node
+    description: Get the registry's settings and check the server's health.
 paths:
+  /v1/records/{did}:
+    get:
+      tags: [reading]
+      operationId: getRecord
+      x-dcann-resolver: also
+      summary: Look up a passport or an organisation
+      description: |
+        Returns the current record, including its public keys and, for a passport, its public strands.
+
+        **To find a customer's vault,** look up their passport and choose the item in `strands` whose `class` matches the data
+        that you need. Its `endpoints` field has the URL of that data. Reading from the URL requires a grant from the
+        customer. Private strands are not listed: you learn about them only through a grant.
+
+        If a strand has `withheld` instead of `endpoints`, that field gives the reason. A node returns `provider-foreign` for
+        a vault in another country, so use a resolver, which returns the endpoint and verifies it. Without a resolver, you can
+        build an unverified URL yourself:
+
+        1. Look up the strand's `provider`. A node returns 421, with the nodes of the provider's country in `endpoints`.
+        2. Repeat the lookup at one of those nodes, and check that `status` and `organisation.status` are both `active`.
+        3. Join the first `url` in `record.endpoints`, the strand's `path`, and a final `/`.
+
+        **To check an organisation,** read `organisation.status`, which is its accreditation. The top-level `status` stays
+        `active` even while the organisation is pending or suspended.
+
+        A record that was deactivated, erased or moved to another country returns 200 with that `status`, and without `record`
+        or `strands`.
+      parameters:
+        - $ref: "#/components/parameters/did"
+        - $ref: "#/components/parameters/consistency"
+        - $ref: "#/components/parameters/minIndex"
+        - $ref: "#/components/parameters/ifNoneMatch"
+        - $ref: "#/components/parameters/hint"
+      responses:
+        "200":
+          description: The record.
+          headers:
+            ETag: {$ref: "#/components/headers/ETag"}
+            Cache-Control: {$ref: "#/components/headers/CacheControl"}
+            Dcann-Index: {$ref: "#/components/headers/Index"}
+            Dcann-Sealed: {$ref: "#/components/headers/Sealed"}
+            Dcann-Staleness: {$ref: "#/components/headers/Staleness"}
+            Dcann-Stale: {$ref: "#/components/headers/Stale"}
+            Dcann-Incomplete: {$ref: "#/components/headers/Incomplete"}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Record"}
+              examples:
+                passport: {$ref: "#/components/examples/Passport"}
+                passportAtNode: {$ref: "#/components/examples/PassportAtNode"}
+                provider: {$ref: "#/components/examples/Provider"}
+                tombstone: {$ref: "#/components/examples/Tombstone"}
+        "304": {$ref: "#/components/responses/NotModified"}
+        "400": {$ref: "#/components/responses/Invalid"}
+        "403": {$ref: "#/components/responses/Suspended"}
+        "404": {$ref: "#/components/responses/NoRecord"}
+        "409": {$ref: "#/components/responses/LostOrMoved"}
+        "412": {$ref: "#/components/responses/ConditionFailed"}
+        "421": {$ref: "#/components/responses/Misdirected"}
+        "429": {$ref: "#/components/responses/Quota"}
+        "431": {$ref: "#/components/responses/HeadersTooLarge"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "502": {$ref: "#/components/responses/Unverifiable"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+  /v1/records/{did}/jwks:
+    get:
+      tags: [reading]
+      operationId: getKeys
+      x-dcann-resolver: also
+      summary: Get the keys that sign grants
+      description: |
+        Returns a record's current signing keys as a JWK Set (RFC 7517), which standard JOSE libraries can load directly. For
+        a passport, these are the keys that sign the customer's grants (`use: grant` in the record). For an organisation, they
+        are its signing keys (`use: sign`). Retired keys are omitted.
+
+        A grant is a JWT whose `kid` header has the form `<passport>#<key ID>`. To check its signature, fetch this set for the
+        passport that you expect, and use the key with the same `kid`.
+
+        The set does not tell you whether an organisation is accredited, unless you pass `accredited`. A deactivated or erased
+        record has an empty set. If a passport has moved to another country, a node returns 421.
+      parameters:
+        - $ref: "#/components/parameters/did"
+        - $ref: "#/components/parameters/consistency"
+        - $ref: "#/components/parameters/minIndex"
+        - $ref: "#/components/parameters/ifNoneMatch"
+        - $ref: "#/components/parameters/hint"
+        - name: accredited
+          in: query
+          description: >-
+            Returns an empty set unless the record is an organisation that is currently accredited in this role. With this
+            parameter, the server returns 503 instead of stale data, even with `consistency=stale`.
+          schema: {$ref: "#/components/schemas/Role"}
+      responses:
+        "200":
+          description: The keys.
+          headers:
+            ETag: {$ref: "#/components/headers/ETag"}
+            Cache-Control: {$ref: "#/components/headers/CacheControl"}
+            Dcann-Index: {$ref: "#/components/headers/Index"}
+            Dcann-Sealed: {$ref: "#/components/headers/Sealed"}
+            Dcann-Staleness: {$ref: "#/components/headers/Staleness"}
+            Dcann-Stale: {$ref: "#/components/headers/Stale"}
+            Dcann-Incomplete: {$ref: "#/components/headers/Incomplete"}
+          content:
+            application/jwk-set+json:
+              schema: {$ref: "#/components/schemas/JWKSet"}
+              examples:
+                grantKeys: {$ref: "#/components/examples/GrantKeys"}
+        "304": {$ref: "#/components/responses/NotModified"}
+        "400": {$ref: "#/components/responses/Invalid"}
+        "403": {$ref: "#/components/responses/Suspended"}
+        "404": {$ref: "#/components/responses/NoRecord"}
+        "409": {$ref: "#/components/responses/LostOrMoved"}
+        "412": {$ref: "#/components/responses/ConditionFailed"}
+        "421": {$ref: "#/components/responses/Misdirected"}
+        "429": {$ref: "#/components/responses/Quota"}
+        "431": {$ref: "#/components/responses/HeadersTooLarge"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "502": {$ref: "#/components/responses/Unverifiable"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+  /v1/resolve:
+    post:
+      tags: [reading]
+      operationId: resolveBatch
+      x-dcann-resolver: also
+      summary: Look up many records
+      description: |
+        Looks up as many as 10,000 identifiers, and streams one line of JSON for each, in request order. The requested
+        consistency is guaranteed as of the start of the response.
+
+        If a lookup fails, for example because the record does not exist, its line has a `problem` and the other lookups
+        continue.
+      parameters:
+        - $ref: "#/components/parameters/consistency"
+        - $ref: "#/components/parameters/minIndex"
+        - $ref: "#/components/parameters/hint"
+      requestBody:
+        required: true
+        description: The identifiers. At most 1 MiB.
+        content:
+          application/json:
+            examples:
+              identifiers: {$ref: "#/components/examples/Identifiers"}
+            schema: {type: array, maxItems: 10000, items: {$ref: "#/components/schemas/Asked"}}
+      responses:
+        "200":
+          description: One JSON object per line, for each identifier. The schema describes a single line.
+          headers:
+            Cache-Control: {$ref: "#/components/headers/CacheControl"}
+            Dcann-Index: {$ref: "#/components/headers/Index"}
+            Dcann-Sealed: {$ref: "#/components/headers/Sealed"}
+            Dcann-Staleness: {$ref: "#/components/headers/Staleness"}
+            Vary: {$ref: "#/components/headers/Vary"}
+          content:
+            application/x-ndjson:
+              schema: {$ref: "#/components/schemas/ResolveLine"}
+              examples:
+                lookupFound: {$ref: "#/components/examples/LookupFound"}
+                lookupNotFound: {$ref: "#/components/examples/LookupNotFound"}
+        "400": {$ref: "#/components/responses/Invalid"}
+        "408": {$ref: "#/components/responses/TooSlow"}
+        "409": {$ref: "#/components/responses/IndexLost"}
+        "412": {$ref: "#/components/responses/ConditionFailed"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/UnsupportedMediaType"}
+        "429": {$ref: "#/components/responses/Quota"}
+        "431": {$ref: "#/components/responses/HeadersTooLarge"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+  /v1/resolve.json:
+    post:
+      tags: [reading]
+      operationId: resolveBatchAsJSON
+      x-dcann-resolver: also
+      summary: Look up many records as one JSON array
+      description: Works like `POST /v1/resolve`, for clients that cannot read NDJSON.
+      parameters:
+        - $ref: "#/components/parameters/consistency"
+        - $ref: "#/components/parameters/minIndex"
+        - $ref: "#/components/parameters/hint"
+      requestBody:
+        required: true
+        description: The identifiers. At most 1 MiB.
+        content:
+          application/json:
+            examples:
+              identifiers: {$ref: "#/components/examples/Identifiers"}
+            schema: {type: array, maxItems: 10000, items: {$ref: "#/components/schemas/Asked"}}
+      responses:
+        "200":
+          description: One result for each identifier, in request order.
+          headers:
+            Cache-Control: {$ref: "#/components/headers/CacheControl"}
+            Dcann-Index: {$ref: "#/components/headers/Index"}
+            Dcann-Sealed: {$ref: "#/components/headers/Sealed"}
+            Dcann-Staleness: {$ref: "#/components/headers/Staleness"}
+            Vary: {$ref: "#/components/headers/Vary"}
+          content:
+            application/json:
+              examples:
+                lookupResults: {$ref: "#/components/examples/LookupResults"}
+              schema: {type: array, items: {$ref: "#/components/schemas/ResolveLine"}}
+        "400": {$ref: "#/components/responses/Invalid"}
+        "408": {$ref: "#/components/responses/TooSlow"}
+        "409": {$ref: "#/components/responses/IndexLost"}
+        "412": {$ref: "#/components/responses/ConditionFailed"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/UnsupportedMediaType"}
+        "429": {$ref: "#/components/responses/Quota"}
+        "431": {$ref: "#/components/responses/HeadersTooLarge"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+  /v1/organisations:
+    get:
+      tags: [reading]
+      operationId: listOrganisations
+      summary: Search organisations
+      description: |
+        Returns the organisations in this country that match all of the given filters. A page can be short or empty even
+        though more results follow, so keep paging until a response has no `next`.
+
+        The results omit the organisations listed under `withheld` at `/.well-known/dcann-registry`.
+      parameters:
+        - name: role
+          in: query
+          description: Returns only organisations with this role.
+          schema: {$ref: "#/components/schemas/Role"}
+        - name: name
+          in: query
+          description: Returns only organisations whose name starts with this text, ignoring case and accents. At most 200 bytes.
+          schema: {type: string, minLength: 1, maxLength: 200}
+        - name: domain
+          in: query
+          description: Returns only organisations with this domain.
+          schema: {type: string, minLength: 1}
+        - name: lei
+          in: query
+          description: Returns only organisations with this Legal Entity Identifier.
+          schema: {type: string, minLength: 1}
+        - name: status
+          in: query
+          description: Returns only organisations with this accreditation status.
+          schema: {$ref: "#/components/schemas/OrganisationStatus"}
+        - name: after
+          in: query
+          description: The `next` value from the previous page. Keep the other parameters the same.
+          schema: {$ref: "#/components/schemas/PageEnd"}
+        - $ref: "#/components/parameters/limit"
+        - $ref: "#/components/parameters/consistency"
+        - $ref: "#/components/parameters/minIndex"
+      responses:
+        "200":
+          description: A page of organisations.
+          headers:
+            Cache-Control: {$ref: "#/components/headers/CacheControl"}
+            Dcann-Index: {$ref: "#/components/headers/Index"}
+            Dcann-Sealed: {$ref: "#/components/headers/Sealed"}
+            Dcann-Staleness: {$ref: "#/components/headers/Staleness"}
+            Vary: {$ref: "#/components/headers/Vary"}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/OrganisationPage"}
+              examples:
+                providers: {$ref: "#/components/examples/Providers"}
+        "304": {$ref: "#/components/responses/NoNews"}
+        "400": {$ref: "#/components/responses/Invalid"}
+        "409": {$ref: "#/components/responses/IndexLost"}
+        "412": {$ref: "#/components/responses/ConditionFailed"}
+        "429": {$ref: "#/components/responses/Quota"}
+        "431": {$ref: "#/components/responses/HeadersTooLarge"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+  /v1/events:
+    get:
+      tags: [reading]
+      operationId: followEvents
+      summary: Stream changes
+      description: |
+        Streams every change in the registry in order, and then stays open for new ones. Events are sent as NDJSON, or as
+        server-sent events if `Accept` prefers `text/event-stream`. To poll instead, use `GET /v1/events.json`.
+
+        **To follow your customers,** compute the SHA-256 hash of each passport's identifier, in lower-case hexadecimal, and
+        compare it with each event's `subject`. When it matches, look up the passport again. For privacy, events never include
+        a passport's identifier or content. Events about organisations and the policy include the full signed change.
+
+        A customer's vault URL also changes when the provider updates its endpoint or loses its accreditation, so watch for
+        the provider's `id` too, in the provider's country. An `accepted` or `withdrawn` event has the subject of the strand,
+        not of the passport.
+
+        **To resume,** save the `cursor` of the last event that you processed, and pass it as `after` to any node of the
+        country. A server-sent event's ID is its cursor, so `EventSource` resumes automatically. Positions increase but have
+        gaps, because the log's seals have positions too. Seals appear only with `seals=true`.
+
+        **Expect to reconnect.** An idle stream sends a heartbeat at most 15 seconds after its last output: an empty line in
+        NDJSON, or a comment in server-sent events. A stream ends after at most 60 minutes. It also ends if the node stops, or
+        if it loses its leader and can no longer provide the requested consistency. In that case, resume on another node. With
+        `consistency=stale`, losing the leader does not end the stream.
+
+        **After a restore.** If the registry is restored from a backup, or recovered from a node that was behind, it can lose
+        events and reuse their positions. A cursor that points past the loss returns 409. The error's `detail` says which
+        events to discard, and its `after` field has the cursor to resume from. An open stream ends at that point, unless the
+        registry still has every event that it sent and the seals after them.
+
+        A browser's `EventSource` stops permanently on any status other than 200. If you accept `text/event-stream`, a 429 or
+        503 is therefore replaced by a stream that ends immediately. Its `retry` field says when to reconnect, and a comment
+        gives the reason.
+      parameters:
+        - name: after
+          in: query
+          description: >-
+            The `cursor` of the last event that you received. The default is `start`, the beginning of the registry's history.
+          schema: {$ref: "#/components/schemas/Cursor"}
+        - name: Last-Event-ID
+          in: header
+          description: The same as `after`. If both are present, this header takes precedence.
+          schema: {$ref: "#/components/schemas/Cursor"}
+        - name: limit
+          in: query
+          description: Ends the stream after this many events.
+          schema: {type: integer, minimum: 1, maximum: 2147483647}
+        - name: follow
+          in: query
+          description: Set to `false` to end the stream after the latest event, instead of waiting for new ones.
+          schema: {type: boolean, default: true}
+        - name: seals
+          in: query
+          description: Set to `true` to include the log's seals as events.
+          schema: {type: boolean, default: false}
+        - $ref: "#/components/parameters/consistency"
+        - $ref: "#/components/parameters/minIndex"
+      responses:
+        "200":
+          description: >-
+            One event per line, or server-sent events. The schema describes a single line, or the `data` of a server-sent
+            event.
+          headers:
+            Cache-Control: {$ref: "#/components/headers/CacheControl"}
+            Dcann-Index: {$ref: "#/components/headers/Index"}
+            Dcann-Sealed: {$ref: "#/components/headers/Sealed"}
+            Dcann-Staleness: {$ref: "#/components/headers/Staleness"}
+            Vary: {$ref: "#/components/headers/Vary"}
+            X-Accel-Buffering: {$ref: "#/components/headers/Buffering"}
+          content:
+            application/x-ndjson:
+              schema: {$ref: "#/components/schemas/Event"}
+              examples:
+                passportEvent: {$ref: "#/components/examples/PassportEvent"}
+                providerEvent: {$ref: "#/components/examples/ProviderEvent"}
+                strandEvent: {$ref: "#/components/examples/StrandEvent"}
+            text/event-stream:
+              schema: {$ref: "#/components/schemas/Event"}
+              examples:
+                passportEvent: {$ref: "#/components/examples/PassportEvent"}
+                providerEvent: {$ref: "#/components/examples/ProviderEvent"}
+                strandEvent: {$ref: "#/components/examples/StrandEvent"}
+        "304": {$ref: "#/components/responses/NoNews"}
+        "400": {$ref: "#/components/responses/Invalid"}
+        "409": {$ref: "#/components/responses/CursorLost"}
+        "412": {$ref: "#/components/responses/ConditionFailed"}
+        "429": {$ref: "#/components/responses/Quota"}
+        "431": {$ref: "#/components/responses/HeadersTooLarge"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+  /v1/events.json:
+    get:
+      tags: [reading]
+      operationId: listEvents
+      summary: List changes
+      description: >-
+        Returns the same events as `GET /v1/events`, one page at a time, for clients that poll or cannot read a stream. The
+        request does not wait for new events. After the last page, poll again later with `after` set to the `cursor` of the
+        last event that you received.
+      parameters:
+        - name: after
+          in: query
+          description: >-
+            The `cursor` of the last event that you received. The default is `start`, the beginning of the registry's history.
+          schema: {$ref: "#/components/schemas/Cursor"}
+        - $ref: "#/components/parameters/limit"
+        - name: seals
+          in: query
+          description: Set to `true` to include the log's seals as events.
+          schema: {type: boolean, default: false}
+        - $ref: "#/components/parameters/consistency"
+        - $ref: "#/components/parameters/minIndex"
+      responses:
+        "200":
+          description: A page of events.
+          headers:
+            Cache-Control: {$ref: "#/components/headers/CacheControl"}
+            Dcann-Index: {$ref: "#/components/headers/Index"}
+            Dcann-Sealed: {$ref: "#/components/headers/Sealed"}
+            Dcann-Staleness: {$ref: "#/components/headers/Staleness"}
+            Vary: {$ref: "#/components/headers/Vary"}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/EventPage"}
+              examples:
+                events: {$ref: "#/components/examples/Events"}
+        "304": {$ref: "#/components/responses/NoNews"}
+        "400": {$ref: "#/components/responses/Invalid"}
+        "409": {$ref: "#/components/responses/CursorLost"}
+        "412": {$ref: "#/components/responses/ConditionFailed"}
+        "429": {$ref: "#/components/responses/Quota"}
+        "431": {$ref: "#/components/responses/HeadersTooLarge"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+  /v1/records/{did}/operations:
+    get:
+      tags: [reading]
+      operationId: getHistory
+      summary: List a record's history
+      description: >-
+        Returns the signed operations of a passport or an organisation, oldest first. Operations that were undone by a
+        recovery are included. Only the disclosures of public strands are included.
+      parameters:
+        - $ref: "#/components/parameters/did"
+        - name: after
+          in: query
+          description: The `next` value from the previous page. The page starts after the operation with this `seq`.
+          schema: {$ref: "#/components/schemas/Count"}
+        - $ref: "#/components/parameters/limit"
+        - $ref: "#/components/parameters/consistency"
+        - $ref: "#/components/parameters/minIndex"
+      responses:
+        "200":
+          description: A page of operations.
+          headers:
+            Cache-Control: {$ref: "#/components/headers/CacheControl"}
+            Dcann-Index: {$ref: "#/components/headers/Index"}
+            Dcann-Sealed: {$ref: "#/components/headers/Sealed"}
+            Dcann-Staleness: {$ref: "#/components/headers/Staleness"}
+            Vary: {$ref: "#/components/headers/Vary"}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/History"}
+              examples:
+                providerHistory: {$ref: "#/components/examples/ProviderHistory"}
+        "304": {$ref: "#/components/responses/NoNews"}
+        "400": {$ref: "#/components/responses/Invalid"}
+        "404": {$ref: "#/components/responses/NoRecord"}
+        "409": {$ref: "#/components/responses/IndexLost"}
+        "410": {$ref: "#/components/responses/Gone"}
+        "412": {$ref: "#/components/responses/ConditionFailed"}
+        "421": {$ref: "#/components/responses/Misdirected"}
+        "429": {$ref: "#/components/responses/Quota"}
+        "431": {$ref: "#/components/responses/HeadersTooLarge"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+  /v1/records/{did}/private:
+    post:
+      tags: [reading]
+      operationId: getPrivateRecord
+      summary: Look up your own passport, including private strands
+      description: |
+        Lets a passport's holder retrieve every strand that the registry stores, for example to set up a new device. This also
+        works for a passport that is deactivated, or that has moved to another country and has not been purged here yet.
+
+        The request is not logged. The response has no proof that the list of strands is complete.
+      parameters:
+        - $ref: "#/components/parameters/did"
+        - $ref: "#/components/parameters/consistency"
+        - $ref: "#/components/parameters/minIndex"
+        - name: earlier
+          in: query
+          description: Set to `true` to include the disclosures of earlier strands that a recovery could restore.
+          schema: {type: boolean, default: false}
+      requestBody:
+        required: true
+        description: >-
+          A compact JWS of type `dcann-ask+jwt`, signed with one of the record's current rotation keys. At most 8 KiB. See the
+          `SignedAsk` schema for its claims.
+        content:
+          application/jwt:
+            schema: {type: string, format: binary, if: {}, then: {$ref: "#/components/schemas/SignedAsk"}}
+            examples:
+              ownerRequest: {$ref: "#/components/examples/OwnerRequest"}
+      responses:
+        "200":
+          description: The record, with all of its stored strands.
+          headers:
+            Cache-Control:
+              required: true
+              description: The response must not be cached.
+              schema: {type: string, const: "private, no-store"}
+            Dcann-Index: {$ref: "#/components/headers/Index"}
+            Dcann-Sealed: {$ref: "#/components/headers/Sealed"}
+            Dcann-Staleness: {$ref: "#/components/headers/Staleness"}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/PrivateRecord"}
+              examples:
+                ownPassport: {$ref: "#/components/examples/OwnPassport"}
+        "400": {$ref: "#/components/responses/Invalid"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NoRecord"}
+        "408": {$ref: "#/components/responses/TooSlow"}
+        "409": {$ref: "#/components/responses/IndexLost"}
+        "410": {$ref: "#/components/responses/Gone"}
+        "412": {$ref: "#/components/responses/ConditionFailed"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/UnsupportedMediaType"}
+        "421": {$ref: "#/components/responses/Misdirected"}
+        "429": {$ref: "#/components/responses/Quota"}
+        "431": {$ref: "#/components/responses/HeadersTooLarge"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+  /v1/operations:
+    post:
+      tags: [writing]
+      operationId: submitOperation
+      summary: Register an endpoint, or create or update a record
+      description: |
+        Submits a signed *operation*, which creates or changes a passport or an organisation. A vault provider registers its
+        endpoint by creating an organisation with the `provider` role.
+
+        **To register an endpoint:**
+
+        1. Generate two key pairs. The *rotation key* signs changes to your record, so keep it offline. Your server uses the
+           *signing key* to accept strands and to sign receipts.
+        2. Encode each public key as a Multikey: the letter `z`, followed by the base58btc encoding of a two-byte prefix and
+           the key. For P-256, use `0x80 0x24` and the 33-byte compressed point. For Ed25519, use `0xed 0x01` and the 32-byte key.
+        3. Sign a JWT with the rotation key. Its header must have exactly `alg`, `kid` (the rotation key's Multikey) and
+           `typ` (`dcann-op+sd-jwt`). Its claims must match the `CreateOperation` schema, so do not add `exp` or `nbf`.
+        4. Append `~` to the JWT, and send it as `application/sd-jwt`, without quotes or a trailing newline.
+
+        This Node.js program does all four steps with the `jose` library:
+
+        ```js
+        import { writeFileSync } from 'node:fs'
+        import { SignJWT, exportJWK, exportPKCS8, generateKeyPair } from 'jose'
+
+        const registry = 'http://127.0.0.1:7400'
+
+        // Generates a P-256 key, saves it to a file, and encodes its public key as a Multikey.
+        async function newKey(file) {
+          const { privateKey, publicKey } = await generateKeyPair('ES256', { extractable: true })
+          writeFileSync(file, await exportPKCS8(privateKey), { mode: 0o600, flag: 'wx' })
+
+          const { x, y } = await exportJWK(publicKey)
+          const parity = Buffer.from(y, 'base64url')[31] % 2
+          const bytes = Buffer.from([0x80, 0x24, 2 + parity, ...Buffer.from(x, 'base64url')])
+
+          const digits = '123456789ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz'
+          let base58 = ''
+          for (let n = BigInt(`0x${bytes.toString('hex')}`); n > 0n; n /= 58n) base58 = digits[n % 58n] + base58
+          return { privateKey, multikey: `z${base58}` }
+        }
+
+        const rotation = await newKey('rotation.pem')
+        const signing = await newKey('sign-1.pem')
+        const { country } = await (await fetch(`${registry}/.well-known/dcann-registry`)).json()
+
+        const record = {
+          kind: 'organisation',
+          name: 'Example Vault',
+          jurisdiction: 'fr',
+          roles: ['provider'],
+          domain: 'vault.example',
+          endpoints: [{ protocol: 'urn:ietf:rfc:9110', url: 'https://vault.example/' }],
+          rotation: [rotation.multikey],
+          keys: [{ id: 'sign-1', key: signing.multikey, use: ['sign'] }],
+        }
+        const jwt = await new SignJWT({ v: 1, act: 'create', country, seq: 0, record })
+          .setIssuedAt()
+          .setProtectedHeader({ alg: 'ES256', kid: rotation.multikey, typ: 'dcann-op+sd-jwt' })
+          .sign(rotation.privateKey)
+
+        const response = await fetch(`${registry}/v1/operations`, {
+          method: 'POST',
+          headers: { 'Content-Type': 'application/sd-jwt' },
+          body: `${jwt}~`,
+        })
+        console.log(response.status, await response.json())
+        ```
+
+        The `id` in the response is your permanent identifier. Your organisation starts as `pending`, and passports resolve to
+        your endpoint only after the registry's operator has accredited you. To apply, list your identifier in a text file at
+        `https://<domain>/.well-known/dcann-organisation`, and send it to the operator. If the operator publishes an address,
+        it is the `contact` at `/.well-known/dcann-registry`.
+
+        **To change your endpoint,** look up your record and sign an `UpdateOperation`. Set `prev` to the record's `head`,
+        increase `seq` by one, and include the complete new `record`. The change applies to all of your customers. If you
+        change `name`, `lei`, `jurisdiction`, `roles` or `domain`, you become `pending` again, unless the operator submits the
+        update through `POST /v1/approvals`.
+
+        **Retries are safe.** If the registry has already accepted the operation, it returns 200 with the original result.
+        After a 503 or a timeout, the outcome is unknown, so send the same bytes again instead of signing a new operation.
+
+        The registry reports the first check that fails, in this order: size (413), format (400), country (421), unknown record
+        (404), deactivated or erased record (410), `prev` (409), `seq` (400), signer (403), signature (403), `iat` (400) and
+        quota (429).
+      parameters:
+        - $ref: "#/components/parameters/sealed"
+      requestBody:
+        required: true
+        description: >-
+          An SD-JWT (RFC 9901) of at most 32 KiB, in the form `<JWT>~<disclosure>~…~`. Only a passport's strands have
+          disclosures, so an organisation sends just `<JWT>~`.
+        content:
+          application/sd-jwt:
+            schema: {type: string, format: binary, if: {}, then: {$ref: "#/components/schemas/SignedOperation"}}
+            examples:
+              registration: {$ref: "#/components/examples/Registration"}
+              endpointChange: {$ref: "#/components/examples/EndpointChange"}
+      responses:
+        "200": {$ref: "#/components/responses/KnownBefore"}
+        "201": {$ref: "#/components/responses/Accepted"}
+        "400": {$ref: "#/components/responses/Invalid"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "408": {$ref: "#/components/responses/TooSlow"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "410": {$ref: "#/components/responses/Gone"}
+        "412": {$ref: "#/components/responses/ConditionFailed"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/UnsupportedMediaType"}
+        "421": {$ref: "#/components/responses/Misdirected"}
+        "429": {$ref: "#/components/responses/Quota"}
+        "431": {$ref: "#/components/responses/HeadersTooLarge"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+  /v1/operations/batch:
+    post:
+      tags: [writing]
+      operationId: submitOperations
+      summary: Submit many operations
+      description: |
+        Submits up to 10,000 signed operations as NDJSON, with each operation as a JSON string on its own line.
+
+        Operations for the same record are applied in order. If one fails, the later ones for that record fail with a
+        `conflict` error. Operations for different records are applied in parallel. The results are returned in request order,
+        after the whole body has been read.
+
+        If the batch is rejected as a whole, its earlier lines may already have been applied. You can safely send them again.
+      requestBody:
+        required: true
+        description: At most 64 MiB in total, and 33 KiB per line. The schema describes a single line.
+        content:
+          application/x-ndjson:
+            schema: {type: string, format: binary, if: {}, then: {$ref: "#/components/schemas/SignedOperation"}}
+            examples:
+              registration: {$ref: "#/components/examples/Registration"}
+      responses:
+        "200":
+          description: One JSON object per line, for each operation. The schema describes a single line.
+          headers:
+            Cache-Control: {$ref: "#/components/headers/CacheControl"}
+            Dcann-Index: {$ref: "#/components/headers/WrittenIndex"}
+            Dcann-Sealed: {$ref: "#/components/headers/Sealed"}
+            Vary: {$ref: "#/components/headers/Vary"}
+          content:
+            application/x-ndjson:
+              schema: {$ref: "#/components/schemas/BatchLine"}
+              examples:
+                batchResult: {$ref: "#/components/examples/BatchResult"}
+        "400": {$ref: "#/components/responses/Invalid"}
+        "408": {$ref: "#/components/responses/TooSlow"}
+        "412": {$ref: "#/components/responses/ConditionFailed"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/UnsupportedMediaType"}
+        "429": {$ref: "#/components/responses/Quota"}
+        "431": {$ref: "#/components/responses/HeadersTooLarge"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+  /v1/acceptances:
+    post:
+      tags: [writing]
+      operationId: submitAcceptance
+      summary: Accept or withdraw a strand
+      description: |
+        A vault provider uses this endpoint to confirm that it hosts a customer's strand, or to withdraw that confirmation. A
+        strand resolves to an endpoint only after its provider has accepted it. If you run `dcann gate`, it does this for you.
+
+        Send the statement to the customer's registry. If you are registered in another country and receive a 404, send it
+        again as JSON, together with the bundle of your own record. The registry then accepts your statements without a bundle
+        for a few minutes.
+
+        A revoked provider can withdraw strands, but gets 403 if it tries to accept one. A 429 with a `head` field means that
+        this strand has had too many statements in 24 hours. Other strands are not affected.
+      parameters:
+        - $ref: "#/components/parameters/sealed"
+      requestBody:
+        required: true
+        description: >-
+          A compact JWS of type `dcann-acceptance+jwt`, signed with one of the provider's signing keys. At most 8 KiB. See the
+          `Acceptance` schema for its claims.
+        content:
+          application/jwt:
+            schema: {type: string, format: binary, if: {}, then: {$ref: "#/components/schemas/SignedAcceptance"}}
+            examples:
+              strandAcceptance: {$ref: "#/components/examples/StrandAcceptance"}
+          application/json: {schema: {$ref: "#/components/schemas/Attached"}}
+      responses:
+        "200": {$ref: "#/components/responses/KnownBefore"}
+        "201": {$ref: "#/components/responses/Accepted"}
+        "400": {$ref: "#/components/responses/Invalid"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "408": {$ref: "#/components/responses/TooSlow"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "410": {$ref: "#/components/responses/Gone"}
+        "412": {$ref: "#/components/responses/ConditionFailed"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/UnsupportedMediaType"}
+        "421": {$ref: "#/components/responses/Misdirected"}
+        "429": {$ref: "#/components/responses/Quota"}
+        "431": {$ref: "#/components/responses/HeadersTooLarge"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+  /v1/statuses:
+    post:
+      tags: [writing]
+      operationId: submitStatus
+      summary: Accredit, suspend or revoke an organisation
+      description: >-
+        The registry's operator uses this endpoint to set an organisation's accreditation status. Revocation is permanent.
+      parameters:
+        - $ref: "#/components/parameters/sealed"
+      requestBody:
+        required: true
+        description: >-
+          A compact JWS of type `dcann-status+jwt`, signed with one of the registry's accreditation keys. At most 8 KiB. See
+          the `Status` schema for its claims.
+        content:
+          application/jwt:
+            schema: {type: string, format: binary, if: {}, then: {$ref: "#/components/schemas/SignedStatus"}}
+            examples:
+              accreditation: {$ref: "#/components/examples/Accreditation"}
+      responses:
+        "200": {$ref: "#/components/responses/KnownBefore"}
+        "201": {$ref: "#/components/responses/Accepted"}
+        "400": {$ref: "#/components/responses/Invalid"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "408": {$ref: "#/components/responses/TooSlow"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "410": {$ref: "#/components/responses/Gone"}
+        "412": {$ref: "#/components/responses/ConditionFailed"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/UnsupportedMediaType"}
+        "421": {$ref: "#/components/responses/Misdirected"}
+        "429": {$ref: "#/components/responses/Quota"}
+        "431": {$ref: "#/components/responses/HeadersTooLarge"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+  /v1/approvals:
+    post:
+      tags: [writing]
+      operationId: submitApproval
+      summary: Update and accredit an organisation in one step
+      description: |
+        The registry's operator uses this endpoint to apply an organisation's signed update together with the status that
+        approves it. Either both take effect or neither does, so no lookup or proof ever shows the organisation as pending.
+
+        Each part is validated as it would be on its own endpoint, and the response describes the status. The event stream
+        shows three events: `update`, `pending` and `active`.
+      parameters:
+        - $ref: "#/components/parameters/sealed"
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/Approval"}
+            examples:
+              renaming: {$ref: "#/components/examples/Renaming"}
+      responses:
+        "200": {$ref: "#/components/responses/KnownBefore"}
+        "201": {$ref: "#/components/responses/Accepted"}
+        "400": {$ref: "#/components/responses/Invalid"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "408": {$ref: "#/components/responses/TooSlow"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "410": {$ref: "#/components/responses/Gone"}
+        "412": {$ref: "#/components/responses/ConditionFailed"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/UnsupportedMediaType"}
+        "421": {$ref: "#/components/responses/Misdirected"}
+        "429": {$ref: "#/components/responses/Quota"}
+        "431": {$ref: "#/components/responses/HeadersTooLarge"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+  /v1/arrivals:
+    post:
+      tags: [writing]
+      operationId: submitArrival
+      summary: Move a passport into this country
+      description: |
+        Completes a passport's move, after its previous country has released it. `statement` is a JWS of type
+        `dcann-arrival+jwt`, and `bundle` is the passport's proof from the previous country.
+
+        A 409 means that the previous country has not released the passport yet, or that it has already arrived. After a 503,
+        part of a long history may have been stored, so send the same request again.
+      parameters:
+        - $ref: "#/components/parameters/sealed"
+      requestBody:
+        required: true
+        content:
+          application/json: {schema: {$ref: "#/components/schemas/Attached"}}
+      responses:
+        "200": {$ref: "#/components/responses/KnownBefore"}
+        "201": {$ref: "#/components/responses/Accepted"}
+        "400": {$ref: "#/components/responses/Invalid"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "408": {$ref: "#/components/responses/TooSlow"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "410": {$ref: "#/components/responses/Gone"}
+        "412": {$ref: "#/components/responses/ConditionFailed"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/UnsupportedMediaType"}
+        "421": {$ref: "#/components/responses/Misdirected"}
+        "429": {$ref: "#/components/responses/Quota"}
+        "431": {$ref: "#/components/responses/HeadersTooLarge"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+  /v1/departures:
+    post:
+      tags: [writing]
+      operationId: submitDeparture
+      summary: Confirm that a passport has arrived in another country
+      description: >-
+        Proves to a passport's previous country that the move is complete, so that it purges its copy 30 days later.
+        `statement` is the arrival statement, and `bundle` is the new country's proof of the passport or of its subject.
+      parameters:
+        - $ref: "#/components/parameters/sealed"
+      requestBody:
+        required: true
+        content:
+          application/json: {schema: {$ref: "#/components/schemas/Attached"}}
+      responses:
+        "200": {$ref: "#/components/responses/KnownBefore"}
+        "201": {$ref: "#/components/responses/Accepted"}
+        "400": {$ref: "#/components/responses/Invalid"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "408": {$ref: "#/components/responses/TooSlow"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "410": {$ref: "#/components/responses/Gone"}
+        "412": {$ref: "#/components/responses/ConditionFailed"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/UnsupportedMediaType"}
+        "421": {$ref: "#/components/responses/Misdirected"}
+        "429": {$ref: "#/components/responses/Quota"}
+        "431": {$ref: "#/components/responses/HeadersTooLarge"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "503": {$ref: "#/components/responses/Unavailable"}
   /1.0/identifiers/{did}:
     parameters:
       - $ref: "#/components/parameters/didURL"
@@ -92,33 +1028,42 @@ paths:
       tags: [resolution]
       operationId: resolveDID
       x-dcann-resolver: also
-      summary: Resolve a DID, or dereference a DID URL
+      summary: Resolve a DID or dereference a DID URL
       description: |
-        The DID stands in the path raw or percent-encoded; a whole DID URL stands there percent-encoded, or
-        its parameters in the query. `Accept` chooses the media type. Without it, and with `*/*`, the document
-        comes as `application/did-resolution`, and a part of it as `application/did-url-dereferencing`. A part never
-        comes as `application/did-resolution`. A client that accepts only `application/json` gets the same body as
-        with `*/*`, under that type.
+        Returns a passport or an organisation as a W3C DID document. Use this endpoint with a DID library. Otherwise,
+        `GET /v1/records/{did}` is simpler.
 
-        `?service=<id>&relativeRef=<path>` answers 303 to the service's endpoint with the reference resolved by
-        RFC 3986. A result outside the endpoint's path, also after decoding it again and again, is INVALID_DID_URL. With
-        several endpoints the first counts. If `Accept` prefers `application/did`, `application/did+json` or
-        `application/did+ld+json`, the answer is the document with only that service. Any other `Accept` gives 303.
+        Put the DID in the path, either as it is or percent-encoded. For a DID URL, either percent-encode the whole URL or
+        pass its parameters in the query. A DID URL can be at most 2048 bytes long.
 
-        `versionId` and `versionTime` give an earlier version of the record: its keys, its list of strands, and the
-        endpoints that an organisation gave itself. All else is of today: which strands are public, which of them
-        their vaults accept, the URLs of the vaults, and which organisations are accredited. So the services of an
-        earlier version are those that can be used now, not those of that time. An organisation's key that counts as
-        stolen today is in no version.
+        **Media types.** The `Accept` header selects the format. If it is missing or `*/*`, a whole document is returned as
+        `application/did-resolution`, and a single key or service as `application/did-url-dereferencing`. A key or service is
+        never returned as `application/did-resolution`. If you accept only `application/json`, you get the same body as for
+        `*/*`, with that content type.
 
-        An error comes as `application/did-resolution` or `application/did-url-dereferencing`, whichever `Accept`
-        prefers. If it prefers another type, or none, the error of a request with `service`, `relativeRef`, a fragment,
-        or a path behind the DID comes as `application/did-url-dereferencing`, and any other as
-        `application/did-resolution`.
+        **Redirects to a vault.** `?service=<id>&relativeRef=<path>` returns a 303 redirect to the service's endpoint, with
+        the path resolved according to RFC 3986. If the service has several endpoints, the first is used. A path that leads
+        outside the endpoint, even after repeated percent-decoding, fails with `INVALID_DID_URL`. If `Accept` prefers
+        `application/did`, `application/did+json` or `application/did+ld+json`, you get the document with only that service
+        instead of a redirect.
 
-        The options together fit the schema `ResolutionOptions`. Checks come in this order: syntax of the DID, method,
-        options known, options valid, existence. A DID URL is at most 2048 bytes. A path without a DID, with or without its
-        slash, is INVALID_DID.
+        **Earlier versions.** `versionId` and `versionTime` return an earlier version's keys and list of strands, and an
+        organisation's own endpoints at that time. Everything else reflects the current state: which strands are public, which
+        are accepted by their providers, the vault URLs, and which organisations are accredited. An earlier version therefore
+        lists the services that you can use now. If an organisation's key is now considered stolen, it is omitted from every
+        version.
+
+        **Errors.** Checks run in this order: DID syntax, DID method, unknown options, invalid options, and whether the record
+        exists. The options must together match the `ResolutionOptions` schema. A path without a DID, with or without the
+        trailing slash, fails with `INVALID_DID`.
+
+        An error is returned as `application/did-resolution` or `application/did-url-dereferencing`, whichever `Accept`
+        prefers. If it prefers neither, a request with `service`, `relativeRef`, a fragment or a path after the DID gets
+        `application/did-url-dereferencing`, and any other request gets `application/did-resolution`.
+
+        An error that has no W3C code, such as an outage or a rate limit, is returned as `application/problem+json` with its
+        own status. It also has the three fields of a failed resolution or dereferencing. The error code in its metadata is
+        `INTERNAL_ERROR`, or `INVALID_OPTIONS` if the body of a `POST` was rejected.
       parameters:
         - $ref: "#/components/parameters/accept"
         - $ref: "#/components/parameters/versionId"
@@ -151,13 +1096,24 @@ paths:
       operationId: resolveDIDWithOptions
       x-dcann-resolver: also
       summary: Resolve a DID with options in the body
-      description: The options of the query may stand in the body instead. Each is given once.
+      description: >-
+        Works like the `GET` request, but also accepts options in the request body. Pass each option only once, either in the
+        query or in the body.
       requestBody:
-        description: At most 4 KiB. Without a body there are no more options. A body without media type is read, too
+        description: At most 4 KiB. Both the body and its `Content-Type` header are optional.
         content:
-          application/did-resolution: {schema: {$ref: "#/components/schemas/ResolutionOptions"}}
-          application/did-url-dereferencing: {schema: {$ref: "#/components/schemas/ResolutionOptions"}}
-          application/json: {schema: {$ref: "#/components/schemas/ResolutionOptions"}}
+          application/did-resolution:
+            schema: {$ref: "#/components/schemas/ResolutionOptions"}
+            examples:
+              noCache: {$ref: "#/components/examples/NoCache"}
+          application/did-url-dereferencing:
+            schema: {$ref: "#/components/schemas/ResolutionOptions"}
+            examples:
+              noCache: {$ref: "#/components/examples/NoCache"}
+          application/json:
+            schema: {$ref: "#/components/schemas/ResolutionOptions"}
+            examples:
+              noCache: {$ref: "#/components/examples/NoCache"}
       responses:
         "200": {$ref: "#/components/responses/Resolved"}
         "303": {$ref: "#/components/responses/Located"}
@@ -178,198 +1134,38 @@ paths:
         "501": {$ref: "#/components/responses/NotSupported"}
         "502": {$ref: "#/components/responses/Unverifiable"}
         "503": {$ref: "#/components/responses/Unavailable"}
-  /v1/records/{did}:
-    get:
-      tags: [reading]
-      operationId: getRecord
-      x-dcann-resolver: also
-      summary: The record, its public strands, its standing
-      description: A deactivated, erased or moved record is a tombstone, without `record` and `strands`.
-      parameters:
-        - $ref: "#/components/parameters/did"
-        - $ref: "#/components/parameters/consistency"
-        - $ref: "#/components/parameters/minIndex"
-        - $ref: "#/components/parameters/ifNoneMatch"
-        - $ref: "#/components/parameters/hint"
-      responses:
-        "200":
-          description: The record
-          headers:
-            ETag: {$ref: "#/components/headers/ETag"}
-            Cache-Control: {$ref: "#/components/headers/CacheControl"}
-            Dcann-Index: {$ref: "#/components/headers/Index"}
-            Dcann-Sealed: {$ref: "#/components/headers/Sealed"}
-            Dcann-Staleness: {$ref: "#/components/headers/Staleness"}
-            Dcann-Stale: {$ref: "#/components/headers/Stale"}
-            Dcann-Incomplete: {$ref: "#/components/headers/Incomplete"}
-          content:
-            application/json: {schema: {$ref: "#/components/schemas/Record"}}
-        "304": {$ref: "#/components/responses/NotModified"}
-        "400": {$ref: "#/components/responses/Invalid"}
-        "403": {$ref: "#/components/responses/Suspended"}
-        "404": {$ref: "#/components/responses/NoRecord"}
-        "409": {$ref: "#/components/responses/LostOrMoved"}
-        "412": {$ref: "#/components/responses/ConditionFailed"}
-        "421": {$ref: "#/components/responses/Misdirected"}
-        "429": {$ref: "#/components/responses/Quota"}
-        "431": {$ref: "#/components/responses/HeadersTooLarge"}
-        "500": {$ref: "#/components/responses/Internal"}
-        "502": {$ref: "#/components/responses/Unverifiable"}
-        "503": {$ref: "#/components/responses/Unavailable"}
-  /v1/records/{did}/jwks:
-    get:
-      tags: [reading]
-      operationId: getKeys
-      x-dcann-resolver: also
-      summary: The keys that may sign now, as a JWK Set (RFC 7517)
-      description: |
-        A passport's `grant` keys, or an organisation's `sign` keys, without the retired ones. Without `accredited`, the set says
-        nothing of an organisation's accreditation. A deactivated or erased record has no keys. A passport that has moved is 421 at a node.
-      parameters:
-        - $ref: "#/components/parameters/did"
-        - $ref: "#/components/parameters/consistency"
-        - $ref: "#/components/parameters/minIndex"
-        - $ref: "#/components/parameters/ifNoneMatch"
-        - $ref: "#/components/parameters/hint"
-        - name: accredited
-          in: query
-          description: |
-            The set is empty unless the record is an organisation that is active in this role. In place of a stale answer there
-            is 503, also with `consistency=stale`
-          schema: {$ref: "#/components/schemas/Role"}
-      responses:
-        "200":
-          description: The keys
-          headers:
-            ETag: {$ref: "#/components/headers/ETag"}
-            Cache-Control: {$ref: "#/components/headers/CacheControl"}
-            Dcann-Index: {$ref: "#/components/headers/Index"}
-            Dcann-Sealed: {$ref: "#/components/headers/Sealed"}
-            Dcann-Staleness: {$ref: "#/components/headers/Staleness"}
-            Dcann-Stale: {$ref: "#/components/headers/Stale"}
-            Dcann-Incomplete: {$ref: "#/components/headers/Incomplete"}
-          content:
-            application/jwk-set+json: {schema: {$ref: "#/components/schemas/JWKSet"}}
-        "304": {$ref: "#/components/responses/NotModified"}
-        "400": {$ref: "#/components/responses/Invalid"}
-        "403": {$ref: "#/components/responses/Suspended"}
-        "404": {$ref: "#/components/responses/NoRecord"}
-        "409": {$ref: "#/components/responses/LostOrMoved"}
-        "412": {$ref: "#/components/responses/ConditionFailed"}
-        "421": {$ref: "#/components/responses/Misdirected"}
-        "429": {$ref: "#/components/responses/Quota"}
-        "431": {$ref: "#/components/responses/HeadersTooLarge"}
-        "500": {$ref: "#/components/responses/Internal"}
-        "502": {$ref: "#/components/responses/Unverifiable"}
-        "503": {$ref: "#/components/responses/Unavailable"}
-  /v1/records/{did}/operations:
-    get:
-      tags: [reading]
-      operationId: getHistory
-      summary: The operations of a record, oldest first, undone ones too
-      description: Disclosures are those of public strands only.
-      parameters:
-        - $ref: "#/components/parameters/did"
-        - name: after
-          in: query
-          description: "`next` of the page before: a seq, which the page begins behind"
-          schema: {$ref: "#/components/schemas/Count"}
-        - $ref: "#/components/parameters/limit"
-        - $ref: "#/components/parameters/consistency"
-        - $ref: "#/components/parameters/minIndex"
-      responses:
-        "200":
-          description: A page of the history
-          headers:
-            Cache-Control: {$ref: "#/components/headers/CacheControl"}
-            Dcann-Index: {$ref: "#/components/headers/Index"}
-            Dcann-Sealed: {$ref: "#/components/headers/Sealed"}
-            Dcann-Staleness: {$ref: "#/components/headers/Staleness"}
-            Vary: {$ref: "#/components/headers/Vary"}
-          content:
-            application/json: {schema: {$ref: "#/components/schemas/History"}}
-        "304": {$ref: "#/components/responses/NoNews"}
-        "400": {$ref: "#/components/responses/Invalid"}
-        "404": {$ref: "#/components/responses/NoRecord"}
-        "409": {$ref: "#/components/responses/IndexLost"}
-        "410": {$ref: "#/components/responses/Gone"}
-        "412": {$ref: "#/components/responses/ConditionFailed"}
-        "421": {$ref: "#/components/responses/Misdirected"}
-        "429": {$ref: "#/components/responses/Quota"}
-        "431": {$ref: "#/components/responses/HeadersTooLarge"}
-        "500": {$ref: "#/components/responses/Internal"}
-        "503": {$ref: "#/components/responses/Unavailable"}
-  /v1/records/{did}/private:
-    post:
-      tags: [reading]
-      operationId: getPrivateRecord
-      summary: The record with all its stored strands, for its holder
-      description: |
-        Also for a record that is deactivated, or has moved and is not purged. Nothing is logged, and nothing
-        proves that the list is complete.
-      parameters:
-        - $ref: "#/components/parameters/did"
-        - $ref: "#/components/parameters/consistency"
-        - $ref: "#/components/parameters/minIndex"
-        - name: earlier
-          in: query
-          description: Adds the disclosures that a recovery could bring back
-          schema: {type: boolean, default: false}
-      requestBody:
-        required: true
-        description: A compact JWS of type dcann-ask+jwt by a rotation key in force, at most 8 KiB
-        content:
-          application/jwt: {schema: {type: string, format: binary, if: {}, then: {$ref: "#/components/schemas/SignedAsk"}}}
-      responses:
-        "200":
-          description: The record
-          headers:
-            Cache-Control: {required: true, description: Nobody may keep it, schema: {type: string, const: "private, no-store"}}
-            Dcann-Index: {$ref: "#/components/headers/Index"}
-            Dcann-Sealed: {$ref: "#/components/headers/Sealed"}
-            Dcann-Staleness: {$ref: "#/components/headers/Staleness"}
-          content:
-            application/json: {schema: {$ref: "#/components/schemas/PrivateRecord"}}
-        "400": {$ref: "#/components/responses/Invalid"}
-        "403": {$ref: "#/components/responses/Forbidden"}
-        "404": {$ref: "#/components/responses/NoRecord"}
-        "408": {$ref: "#/components/responses/TooSlow"}
-        "409": {$ref: "#/components/responses/IndexLost"}
-        "410": {$ref: "#/components/responses/Gone"}
-        "412": {$ref: "#/components/responses/ConditionFailed"}
-        "413": {$ref: "#/components/responses/TooLarge"}
-        "415": {$ref: "#/components/responses/UnsupportedMediaType"}
-        "421": {$ref: "#/components/responses/Misdirected"}
-        "429": {$ref: "#/components/responses/Quota"}
-        "431": {$ref: "#/components/responses/HeadersTooLarge"}
-        "500": {$ref: "#/components/responses/Internal"}
-        "503": {$ref: "#/components/responses/Unavailable"}
   /v1/records/{did}/bundle:
     get:
       tags: [proofs]
       operationId: getRecordBundle
       x-dcann-resolver: also
-      summary: The proof of a record, or of its absence, as of the published checkpoint
+      summary: Get the proof of a record
       description: |
-        A record that does not exist, or was erased, is answered with 200 and the proof of that. If `record.more`
-        is true, ask again with `from`. 404 is for a `versionId` that the record does not have. 503 is also the
-        answer of a registry that publishes no log.
+        Returns a *bundle*: the record's signed history, with Merkle proofs against the registry's latest published
+        checkpoint. You can verify a bundle offline, without trusting the server that sent it.
 
-        A resolver fetches the bundle where the record lives, and verifies it. It takes only a `from` at which a page has
-        ended, and always sends the whole policy.
+        If the record does not exist or was erased, the response is 200 with a proof of that. A 404 means that the record has
+        no operation with the given `versionId`. A registry that does not publish a log returns 503.
+
+        A long history is split into pages. If `record.more` is true, request the next page with `from`.
+
+        A resolver fetches the bundle from the record's current country and verifies it. It accepts only a `from` value at
+        which a page ended, and always returns the whole policy history.
       parameters:
         - $ref: "#/components/parameters/did"
         - name: from
           in: query
-          description: How many leaves of the record the asker has already. They are left out
+          description: The number of this record's log entries (leaves) that you already have. The response omits them.
           schema: {$ref: "#/components/schemas/Count"}
         - name: policy_from
           in: query
-          description: The same for the policy
+          description: The number of the policy's log entries (leaves) that you already have. The response omits them.
           schema: {$ref: "#/components/schemas/Count"}
         - name: versionId
           in: query
-          description: An operation. The bundle shows its strands instead of the present ones, and the whole history
+          description: >-
+            The ID of an operation. The bundle then shows that version's strands instead of the current ones, and still
+            includes the whole history.
           schema: {$ref: "#/components/schemas/OpID"}
         - $ref: "#/components/parameters/sealed"
         - $ref: "#/components/parameters/consistency"
@@ -393,20 +1189,23 @@ paths:
     post:
       tags: [proofs]
       operationId: postRecordBundle
-      summary: The same proof, with granted strands whose disclosures the asker knows
+      summary: Get the proof of a record, including private strands
+      description: Works like the `GET` request, but also proves the private strands whose disclosures you send.
       parameters:
         - $ref: "#/components/parameters/did"
         - name: from
           in: query
-          description: How many leaves of the record the asker has already. They are left out
+          description: The number of this record's log entries (leaves) that you already have. The response omits them.
           schema: {$ref: "#/components/schemas/Count"}
         - name: policy_from
           in: query
-          description: The same for the policy
+          description: The number of the policy's log entries (leaves) that you already have. The response omits them.
           schema: {$ref: "#/components/schemas/Count"}
         - name: versionId
           in: query
-          description: An operation. The bundle shows its strands instead of the present ones, and the whole history
+          description: >-
+            The ID of an operation. The bundle then shows that version's strands instead of the current ones, and still
+            includes the whole history.
           schema: {$ref: "#/components/schemas/OpID"}
         - $ref: "#/components/parameters/sealed"
         - $ref: "#/components/parameters/consistency"
@@ -414,15 +1213,21 @@ paths:
         - $ref: "#/components/parameters/knownSize"
       requestBody:
         required: true
-        description: At most 256 KiB
+        description: At most 256 KiB.
         content:
           application/json:
+            examples:
+              disclosures: {$ref: "#/components/examples/Disclosures"}
             schema:
               type: object
               additionalProperties: false
               required: [disclosures]
               properties:
-                disclosures: {type: array, maxItems: 64, items: {type: string}}
+                disclosures:
+                  type: array
+                  maxItems: 64
+                  items: {type: string}
+                  description: The disclosures of the private strands to prove.
       responses:
         "200": {$ref: "#/components/responses/Proved"}
         "400": {$ref: "#/components/responses/Invalid"}
@@ -441,30 +1246,37 @@ paths:
     post:
       tags: [proofs]
       operationId: postBundles
-      summary: The proofs of up to 64 records under one checkpoint
+      summary: Get the proofs of several records
       description: |
-        The first line is the bundle of the policy. A line for each identifier follows, in order, with the members
-        `record`, `providers` and `strands` of its bundle. The bundle also has `v`, `log` and `seal` of the first line,
-        and its `policy` if the record has entries. A line is `{}` if the record has more than 16 entries and strands,
-        or if asking for it alone is refused. The answer ends early before it exceeds 1 MiB. Ask alone for what is
-        left out. The answer counts as a page.
+        Returns the proofs of up to 64 records against one checkpoint, as NDJSON.
+
+        The first line is the bundle of the registry's policy. It is followed by one line for each identifier, in request
+        order, with the `record`, `providers` and `strands` fields of that record's bundle. To assemble the full bundle, add
+        `v`, `log` and `seal` from the first line. If the record has entries, add `policy` too.
+
+        A line is `{}` if the record has more than 16 entries and strands, or if a request for that record alone would fail.
+        The response also ends early, before it exceeds 1 MiB. Request any missing proofs individually.
+
+        For rate limiting, the response counts as a page.
       parameters:
         - name: policy_from
           in: query
-          description: How many leaves of the policy the asker has already. They are left out
+          description: The number of the policy's log entries (leaves) that you already have. The response omits them.
           schema: {$ref: "#/components/schemas/Count"}
         - $ref: "#/components/parameters/consistency"
         - $ref: "#/components/parameters/minIndex"
         - $ref: "#/components/parameters/knownSize"
       requestBody:
         required: true
-        description: At most 16 KiB
+        description: The identifiers. At most 16 KiB.
         content:
           application/json:
+            examples:
+              oneIdentifier: {$ref: "#/components/examples/OneIdentifier"}
             schema: {type: array, maxItems: 64, items: {$ref: "#/components/schemas/DID"}}
       responses:
         "200":
-          description: Lines of JSON; the schema is that of a line
+          description: One JSON object per line. The schema describes a single line.
           headers:
             Cache-Control: {$ref: "#/components/headers/CacheControl"}
             Dcann-Growth: {$ref: "#/components/headers/Growth"}
@@ -474,6 +1286,8 @@ paths:
             Vary: {$ref: "#/components/headers/Vary"}
           content:
             application/x-ndjson:
+              examples:
+                proofPart: {$ref: "#/components/examples/ProofPart"}
               schema:
                 anyOf:
                   - $ref: "#/components/schemas/Bundle"
@@ -492,27 +1306,29 @@ paths:
     post:
       tags: [proofs]
       operationId: postBundlesAsJSON
-      summary: The proofs of up to 64 records under one checkpoint, as one JSON object
-      description: |
-        The same as `/v1/bundles`, for clients that cannot read NDJSON. `policy` is the first line of that answer, and `parts`
-        has the others.
+      summary: Get the proofs of several records as one JSON object
+      description: >-
+        Works like `POST /v1/bundles`, for clients that cannot read NDJSON. `policy` is the first line of that response, and
+        `parts` has the remaining lines.
       parameters:
         - name: policy_from
           in: query
-          description: How many leaves of the policy the asker has already. They are left out
+          description: The number of the policy's log entries (leaves) that you already have. The response omits them.
           schema: {$ref: "#/components/schemas/Count"}
         - $ref: "#/components/parameters/consistency"
         - $ref: "#/components/parameters/minIndex"
         - $ref: "#/components/parameters/knownSize"
       requestBody:
         required: true
-        description: At most 16 KiB
+        description: The identifiers. At most 16 KiB.
         content:
           application/json:
+            examples:
+              oneIdentifier: {$ref: "#/components/examples/OneIdentifier"}
             schema: {type: array, maxItems: 64, items: {$ref: "#/components/schemas/DID"}}
       responses:
         "200":
-          description: The bundle of the policy, and a part for each identifier that fits
+          description: The policy's bundle, and a part for each identifier that fits in the response.
           headers:
             Cache-Control: {$ref: "#/components/headers/CacheControl"}
             Dcann-Growth: {$ref: "#/components/headers/Growth"}
@@ -521,7 +1337,10 @@ paths:
             Dcann-Staleness: {$ref: "#/components/headers/Staleness"}
             Vary: {$ref: "#/components/headers/Vary"}
           content:
-            application/json: {schema: {$ref: "#/components/schemas/BundleList"}}
+            application/json:
+              schema: {$ref: "#/components/schemas/BundleList"}
+              examples:
+                proofs: {$ref: "#/components/examples/Proofs"}
         "400": {$ref: "#/components/responses/Invalid"}
         "408": {$ref: "#/components/responses/TooSlow"}
         "409": {$ref: "#/components/responses/CountUnknown"}
@@ -536,15 +1355,18 @@ paths:
     get:
       tags: [proofs]
       operationId: getSubjectBundle
-      summary: The proof of what the map says of any subject, such as a granted strand
+      summary: Get the proof of a subject
       description: |
-        It shows the number of the subject's leaves and its standing, or its absence, and nothing signed. For the
-        subject of the policy, it has the policy's history instead.
+        A *subject* is the hash under which the registry tracks a record, a strand or the policy. This endpoint proves how
+        many log entries a subject has and what its state is, or that it does not exist. It reveals no signed content, so you
+        can use it to check a private strand.
+
+        For the policy's subject, the bundle contains the policy's history instead.
       parameters:
         - name: subject
           in: path
           required: true
-          description: The key of the subject
+          description: The subject, in hexadecimal. For a record, this is the SHA-256 hash of its identifier.
           schema: {$ref: "#/components/schemas/Hash"}
         - $ref: "#/components/parameters/sealed"
         - $ref: "#/components/parameters/consistency"
@@ -564,17 +1386,21 @@ paths:
     get:
       tags: [proofs]
       operationId: getCheckpoint
-      summary: The newest signed checkpoint of the log (C2SP tlog-checkpoint)
+      summary: Get the latest checkpoint
+      description: Returns the latest signed checkpoint of the registry's log, in the C2SP tlog-checkpoint format.
       parameters:
         - $ref: "#/components/parameters/consistency"
         - $ref: "#/components/parameters/minIndex"
       responses:
         "200":
-          description: Origin, size and root, an empty line, and the signatures
+          description: The log's origin, size and root hash, followed by an empty line and the signatures.
           headers:
             Cache-Control: {$ref: "#/components/headers/CacheControl"}
           content:
-            text/plain: {schema: {type: string}}
+            text/plain:
+              schema: {type: string}
+              examples:
+                checkpoint: {$ref: "#/components/examples/Checkpoint"}
         "304": {$ref: "#/components/responses/NoNews"}
         "400": {$ref: "#/components/responses/Invalid"}
         "409": {$ref: "#/components/responses/IndexLost"}
@@ -587,16 +1413,20 @@ paths:
     get:
       tags: [proofs]
       operationId: getZoneFile
-      summary: A file of the root zone (TUF) that this node has followed
+      summary: Get a root zone file
+      description: >-
+        Returns a file from this node's copy of the root zone, the TUF repository that lists every country's registry and
+        keys.
       parameters:
         - name: file
           in: path
           required: true
-          description: Such as `timestamp.json` or `1.root.json`; federation/doc.go lists them
+          description: >-
+            The file name, such as `timestamp.json` or `1.root.json`. `federation/doc.go` in the source code lists all files.
           schema: {$ref: "#/components/schemas/ZoneFile"}
       responses:
         "200":
-          description: The file. Verify it against a root that you have pinned
+          description: The file. Verify it against a root that you have pinned.
           headers:
             Cache-Control: {$ref: "#/components/headers/CacheControl"}
           content:
@@ -613,29 +1443,36 @@ paths:
     get:
       tags: [proofs]
       operationId: getTile
-      summary: Hashes or entries of the log, up to the published size (C2SP tlog-tiles)
+      summary: Get a tile of the log
+      description: Returns hashes or entries of the log, up to its published size, in the C2SP tlog-tiles format.
       parameters:
         - name: tile
           in: path
           required: true
-          description: "Level or `entries`, index, and the width of a partial tile: `0/x001/234`, `entries/000.p/5`"
+          description: >-
+            The level (or `entries`), the index and, for a partial tile, the width. For example, `0/x001/234` or
+            `entries/000.p/5`.
           schema: {$ref: "#/components/schemas/TilePath"}
         - name: epoch
           in: query
-          description: |
-            The epoch in the seal of the asker's checkpoint; any other than the present one or 0 is 404. After a
-            restore, the same path has other content. With this parameter, no cache mixes the two
+          description: >-
+            The epoch from the seal of your checkpoint. Any value other than the current epoch or 0 returns 404. After a
+            restore, the same path has different content, and this parameter stops caches from mixing the two.
           schema: {$ref: "#/components/schemas/Count"}
         - name: pending
           in: query
-          description: Also serve what is sealed and not yet published. An auditor replays that before it cosigns
+          description: >-
+            Set to `true` to include entries that are sealed but not published yet. An auditor replays these before it
+            cosigns.
           schema: {type: boolean, default: false}
       responses:
         "200":
-          description: Hashes of 32 bytes, or leaves of 82 bytes, each after its length in 2 bytes
+          description: Either 32-byte hashes, or 82-byte leaves that are each preceded by a 2-byte length.
           headers:
             Cache-Control:
-              description: For a full tile whose URL names its log, for any other, and for one that is not published yet
+              description: >-
+                A full tile whose URL names its log is immutable. Other published tiles can be cached for 60 seconds, and
+                unpublished tiles must not be cached.
               required: true
               schema: {type: string, enum: ["public, max-age=31536000, immutable", "public, max-age=60", "no-store"]}
           content:
@@ -652,18 +1489,22 @@ paths:
     get:
       tags: [proofs]
       operationId: getLogCheckpoint
-      summary: The same as `/checkpoint`, under the path of the log's origin (C2SP tlog-tiles)
+      summary: Get the latest checkpoint of a specific log
+      description: Works like `GET /checkpoint`, but under the path of the log's origin, as C2SP tlog-tiles specifies.
       parameters:
         - $ref: "#/components/parameters/log"
         - $ref: "#/components/parameters/consistency"
         - $ref: "#/components/parameters/minIndex"
       responses:
         "200":
-          description: Origin, size and root, an empty line, and the signatures
+          description: The log's origin, size and root hash, followed by an empty line and the signatures.
           headers:
             Cache-Control: {$ref: "#/components/headers/CacheControl"}
           content:
-            text/plain: {schema: {type: string}}
+            text/plain:
+              schema: {type: string}
+              examples:
+                checkpoint: {$ref: "#/components/examples/Checkpoint"}
         "304": {$ref: "#/components/responses/NoNews"}
         "400": {$ref: "#/components/responses/Invalid"}
         "404": {$ref: "#/components/responses/NotFound"}
@@ -677,30 +1518,37 @@ paths:
     get:
       tags: [proofs]
       operationId: getLogTile
-      summary: The same as `/tile/{tile}`, under the path of the log's origin. The content of such a URL never changes
+      summary: Get a tile of a specific log
+      description: Works like `GET /tile/{tile}`, but under the path of the log's origin. The content at these URLs never changes.
       parameters:
         - $ref: "#/components/parameters/log"
         - name: tile
           in: path
           required: true
-          description: "Level or `entries`, index, and the width of a partial tile: `0/x001/234`, `entries/000.p/5`"
+          description: >-
+            The level (or `entries`), the index and, for a partial tile, the width. For example, `0/x001/234` or
+            `entries/000.p/5`.
           schema: {$ref: "#/components/schemas/TilePath"}
         - name: epoch
           in: query
-          description: |
-            The epoch in the seal of the asker's checkpoint; any other than the present one or 0 is 404. After a
-            restore, the same path has other content. With this parameter, no cache mixes the two
+          description: >-
+            The epoch from the seal of your checkpoint. Any value other than the current epoch or 0 returns 404. After a
+            restore, the same path has different content, and this parameter stops caches from mixing the two.
           schema: {$ref: "#/components/schemas/Count"}
         - name: pending
           in: query
-          description: Also serve what is sealed and not yet published. An auditor replays that before it cosigns
+          description: >-
+            Set to `true` to include entries that are sealed but not published yet. An auditor replays these before it
+            cosigns.
           schema: {type: boolean, default: false}
       responses:
         "200":
-          description: Hashes of 32 bytes, or leaves of 82 bytes, each after its length in 2 bytes
+          description: Either 32-byte hashes, or 82-byte leaves that are each preceded by a 2-byte length.
           headers:
             Cache-Control:
-              description: For a full tile whose URL names its log, for any other, and for one that is not published yet
+              description: >-
+                A full tile whose URL names its log is immutable. Other published tiles can be cached for 60 seconds, and
+                unpublished tiles must not be cached.
               required: true
               schema: {type: string, enum: ["public, max-age=31536000, immutable", "public, max-age=60", "no-store"]}
           content:
@@ -713,470 +1561,135 @@ paths:
         "431": {$ref: "#/components/responses/HeadersTooLarge"}
         "500": {$ref: "#/components/responses/Internal"}
         "503": {$ref: "#/components/responses/Unavailable"}
-  /v1/resolve:
-    post:
-      tags: [reading]
-      operationId: resolveBatch
-      x-dcann-resolver: also
-      summary: Up to 10,000 records at once
-      description: |
-        The lines of the answer come in the order of the request, as they are rendered. The consistency is
-        that of the beginning of the answer. An identifier without record is a line with a problem, not a
-        failure of the whole.
-      parameters:
-        - $ref: "#/components/parameters/consistency"
-        - $ref: "#/components/parameters/minIndex"
-        - $ref: "#/components/parameters/hint"
-      requestBody:
-        required: true
-        description: At most 1 MiB
-        content:
-          application/json:
-            schema: {type: array, maxItems: 10000, items: {$ref: "#/components/schemas/Asked"}}
+  /.well-known/dcann-registry:
+    get:
+      tags: [node]
+      operationId: getRegistry
+      summary: Get the registry's keys, policy and limits
+      description: >-
+        Describes this country's registry. Use it to find the `country` for a new record, the current rate limits, and where
+        to apply for accreditation.
       responses:
         "200":
-          description: One line of JSON for each identifier; the schema is that of a line
+          description: The registry's country, keys, policy, limits and software version.
           headers:
             Cache-Control: {$ref: "#/components/headers/CacheControl"}
             Dcann-Index: {$ref: "#/components/headers/Index"}
             Dcann-Sealed: {$ref: "#/components/headers/Sealed"}
             Dcann-Staleness: {$ref: "#/components/headers/Staleness"}
-            Vary: {$ref: "#/components/headers/Vary"}
-          content:
-            application/x-ndjson: {schema: {$ref: "#/components/schemas/ResolveLine"}}
-        "400": {$ref: "#/components/responses/Invalid"}
-        "408": {$ref: "#/components/responses/TooSlow"}
-        "409": {$ref: "#/components/responses/IndexLost"}
-        "412": {$ref: "#/components/responses/ConditionFailed"}
-        "413": {$ref: "#/components/responses/TooLarge"}
-        "415": {$ref: "#/components/responses/UnsupportedMediaType"}
-        "429": {$ref: "#/components/responses/Quota"}
-        "431": {$ref: "#/components/responses/HeadersTooLarge"}
-        "500": {$ref: "#/components/responses/Internal"}
-        "503": {$ref: "#/components/responses/Unavailable"}
-  /v1/resolve.json:
-    post:
-      tags: [reading]
-      operationId: resolveBatchAsJSON
-      x-dcann-resolver: also
-      summary: Up to 10,000 records at once, as one JSON array
-      description: The same as `/v1/resolve`, for clients that cannot read NDJSON.
-      parameters:
-        - $ref: "#/components/parameters/consistency"
-        - $ref: "#/components/parameters/minIndex"
-        - $ref: "#/components/parameters/hint"
-      requestBody:
-        required: true
-        description: At most 1 MiB
-        content:
-          application/json:
-            schema: {type: array, maxItems: 10000, items: {$ref: "#/components/schemas/Asked"}}
-      responses:
-        "200":
-          description: One element for each identifier, in the order of the request
-          headers:
-            Cache-Control: {$ref: "#/components/headers/CacheControl"}
-            Dcann-Index: {$ref: "#/components/headers/Index"}
-            Dcann-Sealed: {$ref: "#/components/headers/Sealed"}
-            Dcann-Staleness: {$ref: "#/components/headers/Staleness"}
-            Vary: {$ref: "#/components/headers/Vary"}
           content:
             application/json:
-              schema: {type: array, items: {$ref: "#/components/schemas/ResolveLine"}}
+              schema: {$ref: "#/components/schemas/Registry"}
+              examples:
+                testRegistry: {$ref: "#/components/examples/TestRegistry"}
+        "304": {$ref: "#/components/responses/NoNews"}
         "400": {$ref: "#/components/responses/Invalid"}
-        "408": {$ref: "#/components/responses/TooSlow"}
-        "409": {$ref: "#/components/responses/IndexLost"}
         "412": {$ref: "#/components/responses/ConditionFailed"}
-        "413": {$ref: "#/components/responses/TooLarge"}
-        "415": {$ref: "#/components/responses/UnsupportedMediaType"}
         "429": {$ref: "#/components/responses/Quota"}
         "431": {$ref: "#/components/responses/HeadersTooLarge"}
-        "500": {$ref: "#/components/responses/Internal"}
         "503": {$ref: "#/components/responses/Unavailable"}
-  /v1/operations:
-    post:
-      tags: [writing]
-      operationId: submitOperation
-      parameters:
-        - $ref: "#/components/parameters/sealed"
-      summary: Submit one signed operation
-      description: |
-        Idempotent: an operation that was accepted before is answered with its first result and 200. After
-        503 the outcome may be unknown; sending the same bytes again is safe. What is refused is refused in
-        this order: 413, 400 form, 421, 404, 410, 409 prev, 400 seq, 403 signer, 403 signature, 400 iat, 429.
-      requestBody:
-        required: true
-        description: "An SD-JWT (RFC 9901), `<JWS>~<disclosure>~…~`, at most 32 KiB"
-        content:
-          application/sd-jwt: {schema: {type: string, format: binary, if: {}, then: {$ref: "#/components/schemas/SignedOperation"}}}
-      responses:
-        "200": {$ref: "#/components/responses/KnownBefore"}
-        "201": {$ref: "#/components/responses/Accepted"}
-        "400": {$ref: "#/components/responses/Invalid"}
-        "403": {$ref: "#/components/responses/Forbidden"}
-        "404": {$ref: "#/components/responses/NotFound"}
-        "408": {$ref: "#/components/responses/TooSlow"}
-        "409": {$ref: "#/components/responses/Conflict"}
-        "410": {$ref: "#/components/responses/Gone"}
-        "412": {$ref: "#/components/responses/ConditionFailed"}
-        "413": {$ref: "#/components/responses/TooLarge"}
-        "415": {$ref: "#/components/responses/UnsupportedMediaType"}
-        "421": {$ref: "#/components/responses/Misdirected"}
-        "429": {$ref: "#/components/responses/Quota"}
-        "431": {$ref: "#/components/responses/HeadersTooLarge"}
-        "500": {$ref: "#/components/responses/Internal"}
-        "503": {$ref: "#/components/responses/Unavailable"}
-  /v1/operations/batch:
-    post:
-      tags: [writing]
-      operationId: submitOperations
-      summary: Submit up to 10,000 signed operations
-      description: |
-        One JSON string of an operation a line. Lines for one identifier are applied in the order of the file,
-        and one that fails makes those that follow fail with conflict; lines for different identifiers are
-        applied in parallel. The results come in the order of the file, once all of it was read.
-        Of a batch that is refused as a whole the lines before may have been applied; sending them again is safe.
-      requestBody:
-        required: true
-        description: At most 64 MiB, a line at most 33 KiB; the schema is that of a line
-        content:
-          application/x-ndjson: {schema: {type: string, format: binary, if: {}, then: {$ref: "#/components/schemas/SignedOperation"}}}
-      responses:
-        "200":
-          description: One line of JSON for each operation; the schema is that of a line
-          headers:
-            Cache-Control: {$ref: "#/components/headers/CacheControl"}
-            Dcann-Index: {$ref: "#/components/headers/WrittenIndex"}
-            Dcann-Sealed: {$ref: "#/components/headers/Sealed"}
-            Vary: {$ref: "#/components/headers/Vary"}
-          content:
-            application/x-ndjson: {schema: {$ref: "#/components/schemas/BatchLine"}}
-        "400": {$ref: "#/components/responses/Invalid"}
-        "408": {$ref: "#/components/responses/TooSlow"}
-        "412": {$ref: "#/components/responses/ConditionFailed"}
-        "413": {$ref: "#/components/responses/TooLarge"}
-        "415": {$ref: "#/components/responses/UnsupportedMediaType"}
-        "429": {$ref: "#/components/responses/Quota"}
-        "431": {$ref: "#/components/responses/HeadersTooLarge"}
-        "500": {$ref: "#/components/responses/Internal"}
-        "503": {$ref: "#/components/responses/Unavailable"}
-  /v1/events:
+  /readyz:
     get:
-      tags: [reading]
-      operationId: followEvents
-      summary: Every change, in the order of the journal, and what comes
+      tags: [node]
+      operationId: ready
+      x-dcann-resolver: also
+      summary: Check that the server is ready
       description: |
-        A passport appears by its subject key, the SHA-256 of its identifier; whoever knows an identifier can
-        compute it. An organisation and a policy appear in full. Positions rise, but not always by one: seals of
-        the log have positions, too, and appear only with `seals=true`. An empty line (NDJSON) or a comment (server-sent events)
-        is a heartbeat, at most 15 s after the last write. The id of a server-sent event is its cursor, so
-        that a reader that connects again resumes, on any node.
+        Use this endpoint for load balancer health checks. A node is ready when it has caught up, can serve `bounded` reads,
+        and has a policy in force. Otherwise, the error's `detail` says what is missing.
 
-        A registry that is restored from a backup, or recovered by a node that lacks entries, has other entries at
-        the positions that it lost. Cursors tell the two histories apart: one that lies after the parting is
-        refused with 409. `detail` says from which position on a reader has to forget what it read, and `after` is
-        the cursor with which to go on. A stream that is open when the histories part ends, unless the journal
-        still holds all that it told and the seals after that. A stream ends, too, after at most 60 min, and when the node can no longer answer
-        at the consistency asked for, as it is cut off from its leader or stopped: another node goes on with it. One
-        with `consistency=stale` ends only with the node.
-
-        An EventSource of a browser gives up for ever on any status but 200. So whoever accepts `text/event-stream`
-        gets, in the place of 429 and 503, a stream that ends at once: `retry` says when to come again, a comment why.
+        A node whose clock may be wrong is not ready. A node with a fault that does not affect reads, such as a nearly full
+        disk, stays ready. A server that is shutting down is not ready, although it keeps serving requests for its
+        `shutdown-delay`.
       parameters:
-        - name: after
+        - name: format
           in: query
-          description: "The cursor of the last event that was read. Default: start"
-          schema: {$ref: "#/components/schemas/Cursor"}
-        - name: Last-Event-ID
-          in: header
-          description: As after, and stronger than it
-          schema: {$ref: "#/components/schemas/Cursor"}
-        - name: limit
-          in: query
-          description: End after so many events
-          schema: {type: integer, minimum: 1, maximum: 2147483647}
-        - name: follow
-          in: query
-          description: "false: end at the end of the journal"
-          schema: {type: boolean, default: true}
-        - name: seals
-          in: query
-          description: "true: the seals of the log appear, too"
-          schema: {type: boolean, default: false}
-        - $ref: "#/components/parameters/consistency"
-        - $ref: "#/components/parameters/minIndex"
+          description: Set to `json` to receive a `Readiness` object, with status 200 or 503.
+          schema: {type: string}
       responses:
         "200":
-          description: |
-            One event a line, or server-sent events if `Accept` prefers them. The schema is that of a line, and of the data
-            of a server-sent event
+          description: >-
+            The server is ready. The body lists any faults, and warns if the registry's time is ahead or if its log is not
+            being published or witnessed.
           headers:
             Cache-Control: {$ref: "#/components/headers/CacheControl"}
-            Dcann-Index: {$ref: "#/components/headers/Index"}
-            Dcann-Sealed: {$ref: "#/components/headers/Sealed"}
-            Dcann-Staleness: {$ref: "#/components/headers/Staleness"}
-            Vary: {$ref: "#/components/headers/Vary"}
-            X-Accel-Buffering: {$ref: "#/components/headers/Buffering"}
           content:
-            application/x-ndjson: {schema: {$ref: "#/components/schemas/Event"}}
-            text/event-stream: {schema: {$ref: "#/components/schemas/Event"}}
+            text/plain: {schema: {type: string, pattern: "^ok"}}
+            application/json:
+              schema: {$ref: "#/components/schemas/Readiness"}
+              examples:
+                ready: {$ref: "#/components/examples/Ready"}
         "304": {$ref: "#/components/responses/NoNews"}
-        "400": {$ref: "#/components/responses/Invalid"}
-        "409": {$ref: "#/components/responses/CursorLost"}
         "412": {$ref: "#/components/responses/ConditionFailed"}
-        "429": {$ref: "#/components/responses/Quota"}
         "431": {$ref: "#/components/responses/HeadersTooLarge"}
-        "500": {$ref: "#/components/responses/Internal"}
-        "503": {$ref: "#/components/responses/Unavailable"}
-  /v1/events.json:
+        "503":
+          description: The server is not ready.
+          headers:
+            Cache-Control: {$ref: "#/components/headers/CacheControl"}
+            Retry-After: {$ref: "#/components/headers/RetryAfter"}
+          content:
+            application/problem+json:
+              examples:
+                nodeBehind: {$ref: "#/components/examples/NodeBehind"}
+              schema:
+                $ref: "#/components/schemas/Problem"
+                properties:
+                  type:
+                    oneOf:
+                      - const: "https://dcann.org/problems/unavailable"
+                      - {const: "https://dcann.org/problems/stale", x-dcann-resolver: only}
+                  status: {const: 503}
+                  retryAfter: {}
+                required: [retryAfter]
+            application/json: {schema: {$ref: "#/components/schemas/Readiness"}}
+  /livez:
     get:
-      tags: [reading]
-      operationId: listEvents
-      summary: A page of changes, in the order of the journal
-      description: |
-        The events of `/v1/events`, for clients that cannot read a stream. It does not wait for new events. After the last
-        page, ask again later with the `cursor` of the last event that you have read.
-      parameters:
-        - name: after
-          in: query
-          description: "The cursor of the last event that was read. Default: start"
-          schema: {$ref: "#/components/schemas/Cursor"}
-        - $ref: "#/components/parameters/limit"
-        - name: seals
-          in: query
-          description: "true: the seals of the log appear, too"
-          schema: {type: boolean, default: false}
-        - $ref: "#/components/parameters/consistency"
-        - $ref: "#/components/parameters/minIndex"
+      tags: [node]
+      operationId: live
+      x-dcann-resolver: also
+      summary: Check that the server is running
       responses:
         "200":
-          description: A page of events
+          description: The server is running.
           headers:
             Cache-Control: {$ref: "#/components/headers/CacheControl"}
-            Dcann-Index: {$ref: "#/components/headers/Index"}
-            Dcann-Sealed: {$ref: "#/components/headers/Sealed"}
-            Dcann-Staleness: {$ref: "#/components/headers/Staleness"}
-            Vary: {$ref: "#/components/headers/Vary"}
           content:
-            application/json: {schema: {$ref: "#/components/schemas/EventPage"}}
+            text/plain: {schema: {type: string}}
         "304": {$ref: "#/components/responses/NoNews"}
-        "400": {$ref: "#/components/responses/Invalid"}
-        "409": {$ref: "#/components/responses/CursorLost"}
         "412": {$ref: "#/components/responses/ConditionFailed"}
-        "429": {$ref: "#/components/responses/Quota"}
         "431": {$ref: "#/components/responses/HeadersTooLarge"}
-        "500": {$ref: "#/components/responses/Internal"}
-        "503": {$ref: "#/components/responses/Unavailable"}
-  /v1/organisations:
+  /metrics:
     get:
-      tags: [reading]
-      operationId: listOrganisations
-      summary: Organisations by role, name, domain, LEI, status
-      description: |
-        All that is given must agree. A page can be short or empty although more follow, so read on until there is no `next`.
-        The list omits the organisations under `withheld` at `/.well-known/dcann-registry`.
-      parameters:
-        - {name: role, in: query, schema: {$ref: "#/components/schemas/Role"}}
-        - name: name
-          in: query
-          description: The beginning of a name, whatever its case and accents; at most 200 bytes
-          schema: {type: string, minLength: 1, maxLength: 200}
-        - {name: domain, in: query, schema: {type: string, minLength: 1}}
-        - {name: lei, in: query, schema: {type: string, minLength: 1}}
-        - {name: status, in: query, schema: {$ref: "#/components/schemas/OrganisationStatus"}}
-        - name: after
-          in: query
-          description: "`next` of the page before, with the same query"
-          schema: {$ref: "#/components/schemas/PageEnd"}
-        - $ref: "#/components/parameters/limit"
-        - $ref: "#/components/parameters/consistency"
-        - $ref: "#/components/parameters/minIndex"
+      tags: [node]
+      operationId: metrics
+      x-dcann-resolver: also
+      summary: Get Prometheus metrics
       responses:
         "200":
-          description: A page of organisations
+          description: The metrics.
           headers:
             Cache-Control: {$ref: "#/components/headers/CacheControl"}
-            Dcann-Index: {$ref: "#/components/headers/Index"}
-            Dcann-Sealed: {$ref: "#/components/headers/Sealed"}
-            Dcann-Staleness: {$ref: "#/components/headers/Staleness"}
-            Vary: {$ref: "#/components/headers/Vary"}
+            Vary: {schema: {type: string, const: "Accept, Accept-Encoding"}}
           content:
-            application/json: {schema: {$ref: "#/components/schemas/OrganisationPage"}}
+            text/plain: {schema: {type: string}}
+            application/vnd.google.protobuf: {schema: {type: string, contentMediaType: application/octet-stream}}
         "304": {$ref: "#/components/responses/NoNews"}
-        "400": {$ref: "#/components/responses/Invalid"}
-        "409": {$ref: "#/components/responses/IndexLost"}
         "412": {$ref: "#/components/responses/ConditionFailed"}
         "429": {$ref: "#/components/responses/Quota"}
         "431": {$ref: "#/components/responses/HeadersTooLarge"}
-        "500": {$ref: "#/components/responses/Internal"}
-        "503": {$ref: "#/components/responses/Unavailable"}
-  /v1/statuses:
-    post:
-      tags: [writing]
-      operationId: submitStatus
-      parameters:
-        - $ref: "#/components/parameters/sealed"
-      summary: The registry's word on an organisation
-      requestBody:
-        required: true
-        description: A compact JWS of type dcann-status+jwt by an accreditation key, at most 8 KiB
-        content:
-          application/jwt: {schema: {type: string, format: binary, if: {}, then: {$ref: "#/components/schemas/SignedStatus"}}}
-      responses:
-        "200": {$ref: "#/components/responses/KnownBefore"}
-        "201": {$ref: "#/components/responses/Accepted"}
-        "400": {$ref: "#/components/responses/Invalid"}
-        "403": {$ref: "#/components/responses/Forbidden"}
-        "404": {$ref: "#/components/responses/NotFound"}
-        "408": {$ref: "#/components/responses/TooSlow"}
-        "409": {$ref: "#/components/responses/Conflict"}
-        "410": {$ref: "#/components/responses/Gone"}
-        "412": {$ref: "#/components/responses/ConditionFailed"}
-        "413": {$ref: "#/components/responses/TooLarge"}
-        "415": {$ref: "#/components/responses/UnsupportedMediaType"}
-        "421": {$ref: "#/components/responses/Misdirected"}
-        "429": {$ref: "#/components/responses/Quota"}
-        "431": {$ref: "#/components/responses/HeadersTooLarge"}
-        "500": {$ref: "#/components/responses/Internal"}
-        "503": {$ref: "#/components/responses/Unavailable"}
-  /v1/approvals:
-    post:
-      tags: [writing]
-      operationId: submitApproval
-      parameters:
-        - $ref: "#/components/parameters/sealed"
-      summary: An organisation's update together with the status that accredits it
-      description: |
-        Both take effect at once, or neither does, so no lookup and no proof shows the organisation as pending. Each is checked
-        as on its own path, and the answer is that for the status. The events show the update, `pending` and `active`.
-      requestBody:
-        required: true
-        content:
-          application/json: {schema: {$ref: "#/components/schemas/Approval"}}
-      responses:
-        "200": {$ref: "#/components/responses/KnownBefore"}
-        "201": {$ref: "#/components/responses/Accepted"}
-        "400": {$ref: "#/components/responses/Invalid"}
-        "403": {$ref: "#/components/responses/Forbidden"}
-        "404": {$ref: "#/components/responses/NotFound"}
-        "408": {$ref: "#/components/responses/TooSlow"}
-        "409": {$ref: "#/components/responses/Conflict"}
-        "410": {$ref: "#/components/responses/Gone"}
-        "412": {$ref: "#/components/responses/ConditionFailed"}
-        "413": {$ref: "#/components/responses/TooLarge"}
-        "415": {$ref: "#/components/responses/UnsupportedMediaType"}
-        "421": {$ref: "#/components/responses/Misdirected"}
-        "429": {$ref: "#/components/responses/Quota"}
-        "431": {$ref: "#/components/responses/HeadersTooLarge"}
-        "500": {$ref: "#/components/responses/Internal"}
-        "503": {$ref: "#/components/responses/Unavailable"}
-  /v1/acceptances:
-    post:
-      tags: [writing]
-      operationId: submitAcceptance
-      parameters:
-        - $ref: "#/components/parameters/sealed"
-      summary: A provider's word on a strand placed with it
-      description: |
-        After a 404, a provider of another country sends JSON, with the bundle of its own record. The registry then takes its
-        statements without a bundle for some minutes. A revoked provider can only withdraw (403). A 429 with `head` means
-        that this strand has had too many statements in 24 hours; other strands are not affected.
-      requestBody:
-        required: true
-        description: A compact JWS of type dcann-acceptance+jwt by a sign key of the provider, at most 8 KiB
-        content:
-          application/jwt: {schema: {type: string, format: binary, if: {}, then: {$ref: "#/components/schemas/SignedAcceptance"}}}
-          application/json: {schema: {$ref: "#/components/schemas/Attached"}}
-      responses:
-        "200": {$ref: "#/components/responses/KnownBefore"}
-        "201": {$ref: "#/components/responses/Accepted"}
-        "400": {$ref: "#/components/responses/Invalid"}
-        "403": {$ref: "#/components/responses/Forbidden"}
-        "404": {$ref: "#/components/responses/NotFound"}
-        "408": {$ref: "#/components/responses/TooSlow"}
-        "409": {$ref: "#/components/responses/Conflict"}
-        "410": {$ref: "#/components/responses/Gone"}
-        "412": {$ref: "#/components/responses/ConditionFailed"}
-        "413": {$ref: "#/components/responses/TooLarge"}
-        "415": {$ref: "#/components/responses/UnsupportedMediaType"}
-        "421": {$ref: "#/components/responses/Misdirected"}
-        "429": {$ref: "#/components/responses/Quota"}
-        "431": {$ref: "#/components/responses/HeadersTooLarge"}
-        "500": {$ref: "#/components/responses/Internal"}
-        "503": {$ref: "#/components/responses/Unavailable"}
-  /v1/arrivals:
-    post:
-      tags: [writing]
-      operationId: submitArrival
-      parameters:
-        - $ref: "#/components/parameters/sealed"
-      summary: Bring a passport that another country has closed
-      description: |
-        The statement is of type dcann-arrival+jwt, and the bundle is the donor's. 409: the donor has not closed the
-        passport, or it has arrived before. After 503, a part of a long history may be staged: send it again.
-      requestBody:
-        required: true
-        content:
-          application/json: {schema: {$ref: "#/components/schemas/Attached"}}
-      responses:
-        "200": {$ref: "#/components/responses/KnownBefore"}
-        "201": {$ref: "#/components/responses/Accepted"}
-        "400": {$ref: "#/components/responses/Invalid"}
-        "403": {$ref: "#/components/responses/Forbidden"}
-        "404": {$ref: "#/components/responses/NotFound"}
-        "408": {$ref: "#/components/responses/TooSlow"}
-        "409": {$ref: "#/components/responses/Conflict"}
-        "410": {$ref: "#/components/responses/Gone"}
-        "412": {$ref: "#/components/responses/ConditionFailed"}
-        "413": {$ref: "#/components/responses/TooLarge"}
-        "415": {$ref: "#/components/responses/UnsupportedMediaType"}
-        "421": {$ref: "#/components/responses/Misdirected"}
-        "429": {$ref: "#/components/responses/Quota"}
-        "431": {$ref: "#/components/responses/HeadersTooLarge"}
-        "500": {$ref: "#/components/responses/Internal"}
-        "503": {$ref: "#/components/responses/Unavailable"}
-  /v1/departures:
-    post:
-      tags: [writing]
-      operationId: submitDeparture
-      parameters:
-        - $ref: "#/components/parameters/sealed"
-      summary: Show the donor that a passport has arrived, so that it purges its copy 30 days later
-      description: |
-        The statement is the arrival. The bundle is the recipient's, of the passport or of its subject.
-      requestBody:
-        required: true
-        content:
-          application/json: {schema: {$ref: "#/components/schemas/Attached"}}
-      responses:
-        "200": {$ref: "#/components/responses/KnownBefore"}
-        "201": {$ref: "#/components/responses/Accepted"}
-        "400": {$ref: "#/components/responses/Invalid"}
-        "403": {$ref: "#/components/responses/Forbidden"}
-        "404": {$ref: "#/components/responses/NotFound"}
-        "408": {$ref: "#/components/responses/TooSlow"}
-        "409": {$ref: "#/components/responses/Conflict"}
-        "410": {$ref: "#/components/responses/Gone"}
-        "412": {$ref: "#/components/responses/ConditionFailed"}
-        "413": {$ref: "#/components/responses/TooLarge"}
-        "415": {$ref: "#/components/responses/UnsupportedMediaType"}
-        "421": {$ref: "#/components/responses/Misdirected"}
-        "429": {$ref: "#/components/responses/Quota"}
-        "431": {$ref: "#/components/responses/HeadersTooLarge"}
-        "500": {$ref: "#/components/responses/Internal"}
-        "503": {$ref: "#/components/responses/Unavailable"}
   /:
     get:
       tags: [node]
       operationId: getIndex
       x-dcann-resolver: also
-      summary: The server's home page
-      description: |
-        Shows the server's health, and a node's country, role and log or a resolver's countries. The status is 200 even if the
-        server is not ready. It links to the explorer at `/explorer/`, and to a browsable form of this file at `/docs/`.
+      summary: Get the server's home page
+      description: >-
+        Shows the server's health. A node also shows its country, role and log, and a resolver lists its countries. The page
+        links to the explorer at `/explorer/` and to this reference at `/docs/`. It returns 200 even if the server is not
+        ready.
       responses:
         "200":
-          description: A page for people
+          description: An HTML page.
           headers:
             ETag: {$ref: "#/components/headers/ETag"}
             Cache-Control: {$ref: "#/components/headers/CacheControl"}
@@ -1186,36 +1699,15 @@ paths:
         "412": {$ref: "#/components/responses/ConditionFailed"}
         "429": {$ref: "#/components/responses/Quota"}
         "431": {$ref: "#/components/responses/HeadersTooLarge"}
-  /.well-known/dcann-registry:
-    get:
-      tags: [node]
-      operationId: getRegistry
-      summary: Who this is
-      responses:
-        "200":
-          description: Country, keys, policy, limits, version
-          headers:
-            Cache-Control: {$ref: "#/components/headers/CacheControl"}
-            Dcann-Index: {$ref: "#/components/headers/Index"}
-            Dcann-Sealed: {$ref: "#/components/headers/Sealed"}
-            Dcann-Staleness: {$ref: "#/components/headers/Staleness"}
-          content:
-            application/json: {schema: {$ref: "#/components/schemas/Registry"}}
-        "304": {$ref: "#/components/responses/NoNews"}
-        "400": {$ref: "#/components/responses/Invalid"}
-        "412": {$ref: "#/components/responses/ConditionFailed"}
-        "429": {$ref: "#/components/responses/Quota"}
-        "431": {$ref: "#/components/responses/HeadersTooLarge"}
-        "503": {$ref: "#/components/responses/Unavailable"}
   /openapi.yaml:
     get:
       tags: [node]
       operationId: getOpenAPI
       x-dcann-resolver: also
-      summary: This file
+      summary: Download the OpenAPI file
       responses:
         "200":
-          description: OpenAPI 3.1
+          description: This specification, in OpenAPI 3.1.
           headers:
             ETag: {$ref: "#/components/headers/ETag"}
             Cache-Control: {$ref: "#/components/headers/CacheControl"}
@@ -1231,10 +1723,10 @@ paths:
       tags: [node]
       operationId: getTerms
       x-dcann-resolver: also
-      summary: What the terms of this registry in a DID document mean
+      summary: Get the definitions of the terms in DID documents
       responses:
         "200":
-          description: A page for people
+          description: An HTML page.
           headers:
             ETag: {$ref: "#/components/headers/ETag"}
             Cache-Control: {$ref: "#/components/headers/CacheControl"}
@@ -1249,99 +1741,25 @@ paths:
       tags: [node]
       operationId: getContext
       x-dcann-resolver: also
-      summary: The JSON-LD context of these terms
-      description: Every DID document with a context contains it, so nobody needs this file to read one.
+      summary: Get the JSON-LD context
+      description: >-
+        Returns the JSON-LD context for the registry's own terms. Every DID document that has a context embeds this one, so
+        you do not need to fetch it.
       responses:
         "200":
-          description: The context
+          description: The context.
           headers:
             ETag: {$ref: "#/components/headers/ETag"}
             Cache-Control: {$ref: "#/components/headers/CacheControl"}
           content:
             application/ld+json:
+              examples:
+                terms: {$ref: "#/components/examples/Terms"}
               schema:
                 type: object
                 required: ["@context"]
                 properties: {"@context": {type: object}}
         "304": {$ref: "#/components/responses/FileNotModified"}
-        "412": {$ref: "#/components/responses/ConditionFailed"}
-        "429": {$ref: "#/components/responses/Quota"}
-        "431": {$ref: "#/components/responses/HeadersTooLarge"}
-  /livez:
-    get:
-      tags: [node]
-      operationId: live
-      x-dcann-resolver: also
-      summary: Whether the process serves requests
-      responses:
-        "200":
-          description: It does
-          headers:
-            Cache-Control: {$ref: "#/components/headers/CacheControl"}
-          content:
-            text/plain: {schema: {type: string}}
-        "304": {$ref: "#/components/responses/NoNews"}
-        "412": {$ref: "#/components/responses/ConditionFailed"}
-        "431": {$ref: "#/components/responses/HeadersTooLarge"}
-  /readyz:
-    get:
-      tags: [node]
-      operationId: ready
-      x-dcann-resolver: also
-      summary: Whether this node may be sent requests
-      description: |
-        It may when it answers bounded reads, so once it has caught up, and has a policy in force. Otherwise the
-        problem's detail says what it lacks. A node whose clock may be wrong is not ready. An unhealthy node whose reads are good stays
-        ready, such as one with a nearly full disk.
-
-        A server that was asked to stop is not ready, although it serves on for its `shutdown-delay`.
-      parameters:
-        - {name: format, in: query, description: "`json` selects the JSON form, also for status 503", schema: {type: string}}
-      responses:
-        "200":
-          description: It may. The text names each fault, and warns if registry time is ahead, or if the log is not published or not witnessed
-          headers:
-            Cache-Control: {$ref: "#/components/headers/CacheControl"}
-          content:
-            text/plain: {schema: {type: string, pattern: "^ok"}}
-            application/json: {schema: {$ref: "#/components/schemas/Readiness"}}
-        "304": {$ref: "#/components/responses/NoNews"}
-        "412": {$ref: "#/components/responses/ConditionFailed"}
-        "431": {$ref: "#/components/responses/HeadersTooLarge"}
-        "503":
-          description: It may not
-          headers:
-            Cache-Control: {$ref: "#/components/headers/CacheControl"}
-            Retry-After: {$ref: "#/components/headers/RetryAfter"}
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-                properties:
-                  type:
-                    oneOf:
-                      - const: "https://dcann.org/problems/unavailable"
-                      - {const: "https://dcann.org/problems/stale", x-dcann-resolver: only}
-                  status: {const: 503}
-                  retryAfter: {}
-                required: [retryAfter]
-            application/json: {schema: {$ref: "#/components/schemas/Readiness"}}
-  /metrics:
-    get:
-      tags: [node]
-      operationId: metrics
-      x-dcann-resolver: also
-      summary: Metrics in the format of Prometheus
-      responses:
-        "200":
-          description: Metrics
-          headers:
-            Cache-Control: {$ref: "#/components/headers/CacheControl"}
-            Vary: {schema: {type: string, const: "Accept, Accept-Encoding"}}
-          content:
-            text/plain: {schema: {type: string}}
-            application/vnd.google.protobuf: {schema: {type: string, contentMediaType: application/octet-stream}}
-        "304": {$ref: "#/components/responses/NoNews"}
         "412": {$ref: "#/components/responses/ConditionFailed"}
         "429": {$ref: "#/components/responses/Quota"}
         "431": {$ref: "#/components/responses/HeadersTooLarge"}
@@ -1351,25 +1769,29 @@ components:
       name: log
       in: path
       required: true
-      description: The log's origin without its host, such as `fr`, or `fr/1795000000000` after a restore. An ended log is 404
+      description: >-
+        The log's origin without its host name, such as `fr`, or `fr/1795000000000` after a restore. A log that has ended
+        returns 404.
       schema: {type: string, pattern: "^[a-z]{2}(/[0-9]+)?$"}
     sealed:
       name: sealed
       in: query
-      description: |
-        true waits until a published checkpoint covers the write or, for a bundle, all that this node shows. That
-        takes up to a second. After 10 s the answer is 503, although a write stays accepted
+      description: >-
+        Set to `true` to wait until the write is covered by a published checkpoint, so that it can be proved. A request for a
+        bundle waits until everything on this node is covered. This normally takes up to a second. After 10 seconds the
+        request returns 503, but a write remains accepted.
       schema: {type: boolean, default: false}
     did:
       name: did
       in: path
       required: true
+      description: The identifier of a passport or an organisation, in the form `did:dcann:<country>:<suffix>`.
       schema: {$ref: "#/components/schemas/DID"}
     didURL:
       name: did
       in: path
       required: true
-      description: A DID, or a percent-encoded DID URL
+      description: A DID, or a percent-encoded DID URL.
       schema:
         type: string
         maxLength: 2048
@@ -1377,144 +1799,156 @@ components:
     accept:
       name: accept
       in: query
-      description: As the header Accept, and stronger than it
+      description: The same as the `Accept` header. If both are present, this parameter takes precedence.
       schema: {type: string, minLength: 1}
     versionId:
       name: versionId
       in: query
-      description: The name of an operation; not with versionTime. The services are of today
+      description: >-
+        Returns the version created by the operation with this ID. Services still reflect the current state. Cannot be
+        combined with `versionTime`.
       schema: {$ref: "#/components/schemas/OpID"}
     versionTime:
       name: versionTime
       in: query
-      description: |
-        The version of the record that was in force at the end of that second; UTC with Z and no fractions. The
-        services are of today
+      description: >-
+        Returns the version that was current at the end of this second, such as `2026-11-21T12:00:00Z`. Use UTC with `Z` and
+        no fractions. Services still reflect the current state.
       schema: {$ref: "#/components/schemas/Second"}
     hint:
       name: hint
       in: query
       description: >-
-        The country in which you believe a passport to live. A resolver asks there first if a country on the passport's way
-        has left the federation. A node ignores it
+        The country where you expect the passport to be. A resolver tries it first if one of the passport's earlier countries
+        has left the federation. Nodes ignore this parameter.
       schema: {type: string, pattern: "^[a-z]{2}$"}
     noCache:
       name: noCache
       in: query
-      description: "true: rendered anew, and linearizable unless another consistency is named"
+      description: Set to `true` to bypass the cache. The read is then `linearizable`, unless you also set `consistency`.
       schema: {type: boolean}
     expandRelativeUrls:
       name: expandRelativeUrls
       in: query
-      description: All ids are absolute either way
+      description: Has no effect, because all IDs in the document are already absolute.
       schema: {type: boolean}
     service:
       name: service
       x-go-name: ServiceID # a schema has the name Service
       in: query
-      description: |
-        The id of a service: absolute, or its fragment with or without #. The fragment is a strand's id, or endpoint.<n>
-        of a provider
+      description: >-
+        The ID of a service, either as an absolute DID URL or as a fragment with or without `#`. The fragment is a strand's
+        `id`, or `endpoint.<n>` for a provider's endpoint.
       schema: {type: string, minLength: 1}
     relativeRef:
       name: relativeRef
       in: query
-      description: A relative reference of RFC 3986, without scheme or host; only with service
+      description: >-
+        A relative reference (RFC 3986) to resolve against the service's endpoint, without a scheme or host. Requires
+        `service`.
       allowEmptyValue: true
       schema: {type: string}
     consistency:
       name: consistency
       in: query
       description: |
-        bounded: this node heard from the leader at most 5 s ago, else 503. linearizable: shows all that was
-        acknowledged before the request. stale: whatever this node has.
+        How fresh the data must be.
+
+        - `bounded`: the node heard from its leader at most 5 seconds ago. Otherwise it returns 503.
+        - `linearizable`: the response includes every write that was acknowledged before the request.
+        - `stale`: the node returns whatever it has.
       schema: {type: string, enum: [bounded, linearizable, stale], default: bounded}
     knownSize:
       name: Dcann-Known-Size
       in: header
-      description: |
-        The size of the largest checkpoint that the asker has verified, in decimal. A node then sends Dcann-Growth.
-        It is only a hint, so any other text is ignored
+      description: >-
+        The size of the largest checkpoint that you have verified, in decimal. A node then includes a consistency proof in
+        `Dcann-Growth`. Invalid values are ignored.
       schema: {type: string}
     minIndex:
       name: min_index
       in: query
-      description: |
-        Wait until this node has applied that Dcann-Index, at most 10 s, else 503. 409 if the registry was restored or
-        recovered since, and what was written by that index is lost
+      description: >-
+        The `Dcann-Index` header from an earlier response. The node waits at most 10 seconds to reach this index, and
+        otherwise returns 503. It returns 409 if a restore or recovery has since lost writes up to this index.
       schema: {$ref: "#/components/schemas/Index"}
     limit:
       name: limit
       in: query
+      description: The maximum number of items to return.
       schema: {type: integer, minimum: 1, maximum: 1000, default: 100}
     ifNoneMatch:
       name: If-None-Match
       in: header
-      description: "ETags of answers that the client has. If one of them is still true: 304, or 412 for POST"
+      description: ETags from earlier responses. If one is still current, a `GET` returns 304 and a `POST` returns 412.
       schema: {type: string}
   headers:
     Growth:
-      description: |
-        The consistency proof (RFC 6962) from Dcann-Known-Size to the bundle's checkpoint, if that is larger. It has the old
-        size, the new size, the old root, the new root and the proof's hashes, with spaces between them. Hashes are in base64.
+      description: >-
+        A consistency proof (RFC 6962) from `Dcann-Known-Size` to the bundle's checkpoint, if that is larger. It consists of
+        the old size, the new size, the old root, the new root and the proof's hashes, separated by spaces. Hashes are in
+        base64.
       schema: {type: string}
     Sealed:
-      description: The size of the published log. Entries at lower positions can be proved. Absent if there is none
+      description: The size of the published log. Entries at lower positions can be proved. Absent if no log is published.
       schema: {type: integer, minimum: 1}
     Index:
-      description: |
-        The Raft index that this node had applied. Given as min_index to any node, its answer is at least as new. Its
-        incarnation is also that of the positions and indexes in the body.
+      description: >-
+        How far this node had applied the Raft log. Pass it as `min_index` to any node to get data that is at least as recent.
+        Its incarnation also applies to the positions and indexes in the body.
       x-dcann-node: always
       schema: {$ref: "#/components/schemas/Index"}
     WrittenIndex:
-      description: |
-        The Raft index from which on every node shows what was written, all of it if several. Given as
-        min_index to any node, a client reads its own writes.
+      description: >-
+        The Raft index of this write, or of the last write in a batch. Pass it as `min_index` to any node to read your own
+        writes.
       required: true
       schema: {$ref: "#/components/schemas/Index"}
     Staleness:
-      description: |
-        Whole seconds, rounded up: everything acknowledged so long before the answer was looked up is certain to
-        be in it; a streamed answer shows what came since as well. 0 if the read was linearizable, or if the
-        registry is one node. unknown on a stale read of a node that never heard from a leader.
-        At a resolver it is the age of the proof.
+      description: >-
+        The maximum age of the data, in whole seconds, rounded up. The response includes every write that was acknowledged at
+        least that long before the lookup, and a stream includes later ones too. It is `0` for a `linearizable` read or a
+        single-node registry, and `unknown` for a `stale` read from a node that has never heard from a leader. At a resolver,
+        it is the age of the proof.
       x-dcann-node: always
       schema: {type: string, pattern: "^([0-9]+|unknown)$"}
     Stale:
-      description: A country cannot be reached, so this is an earlier answer. Dcann-Staleness has its age
+      description: >-
+        Present if a country is unreachable and the resolver returned an earlier result. `Dcann-Staleness` gives its age.
       x-dcann-resolver: only
       schema: {type: string, const: "true"}
     Incomplete:
-      description: A strand is withheld, because there is no proof from the country of its provider. A node says so only in DID Resolution
+      description: >-
+        Present if a strand is withheld because there is no proof from its provider's country. A node sends this header only
+        in DID Resolution.
       schema: {$ref: "#/components/schemas/Incomplete"}
     ETag:
       description: >-
-        A hash of the answer, the same on every node. That of a resolver is weak: it stays the same when only the time and
-        the size in its proof have changed
+        A hash of the response, identical on every node. A resolver's ETag is weak: it does not change if only the time and
+        size in the proof have changed.
       required: true
       schema: {type: string, pattern: "^(W/)?\"[0-9a-f]{32}\"$"}
     CacheControl:
-      description: What has an ETag may be kept and asked for again; all else is not to be kept
+      description: A response with an `ETag` may be cached, but must be revalidated. Other responses must not be cached.
       required: true
       schema: {type: string, enum: ["no-store", "public, no-cache"]}
     Vary:
-      description: The answer depends on these headers of the request
+      description: The request headers that affect the response.
       schema: {type: string, enum: [Accept, Accept-Encoding, "Accept, Accept-Encoding"]}
     Buffering:
-      description: Keeps proxies from holding back a stream
+      description: Tells proxies not to buffer the stream.
       schema: {type: string, const: "no"}
     RetryAfter:
-      description: Seconds
+      description: The number of seconds to wait before retrying.
       required: true
       schema: {type: integer, minimum: 1}
     Location:
-      description: A URL below the service's endpoint
+      description: A URL under the service's endpoint.
       required: true
       schema: {type: string, pattern: "^(https://|http://localhost:)"}
   responses:
     Proved:
-      description: A page of a bundle, at most 1 MiB
+      description: One page of the bundle, at most 1 MiB.
       headers:
         Cache-Control: {$ref: "#/components/headers/CacheControl"}
         Dcann-Growth: {$ref: "#/components/headers/Growth"}
@@ -1523,20 +1957,28 @@ components:
         Dcann-Staleness: {$ref: "#/components/headers/Staleness"}
         Vary: {$ref: "#/components/headers/Vary"}
       content:
-        application/json: {schema: {$ref: "#/components/schemas/Bundle"}}
+        application/json:
+          schema: {$ref: "#/components/schemas/Bundle"}
+          examples:
+            recordProof: {$ref: "#/components/examples/RecordProof"}
+            subjectProof: {$ref: "#/components/examples/SubjectProof"}
     CountUnknown:
-      description: "`from` or `policy_from` is no count that the published log had, or `min_index` was lost. At a resolver also: the passport is moving"
+      description: >-
+        `from` or `policy_from` is not a valid count in the published log, or `min_index` was lost in a restore. At a
+        resolver, it can also mean that the passport is moving to another country.
       headers:
         Cache-Control: {$ref: "#/components/headers/CacheControl"}
       content:
         application/problem+json:
+          examples:
+            unknownCount: {$ref: "#/components/examples/UnknownCount"}
           schema:
             $ref: "#/components/schemas/Problem"
             properties:
               type: {enum: ["https://dcann.org/problems/conflict", "https://dcann.org/problems/moved"]}
               status: {const: 409}
     Resolved:
-      description: The document, or what the DID URL names in it
+      description: The DID document, or the key or service that the DID URL refers to.
       headers:
         ETag: {$ref: "#/components/headers/ETag"}
         Cache-Control: {$ref: "#/components/headers/CacheControl"}
@@ -1547,15 +1989,33 @@ components:
         Dcann-Stale: {$ref: "#/components/headers/Stale"}
         Dcann-Incomplete: {$ref: "#/components/headers/Incomplete"}
       content:
-        application/did-resolution: {schema: {$ref: "#/components/schemas/Resolution"}}
-        application/did: {schema: {$ref: "#/components/schemas/DocumentOrPart"}}
-        application/did+json: {schema: {$ref: "#/components/schemas/DocumentOrPart"}}
-        application/did+ld+json: {schema: {$ref: "#/components/schemas/DocumentOrPart"}}
-        application/did-url-dereferencing: {schema: {$ref: "#/components/schemas/Dereferencing"}}
+        application/did-resolution:
+          schema: {$ref: "#/components/schemas/Resolution"}
+          examples:
+            resolution: {$ref: "#/components/examples/Resolution"}
+        application/did:
+          schema: {$ref: "#/components/schemas/DocumentOrPart"}
+          examples:
+            document: {$ref: "#/components/examples/Document"}
+        application/did+json:
+          schema: {$ref: "#/components/schemas/DocumentOrPart"}
+          examples:
+            plainDocument: {$ref: "#/components/examples/PlainDocument"}
+        application/did+ld+json:
+          schema: {$ref: "#/components/schemas/DocumentOrPart"}
+          examples:
+            linkedDocument: {$ref: "#/components/examples/LinkedDocument"}
+        application/did-url-dereferencing:
+          schema: {$ref: "#/components/schemas/Dereferencing"}
+          examples:
+            dereferencedKey: {$ref: "#/components/examples/DereferencedKey"}
         application/json:
+          examples:
+            resolution: {$ref: "#/components/examples/Resolution"}
+            dereferencedKey: {$ref: "#/components/examples/DereferencedKey"}
           schema: {oneOf: [{$ref: "#/components/schemas/Resolution"}, {$ref: "#/components/schemas/Dereferencing"}]}
     Located:
-      description: The place in the vault that the DID URL names; no body
+      description: A redirect to the vault URL that the DID URL refers to. The response has no body.
       headers:
         Location: {$ref: "#/components/headers/Location"}
         Cache-Control: {$ref: "#/components/headers/CacheControl"}
@@ -1566,7 +2026,7 @@ components:
         Dcann-Stale: {$ref: "#/components/headers/Stale"}
         Dcann-Incomplete: {$ref: "#/components/headers/Incomplete"}
     NotModified:
-      description: The client has it
+      description: Your cached copy is still current.
       headers:
         ETag: {$ref: "#/components/headers/ETag"}
         Cache-Control: {$ref: "#/components/headers/CacheControl"}
@@ -1576,13 +2036,13 @@ components:
         Dcann-Stale: {$ref: "#/components/headers/Stale"}
         Dcann-Incomplete: {$ref: "#/components/headers/Incomplete"}
     FileNotModified:
-      description: The client has it
+      description: Your cached copy is still current.
       headers:
         ETag: {$ref: "#/components/headers/ETag"}
         Cache-Control: {$ref: "#/components/headers/CacheControl"}
         Vary: {$ref: "#/components/headers/Vary"}
     ResolutionNotModified:
-      description: The client has it
+      description: Your cached copy is still current.
       headers:
         ETag: {$ref: "#/components/headers/ETag"}
         Cache-Control: {$ref: "#/components/headers/CacheControl"}
@@ -1593,7 +2053,7 @@ components:
         Dcann-Stale: {$ref: "#/components/headers/Stale"}
         Dcann-Incomplete: {$ref: "#/components/headers/Incomplete"}
     Deactivated:
-      description: Deactivated or erased. The document is null and the metadata say deactivated
+      description: The record was deactivated or erased. The document is `null`, and its metadata has `deactivated` set to `true`.
       headers:
         ETag: {$ref: "#/components/headers/ETag"}
         Cache-Control: {$ref: "#/components/headers/CacheControl"}
@@ -1604,46 +2064,63 @@ components:
         Dcann-Stale: {$ref: "#/components/headers/Stale"}
         Dcann-Incomplete: {$ref: "#/components/headers/Incomplete"}
       content:
-        application/did-resolution: {schema: {$ref: "#/components/schemas/DeactivatedResolution"}}
-        application/did-url-dereferencing: {schema: {$ref: "#/components/schemas/DeactivatedDereferencing"}}
+        application/did-resolution:
+          schema: {$ref: "#/components/schemas/DeactivatedResolution"}
+          examples:
+            deactivatedDID: {$ref: "#/components/examples/DeactivatedDID"}
+        application/did-url-dereferencing:
+          schema: {$ref: "#/components/schemas/DeactivatedDereferencing"}
+          examples:
+            deactivatedDIDURL: {$ref: "#/components/examples/DeactivatedDIDURL"}
     Accepted:
-      description: Accepted
+      description: The change was accepted.
       headers:
         Cache-Control: {$ref: "#/components/headers/CacheControl"}
         Dcann-Index: {$ref: "#/components/headers/WrittenIndex"}
         Dcann-Sealed: {$ref: "#/components/headers/Sealed"}
       content:
-        application/json: {schema: {$ref: "#/components/schemas/Submitted"}}
+        application/json:
+          schema: {$ref: "#/components/schemas/Submitted"}
+          examples:
+            registered: {$ref: "#/components/examples/Registered"}
     KnownBefore:
-      description: Known before; the first result
+      description: The change had already been accepted. This is the original result.
       headers:
         Cache-Control: {$ref: "#/components/headers/CacheControl"}
         Dcann-Index: {$ref: "#/components/headers/WrittenIndex"}
         Dcann-Sealed: {$ref: "#/components/headers/Sealed"}
       content:
-        application/json: {schema: {$ref: "#/components/schemas/Submitted"}}
+        application/json:
+          schema: {$ref: "#/components/schemas/Submitted"}
+          examples:
+            registered: {$ref: "#/components/examples/Registered"}
     NoNews:
-      description: "`If-None-Match` is `*`, and there is an answer"
+      description: "`If-None-Match` is `*`, and the resource exists."
       headers:
         Cache-Control: {$ref: "#/components/headers/CacheControl"}
     ConditionFailed:
-      description: "`If-Match` or `If-None-Match` is not met"
+      description: The `If-Match` or `If-None-Match` condition failed.
       headers:
         Cache-Control: {$ref: "#/components/headers/CacheControl"}
       content:
         application/problem+json:
+          examples:
+            changedETag: {$ref: "#/components/examples/ChangedETag"}
           schema:
             $ref: "#/components/schemas/Problem"
             properties:
               type: {const: "about:blank"}
               status: {const: 412}
     HeadersTooLarge:
-      description: The headers have more than 16 KiB. HTTP/2 may close the connection instead
+      description: The request headers exceed 16 KiB. HTTP/2 may close the connection instead.
       content:
-        text/plain: {schema: {type: string}}
+        text/plain:
+          schema: {type: string}
+          examples:
+            largeHeaders: {$ref: "#/components/examples/LargeHeaders"}
         text/html: {schema: {type: string}}
     ResolutionNotFound:
-      description: NOT_FOUND
+      description: The record, version, key or service does not exist (`NOT_FOUND`).
       headers:
         Cache-Control: {$ref: "#/components/headers/CacheControl"}
         Dcann-Index: {$ref: "#/components/headers/Index"}
@@ -1652,83 +2129,124 @@ components:
         Dcann-Stale: {$ref: "#/components/headers/Stale"}
         Dcann-Incomplete: {$ref: "#/components/headers/Incomplete"}
       content:
-        application/did-resolution: {schema: {$ref: "#/components/schemas/FailedResolution"}}
-        application/did-url-dereferencing: {schema: {$ref: "#/components/schemas/FailedDereferencing"}}
+        application/did-resolution:
+          schema: {$ref: "#/components/schemas/FailedResolution"}
+          examples:
+            unknownDID: {$ref: "#/components/examples/UnknownDID"}
+        application/did-url-dereferencing:
+          schema: {$ref: "#/components/schemas/FailedDereferencing"}
+          examples:
+            unknownDIDURL: {$ref: "#/components/examples/UnknownDIDURL"}
     NotAcceptable:
-      description: REPRESENTATION_NOT_SUPPORTED
+      description: None of the accepted media types is supported (`REPRESENTATION_NOT_SUPPORTED`).
       headers:
         Cache-Control: {$ref: "#/components/headers/CacheControl"}
       content:
-        application/did-resolution: {schema: {$ref: "#/components/schemas/FailedResolution"}}
-        application/did-url-dereferencing: {schema: {$ref: "#/components/schemas/FailedDereferencing"}}
+        application/did-resolution:
+          schema: {$ref: "#/components/schemas/FailedResolution"}
+          examples:
+            unsupportedAccept: {$ref: "#/components/examples/UnsupportedAccept"}
+        application/did-url-dereferencing:
+          schema: {$ref: "#/components/schemas/FailedDereferencing"}
+          examples:
+            unsupportedAcceptForURL: {$ref: "#/components/examples/UnsupportedAcceptForURL"}
     NotSupported:
-      description: "METHOD_NOT_SUPPORTED, FEATURE_NOT_SUPPORTED"
+      description: The DID method or an option is not supported (`METHOD_NOT_SUPPORTED` or `FEATURE_NOT_SUPPORTED`).
       headers:
         Cache-Control: {$ref: "#/components/headers/CacheControl"}
       content:
-        application/did-resolution: {schema: {$ref: "#/components/schemas/FailedResolution"}}
-        application/did-url-dereferencing: {schema: {$ref: "#/components/schemas/FailedDereferencing"}}
+        application/did-resolution:
+          schema: {$ref: "#/components/schemas/FailedResolution"}
+          examples:
+            otherMethod: {$ref: "#/components/examples/OtherMethod"}
+        application/did-url-dereferencing:
+          schema: {$ref: "#/components/schemas/FailedDereferencing"}
+          examples:
+            otherMethodForURL: {$ref: "#/components/examples/OtherMethodForURL"}
     ResolutionInvalid:
-      description: "INVALID_DID, INVALID_DID_URL, INVALID_OPTIONS; or a body that ends too early"
+      description: The request is invalid (`INVALID_DID`, `INVALID_DID_URL` or `INVALID_OPTIONS`), or its body is truncated.
       headers:
         Cache-Control: {$ref: "#/components/headers/CacheControl"}
       content:
-        application/did-resolution: {schema: {$ref: "#/components/schemas/FailedResolution"}}
-        application/did-url-dereferencing: {schema: {$ref: "#/components/schemas/FailedDereferencing"}}
+        application/did-resolution:
+          schema: {$ref: "#/components/schemas/FailedResolution"}
+          examples:
+            invalidDID: {$ref: "#/components/examples/InvalidDID"}
+        application/did-url-dereferencing:
+          schema: {$ref: "#/components/schemas/FailedDereferencing"}
+          examples:
+            invalidDIDURL: {$ref: "#/components/examples/InvalidDIDURL"}
         application/problem+json:
+          examples:
+            invalidParameter: {$ref: "#/components/examples/InvalidParameter"}
           schema:
             $ref: "#/components/schemas/Problem"
             properties:
               type: {const: "https://dcann.org/problems/invalid"}
               status: {const: 400}
     ResolutionFailed:
-      description: INTERNAL_ERROR, a defect of ours
+      description: Internal server error (`INTERNAL_ERROR`).
       headers:
         Cache-Control: {$ref: "#/components/headers/CacheControl"}
       content:
-        application/did-resolution: {schema: {$ref: "#/components/schemas/FailedResolution"}}
-        application/did-url-dereferencing: {schema: {$ref: "#/components/schemas/FailedDereferencing"}}
+        application/did-resolution:
+          schema: {$ref: "#/components/schemas/FailedResolution"}
+          examples:
+            resolutionError: {$ref: "#/components/examples/ResolutionError"}
+        application/did-url-dereferencing:
+          schema: {$ref: "#/components/schemas/FailedDereferencing"}
+          examples:
+            dereferencingError: {$ref: "#/components/examples/DereferencingError"}
         application/problem+json:
+          examples:
+            internalError: {$ref: "#/components/examples/InternalError"}
           schema:
             $ref: "#/components/schemas/Problem"
             properties:
               type: {const: "https://dcann.org/problems/internal"}
               status: {const: 500}
     Invalid:
-      description: Not of the required form
+      description: The request is invalid. `detail` says what to fix.
       headers:
         Cache-Control: {$ref: "#/components/headers/CacheControl"}
       content:
         application/problem+json:
+          examples:
+            invalidParameter: {$ref: "#/components/examples/InvalidParameter"}
           schema:
             $ref: "#/components/schemas/Problem"
             properties:
               type: {const: "https://dcann.org/problems/invalid"}
               status: {const: 400}
     Forbidden:
-      description: "forbidden: not entitled; bad-signature: the signature is invalid"
+      description: The signer does not have permission (`forbidden`), or the signature is invalid (`bad-signature`).
       headers:
         Cache-Control: {$ref: "#/components/headers/CacheControl"}
       content:
         application/problem+json:
+          examples:
+            wrongKey: {$ref: "#/components/examples/WrongKey"}
           schema:
             $ref: "#/components/schemas/Problem"
             properties:
               type: {enum: ["https://dcann.org/problems/forbidden", "https://dcann.org/problems/bad-signature"]}
               status: {const: 403}
     NotFound:
-      description: There is no such thing here
+      description: The resource does not exist.
       headers:
         Cache-Control: {$ref: "#/components/headers/CacheControl"}
       content:
         application/problem+json:
+          examples:
+            unknownRecord: {$ref: "#/components/examples/UnknownRecord"}
+            unknownFile: {$ref: "#/components/examples/UnknownFile"}
           schema:
             $ref: "#/components/schemas/Problem"
             properties:
               type: {const: "https://dcann.org/problems/not-found"}
               status: {const: 404}
     NoRecord:
-      description: There is no such record
+      description: The record does not exist.
       headers:
         Cache-Control: {$ref: "#/components/headers/CacheControl"}
         Dcann-Index: {$ref: "#/components/headers/Index"}
@@ -1736,41 +2254,49 @@ components:
         Dcann-Staleness: {$ref: "#/components/headers/Staleness"}
       content:
         application/problem+json:
+          examples:
+            unknownRecord: {$ref: "#/components/examples/UnknownRecord"}
           schema:
             $ref: "#/components/schemas/Problem"
             properties:
               type: {const: "https://dcann.org/problems/not-found"}
               status: {const: 404}
     TooSlow:
-      description: The body came too slowly; sending it again is safe
+      description: The request body arrived too slowly. You can safely send it again.
       headers:
         Cache-Control: {$ref: "#/components/headers/CacheControl"}
       content:
         application/problem+json:
+          examples:
+            slowBody: {$ref: "#/components/examples/SlowBody"}
           schema:
             $ref: "#/components/schemas/Problem"
             properties:
               type: {const: "about:blank"}
               status: {const: 408}
     Conflict:
-      description: "`prev` is not the head, which `head` names; or the statement in force is newer, or final"
+      description: >-
+        The change conflicts with the current state. For an operation, `prev` is not the latest operation, whose ID is in
+        `head`: read the record again and sign a new operation. For a statement, the current one is newer or final.
       headers:
         Cache-Control: {$ref: "#/components/headers/CacheControl"}
       content:
         application/problem+json:
+          examples:
+            outdatedPrev: {$ref: "#/components/examples/OutdatedPrev"}
           schema:
             $ref: "#/components/schemas/Problem"
             properties:
               type: {const: "https://dcann.org/problems/conflict"}
               status: {const: 409}
     IndexLost:
-      description: |
-        `min_index` is of a history that was ended by a restore or a recovery. The member minIndex is the
-        value with which to ask again
+      description: "`min_index` refers to writes that were lost in a restore or recovery. Retry with the value in `minIndex`."
       headers:
         Cache-Control: {$ref: "#/components/headers/CacheControl"}
       content:
         application/problem+json:
+          examples:
+            unknownIndex: {$ref: "#/components/examples/UnknownIndex"}
           schema:
             $ref: "#/components/schemas/Problem"
             properties:
@@ -1779,13 +2305,15 @@ components:
               minIndex: {}
             required: [minIndex]
     LostOrMoved:
-      description: |
-        conflict: `min_index` is of a history that has ended; ask again with minIndex. moved: the passport has
-        left for `country`, and has not arrived
+      description: >-
+        With the type `conflict`, `min_index` refers to writes that were lost in a restore or recovery, so retry with the
+        value in `minIndex`. With the type `moved`, the passport is moving to `country` and has not arrived yet.
       headers:
         Cache-Control: {$ref: "#/components/headers/CacheControl"}
       content:
         application/problem+json:
+          examples:
+            unknownIndex: {$ref: "#/components/examples/UnknownIndex"}
           schema:
             $ref: "#/components/schemas/Problem"
             if: {}
@@ -1797,86 +2325,104 @@ components:
                   required: [country]
                   x-dcann-resolver: only
     Suspended:
-      description: The root zone has suspended the country, or it has left
+      description: The country is suspended in the root zone, or has left it. Only resolvers return this.
       x-dcann-resolver: only
       headers:
         Cache-Control: {$ref: "#/components/headers/CacheControl"}
         Retry-After: {schema: {type: integer, minimum: 1}}
       content:
         application/problem+json:
+          examples:
+            suspendedCountry: {$ref: "#/components/examples/SuspendedCountry"}
           schema:
             $ref: "#/components/schemas/Problem"
             properties:
               type: {const: "https://dcann.org/problems/suspended"}
               status: {const: 403}
     Unverifiable:
-      description: The country has answered, and its proof is wrong, or lacks a change that a restore has `lost`
+      description: >-
+        The registry's proof is invalid, or it lacks a change that was lost in a restore (see `lost`). Only resolvers return
+        this.
       x-dcann-resolver: only
       headers:
         Cache-Control: {$ref: "#/components/headers/CacheControl"}
         Retry-After: {schema: {type: integer, minimum: 1}}
       content:
         application/problem+json:
+          examples:
+            wrongLog: {$ref: "#/components/examples/WrongLog"}
           schema:
             $ref: "#/components/schemas/Problem"
             properties:
               type: {const: "https://dcann.org/problems/unverifiable"}
               status: {const: 502}
     CursorLost:
-      description: |
-        `after` or `min_index` is of a history that was ended by a restore or a recovery. The member of that
-        name, after or minIndex, is the value with which to go on. The same is answered to a cursor that the
-        registry never told, so check one that was typed before you forget what you read
+      description: >-
+        `after` or `min_index` refers to data that was lost in a restore or recovery. Resume with the value in the error's
+        `after` or `minIndex` field. A cursor that the registry never issued causes the same error, so check for typing errors
+        before you discard any events.
       headers:
         Cache-Control: {$ref: "#/components/headers/CacheControl"}
       content:
         application/problem+json:
+          examples:
+            unknownCursor: {$ref: "#/components/examples/UnknownCursor"}
           schema:
             $ref: "#/components/schemas/Problem"
             properties:
               type: {const: "https://dcann.org/problems/conflict"}
               status: {const: 409}
     Gone:
-      description: Deactivated or erased
+      description: The record was deactivated or erased.
       headers:
         Cache-Control: {$ref: "#/components/headers/CacheControl"}
       content:
         application/problem+json:
+          examples:
+            deactivatedRecord: {$ref: "#/components/examples/DeactivatedRecord"}
           schema:
             $ref: "#/components/schemas/Problem"
             properties:
               type: {const: "https://dcann.org/problems/gone"}
               status: {const: 410}
     TooLarge:
-      description: Over a limit of this file
+      description: The request exceeds a size limit.
       headers:
         Cache-Control: {$ref: "#/components/headers/CacheControl"}
       content:
         application/problem+json:
+          examples:
+            largeBody: {$ref: "#/components/examples/LargeBody"}
           schema:
             $ref: "#/components/schemas/Problem"
             properties:
               type: {const: "https://dcann.org/problems/too-large"}
               status: {const: 413}
     UnsupportedMediaType:
-      description: The body is of another media type, or encoded
+      description: The request body has an unsupported media type or content encoding.
       headers:
         Cache-Control: {$ref: "#/components/headers/CacheControl"}
-        Accept: {description: The media types that are expected, schema: {type: string}}
-        Accept-Encoding: {description: The content coding that is expected, schema: {type: string}}
+        Accept: {description: The supported media types., schema: {type: string}}
+        Accept-Encoding: {description: The supported content encoding., schema: {type: string}}
       content:
         application/problem+json:
+          examples:
+            wrongMediaType: {$ref: "#/components/examples/WrongMediaType"}
           schema:
             $ref: "#/components/schemas/Problem"
             properties:
               type: {const: "about:blank"}
               status: {const: 415}
     Misdirected:
-      description: Another country answers for this identifier
+      description: >-
+        The record belongs to another country, named in `country`. Use a resolver, or repeat the request at one of the nodes
+        in `endpoints`.
       headers:
         Cache-Control: {$ref: "#/components/headers/CacheControl"}
       content:
         application/problem+json:
+          examples:
+            otherCountry: {$ref: "#/components/examples/OtherCountry"}
           schema:
             $ref: "#/components/schemas/Problem"
             properties:
@@ -1885,12 +2431,14 @@ components:
               country: {}
             required: [country]
     Quota:
-      description: Too many requests, operations or creations
+      description: You have exceeded a limit on requests, operations or new records. Retry after the seconds in `Retry-After`.
       headers:
         Cache-Control: {$ref: "#/components/headers/CacheControl"}
         Retry-After: {$ref: "#/components/headers/RetryAfter"}
       content:
         application/problem+json:
+          examples:
+            rateLimited: {$ref: "#/components/examples/RateLimited"}
           schema:
             $ref: "#/components/schemas/Problem"
             properties:
@@ -1899,11 +2447,13 @@ components:
               retryAfter: {}
             required: [retryAfter]
     Internal:
-      description: A defect of ours
+      description: Internal server error.
       headers:
         Cache-Control: {$ref: "#/components/headers/CacheControl"}
       content:
         application/problem+json:
+          examples:
+            internalError: {$ref: "#/components/examples/InternalError"}
           schema:
             $ref: "#/components/schemas/Problem"
             properties:
@@ -1912,12 +2462,14 @@ components:
               instance: {}
             required: [instance]
     Unavailable:
-      description: Cannot be answered now; retrying is safe
+      description: The server is temporarily unavailable. You can safely retry.
       headers:
         Cache-Control: {$ref: "#/components/headers/CacheControl"}
         Retry-After: {$ref: "#/components/headers/RetryAfter"}
       content:
         application/problem+json:
+          examples:
+            nodeBehind: {$ref: "#/components/examples/NodeBehind"}
           schema:
             $ref: "#/components/schemas/Problem"
             properties:
@@ -1935,56 +2487,71 @@ components:
   schemas:
     Readiness:
       type: object
+      description: The server's health.
       required: [ready]
       properties:
-        ready: {type: boolean}
-        problem: {type: string, description: Why the server is not ready}
-        warnings: {type: array, items: {type: string}}
-        role: {type: string, description: "`leader`, `follower`, `candidate`, `replica` or `resolver`"}
-        version: {type: string}
-        lagSeconds: {type: number, description: How far a node's data may be behind the leader's. Absent until it has caught up once}
+        ready: {type: boolean, description: Whether the server is ready for requests.}
+        problem: {type: string, description: Why the server is not ready.}
+        warnings: {type: array, items: {type: string}, description: Problems that need the operator's attention.}
+        role: {type: string, description: "One of `leader`, `follower`, `candidate`, `replica` or `resolver`."}
+        version: {type: string, description: The software version.}
+        lagSeconds:
+          type: number
+          description: >-
+            How far this node's data may be behind the leader's, in seconds. Absent until the node has caught up for the first
+            time.
     Country:
       type: string
-      description: ISO 3166-1 alpha-2 in lower case
+      description: A lower-case ISO 3166-1 alpha-2 country code.
       pattern: "^[a-z]{2}$"
     DID:
       type: string
-      description: "`did:dcann:`, the country of birth, and the name of the create operation"
+      description: >-
+        The permanent identifier of a passport or an organisation. It consists of `did:dcann:`, the country where the record
+        was created, `:`, and the ID of the `create` operation.
       pattern: "^did:dcann:[a-z]{2}:bciq[a-p][a-z2-7]{50}[aiqy]$"
     OpID:
       type: string
-      description: The name of a signed object, which is `b` and base32 of the multihash (SHA-256) of what is signed
+      description: >-
+        The ID of a signed operation or statement. It is the letter `b`, followed by the base32 encoding of the SHA-256
+        multihash of the JWS signing input.
       pattern: "^bciq[a-p][a-z2-7]{50}[aiqy]$"
     Digest:
       type: string
-      description: Base64url of a SHA-256
+      description: A SHA-256 hash in base64url.
       pattern: "^[A-Za-z0-9_-]{42}[AEIMQUYcgkosw048]$"
     Time:
       type: string
+      description: A time in RFC 3339 format, in UTC with milliseconds.
       format: date-time
       pattern: "^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}\\.[0-9]{3}Z$"
     Second:
       type: string
+      description: A time in RFC 3339 format, in UTC without fractions.
       format: date-time
       pattern: "^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-5][0-9]Z$"
     UnixTime:
       type: integer
       format: int64
-      description: Seconds since 1970
+      description: A time in seconds since the Unix epoch.
       minimum: 1
     Multikey:
       type: string
-      description: A public key, Ed25519 (`z6Mk…`) or P-256 (`zDn…`)
+      description: >-
+        A public key in the Multikey format: the letter `z`, followed by the base58btc encoding of a two-byte prefix and the
+        key. An Ed25519 key (`z6Mk…`) has the prefix `0xed 0x01` and 32 bytes. A P-256 key (`zDn…`) has the prefix `0x80 0x24`
+        and a 33-byte compressed point.
       pattern: "^z(6Mk[1-9A-HJ-NP-Za-km-z]{44}|Dn[1-9A-HJ-NP-Za-km-z]{46})$"
     Cursor:
       type: string
-      description: |
-        A place in the registry's history: <incarnation>.<number> as the registry told it. A number alone means the
-        incarnation that is present when the registry reads it; start is the beginning.
+      description: >-
+        A position in the registry's history, in the form `<incarnation>.<number>`. Pass it back exactly as you received it.
+        The incarnation changes when the registry is restored. A number alone refers to the incarnation that is current when
+        the request arrives, and `start` is the beginning of the history.
       pattern: "^(([1-9][0-9]{0,17}\\.|0*)(0|[1-9][0-9]{0,17})|start)$"
     Index:
       type: string
-      description: A Cursor that is an index of the Raft log, so never start
+      description: An index in the Raft log. It has the same format as a `Cursor`, but is never `start`.
       pattern: "^([1-9][0-9]{0,17}\\.|0*)(0|[1-9][0-9]{0,17})$"
     Count:
       type: integer
@@ -1993,29 +2560,41 @@ components:
       maximum: 9223372036854775807
     Name:
       type: string
-      description: The id of a key or a strand, which is a fragment of the DID
+      description: The ID of a key or a strand, unique within its record. `<DID>#<id>` refers to it.
       pattern: "^[a-z][a-z0-9-]{0,31}$"
     Class:
       type: string
-      description: A class of personal data of the Data Privacy Vocabulary
+      description: A class of personal data from the Data Privacy Vocabulary (DPV).
       pattern: "^https://w3id\\.org/dpv/pd#[A-Za-z0-9-]+$"
-    Role: {type: string, enum: [provider, recipient, attestor]}
-    OrganisationStatus: {type: string, enum: [pending, active, suspended, revoked]}
+    Role:
+      type: string
+      enum: [provider, recipient, attestor]
+      description: >-
+        What an organisation does. A `provider` hosts vaults, a `recipient` reads customers' data, and an `attestor` signs
+        claims about a passport's holder.
+    OrganisationStatus:
+      type: string
+      enum: [pending, active, suspended, revoked]
+      description: >-
+        An organisation's accreditation. It is `pending` until the registry's operator approves it, and `active` from then on.
+        `suspended` can be lifted, but `revoked` is permanent.
     Endpoints:
-      description: A URL, or several
+      description: A URL, or an array if there are several.
       anyOf:
         - {type: string, pattern: "^(https://|http://localhost:).*/$"}
         - {type: array, minItems: 2, items: {type: string, pattern: "^(https://|http://localhost:).*/$"}}
     Problem:
       type: object
-      description: |
-        A problem document (RFC 9457). The statuses of the kinds are: invalid 400, unauthorised 401, forbidden 403,
-        bad-signature 403, not-found 404, conflict 409, gone 410, too-large 413, misdirected 421, quota 429,
-        internal 500, unverifiable 502, unavailable 503. Only at a resolver: suspended 403, moved 409, stale 503
+      description: >-
+        An error, as a problem document (RFC 9457). Each kind of error has one HTTP status: invalid 400, unauthorised 401,
+        forbidden 403, bad-signature 403, not-found 404, conflict 409, gone 410, too-large 413, misdirected 421, quota 429,
+        internal 500, unverifiable 502, unavailable 503. Only resolvers return the following: suspended 403, moved 409, stale
+        503.
       required: [type, title, status]
       properties:
         type:
           type: string
+          description: The kind of error. Use this field, not the text, to handle errors in code.
           enum:
             - "about:blank"
             - "https://dcann.org/problems/invalid"
@@ -2034,17 +2613,32 @@ components:
             - "https://dcann.org/problems/suspended"
             - "https://dcann.org/problems/moved"
             - "https://dcann.org/problems/stale"
-        title: {type: string, minLength: 1}
-        status: {type: integer, minimum: 400, maximum: 599}
-        detail: {type: string, minLength: 1, description: "What was wrong, where, and what was expected"}
-        instance: {type: string, pattern: "^urn:request:", description: The request in the node's log}
-        head: {$ref: "#/components/schemas/OpID"}
-        country: {$ref: "#/components/schemas/Country", description: "The country to ask. With 503 from a resolver: the one that has failed"}
-        endpoints: {type: array, items: {type: string}, description: "With 421: the nodes of that country, from the root zone"}
-        retryAfter: {type: integer, format: int64, minimum: 1, description: Seconds}
-        after: {$ref: "#/components/schemas/Cursor"}
-        minIndex: {$ref: "#/components/schemas/Index"}
-        lost: {type: boolean, description: "With 502 from a resolver: the proof is good, but a restore has lost a change that was proved before"}
+        title: {type: string, minLength: 1, description: A short summary of the kind of error. The wording may change.}
+        status: {type: integer, minimum: 400, maximum: 599, description: The HTTP status code.}
+        detail:
+          type: string
+          minLength: 1
+          description: What was wrong with this request, and what was expected. The wording may change.
+        instance: {type: string, pattern: "^urn:request:", description: Identifies the request in the server's log.}
+        head:
+          $ref: "#/components/schemas/OpID"
+          description: >-
+            With a 409 for an operation, the ID of the record's latest operation. With a 429 for an acceptance, the ID of the
+            passport's latest operation.
+        country:
+          $ref: "#/components/schemas/Country"
+          description: The country that has the record. With a 503 from a resolver, the country that failed.
+        endpoints:
+          type: array
+          items: {type: string}
+          description: With a 421, the URLs of that country's nodes, if this node follows the root zone.
+        retryAfter: {type: integer, format: int64, minimum: 1, description: The number of seconds to wait before retrying.}
+        after: {$ref: "#/components/schemas/Cursor", description: "With a 409 for an event cursor, the cursor to resume from."}
+        minIndex: {$ref: "#/components/schemas/Index", description: "With a 409 for `min_index`, the value to use instead."}
+        lost:
+          type: boolean
+          description: >-
+            With a 502 from a resolver, `true` if the proof is valid but a restore has lost a change that was proved earlier.
         didDocument: {type: "null", description: Only in an error from DID Resolution.}
         didResolutionMetadata: {$ref: "#/components/schemas/ErrorMetadata", description: Only in an error from DID Resolution.}
         didDocumentMetadata: {$ref: "#/components/schemas/NoMetadata", description: Only in an error from DID Resolution.}
@@ -2053,32 +2647,57 @@ components:
         contentMetadata: {$ref: "#/components/schemas/NoMetadata", description: Only in an error from dereferencing a DID URL.}
     Record:
       type: object
+      description: The current state of a passport or an organisation.
       required: [id, kind, status]
       properties:
-        id: {$ref: "#/components/schemas/DID"}
-        kind: {type: string, enum: [passport, organisation]}
-        status: {type: string, enum: [active, deactivated, erased, moved]}
-        to: {$ref: "#/components/schemas/Country", description: "Where a passport has moved, or is about to move"}
-        head: {$ref: "#/components/schemas/OpID", description: "The newest operation: prev of the next"}
-        seq: {$ref: "#/components/schemas/Count", description: Of the head}
-        created: {$ref: "#/components/schemas/Time"}
-        updated: {$ref: "#/components/schemas/Time"}
-        finalAt: {$ref: "#/components/schemas/Time", description: Until then a stronger key can still undo}
-        position: {$ref: "#/components/schemas/Count", description: "In the journal, of the record's last change"}
-        record: {$ref: "#/components/schemas/ShownRecord"}
+        id: {$ref: "#/components/schemas/DID", description: The record's permanent identifier.}
+        kind:
+          type: string
+          enum: [passport, organisation]
+          description: Whether the record is a person's passport or an organisation.
+        status:
+          type: string
+          enum: [active, deactivated, erased, moved]
+          description: >-
+            Whether the record is still in use in this country. For an organisation's accreditation, see `organisation.status`
+            instead.
+        to:
+          $ref: "#/components/schemas/Country"
+          description: The country that the passport has moved to, or is about to move to.
+        head:
+          $ref: "#/components/schemas/OpID"
+          description: The ID of the latest operation. Use it as `prev` in the next operation.
+        seq: {$ref: "#/components/schemas/Count", description: "The sequence number of the latest operation, starting at 0."}
+        created: {$ref: "#/components/schemas/Time", description: When the record was created.}
+        updated: {$ref: "#/components/schemas/Time", description: When the record was last changed.}
+        finalAt:
+          $ref: "#/components/schemas/Time"
+          description: The deadline for undoing a change with a stronger rotation key. Absent if nothing can be undone.
+        position:
+          $ref: "#/components/schemas/Count"
+          description: The position of the record's latest change in the event stream. Resolvers omit it.
+        record:
+          $ref: "#/components/schemas/ShownRecord"
+          description: The signed content of the record, including its keys. Present only while `status` is `active`.
         strands:
           type: array
-          description: The public ones of a passport
+          description: A passport's public strands, each pointing to data in a vault. Absent if there are none.
           minItems: 1
           maxItems: 64
           items: {$ref: "#/components/schemas/ShownStrand"}
-        organisation: {$ref: "#/components/schemas/Standing"}
-        accreditedUses: {$ref: "#/components/schemas/AccreditedUses"}
+        organisation:
+          $ref: "#/components/schemas/Standing"
+          description: The organisation's accreditation. Absent for a passport.
+        accreditedUses:
+          $ref: "#/components/schemas/AccreditedUses"
+          description: The data uses that the registry's operator has approved for this organisation.
         lastEndpoints:
           type: array
-          description: The last endpoints of a deactivated organisation. Only a resolver sends them
+          description: The last endpoints of a deactivated organisation. Only resolvers return this field.
           items: {$ref: "#/components/schemas/ProviderEndpoint"}
-        proof: {$ref: "#/components/schemas/Proof"}
+        proof:
+          $ref: "#/components/schemas/Proof"
+          description: The proof that the result was verified against. Only resolvers return this field.
       if: {}
       then:
         allOf:
@@ -2094,185 +2713,299 @@ components:
             else: {properties: {organisation: {not: {}}}}
     Proof:
       type: object
-      description: What the answer rests on
+      description: Describes the proof that a resolver verified.
       x-dcann-resolver: only
       required: [origin, size, asOf, quorum]
       properties:
-        origin: {type: string, description: Of the log}
-        size: {$ref: "#/components/schemas/Count"}
-        asOf: {$ref: "#/components/schemas/Time", description: The record and its providers may have changed since}
-        quorum: {type: string, description: "The witness or group that has cosigned, or none"}
-        stale: {type: boolean, const: true, description: "A country cannot be reached, so this is an earlier answer"}
-        restarted: {type: string, description: An earlier log of the registry. It was restored since}
-        zoneStale: {type: boolean, const: true, description: The root zone was not confirmed for over a day}
+        origin: {type: string, description: The name of the registry's log.}
+        size: {$ref: "#/components/schemas/Count", description: The number of entries in the log at the verified checkpoint.}
+        asOf:
+          $ref: "#/components/schemas/Time"
+          description: The time as of which the result is proved. The record and its providers may have changed since.
+        quorum: {type: string, description: "The witness or group of witnesses that cosigned the checkpoint, or `none`."}
+        stale: {type: boolean, const: true, description: Present if a country is unreachable and this is an earlier result.}
+        restarted: {type: string, description: Present if the registry has been restored. It names the registry's earlier log.}
+        zoneStale:
+          type: boolean
+          const: true
+          description: Present if the resolver has not been able to confirm the root zone for more than a day.
     Attached:
       type: object
-      description: A statement with a bundle of another country, at most 5 minutes old. At most 8 MiB together
+      description: >-
+        A signed statement, together with a proof from another country that is at most 5 minutes old. At most 8 MiB in total.
       additionalProperties: false
       required: [statement, bundle]
       properties:
-        statement: {type: string, maxLength: 8192, description: A compact JWS}
-        bundle: {type: array, description: Its pages, minItems: 1, items: {$ref: "#/components/schemas/Bundle"}}
+        statement: {type: string, maxLength: 8192, description: "The statement, as a compact JWS."}
+        bundle:
+          type: array
+          description: All pages of the bundle, in order.
+          minItems: 1
+          items: {$ref: "#/components/schemas/Bundle"}
     Approval:
       type: object
+      description: An organisation's update, together with the status that approves it.
       additionalProperties: false
       required: [operation, status]
       properties:
-        operation: {type: string, maxLength: 32768, description: "An update of an organisation, as for /v1/operations"}
-        status: {type: string, maxLength: 8192, description: "A status `active` whose `head` is that update, as for /v1/statuses"}
+        operation:
+          type: string
+          maxLength: 32768
+          description: The organisation's signed update, in the format of `POST /v1/operations`.
+        status:
+          type: string
+          maxLength: 8192
+          description: A signed `active` status whose `head` is the ID of that update, in the format of `POST /v1/statuses`.
     ShownRecord:
       type: object
-      description: What the newest operation says, whole and as signed. It is a PassportRecord or an OrganisationRecord
+      description: >-
+        The complete record from the latest operation, exactly as it was signed. It is a `PassportRecord` or an
+        `OrganisationRecord`.
       required: [kind, rotation, keys]
       properties:
-        kind: {type: string, enum: [passport, organisation]}
-        rotation: {$ref: "#/components/schemas/Rotation"}
+        kind:
+          type: string
+          enum: [passport, organisation]
+          description: Whether the record is a person's passport or an organisation.
+        rotation:
+          $ref: "#/components/schemas/Rotation"
+          description: >-
+            The keys that can sign changes to this record, strongest first. For 72 hours by default, a key can undo changes
+            made by the keys after it.
         keys:
           type: array
+          description: >-
+            The record's other public keys, including retired ones. To get the current signing keys as JWKs, use
+            `/v1/records/{did}/jwks`.
           items:
             type: object
             required: [id, key, use]
             properties:
-              id: {$ref: "#/components/schemas/Name"}
-              key: {$ref: "#/components/schemas/Multikey"}
-              use: {type: array, items: {type: string}}
-              retired: {$ref: "#/components/schemas/Retired"}
-        strands: {type: array, items: {$ref: "#/components/schemas/StrandDigest"}}
-        name: {type: string}
-        lei: {type: string}
-        jurisdiction: {$ref: "#/components/schemas/Country"}
-        roles: {type: array, items: {$ref: "#/components/schemas/Role"}}
-        domain: {type: string}
-        endpoints: {type: array, items: {$ref: "#/components/schemas/ProviderEndpoint"}}
-        uses: {type: array, items: {$ref: "#/components/schemas/Use"}}
+              id:
+                $ref: "#/components/schemas/Name"
+                description: The key's ID within the record. A JWT signed with this key has the `kid` `<DID>#<id>`.
+              key: {$ref: "#/components/schemas/Multikey", description: The public key.}
+              use:
+                type: array
+                items: {type: string}
+                description: >-
+                  What the key is for. A passport's `grant` keys sign grants, and its `auth` keys authenticate the holder to
+                  vaults. An organisation's `sign` keys sign on its behalf.
+              retired:
+                $ref: "#/components/schemas/Retired"
+                description: >-
+                  When the key was retired, in seconds since the Unix epoch. Signatures made after this time are not valid.
+        strands:
+          type: array
+          items: {$ref: "#/components/schemas/StrandDigest"}
+          description: >-
+            The digests of a passport's public and private strands, mixed with decoys. For endpoints, use the top-level
+            `strands` field instead.
+        name: {type: string, description: The organisation's legal name.}
+        lei: {type: string, description: The organisation's Legal Entity Identifier (ISO 17442).}
+        jurisdiction: {$ref: "#/components/schemas/Country", description: The country where the organisation is legally based.}
+        roles:
+          type: array
+          items: {$ref: "#/components/schemas/Role"}
+          description: The roles that the organisation claims. They are confirmed only while it is accredited.
+        domain: {type: string, description: The organisation's domain name.}
+        endpoints:
+          type: array
+          items: {$ref: "#/components/schemas/ProviderEndpoint"}
+          description: A provider's vault endpoints.
+        uses:
+          type: array
+          items: {$ref: "#/components/schemas/Use"}
+          description: The data uses that a recipient has declared. `accreditedUses` lists the approved ones.
       if: {}
       then: {$ref: "#/components/schemas/SignedRecord"}
     SignedRecord:
-      description: The record in an operation. A registry refuses an operation with a member that it does not know
+      description: The record in an operation. The registry rejects an operation that has unknown fields.
       anyOf:
         - $ref: "#/components/schemas/PassportRecord"
         - $ref: "#/components/schemas/OrganisationRecord"
     Rotation:
       type: array
-      description: The keys that sign operations, strongest first. No key appears twice in a record
+      description: The keys that can sign operations, strongest first. No key may appear twice in a record.
       minItems: 1
       maxItems: 5
       uniqueItems: true
       items: {$ref: "#/components/schemas/Multikey"}
     PassportRecord:
       type: object
+      description: The signed content of a passport.
       required: [kind, rotation, keys, strands]
       properties:
-        kind: {type: string, const: passport}
-        rotation: {$ref: "#/components/schemas/Rotation"}
+        kind: {type: string, const: passport, description: Always `passport`.}
+        rotation:
+          $ref: "#/components/schemas/Rotation"
+          description: >-
+            The keys that can sign changes to this record, strongest first. For 72 hours by default, a key can undo changes
+            made by the keys after it.
         keys:
           type: array
+          description: The keys that sign grants and authenticate the holder. Use an empty array if there are none.
           maxItems: 16
           items:
             type: object
             required: [id, key, use]
             properties:
-              id: {$ref: "#/components/schemas/Name"}
-              key: {$ref: "#/components/schemas/Multikey"}
-              use: {type: array, minItems: 1, uniqueItems: true, items: {type: string, enum: [grant, auth]}}
-              retired: {$ref: "#/components/schemas/Retired"}
+              id:
+                $ref: "#/components/schemas/Name"
+                description: The key's ID within the record. A JWT signed with this key has the `kid` `<DID>#<id>`.
+              key: {$ref: "#/components/schemas/Multikey", description: The public key.}
+              use:
+                type: array
+                minItems: 1
+                uniqueItems: true
+                items: {type: string, enum: [grant, auth]}
+                description: What the key is for. `grant` signs grants, and `auth` authenticates the holder to vaults.
+              retired:
+                $ref: "#/components/schemas/Retired"
+                description: >-
+                  When the key was retired, in seconds since the Unix epoch. Signatures made after this time are not valid.
         strands:
           type: array
-          description: Digests of disclosures, and decoys, strictly ascending
+          description: The digests of the strands' disclosures, mixed with decoys, in strictly ascending order.
           maxItems: 64
           uniqueItems: true
           items: {$ref: "#/components/schemas/StrandDigest"}
     StrandDigest:
       type: object
+      description: A placeholder for a strand, in the SD-JWT format for array elements.
       required: ["..."]
       properties:
-        "...": {$ref: "#/components/schemas/Digest", x-go-name: Digest}
+        "...":
+          $ref: "#/components/schemas/Digest"
+          x-go-name: Digest
+          description: The SHA-256 hash of the strand's disclosure, or a decoy.
     Retired:
       type: integer
       format: int64
-      description: Seconds since 1970. What the key signed later does not stand
+      description: When a key was retired, in seconds since the Unix epoch. Signatures made after this time are not valid.
       minimum: 0
     OrganisationRecord:
       type: object
+      description: The signed content of an organisation. Omit optional fields that do not apply.
       required: [kind, rotation, keys, name, jurisdiction, roles]
       properties:
-        kind: {type: string, const: organisation}
-        rotation: {$ref: "#/components/schemas/Rotation"}
+        kind: {type: string, const: organisation, description: Always `organisation`.}
+        rotation:
+          $ref: "#/components/schemas/Rotation"
+          description: >-
+            The keys that can sign changes to this record, strongest first. For 72 hours by default, a key can undo changes
+            made by the keys after it.
         keys:
           type: array
+          description: >-
+            The organisation's signing keys. Before you remove a key, retire it by setting `retired` to the operation's `iat`.
+            If you remove a key that is not retired, it is treated as stolen and all its signatures become invalid.
           maxItems: 16
           items:
             type: object
             required: [id, key, use]
             properties:
-              id: {$ref: "#/components/schemas/Name"}
-              key: {$ref: "#/components/schemas/Multikey"}
-              use: {type: array, minItems: 1, maxItems: 1, items: {type: string, const: sign}}
-              retired: {$ref: "#/components/schemas/Retired"}
-        name: {type: string, minLength: 1, maxLength: 200, description: At most 200 bytes}
-        lei: {type: string, description: ISO 17442, pattern: "^[0-9A-Z]{18}[0-9]{2}$"}
-        jurisdiction: {$ref: "#/components/schemas/Country"}
+              id:
+                $ref: "#/components/schemas/Name"
+                description: The key's ID within the record. A JWT signed with this key has the `kid` `<DID>#<id>`.
+              key: {$ref: "#/components/schemas/Multikey", description: The public key.}
+              use:
+                type: array
+                minItems: 1
+                maxItems: 1
+                items: {type: string, const: sign}
+                description: Always `["sign"]`.
+              retired:
+                $ref: "#/components/schemas/Retired"
+                description: >-
+                  When the key was retired, in seconds since the Unix epoch. Signatures made after this time are not valid.
+        name: {type: string, minLength: 1, maxLength: 200, description: The organisation's legal name. At most 200 bytes.}
+        lei:
+          type: string
+          description: The organisation's Legal Entity Identifier (ISO 17442).
+          pattern: "^[0-9A-Z]{18}[0-9]{2}$"
+        jurisdiction: {$ref: "#/components/schemas/Country", description: The country where the organisation is legally based.}
         roles:
           type: array
+          description: What the organisation does. A vault provider has the role `provider`.
           minItems: 1
           uniqueItems: true
           items: {$ref: "#/components/schemas/Role"}
         domain:
           type: string
-          description: A host name; localhost:PORT only in a test country
+          description: The organisation's domain name, in lower case. `localhost:PORT` is allowed only in a test country.
           maxLength: 253
           pattern: "^(([a-z0-9-]{1,63}\\.)+[a-z][a-z0-9-]{0,62}|localhost:[1-9][0-9]{0,4})$"
         endpoints:
           type: array
-          description: At least one of a provider, none of others
+          description: >-
+            The vault's endpoints, with the preferred one first. A provider must have at least one, and other organisations
+            must have none.
           maxItems: 8
           uniqueItems: true
           items: {$ref: "#/components/schemas/ProviderEndpoint"}
         uses:
           type: array
-          description: What a recipient says it wants data for
+          description: The kinds of data that a recipient wants to request, and for which purposes.
           maxItems: 32
           items: {$ref: "#/components/schemas/Use"}
     ProviderEndpoint:
       type: object
+      description: The base URL of a provider's vault.
       required: [protocol, url]
       properties:
-        protocol: {type: string, description: An absolute URI, pattern: "^[a-z][a-z0-9+.-]{0,63}:[!-~]{1,255}$"}
+        protocol:
+          type: string
+          description: >-
+            An absolute URI that identifies the vault's protocol. Use `urn:ietf:rfc:9110` for HTTP, which is what `dcann gate`
+            serves.
+          pattern: "^[a-z][a-z0-9+.-]{0,63}:[!-~]{1,255}$"
         url:
           type: string
-          description: "Without userinfo, query or fragment; http://localhost:PORT/ only in a test country"
+          description: >-
+            An HTTPS URL that ends in `/` and has no userinfo, query or fragment. `http://localhost:PORT/` is allowed only in
+            a test country.
           maxLength: 512
           pattern: "^(https://|http://localhost:)[^?#@]+/$"
     Use:
       type: object
+      description: A declaration of which data a recipient wants to request, and why.
       required: [purpose, class]
       properties:
         purpose:
           type: array
+          description: The purposes, as terms from the Data Privacy Vocabulary.
           minItems: 1
           maxItems: 16
           uniqueItems: true
           items: {type: string, pattern: "^https://w3id\\.org/dpv#[A-Za-z0-9-]+$"}
         class:
           type: array
+          description: The classes of personal data.
           minItems: 1
           maxItems: 16
           uniqueItems: true
           items: {$ref: "#/components/schemas/Class"}
         max:
           type: object
-          description: The most that a grant under this use may allow
+          description: Upper limits on any grant for this use.
           minProperties: 1
           properties:
-            life: {$ref: "#/components/schemas/Days"}
-            frequency: {type: string, description: "1 to 1000 accesses in so many days", pattern: "^[1-9][0-9]{0,3}/P[1-9][0-9]{0,4}D$"}
-            retention: {$ref: "#/components/schemas/Days"}
-    Days: {type: string, description: 1 to 36500 days, pattern: "^P[1-9][0-9]{0,4}D$"}
+            life: {$ref: "#/components/schemas/Days", description: "How long a grant may last, such as `P397D`."}
+            frequency:
+              type: string
+              description: >-
+                How often the recipient may access the data: 1 to 1000 accesses in a number of days, such as `4/P30D`.
+              pattern: "^[1-9][0-9]{0,3}/P[1-9][0-9]{0,4}D$"
+            retention:
+              $ref: "#/components/schemas/Days"
+              description: How long the recipient may keep data after reading it, such as `P90D`.
+    Days: {type: string, description: "A duration of 1 to 36500 days, such as `P90D`.", pattern: "^P[1-9][0-9]{0,4}D$"}
     SignedOperation:
       type: string
-      description: |
-        An SD-JWT, `<JWS>~<disclosure>~…~`. Decoded it is an array of the header, the payload and the disclosures.
-        The payload has at most 8 KiB. `registry/FORMAT.md` of the source says how it is made, byte by byte
+      description: >-
+        An SD-JWT, in the form `<JWT>~<disclosure>~…~`. Its content schema describes the decoded header, payload and
+        disclosures, as an array. The payload can be at most 8 KiB. `FORMAT.md` specifies the exact encoding.
       maxLength: 32768
       pattern: "^[A-Za-z0-9_-]+\\.[A-Za-z0-9_-]+\\.[A-Za-z0-9_-]{86}~([A-Za-z0-9_-]+~)*$"
       contentMediaType: application/sd-jwt
@@ -2284,13 +3017,13 @@ components:
             additionalProperties: false
             required: [alg, kid, typ]
             properties:
-              alg: {type: string, enum: [Ed25519, ES256]}
-              kid: {$ref: "#/components/schemas/Multikey"}
-              typ: {type: string, const: dcann-op+sd-jwt}
+              alg: {type: string, enum: [Ed25519, ES256], description: "The signature algorithm, which must match the key."}
+              kid: {$ref: "#/components/schemas/Multikey", description: The public rotation key that signs the operation.}
+              typ: {type: string, const: dcann-op+sd-jwt, description: The type of the JWT.}
           - $ref: "#/components/schemas/Operation"
         items: {$ref: "#/components/schemas/Disclosure"}
     Operation:
-      description: The payload of an operation
+      description: The claims of a signed operation.
       oneOf:
         - $ref: "#/components/schemas/CreateOperation"
         - $ref: "#/components/schemas/UpdateOperation"
@@ -2299,67 +3032,111 @@ components:
         - $ref: "#/components/schemas/ClosingOperation"
     CreateOperation:
       type: object
+      description: Creates a passport or an organisation. Sign it with one of the new record's own rotation keys.
       additionalProperties: false
       required: [v, act, country, seq, iat, record]
       properties:
-        v: {type: integer, const: 1}
-        act: {type: string, const: create}
-        country: {$ref: "#/components/schemas/Country"}
-        seq: {type: integer, const: 0}
-        iat: {$ref: "#/components/schemas/UnixTime"}
-        record: {$ref: "#/components/schemas/SignedRecord"}
+        v: {type: integer, const: 1, description: The format version. Always 1.}
+        act: {type: string, const: create, description: The type of operation.}
+        country:
+          $ref: "#/components/schemas/Country"
+          description: The registry's country, from `/.well-known/dcann-registry`.
+        seq: {type: integer, const: 0, description: Always 0 for a new record.}
+        iat:
+          $ref: "#/components/schemas/UnixTime"
+          description: >-
+            The signing time, in whole seconds since the Unix epoch. It must be within the policy's `maxClockSkewSeconds` of
+            the registry's clock.
+        record: {$ref: "#/components/schemas/SignedRecord", description: The new record.}
     UpdateOperation:
       type: object
+      description: Replaces the record's content. Sign it with one of the current rotation keys.
       additionalProperties: false
       required: [v, act, id, prev, seq, iat, record]
       properties:
-        v: {type: integer, const: 1}
-        act: {type: string, const: update}
-        id: {$ref: "#/components/schemas/DID"}
-        prev: {$ref: "#/components/schemas/OpID"}
-        seq: {type: integer, format: int64, minimum: 1}
-        iat: {$ref: "#/components/schemas/UnixTime"}
-        record: {$ref: "#/components/schemas/SignedRecord"}
+        v: {type: integer, const: 1, description: The format version. Always 1.}
+        act: {type: string, const: update, description: The type of operation.}
+        id: {$ref: "#/components/schemas/DID", description: The record's identifier.}
+        prev:
+          $ref: "#/components/schemas/OpID"
+          description: The ID of the record's latest operation, which a lookup returns as `head`.
+        seq: {type: integer, format: int64, minimum: 1, description: "The `seq` of the latest operation, plus one."}
+        iat:
+          $ref: "#/components/schemas/UnixTime"
+          description: >-
+            The signing time, in whole seconds since the Unix epoch. It must be within the policy's `maxClockSkewSeconds` of
+            the registry's clock.
+        record:
+          $ref: "#/components/schemas/SignedRecord"
+          description: The complete new content of the record, including the fields that do not change.
     RecoverOperation:
       type: object
+      description: >-
+        Undoes a recent operation and all later ones, for example after a key was stolen. Sign it with a rotation key that is
+        stronger than the keys that signed those operations.
       additionalProperties: false
       required: [v, act, id, prev, seq, iat, undo, record]
       properties:
-        v: {type: integer, const: 1}
-        act: {type: string, const: recover}
-        id: {$ref: "#/components/schemas/DID"}
-        prev: {$ref: "#/components/schemas/OpID"}
-        seq: {type: integer, format: int64, minimum: 1}
-        iat: {$ref: "#/components/schemas/UnixTime"}
-        undo: {$ref: "#/components/schemas/OpID"}
-        record: {$ref: "#/components/schemas/SignedRecord"}
+        v: {type: integer, const: 1, description: The format version. Always 1.}
+        act: {type: string, const: recover, description: The type of operation.}
+        id: {$ref: "#/components/schemas/DID", description: The record's identifier.}
+        prev:
+          $ref: "#/components/schemas/OpID"
+          description: The ID of the record's latest operation, which a lookup returns as `head`.
+        seq: {type: integer, format: int64, minimum: 1, description: "The `seq` of the latest operation, plus one."}
+        iat:
+          $ref: "#/components/schemas/UnixTime"
+          description: >-
+            The signing time, in whole seconds since the Unix epoch. It must be within the policy's `maxClockSkewSeconds` of
+            the registry's clock.
+        undo: {$ref: "#/components/schemas/OpID", description: The ID of the earliest operation to undo.}
+        record:
+          $ref: "#/components/schemas/SignedRecord"
+          description: The complete new content of the record, including the fields that do not change.
     TransferOperation:
       type: object
+      description: Starts moving a passport to another country.
       additionalProperties: false
       required: [v, act, id, prev, seq, iat, to, record]
       properties:
-        v: {type: integer, const: 1}
-        act: {type: string, const: transfer}
-        id: {$ref: "#/components/schemas/DID"}
-        prev: {$ref: "#/components/schemas/OpID"}
-        seq: {type: integer, format: int64, minimum: 1}
-        iat: {$ref: "#/components/schemas/UnixTime"}
-        to: {$ref: "#/components/schemas/Country"}
-        record: {$ref: "#/components/schemas/SignedRecord"}
+        v: {type: integer, const: 1, description: The format version. Always 1.}
+        act: {type: string, const: transfer, description: The type of operation.}
+        id: {$ref: "#/components/schemas/DID", description: The record's identifier.}
+        prev:
+          $ref: "#/components/schemas/OpID"
+          description: The ID of the record's latest operation, which a lookup returns as `head`.
+        seq: {type: integer, format: int64, minimum: 1, description: "The `seq` of the latest operation, plus one."}
+        iat:
+          $ref: "#/components/schemas/UnixTime"
+          description: >-
+            The signing time, in whole seconds since the Unix epoch. It must be within the policy's `maxClockSkewSeconds` of
+            the registry's clock.
+        to: {$ref: "#/components/schemas/Country", description: The country to move to.}
+        record:
+          $ref: "#/components/schemas/SignedRecord"
+          description: The complete new content of the record, including the fields that do not change.
     ClosingOperation:
       type: object
+      description: >-
+        Deactivates a record, or permanently erases a passport that has been deactivated for longer than the recovery window.
       additionalProperties: false
       required: [v, act, id, prev, seq, iat]
       properties:
-        v: {type: integer, const: 1}
-        act: {type: string, enum: [deactivate, erase]}
-        id: {$ref: "#/components/schemas/DID"}
-        prev: {$ref: "#/components/schemas/OpID"}
-        seq: {type: integer, format: int64, minimum: 1}
-        iat: {$ref: "#/components/schemas/UnixTime"}
+        v: {type: integer, const: 1, description: The format version. Always 1.}
+        act: {type: string, enum: [deactivate, erase], description: The type of operation.}
+        id: {$ref: "#/components/schemas/DID", description: The record's identifier.}
+        prev:
+          $ref: "#/components/schemas/OpID"
+          description: The ID of the record's latest operation, which a lookup returns as `head`.
+        seq: {type: integer, format: int64, minimum: 1, description: "The `seq` of the latest operation, plus one."}
+        iat:
+          $ref: "#/components/schemas/UnixTime"
+          description: >-
+            The signing time, in whole seconds since the Unix epoch. It must be within the policy's `maxClockSkewSeconds` of
+            the registry's clock.
     Disclosure:
       type: array
-      description: A salt of 16 bytes in base64url, and the strand
+      description: The details of a strand, as an SD-JWT disclosure. It has a 16-byte salt in base64url, followed by the strand.
       minItems: 2
       maxItems: 2
       prefixItems:
@@ -2367,19 +3144,28 @@ components:
         - $ref: "#/components/schemas/Strand"
     Strand:
       type: object
-      description: A public strand has at least one class, and none of a special category
+      description: >-
+        A pointer to one kind of data in one vault. A public strand must have at least one class, and none from a special
+        category of personal data.
       additionalProperties: false
       required: [id, provider, path, visibility]
       properties:
-        id: {$ref: "#/components/schemas/Name"}
-        provider: {$ref: "#/components/schemas/DID"}
-        path: {$ref: "#/components/schemas/StrandPath"}
-        visibility: {type: string, enum: [public, granted]}
-        class: {$ref: "#/components/schemas/Classes"}
-        tags: {$ref: "#/components/schemas/Tags"}
+        id: {$ref: "#/components/schemas/Name", description: "The strand's ID, which the holder chooses."}
+        provider: {$ref: "#/components/schemas/DID", description: The identifier of the provider that hosts the vault.}
+        path:
+          $ref: "#/components/schemas/StrandPath"
+          description: The location of the data, relative to the provider's endpoint.
+        visibility:
+          type: string
+          enum: [public, granted]
+          description: >-
+            `public` strands appear in lookups. `granted` strands are private, and a company learns about them only through a
+            grant.
+        class: {$ref: "#/components/schemas/Classes", description: The classes of personal data in the strand.}
+        tags: {$ref: "#/components/schemas/Tags", description: Labels that the holder has chosen.}
     StrandPath:
       type: string
-      description: Below the provider's endpoints. No segment is . or ..
+      description: A path relative to the provider's endpoints. No segment may be `.` or `..`.
       pattern: "^[A-Za-z0-9._~-]{1,64}(/[A-Za-z0-9._~-]{1,64}){0,3}$"
     Classes:
       type: array
@@ -2393,7 +3179,7 @@ components:
       items: {type: string, pattern: "^[a-z0-9-]{1,32}$"}
     SignedStatus:
       type: string
-      description: A compact JWS. Decoded it is an array of the header and the payload
+      description: A compact JWS. Its content schema describes the decoded header and payload, as an array.
       maxLength: 8192
       pattern: "^[A-Za-z0-9_-]+\\.[A-Za-z0-9_-]+\\.[A-Za-z0-9_-]{86}$"
       contentMediaType: application/jwt
@@ -2406,13 +3192,13 @@ components:
             additionalProperties: false
             required: [alg, kid, typ]
             properties:
-              alg: {type: string, enum: [Ed25519, ES256]}
-              kid: {$ref: "#/components/schemas/Multikey"}
-              typ: {type: string, const: dcann-status+jwt}
+              alg: {type: string, enum: [Ed25519, ES256], description: "The signature algorithm, which must match the key."}
+              kid: {$ref: "#/components/schemas/Multikey", description: The public accreditation key that signs the statement.}
+              typ: {type: string, const: dcann-status+jwt, description: The type of the JWT.}
           - $ref: "#/components/schemas/Status"
     SignedPolicy:
       type: string
-      description: A compact JWS. Decoded it is an array of the header and the payload
+      description: A compact JWS. Its content schema describes the decoded header and payload, as an array.
       maxLength: 8192
       pattern: "^[A-Za-z0-9_-]+\\.[A-Za-z0-9_-]+\\.[A-Za-z0-9_-]{86}$"
       contentMediaType: application/jwt
@@ -2425,26 +3211,34 @@ components:
             additionalProperties: false
             required: [alg, kid, typ]
             properties:
-              alg: {type: string, enum: [Ed25519, ES256]}
-              kid: {$ref: "#/components/schemas/Multikey"}
-              typ: {type: string, const: dcann-policy+jwt}
+              alg: {type: string, enum: [Ed25519, ES256], description: "The signature algorithm, which must match the key."}
+              kid: {$ref: "#/components/schemas/Multikey", description: The public accreditation key that signs the statement.}
+              typ: {type: string, const: dcann-policy+jwt, description: The type of the JWT.}
           - $ref: "#/components/schemas/Policy"
     Status:
       type: object
-      description: The payload of a status
+      description: The claims with which the registry's operator sets an organisation's accreditation.
       additionalProperties: false
       required: [v, sub, head, status, epoch, iat]
       properties:
-        v: {type: integer, const: 1}
-        sub: {$ref: "#/components/schemas/DID", description: The organisation}
-        head: {$ref: "#/components/schemas/OpID", description: The operation whose values were looked at}
-        status: {type: string, enum: [active, suspended, revoked]}
-        epoch: {type: integer, format: int64, minimum: 1, description: Rises when the legal identity changes}
-        reason: {type: string, maxLength: 500, description: At most 500 bytes}
-        iat: {$ref: "#/components/schemas/UnixTime"}
+        v: {type: integer, const: 1, description: The format version. Always 1.}
+        sub: {$ref: "#/components/schemas/DID", description: The organisation's identifier.}
+        head: {$ref: "#/components/schemas/OpID", description: The ID of the organisation's operation that the operator reviewed.}
+        status: {type: string, enum: [active, suspended, revoked], description: The new accreditation status.}
+        epoch:
+          type: integer
+          format: int64
+          minimum: 1
+          description: Starts at 1, and increases when the organisation's legal identity changes, for example in a sale.
+        reason: {type: string, maxLength: 500, description: "The reason for the decision, which is public. At most 500 bytes."}
+        iat:
+          $ref: "#/components/schemas/UnixTime"
+          description: >-
+            The signing time, in whole seconds since the Unix epoch. It must be within the policy's `maxClockSkewSeconds` of
+            the registry's clock.
     SignedAcceptance:
       type: string
-      description: A compact JWS. Decoded it is an array of the header and the payload
+      description: A compact JWS. Its content schema describes the decoded header and payload, as an array.
       maxLength: 8192
       pattern: "^[A-Za-z0-9_-]+\\.[A-Za-z0-9_-]+\\.[A-Za-z0-9_-]{86}$"
       contentMediaType: application/jwt
@@ -2457,38 +3251,58 @@ components:
             additionalProperties: false
             required: [alg, kid, typ]
             properties:
-              alg: {type: string, enum: [Ed25519, ES256]}
-              kid: {$ref: "#/components/schemas/Fragment", description: The provider's DID and the id of its key}
-              typ: {type: string, const: dcann-acceptance+jwt}
+              alg: {type: string, enum: [Ed25519, ES256], description: "The signature algorithm, which must match the key."}
+              kid:
+                $ref: "#/components/schemas/Fragment"
+                description: The provider's identifier and the ID of its signing key, as `<DID>#<key ID>`.
+              typ: {type: string, const: dcann-acceptance+jwt, description: The type of the JWT.}
           - $ref: "#/components/schemas/Acceptance"
     Acceptance:
       type: object
-      description: The payload of an acceptance
+      description: >-
+        The claims with which a provider accepts or withdraws a strand. The JWT's `kid` header is `<provider's DID>#<key ID>`.
       additionalProperties: false
       required: [v, iss, sub, strand, accepted, iat]
       properties:
-        v: {type: integer, const: 1}
-        iss: {$ref: "#/components/schemas/DID", description: The provider}
-        sub: {$ref: "#/components/schemas/DID", description: The passport}
-        strand: {$ref: "#/components/schemas/Digest"}
-        accepted: {type: boolean}
-        iat: {$ref: "#/components/schemas/UnixTime"}
+        v: {type: integer, const: 1, description: The format version. Always 1.}
+        iss: {$ref: "#/components/schemas/DID", description: The provider's identifier.}
+        sub: {$ref: "#/components/schemas/DID", description: The customer's passport.}
+        strand:
+          $ref: "#/components/schemas/Digest"
+          description: The strand's digest, which is the SHA-256 hash of its disclosure in base64url.
+        accepted: {type: boolean, description: "`true` to accept the strand, or `false` to withdraw it."}
+        iat:
+          $ref: "#/components/schemas/UnixTime"
+          description: >-
+            The signing time, in whole seconds since the Unix epoch. It must be within the policy's `maxClockSkewSeconds` of
+            the registry's clock.
     ShownStrand:
       type: object
-      description: A public strand of a passport, with where its data is or why that is not told
+      description: A passport's public strand. It has either the URL of its data, or the reason why that URL is withheld.
       required: [id, digest, provider, path, visibility, accepted]
       properties:
-        id: {$ref: "#/components/schemas/Name"}
-        digest: {$ref: "#/components/schemas/Digest"}
-        provider: {$ref: "#/components/schemas/DID"}
-        path: {$ref: "#/components/schemas/StrandPath"}
-        visibility: {type: string, const: public}
-        class: {$ref: "#/components/schemas/Classes"}
-        tags: {$ref: "#/components/schemas/Tags"}
-        accepted: {type: boolean}
-        endpoint: {description: "A URL, or an array of several", if: {}, then: {$ref: "#/components/schemas/Endpoints"}}
-        endpoints: {type: array, minItems: 1, items: {type: string}, description: "The URLs of endpoint, always as an array. Prefer it"}
-        withheld: {$ref: "#/components/schemas/Withheld"}
+        id: {$ref: "#/components/schemas/Name", description: "The strand's ID, which the holder chooses."}
+        digest:
+          $ref: "#/components/schemas/Digest"
+          description: The SHA-256 hash of the strand's disclosure. The provider uses it to accept or withdraw the strand.
+        provider: {$ref: "#/components/schemas/DID", description: The identifier of the provider that hosts the vault.}
+        path:
+          $ref: "#/components/schemas/StrandPath"
+          description: The location of the data, relative to the provider's endpoint.
+        visibility: {type: string, const: public, description: "Always `public`, because lookups omit private strands."}
+        class: {$ref: "#/components/schemas/Classes", description: The classes of personal data in the strand.}
+        tags: {$ref: "#/components/schemas/Tags", description: Labels that the holder has chosen.}
+        accepted: {type: boolean, description: Whether the provider has confirmed that it hosts the strand.}
+        endpoint:
+          description: The same as `endpoints`, but a string if there is only one URL. Prefer `endpoints`.
+          if: {}
+          then: {$ref: "#/components/schemas/Endpoints"}
+        endpoints:
+          type: array
+          minItems: 1
+          items: {type: string}
+          description: The URL of the data at each of the provider's endpoints. Absent if `withheld` is present.
+        withheld: {$ref: "#/components/schemas/Withheld", description: Why the strand has no endpoints.}
       if: {}
       then:
         oneOf:
@@ -2496,6 +3310,18 @@ components:
           - {required: [withheld], properties: {withheld: {}}}
     Withheld:
       type: string
+      description: |
+        Why a strand's endpoints are not returned.
+
+        - `not-accepted`: the provider has not accepted the strand, or its acceptance is no longer valid.
+        - `withdrawn`: the provider has withdrawn its acceptance.
+        - `provider-unknown`: the registry has no such provider.
+        - `provider-pending`, `provider-suspended`, `provider-revoked`: the provider is not currently accredited.
+        - `provider-deactivated`: the provider has deactivated its record.
+        - `provider-foreign`: the provider has accepted the strand, but is registered in another country. Use a resolver to
+          get the endpoint.
+        - `country-unreachable`, `country-suspended`, `country-unverifiable`: the resolver has no valid proof from the
+          provider's country.
       enum:
         - not-accepted
         - withdrawn
@@ -2510,7 +3336,7 @@ components:
         - country-unverifiable
     SignedAsk:
       type: string
-      description: A compact JWS. Decoded it is an array of the header and the payload
+      description: A compact JWS. Its content schema describes the decoded header and payload, as an array.
       maxLength: 8192
       pattern: "^[A-Za-z0-9_-]+\\.[A-Za-z0-9_-]+\\.[A-Za-z0-9_-]{86}$"
       contentMediaType: application/jwt
@@ -2523,174 +3349,290 @@ components:
             additionalProperties: false
             required: [alg, kid, typ]
             properties:
-              alg: {type: string, enum: [Ed25519, ES256]}
-              kid: {$ref: "#/components/schemas/Multikey", description: A rotation key in force}
-              typ: {type: string, const: dcann-ask+jwt}
+              alg: {type: string, enum: [Ed25519, ES256], description: "The signature algorithm, which must match the key."}
+              kid: {$ref: "#/components/schemas/Multikey", description: One of the record's current public rotation keys.}
+              typ: {type: string, const: dcann-ask+jwt, description: The type of the JWT.}
           - type: object
             additionalProperties: false
             required: [v, iss, aud, iat]
             properties:
-              v: {type: integer, const: 1}
-              iss: {$ref: "#/components/schemas/DID", description: The identifier in the path}
-              aud: {$ref: "#/components/schemas/Country", description: Of this registry}
-              iat: {$ref: "#/components/schemas/UnixTime", description: At most 60 s from the node's clock}
+              v: {type: integer, const: 1, description: The format version. Always 1.}
+              iss: {$ref: "#/components/schemas/DID", description: The identifier in the request's path.}
+              aud: {$ref: "#/components/schemas/Country", description: This registry's country.}
+              iat:
+                $ref: "#/components/schemas/UnixTime"
+                description: The signing time, in seconds since the Unix epoch. It must be within 60 seconds of the node's clock.
     PrivateRecord:
       type: object
-      description: As Record, but with granted strands and disclosures, also if it is not active
+      description: >-
+        The same as `Record`, but with private strands and disclosures. The content is included even if the record is not
+        active.
       required: [id, kind, status, head, seq, created, updated, position, record]
       properties:
-        id: {$ref: "#/components/schemas/DID"}
-        kind: {type: string, enum: [passport, organisation]}
-        status: {type: string, enum: [active, deactivated, moved]}
-        to: {$ref: "#/components/schemas/Country"}
-        head: {$ref: "#/components/schemas/OpID"}
-        seq: {$ref: "#/components/schemas/Count"}
-        created: {$ref: "#/components/schemas/Time"}
-        updated: {$ref: "#/components/schemas/Time"}
-        finalAt: {$ref: "#/components/schemas/Time"}
-        position: {$ref: "#/components/schemas/Count"}
-        record: {$ref: "#/components/schemas/ShownRecord"}
-        earlier: {type: array, maxItems: 512, items: {type: string}, description: Disclosures that a recovery could bring back}
-        strands: {type: array, minItems: 1, maxItems: 64, items: {$ref: "#/components/schemas/PrivateStrand"}}
-        organisation: {$ref: "#/components/schemas/Standing"}
-        accreditedUses: {$ref: "#/components/schemas/AccreditedUses"}
+        id: {$ref: "#/components/schemas/DID", description: The record's permanent identifier.}
+        kind:
+          type: string
+          enum: [passport, organisation]
+          description: Whether the record is a person's passport or an organisation.
+        status:
+          type: string
+          enum: [active, deactivated, moved]
+          description: Whether the record is still in use in this country.
+        to:
+          $ref: "#/components/schemas/Country"
+          description: The country that the passport has moved to, or is about to move to.
+        head:
+          $ref: "#/components/schemas/OpID"
+          description: The ID of the latest operation. Use it as `prev` in the next operation.
+        seq: {$ref: "#/components/schemas/Count", description: "The sequence number of the latest operation, starting at 0."}
+        created: {$ref: "#/components/schemas/Time", description: When the record was created.}
+        updated: {$ref: "#/components/schemas/Time", description: When the record was last changed.}
+        finalAt:
+          $ref: "#/components/schemas/Time"
+          description: The deadline for undoing a change with a stronger rotation key. Absent if nothing can be undone.
+        position:
+          $ref: "#/components/schemas/Count"
+          description: The position of the record's latest change in the event stream.
+        record: {$ref: "#/components/schemas/ShownRecord", description: "The signed content of the record, including its keys."}
+        earlier:
+          type: array
+          maxItems: 512
+          items: {type: string}
+          description: The disclosures of earlier strands that a recovery could restore. Present only with `earlier=true`.
+        strands:
+          type: array
+          minItems: 1
+          maxItems: 64
+          items: {$ref: "#/components/schemas/PrivateStrand"}
+          description: All strands that the registry stores for this passport, both public and private.
+        organisation:
+          $ref: "#/components/schemas/Standing"
+          description: The organisation's accreditation. Absent for a passport.
+        accreditedUses:
+          $ref: "#/components/schemas/AccreditedUses"
+          description: The data uses that the registry's operator has approved for this organisation.
     PrivateStrand:
       type: object
+      description: A strand as its holder sees it.
       required: [id, digest, provider, path, visibility, accepted, disclosure]
       properties:
-        id: {$ref: "#/components/schemas/Name"}
-        digest: {$ref: "#/components/schemas/Digest"}
-        provider: {$ref: "#/components/schemas/DID"}
-        path: {$ref: "#/components/schemas/StrandPath"}
-        visibility: {type: string, enum: [public, granted]}
-        class: {$ref: "#/components/schemas/Classes"}
-        tags: {$ref: "#/components/schemas/Tags"}
-        accepted: {type: boolean}
-        endpoint: {description: "A URL, or an array of several", if: {}, then: {$ref: "#/components/schemas/Endpoints"}}
-        endpoints: {type: array, minItems: 1, items: {type: string}, description: "The URLs of endpoint, always as an array. Prefer it"}
-        withheld: {$ref: "#/components/schemas/Withheld"}
-        disclosure: {type: string, description: As it was sent, pattern: "^[A-Za-z0-9_-]+$"}
+        id: {$ref: "#/components/schemas/Name", description: "The strand's ID, which the holder chooses."}
+        digest:
+          $ref: "#/components/schemas/Digest"
+          description: The SHA-256 hash of the strand's disclosure. The provider uses it to accept or withdraw the strand.
+        provider: {$ref: "#/components/schemas/DID", description: The identifier of the provider that hosts the vault.}
+        path:
+          $ref: "#/components/schemas/StrandPath"
+          description: The location of the data, relative to the provider's endpoint.
+        visibility:
+          type: string
+          enum: [public, granted]
+          description: >-
+            `public` strands appear in lookups. `granted` strands are private, and a company learns about them only through a
+            grant.
+        class: {$ref: "#/components/schemas/Classes", description: The classes of personal data in the strand.}
+        tags: {$ref: "#/components/schemas/Tags", description: Labels that the holder has chosen.}
+        accepted: {type: boolean, description: Whether the provider has confirmed that it hosts the strand.}
+        endpoint:
+          description: The same as `endpoints`, but a string if there is only one URL. Prefer `endpoints`.
+          if: {}
+          then: {$ref: "#/components/schemas/Endpoints"}
+        endpoints:
+          type: array
+          minItems: 1
+          items: {type: string}
+          description: The URL of the data at each of the provider's endpoints. Absent if `withheld` is present.
+        withheld: {$ref: "#/components/schemas/Withheld", description: Why the strand has no endpoints.}
+        disclosure:
+          type: string
+          description: The strand's disclosure, exactly as it was submitted.
+          pattern: "^[A-Za-z0-9_-]+$"
     AccreditedUses:
       type: array
-      description: Of an active organisation, the uses that also stand in the operation that its status names
+      description: >-
+        The approved data uses of an active organisation. These appear both in its current record and in the operation that
+        the registry's operator last approved.
       minItems: 1
       maxItems: 32
       items: {$ref: "#/components/schemas/Use"}
     Standing:
       type: object
-      description: How the registry sees an organisation
+      description: An organisation's accreditation.
       required: [status, epoch]
       properties:
-        status: {$ref: "#/components/schemas/OrganisationStatus"}
-        epoch: {$ref: "#/components/schemas/Count"}
-        since: {$ref: "#/components/schemas/Time"}
-        reason: {type: string}
+        status:
+          $ref: "#/components/schemas/OrganisationStatus"
+          description: The accreditation status. Rely on the organisation's details only while this is `active`.
+        epoch:
+          $ref: "#/components/schemas/Count"
+          description: >-
+            Increases when the organisation's legal identity changes, for example in a sale. A grant is valid only for the
+            epoch that it names. It is 0 before the operator's first decision.
+        since: {$ref: "#/components/schemas/Time", description: When the organisation received this status.}
+        reason: {type: string, description: "The operator's reason for the status, if one was given."}
     History:
       type: object
+      description: A page of a record's history.
       required: [operations]
       properties:
         operations:
           type: array
+          description: The operations, oldest first.
           maxItems: 1000
           items:
             type: object
             required: [op, seq, position, time, undone, operation]
             properties:
-              op: {$ref: "#/components/schemas/OpID"}
-              seq: {$ref: "#/components/schemas/Count"}
-              position: {$ref: "#/components/schemas/Count"}
-              time: {$ref: "#/components/schemas/Time"}
-              undone: {type: boolean, description: A recovery took it off}
-              closed: {$ref: "#/components/schemas/Time", description: Of a transfer after which the passport has moved}
-              arrived: {$ref: "#/components/schemas/Time"}
-              arrival: {type: string, description: "The holder's statement, a compact JWS"}
-              operation: {$ref: "#/components/schemas/SignedOperation"}
-        next: {$ref: "#/components/schemas/Count"}
+              op: {$ref: "#/components/schemas/OpID", description: The operation's ID.}
+              seq: {$ref: "#/components/schemas/Count", description: "The operation's sequence number, starting at 0."}
+              position: {$ref: "#/components/schemas/Count", description: The operation's position in the event stream.}
+              time: {$ref: "#/components/schemas/Time", description: When the registry accepted the operation.}
+              undone: {type: boolean, description: Whether a recovery has undone the operation.}
+              closed:
+                $ref: "#/components/schemas/Time"
+                description: For a completed transfer, when the previous country released the passport.
+              arrived:
+                $ref: "#/components/schemas/Time"
+                description: For a completed transfer, when the passport arrived in its new country.
+              arrival: {type: string, description: "For a completed transfer, the holder's arrival statement, as a compact JWS."}
+              operation: {$ref: "#/components/schemas/SignedOperation", description: The signed operation.}
+        next:
+          $ref: "#/components/schemas/Count"
+          description: Pass this as `after` to get the next page. Absent on the last page.
     OrganisationPage:
       type: object
+      description: A page of organisations.
       required: [organisations]
       properties:
         organisations:
           type: array
+          description: The matching organisations.
           maxItems: 1000
           items: {$ref: "#/components/schemas/Record"}
-        next: {$ref: "#/components/schemas/PageEnd"}
-    PageEnd: {type: string, description: Where a page of organisations ended, pattern: "^[A-Za-z0-9_-]+$"}
-    Asked: {type: string, description: A DID. Any other text is answered with a problem in its line}
+        next:
+          $ref: "#/components/schemas/PageEnd"
+          description: Pass this as `after` to get the next page. Absent on the last page.
+    PageEnd: {type: string, description: An opaque cursor for the next page of organisations., pattern: "^[A-Za-z0-9_-]+$"}
+    Asked: {type: string, description: A DID. An invalid value causes an error only in its own result.}
     ResolveLine:
       type: object
-      description: It has `record` with status 200, and otherwise `problem`
+      description: The result of one lookup in a batch. It has `record` if `status` is 200, and `problem` otherwise.
       required: [id, status]
       properties:
-        id: {type: string, description: As asked; cut after 128 bytes where it is no identifier}
-        status: {type: integer, enum: [200, 400, 403, 404, 409, 421, 429, 500, 502, 503]} # 403, 409, 429, 502: only at a resolver
-        record: {$ref: "#/components/schemas/Record"}
-        problem: {$ref: "#/components/schemas/Problem"}
+        id: {type: string, description: The identifier that you sent. An invalid identifier is truncated to 128 bytes.}
+        status:
+          type: integer
+          enum: [200, 400, 403, 404, 409, 421, 429, 500, 502, 503]
+          description: The HTTP status of this lookup. Only resolvers return 403, 409, 429 and 502.
+        record: {$ref: "#/components/schemas/Record", description: "The record, if the lookup succeeded."}
+        problem: {$ref: "#/components/schemas/Problem", description: "The error, if the lookup failed."}
       if: {properties: {status: {const: 200}}}
       then: {required: [record], properties: {id: {$ref: "#/components/schemas/DID"}, record: {}, problem: {not: {}}}}
       else: {required: [problem], properties: {problem: {}, record: {not: {}}}}
     BundlePart:
       type: object
-      description: What a record adds to the bundle of the policy. It is empty if the record must be asked for alone
+      description: >-
+        The fields of one record's bundle that are not in the policy's bundle. It is empty if you need to request this record
+        individually.
       properties:
-        record: {$ref: "#/components/schemas/ProvedHistory"}
-        providers: {type: array, maxItems: 64, items: {$ref: "#/components/schemas/ProvedHistory"}}
-        strands: {type: array, maxItems: 64, items: {$ref: "#/components/schemas/ProvedStrand"}}
+        record: {$ref: "#/components/schemas/ProvedHistory", description: The record's history.}
+        providers:
+          type: array
+          maxItems: 64
+          items: {$ref: "#/components/schemas/ProvedHistory"}
+          description: The histories of the strands' providers.
+        strands:
+          type: array
+          maxItems: 64
+          items: {$ref: "#/components/schemas/ProvedStrand"}
+          description: The proofs of the strands.
     BundleList:
       type: object
+      description: The proofs of several records against one checkpoint.
       required: [policy, parts]
       properties:
-        policy: {$ref: "#/components/schemas/Bundle"}
-        parts: {type: array, maxItems: 64, items: {$ref: "#/components/schemas/BundlePart"}}
+        policy:
+          $ref: "#/components/schemas/Bundle"
+          description: The bundle of the registry's policy, including the checkpoint.
+        parts:
+          type: array
+          maxItems: 64
+          items: {$ref: "#/components/schemas/BundlePart"}
+          description: One part for each identifier, in request order.
     EventPage:
       type: object
+      description: A page of events.
       required: [events]
       properties:
-        events: {type: array, items: {$ref: "#/components/schemas/Event"}}
-        next: {$ref: "#/components/schemas/Cursor", description: The value of `after` for the next page. Absent at the end of the journal}
+        events: {type: array, items: {$ref: "#/components/schemas/Event"}, description: "The events, oldest first."}
+        next:
+          $ref: "#/components/schemas/Cursor"
+          description: Pass this as `after` to get the next page. Absent if there are no more events yet.
     JWKSet:
       type: object
+      description: A JSON Web Key Set (RFC 7517).
       required: [keys]
       properties:
-        keys: {type: array, items: {$ref: "#/components/schemas/JWK"}}
+        keys: {type: array, items: {$ref: "#/components/schemas/JWK"}, description: The record's current signing keys.}
     JWK:
       type: object
-      description: A public key
+      description: A public key, as a JSON Web Key.
       required: [kid, use, kty, crv, x]
       properties:
-        kid: {$ref: "#/components/schemas/Fragment", description: As in the header of what the key signs}
-        use: {type: string, const: sig}
-        alg: {type: string, const: ES256, description: Only for P-256. Libraries disagree on the name for Ed25519}
-        kty: {type: string, enum: [OKP, EC]}
-        crv: {type: string, enum: [Ed25519, P-256]}
-        x: {type: string, pattern: "^[A-Za-z0-9_-]{43}$"}
-        "y": {type: string, pattern: "^[A-Za-z0-9_-]{43}$", description: Only for P-256}
+        kid:
+          $ref: "#/components/schemas/Fragment"
+          description: The key's full ID, `<DID>#<key ID>`. It matches the `kid` header of JWTs signed with this key.
+        use: {type: string, const: sig, description: Always `sig`.}
+        alg:
+          type: string
+          const: ES256
+          description: Present only for P-256 keys, because libraries disagree on the algorithm name for Ed25519.
+        kty: {type: string, enum: [OKP, EC], description: "The key type, which is `EC` for P-256 and `OKP` for Ed25519."}
+        crv: {type: string, enum: [Ed25519, P-256], description: The key's curve.}
+        x:
+          type: string
+          pattern: "^[A-Za-z0-9_-]{43}$"
+          description: The x coordinate of a P-256 key, or the whole Ed25519 key, in base64url.
+        "y":
+          type: string
+          pattern: "^[A-Za-z0-9_-]{43}$"
+          description: The y coordinate, in base64url. Present only for P-256 keys.
     Submitted:
       type: object
+      description: The result of an accepted write.
       required: [id, op, seq, position]
       properties:
-        id: {$ref: "#/components/schemas/DID", description: The record that it is about}
-        op: {$ref: "#/components/schemas/OpID", description: The name of the operation or statement}
-        seq: {$ref: "#/components/schemas/Count"}
-        position: {$ref: "#/components/schemas/Count", description: In the journal}
+        id: {$ref: "#/components/schemas/DID", description: The identifier of the record that was created or changed.}
+        op: {$ref: "#/components/schemas/OpID", description: The ID of the operation or statement.}
+        seq:
+          $ref: "#/components/schemas/Count"
+          description: >-
+            The operation's sequence number. For a statement, the number of earlier changes to the organisation's status, or
+            to the strand's acceptance.
+        position: {$ref: "#/components/schemas/Count", description: The position of the change in the event stream.}
     BatchLine:
       type: object
-      description: A refusal has `problem`, and has `id` and `op` only if the line could be read
+      description: >-
+        The result of one operation in a batch. A failed operation has `problem`, and has `id` and `op` only if its line could
+        be parsed.
       required: [status]
       properties:
-        status: {type: integer, enum: [200, 201, 400, 403, 404, 409, 410, 413, 421, 429, 500, 503]}
-        id: {$ref: "#/components/schemas/DID"}
-        op: {$ref: "#/components/schemas/OpID"}
-        seq: {$ref: "#/components/schemas/Count"}
-        position: {$ref: "#/components/schemas/Count"}
+        status:
+          type: integer
+          enum: [200, 201, 400, 403, 404, 409, 410, 413, 421, 429, 500, 503]
+          description: The HTTP status of this operation.
+        id: {$ref: "#/components/schemas/DID", description: The identifier of the record that was created or changed.}
+        op: {$ref: "#/components/schemas/OpID", description: The operation's ID.}
+        seq: {$ref: "#/components/schemas/Count", description: The operation's sequence number.}
+        position: {$ref: "#/components/schemas/Count", description: The position of the change in the event stream.}
         index:
           type: integer
           format: int64
           minimum: 0
-          description: |
-            From this index on, in the incarnation that the answer's Dcann-Index names, every node shows what
-            the line did
-        problem: {$ref: "#/components/schemas/Problem"}
+          description: >-
+            The Raft index from which every node reflects this operation. It belongs to the incarnation in the response's
+            `Dcann-Index` header.
+        problem: {$ref: "#/components/schemas/Problem", description: "The error, if the operation failed."}
       if: {properties: {status: {enum: [200, 201]}}}
       then:
         required: [id, op, seq, position, index]
@@ -2700,28 +3642,54 @@ components:
         properties: {problem: {}, seq: {not: {}}, position: {not: {}}, index: {not: {}}}
     Event:
       type: object
-      description: A change of a record, a policy, a version of the root zone, or a seal. `type` says which
+      description: A change to a record or a strand, a new policy, a new version of the root zone, or a seal of the log.
       required: [position, cursor, type, time]
       properties:
-        position: {$ref: "#/components/schemas/Count"}
-        cursor: {$ref: "#/components/schemas/Cursor"}
-        type: {type: string}
-        time: {$ref: "#/components/schemas/Time"}
-        subject: {$ref: "#/components/schemas/Hash"}
-        seq: {$ref: "#/components/schemas/Count"}
-        id: {$ref: "#/components/schemas/DID"}
-        op: {$ref: "#/components/schemas/OpID"}
-        operation: {type: string, description: A SignedOperation}
-        statement: {type: string, description: A SignedStatus or a SignedPolicy}
-        zone: {$ref: "#/components/schemas/ZoneVersion"}
-        root: {$ref: "#/components/schemas/Hash"}
-        epoch: {$ref: "#/components/schemas/Count"}
+        position:
+          $ref: "#/components/schemas/Count"
+          description: The event's position in the registry's history. Positions increase, but have gaps.
+        cursor: {$ref: "#/components/schemas/Cursor", description: Pass this as `after` to resume after this event.}
+        type:
+          type: string
+          description: |
+            What happened.
+
+            - `create`, `update`, `recover`, `deactivate`, `erase`, `transfer`: the registry accepted an operation of this
+              type.
+            - `moved`, `arrived`: a passport left this country, or arrived in it.
+            - `pending`, `active`, `suspended`, `revoked`: an organisation's accreditation changed.
+            - `accepted`, `withdrawn`: a provider accepted or withdrew a strand.
+            - `policy`: a new policy came into force.
+            - `zone`: the registry started following a new version of the root zone.
+            - `seal`: the log was sealed. Sent only with `seals=true`.
+        time: {$ref: "#/components/schemas/Time", description: When the registry recorded the change.}
+        subject:
+          $ref: "#/components/schemas/Hash"
+          description: >-
+            A hash that identifies what changed. For a passport or an organisation, it is the SHA-256 hash of the identifier.
+            For a strand, it is the SHA-256 hash of three lines, without a final newline: `dcann-strand-v1`, the passport's
+            identifier and the strand's disclosure. Absent for seals.
+        seq:
+          $ref: "#/components/schemas/Count"
+          description: >-
+            For an operation, its sequence number. For any other change, the number of earlier changes of the same kind to
+            this subject.
+        id: {$ref: "#/components/schemas/DID", description: The organisation's identifier. Never present for a passport.}
+        op:
+          $ref: "#/components/schemas/OpID"
+          description: The ID of the operation or statement. Present only for organisations and policies.
+        operation: {type: string, description: An organisation's signed operation. See the `SignedOperation` schema.}
+        statement: {type: string, description: A signed status or policy. See the `SignedStatus` and `SignedPolicy` schemas.}
+        zone: {$ref: "#/components/schemas/ZoneVersion", description: "For a `zone` event, the new version of the root zone."}
+        root: {$ref: "#/components/schemas/Hash", description: "For a `seal` event, the root hash of the map of all subjects."}
+        epoch: {$ref: "#/components/schemas/Count", description: "For a `seal` event, the log's epoch."}
       if: {}
       then:
         oneOf:
           - type: object
             title: Change
-            description: Only events of organisations have id, op, operation and statement
+            description: >-
+              A change to a record or a strand. Only events about organisations have `id`, `op`, `operation` and `statement`.
             required: [position, cursor, type, time, subject, seq]
             properties:
               position: {$ref: "#/components/schemas/Count"}
@@ -2752,7 +3720,7 @@ components:
               statement: {$ref: "#/components/schemas/SignedStatus"}
           - type: object
             title: Policy
-            description: A policy that came into force
+            description: A new policy came into force.
             required: [position, cursor, type, time, subject, seq, op, statement]
             properties:
               position: {$ref: "#/components/schemas/Count"}
@@ -2761,11 +3729,11 @@ components:
               time: {$ref: "#/components/schemas/Time"}
               subject: {$ref: "#/components/schemas/Hash"}
               seq: {$ref: "#/components/schemas/Count"}
-              op: {$ref: "#/components/schemas/OpID", description: The name of the statement}
+              op: {$ref: "#/components/schemas/OpID", description: The ID of the statement.}
               statement: {$ref: "#/components/schemas/SignedPolicy"}
           - type: object
             title: Zone
-            description: A version of the root zone that the registry follows from now on
+            description: The registry started following a new version of the root zone.
             required: [position, cursor, type, time, subject, seq, zone]
             properties:
               position: {$ref: "#/components/schemas/Count"}
@@ -2777,144 +3745,201 @@ components:
               zone: {$ref: "#/components/schemas/ZoneVersion"}
           - type: object
             title: Seal
-            description: It commits to all entries of the journal before it. Only with `seals=true`
+            description: A commitment to all earlier entries in the log. Sent only with `seals=true`.
             required: [position, cursor, type, time, root, epoch]
             properties:
               position: {$ref: "#/components/schemas/Count"}
               cursor: {$ref: "#/components/schemas/Cursor"}
               type: {type: string, const: seal}
               time: {$ref: "#/components/schemas/Time"}
-              root: {$ref: "#/components/schemas/Hash", description: Of the map of all subjects}
-              epoch: {$ref: "#/components/schemas/Count", description: "Of the log: the incarnation of the journal"}
+              root: {$ref: "#/components/schemas/Hash", description: The root hash of the map of all subjects.}
+              epoch:
+                $ref: "#/components/schemas/Count"
+                description: The log's epoch, which is the incarnation of the registry's history.
     ZoneVersion:
       type: object
+      description: A version of the root zone.
       required: [root, targets]
       properties:
-        root: {$ref: "#/components/schemas/RoleVersion"}
-        targets: {$ref: "#/components/schemas/RoleVersion"}
-    Hash: {type: string, pattern: "^[0-9a-f]{64}$", description: SHA-256}
+        root: {$ref: "#/components/schemas/RoleVersion", description: The version of the zone's TUF root metadata.}
+        targets: {$ref: "#/components/schemas/RoleVersion", description: The version of the zone's TUF targets metadata.}
+    Hash: {type: string, pattern: "^[0-9a-f]{64}$", description: A SHA-256 hash in lower-case hexadecimal.}
     RoleVersion:
       type: object
+      description: A version of a TUF metadata file.
       required: [version, sha256]
       properties:
-        version: {$ref: "#/components/schemas/Count"}
-        sha256: {$ref: "#/components/schemas/Hash", description: Of the canonical JSON that the board has signed}
+        version: {$ref: "#/components/schemas/Count", description: The file's version number.}
+        sha256:
+          $ref: "#/components/schemas/Hash"
+          description: The hash of the canonical JSON that the federation's board signed.
     ZoneFile: {type: string, pattern: "^(timestamp|[0-9]{1,19}[.](root|targets|snapshot)|[0-9a-f]{64}[.]countries)[.]json$"}
     TilePath: {type: string, pattern: "^(entries|[0-9]{1,2})/(x[0-9]{3}/)*[0-9]{3}([.]p/[0-9]{1,3})?$"}
-    Bytes32: {type: string, pattern: "^[A-Za-z0-9_-]{43}$", description: 32 bytes in base64url}
-    MapProof: {type: string, pattern: "^[A-Za-z0-9_-]+$", description: "base64url; see registry/merkle/doc.go"}
+    Bytes32: {type: string, pattern: "^[A-Za-z0-9_-]{43}$", description: 32 bytes in base64url.}
+    MapProof:
+      type: string
+      pattern: "^[A-Za-z0-9_-]+$"
+      description: >-
+        A proof for one subject in the registry's Merkle map, in base64url. `registry/merkle/doc.go` in the source code
+        specifies the format.
     Bundle:
       type: object
-      description: registry/FORMAT.md specifies what each member proves, and how to check it. Times are ms since 1970
+      description: >-
+        A proof that you can verify offline. `FORMAT.md` specifies each field and the verification steps. Times are in
+        milliseconds since the Unix epoch.
       required: [v, log, seal]
       properties:
-        v: {type: integer, const: 1}
-        log: {type: string, description: "C2SP tlog-proof of the seal, with the checkpoint"}
+        v: {type: integer, const: 1, description: The format version. Always 1.}
+        log:
+          type: string
+          description: The inclusion proof of the seal, with the signed checkpoint, in the C2SP tlog-proof format.
         seal:
           type: object
+          description: The log entry that commits to the state of all subjects.
           required: [root, epoch, time]
           properties:
-            root: {$ref: "#/components/schemas/Bytes32"}
-            epoch: {$ref: "#/components/schemas/Count"}
-            time: {$ref: "#/components/schemas/Count"}
-        policy: {$ref: "#/components/schemas/ProvedHistory"}
-        record: {$ref: "#/components/schemas/ProvedHistory"}
-        version: {$ref: "#/components/schemas/OpID"}
-        providers: {type: array, maxItems: 64, items: {$ref: "#/components/schemas/ProvedHistory"}}
-        strands: {type: array, maxItems: 64, items: {$ref: "#/components/schemas/ProvedStrand"}}
+            root: {$ref: "#/components/schemas/Bytes32", description: The root hash of the map of all subjects.}
+            epoch:
+              $ref: "#/components/schemas/Count"
+              description: The log's epoch, which changes when the registry is restored.
+            time: {$ref: "#/components/schemas/Count", description: When the log was sealed.}
+        policy: {$ref: "#/components/schemas/ProvedHistory", description: The history of the registry's policy.}
+        record: {$ref: "#/components/schemas/ProvedHistory", description: The record's history.}
+        version:
+          $ref: "#/components/schemas/OpID"
+          description: The ID of the operation whose strands are shown, if the request had `versionId`.
+        providers:
+          type: array
+          maxItems: 64
+          items: {$ref: "#/components/schemas/ProvedHistory"}
+          description: The histories of the strands' providers.
+        strands:
+          type: array
+          maxItems: 64
+          items: {$ref: "#/components/schemas/ProvedStrand"}
+          description: The proofs of the strands.
         subject:
           type: object
+          description: The proof for the requested subject.
           required: [key, map]
           properties:
-            key: {$ref: "#/components/schemas/Bytes32"}
-            map: {$ref: "#/components/schemas/MapProof"}
-            chain: {$ref: "#/components/schemas/Bytes32"}
-            last: {$ref: "#/components/schemas/ProvedEntry", description: "Only of the root zone: its text is the member zone of an event"}
+            key: {$ref: "#/components/schemas/Bytes32", description: The subject.}
+            map: {$ref: "#/components/schemas/MapProof", description: The subject's proof in the map.}
+            chain: {$ref: "#/components/schemas/Bytes32", description: The hash chain of the entries before `last`.}
+            last:
+              $ref: "#/components/schemas/ProvedEntry"
+              description: Present only for the root zone. Its text is the `zone` field of the corresponding event.
     ProvedStrand:
       type: object
+      description: The proof of a strand's state.
       required: [disclosure, map]
       properties:
-        disclosure: {type: string}
-        map: {$ref: "#/components/schemas/MapProof"}
-        chain: {$ref: "#/components/schemas/Bytes32"}
-        last: {$ref: "#/components/schemas/ProvedEntry"}
+        disclosure: {type: string, description: The strand's disclosure.}
+        map: {$ref: "#/components/schemas/MapProof", description: The subject's proof in the map.}
+        chain: {$ref: "#/components/schemas/Bytes32", description: The hash chain of the entries before `last`.}
+        last: {$ref: "#/components/schemas/ProvedEntry", description: The provider's latest statement about the strand.}
     ProvedHistory:
       type: object
+      description: The proved history of a record or of the policy.
       required: [map]
       properties:
-        id: {$ref: "#/components/schemas/DID"}
-        map: {$ref: "#/components/schemas/MapProof"}
-        from: {$ref: "#/components/schemas/Count"}
-        entries: {type: array, description: Of a record at most 256, items: {$ref: "#/components/schemas/ProvedEntry"}}
-        more: {type: boolean, const: true}
-        to: {$ref: "#/components/schemas/Country", description: Where the passport has moved}
+        id: {$ref: "#/components/schemas/DID", description: The record's identifier.}
+        map: {$ref: "#/components/schemas/MapProof", description: The subject's proof in the map.}
+        from:
+          $ref: "#/components/schemas/Count"
+          description: The number of log entries (leaves) that were omitted because you already have them.
+        entries:
+          type: array
+          description: The entries, oldest first. A record has at most 256 per page.
+          items: {$ref: "#/components/schemas/ProvedEntry"}
+        more: {type: boolean, const: true, description: Present if another page follows.}
+        to: {$ref: "#/components/schemas/Country", description: The country that the passport has moved to.}
         closings:
           type: array
-          description: For each arrival, these members of the donor's bundle
+          description: For each move into a country, the parts of the previous country's bundle that prove the passport's release.
           maxItems: 4
           items:
             type: object
             required: [log, seal, policy, map]
             properties:
-              log: {type: string}
-              seal: {type: object}
-              policy: {type: object}
-              map: {$ref: "#/components/schemas/MapProof"}
+              log: {type: string, description: The `log` field of that bundle.}
+              seal: {type: object, description: The `seal` field of that bundle.}
+              policy: {type: object, description: The `policy` field of that bundle.}
+              map: {$ref: "#/components/schemas/MapProof", description: The passport's proof in the previous country's map.}
     ProvedEntry:
       type: object
+      description: A signed operation or statement, with the data needed to compute its log entry.
       required: [time, salt, jws]
       properties:
-        time: {$ref: "#/components/schemas/Count"}
-        salt: {$ref: "#/components/schemas/Bytes32"}
-        jws: {type: string, description: The signed object without disclosures}
-        standing: {$ref: "#/components/schemas/Bytes32"}
+        time: {$ref: "#/components/schemas/Count", description: When the registry accepted it.}
+        salt: {$ref: "#/components/schemas/Bytes32", description: The salt of its log entry.}
+        jws: {type: string, description: "The signed operation or statement, without disclosures."}
+        standing: {$ref: "#/components/schemas/Bytes32", description: "The salt of a second log entry, if it caused one."}
     Registry:
       type: object
+      description: The settings and keys of a country's registry.
       required: [country, version, accreditationKeys, serviceKeys, policy, limits]
       properties:
-        country: {$ref: "#/components/schemas/Country"}
-        version: {type: string, description: Of the software}
-        logOrigin: {type: string, description: Absent while no log is published}
-        checkpointKey: {type: string, description: Absent while no log is published}
-        contact: {type: string, description: "Where organisations apply for accreditation, such as an e-mail address or a URL"}
+        country: {$ref: "#/components/schemas/Country", description: The registry's country.}
+        version: {type: string, description: The node's software version.}
+        logOrigin: {type: string, description: The name of the registry's log. Absent while no log is published.}
+        checkpointKey:
+          type: string
+          description: The public key that verifies the log's checkpoints. Absent while no log is published.
+        contact: {type: string, description: "Where organisations apply for accreditation, such as an email address or a URL."}
         restorePending:
           type: boolean
-          description: |
-            True from this node's restore or recovery until a leader begins the new log. logOrigin and checkpointKey are then
-            those of the log that has ended. Absent if the node cannot tell, as before 0.17.0
+          description: >-
+            `true` from this node's restore or recovery until a leader starts the new log. During that time, `logOrigin` and
+            `checkpointKey` describe the log that has ended. Absent if the node cannot tell, as in releases before 0.17.0.
         formerCheckpoints:
           type: array
-          description: Of each log that a restore or a recovery ended, the last checkpoint that the registry has
+          description: The last known checkpoint of each log that was ended by a restore or recovery.
           items: {type: string}
-        accreditationKeys: {type: array, items: {$ref: "#/components/schemas/Multikey"}}
-        serviceKeys: {type: array, items: {$ref: "#/components/schemas/Multikey"}}
-        federated: {type: boolean, const: true, description: It takes passports and providers of other countries}
+        accreditationKeys:
+          type: array
+          items: {$ref: "#/components/schemas/Multikey"}
+          description: The keys that sign accreditation statuses and the next policy.
+        serviceKeys:
+          type: array
+          items: {$ref: "#/components/schemas/Multikey"}
+          description: The `service` keys of the current policy.
+        federated:
+          type: boolean
+          const: true
+          description: Present if the registry accepts passports and providers from other countries.
         incarnation:
           type: object
-          description: |
-            The present incarnation of the journal: a restore, and a recovery that may have lost entries, begin another.
-            Absent while the cluster version is 1
+          description: >-
+            The current incarnation of the registry's history. A new one starts after a restore, or after a recovery that may
+            have lost entries. Absent while the cluster version is 1.
           required: [number, name, position]
           properties:
-            number: {type: integer, format: int64, description: Rises from one to the next; the first part of a cursor}
-            name: {type: string, pattern: "^[0-9a-f]{32}$", description: Random}
+            number:
+              type: integer
+              format: int64
+              description: Increases with each incarnation. It is the first part of a cursor.
+            name: {type: string, pattern: "^[0-9a-f]{32}$", description: A random ID for the incarnation.}
             position:
               type: integer
               format: int64
-              description: Entries before it are also those of the incarnation before
-        policy: {$ref: "#/components/schemas/Policy"}
+              description: >-
+                The position at which the incarnation started. Earlier entries are shared with the previous incarnation.
+        policy: {$ref: "#/components/schemas/Policy", description: The policy in force.}
         withheld:
           type: array
-          description: Suspended or revoked organisations that searches omit, as on a court's order. Their records are still served
+          description: >-
+            Suspended or revoked organisations that are omitted from searches, for example because of a court order. You can
+            still look up their records.
           items:
             type: object
             required: [id, reference]
             properties:
-              id: {type: string, description: The organisation's identifier}
-              reference: {type: string, description: The order's reference}
+              id: {type: string, description: The organisation's identifier.}
+              reference: {type: string, description: The reference of the order.}
         limits:
           type: object
-          description: Sizes are in bytes
+          description: The limits on requests. Sizes are in bytes.
           required:
             - operationBytes
             - statementBytes
@@ -2929,24 +3954,38 @@ components:
             - batchesAtATime
             - resolvesAtATime
           properties:
-            operationBytes: {type: integer, const: 32768}
-            statementBytes: {type: integer, const: 8192}
-            resolveIds: {type: integer, const: 10000}
-            resolveBytes: {type: integer, const: 1048576}
-            batchOperations: {type: integer, const: 10000}
-            batchBytes: {type: integer, const: 67108864}
-            page: {type: integer, const: 1000}
-            requestsPerSecond: {type: integer, minimum: 0, description: "Per address; 0: not limited"}
+            operationBytes: {type: integer, const: 32768, description: The maximum size of an operation.}
+            statementBytes: {type: integer, const: 8192, description: The maximum size of a statement.}
+            resolveIds: {type: integer, const: 10000, description: The maximum number of identifiers in a batch lookup.}
+            resolveBytes: {type: integer, const: 1048576, description: The maximum size of a batch lookup's body.}
+            batchOperations: {type: integer, const: 10000, description: The maximum number of operations in a batch.}
+            batchBytes: {type: integer, const: 67108864, description: The maximum size of a batch of operations.}
+            page: {type: integer, const: 1000, description: The maximum `limit` for a page.}
+            requestsPerSecond:
+              type: integer
+              minimum: 0
+              description: The request rate allowed for each address, or 0 if it is unlimited.
             creationsPerHour:
               type: integer
               minimum: 0
-              description: "Per address, unless the operator has set another limit for its network; 0: not limited"
-            streamsAtATime: {type: integer, const: 32, description: "Streams of events, per address"}
-            batchesAtATime: {type: integer, const: 2, description: "Batches of operations, per address"}
-            resolvesAtATime: {type: integer, const: 8, description: "Batches of identifiers, per address"}
+              description: >-
+                The number of records that each address can create per hour, or 0 if it is unlimited. The operator can set a
+                different limit for a specific network.
+            streamsAtATime:
+              type: integer
+              const: 32
+              description: The maximum number of concurrent event streams for each address.
+            batchesAtATime:
+              type: integer
+              const: 2
+              description: The maximum number of concurrent batches of operations for each address.
+            resolvesAtATime:
+              type: integer
+              const: 8
+              description: The maximum number of concurrent batch lookups for each address.
     Policy:
       type: object
-      description: What all nodes of the registry agree on. An accreditation key has signed it
+      description: The rules that all nodes of the registry enforce, signed with an accreditation key.
       required:
         - v
         - version
@@ -2959,48 +3998,74 @@ components:
         - deactivationsPerDay
         - iat
       properties:
-        v: {type: integer, const: 1}
-        version: {type: integer, format: int64, minimum: 1, description: One more with each policy}
-        country: {$ref: "#/components/schemas/Country"}
+        v: {type: integer, const: 1, description: The format version. Always 1.}
+        version: {type: integer, format: int64, minimum: 1, description: Increases by one with each new policy.}
+        country: {$ref: "#/components/schemas/Country", description: The registry's country.}
         accreditation:
           type: array
-          description: The keys that sign statuses and the next policy
+          description: The keys that sign accreditation statuses and the next policy.
           minItems: 1
           maxItems: 5
           items: {$ref: "#/components/schemas/Multikey"}
         service:
           type: array
+          description: >-
+            Accreditation keys that are restricted to routine decisions. They cannot sign a policy, revoke an organisation or
+            raise its epoch, unless every accreditation key is listed here.
           minItems: 1
           maxItems: 5
           items: {$ref: "#/components/schemas/Multikey"}
         checkpoint:
           type: array
-          description: Verifier keys of the log
+          description: The public keys that may sign the log's checkpoints.
           minItems: 1
           maxItems: 5
           items: {type: string}
-        recoveryWindowSeconds: {type: integer, minimum: 1, maximum: 2592000, description: 72 h but on test networks}
-        maxClockSkewSeconds: {type: integer, minimum: 1, maximum: 3600, description: Of iat from the registry's clock}
-        operationsPerHour: {type: integer, minimum: 1, maximum: 1000, description: Of one record}
-        operationsPerDay: {type: integer, minimum: 1, maximum: 1000}
-        deactivationsPerDay: {type: integer, minimum: 1}
-        iat: {type: integer, format: int64, description: Seconds since 1970}
+        recoveryWindowSeconds:
+          type: integer
+          minimum: 1
+          maximum: 2592000
+          description: How long a stronger rotation key can undo a change. It is at least 72 hours, except on test networks.
+        maxClockSkewSeconds:
+          type: integer
+          minimum: 1
+          maximum: 3600
+          description: How far a signing time (`iat`) may differ from the registry's clock.
+        operationsPerHour:
+          type: integer
+          minimum: 1
+          maximum: 1000
+          description: The maximum number of operations on one record per hour.
+        operationsPerDay:
+          type: integer
+          minimum: 1
+          maximum: 1000
+          description: The maximum number of operations on one record per day.
+        deactivationsPerDay: {type: integer, minimum: 1, description: The maximum number of deactivations of one record per day.}
+        iat: {type: integer, format: int64, description: "When the policy was signed, in seconds since the Unix epoch."}
     ResolutionOptions:
       type: object
+      description: The options for DID Resolution. Each has the same meaning as the query parameter of that name.
       additionalProperties: false
       properties:
-        accept: {type: string, minLength: 1, description: "As the header Accept, and stronger than it"}
+        accept:
+          type: string
+          minLength: 1
+          description: The same as the `Accept` header. If both are present, this option takes precedence.
         expandRelativeUrls:
+          description: Has no effect, because all IDs in the document are already absolute.
           oneOf: [{type: boolean}, {type: string, enum: ["true", "false"], deprecated: true}]
-        versionId: {$ref: "#/components/schemas/OpID"}
-        versionTime: {$ref: "#/components/schemas/Second"}
+        versionId: {$ref: "#/components/schemas/OpID", description: Returns the version created by the operation with this ID.}
+        versionTime: {$ref: "#/components/schemas/Second", description: Returns the version that was current at this time.}
         noCache:
+          description: Set to `true` to bypass the cache.
           oneOf: [{type: boolean}, {type: string, enum: ["true", "false"], deprecated: true}]
-        service: {type: string, minLength: 1}
-        relativeRef: {type: string}
-        hint: {type: string, pattern: "^[a-z]{2}$"}
-        consistency: {type: string, enum: [bounded, linearizable, stale]}
+        service: {type: string, minLength: 1, description: The ID of the service to dereference.}
+        relativeRef: {type: string, description: A relative reference to resolve against the service's endpoint.}
+        hint: {type: string, pattern: "^[a-z]{2}$", description: The country where you expect the passport to be.}
+        consistency: {type: string, enum: [bounded, linearizable, stale], description: How fresh the data must be.}
         min_index:
+          description: The `Dcann-Index` that the node must have reached.
           oneOf:
             - $ref: "#/components/schemas/Index"
             - {type: integer, format: int64, minimum: 0, maximum: 999999999999999999, deprecated: true}
@@ -3008,62 +4073,80 @@ components:
       not: {required: [versionId, versionTime], properties: {versionId: {}, versionTime: {}}}
     Resolution:
       type: object
+      description: The result of resolving a DID.
       required: [didDocument, didResolutionMetadata, didDocumentMetadata]
       properties:
-        didDocument: {$ref: "#/components/schemas/Document"}
-        didResolutionMetadata: {$ref: "#/components/schemas/ContentMetadata"}
-        didDocumentMetadata: {$ref: "#/components/schemas/DocumentMetadata"}
+        didDocument: {$ref: "#/components/schemas/Document", description: The DID document.}
+        didResolutionMetadata: {$ref: "#/components/schemas/ContentMetadata", description: The document's media type.}
+        didDocumentMetadata:
+          $ref: "#/components/schemas/DocumentMetadata"
+          description: The record's version, timestamps and accreditation.
     FailedResolution:
       type: object
+      description: The result of a failed resolution.
       required: [didDocument, didResolutionMetadata, didDocumentMetadata]
       properties:
-        didDocument: {type: "null"}
-        didResolutionMetadata: {$ref: "#/components/schemas/ErrorMetadata"}
-        didDocumentMetadata: {$ref: "#/components/schemas/NoMetadata"}
+        didDocument: {type: "null", description: Always `null`.}
+        didResolutionMetadata: {$ref: "#/components/schemas/ErrorMetadata", description: The error.}
+        didDocumentMetadata: {$ref: "#/components/schemas/NoMetadata", description: Always empty.}
     DeactivatedResolution:
       type: object
+      description: The result of resolving a deactivated or erased record.
       required: [didDocument, didResolutionMetadata, didDocumentMetadata]
       properties:
-        didDocument: {type: "null"}
-        didResolutionMetadata: {$ref: "#/components/schemas/NoMetadata"}
-        didDocumentMetadata: {$ref: "#/components/schemas/DeactivatedMetadata"}
+        didDocument: {type: "null", description: Always `null`.}
+        didResolutionMetadata: {$ref: "#/components/schemas/NoMetadata", description: Always empty.}
+        didDocumentMetadata:
+          $ref: "#/components/schemas/DeactivatedMetadata"
+          description: The record's metadata, with `deactivated` set to `true`.
     Dereferencing:
       type: object
+      description: The result of dereferencing a DID URL.
       required: [dereferencingMetadata, contentStream, contentMetadata]
       properties:
-        dereferencingMetadata: {$ref: "#/components/schemas/ContentMetadata"}
-        contentStream: {$ref: "#/components/schemas/DocumentOrPart"}
-        contentMetadata: {$ref: "#/components/schemas/DocumentMetadata"}
+        dereferencingMetadata: {$ref: "#/components/schemas/ContentMetadata", description: The content's media type.}
+        contentStream:
+          $ref: "#/components/schemas/DocumentOrPart"
+          description: The document, key or service that the DID URL refers to.
+        contentMetadata:
+          $ref: "#/components/schemas/DocumentMetadata"
+          description: The record's version, timestamps and accreditation.
     FailedDereferencing:
       type: object
+      description: The result of a failed dereferencing.
       required: [dereferencingMetadata, contentStream, contentMetadata]
       properties:
-        dereferencingMetadata: {$ref: "#/components/schemas/ErrorMetadata"}
-        contentStream: {type: "null"}
-        contentMetadata: {$ref: "#/components/schemas/NoMetadata"}
+        dereferencingMetadata: {$ref: "#/components/schemas/ErrorMetadata", description: The error.}
+        contentStream: {type: "null", description: Always `null`.}
+        contentMetadata: {$ref: "#/components/schemas/NoMetadata", description: Always empty.}
     DeactivatedDereferencing:
       type: object
+      description: The result of dereferencing a DID URL of a deactivated or erased record.
       required: [dereferencingMetadata, contentStream, contentMetadata]
       properties:
-        dereferencingMetadata: {$ref: "#/components/schemas/NoMetadata"}
-        contentStream: {type: "null"}
-        contentMetadata: {$ref: "#/components/schemas/DeactivatedMetadata"}
+        dereferencingMetadata: {$ref: "#/components/schemas/NoMetadata", description: Always empty.}
+        contentStream: {type: "null", description: Always `null`.}
+        contentMetadata:
+          $ref: "#/components/schemas/DeactivatedMetadata"
+          description: The record's metadata, with `deactivated` set to `true`.
     NoMetadata: {type: object, properties: {}}
     ContentMetadata:
       type: object
       required: [contentType]
       properties:
-        contentType: {type: string, description: Of the document or content}
+        contentType: {type: string, description: The media type of the document or content.}
     ErrorMetadata:
       type: object
       required: [error]
       properties:
         error:
           type: object
+          description: Why the request failed.
           required: [type, title]
           properties:
             type:
               type: string
+              description: The W3C error code.
               enum:
                 - "https://www.w3.org/ns/did#INVALID_DID"
                 - "https://www.w3.org/ns/did#INVALID_DID_URL"
@@ -3074,40 +4157,55 @@ components:
                 - "https://www.w3.org/ns/did#FEATURE_NOT_SUPPORTED"
                 - "https://www.w3.org/ns/did#INVALID_DID_DOCUMENT"
                 - "https://www.w3.org/ns/did#INTERNAL_ERROR"
-            title: {type: string, minLength: 1}
-            detail: {type: string, minLength: 1}
+            title: {type: string, minLength: 1, description: A short summary of the kind of error.}
+            detail: {type: string, minLength: 1, description: What was wrong with this request.}
     DocumentMetadata:
       type: object
       if: {required: [proved, deactivated], properties: {proved: {}, deactivated: {}}}
       else: {required: [created], properties: {created: {}}}
       properties:
-        created: {$ref: "#/components/schemas/Second"}
-        updated: {$ref: "#/components/schemas/Second", description: Absent before the first update}
-        versionId: {$ref: "#/components/schemas/OpID"}
-        nextVersionId: {$ref: "#/components/schemas/OpID"}
-        nextUpdate: {$ref: "#/components/schemas/Second"}
-        undone: {type: boolean, const: true, description: A recovery took this version off}
-        finalAt: {$ref: "#/components/schemas/Second", description: Until then a stronger key can still undo}
-        deactivated: {type: boolean, const: true}
-        incomplete: {$ref: "#/components/schemas/Incomplete"}
-        accreditation: {$ref: "#/components/schemas/Accreditation"}
+        created: {$ref: "#/components/schemas/Second", description: When the record was created.}
+        updated:
+          $ref: "#/components/schemas/Second"
+          description: When this version was created. Absent before the first update.
+        versionId: {$ref: "#/components/schemas/OpID", description: The ID of the operation that created this version.}
+        nextVersionId: {$ref: "#/components/schemas/OpID", description: "For an earlier version, the ID of the next operation."}
+        nextUpdate: {$ref: "#/components/schemas/Second", description: "For an earlier version, the time of the next operation."}
+        undone: {type: boolean, const: true, description: Present if a recovery has undone this version.}
+        finalAt:
+          $ref: "#/components/schemas/Second"
+          description: The deadline for undoing a change with a stronger rotation key.
+        deactivated: {type: boolean, const: true, description: Present if the record was deactivated or erased.}
+        incomplete: {$ref: "#/components/schemas/Incomplete", description: Present if the document may be missing a service.}
+        accreditation: {$ref: "#/components/schemas/Accreditation", description: The organisation's accreditation.}
         withheld:
           type: object
-          description: The public strands for which the document has no service, by their ids, each with the reason
+          description: >-
+            The public strands that have no service in the document. Each key is a strand's ID, and its value is the reason.
           additionalProperties: {$ref: "#/components/schemas/Withheld"}
-        proved: {$ref: "#/components/schemas/Proof"}
+        proved:
+          $ref: "#/components/schemas/Proof"
+          description: The proof that the result was verified against. Only resolvers return this field.
     Accreditation:
       type: object
-      description: Only for the newest version of an organisation. Its roles are confirmed only if the status is `active`
+      description: An organisation's accreditation. Present only for the latest version.
       required: [status, epoch, roles]
       properties:
-        status: {$ref: "#/components/schemas/OrganisationStatus"}
-        epoch: {$ref: "#/components/schemas/Count"}
-        roles: {type: array, items: {$ref: "#/components/schemas/Role"}}
+        status: {$ref: "#/components/schemas/OrganisationStatus", description: The accreditation status.}
+        epoch:
+          $ref: "#/components/schemas/Count"
+          description: >-
+            Increases when the organisation's legal identity changes, for example in a sale. A grant is valid only for the
+            epoch that it names. It is 0 before the operator's first decision.
+        roles:
+          type: array
+          items: {$ref: "#/components/schemas/Role"}
+          description: The organisation's roles. They are confirmed only if `status` is `active`.
     Incomplete:
-      description: |
-        Why the document may lack a service. Dereferencing that service is 503, 403, 502 or 501, in the order of these values.
-        A node gives only `provider-foreign`: the vault is abroad, so ask a resolver
+      description: >-
+        Why the document may be missing a service. Dereferencing that service returns 503 for `country-unreachable`, 403 for
+        `country-suspended`, 502 for `country-unverifiable` and 501 for `provider-foreign`. Nodes return only
+        `provider-foreign`, which means that the vault is in another country and you need to use a resolver.
       type: string
       enum: [country-unreachable, country-suspended, country-unverifiable, provider-foreign]
     DeactivatedMetadata:
@@ -3121,43 +4219,1341 @@ components:
         - $ref: "#/components/schemas/Service"
     Document:
       type: object
-      description: |
-        A DID document. `verificationMethod` has the record's keys, except those that an organisation has declared stolen.
-        `authentication` names the `auth` and `sign` keys in use, and `assertionMethod` the `grant` and `sign` keys in use
+      description: A W3C DID document.
       required: [id]
       properties:
-        "@context": {$ref: "#/components/schemas/Context"}
-        id: {$ref: "#/components/schemas/DID"}
-        verificationMethod: {type: array, minItems: 1, items: {$ref: "#/components/schemas/VerificationMethod"}}
-        authentication: {type: array, minItems: 1, items: {$ref: "#/components/schemas/Fragment"}}
-        assertionMethod: {type: array, minItems: 1, items: {$ref: "#/components/schemas/Fragment"}}
-        service: {type: array, minItems: 1, items: {$ref: "#/components/schemas/Service"}}
+        "@context": {$ref: "#/components/schemas/Context", description: The JSON-LD context.}
+        id: {$ref: "#/components/schemas/DID", description: The record's identifier.}
+        verificationMethod:
+          type: array
+          minItems: 1
+          items: {$ref: "#/components/schemas/VerificationMethod"}
+          description: >-
+            The record's keys, including retired ones. Rotation keys, and keys that an organisation has declared stolen, are
+            omitted.
+        authentication:
+          type: array
+          minItems: 1
+          items: {$ref: "#/components/schemas/Fragment"}
+          description: The IDs of the `auth` and `sign` keys that are in use.
+        assertionMethod:
+          type: array
+          minItems: 1
+          items: {$ref: "#/components/schemas/Fragment"}
+          description: The IDs of the `grant` and `sign` keys that are in use.
+        service:
+          type: array
+          minItems: 1
+          items: {$ref: "#/components/schemas/Service"}
+          description: The vault URLs of a passport's public strands, or an accredited provider's endpoints.
     Context:
       type: array
-      description: |
-        For JSON-LD: the contexts of the W3C, and the meaning of the registry's own terms. `application/did+json` has none
+      description: >-
+        The JSON-LD context, which includes the W3C's contexts and defines the registry's own terms. Absent in
+        `application/did+json`.
       minItems: 2
-      items: {description: A URL or an object, if: {type: string}, else: {type: object}}
+      items: {description: A URL or an object., if: {type: string}, else: {type: object}}
     Fragment:
       type: string
-      description: The absolute DID URL of a key or a service
+      description: The absolute DID URL of a key or a service.
       pattern: "^did:dcann:[a-z]{2}:bciq[a-p][a-z2-7]{50}[aiqy]#[a-z][a-z0-9.-]{0,31}$"
     VerificationMethod:
       type: object
+      description: A public key in a DID document.
       required: [id, type, controller, publicKeyMultibase]
       properties:
-        "@context": {$ref: "#/components/schemas/Context", description: If the key stands by itself}
-        id: {$ref: "#/components/schemas/Fragment"}
-        type: {type: string, const: Multikey}
-        controller: {$ref: "#/components/schemas/DID"}
-        publicKeyMultibase: {$ref: "#/components/schemas/Multikey"}
-        revoked: {$ref: "#/components/schemas/Second", description: When the key was retired. It signs nothing from then on}
+        "@context": {$ref: "#/components/schemas/Context", description: Present if the key is returned on its own.}
+        id: {$ref: "#/components/schemas/Fragment", description: "The key's full ID, `<DID>#<key ID>`."}
+        type: {type: string, const: Multikey, description: Always `Multikey`.}
+        controller: {$ref: "#/components/schemas/DID", description: The identifier of the record that lists the key.}
+        publicKeyMultibase: {$ref: "#/components/schemas/Multikey", description: The public key.}
+        revoked:
+          $ref: "#/components/schemas/Second"
+          description: When the key was retired. Signatures made from this time onwards are not valid.
     Service:
       type: object
+      description: A vault URL in a DID document.
       required: [id, type, serviceEndpoint]
       properties:
-        "@context": {$ref: "#/components/schemas/Context", description: If the service stands by itself}
-        id: {$ref: "#/components/schemas/Fragment"}
-        type: {type: string, enum: [DataVault, VaultProvider]}
-        serviceEndpoint: {description: "A URL, or an array of several", if: {}, then: {$ref: "#/components/schemas/Endpoints"}}
-        protocol: {type: string, description: Of a VaultProvider}
+        "@context": {$ref: "#/components/schemas/Context", description: Present if the service is returned on its own.}
+        id:
+          $ref: "#/components/schemas/Fragment"
+          description: The service's full ID. Its fragment is a strand's ID, or `endpoint.<n>` for a provider.
+        type:
+          type: string
+          enum: [DataVault, VaultProvider]
+          description: "`DataVault` for a passport's strand, or `VaultProvider` for a provider's endpoint."
+        serviceEndpoint:
+          description: A URL, or an array if there are several.
+          if: {}
+          then: {$ref: "#/components/schemas/Endpoints"}
+        protocol: {type: string, description: The protocol of a `VaultProvider` endpoint.}
+  # The examples are requests to `dcann demo` and its responses, unchanged. The errors that a demo does not produce are
+  # those of wire.ProblemOf.
+  # internal/repocheck validates them against their schemas, and verifies their signatures.
+  examples:
+    Passport:
+      summary: A passport, from a resolver
+      value:
+        {
+          "id": "did:dcann:xz:bciqkn7qfyrf6p3wyuszkcw4nkx5nilt5jn5cxd2xnjgpinyvrevr3ea",
+          "kind": "passport",
+          "status": "active",
+          "head": "bciqflase2fuzgmsjdeihwoqhb5tnl7yfgaze3faptnnubfmywz6l6ai",
+          "seq": 3,
+          "created": "2027-01-04T17:24:37.769Z",
+          "updated": "2027-01-04T17:24:45.347Z",
+          "finalAt": "2027-01-07T17:24:45.347Z",
+          "record": {
+            "kind": "passport",
+            "rotation": [
+              "z6MkjfWfdKDC3XjteCvoySjFJ4tiJHLYPq56z9zgd1Fvaxmp",
+              "z6MksaXdUqcrUgUZpynLT99pjEdNaA7PzD1Z4pwMYbQ7Z7Kk"
+            ],
+            "keys": [
+              {"id": "grant-1", "key": "zDnaeon6fxBBDpdoYADh4CqMRy6U8qwNF5Rp1NrjUp7Ls3kgW", "use": ["grant"]},
+              {"id": "auth-1", "key": "z6MkhTD7YvmWruzmwKW9Rwm8hxFxoESaXppb8eXTefL3Mjsu", "use": ["auth"]}
+            ],
+            "strands": [
+              {"...": "IFYv4PUgCYc0dBFewGB9ZJOJQdbq89bhZuhHXx0mvSE"},
+              {"...": "K7wTHx4lVBvW25M-cf30EVCDioK6lY9k9z5DqBVzzds"},
+              {"...": "RZDZrOI3_0yww-HhZfGzCcKmqjFTM0SoKEBNzQO6q0g"},
+              {"...": "cs4-vnwx2Nue86h6ulRsghDCF73KtfSnp4T2mxfMnSQ"},
+              {"...": "jV-FqbkWE846w-LsXK_obZWFRVFkH2s9oGL9Wlm-7qQ"},
+              {"...": "lJ3yAyKio4VFKqw4K2Ge7Ga5ncpByoE2xlgsVpm3uVQ"},
+              {"...": "m1TFjpcbxuY84jeZeo4rcluvtVW66gkl6CHNeswRR0k"},
+              {"...": "wvcGMn8vGdHEhLwuzDNgJbannG33LVb1UquBUenHP9I"}
+            ]
+          },
+          "strands": [
+            {
+              "id": "purchases",
+              "digest": "IFYv4PUgCYc0dBFewGB9ZJOJQdbq89bhZuhHXx0mvSE",
+              "provider": "did:dcann:xy:bciqcnvujy4tt36hv6a3sakpkcatme5bavxwcb5posgl3thhz4dokmla",
+              "path": "s/jhn3bplx6qizhtyqx4yirzcsps",
+              "visibility": "public",
+              "class": ["https://w3id.org/dpv/pd#PurchasesAndSpendingHabit"],
+              "accepted": true,
+              "endpoint": "http://localhost:22296/s/jhn3bplx6qizhtyqx4yirzcsps/",
+              "endpoints": ["http://localhost:22296/s/jhn3bplx6qizhtyqx4yirzcsps/"]
+            }
+          ],
+          "proof": {"origin": "xz.localhost/xz", "size": 33, "asOf": "2027-01-04T17:24:34.436Z", "quorum": "none"}
+        }
+    PassportAtNode:
+      summary: The same passport, from a node. Its vault is in another country
+      value:
+        {
+          "id": "did:dcann:xz:bciqkn7qfyrf6p3wyuszkcw4nkx5nilt5jn5cxd2xnjgpinyvrevr3ea",
+          "kind": "passport",
+          "status": "active",
+          "head": "bciqflase2fuzgmsjdeihwoqhb5tnl7yfgaze3faptnnubfmywz6l6ai",
+          "seq": 3,
+          "created": "2027-01-04T17:24:37.769Z",
+          "updated": "2027-01-04T17:24:45.347Z",
+          "finalAt": "2027-01-07T17:24:45.347Z",
+          "position": 17,
+          "record": {
+            "kind": "passport",
+            "rotation": [
+              "z6MkjfWfdKDC3XjteCvoySjFJ4tiJHLYPq56z9zgd1Fvaxmp",
+              "z6MksaXdUqcrUgUZpynLT99pjEdNaA7PzD1Z4pwMYbQ7Z7Kk"
+            ],
+            "keys": [
+              {"id": "grant-1", "key": "zDnaeon6fxBBDpdoYADh4CqMRy6U8qwNF5Rp1NrjUp7Ls3kgW", "use": ["grant"]},
+              {"id": "auth-1", "key": "z6MkhTD7YvmWruzmwKW9Rwm8hxFxoESaXppb8eXTefL3Mjsu", "use": ["auth"]}
+            ],
+            "strands": [
+              {"...": "IFYv4PUgCYc0dBFewGB9ZJOJQdbq89bhZuhHXx0mvSE"},
+              {"...": "K7wTHx4lVBvW25M-cf30EVCDioK6lY9k9z5DqBVzzds"},
+              {"...": "RZDZrOI3_0yww-HhZfGzCcKmqjFTM0SoKEBNzQO6q0g"},
+              {"...": "cs4-vnwx2Nue86h6ulRsghDCF73KtfSnp4T2mxfMnSQ"},
+              {"...": "jV-FqbkWE846w-LsXK_obZWFRVFkH2s9oGL9Wlm-7qQ"},
+              {"...": "lJ3yAyKio4VFKqw4K2Ge7Ga5ncpByoE2xlgsVpm3uVQ"},
+              {"...": "m1TFjpcbxuY84jeZeo4rcluvtVW66gkl6CHNeswRR0k"},
+              {"...": "wvcGMn8vGdHEhLwuzDNgJbannG33LVb1UquBUenHP9I"}
+            ]
+          },
+          "strands": [
+            {
+              "id": "purchases",
+              "digest": "IFYv4PUgCYc0dBFewGB9ZJOJQdbq89bhZuhHXx0mvSE",
+              "provider": "did:dcann:xy:bciqcnvujy4tt36hv6a3sakpkcatme5bavxwcb5posgl3thhz4dokmla",
+              "path": "s/jhn3bplx6qizhtyqx4yirzcsps",
+              "visibility": "public",
+              "class": ["https://w3id.org/dpv/pd#PurchasesAndSpendingHabit"],
+              "accepted": true,
+              "withheld": "provider-foreign"
+            }
+          ]
+        }
+    Provider:
+      summary: An accredited vault provider
+      value:
+        {
+          "id": "did:dcann:xz:bciqdqmxerp7kmiyc5z4okf4b5hikr2apylcz7om4g6ziejdqqy5ny2y",
+          "kind": "organisation",
+          "status": "active",
+          "head": "bciqcvkinb7dfcoy3mvxx3czuafzfeuyd7h3yxf5aldvxx6wvjfqlh7i",
+          "seq": 1,
+          "created": "2027-01-04T17:24:54.797Z",
+          "updated": "2027-01-04T17:24:55.182Z",
+          "position": 37,
+          "record": {
+            "kind": "organisation",
+            "name": "Example Vault",
+            "jurisdiction": "fr",
+            "roles": ["provider"],
+            "domain": "vault.example",
+            "endpoints": [
+              {"protocol": "urn:ietf:rfc:9110", "url": "https://eu.vault.example/"},
+              {"protocol": "urn:ietf:rfc:9110", "url": "https://vault.example/"}
+            ],
+            "rotation": ["zDnaeyUG8J3VCBo9moPwPrLapVzGhiCp6cBJ8Lr1kQez7XVxR"],
+            "keys": [{"id": "sign-1", "key": "zDnaevfqQiGewxaRv9UCyUGJdpdAzZKUiG6P7orKQV94iUCWg", "use": ["sign"]}]
+          },
+          "organisation": {"status": "active", "epoch": 1, "since": "2027-01-04T17:24:55.563Z"}
+        }
+    Tombstone:
+      summary: A deactivated passport
+      value:
+        {
+          "id": "did:dcann:xz:bciqiv4iay75xyt65s63t4jdf7td3ectufwkcggmztsuyvxlmwemvxji",
+          "kind": "passport",
+          "status": "deactivated",
+          "head": "bciqn6vuaf32rxpkrbl4swbwdaohgmluzypynyh7orbhedsz2sd3rusa",
+          "seq": 2,
+          "created": "2027-01-04T17:24:55.932Z",
+          "updated": "2027-01-04T17:24:59.016Z",
+          "position": 48
+        }
+    GrantKeys:
+      summary: A passport's grant keys
+      value:
+        {
+          "keys": [
+            {
+              "kid": "did:dcann:xz:bciqkn7qfyrf6p3wyuszkcw4nkx5nilt5jn5cxd2xnjgpinyvrevr3ea#grant-1",
+              "use": "sig",
+              "alg": "ES256",
+              "kty": "EC",
+              "crv": "P-256",
+              "x": "WuUJ2SEn1T0Q-LiVBh9n8LL2bI0mX2vkRy9MaNeLOE8",
+              "y": "AWsCD6iicq8E55xOgg5Mugk49MIwnoxunCTjMA3UlKk"
+            }
+          ]
+        }
+    ProviderHistory:
+      summary: A provider's registration and one update
+      value:
+        {
+          "operations": [
+            {
+              "op": "bciqdqmxerp7kmiyc5z4okf4b5hikr2apylcz7om4g6ziejdqqy5ny2y",
+              "seq": 0,
+              "position": 33,
+              "time": "2027-01-04T17:24:54.797Z",
+              "undone": false,
+              "operation": "eyJhbGciOiJFUzI1NiIsImtpZCI6InpEbmFleVVHOEozVkNCbzltb1B3UHJMYXBWekdoaUNwNmNCSjhMcjFrUWV6N1hWeFIiLCJ0eXAiOiJkY2Fubi1vcCtzZC1qd3QifQ.eyJ2IjoxLCJhY3QiOiJjcmVhdGUiLCJjb3VudHJ5IjoieHoiLCJzZXEiOjAsInJlY29yZCI6eyJraW5kIjoib3JnYW5pc2F0aW9uIiwibmFtZSI6IkV4YW1wbGUgVmF1bHQiLCJqdXJpc2RpY3Rpb24iOiJmciIsInJvbGVzIjpbInByb3ZpZGVyIl0sImRvbWFpbiI6InZhdWx0LmV4YW1wbGUiLCJlbmRwb2ludHMiOlt7InByb3RvY29sIjoidXJuOmlldGY6cmZjOjkxMTAiLCJ1cmwiOiJodHRwczovL3ZhdWx0LmV4YW1wbGUvIn1dLCJyb3RhdGlvbiI6WyJ6RG5hZXlVRzhKM1ZDQm85bW9Qd1ByTGFwVnpHaGlDcDZjQko4THIxa1FlejdYVnhSIl0sImtleXMiOlt7ImlkIjoic2lnbi0xIiwia2V5IjoiekRuYWV2ZnFRaUdld3hhUnY5VUN5VUdKZHBkQXpaS1VpRzZQN29yS1FWOTRpVUNXZyIsInVzZSI6WyJzaWduIl19XX0sImlhdCI6MTc5OTA4MzQ5NH0.Fyp15uJ8cWbhSMKs9jaEX5Yte7KNRrIfLKP2-MwDtHtEXiKJQtEEQPreLl0rWKknr3ZRY_SL7aBzEpZ5zQuJ1w~"
+            },
+            {
+              "op": "bciqcvkinb7dfcoy3mvxx3czuafzfeuyd7h3yxf5aldvxx6wvjfqlh7i",
+              "seq": 1,
+              "position": 36,
+              "time": "2027-01-04T17:24:55.182Z",
+              "undone": false,
+              "operation": "eyJhbGciOiJFUzI1NiIsImtpZCI6InpEbmFleVVHOEozVkNCbzltb1B3UHJMYXBWekdoaUNwNmNCSjhMcjFrUWV6N1hWeFIiLCJ0eXAiOiJkY2Fubi1vcCtzZC1qd3QifQ.eyJ2IjoxLCJhY3QiOiJ1cGRhdGUiLCJpZCI6ImRpZDpkY2Fubjp4ejpiY2lxZHFteGVycDdrbWl5YzV6NG9rZjRiNWhpa3IyYXB5bGN6N29tNGc2emllamRxcXk1bnkyeSIsInByZXYiOiJiY2lxZHFteGVycDdrbWl5YzV6NG9rZjRiNWhpa3IyYXB5bGN6N29tNGc2emllamRxcXk1bnkyeSIsInNlcSI6MSwicmVjb3JkIjp7ImtpbmQiOiJvcmdhbmlzYXRpb24iLCJuYW1lIjoiRXhhbXBsZSBWYXVsdCIsImp1cmlzZGljdGlvbiI6ImZyIiwicm9sZXMiOlsicHJvdmlkZXIiXSwiZG9tYWluIjoidmF1bHQuZXhhbXBsZSIsImVuZHBvaW50cyI6W3sicHJvdG9jb2wiOiJ1cm46aWV0ZjpyZmM6OTExMCIsInVybCI6Imh0dHBzOi8vZXUudmF1bHQuZXhhbXBsZS8ifSx7InByb3RvY29sIjoidXJuOmlldGY6cmZjOjkxMTAiLCJ1cmwiOiJodHRwczovL3ZhdWx0LmV4YW1wbGUvIn1dLCJyb3RhdGlvbiI6WyJ6RG5hZXlVRzhKM1ZDQm85bW9Qd1ByTGFwVnpHaGlDcDZjQko4THIxa1FlejdYVnhSIl0sImtleXMiOlt7ImlkIjoic2lnbi0xIiwia2V5IjoiekRuYWV2ZnFRaUdld3hhUnY5VUN5VUdKZHBkQXpaS1VpRzZQN29yS1FWOTRpVUNXZyIsInVzZSI6WyJzaWduIl19XX0sImlhdCI6MTc5OTA4MzQ5NX0.VgF4Fs0EjtvPy9GuhttghM53_nRDDmvgN__1-vsm3qZBrKE2-0frUosODG_7GcsMFtJD55CjjMv2mzlVH8FSpg~"
+            }
+          ]
+        }
+    Providers:
+      summary: A search for providers by name
+      value:
+        {
+          "organisations": [
+            {
+              "id": "did:dcann:xz:bciqdqmxerp7kmiyc5z4okf4b5hikr2apylcz7om4g6ziejdqqy5ny2y",
+              "kind": "organisation",
+              "status": "active",
+              "head": "bciqcvkinb7dfcoy3mvxx3czuafzfeuyd7h3yxf5aldvxx6wvjfqlh7i",
+              "seq": 1,
+              "created": "2027-01-04T17:24:54.797Z",
+              "updated": "2027-01-04T17:24:55.182Z",
+              "position": 37,
+              "record": {
+                "kind": "organisation",
+                "name": "Example Vault",
+                "jurisdiction": "fr",
+                "roles": ["provider"],
+                "domain": "vault.example",
+                "endpoints": [
+                  {"protocol": "urn:ietf:rfc:9110", "url": "https://eu.vault.example/"},
+                  {"protocol": "urn:ietf:rfc:9110", "url": "https://vault.example/"}
+                ],
+                "rotation": ["zDnaeyUG8J3VCBo9moPwPrLapVzGhiCp6cBJ8Lr1kQez7XVxR"],
+                "keys": [{"id": "sign-1", "key": "zDnaevfqQiGewxaRv9UCyUGJdpdAzZKUiG6P7orKQV94iUCWg", "use": ["sign"]}]
+              },
+              "organisation": {"status": "active", "epoch": 1, "since": "2027-01-04T17:24:55.563Z"}
+            }
+          ]
+        }
+    Identifiers:
+      summary: Two identifiers
+      value:
+        [
+          "did:dcann:xz:bciqkn7qfyrf6p3wyuszkcw4nkx5nilt5jn5cxd2xnjgpinyvrevr3ea",
+          "did:dcann:xz:bciqgw4qch4yzrec3qeylrx4ejrzzixgfwy7au5h2mc3oaxtnhiu4oxy"
+        ]
+    LookupResults:
+      summary: One passport was found, and one does not exist
+      value:
+        [
+          {
+            "id": "did:dcann:xz:bciqkn7qfyrf6p3wyuszkcw4nkx5nilt5jn5cxd2xnjgpinyvrevr3ea",
+            "status": 200,
+            "record": {
+              "id": "did:dcann:xz:bciqkn7qfyrf6p3wyuszkcw4nkx5nilt5jn5cxd2xnjgpinyvrevr3ea",
+              "kind": "passport",
+              "status": "active",
+              "head": "bciqflase2fuzgmsjdeihwoqhb5tnl7yfgaze3faptnnubfmywz6l6ai",
+              "seq": 3,
+              "created": "2027-01-04T17:24:37.769Z",
+              "updated": "2027-01-04T17:24:45.347Z",
+              "finalAt": "2027-01-07T17:24:45.347Z",
+              "record": {
+                "kind": "passport",
+                "rotation": [
+                  "z6MkjfWfdKDC3XjteCvoySjFJ4tiJHLYPq56z9zgd1Fvaxmp",
+                  "z6MksaXdUqcrUgUZpynLT99pjEdNaA7PzD1Z4pwMYbQ7Z7Kk"
+                ],
+                "keys": [
+                  {"id": "grant-1", "key": "zDnaeon6fxBBDpdoYADh4CqMRy6U8qwNF5Rp1NrjUp7Ls3kgW", "use": ["grant"]},
+                  {"id": "auth-1", "key": "z6MkhTD7YvmWruzmwKW9Rwm8hxFxoESaXppb8eXTefL3Mjsu", "use": ["auth"]}
+                ],
+                "strands": [
+                  {"...": "IFYv4PUgCYc0dBFewGB9ZJOJQdbq89bhZuhHXx0mvSE"},
+                  {"...": "K7wTHx4lVBvW25M-cf30EVCDioK6lY9k9z5DqBVzzds"},
+                  {"...": "RZDZrOI3_0yww-HhZfGzCcKmqjFTM0SoKEBNzQO6q0g"},
+                  {"...": "cs4-vnwx2Nue86h6ulRsghDCF73KtfSnp4T2mxfMnSQ"},
+                  {"...": "jV-FqbkWE846w-LsXK_obZWFRVFkH2s9oGL9Wlm-7qQ"},
+                  {"...": "lJ3yAyKio4VFKqw4K2Ge7Ga5ncpByoE2xlgsVpm3uVQ"},
+                  {"...": "m1TFjpcbxuY84jeZeo4rcluvtVW66gkl6CHNeswRR0k"},
+                  {"...": "wvcGMn8vGdHEhLwuzDNgJbannG33LVb1UquBUenHP9I"}
+                ]
+              },
+              "strands": [
+                {
+                  "id": "purchases",
+                  "digest": "IFYv4PUgCYc0dBFewGB9ZJOJQdbq89bhZuhHXx0mvSE",
+                  "provider": "did:dcann:xy:bciqcnvujy4tt36hv6a3sakpkcatme5bavxwcb5posgl3thhz4dokmla",
+                  "path": "s/jhn3bplx6qizhtyqx4yirzcsps",
+                  "visibility": "public",
+                  "class": ["https://w3id.org/dpv/pd#PurchasesAndSpendingHabit"],
+                  "accepted": true,
+                  "endpoint": "http://localhost:22296/s/jhn3bplx6qizhtyqx4yirzcsps/",
+                  "endpoints": ["http://localhost:22296/s/jhn3bplx6qizhtyqx4yirzcsps/"]
+                }
+              ],
+              "proof": {"origin": "xz.localhost/xz", "size": 43, "asOf": "2027-01-04T17:24:34.436Z", "quorum": "none"}
+            }
+          },
+          {
+            "id": "did:dcann:xz:bciqgw4qch4yzrec3qeylrx4ejrzzixgfwy7au5h2mc3oaxtnhiu4oxy",
+            "status": 404,
+            "problem": {
+              "type": "https://dcann.org/problems/not-found",
+              "title": "The resource was not found",
+              "status": 404,
+              "detail": "the log xz.localhost/xz proves that did:dcann:xz:bciqgw4qch4yzrec3qeylrx4ejrzzixgfwy7au5h2mc3oaxtnhiu4oxy does not exist, as of 2027-01-04T17:24:57.807Z"
+            }
+          }
+        ]
+    LookupFound:
+      summary: A line for a passport that was found
+      value:
+        {
+          "id": "did:dcann:xz:bciqkn7qfyrf6p3wyuszkcw4nkx5nilt5jn5cxd2xnjgpinyvrevr3ea",
+          "status": 200,
+          "record": {
+            "id": "did:dcann:xz:bciqkn7qfyrf6p3wyuszkcw4nkx5nilt5jn5cxd2xnjgpinyvrevr3ea",
+            "kind": "passport",
+            "status": "active",
+            "head": "bciqflase2fuzgmsjdeihwoqhb5tnl7yfgaze3faptnnubfmywz6l6ai",
+            "seq": 3,
+            "created": "2027-01-04T17:24:37.769Z",
+            "updated": "2027-01-04T17:24:45.347Z",
+            "finalAt": "2027-01-07T17:24:45.347Z",
+            "record": {
+              "kind": "passport",
+              "rotation": [
+                "z6MkjfWfdKDC3XjteCvoySjFJ4tiJHLYPq56z9zgd1Fvaxmp",
+                "z6MksaXdUqcrUgUZpynLT99pjEdNaA7PzD1Z4pwMYbQ7Z7Kk"
+              ],
+              "keys": [
+                {"id": "grant-1", "key": "zDnaeon6fxBBDpdoYADh4CqMRy6U8qwNF5Rp1NrjUp7Ls3kgW", "use": ["grant"]},
+                {"id": "auth-1", "key": "z6MkhTD7YvmWruzmwKW9Rwm8hxFxoESaXppb8eXTefL3Mjsu", "use": ["auth"]}
+              ],
+              "strands": [
+                {"...": "IFYv4PUgCYc0dBFewGB9ZJOJQdbq89bhZuhHXx0mvSE"},
+                {"...": "K7wTHx4lVBvW25M-cf30EVCDioK6lY9k9z5DqBVzzds"},
+                {"...": "RZDZrOI3_0yww-HhZfGzCcKmqjFTM0SoKEBNzQO6q0g"},
+                {"...": "cs4-vnwx2Nue86h6ulRsghDCF73KtfSnp4T2mxfMnSQ"},
+                {"...": "jV-FqbkWE846w-LsXK_obZWFRVFkH2s9oGL9Wlm-7qQ"},
+                {"...": "lJ3yAyKio4VFKqw4K2Ge7Ga5ncpByoE2xlgsVpm3uVQ"},
+                {"...": "m1TFjpcbxuY84jeZeo4rcluvtVW66gkl6CHNeswRR0k"},
+                {"...": "wvcGMn8vGdHEhLwuzDNgJbannG33LVb1UquBUenHP9I"}
+              ]
+            },
+            "strands": [
+              {
+                "id": "purchases",
+                "digest": "IFYv4PUgCYc0dBFewGB9ZJOJQdbq89bhZuhHXx0mvSE",
+                "provider": "did:dcann:xy:bciqcnvujy4tt36hv6a3sakpkcatme5bavxwcb5posgl3thhz4dokmla",
+                "path": "s/jhn3bplx6qizhtyqx4yirzcsps",
+                "visibility": "public",
+                "class": ["https://w3id.org/dpv/pd#PurchasesAndSpendingHabit"],
+                "accepted": true,
+                "endpoint": "http://localhost:22296/s/jhn3bplx6qizhtyqx4yirzcsps/",
+                "endpoints": ["http://localhost:22296/s/jhn3bplx6qizhtyqx4yirzcsps/"]
+              }
+            ],
+            "proof": {"origin": "xz.localhost/xz", "size": 43, "asOf": "2027-01-04T17:24:34.436Z", "quorum": "none"}
+          }
+        }
+    LookupNotFound:
+      summary: A line for an identifier that does not exist
+      value:
+        {
+          "id": "did:dcann:xz:bciqgw4qch4yzrec3qeylrx4ejrzzixgfwy7au5h2mc3oaxtnhiu4oxy",
+          "status": 404,
+          "problem": {
+            "type": "https://dcann.org/problems/not-found",
+            "title": "The resource was not found",
+            "status": 404,
+            "detail": "the log xz.localhost/xz proves that did:dcann:xz:bciqgw4qch4yzrec3qeylrx4ejrzzixgfwy7au5h2mc3oaxtnhiu4oxy does not exist, as of 2027-01-04T17:24:57.807Z"
+          }
+        }
+    PassportEvent:
+      summary: A passport was updated
+      value:
+        {
+          "position": 41,
+          "cursor": "1799083471976.41",
+          "type": "update",
+          "time": "2027-01-04T17:24:57.146Z",
+          "subject": "b57af1ee212766088b76b4c11a44758bfd9a7df4b6a4102db87ac129fae06734",
+          "seq": 1
+        }
+    ProviderEvent:
+      summary: A provider changed its endpoint
+      value:
+        {
+          "position": 36,
+          "cursor": "1799083471976.36",
+          "type": "update",
+          "time": "2027-01-04T17:24:55.182Z",
+          "subject": "6c9310b1a72ba25075e1c874b070f302abef3f10572c4fa8a20bafe0158e719e",
+          "seq": 1,
+          "id": "did:dcann:xz:bciqdqmxerp7kmiyc5z4okf4b5hikr2apylcz7om4g6ziejdqqy5ny2y",
+          "op": "bciqcvkinb7dfcoy3mvxx3czuafzfeuyd7h3yxf5aldvxx6wvjfqlh7i",
+          "operation": "eyJhbGciOiJFUzI1NiIsImtpZCI6InpEbmFleVVHOEozVkNCbzltb1B3UHJMYXBWekdoaUNwNmNCSjhMcjFrUWV6N1hWeFIiLCJ0eXAiOiJkY2Fubi1vcCtzZC1qd3QifQ.eyJ2IjoxLCJhY3QiOiJ1cGRhdGUiLCJpZCI6ImRpZDpkY2Fubjp4ejpiY2lxZHFteGVycDdrbWl5YzV6NG9rZjRiNWhpa3IyYXB5bGN6N29tNGc2emllamRxcXk1bnkyeSIsInByZXYiOiJiY2lxZHFteGVycDdrbWl5YzV6NG9rZjRiNWhpa3IyYXB5bGN6N29tNGc2emllamRxcXk1bnkyeSIsInNlcSI6MSwicmVjb3JkIjp7ImtpbmQiOiJvcmdhbmlzYXRpb24iLCJuYW1lIjoiRXhhbXBsZSBWYXVsdCIsImp1cmlzZGljdGlvbiI6ImZyIiwicm9sZXMiOlsicHJvdmlkZXIiXSwiZG9tYWluIjoidmF1bHQuZXhhbXBsZSIsImVuZHBvaW50cyI6W3sicHJvdG9jb2wiOiJ1cm46aWV0ZjpyZmM6OTExMCIsInVybCI6Imh0dHBzOi8vZXUudmF1bHQuZXhhbXBsZS8ifSx7InByb3RvY29sIjoidXJuOmlldGY6cmZjOjkxMTAiLCJ1cmwiOiJodHRwczovL3ZhdWx0LmV4YW1wbGUvIn1dLCJyb3RhdGlvbiI6WyJ6RG5hZXlVRzhKM1ZDQm85bW9Qd1ByTGFwVnpHaGlDcDZjQko4THIxa1FlejdYVnhSIl0sImtleXMiOlt7ImlkIjoic2lnbi0xIiwia2V5IjoiekRuYWV2ZnFRaUdld3hhUnY5VUN5VUdKZHBkQXpaS1VpRzZQN29yS1FWOTRpVUNXZyIsInVzZSI6WyJzaWduIl19XX0sImlhdCI6MTc5OTA4MzQ5NX0.VgF4Fs0EjtvPy9GuhttghM53_nRDDmvgN__1-vsm3qZBrKE2-0frUosODG_7GcsMFtJD55CjjMv2mzlVH8FSpg~"
+        }
+    StrandEvent:
+      summary: A provider accepted a strand
+      value:
+        {
+          "position": 43,
+          "cursor": "1799083471976.43",
+          "type": "accepted",
+          "time": "2027-01-04T17:24:58.026Z",
+          "subject": "e5ac68cd27597669c5b1a8791997bf8519bb46a81450c9a439afe3928bf4d244",
+          "seq": 0
+        }
+    Events:
+      summary: A page of two events
+      value:
+        {
+          "events": [
+            {
+              "position": 37,
+              "cursor": "1799083471976.37",
+              "type": "active",
+              "time": "2027-01-04T17:24:55.563Z",
+              "subject": "6c9310b1a72ba25075e1c874b070f302abef3f10572c4fa8a20bafe0158e719e",
+              "seq": 1,
+              "id": "did:dcann:xz:bciqdqmxerp7kmiyc5z4okf4b5hikr2apylcz7om4g6ziejdqqy5ny2y",
+              "op": "bciqmkkke6ynular4eyjuhdb7ociybjq32dbwt442cl5gisewpwx66pq",
+              "statement": "eyJhbGciOiJFZDI1NTE5Iiwia2lkIjoiejZNa3BOcUdIREN0V2FuRGZ4akZBd0JDam9pNmRMTnR0RkJTVjZheWdSV29rMnhQIiwidHlwIjoiZGNhbm4tc3RhdHVzK2p3dCJ9.eyJ2IjoxLCJzdWIiOiJkaWQ6ZGNhbm46eHo6YmNpcWRxbXhlcnA3a21peWM1ejRva2Y0YjVoaWtyMmFweWxjejdvbTRnNnppZWpkcXF5NW55MnkiLCJoZWFkIjoiYmNpcWN2a2luYjdkZmNveTNtdnh4M2N6dWFmemZldXlkN2gzeXhmNWFsZHZ4eDZ3dmpmcWxoN2kiLCJzdGF0dXMiOiJhY3RpdmUiLCJlcG9jaCI6MSwiaWF0IjoxNzk5MDgzNDk1fQ.WThgANfqS_ggyl8gqB0jJziD1VEYpaisdC87VLETJE1sdUCkccJcPaCgucC3xyFdMnsJo4aasz6FMXtv3lw-Cg"
+            },
+            {
+              "position": 39,
+              "cursor": "1799083471976.39",
+              "type": "create",
+              "time": "2027-01-04T17:24:55.932Z",
+              "subject": "b57af1ee212766088b76b4c11a44758bfd9a7df4b6a4102db87ac129fae06734",
+              "seq": 0
+            }
+          ],
+          "next": "1799083471976.39"
+        }
+    OwnerRequest:
+      summary: A holder's signed request
+      description: |
+        The decoded header and claims:
+
+        ```json
+        {"alg": "Ed25519", "kid": "z6Mkfoo4VHsofKnQShAMvqhZAsQ53d8zAVrHDFr5YFYrC6X8", "typ": "dcann-ask+jwt"}
+        {
+          "v": 1,
+          "iss": "did:dcann:xz:bciqiv4iay75xyt65s63t4jdf7td3ectufwkcggmztsuyvxlmwemvxji",
+          "aud": "xz",
+          "iat": 1799083498
+        }
+        ```
+      value: "eyJhbGciOiJFZDI1NTE5Iiwia2lkIjoiejZNa2ZvbzRWSHNvZktuUVNoQU12cWhaQXNRNTNkOHpBVnJIREZyNVlGWXJDNlg4IiwidHlwIjoiZGNhbm4tYXNrK2p3dCJ9.eyJ2IjoxLCJpc3MiOiJkaWQ6ZGNhbm46eHo6YmNpcWl2NGlheTc1eHl0NjVzNjN0NGpkZjd0ZDNlY3R1ZndrY2dnbXp0c3V5dnhsbXdlbXZ4amkiLCJhdWQiOiJ4eiIsImlhdCI6MTc5OTA4MzQ5OH0.o4muQVYF-Riz_e8dXNW70FwNMEfOdpmCVRxcLtpUmr_Quk1roz7kATxr___6gR3-KC_NtrR2uAkl4HTgWddcAw"
+    OwnPassport:
+      summary: The holder's view of a passport
+      value:
+        {
+          "id": "did:dcann:xz:bciqiv4iay75xyt65s63t4jdf7td3ectufwkcggmztsuyvxlmwemvxji",
+          "kind": "passport",
+          "status": "active",
+          "head": "bciqnt5ebuw54wpnur535v4jfwid4n47q4ct33tp6gnhcaeolfyrlmqq",
+          "seq": 1,
+          "created": "2027-01-04T17:24:55.932Z",
+          "updated": "2027-01-04T17:24:57.146Z",
+          "position": 43,
+          "record": {
+            "kind": "passport",
+            "rotation": ["z6Mkfoo4VHsofKnQShAMvqhZAsQ53d8zAVrHDFr5YFYrC6X8"],
+            "keys": [],
+            "strands": [
+              {"...": "-jcSlv8-UPkfbYij1tN4IdQ4gGG39NV8KNgYuBQOd3A"},
+              {"...": "75sDy9vd52kED61YaZZyCAAPmf6Le9JkSv2gXk1xQOc"},
+              {"...": "8U3yty7DtwqsjqiH-iwJuxBk4qc3zNAzMEOVc_Ou0Y0"},
+              {"...": "9eoB54K_HZpEIiUGzQmbRRsbhsZhMDTSEvEqjdGWFeU"},
+              {"...": "ApWnwzv8fmfcmhS4mbBX1FPybQd7yc_aSusRYx_FB64"},
+              {"...": "XsfIhbLmloNAnc0qPwl-twn4bZHQF45d5RCqWT0Hpek"},
+              {"...": "lWyc9zHU_AxpuxOgheZ8ejjhG-KfZs2WpsFc0464Zq8"},
+              {"...": "v72ph7gXxYAZgdkPmce4HzTqtS7IWgaZRGFmx22tkZk"}
+            ]
+          },
+          "strands": [
+            {
+              "id": "purchases",
+              "digest": "-jcSlv8-UPkfbYij1tN4IdQ4gGG39NV8KNgYuBQOd3A",
+              "provider": "did:dcann:xz:bciqdqmxerp7kmiyc5z4okf4b5hikr2apylcz7om4g6ziejdqqy5ny2y",
+              "path": "s/8f3c",
+              "visibility": "public",
+              "class": ["https://w3id.org/dpv/pd#PurchasesAndSpendingHabit"],
+              "accepted": true,
+              "endpoint": ["https://eu.vault.example/s/8f3c/", "https://vault.example/s/8f3c/"],
+              "disclosure": "WyJfaDZacmlWNlNGQjVmTXNaRjVRaDV3Iix7ImlkIjoicHVyY2hhc2VzIiwicHJvdmlkZXIiOiJkaWQ6ZGNhbm46eHo6YmNpcWRxbXhlcnA3a21peWM1ejRva2Y0YjVoaWtyMmFweWxjejdvbTRnNnppZWpkcXF5NW55MnkiLCJwYXRoIjoicy84ZjNjIiwidmlzaWJpbGl0eSI6InB1YmxpYyIsImNsYXNzIjpbImh0dHBzOi8vdzNpZC5vcmcvZHB2L3BkI1B1cmNoYXNlc0FuZFNwZW5kaW5nSGFiaXQiXX1d",
+              "endpoints": ["https://eu.vault.example/s/8f3c/", "https://vault.example/s/8f3c/"]
+            }
+          ]
+        }
+    Registration:
+      summary: Register a provider and its endpoint
+      description: |
+        The decoded header and claims:
+
+        ```json
+        {"alg": "ES256", "kid": "zDnaeyUG8J3VCBo9moPwPrLapVzGhiCp6cBJ8Lr1kQez7XVxR", "typ": "dcann-op+sd-jwt"}
+        {
+          "v": 1,
+          "act": "create",
+          "country": "xz",
+          "seq": 0,
+          "record": {
+            "kind": "organisation",
+            "name": "Example Vault",
+            "jurisdiction": "fr",
+            "roles": ["provider"],
+            "domain": "vault.example",
+            "endpoints": [{"protocol": "urn:ietf:rfc:9110", "url": "https://vault.example/"}],
+            "rotation": ["zDnaeyUG8J3VCBo9moPwPrLapVzGhiCp6cBJ8Lr1kQez7XVxR"],
+            "keys": [{"id": "sign-1", "key": "zDnaevfqQiGewxaRv9UCyUGJdpdAzZKUiG6P7orKQV94iUCWg", "use": ["sign"]}]
+          },
+          "iat": 1799083494
+        }
+        ```
+      value: "eyJhbGciOiJFUzI1NiIsImtpZCI6InpEbmFleVVHOEozVkNCbzltb1B3UHJMYXBWekdoaUNwNmNCSjhMcjFrUWV6N1hWeFIiLCJ0eXAiOiJkY2Fubi1vcCtzZC1qd3QifQ.eyJ2IjoxLCJhY3QiOiJjcmVhdGUiLCJjb3VudHJ5IjoieHoiLCJzZXEiOjAsInJlY29yZCI6eyJraW5kIjoib3JnYW5pc2F0aW9uIiwibmFtZSI6IkV4YW1wbGUgVmF1bHQiLCJqdXJpc2RpY3Rpb24iOiJmciIsInJvbGVzIjpbInByb3ZpZGVyIl0sImRvbWFpbiI6InZhdWx0LmV4YW1wbGUiLCJlbmRwb2ludHMiOlt7InByb3RvY29sIjoidXJuOmlldGY6cmZjOjkxMTAiLCJ1cmwiOiJodHRwczovL3ZhdWx0LmV4YW1wbGUvIn1dLCJyb3RhdGlvbiI6WyJ6RG5hZXlVRzhKM1ZDQm85bW9Qd1ByTGFwVnpHaGlDcDZjQko4THIxa1FlejdYVnhSIl0sImtleXMiOlt7ImlkIjoic2lnbi0xIiwia2V5IjoiekRuYWV2ZnFRaUdld3hhUnY5VUN5VUdKZHBkQXpaS1VpRzZQN29yS1FWOTRpVUNXZyIsInVzZSI6WyJzaWduIl19XX0sImlhdCI6MTc5OTA4MzQ5NH0.Fyp15uJ8cWbhSMKs9jaEX5Yte7KNRrIfLKP2-MwDtHu7od11vS77wAUh0aLUp1bYDXCpSbKLsOSApzRJL1ebeg~"
+    EndpointChange:
+      summary: Add a new endpoint
+      description: |
+        The decoded header and claims:
+
+        ```json
+        {"alg": "ES256", "kid": "zDnaeyUG8J3VCBo9moPwPrLapVzGhiCp6cBJ8Lr1kQez7XVxR", "typ": "dcann-op+sd-jwt"}
+        {
+          "v": 1,
+          "act": "update",
+          "id": "did:dcann:xz:bciqdqmxerp7kmiyc5z4okf4b5hikr2apylcz7om4g6ziejdqqy5ny2y",
+          "prev": "bciqdqmxerp7kmiyc5z4okf4b5hikr2apylcz7om4g6ziejdqqy5ny2y",
+          "seq": 1,
+          "record": {
+            "kind": "organisation",
+            "name": "Example Vault",
+            "jurisdiction": "fr",
+            "roles": ["provider"],
+            "domain": "vault.example",
+            "endpoints": [
+              {"protocol": "urn:ietf:rfc:9110", "url": "https://eu.vault.example/"},
+              {"protocol": "urn:ietf:rfc:9110", "url": "https://vault.example/"}
+            ],
+            "rotation": ["zDnaeyUG8J3VCBo9moPwPrLapVzGhiCp6cBJ8Lr1kQez7XVxR"],
+            "keys": [{"id": "sign-1", "key": "zDnaevfqQiGewxaRv9UCyUGJdpdAzZKUiG6P7orKQV94iUCWg", "use": ["sign"]}]
+          },
+          "iat": 1799083495
+        }
+        ```
+      value: "eyJhbGciOiJFUzI1NiIsImtpZCI6InpEbmFleVVHOEozVkNCbzltb1B3UHJMYXBWekdoaUNwNmNCSjhMcjFrUWV6N1hWeFIiLCJ0eXAiOiJkY2Fubi1vcCtzZC1qd3QifQ.eyJ2IjoxLCJhY3QiOiJ1cGRhdGUiLCJpZCI6ImRpZDpkY2Fubjp4ejpiY2lxZHFteGVycDdrbWl5YzV6NG9rZjRiNWhpa3IyYXB5bGN6N29tNGc2emllamRxcXk1bnkyeSIsInByZXYiOiJiY2lxZHFteGVycDdrbWl5YzV6NG9rZjRiNWhpa3IyYXB5bGN6N29tNGc2emllamRxcXk1bnkyeSIsInNlcSI6MSwicmVjb3JkIjp7ImtpbmQiOiJvcmdhbmlzYXRpb24iLCJuYW1lIjoiRXhhbXBsZSBWYXVsdCIsImp1cmlzZGljdGlvbiI6ImZyIiwicm9sZXMiOlsicHJvdmlkZXIiXSwiZG9tYWluIjoidmF1bHQuZXhhbXBsZSIsImVuZHBvaW50cyI6W3sicHJvdG9jb2wiOiJ1cm46aWV0ZjpyZmM6OTExMCIsInVybCI6Imh0dHBzOi8vZXUudmF1bHQuZXhhbXBsZS8ifSx7InByb3RvY29sIjoidXJuOmlldGY6cmZjOjkxMTAiLCJ1cmwiOiJodHRwczovL3ZhdWx0LmV4YW1wbGUvIn1dLCJyb3RhdGlvbiI6WyJ6RG5hZXlVRzhKM1ZDQm85bW9Qd1ByTGFwVnpHaGlDcDZjQko4THIxa1FlejdYVnhSIl0sImtleXMiOlt7ImlkIjoic2lnbi0xIiwia2V5IjoiekRuYWV2ZnFRaUdld3hhUnY5VUN5VUdKZHBkQXpaS1VpRzZQN29yS1FWOTRpVUNXZyIsInVzZSI6WyJzaWduIl19XX0sImlhdCI6MTc5OTA4MzQ5NX0.VgF4Fs0EjtvPy9GuhttghM53_nRDDmvgN__1-vsm3qZBrKE2-0frUosODG_7GcsMFtJD55CjjMv2mzlVH8FSpg~"
+    Registered:
+      summary: A provider was registered
+      value:
+        {
+          "id": "did:dcann:xz:bciqdqmxerp7kmiyc5z4okf4b5hikr2apylcz7om4g6ziejdqqy5ny2y",
+          "op": "bciqdqmxerp7kmiyc5z4okf4b5hikr2apylcz7om4g6ziejdqqy5ny2y",
+          "seq": 0,
+          "position": 33
+        }
+    BatchResult:
+      summary: A line for an operation that had already been accepted
+      value:
+        {
+          "status": 200,
+          "id": "did:dcann:xz:bciqdqmxerp7kmiyc5z4okf4b5hikr2apylcz7om4g6ziejdqqy5ny2y",
+          "op": "bciqdqmxerp7kmiyc5z4okf4b5hikr2apylcz7om4g6ziejdqqy5ny2y",
+          "seq": 0,
+          "position": 33,
+          "index": 64
+        }
+    Accreditation:
+      summary: Accredit a provider
+      description: |
+        The decoded header and claims:
+
+        ```json
+        {"alg": "Ed25519", "kid": "z6MkpNqGHDCtWanDfxjFAwBCjoi6dLNttFBSV6aygRWok2xP", "typ": "dcann-status+jwt"}
+        {
+          "v": 1,
+          "sub": "did:dcann:xz:bciqdqmxerp7kmiyc5z4okf4b5hikr2apylcz7om4g6ziejdqqy5ny2y",
+          "head": "bciqcvkinb7dfcoy3mvxx3czuafzfeuyd7h3yxf5aldvxx6wvjfqlh7i",
+          "status": "active",
+          "epoch": 1,
+          "iat": 1799083495
+        }
+        ```
+      value: "eyJhbGciOiJFZDI1NTE5Iiwia2lkIjoiejZNa3BOcUdIREN0V2FuRGZ4akZBd0JDam9pNmRMTnR0RkJTVjZheWdSV29rMnhQIiwidHlwIjoiZGNhbm4tc3RhdHVzK2p3dCJ9.eyJ2IjoxLCJzdWIiOiJkaWQ6ZGNhbm46eHo6YmNpcWRxbXhlcnA3a21peWM1ejRva2Y0YjVoaWtyMmFweWxjejdvbTRnNnppZWpkcXF5NW55MnkiLCJoZWFkIjoiYmNpcWN2a2luYjdkZmNveTNtdnh4M2N6dWFmemZldXlkN2gzeXhmNWFsZHZ4eDZ3dmpmcWxoN2kiLCJzdGF0dXMiOiJhY3RpdmUiLCJlcG9jaCI6MSwiaWF0IjoxNzk5MDgzNDk1fQ.WThgANfqS_ggyl8gqB0jJziD1VEYpaisdC87VLETJE1sdUCkccJcPaCgucC3xyFdMnsJo4aasz6FMXtv3lw-Cg"
+    Renaming:
+      summary: Rename an accredited provider
+      value:
+        {
+          "operation": "eyJhbGciOiJFUzI1NiIsImtpZCI6InpEbmFleVVHOEozVkNCbzltb1B3UHJMYXBWekdoaUNwNmNCSjhMcjFrUWV6N1hWeFIiLCJ0eXAiOiJkY2Fubi1vcCtzZC1qd3QifQ.eyJ2IjoxLCJhY3QiOiJ1cGRhdGUiLCJpZCI6ImRpZDpkY2Fubjp4ejpiY2lxZHFteGVycDdrbWl5YzV6NG9rZjRiNWhpa3IyYXB5bGN6N29tNGc2emllamRxcXk1bnkyeSIsInByZXYiOiJiY2lxY3ZraW5iN2RmY295M212eHgzY3p1YWZ6ZmV1eWQ3aDN5eGY1YWxkdnh4Nnd2amZxbGg3aSIsInNlcSI6MiwicmVjb3JkIjp7ImtpbmQiOiJvcmdhbmlzYXRpb24iLCJuYW1lIjoiRXhhbXBsZSBWYXVsdCBFdXJvcGUiLCJqdXJpc2RpY3Rpb24iOiJmciIsInJvbGVzIjpbInByb3ZpZGVyIl0sImRvbWFpbiI6InZhdWx0LmV4YW1wbGUiLCJlbmRwb2ludHMiOlt7InByb3RvY29sIjoidXJuOmlldGY6cmZjOjkxMTAiLCJ1cmwiOiJodHRwczovL2V1LnZhdWx0LmV4YW1wbGUvIn0seyJwcm90b2NvbCI6InVybjppZXRmOnJmYzo5MTEwIiwidXJsIjoiaHR0cHM6Ly92YXVsdC5leGFtcGxlLyJ9XSwicm90YXRpb24iOlsiekRuYWV5VUc4SjNWQ0JvOW1vUHdQckxhcFZ6R2hpQ3A2Y0JKOExyMWtRZXo3WFZ4UiJdLCJrZXlzIjpbeyJpZCI6InNpZ24tMSIsImtleSI6InpEbmFldmZxUWlHZXd4YVJ2OVVDeVVHSmRwZEF6WktVaUc2UDdvcktRVjk0aVVDV2ciLCJ1c2UiOlsic2lnbiJdfV19LCJpYXQiOjE3OTkwODM0OTh9.z8ZMhNNeCIgdm-31ajGJnjWJnlQEtUMKZ2oGOd73Df5uv1DvshOQniPmoLN3_S_ZhxzP9oxY_6cyJM0uhjZ_0g~",
+          "status": "eyJhbGciOiJFZDI1NTE5Iiwia2lkIjoiejZNa3BOcUdIREN0V2FuRGZ4akZBd0JDam9pNmRMTnR0RkJTVjZheWdSV29rMnhQIiwidHlwIjoiZGNhbm4tc3RhdHVzK2p3dCJ9.eyJ2IjoxLCJzdWIiOiJkaWQ6ZGNhbm46eHo6YmNpcWRxbXhlcnA3a21peWM1ejRva2Y0YjVoaWtyMmFweWxjejdvbTRnNnppZWpkcXF5NW55MnkiLCJoZWFkIjoiYmNpcWVleDQ2M2NmMzJrbjdndG5pYmc0ZXdoZm1nYWVhZHhmemdmbm9udXZpNnVodjNta2ZzNXkiLCJzdGF0dXMiOiJhY3RpdmUiLCJlcG9jaCI6MSwiaWF0IjoxNzk5MDgzNDk4fQ.zsQU30gSN-DyoIVUSg2HfBI7dsk08PG85n7qeSfY0XWhjM8aBDObgYnoMQOdI1Mpil5OiWB7FncTc8hkogXODg"
+        }
+    StrandAcceptance:
+      summary: Accept a customer's strand
+      description: |
+        The decoded header and claims:
+
+        ```json
+        {
+          "alg": "ES256",
+          "kid": "did:dcann:xz:bciqdqmxerp7kmiyc5z4okf4b5hikr2apylcz7om4g6ziejdqqy5ny2y#sign-1",
+          "typ": "dcann-acceptance+jwt"
+        }
+        {
+          "v": 1,
+          "iss": "did:dcann:xz:bciqdqmxerp7kmiyc5z4okf4b5hikr2apylcz7om4g6ziejdqqy5ny2y",
+          "sub": "did:dcann:xz:bciqiv4iay75xyt65s63t4jdf7td3ectufwkcggmztsuyvxlmwemvxji",
+          "strand": "-jcSlv8-UPkfbYij1tN4IdQ4gGG39NV8KNgYuBQOd3A",
+          "accepted": true,
+          "iat": 1799083498
+        }
+        ```
+      value: "eyJhbGciOiJFUzI1NiIsImtpZCI6ImRpZDpkY2Fubjp4ejpiY2lxZHFteGVycDdrbWl5YzV6NG9rZjRiNWhpa3IyYXB5bGN6N29tNGc2emllamRxcXk1bnkyeSNzaWduLTEiLCJ0eXAiOiJkY2Fubi1hY2NlcHRhbmNlK2p3dCJ9.eyJ2IjoxLCJpc3MiOiJkaWQ6ZGNhbm46eHo6YmNpcWRxbXhlcnA3a21peWM1ejRva2Y0YjVoaWtyMmFweWxjejdvbTRnNnppZWpkcXF5NW55MnkiLCJzdWIiOiJkaWQ6ZGNhbm46eHo6YmNpcWl2NGlheTc1eHl0NjVzNjN0NGpkZjd0ZDNlY3R1ZndrY2dnbXp0c3V5dnhsbXdlbXZ4amkiLCJzdHJhbmQiOiItamNTbHY4LVVQa2ZiWWlqMXRONElkUTRnR0czOU5WOEtOZ1l1QlFPZDNBIiwiYWNjZXB0ZWQiOnRydWUsImlhdCI6MTc5OTA4MzQ5OH0.Ne662T1NijDQOL4mMiZpfUECee6Uj7wepdeeR3bsyxJBL3ShO8oM_2-TuoD1Zjvp-g76Fk4bVbvtpab8jY5rlQ"
+    NoCache:
+      summary: Bypass the cache
+      value: {"noCache": true}
+    Resolution:
+      summary: A passport's DID document, with metadata
+      value:
+        {
+          "didDocument": {
+            "@context": [
+              "https://www.w3.org/ns/did/v1.1",
+              {
+                "DataVault": "https://dcann.org/ns#DataVault",
+                "VaultProvider": "https://dcann.org/ns#VaultProvider",
+                "protocol": {"@id": "https://dcann.org/ns#protocol", "@type": "@id"}
+              }
+            ],
+            "id": "did:dcann:xz:bciqkn7qfyrf6p3wyuszkcw4nkx5nilt5jn5cxd2xnjgpinyvrevr3ea",
+            "verificationMethod": [
+              {
+                "id": "did:dcann:xz:bciqkn7qfyrf6p3wyuszkcw4nkx5nilt5jn5cxd2xnjgpinyvrevr3ea#grant-1",
+                "type": "Multikey",
+                "controller": "did:dcann:xz:bciqkn7qfyrf6p3wyuszkcw4nkx5nilt5jn5cxd2xnjgpinyvrevr3ea",
+                "publicKeyMultibase": "zDnaeon6fxBBDpdoYADh4CqMRy6U8qwNF5Rp1NrjUp7Ls3kgW"
+              },
+              {
+                "id": "did:dcann:xz:bciqkn7qfyrf6p3wyuszkcw4nkx5nilt5jn5cxd2xnjgpinyvrevr3ea#auth-1",
+                "type": "Multikey",
+                "controller": "did:dcann:xz:bciqkn7qfyrf6p3wyuszkcw4nkx5nilt5jn5cxd2xnjgpinyvrevr3ea",
+                "publicKeyMultibase": "z6MkhTD7YvmWruzmwKW9Rwm8hxFxoESaXppb8eXTefL3Mjsu"
+              }
+            ],
+            "authentication": ["did:dcann:xz:bciqkn7qfyrf6p3wyuszkcw4nkx5nilt5jn5cxd2xnjgpinyvrevr3ea#auth-1"],
+            "assertionMethod": ["did:dcann:xz:bciqkn7qfyrf6p3wyuszkcw4nkx5nilt5jn5cxd2xnjgpinyvrevr3ea#grant-1"],
+            "service": [
+              {
+                "id": "did:dcann:xz:bciqkn7qfyrf6p3wyuszkcw4nkx5nilt5jn5cxd2xnjgpinyvrevr3ea#purchases",
+                "type": "DataVault",
+                "serviceEndpoint": "http://localhost:22296/s/jhn3bplx6qizhtyqx4yirzcsps/"
+              }
+            ]
+          },
+          "didResolutionMetadata": {"contentType": "application/did"},
+          "didDocumentMetadata": {
+            "created": "2027-01-04T17:24:37Z",
+            "updated": "2027-01-04T17:24:45Z",
+            "versionId": "bciqflase2fuzgmsjdeihwoqhb5tnl7yfgaze3faptnnubfmywz6l6ai",
+            "finalAt": "2027-01-07T17:24:45Z",
+            "proved": {"origin": "xz.localhost/xz", "size": 33, "asOf": "2027-01-04T17:24:34.436Z", "quorum": "none"}
+          }
+        }
+    Document:
+      summary: A passport's DID document
+      value:
+        {
+          "@context": [
+            "https://www.w3.org/ns/did/v1.1",
+            {
+              "DataVault": "https://dcann.org/ns#DataVault",
+              "VaultProvider": "https://dcann.org/ns#VaultProvider",
+              "protocol": {"@id": "https://dcann.org/ns#protocol", "@type": "@id"}
+            }
+          ],
+          "id": "did:dcann:xz:bciqkn7qfyrf6p3wyuszkcw4nkx5nilt5jn5cxd2xnjgpinyvrevr3ea",
+          "verificationMethod": [
+            {
+              "id": "did:dcann:xz:bciqkn7qfyrf6p3wyuszkcw4nkx5nilt5jn5cxd2xnjgpinyvrevr3ea#grant-1",
+              "type": "Multikey",
+              "controller": "did:dcann:xz:bciqkn7qfyrf6p3wyuszkcw4nkx5nilt5jn5cxd2xnjgpinyvrevr3ea",
+              "publicKeyMultibase": "zDnaeon6fxBBDpdoYADh4CqMRy6U8qwNF5Rp1NrjUp7Ls3kgW"
+            },
+            {
+              "id": "did:dcann:xz:bciqkn7qfyrf6p3wyuszkcw4nkx5nilt5jn5cxd2xnjgpinyvrevr3ea#auth-1",
+              "type": "Multikey",
+              "controller": "did:dcann:xz:bciqkn7qfyrf6p3wyuszkcw4nkx5nilt5jn5cxd2xnjgpinyvrevr3ea",
+              "publicKeyMultibase": "z6MkhTD7YvmWruzmwKW9Rwm8hxFxoESaXppb8eXTefL3Mjsu"
+            }
+          ],
+          "authentication": ["did:dcann:xz:bciqkn7qfyrf6p3wyuszkcw4nkx5nilt5jn5cxd2xnjgpinyvrevr3ea#auth-1"],
+          "assertionMethod": ["did:dcann:xz:bciqkn7qfyrf6p3wyuszkcw4nkx5nilt5jn5cxd2xnjgpinyvrevr3ea#grant-1"],
+          "service": [
+            {
+              "id": "did:dcann:xz:bciqkn7qfyrf6p3wyuszkcw4nkx5nilt5jn5cxd2xnjgpinyvrevr3ea#purchases",
+              "type": "DataVault",
+              "serviceEndpoint": "http://localhost:22296/s/jhn3bplx6qizhtyqx4yirzcsps/"
+            }
+          ]
+        }
+    PlainDocument:
+      summary: A passport's DID document, without a JSON-LD context
+      value:
+        {
+          "id": "did:dcann:xz:bciqkn7qfyrf6p3wyuszkcw4nkx5nilt5jn5cxd2xnjgpinyvrevr3ea",
+          "verificationMethod": [
+            {
+              "id": "did:dcann:xz:bciqkn7qfyrf6p3wyuszkcw4nkx5nilt5jn5cxd2xnjgpinyvrevr3ea#grant-1",
+              "type": "Multikey",
+              "controller": "did:dcann:xz:bciqkn7qfyrf6p3wyuszkcw4nkx5nilt5jn5cxd2xnjgpinyvrevr3ea",
+              "publicKeyMultibase": "zDnaeon6fxBBDpdoYADh4CqMRy6U8qwNF5Rp1NrjUp7Ls3kgW"
+            },
+            {
+              "id": "did:dcann:xz:bciqkn7qfyrf6p3wyuszkcw4nkx5nilt5jn5cxd2xnjgpinyvrevr3ea#auth-1",
+              "type": "Multikey",
+              "controller": "did:dcann:xz:bciqkn7qfyrf6p3wyuszkcw4nkx5nilt5jn5cxd2xnjgpinyvrevr3ea",
+              "publicKeyMultibase": "z6MkhTD7YvmWruzmwKW9Rwm8hxFxoESaXppb8eXTefL3Mjsu"
+            }
+          ],
+          "authentication": ["did:dcann:xz:bciqkn7qfyrf6p3wyuszkcw4nkx5nilt5jn5cxd2xnjgpinyvrevr3ea#auth-1"],
+          "assertionMethod": ["did:dcann:xz:bciqkn7qfyrf6p3wyuszkcw4nkx5nilt5jn5cxd2xnjgpinyvrevr3ea#grant-1"],
+          "service": [
+            {
+              "id": "did:dcann:xz:bciqkn7qfyrf6p3wyuszkcw4nkx5nilt5jn5cxd2xnjgpinyvrevr3ea#purchases",
+              "type": "DataVault",
+              "serviceEndpoint": "http://localhost:22296/s/jhn3bplx6qizhtyqx4yirzcsps/"
+            }
+          ]
+        }
+    LinkedDocument:
+      summary: A passport's DID document, as JSON-LD
+      value:
+        {
+          "@context": [
+            "https://www.w3.org/ns/did/v1",
+            "https://w3id.org/security/multikey/v1",
+            {
+              "DataVault": "https://dcann.org/ns#DataVault",
+              "VaultProvider": "https://dcann.org/ns#VaultProvider",
+              "protocol": {"@id": "https://dcann.org/ns#protocol", "@type": "@id"}
+            }
+          ],
+          "id": "did:dcann:xz:bciqkn7qfyrf6p3wyuszkcw4nkx5nilt5jn5cxd2xnjgpinyvrevr3ea",
+          "verificationMethod": [
+            {
+              "id": "did:dcann:xz:bciqkn7qfyrf6p3wyuszkcw4nkx5nilt5jn5cxd2xnjgpinyvrevr3ea#grant-1",
+              "type": "Multikey",
+              "controller": "did:dcann:xz:bciqkn7qfyrf6p3wyuszkcw4nkx5nilt5jn5cxd2xnjgpinyvrevr3ea",
+              "publicKeyMultibase": "zDnaeon6fxBBDpdoYADh4CqMRy6U8qwNF5Rp1NrjUp7Ls3kgW"
+            },
+            {
+              "id": "did:dcann:xz:bciqkn7qfyrf6p3wyuszkcw4nkx5nilt5jn5cxd2xnjgpinyvrevr3ea#auth-1",
+              "type": "Multikey",
+              "controller": "did:dcann:xz:bciqkn7qfyrf6p3wyuszkcw4nkx5nilt5jn5cxd2xnjgpinyvrevr3ea",
+              "publicKeyMultibase": "z6MkhTD7YvmWruzmwKW9Rwm8hxFxoESaXppb8eXTefL3Mjsu"
+            }
+          ],
+          "authentication": ["did:dcann:xz:bciqkn7qfyrf6p3wyuszkcw4nkx5nilt5jn5cxd2xnjgpinyvrevr3ea#auth-1"],
+          "assertionMethod": ["did:dcann:xz:bciqkn7qfyrf6p3wyuszkcw4nkx5nilt5jn5cxd2xnjgpinyvrevr3ea#grant-1"],
+          "service": [
+            {
+              "id": "did:dcann:xz:bciqkn7qfyrf6p3wyuszkcw4nkx5nilt5jn5cxd2xnjgpinyvrevr3ea#purchases",
+              "type": "DataVault",
+              "serviceEndpoint": "http://localhost:22296/s/jhn3bplx6qizhtyqx4yirzcsps/"
+            }
+          ]
+        }
+    DereferencedKey:
+      summary: A single key
+      value:
+        {
+          "dereferencingMetadata": {"contentType": "application/did"},
+          "contentStream": {
+            "@context": [
+              "https://www.w3.org/ns/did/v1.1",
+              {
+                "serviceEndpoint": {"@id": "https://www.w3.org/ns/did#serviceEndpoint", "@type": "@id"},
+                "DataVault": "https://dcann.org/ns#DataVault",
+                "VaultProvider": "https://dcann.org/ns#VaultProvider",
+                "protocol": {"@id": "https://dcann.org/ns#protocol", "@type": "@id"}
+              }
+            ],
+            "id": "did:dcann:xz:bciqkn7qfyrf6p3wyuszkcw4nkx5nilt5jn5cxd2xnjgpinyvrevr3ea#grant-1",
+            "type": "Multikey",
+            "controller": "did:dcann:xz:bciqkn7qfyrf6p3wyuszkcw4nkx5nilt5jn5cxd2xnjgpinyvrevr3ea",
+            "publicKeyMultibase": "zDnaeon6fxBBDpdoYADh4CqMRy6U8qwNF5Rp1NrjUp7Ls3kgW"
+          },
+          "contentMetadata": {
+            "created": "2027-01-04T17:24:37Z",
+            "updated": "2027-01-04T17:24:45Z",
+            "versionId": "bciqflase2fuzgmsjdeihwoqhb5tnl7yfgaze3faptnnubfmywz6l6ai",
+            "finalAt": "2027-01-07T17:24:45Z",
+            "proved": {"origin": "xz.localhost/xz", "size": 33, "asOf": "2027-01-04T17:24:34.436Z", "quorum": "none"}
+          }
+        }
+    RecordProof:
+      summary: The proof of a new provider's record
+      value:
+        {
+          "v": 1,
+          "log": "c2sp.org/tlog-proof@v1\nindex 35\nFou/jtqUmfF52nvq7KUAG5WCQwo3uc7d4pNlGemTmhs=\nq7yol6lPUtusFDweVCC+e3W9/TgPUN/dfJbWvmfLATQ=\nTrLnpZ5ai4OYrU8h8VFhjIAwVegpcVVcbJ1GHK9OB3A=\n\nxz.localhost/xz\n36\nxuudACmlyEj/BJoopVOjAz9iULLodKs8hOhQfxMxWhI=\n\n— xz.localhost/xz s+s6drNSjzQoRXlg+Eq6+dhdiF3vAYDY6lETMt4hV3RDR1iNV0y18y/4GkbKFzKWmKm4H0W8erjHxF3teqgVYAiZAAk=\n",
+          "seal": {"root": "zLtrnrlisPMcI6N5kXQpeNNhhvVhxOvKGMQMIwXuo9Y", "epoch": 1799083471976, "time": 1799083494803},
+          "policy": {
+            "map": "AQAAAAAAAAABQDqkKsDXv9rPDwIQlIcLhr86aAOWodRPgi29DBcgfaixAK---res-b0dmYs959Q2y5MjMq4zSy1HPvwcXKX8sL9_AXGQrkQayseizngUVhGR3AynfAn5PFH5d3ucVsYCWjW-AlrIkK1kACg4kviOlXgTN5K-mJkNTkoNBJHyH_hpvF0SAxOR2lbvpRvf6c3-4poMr057ANAqiyTd1pcbE_2Thj1U",
+            "entries": [
+              {
+                "time": 1799083471993,
+                "salt": "hxp8njwFJB5PzUPWVsuPXNBp9RYCmIBsWzn8N3_2fVY",
+                "jws": "eyJhbGciOiJFZDI1NTE5Iiwia2lkIjoiejZNa3BOcUdIREN0V2FuRGZ4akZBd0JDam9pNmRMTnR0RkJTVjZheWdSV29rMnhQIiwidHlwIjoiZGNhbm4tcG9saWN5K2p3dCJ9.eyJ2IjoxLCJ2ZXJzaW9uIjoxLCJjb3VudHJ5IjoieHoiLCJhY2NyZWRpdGF0aW9uIjpbIno2TWtwTnFHSERDdFdhbkRmeGpGQXdCQ2pvaTZkTE50dEZCU1Y2YXlnUldvazJ4UCJdLCJyZWNvdmVyeVdpbmRvd1NlY29uZHMiOjI1OTIwMCwibWF4Q2xvY2tTa2V3U2Vjb25kcyI6NjAwLCJvcGVyYXRpb25zUGVySG91ciI6MTAsIm9wZXJhdGlvbnNQZXJEYXkiOjMwLCJkZWFjdGl2YXRpb25zUGVyRGF5IjozLCJpYXQiOjE3OTkwODM0Njd9.hUjOc8OJTa184HRIgQazgcWSh12cMXiU2Ji8HsLpBtI4GZT59R-AmTONE8ZAYaxC5x8ASr7hOK9V561rQR5uBw"
+              }
+            ]
+          },
+          "record": {
+            "id": "did:dcann:xz:bciqdqmxerp7kmiyc5z4okf4b5hikr2apylcz7om4g6ziejdqqy5ny2y",
+            "map": "AQAAAAAAAAACEevB0n1K6Fg7kXAGRT2y_439YRS6Yj7GD-bb0kwj7bzHAK---res-b0dmYs959Q2y5MjMq4zSy1HPvwcXKX8sL9_AXGQrkQayseizngUVhGR3AynfAn5PFH5d3ucVsYCWjW-AgVKem_GToghdDm1E3RzB3ON_UnwNASlQGniRT6A-QvI",
+            "entries": [
+              {
+                "time": 1799083494797,
+                "salt": "UkW9xp8nNgqHeqFCG6vZp3vNZCLwxl92x0J98R4tOdE",
+                "jws": "eyJhbGciOiJFUzI1NiIsImtpZCI6InpEbmFleVVHOEozVkNCbzltb1B3UHJMYXBWekdoaUNwNmNCSjhMcjFrUWV6N1hWeFIiLCJ0eXAiOiJkY2Fubi1vcCtzZC1qd3QifQ.eyJ2IjoxLCJhY3QiOiJjcmVhdGUiLCJjb3VudHJ5IjoieHoiLCJzZXEiOjAsInJlY29yZCI6eyJraW5kIjoib3JnYW5pc2F0aW9uIiwibmFtZSI6IkV4YW1wbGUgVmF1bHQiLCJqdXJpc2RpY3Rpb24iOiJmciIsInJvbGVzIjpbInByb3ZpZGVyIl0sImRvbWFpbiI6InZhdWx0LmV4YW1wbGUiLCJlbmRwb2ludHMiOlt7InByb3RvY29sIjoidXJuOmlldGY6cmZjOjkxMTAiLCJ1cmwiOiJodHRwczovL3ZhdWx0LmV4YW1wbGUvIn1dLCJyb3RhdGlvbiI6WyJ6RG5hZXlVRzhKM1ZDQm85bW9Qd1ByTGFwVnpHaGlDcDZjQko4THIxa1FlejdYVnhSIl0sImtleXMiOlt7ImlkIjoic2lnbi0xIiwia2V5IjoiekRuYWV2ZnFRaUdld3hhUnY5VUN5VUdKZHBkQXpaS1VpRzZQN29yS1FWOTRpVUNXZyIsInVzZSI6WyJzaWduIl19XX0sImlhdCI6MTc5OTA4MzQ5NH0.Fyp15uJ8cWbhSMKs9jaEX5Yte7KNRrIfLKP2-MwDtHtEXiKJQtEEQPreLl0rWKknr3ZRY_SL7aBzEpZ5zQuJ1w",
+                "standing": "yoqCVTT8cbvlR2Qdij1V55ek1nJsiSWqK3Ha_k6vZxo"
+              }
+            ]
+          }
+        }
+    SubjectProof:
+      summary: The proof of the same provider's subject
+      value:
+        {
+          "v": 1,
+          "log": "c2sp.org/tlog-proof@v1\nindex 35\nFou/jtqUmfF52nvq7KUAG5WCQwo3uc7d4pNlGemTmhs=\nq7yol6lPUtusFDweVCC+e3W9/TgPUN/dfJbWvmfLATQ=\nTrLnpZ5ai4OYrU8h8VFhjIAwVegpcVVcbJ1GHK9OB3A=\n\nxz.localhost/xz\n36\nxuudACmlyEj/BJoopVOjAz9iULLodKs8hOhQfxMxWhI=\n\n— xz.localhost/xz s+s6drNSjzQoRXlg+Eq6+dhdiF3vAYDY6lETMt4hV3RDR1iNV0y18y/4GkbKFzKWmKm4H0W8erjHxF3teqgVYAiZAAk=\n",
+          "seal": {"root": "zLtrnrlisPMcI6N5kXQpeNNhhvVhxOvKGMQMIwXuo9Y", "epoch": 1799083471976, "time": 1799083494803},
+          "subject": {
+            "key": "bJMQsacrolB14ch0sHDzAqvvPxBXLE-ooguv4BWOcZ4",
+            "map": "AQAAAAAAAAACEevB0n1K6Fg7kXAGRT2y_439YRS6Yj7GD-bb0kwj7bzHAK---res-b0dmYs959Q2y5MjMq4zSy1HPvwcXKX8sL9_AXGQrkQayseizngUVhGR3AynfAn5PFH5d3ucVsYCWjW-AgVKem_GToghdDm1E3RzB3ON_UnwNASlQGniRT6A-QvI"
+          }
+        }
+    Disclosures:
+      summary: One disclosure
+      value:
+        {
+          "disclosures": [
+            "WyJfaDZacmlWNlNGQjVmTXNaRjVRaDV3Iix7ImlkIjoicHVyY2hhc2VzIiwicHJvdmlkZXIiOiJkaWQ6ZGNhbm46eHo6YmNpcWRxbXhlcnA3a21peWM1ejRva2Y0YjVoaWtyMmFweWxjejdvbTRnNnppZWpkcXF5NW55MnkiLCJwYXRoIjoicy84ZjNjIiwidmlzaWJpbGl0eSI6InB1YmxpYyIsImNsYXNzIjpbImh0dHBzOi8vdzNpZC5vcmcvZHB2L3BkI1B1cmNoYXNlc0FuZFNwZW5kaW5nSGFiaXQiXX1d"
+          ]
+        }
+    OneIdentifier:
+      summary: One identifier
+      value: ["did:dcann:xz:bciqdqmxerp7kmiyc5z4okf4b5hikr2apylcz7om4g6ziejdqqy5ny2y"]
+    Proofs:
+      summary: The policy's bundle and one part
+      value:
+        {
+          "policy": {
+            "v": 1,
+            "log": "c2sp.org/tlog-proof@v1\nindex 35\nFou/jtqUmfF52nvq7KUAG5WCQwo3uc7d4pNlGemTmhs=\nq7yol6lPUtusFDweVCC+e3W9/TgPUN/dfJbWvmfLATQ=\nTrLnpZ5ai4OYrU8h8VFhjIAwVegpcVVcbJ1GHK9OB3A=\n\nxz.localhost/xz\n36\nxuudACmlyEj/BJoopVOjAz9iULLodKs8hOhQfxMxWhI=\n\n— xz.localhost/xz s+s6drNSjzQoRXlg+Eq6+dhdiF3vAYDY6lETMt4hV3RDR1iNV0y18y/4GkbKFzKWmKm4H0W8erjHxF3teqgVYAiZAAk=\n",
+            "seal": {"root": "zLtrnrlisPMcI6N5kXQpeNNhhvVhxOvKGMQMIwXuo9Y", "epoch": 1799083471976, "time": 1799083494803},
+            "policy": {
+              "map": "AQAAAAAAAAABQDqkKsDXv9rPDwIQlIcLhr86aAOWodRPgi29DBcgfaixAK---res-b0dmYs959Q2y5MjMq4zSy1HPvwcXKX8sL9_AXGQrkQayseizngUVhGR3AynfAn5PFH5d3ucVsYCWjW-AlrIkK1kACg4kviOlXgTN5K-mJkNTkoNBJHyH_hpvF0SAxOR2lbvpRvf6c3-4poMr057ANAqiyTd1pcbE_2Thj1U",
+              "entries": [
+                {
+                  "time": 1799083471993,
+                  "salt": "hxp8njwFJB5PzUPWVsuPXNBp9RYCmIBsWzn8N3_2fVY",
+                  "jws": "eyJhbGciOiJFZDI1NTE5Iiwia2lkIjoiejZNa3BOcUdIREN0V2FuRGZ4akZBd0JDam9pNmRMTnR0RkJTVjZheWdSV29rMnhQIiwidHlwIjoiZGNhbm4tcG9saWN5K2p3dCJ9.eyJ2IjoxLCJ2ZXJzaW9uIjoxLCJjb3VudHJ5IjoieHoiLCJhY2NyZWRpdGF0aW9uIjpbIno2TWtwTnFHSERDdFdhbkRmeGpGQXdCQ2pvaTZkTE50dEZCU1Y2YXlnUldvazJ4UCJdLCJyZWNvdmVyeVdpbmRvd1NlY29uZHMiOjI1OTIwMCwibWF4Q2xvY2tTa2V3U2Vjb25kcyI6NjAwLCJvcGVyYXRpb25zUGVySG91ciI6MTAsIm9wZXJhdGlvbnNQZXJEYXkiOjMwLCJkZWFjdGl2YXRpb25zUGVyRGF5IjozLCJpYXQiOjE3OTkwODM0Njd9.hUjOc8OJTa184HRIgQazgcWSh12cMXiU2Ji8HsLpBtI4GZT59R-AmTONE8ZAYaxC5x8ASr7hOK9V561rQR5uBw"
+                }
+              ]
+            }
+          },
+          "parts": [
+            {
+              "record": {
+                "id": "did:dcann:xz:bciqdqmxerp7kmiyc5z4okf4b5hikr2apylcz7om4g6ziejdqqy5ny2y",
+                "map": "AQAAAAAAAAACEevB0n1K6Fg7kXAGRT2y_439YRS6Yj7GD-bb0kwj7bzHAK---res-b0dmYs959Q2y5MjMq4zSy1HPvwcXKX8sL9_AXGQrkQayseizngUVhGR3AynfAn5PFH5d3ucVsYCWjW-AgVKem_GToghdDm1E3RzB3ON_UnwNASlQGniRT6A-QvI",
+                "entries": [
+                  {
+                    "time": 1799083494797,
+                    "salt": "UkW9xp8nNgqHeqFCG6vZp3vNZCLwxl92x0J98R4tOdE",
+                    "jws": "eyJhbGciOiJFUzI1NiIsImtpZCI6InpEbmFleVVHOEozVkNCbzltb1B3UHJMYXBWekdoaUNwNmNCSjhMcjFrUWV6N1hWeFIiLCJ0eXAiOiJkY2Fubi1vcCtzZC1qd3QifQ.eyJ2IjoxLCJhY3QiOiJjcmVhdGUiLCJjb3VudHJ5IjoieHoiLCJzZXEiOjAsInJlY29yZCI6eyJraW5kIjoib3JnYW5pc2F0aW9uIiwibmFtZSI6IkV4YW1wbGUgVmF1bHQiLCJqdXJpc2RpY3Rpb24iOiJmciIsInJvbGVzIjpbInByb3ZpZGVyIl0sImRvbWFpbiI6InZhdWx0LmV4YW1wbGUiLCJlbmRwb2ludHMiOlt7InByb3RvY29sIjoidXJuOmlldGY6cmZjOjkxMTAiLCJ1cmwiOiJodHRwczovL3ZhdWx0LmV4YW1wbGUvIn1dLCJyb3RhdGlvbiI6WyJ6RG5hZXlVRzhKM1ZDQm85bW9Qd1ByTGFwVnpHaGlDcDZjQko4THIxa1FlejdYVnhSIl0sImtleXMiOlt7ImlkIjoic2lnbi0xIiwia2V5IjoiekRuYWV2ZnFRaUdld3hhUnY5VUN5VUdKZHBkQXpaS1VpRzZQN29yS1FWOTRpVUNXZyIsInVzZSI6WyJzaWduIl19XX0sImlhdCI6MTc5OTA4MzQ5NH0.Fyp15uJ8cWbhSMKs9jaEX5Yte7KNRrIfLKP2-MwDtHtEXiKJQtEEQPreLl0rWKknr3ZRY_SL7aBzEpZ5zQuJ1w",
+                    "standing": "yoqCVTT8cbvlR2Qdij1V55ek1nJsiSWqK3Ha_k6vZxo"
+                  }
+                ]
+              }
+            }
+          ]
+        }
+    ProofPart:
+      summary: A line for one record
+      value:
+        {
+          "record": {
+            "id": "did:dcann:xz:bciqdqmxerp7kmiyc5z4okf4b5hikr2apylcz7om4g6ziejdqqy5ny2y",
+            "map": "AQAAAAAAAAACEevB0n1K6Fg7kXAGRT2y_439YRS6Yj7GD-bb0kwj7bzHAK---res-b0dmYs959Q2y5MjMq4zSy1HPvwcXKX8sL9_AXGQrkQayseizngUVhGR3AynfAn5PFH5d3ucVsYCWjW-AgVKem_GToghdDm1E3RzB3ON_UnwNASlQGniRT6A-QvI",
+            "entries": [
+              {
+                "time": 1799083494797,
+                "salt": "UkW9xp8nNgqHeqFCG6vZp3vNZCLwxl92x0J98R4tOdE",
+                "jws": "eyJhbGciOiJFUzI1NiIsImtpZCI6InpEbmFleVVHOEozVkNCbzltb1B3UHJMYXBWekdoaUNwNmNCSjhMcjFrUWV6N1hWeFIiLCJ0eXAiOiJkY2Fubi1vcCtzZC1qd3QifQ.eyJ2IjoxLCJhY3QiOiJjcmVhdGUiLCJjb3VudHJ5IjoieHoiLCJzZXEiOjAsInJlY29yZCI6eyJraW5kIjoib3JnYW5pc2F0aW9uIiwibmFtZSI6IkV4YW1wbGUgVmF1bHQiLCJqdXJpc2RpY3Rpb24iOiJmciIsInJvbGVzIjpbInByb3ZpZGVyIl0sImRvbWFpbiI6InZhdWx0LmV4YW1wbGUiLCJlbmRwb2ludHMiOlt7InByb3RvY29sIjoidXJuOmlldGY6cmZjOjkxMTAiLCJ1cmwiOiJodHRwczovL3ZhdWx0LmV4YW1wbGUvIn1dLCJyb3RhdGlvbiI6WyJ6RG5hZXlVRzhKM1ZDQm85bW9Qd1ByTGFwVnpHaGlDcDZjQko4THIxa1FlejdYVnhSIl0sImtleXMiOlt7ImlkIjoic2lnbi0xIiwia2V5IjoiekRuYWV2ZnFRaUdld3hhUnY5VUN5VUdKZHBkQXpaS1VpRzZQN29yS1FWOTRpVUNXZyIsInVzZSI6WyJzaWduIl19XX0sImlhdCI6MTc5OTA4MzQ5NH0.Fyp15uJ8cWbhSMKs9jaEX5Yte7KNRrIfLKP2-MwDtHtEXiKJQtEEQPreLl0rWKknr3ZRY_SL7aBzEpZ5zQuJ1w",
+                "standing": "yoqCVTT8cbvlR2Qdij1V55ek1nJsiSWqK3Ha_k6vZxo"
+              }
+            ]
+          }
+        }
+    Checkpoint:
+      summary: A checkpoint without witnesses
+      value: "xz.localhost/xz\n36\nxuudACmlyEj/BJoopVOjAz9iULLodKs8hOhQfxMxWhI=\n\n— xz.localhost/xz s+s6drNSjzQoRXlg+Eq6+dhdiF3vAYDY6lETMt4hV3RDR1iNV0y18y/4GkbKFzKWmKm4H0W8erjHxF3teqgVYAiZAAk=\n"
+    TestRegistry:
+      summary: A test registry
+      value:
+        {
+          "country": "xz",
+          "version": "devel",
+          "logOrigin": "xz.localhost/xz",
+          "checkpointKey": "xz.localhost/xz+b3eb3a76+ATC7FDGI+Xv/a+tFKrnieIRNI95WE3lLqjNXp6rn/w0O",
+          "accreditationKeys": ["z6MkpNqGHDCtWanDfxjFAwBCjoi6dLNttFBSV6aygRWok2xP"],
+          "serviceKeys": [],
+          "incarnation": {"number": 1799083471976, "name": "812ab884603b1512c7e71358a833e2e7", "position": 0},
+          "federated": true,
+          "policy": {
+            "v": 1,
+            "version": 1,
+            "country": "xz",
+            "accreditation": ["z6MkpNqGHDCtWanDfxjFAwBCjoi6dLNttFBSV6aygRWok2xP"],
+            "recoveryWindowSeconds": 259200,
+            "maxClockSkewSeconds": 600,
+            "operationsPerHour": 10,
+            "operationsPerDay": 30,
+            "deactivationsPerDay": 3,
+            "iat": 1799083467
+          },
+          "limits": {
+            "operationBytes": 32768,
+            "statementBytes": 8192,
+            "resolveIds": 10000,
+            "resolveBytes": 1048576,
+            "batchOperations": 10000,
+            "batchBytes": 67108864,
+            "page": 1000,
+            "requestsPerSecond": 1000,
+            "creationsPerHour": 100,
+            "streamsAtATime": 32,
+            "batchesAtATime": 2,
+            "resolvesAtATime": 8
+          },
+          "restorePending": false
+        }
+    Ready:
+      summary: A follower that is ready
+      value: {"ready": true, "warnings": ["no witness is configured"], "role": "follower", "version": "devel", "lagSeconds": 0.933}
+    Terms:
+      summary: The context
+      value:
+        {
+          "@context": {
+            "DataVault": "https://dcann.org/ns#DataVault",
+            "VaultProvider": "https://dcann.org/ns#VaultProvider",
+            "protocol": {"@id": "https://dcann.org/ns#protocol", "@type": "@id"}
+          }
+        }
+    InvalidParameter:
+      summary: An invalid query parameter
+      value:
+        {
+          "type": "https://dcann.org/problems/invalid",
+          "title": "The request is invalid",
+          "status": 400,
+          "detail": "invalid query parameter consistency \"strong\": expected bounded, linearizable or stale"
+        }
+    WrongKey:
+      summary: An update that is not signed with a rotation key
+      value:
+        {
+          "type": "https://dcann.org/problems/forbidden",
+          "title": "The signer does not have permission",
+          "status": 403,
+          "detail": "update is signed by zDnaevfqQiGewxaRv9UCyUGJdpdAzZKUiG6P7orKQV94iUCWg: expected a key of the record's rotation key list"
+        }
+    UnknownRecord:
+      summary: An unknown identifier
+      value:
+        {
+          "type": "https://dcann.org/problems/not-found",
+          "title": "The resource was not found",
+          "status": 404,
+          "detail": "did:dcann:xz:bciqgw4qch4yzrec3qeylrx4ejrzzixgfwy7au5h2mc3oaxtnhiu4oxy is not known here: this registry has no such record"
+        }
+    UnknownFile:
+      summary: An unknown file
+      value:
+        {
+          "type": "https://dcann.org/problems/not-found",
+          "title": "The resource was not found",
+          "status": 404,
+          "detail": "this node has no such root zone file, or is not configured to fetch a root zone"
+        }
+    OutdatedPrev:
+      summary: An update based on an outdated version of the record
+      value:
+        {
+          "type": "https://dcann.org/problems/conflict",
+          "title": "The request conflicts with the current state",
+          "status": 409,
+          "detail": "prev bciqdqmxerp7kmiyc5z4okf4b5hikr2apylcz7om4g6ziejdqqy5ny2y is not the head: the head is bciqcvkinb7dfcoy3mvxx3czuafzfeuyd7h3yxf5aldvxx6wvjfqlh7i",
+          "head": "bciqcvkinb7dfcoy3mvxx3czuafzfeuyd7h3yxf5aldvxx6wvjfqlh7i"
+        }
+    UnknownIndex:
+      summary: An index from another registry
+      value:
+        {
+          "type": "https://dcann.org/problems/conflict",
+          "title": "The request conflicts with the current state",
+          "status": 409,
+          "detail": "min_index 1700000000000.12: this registry has no incarnation 1700000000000: the registry was recreated, or the index came from another registry. Retry without min_index",
+          "minIndex": "0"
+        }
+    UnknownCursor:
+      summary: A cursor from another registry
+      value:
+        {
+          "type": "https://dcann.org/problems/conflict",
+          "title": "The request conflicts with the current state",
+          "status": 409,
+          "detail": "cursor 1700000000000.12: this registry has no incarnation 1700000000000. Check the cursor for typing errors. If it is correct, it came from another registry, or this registry was restored from a backup or recreated. In that case, discard all events that you have read, and resume with after=start",
+          "after": "start"
+        }
+    UnknownCount:
+      summary: A count that is too high
+      value:
+        {
+          "type": "https://dcann.org/problems/conflict",
+          "title": "The request conflicts with the current state",
+          "status": 409,
+          "detail": "the parameter 'from' is 50, but the published log has only 4 entries for the requested item: this node may be behind; retry with consistency=linearizable, or without from"
+        }
+    DeactivatedRecord:
+      summary: An update of a deactivated passport
+      value:
+        {
+          "type": "https://dcann.org/problems/gone",
+          "title": "The record was deactivated or erased",
+          "status": 410,
+          "detail": "did:dcann:xz:bciqiv4iay75xyt65s63t4jdf7td3ectufwkcggmztsuyvxlmwemvxji is deactivated: its next operation must be 'recover' or 'erase', not 'update'"
+        }
+    ChangedETag:
+      summary: An outdated ETag
+      value:
+        {
+          "type": "about:blank",
+          "title": "Precondition Failed",
+          "status": 412,
+          "detail": "If-Match is not met: the ETag is now \"112c0a49d9cbf5fe0a40c3407f7cedca\". Fetch the resource again, or remove the header"
+        }
+    LargeBody:
+      summary: An operation that is too large
+      value:
+        {
+          "type": "https://dcann.org/problems/too-large",
+          "title": "The request is too large",
+          "status": 413,
+          "detail": "the request body has 40000 bytes: expected at most 32768"
+        }
+    WrongMediaType:
+      summary: An operation sent as plain text
+      value:
+        {
+          "type": "about:blank",
+          "title": "Unsupported Media Type",
+          "status": 415,
+          "detail": "content-type \"text/plain\": expected application/sd-jwt"
+        }
+    OtherCountry:
+      summary: A provider in another country
+      value:
+        {
+          "type": "https://dcann.org/problems/misdirected",
+          "title": "The identifier belongs to another country's registry",
+          "status": 421,
+          "detail": "did:dcann:xy:bciqcnvujy4tt36hv6a3sakpkcatme5bavxwcb5posgl3thhz4dokmla belongs to country xy: this is the registry of xz",
+          "country": "xy",
+          "endpoints": ["http://127.0.0.1:30745"]
+        }
+    LargeHeaders:
+      summary: Headers that are too large
+      value: "431 Request Header Fields Too Large"
+    SlowBody:
+      summary: A stalled upload
+      value:
+        {
+          "type": "about:blank",
+          "title": "Request Timeout",
+          "status": 408,
+          "detail": "the request body arrived too slowly: expected at least 2048 bytes a second, no pause of 10s, and the whole body within 5m0s. Retry, or send a smaller request"
+        }
+    SuspendedCountry:
+      summary: A suspended country
+      value:
+        {
+          "type": "https://dcann.org/problems/suspended",
+          "title": "The root zone has suspended this country",
+          "status": 403,
+          "detail": "country xy: suspended"
+        }
+    RateLimited:
+      summary: Too many requests from one address
+      value:
+        {
+          "type": "https://dcann.org/problems/quota",
+          "title": "Too many requests",
+          "status": 429,
+          "detail": "too many requests from this address: see requestsPerSecond at /.well-known/dcann-registry",
+          "retryAfter": 1
+        }
+    InternalError:
+      summary: An internal error
+      value:
+        {
+          "type": "https://dcann.org/problems/internal",
+          "title": "Internal server error",
+          "status": 500,
+          "instance": "urn:request:checkout-42"
+        }
+    WrongLog:
+      summary: A proof from the wrong log
+      value:
+        {
+          "type": "https://dcann.org/problems/unverifiable",
+          "title": "The registry's response could not be verified",
+          "status": 502,
+          "detail": "the proof is from the log \"xy.localhost/xy\", which is not a log of country xz"
+        }
+    NodeBehind:
+      summary: A node that has lost contact with its leader
+      value:
+        {
+          "type": "https://dcann.org/problems/unavailable",
+          "title": "The service is temporarily unavailable",
+          "status": 503,
+          "detail": "this node's data may be too old for a bounded read: try again, or use another node",
+          "retryAfter": 1
+        }
+    InvalidDID:
+      summary: An invalid DID
+      value:
+        {
+          "didDocument": null,
+          "didResolutionMetadata": {
+            "error": {
+              "type": "https://www.w3.org/ns/did#INVALID_DID",
+              "title": "The DID is invalid",
+              "detail": "\"alice\": expected did:<method>:<identifier>"
+            }
+          },
+          "didDocumentMetadata": {}
+        }
+    InvalidDIDURL:
+      summary: An invalid DID
+      value:
+        {
+          "dereferencingMetadata": {
+            "error": {
+              "type": "https://www.w3.org/ns/did#INVALID_DID_URL",
+              "title": "The DID URL is invalid",
+              "detail": "\"alice\": expected did:<method>:<identifier>"
+            }
+          },
+          "contentStream": null,
+          "contentMetadata": {}
+        }
+    UnknownDID:
+      summary: An unknown DID
+      value:
+        {
+          "didDocument": null,
+          "didResolutionMetadata": {
+            "error": {
+              "type": "https://www.w3.org/ns/did#NOT_FOUND",
+              "title": "The resource was not found",
+              "detail": "did:dcann:xz:bciqgw4qch4yzrec3qeylrx4ejrzzixgfwy7au5h2mc3oaxtnhiu4oxy is not known here: this registry has no such record"
+            }
+          },
+          "didDocumentMetadata": {}
+        }
+    UnknownDIDURL:
+      summary: An unknown DID
+      value:
+        {
+          "dereferencingMetadata": {
+            "error": {
+              "type": "https://www.w3.org/ns/did#NOT_FOUND",
+              "title": "The resource was not found",
+              "detail": "did:dcann:xz:bciqgw4qch4yzrec3qeylrx4ejrzzixgfwy7au5h2mc3oaxtnhiu4oxy is not known here: this registry has no such record"
+            }
+          },
+          "contentStream": null,
+          "contentMetadata": {}
+        }
+    UnsupportedAccept:
+      summary: An unsupported media type
+      value:
+        {
+          "didDocument": null,
+          "didResolutionMetadata": {
+            "error": {
+              "type": "https://www.w3.org/ns/did#REPRESENTATION_NOT_SUPPORTED",
+              "title": "The requested media type is not supported",
+              "detail": "the option 'accept' names no supported media type: expected one of application/did-resolution, application/did, application/did+json, application/did+ld+json, application/did-url-dereferencing, application/json"
+            }
+          },
+          "didDocumentMetadata": {}
+        }
+    UnsupportedAcceptForURL:
+      summary: An unsupported media type
+      value:
+        {
+          "dereferencingMetadata": {
+            "error": {
+              "type": "https://www.w3.org/ns/did#REPRESENTATION_NOT_SUPPORTED",
+              "title": "The requested media type is not supported",
+              "detail": "the option 'accept' names no supported media type: expected one of application/did-url-dereferencing, application/did, application/did+json, application/did+ld+json, application/json"
+            }
+          },
+          "contentStream": null,
+          "contentMetadata": {}
+        }
+    DeactivatedDID:
+      summary: A deactivated passport
+      value:
+        {
+          "didDocument": null,
+          "didResolutionMetadata": {},
+          "didDocumentMetadata": {
+            "created": "2027-01-04T17:24:55Z",
+            "updated": "2027-01-04T17:24:59Z",
+            "deactivated": true,
+            "versionId": "bciqn6vuaf32rxpkrbl4swbwdaohgmluzypynyh7orbhedsz2sd3rusa"
+          }
+        }
+    DeactivatedDIDURL:
+      summary: A deactivated passport
+      value:
+        {
+          "dereferencingMetadata": {},
+          "contentStream": null,
+          "contentMetadata": {
+            "created": "2027-01-04T17:24:55Z",
+            "updated": "2027-01-04T17:24:59Z",
+            "deactivated": true,
+            "versionId": "bciqn6vuaf32rxpkrbl4swbwdaohgmluzypynyh7orbhedsz2sd3rusa"
+          }
+        }
+    OtherMethod:
+      summary: A DID of another method
+      value:
+        {
+          "didDocument": null,
+          "didResolutionMetadata": {
+            "error": {
+              "type": "https://www.w3.org/ns/did#METHOD_NOT_SUPPORTED",
+              "title": "The DID method is not supported",
+              "detail": "method \"web\": this registry resolves only did:dcann"
+            }
+          },
+          "didDocumentMetadata": {}
+        }
+    OtherMethodForURL:
+      summary: A DID of another method
+      value:
+        {
+          "dereferencingMetadata": {
+            "error": {
+              "type": "https://www.w3.org/ns/did#METHOD_NOT_SUPPORTED",
+              "title": "The DID method is not supported",
+              "detail": "method \"web\": this registry resolves only did:dcann"
+            }
+          },
+          "contentStream": null,
+          "contentMetadata": {}
+        }
+    ResolutionError:
+      summary: An internal error
+      value:
+        {
+          "didDocument": null,
+          "didResolutionMetadata": {
+            "error": {"type": "https://www.w3.org/ns/did#INTERNAL_ERROR", "title": "Internal server error"}
+          },
+          "didDocumentMetadata": {}
+        }
+    DereferencingError:
+      summary: An internal error
+      value:
+        {
+          "dereferencingMetadata": {
+            "error": {"type": "https://www.w3.org/ns/did#INTERNAL_ERROR", "title": "Internal server error"}
+          },
+          "contentStream": null,
+          "contentMetadata": {}
+        }

@@ -139,8 +139,8 @@ func TestOpenAPILimits(t *testing.T) {
 
 	// The file says in words what a schema cannot express. The expected words are made from the constants
 	// here.
-	minutes := func(d time.Duration) string { return fmt.Sprintf("%d min", int(d.Minutes())) }
-	seconds := func(d time.Duration) string { return fmt.Sprintf("%d s", int(d.Seconds())) }
+	minutes := func(d time.Duration) string { return fmt.Sprintf("%d minutes", int(d.Minutes())) }
+	seconds := func(d time.Duration) string { return fmt.Sprintf("%d seconds", int(d.Seconds())) }
 	for _, c := range []struct {
 		in    specNode
 		words []string
@@ -148,25 +148,26 @@ func TestOpenAPILimits(t *testing.T) {
 		{file.at("info"), []string{
 			fmt.Sprintf("more than %d KiB", wire.MaxHeaderBytes>>10),
 			fmt.Sprintf("less than %d KiB are never compressed", minCompressBytes>>10),
-			"more than " + seconds(wire.HeaderTimeout) + " for the headers",
-			minutes(wire.IdleTimeout) + " from one request",
-			seconds(wire.WriteTimeout) + " to take in the next 64 KiB",
+			"more than " + seconds(wire.HeaderTimeout) + " to send the request headers",
+			"idle for " + minutes(wire.IdleTimeout),
+			seconds(wire.WriteTimeout) + " to read the next 64 KiB",
 			fmt.Sprintf("less than %d KiB a second", minReadRate>>10),
 			"within " + seconds(wire.AnswerTimeout),
 			"at most " + seconds(wire.MaxWait),
-			"silent for " + seconds(wire.BodySilence),
+			"stalls for " + seconds(wire.BodySilence),
 			fmt.Sprintf("%d bytes a second", wire.BodyRate),
 			"more than " + minutes(wire.BodyTimeout),
-			fmt.Sprintf("one more request for every %d", wire.ResolveCost),
-			fmt.Sprintf("one more for every %d operations or organisations", wire.ScanCost),
-			fmt.Sprintf("a /48 may have %d times", wire.SiteShares),
-			fmt.Sprintf("%d streams of events", wire.MaxStreamsPerAddress),
+			fmt.Sprintf("one extra request for every %d identifiers", wire.ResolveCost),
+			fmt.Sprintf("one extra request for every %d operations or organisations", wire.ScanCost),
+			fmt.Sprintf("a /48 gets %d times", wire.SiteShares),
+			fmt.Sprintf("%d event streams", wire.MaxStreamsPerAddress),
 			fmt.Sprintf("%d batches of operations", wire.MaxBatchesPerAddress),
-			fmt.Sprintf("%d batches of identifiers", wire.MaxResolvesPerAddress),
+			fmt.Sprintf("%d batch lookups", wire.MaxResolvesPerAddress),
 			fmt.Sprintf("%d pages of histories or organisations", wire.MaxPagesPerAddress),
 			fmt.Sprintf("metrics %d times a second", scrapesPerSecond),
 			fmt.Sprintf("serves %d streams", wire.MaxStreams),
 			fmt.Sprintf("about %d MiB", wire.MaxPageBytes>>20),
+			"more than " + seconds(wire.MaxStaleness) + " ago",
 			"`" + strings.Join(commonHeaders[:2], "`, `") + "`",
 		}},
 		{file.at("paths", wire.PathEvents, "get"), []string{
@@ -179,7 +180,7 @@ func TestOpenAPILimits(t *testing.T) {
 		{bundles.at("requestBody"), []string{fmt.Sprintf("At most %d KiB", wire.MaxBundlesBytes>>10)}},
 		{batch, []string{fmt.Sprintf("At most %d MiB", wire.MaxResolveBytes>>20)}},
 		{file.at("paths", wire.PathBatch, "post", "requestBody"), []string{
-			fmt.Sprintf("At most %d MiB, a line at most %d KiB", wire.MaxBatchBytes>>20, wire.MaxBatchLine>>10)}},
+			fmt.Sprintf("At most %d MiB in total, and %d KiB per line", wire.MaxBatchBytes>>20, wire.MaxBatchLine>>10)}},
 		{schemas.at("Problem"), kinds},
 		{schemas.at("SignedOperation"), []string{fmt.Sprintf("at most %d KiB", registry.MaxPayload>>10)}},
 	} {

@@ -225,7 +225,7 @@ func (p *prover) contents(rec *record, seq uint64, opening merkle.Opening, q pro
 func unknownEntries(parameter string, from, count uint64) error {
 	return registry.Errorf(registry.Conflict,
 		"the parameter '%s' is %d, but the published log has only %d entries for the requested item: this node may be behind; "+
-			"ask with consistency=linearizable, or without %[1]s", parameter, from, count)
+			"retry with consistency=linearizable, or without %[1]s", parameter, from, count)
 }
 
 // version selects the operation op as the version that the bundle shows, and returns its seq. op must be sealed.

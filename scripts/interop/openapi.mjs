@@ -17,7 +17,11 @@ export const validation = () => parser.validate(file)
 
 // Redocly's recommended rules: neither an error nor a warning.
 export async function lint() {
-  const args = ['node_modules/@redocly/cli/bin/cli.js', 'lint', file, '--extends=recommended', '--format=json']
+  // By default, Redocly checks an example as if every subschema forbade other members, even one under `if`. JSON Schema does not.
+  const rules = { 'no-invalid-media-type-examples': { severity: 'error', allowAdditionalProperties: true } }
+  await writeFile('redocly.yaml', JSON.stringify({ extends: ['recommended'], rules }))
+
+  const args = ['node_modules/@redocly/cli/bin/cli.js', 'lint', file, '--config=redocly.yaml', '--format=json']
   const env = { ...process.env, REDOCLY_TELEMETRY: 'off', REDOCLY_SUPPRESS_UPDATE_NOTICE: 'true' }
   const { stdout } = await promisify(execFile)(process.execPath, args, { env, maxBuffer: 1 << 24 })
     .catch((failed) => failed) // it has found something, and says so on stdout

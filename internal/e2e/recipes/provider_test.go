@@ -8,10 +8,12 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/e2e"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
@@ -36,6 +38,27 @@ func TestProviderWithStockLibraries(t *testing.T) {
 			}
 			s.registerWithOtherInput(t)
 		})
+	}
+}
+
+// TestReferenceRegistersAnEndpoint runs the program that the API reference shows for POST /v1/operations.
+func TestReferenceRegistersAnEndpoint(t *testing.T) {
+	t.Parallel()
+	s := newProject(t)
+	s.startShell(t, fmt.Sprintf(`DCANN_REGISTRY=http://%[1]s
+		dcann serve --dev --country xz --data registry --http %[1]s &
+		dcann trust --retry 2m > trust.txt
+		`, testkit.Address(t)))
+
+	program := regexp.MustCompile("(?s)```js\n(.*?)```").FindStringSubmatch(e2e.ReadFile(t, "node/api/openapi.yaml"))
+	if program == nil {
+		t.Fatal("openapi.yaml has no JavaScript program")
+	}
+	source := strings.ReplaceAll(program[1], "http://127.0.0.1:7400", s.variables["DCANN_REGISTRY"])
+
+	shown := s.shell(t, `dcann org show "$(node --input-type=module --eval "$1" | grep -o 'did:dcann:[a-z0-9:]*')"`, source)
+	if !strings.Contains(shown, "pending") || !strings.Contains(shown, "https://vault.example/") {
+		t.Errorf("got\n%s\nwant a pending provider with its endpoint", shown)
 	}
 }
 

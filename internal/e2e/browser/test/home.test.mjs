@@ -105,6 +105,10 @@ async function executeEveryGet(page) {
   for (const operation of await page.locator('.opblock-get').all()) {
     const path = await operation.locator('[data-path]').getAttribute('data-path')
     statuses[path] = await execute(operation, values)
+    if (path.endsWith('{did}')) {
+      const shown = await operation.locator('.live-responses-table .microlight').first().innerText()
+      assert.match(shown, /^{\n {2}"/, `${path} must show formatted JSON`)
+    }
     await operation.locator('.opblock-summary-control').click()
   }
   return statuses
@@ -138,10 +142,19 @@ test("a node's home page and API reference work offline and behind a path prefix
   await page.keyboard.press('Enter')
   await page.getByRole('link', { name: 'Vault One' }).waitFor()
 
+  // The explorer links back to the home page, and to the reference.
+  assert.equal(await page.getByRole('link', { name: 'Home' }).evaluate((link) => link.href), base)
+  await page.getByRole('link', { name: 'API reference' }).click()
+  await page.getByRole('heading', { name: 'API reference' }).waitFor()
+
   // A link cannot make the reference load another specification.
   await page.goto(`${base}docs`)
   await page.goto(`${page.url()}?url=/other.yaml&configUrl=/other.json`)
   await page.locator('[data-path="/v1/operations"]').waitFor()
+
+  // The reference opens with a lookup, in a command that has this server's address.
+  await page.getByText(`curl '${base.replace("'", '%27')}v1/records/did:dcann:`).waitFor()
+  assert.equal(await page.locator('[data-path]').first().getAttribute('data-path'), '/v1/records/{did}')
 
   const statuses = await executeEveryGet(page)
   assert.ok('/v1/events' in statuses)
@@ -153,7 +166,8 @@ test("a node's home page and API reference work offline and behind a path prefix
   // A write is described, but cannot be sent.
   const write = page.locator('.opblock-post', { has: page.locator('[data-path="/v1/operations"]') })
   await write.locator('.opblock-summary-control').click()
-  await write.getByText('Request body').waitFor()
+  await write.getByText('Request body', { exact: true }).waitFor()
+  await write.getByText(/^eyJ.*~$/).waitFor()
   assert.equal(await write.getByRole('button', { name: 'Execute' }).count(), 0)
   await checkFrame(page, 'reference-frame')
 })

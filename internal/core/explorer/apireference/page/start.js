@@ -2,18 +2,61 @@
 
 /**
  * @typedef {{name?: string, example?: unknown}} Parameter
- * @typedef {{tags: string[], parameters?: Parameter[], 'x-dcann-resolver'?: string}} Operation
+ * @typedef {{content: Record<string, {schema: {format?: string}}>}} Body
+ * @typedef {object} Operation
+ * @property {string[]} tags
+ * @property {string} [description]
+ * @property {Parameter[]} [parameters]
+ * @property {Body} [requestBody]
+ */
+
+/**
+ * @typedef {Record<string, Operation & {'x-dcann-resolver'?: string}> & {parameters?: Parameter[]}} PathItem
  * @typedef {object} Specification
  * @property {{description: string}} info
  * @property {{url: string}[]} servers
  * @property {{name: string}[]} tags
- * @property {Record<string, Record<string, Operation> & {parameters?: Parameter[]}>} paths
+ * @property {Record<string, PathItem>} paths
+ * @property {{responses: Record<string, Body>}} components
  */
 
 const methods = ['get', 'post']
 
 // Only the browser knows the server's public scheme, host and path prefix.
 const base = location.origin + new URL('..', location.href).pathname
+
+/**
+ * Puts this server's address into the code samples of a description. They have it in single quotes.
+ * @param {string} description
+ */
+function withOwnAddress(description) {
+  const address = base.slice(0, -1).replaceAll("'", '%27')
+  return description.replaceAll('http://127.0.0.1:7400', () => address)
+}
+
+/**
+ * Leaves the introduction open, and folds each later section, so that the first operation is near the top of the page.
+ * @param {string} description
+ */
+function foldSections(description) {
+  const [introduction, ...sections] = description.split(/^## /m)
+  const folded = sections.map((section) => {
+    const [heading, ...lines] = section.split('\n')
+    return `<details><summary>${heading}</summary>\n${lines.join('\n')}\n</details>\n\n`
+  })
+  return introduction + folded.join('')
+}
+
+/**
+ * Prepares an operation's description and request body for display.
+ * @param {Operation} operation
+ */
+function adaptOperation(operation) {
+  if (operation.description) operation.description = withOwnAddress(operation.description)
+
+  // A signed text is marked as binary for code generators, but Swagger UI hides the examples of a binary body.
+  for (const { schema } of Object.values(operation.requestBody?.content ?? {})) delete schema.format
+}
 
 /**
  * Removes the operations that only a node serves, and the groups that become empty.
@@ -58,7 +101,17 @@ function inlinePathParameters(spec) {
 function adapt(original) {
   const spec = structuredClone(original)
   spec.servers = [{ url: base.slice(0, -1) }]
-  spec.info.description = `<details><summary>Conventions, errors and limits</summary>\n\n${spec.info.description}\n</details>`
+  spec.info.description = foldSections(withOwnAddress(spec.info.description))
+
+  for (const item of Object.values(spec.paths)) {
+    for (const method of methods) {
+      if (item[method]) adaptOperation(item[method])
+    }
+  }
+
+  // Swagger UI requests the first media type, and formats a response only if its type contains "json".
+  const resolved = spec.components.responses.Resolved
+  resolved.content = { 'application/json': resolved.content['application/json'], ...resolved.content }
 
   // Swagger UI shows a response only when it has ended, so the stream of events must be short and not wait for more.
   for (const parameter of spec.paths['/v1/events'].get.parameters ?? []) {

@@ -1,0 +1,54 @@
+package contract
+
+import (
+	"maps"
+	"slices"
+	"strings"
+)
+
+// Body is one media type of a request or a response.
+type Body struct {
+	Pointer   string // of the media type in the file, after all references
+	MediaType string
+	Examples  map[string]any // the values, by name
+}
+
+// Bodies returns the request and response bodies of the operations for which include is true. It gets an operation's object.
+func (c *File) Bodies(include func(operation map[string]any) bool) []Body {
+	bodies := map[string]Body{}
+	paths, _ := c.At("#/paths")
+	for path, item := range paths {
+		for method := range item.(map[string]any) {
+			pointer := "#/paths" + member(path) + member(method)
+			operation, _ := c.At(pointer)
+			if operation == nil || !include(operation) { // "parameters" is no operation
+				continue
+			}
+
+			c.addBodies(bodies, pointer+"/requestBody")
+			responses, _ := c.At(pointer + "/responses")
+			for status := range responses {
+				c.addBodies(bodies, pointer+"/responses/"+status)
+			}
+		}
+	}
+	return slices.SortedFunc(maps.Values(bodies), func(a, b Body) int { return strings.Compare(a.Pointer, b.Pointer) })
+}
+
+// addBodies adds the media types of the request body or the response at a pointer.
+func (c *File) addBodies(bodies map[string]Body, pointer string) {
+	_, pointer = c.At(pointer)
+	content, _ := c.At(pointer + "/content")
+	for mediaType := range content {
+		body := Body{Pointer: pointer + "/content" + member(mediaType), MediaType: mediaType, Examples: map[string]any{}}
+		examples, _ := c.At(body.Pointer + "/examples")
+		for name := range examples {
+			example, _ := c.At(body.Pointer + "/examples/" + name)
+			body.Examples[name] = example["value"]
+		}
+		bodies[body.Pointer] = body
+	}
+}
+
+// Validate checks a value against the schema of a body.
+func (c *File) Validate(body Body, value any) error { return c.validate(body.Pointer+"/schema", value) }
