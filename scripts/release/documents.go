@@ -15,7 +15,7 @@ const docDir = "share/doc/dcann/"
 var copied = [][2]string{
 	{"README.md", docDir}, {"CHANGELOG.md", docDir}, {"LICENSE", docDir},
 	{"docs/*.md", docDir + "docs/"}, {"docs/*.jpg", docDir + "docs/"},
-	{"docs/*/*.md", docDir + "docs/"}, {"docs/*/*.svg", docDir + "docs/"},
+	{"docs/*/*.md", docDir + "docs/"}, {"docs/*/*.svg", docDir + "docs/"}, {"docs/*/*.png", docDir + "docs/"},
 	{"docs/recipes/*.*", docDir + "docs/recipes/"}, {"docs/recipes/*/*.go", docDir + "docs/recipes/"},
 	{"registry/*.md", docDir + "registry/"}, {"registry/*.svg", docDir + "registry/"},
 	{"docs/deploy/*.*", "share/dcann/"}, {"docs/deploy/*/*.*", "share/dcann/"},
