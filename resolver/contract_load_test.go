@@ -39,6 +39,18 @@ func TestRegistryRecoversAfterPauseOfOneNode(t *testing.T) {
 	})
 }
 
+// One node gets all lookups, and the log grows during each. The tiles for the consistency proofs must leave it room to catch up.
+func TestRegistryRecoversAfterPauseOfAllNodes(t *testing.T) {
+	t.Parallel()
+	resolver.PrepareCoders()
+	testkit.Virtual(t, func(t *testing.T) {
+		r := newRun(t, 394)
+		r.setup = setup{seed: 394, frontEnd: goPackage, topology: threeAddresses, workload: steady, roundTrip: 2 * time.Millisecond}
+		r.pauseAndRecover(3)
+		r.finish()
+	})
+}
+
 func (r *run) pauseAndRecover(nodes int) {
 	const (
 		throughput = 4 // of one node

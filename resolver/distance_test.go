@@ -94,7 +94,7 @@ func TestFirstContactAsksEachWitnessOnce(t *testing.T) {
 
 		lookups := d.lookups(10)
 		d.publish()
-		d.wantCost("first contact", d.measure(lookups...), 3, len(lookups)+6+len(seen))
+		d.wantCost("first contact", d.measure(lookups...), 3, len(lookups)+6+1)
 	})
 }
 

@@ -169,6 +169,7 @@ type nodeResult struct {
 
 	checkpoint proof.Checkpoint
 	leaves     follow.Range
+	tile       []byte
 
 	refused []error // the wrong answers of other nodes
 }

@@ -116,9 +116,12 @@ func (l *lookup) compareCheckpoints(ctx context.Context, small, large proof.Chec
 
 	step := fmt.Sprint("growth ", small.Size, small.Root, large.Size, large.Root)
 	return l.runShared(ctx, step, func(ctx context.Context, l *lookup) error {
-		p, err := withTiles(ctx, l, large, func(tiles merkle.Tiles) (proof.Prefix, error) {
-			return large.Prefix(small.Size, tiles)
-		})
+		tiles, err := l.sharedTiles(ctx, large, small.Size)
+		if err != nil {
+			return err
+		}
+
+		p, err := large.Prefix(small.Size, tiles)
 		if err != nil {
 			return err
 		}
