@@ -87,7 +87,7 @@ func (l *Loss) refusal() error {
 		return errtag.LostForGood.Of(err, l.noun(), l.id)
 	case l.needs.None():
 		return nil
-	case l.needs.Owner == "" || l.Before == nil || l.Now == nil:
+	case l.needs.Owner == "" || l.Before == nil || l.Now == nil, l.recoveryKey() != "" && !l.Repairable():
 		return errtag.LostForGood.Of(l.errorf("%s", l.needs), l.noun(), l.id)
 	}
 	return errtag.ChangesLost.Of(l.errorf("%s", l.needs), l.noun(), l.id)

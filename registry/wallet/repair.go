@@ -16,7 +16,42 @@ func (l *Loss) Repairable() bool {
 	if len(l.Operations) == 0 || len(l.Unsaved) > 0 || l.Now == nil {
 		return false
 	}
-	return l.needs.Owner != "" || !sameRecord(l.wanted(), l.Now.InForce()) || l.end() != nil
+	return !l.ownerHasSigned() || !sameRecord(l.wanted(), l.Now.InForce()) || l.end() != nil
+}
+
+// ownerHasSigned reports whether the owner has changed the record since the restore. A recovery counts even if readers who saw
+// the lost changes do not accept it: those changes may be a thief's, so a repair must not bring their keys back.
+func (l *Loss) ownerHasSigned() bool { return l.needs.Owner == "" || l.recoveryKey() != "" }
+
+// recoveryKey returns the key with which the holder has recovered a passport since the restore, or "". A recovery lists a new
+// device. Either this wallet has sent it, or the first key has signed it and readers accept that.
+func (l *Loss) recoveryKey() jws.Multikey {
+	if len(l.Operations) == 0 || l.Now == nil || l.Now.Lineage().Kind != registry.Passport {
+		return ""
+	}
+
+	var known []jws.Multikey
+	for _, o := range l.Before.Operations() {
+		if o.Operation.Record != nil {
+			known = append(known, o.Operation.Record.Rotation...)
+		}
+	}
+
+	for _, o := range l.Now.Operations() {
+		op := o.Operation
+		if op.Record == nil || o.Undone {
+			continue
+		}
+		listsNewKey := len(without(op.Record.Rotation, known)) > 0
+		known = append(known, op.Record.Rotation...)
+
+		sentFromHere := l.kept.Since[op.Name] != ""
+		byFirstKey := l.needs.Owner == "" && op.Record.Rank(op.Signer) == 0
+		if listsNewKey && (sentFromHere || byFirstKey) {
+			return op.Signer
+		}
+	}
+	return ""
 }
 
 // Repair returns the next operation that brings the lost changes back, and the time to sign it with. Send it, prove the record
@@ -71,7 +106,7 @@ func (l *Loss) wrongKey(wanted *registry.Record) error {
 
 // firstUnwanted returns the first operation that key can undo and that the owner had undone, or has not seen. It may be "".
 func (l *Loss) firstUnwanted(key jws.Signer, now time.Time) (registry.OpID, error) {
-	if l.needs.Owner == "" { // the owner has signed since, and has decided about them
+	if l.ownerHasSigned() { // and has decided about them
 		return "", nil
 	}
 
@@ -88,9 +123,10 @@ func (l *Loss) firstUnwanted(key jws.Signer, now time.Time) (registry.OpID, erro
 
 // wanted returns the record that the repair ends with. That is the kept one, unless the owner has signed since, as in a recovery
 // with new keys. Today's record then only loses the keys that the lost operations removed, and gets their changes of strands.
+// It keeps the key that signed the recovery, which may be the only sheet.
 func (l *Loss) wanted() *registry.Record {
 	kept := l.Before.InForce()
-	if l.needs.Owner != "" {
+	if !l.ownerHasSigned() {
 		return kept.Clone()
 	}
 
@@ -102,7 +138,9 @@ func (l *Loss) wanted() *registry.Record {
 	}
 
 	r := l.Now.InForce().Clone()
-	if rotation := without(r.Rotation, without(backup.Rotation, kept.Rotation)); len(rotation) > 0 {
+	removed := without(backup.Rotation, kept.Rotation)
+	removed = without(removed, []jws.Multikey{l.recoveryKey()})
+	if rotation := without(r.Rotation, removed); len(rotation) > 0 {
 		r.Rotation = rotation
 	}
 	r.Keys = slices.DeleteFunc(r.Keys, func(k registry.Key) bool { return listsKey(backup, k.Key) && !listsKey(kept, k.Key) })

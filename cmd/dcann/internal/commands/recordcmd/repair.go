@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/signing"
+	"github.com/dcann/dcann/internal/core/walletdir/inventory"
 	"github.com/dcann/dcann/internal/plumbing/errtag"
 	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
@@ -37,7 +38,8 @@ If the lost change replaced your only key, run the command with the old key, the
 	s.Zone.Add(c.Flags())
 	own := of == "passport"
 	if own {
-		c.Long += "\nIf a completed move to another country was lost, repeat it with dcann passport move."
+		c.Long += "\nIf a completed move to another country was lost, repeat it with dcann passport move." +
+			"\nAfter dcann wallet recover, the repair adds no key, and keeps the sheet that you recovered with."
 	}
 	return BindChange(c, &change, Form{OwnDID: own, OwnKey: own}, func(ctx context.Context) error { return runRepair(ctx, &change) })
 }
@@ -60,6 +62,7 @@ func runRepair(ctx context.Context, change *signing.Change) error {
 	s.ProofWait = 0 // each step is proved here
 	w := signing.Wallet(s)
 	t, err := w.Prove(ctx, c, id)
+	defer func() { warnOfRevivedSheet(s, id, t) }() // with the last proof, whether the repair succeeds or not
 	switch {
 	case t.Loss != nil:
 	case err != nil:
@@ -92,6 +95,16 @@ func runRepair(ctx context.Context, change *signing.Change) error {
 		}
 	}
 	return s.Did(map[string]any{"id": id, "repaired": true}, "%s is repaired", id)
+}
+
+// warnOfRevivedSheet warns if the passport still has a recovery sheet that the lost changes had replaced.
+func warnOfRevivedSheet(s *program.Session, id registry.ID, t wallet.Proved) {
+	if t.Answer == nil {
+		return
+	}
+	if warning := inventory.RevivedSheet(t.Answer.Record(id).History(), s.Wallet); warning != nil {
+		s.Say("WARNING: %v", warning)
+	}
 }
 
 // signAgain sends the next operation of a repair.

@@ -1,0 +1,37 @@
+package inventory
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/dcann/dcann/internal/plumbing/errtag"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wallet"
+)
+
+// RevivedSheet returns a warning if a passport's first key had been removed by changes that a restore of the registry has
+// lost, and otherwise nil. It knows those changes from the proofs in dir. history may be nil.
+func RevivedSheet(history *registry.Replay, dir wallet.Dir) error {
+	if dir == "" || history == nil || history.Lineage().Kind != registry.Passport || history.InForce() == nil {
+		return nil
+	}
+
+	present := history.Operations()
+	lost := dir.LostOperations(history.Lineage().ID, present)
+	lost = slices.DeleteFunc(lost, func(o registry.Accepted) bool { return o.Operation.Record == nil })
+	if len(lost) == 0 {
+		return nil
+	}
+	last := slices.MaxFunc(lost, func(a, b registry.Accepted) int { return cmp.Compare(a.Time, b.Time) })
+
+	first := history.InForce().Rotation[0]
+	listedEarlier := slices.ContainsFunc(present, func(o registry.Accepted) bool {
+		return o.Time <= last.Time && o.Operation.Record != nil && o.Operation.Record.Entitled(first)
+	})
+	if !listedEarlier || last.Operation.Record.Entitled(first) {
+		return nil
+	}
+	return errtag.SheetRevived.Of(
+		fmt.Errorf("the passport's first key, %s, had been replaced, and a restore of the registry has made it valid again", first))
+}
