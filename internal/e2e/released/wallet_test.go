@@ -73,3 +73,21 @@ func TestUpgradedWalletResendsUnansweredWrite(t *testing.T) {
 		}
 	})
 }
+
+// Today's program replaces a sheet in both ways. The release must go on with that wallet directory, and accept the new sheet.
+func TestReleasedWalletOpensPassportAfterNewSheet(t *testing.T) {
+	forLastRelease(t, func(t *testing.T, s *site) {
+		s.oneNode()
+		alice := s.run("wallet init --sheet first.txt")
+
+		s.dcann = s.current
+		s.run("wallet recover --yes --new-sheet second.txt first.txt")
+		s.run("wallet recover --yes --lost-sheet --new-sheet third.txt")
+
+		s.dcann = s.old
+		s.expectOutput(alice, "wallet show")
+		s.run("passport update --yes --remove auth-2")
+		s.expectFailure("use a newer sheet", "wallet recover --wallet finder --yes first.txt")
+		s.expectOutput(alice, "wallet recover --wallet phone --yes --undo none third.txt")
+	})
+}

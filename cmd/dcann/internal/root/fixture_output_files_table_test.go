@@ -76,6 +76,7 @@ var writers = []writer{
 		replaces: true},
 	{line: "wallet export --no-passphrase $out", check: "wallet import --wallet $fresh $out"},
 	{line: "wallet init --wallet $fresh --sheet $out"},
+	{line: "wallet recover --lost-sheet --yes --new-sheet $out"},
 	{line: "backup --admin $nodeAdmin --to $out", server: "operator", check: "backup show $out"},
 	{line: "gate backup --admin $gateAdmin --to $out", server: "operator", check: "backup show $out"},
 	{line: "connector backup --admin $connectorAdmin --to $out", server: "operator", check: "connector restore --data $fresh $out"},

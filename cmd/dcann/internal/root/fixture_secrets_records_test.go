@@ -36,6 +36,22 @@ func leakRotationKey(t *testing.T) leak {
 	}
 }
 
+func leakSheet(t *testing.T) leak {
+	address, _ := devNode(t)
+	p := newPerson(t, address)
+	p.runLine("wallet init --sheet ./sheet")
+
+	addDevice := func(sheet string) error {
+		return p.tryLine("wallet recover --wallet %s --keep-keys --yes ./%s", t.TempDir(), sheet)
+	}
+	return leak{
+		useOld:  func() error { return addDevice("sheet") },
+		remedy:  func() { p.runLine("wallet recover --yes --new-sheet ./new ./sheet") },
+		refusal: "removed from the passport",
+		useNew:  func() error { return addDevice("new") },
+	}
+}
+
 func leakDeviceKeys(t *testing.T) leak {
 	d := newDeployment(t)
 	v := d.addVault("Vault")

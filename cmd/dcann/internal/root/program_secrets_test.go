@@ -19,6 +19,7 @@ var secrets = map[string]struct {
 	"the backup bucket's credentials":                    {noTest: "the bucket's server refuses them"},
 	"a TLS key":                                          {noTest: "the certificate's authority revokes it"},
 
+	"a recovery sheet":                         {start: leakSheet},
 	"a weaker rotation key":                    {start: leakRotationKey},
 	"a device's grant and auth keys":           {start: leakDeviceKeys},
 	"a provider's signing key":                 {start: leakProviderKey},

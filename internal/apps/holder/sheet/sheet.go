@@ -15,6 +15,7 @@ import (
 	bip39 "github.com/blinklabs-io/go-bip39"
 	"rsc.io/qr"
 
+	"github.com/dcann/dcann/internal/apps/holder/advice"
 	"github.com/dcann/dcann/internal/plumbing/input"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
@@ -66,8 +67,8 @@ func (s Sheet) line() string {
 	return sheetMark + "1 " + string(s.Passport) + " " + strings.Join(s.Words, " ")
 }
 
-// Text returns the sheet for printing. recovery is the command that reads it back.
-func (s Sheet) Text(recovery string) (string, error) {
+// Text returns the sheet for printing. recovery is the command that reads it back. Each note becomes a comment.
+func (s Sheet) Text(recovery string, notes ...string) (string, error) {
 	code, err := qr.Encode(s.line(), qr.M)
 	if err != nil {
 		return "", err
@@ -77,10 +78,12 @@ func (s Sheet) Text(recovery string) (string, error) {
 # The recovery sheet of your data passport. Keep it on paper, in a safe place.
 # Whoever has it can take your passport. Nobody can give it back to you.
 # If your device is lost or stolen, type at once:  %s
+`, sheetMark, recovery)
+	for _, note := range notes {
+		fmt.Fprintf(&b, "# %s\n", note)
+	}
+	fmt.Fprintf(&b, "\n%s\n\n", s.Passport)
 
-%s
-
-`, sheetMark, recovery, s.Passport)
 	for i, word := range s.Words {
 		if i%4 == 3 {
 			fmt.Fprintf(&b, "%2d %s\n", i+1, word)
@@ -202,7 +205,18 @@ func (s Sheet) Key(among []jws.Multikey) (jws.PrivateKey, error) {
 		return jws.PrivateKey{}, invalid("more than one word is wrong, or the words are out of order: " +
 			"compare each with the sheet")
 	}
-	return jws.PrivateKey{}, invalid("the words do not belong to the passport %s: they may be from another sheet", s.Passport)
+	return jws.PrivateKey{}, advice.SheetUnknown.Of(
+		invalid("the words do not belong to the passport %s: they may be from another sheet", s.Passport))
+}
+
+// UnlistedKey returns the key of a sheet that the passport need not list. It checks only the checksum in the words. The
+// error's kind is Invalid.
+func (s Sheet) UnlistedKey() (jws.PrivateKey, error) {
+	key, err := keyOf(s.Words)
+	if err != nil {
+		return key, invalid("a word is wrong, or the words are out of order: compare each with the sheet")
+	}
+	return key, nil
 }
 
 func invalid(format string, args ...any) error {

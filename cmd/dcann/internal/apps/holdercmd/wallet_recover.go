@@ -27,6 +27,9 @@ type walletRecoverOptions struct {
 	undo    string
 	keyFile string
 	arg     string
+
+	newSheet  string
+	lostSheet bool
 }
 
 func newWalletRecoverCommand(s *program.Session) *cobra.Command {
@@ -46,14 +49,28 @@ Grants signed by the removed keys stop working. In a terminal, you keep or revok
 --yes, they stay inactive until you run dcann grant renew or dcann grant revoke, because a thief may
 have signed them.
 
+If somebody may have seen your sheet, add --new-sheet. The recovery then also replaces the sheet,
+and removes all other devices and keys. The new sheet is written to the file before anything is
+signed. If the command fails, keep both sheets and rerun it: an existing file is read, and never
+overwritten. Afterwards, mark the old sheet as replaced, and keep it. If a restore of the registry
+loses the replacement, repeat the command with both sheets.
+
+If your sheet is lost, run the command with --lost-sheet and --new-sheet in a wallet that has the
+passport. This replaces only the sheet, and whoever finds the old one can undo it for 72 hours.
+
 An unreachable vault does not stop the recovery. The exit code is 0, a warning names the vault, and
 -o json has "incomplete": true.`,
 		Example: `  dcann wallet recover --registry https://registry.example sheet.txt
   dcann wallet recover --keep-keys                             a second device; type the sheet
-  dcann wallet recover --keep-keys --key safe.pem did:dcann:xz:b…   a passport that has no sheet`,
+  dcann wallet recover --keep-keys --key safe.pem did:dcann:xz:b…   a passport that has no sheet
+  dcann wallet recover --new-sheet new.txt sheet.txt           somebody has seen the sheet
+  dcann wallet recover --new-sheet new.txt --lost-sheet        the sheet is lost`,
 		Args: cli.AtMost("SHEET"),
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.arg = strings.Join(args, "")
+			if err := opts.checkSheetFlags(c.Flags().Changed("new-sheet")); err != nil {
+				return err
+			}
 			return runWalletRecover(c.Context(), opts)
 		},
 	}
@@ -61,16 +78,31 @@ An unreachable vault does not stop the recovery. The exit code is 0, a warning n
 	f.StringVar(&opts.undo, "undo", "", "the first operation that was not yours, or none (default: prompt)")
 	f.BoolVar(&opts.claim.KeepKeys, "keep-keys", false, "keep the existing keys, so that your other devices keep working")
 	f.StringVar(&opts.keyFile, "key", "", signing.KeyHelp+", instead of a sheet")
+	f.StringVar(&opts.newSheet, "new-sheet", "", "replace the recovery sheet, and write the new one to this `file`")
+	f.BoolVar(&opts.lostSheet, "lost-sheet", false, "with --new-sheet: sign with this device, because the old sheet is lost")
 	opts.AddFlags(s, c, true)
 	return c
 }
 
-func runWalletRecover(ctx context.Context, opts *walletRecoverOptions) error {
-	if err := readRecovery(ctx, opts.session, &opts.claim, opts.arg, opts.keyFile); err != nil {
-		return program.ConfigError(err)
+func runWalletRecover(ctx context.Context, opts *walletRecoverOptions) (err error) {
+	if opts.newSheet != "" {
+		if opts.claim.NewSheet, err = openNewSheet(opts.session, opts.newSheet); err != nil {
+			return err
+		}
 	}
-	opts.claim.Choose = func(changes []holder.Change) (registry.OpID, error) { return chooseUndo(ctx, opts, changes) }
-	return opts.withDevice(ctx, func(dev *holder.Device) error { return recoverWallet(ctx, opts, dev) })
+
+	run := replaceLostSheet
+	if !opts.lostSheet {
+		if err := readRecovery(ctx, opts.session, &opts.claim, opts.arg, opts.keyFile); err != nil {
+			return program.ConfigError(err)
+		}
+		opts.claim.Choose = func(changes []holder.Change) (registry.OpID, error) { return chooseUndo(ctx, opts, changes) }
+		run = recoverWallet
+	}
+
+	err = opts.withDevice(ctx, func(dev *holder.Device) error { return run(ctx, opts, dev) })
+	warnIfUnconfirmed(opts, opts.claim.NewSheet, err)
+	return err
 }
 
 // readRecovery sets the passport and the key of r.
@@ -150,6 +182,9 @@ func recoverWallet(ctx context.Context, opts *walletRecoverOptions, dev *holder.
 			done.Undone)
 	}
 	s.Say("this wallet has the passport now, with %s", render.Counted(len(done.Strands), "strand", "strands"))
+	if done.NewSheet != nil {
+		sayHowToKeep(s, done.NewSheet)
+	}
 
 	// The registry enforces the recovery, and a repeat would replace the keys again. So a silent vault is only a warning.
 	moves, err := p.Moves.Unfinished(ctx)
