@@ -88,20 +88,3 @@ export async function verifyOffer(session, { text, company }) {
   await offer.check(company, session.now())
   return offer
 }
-
-/**
- * A checked offer of a company with that company's record, or undefined. It makes no look-up at the host.
- * @param {Session} session
- * @param {string} company
- * @param {string} [id] by default, the best one
- */
-export async function findOffer(session, company, id) {
-  const { ranked } = await lastOffers(session)
-  const ofCompany = ranked.map(({ offer }) => offer).filter((offer) => offer.company.id === company)
-  const wantedId = id ?? ofCompany[0]?.id
-  const listed = ofCompany.find((offer) => offer.id === wantedId)
-  if (!listed) return undefined
-
-  const offer = await verifyOffer(session, listed)
-  return { offer, company: /** @type {Required<Listed['company']>} */ (listed.company) }
-}
