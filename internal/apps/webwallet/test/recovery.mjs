@@ -5,7 +5,8 @@ import { deepStrictEqual, ok, strictEqual, throws } from 'node:assert'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import { nearIdentifiers, parseSheet, sheetText } from '../../../../registry/client/js/index.js'
-import { effects, trustedKeys, trustedSheets } from '../page/model/history.js'
+import { devices, effects, keysAboveSheet, trustedKeys, trustedSheets } from '../page/model/history.js'
+import { detectLoss, revivedSheet } from '../page/model/loss.js'
 import { firstSuspect, isFamiliar } from '../page/model/recent.js'
 import { readSheet, typedSheet } from '../page/model/sheet-input.js'
 import german from '../page/texts/de.js'
@@ -117,6 +118,7 @@ const cases = [
   { step: { strands: ['decoy'] }, kind: 'strand.removed', suspect: true, familiar: true },
   { step: { rotation: ['sheet', 'phone', 'thief'] }, kind: 'device.added', suspect: true, familiar: false },
   { step: { rotation: ['phone'] }, kind: 'sheet', suspect: true, familiar: false },
+  { step: { rotation: ['new', 'phone'] }, kind: 'sheet.replaced', suspect: true, familiar: false },
   { step: { signer: 'thief', strands: ['tagged'] }, kind: 'strand.edited', suspect: true, familiar: false },
 ]
 
@@ -169,4 +171,68 @@ test('a passkey does not become a sheet when a thief adds a key before the first
   deepStrictEqual([...trustedKeys(changes).keys()], ['throwaway', 'phone', 'sheet', 'tablet'])
   strictEqual(kindsOf(changes[2])[0], 'device.added')
   strictEqual(kindsOf(changes[3])[0], 'sheet.added')
+})
+
+test("a sheet that a device has put in a lost one's place is trusted by its holder, and by the devices that it adds", () => {
+  const changes = history(
+    addSheet,
+    { signer: 'phone', rotation: ['new', 'phone'] },
+    { signer: 'new', rotation: ['new', 'phone', 'tablet'] },
+  )
+  deepStrictEqual([...trustedSheets(changes, 'new')], ['sheet', 'new'])
+  deepStrictEqual([...trustedSheets(changes, 'tablet')], ['sheet', 'new'])
+  deepStrictEqual([...trustedSheets(changes, 'phone')], ['sheet'])
+})
+
+/** The passport that some changes lead to. */
+function passportOf(changes) {
+  const { record, name: head, seq } = changes.at(-1)
+  return { id: 'did:dcann:xz:b', country: 'xz', status: 'active', changes, record, head, seq }
+}
+
+test('a key above the sheet is neither the sheet nor a device', () => {
+  const changes = history(addSheet, { signer: 'phone', rotation: ['thief', 'sheet', 'phone'] })
+  const passport = passportOf(changes)
+  const deviceKeys = devices(passport).map(({ rotation }) => rotation)
+
+  deepStrictEqual(keysAboveSheet(passport), ['thief'])
+  deepStrictEqual(deviceKeys, ['phone'])
+  strictEqual(kindsOf(changes[3])[0], 'sheet.outranked')
+  deepStrictEqual(keysAboveSheet(passportOf(history(addSheet))), [])
+})
+
+// The restore has lost a new sheet and a strand. The holder has recovered with the old sheet since.
+const recoveries = {
+  'on a new device': [{ signer: 'sheet', rotation: ['sheet', 'tablet'] }],
+  'with the same passkey': [{ signer: 'sheet', rotation: ['sheet', 'phone'] }],
+  'that a change of the device has followed': [
+    { signer: 'sheet', rotation: ['sheet', 'tablet'] },
+    { signer: 'tablet', rotation: ['sheet', 'tablet'] },
+  ],
+}
+
+for (const [name, steps] of Object.entries(recoveries)) {
+  test(`a repair keeps the old sheet, and adds no key, after a recovery ${name}`, () => {
+    const lost = history(addSheet, { signer: 'phone', rotation: ['new', 'phone'], strands: ['original'] })
+    const stored = { ...passportOf(lost), head: 'lost', names: ['c0', 'c1', 'c2', 'lost'] }
+    const passport = passportOf(history(addSheet, ...steps))
+    const [, device] = passport.record.rotation
+
+    for (const refused of [false, true]) {
+      const { wanted } = detectLoss({ ...passport, refused }, stored, device)
+      deepStrictEqual(wanted.rotation, ['sheet', device])
+      deepStrictEqual(wanted.strands, stored.record.strands)
+    }
+    strictEqual(revivedSheet(passport, stored, device), 'sheet')
+  })
+}
+
+test("a sheet's date is not mistaken for one of its words", () => {
+  for (const locale of ['en-GB', 'en-US', 'en-AU', 'de']) {
+    for (let month = 0; month < 12; month++) {
+      const date = new Date(2027, month, 4).toLocaleDateString(locale, { dateStyle: 'medium' })
+      const mail = `Hello!\n${sheetText(sheet, [`Date: ${date}`, 'Keep this sheet.']).replaceAll('# ', '')}`
+      deepStrictEqual(readSheet(mail, wordList), sheet)
+    }
+  }
 })

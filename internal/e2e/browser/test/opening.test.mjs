@@ -8,7 +8,8 @@ import { newPhone, test, testbed, until } from '../lib/index.mjs'
 import { repository } from '../lib/testbed.mjs'
 import { msg, serveEarlierModule } from '../lib/texts.mjs'
 import { addFolder, requestLink, waitForText } from './steps-grants.mjs'
-import { createPassport, press, unlockWallet, visit, waitForScreen } from './steps-passport.mjs'
+import { createPassport, press, reopen, unlockWallet, visit, waitForScreen } from './steps-passport.mjs'
+import { checkNewSheet, createOnlyPasskey, typeSheetAndKeepChanges } from './steps-sheet.mjs'
 
 /**
  * Opens a link, and counts the round trips and requests until the button Yes is shown. It holds all requests until the
@@ -93,21 +94,23 @@ test("a company's link shows Yes within six rounds, and the next within four rou
   assert.ok(first.rounds <= 6 && again.rounds <= 4 && again.requests <= 10, counts)
 })
 
-test('what 895a4e1 has stored opens, a tab follows each upgrade to the same place, and Lock locks all tabs', async () => {
-  const releaseDir = join(testbed.dir, '895a4e1')
+/**
+ * Makes a phone run the wallet of an earlier release, from its next page load on.
+ * @param {import('../lib/phone.mjs').Phone} phone
+ * @param {string} commit
+ */
+async function useEarlierRelease(phone, commit) {
+  const releaseDir = join(testbed.dir, commit)
   const wallet = 'internal/apps/webwallet'
   mkdirSync(releaseDir)
 
-  const archive = execFileSync('git', ['archive', '895a4e1f', `${wallet}/page`, 'registry/client/js'], {
+  const archive = execFileSync('git', ['archive', commit, `${wallet}/page`, 'registry/client/js'], {
     cwd: repository,
     maxBuffer: 1 << 26,
   })
   execFileSync('tar', ['-x', '-C', releaseDir], { input: archive })
 
-  const phone = await newPhone()
-
-  // Run the modules of the earlier release 895a4e1. The HTML still comes from the real host, since Chromium does not
-  // let a mocked document reach loopback.
+  // The HTML still comes from the real host, since Chromium does not let a mocked document reach loopback.
   await phone.page.route('**/files/**/main.js', (route) =>
     route.fulfill({ contentType: 'text/javascript', body: "import '/page/main.js'" }),
   )
@@ -118,7 +121,35 @@ test('what 895a4e1 has stored opens, a tab follows each upgrade to the same plac
       return serveEarlierModule(route, join(releaseDir, pathname.startsWith('/page/') ? wallet : '', pathname))
     },
   )
+}
 
+test('the wallet of 0.18.0 opens a passport whose sheet was replaced, and recovers it with the new sheet', async () => {
+  const phone = await newPhone()
+  const old = await createPassport(phone)
+  await addFolder(phone, 'Kept')
+  await visit(phone, '#/replace-sheet', msg('replace-sheet.title'))
+  await typeSheetAndKeepChanges(phone, old, msg('replace.new'))
+  await press(phone, msg('replace.create'))
+  const sheet = await checkNewSheet(phone)
+  await createOnlyPasskey(phone)
+  await waitForScreen(phone, msg('replace.done'))
+
+  await useEarlierRelease(phone, 'df07847e')
+  await reopen(phone, '#/data')
+  await waitForText(phone, 'Kept')
+  await visit(phone, '#/history', msg('history.title'))
+  await waitForText(phone, msg('change.sheet')) // that release has no text for a replacement
+
+  await visit(phone, '#/recover', msg('recover.title'))
+  await typeSheetAndKeepChanges(phone, sheet, msg('passkey.title'))
+  await press(phone, msg('passkey.create'))
+  await waitForScreen(phone, msg('review.none'))
+  phone.requests.length = 0 // those of the earlier release
+})
+
+test('what 895a4e1 has stored opens, a tab follows each upgrade to the same place, and Lock locks all tabs', async () => {
+  const phone = await newPhone()
+  await useEarlierRelease(phone, '895a4e1f')
   await createPassport(phone)
   await addFolder(phone, 'Kept')
   await phone.page.unrouteAll({ behavior: 'wait' })

@@ -20,6 +20,15 @@ import {
   waitForSignIn,
 } from './steps-passport.mjs'
 import { backUp, restore } from './steps-restore.mjs'
+import {
+  checkNewSheet,
+  createOnlyPasskey,
+  loadSheet,
+  recordOf,
+  saveSheet,
+  typeNewSheet,
+  typeSheetAndKeepChanges,
+} from './steps-sheet.mjs'
 
 /** @import { Phone } from '../lib/phone.mjs' */
 
@@ -136,4 +145,78 @@ test('she repairs her passport after a restore, and the stolen key stays out', a
   await press(unlistedDevice, msg('repair.sign'))
   await waitForScreen(unlistedDevice, msg('repair.done'))
   assert.equal((await passportAtHost(secondSheet.id)).record.rotation.length, 2)
+})
+
+test('a replacement of the sheet is repeated after a restore, and a recovery keeps the old sheet', async () => {
+  const phone = await newPhone()
+  const tablet = await newPhone()
+  const old = await createPassport(phone)
+  await addFolder(phone, 'Purchases')
+  await upload(phone, ['receipt.txt', 'shoes'])
+
+  // A second passport is on the command line and the tablet.
+  const laptop = (/** @type {string} */ command) => dcann(command, { wallet: 'lost-sheet' })
+  await laptop('wallet init --sheet mislaid.txt')
+  const mislaid = loadSheet('mislaid.txt')
+  await addDevice(tablet, mislaid)
+  const [mislaidKey] = (await recordOf(mislaid.id)).record.rotation
+  await backUp('xz')
+
+  // Both sheets are replaced. The first passport's vault sees that.
+  await visit(phone, '#/replace-sheet', msg('replace-sheet.title'))
+  await typeSheetAndKeepChanges(phone, old, msg('replace.new'))
+  await press(phone, msg('replace.create'))
+  const newer = await checkNewSheet(phone)
+  await createOnlyPasskey(phone)
+  await waitForScreen(phone, msg('replace.done'))
+  await press(phone, msg('continue'))
+  await waitForScreen(phone, msg('review.none'))
+  await visit(phone, '#/data/purchases', 'Purchases')
+  await waitForText(phone, 'receipt.txt')
+
+  await laptop('wallet recover --yes --lost-sheet --new-sheet unused.txt')
+  await reopen(tablet, '#/safety')
+  await waitForText(tablet, msg('change.sheet.replaced'))
+  await Promise.all([phone, tablet].map(({ page }) => page.goto('about:blank')))
+  await restore('xz')
+  await until('the host to miss the replacement', async () => (await passportAtHost(old.id)).lost)
+
+  // The new sheet alone does nothing, and the wallet offers no third one.
+  await reopen(phone)
+  await waitForText(phone, msg('replace.revived'))
+  await checkScreen(phone.page, 'repair-revived')
+  await followLink(phone, msg('replace-sheet.title'))
+  await typeSheet(phone, newer)
+  await waitForError(phone, msg('error.sheet.other'))
+  await typeSheetAndKeepChanges(phone, old, msg('replace.enter.title'))
+  await waitForText(phone, msg('replace.lost'))
+  await checkScreen(phone.page, 'replace-lost')
+  await typeNewSheet(phone, newer.words)
+  await checkNewSheet(phone)
+
+  // The new sheet's own operation, the second of two, is lost at first.
+  let sent = 0
+  await phone.page.route('**/v1/operations', (route) => (sent++ === 0 ? route.continue() : route.abort()))
+  await createOnlyPasskey(phone)
+  await waitForError(phone, msg('error.unanswered'))
+  await phone.page.unroute('**/v1/operations')
+  await press(phone, msg('passkey.create'))
+  await waitForText(phone, msg('replace.final'))
+
+  saveSheet('replaced.txt', old)
+  await until('the vault to serve the holder', async () => {
+    await reopen(phone, '#/data/purchases')
+    await phone.page.getByText('receipt.txt').waitFor({ timeout: 10_000 })
+    return true
+  })
+  await assert.rejects(dcann('wallet recover --yes replaced.txt', { wallet: 'late-finder' }), /use a newer sheet/)
+
+  // The second holder has found the mislaid sheet, and recovers with it. It stays, with a warning.
+  await tablet.open('#/recover')
+  await typeSheetAndKeepChanges(tablet, mislaid, msg('passkey.title'))
+  await press(tablet, msg('passkey.create'))
+  await waitForScreen(tablet, msg('review.none'))
+  await waitForText(tablet, msg('replace.revived'))
+  const { rotation } = (await recordOf(mislaid.id)).record
+  assert.deepEqual([rotation.length, rotation[0]], [2, mislaidKey])
 })

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { fetchJSON, fetchText } from '../lib/http.mjs'
 import { checkScreen, newPhone, test, testbed, until } from '../lib/index.mjs'
 import { msg, msgFirst, msgLike, rowButton } from '../lib/texts.mjs'
-import { addFolder, openAsGrantee, waitForText } from './steps-grants.mjs'
+import { addFolder, confirmRevocation, openAsGrantee, waitForText } from './steps-grants.mjs'
 import { chooseVault, grantOne } from './steps-move.mjs'
 import {
   answerDialog,
@@ -151,6 +151,7 @@ for (const prf of [true, false]) {
     await tablet.page.getByRole('checkbox').nth(1).check() // the older one
     await maybeCheck(tablet, 'review')
     await press(tablet, msg('review.apply'))
+    await confirmRevocation(tablet)
     await tablet.page.getByText(msg('review.done')).waitFor()
     assert.equal(await holderGrantWorks(), true)
     assert.equal(await thiefGrantWorks(), false)

@@ -56,8 +56,8 @@ export function effects(change, known) {
 
   const before = sheetOf(base)
   if (before !== sheetOf(record) && !isHandover(change)) {
-    if (newSheet(change) && (!before || record.rotation.includes(before))) found.push({ kind: 'sheet.added' })
-    else if (before) found.push({ kind: 'sheet' }) // removed or replaced
+    const kind = kindOfSheetChange(change, before)
+    if (kind) found.push({ kind })
   }
 
   const added = without(devicesOf(record), base.rotation).length
@@ -66,10 +66,24 @@ export function effects(change, known) {
   if (removed > 0) found.push({ kind: 'device.removed', count: removed })
 
   const keysChanged = !deepEqual(base.keys, record.keys) || !deepEqual(devicesOf(base), devicesOf(record))
-  if (keysChanged && added === 0 && removed === 0) found.push({ kind: 'keys' })
+  const isExplained = added > 0 || removed > 0 || found.some(({ kind }) => kind === 'sheet.outranked')
+  if (keysChanged && !isExplained) found.push({ kind: 'keys' })
 
   found.push(...strandEffects(base, record, known))
   return found.length > 0 ? found : [{ kind: 'nothing' }]
+}
+
+/**
+ * What a change did that has put another key, or none, in the place of the sheet.
+ * @param {Change} change
+ * @param {string} [before] the key of the sheet before
+ */
+function kindOfSheetChange(change, before) {
+  if (!newSheet(change)) return before ? 'sheet' : undefined // removed, or moved down
+  if (!before) return 'sheet.added'
+  if (!change.record.rotation.includes(before)) return 'sheet.replaced'
+  // A passkey that is the first key adds the first sheet in this way.
+  return change.signer === before ? 'sheet.added' : 'sheet.outranked'
 }
 
 /**
@@ -144,16 +158,30 @@ function newSheet({ seq, base, record }) {
 }
 
 /**
- * The keys of the trusted recovery sheets: the first one, and each one that a trusted sheet has added.
- * @param {Change[]} changes
+ * The rotation keys that outrank the recovery sheet, which is the oldest sheet that the passport still has.
+ * @param {Pick<Passport, 'record' | 'changes'>} passport
  */
-export function trustedSheets(changes) {
+export function keysAboveSheet({ record: { rotation }, changes }) {
+  const sheet = changes.map(newSheet).find((key) => key && rotation.includes(key))
+  return sheet ? rotation.slice(0, rotation.indexOf(sheet)) : []
+}
+
+/**
+ * The keys of the trusted recovery sheets: the first one, and each one that a trusted sheet has added. A device can
+ * replace a lost sheet, so a sheet also counts if it is the holder's key, or has added that key.
+ * @param {Change[]} changes
+ * @param {string} [heldKey] a rotation key that the holder is using
+ */
+export function trustedSheets(changes, heldKey = '') {
+  const addedBy = changes.find((change) => change.record.rotation.includes(heldKey))?.signer
+
   /** @type {Set<string>} */
   const sheets = new Set()
   const start = changes[1] && isHandover(changes[1]) ? 1 : 0 // the throw-away key is no sheet
   for (const change of changes.slice(start)) {
     const sheet = newSheet(change)
-    if (sheet && (sheets.size === 0 || sheets.has(change.signer))) sheets.add(sheet)
+    if (!sheet) continue
+    if (sheets.size === 0 || sheets.has(change.signer) || [heldKey, addedBy].includes(sheet)) sheets.add(sheet)
   }
   return sheets
 }
@@ -162,11 +190,12 @@ export function trustedSheets(changes) {
  * The rotation keys that only the holder can have added, each with its time: those of the set-up, the trusted sheets,
  * and all that such a sheet has added. A thief with a stolen device can add keys too, but none of these.
  * @param {Change[]} changes
+ * @param {string} [heldKey] as for trustedSheets
  */
-export function trustedKeys(changes) {
+export function trustedKeys(changes, heldKey) {
   /** @type {Map<string, number>} */
   const addedAtByKey = new Map()
-  const sheets = trustedSheets(changes)
+  const sheets = trustedSheets(changes, heldKey)
   for (const change of changes) {
     const { seq, signer, base, record, time } = change
     const added = seq === 0 ? record.rotation : without(record.rotation, base.rotation)
@@ -186,7 +215,8 @@ const keysOf = (record) => record.keys.map(({ key }) => key)
  * @param {Passport} passport
  */
 export function devices({ record, changes }) {
-  return devicesOf(record).map((rotation) => {
+  const belowSheet = devicesOf(record).slice(keysAboveSheet({ record, changes }).length)
+  return belowSheet.map((rotation) => {
     const addedBy = changes.findLast(
       (change) =>
         !change.undone && change.record.rotation.includes(rotation) && !change.base.rotation.includes(rotation),

@@ -23,6 +23,7 @@
  * @property {PassportRecord} wanted the record that a repair signs
  * @property {'deactivate' | 'transfer'} [end] a lost operation that must be signed after `wanted`
  * @property {boolean} resumed the holder has signed changes since the restore, which the repair must keep
+ * @property {boolean} [recovered] one of those is a recovery with a sheet that the lost changes had removed
  */
 
 /** @type {(a: unknown, b: unknown) => boolean} */
@@ -63,19 +64,33 @@ export function detectLoss(passport, stored, deviceKey) {
   const backup = /** @type {PassportRecord} */ (changes[from - 1].record)
   const sinceRestore = changes.slice(from).filter((change) => !change.undone)
   const lastSigner = sinceRestore.at(-1)?.signer ?? ''
-  const resumed = !resolverSawLoss && [deviceKey, ...stored.record.rotation].includes(lastSigner)
+  const [sheet] = backup.rotation
+  const recovered =
+    !stored.record.rotation.includes(sheet) &&
+    sinceRestore.some((change) => change.signer === sheet && change.record.rotation.includes(deviceKey))
+  const resumed = recovered || (!resolverSawLoss && [deviceKey, ...stored.record.rotation].includes(lastSigner))
   const end = lostFinalOperation(passport, stored)
 
   // With no newer changes to keep, the stored record is signed again as it is.
   if (!resumed) return { stored, from, backup, wanted: stored.record, end, resumed }
 
-  const wanted = mergeRecords(backup, stored.record, record)
+  const wanted = mergeRecords(backup, stored.record, record, recovered ? sheet : undefined)
   const alreadySignedAgain = sinceRestore.some((change) =>
     sameRecord(/** @type {PassportRecord} */ (change.record), stored.record),
   )
   // No repair is needed if the newer changes have made up for the lost ones.
-  if (!end && (alreadySignedAgain || sameRecord(wanted, record))) return undefined
-  return { stored, from, backup, wanted, end, resumed }
+  if (!end && !resolverSawLoss && (alreadySignedAgain || sameRecord(wanted, record))) return undefined
+  return { stored, from, backup, wanted, end, resumed, recovered }
+}
+
+/**
+ * The key of the sheet that a restore has brought back, if the lost changes had replaced it.
+ * @type {(passport: Passport, stored: Passport & Remembered, deviceKey: string) => string | undefined}
+ */
+export function revivedSheet(passport, stored, deviceKey) {
+  const backup = passport.changes[firstUnseen(passport, stored, deviceKey) - 1].record.rotation
+  const { rotation } = stored.record
+  return rotation.includes(backup[0]) || backup.includes(rotation[0]) ? undefined : backup[0]
 }
 
 /**
@@ -118,17 +133,22 @@ export function lostDestination(passport, stored) {
 /**
  * A three-way merge: applies the lost changes to a record that has changed since the restore. If its keys have changed,
  * only lost removals of keys are applied, because a recovery locks other devices out on purpose.
- * @type {(backup: PassportRecord, stored: PassportRecord, current: PassportRecord) => PassportRecord}
+ * @param {PassportRecord} backup
+ * @param {PassportRecord} stored
+ * @param {PassportRecord} current
+ * @param {string} [sheet] the key that has signed a recovery. It stays, since the lost change may be a thief's
+ * @returns {PassportRecord}
  */
-function mergeRecords(backup, stored, current) {
+function mergeRecords(backup, stored, current, sheet) {
   const removed = without(backup.strands, stored.strands)
   const staying = without(current.strands, removed)
   const added = without(stored.strands, [...backup.strands, ...staying])
   // The member '...' holds a strand's digest.
   const strands = [...staying, ...added].sort((a, b) => (a['...'] < b['...'] ? -1 : 1))
-  if (sameKeys(current, backup)) return { ...stored, strands }
+  if (!sheet && sameKeys(current, backup)) return { ...stored, strands }
 
-  const rotation = without(current.rotation, without(backup.rotation, stored.rotation))
+  const removedKeys = without(backup.rotation, stored.rotation).filter((key) => key !== sheet)
+  const rotation = without(current.rotation, removedKeys)
   const keys = without(current.keys, without(backup.keys, stored.keys))
   return { ...current, rotation, keys, strands }
 }

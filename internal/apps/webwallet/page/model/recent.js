@@ -61,8 +61,8 @@ export async function gatherEvidence(host, { id, country, changes, disclosures }
   return {
     known,
     vaults,
-    own: trustedKeys(changes),
-    sheets: trustedSheets(changes),
+    own: trustedKeys(changes, key.multikey),
+    sheets: trustedSheets(changes, key.multikey),
     confirmed: store.get('hers') ?? [],
     seen: store.get('seen'),
   }

@@ -121,31 +121,60 @@ export function baseFor(passport, key, undo) {
  * @param {boolean} [choice.alone] removes all other devices
  */
 export async function listDevice(host, key, device, { seen, undo, alone }) {
-  const deviceKeys = { rotation: device.rotation.multikey, auth: device.auth.multikey }
   const updated = await commit(host, device.id, async (passport, when) => {
     // The sheet's signature would make readers accept the keys that the lost change has removed.
     if (!alone && passport.seq > 0 && (await awaitsRepair(host, device.id))) throw new Problem('error.repair.first')
 
     const nothingToUndo = !undo || passport.changes[undo.seq].undone
-    const isListed = passport.record.rotation.includes(deviceKeys.rotation)
+    const isListed = passport.record.rotation.includes(device.rotation.multikey)
     // An earlier attempt has already added the device.
     if (nothingToUndo && isListed && passport.status === 'active' && !passport.to) return undefined
 
-    // The passport may have changed since it was reviewed.
-    const open = undoableNow(host, passport, key)
-    if (undo && !open.some((change) => change.name === undo.name)) throw new Problem('error.sheet.changed')
-    if (!undo && open.length > 0 && passport.head !== seen) throw new Problem('error.sheet.changed')
-
-    const draft = new Draft(baseFor(passport, key, undo), device.decoys)
-    const taken = passport.changes.flatMap((change) => change.record.keys.map(({ id }) => id))
-    const grant = grantKeyOf(device, draft.record).multikey
-    draft.addDevice({ ...deviceKeys, grant }, { after: alone ? key.multikey : undefined, taken })
-    if (draft.record.strands.length === 0) await draft.pad() // adds decoy digests, which hide the number of strands
-
-    if (undo) return recover(key, passport, undo.name, draft.record, [], when)
-    return update(key, passport, draft.record, [], when)
+    const { operation } = await signListing(host, passport, key, device, { seen, undo, alone }, when)
+    return operation
   })
 
   const signed = updated.changes.findLast((change) => change.signer === key.multikey)
   new Store(device.id).set('seen', signed?.seq) // the holder has just gone through the history
+}
+
+/**
+ * Throws if the passport has changed since the holder reviewed it.
+ * @param {Host} host
+ * @param {Passport} passport
+ * @param {Key} key
+ * @param {{ seen?: string, undo?: Change }} review as for listDevice
+ */
+export function requireReviewed(host, passport, key, { seen, undo }) {
+  const open = undoableNow(host, passport, key)
+  if (undo && !open.some((change) => change.name === undo.name)) throw new Problem('error.sheet.changed')
+  if (!undo && open.length > 0 && passport.head !== seen) throw new Problem('error.sheet.changed')
+}
+
+/**
+ * Signs the operation that adds a device, and returns it with its record.
+ * @param {Host} host
+ * @param {Passport} passport
+ * @param {Key} key
+ * @param {Device} device
+ * @param {{ seen?: string, undo?: Change, alone?: boolean, sheet?: string }} choice as for listDevice. `sheet` is the
+ *   key of a new sheet, which replaces all rotation keys
+ * @param {{ iat: number }} when
+ */
+export async function signListing(host, passport, key, device, { seen, undo, alone, sheet }, when) {
+  requireReviewed(host, passport, key, { seen, undo })
+
+  const draft = new Draft(baseFor(passport, key, undo), device.decoys)
+  const { record } = draft
+  const taken = passport.changes.flatMap((change) => change.record.keys.map(({ id }) => id))
+  const grant = grantKeyOf(device, record).multikey
+  const deviceKeys = { rotation: device.rotation.multikey, auth: device.auth.multikey, grant }
+  if (sheet) record.rotation = [sheet]
+  draft.addDevice(deviceKeys, { after: sheet ?? (alone ? key.multikey : undefined), taken })
+  if (record.strands.length === 0) await draft.pad() // adds decoy digests, which hide the number of strands
+
+  const operation = undo
+    ? await recover(key, passport, undo.name, record, [], when)
+    : await update(key, passport, record, [], when)
+  return { operation, record }
 }

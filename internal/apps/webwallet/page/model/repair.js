@@ -36,7 +36,9 @@ function firstUnwanted(session, { stored, from, resumed }) {
  * @param {Loss} loss
  */
 export function canRepair(session, loss) {
-  const { record, status, to, closed } = session.passport
+  const { record, status, to, closed, refused } = session.passport
+  if (loss.recovered && refused) return false // the host waits for the sheet that the lost change had added
+
   const deviceKey = session.device.rotation.multikey
   const mayUpdate = record.rotation.includes(deviceKey) && status === 'active' && (!to || closed)
   return loss.wanted.rotation.includes(deviceKey) && (mayUpdate || firstUnwanted(session, loss) !== undefined)

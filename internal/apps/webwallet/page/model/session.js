@@ -5,7 +5,7 @@
 // details.
 import { Draft, likelyDecoy, readDisclosure, update } from '../../../../../registry/client/js/index.js'
 import { grantKeyOf } from './grant-key.js'
-import { detectLoss, firstUnseen, lacksHeadOf } from './loss.js'
+import { detectLoss, firstUnseen, lacksHeadOf, revivedSheet } from './loss.js'
 import { usePasskey } from './passkey.js'
 import {
   askHost,
@@ -222,8 +222,14 @@ export class Session {
     const stored = this.store.get('passport') ?? this.passport
     if (lacksHeadOf(passport, stored)) passport = await readPassport(this.host, this.id)
 
-    const loss = detectLoss(passport, stored, this.device.rotation.multikey)
-    if (lacksHeadOf(passport, stored)) this.#rewindNews(passport, stored)
+    const deviceKey = this.device.rotation.multikey
+    const loss = detectLoss(passport, stored, deviceKey)
+    if (lacksHeadOf(passport, stored)) {
+      this.#rewindNews(passport, stored)
+      const revived = revivedSheet(passport, stored, deviceKey)
+      if (revived) this.store.set('revivedSheet', revived) // the warning outlasts the stored passport
+    }
+
     if (loss) await this.#adoptWithLoss(passport, loss)
     else await this.#adoptIntact(passport)
   }

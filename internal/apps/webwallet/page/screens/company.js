@@ -18,6 +18,7 @@ import { emptyState, notice, page, paragraph, section } from '../ui/parts.js'
 import { redraw } from '../ui/router.js'
 import { t } from '../ui/text.js'
 import { companyName, granteeName, listOf } from '../ui/words.js'
+import { deletionSection, standingNotices, standingOf } from './company-status.js'
 import { owedCard } from './owed-card.js'
 import { confirmRevocation } from './revoke-dialog.js'
 import { offerTakeOut } from './take-out.js'
@@ -30,7 +31,12 @@ import { unreadableSection } from './unreadable.js'
 
 /** @param {Context} context */
 export default async function companyScreen({ session, params: [id], signal }) {
-  const [listing, name] = await Promise.all([Listing.open(session), id === 'anyone' ? id : nameOf(session, id)])
+  const isPublic = id === 'anyone'
+  const [listing, name, standing] = await Promise.all([
+    Listing.open(session),
+    isPublic ? id : nameOf(session, id),
+    isPublic ? undefined : standingOf(session, id),
+  ])
   const title = companyName(id, name)
   const grants = await listing.of(id)
   const active = grants.filter(({ ended }) => !ended)
@@ -41,6 +47,7 @@ export default async function companyScreen({ session, params: [id], signal }) {
 
   return page(
     { title, back: '#/permissions' },
+    standing && standingNotices(id, standing, grants),
     await unconfirmedNotices(session, signal, id),
     unreachableNotices(unreachable, 'permissions.unreached'),
     mayHaveAccess
@@ -50,6 +57,7 @@ export default async function companyScreen({ session, params: [id], signal }) {
     await grantSection(session, 'permissions.open', active),
     owedCard(session, grants, signal),
     await grantSection(session, 'permissions.ended', past),
+    standing && deletionSection(standing, grants),
   )
 }
 

@@ -12,7 +12,7 @@ const questions = [
   { name: 'who' },
   { name: 'back' },
   { name: 'lost', href: '#/recover', linkText: 'welcome.lost' },
-  { name: 'sheet' },
+  { name: 'sheet', href: '#/replace-sheet', linkText: 'replace-sheet.title' },
   { name: 'device', href: '#/add-device', linkText: 'welcome.add' },
   { name: 'leave' },
   { name: 'ask' },

@@ -9,7 +9,7 @@ import { actions, button, link } from '../ui/actions.js'
 import { claimFacts } from '../ui/claims.js'
 import { confirm, toast } from '../ui/dialog.js'
 import { h } from '../ui/dom.js'
-import { card, facts, notice, page, section } from '../ui/parts.js'
+import { card, facts, list, notice, page, row, section } from '../ui/parts.js'
 import { navigate, redraw } from '../ui/router.js'
 import { terms } from '../ui/terms.js'
 import { date, dateTime, t } from '../ui/text.js'
@@ -36,6 +36,7 @@ export default async function permissionScreen({ session, host, params: [name], 
   const [vault] = await Promise.all([nameOf(session, content.aud), describeGrants(session, [grant])])
   const { status, ended } = grant
   const company = granteeName(grant)
+  const companyId = content.grantee.id
   const chain = withPredecessors(grant)
   const original = chain[chain.length - 1]
   const readsWholeFolders = !content.shapes && content.paths.length > 0 && content.actions.includes('read')
@@ -57,6 +58,8 @@ export default async function permissionScreen({ session, host, params: [name], 
     await identityLinkSections(session, grant),
     owedCard(session, chain, signal),
     terms(content, { company, classes, ended, howLong: t('grant.until', { date: endDate(grant) }) }),
+    companyId !== 'anyone' &&
+      list(row({ icon: 'building', title: t('company.about'), href: `#/company/${companyId}` })),
   )
 }
 

@@ -1,5 +1,6 @@
 // Uses the recovery sheet to add this device to a passport: beside the other devices (#/add-device), or in their place
-// (#/recover). The steps: enter the sheet, choose which recent changes to undo, and create a passkey.
+// (#/recover). The steps: enter the sheet, choose which recent changes to undo, and create a passkey. #/replace-sheet
+// is a recovery that also gets a new sheet, before the passkey.
 // The `rotation` keys of a passport are those that may change it: the sheet's and the devices'. In an opened sheet,
 // `open` lists the changes that it can still undo, and `evidence` is what is known of their keys, folders and vaults.
 import { readDisclosure } from '../../../../../registry/client/js/index.js'
@@ -17,17 +18,41 @@ import { card, choices, field, note, notice, page, points, section } from '../ui
 import { enterSession, show } from '../ui/router.js'
 import { t } from '../ui/text.js'
 import { authorBadge, changeSummary, timeAndSigner, undoConsequences } from './changes.js'
+import { finishReplacement, newSheetStep } from './replace-sheet.js'
+import { strongerKeyNotice } from './sheet-warnings.js'
 import { groupedId, secretField } from './sheet.js'
 import { localhostWarning, newPasskey, openSession } from './sign-in.js'
 
 /** @import { Change } from '../../../../../registry/client/js/index.js' */
 /** @import { Device } from '../model/passkey.js' */
 /** @import { Evidence } from '../model/recent.js' */
+/** @import { NewSheet } from '../model/replacement.js' */
 /** @import { ShowProgress } from '../ui/actions.js' */
 /** @import { IconName } from '../ui/icons.js' */
 /** @import { Context } from '../ui/router.js' */
 
 /** @typedef {Awaited<ReturnType<typeof openSheet>> & { evidence: Evidence }} OpenedSheet */
+
+/**
+ * What each mode explains on its first page: icons, and the keys of their texts.
+ * @type {Record<string, [IconName, string][]>}
+ */
+const explanations = {
+  'add-device': [
+    ['phone', 'add-device.devices'],
+    ['lock', 'add-device.passkey'],
+  ],
+  recover: [
+    ['phone', 'recover.devices'],
+    ['clock', 'recover.undo'],
+    ['key', 'recover.grants'],
+  ],
+  'replace-sheet': [
+    ['sheet', 'replace.how'],
+    ['phone', 'recover.devices'],
+    ['key', 'recover.grants'],
+  ],
+}
 
 /** @param {Context} context */
 export default function sheetStep(context) {
@@ -54,34 +79,22 @@ export default function sheetStep(context) {
     const sheet = sheetFile ? await savedSheet(sheetFile) : typedSheet(String(data.get('id')), wordsInput.value)
     const found = await openSheet(host, sheet)
     // `refused`: the registry has lost a change in a restore, and that must be repaired before a device is added.
-    if (found.passport.refused && mode !== 'recover') throw new Problem('error.repair.first') // before a passkey is made
+    if (found.passport.refused && mode === 'add-device') throw new Problem('error.repair.first') // before a passkey is made
 
     const storedStrands = new Store(found.passport.id).get('strands') ?? []
     const disclosures = await Promise.all(storedStrands.map(readDisclosure))
     const opened = { ...found, evidence: await gatherEvidence(host, found.passport, found.key, disclosures) }
     if (signal.aborted) return
 
-    const hasDoubtfulChanges = opened.open.some((change) => mode === 'recover' || !isFamiliar(change, opened.evidence))
+    const isDoubtful = (/** @type {Change} */ change) => mode !== 'add-device' || !isFamiliar(change, opened.evidence)
+    const hasDoubtfulChanges = opened.open.some(isDoubtful)
     if (hasDoubtfulChanges || blockingChange(opened)) show(changesStep(context, opened))
-    else show(passkeyStep(context, opened))
+    else await afterReview(context, opened)
   }
 
   return page(
     { title: t(`${mode}.title`), lead: t(`${mode}.lead`), back: session ? '#/safety' : '#/welcome' },
-    card(
-      points(
-        mode === 'recover'
-          ? [
-              ['phone', t('recover.devices')],
-              ['clock', t('recover.undo')],
-              ['key', t('recover.grants')],
-            ]
-          : [
-              ['phone', t('add-device.devices')],
-              ['lock', t('add-device.passkey')],
-            ],
-      ),
-    ),
+    card(points(explanations[mode].map(([icon, textKey]) => [icon, t(textKey)]))),
     form(
       t('continue'),
       submit,
@@ -159,7 +172,7 @@ function changesStep(context, opened, chosen) {
   function submit(data) {
     const undo = undoable.find((change) => change.name === data.get('undo'))
     baseFor(passport, key, undo) // throws if the sheet cannot continue from there
-    show(passkeyStep(context, opened, undo))
+    return afterReview(context, opened, undo)
   }
 
   return page(
@@ -179,22 +192,39 @@ function changesStep(context, opened, chosen) {
 }
 
 /**
+ * Shows the step that follows the review of the changes.
+ * @param {Context} context
+ * @param {OpenedSheet} opened
+ * @param {Change} [undo]
+ */
+async function afterReview(context, opened, undo) {
+  const { host, params, signal } = context
+  if (params[0] !== 'replace-sheet') return show(passkeyStep(context, opened, undo))
+
+  const { passport, key } = opened
+  const onChecked = (/** @type {NewSheet} */ sheet) => show(passkeyStep(context, opened, undo, sheet))
+  const step = await newSheetStep(host, passport.id, key, { seen: passport.head, undo }, onChecked)
+  if (!signal.aborted) show(step)
+}
+
+/**
  * Says what will happen, and then signs the change that adds this device.
  * @param {Context} context
  * @param {OpenedSheet} opened
  * @param {Change} [undo]
+ * @param {NewSheet} [newSheet] replaces the opened one
  * @returns {HTMLElement}
  */
-function passkeyStep(context, opened, undo) {
+function passkeyStep(context, opened, undo, newSheet) {
   const { host, session } = context
   const [mode] = context.params
   const { passport, key, open: undoable, evidence } = opened
-  const replacesDevices = mode === 'recover'
+  const replacesDevices = mode !== 'add-device'
+  const { rotation } = baseFor(passport, key, undo)
+  const strongerKeys = rotation.slice(0, rotation.indexOf(key.multikey))
   // To call off a move or a closing, the passkey that the holder has is enough.
   const reusesPasskey =
-    !replacesDevices &&
-    session?.id === passport.id &&
-    baseFor(passport, key, undo).rotation.includes(session.device.rotation.multikey)
+    !replacesDevices && session?.id === passport.id && rotation.includes(session.device.rotation.multikey)
 
   /** @type {Device | undefined} */
   let device
@@ -206,7 +236,7 @@ function passkeyStep(context, opened, undo) {
   async function sign(showProgress) {
     device ??= await (reusesPasskey ? session.askPasskey() : newPasskey(passport.id))
     if (!device) return // the holder declined to store keys in the browser
-    showProgress(t('passkey.listing'))
+    showProgress(t(newSheet ? 'replace.signing' : 'passkey.listing'))
     const needsReview = replacesDevices || undone.length > 0
     const store = new Store(passport.id)
     if (needsReview) new Steps(store).begin('review')
@@ -216,13 +246,17 @@ function passkeyStep(context, opened, undo) {
       store.set('strands', [...strands])
     }
 
-    await listDevice(host, key, device, { seen: passport.head, undo, alone: replacesDevices })
+    const review = { seen: passport.head, undo }
+    if (newSheet) return finishReplacement(host, key, newSheet, device, review)
+
+    await listDevice(host, key, device, { ...review, alone: replacesDevices })
     await enterSession(await openSession(host, device), needsReview ? '#/review' : undefined)
     toast(t(needsReview ? 'recover.done' : 'add-device.done'))
   }
 
   /** @type {[IconName, string][]} */
   const outcomes = [['lock', t(reusesPasskey ? 'recover.listed' : 'passkey.how')]]
+  if (newSheet) outcomes.push(['sheet', t('replace.outcome')])
   if (replacesDevices) outcomes.push(['phone', t('recover.devices')], ['key', t('recover.grants')])
   else outcomes.push(['phone', t(undo ? 'undo.devices' : 'add-device.devices')])
   if (keptCount > 0) outcomes.push(['clock', t('recover.kept', { count: keptCount })])
@@ -230,6 +264,7 @@ function passkeyStep(context, opened, undo) {
   return page(
     { title: t(reusesPasskey ? 'recover.confirm' : 'passkey.title'), lead: t('recover.fits') },
     correctedIdNotice(opened),
+    newSheet ? notice('warning', t('replace.keepBoth')) : strongerKeyNotice(passport, strongerKeys),
     undo && undoWarning(undone, evidence),
     card(points(outcomes)),
     actions(

@@ -15,6 +15,7 @@ import { list, note, notice, page, paragraph, row, section } from '../ui/parts.j
 import { proceed, redraw } from '../ui/router.js'
 import { t } from '../ui/text.js'
 import { changeList, effectTexts } from './changes.js'
+import { revivedSheetNotice } from './sheet-warnings.js'
 
 /** @import { Change } from '../../../../../registry/client/js/index.js' */
 /** @import { Loss } from '../model/loss.js' */
@@ -31,6 +32,7 @@ export default async function repairScreen({ session, host, signal }) {
   if (!loss) {
     return page(
       { title: t('repair.done'), lead: t('repair.done.lead') },
+      revivedSheetNotice(session),
       actions(button(t('continue'), proceed, { kind: 'primary' })),
     )
   }
@@ -61,6 +63,8 @@ export default async function repairScreen({ session, host, signal }) {
   return page(
     { title: t('repair.title'), lead: t('repair.lead') },
     theftAlarm(session, evidence),
+    // If this device can repeat the replacement, the repair does that.
+    (loss.recovered || !canRepair(session, loss)) && revivedSheetNotice(session),
     loss.stored
       ? lostChanges(session, loss.stored, effectTexts(lostChange, evidence))
       : notice('info', t('repair.elsewhere')),
@@ -135,12 +139,15 @@ function repairActions(session, loss) {
     ? button(t('repair.sign'), sign, { kind: 'primary' })
     : button(t('repair.confirm'), sign)
 
+  // If the lost change has replaced the sheet, the warning above has the better way out.
+  const sheetIsBest = !canSign && !revivedSheetNotice(session)
+
   return [
-    !canSign && notice('warning', t('repair.needsSheet')),
+    sheetIsBest && notice('warning', t('repair.needsSheet')),
     actions(
       canSign && (mustCheck ? link(t('banner.news.link'), '#/safety') : signButton),
       (session.hasSheet || !canSign) &&
-        link(t('repair.sheet'), '#/recover', { kind: canSign ? 'secondary' : 'primary' }),
+        link(t('repair.sheet'), '#/recover', { kind: sheetIsBest ? 'primary' : 'secondary' }),
       !refused && button(t('repair.giveUp'), giveUp, { kind: 'quiet' }),
     ),
   ]

@@ -6,11 +6,17 @@ import { h } from '../ui/dom.js'
 import { choices, note, notice, page } from '../ui/parts.js'
 import { proceed } from '../ui/router.js'
 import { t } from '../ui/text.js'
-import { granteeName, reviewed, sharedIn } from '../ui/words.js'
+import { granteeName, listOf, reviewed, sharedIn } from '../ui/words.js'
+import { confirmRevocation } from './revoke-dialog.js'
+import { sheetWarnings } from './sheet-warnings.js'
 
+/** @import { VerifiedGrant } from '../model/permissions.js' */
 /** @import { Session } from '../model/session.js' */
 /** @import { ShowProgress } from '../ui/actions.js' */
 /** @import { Context } from '../ui/router.js' */
+
+/** The most companies that the confirmation names in its title. */
+const maxNamed = 3
 
 /**
  * The grants whose signing key is gone, and whether all vaults have answered.
@@ -32,6 +38,7 @@ export default async function reviewScreen({ session }) {
     if (complete) session.steps.end('review')
     return page(
       { title: t('review.none'), lead: complete && t('review.none.lead') },
+      sheetWarnings(session),
       hints,
       actions(button(t('continue'), proceed, { kind: 'primary' })),
     )
@@ -44,7 +51,12 @@ export default async function reviewScreen({ session }) {
    * @param {ShowProgress} showProgress
    */
   async function submit(data, showProgress) {
-    await session.exclusive('grant', () => applyChoices(session, shownNames, data.getAll('keep'), showProgress))
+    const namesToKeep = data.getAll('keep')
+    const ending = grants.filter((grant) => !namesToKeep.includes(grant.name))
+    const confirmed = ending.length === 0 || (await confirmEnding(ending))
+    if (!confirmed) return
+
+    await session.exclusive('grant', () => applyChoices(session, shownNames, namesToKeep, showProgress))
     toast(t('review.done'))
     await proceed()
   }
@@ -57,6 +69,7 @@ export default async function reviewScreen({ session }) {
 
   return page(
     { title: t('review.title'), lead: t('review.lead') },
+    sheetWarnings(session),
     form(
       { text: t('review.apply'), beside: [button(t('review.later'), proceed)] },
       submit,
@@ -65,6 +78,16 @@ export default async function reviewScreen({ session }) {
     ),
     hints,
   )
+}
+
+/**
+ * Asks before the grants that the holder has not selected are revoked.
+ * @param {VerifiedGrant[]} grants
+ */
+function confirmEnding(grants) {
+  const names = [...new Set(grants.map(granteeName))]
+  const companies = names.length > maxNamed ? t('review.companies', { count: names.length }) : listOf(names)
+  return confirmRevocation(companies, t('grant.revoke'), t('review.ending', { count: grants.length }))
 }
 
 /**

@@ -3,7 +3,7 @@
 // device. A change leads from the record `base` to `record`. `session.news` has the changes that were made elsewhere
 // and are not acknowledged yet.
 import { undoable } from '../../../../../registry/client/js/index.js'
-import { devices } from '../model/history.js'
+import { devices, keysAboveSheet } from '../model/history.js'
 import { finalAt, sheetOf } from '../model/passport.js'
 import { actions, button, isBusy, link } from '../ui/actions.js'
 import { confirm, toast } from '../ui/dialog.js'
@@ -14,6 +14,7 @@ import { countryName, dateTime, durationText, t } from '../ui/text.js'
 import { joinWithDots } from '../ui/words.js'
 import { noSheetNotice } from './add-sheet.js'
 import { changeList, evidenceOf } from './changes.js'
+import { sheetWarnings } from './sheet-warnings.js'
 import { localhostWarning } from './sign-in.js'
 
 /** @import { Change } from '../../../../../registry/client/js/index.js' */
@@ -37,10 +38,12 @@ export default async function safetyScreen({ session, host, signal }) {
   const isRemoved = session.state === 'removed'
   const registry = host.countries.find(({ code }) => code === session.passport.country)?.registries.join() ?? 'URL'
   const passportDetails = passportSection(session)
+  const warnings = sheetWarnings(session)
 
   return page(
     { title: t('tab.safety') },
-    await statusNotice(session),
+    await statusNotice(session, warnings.length > 0),
+    warnings,
     !isRemoved && deviceList(session),
     !isRemoved && session.strands.length > 0 && backupSection(session),
     recoverySection(session, registry),
@@ -52,8 +55,9 @@ export default async function safetyScreen({ session, host, signal }) {
 /**
  * The most urgent notice: unacknowledged changes, this device's removal, a missing sheet, or that all is well.
  * @param {Session} session
+ * @param {boolean} hasWarnings whether the screen warns of something else
  */
-function statusNotice(session) {
+function statusNotice(session, hasWarnings) {
   if (session.news.length > 0) return alarm(session, session.news)
   if (session.state === 'removed') {
     const ownKey = session.device.rotation.multikey
@@ -65,7 +69,7 @@ function statusNotice(session) {
 
   const sheetNotice = noSheetNotice(session)
   if (sheetNotice) return sheetNotice
-  if (session.offline || session.loss) return undefined
+  if (session.offline || session.loss || hasWarnings) return undefined
   return notice('good', t('safety.fine'))
 }
 
@@ -133,6 +137,11 @@ async function alarm(session, changes) {
 
   const isRemoved = session.state === 'removed'
 
+  // A recovery cannot lock out somebody who has signed with the sheet.
+  const sheetHasSigned = changes.some(({ signer }) => session.hasSheet && signer === passport.record.rotation[0])
+  let remedy = hadSheet(session) || isRemoved ? '#/recover' : '#/add-sheet'
+  if (sheetHasSigned) remedy = '#/replace-sheet'
+
   const acknowledge = async () => {
     const confirmed = await confirm({
       title: t('safety.mine.title'),
@@ -151,7 +160,7 @@ async function alarm(session, changes) {
     changeList(changes, evidence, session.device.rotation.multikey),
     paragraph(deadlineText),
     actions(
-      link(t('safety.notMine'), hadSheet(session) || isRemoved ? '#/recover' : '#/add-sheet', { kind: 'danger' }),
+      link(t('safety.notMine'), remedy, { kind: 'danger' }),
       isRemoved ? link(t('safety.addAgain'), '#/add-device') : button(t('safety.mine'), acknowledge),
     ),
   )
@@ -198,21 +207,40 @@ function deviceRow(session, device) {
   return row({ icon: 'phone', title: t('safety.otherDevice'), detail, end: session.state === 'active' && removeButton })
 }
 
+/**
+ * The rows of the recovery sheet, and of any keys that outrank it.
+ * @param {Session} session
+ */
+function sheetRows(session) {
+  const title = t('safety.sheet')
+  if (!session.hasSheet) return row({ icon: 'sheet', title, detail: t('safety.sheet.none'), href: '#/add-sheet' })
+
+  /** @param {string} key */
+  function added(key) {
+    const change = session.passport.changes.find(({ record }) => record.rotation.includes(key))
+    return change && t('safety.added', { time: new Date(change.time) })
+  }
+
+  const stronger = keysAboveSheet(session.passport)
+  const detail = joinWithDots(t('safety.sheet.detail'), added(session.record.rotation[stronger.length]))
+  const replace = link(t('replace.row'), '#/replace-sheet', { label: t('replace-sheet.title') })
+  return [
+    row({ icon: 'sheet', title, detail, end: replace }),
+    stronger.map((key) =>
+      row({ icon: 'warning', title: t('stronger.title'), detail: joinWithDots(t('stronger.detail'), added(key)) }),
+    ),
+  ]
+}
+
 /** @param {Session} session */
 function deviceList(session) {
   const rows = devices(session.passport).map((device) => deviceRow(session, device))
-  const sheetChange = session.passport.changes.find((change) =>
-    change.record.rotation.includes(session.record.rotation[0]),
-  )
-  const sheetAdded = sheetChange && t('safety.added', { time: new Date(sheetChange.time) })
 
   return section(
     t('safety.devices'),
     list(
       rows,
-      session.hasSheet
-        ? row({ icon: 'sheet', title: t('safety.sheet'), detail: joinWithDots(t('safety.sheet.detail'), sheetAdded) })
-        : row({ icon: 'sheet', title: t('safety.sheet'), detail: t('safety.sheet.none'), href: '#/add-sheet' }),
+      sheetRows(session),
       h(
         'li',
         null,

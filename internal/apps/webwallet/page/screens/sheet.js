@@ -6,7 +6,7 @@ import { actions, button, form } from '../ui/actions.js'
 import { h, svg } from '../ui/dom.js'
 import { download, field, note, notice, page, section } from '../ui/parts.js'
 import { show } from '../ui/router.js'
-import { t } from '../ui/text.js'
+import { date, t } from '../ui/text.js'
 
 /** @import { Sheet } from '../../../../../registry/client/js/index.js' */
 /** @import { Host } from '../model/host.js' */
@@ -48,14 +48,14 @@ function pickFromRuns(runs, length) {
  * @param {Sheet} sheet
  * @param {(showProgress: ShowProgress) => unknown} onVerified runs when the copy has passed the check. If it throws,
  *   the holder can try again
- * @param {{ steps?: [number, number], back?: string, lead?: string }} [options] steps numbers the first of the two
- *   pages
+ * @param {{ steps?: [number, number], back?: string, lead?: string, remark?: string }} [options] steps numbers the
+ *   first of the two pages. remark is printed on the sheet
  * @returns {HTMLElement}
  */
 export function recoverySheetPage(host, sheet, onVerified, options = {}) {
-  const { steps, back, lead = t('begin.sheet.lead') } = options
-  const save = () =>
-    download('recovery-sheet.txt', sheetText(sheet, [t('sheet.title'), t('sheet.warning'), ...advice()]))
+  const { steps, back, lead = t('begin.sheet.lead'), remark } = options
+  const notes = sheetNotes(remark)
+  const save = () => download('recovery-sheet.txt', sheetText(sheet, [t('sheet.title'), ...notes]))
   const showAgain = () => show(recoverySheetPage(host, sheet, onVerified, options))
   const backButton = button(t('begin.words.back'), showAgain, { kind: 'quiet' })
 
@@ -77,7 +77,7 @@ export function recoverySheetPage(host, sheet, onVerified, options = {}) {
       button(t('begin.print'), () => print(), { icon: 'print' }),
       button(t('begin.save'), save, { icon: 'download' }),
     ),
-    sheetView(sheet),
+    sheetView(sheet, notes),
     actions(button(t('begin.sheet.done'), showCheck, { kind: 'primary' })),
   )
 }
@@ -140,8 +140,15 @@ function checkForm(host, { id, words }, onVerified, backButton) {
   )
 }
 
-/** The instructions that are printed on the sheet. */
-const advice = () => [t('sheet.use', { address: location.origin }), t('sheet.elsewhere')]
+/**
+ * The paragraphs that are printed on the sheet. Its date tells it from an earlier or a later one.
+ * @param {string} [remark]
+ */
+function sheetNotes(remark) {
+  const created = t('sheet.date', { date: date(Date.now()) })
+  const advice = [t('sheet.warning'), t('sheet.use', { address: location.origin }), t('sheet.elsewhere')]
+  return remark ? [created, remark, ...advice] : [created, ...advice]
+}
 
 /** @param {string} text */
 function qrImage(text) {
@@ -161,8 +168,9 @@ function qrImage(text) {
 /**
  * The printable sheet. Translation is off: a browser would send the words to a service, and show other ones.
  * @param {Sheet} sheet
+ * @param {string[]} notes
  */
-function sheetView(sheet) {
+function sheetView(sheet, notes) {
   return h(
     'section',
     { class: 'sheet', translate: 'no' },
@@ -174,8 +182,7 @@ function sheetView(sheet) {
       sheet.words.map((word, i) => h('li', null, h('span', null, i + 1), ' ', word)),
     ),
     qrImage(sheetLine(sheet)),
-    note(t('sheet.warning')),
-    advice().map((text) => note(text)),
+    notes.map((text) => note(text)),
   )
 }
 

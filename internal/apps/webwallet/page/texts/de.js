@@ -104,8 +104,8 @@ export default {
   'sheet.number': 'Datenpass-Nummer',
   'sheet.code': 'QR-Code mit der Nummer und den Wörtern',
   'sheet.warning':
-    'Bewahren Sie dieses Blatt sicher auf. Wer es hat, kann Ihren Pass übernehmen. Niemand kann es Ihnen ersetzen, und ' +
-    'niemand Ehrliches fragt Sie danach.',
+    'Bewahren Sie dieses Blatt sicher auf. Wer es hat, kann Ihren Pass übernehmen, und niemand Ehrliches fragt Sie ' +
+    'danach. Hat es jemand gesehen, ersetzen Sie es sofort unter Sicherheit.',
   'sheet.use':
     'Ist Ihr Telefon weg, öffnen Sie sofort {address} auf irgendeinem Telefon oder Computer. Wählen Sie „Mein Telefon ist ' +
     'verloren“ und geben Sie dieses Blatt an.',
@@ -195,24 +195,6 @@ export default {
   'firstVault.done': 'Diesen Tresor nutzen',
   'firstVault.later': 'Später wählen',
   'error.firstVault': 'Wählen Sie zuerst einen Tresor, oder wählen Sie ihn später.',
-  'review.title': 'Welche Freigaben behalten Sie?',
-  'review.lead':
-    'Diese wurden auf einem Gerät erteilt, das nicht mehr in Ihrem Pass steht; sie ruhen deshalb. Jede davon könnte ein Dieb ' +
-    'erteilt haben.',
-  'review.legend': 'Kreuzen Sie an, was Sie erteilt haben und behalten wollen',
-  'review.renewed': '{data} · erneuert oder umgezogen am {given} · {until}',
-  'review.detail': '{data} · erteilt am {given} · {until}',
-  'review.none': 'Ihr Pass ist auf dem neuesten Stand',
-  'review.none.lead': 'Keine Freigabe wartet auf Ihre Entscheidung.',
-  'review.deleted': 'Hat ein Dieb Dateien gelöscht, können Sie sie einige Tage lang zurückholen.',
-  'review.deleted.link': 'Gelöschtes ansehen',
-  'review.note': 'Die angekreuzten gelten weiter wie bisher. Die anderen enden endgültig.',
-  'review.apply': 'Diese behalten, die anderen beenden',
-  'review.later': 'Später entscheiden',
-  'review.progress': 'Freigabe {at} von {of} …',
-  'review.done': 'Ihre Freigaben sind auf dem neuesten Stand',
-  'review.unreached':
-    'Ein Tresor antwortet nicht; seine Freigaben fehlen hier. Sie ruhen weiter; kommen Sie später wieder.',
   'unfinished.review': 'Einige Freigaben ruhen womöglich und warten auf Ihre Entscheidung.',
 
   // Errors of the wallet and of registries

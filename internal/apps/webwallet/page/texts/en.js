@@ -103,8 +103,8 @@ export default {
   'sheet.number': 'Data passport number',
   'sheet.code': 'QR code containing your number and words',
   'sheet.warning':
-    'Keep this sheet somewhere safe. Anyone who has it can take over your passport. The sheet can’t be replaced, and ' +
-    'no legitimate company will ever ask for it.',
+    'Keep this sheet somewhere safe. Anyone who has it can take over your passport, and no legitimate company will ' +
+    'ever ask for it. If someone has seen it, replace it right away in Security.',
   'sheet.use':
     'If you lose your phone, open {address} on any phone or computer right away. Choose “I lost my phone” and enter ' +
     'the details from this sheet.',
@@ -194,24 +194,6 @@ export default {
   'firstVault.done': 'Use this vault',
   'firstVault.later': 'Choose later',
   'error.firstVault': 'Select a vault, or choose one later.',
-  'review.title': 'Which permissions do you want to keep?',
-  'review.lead':
-    'These permissions are paused because they were approved on a device that’s been removed from your passport. If ' +
-    'it was stolen, the thief could have approved any of them.',
-  'review.legend': 'Select the ones you approved and want to keep',
-  'review.renewed': '{data} · renewed or moved {given} · {until}',
-  'review.detail': '{data} · approved {given} · {until}',
-  'review.none': 'Your passport is up to date',
-  'review.none.lead': 'There are no permissions to review.',
-  'review.deleted': 'If a thief deleted any files, you have a few days to restore them.',
-  'review.deleted.link': 'View deleted files',
-  'review.note': 'The permissions you select will resume. The rest will end permanently.',
-  'review.apply': 'Keep selected, end the rest',
-  'review.later': 'Decide later',
-  'review.progress': 'Permission {at} of {of}…',
-  'review.done': 'Your permissions are up to date',
-  'review.unreached':
-    'We can’t reach one of your vaults, so its permissions aren’t listed. They’ll stay paused. Check back later.',
   'unfinished.review': 'Some permissions may be paused until you review them.',
 
   // Errors of the wallet and of registries

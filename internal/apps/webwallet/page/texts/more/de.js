@@ -441,6 +441,22 @@ export default {
     'Widerrufen Sie zur Sicherheit, was dort steht.',
   'company.more': 'Und {count} weitere',
   'company.none': '{company} hat keine eigene Freigabe.',
+  'company.status.pending':
+    'Diese Organisation ist nicht zugelassen. Jeder kann einen Namen eintragen; sie ist also vielleicht nicht, wer ' +
+    'sie zu sein vorgibt.',
+  'company.status.suspended': 'Die Zulassung dieser Organisation ist ausgesetzt.',
+  'company.status.revoked': 'Die Zulassung dieser Organisation wurde entzogen.',
+  'company.status.absent': 'Diese Organisation steht nicht im Register oder wurde geschlossen.',
+  'company.status.unchecked': 'Die Zulassung dieser Organisation lässt sich gerade nicht prüfen.',
+  'company.about': 'Zulassung, und wie Sie Löschung verlangen',
+  'company.sold': 'Dieses Unternehmen hat den Eigentümer gewechselt, seit Sie ihm Daten freigegeben haben.',
+  'company.delete': 'Löschung verlangen',
+  'company.delete.how':
+    'Nach einem Widerruf hat das Unternehmen weiter die Daten, die es schon gelesen hat. Sollen sie gelöscht ' +
+    'werden, wenden Sie sich an das Unternehmen. Wie das geht, sollte in seiner Datenschutzerklärung stehen.',
+  'company.website': 'Seine Website:',
+  'company.website.none':
+    'Seine Website lässt sich nicht bestätigen. Verwenden Sie Kontaktdaten, denen Sie schon vertrauen.',
   'company.revoke': 'Alles widerrufen',
   'company.revoked': 'Alles widerrufen: {company}',
   'company.keep': 'Behalten',
@@ -718,9 +734,34 @@ export default {
   'undo.final': 'Das können Sie nicht zurücknehmen.',
   'undo.devices': 'Die Geräte, die Ihr Pass vor diesen Änderungen hatte, funktionieren. Spätere werden ausgesperrt.',
   'recover.done': 'Ihr Pass gehört wieder Ihnen',
+  'review.title': 'Welche Freigaben behalten Sie?',
+  'review.lead':
+    'Diese wurden auf einem Gerät erteilt, das nicht mehr in Ihrem Pass steht; sie ruhen deshalb. Jede davon könnte ein Dieb ' +
+    'erteilt haben.',
+  'review.legend': 'Kreuzen Sie an, was Sie erteilt haben und behalten wollen',
+  'review.renewed': '{data} · erneuert oder umgezogen am {given} · {until}',
+  'review.detail': '{data} · erteilt am {given} · {until}',
+  'review.none': 'Ihr Pass ist auf dem neuesten Stand',
+  'review.none.lead': 'Keine Freigabe wartet auf Ihre Entscheidung.',
+  'review.deleted': 'Hat ein Dieb Dateien gelöscht, können Sie sie einige Tage lang zurückholen.',
+  'review.deleted.link': 'Gelöschtes ansehen',
+  'review.note': 'Die angekreuzten gelten weiter wie bisher. Die anderen enden endgültig.',
+  'review.apply': 'Diese behalten, die anderen beenden',
+  'review.later': 'Später entscheiden',
+  'review.progress': 'Freigabe {at} von {of} …',
+  'review.done': 'Ihre Freigaben sind auf dem neuesten Stand',
+  'review.unreached':
+    'Ein Tresor antwortet nicht; seine Freigaben fehlen hier. Sie ruhen weiter; kommen Sie später wieder.',
+  'review.companies': '{count} Unternehmen',
+  'review.ending': {
+    one: 'Die 1 nicht angekreuzte Freigabe endet.',
+    other: 'Die {count} nicht angekreuzten Freigaben enden.',
+  },
+  'sheet.date': 'Datum: {date}',
   'error.sheet.removed':
-    'Dieses Blatt wurde aus dem Pass entfernt. Zeigt die Wallet diese Änderung an, machen Sie sie rückgängig; sonst brauchen ' +
-    'Sie das neuere Blatt.',
+    'Dieses Blatt wurde aus dem Pass entfernt. Zeigt die Wallet diese Änderung an, machen Sie sie rückgängig; sonst ' +
+    'brauchen Sie das neuere Blatt. Behalten Sie auch dieses: Wird das Register aus einer Sicherung ' +
+    'wiederhergestellt, kennt es vielleicht nur dieses.',
   'error.sheet.deactivated':
     'Dieser Pass ist stillgelegt. Zeigt die Wallet die Stilllegung an, machen Sie sie rückgängig; sonst ist sie endgültig, ' +
     'und Sie können einen neuen Pass anlegen.',
@@ -730,6 +771,70 @@ export default {
   'error.sheet.changed':
     'Was sich rückgängig machen lässt, hat sich inzwischen geändert; es ist nichts geschehen. Laden Sie die Seite neu und ' +
     'sehen Sie die Änderungen noch einmal durch.',
+
+  // Replacing the recovery sheet
+  'replace-sheet.title': 'Notfallblatt ersetzen',
+  'replace-sheet.lead':
+    'Tun Sie das sofort, wenn jemand Ihr Blatt gesehen haben könnte. Geben Sie zuerst das Blatt ein, das Sie ' +
+    'ersetzen wollen.',
+  'replace.row': 'Ersetzen',
+  'replace.how': 'Sie bekommen ein neues Blatt, und das alte gilt nicht mehr. Ihre Daten bleiben.',
+  'replace.new': 'Ihr neues Blatt',
+  'replace.new.lead': 'Ihre Wörter stimmen. Sichern Sie nun das Blatt, das dieses ersetzen wird.',
+  'replace.keepBoth':
+    'Behalten Sie beide Blätter. Verlassen Sie sich auf das neue erst, wenn die Wallet bestätigt, dass es gilt.',
+  'replace.create': 'Neues Blatt erstellen',
+  'replace.enter': 'Ich habe das neue Blatt schon',
+  'replace.enter.title': 'Neues Blatt eingeben',
+  'replace.enter.lead':
+    'So beenden Sie einen unterbrochenen Austausch oder wiederholen einen, den das Register verloren hat.',
+  'replace.lost':
+    'Das Register hat Änderungen an Ihrem Pass verloren. Hatten Sie Ihr Blatt ersetzt, geben Sie hier dasselbe neue ' +
+    'Blatt ein, denn Ihre Tresore nehmen womöglich kein anderes an. Sonst reparieren Sie zuerst Ihren Pass.',
+  'replace.sheet.lead':
+    'Das ist Ihr neues Blatt. Es gilt noch nicht. Drucken Sie es aus, oder schreiben Sie Nummer und Wörter ab. Sie ' +
+    'sehen es nicht wieder.',
+  'replace.sheet.compare':
+    'Das ist das Blatt, das Sie eingegeben haben. Es gilt noch nicht. Vergleichen Sie jedes Wort mit Ihrem Exemplar.',
+  'replace.sheet.remark':
+    'Dieses Blatt ersetzt ein früheres und gilt nur, wenn Ihre Wallet das bestätigt hat. Behalten Sie auch das ' +
+    'frühere Blatt.',
+  'replace.outcome': 'Ihr neues Blatt ersetzt das alte.',
+  'replace.signing': 'Ihr Notfallblatt wird ersetzt …',
+  'replace.done': 'Ihr neues Blatt gilt',
+  'replace.final': 'Das ist endgültig. Das alte Blatt und Ihre anderen Geräte können Ihren Pass nicht mehr ändern.',
+  'replace.notFinal':
+    'Endgültig ist das erst am {time}. Bis dahin kann ein Schlüssel, der stärker war als Ihr altes Blatt, es ' +
+    'rückgängig machen. Sehen Sie danach unter Sicherheit nach.',
+  'replace.keepOld':
+    'Kennzeichnen Sie das alte Blatt als ersetzt, und behalten Sie es. Sie brauchen es vielleicht, wenn das ' +
+    'Register einmal aus einer Sicherung wiederhergestellt wird.',
+  'replace.newPasskey': 'Bietet Ihnen dieses Gerät mehrere Passkeys an, wählen Sie den neuesten.',
+  'replace.addDevices': 'Fügen Sie Ihre anderen Geräte mit dem neuen Blatt wieder hinzu.',
+  'replace.next': 'Als Nächstes wählen Sie, welche Freigaben Sie behalten.',
+  'replace.unfinished':
+    'Das neue Blatt, das Sie zuvor gesehen haben, gilt nicht, weil der Austausch nicht beendet wurde. Ihr altes ' +
+    'Blatt gilt weiter.',
+  'replace.giveUp': 'Beim alten Blatt bleiben',
+  'replace.revived':
+    'Ihr Notfallblatt war ersetzt worden, aber das Register hat diese Änderung verloren. Das alte Blatt gilt ' +
+    'wieder, das neuere nicht. Ersetzen Sie es noch einmal, möglichst durch dasselbe neuere Blatt.',
+  'stronger.title': 'Stärkerer Schlüssel',
+  'stronger.detail': 'Stärker als Ihr Notfallblatt',
+  'stronger.warning':
+    'Dieser Schlüssel ist stärker als Ihr Notfallblatt. Wer ihn hat, kann eine Wiederherstellung rückgängig machen ' +
+    'und Ihren Pass übernehmen:',
+  'stronger.advice':
+    'Gehört er nicht Ihnen, entfernen Sie ihn jetzt, indem Sie Ihr Blatt ersetzen. Auch das kann er rückgängig ' +
+    'machen, aber nur {window} lang.',
+  'error.replace.quota':
+    'Ihr neues Blatt gilt noch nicht, weil das Register gerade keine weiteren Änderungen annimmt. Behalten Sie ' +
+    'beide Blätter, und versuchen Sie es später wieder. Wartezeit: {wait}.',
+  'error.replace.otherPassport': 'Dieses Blatt gehört zu einem anderen Pass.',
+  'error.replace.earlier':
+    'Dieses Blatt hatte Ihr Pass schon; jemand könnte es also gesehen haben. Geben Sie das neueste ein.',
+  'error.replace.mistyped':
+    'Ein Wort ist falsch oder steht an der falschen Stelle. Vergleichen Sie jedes mit Ihrem Blatt.',
 
   'repair.title': 'Reparieren Sie Ihren Pass',
   'repair.lead':
@@ -768,8 +873,9 @@ export default {
     'Das Register hat Änderungen an diesem Pass verloren. Reparieren Sie ihn auf einem Gerät, das Sie schon nutzen, oder ' +
     'gehen Sie zurück, und melden Sie Ihr Gerät als verloren.',
   'error.repair.refused':
-    'Das hat nicht gereicht, um Ihren Pass zu reparieren. Öffnen Sie die Wallet auf dem Gerät, von dem die letzte Änderung ' +
-    'stammt, oder verwenden Sie Ihr neuestes Notfallblatt.',
+    'Das hat nicht gereicht, um Ihren Pass zu reparieren. Öffnen Sie die Wallet auf dem Gerät, von dem die letzte ' +
+    'Änderung stammt, oder verwenden Sie Ihr neuestes Notfallblatt. Haben Sie Ihr Blatt kürzlich ersetzt, ersetzen ' +
+    'Sie es noch einmal durch dasselbe neue.',
   'error.repair.unaccepted':
     'Ihr Pass ist repariert, aber ein Tresor hat Ihre öffentlichen Ordner nicht bestätigt. Speichern Sie deren ' +
     'Einstellungen später erneut.',
@@ -780,6 +886,8 @@ export default {
   'change.deactivate': 'Pass stillgelegt',
   'change.sheet': 'Notfallblatt entfernt',
   'change.sheet.added': 'Notfallblatt hinzugefügt',
+  'change.sheet.replaced': 'Notfallblatt ersetzt',
+  'change.sheet.outranked': 'Schlüssel hinzugefügt, der stärker ist als Ihr Notfallblatt',
   'change.device.added': { one: 'Gerät hinzugefügt', other: '{count} Geräte hinzugefügt' },
   'change.device.removed': { one: 'Gerät entfernt', other: '{count} Geräte entfernt' },
   'change.keys': 'Schlüssel geändert',
@@ -822,7 +930,10 @@ export default {
   'error.sheet.swapped': 'Die Wörter {place} und {next} sind vertauscht. Sehen Sie noch einmal auf das Blatt.',
   'error.sheet.wrong': 'Wort {place} ist falsch. Sehen Sie noch einmal auf das Blatt.',
   'error.sheet.several': 'Mehr als ein Wort oder die Reihenfolge ist falsch. Vergleichen Sie jedes Wort mit dem Blatt.',
-  'error.sheet.other': 'Diese Wörter gehören nicht zu diesem Pass. Prüfen Sie, ob sie von einem anderen Blatt stammen.',
+  'error.sheet.other':
+    'Diese Wörter gehören nicht zu diesem Pass. Prüfen Sie, ob sie von einem anderen Blatt stammen. Ist dies ein ' +
+    'Ersatzblatt, wurde der Austausch nicht beendet, oder das Register hat ihn verloren. Wählen Sie in der Hilfe ' +
+    '„Notfallblatt ersetzen“, und beginnen Sie mit dem früheren Blatt.',
 
   // Moving to another country
   'move.title': 'In ein anderes Land umziehen',
@@ -927,10 +1038,12 @@ export default {
     'Ihre Daten liegen nicht auf dem Telefon. Öffnen Sie {address} auf irgendeinem Gerät und nutzen Sie sofort Ihr ' +
     'Notfallblatt: Es sperrt das Telefon aus und kann rückgängig machen, was ein Dieb in den letzten Tagen geändert hat. ' +
     'Haben Sie noch kein Blatt, öffnet nur Ihr Passkey den Pass.',
-  'help.sheet': 'Was, wenn ich mein Notfallblatt verliere?',
+  'help.sheet': 'Was, wenn mein Notfallblatt weg ist oder jemand es gesehen hat?',
   'help.sheet.answer':
-    'Ihr Passkey funktioniert weiter, aber niemand kann das Blatt ersetzen, und wer es findet, kann Ihren Pass übernehmen. ' +
-    'Laden Sie unter Meine Daten alles herunter, legen Sie den Pass unter Sicherheit still und einen neuen an.',
+    'Wer seine Wörter hat, kann Ihren Pass übernehmen. Haben Sie das Blatt oder eine Kopie noch, ersetzen Sie es ' +
+    'sofort. Ohne das Blatt kann diese Wallet es nicht ersetzen; Ihr Passkey funktioniert aber weiter. Nutzen Sie ' +
+    'den Pass auch auf der Kommandozeile, versuchen Sie dort „dcann wallet recover --lost-sheet --new-sheet DATEI“. ' +
+    'Sonst laden Sie unter Meine Daten alles herunter, legen den Pass unter Sicherheit still und einen neuen an.',
   'help.device': 'Kann ich ihn auf einem zweiten Gerät nutzen?',
   'help.device.answer':
     'Ja. Öffnen Sie dort {address}. Wurde Ihr Passkey auf das Gerät übertragen, öffnen Sie einfach Ihren Pass. Sonst brauchen ' +

@@ -438,6 +438,20 @@ export default {
     'sure, stop sharing there too.',
   'company.more': 'And {count} more',
   'company.none': 'You aren’t sharing anything directly with {company}.',
+  'company.status.pending':
+    'This organisation isn’t accredited. Anyone can register a name, so it may not be who it claims to be.',
+  'company.status.suspended': 'This organisation’s accreditation is suspended.',
+  'company.status.revoked': 'This organisation’s accreditation has been revoked.',
+  'company.status.absent': 'This organisation isn’t in the registry, or has closed.',
+  'company.status.unchecked': 'We can’t check this organisation’s accreditation right now.',
+  'company.about': 'Accreditation and how to ask for deletion',
+  'company.sold': 'This company has changed owners since you shared data with it.',
+  'company.delete': 'Ask for deletion',
+  'company.delete.how':
+    'When you stop sharing, the company still has the data it has already read. To have that deleted, contact the ' +
+    'company. Its privacy policy should say how.',
+  'company.website': 'Its website:',
+  'company.website.none': 'We can’t confirm its website, so use contact details you already trust.',
   'company.revoke': 'Stop all sharing',
   'company.revoked': 'Stopped all sharing with {company}',
   'company.keep': 'Keep sharing',
@@ -707,9 +721,33 @@ export default {
   'undo.final': 'You can’t reverse this.',
   'undo.devices': 'Devices you had before these changes will have access. Devices added later will be removed.',
   'recover.done': 'Your passport has been recovered',
+  'review.title': 'Which permissions do you want to keep?',
+  'review.lead':
+    'These permissions are paused because they were approved on a device that’s been removed from your passport. If ' +
+    'it was stolen, the thief could have approved any of them.',
+  'review.legend': 'Select the ones you approved and want to keep',
+  'review.renewed': '{data} · renewed or moved {given} · {until}',
+  'review.detail': '{data} · approved {given} · {until}',
+  'review.none': 'Your passport is up to date',
+  'review.none.lead': 'There are no permissions to review.',
+  'review.deleted': 'If a thief deleted any files, you have a few days to restore them.',
+  'review.deleted.link': 'View deleted files',
+  'review.note': 'The permissions you select will resume. The rest will end permanently.',
+  'review.apply': 'Keep selected, end the rest',
+  'review.later': 'Decide later',
+  'review.progress': 'Permission {at} of {of}…',
+  'review.done': 'Your permissions are up to date',
+  'review.unreached':
+    'We can’t reach one of your vaults, so its permissions aren’t listed. They’ll stay paused. Check back later.',
+  'review.companies': '{count} companies',
+  'review.ending': {
+    one: 'The 1 permission you didn’t select will end.',
+    other: 'The {count} permissions you didn’t select will end.',
+  },
+  'sheet.date': 'Date: {date}',
   'error.sheet.removed':
     'This sheet was removed from the passport. If that change is listed, choose to undo it. Otherwise, you’ll need ' +
-    'the newer sheet.',
+    'the newer sheet. Keep this one too: the registry may need it if it’s restored from a backup.',
   'error.sheet.deactivated':
     'This passport is closed. If that change is listed, choose to undo it. Otherwise it’s permanent, and you can get ' +
     'a new passport.',
@@ -718,6 +756,61 @@ export default {
     'waiting period.',
   'error.sheet.changed':
     'The list of changes you can undo is out of date, so nothing was changed. Reload the page and review it again.',
+
+  // Replacing the recovery sheet
+  'replace-sheet.title': 'Replace your recovery sheet',
+  'replace-sheet.lead':
+    'Do this right away if someone may have seen your sheet. Start by entering the sheet you want to replace.',
+  'replace.row': 'Replace',
+  'replace.how': 'You’ll get a new sheet, and the old one will stop working. Your data stays.',
+  'replace.new': 'Get your new sheet',
+  'replace.new.lead': 'Your words match. Next, save the sheet that will replace this one.',
+  'replace.keepBoth': 'Keep both sheets. Don’t rely on the new one until this wallet confirms that it’s active.',
+  'replace.create': 'Create new sheet',
+  'replace.enter': 'I already have the new sheet',
+  'replace.enter.title': 'Enter your new sheet',
+  'replace.enter.lead':
+    'Use this to finish a replacement that was interrupted, or to repeat one the registry has lost.',
+  'replace.lost':
+    'The registry has lost changes to your passport. If you had replaced your sheet, enter that same new sheet ' +
+    'here, because your vaults may accept no other. If not, repair your passport first.',
+  'replace.sheet.lead':
+    'This is your new sheet. It doesn’t work yet. Print it, or write down the number and the words. You won’t see ' +
+    'it again.',
+  'replace.sheet.compare': 'This is the sheet you entered. It doesn’t work yet. Compare every word with your copy.',
+  'replace.sheet.remark':
+    'This sheet replaces an earlier one, and works only if your wallet has confirmed that. Keep the earlier sheet too.',
+  'replace.outcome': 'Your new sheet will replace the old one.',
+  'replace.signing': 'Replacing your recovery sheet…',
+  'replace.done': 'Your new sheet is active',
+  'replace.final': 'This is final. The old sheet and your other devices can no longer change your passport.',
+  'replace.notFinal':
+    'This isn’t final until {time}. Until then, a key that was stronger than your old sheet can undo it. Check ' +
+    'Security again after that.',
+  'replace.keepOld':
+    'Mark the old sheet as replaced, and keep it. You may need it if the registry is ever restored from a backup.',
+  'replace.newPasskey': 'If this device offers you several passkeys, choose the newest one.',
+  'replace.addDevices': 'Use the new sheet to add your other devices again.',
+  'replace.next': 'Next, choose which permissions to keep.',
+  'replace.unfinished':
+    'The new sheet you saw earlier doesn’t work, because the replacement wasn’t finished. Your old sheet still works.',
+  'replace.giveUp': 'Keep my old sheet',
+  'replace.revived':
+    'Your recovery sheet had been replaced, but the registry has lost that change. The old sheet works again, and ' +
+    'the newer one doesn’t. Replace it again, using the same newer sheet if you have it.',
+  'stronger.title': 'Stronger key',
+  'stronger.detail': 'Can override your recovery sheet',
+  'stronger.warning':
+    'This key can override your recovery sheet. Whoever has it can undo a recovery and take over your passport:',
+  'stronger.advice':
+    'If it isn’t yours, remove it now by replacing your sheet. The key can undo that too, but only for {window}.',
+  'error.replace.quota':
+    'Your new sheet doesn’t work yet, because the registry won’t accept more changes right now. Keep both sheets, ' +
+    'and try again in {wait}.',
+  'error.replace.otherPassport': 'This sheet belongs to a different passport.',
+  'error.replace.earlier':
+    'Your passport has already had this sheet, so someone may have seen it. Enter the newest one.',
+  'error.replace.mistyped': 'A word is incorrect or in the wrong place. Check each one against your sheet.',
 
   'repair.title': 'Repair your passport',
   'repair.lead':
@@ -754,7 +847,7 @@ export default {
     'lost my phone”.',
   'error.repair.refused':
     'That didn’t fully repair your passport. Open the wallet on the device that made the last change, or use your ' +
-    'newest recovery sheet.',
+    'newest recovery sheet. If you recently replaced your sheet, replace it again with the same new one.',
   'error.repair.unaccepted':
     'Your passport is repaired, but a vault hasn’t confirmed your public folders. Save their settings again later.',
 
@@ -764,6 +857,8 @@ export default {
   'change.deactivate': 'Passport closed',
   'change.sheet': 'Recovery sheet removed',
   'change.sheet.added': 'Recovery sheet added',
+  'change.sheet.replaced': 'Recovery sheet replaced',
+  'change.sheet.outranked': 'Key added that overrides your recovery sheet',
   'change.device.added': { one: 'Device added', other: '{count} devices added' },
   'change.device.removed': { one: 'Device removed', other: '{count} devices removed' },
   'change.keys': 'Keys changed',
@@ -805,7 +900,10 @@ export default {
   'error.sheet.swapped': 'Words {place} and {next} are in the wrong order. Check your sheet.',
   'error.sheet.wrong': 'Word {place} is incorrect. Check your sheet.',
   'error.sheet.several': 'Several words are incorrect or in the wrong order. Check each one against your sheet.',
-  'error.sheet.other': 'These words don’t match this passport. Check whether they’re from a different sheet.',
+  'error.sheet.other':
+    'These words don’t match this passport. Check whether they’re from a different sheet. If this is a replacement ' +
+    'sheet, the change wasn’t finished or the registry has lost it. Choose “Replace your recovery sheet” in Help, ' +
+    'and start with the earlier sheet.',
 
   // Moving to another country
   'move.title': 'Move to another country',
@@ -914,10 +1012,12 @@ export default {
     'Your data isn’t stored on your phone. Open {address} on any device and use your recovery sheet right away. It ' +
     'locks out the phone and can undo changes a thief made in the last few days. If you don’t have a sheet yet, your ' +
     'passkey is the only way to open your passport.',
-  'help.sheet': 'What if I lose my recovery sheet?',
+  'help.sheet': 'What if my recovery sheet is lost, or someone has seen it?',
   'help.sheet.answer':
-    'Your passkey will keep working, but the sheet can’t be replaced, and anyone who finds it can take over your ' +
-    'passport. Download everything in My data, close this passport in Security, and get a new one.',
+    'Anyone who has its words can take over your passport. If you still have the sheet or a copy, replace it right ' +
+    'away. Without it, this wallet can’t replace it, although your passkey keeps working. If you also use this ' +
+    'passport on the command line, try “dcann wallet recover --lost-sheet --new-sheet FILE” there. Otherwise, ' +
+    'download everything in My data, close this passport in Security, and get a new one.',
   'help.device': 'Can I use it on a second device?',
   'help.device.answer':
     'Yes. Open {address} on that device. If your passkey has synced to it, just open your passport. If not, you’ll ' +
