@@ -23,20 +23,21 @@ info:
 
     ## Authentication
 
-    Reads are public. A write is authorised only by the signature in its body. The API never uses cookies or other ambient
-    credentials, so web pages on any origin can call it.
+    Reads are public. A write is authorised only by the signature in its body. The API never uses cookies or other credentials
+    that browsers send automatically, so web pages on any origin can call it.
 
     Sign with `ES256` or `Ed25519`. The algorithm name `EdDSA` is not accepted, so `ES256` is the easier choice with most
     libraries. An ES256 signature may have a high or a low `s` value. The registry stores and serves the low form.
 
-    The signing time (`iat`) must be close to the registry's clock: within 10 minutes by default. If your clock may be
-    wrong, take the time from the `Date` response header, which browsers can read too.
+    The signing time (`iat`) must be close to the registry's clock: within 10 minutes by default. If your clock might be wrong,
+    use the time in the `Date` response header. Scripts in a browser can also read this header.
 
     ## Errors
 
     Errors are returned as `application/problem+json` (RFC 9457). Branch on `type`, and show `detail` to people. The `type`
-    is `https://dcann.org/problems/<kind>`, and the `Problem` schema lists every kind. Plain HTTP errors have the type
-    `about:blank`. These are 404 for an unknown path, 405 (with an `Allow` header), 408, 412 and 415.
+    is `https://dcann.org/problems/<kind>`, and the `Problem` schema lists every kind. This API never returns `unauthorised`
+    (401), which belongs to a node's admin API. Plain HTTP errors have the type `about:blank`. These are 404 for an unknown path,
+    405 (with an `Allow` header), 408, 412 and 415.
 
     | Status | Meaning | What to do |
     | --- | --- | --- |
@@ -44,29 +45,32 @@ info:
     | 404 | The record does not exist | Check the identifier |
     | 409 | The request conflicts with the current state | Read the record again, or follow the advice in `detail` |
     | 410 | The record was deactivated or erased | Do not retry |
+    | 413 | The request is too large | Send a smaller request |
     | 421 | The record is in another country | Use a resolver, or one of the nodes in `endpoints` |
-    | 429 | You exceeded a rate limit | Retry after the seconds in `Retry-After` |
-    | 503 | The server is temporarily unavailable | Try another node of the country now, or retry after `Retry-After` |
+    | 429 | You exceeded a rate limit | Wait the number of seconds in `Retry-After`, then retry |
+    | 500 | The server had an internal error | Report the `X-Request-Id` header to the operator |
+    | 502 | A resolver could not verify the registry's proof | See `detail` for the reason |
+    | 503 | The server is temporarily unavailable | Try another node in the same country immediately, or wait as for 429 |
 
     Every 429 and 503 response has a `Retry-After` header.
 
     To trace a request, send an `X-Request-Id` header with 1 to 64 characters from `A-Za-z0-9._-`, and the response echoes
-    it. Every 5xx response has this header, and the server logs the failure under its value.
+    it. Every 5xx response includes this header, and the same ID appears in the server's log entry for the failure.
 
     Two kinds of request are rejected before they reach the API. These responses are text or HTML, and have no
     `Cache-Control` or CORS headers:
 
     - Invalid HTTP, such as a path that contains `%zz`, returns 400. HTTP/2 resets the stream instead.
     - Headers of more than 16 KiB return 431. HTTP/1.1 may allow up to 4 KiB more. HTTP/2 adds 32 bytes for each field, and
-      announces its limit in `SETTINGS_MAX_HEADER_LIST_SIZE`. If a single field exceeds that limit, or all fields together
-      exceed it by far, the node closes the connection, which also ends any other requests on it.
+      announces its limit in `SETTINGS_MAX_HEADER_LIST_SIZE`. The node closes the connection if one field exceeds that limit, or
+      if the total is far above it. This also ends any other requests on the connection.
 
     ## Pagination
 
     If a list has more results, the response includes `next`. Pass that value as the `after` parameter to get the next page.
 
-    A page ends at about 1 MiB, so it can have fewer items than `limit`, or even none, while more remain. Keep paging until
-    a response has no `next`.
+    A page is limited to about 1 MiB. It can have fewer than `limit` items even when there are more results, and a page of search
+    results can even be empty. Keep paging until a response has no `next`.
 
     ## Consistency
 
@@ -86,31 +90,31 @@ info:
     ## Limits
 
     Rate limits apply to each IP address. For this registry's values, see `requestsPerSecond` and `creationsPerHour` at
-    `/.well-known/dcann-registry`. An IPv6 /64 counts as one address, and a /48 gets 8 times the limit. If you exceed a
-    limit, you receive 429 with a `Retry-After` header.
+    `/.well-known/dcann-registry`. An IPv6 /64 counts as one address, and a /48 gets 8 times the limit, shared by all of its
+    addresses. If you exceed a limit, you receive 429 with a `Retry-After` header.
 
-    Large requests count as more than one:
+    A large request counts as several requests:
 
     - A batch lookup costs one extra request for every 100 identifiers.
     - A batch of operations costs one extra request for each operation.
     - A page costs one extra request for every 10 operations or organisations that the node examines to build it.
 
-    Each address can read the metrics 2 times a second, and can have the following in progress at once:
+    Each address can request the metrics 2 times a second. It can also have at most the following in progress at once:
 
     - 32 event streams
     - 2 batches of operations
     - 8 batch lookups
     - 32 pages of histories or organisations
-    - responses that use up to a quarter of the node's remaining memory for responses
 
-    A node serves 1000 streams in total. Beyond that, or when its memory for responses is used up, it returns 503.
+    Responses to one address can use at most a quarter of the node's free response memory. A node serves 1000 streams in total.
+    Beyond that, or when its memory for responses is used up, it returns 503.
 
     The server closes a connection if the client:
 
     - takes more than 10 seconds to send the request headers
     - is idle for 2 minutes between requests
-    - takes 30 seconds to read the next 64 KiB of a response, or reads a long response at less than 16 KiB a second. A
-      response of up to 64 KiB ends within 50 seconds
+    - takes 30 seconds to read the next 64 KiB of a response, or reads a long response at less than 16 KiB a second
+    - has not read a response of 64 KiB or less within 50 seconds of its request, including any wait for the cluster
 
     A request body fails with 408 if it stalls for 10 seconds, arrives at less than 2048 bytes a second, or takes more than
     5 minutes. You can safely send it again.
@@ -124,21 +128,22 @@ info:
     - **Query parameters.** An unknown parameter returns 400, or 501 in DID Resolution. Only `/livez`, `/readyz`, `/metrics`
       and static files ignore unknown parameters. A repeated parameter returns 400, and so does an empty value, except for
       `relativeRef`.
-    - **NDJSON.** Three reads return one JSON value per line. Each has a variant whose path ends in `.json` and that returns
-      a single JSON value. Use those variants in generated clients.
+    - **NDJSON.** `POST /v1/resolve`, `GET /v1/events` and `POST /v1/bundles` return one JSON value per line. Add `.json` to the
+      path to get a single JSON value instead. Use those variants in generated clients.
     - **Conditional requests.** Every path supports `If-Match` and `If-None-Match` (RFC 9110, section 13). A failed condition
-      returns 412, except that a `GET` whose `If-None-Match` matches returns 304. A `GET` response without an `ETag` matches
-      only `*`. On paths that support only `POST`, `If-Match` always fails and `If-None-Match` always passes.
-    - **Compression.** If `Accept-Encoding` includes `gzip` or `zstd`, the server compresses batches, lists of bundles,
-      histories, organisation lists, event pages, NDJSON events with `follow=false`, and the OpenAPI file, and sets
-      `Content-Encoding`. Responses of less than 1 KiB are never compressed, and nothing is compressed while the node is
-      short of memory. An error has the same `Vary` header as the successful response.
+      returns 412, except that a `GET` whose `If-None-Match` matches returns 304. If a `GET` response has no `ETag`, the only
+      value that matches it in either header is `*`. On paths that support only `POST`, `If-Match` always fails and
+      `If-None-Match` always passes.
+    - **Compression.** If `Accept-Encoding` includes `gzip` or `zstd`, the server compresses these responses and sets
+      `Content-Encoding`: batches, bundle lists, histories, organisation lists, event pages, NDJSON events with `follow=false`,
+      and the OpenAPI file. Responses of less than 1 KiB are never compressed, and nothing is compressed while the node is short
+      of memory. An error has the same `Vary` header as the successful response.
     - **Headers.** Any response may include `Access-Control-Allow-Origin`, `Access-Control-Expose-Headers` and
       `X-Content-Type-Options`. Every path that supports `GET` also supports `HEAD`.
 
-    The examples in this reference come from `dcann demo`, which runs the test countries `xz` and `xy`. Their identifiers do
-    not exist in your registry. `FORMAT.md`, the specification of signed data and proofs, is in the `registry` directory of
-    DCANN's source code.
+    The examples in this reference come from `dcann demo`, which runs the test countries `xz` and `xy`. The identifiers in the
+    examples do not exist in your registry. `FORMAT.md`, the specification of signed data and proofs, is in the `registry`
+    directory of DCANN's source code.
 
     ## Resolvers
 
@@ -180,17 +185,20 @@ paths:
       description: |
         Returns the current record, including its public keys and, for a passport, its public strands.
 
-        **To find a customer's vault,** look up their passport and choose the item in `strands` whose `class` matches the data
-        that you need. Its `endpoints` field has the URL of that data. Reading from the URL requires a grant from the
-        customer. Private strands are not listed: you learn about them only through a grant.
+        **To find a customer's vault,** look up their passport and choose the item in the top-level `strands` (not
+        `record.strands`) whose `class` matches the data that you need. Its `endpoints` field has the URL of that data. Reading
+        from the URL requires a grant from the customer. Private strands are not listed: you learn about them only through a
+        grant.
 
         If a strand has `withheld` instead of `endpoints`, that field gives the reason. A node returns `provider-foreign` for
-        a vault in another country, so use a resolver, which returns the endpoint and verifies it. Without a resolver, you can
-        build an unverified URL yourself:
+        a vault in another country, so use a resolver, which returns the endpoint and verifies it. You can run your own with
+        `dcann resolver`, and in `dcann demo` the explorer's server is one. Without a resolver, you can build an unverified URL
+        yourself:
 
-        1. Look up the strand's `provider`. A node returns 421, with the nodes of the provider's country in `endpoints`.
+        1. Look up the strand's `provider`. The node returns 421, and the error's `endpoints` field lists the nodes in the
+           provider's country.
         2. Repeat the lookup at one of those nodes, and check that `status` and `organisation.status` are both `active`.
-        3. Join the first `url` in `record.endpoints`, the strand's `path`, and a final `/`.
+        3. Take the first `url` in `record.endpoints`, and append the strand's `path` followed by `/`.
 
         **To check an organisation,** read `organisation.status`, which is its accreditation. The top-level `status` stays
         `active` even while the organisation is pending or suspended.
@@ -297,8 +305,8 @@ paths:
       x-dcann-resolver: also
       summary: Look up many records
       description: |
-        Looks up as many as 10,000 identifiers, and streams one line of JSON for each, in request order. The requested
-        consistency is guaranteed as of the start of the response.
+        Looks up as many as 10,000 identifiers, and streams one line of JSON for each, in request order. The `consistency`
+        guarantee applies at the moment the response starts.
 
         If a lookup fails, for example because the record does not exist, its line has a `problem` and the other lookups
         continue.
@@ -316,7 +324,7 @@ paths:
             schema: {type: array, maxItems: 10000, items: {$ref: "#/components/schemas/Asked"}}
       responses:
         "200":
-          description: One JSON object per line, for each identifier. The schema describes a single line.
+          description: One line of JSON for each identifier. The schema describes a single line.
           headers:
             Cache-Control: {$ref: "#/components/headers/CacheControl"}
             Dcann-Index: {$ref: "#/components/headers/Index"}
@@ -456,12 +464,18 @@ paths:
         a passport's identifier or content. Events about organisations and the policy include the full signed change.
 
         A customer's vault URL also changes when the provider updates its endpoint or loses its accreditation, so watch for
-        the provider's `id` too, in the provider's country. An `accepted` or `withdrawn` event has the subject of the strand,
-        not of the passport.
+        the provider's `id` too, in the provider's country. In an `accepted` or `withdrawn` event, `subject` identifies the
+        strand, not the passport.
+
+        **To start from now,** build a cursor from the headers of any lookup at a node. Take `Dcann-Index`, and replace its last
+        number with `Dcann-Sealed` minus one. For example, `Dcann-Index: 1.52` and `Dcann-Sealed: 34` give
+        `after=1.33`. The stream then starts at the end of the published log, so it may begin with a few changes from just before
+        your lookup. If `Dcann-Sealed` is absent or 0, read the history once with `follow=false` and use the last `cursor`.
 
         **To resume,** save the `cursor` of the last event that you processed, and pass it as `after` to any node of the
-        country. A server-sent event's ID is its cursor, so `EventSource` resumes automatically. Positions increase but have
-        gaps, because the log's seals have positions too. Seals appear only with `seals=true`.
+        country. A server-sent event's ID is its cursor, so `EventSource` resumes automatically. Each event's `position` is higher
+        than the last, but some numbers are skipped. These belong to *seals*, the log entries that commit to the state of all
+        records. Seals appear only with `seals=true`.
 
         **Expect to reconnect.** An idle stream sends a heartbeat at most 15 seconds after its last output: an empty line in
         NDJSON, or a comment in server-sent events. A stream ends after at most 60 minutes. It also ends if the node stops, or
@@ -469,13 +483,13 @@ paths:
         `consistency=stale`, losing the leader does not end the stream.
 
         **After a restore.** If the registry is restored from a backup, or recovered from a node that was behind, it can lose
-        events and reuse their positions. A cursor that points past the loss returns 409. The error's `detail` says which
-        events to discard, and its `after` field has the cursor to resume from. An open stream ends at that point, unless the
-        registry still has every event that it sent and the seals after them.
+        events and reuse their positions. If your cursor refers to a lost event, the request returns 409. The error's `detail`
+        says which events to discard, and its `after` field has the cursor to resume from. A restore also ends an open stream,
+        unless the registry still has all events sent on that stream and the seals after them.
 
-        A browser's `EventSource` stops permanently on any status other than 200. If you accept `text/event-stream`, a 429 or
-        503 is therefore replaced by a stream that ends immediately. Its `retry` field says when to reconnect, and a comment
-        gives the reason.
+        A browser's `EventSource` stops permanently on any status other than 200. So for `text/event-stream` requests, the server
+        does not return 429 or 503. Instead, it returns a stream that ends immediately. Its `retry` field says when to reconnect,
+        and a comment gives the reason.
       parameters:
         - name: after
           in: query
@@ -583,8 +597,8 @@ paths:
       operationId: getHistory
       summary: List a record's history
       description: >-
-        Returns the signed operations of a passport or an organisation, oldest first. Operations that were undone by a
-        recovery are included. Only the disclosures of public strands are included.
+        Returns the signed operations of a passport or an organisation, oldest first. Operations that were undone by a `recover`
+        operation are included. The details of strands (their *disclosures*) are included only for public strands.
       parameters:
         - $ref: "#/components/parameters/did"
         - name: after
@@ -628,14 +642,14 @@ paths:
         Lets a passport's holder retrieve every strand that the registry stores, for example to set up a new device. This also
         works for a passport that is deactivated, or that has moved to another country and has not been purged here yet.
 
-        The request is not logged. The response has no proof that the list of strands is complete.
+        The request adds nothing to the registry's public log. The response has no proof that the list of strands is complete.
       parameters:
         - $ref: "#/components/parameters/did"
         - $ref: "#/components/parameters/consistency"
         - $ref: "#/components/parameters/minIndex"
         - name: earlier
           in: query
-          description: Set to `true` to include the disclosures of earlier strands that a recovery could restore.
+          description: Set to `true` to include the disclosures of earlier strands that a `recover` operation could restore.
           schema: {type: boolean, default: false}
       requestBody:
         required: true
@@ -696,7 +710,7 @@ paths:
            `typ` (`dcann-op+sd-jwt`). Its claims must match the `CreateOperation` schema, so do not add `exp` or `nbf`.
         4. Append `~` to the JWT, and send it as `application/sd-jwt`, without quotes or a trailing newline.
 
-        This Node.js program does all four steps with the `jose` library:
+        This Node.js program does all four steps with the `jose` library. Save it as `register.mjs`:
 
         ```js
         import { writeFileSync } from 'node:fs'
@@ -746,10 +760,11 @@ paths:
         console.log(response.status, await response.json())
         ```
 
-        The `id` in the response is your permanent identifier. Your organisation starts as `pending`, and passports resolve to
-        your endpoint only after the registry's operator has accredited you. To apply, list your identifier in a text file at
-        `https://<domain>/.well-known/dcann-organisation`, and send it to the operator. If the operator publishes an address,
-        it is the `contact` at `/.well-known/dcann-registry`.
+        The `id` in the response is your permanent identifier. Your organisation starts as `pending`, which a lookup shows in
+        `organisation.status`. The event stream shows two events, `create` and `pending`. Passports resolve to your endpoint only
+        after the registry's operator has accredited you. To apply, publish your identifier in a text file at
+        `https://<domain>/.well-known/dcann-organisation`, then send the identifier to the operator. You can find the operator's
+        contact details, if published, in the `contact` field of `/.well-known/dcann-registry`.
 
         **To change your endpoint,** look up your record and sign an `UpdateOperation`. Set `prev` to the record's `head`,
         increase `seq` by one, and include the complete new `record`. The change applies to all of your customers. If you
@@ -815,7 +830,7 @@ paths:
               registration: {$ref: "#/components/examples/Registration"}
       responses:
         "200":
-          description: One JSON object per line, for each operation. The schema describes a single line.
+          description: One line of JSON for each operation. The schema describes a single line.
           headers:
             Cache-Control: {$ref: "#/components/headers/CacheControl"}
             Dcann-Index: {$ref: "#/components/headers/WrittenIndex"}
@@ -841,12 +856,12 @@ paths:
       operationId: submitAcceptance
       summary: Accept or withdraw a strand
       description: |
-        A vault provider uses this endpoint to confirm that it hosts a customer's strand, or to withdraw that confirmation. A
+        A vault provider sends this request to confirm that it hosts a customer's strand, or to withdraw that confirmation. A
         strand resolves to an endpoint only after its provider has accepted it. If you run `dcann gate`, it does this for you.
 
-        Send the statement to the customer's registry. If you are registered in another country and receive a 404, send it
-        again as JSON, together with the bundle of your own record. The registry then accepts your statements without a bundle
-        for a few minutes.
+        Send the statement to the customer's registry. If you are registered in another country and get a 404, resend the
+        statement as JSON, with your own record's proof from `GET /v1/records/{did}/bundle`. The registry then accepts your
+        statements without a bundle for a few minutes.
 
         A revoked provider can withdraw strands, but gets 403 if it tries to accept one. A 429 with a `head` field means that
         this strand has had too many statements in 24 hours. Other strands are not affected.
@@ -886,7 +901,7 @@ paths:
       operationId: submitStatus
       summary: Accredit, suspend or revoke an organisation
       description: >-
-        The registry's operator uses this endpoint to set an organisation's accreditation status. Revocation is permanent.
+        The registry's operator sends this request to set an organisation's accreditation status. Revocation is permanent.
       parameters:
         - $ref: "#/components/parameters/sealed"
       requestBody:
@@ -922,11 +937,11 @@ paths:
       operationId: submitApproval
       summary: Update and accredit an organisation in one step
       description: |
-        The registry's operator uses this endpoint to apply an organisation's signed update together with the status that
+        The registry's operator sends this request to apply an organisation's signed update together with the status that
         approves it. Either both take effect or neither does, so no lookup or proof ever shows the organisation as pending.
 
-        Each part is validated as it would be on its own endpoint, and the response describes the status. The event stream
-        shows three events: `update`, `pending` and `active`.
+        The update and the status statement are validated as if submitted separately. The response is the result for the status
+        statement. The event stream shows three events: `update`, `pending` and `active`.
       parameters:
         - $ref: "#/components/parameters/sealed"
       requestBody:
@@ -993,7 +1008,7 @@ paths:
       operationId: submitDeparture
       summary: Confirm that a passport has arrived in another country
       description: >-
-        Proves to a passport's previous country that the move is complete, so that it purges its copy 30 days later.
+        Proves to a passport's previous country that the move is complete. That country deletes its copy 30 days later.
         `statement` is the arrival statement, and `bundle` is the new country's proof of the passport or of its subject.
       parameters:
         - $ref: "#/components/parameters/sealed"
@@ -1030,7 +1045,7 @@ paths:
       x-dcann-resolver: also
       summary: Resolve a DID or dereference a DID URL
       description: |
-        Returns a passport or an organisation as a W3C DID document. Use this endpoint with a DID library. Otherwise,
+        Returns a passport or an organisation as a W3C DID document. Use this request with a DID library. Otherwise,
         `GET /v1/records/{did}` is simpler.
 
         Put the DID in the path, either as it is or percent-encoded. For a DID URL, either percent-encode the whole URL or
@@ -1049,21 +1064,21 @@ paths:
 
         **Earlier versions.** `versionId` and `versionTime` return an earlier version's keys and list of strands, and an
         organisation's own endpoints at that time. Everything else reflects the current state: which strands are public, which
-        are accepted by their providers, the vault URLs, and which organisations are accredited. An earlier version therefore
-        lists the services that you can use now. If an organisation's key is now considered stolen, it is omitted from every
-        version.
+        are accepted by their providers, the vault URLs, and which organisations are accredited. As a result, an earlier version
+        lists the services that you can use now, not those that were available at the time. If an organisation's key is now
+        considered stolen, it is omitted from every version.
 
         **Errors.** Checks run in this order: DID syntax, DID method, unknown options, invalid options, and whether the record
-        exists. The options must together match the `ResolutionOptions` schema. A path without a DID, with or without the
+        exists. The combined options must match the `ResolutionOptions` schema. A path without a DID, with or without the
         trailing slash, fails with `INVALID_DID`.
 
         An error is returned as `application/did-resolution` or `application/did-url-dereferencing`, whichever `Accept`
-        prefers. If it prefers neither, a request with `service`, `relativeRef`, a fragment or a path after the DID gets
-        `application/did-url-dereferencing`, and any other request gets `application/did-resolution`.
+        prefers. If it prefers neither, the default is `application/did-resolution`. The exception is a request with `service`,
+        `relativeRef`, a fragment or a path after the DID, which gets `application/did-url-dereferencing`.
 
         An error that has no W3C code, such as an outage or a rate limit, is returned as `application/problem+json` with its
-        own status. It also has the three fields of a failed resolution or dereferencing. The error code in its metadata is
-        `INTERNAL_ERROR`, or `INVALID_OPTIONS` if the body of a `POST` was rejected.
+        own status. The body also includes the three fields of `FailedResolution` or `FailedDereferencing`. The error code in its
+        metadata is `INTERNAL_ERROR`, or `INVALID_OPTIONS` if the body of a `POST` was rejected.
       parameters:
         - $ref: "#/components/parameters/accept"
         - $ref: "#/components/parameters/versionId"
@@ -1149,8 +1164,8 @@ paths:
 
         A long history is split into pages. If `record.more` is true, request the next page with `from`.
 
-        A resolver fetches the bundle from the record's current country and verifies it. It accepts only a `from` value at
-        which a page ended, and always returns the whole policy history.
+        A resolver fetches the bundle from the record's current country and verifies it. At a resolver, `from` must be the end of
+        an earlier page, and the response always includes the whole policy history.
       parameters:
         - $ref: "#/components/parameters/did"
         - name: from
@@ -1254,10 +1269,12 @@ paths:
         order, with the `record`, `providers` and `strands` fields of that record's bundle. To assemble the full bundle, add
         `v`, `log` and `seal` from the first line. If the record has entries, add `policy` too.
 
-        A line is `{}` if the record has more than 16 entries and strands, or if a request for that record alone would fail.
-        The response also ends early, before it exceeds 1 MiB. Request any missing proofs individually.
+        A line is `{}` if the record's proof needs more than 16 entries and strands in total, or if a request for that record
+        alone would fail. The response stops before it exceeds 1 MiB, so it may omit the last identifiers. Request any missing
+        proofs individually.
 
-        For rate limiting, the response counts as a page.
+        This request counts towards your limit on pages in progress. It also costs one extra request for every 10 log entries that
+        the node reads.
       parameters:
         - name: policy_from
           in: query
@@ -1357,7 +1374,7 @@ paths:
       operationId: getSubjectBundle
       summary: Get the proof of a subject
       description: |
-        A *subject* is the hash under which the registry tracks a record, a strand or the policy. This endpoint proves how
+        A *subject* is the hash under which the registry tracks a record, a strand or the policy. The response proves how
         many log entries a subject has and what its state is, or that it does not exist. It reveals no signed content, so you
         can use it to check a private strand.
 
@@ -1456,8 +1473,8 @@ paths:
         - name: epoch
           in: query
           description: >-
-            The epoch from the seal of your checkpoint. Any value other than the current epoch or 0 returns 404. After a
-            restore, the same path has different content, and this parameter stops caches from mixing the two.
+            The epoch from the seal of your checkpoint. Any value other than the current epoch or 0 returns 404. A restore can
+            change the content at a path. This parameter stops caches from confusing the old and new content.
           schema: {$ref: "#/components/schemas/Count"}
         - name: pending
           in: query
@@ -1471,8 +1488,8 @@ paths:
           headers:
             Cache-Control:
               description: >-
-                A full tile whose URL names its log is immutable. Other published tiles can be cached for 60 seconds, and
-                unpublished tiles must not be cached.
+                A full tile is immutable if its URL has the `/{log}` prefix or a non-zero `epoch`. Other published tiles can be
+                cached for 60 seconds, and unpublished tiles must not be cached.
               required: true
               schema: {type: string, enum: ["public, max-age=31536000, immutable", "public, max-age=60", "no-store"]}
           content:
@@ -1532,8 +1549,8 @@ paths:
         - name: epoch
           in: query
           description: >-
-            The epoch from the seal of your checkpoint. Any value other than the current epoch or 0 returns 404. After a
-            restore, the same path has different content, and this parameter stops caches from mixing the two.
+            The epoch from the seal of your checkpoint. Any value other than the current epoch or 0 returns 404. A restore can
+            change the content at a path. This parameter stops caches from confusing the old and new content.
           schema: {$ref: "#/components/schemas/Count"}
         - name: pending
           in: query
@@ -1547,8 +1564,8 @@ paths:
           headers:
             Cache-Control:
               description: >-
-                A full tile whose URL names its log is immutable. Other published tiles can be cached for 60 seconds, and
-                unpublished tiles must not be cached.
+                A full tile is immutable if its URL has the `/{log}` prefix or a non-zero `epoch`. Other published tiles can be
+                cached for 60 seconds, and unpublished tiles must not be cached.
               required: true
               schema: {type: string, enum: ["public, max-age=31536000, immutable", "public, max-age=60", "no-store"]}
           content:
@@ -1595,7 +1612,7 @@ paths:
       x-dcann-resolver: also
       summary: Check that the server is ready
       description: |
-        Use this endpoint for load balancer health checks. A node is ready when it has caught up, can serve `bounded` reads,
+        Use this path for load balancer health checks. A node is ready when it has caught up, can serve `bounded` reads,
         and has a policy in force. Otherwise, the error's `detail` says what is missing.
 
         A node whose clock may be wrong is not ready. A node with a fault that does not affect reads, such as a nearly full
@@ -1777,9 +1794,9 @@ components:
       name: sealed
       in: query
       description: >-
-        Set to `true` to wait until the write is covered by a published checkpoint, so that it can be proved. A request for a
-        bundle waits until everything on this node is covered. This normally takes up to a second. After 10 seconds the
-        request returns 503, but a write remains accepted.
+        Set to `true` to wait until the write is covered by a published checkpoint, so that it can be proved. For a bundle
+        request, `true` waits until a published checkpoint covers every write on this node. This normally takes up to a second. If
+        it takes more than 10 seconds, the request returns 503, but the write has still been accepted.
       schema: {type: boolean, default: false}
     did:
       name: did
@@ -1870,7 +1887,7 @@ components:
       in: query
       description: >-
         The `Dcann-Index` header from an earlier response. The node waits at most 10 seconds to reach this index, and
-        otherwise returns 503. It returns 409 if a restore or recovery has since lost writes up to this index.
+        otherwise returns 503. It returns 409 if any write up to this index was lost in a restore or recovery.
       schema: {$ref: "#/components/schemas/Index"}
     limit:
       name: limit
@@ -1885,17 +1902,18 @@ components:
   headers:
     Growth:
       description: >-
-        A consistency proof (RFC 6962) from `Dcann-Known-Size` to the bundle's checkpoint, if that is larger. It consists of
-        the old size, the new size, the old root, the new root and the proof's hashes, separated by spaces. Hashes are in
-        base64.
+        A consistency proof (RFC 6962) from `Dcann-Known-Size` to the bundle's checkpoint. Sent only if the checkpoint's size is
+        larger. It consists of the old size, the new size, the old root, the new root and the proof's hashes, separated by spaces.
+        Hashes are in base64.
       schema: {type: string}
     Sealed:
       description: The size of the published log. Entries at lower positions can be proved. Absent if no log is published.
       schema: {type: integer, minimum: 1}
     Index:
       description: >-
-        How far this node had applied the Raft log. Pass it as `min_index` to any node to get data that is at least as recent.
-        Its incarnation also applies to the positions and indexes in the body.
+        The index of the last Raft log entry that this node had applied. Pass it as `min_index` to any node to get data that is at
+        least as recent. The part before the dot is the incarnation, which changes when the registry is restored. Positions and
+        indexes in the body belong to the same incarnation.
       x-dcann-node: always
       schema: {$ref: "#/components/schemas/Index"}
     WrittenIndex:
@@ -1906,10 +1924,10 @@ components:
       schema: {$ref: "#/components/schemas/Index"}
     Staleness:
       description: >-
-        The maximum age of the data, in whole seconds, rounded up. The response includes every write that was acknowledged at
-        least that long before the lookup, and a stream includes later ones too. It is `0` for a `linearizable` read or a
-        single-node registry, and `unknown` for a `stale` read from a node that has never heard from a leader. At a resolver,
-        it is the age of the proof.
+        The maximum age of the data, in whole seconds, rounded up. The response includes every write acknowledged at least this
+        many seconds before the lookup. A stream also includes later writes. It is `0` for a `linearizable` read or a single-node
+        registry, and `unknown` for a `stale` read from a node that has never heard from a leader. At a resolver, it is the age of
+        the proof.
       x-dcann-node: always
       schema: {type: string, pattern: "^([0-9]+|unknown)$"}
     Stale:
@@ -2276,8 +2294,9 @@ components:
               status: {const: 408}
     Conflict:
       description: >-
-        The change conflicts with the current state. For an operation, `prev` is not the latest operation, whose ID is in
-        `head`: read the record again and sign a new operation. For a statement, the current one is newer or final.
+        The change conflicts with the current state. For an operation, this means that `prev` is out of date. The error's `head`
+        field has the latest operation's ID. Read the record again and sign a new operation. For a signed statement, such as an
+        acceptance, it means that the registry already has a newer one, or one that cannot be replaced.
       headers:
         Cache-Control: {$ref: "#/components/headers/CacheControl"}
       content:
@@ -2306,8 +2325,8 @@ components:
             required: [minIndex]
     LostOrMoved:
       description: >-
-        With the type `conflict`, `min_index` refers to writes that were lost in a restore or recovery, so retry with the
-        value in `minIndex`. With the type `moved`, the passport is moving to `country` and has not arrived yet.
+        If `type` is `conflict`, your `min_index` refers to writes that were lost in a restore or recovery. Retry with the value
+        in the error's `minIndex` field. If `type` is `moved`, the passport is moving to `country` and has not arrived yet.
       headers:
         Cache-Control: {$ref: "#/components/headers/CacheControl"}
       content:
@@ -2431,7 +2450,8 @@ components:
               country: {}
             required: [country]
     Quota:
-      description: You have exceeded a limit on requests, operations or new records. Retry after the seconds in `Retry-After`.
+      description: >-
+        You have exceeded a limit on requests, operations or new records. Wait the number of seconds in `Retry-After`, then retry.
       headers:
         Cache-Control: {$ref: "#/components/headers/CacheControl"}
         Retry-After: {$ref: "#/components/headers/RetryAfter"}
@@ -2546,8 +2566,8 @@ components:
       type: string
       description: >-
         A position in the registry's history, in the form `<incarnation>.<number>`. Pass it back exactly as you received it.
-        The incarnation changes when the registry is restored. A number alone refers to the incarnation that is current when
-        the request arrives, and `start` is the beginning of the history.
+        The incarnation changes when the registry is restored. If you omit the incarnation, the server assumes the current one.
+        Use `start` for the beginning of the history.
       pattern: "^(([1-9][0-9]{0,17}\\.|0*)(0|[1-9][0-9]{0,17})|start)$"
     Index:
       type: string
@@ -2623,22 +2643,26 @@ components:
         head:
           $ref: "#/components/schemas/OpID"
           description: >-
-            With a 409 for an operation, the ID of the record's latest operation. With a 429 for an acceptance, the ID of the
-            passport's latest operation.
+            In a 409 error for an operation, the ID of the record's latest operation. In a 429 error for an acceptance, the ID of
+            the passport's latest operation.
         country:
           $ref: "#/components/schemas/Country"
-          description: The country that has the record. With a 503 from a resolver, the country that failed.
+          description: The country that has the record. In a 503 error from a resolver, the country that failed.
         endpoints:
           type: array
           items: {type: string}
-          description: With a 421, the URLs of that country's nodes, if this node follows the root zone.
+          description: >-
+            In a 421 error, the URLs of the nodes in `country`. Present only if this node is configured to follow the root zone.
         retryAfter: {type: integer, format: int64, minimum: 1, description: The number of seconds to wait before retrying.}
-        after: {$ref: "#/components/schemas/Cursor", description: "With a 409 for an event cursor, the cursor to resume from."}
-        minIndex: {$ref: "#/components/schemas/Index", description: "With a 409 for `min_index`, the value to use instead."}
+        after:
+          $ref: "#/components/schemas/Cursor"
+          description: In a 409 error for an event cursor, the cursor to resume from.
+        minIndex: {$ref: "#/components/schemas/Index", description: "In a 409 error for `min_index`, the value to use instead."}
         lost:
           type: boolean
           description: >-
-            With a 502 from a resolver, `true` if the proof is valid but a restore has lost a change that was proved earlier.
+            In a 502 error from a resolver, `true` means that the proof is valid, but a previously proved change was lost in a
+            restore.
         didDocument: {type: "null", description: Only in an error from DID Resolution.}
         didResolutionMetadata: {$ref: "#/components/schemas/ErrorMetadata", description: Only in an error from DID Resolution.}
         didDocumentMetadata: {$ref: "#/components/schemas/NoMetadata", description: Only in an error from DID Resolution.}
@@ -2672,7 +2696,7 @@ components:
         updated: {$ref: "#/components/schemas/Time", description: When the record was last changed.}
         finalAt:
           $ref: "#/components/schemas/Time"
-          description: The deadline for undoing a change with a stronger rotation key. Absent if nothing can be undone.
+          description: The time until which a stronger rotation key can undo a change. Absent if nothing can be undone.
         position:
           $ref: "#/components/schemas/Count"
           description: The position of the record's latest change in the event stream. Resolvers omit it.
@@ -2721,7 +2745,8 @@ components:
         size: {$ref: "#/components/schemas/Count", description: The number of entries in the log at the verified checkpoint.}
         asOf:
           $ref: "#/components/schemas/Time"
-          description: The time as of which the result is proved. The record and its providers may have changed since.
+          description: >-
+            The proof shows that the result was current at this time. The record and its providers may have changed since.
         quorum: {type: string, description: "The witness or group of witnesses that cosigned the checkpoint, or `none`."}
         stale: {type: boolean, const: true, description: Present if a country is unreachable and this is an earlier result.}
         restarted: {type: string, description: Present if the registry has been restored. It names the registry's earlier log.}
@@ -2770,8 +2795,8 @@ components:
         rotation:
           $ref: "#/components/schemas/Rotation"
           description: >-
-            The keys that can sign changes to this record, strongest first. For 72 hours by default, a key can undo changes
-            made by the keys after it.
+            The keys that can sign changes to this record, strongest first. A key can undo a change signed by any key later in
+            this list, by default within 72 hours of the change.
         keys:
           type: array
           description: >-
@@ -2840,8 +2865,8 @@ components:
         rotation:
           $ref: "#/components/schemas/Rotation"
           description: >-
-            The keys that can sign changes to this record, strongest first. For 72 hours by default, a key can undo changes
-            made by the keys after it.
+            The keys that can sign changes to this record, strongest first. A key can undo a change signed by any key later in
+            this list, by default within 72 hours of the change.
         keys:
           type: array
           description: The keys that sign grants and authenticate the holder. Use an empty array if there are none.
@@ -2893,8 +2918,8 @@ components:
         rotation:
           $ref: "#/components/schemas/Rotation"
           description: >-
-            The keys that can sign changes to this record, strongest first. For 72 hours by default, a key can undo changes
-            made by the keys after it.
+            The keys that can sign changes to this record, strongest first. A key can undo a change signed by any key later in
+            this list, by default within 72 hours of the change.
         keys:
           type: array
           description: >-
@@ -2946,7 +2971,7 @@ components:
           items: {$ref: "#/components/schemas/ProviderEndpoint"}
         uses:
           type: array
-          description: The kinds of data that a recipient wants to request, and for which purposes.
+          description: The kinds of data that a recipient wants to request, and its purposes for requesting them.
           maxItems: 32
           items: {$ref: "#/components/schemas/Use"}
     ProviderEndpoint:
@@ -2995,7 +3020,8 @@ components:
             frequency:
               type: string
               description: >-
-                How often the recipient may access the data: 1 to 1000 accesses in a number of days, such as `4/P30D`.
+                How often the recipient may access the data, as `<count>/<period>`, with a count of 1 to 1000. For example,
+                `4/P30D` allows 4 accesses in 30 days.
               pattern: "^[1-9][0-9]{0,3}/P[1-9][0-9]{0,4}D$"
             retention:
               $ref: "#/components/schemas/Days"
@@ -3145,8 +3171,8 @@ components:
     Strand:
       type: object
       description: >-
-        A pointer to one kind of data in one vault. A public strand must have at least one class, and none from a special
-        category of personal data.
+        A pointer to one kind of data in one vault. A public strand must have at least one class. None of its classes may be a
+        special category of personal data.
       additionalProperties: false
       required: [id, provider, path, visibility]
       properties:
@@ -3217,7 +3243,7 @@ components:
           - $ref: "#/components/schemas/Policy"
     Status:
       type: object
-      description: The claims with which the registry's operator sets an organisation's accreditation.
+      description: The JWT claims that the registry's operator signs to set an organisation's accreditation.
       additionalProperties: false
       required: [v, sub, head, status, epoch, iat]
       properties:
@@ -3260,7 +3286,8 @@ components:
     Acceptance:
       type: object
       description: >-
-        The claims with which a provider accepts or withdraws a strand. The JWT's `kid` header is `<provider's DID>#<key ID>`.
+        The JWT claims that a provider signs to accept or withdraw a strand. The JWT's `kid` header is
+        `<provider's DID>#<key ID>`.
       additionalProperties: false
       required: [v, iss, sub, strand, accepted, iat]
       properties:
@@ -3389,7 +3416,7 @@ components:
         updated: {$ref: "#/components/schemas/Time", description: When the record was last changed.}
         finalAt:
           $ref: "#/components/schemas/Time"
-          description: The deadline for undoing a change with a stronger rotation key. Absent if nothing can be undone.
+          description: The time until which a stronger rotation key can undo a change. Absent if nothing can be undone.
         position:
           $ref: "#/components/schemas/Count"
           description: The position of the record's latest change in the event stream.
@@ -3398,7 +3425,8 @@ components:
           type: array
           maxItems: 512
           items: {type: string}
-          description: The disclosures of earlier strands that a recovery could restore. Present only with `earlier=true`.
+          description: >-
+            The disclosures of earlier strands that a `recover` operation could restore. Present only with `earlier=true`.
         strands:
           type: array
           minItems: 1
@@ -3450,8 +3478,8 @@ components:
     AccreditedUses:
       type: array
       description: >-
-        The approved data uses of an active organisation. These appear both in its current record and in the operation that
-        the registry's operator last approved.
+        The approved data uses of an active organisation. A use is listed only if it appears in both the current record and the
+        operation that the registry's operator last approved.
       minItems: 1
       maxItems: 32
       items: {$ref: "#/components/schemas/Use"}
@@ -3487,7 +3515,7 @@ components:
               seq: {$ref: "#/components/schemas/Count", description: "The operation's sequence number, starting at 0."}
               position: {$ref: "#/components/schemas/Count", description: The operation's position in the event stream.}
               time: {$ref: "#/components/schemas/Time", description: When the registry accepted the operation.}
-              undone: {type: boolean, description: Whether a recovery has undone the operation.}
+              undone: {type: boolean, description: Whether a `recover` operation has undone this one.}
               closed:
                 $ref: "#/components/schemas/Time"
                 description: For a completed transfer, when the previous country released the passport.
@@ -3613,8 +3641,8 @@ components:
     BatchLine:
       type: object
       description: >-
-        The result of one operation in a batch. A failed operation has `problem`, and has `id` and `op` only if its line could
-        be parsed.
+        The result of one operation in a batch. If the operation failed, the result includes `problem`. It also includes `id` and
+        `op` if the line could be parsed.
       required: [status]
       properties:
         status:
@@ -3630,7 +3658,7 @@ components:
           format: int64
           minimum: 0
           description: >-
-            The Raft index from which every node reflects this operation. It belongs to the incarnation in the response's
+            Any node that has reached this Raft index has applied the operation. The index belongs to the incarnation in the
             `Dcann-Index` header.
         problem: {$ref: "#/components/schemas/Problem", description: "The error, if the operation failed."}
       if: {properties: {status: {enum: [200, 201]}}}
@@ -3856,7 +3884,9 @@ components:
         to: {$ref: "#/components/schemas/Country", description: The country that the passport has moved to.}
         closings:
           type: array
-          description: For each move into a country, the parts of the previous country's bundle that prove the passport's release.
+          description: >-
+            One item for each move between countries. Each has the parts of the previous country's bundle that prove it released
+            the passport.
           maxItems: 4
           items:
             type: object
@@ -3874,7 +3904,9 @@ components:
         time: {$ref: "#/components/schemas/Count", description: When the registry accepted it.}
         salt: {$ref: "#/components/schemas/Bytes32", description: The salt of its log entry.}
         jws: {type: string, description: "The signed operation or statement, without disclosures."}
-        standing: {$ref: "#/components/schemas/Bytes32", description: "The salt of a second log entry, if it caused one."}
+        standing:
+          $ref: "#/components/schemas/Bytes32"
+          description: If this operation also changed the organisation's accreditation, the salt of that change's log entry.
     Registry:
       type: object
       description: The settings and keys of a country's registry.
@@ -3890,8 +3922,9 @@ components:
         restorePending:
           type: boolean
           description: >-
-            `true` from this node's restore or recovery until a leader starts the new log. During that time, `logOrigin` and
-            `checkpointKey` describe the log that has ended. Absent if the node cannot tell, as in releases before 0.17.0.
+            `true` if this node has been restored or recovered, and no leader has started the new log yet. During that time,
+            `logOrigin` and `checkpointKey` describe the log that has ended. Absent if the node cannot tell, as in releases before
+            0.17.0.
         formerCheckpoints:
           type: array
           description: The last known checkpoint of each log that was ended by a restore or recovery.
@@ -3912,7 +3945,8 @@ components:
           type: object
           description: >-
             The current incarnation of the registry's history. A new one starts after a restore, or after a recovery that may
-            have lost entries. Absent while the cluster version is 1.
+            have lost entries. Absent if the registry still uses cluster version 1, the oldest data format. The operator raises
+            that version with `dcann cluster upgrade`.
           required: [number, name, position]
           properties:
             number:
@@ -3936,7 +3970,9 @@ components:
             required: [id, reference]
             properties:
               id: {type: string, description: The organisation's identifier.}
-              reference: {type: string, description: The reference of the order.}
+              reference:
+                type: string
+                description: The reference of the order (such as a court order) to withhold this organisation.
         limits:
           type: object
           description: The limits on requests. Sizes are in bytes.
@@ -4011,7 +4047,7 @@ components:
           type: array
           description: >-
             Accreditation keys that are restricted to routine decisions. They cannot sign a policy, revoke an organisation or
-            raise its epoch, unless every accreditation key is listed here.
+            raise its epoch. If all accreditation keys are listed here, this restriction does not apply.
           minItems: 1
           maxItems: 5
           items: {$ref: "#/components/schemas/Multikey"}
@@ -4025,7 +4061,9 @@ components:
           type: integer
           minimum: 1
           maximum: 2592000
-          description: How long a stronger rotation key can undo a change. It is at least 72 hours, except on test networks.
+          description: >-
+            How long after a change a stronger rotation key can still undo it, in seconds. It is at least 72 hours, except on test
+            networks.
         maxClockSkewSeconds:
           type: integer
           minimum: 1
@@ -4174,7 +4212,7 @@ components:
         undone: {type: boolean, const: true, description: Present if a recovery has undone this version.}
         finalAt:
           $ref: "#/components/schemas/Second"
-          description: The deadline for undoing a change with a stronger rotation key.
+          description: The time until which a stronger rotation key can undo a change.
         deactivated: {type: boolean, const: true, description: Present if the record was deactivated or erased.}
         incomplete: {$ref: "#/components/schemas/Incomplete", description: Present if the document may be missing a service.}
         accreditation: {$ref: "#/components/schemas/Accreditation", description: The organisation's accreditation.}
@@ -4269,7 +4307,7 @@ components:
         publicKeyMultibase: {$ref: "#/components/schemas/Multikey", description: The public key.}
         revoked:
           $ref: "#/components/schemas/Second"
-          description: When the key was retired. Signatures made from this time onwards are not valid.
+          description: When the key was retired. Signatures made after this time are not valid.
     Service:
       type: object
       description: A vault URL in a DID document.
