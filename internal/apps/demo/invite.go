@@ -114,7 +114,7 @@ Start here: look up Alice's passport in your browser, or from another terminal.
 `
 	closingRegistry = `
 Explore the registry:
-   explorer  %-34s browse countries and accredited organisations
+   explorer  %-34s browse countries and organisations at the resolver
    API       %-34s read the reference, and try its requests
    node      %-34s see a registry node's health
 `
