@@ -19,6 +19,7 @@ import (
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/federation/board"
 	"github.com/dcann/dcann/internal/core/trust/zonewatch"
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/resolver"
@@ -373,4 +374,11 @@ func FuzzVerifyAlteredFile(f *testing.F) {
 			t.Errorf("Verify returned a different zone for the altered file %s", file.Text)
 		}
 	})
+}
+
+func TestSystemErrorAdvisesNoDeletion(t *testing.T) {
+	fx := newFixture(t)
+	fx.must(fx.refresh())
+	testkit.ExpectHarmlessAdvice(t, fx.follower.Load)
+	fx.must(fx.follower.Load())
 }

@@ -10,6 +10,8 @@ import (
 
 	"go.etcd.io/bbolt"
 	berrors "go.etcd.io/bbolt/errors"
+
+	"github.com/dcann/dcann/internal/plumbing/cause"
 )
 
 // The buckets of a BoltStore.
@@ -37,8 +39,8 @@ func checkFile(path string) (r *record, current bool, err error) {
 	if errors.Is(err, berrors.ErrTimeout) {
 		return nil, false, fmt.Errorf("%s is in use, possibly by another node: %w", path, err)
 	}
-	if errors.Is(err, fs.ErrPermission) {
-		return nil, false, err
+	if cause.MayPass(err) {
+		return nil, false, fmt.Errorf("cannot open the Raft log %s: %w", path, err)
 	}
 	if err != nil {
 		return nil, false, damaged(path, err)
@@ -52,7 +54,7 @@ func checkFile(path string) (r *record, current bool, err error) {
 			return err
 		})
 	}
-	if errors.Is(err, errNewer) {
+	if errors.Is(err, errNewer) || cause.MayPass(err) {
 		return nil, false, fmt.Errorf("%s: %w", path, err)
 	}
 	if err != nil {

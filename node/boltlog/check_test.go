@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/dcann/dcann/internal/testkit"
 )
 
 // TestDamagedLog opens logs whose file was damaged. Open must return an error that says what to do, and must
@@ -90,4 +92,20 @@ func TestDamagedLog(t *testing.T) {
 	if err := db.Close(); err != nil {
 		t.Error(err)
 	}
+}
+
+func TestSystemErrorAdvisesNoReset(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "raft.db")
+	open := func() error {
+		db, err := Open(path, Options(1<<20))
+		if err != nil {
+			return err
+		}
+		return db.Close()
+	}
+
+	if err := open(); err != nil {
+		t.Fatal(err)
+	}
+	testkit.ExpectHarmlessAdvice(t, open)
 }

@@ -103,11 +103,11 @@ func NewWatch(dir, node string, clocks Clocks, last func() registry.Millis) (*Wa
 	if errors.Is(err, fs.ErrNotExist) {
 		return w, nil
 	}
-	if err == nil {
-		err = json.Unmarshal(text, &w.state)
-	}
 	if err != nil {
-		return nil, fmt.Errorf("cannot read this node's clock state: %s: %w: remove the file if it is damaged", path, err)
+		return nil, fmt.Errorf("cannot read this node's clock state: %w", err)
+	}
+	if err := json.Unmarshal(text, &w.state); err != nil {
+		return nil, fmt.Errorf("cannot read this node's clock state: %s is damaged: %w: remove the file", path, err)
 	}
 
 	if w.boot == "" || w.state.Boot != w.boot {

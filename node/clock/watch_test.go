@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -125,4 +126,12 @@ func TestSuspectClock(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestSystemErrorAdvisesNoDeletion(t *testing.T) {
+	dir := t.TempDir()
+	testkit.ExpectHarmlessAdvice(t, func() error {
+		_, err := NewWatch(dir, "n1", new(machine), nil)
+		return err
+	})
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/dcann/dcann/internal/plumbing/cause"
 	"github.com/dcann/dcann/node/archive"
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/fsm"
@@ -94,6 +95,9 @@ func (c *Cluster) verifyBackup(ctx context.Context, snapshot *state.Store) error
 	err := snapshot.VerifyContent(ctx)
 	if ctx.Err() != nil {
 		return fmt.Errorf("no backup was made: %w", ctx.Err())
+	}
+	if cause.MayPass(err) {
+		return fmt.Errorf("no backup was made, since the state of node %s could not be read: %w", c.cfg.Name, err)
 	}
 	if err != nil {
 		return fmt.Errorf("no backup was made, since the state of node %s is damaged or could not be read: %w: %s",

@@ -8,6 +8,7 @@ import (
 	"io"
 	"time"
 
+	"github.com/dcann/dcann/internal/plumbing/cause"
 	"github.com/dcann/dcann/node/archive"
 	"github.com/dcann/dcann/registry/state"
 )
@@ -130,7 +131,7 @@ func (d *Dir) VerifyCopy(ctx context.Context, st *state.Store) error {
 
 	return d.inspect(ctx, expiry, snapshot, func(ctx context.Context, copied *state.Store) error {
 		err := copied.VerifyContent(ctx)
-		if err == nil || ctx.Err() != nil {
+		if err == nil || ctx.Err() != nil || cause.MayPass(err) {
 			return err
 		}
 		return fmt.Errorf("%w: %s", err, DamageAdvice)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/dcann/dcann/internal/plumbing/cause"
 	"github.com/dcann/dcann/node/boltlog"
 	"github.com/dcann/dcann/node/files"
 	"github.com/dcann/dcann/registry/state"
@@ -81,8 +82,13 @@ func OpenDir(fs vfs.FS, dir string) (*Dir, error) {
 			return nil, fmt.Errorf("%s has the invalid content %q: expected the name of a state directory, "+
 				"its Raft index and term: %s", fs.PathJoin(dir, pointerFile), text, boltlog.ResetAdvice)
 		}
-		if _, err := fs.Stat(d.Path()); err != nil {
+
+		_, err = fs.Stat(d.Path())
+		if errors.Is(err, os.ErrNotExist) {
 			return nil, fmt.Errorf("the current state database is missing: %w: put it back, or %s", err, boltlog.ResetAdvice)
+		}
+		if err != nil {
+			return nil, err
 		}
 	}
 
@@ -142,7 +148,7 @@ func (d *Dir) Open(o state.Options) (*state.Store, error) {
 	o.FS = d.fs
 	st, err := state.Open(d.Path(), o)
 	_, fromNewerRelease := errors.AsType[*state.UnknownVersionError](err)
-	if err == nil || fromNewerRelease { // a newer release's state is not damaged
+	if err == nil || fromNewerRelease || cause.MayPass(err) { // no sign of damage
 		return st, err
 	}
 	return nil, fmt.Errorf("%w: %s", err, DamageAdvice)

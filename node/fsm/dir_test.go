@@ -8,7 +8,9 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/files"
+	"github.com/dcann/dcann/registry/state"
 )
 
 // A crash can leave other states and checkpoints beside the active state. The next start removes them,
@@ -80,4 +82,15 @@ func TestCleanupKeepsOperatorFiles(t *testing.T) {
 	if left, _ := vfs.Default.List(dir); len(left) != len(names) {
 		t.Errorf("got the files %q, want %q", left, names)
 	}
+}
+
+func TestSystemErrorAdvisesNoReset(t *testing.T) {
+	stateDir, err := OpenDir(vfs.Default, t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	testkit.ExpectHarmlessAdvice(t, func() error {
+		_, err := stateDir.Open(state.Options{})
+		return err
+	})
 }

@@ -24,6 +24,7 @@ import (
 	"golang.org/x/mod/sumdb/note"
 	"golang.org/x/mod/sumdb/tlog"
 
+	"github.com/dcann/dcann/internal/plumbing/cause"
 	"github.com/dcann/dcann/internal/plumbing/formatversion"
 	"github.com/dcann/dcann/node/files"
 	"github.com/dcann/dcann/registry"
@@ -93,10 +94,7 @@ func (n *Notary) SignAmong(c proof.Checkpoint, log Log, members uint64) (string,
 		return "", err
 	}
 	if err != nil {
-		return "", fmt.Errorf("the checkpoint was not signed, "+
-			"because the check against this node's record of earlier signatures, %s, failed: %w. "+
-			"Empty this node with dcann cluster reset, so that it copies the state from the others. If it is the only node, "+
-			"recover with dcann backup and dcann restore, which begin a new log", n.Guard, err)
+		return "", n.guardError(err)
 	}
 
 	guard := fmt.Appendf(nil, guardFormat, c.Epoch, c.Size, c.Root)
@@ -109,6 +107,17 @@ func (n *Notary) SignAmong(c proof.Checkpoint, log Log, members uint64) (string,
 
 	signed, err := note.Sign(&note.Note{Text: c.Text()}, signer)
 	return string(signed), err
+}
+
+// guardError explains an error of checkGuard.
+func (n *Notary) guardError(err error) error {
+	err = fmt.Errorf("the checkpoint was not signed, "+
+		"because the check against this node's record of earlier signatures, %s, failed: %w", n.Guard, err)
+	if cause.MayPass(err) {
+		return fmt.Errorf("%w. The node tries again by itself", err)
+	}
+	return fmt.Errorf("%w. Empty this node with dcann cluster reset, so that it copies the state from the others. "+
+		"If it is the only node, recover with dcann backup and dcann restore, which begin a new log", err)
 }
 
 // SignEmpty returns the checkpoint of size 0 as a signed note. Every log extends it, so it can prove no fork.
@@ -207,8 +216,13 @@ func (n *Notary) checkGuard(c proof.Checkpoint, log Log) error {
 	case c.Size < last.Size:
 		return fmt.Errorf("this node has signed a checkpoint of %d entries, and the log is shorter now", last.Size)
 	}
-	if err := log.Holds(last.Size, last.Root); err != nil {
+
+	err = log.Holds(last.Size, last.Root)
+	if errors.Is(err, proof.ErrOtherRoot) {
 		return fmt.Errorf("the log's entries differ from those that this node signed earlier: %w", err)
+	}
+	if err != nil {
+		return fmt.Errorf("the log cannot be read: %w", err)
 	}
 	return nil
 }

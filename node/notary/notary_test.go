@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 
 	formats "github.com/transparency-dev/formats/log"
@@ -60,7 +61,7 @@ func TestSignRequiresExtensionOfLastCheckpoint(t *testing.T) {
 		"longer":             {epoch: 7, size: 6, root: 6, log: honest},
 		"the same again":     {epoch: 7, size: 5, root: 5, log: honest},
 		"a new log":          {epoch: 8, size: 4, root: 4, log: honest},
-		"shorter":            {epoch: 7, size: 4, root: 4, log: honest, refusal: "shorter now"},
+		"shorter":            {epoch: 7, size: 4, root: 4, log: honest, refusal: "shorter now. Empty this node"},
 		"another root":       {epoch: 7, size: 5, root: 15, log: forked, refusal: "entries differ"},
 		"a longer fork":      {epoch: 7, size: 6, root: 16, log: forked, refusal: "entries differ"},
 		"an earlier log":     {epoch: 6, size: 6, root: 6, log: honest, refusal: "newer log, of restore epoch 7"},
@@ -107,5 +108,36 @@ func TestSignRequiresExtensionOfLastCheckpoint(t *testing.T) {
 				t.Errorf("Sign returned %q, %v (parse error %v), want a checkpoint of size %d", signed, err, parseErr, tc.size)
 			}
 		})
+	}
+}
+
+// starvedLog has no file descriptor left when it reads the root of size 5.
+type starvedLog struct{ fakeLog }
+
+func (l starvedLog) Holds(size int64, root merkle.Hash) error {
+	if size == 5 {
+		return syscall.EMFILE
+	}
+	return l.fakeLog.Holds(size, root)
+}
+
+func TestSystemErrorAdvisesNoReset(t *testing.T) {
+	log := fakeLog{5: {5}, 6: {6}}
+	n := &Notary{Key: testkit.Key(), Guard: filepath.Join(t.TempDir(), "guard")}
+	sign := func(size int64, in Log) error {
+		_, err := n.Sign(proof.Checkpoint{Origin: "registry.example/xa", Size: size, Root: log[size]}, in)
+		return err
+	}
+	if err := sign(5, log); err != nil {
+		t.Fatal(err)
+	}
+
+	testkit.ExpectHarmlessAdvice(t, func() error { return sign(6, log) })
+	testkit.ExpectHarmlessAdvice(t, func() error { return n.OpenObjections().Add() })
+	if err := sign(6, starvedLog{log}); err == nil || strings.Contains(err.Error(), "reset") || strings.Contains(err.Error(), "differ") {
+		t.Errorf("with an unreadable log: got %v, want only the cause", err)
+	}
+	if err := sign(6, log); err != nil {
+		t.Errorf("after the fault: %v", err)
 	}
 }

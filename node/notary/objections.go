@@ -103,15 +103,19 @@ func (n *Notary) OpenObjections() *Objections {
 	if errors.Is(err, fs.ErrNotExist) {
 		return s
 	}
+	if err != nil {
+		s.readErr = fmt.Errorf("the objections of witnesses (their reports of a conflicting log) cannot be read: %w. "+
+			"Keep the file, correct the cause, and restart this node", err)
+		return s
+	}
+
 	s.readErr = formatversion.CheckJSON(s.path, text, objectionsVersion)
 	if s.readErr != nil {
 		return s
 	}
 
 	var f objectionsFile
-	if err == nil {
-		err = json.Unmarshal(text, &f)
-	}
+	err = json.Unmarshal(text, &f)
 	s.all = f.Objections
 	if err != nil {
 		s.readErr = fmt.Errorf("the objections of witnesses (their reports of a conflicting log) in %s cannot be read: %w. "+

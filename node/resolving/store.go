@@ -19,6 +19,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/bloom"
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/dcann/dcann/internal/plumbing/cause"
 	"github.com/dcann/dcann/internal/plumbing/errtext"
 	"github.com/dcann/dcann/node/files"
 	"github.com/dcann/dcann/resolver"
@@ -68,6 +69,9 @@ func openStoreOn(disk vfs.FS, dir string, reserve uint64, now func() time.Time, 
 	db, err := s.background.open(path, o)
 	if isUnwritable(err) {
 		return nil, fmt.Errorf("the cache %s cannot be written: %w", path, err)
+	}
+	if cause.MayPass(err) {
+		return nil, fmt.Errorf("open the cache %s: %w", path, err)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("open the cache %s: %w: if it is damaged, %s", path, err, damageAdvice)

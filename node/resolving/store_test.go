@@ -18,6 +18,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/resolver"
 )
@@ -242,4 +243,12 @@ func TestReadErrorIsReportedUntilDiskRecovers(t *testing.T) {
 	if err := s.checkReadable(); err != nil { // must recover without a Get, as an unready resolver has no traffic
 		t.Errorf("checkReadable after the fault: got %v, want nil", err)
 	}
+}
+
+func TestSystemErrorAdvisesNoDeletion(t *testing.T) {
+	dir := t.TempDir()
+	testkit.ExpectHarmlessAdvice(t, func() error {
+		_, err := openStore(dir, 1, time.Now, slog.New(slog.DiscardHandler))
+		return err
+	})
 }

@@ -39,6 +39,19 @@ var alerts = map[tls.AlertError]Cause{
 	116: OwnCertificateRefused, // certificate_required
 }
 
+// MayPass reports whether the operating system has refused a call, as with too many open files, a missing permission or an I/O
+// error. That says nothing about the stored data, so the message must not advise a reset, a restore or a deletion. A missing file
+// is not such an error.
+func MayPass(err error) bool {
+	switch Of(err) { // also finds the cause of an error that was flattened into a message
+	case DiskFull, DiskQuota, ReadOnlyDisk, PermissionDenied, NotPermitted, DiskError, TooManyFiles:
+		return true
+	}
+
+	_, isErrno := errors.AsType[syscall.Errno](err)
+	return isErrno && !errors.Is(err, fs.ErrNotExist)
+}
+
 func ofSystem(err error) Cause { return ofCall(err).Or(ofTLS(err)).Or(ofNetwork(err)) }
 
 // ofCall returns the cause of a failed system call.

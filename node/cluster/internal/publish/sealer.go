@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/dcann/dcann/internal/plumbing/cause"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 	"github.com/dcann/dcann/node/fsm"
 	"github.com/dcann/dcann/registry"
@@ -109,7 +110,7 @@ func (s *Sealer) Step(ctx context.Context) (pause time.Duration, wakeOnGrowth bo
 	}
 
 	if err := s.dryRun(); err != nil {
-		s.Publisher.logFailure(fmt.Errorf("%w: restore a backup", err))
+		s.Publisher.logFailure(err)
 		return idleInterval, false
 	}
 
@@ -131,7 +132,11 @@ func (s *Sealer) dryRun() error {
 	if !errors.Is(s.dryRunErr, merkle.Damaged) { // damage is permanent, and each try would read more entries
 		s.dryRunErr = s.State.TrySeal()
 	}
-	return s.dryRunErr
+
+	if s.dryRunErr == nil || cause.MayPass(s.dryRunErr) {
+		return s.dryRunErr
+	}
+	return fmt.Errorf("%w: restore a backup", s.dryRunErr)
 }
 
 // logZone appends a new version of the root zone to the Merkle log (DESIGN 14). After a failure, the next call tries again.

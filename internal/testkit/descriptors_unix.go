@@ -1,0 +1,44 @@
+//go:build unix
+
+package testkit
+
+import (
+	"strings"
+	"syscall"
+	"testing"
+)
+
+// withoutDescriptors returns the error of do, which runs while the process can open no file.
+func withoutDescriptors(t *testing.T, do func() error) error {
+	t.Helper()
+	var limit syscall.Rlimit
+	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit); err != nil {
+		t.Fatal(err)
+	}
+	if err := syscall.Setrlimit(syscall.RLIMIT_NOFILE, &syscall.Rlimit{Max: limit.Max}); err != nil {
+		t.Fatal(err)
+	}
+
+	defer func() {
+		if err := syscall.Setrlimit(syscall.RLIMIT_NOFILE, &limit); err != nil {
+			t.Fatal(err)
+		}
+	}()
+	return do()
+}
+
+// ExpectHarmlessAdvice runs do while the process can open no file, so the test must not be parallel. The error must name that
+// cause, and neither claim damage nor advise giving up data.
+func ExpectHarmlessAdvice(t *testing.T, do func() error) {
+	t.Helper()
+	err := withoutDescriptors(t, do)
+	if err == nil || !strings.Contains(err.Error(), "too many open files") {
+		t.Fatalf("got %v, want too many open files", err)
+	}
+
+	for _, word := range []string{"damaged", "reset", "restore", "remove", "delete", "away"} {
+		if strings.Contains(err.Error(), word) {
+			t.Errorf("got %q, want no %q for an error that may pass", err, word)
+		}
+	}
+}
