@@ -25,6 +25,9 @@ type Session struct {
 	Version string // of this binary
 	AtEnd   func() // if set, it is called when everything is written, before the process ends
 
+	// LogsJSON is set in a server with log-format json. Each message, and the final error, is then one line of JSON.
+	LogsJSON bool
+
 	Args    []string // as typed
 	Command Command  // the command that runs
 

@@ -61,18 +61,35 @@ func (s *slogSink) Accept(_ string, level hclog.Level, msg string, args ...any) 
 		return
 	}
 
-	// Format Raft's values here, so that every slog handler shows them as text.
-	for i, a := range args {
-		switch a := a.(type) {
-		case hclog.Format:
-			args[i] = fmt.Sprintf(a[0].(string), a[1:]...)
-		case error:
-			args[i] = errtext.Once(a.Error())
-		case fmt.Stringer:
-			args[i] = a.String()
+	var fields []any
+	for pair := range slices.Chunk(args, 2) {
+		if len(pair) == 2 {
+			fields = append(fields, raftFields(fmt.Sprint(pair[0]), pair[1])...)
 		}
 	}
-	s.log.Log(context.Background(), slogLevel, msg, args...)
+	s.log.Log(context.Background(), slogLevel, msg, fields...)
+}
+
+// raftFields converts one of Raft's fields, so that no key occurs twice in a line of JSON, and each key has one type.
+func raftFields(key string, value any) []any {
+	switch key {
+	case slog.TimeKey: // how long a peer has been silent
+		key = "silent_for"
+	case "from", "remote": // a number in some messages, and a name or an address in others
+		value = fmt.Sprint(value)
+	}
+
+	switch value := value.(type) {
+	case raft.Server:
+		return []any{key, string(value.Address), "member", string(value.ID)}
+	case hclog.Format:
+		return []any{key, fmt.Sprintf(value[0].(string), value[1:]...)}
+	case error:
+		return []any{key, errtext.Once(value.Error())}
+	case fmt.Stringer:
+		return []any{key, value.String()}
+	}
+	return []any{key, value}
 }
 
 // isRoutine reports whether one of Raft's errors is a normal part of an election, a removal or this node's shutdown.

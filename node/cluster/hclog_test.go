@@ -13,6 +13,8 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
+
+	"github.com/dcann/dcann/internal/testkit/jsonlog"
 )
 
 // Raft's messages reach slog with their attributes, one level lower: error as WARN, warn as INFO, and info as DEBUG.
@@ -80,5 +82,23 @@ func TestRaftErrorsAreRoutineOnlyIfExpected(t *testing.T) {
 		if !strings.Contains(out.String(), "level="+tc.want) {
 			t.Errorf("got %s, want level %s", &out, tc.want)
 		}
+	}
+}
+
+func TestRaftFieldsFitJSONLog(t *testing.T) {
+	t.Parallel()
+	var out bytes.Buffer
+	l := RaftLogger(slog.New(slog.NewJSONHandler(&out, nil)))
+	l.Warn("failed to contact", "server-id", raft.ServerID("b"), "time", time.Second)
+	l.Error("failed to heartbeat to", "peer", raft.ServerAddress("b:7500"))
+	l.Error("failed to appendEntries to", "peer", raft.Server{ID: "c", Address: "c:7500"})
+	l.Warn("clearing log suffix", "from", uint64(3), "to", uint64(5))
+	l.Warn("rejecting vote request since we have a leader", "from", raft.ServerAddress("b:7500"))
+
+	if err := jsonlog.Check(out.String()); err != nil {
+		t.Error(err)
+	}
+	if want := `"peer":"c:7500","member":"c"`; !strings.Contains(out.String(), want) {
+		t.Errorf("got the log\n%s\nwant %s", &out, want)
 	}
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -17,6 +18,7 @@ import (
 	"github.com/dcann/dcann/internal/e2e/chaos/nemesis"
 	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/internal/testkit/history"
+	"github.com/dcann/dcann/internal/testkit/jsonlog"
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
@@ -62,7 +64,9 @@ func chaos(ctx context.Context, o options) (err error) {
 	if err := t.build(ctx); err != nil {
 		return err
 	}
-	t.fleet, err = fleet.New(ctx, fleet.Config{Binary: t.binary, Dir: t.dir, Wires: t.netns, Disks: t.netns, Env: t.env(), Log: t.log})
+	t.fleet, err = fleet.New(ctx, fleet.Config{
+		Binary: t.binary, Dir: t.dir, Wires: t.netns, Disks: t.netns, Env: t.env(), Log: t.log, Init: []string{"--set", "log-format=json"},
+	})
 	if err != nil {
 		return err
 	}
@@ -231,6 +235,23 @@ func (t *trial) inspect(ctx context.Context) error {
 		if line := crash(n.LogFile()); line != "" {
 			t.court.add(history.Violation{Kind: history.Crashed, Detail: n.Name + ": " + line})
 		}
+	}
+	return t.inspectLogFormat()
+}
+
+// inspectLogFormat checks that one pipeline could read what all nodes have logged, including their reasons to exit.
+func (t *trial) inspectLogFormat() error {
+	var logs strings.Builder
+	for _, n := range t.fleet.Nodes() {
+		text, err := os.ReadFile(n.LogFile())
+		if err != nil {
+			return err
+		}
+		logs.Write(text[:bytes.LastIndexByte(text, '\n')+1]) // the node still runs, so its last line may be incomplete
+	}
+
+	if err := jsonlog.Check(logs.String()); err != nil {
+		t.court.add(history.Violation{Kind: history.UnreadableLog, Detail: err.Error()})
 	}
 	return nil
 }

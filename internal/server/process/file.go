@@ -23,11 +23,15 @@ func Configure(a *program.Session, flags *pflag.FlagSet) error {
 	if err != nil {
 		return err
 	}
-	warnOfUnknown(a, flags)
-
 	if path := flags.Lookup("config").Value.String(); path != "" {
 		err = SetFromFile(flags, path)
 	}
+
+	// The warnings below are the first lines of a server's log. Other commands read the same settings, and have no log.
+	if _, isServer := a.Stderr.(*LogQueue); isServer && err == nil {
+		a.LogsJSON = flags.Lookup("log-format").Value.String() == "json"
+	}
+	warnOfUnknown(a, flags)
 	a.WarnOfValues(flags)
 
 	if f := flags.Lookup("passphrase-file"); f != nil && f.Value.String() != "" { // see AddPassphrase

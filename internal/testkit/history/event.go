@@ -121,6 +121,7 @@ const (
 	Broken          Fault = "broken answer"      // status 500, or another answer that no node may give
 	NoRecovery      Fault = "no recovery"        // not healthy after all faults were repaired
 	Crashed         Fault = "crash of a node"    // a panic, a fatal error or a data race
+	UnreadableLog   Fault = "unreadable log"     // a line that a pipeline for JSON logs would reject
 	ForeignData     Fault = "foreign data taken" // a node ran on the data of another node
 	TwoOfOneName    Fault = "two of one name"    // a clone runs on beside its original, or replaces it
 	WrongClock      Fault = "wrong clock"        // a node is ready although its clock is wrong

@@ -22,6 +22,7 @@ import (
 	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/server"
 	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/jsonlog"
 	"github.com/dcann/dcann/internal/testkit/pemtest"
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
@@ -119,6 +120,7 @@ func (s serverCase) checkProcess(t *testing.T) {
 		cmd.Env = append(cmd.Env, "DCANN_"+name+"=/wrong")
 	}
 
+	cmd.Stdout = io.Discard // an auditor prints its result there
 	p := proc.Start(t, cmd)
 	await := func(try func() error) {
 		t.Helper()
@@ -169,6 +171,9 @@ func (s serverCase) checkProcess(t *testing.T) {
 	code := p.Stop(syscall.SIGTERM)
 	if _, err := os.Stat(s.file("of-flag.json")); code != 0 || err == nil {
 		t.Errorf("after SIGTERM: %s, %v: expected exit code 0, and no ready file", cmd.ProcessState, err)
+	}
+	if err := jsonlog.Check(p.Log()); err != nil {
+		t.Errorf("the log: %v", err)
 	}
 }
 

@@ -83,7 +83,7 @@ type End struct {
 // Verdict returns the error with which the process ended by itself. It is empty if the process had to be
 // killed.
 func (e End) Verdict() string {
-	i := strings.LastIndex(e.Said, "dcann: ")
+	i := max(strings.LastIndex(e.Said, "dcann: "), strings.LastIndex(e.Said, `"msg":"exiting"`)) // in a log of text or of JSON
 	if e.Code < 0 || i < 0 {
 		return ""
 	}

@@ -1,0 +1,53 @@
+// Package jsonlog checks a server's log as a pipeline with a fixed schema reads it.
+package jsonlog
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+)
+
+// Check returns an error for the first line that is not one JSON object with time, level and msg, that has a key twice, or in which
+// a key has another type than before. It skips empty lines, and null fits each type.
+func Check(log string) error {
+	types := map[string]jsontext.Kind{}
+	for line := range strings.Lines(log) {
+		if line == "\n" {
+			continue
+		}
+		if err := checkLine(line, types); err != nil {
+			return fmt.Errorf("%w: %s", err, strings.TrimSpace(line))
+		}
+	}
+	return nil
+}
+
+func checkLine(line string, types map[string]jsontext.Kind) error {
+	var fields map[string]jsontext.Value
+	if err := json.Unmarshal([]byte(line), &fields); err != nil { // also refuses a repeated key
+		return err
+	}
+	for _, key := range []string{"time", "level", "msg"} {
+		if fields[key] == nil {
+			return fmt.Errorf("the key %q is missing", key)
+		}
+	}
+
+	for key, value := range fields {
+		kind := value.Kind()
+		switch kind {
+		case 'n':
+			continue
+		case 'f':
+			kind = 't'
+		}
+
+		if earlier, seen := types[key]; seen && earlier != kind {
+			return fmt.Errorf("the key %q has the type %v, and earlier had %v", key, kind, earlier)
+		}
+		types[key] = kind
+	}
+	return nil
+}
