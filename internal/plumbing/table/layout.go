@@ -138,6 +138,9 @@ func (c Column) heldIn(sample []Row) map[int]int {
 
 var number = regexp.MustCompile(`^-?[\d.,]*\d[\d.,]*$`)
 
+// genericID has the word that may head a list, but does not tell one column of a table from another.
+var genericID = Column{Names: []string{"id"}}
+
 // header returns the header among rows, of which the last may be the first with content in the column. A row with a
 // wrong value must not pass for a header, or it would get no answer. So the header of a list must have a known name.
 func (c Column) header(rows []Row, column int, list bool) (best Row) {
@@ -157,7 +160,8 @@ func (c Column) header(rows []Row, column int, list bool) (best Row) {
 		switch {
 		case c.Holds(cell), strings.Count(cell, ":") > 1: // a value, or what is left of one
 		case list:
-			if named(row) && len(cell) < 50 { // a longer cell is a damaged identifier
+			isHeading := named(row) || genericID.rank(cell) == 0
+			if isHeading && len(cell) < 50 { // a longer cell is a damaged identifier
 				best = row
 			}
 		case numbers && (best.several() || !named(row)): // a header has words above numbers

@@ -92,8 +92,8 @@ dcann submit, waits until the update's signed time, and then sends it together w
 ` + lists.Help + `
 
 From a list, the command accredits the pending organisations that pass the check. If the list has
-the "head" column from dcann org queue, applications that have changed since are rejected. The exit
-code is 1 if any is rejected.`,
+the "head" column from dcann org queue, with or without its heading, applications that have changed
+since are rejected. The exit code is 1 if any is rejected.`,
 		Example: `  dcann org accredit --accreditation-key D/accreditation.pem did:dcann:xz:b…
   dcann org accredit --unsigned decisions.json update.txt
   dcann org queue -o csv > queue.csv

@@ -12,6 +12,8 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli/lists"
 	"github.com/dcann/dcann/internal/core/accreditation"
+	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/internal/plumbing/table"
 	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/internal/program/render"
 	"github.com/dcann/dcann/registry"
@@ -20,8 +22,8 @@ import (
 
 // applicant is a row of a list for dcann org accredit.
 type applicant struct {
-	accreditation.Outcome        // has a Result once nothing is left to do
-	head                  string // as the list has it; may be empty
+	accreditation.Outcome          // has a Result once nothing is left to do
+	heads                 []string // see reviewedHeads
 	asked                 *accreditation.Application
 	entry                 *accreditation.Entry
 }
@@ -57,13 +59,32 @@ func readApplicants(s *program.Session, args []string, flags lists.Flags) (all [
 			continue
 		}
 
-		a := &applicant{Outcome: accreditation.Outcome{ID: item.ID}}
-		if i := slices.Index(columns, accreditation.HeadColumn); i >= 0 {
-			a.head = strings.TrimSpace(item.Cell(i))
-		}
-		all = append(all, a)
+		all = append(all, &applicant{Outcome: accreditation.Outcome{ID: item.ID}, heads: reviewedHeads(columns, item.Row)})
 		seen[item.ID] = true
 	}
+}
+
+// reviewedHeads returns the cells of a row that name the version of the record which was reviewed. Each must equal the current head.
+//
+// Without the heading, that is every cell with the form of an operation's ID. One match would not be enough: the contact is the
+// applicant's own text, and can be the ID of a change that it has signed in advance.
+func reviewedHeads(columns []string, row table.Row) (heads []string) {
+	headed := slices.IndexFunc(columns, func(heading string) bool {
+		return strings.EqualFold(input.Trim(heading), accreditation.HeadColumn)
+	})
+
+	for i := range row.Cells {
+		cell := table.Value(row.Cell(i))
+		op, err := input.OpID(cell)
+		switch {
+		case headed >= 0 && i != headed, cell == "":
+		case err == nil:
+			heads = append(heads, string(op))
+		case i == headed: // a damaged head matches no record
+			heads = append(heads, cell)
+		}
+	}
+	return heads
 }
 
 // fetch reads the application. It returns an error only if the registry does not answer.
@@ -85,7 +106,7 @@ func (a *applicant) fetch(ctx context.Context, x *examiner) (err error) {
 		a.Fail(errors.New("the organisation is suspended: to lift the suspension, accredit it individually"))
 	case a.entry.Waits == "":
 		a.Result = accreditation.Already
-	case a.head != "" && a.head != string(a.entry.Head):
+	case slices.ContainsFunc(a.heads, func(head string) bool { return head != string(a.entry.Head) }):
 		a.Fail(errors.New("the organisation's record has changed since the list was made: " +
 			"review the current record before you accredit it"))
 	}

@@ -1,0 +1,48 @@
+package root
+
+import (
+	"encoding/csv"
+	"strings"
+	"testing"
+
+	"github.com/dcann/dcann/internal/program"
+)
+
+// An applicant renames itself after the queue was exported. However the list was edited, its head cell must protect the reviewer.
+func TestAccreditNoticesChangeUnderAnyHeader(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		a := newApplicants(t)
+		id := a.apply("Tea Shop")
+		export := func() (header, row, head string) {
+			header, row, _ = strings.Cut(a.mustRun("org", "queue", "-o", "csv"), "\n")
+			cells, err := csv.NewReader(strings.NewReader(row)).Read()
+			if err != nil {
+				t.Fatal(err)
+			}
+			return header + "\n", row, cells[len(cells)-1]
+		}
+		header, reviewed, oldHead := export()
+		a.update(id, "--name", "Savings Bank")
+		_, current, newHead := export()
+
+		expect := func(code int, pattern string, lists map[string]string) {
+			for name, list := range lists {
+				a.expect(code, pattern, "org", "accredit", "--unsigned", a.file(name+".json"), a.writeFile(name+".csv", list))
+			}
+		}
+		expect(program.ExitRefused, "has changed since the list was made", map[string]string{
+			"header":            header + reviewed,
+			"no-header":         reviewed,
+			"capitals":          strings.ToUpper(header) + reviewed,
+			"other-heading":     "id;version\n" + id + ";" + oldHead,
+			"contact-has-later": strings.Replace(reviewed, "anna@firm.example", newHead, 1),
+			"damaged-head":      "id,Head\n" + id + "," + newHead[:20],
+		})
+		expect(program.ExitOK, "prepared", map[string]string{
+			"unchanged":       current,
+			"heading-decides": "id,contact,Head\n" + id + "," + oldHead + "," + newHead,
+			"no-head":         "id,note\n" + id + ",called them",
+			"headed-id":       "id\n" + id,
+		})
+	})
+}
