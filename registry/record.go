@@ -131,8 +131,12 @@ var (
 // check enforces the rules that need only the record itself (DESIGN 5), with two exceptions: checkForm parses
 // the keys, and the state checks the names of organisations (package names).
 func (r *Record) check() error {
-	if n := len(r.Rotation); n < 1 || n > MaxRotation {
+	switch n := len(r.Rotation); {
+	case n < 1:
 		return invalid("record.rotation has %d keys: expected 1 to %d", n, MaxRotation)
+	case n > MaxRotation:
+		return invalid("record.rotation has %d keys: expected 1 to %d: "+
+			"remove a rotation key that you no longer need before you add another", n, MaxRotation)
 	}
 	if err := r.checkKeys(); err != nil {
 		return err

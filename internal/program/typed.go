@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/spf13/pflag"
+	"golang.org/x/net/idna"
 
 	"github.com/dcann/dcann/internal/plumbing/input"
 )
@@ -149,7 +150,7 @@ func clean(f *pflag.Flag, typed string) (string, error) {
 	case "lei":
 		return strings.ToUpper(input.Token(typed)), nil
 	case "domain":
-		return strings.ToLower(input.Token(typed)), nil
+		return cleanDomain(typed)
 	case "provider", "to", "passport":
 		return CleanID(typed), nil
 	case "registry", "to-registry", "endpoint", "redirect-uri", "wallet-url", "terms", "location", "licence", "upstream",
@@ -158,6 +159,16 @@ func clean(f *pflag.Flag, typed string) (string, error) {
 		return afterComma.ReplaceAllString(input.Trim(typed), ",$1"), nil
 	}
 	return typed, nil
+}
+
+// cleanDomain refuses an internationalised name, and gives its ASCII form. It does not convert the name silently, because a
+// look-alike letter would turn it into another domain.
+func cleanDomain(typed string) (string, error) {
+	domain := strings.ToLower(input.Token(typed))
+	if ascii, err := idna.Lookup.ToASCII(domain); err == nil && ascii != domain {
+		return "", fmt.Errorf("expected the name's ASCII form, which is %s", ascii)
+	}
+	return domain, nil
 }
 
 var afterComma = regexp.MustCompile(`, +(https?://)`)

@@ -21,6 +21,8 @@ func TestSettingsAreOneDocument(t *testing.T) {
 		"node:\n\t- a\n":                         "line 2 is indented with a tab",
 		"name: n1\ndata: d\nname: n2\n":          `"name" appears twice, in lines 1 and 3`,
 		"# a list\n- name: n1\n":                 "line 2: expected a name",
+		"name: n1\nlisten: [::1]:7420\n":         `line 2: YAML reads [ as the start of a list: put the address in quotes, as in "[::1]:7420"`,
+		"listen: \"[::1]:7420\"\n":               "",
 		"# nothing\n":                            "",
 		"name: n1\n---\nhttp: :80\n":             "second YAML document",
 		"name: n1\n---\n":                        "second YAML document",

@@ -27,6 +27,7 @@ var (
 	beforeValue = regexp.MustCompile(`(?m)^[\w\p{Zs}\p{Cf}-]*(:[\p{Zs}\p{Cf}]*)?`)
 	indentedTab = regexp.MustCompile(`(?m)^ *\t`)
 	unspaced    = regexp.MustCompile(`(?m)^[a-z-]+(:[^\s]| *=)`)
+	bareIPv6    = regexp.MustCompile(`(?m)^ *(?:[a-z-]+:|-) +(\[[\w:.%]*:[\w:.%]*\]:\d+)`)
 	repeatedKey = regexp.MustCompile(`^line (\d+): mapping key (".*") already defined at line (\d+)$`)
 	typographic = regexp.MustCompile(`^[“„‘‚«].*[”“’‘»]$`)
 )
@@ -81,6 +82,10 @@ func syntaxError(text []byte, path string, err error) error {
 	}
 	if at := unspaced.FindIndex(text); at != nil {
 		return program.Usagef("--config %s: line %d: expected a name, a colon, a space and the value", path, line(at))
+	}
+	if at := bareIPv6.FindSubmatchIndex(text); at != nil {
+		return program.Usagef("--config %s: line %d: YAML reads [ as the start of a list: put the address in quotes, as in %q",
+			path, line(at), text[at[2]:at[3]])
 	}
 
 	wrong, ok := errors.AsType[*yaml.TypeError](err)

@@ -33,7 +33,8 @@ func newUpdateCommand(s *program.Session) *cobra.Command {
 --endpoint replaces all endpoints, immediately for all the provider's strands. To add one, also list
 the existing ones; the command warns about each one that it removes. The first endpoint is the
 gate's URL. To move a gate, list the new URL first and keep the old one: the gate serves both for a
-day.
+day. The command first sends a request to a provider's new URL. If nothing responds within three
+seconds, it warns, and in a terminal waits ten seconds for Ctrl-C.
 
 --role replaces all roles, and --use replaces all uses. New or changed uses need accreditation;
 unchanged ones stay accredited.
@@ -67,7 +68,7 @@ A gate does this automatically.`,
 	recordcmd.BindChange(c, &opts.Change, recordcmd.Form{Unsigned: true}, func(ctx context.Context) error {
 		return runUpdate(ctx, opts)
 	})
-	f.Lookup("yes").Usage = "skip the ten-second wait before an identity change"
+	f.Lookup("yes").Usage = "skip the ten-second wait after a warning"
 	return c
 }
 
@@ -92,6 +93,7 @@ func runUpdate(ctx context.Context, opts *updateOptions) error {
 	var remedies []string
 	var endsAccreditation bool
 	var domain string  // if it changes
+	var probed string  // edit runs again if the record changes meanwhile
 	var notes []string // true only once the registry has taken the change
 	edit := func(at signing.Context, history *registry.Replay, r *registry.Record) (err error) {
 		if keys != nil {
@@ -118,8 +120,16 @@ func runUpdate(ctx context.Context, opts *updateOptions) error {
 			s.Say(signkeys.ReusedID, keyID)
 		}
 		remedies = keyChange.Remedies(r)
-		notes, err = keyChange.Apply(r, history.Operations(), at.IssuedAt)
-		return err
+		if notes, err = keyChange.Apply(r, history.Operations(), at.IssuedAt); err != nil {
+			return err
+		}
+
+		endpoint := endpointToProbe(was, r)
+		if endpoint == "" || endpoint == probed {
+			return nil
+		}
+		probed = endpoint
+		return opts.warnIfUnreachable(ctx, endpoint)
 	}
 
 	if err := opts.Update(ctx, registry.Organisation, edit); err != nil {

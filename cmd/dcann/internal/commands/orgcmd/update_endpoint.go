@@ -1,0 +1,99 @@
+package orgcmd
+
+// This file tries a provider's new first endpoint before dcann org update signs it. Clients use no other endpoint, so a typing error
+// there takes all customers offline.
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/internal/plumbing/cause"
+	"github.com/dcann/dcann/internal/plumbing/outbound"
+	"github.com/dcann/dcann/internal/program"
+	"github.com/dcann/dcann/registry"
+)
+
+// probeTimeout is how long the new endpoint has to respond.
+const probeTimeout = 3 * time.Second
+
+// reservedDomains have no gate (RFC 2606), so they are skipped without a DNS query.
+var reservedDomains = []string{"example", "invalid", "test", "example.com", "example.net", "example.org"}
+
+// endpointToProbe returns the URL of a provider's first endpoint, if the update changes it and a gate can be there. Otherwise it
+// returns "". was may be nil.
+func endpointToProbe(was, next *registry.Record) string {
+	if !next.HasRole(registry.RoleProvider) || len(next.Endpoints) == 0 {
+		return ""
+	}
+
+	first := next.Endpoints[0]
+	isUnchanged := was != nil && len(was.Endpoints) > 0 && was.Endpoints[0] == first
+	if isUnchanged || first.Protocol != registry.ProtocolHTTP {
+		return ""
+	}
+
+	u, err := url.Parse(first.URL)
+	if err != nil || u.Scheme != "https" && u.Scheme != "http" || u.User != nil {
+		return "" // signing refuses it, and says why
+	}
+	host := "." + strings.ToLower(strings.TrimSuffix(u.Hostname(), "."))
+	if slices.ContainsFunc(reservedDomains, func(domain string) bool { return strings.HasSuffix(host, "."+domain) }) {
+		return ""
+	}
+	return first.URL
+}
+
+// warnIfUnreachable warns if nothing responds at endpoint, and pauses at a terminal. It never refuses the update, because this
+// machine may be unable to reach a gate that customers reach.
+func (o *updateOptions) warnIfUnreachable(ctx context.Context, endpoint string) error {
+	s := o.Session
+	err := probe(ctx, s, endpoint)
+	if ctx.Err() != nil {
+		return program.Usagef("interrupted: nothing was changed")
+	}
+	if err == nil {
+		return nil
+	}
+
+	if known := cause.Of(err); known != "" {
+		err = known
+	}
+	warning := fmt.Sprintf("no HTTP response from the new endpoint %s within %v: %v. "+
+		"Wallets and companies use only the first endpoint, so a wrong one takes all your customers offline", endpoint, probeTimeout, err)
+	const advice = "check the URL. If it is right, and only this machine cannot reach it, ignore this warning"
+	if s.Interactive() {
+		return o.Pause(ctx, warning, advice)
+	}
+	s.Say("WARNING: %s", warning)
+	s.Say("%s", advice)
+	return nil
+}
+
+// probe sends one request. Any response counts: a gate does not know its new URL yet, and may answer 401 or 404 there.
+func probe(ctx context.Context, s *program.Session, endpoint string) error {
+	config, err := s.Network().TLS()
+	if err != nil {
+		return err
+	}
+	transport := outbound.New(config)
+	transport.DisableKeepAlives = true
+
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, endpoint, nil)
+	if err != nil {
+		return err
+	}
+
+	response, err := transport.RoundTrip(request)
+	if err != nil {
+		return err
+	}
+	_ = response.Body.Close() // nothing was read
+	return nil
+}
