@@ -2,8 +2,12 @@ package gate_test
 
 import (
 	"fmt"
+	"log/slog"
 	"net/http"
 	"net/url"
+	"os"
+	"path/filepath"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -12,6 +16,7 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate"
 )
 
 const (
@@ -178,5 +183,28 @@ func TestUnknownURLsShareLookups(t *testing.T) {
 		s.vault.Endpoints = endpointsAt(newURL, oldURL)
 		s.vault.Update()
 		s.equal("status", s.tokenStatus(newURL, newURL), http.StatusOK)
+	})
+}
+
+func TestGateLogsChangesOfItsProvider(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		path := filepath.Join(t.TempDir(), "log")
+		file := must(os.Create(path))
+		defer file.Close()
+		s := newScene(t, func(c *gate.Config) { c.Log = slog.New(slog.NewTextHandler(file, nil)) })
+		expectOnce := func(want string) {
+			t.Helper()
+			time.Sleep(2 * time.Minute) // virtual; the gate's cached record expires
+			if log := string(must(os.ReadFile(path))); strings.Count(log, want) != 1 {
+				t.Errorf("got the log\n%s\nwant one line with %s", log, want)
+			}
+		}
+
+		expectOnce("standing=active")
+		s.vault.Endpoints = endpointsAt(newURL)
+		s.vault.Update()
+		expectOnce(`level=INFO msg="gate URL changed" issuer=` + newURL)
+		s.vault.Accredit(registry.OrgSuspended, 1)
+		expectOnce(`level=INFO msg="provider status" provider=` + string(s.vault.ID) + " standing=suspended")
 	})
 }

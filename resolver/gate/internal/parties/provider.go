@@ -28,6 +28,8 @@ type Provider struct {
 	self  atomic.Pointer[ProvedIdentity]
 
 	lastProved atomic.Pointer[Resolved] // the provider's record, for callers that must not wait for a registry; nil at first
+
+	watchedStanding registry.OrgStatus // only for Watch: the status that it has last seen; empty at first
 }
 
 // ProvedIdentity is an identity with its parsed URLs. It is immutable.
@@ -87,12 +89,20 @@ func (pv *Provider) Record(ctx context.Context) (*Resolved, error) {
 }
 
 // Watch refreshes the provider's record. While the provider's accreditation is pending it bypasses the cache, so that a new
-// gate serves within seconds of the accreditation.
+// gate serves within seconds of the accreditation. It logs the provider's first status, and each change.
+// Only one goroutine may call it.
 func (pv *Provider) Watch(ctx context.Context) {
 	if pv.Parties.Get(ctx, pv.ID).Standing == registry.OrgPending {
 		pv.Parties.GetFresh(ctx, pv.ID)
 	}
 	_, _ = pv.Record(ctx)
+
+	p := pv.LastRecord()
+	if p == nil || p.Standing == pv.watchedStanding {
+		return
+	}
+	pv.watchedStanding = p.Standing
+	pv.Log.Info("provider status", "provider", pv.ID, "standing", string(p.Standing))
 }
 
 // RequireActive returns an error unless the provider is proved to be active now.
@@ -150,9 +160,14 @@ func (pv *Provider) replaceIdentity(next rows.Identity, asOf time.Time) bool {
 				return false
 			}
 		}
-		if pv.self.CompareAndSwap(old, newProvedIdentity(next, asOf)) {
-			return true
+		if !pv.self.CompareAndSwap(old, newProvedIdentity(next, asOf)) {
+			continue
 		}
+
+		if old != nil && old.Issuer != next.Issuer {
+			pv.Log.Info("gate URL changed", "issuer", next.Issuer, "former_issuer", old.Issuer)
+		}
+		return true
 	}
 }
 
