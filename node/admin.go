@@ -143,14 +143,18 @@ func (n *Node) adminCluster(mux *http.ServeMux) {
 	mux.Handle("GET "+wire.PathCluster, n.adminHandler(func(s *session, w http.ResponseWriter, r *http.Request) {
 		o, err := s.cluster.Overview(r.Context())
 		n.addLogStatus(&o, s)
-		o.Survival = n.faultTolerance(r.Context(), s, o)
 		o.Country = string(n.Country())
 		addProfiles(&o, s.cluster.Profiles(r.Context(), o))
+		o.Survival = n.faultTolerance(r.Context(), s, o) // needs the certificates from the profiles
 		n.respond(w, r, o, err)
 	}))
 
 	mux.HandleFunc("POST "+wire.PathFound, func(w http.ResponseWriter, r *http.Request) {
-		n.respond(w, r, nil, n.found(r.Context()))
+		err := n.found(r.Context())
+		if errors.Is(err, registry.Unavailable) {
+			service.NoteWaiting(r)
+		}
+		n.respond(w, r, nil, err)
 	})
 
 	mux.Handle("POST "+wire.PathJoin, n.adminCall(func(s *session, r *http.Request) error {

@@ -174,6 +174,22 @@ func TestAdminCallsAreLogged(t *testing.T) {
 	}
 }
 
+// dcann cluster found --retry repeats its call until all founders run.
+func TestWaitingForFoundersIsNoError(t *testing.T) {
+	t.Parallel()
+	var lines strings.Builder
+	n := &Node{log: slog.New(slog.NewTextHandler(&lines, nil)), adminToken: "the-secret", config: Config{Data: t.TempDir()}}
+
+	ended, cancel := context.WithCancel(t.Context())
+	cancel()
+	r := httptest.NewRequestWithContext(ended, http.MethodPost, "http://localhost"+wire.PathFound, nil)
+	r.Header.Set("Authorization", "Bearer the-secret")
+	n.adminServer().Handler.ServeHTTP(httptest.NewRecorder(), r)
+	if got := lines.String(); !strings.Contains(got, "level=INFO") || !strings.Contains(got, "outcome=waiting status=503") {
+		t.Errorf("the log has %q, want a call that is waiting, at INFO", got)
+	}
+}
+
 // TestSessionEndsDespiteStalledAdminClients checks that a session can end while an operator's client stands still.
 // One client has stopped reading a backup. Another one never sends the rest of its request.
 func TestSessionEndsDespiteStalledAdminClients(t *testing.T) {

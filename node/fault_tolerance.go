@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"net/http"
@@ -13,6 +14,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/plumbing/errtext"
+	"github.com/dcann/dcann/internal/plumbing/pemfile"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -92,12 +94,19 @@ func voterGroup(o wire.Overview) serverGroup {
 		together = "there is one voter, which is fine only for a trial"
 	}
 
+	works := func(_ context.Context, name string) (bool, error) {
+		if pemfile.HasExpired(o.Certificates[name].Expires) { // its open connections still work, but it can make no new one
+			return false, errors.New("its certificate has expired")
+		}
+		return healthy[name], nil
+	}
+
 	return serverGroup{
 		needed:   "healthy majority of the voters",
 		together: together,
 		failing:  "not healthy",
 		hosts:    hosts,
-		works:    func(_ context.Context, name string) (bool, error) { return healthy[name], nil },
+		works:    works,
 		enough:   func(working map[string]bool) bool { return len(working) > len(hosts)/2 },
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"net/http/httptest"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -35,6 +36,19 @@ func TestSinglePointOfFailureAmongVoters(t *testing.T) {
 		if got := voterGroup(o).singlePointOfFailure(t.Context()); (got == "") != (want == "") || !strings.Contains(got, want) {
 			t.Errorf("%s: got %q, want %q", members, got, want)
 		}
+	}
+}
+
+func TestVoterWithExpiredCertificateIsNoSpare(t *testing.T) {
+	t.Parallel()
+	o := wire.Overview{Certificates: map[string]wire.NodeCertificate{"n3": {Expires: time.Now().Add(-time.Minute).Format(time.RFC3339)}}}
+	for i := 1; i <= 3; i++ {
+		address := fmt.Sprintf("10.0.0.%d:7500", i)
+		o.Nodes = append(o.Nodes, wire.NodeStatus{Name: fmt.Sprint("n", i), Address: address, Voter: true, Healthy: true})
+	}
+
+	if got, want := voterGroup(o).singlePointOfFailure(t.Context()), "n3: its certificate has expired"; !strings.Contains(got, want) {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }
 

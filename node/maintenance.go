@@ -89,8 +89,9 @@ func (n *Node) logPeerWarnings(logged []string) []string {
 		if warning == "" {
 			return
 		}
-		current = append(current, warning)
-		if !slices.Contains(logged, warning) {
+		line := string(kind) + ": " + warning
+		current = append(current, line)
+		if !slices.Contains(logged, line) {
 			report(kind, warning, "listening_at", n.mesh.Addr())
 		}
 	}
@@ -98,9 +99,9 @@ func (n *Node) logPeerWarnings(logged []string) []string {
 	for _, warning := range n.mesh.Warnings() {
 		add(event.PeerPortProblem, warning)
 	}
-	n.withSession(func(s *session) {
-		add(event.RegistrySplit, s.cluster.SplitWarning())
-		add(event.MemberUnreachable, s.cluster.PeerWarning())
-	})
+	if time.Now().After(n.mesh.Expires()) {
+		add(event.CertificateExpired, n.mesh.ValidityWarning())
+	}
+	n.withSession(func(s *session) { add(event.RegistrySplit, s.cluster.SplitWarning()) })
 	return current
 }

@@ -309,7 +309,7 @@ func (n *Node) Run(parent context.Context) error {
 		})
 	}
 
-	public := api.HTTPServer(n.drain.Handler(n.publicHandler()), n.log)
+	public := api.HTTPServer(n.drain.Handler(n.markPlannedOutages(n.publicHandler())), n.log)
 	n.connections.Serves(public)
 	servers := []*http.Server{public}
 	start("http listener", func() error { return service.Serve(public, n.public) })

@@ -198,7 +198,8 @@ func (s *sharedState) problem(err error) wire.Problem {
 }
 
 // logFailure logs a server error: always a 500, and a 502 or 503 only if logUnanswered is set. Otherwise package requestlog
-// writes a line without the error's text. A failed readiness probe is logged at most once a minute.
+// writes a line without the error's text. Either way, those lines are rate-limited, and a failed readiness probe is logged at most
+// once a minute.
 func (s *router) logFailure(c echo.Context, rt *route, status int, err error) {
 	w := c.Response().Writer
 	if status != http.StatusInternalServerError && !s.logUnanswered {
@@ -213,10 +214,13 @@ func (s *router) logFailure(c echo.Context, rt *route, status int, err error) {
 	case c.Request().Context().Err() != nil: // the client may have disconnected
 	case rt.name == wire.PathReady:
 		if wait := s.unreadyLines.Take(limit.Source{}, 1, time.Now()); wait == 0 {
-			s.log.Warn("not ready", args...)
+			s.log.Log(context.Background(), requestlog.UnansweredLevel(w), "not ready", args...)
 		}
 	default:
-		s.log.Warn("request not answered", args...)
+		if dropped, admitted := requestlog.AdmitUnanswered(w); admitted {
+			args = append(args, "not_logged_before", dropped)
+			s.log.Log(context.Background(), requestlog.UnansweredLevel(w), "request not answered", args...)
+		}
 	}
 }
 

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"errors"
 	"net/http"
 	"strings"
 	"testing"
@@ -46,6 +47,39 @@ func TestRequestedWaitIsNotLoggedAsSlow(t *testing.T) {
 		f.get(wire.RecordPath(alice.id)+"?min_index=1000000").want(t, http.StatusServiceUnavailable)
 		if took := time.Since(began); took < wire.MaxWait || strings.Contains(f.log.String(), "slow request") {
 			t.Errorf("after %s, got the log\n%s\nwant a long wait and no slow request", took, f.log)
+		}
+	})
+}
+
+func TestNodeLimitsLinesAboutUnansweredRequests(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		cl := &faultyCluster{}
+		f := newFixture(t, fixtureOptions{raft: func(c Cluster) Cluster {
+			cl.Cluster = c
+			return cl
+		}})
+		alice, _ := f.passport()
+		lookUp := func(times, status int) {
+			for range times {
+				f.get(wire.RecordPath(alice.id)).want(t, status)
+			}
+		}
+
+		cl.bounded = registry.Errorf(registry.Unavailable, "cut off")
+		lookUp(25, http.StatusServiceUnavailable)
+		cl.bounded = errors.New("a bug")
+		lookUp(25, http.StatusInternalServerError)
+		time.Sleep(time.Minute)
+		cl.bounded = registry.Errorf(registry.Unavailable, "cut off")
+		lookUp(1, http.StatusServiceUnavailable)
+
+		for text, want := range map[string]int{
+			`level=WARN msg="request not answered"`: 21, `msg="request failed"`: 25, `cut off" not_logged_before=5`: 1,
+		} {
+			if got := strings.Count(f.log.String(), text); got != want {
+				t.Errorf("%d lines have %s, want %d", got, text, want)
+			}
 		}
 	})
 }

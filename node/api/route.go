@@ -34,7 +34,7 @@ type router struct {
 	routes  []*route
 	asOf    func() asOf // returns the headers that say how fresh this server's data is
 	ready   func() health
-	// logUnanswered makes the router log each 502 and 503 with its error. It is false in a resolver, whose errors name DIDs.
+	// logUnanswered makes the router log a 502 or 503 with its error. It is false in a resolver, whose errors name DIDs.
 	logUnanswered bool
 	unreadyLines  *limit.Rates // of the log; monitors repeat a failed probe several times a second
 }

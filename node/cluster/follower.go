@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"fmt"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -15,6 +16,7 @@ import (
 	"github.com/dcann/dcann/node/cluster/internal/publish"
 	"github.com/dcann/dcann/node/cluster/internal/report"
 	"github.com/dcann/dcann/node/fsm"
+	"github.com/dcann/dcann/node/internal/event"
 )
 
 // tickInterval is how often the follower loop runs. Other short polls use it too.
@@ -77,11 +79,20 @@ func (f *follower) tick() {
 		return
 	}
 	f.candidacy.RecordLeader(now)
-	if f.lastLeader.changed(leader, f.raft.CurrentTerm()) {
-		f.leaderChanges.Add(1)
-	}
+	f.recordLeader(leader, f.raft.CurrentTerm())
 
 	f.renewIfDue(now, leader)
+}
+
+// recordLeader logs each new leader, and counts all but the first.
+func (f *follower) recordLeader(name string, term uint64) {
+	previous := f.lastLeader
+	if f.lastLeader.changed(name, term) {
+		f.leaderChanges.Add(1)
+	}
+	if f.lastLeader != previous {
+		f.cfg.event(event.NewLeader, fmt.Sprintf("node %s leads in term %d", name, term), "leader", name, "term", term)
+	}
 }
 
 // countPause counts a process pause of a leader, which shows as a long gap between two ticks.

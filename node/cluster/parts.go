@@ -132,6 +132,7 @@ func (c *Cluster) buildHealth() {
 		Name:        c.cfg.Name,
 		Life:        c.life,
 		Event:       c.cfg.event,
+		IsRemoved:   c.self.IsRemoved,
 		Contacts:    contacts,
 		Clocks:      c.clocks,
 		Storage:     storage,

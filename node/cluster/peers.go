@@ -81,7 +81,12 @@ func (c *Cluster) describeOutages(names []string, minimum time.Duration) string 
 	if unreached.Len() == 0 {
 		return ""
 	}
-	return "this node cannot reach " + errtext.Public(unreached.String())
+	return describeUnreached(&unreached)
+}
+
+// describeUnreached names nodes and the causes of their outages. It has no host and no path.
+func describeUnreached(nodes *errtext.List) string {
+	return "this node cannot reach " + errtext.Public(nodes.String())
 }
 
 // addOutages adds this node's failed calls to an overview. A member that is otherwise healthy must have failed for

@@ -215,6 +215,7 @@ func (c *Cluster) startPeerLoops(logger hclog.Logger) {
 	c.life.Go(c.follower.saveReaches)
 	c.life.Go(c.comparer.Run)
 	c.life.Go(c.stepDown.Run)
+	c.life.Go(c.logReachability)
 	c.life.Go(c.witnessProbe.Run)
 	c.life.Go(func() { c.health.Contacts.Run(c.participation) })
 }

@@ -8,6 +8,8 @@ import (
 	"io"
 	"net"
 	"time"
+
+	"github.com/dcann/dcann/internal/plumbing/cause"
 )
 
 // This file is the accepting side of a connection between two nodes. After the mutual TLS handshake, the dialler sends one
@@ -97,7 +99,11 @@ func (m *Mesh) serveConn(l *link) {
 // handshake runs the TLS handshake, reads the first byte and answers it. Once the TLS handshake has succeeded, name is
 // set even if there is an error.
 func (m *Mesh) handshake(l *link, conn *tls.Conn) (name string, target *layer, err error) {
-	if err := conn.Handshake(); err != nil {
+	err = conn.Handshake()
+	if cause.Of(err) == cause.Timeout {
+		return "", nil, fmt.Errorf("the peer did not finish the TLS handshake within %s: %w", m.config.HandshakeTimeout, err)
+	}
+	if err != nil {
 		return "", nil, fmt.Errorf("expected TLS 1.3 with a certificate signed by %s: %w", m.config.CA, err)
 	}
 

@@ -86,7 +86,11 @@ func (m *Mesh) clientHandshake(ctx context.Context, l *link, name string, k kind
 	}
 
 	conn := tls.Client(l, config)
-	if err := conn.HandshakeContext(ctx); err != nil {
+	err := conn.HandshakeContext(ctx)
+	if cause.Of(err) == cause.Timeout {
+		return nil, fmt.Errorf("the peer did not finish the TLS handshake in time: %w", err)
+	}
+	if err != nil {
 		return nil, fmt.Errorf("the TLS handshake failed (expected TLS 1.3 with a certificate for %q signed by %s): %w",
 			name, m.config.CA, err)
 	}

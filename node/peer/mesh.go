@@ -45,6 +45,8 @@ type Mesh struct {
 	pending pendingConns    // the links that are not yet authenticated
 	layers  map[kind]*layer // the open layers
 	opened  chan struct{}   // closed and replaced when a layer is opened
+
+	unlinked map[string]time.Time // guarded by mu too: when a link of each member last closed
 }
 
 // kind is the purpose of a connection. For an authenticated incoming connection it is the dialler's first byte.
@@ -77,8 +79,9 @@ type link struct {
 	mesh *Mesh
 
 	// Guarded by mesh.mu:
-	kind  kind
-	owner *layer // the Raft layer that closes it, or nil
+	kind   kind
+	owner  *layer // the Raft layer that closes it, or nil
+	member string // the node that was admitted on it; empty for a dialled link
 
 	// groups is used only until the link is authenticated. When too many such links are open, pendingConns closes one from
 	// the largest group. These point to the shared sizes of the link's three groups, from the widest to the narrowest: links
@@ -95,6 +98,9 @@ func (l *link) Close() error {
 		delete(l.mesh.links, l)
 		l.mesh.count[l.kind]--
 		l.mesh.pending.remove(l)
+		if l.member != "" {
+			l.mesh.unlinked[l.member] = time.Now()
+		}
 	}
 	l.mesh.mu.Unlock()
 	return l.Conn.Close()
@@ -123,7 +129,8 @@ func openOn(n network, c Config) (*Mesh, error) {
 	m := &Mesh{
 		config: c, log: c.Log, network: n, done: make(chan struct{}),
 		links: map[*link]struct{}{}, count: map[kind]int{}, layers: map[kind]*layer{}, opened: make(chan struct{}),
-		pending: pendingConns{limit: c.MaxHandshakes, from: map[netip.Addr]*addrCounts{}, known: map[memberKey]netip.Addr{}},
+		pending:  pendingConns{limit: c.MaxHandshakes, from: map[netip.Addr]*addrCounts{}, known: map[memberKey]netip.Addr{}},
+		unlinked: map[string]time.Time{},
 	}
 	if err := m.loadFirstIdentity(); err != nil {
 		return nil, err

@@ -118,6 +118,9 @@ func (s *pendingConns) remove(l *link) {
 func (m *Mesh) noteMember(l *link, name string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	if l.kind != kindOut {
+		l.member = name
+	}
 	m.pending.remove(l)
 	m.pending.known[memberKey{member: name, dialled: l.kind == kindOut}] = IP(l.RemoteAddr())
 }

@@ -97,14 +97,36 @@ type routineRefusal struct{ error }
 
 func (r routineRefusal) Unwrap() error { return r.error }
 
-// refuseOutsider returns the error for a node that has a valid certificate and is no member. Its Raft messages are never routine.
+// refuseOutsider returns the error for a node that has a valid certificate and is no member. Its Raft messages are routine only if
+// it was just removed: it may not have received the entry that removes it, and then stands for election.
 func (m *Mesh) refuseOutsider(name string, k kind) error {
-	err := cause.Errorf("node %s %s %q: if it is new, run dcann cluster join %s=HOST:PORT on a member",
-		m.config.Name, cause.PhraseNotMember, name, name)
+	wasMember := m.wasLinked(name)
+	advice := "if it is new, run dcann cluster join " + name + "=HOST:PORT on a member"
+	if wasMember {
+		advice = "if it was removed, stop it; " + advice
+	}
+	err := cause.Errorf("node %s %s %q: %s", m.config.Name, cause.PhraseNotMember, name, advice)
 
 	first, _ := m.outsiders.LoadOrStore(name, time.Now())
-	if k == kindCalls && time.Since(first.(time.Time)) < outsiderGrace {
+	isExpected := k == kindCalls || wasMember
+	if isExpected && time.Since(first.(time.Time)) < outsiderGrace {
 		return routineRefusal{err}
 	}
 	return err
+}
+
+// removalMemory is how long after its last link has closed a node that is no member counts as just removed.
+const removalMemory = 2 * time.Minute
+
+// wasLinked reports whether a link that the named node got as a member is open, or has closed within removalMemory.
+func (m *Mesh) wasLinked(name string) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+
+	for l := range m.links {
+		if l.member == name {
+			return true
+		}
+	}
+	return time.Since(m.unlinked[name]) < removalMemory
 }

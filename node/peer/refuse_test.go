@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"net"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -110,7 +111,7 @@ func TestInvalidConnectionsAreClosedAndLogged(t *testing.T) {
 		{
 			name:    "silent",
 			connect: func(_ *testing.T, _ *testAuthority, addr string) (net.Conn, error) { return send(addr, "") },
-			log:     "i/o timeout",
+			log:     "the peer did not finish the TLS handshake within",
 		},
 		{
 			name: "silent after the handshake",
@@ -437,5 +438,48 @@ func TestOutsiderIsRoutineOnlyAtFirst(t *testing.T) {
 		expect(kindRaft, "WARN")
 		time.Sleep(outsiderGrace)
 		expect(kindCalls, "WARN")
+	})
+}
+
+// A removed node may stand for election until its operator stops it. Later, its certificate may be in a thief's hands.
+func TestRemovedNodeIsRoutineOnlyAtFirst(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		ca := newTestAuthority(t)
+		var log logBuffer
+		var removed atomic.Bool
+		c := ca.issue(t, "n1")
+		c.Log = log.logger()
+		c.Admit = func(string) bool { return !removed.Load() }
+		m := open(t, c)
+		echo(t, m.Raft())
+
+		connect := func(name string) {
+			time.Sleep(refusalEvery)
+			conn, err := handshake(m.Addr(), clientConfig(t, ca.issue(t, name)), string(kindRaft))
+			if err != nil {
+				t.Fatal(err)
+			}
+			_ = readAnswer(conn) // the log shows a refusal
+			conn.Close()
+			synctest.Wait()
+		}
+		expect := func(name, level string) {
+			t.Helper()
+			before := len(log.String())
+			connect(name)
+			if got := log.String()[before:]; !strings.Contains(got, "level="+level) {
+				t.Errorf("%s: got %q, want a line at %s", name, got, level)
+			}
+		}
+
+		connect("n2")
+		connect("n3")
+		removed.Store(true)
+		expect("n2", "INFO")
+		expect("n9", "WARN") // never a member
+		time.Sleep(5 * time.Minute)
+		expect("n2", "WARN")
+		expect("n3", "WARN")
 	})
 }

@@ -204,12 +204,14 @@ func procedureTakingOut(t *testing.T) {
 	d.makeLeader("n3")
 	w := d.startWriter("n1", "n2")
 	remove, stop, _ := strings.Cut(removeAndStop, "&&")
+	expectNoWarning := d.watchWarnings()
 	g.mustRun(remove)
 	d.awaitHealthy("n1", 2)
 	d.await("n3 is not ready, since it is no member", func() bool { return d.status(d.url("n3")+"/readyz") == http.StatusServiceUnavailable })
 	g.mustRun(stop)
 	g.end()
 	w.awaitMore(5)
+	expectNoWarning()
 
 	// With an empty disk, the removed node can join again.
 	d.mustRun(dcannOn("n3", "cluster reset"))
@@ -217,6 +219,19 @@ func procedureTakingOut(t *testing.T) {
 	d.mustRun(dcannOn("n1", "cluster join n3=n3.fr.example:7500"))
 	d.awaitHealthy("n1", 3)
 	d.expectRecords(w.end(), "n1", "n2", "n3")
+
+	// A follower usually misses the entry that removes it, and stands for election until it is stopped.
+	d.makeLeader("n1")
+	expectNoWarning = d.watchWarnings()
+	before := len(d.log("n3"))
+	g.mustRun(remove)
+	d.await("n3 has lost an election, or knows that it has no vote", func() bool {
+		log := d.log("n3")[before:]
+		return strings.Contains(log, "Election timeout reached") || strings.Contains(log, "not triggering a leader election") ||
+			strings.Contains(log, "aborting election")
+	})
+	g.mustRun(stop)
+	expectNoWarning()
 }
 
 // procedureMajority loses two of three voters. n3 is recovered as a cluster of one with all its data, and the others rejoin.

@@ -185,11 +185,17 @@ func procedureRollingRestart(t *testing.T) {
 		return strings.Contains(r.Stdout, "do not stop n1 now") // during an election, it gives another reason
 	})
 	d.start("n3")
+	d.awaitHealthy("n1", 3)
 
+	expectNoWarning := d.watchWarnings()
+	stopProbes := d.probeReadiness(voters...)
 	g := d.section("Rolling restart")
 	g.onEach("dcann health", "n1", "n2", "n3")
+	stopProbes()
 	w.awaitMore(5)
 	d.awaitHealthy("n1", 3)
+	expectNoWarning()
+
 	d.transfer(g.next("dcann cluster transfer"), "n1")
 	w.awaitMore(5)
 	g.end()

@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -25,8 +26,9 @@ type server struct {
 	dir       string        // etc, lib and backups in it are the server's /etc/dcann, /var/lib and /var/backups
 	notified  chan struct{} // receives when the node tells systemd that it is ready
 
-	mu   sync.Mutex
-	node *proc.Process // the latest; nil before the first start
+	mu      sync.Mutex
+	node    *proc.Process   // the latest; nil before the first start
+	started []*proc.Process // all so far
 }
 
 // boot adds servers that have neither settings nor data.
@@ -65,6 +67,12 @@ func (s *server) process() *proc.Process {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.node
+}
+
+func (s *server) processes() []*proc.Process {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.Clone(s.started)
 }
 
 func (s *server) running() bool {
@@ -161,6 +169,7 @@ func (s *server) start(ctx context.Context, block bool) error {
 
 	s.mu.Lock()
 	s.node = node
+	s.started = append(s.started, node)
 	s.mu.Unlock()
 	if !block {
 		return nil

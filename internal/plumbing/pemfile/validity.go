@@ -25,3 +25,9 @@ func Validity(cert *x509.Certificate, now time.Time) (warning string, valid bool
 	}
 	return "", true
 }
+
+// HasExpired reports whether the end of a certificate's life, in RFC 3339, has passed. An end that is not known, "", has not.
+func HasExpired(end string) bool {
+	notAfter, err := time.Parse(time.RFC3339, end)
+	return err == nil && time.Now().After(notAfter)
+}

@@ -1,6 +1,9 @@
 package requestlog
 
-import "net/http"
+import (
+	"log/slog"
+	"net/http"
+)
 
 // This file has what a handler may say about its request, before it writes the headers. Outside a Handler, the functions do nothing.
 
@@ -18,6 +21,32 @@ func Claim(w http.ResponseWriter) string {
 		res.claimed = true
 	}
 	return ID(w)
+}
+
+// AdmitUnanswered applies the rate limit of Handler's own "request not answered" to a handler that writes that line itself. It
+// reports whether the line may be written, and how many were dropped before it.
+func AdmitUnanswered(w http.ResponseWriter) (dropped int, admitted bool) {
+	res := find(w)
+	if res == nil {
+		return 0, true
+	}
+	return res.handler.unavailableLines.admit(res.handler.now())
+}
+
+// SetPlanned takes a function that reports whether the server is out of service on purpose, as while it stops. A 503 is then routine.
+// isPlanned is called only if there is a line to write.
+func SetPlanned(w http.ResponseWriter, isPlanned func() bool) {
+	if res := find(w); res != nil {
+		res.isPlanned = isPlanned
+	}
+}
+
+// UnansweredLevel returns the level for a line about a 502 or 503: see SetPlanned.
+func UnansweredLevel(w http.ResponseWriter) slog.Level {
+	if res := find(w); res != nil && res.isPlanned != nil && res.isPlanned() {
+		return slog.LevelInfo
+	}
+	return slog.LevelWarn
 }
 
 // SetRoute names the route, without any part of the request. The default is the pattern of an http.ServeMux.

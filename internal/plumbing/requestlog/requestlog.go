@@ -66,16 +66,13 @@ func (h *handler) report(res *response, status int) {
 	case failed && status == http.StatusInternalServerError:
 		h.write(slog.LevelError, "request failed", res.fields(status, took))
 	case failed && !res.isProbe() && res.request.Context().Err() == nil:
-		h.writeLimited(&h.unavailableLines, "request not answered", res, status, took)
+		if dropped, admitted := h.unavailableLines.admit(h.now()); admitted {
+			h.write(UnansweredLevel(res), "request not answered", append(res.fields(status, took), "not_logged_before", dropped))
+		}
 	case took >= slowAfter && !res.slowExpected:
-		h.writeLimited(&h.slowLines, "slow request", res, status, took)
-	}
-}
-
-func (h *handler) writeLimited(limit *lineLimit, message string, res *response, status int, took time.Duration) {
-	dropped, admitted := limit.admit(h.now())
-	if admitted {
-		h.write(slog.LevelWarn, message, append(res.fields(status, took), "not_logged_before", dropped))
+		if dropped, admitted := h.slowLines.admit(h.now()); admitted {
+			h.write(slog.LevelWarn, "slow request", append(res.fields(status, took), "not_logged_before", dropped))
+		}
 	}
 }
 

@@ -26,6 +26,7 @@ type response struct {
 	claimed      bool
 	skipped      bool
 	slowExpected bool
+	isPlanned    func() bool // may be nil
 }
 
 // find returns the response that w is or wraps, or nil.

@@ -51,6 +51,13 @@ func NoteFailure(r *http.Request, why error) {
 	}
 }
 
+// NoteWaiting says that the call has ended only because what it waits for has not happened yet. The operator repeats it.
+func NoteWaiting(r *http.Request) {
+	if c, ok := r.Context().Value(callKey{}).(*call); ok {
+		c.waiting = true
+	}
+}
+
 // NoteStranger says that the caller was refused because it is not the operator.
 func NoteStranger(r *http.Request) {
 	if c, ok := r.Context().Value(callKey{}).(*call); ok {
@@ -77,6 +84,7 @@ type call struct {
 	status   int
 	notes    []any
 	failure  error
+	waiting  bool
 	stranger bool
 }
 
@@ -90,6 +98,8 @@ func (c *call) WriteHeader(status int) {
 // outcome returns the word for how a call has ended. returned is false if the handler has cut the connection.
 func (c *call) outcome(returned bool) (string, slog.Level) {
 	switch {
+	case c.waiting:
+		return "waiting", slog.LevelInfo
 	case c.status >= 400 && c.status < 500:
 		return "refused", slog.LevelWarn
 	case c.status >= 500 || c.failure != nil || !returned:

@@ -4,6 +4,7 @@ package event
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 )
 
@@ -24,14 +25,19 @@ const (
 	ForeignData       Kind = "data of another registry"
 )
 
+// ErrNodeRemoved is the cause of a node's refusals after the event NodeRemoved.
+var ErrNodeRemoved = errors.New("the node was removed")
+
 // The network between the nodes.
 const (
-	MemberUnreachable Kind = "member unreachable"
-	PeerPortProblem   Kind = "peer port problem"
-	SenderRefused     Kind = "sender refused"
-	RegistrySplit     Kind = "registry split"
-	SnapshotNotSent   Kind = "snapshot not sent"
-	SnapshotStalled   Kind = "snapshot stalled"
+	MemberUnreachable  Kind = "member unreachable"
+	MemberReachable    Kind = "member reachable"
+	CertificateExpired Kind = "certificate expired"
+	PeerPortProblem    Kind = "peer port problem"
+	SenderRefused      Kind = "sender refused"
+	RegistrySplit      Kind = "registry split"
+	SnapshotNotSent    Kind = "snapshot not sent"
+	SnapshotStalled    Kind = "snapshot stalled"
 )
 
 // Health and time.
@@ -39,6 +45,7 @@ const (
 	NodeUnable     Kind = "node unable to lead"
 	NodeImpaired   Kind = "node impaired"
 	NodeRecovered  Kind = "node recovered"
+	NewLeader      Kind = "new leader"
 	SteppingDown   Kind = "leader stepping down"
 	TransferFailed Kind = "leadership transfer failed"
 	ClockSuspect   Kind = "clock suspect"
@@ -68,13 +75,14 @@ const (
 
 // levels has the events that are not routine. ERROR needs a person now, and WARN needs one soon. All others are INFO.
 var levels = map[Kind]slog.Level{
-	StateMismatch:    slog.LevelError,
-	RegistrySplit:    slog.LevelError,
-	ScrubFailed:      slog.LevelError,
-	NodeUnable:       slog.LevelError,
-	ClockSuspect:     slog.LevelError,
-	PublishingFailed: slog.LevelError,
-	NoWitnessQuorum:  slog.LevelError,
+	StateMismatch:      slog.LevelError,
+	RegistrySplit:      slog.LevelError,
+	ScrubFailed:        slog.LevelError,
+	NodeUnable:         slog.LevelError,
+	ClockSuspect:       slog.LevelError,
+	PublishingFailed:   slog.LevelError,
+	NoWitnessQuorum:    slog.LevelError,
+	CertificateExpired: slog.LevelError,
 
 	DeadMemberRemoved: slog.LevelWarn,
 	MemberLostData:    slog.LevelWarn,

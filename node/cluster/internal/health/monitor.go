@@ -46,6 +46,8 @@ type Monitor struct {
 	Life  *lifecycle.Lifetime
 	Event event.Reporter
 
+	IsRemoved func() bool // reports whether this node knows that it is no member any more
+
 	Contacts    *Contacts
 	Clocks      *Clocks
 	Storage     *Storage
@@ -123,6 +125,9 @@ func (m *Monitor) Run() {
 			faults = slices.DeleteFunc(faults, func(f wire.Sickness) bool { return f.Ability == wire.AbilityClock })
 		}
 
+		if m.IsRemoved() { // the others refuse its calls, as they should, and it has logged its removal
+			return
+		}
 		m.logChanges(logged, faults)
 		logged = faults
 	})

@@ -8,6 +8,7 @@ import (
 	"github.com/dcann/dcann/node/begin"
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/internal/event"
+	"github.com/dcann/dcann/registry"
 )
 
 // awayAfter is the time without a leader after which a node counts as having been away.
@@ -64,7 +65,11 @@ func (s *Self) RecordRemoval(removed bool) {
 }
 
 // RemovedError returns the RemovalMessage of this node as an error of kind Unavailable.
-func (s *Self) RemovedError() error { return calls.Unavailable("%s", RemovalMessage(s.Name)) }
+func (s *Self) RemovedError() error {
+	return &registry.Error{
+		Kind: registry.Unavailable, Detail: RemovalMessage(s.Name), RetryAfter: calls.RetryAfter, Cause: event.ErrNodeRemoved,
+	}
+}
 
 // RemovalMessage tells the operator that the named node was removed, and what to do about it.
 func RemovalMessage(name string) string {

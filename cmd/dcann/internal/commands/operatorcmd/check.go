@@ -36,9 +36,9 @@ unchecked.
 
 --without NAME only checks whether that node can be stopped now. Run it before each stop in a
 rolling upgrade, once the previous node has restarted. The other voters must form a healthy
-majority, and must have contacted the leader since the command started. The command waits for that
-until --retry expires, then exits with 3. It exits with 1 immediately if NAME is not a member, or
-the cluster is too small to lose it.
+majority, and must have contacted the leader since the command started. A voter whose certificate
+has expired does not count. The command waits until --retry expires, then exits with 3. It exits
+with 1 immediately if NAME is not a member, or the cluster is too small to lose it.
 
 If a wrong clock has left registry time in the future, the check also lists the writes since then.`,
 		Example: `  dcann cluster check --config D/n1/node.yaml

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dcann/dcann/internal/plumbing/pemfile"
 	"github.com/dcann/dcann/internal/plumbing/sleep"
 	"github.com/dcann/dcann/internal/program"
 	"github.com/dcann/dcann/registry"
@@ -80,6 +81,8 @@ func majorityWithout(o wire.Overview, names []string, maxAge time.Duration) ([]s
 		case slices.Contains(names, n.Name), n.Replica:
 		case !n.Voter:
 			obstacles = append(obstacles, n.Name+" has no vote")
+		case pemfile.HasExpired(o.Certificates[n.Name].Expires): // its open connections still work, but it can make no new one
+			obstacles = append(obstacles, n.Name+"'s certificate has expired (renew it with dcann cluster renew)")
 		case n.Unreachable != "":
 			obstacles = append(obstacles, n.Name+" is unreachable")
 		case !n.Healthy, n.Differs, n.Heard == nil:

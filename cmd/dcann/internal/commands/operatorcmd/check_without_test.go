@@ -51,3 +51,22 @@ func TestMajorityWithout(t *testing.T) {
 		})
 	}
 }
+
+func TestMajorityWithoutIgnoresVoterWithExpiredCertificate(t *testing.T) {
+	t.Parallel()
+	o := wire.Overview{Node: "n1", Leader: "n1", Certificates: map[string]wire.NodeCertificate{ // n1 runs an earlier release
+		"n2": {Expires: time.Now().Add(time.Hour).Format(time.RFC3339)},
+		"n3": {Expires: time.Now().Add(-time.Minute).Format(time.RFC3339)},
+	}}
+	for _, member := range []string{"n1", "n2", "n3"} {
+		o.Nodes = append(o.Nodes, wire.NodeStatus{Name: member, Voter: true, Healthy: true, Heard: new(int64)})
+	}
+
+	_, err := majorityWithout(o, []string{"n1"}, time.Second)
+	if !errors.Is(err, registry.Unavailable) || !strings.Contains(err.Error(), "n3's certificate has expired") {
+		t.Errorf("without n1: got %v, want a refusal that names the certificate of n3", err)
+	}
+	if remaining, err := majorityWithout(o, []string{"n3"}, time.Second); len(remaining) != 2 {
+		t.Errorf("without n3: got %v, %v, want n1 and n2", remaining, err)
+	}
+}

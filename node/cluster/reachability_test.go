@@ -1,0 +1,76 @@
+package cluster
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/node/calls"
+)
+
+// expectLines waits until a lasting change must have been logged, and counts the lines of the fleet that have a text.
+func (f *fleet) expectLines(wait time.Duration, want map[string]int) {
+	f.t.Helper()
+	time.Sleep(wait)
+	for text, count := range want {
+		if got := strings.Count(f.log.String(), text); got != count {
+			f.t.Errorf("%d lines have %s, want %d", got, text, count)
+		}
+	}
+}
+
+func TestLogNamesLeadersAndLostMembers(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		f := startCluster(t, 3, nil)
+		f.waitAllUp()
+		n1 := f.makeLeader("n1")
+		replica := f.add("r1", true)
+		replica.start()
+		n1.mustJoin(t, calls.Peer{Name: "r1", Address: replica.address}, true)
+		wait := n1.cfg.ReportWait + 6*time.Second
+		f.expectLines(time.Second, map[string]int{`msg="member unreachable"`: 0})
+
+		f.server("n3").halt()
+		replica.halt()
+		f.expectLines(wait, map[string]int{
+			`level=WARN msg="member unreachable" on=n1 component=cluster member=n3 what="this node cannot reach n3`: 1,
+			`level=WARN msg="member unreachable" on=n2 component=cluster member=n3`:                                 1,
+			`level=WARN msg="member unreachable" on=n1 component=cluster member=r1`:                                 1,
+			`msg="member reachable"`: 0,
+		})
+
+		f.server("n3").start()
+		replica.start()
+		f.expectLines(5*time.Second, map[string]int{
+			`level=INFO msg="member reachable" on=n1 component=cluster member=n3`: 1,
+			`level=INFO msg="member reachable" on=n2 component=cluster member=n3`: 1,
+			`level=INFO msg="member reachable" on=n1 component=cluster member=r1`: 1,
+		})
+
+		term := f.makeLeader("n2").raft.CurrentTerm()
+		time.Sleep(time.Second)
+		for _, s := range f.servers {
+			if !f.log.hasLine(`msg="new leader"`, "on="+s.name, "leader=n2", fmt.Sprint("term=", term)) {
+				t.Errorf("%s has not logged that n2 leads in term %d", s.name, term)
+			}
+		}
+	})
+}
+
+// A node that has missed the entry which removes it still takes itself for a voter, and all its pings are refused.
+func TestRemovedNodeLogsNoNetworkFault(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		f := startCluster(t, 3, nil)
+		f.waitAllUp()
+		n1 := f.makeLeader("n1")
+
+		f.net.holdRaft("n1", "n3")
+		n1.mustRemove(t, "n3")
+		f.expectLines(n1.cfg.ReportWait+6*time.Second, map[string]int{
+			`msg="node removed" on=n3`:        1,
+			`msg="node unable to lead" on=n3`: 0,
+			`msg="member unreachable"`:        0,
+		})
+	})
+}
