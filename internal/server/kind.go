@@ -139,6 +139,7 @@ func (s *Settings) Serve(ctx context.Context, args []string) error {
 	s.Args = args
 	s.Service.Reload = hangups
 	if err := s.read(); err != nil {
+		s.Session.LogsJSON = false // a mistake in the settings is text, as in dcann config check
 		return err
 	}
 

@@ -5,16 +5,19 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"maps"
 	"net/http"
 	"runtime/debug"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/labstack/echo/v4"
 
 	"github.com/dcann/dcann/internal/plumbing/errtext"
 	"github.com/dcann/dcann/internal/plumbing/limit"
+	"github.com/dcann/dcann/internal/plumbing/peertext"
 	"github.com/dcann/dcann/internal/plumbing/requestid"
 	"github.com/dcann/dcann/internal/plumbing/requestlog"
 	"github.com/dcann/dcann/registry"
@@ -219,9 +222,17 @@ func (s *router) logFailure(c echo.Context, rt *route, status int, err error) {
 	default:
 		if dropped, admitted := requestlog.AdmitUnanswered(w); admitted {
 			args = append(args, "not_logged_before", dropped)
-			s.log.Log(context.Background(), requestlog.UnansweredLevel(w), "request not answered", args...)
+			s.log.Log(context.Background(), unansweredLevel(w, err), "request not answered", args...)
 		}
 	}
+}
+
+// unansweredLevel returns the level for a line about a 502 or 503. A leader's planned stop is routine at its followers too.
+func unansweredLevel(w http.ResponseWriter, err error) slog.Level {
+	if strings.Contains(err.Error(), peertext.ShuttingDown) {
+		return slog.LevelInfo
+	}
+	return requestlog.UnansweredLevel(w)
 }
 
 // failureAttrs returns the log attributes of an error: the request's ID, the error, and the stack of a panic.

@@ -73,6 +73,8 @@ func TestNodeLimitsLinesAboutUnansweredRequests(t *testing.T) {
 		time.Sleep(time.Minute)
 		cl.bounded = registry.Errorf(registry.Unavailable, "cut off")
 		lookUp(1, http.StatusServiceUnavailable)
+		cl.bounded = registry.Errorf(registry.Unavailable, "the node is shutting down: ask another") // from the leader, and no warning
+		lookUp(1, http.StatusServiceUnavailable)
 
 		for text, want := range map[string]int{
 			`level=WARN msg="request not answered"`: 21, `msg="request failed"`: 25, `cut off" not_logged_before=5`: 1,

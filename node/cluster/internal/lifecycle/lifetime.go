@@ -8,6 +8,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/dcann/dcann/internal/plumbing/peertext"
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/registry"
 )
@@ -17,7 +18,7 @@ var (
 	// ErrClosing is returned during and after an orderly shutdown.
 	ErrClosing = &registry.Error{
 		Kind:       registry.Unavailable,
-		Detail:     "the node is shutting down: ask another",
+		Detail:     peertext.ShuttingDown,
 		RetryAfter: calls.RetryAfter,
 	}
 

@@ -62,6 +62,7 @@ dropped, and their number is logged.`,
 		}
 		config, err := s.NodeConfig()
 		if err != nil {
+			a.LogsJSON = false // a mistake in the settings is text, as in dcann config check
 			return err
 		}
 		if err := readCheckpointKey(a, &config); err != nil {
