@@ -158,8 +158,7 @@ func section(text, heading string) string {
 	return within
 }
 
-// TestFormatMembers compares the tables of members in FORMAT.md with the fields of the types that the code
-// decodes into.
+// TestFormatMembers compares the tables of fields in FORMAT.md with the types that the code decodes into.
 func TestFormatMembers(t *testing.T) {
 	t.Parallel()
 	text, _ := formatFile(t)
@@ -178,7 +177,7 @@ func TestFormatMembers(t *testing.T) {
 	for heading, types := range cases {
 		var documented, want []string
 		for _, table := range strings.Split(strings.TrimSpace(section(text, heading)), "\n\n") {
-			if strings.HasPrefix(table, "| member |") {
+			if strings.HasPrefix(table, "| field |") {
 				for _, m := range row.FindAllStringSubmatch(table, -1) {
 					documented = append(documented, m[1])
 				}
@@ -195,7 +194,7 @@ func TestFormatMembers(t *testing.T) {
 		slices.Sort(documented)
 		slices.Sort(want)
 		if !slices.Equal(documented, want) {
-			t.Errorf("FORMAT.md, %s: members %v, want %v", heading, documented, want)
+			t.Errorf("FORMAT.md, %s: fields %v, want %v", heading, documented, want)
 		}
 	}
 }
@@ -208,7 +207,7 @@ func TestFormatLimits(t *testing.T) {
 		heading, format string
 		limits          []any
 	}{
-		{"Signed text", "payload %d bytes, all %d", []any{MaxPayload, MaxOperation}},
+		{"Signed text", "payload %d bytes, total %d", []any{MaxPayload, MaxOperation}},
 		{"Signed text", "`application/jwt` | %d bytes", []any{MaxStatement}},
 		{"Signed text", "deeper than %d", []any{jws.MaxDepth}},
 		{"Operations", "at most %d s", []any{DefaultPolicy("xz").MaxClockSkew}},
@@ -219,7 +218,7 @@ func TestFormatLimits(t *testing.T) {
 		{"Records", "array of 1 to %d endpoints", []any{MaxEndpoints}},
 		{"Records", "at most %d uses", []any{MaxUses}},
 		{"Records", "at most %d bytes of ASCII", []any{MaxURL}},
-		{"Records", "speak with the vault: `%s`", []any{strings.SplitAfter(protocolPattern().String()[1:], ":")[0]}},
+		{"Records", "the vault's protocol: `%s`", []any{strings.SplitAfter(protocolPattern().String()[1:], ":")[0]}},
 		{"Records", "two arrays of 1 to %d [terms]", []any{MaxClasses}},
 		{"Records", "string, `%s`", []any{strings.Trim(idPattern.String(), "^$")}},
 		{"Records", "`%s`", []any{strings.Trim(leiPattern.String(), "^$")}},
@@ -230,7 +229,7 @@ func TestFormatLimits(t *testing.T) {
 		{"Recovery", "For %.0f hours", []any{DefaultRecoveryWindow.Hours()}},
 		{"Status", "at most %d bytes", []any{MaxReason}},
 		{"Policy", "`operationsPerHour` to %d.", []any{MaxPerDay}},
-		{"Policy", "Times the days of the recovery window it is at most %d", []any{MaxUndoable}},
+		{"Policy", "the recovery window in days, it must be at most %d", []any{MaxUndoable}},
 		{"What a registry checks", "%d an hour, %d a day", []any{DefaultPerHour, DefaultPerDay}},
 		{"What a registry checks", "%d deactivations a day", []any{DefaultDeactivations}},
 	}

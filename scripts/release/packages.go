@@ -103,8 +103,10 @@ func (r *release) stage(info *nfpm.Info, format string, all []file) error {
 	for _, f := range below("/usr/", all) {
 		info.Contents = append(info.Contents, &files.Content{Source: save(f.content), Destination: f.path,
 			FileInfo: &files.ContentFileInfo{Mode: fs.FileMode(f.mode)}})
-		if parent := path.Dir(f.path); strings.Contains(parent+"/", "/dcann/") && !slices.Contains(own, parent) {
-			own = append(own, parent)
+		for parent := path.Dir(f.path); strings.Contains(parent+"/", "/dcann/"); parent = path.Dir(parent) {
+			if !slices.Contains(own, parent) {
+				own = append(own, parent)
+			}
 		}
 	}
 	for _, name := range own {

@@ -26,7 +26,7 @@ import (
 func TestGrantKeyIsDerivedAsInGo(t *testing.T) {
 	t.Parallel()
 	documented := deriveGrantKey(bytes.Repeat([]byte{7}, 32))
-	if !strings.Contains(e2e.ReadFile(t, "registry/FORMAT.md"), string(documented)) {
+	if !strings.Contains(e2e.ReadFile(t, "internal/apps/FORMAT.md"), string(documented)) {
 		t.Errorf("FORMAT.md lacks the P-256 key of the vector, %s", documented)
 	}
 
@@ -38,7 +38,7 @@ func TestGrantKeyIsDerivedAsInGo(t *testing.T) {
 	proc.Output(t, exec.Command(testkit.Tool(t, "node"), args...))
 }
 
-// deriveGrantKey follows FORMAT.md, "Keys from a passkey".
+// deriveGrantKey follows internal/apps/FORMAT.md, "Keys from a passkey".
 func deriveGrantKey(secret []byte) jws.Multikey {
 	one := big.NewInt(1)
 	derived := rogue.Must(hkdf.Key(sha256.New, secret, []byte("dcann-wallet-v1"), "grant-p256", 48))

@@ -79,7 +79,7 @@ func qrCodes(t *testing.T) map[string][]string {
 	return codes
 }
 
-// passkeyVector computes the vector of FORMAT.md, "Keys from a passkey", and checks that the document has it.
+// passkeyVector computes the vector of internal/apps/FORMAT.md, "Keys from a passkey", and checks that the document has it.
 func passkeyVector(t *testing.T) map[string]string {
 	hash := [32]byte(bytes.Repeat([]byte{0x11}, 32))
 	vector := map[string]string{
@@ -93,7 +93,7 @@ func passkeyVector(t *testing.T) map[string]string {
 		vector[use] = string(testkit.SeededKey(seed).Public().Multikey())
 	}
 
-	format, err := os.ReadFile("registry/FORMAT.md")
+	format, err := os.ReadFile("internal/apps/FORMAT.md")
 	if err != nil {
 		t.Fatal(err)
 	}

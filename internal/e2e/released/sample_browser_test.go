@@ -41,7 +41,7 @@ for (const use of ['rotation', 'grant', 'auth']) device[use] = await client.from
 
 // wishes is the start of the two scripts below. Its vault is the site's directory. Only the passport and the vault are
 // stand-ins, so the key, the format and the names of the strand and the file are the wallet's own. The passport has the
-// strand that registry/FORMAT.md names.
+// strand that internal/apps/FORMAT.md names.
 const wishes = `
 const vault = { async send(route, { method, body }) {
   const file = 'vault-' + encodeURIComponent(route);
@@ -59,8 +59,8 @@ const (
 	openWishes  = wishes + `same(await readWishes(session), [{ text: 'a bicycle' }]);`
 )
 
-// storePasskey makes a passport without a sheet, in the steps of registry/FORMAT.md. The holder then has only the passkey's handle
-// and secret.
+// storePasskey makes a passport without a sheet, in the steps of internal/apps/FORMAT.md. The holder then has only the passkey's
+// handle and secret.
 const storePasskey = `
 const registry = new client.Registry(url);
 const throwAway = await client.generateKey();

@@ -74,7 +74,7 @@ for (const prf of [true, false]) {
 }
 
 test('grant keys: Chromium and Firefox derive the key of FORMAT.md', async (t) => {
-  const [, want] = readFileSync(join(repository, 'registry/FORMAT.md'), 'utf8').match(/^grant-p256 +(\w+)$/m)
+  const [, want] = readFileSync(join(repository, 'internal/apps/FORMAT.md'), 'utf8').match(/^grant-p256 +(\w+)$/m)
 
   /** Runs in the page. It derives the key from the secret of the test vector, and tries a signature. */
   const derive = async () => {

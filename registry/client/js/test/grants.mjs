@@ -1,4 +1,5 @@
-// Tests requests, grants and receipts with the examples in FORMAT.md, and with invalid variants. It needs no server.
+// Tests requests, grants and receipts with the examples in internal/apps/FORMAT.md, and with invalid variants.
+// It needs no server.
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
@@ -19,8 +20,8 @@ const {
   verifyReceipt,
 } = client
 
-// FORMAT.md labels each example, as in "The grant's header:", and indents its text.
-const format = readFileSync(new URL('../../../FORMAT.md', import.meta.url), 'utf8')
+// The document labels each example, as in "The grant's header:", and indents its text.
+const format = readFileSync(new URL('../../../../internal/apps/FORMAT.md', import.meta.url), 'utf8')
 const examples = {}
 for (const [, label, text] of format.matchAll(/^The ([a-z' ]+):\n\n {4}(.+)$/gm)) examples[label] = text
 
