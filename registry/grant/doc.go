@@ -1,5 +1,5 @@
 // Package grant has the permissions that a person gives (DESIGN 7). It does no I/O and reads no clock, so a
-// wallet, a gate and a company judge a permission by the same code. FORMAT.md specifies every signed text.
+// wallet, a gate and a company judge a permission by the same code. internal/apps/FORMAT.md specifies every signed text.
 //
 //	Request      a company asks, in a link
 //	Grant        the holder says yes, and deposits that at the gate of her vault

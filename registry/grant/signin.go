@@ -173,9 +173,9 @@ func (s *SignIn) Verify(passport *registry.Record) (jws.Multikey, error) {
 	return key.Key, s.message.Verify(public)
 }
 
-// CoveredBy checks that a grant gives what is asked, under the same promises (FORMAT.md, "Sign-in"). The grant may give
-// more. Its first month, its life and its optional claims do not count, because they are the holder's choice.
-// CoveredBy does not check the grantee or the grant's status, and does not verify links. The error's kind is Invalid.
+// CoveredBy checks that a grant gives what is asked, under the same promises (internal/apps/FORMAT.md, "Sign-in"). The grant may
+// give more. Its first month, its life and its optional claims do not count, because they are the holder's choice. CoveredBy does
+// not check the grantee or the grant's status, and does not verify links. The error's kind is Invalid.
 func (a Ask) CoveredBy(g *Content) error {
 	promised := a.Permission
 	promised.Actions = g.Actions

@@ -16,7 +16,8 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// This file decides whether an answer is the gate's, or that of a proxy in front of it (FORMAT.md, "Whose answer it is").
+// This file decides whether an answer is the gate's, or that of a proxy in front of it (internal/apps/FORMAT.md, "Whose answer it
+// is").
 
 // HeaderGate is on every answer of a gate with FeatureMark. It is no defence against a hostile proxy.
 const HeaderGate = "Dcann-Gate"

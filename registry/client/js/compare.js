@@ -1,5 +1,5 @@
-// Lets a holder compare a figure, such as a salary, with peers (FORMAT.md, "Comparison"). A coalition publishes
-// questions, each member answers with ranges, and the coalition publishes a table of counts with added noise.
+// Lets a holder compare a figure, such as a salary, with peers (internal/apps/FORMAT.md, "Comparison"). A coalition
+// publishes questions, each member answers with ranges, and the coalition publishes a table of counts with added noise.
 import { sha256, toBase64 } from './bytes.js'
 import {
   ensure,

@@ -1,4 +1,5 @@
-// Signs, reads and verifies grants: a holder's signed permission for a company to use data (FORMAT.md, "Grant").
+// Signs, reads and verifies grants: a holder's signed permission for a company to use data (internal/apps/FORMAT.md,
+// "Grant").
 import { readAttestation } from './attestation.js'
 import {
   day,

@@ -24,7 +24,8 @@ import { ends, readReceipt } from './receipts.js'
  * @property {boolean} [frozen]
  * @property {boolean} [used]
  *
- * @typedef {object} PlaceRequest All but the first two members are the steps of a move (FORMAT.md, "Moving a strand").
+ * @typedef {object} PlaceRequest All but the first two members are the steps of a move
+ *   (internal/apps/FORMAT.md, "Moving a strand").
  * @property {string} [invitation]
  * @property {string} [disclosure]
  * @property {End} [from]

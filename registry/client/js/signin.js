@@ -1,4 +1,5 @@
-// A holder's sign-in at a company, and whether an earlier grant covers its request (FORMAT.md, "Sign-in").
+// A holder's sign-in at a company, and whether an earlier grant covers its request (internal/apps/FORMAT.md,
+// "Sign-in").
 import { fitsAsk } from './attestation.js'
 import { ensure, ensureKnownMembers, isID, isLifetime, isName, isNonce, quote, readStrictly } from './form.js'
 import { signText } from './jws.js'

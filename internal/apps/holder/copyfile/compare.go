@@ -20,8 +20,8 @@ func (l Lack) worse(other Lack) Lack {
 	return cmp.Or(l, other)
 }
 
-// Lacks compares a new copy with an older one (FORMAT.md, "Her copy"). deleted reports whether she is known to have deleted
-// or overwritten a file of the older copy. A strand always counts: she may have taken it out because its vault is dead.
+// Lacks compares a new copy with an older one (FORMAT.md, "The holder's copy"). deleted reports whether she is known to have
+// deleted or overwritten a file of the older copy. A strand always counts: she may have taken it out because its vault is dead.
 func (x *Index) Lacks(older *Index, deleted func(*Strand, File) bool) (lack Lack) {
 	for _, old := range older.Strands {
 		if now := x.Strand(old.ID); now != nil {

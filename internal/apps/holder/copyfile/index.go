@@ -1,5 +1,5 @@
 // Package copyfile writes and reads a holder's copy: one ZIP file with her files, strands, grants and receipts
-// (registry/FORMAT.md, "Her copy"). It streams the files, verifies no signature, and unpacks nothing to a disk.
+// (internal/apps/FORMAT.md, "The holder's copy"). It streams the files, verifies no signature, and unpacks nothing to a disk.
 package copyfile
 
 import (

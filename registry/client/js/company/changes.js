@@ -1,5 +1,5 @@
-// Reads a gate's feed for the names of ended grants (FORMAT.md, "News and notices"). It verifies no receipt: that takes
-// the provider's former keys, which a resolver does not serve.
+// Reads a gate's feed for the names of ended grants (internal/apps/FORMAT.md, "News and notices"). It verifies no
+// receipt: that takes the provider's former keys, which a resolver does not serve.
 import { isName, matches, split } from '../form.js'
 import { ends } from '../receipts.js'
 import { check, convertRefusal } from './errors.js'

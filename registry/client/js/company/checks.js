@@ -1,5 +1,5 @@
-// The checks of FORMAT.md, "Reading with any OAuth client". They do no I/O. Each call of check has a vector in
-// resolver/company/testdata/vectors.json that fails without it.
+// The checks of internal/apps/FORMAT.md, "Reading with any OAuth client". They do no I/O. Each call of check has a
+// vector in resolver/company/testdata/vectors.json that fails without it.
 import { isDeepStrictEqual } from 'node:util'
 import { day, formatTime, isID, isName, quote } from '../form.js'
 import { permissionMembers } from '../permission.js'

@@ -102,7 +102,7 @@ export class Gate {
   }
 
   /**
-   * Throws unless a reply is a success of the gate itself (FORMAT.md, "Whose answer it is").
+   * Throws unless a reply is a success of the gate itself (internal/apps/FORMAT.md, "Whose answer it is").
    * @param {Reply} reply
    */
   async #checkSuccess(reply) {

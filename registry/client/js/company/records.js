@@ -1,5 +1,5 @@
-// Parses a file of records for a company (FORMAT.md, "Shapes"). The wallet uses parseRecords alone, so that the holder
-// still sees a line with damaged text.
+// Parses a file of records for a company (internal/apps/FORMAT.md, "Shapes"). The wallet uses parseRecords alone, so
+// that the holder still sees a line with damaged text.
 import { Buffer, isUtf8 } from 'node:buffer'
 import { parseRecords } from '../shapes.js'
 

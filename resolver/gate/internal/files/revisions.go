@@ -13,7 +13,7 @@ import (
 )
 
 // This file numbers the versions of a file that the gate writes to an upstream, an existing storage server behind the gate
-// (registry/FORMAT.md, "Files"). A revision is a random series name and a number. Within one series, a higher number tells
+// (internal/apps/FORMAT.md, "Files"). A revision is a random series name and a number. Within one series, a higher number tells
 // the holder's wallet that this version supersedes the one that it has.
 //
 // Others can write to the upstream without the gate's knowledge. So the gate continues a series only if the file is

@@ -14,7 +14,7 @@ import (
 	"github.com/dcann/dcann/resolver/gate/internal/rows"
 )
 
-// Moves records the state of a strand's move between vaults (registry/FORMAT.md, "Moving a strand") in its place, the
+// Moves records the state of a strand's move between vaults (internal/apps/FORMAT.md, "Moving a strand") in its place, the
 // strand's folder at this vault. The holder's wallet drives the move: the gate contacts no other gate, and has no timeout
 // for it.
 //

@@ -1,5 +1,5 @@
-// Reads the ZIP backup that copy.js writes (FORMAT.md, "Her copy"). The file is untrusted, so all of it is checked
-// before any of it is used.
+// Reads the ZIP backup that copy.js writes (FORMAT.md, "The holder's copy"). The file is untrusted, so all of it is
+// checked before any of it is used.
 //
 // A strand is one of the holder's data folders.
 import { isID, isLabel, isName, isPath } from '../../../../../registry/client/js/form.js'

@@ -1,4 +1,5 @@
-// Writes the holder's backup: one ZIP file with all files, strands, grants and receipts (FORMAT.md, "Her copy").
+// Writes the holder's backup: one ZIP file with all files, strands, grants and receipts (FORMAT.md, "The holder's
+// copy").
 //
 // A strand is one of the holder's data folders, and a place is its storage at one vault.
 import { Refusal } from '../../../../../registry/client/js/index.js'

@@ -1,4 +1,4 @@
-// Moves strands away from an unreachable vault, with the files of the holder's backup (FORMAT.md, "Her copy").
+// Moves strands away from an unreachable vault, with the files of the holder's backup (FORMAT.md, "The holder's copy").
 //
 // A strand is one of the holder's data folders, and a place is its storage at one vault. A successor is the grant that
 // replaces another.

@@ -467,7 +467,8 @@ export class Session {
   }
 
   /**
-   * Finds a decoy digest that another device has made, and that a new strand can replace (FORMAT.md, "Decoys").
+   * Finds a decoy digest that another device has made, and that a new strand can replace
+   * (registry/FORMAT.md, "Decoys").
    * @param {string[]} digests
    */
   async #findSpareDecoy(digests) {
