@@ -182,7 +182,7 @@ func (w *goldenHashes) compare(t *testing.T, history, hash string) {
 		w.hashes[history] = hash
 	} else if w.hashes[history] != hash {
 		t.Errorf("the state hash at level %d is %s, want %q as in earlier releases. "+
-			"A changed rule belongs to a new level (DESIGN.md, Levels); -update adds the hash of a new history",
+			"A changed rule belongs to a new level (DESIGN.md, Cluster versions); -update adds the hash of a new history",
 			w.level, hash, w.hashes[history])
 	}
 }
