@@ -10,7 +10,7 @@ import (
 func ValidLabel(s string) bool { return idPattern.MatchString(s) }
 
 // ValidPath reports whether s can be the path of a strand: 1 to 4 segments of [A-Za-z0-9._~-]{1,64}, never .
-// or .. (DESIGN 5).
+// or .. (FORMAT.md, "Strands").
 func ValidPath(s string) bool {
 	segments := strings.SplitN(s, "/", 5)
 	return len(segments) <= 4 && !slices.ContainsFunc(segments, func(seg string) bool {

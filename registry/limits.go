@@ -6,8 +6,8 @@ import "time"
 // longer refuses them. Both the HTTP contract (registry/wire) and the Raft node (node/cluster) use it.
 const MaxStaleness = 5 * time.Second
 
-// Limits of the parts of a record (DESIGN 5). They are part of the contract, not settings. A changed limit is
-// a changed rule, so it needs a new level (DESIGN 8).
+// Limits of the parts of a record (FORMAT.md, "Records"). They are part of the contract, not settings. A changed
+// limit is a changed rule, so it needs a new level (DESIGN 8).
 const (
 	MaxRotation  = 5
 	MaxKeys      = 16
@@ -20,7 +20,7 @@ const (
 	MaxURL       = 512 // bytes of an endpoint's URL
 )
 
-// Limits of signed texts, in bytes, checked before they are parsed (DESIGN 5).
+// Limits of signed texts, in bytes, checked before they are parsed (DESIGN 4).
 const (
 	MaxPayload   = 8 << 10  // decoded JWS payload of an operation
 	MaxOperation = 32 << 10 // whole SD-JWT of an operation, as sent

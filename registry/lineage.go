@@ -327,7 +327,7 @@ func (l *Lineage) FinalAt(window time.Duration) (Millis, bool) {
 }
 
 // Undoable returns the operations that some key can still undo at now, oldest first. Whoever undoes one may
-// bring back the record at its Base (DESIGN 5).
+// bring back the record at its Base (DESIGN 6).
 func (l *Lineage) Undoable(now Millis, window time.Duration) (some []Standing) {
 	for i, s := range l.Stack {
 		if now <= s.Time.Add(window) && l.outranked(i) {

@@ -24,7 +24,7 @@ const (
 	Transfer   Act = "transfer"
 )
 
-// TypOperation is the type in the header of an operation (DESIGN 5).
+// TypOperation is the type in the header of an operation (FORMAT.md, "Signed text").
 const TypOperation = "dcann-op+sd-jwt"
 
 // Content is the payload of an operation. In a create, Prev and Seq are zero. Only a create has Country, only

@@ -152,7 +152,8 @@ func encodeJSON(v any) ([]byte, error) {
 	return text, nil
 }
 
-// members lists the members that an act has beside v, act, seq and iat (DESIGN 5). id stands for id and prev.
+// members lists the members that an act has beside v, act, seq and iat (FORMAT.md, "Operations").
+// id stands for id and prev.
 var members = map[Act]struct{ country, id, undo, to, record bool }{
 	Create:     {country: true, record: true},
 	Update:     {id: true, record: true},

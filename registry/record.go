@@ -128,8 +128,8 @@ var (
 	domainPattern  = regexp.MustCompile(`^([a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?\.)+[a-z]([a-z0-9-]{0,61}[a-z0-9])?$`)
 )
 
-// check enforces the rules that need only the record itself (DESIGN 5), with two exceptions: checkForm parses
-// the keys, and the state checks the names of organisations (package names).
+// check enforces the rules that need only the record itself (FORMAT.md, "Records"), with two exceptions:
+// checkForm parses the keys, and the state checks the names of organisations (package names).
 func (r *Record) check() error {
 	switch n := len(r.Rotation); {
 	case n < 1:

@@ -42,8 +42,8 @@ type Disclosure struct {
 
 const saltLength = 22 // 16 bytes in base64url
 
-// ParseDisclosure makes all checks that need only the disclosure itself (DESIGN 5). The error's kind is
-// Invalid or TooLarge.
+// ParseDisclosure makes all checks that need only the disclosure itself (FORMAT.md, "Strands"). The error's
+// kind is Invalid or TooLarge.
 func ParseDisclosure(text string) (Disclosure, error) {
 	if len(text) > MaxOperation {
 		return Disclosure{}, Errorf(TooLarge, "the strand's description (disclosure) has %d bytes: expected at most %d",
@@ -128,7 +128,7 @@ func NewDecoy() Digest {
 }
 
 // PadStrands adds decoys until there are 8, 16, 32 or 64 digests. It sorts the result as a record requires
-// (DESIGN 5).
+// (FORMAT.md, "Strands").
 func PadStrands(digests []Digest) []Digest {
 	size := 8
 	for size < len(digests) {

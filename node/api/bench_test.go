@@ -26,8 +26,8 @@ import (
 )
 
 // The benchmarks measure over real connections on loopback. They run both servers in alternating rounds in
-// one process, and report ratios of medians (DESIGN 15). The client does as little as possible, so that the
-// difference is that of the servers.
+// one process, and report ratios of medians (scripts/bench/README.md). The client does as little as
+// possible, so that the difference is that of the servers.
 
 const (
 	benchRounds      = 5
@@ -164,7 +164,7 @@ func median(list []float64) float64 {
 	return list[len(list)/2]
 }
 
-// bareServer is the reference of DESIGN 15. It uses echo, and answers every request with the same bytes and
+// bareServer is the benchmarks' baseline. It uses echo, and answers every request with the same bytes and
 // headers, without looking anything up.
 func bareServer(b testing.TB, sample answer, config *http.Server) string {
 	l, err := net.Listen("tcp", "127.0.0.1:0")

@@ -37,8 +37,8 @@ func (reg *memRegistry) padTrees(keys ...merkle.Key) {
 	}
 }
 
-// BenchmarkVerify measures the time and size of the proof bundles that DESIGN 15 lists, without cosignatures of
-// witnesses.
+// BenchmarkVerify measures the time and size of proof bundles, without cosignatures of witnesses
+// (scripts/bench/README.md, "Log, map and proofs").
 func BenchmarkVerify(b *testing.B) {
 	trust := trustOf(b, strings.Replace(trustText, "quorum both", "quorum none", 1))
 	s := newScene(b)

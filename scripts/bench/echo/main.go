@@ -1,6 +1,6 @@
-// Command echo is the reference of the benchmarks (DESIGN 15). It is a bare echo handler that writes the same
-// answers as a node, headers included, without looking anything up. It fetches a sample answer from the node
-// once, at its start.
+// Command echo is the reference of the benchmarks (scripts/bench/README.md). It is a bare echo handler that
+// writes the same answers as a node, headers included, without looking anything up. It fetches a sample answer
+// from the node once, at its start.
 //
 //	echo -node http://127.0.0.1:7400 -id did:dcann:xz:b… -listen 127.0.0.1:7499
 //

@@ -36,7 +36,7 @@ func (ids passports) len() int { return len(ids) / lineLen }
 
 func (ids passports) at(i int) []byte { return ids[i*lineLen : (i+1)*lineLen-1] }
 
-// How identifiers are chosen (DESIGN 15).
+// How identifiers are chosen.
 const (
 	zipf    = "zipf"    // the first 10,000 by Zipf's law, exponent 1
 	uniform = "uniform" // all of them, with equal probability
