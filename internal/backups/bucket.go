@@ -19,7 +19,7 @@ import (
 type bucket struct {
 	client *s3.Client
 	name   string
-	prefix string // empty, or with a closing slash
+	prefix string // empty, or ends with a slash
 	env    Env
 
 	retryFor time.Duration // how long an outage may last before a request fails
@@ -57,8 +57,8 @@ func (b *bucket) list(ctx context.Context, prefix, after string) ([]File, error)
 	return files, b.explain("ListBucket", "", err)
 }
 
-// listOriginals sees through what an intruder can do with the server's credentials: overwrite an object, or hide it behind a
-// delete marker.
+// listOriginals lists the first version of each object. An intruder with the server's credentials can overwrite an object or
+// add a delete marker, but that leaves the first version intact.
 func (b *bucket) listOriginals(ctx context.Context, prefix string) ([]File, error) {
 	files, err := b.listWith(ctx, minio.ListObjectsOptions{Prefix: b.prefix + prefix, WithVersions: true})
 	status := minio.ToErrorResponse(err).StatusCode
@@ -76,8 +76,9 @@ func (b *bucket) listOriginals(ctx context.Context, prefix string) ([]File, erro
 
 // listWith returns the oldest listed version of each object. S3 lists the newest first.
 //
-// After a failure it resumes with the last object that it has seen, whose older versions may be on the failed page.
-// Subfolders count as progress too. They follow all objects of their page, so resuming after one skips no object.
+// After a failure, the listing resumes at the last object seen, because its older versions may be on the failed
+// page. Subfolders also count as progress. S3 lists them after all objects of their page, so resuming after one
+// skips no object.
 func (b *bucket) listWith(ctx context.Context, options minio.ListObjectsOptions) (files []File, err error) {
 	lastKey := options.StartAfter
 	wait := outage{bucket: b}
@@ -158,7 +159,7 @@ func (b *bucket) explain(action, name string, err error) error {
 	return errors.New(failed)
 }
 
-// reasonOf quotes the service, if it has answered.
+// reasonOf returns the service's error message if the service responded, and the text of err otherwise.
 func reasonOf(err error) string {
 	if refusal := minio.ToErrorResponse(err); refusal.Code != "" {
 		return fmt.Sprintf("the service says %.300q (%.50s)", refusal.Error(), refusal.Code)

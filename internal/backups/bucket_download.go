@@ -11,8 +11,8 @@ import (
 	"github.com/dcann/dcann/internal/plumbing/silence"
 )
 
-// download reads an object. After a broken connection or an outage it goes on where it was, so that a long restore need not
-// begin again.
+// download reads an object. It resumes at its offset after a broken connection or an outage, so a long restore does not
+// have to start over.
 type download struct {
 	ctx    context.Context
 	cancel context.CancelFunc
@@ -20,11 +20,11 @@ type download struct {
 	file   File
 	began  time.Time
 	offset int64
-	probes int // of the file's substitutes
+	probes int // how many substitutes have been probed
 
-	body   io.ReadCloser      // of the present request, or nil
-	start  int64              // the offset that it asked for
-	hangUp context.CancelFunc // ends it
+	body   io.ReadCloser      // the response body of the current request, or nil
+	start  int64              // the offset at which the current request started
+	hangUp context.CancelFunc // cancels the current request
 }
 
 func (b *bucket) open(ctx context.Context, f File) (io.ReadCloser, error) {
@@ -38,14 +38,14 @@ func (d *download) Close() error {
 	return nil
 }
 
-// Read waits for a bucket that is unavailable. But a service answers for a rotten object as it does under load. So Read gives
-// the file up if it still fails after a substitute has been readable.
+// Read retries while the bucket is unavailable. However, a service returns the same errors for a corrupt object as for
+// overload. So if a substitute is readable and this file still fails, Read gives up on the file.
 func (d *download) Read(p []byte) (int, error) {
 	if d.offset >= d.file.Size {
 		return 0, io.EOF
 	}
 
-	// A substitute is read from its beginning, so waiting is cheaper for as long as this download has taken.
+	// A substitute must be read from the start, so first wait for about as long as this download has already taken.
 	grace := min(max(time.Since(d.began), 2*minPause), d.bucket.retryFor/2)
 	wait := outage{bucket: d.bucket}
 	substituteWorks := false
@@ -102,7 +102,7 @@ func (d *download) probeSubstitute() bool {
 	return err == nil
 }
 
-// readOnce reads from the present request or a new one. An error ends that request.
+// readOnce reads from the current request, or starts a new one. An error ends the request.
 func (d *download) readOnce(p []byte) (n int, err error) {
 	var ctx context.Context
 	if d.body == nil {

@@ -15,26 +15,26 @@ import (
 	"github.com/dcann/dcann/internal/plumbing/sleep"
 )
 
-// This file decides whether a request to a bucket is repeated, and for how long. The S3 client itself repeats none.
+// This file decides whether a request to a bucket is retried, and for how long. The S3 client itself never retries.
 
 // How long a job waits for a bucket without --retry.
 const (
 	LongRetry  = 5 * time.Minute  // a full backup or a restore
 	shortRetry = 30 * time.Second // a job that runs each minute
-	minRetry   = 2 * time.Second  // any other command, and the least that --retry gives
+	minRetry   = 2 * time.Second  // any other command; also the minimum for --retry
 )
 
-// The pause between two tries doubles from the first of these to the second.
+// The backoff between attempts doubles from minPause to maxPause.
 const (
 	minPause = 250 * time.Millisecond
 	maxPause = 5 * time.Second
 )
 
-// silenceLimit is how long a try may move no byte.
+// silenceLimit returns how long an attempt may stall without transferring a byte.
 func (b *bucket) silenceLimit() time.Duration { return min(max(b.retryFor, shortRetry), time.Minute) }
 
-// isTransient reports whether the same request may succeed later. The service's code counts before the status, because
-// S3 sends some errors with status 200 or 400.
+// isTransient reports whether the same request may succeed later. The service's error code takes precedence over the
+// HTTP status, because S3 sends some errors with status 200 or 400.
 func isTransient(err error) bool {
 	refusal := minio.ToErrorResponse(err)
 	switch refusal.Code {
@@ -57,13 +57,14 @@ func isTransient(err error) bool {
 	return cutOff || silence.Is(err) || s3.IsUnavailable(err)
 }
 
-// retry repeats a request while the service is unavailable. A try ends if it does not call alive for as long as limit.
+// retry retries a request while the service is unavailable. An attempt times out if it does not call alive within
+// limit.
 func (b *bucket) retry(ctx context.Context, limit time.Duration, request func(_ context.Context, alive func()) error) error {
 	wait := outage{bucket: b}
 	return wait.retry(ctx, limit, request)
 }
 
-// retry is bucket.retry for a request that can end the outage by making progress.
+// retry is like bucket.retry, but the request can call o.end when it makes progress.
 func (o *outage) retry(ctx context.Context, limit time.Duration, request func(_ context.Context, alive func()) error) error {
 	redirected := false
 	for {
@@ -76,7 +77,8 @@ func (o *outage) retry(ctx context.Context, limit time.Duration, request func(_ 
 		watchdog.Stop()
 		cancel()
 
-		// Without backup-region, the client may learn the region only from a refusal. Each command begins with a listing.
+		// Without backup-region, the client may only learn the region from an error response, so retry once. Every
+		// command starts with a listing.
 		namesRegion := o.bucket.client.Region == "" && minio.ToErrorResponse(err).Region != ""
 		if namesRegion && !redirected && !isTransient(err) {
 			redirected = true
@@ -88,7 +90,7 @@ func (o *outage) retry(ctx context.Context, limit time.Duration, request func(_ 
 	}
 }
 
-// outage is the failures of one request in a row.
+// outage tracks the consecutive failures of one request.
 type outage struct {
 	bucket    *bucket
 	began     time.Time
@@ -96,10 +98,10 @@ type outage struct {
 	announced bool
 }
 
-// end gives the next failure the whole retry time again.
+// end resets the retry period, so that the next failure starts a new one.
 func (o *outage) end() { o.began = time.Time{} }
 
-// pause waits for the next try after a failure, and reports whether there is time for one.
+// pause waits before the next attempt. It returns false if the retry period is over or ctx is done.
 func (o *outage) pause(ctx context.Context, failure error) bool {
 	if o.began.IsZero() {
 		silent, _ := errors.AsType[silence.Error](failure)

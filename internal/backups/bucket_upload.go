@@ -17,26 +17,27 @@ import (
 const (
 	firstPartSize = 8 << 20
 
-	// uploadWindow is how many bytes may be on their way, unless one part is larger. Several parts at once fill a long line.
+	// uploadWindow limits the bytes in flight, unless a single part is larger. Parallel parts keep a high-latency link busy.
 	uploadWindow = 48 << 20
 )
 
-// partSize doubles every 1,000 parts, so that 10,000 hold more than S3's 5 TiB. A part is about a thousandth of the bytes before it.
+// partSize doubles every 1,000 parts, so that 10,000 parts hold more than S3's limit of 5 TiB. A part is about a thousandth
+// of the bytes before it.
 func partSize(number int) int64 { return firstPartSize << ((number - 1) / 1000) }
 
-// upload is a draft in a bucket. A file within one part takes one request. A larger file is sent while it is written, and needs
-// no disk.
+// upload is a draft in a bucket. A file that fits in one part is sent in one request. A larger file is streamed as a
+// multipart upload, and needs no local disk.
 type upload struct {
 	ctx    context.Context
 	cancel context.CancelFunc
 	bucket *bucket
 
-	name      string     // the early name, until commit gives a small file another
+	name      string     // the early name; commit may give a single-part file a different one
 	multipart *s3.Upload // nil until the first part is full, and after the commit
-	number    int        // of the part in buffer
+	number    int        // the number of the part in buffer
 	buffer    []byte
-	size      int64      // of all that was written
-	underWay  []sentPart // the oldest first
+	size      int64      // total bytes written
+	underWay  []sentPart // parts in flight, oldest first
 }
 
 type sentPart struct {
@@ -117,7 +118,7 @@ func (u *upload) send() {
 	}()
 }
 
-// await waits until at most so many parts are under way. It returns the buffer of one that has arrived, or nil.
+// await waits until no more than most parts are in flight. It returns a finished part's buffer for reuse, or nil.
 func (u *upload) await(most int) (free []byte, _ error) {
 	for len(u.underWay) > most {
 		oldest := u.underWay[0]
@@ -144,7 +145,7 @@ func (u *upload) commit(name string) error {
 		return err
 	}
 
-	// The service may need minutes to join the parts. If its answer is lost, the next try finds no upload, but the object exists.
+	// The service may need minutes to join the parts. If its response is lost, the retry finds no upload, but the object exists.
 	err := u.request(stallLimit, func(ctx context.Context, _ func()) error { return u.multipart.Complete(ctx) })
 	if err != nil && !u.isStored(err) {
 		return err
@@ -156,7 +157,7 @@ func (u *upload) commit(name string) error {
 // isStored reports whether the bucket has the whole object after a failure.
 func (u *upload) isStored(failure error) bool {
 	b := *u.bucket
-	if errors.Is(failure, registry.Unavailable) { // the time for retries is used up
+	if errors.Is(failure, registry.Unavailable) { // the retry period is already used up
 		b.retryFor = minRetry
 	}
 
@@ -179,7 +180,7 @@ func (u *upload) request(limit time.Duration, do func(_ context.Context, alive f
 	return u.bucket.explain("PutObject", u.name, err)
 }
 
-// partOf returns a request's body, which calls alive whenever the connection takes some of it.
+// partOf returns a request body that calls alive on every read.
 func partOf(data []byte, alive func()) s3.Part {
 	sum := md5.Sum(data)
 	return s3.Part{

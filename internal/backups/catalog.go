@@ -13,17 +13,17 @@ import (
 	"github.com/dcann/dcann/internal/plumbing/s3"
 )
 
-// Catalog is what some directories and buckets hold, as the names of their files describe it.
+// Catalog lists the contents of one or more directories and buckets. It is built from file names alone.
 type Catalog struct {
 	Backups []Backup     // the oldest first
 	Changes []ChangeFile // in the order of their ranges
 
-	pieces    []piece // of gates' journals, the oldest first
-	files     []File  // all, also those of other servers
+	pieces    []piece // pieces of gate journals, oldest first
+	files     []File  // all files, including those of other servers
 	locations []string
 }
 
-// IsDestination tells a directory or a bucket from a single file.
+// IsDestination reports whether location is a directory or a bucket, as opposed to a single file.
 func IsDestination(location string) bool {
 	if s3.IsURL(location) {
 		name := path.Base(location)
@@ -68,16 +68,16 @@ func (c Catalog) Of(prefix string) Catalog {
 	return c
 }
 
-// Timeline is the life of a store from its bootstrap or restore on, as far as its files show it.
+// Timeline describes the backup files that a store has produced since it was bootstrapped or restored.
 type Timeline struct {
-	ID          string // of a lastbackup.Timeline; empty for the files of releases that named none
+	ID          string // a lastbackup.Timeline's ID; empty for files from releases without timelines
 	Owner       string // such as registry-fr
 	First, Last time.Time
 	Files       int
 	Index, Term uint64 // the highest in a registry's files
 
-	hasData bool // not all of its backups are empty
-	deleted int  // how many of its files the bucket has only as old versions
+	hasData bool // it has a change file or a non-empty backup
+	deleted int  // how many of its files exist only as old object versions
 }
 
 func (t Timeline) String() string {
@@ -131,7 +131,7 @@ func (c Catalog) Timelines() (all []Timeline) {
 		t.Term = max(t.Term, f.Term)
 		t.hasData = true
 	}
-	for _, p := range c.pieces { // a journal alone restores nothing: see Choice.addJournals
+	for _, p := range c.pieces { // a journal cannot be restored without a backup: see Choice.addJournals
 		if slices.ContainsFunc(all, func(t Timeline) bool { return t.ID == p.Timeline && t.Owner == p.Owner }) {
 			add(p.File, p.Timeline, p.Owner, p.time)
 		}
@@ -141,7 +141,7 @@ func (c Catalog) Timelines() (all []Timeline) {
 	return all
 }
 
-// ownerOf names whose data a series has: the kind of server, and the country or organisation.
+// ownerOf returns the owner of a series: the kind of server, and its country or organisation.
 func ownerOf(series string) string {
 	parts := strings.SplitN(series, "-", 3)
 	return strings.Join(parts[:min(2, len(parts))], "-")

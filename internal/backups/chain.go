@@ -9,13 +9,13 @@ import (
 	"github.com/dcann/dcann/internal/plumbing/lastbackup"
 )
 
-// chain is the backups and the change files that one node has made of one timeline. It says where the next file begins.
+// chain holds one node's backups and change files for one timeline. It determines where the next change file starts.
 type chain struct {
 	series  series
 	bases   []Backup     // the backups that change files can follow, in the order of their indexes
-	changes []ChangeFile // not always those from before the last backup
+	changes []ChangeFile // may omit the files from before the last backup
 
-	// The files that differ from the node's manifest are not among those above.
+	// Files that do not match the node's manifest. They are excluded from bases and changes.
 	truncated, unknown []suspectFile
 }
 
@@ -25,11 +25,11 @@ type suspectFile struct {
 	isBackup bool
 }
 
-// listMargin is how long before the last backup the listing of change files begins.
+// listMargin is how far before the last backup the listing of change files starts.
 const listMargin = time.Hour
 
-// readChain lists only the change files since the last backup, unless those do not connect. So a week of files costs a bucket no
-// more requests than a day.
+// readChain lists only the change files since the last backup, so the number of bucket requests does not grow with the
+// retention period. It lists all change files if the recent ones are absent or have a gap.
 func (j job) readChain(ctx context.Context, from ChangeSource) (c chain, err error) {
 	c.series, err = readSeries(ctx, j.store, from.Series)
 	if err != nil {
@@ -62,7 +62,7 @@ func (j job) readChain(ctx context.Context, from ChangeSource) (c chain, err err
 	return c, err
 }
 
-// compare sets the files aside that the node has not recorded as they are.
+// compare moves files that are missing from the manifest to c.unknown, and files of the wrong size to c.truncated.
 func (c *chain) compare(manifest lastbackup.Sizes) {
 	differs := func(f suspectFile) bool {
 		sizes, known := manifest[f.Name]
@@ -101,7 +101,7 @@ func (c chain) end() (end Range) {
 	return end
 }
 
-// reach returns how far a restore of the last backup gets.
+// reach returns the last range that a restore from the last backup can reach.
 func (c chain) reach() Range {
 	if following := follow(c.lastBase().Index, c.changes); len(following) > 0 {
 		return following[len(following)-1].Range
@@ -119,9 +119,11 @@ func (c chain) lastUnknown() (last suspectFile) {
 	return last
 }
 
-// starts returns the ranges that the next file can follow, the best first. The last change file comes before a later backup, so
-// that the older backups lead to the present too. That must not join them to the files of a past that the node has lost.
-// Without any backup, change files are of no use.
+// starts returns the ranges that the next change file can follow, best first. It returns nil if there is no backup, because
+// change files are useless without one.
+//
+// It prefers the last change file to a later backup, so that older backups can also be replayed to the present. The
+// exception is when that would link them to files from a history that the node has lost.
 func (c chain) starts() (starts []Range) {
 	if len(c.bases) == 0 {
 		return nil
@@ -152,7 +154,7 @@ func (c chain) extras(timeline string) (count int) {
 	return count
 }
 
-// nextName names a new change file. A truncated file of the same second keeps its name.
+// nextName names a new change file. It advances the time if a truncated file already has that name.
 func (c chain) nextName(now time.Time, timeline string, r Range, encrypted bool) string {
 	for {
 		name := c.series.changesName(now, timeline, r, encrypted)

@@ -11,14 +11,14 @@ import (
 	"github.com/dcann/dcann/internal/plumbing/lastbackup"
 )
 
-// This file names and lists a registry's change files. A name has all that a later run needs, because the server
-// cannot decrypt the file. Raft indexes order the files, so no clock decides what follows what.
+// This file names and lists a registry's change files. The server cannot decrypt a file, so its name carries
+// everything that a later run needs. Files are ordered by Raft index, never by the clock.
 
 // Range says which Raft entries a change file has.
 type Range struct {
 	After uint64 // the index before its first entry
 	Last  uint64 // the index of its last entry, or After if it has none
-	Term  uint64 // at Last
+	Term  uint64 // the term of the entry at Last
 }
 
 // ChangeFile is a change file, as its name describes it.
@@ -27,10 +27,11 @@ type ChangeFile struct {
 	Range
 	Time     time.Time
 	Timeline string // a lastbackup.Timeline's ID
-	Series   string // as in its node's backups
+	Series   string // the same as in the node's backups
 }
 
-// changesName sorts before the names of a registry's backups, so the last name in a directory is still that of a backup.
+// changesName matches the name of a change file. These names sort before a registry's backups, so the last name in a
+// directory is still a backup.
 var changesName = regexp.MustCompile(`^changes-(.+)-(\d{8}T\d{6}Z)-(` + lastbackup.IDPattern + `)-(\d+-\d+-\d+)\.changes(?:\.age)?$`)
 
 const rangeLayout = "%d-%d-%d"
@@ -47,7 +48,7 @@ func (s series) changesName(now time.Time, timeline string, r Range, encrypted b
 	return name
 }
 
-// readChanges lists the series' change files of one timeline that are dated since some time.
+// readChanges lists the series' change files in one timeline that are dated at or after since.
 func (s series) readChanges(ctx context.Context, timeline string, since time.Time) ([]ChangeFile, error) {
 	files, err := s.store.list(ctx, s.changesPrefix(), s.changesPrefix()+since.UTC().Format(timeLayout))
 	return slices.DeleteFunc(parseChanges(files), func(f ChangeFile) bool { return f.Series != s.name || f.Timeline != timeline }), err
@@ -77,9 +78,9 @@ func parseChanges(files []File) (changes []ChangeFile) {
 	return changes
 }
 
-// Steps returns a way from a state with this Raft index to the first gap. Each step has the files that add entries to the state
-// before it, and the way takes the first of them. That is the one with the lowest cost, or else the one that reaches furthest.
-// changes must be in the order of their ranges.
+// Steps returns a route through the change files, from a state at the given Raft index to the first gap. Each step lists the
+// files that can extend the state at that point, and the route uses the first. Within a step, files are sorted by lowest
+// cost, then by furthest reach. changes must be sorted by range.
 func Steps(index uint64, changes []ChangeFile, cost func(ChangeFile) int) (steps [][]ChangeFile) {
 	var choices []ChangeFile
 	for {
@@ -100,7 +101,7 @@ func Steps(index uint64, changes []ChangeFile, cost func(ChangeFile) int) (steps
 	}
 }
 
-// follow returns the change files of the way that a restore tries first.
+// follow returns the change files on the route that a restore tries first.
 func follow(index uint64, changes []ChangeFile) (following []ChangeFile) {
 	plainLast := func(f ChangeFile) int {
 		if f.IsEncrypted() {

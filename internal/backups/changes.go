@@ -13,24 +13,24 @@ import (
 
 // ChangeSource is a running node of a registry.
 type ChangeSource struct {
-	Series   string // as in its backups' Result
-	Timeline string // the ID of its present lastbackup.Timeline
-	Head     Range  // how far it is now
-	Full     Source // runs beside Open
+	Series   string // the same as Result.Series in its backups
+	Timeline string // the ID of its current lastbackup.Timeline
+	Head     Range  // the node's current position
+	Full     Source // runs concurrently with Open
 
-	// Open asks for the changes that follow a range. The error's kind is NotFound if the node no longer has them.
+	// Open requests the changes that follow a range. The error's kind is NotFound if the node no longer has them.
 	Open func(previous Range) (ChangeStream, error)
 
 	// Manifest returns what Full.Record has recorded, or nil for a node of an earlier release.
 	Manifest func() (lastbackup.Sizes, error)
 }
 
-// ChangeStream is the changes that a node is sending. Its receiver calls Close.
+// ChangeStream is a stream of changes from a node. The caller must close it.
 type ChangeStream struct {
 	io.Closer
 	Range
 
-	// Copy writes them to w, and verifies them on the way.
+	// Copy writes the changes to w, and verifies them as it copies.
 	Copy func(w io.Writer) error
 }
 
@@ -40,8 +40,8 @@ type SavedChanges struct {
 	Backup string `json:"backup,omitzero"` // the extra backup, if one was needed
 }
 
-// SaveChanges writes the changes since the node's last file at the destination. If there is no backup that they could follow, it
-// makes an extra one first. It removes no backup, and no change file.
+// SaveChanges writes the changes since the node's last file at the destination. If no existing backup can serve as their
+// base, it first makes an extra backup. It never removes a backup or a change file.
 func (o *Output) SaveChanges(ctx context.Context, from ChangeSource) (saved SavedChanges, _ error) {
 	j, err := o.newJob(from.Full, shortRetry)
 	if err != nil {
@@ -94,10 +94,11 @@ func (j job) extend(ctx context.Context, c chain, from ChangeSource) (path strin
 	return path, err
 }
 
-// checkChain refuses a chain that a restore could not follow to the node's present state.
+// checkChain returns an error if a restore could not follow the chain to the node's current state.
 func (j job) checkChain(c chain, from ChangeSource) error {
 	if f := c.lastUnknown(); f.Last > c.lastBase().Index {
-		// A full backup helps only once it is past that file. Until then the node says whether it lags, or has lost writes.
+		// A full backup only helps once the node has passed that file. Until then, Open reports whether the node is lagging
+		// or has lost writes.
 		if f.Last > from.Head.Last {
 			stream, err := from.Open(f.Range)
 			if err != nil {
@@ -122,8 +123,9 @@ func (j job) checkChain(c chain, from ChangeSource) error {
 	return nil
 }
 
-// putChanges writes no file if nothing has changed since the last one, and then returns no path. But it does write an empty
-// file after a backup, so that the restore of an older backup sees the gap.
+// putChanges stores the changes after previous. If nothing has changed since the last change file, it writes no file and
+// returns an empty path. After a backup it writes a file even if that is empty, so that a restore of an older backup
+// detects the gap.
 func (j job) putChanges(ctx context.Context, c chain, from ChangeSource, previous Range) (path string, _ Range, _ error) {
 	began := j.Now()
 	stream, err := from.Open(previous)

@@ -17,9 +17,9 @@ import (
 type Choice struct {
 	*Input
 	Destination string    // the directory or bucket to choose from
-	File        string    // in place of Destination: the backup that the operator has named
-	Timeline    string    // empty: the latest, if that is beyond doubt
-	Until       time.Time // zero: as much as there is
+	File        string    // alternative to Destination: a backup that the operator named
+	Timeline    string    // empty: the latest, if it is unambiguous
+	Until       time.Time // zero: restore everything
 	PlanOnly    bool      // nothing will be restored
 	Print       func(Description) error
 
@@ -28,7 +28,7 @@ type Choice struct {
 	candidates []Backup // the newest first
 }
 
-// Description is a plan for the operator. Its exported fields are its JSON.
+// Description is a restore plan as shown to the operator. Its exported fields are its JSON output.
 type Description interface{ Lines() []string }
 
 // Plan lists the destination and any further locations, and chooses among the files whose series begin with prefix.
@@ -39,7 +39,7 @@ func (ch *Choice) Plan(ctx context.Context, prefix string, further ...string) (P
 	}
 
 	plan, err := catalog.Of(prefix).Choose(Target{Timeline: ch.Timeline, Until: ch.Until, Now: ch.Now()})
-	knowsAncestors := strings.HasPrefix(prefix, RegistrySeries("", "")) // so its restore checks the earlier timelines
+	knowsAncestors := strings.HasPrefix(prefix, RegistrySeries("", "")) // a registry's restore checks the earlier timelines itself
 	if len(plan.Earlier) > 0 && err == nil && !knowsAncestors {
 		plan.warn("this is the latest timeline. If it is a drill's, or began on an empty disk, name an earlier one with --timeline: %s",
 			join(plan.Earlier))
@@ -63,7 +63,8 @@ func (ch *Choice) PlanConnector(ctx context.Context, company registry.ID) error 
 	return ch.Print(plan.Outline(ch.Env, plan.Backups[0], time.Time{}))
 }
 
-// takeNamedFile refuses the options that choose among backups. It is for servers without change files.
+// takeNamedFile uses the backup that the operator named, and rejects --timeline and --until. It is for
+// servers without change files.
 func (ch *Choice) takeNamedFile() error {
 	if ch.Timeline != "" || !ch.Until.IsZero() {
 		return Usagef("--timeline and --until choose among backups: name their directory or bucket in place of one backup")
@@ -77,10 +78,11 @@ type Outline struct {
 	Timeline      string    `json:"timeline"`
 	Backup        string    `json:"backup"`
 	ChangeFiles   int       `json:"changeFiles,omitzero"`
-	RecoveryPoint time.Time `json:"recoveryPoint"` // by the names of the files
+	RecoveryPoint time.Time `json:"recoveryPoint"` // estimated from the file names
 }
 
-// Outline describes the restore of one of the plan's backups. It warns of files that the bucket has only as old versions.
+// Outline describes the restore of one of the plan's backups. It warns about files that exist only as old object
+// versions.
 func (p Plan) Outline(env Env, b Backup, until time.Time) Outline {
 	o := Outline{Timeline: p.Timeline.ID, Backup: b.Path(), RecoveryPoint: b.Time}
 	files := []File{b.File}
@@ -122,8 +124,8 @@ func (o Outline) Lines() []string {
 	return append(lines, "recovery point: about "+o.RecoveryPoint.Format(time.RFC3339))
 }
 
-// AdviseOlder adds the way out to the failure of a gate's or a connector's backup. They have no change files, so no other
-// backup reaches the same recovery point, and only the operator may choose an older one.
+// AdviseOlder adds advice on restoring an older backup to the error for an unusable gate or connector backup. These
+// servers have no change files, so an older backup always loses data, and only the operator may choose one.
 func (ch *Choice) AdviseOlder(err error) error {
 	lacksKey := errors.Is(err, errNoKey) || errors.Is(err, errWrongKey)
 	fileFailed := IsUnreadable(err) || errors.Is(err, ErrDamaged) || errors.Is(err, frames.ErrDamaged)

@@ -85,7 +85,7 @@ func (d *directory) hasRoom(ctx context.Context, size int64) bool {
 	return err != nil || free >= d.minFree+uint64(size)
 }
 
-// create also clears the directory of killed backups.
+// create also removes the partial files that killed backups left behind.
 func (d *directory) create(ctx context.Context, kind, _ string) (draft, error) {
 	var file *partialFile
 	var removed []string

@@ -9,10 +9,10 @@ import (
 )
 
 const (
-	// stallLimit is how long one call may wait for the place that a backup goes to.
+	// stallLimit is the timeout for one I/O call at a backup's destination.
 	stallLimit = 10 * time.Minute
 
-	// cancelGrace is how long it may wait after an interrupt. A healthy disk has time to remove the unfinished file.
+	// cancelGrace replaces that timeout after an interrupt. It gives a healthy disk time to remove the unfinished file.
 	cancelGrace = 10 * time.Second
 )
 
@@ -23,7 +23,8 @@ type disk struct {
 	hung atomic.Pointer[error]
 }
 
-// do runs call. After an error, the caller must not touch what call may still write.
+// do runs call with the default timeout. After an error, call may still be running, so the caller
+// must not touch anything that call writes.
 func (d *disk) do(ctx context.Context, call func() error) error {
 	return d.doWithin(ctx, stallLimit, call)
 }
@@ -55,13 +56,13 @@ func (d *disk) doWithin(ctx context.Context, limit time.Duration, call func() er
 	}
 }
 
-// syncLimit is how long the sync of a file may take. Gigabytes of it can still be in memory, and the share can be slow.
+// syncLimit returns the timeout for syncing a file. Gigabytes may still be cached in memory, and the share may be slow.
 func syncLimit(size int64) time.Duration {
 	const slowRate = 1 << 20 // bytes a second
 	return min(stallLimit+time.Duration(size/slowRate)*time.Second, time.Hour)
 }
 
-// writer returns w with the time limit.
+// writer wraps w so that each write has the timeout.
 func (d *disk) writer(ctx context.Context, w io.Writer) io.Writer {
 	var buffer []byte // an abandoned write must not keep the caller's bytes
 	return writerFunc(func(p []byte) (int, error) {

@@ -11,7 +11,7 @@ import (
 type encoder struct {
 	out    *trackingWriter
 	cipher io.WriteCloser // nil without recipients
-	err    error          // of setting up the cipher
+	err    error          // the error from setting up the cipher
 }
 
 func newEncoder(destination io.Writer, recipients []age.Recipient) *encoder {
@@ -39,14 +39,15 @@ func (e *encoder) Write(p []byte) (int, error) {
 	return e.out.Write(p)
 }
 
-// finish takes the error of whatever has written the content, and returns the cause if the file is not whole. It writes age's
-// last chunk only after a good copy. So age refuses the output of a failed backup, also if that went into a pipe.
+// finish ends the file, given the error from copying its content. It returns the root cause if the file is incomplete. It
+// writes age's final chunk only after a successful copy, so age rejects the output of a failed backup, even if that went to
+// a pipe.
 func (e *encoder) finish(copyErr error) error {
 	if copyErr == nil && e.cipher != nil {
 		copyErr = e.cipher.Close()
 	}
 
-	// The source mistakes a failed write for a backup that was cut off.
+	// Report a write error first, because the source misreports it as a truncated backup.
 	if e.out.err != nil {
 		return fmt.Errorf("cannot write the backup: %w. The latest backups are unchanged", e.out.err)
 	}
@@ -56,7 +57,7 @@ func (e *encoder) finish(copyErr error) error {
 	return copyErr
 }
 
-// size returns how many bytes the destination has got.
+// size returns the number of bytes written to the destination.
 func (e *encoder) size() int64 { return e.out.size }
 
 // trackingWriter counts the bytes of a writer, and stops at its first error.

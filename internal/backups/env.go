@@ -19,7 +19,7 @@ type Env struct {
 	Retry  *time.Duration // how long to wait for an unavailable bucket; nil means the job's default
 }
 
-// WithDefaultRetry returns e with this Retry, unless it has one.
+// WithDefaultRetry returns e with Retry set to retry, unless it is already set.
 func (e Env) WithDefaultRetry(retry time.Duration) Env {
 	e.Retry = cmp.Or(e.Retry, &retry)
 	return e
@@ -30,8 +30,8 @@ func Usagef(format string, args ...any) error {
 	return errtag.UsageError{Err: fmt.Errorf(format, args...)}
 }
 
-// WaitUntil waits for a time that is a second or two ahead, or until ctx is done. Files are dated in whole seconds, and a restore
-// orders them by these dates. So a quick command waits, if the next command's file could otherwise get too early a date.
+// WaitUntil waits until t, for at most two seconds, or until ctx is done. Files are dated in whole seconds, and a restore
+// orders them by date. A fast command therefore waits, so that the next command's file does not get too early a date.
 func (e Env) WaitUntil(ctx context.Context, t time.Time) {
 	const limit = 2 * time.Second // the clock may have been set back
 	sleep.For(ctx, min(t.Sub(e.Now()), limit))

@@ -8,17 +8,18 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// This file removes what --keep lets go. Old files hold data that people have since erased. A file that cannot be removed causes
-// only a warning, so that it costs no backup.
+// This file removes the files that have expired under --keep. Old files hold data that holders have since erased. A failed
+// removal is only a warning, so that it never fails a backup.
 
-// maxRefusals ends a run of removals, because a bucket that refuses so many will refuse thousands.
+// maxRefusals is the number of failed removals after which a run stops. A bucket that rejects this
+// many will reject thousands.
 const maxRefusals = 20
 
 // minKeepBefore is how many backups stay until a new one is complete. Retention reads only names, so the newest may be corrupt.
 const minKeepBefore = 2
 
-// expireBefore makes room for a backup, and returns the paths of the removed ones. It removes what the last backup would have
-// displaced with today's --keep, and takes that out of earlier.
+// expireBefore frees space before a backup, and returns the paths of the removed backups. It applies the current --keep as
+// of the last complete backup, and also drops the removed backups from earlier.
 func (j job) expireBefore(ctx context.Context, earlier *series, expected Result) []string {
 	own, _ := earlier.split(expected.Timeline)
 	last, found := lastComplete(own, expected.Index, j.Now())
@@ -26,7 +27,7 @@ func (j job) expireBefore(ctx context.Context, earlier *series, expected Result)
 		return nil
 	}
 
-	// The server waits meanwhile, and only for two minutes.
+	// Retry only briefly: the server is waiting, and times out after two minutes.
 	if b, inBucket := j.store.(*bucket); inBucket {
 		impatient := *b
 		impatient.retryFor = minRetry
@@ -37,14 +38,14 @@ func (j job) expireBefore(ctx context.Context, earlier *series, expected Result)
 	removed := j.removeBackups(ctx, expired(others, last, max(j.Keep, minKeepBefore)))
 	earlier.files = slices.DeleteFunc(earlier.files, func(b Backup) bool { return slices.Contains(removed, b.Path()) })
 
-	// A bucket needs minutes for a week of small files.
+	// Skip the small files in a bucket, where removing a week's worth takes minutes.
 	if len(removed) > 0 && !last.isInBucket() {
 		removed = append(removed, j.expireSmallFiles(ctx, last)...)
 	}
 	return removed
 }
 
-// expireAfter removes what a new backup displaces, and returns the paths of the removed backups.
+// expireAfter applies retention after a new backup, and returns the paths of the removed backups.
 func (j job) expireAfter(ctx context.Context, newest savedBackup) []string {
 	own, others := newest.earlier.split(newest.result.Timeline)
 	warnings := newest.earlier.clockWarnings(j.Now())
@@ -88,7 +89,7 @@ func (j job) expireSmallFiles(ctx context.Context, newest Backup) []string {
 	return nil
 }
 
-// remove returns the paths of the files that are gone.
+// remove deletes files, and returns the paths of the deleted ones. It logs a warning if any remain.
 func (j job) remove(ctx context.Context, files []File) (removed []string) {
 	var refusals []error
 	for _, f := range files {
@@ -128,8 +129,9 @@ func (j job) removeBackups(ctx context.Context, backups []Backup) []string {
 	return removed
 }
 
-// expireRegistryFiles removes the change files that end before this node's oldest backup. Once the node has --keep good backups,
-// it does the same with all files of nodes that have left the cluster. It returns the paths of the removed backups.
+// expireRegistryFiles removes this node's change files that end before its oldest backup. Once the node has --keep good
+// backups, it also removes equally old backups and change files of nodes that have left the cluster. It returns the paths of
+// the removed backups.
 func (j job) expireRegistryFiles(ctx context.Context, files []File, newest Backup) []string {
 	backups := slices.DeleteFunc(parseBackups(files), func(b Backup) bool { return b.Timeline != newest.Timeline })
 	changes := slices.DeleteFunc(parseChanges(files), func(f ChangeFile) bool { return f.Timeline != newest.Timeline })
@@ -160,7 +162,8 @@ func (j job) expireRegistryFiles(ctx context.Context, files []File, newest Backu
 	return removed
 }
 
-// oldestOwn returns the first backup of newest's node that change files can follow, and the number of that node's good backups.
+// oldestOwn considers the backups from the same node as newest. It returns the oldest one that change files can follow, and
+// the number of good ones.
 func oldestOwn(backups []Backup, newest Backup) (oldest Backup, good int) {
 	oldest = newest
 	for _, b := range slices.Backward(backups) {

@@ -8,13 +8,14 @@ import (
 	"github.com/dcann/dcann/internal/plumbing/bytesize"
 )
 
-// This file makes the full backup with which the change files begin anew after a gap.
+// This file makes the extra full backup that restarts the chain of change files after a gap.
 
-// maxExtras limits the extra backups between two regular ones. They prune nothing, so a node whose log is always too short
-// would fill the disk with them.
+// maxExtras limits the extra backups between two regular ones. Extra backups do not trigger retention, so a node whose log
+// is always too short would otherwise fill the disk.
 const maxExtras = 3
 
-// checkExtra refuses an extra backup that would be one too many, or take the room of the next regular one. Only that one prunes.
+// checkExtra returns an error if another extra backup would exceed maxExtras, or leave no space for the next regular backup.
+// Only a regular backup triggers retention.
 func (j job) checkExtra(ctx context.Context, c chain, timeline string) error {
 	if c.extras(timeline) >= maxExtras {
 		return fmt.Errorf("%d extra backups were made since the last regular one, so no further one is made: "+
@@ -34,8 +35,8 @@ func (j job) checkExtra(ctx context.Context, c chain, timeline string) error {
 	return nil
 }
 
-// restartChain makes an extra backup, and returns its path. It stores the changes each minute meanwhile, because a large backup
-// can take longer than the node keeps them.
+// restartChain makes an extra backup, and returns its path. Meanwhile it stores the changes every minute, because a large
+// backup can take longer than the node retains them.
 func (j job) restartChain(ctx context.Context, c chain, from ChangeSource) (path string, err error) {
 	var saved savedBackup
 	done := make(chan struct{})
@@ -58,7 +59,7 @@ func (j job) restartChain(ctx context.Context, c chain, from ChangeSource) (path
 		case <-ticker.C:
 		}
 
-		// The next try makes up for a failure, and the caller's try after the backup reports it.
+		// Ignore errors: the next tick retries, and the caller's attempt after the backup reports a lasting failure.
 		if _, stored, err := j.putChanges(ctx, c, from, previous); err == nil {
 			previous = stored
 		}

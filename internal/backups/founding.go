@@ -7,7 +7,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// CheckNoRegistry returns nil only if the destination of the backups shows that no registry has existed.
+// CheckNoRegistry returns nil only if the backup destination can be listed and has no registry's files.
 func CheckNoRegistry(ctx context.Context, env Env, location string) error {
 	in := Input{Env: env}
 	defer in.Close()

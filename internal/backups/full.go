@@ -115,17 +115,17 @@ func (j job) saveInDir(ctx context.Context) (Saved, error) {
 type savedBackup struct {
 	Backup
 	result  Result
-	removed []string // the paths of the backups that made room for it
+	removed []string // the paths of the backups that were removed to make room
 
-	// earlier was listed before the backup had its name. So two backups that run at once never remove each other.
+	// earlier was listed before this backup was committed, so two concurrent backups never remove each other.
 	earlier series
 }
 
-// putDated stores a backup under a dated name. It gets the condition ifGood, unless the source gives it another.
+// putDated stores a backup under a dated name. Its condition is ifGood, unless the source reports another.
 func (j job) putDated(ctx context.Context, ifGood Condition) (savedBackup, error) {
 	began := j.Now()
 
-	// The destination is listed first: the server would not wait as long as this job waits for a bucket.
+	// List the destination first, because the server would time out while this job waits for a bucket.
 	files, err := j.store.list(ctx, j.SeriesPrefix, "")
 	if err != nil {
 		return savedBackup{}, err
@@ -136,7 +136,8 @@ func (j job) putDated(ctx context.Context, ifGood Condition) (savedBackup, error
 	}
 	defer stream.Close()
 
-	// A bucket takes this name for a large backup. Any other backup gets its name at the end, when its condition is known.
+	// A large upload to a bucket needs its name in advance. Other backups are named at the end, when their condition is
+	// known.
 	var saved savedBackup
 	expected := stream.Expected
 	expected.Condition = cmp.Or(expected.Condition, ifGood)
@@ -171,12 +172,14 @@ func (j job) putDated(ctx context.Context, ifGood Condition) (savedBackup, error
 		return savedBackup{}, err
 	}
 
-	// The next free second may lie ahead. A backup that began before it could take an earlier second that retention has freed.
+	// The backup may be dated slightly in the future. Wait until then, or the next backup could reuse an earlier second that
+	// retention has freed.
 	j.WaitUntil(ctx, saved.Time)
 	return saved, nil
 }
 
-// commitUnderEarlyName first stores a companion, whose name marks the backup, if the early name has the wrong condition.
+// commitUnderEarlyName commits a backup whose name is already fixed. If that name has the wrong condition, it first
+// stores an empty companion file whose name has the right one.
 func (j job) commitUnderEarlyName(ctx context.Context, file draft, b Backup, condition Condition, size int64) error {
 	j.record(b.Name, size)
 
@@ -189,7 +192,8 @@ func (j job) commitUnderEarlyName(ctx context.Context, file draft, b Backup, con
 	return file.commit(b.Name)
 }
 
-// commitUnderFreeName names a backup anew until no other job is faster. It also returns the backups that it has listed.
+// commitUnderFreeName commits a backup under the next free name, and retries if a concurrent job takes that name first.
+// It also returns the earlier backups that it listed.
 func (j job) commitUnderFreeName(ctx context.Context, file draft, began time.Time, result Result, size int64) (Backup, series, error) {
 	if result.Series == "" {
 		return Backup{}, series{}, errUnknownSeries
@@ -212,7 +216,7 @@ func (j job) commitUnderFreeName(ctx context.Context, file draft, began time.Tim
 	}
 }
 
-// announce describes a stored backup to the operator, and reports it to the server unless it lacks data.
+// announce prints a stored backup's summary. If the backup is complete, it also reports it to the server.
 func (j job) announce(result Result) {
 	j.Say("%s", result.Summary)
 	if !result.Condition.complete() {

@@ -19,7 +19,7 @@ import (
 // AcceptFlag is the flag that sets GateOptions.Accepted.
 const AcceptFlag = "accept-journal-copy"
 
-// SettingsAdvice says how to avoid GatePlan.Alternative.
+// SettingsAdvice tells the operator how to avoid testing a second backup (GatePlan.Alternative).
 const SettingsAdvice = "to test only the right backup, give the gate's setting data, and its bucket or upstream if it has one"
 
 // GateOptions describe the gate that is restored.
@@ -34,12 +34,12 @@ type GateOptions struct {
 
 // GatePlan is what a gate's restore reads.
 type GatePlan struct {
-	Outline                // only its Backup is set if the operator has named that file
-	Journals []string      `json:"journals"` // the paths of the live ones
+	Outline                // only Backup is set if the operator named the file
+	Journals []string      `json:"journals"` // the paths of the live journals
 	Copies   []JournalCopy `json:"journalCopies"`
-	Accept   time.Time     `json:"acceptJournalCopy,omitzero"` // the value of AcceptFlag that prevents a pause
+	Accept   time.Time     `json:"acceptJournalCopy,omitzero"` // the value of AcceptFlag that avoids pausing the grants
 
-	// Alternative is a second backup that a test restore reads, because the real one might choose it.
+	// Alternative is a second backup that a test restore reads, because a real restore might choose it.
 	Alternative string `json:"-"`
 
 	choice  *Choice
@@ -48,8 +48,8 @@ type GatePlan struct {
 	opened  []io.Closer
 }
 
-// PlanGate chooses a gate's files, and prints the plan. Unless only the plan is wanted, it also reads the copies of journals, so
-// that their times are certain before anything is written. The caller closes the plan, also after an error.
+// PlanGate chooses the files for a gate's restore, and prints the plan. Unless PlanOnly is set, it also verifies the journal
+// copies, so that their times are known before anything is written. The caller must close the plan, even after an error.
 func (ch *Choice) PlanGate(ctx context.Context, gate GateOptions) (*GatePlan, error) {
 	p := &GatePlan{choice: ch, gate: gate}
 	for _, location := range gate.Replay {
@@ -84,7 +84,8 @@ func (ch *Choice) PlanGate(ctx context.Context, gate GateOptions) (*GatePlan, er
 	return p, ch.Print(p)
 }
 
-// OpenJournals returns the journals to replay: those that count as complete, and the copies that pause the grants.
+// OpenJournals returns the journals to replay, in two groups: journals that count as complete, and possibly
+// incomplete copies, which cause the grants to be paused.
 func (p *GatePlan) OpenJournals(ctx context.Context) (complete, copies []io.Reader) {
 	for _, f := range p.sources.Live {
 		if p.distrusts(f) {
@@ -133,8 +134,9 @@ func (p *GatePlan) chooseBackup(ctx context.Context) error {
 	return ch.addJournals(plan, b, &p.sources)
 }
 
-// bestBackup takes the newest backup, also a damaged one: an older one would lose every customer's latest files. It passes over
-// backups without files if the files were on the gate's own disk. If the stores are unknown, the plan gets both backups.
+// bestBackup returns the newest backup, even if it is damaged, because an older one would lose every customer's latest
+// files. It skips backups without file content if the files were on the gate's own disk. If the gate's stores are unknown,
+// it puts the newest backup with files in p.Alternative.
 func (p *GatePlan) bestBackup(newestFirst []Backup) Backup {
 	lacksFiles := func(b Backup) bool { return strings.HasSuffix(b.Series, withoutFilesSuffix) }
 	withFiles := slices.DeleteFunc(slices.Clone(newestFirst), lacksFiles)
@@ -163,7 +165,7 @@ func (p *GatePlan) bestBackup(newestFirst []Backup) Backup {
 	return best
 }
 
-// addJournal adds a live journal to the plan, or the journal of a piece.
+// addJournal adds a journal to the plan. location is either a live journal or one piece of a stored journal.
 func (p *GatePlan) addJournal(ctx context.Context, location string) error {
 	if pieceName.MatchString(path.Base(location)) {
 		catalog, err := p.choice.List(ctx, Parent(location))
@@ -183,11 +185,12 @@ func (p *GatePlan) addJournal(ctx context.Context, location string) error {
 	return nil
 }
 
-// checkPlainCopies adds the pieces beside each plain copy that stands in for a lost journal, because they may have later entries.
-// If they have none, the copy counts as complete: scripts for 0.14.0 accept a copy by naming it.
+// checkPlainCopies handles plain copies that replace a lost journal. It adds the pieces stored beside each copy, because
+// they may have later entries. If they have none, the copy counts as complete, because scripts for 0.14.0 accept a copy by
+// naming it.
 func (p *GatePlan) checkPlainCopies(ctx context.Context) {
 	for _, f := range p.sources.Live {
-		id, err := JournalID(f) // the replay reports a file that is no journal
+		id, err := JournalID(f) // the replay reports a file that is not a journal
 		if err != nil || p.hasOriginal(id) {
 			continue
 		}
@@ -202,7 +205,7 @@ func (p *GatePlan) checkPlainCopies(ctx context.Context) {
 	}
 }
 
-// hasOriginal reports whether the plan has a journal in a file that is not a plain copy.
+// hasOriginal reports whether the plan has the journal with this ID in a file that is not a plain copy.
 func (p *GatePlan) hasOriginal(id string) bool {
 	return slices.ContainsFunc(p.sources.Live, func(f *os.File) bool {
 		found, _ := JournalID(f)
@@ -210,7 +213,8 @@ func (p *GatePlan) hasOriginal(id string) bool {
 	})
 }
 
-// seemsRetired reports whether a copy ends long before the backup. Only the backup's content says whether its gate still ran.
+// seemsRetired reports whether a copy ends long before the backup. This is a guess: only the backup's content shows whether
+// that gate was still running.
 func (p *GatePlan) seemsRetired(c JournalCopy) bool {
 	return !c.Time.IsZero() && c.Time.Before(p.RecoveryPoint.Add(-retiredAfter))
 }
@@ -220,14 +224,14 @@ func (p *GatePlan) accepts(copied time.Time) bool {
 	return !p.gate.Accepted.IsZero() && !copied.Before(p.gate.Accepted)
 }
 
-// distrusts reports whether a live journal lacks entries of a copy that the operator has not accepted. It is itself an older
-// copy, or was rolled back. So it is not complete, even if it has outgrown that copy.
+// distrusts reports whether a live journal lacks entries from a stored copy that the operator has not accepted. Such a
+// journal is an older copy, or was rolled back. It is incomplete even if it has since grown longer than the stored copy.
 func (p *GatePlan) distrusts(live *os.File) bool {
-	id, _ := JournalID(live) // the replay reports a file that is no journal
+	id, _ := JournalID(live) // the replay reports a file that is not a journal
 	return slices.ContainsFunc(p.Copies, func(c JournalCopy) bool { return c.ID == id && !p.accepts(c.Time) })
 }
 
-// OldestTime returns the time that all the copies reach, or zero if there is none.
+// OldestTime returns the earliest time among the copies, or zero if there are none.
 func OldestTime(copies []JournalCopy) time.Time {
 	if len(copies) == 0 {
 		return time.Time{}

@@ -20,12 +20,12 @@ import (
 type Input struct {
 	Env
 	Stdin       io.Reader
-	KeyFiles    []string                                  // with the keys of encrypted backups; "-" is Stdin
-	ReadKeyFile func(path string) ([]age.Identity, error) // it may prompt, so it is called only once a file is read
+	KeyFiles    []string                                  // the keys of encrypted backups; "-" is Stdin
+	ReadKeyFile func(path string) ([]age.Identity, error) // may prompt, so it is not called until a file is read
 
-	keys     []age.Identity // of KeyFiles, once they are read
-	warnedOf sync.Map       // the paths of plain files
-	stores   []store        // that List has opened
+	keys     []age.Identity // read from KeyFiles on first use
+	warnedOf sync.Map       // paths of the unencrypted files already warned about
+	stores   []store        // opened by List
 }
 
 // Close closes the connections to buckets.
@@ -105,7 +105,8 @@ func (in *Input) OpenFile(ctx context.Context, f File) (*Reader, error) {
 // expectsEncrypted reports whether a file should be encrypted: in a bucket, or with --identity.
 func (in *Input) expectsEncrypted(f File) bool { return f.isInBucket() || len(in.KeyFiles) > 0 }
 
-// warnOfPlainFile warns once of a plain file where encrypted ones are expected. Anybody who can write there could have made it.
+// warnOfPlainFile warns once about an unencrypted file where encrypted ones are expected. Anyone with write access to the
+// destination could have created it.
 func (in *Input) warnOfPlainFile(f File) {
 	if !in.expectsEncrypted(f) {
 		return
@@ -121,8 +122,8 @@ func (in *Input) warnOfPlainFile(f File) {
 	in.Say("WARNING: %s is not encrypted, so the key of --identity was not tried: check who has written it", f.Path())
 }
 
-// sayWarnings prints a plan's warnings. It names the plain files that the restore plans to use, and counts the others. If the
-// restore falls back on one of those, OpenFile names it.
+// sayWarnings prints a plan's warnings. It names each unencrypted file that the restore plans to use, and only counts the
+// rest. OpenFile warns about those if the restore falls back to them.
 func (in *Input) sayWarnings(p Plan) {
 	for _, warning := range p.Warnings {
 		in.Say("WARNING: %s", warning)
@@ -175,7 +176,7 @@ func (in *Input) Read(ctx context.Context, f File, use func(io.Reader) error) er
 	return r.Cause(use(r))
 }
 
-// TryKeys checks that the keys of --identity, if there are any, open a file. It reads only the file's beginning.
+// TryKeys checks that the keys from --identity, if any, can decrypt a file. It reads only the start of the file.
 func (in *Input) TryKeys(ctx context.Context, f File) error {
 	if err := in.ReadKeys(); err != nil || len(in.keys) == 0 {
 		return err
@@ -202,7 +203,7 @@ func (in *Input) ReadKeys() error {
 	return nil
 }
 
-// newReader closes saved if it fails.
+// newReader returns a Reader for saved. It closes saved on error.
 func (in *Input) newReader(ctx context.Context, saved io.ReadCloser, size int64) (*Reader, error) {
 	if err := in.ReadKeys(); err != nil {
 		_ = saved.Close()

@@ -19,7 +19,7 @@ type job struct {
 	store     store // the caller of newJob closes it
 }
 
-// newJob reads the recipients, and opens the destination. Without --retry, the job waits for a bucket as long as retry.
+// newJob reads the recipients, and opens the destination. retry is the default for --retry.
 func (o *Output) newJob(from Source, retry time.Duration) (_ job, err error) {
 	j := job{Output: o, source: from}
 	if o.Recipients != nil {
@@ -43,8 +43,8 @@ func (o *Output) newJob(from Source, retry time.Duration) (_ job, err error) {
 
 func (j job) encrypted() bool { return len(j.encryptTo) > 0 }
 
-// put stores a file whose name does not depend on its content. copyTo writes that content, and verifies it. If put fails, there
-// is no new file. The error is fs.ErrExist if another run has stored one with that name.
+// put stores a file whose name is known in advance. copyTo writes and verifies the content. A failed put leaves no new file.
+// The error is fs.ErrExist if another run has stored a file with that name.
 func (j job) put(ctx context.Context, kind, name string, copyTo func(io.Writer) error) error {
 	file, err := j.store.create(ctx, kind, name)
 	if err != nil {
@@ -56,13 +56,14 @@ func (j job) put(ctx context.Context, kind, name string, copyTo func(io.Writer) 
 	if err := out.finish(copyTo(out)); err != nil {
 		return err
 	}
-	if changesName.MatchString(name) { // the manifest has no companions or pieces
+	if changesName.MatchString(name) { // the manifest does not list companion files or journal pieces
 		j.record(name, out.size())
 	}
 	return file.commit(name)
 }
 
-// record adds a file to the node's manifest. The file is worth keeping even if that fails: the node may just have been lost.
+// record adds a file to the node's manifest. A failure is only a warning: the node may just have been lost, and then the
+// file is needed.
 func (j job) record(name string, size int64) {
 	if j.source.Record == nil {
 		return

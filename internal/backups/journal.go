@@ -15,11 +15,12 @@ import (
 	"github.com/dcann/dcann/internal/plumbing/lastbackup"
 )
 
-// This file names the pieces in which a gate's journal is stored, and links them. A piece never changes. Its name has all that a
-// later run needs, because the server cannot decrypt it. The format is in resolver/gate/DESIGN.md, "Copies of the journal".
+// This file names and links the pieces in which a gate's revocation journal is stored. Pieces are immutable. The server
+// cannot decrypt a piece, so its name carries everything that a later run needs. The format is in resolver/gate/DESIGN.md,
+// "Copies of the journal".
 
-// position is a place in a journal. Entries have random names and exact times, so a journal that was rolled back and has grown
-// again has another digest at the same offset.
+// position identifies a point in a journal. Entries contain random IDs and exact times, so a journal that was rolled back
+// and has grown again has a different digest at the same offset.
 type position struct {
 	offset int64
 	digest uint64 // of up to comparedBytes before offset
@@ -35,7 +36,7 @@ func positionAt(journal io.ReaderAt, offset int64) (position, error) {
 	return position{offset, binary.BigEndian.Uint64(sum[:])}, nil
 }
 
-// isIn reports whether a journal has the bytes before p.
+// isIn reports whether the journal has the same digest at p's offset.
 func (p position) isIn(journal io.ReaderAt) bool {
 	found, err := positionAt(journal, p.offset)
 	return err == nil && found == p
@@ -57,26 +58,27 @@ func JournalID(journal io.ReaderAt) (string, error) {
 	return string(parts[1]), nil
 }
 
-// JournalOrigin says whose journal a piece is of.
+// JournalOrigin identifies the journal, owner and timeline that a piece belongs to.
 type JournalOrigin struct {
 	Journal  string `json:"journal"`  // see JournalID
 	Owner    string `json:"owner"`    // see SeriesOf
 	Timeline string `json:"timeline"` // a lastbackup.Timeline's ID
 }
 
-// piece is a stored part of a journal, as its name describes it. An empty piece says that the journal had not grown.
+// piece is a stored part of a journal, as described by its name. An empty piece records that the journal had not grown.
 type piece struct {
 	File
 	JournalOrigin
 	time     time.Time // the journal had nothing after end at this time
-	whole    bool      // it begins at the journal's first byte, and not at previous
+	whole    bool      // it starts at the journal's first byte instead of at previous
 	previous position  // the end of the piece that it continues; zero if there is none
 	end      position
-	damaged  bool // its size is not that in its name, or its content has failed a check
+	damaged  bool // its size differs from the size in its name, or its content failed a check
 	skipped  bool // it ends an old branch that the restore has no key for
 }
 
-// pieceName sorts before the names of a gate's backups, and does not match journal-*, by which scripts find the plain copies.
+// pieceName matches the name of a piece. These names sort before a gate's backups. They do not match journal-*, the pattern
+// that scripts use to find the plain copies.
 var pieceName = regexp.MustCompile(`^changes-journal-(\w+)-(whole|piece)-(.+)-(\d{8}T\d{6}Z)-(` + lastbackup.IDPattern +
 	`)-([0-9a-f-]+)\.journal(?:\.age)?$`)
 
@@ -157,7 +159,7 @@ func byJournal(pieces []piece) map[string][]piece {
 // pieceTree has the pieces of one journal that connect to its first byte. It branches where the journal was rolled back.
 type pieceTree struct {
 	pieces []piece            // the oldest first
-	ending map[position]piece // the best piece with the bytes before a position
+	ending map[position]piece // the best piece that ends at each position
 }
 
 func linkPieces(all []piece) pieceTree {
@@ -180,7 +182,8 @@ func linkPieces(all []piece) pieceTree {
 	return t
 }
 
-// displaces reports whether p is a better way to its end than an older piece. No job writes a plain piece to a bucket.
+// displaces reports whether p is preferred to an older piece that ends at the same position. In a bucket, an encrypted
+// piece wins, because no backup job writes an unencrypted one there.
 func (p piece) displaces(older piece) bool {
 	if p.isInBucket() && p.IsEncrypted() != older.IsEncrypted() {
 		return p.IsEncrypted()
@@ -188,7 +191,7 @@ func (p piece) displaces(older piece) bool {
 	return p.whole || !older.whole
 }
 
-// before yields the pieces with all bytes before a position, the last first.
+// before yields the pieces that make up the journal up to end, last piece first.
 func (t pieceTree) before(end position) iter.Seq[piece] {
 	return func(yield func(piece) bool) {
 		p, found := t.ending[end]
@@ -198,8 +201,8 @@ func (t pieceTree) before(end position) iter.Seq[piece] {
 	}
 }
 
-// tipsOf returns the newest of a journal's pieces, and the last piece of each other branch. A branch counts however old it is:
-// if the database was rolled back with the journal, later backups lack its entries too.
+// tipsOf returns a journal's newest piece, and the last piece of every other branch. Old branches count too: if the database
+// was rolled back with the journal, later backups also lack that branch's entries.
 func tipsOf(pieces []piece) (tips []piece) {
 	covered := map[position]bool{}
 	for _, p := range pieces {

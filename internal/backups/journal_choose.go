@@ -14,7 +14,7 @@ import (
 
 // This file chooses the stored journals that a gate's restore replays.
 
-// Journals are the files and pieces that a restore may use. The zero value has none.
+// Journals holds the journal files and pieces that a restore may use. The zero value is empty.
 type Journals struct {
 	Live []*os.File // the gates' own files, and the plain copies that the operator has named
 
@@ -30,7 +30,8 @@ func (js Journals) isLive(p piece) bool {
 	})
 }
 
-// lacking returns a piece for each journal of one timeline that is neither live nor added.
+// lacking takes the pieces of one timeline. It returns one piece for each journal that was not
+// added to js and has entries that the live files lack.
 func (js Journals) lacking(pieces []piece) (lacked []piece) {
 	for _, ofJournal := range byJournal(pieces) {
 		added := slices.ContainsFunc(js.pieces, func(p piece) bool { return p.JournalOrigin == ofJournal[0].JournalOrigin })
@@ -61,8 +62,8 @@ func (js *Journals) addNamed(c Catalog, location string) error {
 // datedCopyName matches the copies of --journal-every, and those that the manual of 0.14.0 makes with rsync.
 var datedCopyName = regexp.MustCompile(`^journal-\d{4}-?\d\d-?\d\d`)
 
-// addPiecesOf adds the pieces in c of one journal, if they are of the timeline in a backup's name. It only warns of others,
-// which may be a drill's.
+// addPiecesOf adds one journal's pieces from c, if their timeline is the one in the backup's name. It only warns about
+// pieces from other timelines, because they may come from a drill.
 func (js *Journals) addPiecesOf(env Env, c Catalog, id, backupPath string) {
 	pieces := filterPieces(c.pieces, func(p piece) bool { return p.Journal == id })
 	if named := parseBackups([]File{{Name: filepath.Base(backupPath)}}); len(named) > 0 {
@@ -78,8 +79,8 @@ func (js *Journals) addPiecesOf(env Env, c Catalog, id, backupPath string) {
 	}
 }
 
-// addJournals adds the journals of a backup's timeline to those that the operator has named. If another timeline has entries
-// since the backup, the operator must choose: names do not tell a restored gate, whose revocations count, from a drill.
+// addJournals adds the journals of a backup's timeline to js. If another timeline has entries after the backup, the operator
+// must choose. File names cannot distinguish a drill from a restored gate, whose revocations must be kept.
 func (ch *Choice) addJournals(plan Plan, b Backup, js *Journals) error {
 	plan.Catalog.warnOfPlainCopies(ch.Env)
 	c := plan.Catalog.Of(plan.Timeline.Owner)
@@ -116,7 +117,7 @@ func (ch *Choice) addJournals(plan Plan, b Backup, js *Journals) error {
 	return nil
 }
 
-// undecidedError gives the arguments for both choices.
+// undecidedError returns an error with the command-line arguments for including and for excluding the other timelines.
 func undecidedError(b Backup, others []Timeline, replay string) error {
 	without := "--timeline " + b.Timeline
 	with := without + " " + replay
@@ -130,7 +131,8 @@ func undecidedError(b Backup, others []Timeline, replay string) error {
 		"If that gate served your customers, repeat the command with %s", join(others), without, with)
 }
 
-// withJournalTimelines returns the timelines of one provider in the order of their first files, also those without a backup.
+// withJournalTimelines returns one provider's timelines, including those that have only journal pieces, sorted by their
+// first files.
 func (c Catalog) withJournalTimelines() []Timeline {
 	all := c.Timelines()
 	withBackups := len(all)
@@ -158,8 +160,8 @@ func lastPieces(pieces []piece) []piece {
 	return slices.SortedFunc(maps.Values(last), comparePieces)
 }
 
-// warnOfPlainCopies names the plain copies of journals that have no pieces, as those of 0.14.0. A restore does not pick them,
-// because they do not say whose they are.
+// warnOfPlainCopies warns about plain journal copies that have no pieces, such as those written by 0.14.0. A restore does
+// not select them, because they do not identify their owner.
 func (c Catalog) warnOfPlainCopies(env Env) {
 	stored := byJournal(c.pieces)
 	for _, f := range c.files {

@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// expiredPieces returns the pieces from before the oldest backup of newest's series that no restore needs. Those of another
-// timeline go only once it has no backup, and no backup of the provider is older.
+// expiredPieces returns the pieces that predate the oldest backup in newest's series, and that no restore needs. Pieces of
+// another timeline expire only when that timeline has no backup left, and they all predate the provider's oldest backup.
 func expiredPieces(pieces []piece, backups []Backup, newest Backup) []piece {
 	owner := ownerOf(newest.Series)
 	oldestOfSeries := newest.Time
@@ -42,8 +42,9 @@ func expiredPieces(pieces []piece, backups []Backup, newest Backup) []piece {
 	return old
 }
 
-// unneededPieces returns one journal's pieces from before cutoff, except those that later pieces build on, and those that a
-// restore reads. So the last copy of a journal stays: names do not show whether its gate has retired.
+// unneededPieces returns one journal's pieces from before cutoff. It keeps the pieces that later ones build on, and the
+// pieces that a restore reads. The last copy of a journal therefore never expires, because names do not show whether its
+// gate is retired.
 func unneededPieces(pieces []piece, cutoff time.Time) []piece {
 	tree := linkPieces(pieces)
 	kept := filterPieces(tree.pieces, func(p piece) bool { return !p.time.Before(cutoff) })

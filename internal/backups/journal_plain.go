@@ -17,15 +17,16 @@ import (
 	"github.com/dcann/dcann/registry/durable"
 )
 
-// This file keeps the plain, growing copy of a gate's journal in a directory, which scripts for 0.14.0 read. A copy is never
-// shortened or overwritten. A journal that does not continue any copy, because it is new or was rolled back, gets its own.
+// This file maintains a plain, append-only copy of a gate's journal in a directory, which scripts for 0.14.0 read. A copy is
+// never truncated or overwritten. A journal that is new or was rolled back continues no existing copy, so it gets a new one.
 
 var journalName = regexp.MustCompile(`^journal-\d{8}T\d{6}Z$`)
 
-// comparedBytes is how much of each end of a copy must equal the journal. The first line has the journal's random ID.
+// comparedBytes is how many bytes at each end of a copy must match the journal. The first line has the journal's
+// random ID.
 const comparedBytes = 4096
 
-// CopyJournal appends what is new in the journal at path to its plain copy. A bucket gets none.
+// CopyJournal appends the new entries of the journal at path to its plain copy. It does nothing for a bucket.
 func (o *Output) CopyJournal(ctx context.Context, path string) error {
 	if s3.IsURL(o.Dir) {
 		return nil
@@ -62,7 +63,7 @@ func journalCopies(dir string) (paths []string, _ error) {
 	return paths, err
 }
 
-// copyOf returns the path of the copy that the journal continues, and begins one if there is none.
+// copyOf returns the path of the copy that the journal continues. It creates a new copy if there is none.
 func copyOf(journal *os.File, dir string, now time.Time) (string, error) {
 	copies, err := journalCopies(dir)
 	if err != nil {
@@ -82,7 +83,7 @@ func copyOf(journal *os.File, dir string, now time.Time) (string, error) {
 	return path, durable.Create(path, start, 0o600)
 }
 
-// continues reports whether the journal has the first and the last bytes of the copy at path, in the same places.
+// continues reports whether the first and last bytes of the copy at path match the journal at the same offsets.
 func continues(journal *os.File, path string) (bool, error) {
 	copied, err := os.Open(path)
 	if err != nil {
@@ -109,7 +110,8 @@ func continues(journal *os.File, path string) (bool, error) {
 	return true, nil
 }
 
-// appendRest writes at the offsets of the journal, so two runs at once write the same bytes.
+// appendRest appends the rest of the journal to the copy. It writes at the journal's own offsets,
+// so concurrent runs write identical bytes.
 func appendRest(path string, journal *os.File) (err error) {
 	copied, err := os.OpenFile(path, os.O_WRONLY, 0)
 	if err != nil {

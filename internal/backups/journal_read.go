@@ -13,12 +13,12 @@ import (
 	"github.com/dcann/dcann/internal/plumbing/lastbackup"
 )
 
-// This file puts journals together from their pieces.
+// This file reassembles journals from their pieces.
 
-// retiredAfter is how long before a backup a gate must have stopped, so that the restore does not need its journal.
+// retiredAfter is how long a gate must have been stopped before a backup for the restore not to need its journal.
 const retiredAfter = time.Hour
 
-// JournalCopy is what the destination has of one journal.
+// JournalCopy describes the stored copy of one journal.
 type JournalCopy struct {
 	ID   string    `json:"id"`
 	Time time.Time `json:"time,omitzero"` // it has all entries from before this time; zero if no piece is usable
@@ -33,7 +33,8 @@ type branch struct {
 	tip    piece   // the newest, which may be empty
 }
 
-// Copies returns the journals that have entries which the live files lack. It goes by the names of the pieces.
+// Copies returns the stored journals that have entries missing from the live files. It uses only the names of
+// the pieces.
 func (js Journals) Copies(now time.Time) (copies []JournalCopy) {
 	groups := byJournal(js.pieces)
 	for _, id := range slices.Sorted(maps.Keys(groups)) {
@@ -80,9 +81,11 @@ func (c JournalCopy) sayWarnings(env Env) {
 	}
 }
 
-// Verify reads the pieces that Copies needs, and sets damaged ones aside, so that Copies then does without them. A piece that
-// cannot be read is an error, unless other pieces have its bytes. It is no error either if its branch ended long before the
-// backup and only its key is missing: such a branch never expires, so it outlives its key.
+// Verify reads the pieces that Copies needs, and marks damaged ones so that Copies then skips them.
+//
+// An unreadable piece is an error, with two exceptions. One is a piece whose bytes are also in other pieces. The other is a
+// piece that the given key does not open, on a branch that ended long before the backup. Such a branch never expires, so it
+// can outlive its key.
 func (js Journals) Verify(ctx context.Context, in *Input) error {
 	checked := map[string]bool{}
 	var bypassed []unreadablePiece
@@ -114,7 +117,8 @@ func (js Journals) Verify(ctx context.Context, in *Input) error {
 		}
 	}
 
-	// A detour may have turned out to be damaged. That is no reason to give up a piece that may be whole.
+	// The replacement pieces may have turned out to be damaged. Fail then, rather than drop an unreadable
+	// piece that may be intact.
 	for _, p := range bypassed {
 		if len(js.detour(p.piece)) == 0 {
 			return p.err
@@ -128,14 +132,15 @@ type unreadablePiece struct {
 	err error
 }
 
-// withoutContent returns an empty piece that says only how far the journal was at p's time.
+// withoutContent returns an empty piece that records only the journal's position at p's time.
 func (p piece) withoutContent() piece {
 	p.whole = false
 	p.previous = p.end
 	return p
 }
 
-// detour returns the files that a restore reads without p. It returns none if they lack any of the bytes that p leads to.
+// detour returns the files that a restore would read if p were missing. It returns nil if the restore would then lose any
+// bytes.
 func (js Journals) detour(p piece) (files []File) {
 	others := filterPieces(js.pieces, func(other piece) bool { return other.Journal == p.Journal && other.Path() != p.Path() })
 	without := linkPieces(others)
@@ -167,7 +172,7 @@ func (js Journals) uncheckedBranch(checked map[string]bool, now time.Time) (_ br
 	return branch{}, false
 }
 
-// verifyPieces stops at a piece that it cannot read, and returns it.
+// verifyPieces reads pieces, and marks damaged ones. It stops at the first unreadable piece, and returns it.
 func (js Journals) verifyPieces(ctx context.Context, in *Input, pieces []piece, checked map[string]bool) (piece, error) {
 	if err := in.ReadKeys(); err != nil {
 		return piece{}, err
@@ -175,7 +180,7 @@ func (js Journals) verifyPieces(ctx context.Context, in *Input, pieces []piece, 
 
 	for i, f := range Prefetch(ctx, FilesOf(pieces)) {
 		p := pieces[i]
-		if f.isInBucket() && f.content == nil { // it may be rotten
+		if f.isInBucket() && f.content == nil { // not prefetched, so the object may be corrupt
 			f = f.WithSubstitutes(js.detour(p))
 		}
 
@@ -193,7 +198,7 @@ func (js Journals) verifyPieces(ctx context.Context, in *Input, pieces []piece, 
 	return piece{}, nil
 }
 
-// replace changes what is known of a piece.
+// replace updates the piece that has the same path as changed.
 func (js Journals) replace(changed piece) {
 	for i, p := range js.pieces {
 		if p.Path() == changed.Path() {
@@ -218,7 +223,7 @@ func (in *Input) copyPiece(ctx context.Context, w io.Writer, f File, length int6
 
 // openCopy returns a reader for each version of a journal: more than one if the journal was rolled back. The caller closes them.
 func (in *Input) openCopy(ctx context.Context, c JournalCopy) (versions []io.ReadCloser) {
-	if len(c.branches) == 0 { // the backup may not know this journal, but the restore must miss it
+	if len(c.branches) == 0 { // the backup may not know this journal, but the restore must still notice its loss
 		return []io.ReadCloser{io.NopCloser(strings.NewReader("dcann-revocations 1 " + c.ID + "\n"))}
 	}
 

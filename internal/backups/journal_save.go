@@ -14,7 +14,8 @@ import (
 
 // This file stores the next piece of a gate's journal.
 
-// wholeEvery bounds the pieces that a run lists at a gate that makes no nightly backup, such as the second gate on a store.
+// wholeEvery is the longest interval between whole copies. It bounds the pieces that a run must list for a gate without
+// nightly backups, such as the second gate on a store.
 const wholeEvery = 26 * time.Hour
 
 // JournalSource is a gate's journal.
@@ -22,22 +23,23 @@ type JournalSource struct {
 	File   *os.File
 	Origin JournalOrigin
 
-	// Stopped says that the gate does not answer. Only growth is stored, or a forgotten timer would prolong a dead timeline,
-	// which would then overlap with its successor.
+	// Stopped means that the gate is not responding. A piece is then stored only if the journal has grown. Otherwise a
+	// forgotten timer would extend a dead timeline, which would overlap with its successor.
 	Stopped bool
 
-	// Incomplete says that the file may lack entries which the gate has acknowledged. Only growth is stored, and under the
-	// time of the last piece.
+	// Incomplete means that the file may lack entries that the gate has acknowledged. A piece is then stored only if the
+	// journal has grown, and it gets the time of the previous piece.
 	Incomplete bool
 
 	// Whole asks for a copy that needs no earlier piece.
 	Whole bool
 }
 
-// ErrUnknownJournal says that only growth can be stored, but the journal has no earlier copy in its timeline.
+// ErrUnknownJournal is returned for a Stopped or Incomplete journal that has no earlier copy in its timeline.
 var ErrUnknownJournal = errors.New("the first copy of a journal needs its running gate")
 
-// SaveJournal stores what the destination lacks of a journal. It returns the path of the new piece, if one was needed.
+// SaveJournal stores the part of a journal that is not yet at the destination. It returns the path of the new piece,
+// if any.
 func (o *Output) SaveJournal(ctx context.Context, from JournalSource) (string, error) {
 	retry := shortRetry
 	if from.Whole { // it belongs to a full backup
@@ -71,8 +73,8 @@ func (o *Output) SaveJournal(ctx context.Context, from JournalSource) (string, e
 	return j.putPiece(ctx, next, from.File, stored)
 }
 
-// recentPieces lists a journal's last whole copy and the pieces since, so a week of files costs no more requests than a day.
-// An origin without a timeline stands for the timeline of the last whole copy.
+// recentPieces lists only a journal's last whole copy and the pieces after it, so the number of requests does not grow with
+// the retention period. If origin has no timeline, it uses the timeline of the last whole copy.
 func (j job) recentPieces(ctx context.Context, origin JournalOrigin) ([]piece, error) {
 	wholes, err := j.store.list(ctx, wholePrefix(origin.Journal), "")
 	if err != nil {
@@ -93,7 +95,8 @@ func (j job) recentPieces(ctx context.Context, origin JournalOrigin) ([]piece, e
 	return append([]piece{base}, later...), err
 }
 
-// nextPiece continues the furthest stored piece that a restore can reach, and whose bytes the journal still has.
+// nextPiece describes the next piece to store. It continues the furthest stored piece that a restore can reach
+// and that still matches the journal.
 func (j job) nextPiece(from JournalSource, stored []piece) (piece, error) {
 	next := piece{JournalOrigin: from.Origin, time: j.Now()} // the time is taken before the size
 	if from.Incomplete {
@@ -123,7 +126,8 @@ func (j job) nextPiece(from JournalSource, stored []piece) (piece, error) {
 	return next, nil
 }
 
-// warnOfRollback compares the journal with its last piece. That is in another timeline if the rollback has begun a new one.
+// warnOfRollback warns if the journal no longer matches its last piece. If the rollback started a new timeline, that piece
+// is in the previous one.
 func (j job) warnOfRollback(ctx context.Context, from JournalSource, stored []piece) (err error) {
 	if len(stored) == 0 {
 		stored, err = j.recentPieces(ctx, JournalOrigin{Journal: from.Origin.Journal})
@@ -154,7 +158,7 @@ func (j job) putPiece(ctx context.Context, p piece, journal io.ReaderAt, stored 
 		return nil
 	}
 
-	// The name has the encrypted size, and a bucket needs the name before the end.
+	// Encrypt once just to measure the size: the name contains it, and a bucket needs the name in advance.
 	trial := newEncoder(io.Discard, j.encryptTo)
 	if err := trial.finish(copyTo(trial)); err != nil {
 		return "", err

@@ -24,8 +24,8 @@ func (f File) listed(kind string, made time.Time, timeline string) Listed {
 	return Listed{Kind: kind, Time: made, Path: f.Path(), Timeline: timeline, Noncurrent: f.version != ""}
 }
 
-// List returns the backups, the plain copies of journals, and each timeline's last change file of a node or piece of a
-// journal. The oldest is first.
+// List returns the files to show, oldest first: all backups and plain journal copies, and, for each timeline, the last
+// change file of each node and the last piece of each journal.
 func (c Catalog) List() []Listed {
 	all := []Listed{}
 	for _, b := range c.Backups {
@@ -57,8 +57,8 @@ func (c Catalog) List() []Listed {
 	return all
 }
 
-// Newest returns the path of the latest timeline's best backup that lacks no data and is not dated in the future. timeline may
-// name another one.
+// Newest returns the path of the best backup in the given timeline, or in the latest timeline if none is given. It considers
+// only good and extra backups that are not dated in the future.
 func (c Catalog) Newest(env Env, timeline string) (string, error) {
 	c.Backups = slices.DeleteFunc(slices.Clone(c.Backups), func(b Backup) bool {
 		usable := b.Condition == Good || b.Condition == Extra

@@ -11,22 +11,22 @@ import (
 
 // Source is a running server.
 type Source struct {
-	// Open asks for a backup, and returns once the server has begun to send it.
+	// Open requests a backup, and returns once the server has started to send it.
 	Open func() (Stream, error)
 
 	// Report tells the server that a good backup is stored.
 	Report func() error
 
-	// Only a gate has this. It stores the journal beside a dated backup, before anything expires.
+	// SaveJournal is set only for a gate. It stores the journal beside a dated backup, before anything expires.
 	SaveJournal func() error
 
-	// Only a registry's node has these. Record adds a file to its lastbackup.Manifest, and is safe for concurrent use. Members
-	// returns the series of all nodes of its cluster.
+	// Record and Members are set only for a registry node. Record adds a file to the node's lastbackup.Manifest, and is safe
+	// for concurrent use. Members returns the series of every node in the cluster.
 	Record  func(name string, size int64) error
 	Members func() ([]string, error)
 }
 
-// Stream is a backup that a server is sending. Its receiver calls Close.
+// Stream is a backup that a server is sending. The caller must close it.
 type Stream struct {
 	io.Closer
 
@@ -34,15 +34,15 @@ type Stream struct {
 	// announce no series.
 	Expected Result
 
-	// Copy writes the backup to w, and verifies it on the way. It returns no error only if the backup is whole.
+	// Copy writes the backup to w, and verifies it as it copies. It returns an error unless the whole backup was written.
 	Copy func(w io.Writer) (Result, error)
 }
 
 // Result describes a whole backup.
 type Result struct {
 	Summary   string              // one line for the operator
-	Series    string              // begins the dated name, and says whose backup this is; retention stays within one series
-	Timeline  lastbackup.Timeline // of the store; retention stays within one timeline too
+	Series    string              // the prefix of the dated name, which identifies the server; retention applies per series
+	Timeline  lastbackup.Timeline // the store's timeline; retention also applies per timeline
 	Index     uint64              // optional: a registry's last Raft entry; it is part of the name
 	Condition Condition
 }
@@ -52,7 +52,7 @@ type Output struct {
 	Env
 	Schedule
 	Dir     string // a directory or a bucket, in which each backup gets a dated name
-	To      string // in place of Dir: a new file, or "-" for Stdout
+	To      string // alternative to Dir: a new file, or "-" for Stdout
 	Stdout  io.Writer
 	Keep    int    // how many good backups stay in Dir; 0 keeps all
 	MinFree uint64 // bytes that must stay free in Dir

@@ -17,11 +17,11 @@ import (
 	"github.com/dcann/dcann/node/files"
 )
 
-// Partial is part of the name of an unfinished backup. The scope of its lock and the id of its process follow.
+// Partial marks the name of an unfinished backup. It is followed by the lock scope and the writer's process ID.
 const Partial = ".dcann-partial-"
 
-// abandonedAfter is how long an unfinished backup of another machine must have had no write before it is removed. It is far
-// longer than a node checks its state, and shorter than the time between two nightly backups.
+// abandonedAfter is how long another machine's unfinished backup must be idle before it is removed. It is far longer than a
+// node's check of its state takes, and shorter than the interval between nightly backups.
 const abandonedAfter = 12 * time.Hour
 
 // partialFile is an unfinished backup.
@@ -52,8 +52,8 @@ func tryLock(file *os.File) error {
 	return syscall.Flock(int(file.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
 }
 
-// lockScope names the processes that surely see each other's locks in dir: those of one running kernel, on one mount. On sshfs,
-// s3fs and NFS with nolock, no others do.
+// lockScope returns an ID for the processes that are sure to see each other's locks in dir: those on the same running kernel
+// and mount. On sshfs, s3fs and NFS with nolock, locks are not visible beyond that.
 func lockScope(dir string) (string, error) {
 	info, err := os.Stat(dir)
 	if err != nil {
@@ -72,7 +72,8 @@ func (f *partialFile) Write(p []byte) (int, error) {
 	return n, err
 }
 
-// commit syncs a verified backup, and gives it a path. If that is taken, the error is fs.ErrExist, and another can be tried.
+// commit syncs a verified backup, and renames it to path. If path exists, the error is fs.ErrExist, and the caller can try
+// another.
 func (f *partialFile) commit(path string) error {
 	if f.synced {
 		return outfile.RenameToNew(f.file.Name(), path)
@@ -89,7 +90,7 @@ func (f *partialFile) discard() error {
 	return os.Remove(f.file.Name())
 }
 
-// removeAbandoned removes the unfinished files of killed backups beside a new file, and returns their paths.
+// removeAbandoned removes the partial files that killed backups left in f's directory, and returns their paths.
 func (f *partialFile) removeAbandoned() (removed []string) {
 	own, err := f.file.Stat()
 	if err != nil {
@@ -98,7 +99,7 @@ func (f *partialFile) removeAbandoned() (removed []string) {
 	now := own.ModTime() // by the file server's clock, on which all machines agree
 
 	dir := filepath.Dir(f.file.Name())
-	entries, _ := os.ReadDir(dir) // a drop box can be written but not read
+	entries, _ := os.ReadDir(dir) // the directory may be write-only
 	for _, entry := range entries {
 		_, writer, isPartial := strings.Cut(entry.Name(), Partial)
 		if !isPartial || !entry.Type().IsRegular() {
@@ -119,8 +120,9 @@ func (f *partialFile) removeAbandoned() (removed []string) {
 	return removed
 }
 
-// hasExited reports whether the end of a partial file's name stands for a process of this machine that is gone. The lock alone
-// does not tell: a file has none just after it is created, and just before it is renamed.
+// hasExited reports whether writer, the suffix of a partial file's name, refers to a process on this machine that has
+// exited. The lock alone cannot show this, because a file is unlocked just after it is created and just before it is
+// renamed.
 func (f *partialFile) hasExited(writer string) bool {
 	var pid int
 	if _, err := fmt.Sscanf(writer, f.scope+"-%d-", &pid); err != nil || pid <= 0 {
@@ -141,7 +143,7 @@ func isLocked(path string) bool {
 	return errors.Is(err, syscall.EWOULDBLOCK) || errors.Is(err, syscall.EACCES)
 }
 
-// spaceCheckBytes is how much a spaceGuard writes between two looks at the disk.
+// spaceCheckBytes is how many bytes a spaceGuard writes between checks of the free space.
 const spaceCheckBytes = 4 << 20
 
 var errTooFull = errors.New("too full")

@@ -13,27 +13,27 @@ import (
 
 // This file chooses the files of a restore by their names. It does no I/O.
 
-// Target says what the operator wants back.
+// Target says what the operator wants to restore.
 type Target struct {
-	Timeline string    // empty: the latest, if that is beyond doubt
-	Until    time.Time // zero: as much as there is
+	Timeline string    // empty: the latest, if it is unambiguous
+	Until    time.Time // zero: restore everything
 	Now      time.Time
 }
 
-// Plan is the files of one timeline that lead to a Target.
+// Plan lists the files of one timeline that a restore needs to reach a Target.
 type Plan struct {
-	Catalog  Catalog // that it was chosen from
+	Catalog  Catalog // the catalog that the files were chosen from
 	Timeline Timeline
 	Backups  []Backup     // the best first; never empty
-	Changes  []ChangeFile // all of the timeline
+	Changes  []ChangeFile // all change files of the timeline
 
-	// Earlier are the timelines that were passed over because they ended before this one began. Their names do not show whether
-	// this one continues them. It is empty if the operator has named the timeline.
+	// Earlier lists the timelines that were skipped because they ended before this one began. File names do not show whether
+	// this one continues them. It is empty if the operator named the timeline.
 	Earlier  []Timeline
 	Warnings []string
 }
 
-// Choose plans a restore. It refuses to guess between timelines that ran side by side.
+// Choose plans a restore. It returns an error rather than guess between timelines that overlap in time.
 func (c Catalog) Choose(target Target) (p Plan, err error) {
 	p.Catalog = c
 	all := c.Timelines()
@@ -112,7 +112,7 @@ func (p *Plan) chooseTimeline(all []Timeline, until time.Time) error {
 // SideBySide is a reason for Ambiguous.
 const SideBySide = "two timelines ran side by side, as when a drill writes to production's backups"
 
-// Ambiguous returns the refusal to choose between timelines.
+// Ambiguous returns an error that asks the operator to choose a timeline.
 func Ambiguous(reason string, timelines []Timeline) error {
 	return fmt.Errorf("%s. Name the one to restore with --timeline ID. The timelines are %s", reason, join(timelines))
 }
@@ -125,7 +125,8 @@ func join(timelines []Timeline) string {
 	return strings.Join(texts, "; ")
 }
 
-// chooseBackups orders a registry's backups by their Raft indexes, so no clock decides. It orders others by their times.
+// chooseBackups sorts a registry's backups by Raft index, so that the order does not depend on a clock. It sorts other
+// servers' backups by time.
 func (p *Plan) chooseBackups(all []Backup, target Target) error {
 	own := slices.DeleteFunc(slices.Clone(all), func(b Backup) bool {
 		return b.Timeline != p.Timeline.ID || ownerOf(b.Series) != p.Timeline.Owner
@@ -154,8 +155,8 @@ func (p *Plan) chooseBackups(all []Backup, target Target) error {
 	return fmt.Errorf("the timeline %s has no full backup from before --until: dcann backup list shows their times", p.Timeline)
 }
 
-// indexAfter returns the lowest Raft index in the files that are dated after some time. All higher entries are later than that
-// time. But a backup with that index may have none, because it is dated after its last entry.
+// indexAfter returns the lowest Raft index among the files dated after t. All entries above that index are later than t. A
+// backup at exactly that index may still have no entry later than t, because a backup is dated after its last entry.
 func (p *Plan) indexAfter(backups []Backup, t time.Time) uint64 {
 	lowest := uint64(math.MaxUint64)
 	for _, b := range backups {
@@ -171,7 +172,8 @@ func (p *Plan) indexAfter(backups []Backup, t time.Time) uint64 {
 	return lowest
 }
 
-// warnOfRollback warns if the node of the best backup later made one with fewer entries. A wrong clock gives the same names.
+// warnOfRollback warns if the node that made the best backup later made one with fewer entries. A wrong clock looks the
+// same.
 func (p *Plan) warnOfRollback() {
 	best := p.Backups[0]
 	for _, b := range p.Backups {
@@ -183,7 +185,7 @@ func (p *Plan) warnOfRollback() {
 	}
 }
 
-// SortBackups puts the best backup first, also after the caller has found out the index of a stale one.
+// SortBackups puts the best backup first. Call it again after setting the index of a stale backup.
 func (p *Plan) SortBackups() {
 	slices.SortStableFunc(p.Backups, func(a, b Backup) int { return cmp.Compare(b.Index, a.Index) })
 }
@@ -193,7 +195,8 @@ func (p Plan) Reach(b Backup) uint64 {
 	return chain{bases: []Backup{b}, changes: p.Changes}.reach().Last
 }
 
-// PreferEncrypted puts an encrypted backup before a plain best one, if change files lead from it to the same recovery point.
+// PreferEncrypted moves an encrypted backup ahead of an unencrypted best one, if change files bring it to the same recovery
+// point.
 func (p *Plan) PreferEncrypted() {
 	best := p.Backups[0]
 	i := slices.IndexFunc(p.Backups, func(b Backup) bool { return b.IsEncrypted() && p.Reach(b) >= best.Index })

@@ -9,7 +9,7 @@ import (
 
 const (
 	prefetchFiles = 32
-	prefetchBytes = 64 << 20 // of all files ahead; a larger file is read when its turn comes
+	prefetchBytes = 64 << 20 // total for all prefetched files; a larger file is not prefetched
 )
 
 // Prefetch yields the files in their order, while it fetches the next ones into memory. A day has thousands of small files, and

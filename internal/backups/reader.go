@@ -18,38 +18,40 @@ type Reader struct {
 	Size int64 // of the file, in bytes; 0 if unknown
 
 	saved     io.Closer
-	pipe      *io.PipeReader // the bytes as they are saved
+	pipe      *io.PipeReader // the stored bytes, before decryption
 	plain     io.Reader
 	encrypted bool
-	failure   error // of a read
+	failure   error // the last read error
 }
 
-// ErrDamaged says that an encrypted file fails its authentication.
+// ErrDamaged means that an encrypted file failed authentication.
 var ErrDamaged = errors.New("the encrypted backup is damaged or cut off")
 
 var errWrongKey = errors.New("the key of --identity does not open this backup: " +
 	"give the key of a recipient that it was encrypted to")
 
-// unreadableError is the failure to get at the content of a file, which may well be whole.
+// unreadableError means that a file's content could not be accessed. The file itself may be intact.
 type unreadableError struct{ error }
 
 func (e unreadableError) Unwrap() error { return e.error }
 
 var errNoKey = Usagef("the backup is encrypted: give the file with its age key as --identity")
 
-// IsUnreadable reports whether a key, a permission, a disk or the network kept a file from being read. That is no reason to give
-// up its data.
+// IsUnreadable reports whether err was caused by a key, a permission, a disk or the network. The file may be intact, so the
+// caller must not treat its data as lost.
 func IsUnreadable(err error) bool { return errors.As(err, new(unreadableError)) }
 
-// postponedError says that a file was given up early, because a substitute seems better. It may still be readable.
+// postponedError means that a read was abandoned early because a substitute looks better. The file may still be
+// readable.
 type postponedError struct{ error }
 
 func (e postponedError) Unwrap() error { return e.error }
 
-// IsPostponed reports whether a file is worth a second try, without substitutes, if those fail too.
+// IsPostponed reports whether a read was abandoned in favour of a substitute. If the substitutes
+// also fail, the caller should retry the file without them.
 func IsPostponed(err error) bool { return errors.As(err, new(postponedError)) }
 
-// readSaved reads the bytes as they are saved. It keeps a failure, which age would call damage.
+// readSaved reads the stored bytes. It records read errors, which age would report as corruption.
 func (r *Reader) readSaved(p []byte) (int, error) {
 	n, err := r.pipe.Read(p)
 	if err != nil && err != io.EOF {
@@ -117,13 +119,13 @@ func (r *Reader) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// describe tells damage from a failure to read.
+// describe returns the recorded read error if there is one. Otherwise it reports err as corruption.
 func (r *Reader) describe(err error) error {
 	return cmp.Or(r.failure, fmt.Errorf("%w: use another copy (%v)", ErrDamaged, err))
 }
 
-// Cause returns the failed read behind a parser's error, or else that error. A parser that gets no bytes would say that the
-// file is no backup at all.
+// Cause returns the read error behind a parser's error, or err if no read failed. A parser that receives no bytes would
+// otherwise report that the file is not a backup.
 func (r *Reader) Cause(err error) error {
 	if err != nil && r.failure != nil {
 		return r.failure

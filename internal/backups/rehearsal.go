@@ -22,9 +22,9 @@ type Rehearsal struct {
 	Dir    string // the scratch directory
 	Report func(found Findings, dir string, took time.Duration) error
 
-	Unattended  bool          // remove the copy, and check its age; only this uses the fields below
-	MaxAge      time.Duration // overrides that of each RecoveryPoint
-	Began       time.Time     // ages count from here, so it is taken before the files are listed
+	Unattended  bool          // remove the copy, and check its age; the next four fields apply only then
+	MaxAge      time.Duration // overrides each RecoveryPoint.MaxAge
+	Began       time.Time     // ages are measured from this time; set it before listing the files
 	MetricsFile string
 	Log         *slog.Logger // for the lock on Dir
 
@@ -35,7 +35,7 @@ type Rehearsal struct {
 type Findings struct {
 	Summary string // for the operator
 	Details any    // for -o json
-	Problem error  // the copy lacks something, and the command fails
+	Problem error  // set if the copy lacks data; the command then fails
 	Points  []RecoveryPoint
 }
 
@@ -171,7 +171,7 @@ func resolve(path string) string {
 	return filepath.Join(resolve(parent), filepath.Base(path))
 }
 
-// contentOf returns the paths in dir, except the one that a new file system has.
+// contentOf returns the paths in dir, except lost+found.
 func contentOf(dir string) (paths []string, _ error) {
 	entries, err := os.ReadDir(dir)
 	for _, entry := range entries {

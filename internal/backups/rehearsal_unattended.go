@@ -14,9 +14,10 @@ import (
 	"github.com/dcann/dcann/registry/durable"
 )
 
-// This file is the rehearsal that a timer runs. Nobody reads its output, so it judges the result, and leaves it in a metric.
+// This file implements the test restore that a timer runs. Nobody reads its output, so it validates the result and records
+// it in a metric.
 
-// The default of --max-age for what is backed up each minute, and for what is backed up each night.
+// The defaults of --max-age, for data backed up every minute and for data backed up nightly.
 const (
 	MaxIncrementalAge = time.Hour
 	MaxFullAge        = 30 * time.Hour
@@ -28,11 +29,11 @@ const unattendedDir = "dcann-unattended-rehearsal"
 // RecoveryPoint is the time up to which a restored copy has some of its server's data.
 type RecoveryPoint struct {
 	Of     string
-	Time   time.Time // zero if the copy lacks them altogether
+	Time   time.Time // zero if the copy has none of this data
 	MaxAge time.Duration
 }
 
-// runUnattended removes the copy in the end, and at first that of a run which was killed.
+// runUnattended runs a test restore, and removes the copy afterwards. It first removes any copy left by a killed run.
 func (r *Rehearsal) runUnattended(ctx context.Context, data string, restore restoreFunc) error {
 	if own, _ := contentOf(data); len(own) > 0 {
 		return Usagef("--unattended: %s has a server's data. An intruder on a server must not find a key of the backups: "+

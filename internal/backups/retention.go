@@ -10,7 +10,8 @@ import (
 	"github.com/dcann/dcann/internal/plumbing/lastbackup"
 )
 
-// This file decides which backups a new one displaces. It does no I/O. A legacy file is one whose name has no timeline.
+// This file decides which backups expire after a new one. It does no I/O. A legacy file is one whose name has no
+// timeline.
 
 // split separates the backups of one timeline from all others. Both lists have the oldest first.
 func (s series) split(timeline lastbackup.Timeline) (own, others []Backup) {
@@ -29,14 +30,14 @@ func (s series) split(timeline lastbackup.Timeline) (own, others []Backup) {
 	return own, others
 }
 
-// inherited returns the paths of the legacy files that a timeline can show to be its own: the one that its server has recorded,
-// and those before it, back to the store's beginning or to a sign of a lost disk.
+// inherited returns the paths of the legacy files that provably belong to a timeline. These are the file that the server
+// recorded and the files before it, back to the store's creation or to a sign of disk loss.
 func (s series) inherited(timeline lastbackup.Timeline) map[string]bool {
 	if timeline.Legacy.IsZero() {
 		return nil
 	}
 
-	const bumped = 5 * time.Second // series.next can date a file after its report
+	const bumped = 5 * time.Second // series.next can date a file slightly later than its report
 	var legacy []Backup
 	for _, f := range s.files {
 		if f.Timeline == "" && !f.Time.Before(timeline.Began) && !f.Time.After(timeline.Legacy.Add(bumped)) {
@@ -49,7 +50,7 @@ func (s series) inherited(timeline lastbackup.Timeline) map[string]bool {
 
 	paths := map[string]bool{}
 	for i, f := range slices.Backward(legacy) {
-		// The first empty backup after a loss stays too. Without it, the next run would not see the loss.
+		// Also keep the first empty backup after a loss, or the next run would not detect the loss.
 		if f.Condition == Empty && i > 0 && legacy[i-1].Condition != Empty {
 			break
 		}
@@ -64,11 +65,11 @@ func (f Backup) finishedAt(t time.Time) bool {
 	return t.Sub(f.Time).Abs() <= tolerance || t.Sub(f.Modified).Abs() <= tolerance
 }
 
-// expired returns the backups of a timeline that can go once newest is stored: all that are older than the last keep good ones.
-// An empty backup displaces only empty ones, and one with another mark displaces nothing.
+// expired returns the backups of a timeline that can be removed once newest is stored: those older than the last keep good
+// ones. An empty backup expires only other empty ones. A stale, damaged or extra backup expires nothing.
 //
-// Files that are dated after newest stay, and do not count. So a clock that was wrong never costs the latest backup.
-// The same holds for backups with writes that a rolled-back node has lost.
+// Files dated after newest are kept and not counted, so a wrong clock never causes the latest backup to be removed.
+// The same applies to backups with writes that a rolled-back node has lost.
 func expired(own []Backup, newest Backup, keep int) (older []Backup) {
 	if keep == 0 || !newest.Condition.complete() {
 		return nil
@@ -88,12 +89,12 @@ func expired(own []Backup, newest Backup, keep int) (older []Backup) {
 		}
 	}
 
-	slices.Reverse(older) // the recorded legacy file goes last, because it vouches for the others
+	slices.Reverse(older) // remove the recorded legacy file last, because it proves that the others belong to the timeline
 	return older
 }
 
-// lastComplete returns the newest good or empty backup of a timeline that is neither dated in the future, nor ahead of a node with
-// this Raft index.
+// lastComplete returns a timeline's newest good or empty backup. It ignores backups that are dated in the future or are
+// ahead of the given Raft index.
 func lastComplete(own []Backup, index uint64, now time.Time) (_ Backup, found bool) {
 	for _, b := range slices.Backward(own) {
 		isAhead := index > 0 && b.Index > index
@@ -104,8 +105,8 @@ func lastComplete(own []Backup, index uint64, now time.Time) (_ Backup, found bo
 	return Backup{}, false
 }
 
-// timelineWarnings names the backups that --keep leaves alone, and the commands that remove them. After an empty backup it
-// names no command, because the others may be the only ones with data.
+// timelineWarnings lists the backups that --keep does not remove, with commands to remove them. After an empty backup it
+// suggests no removal, because the other backups may be the only ones with data.
 func (s series) timelineWarnings(newest Result, others []Backup) (warnings []string) {
 	if newest.Timeline.ID == "" {
 		return []string{"--keep has removed nothing, because the server did not say which store this backup is of. " +

@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/internal/plumbing/sleep"
 )
 
-// The pause after a failed run doubles from the first of these to the second.
+// The backoff after a failed run doubles from minBackoff to maxBackoff.
 const (
 	minBackoff = 5 * time.Second
 	maxBackoff = time.Hour
@@ -22,20 +22,22 @@ type Schedule struct {
 	Every            time.Duration // 0: one full backup
 	IncrementalEvery time.Duration // 0: no incremental job
 
-	// These tell this server's backups from others at the destination, before the server has answered. They may be empty.
+	// SeriesPrefix and SeriesSuffix identify this server's backups at the destination before the server has responded.
+	// They may be empty.
 	SeriesPrefix, SeriesSuffix string
 
-	stored bool // the present run has stored its backup, even if it fails
+	stored bool // the current run has stored its backup, even if it fails afterwards
 }
 
-// Run calls backUp once. With --every, it repeats backUp until ctx ends, and beside it incremental, if that has an interval.
-// A failed run then ends nothing: the exit of a container could take the server in its pod out of service.
+// Run calls backUp once. With --every, it instead repeats backUp until ctx ends, and runs incremental concurrently if that
+// has an interval. It then survives a failed run, because a container's exit could take the server in the same pod out of
+// service.
 func (o *Output) Run(ctx context.Context, backUp, incremental func() error) error {
 	if o.Every == 0 {
 		return backUp()
 	}
 
-	// Counting from the last backup keeps frequent restarts from displacing all older ones.
+	// Schedule from the last backup, so that frequent restarts do not expire all older backups.
 	first := max(0, o.lastRegular(ctx).Add(o.Every).Sub(o.Now()))
 	o.Say("backing up to %s every %s; the next backup is due in %s", o.Dir, o.Every, first.Round(time.Second))
 
@@ -46,7 +48,7 @@ func (o *Output) Run(ctx context.Context, backUp, incremental func() error) erro
 	o.repeat(ctx, first, o.Every, func() error {
 		o.stored = false
 		err := backUp()
-		if err != nil && o.stored { // as with a damaged file; retries would fill the disk
+		if err != nil && o.stored { // for example, a damaged file; retries would fill the disk
 			o.Say("WARNING: %v", err)
 			return nil
 		}
@@ -57,7 +59,7 @@ func (o *Output) Run(ctx context.Context, backUp, incremental func() error) erro
 	return nil
 }
 
-// lastRegular returns the time of this server's newest backup in --dir that was not made out of turn, or the zero time.
+// lastRegular returns the time of this server's newest backup in --dir, ignoring extra backups, or the zero time.
 func (o *Output) lastRegular(ctx context.Context) time.Time {
 	destination, err := openStore(o.Env, o.Dir, 0)
 	if err != nil {

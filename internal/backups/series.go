@@ -13,8 +13,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Condition says whether a whole backup can take the place of older ones. It is part of the dated name, because a later
-// run cannot look into an encrypted file.
+// Condition determines whether a finished backup can replace older ones. It is part of the dated name, because a later
+// run cannot read an encrypted file.
 type Condition string
 
 // The conditions of a backup.
@@ -23,10 +23,10 @@ const (
 	Empty   Condition = ".empty"   // no customers: the server is new, or has lost its disk
 	Stale   Condition = ".stale"   // it may lack acknowledged writes
 	Damaged Condition = ".damaged" // it lacks the content of some files
-	Extra   Condition = ".extra"   // it was made out of turn, to fill a gap between change files
+	Extra   Condition = ".extra"   // an unscheduled backup that fills a gap between change files
 )
 
-// complete reports whether a backup has all that its server should have given.
+// complete reports whether a backup is a regular one with all of its server's data.
 func (c Condition) complete() bool { return c == Good || c == Empty }
 
 // SeriesOf returns the series of an organisation's server: its kind, and the end of the identifier.
@@ -35,8 +35,8 @@ func SeriesOf(kind string, organisation registry.ID) string {
 	return kind + "-" + string(organisation[max(0, len(organisation)-length):])
 }
 
-// RegistrySeries returns the series of a node. Without a node, it returns the prefix of a country's series, and without a country
-// that of all registries.
+// RegistrySeries returns the series of a node. With an empty node, it returns the prefix for a country. With an empty
+// country, it returns the prefix for all registries.
 func RegistrySeries[C ~string](country C, node string) string {
 	if country == "" {
 		return "registry-"
@@ -46,7 +46,8 @@ func RegistrySeries[C ~string](country C, node string) string {
 
 const withoutFilesSuffix = "-without-files"
 
-// GateSeries gives backups without files their own series, so that they displace none that has the files.
+// GateSeries returns the series of a gate. Backups without files have their own series, so that they
+// never expire a backup with files.
 func GateSeries(provider registry.ID, withFiles bool) string {
 	if withFiles {
 		return SeriesOf("gate", provider)
@@ -54,7 +55,7 @@ func GateSeries(provider registry.ID, withFiles bool) string {
 	return SeriesOf("gate", provider) + withoutFilesSuffix
 }
 
-// HeaderSeries is a header of the response with the backup of an organisation's server. It has Result.Series, for Stream.Expected.
+// HeaderSeries is the response header in which an organisation's server announces Result.Series, for Stream.Expected.
 const HeaderSeries = "Dcann-Backup-Series"
 
 const timeLayout = "20060102T150405Z"
@@ -85,7 +86,7 @@ type Backup struct {
 	Index     uint64    // of a registry's last Raft entry; 0 for other servers, and for a stale backup
 	Condition Condition
 
-	hasCompanion bool // the condition is not in its own name, but ends that of a second file
+	hasCompanion bool // the condition comes from the suffix of a companion file, not from this file's name
 }
 
 // isBehind reports whether b has fewer Raft entries than an earlier backup.
@@ -106,7 +107,7 @@ func seriesIn(from store, name string, files []File) series {
 	return s
 }
 
-// parseBackups returns the regular files that have exactly a dated name, the oldest first.
+// parseBackups returns the regular files whose names match datedName, oldest first.
 func parseBackups(files []File) (backups []Backup) {
 	companions := map[string]Condition{}
 	for _, f := range files {
@@ -140,7 +141,7 @@ func parseBackups(files []File) (backups []Backup) {
 	return backups
 }
 
-// next names a new backup. If another has the same second, it takes the next free one.
+// next names a new backup. If another backup is dated in the same second, it uses the next free second.
 func (s series) next(now time.Time, result Result, encrypted bool) Backup {
 	made := now.UTC().Truncate(time.Second)
 	for _, b := range s.files {

@@ -16,35 +16,36 @@ type store interface {
 	// path returns the path or URL of a file, or that of the store for an empty name.
 	path(name string) string
 
-	// list returns the files whose names begin with prefix and sort behind after, in the order of their names.
+	// list returns the files whose names start with prefix and sort later than after, sorted by name.
 	list(ctx context.Context, prefix, after string) ([]File, error)
 
-	// listOriginals is list for a restore. It returns each file as it was first written, if the store keeps old versions.
+	// listOriginals is like list, but for a restore. It returns each file's first version, if the store keeps old versions.
 	listOriginals(ctx context.Context, prefix string) ([]File, error)
 
 	open(ctx context.Context, f File) (io.ReadCloser, error)
 
-	// create begins a file. A bucket must name a large file before its end, and takes earlyName then. A directory begins the
-	// temporary name with kind.
+	// create starts a new file. A bucket must name a large file before it is complete, and then uses earlyName. A directory
+	// uses kind as the prefix of the temporary name.
 	create(ctx context.Context, kind, earlyName string) (draft, error)
 
 	// remove does not fail for a file that is gone.
 	remove(ctx context.Context, name string) error
 
-	// hasRoom reports whether so many more bytes fit. It is true if the store does not know.
+	// hasRoom reports whether size more bytes fit. It returns true if the free space is unknown.
 	hasRoom(ctx context.Context, size int64) bool
 
 	close()
 }
 
-// draft is a file that is being written. Its writer calls discard, also after a commit.
+// draft is a file that is being written. The caller must call discard, even after a commit.
 type draft interface {
 	io.Writer
 
-	// hasName reports whether the file has taken its early name.
+	// hasName reports whether the file is already bound to its early name.
 	hasName() bool
 
-	// commit makes the file durable, under its early name if it has taken that. After fs.ErrExist, another name can be tried.
+	// commit makes the file durable under name, or under its early name if hasName is true. After fs.ErrExist, the caller can
+	// try another name.
 	commit(name string) error
 	discard()
 }
@@ -57,7 +58,7 @@ type File struct {
 
 	store   store
 	special bool   // it is a link or a pipe
-	version string // of an object that was later deleted or overwritten
+	version string // the version ID, if the object was later deleted or overwritten
 	content []byte // if it is prefetched
 
 	substitutes []File // see WithSubstitutes
@@ -81,7 +82,7 @@ func (f File) WithSubstitutes(others []File) File {
 	return f
 }
 
-// IsEncrypted goes by the file's name.
+// IsEncrypted reports whether the file's name marks it as encrypted.
 func (f File) IsEncrypted() bool { return strings.HasSuffix(f.Name, ".age") }
 
 func (f File) isInBucket() bool {

@@ -18,11 +18,11 @@ const (
 	// groupBytes is about how many bytes of entries are applied together.
 	groupBytes = 1 << 20
 
-	// minFree is the room that the state needs for a flush. On a full disk, applying would wait without end.
+	// minFree is the disk space that the state needs for a flush. On a full disk, applying entries would block forever.
 	minFree = 64 << 20
 )
 
-// verify checks that a file is whole, and is what its name says.
+// verify checks that a file is intact and matches its name.
 func (r *replayer) verify(in io.Reader, f backups.ChangeFile) error {
 	h, err := archive.ReadChanges(in, nil)
 	if err != nil {

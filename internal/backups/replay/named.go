@@ -42,10 +42,11 @@ func (r *Restore) restoreNamed(ctx context.Context) (Result, error) {
 	})
 }
 
-// warnOfOtherFiles warns if the files of --changes, or else those beside the backup, have writes that the restore leaves out.
+// warnOfOtherFiles warns if other files have writes that the restore omits. It checks the files in --changes or, without
+// that flag, the files beside the backup.
 func (r *Restore) warnOfOtherFiles(ctx context.Context, st *state.Store, h archive.Header, around backups.Catalog) {
 	if len(r.Changes) == 0 && r.File != "-" {
-		around, _ = r.List(ctx, backups.Parent(r.File)) // the restore needs no right to list
+		around, _ = r.List(ctx, backups.Parent(r.File)) // the restore must work without permission to list
 	}
 	around = around.Of(backups.RegistrySeries(h.Country, ""))
 

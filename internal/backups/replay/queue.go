@@ -9,7 +9,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// backupQueue has the backups that a restore has yet to try. Its methods return an error once no way is left.
+// backupQueue holds the backups that a restore has not tried yet. Its methods return an error when no option is left.
 type backupQueue struct {
 	env       backups.Env
 	plan      backups.Plan
@@ -22,7 +22,8 @@ func newBackupQueue(env backups.Env, plan backups.Plan) *backupQueue {
 	return &backupQueue{env: env, plan: plan, waiting: slices.Clone(plan.Backups), postponed: map[string]bool{}}
 }
 
-// head returns the backup to try next. It is given up early only once.
+// head returns the next backup to try. A backup that was already postponed gets no substitutes, so
+// it is postponed only once.
 func (q *backupQueue) head() backups.Backup {
 	b := q.waiting[0]
 	if !q.postponed[b.Path()] {
@@ -31,19 +32,19 @@ func (q *backupQueue) head() backups.Backup {
 	return b
 }
 
-// substitutes returns the backups behind the head that lead to the same recovery point.
+// substitutes returns the other waiting backups that reach the same recovery point as the best one.
 func (q *backupQueue) substitutes() []backups.Backup {
 	var highest uint64
 	for _, b := range q.waiting {
 		highest = max(highest, b.Index)
 	}
-	if highest == 0 { // the backups of an earlier release have no index, so nothing shows that two have the same writes
+	if highest == 0 { // backups from earlier releases have no index, so their writes cannot be compared
 		return nil
 	}
 	return slices.DeleteFunc(slices.Clone(q.waiting[1:]), func(b backups.Backup) bool { return q.plan.Reach(b) < highest })
 }
 
-// skipHead goes on to an older backup, and reports whether there is one.
+// skipHead advances to the next older backup, and reports whether there is one.
 func (q *backupQueue) skipHead() bool {
 	if len(q.waiting) == 1 {
 		return false
@@ -52,7 +53,7 @@ func (q *backupQueue) skipHead() bool {
 	return true
 }
 
-// replaceHead goes on after the head has failed.
+// replaceHead switches to a substitute after the head has failed.
 func (q *backupQueue) replaceHead(failure error) error {
 	failed := q.waiting[0]
 	substitutes := q.substitutes()
@@ -75,8 +76,8 @@ func (q *backupQueue) replaceHead(failure error) error {
 	return nil
 }
 
-// replaceChanges goes on after the replay on the head has failed at some Raft index. It leaves out a change file that did not
-// fit, or takes a backup that begins behind the failure.
+// replaceChanges handles a replay that failed after the given Raft index. It drops the failed change file if other files
+// cover it, or else switches to a backup with a higher index.
 func (q *backupQueue) replaceChanges(index uint64, failure error) error {
 	head := q.waiting[0]
 

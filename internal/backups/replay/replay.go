@@ -1,5 +1,6 @@
-// Package replay restores a registry: it chooses a backup, and applies the change files to its state. Applying is
-// deterministic, so this gives the state that the registry had, and each file has the hash that shows it.
+// Package replay restores a registry: it chooses a backup, and applies the change files to its state. Applying
+// entries is deterministic, so this reproduces the registry's state. Each file carries a state hash that confirms
+// it.
 //
 // Package backups names the files, and node/archive has their format. Start with Restore.Run.
 package replay
@@ -18,7 +19,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Result says how far a restore has come.
+// Result describes how far a restore got.
 type Result struct {
 	Backup   archive.Header
 	State    archive.Header // after the replay
@@ -31,7 +32,7 @@ type Result struct {
 // errTooLate says that the backup itself is past Restore.Until.
 var errTooLate = errors.New("take an earlier backup")
 
-// fileError says that a file has passed its check, but failed when it was applied. A new replay without it may succeed.
+// fileError means that a file passed verification but failed when it was applied. A new replay without it may succeed.
 type fileError struct {
 	Path string
 	Err  error
@@ -40,8 +41,8 @@ type fileError struct {
 func (e *fileError) Error() string { return e.Path + ": " + e.Err.Error() }
 func (e *fileError) Unwrap() error { return e.Err }
 
-// run applies the changes that follow a backup to its state. It needs memory for the files' names and a few entries. After an
-// error, which names the last time that can be reached, the state must be discarded.
+// run applies the changes that follow a backup to the backup's state. It keeps only the file names and a few entries in
+// memory. After an error, the state must be discarded. Where changes are lost, the error names the last reachable time.
 func (r *replayer) run(ctx context.Context) error {
 	r.result.Reached = wire.Time(r.store.LastTime())
 	if r.isTooLate(r.store.LastTime()) {
@@ -77,8 +78,8 @@ func (r *replayer) run(ctx context.Context) error {
 	return nil
 }
 
-// sortOut returns the files of the backup's timeline, and those of unknown timelines that are no older than the backup. It leaves
-// out the rest, which a directory keeps from before a restore.
+// sortOut returns the files of the backup's timeline, and the files of unknown timelines that are no older than the backup.
+// It drops all others, which are left over from before an earlier restore.
 func sortOut(all []backups.ChangeFile, incarnations state.Incarnations, created time.Time) (own, foreign []backups.ChangeFile) {
 	known := Lineage(incarnations)
 	for _, f := range all {
@@ -101,11 +102,11 @@ type replayer struct {
 
 	foreign  []backups.ChangeFile  // see sortOut
 	last     archive.ChangesHeader // of the last applied file
-	stopped  bool                  // an entry after Restore.Until was met
+	stopped  bool                  // the replay reached an entry after Restore.Until
 	unusable []unusableFile
 
-	postponed map[string]bool // the paths of files that were given up once: see backups.IsPostponed
-	suspects  map[string]bool // the series of nodes of which a file has failed
+	postponed map[string]bool // the paths of files that were already postponed: see backups.IsPostponed
+	suspects  map[string]bool // the series of the nodes that have a failed file
 }
 
 // unusableFile is a file that has failed its check. Another node's file may have the same entries.
@@ -115,7 +116,7 @@ type unusableFile struct {
 	err  error
 }
 
-// checkComplete returns an error if the files show that the registry went on after the state.
+// checkComplete returns an error if the files show that the registry had writes after the restored state.
 func (r *replayer) checkComplete(own []backups.ChangeFile) error {
 	needed := slices.DeleteFunc(slices.Clone(r.unusable), func(bad unusableFile) bool { return bad.last <= r.applied() })
 	if i := slices.IndexFunc(needed, func(bad unusableFile) bool { return backups.IsUnreadable(bad.err) }); i >= 0 {
@@ -141,8 +142,8 @@ func (r *replayer) checkComplete(own []backups.ChangeFile) error {
 	return nil
 }
 
-// advise adds the way out to a failure. It offers to give up changes only if they are really gone: a full disk, a missing key or
-// a later timeline is no reason for that.
+// advise adds recovery advice to an error. It suggests discarding changes only if they may really be lost, and not for a
+// full disk, a missing key or a later timeline.
 func (r *replayer) advise(err error) error {
 	switch {
 	case errors.Is(err, registry.Unavailable) && backups.IsUnreadable(err):

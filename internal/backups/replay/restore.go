@@ -23,7 +23,7 @@ type Restore struct {
 	// nothing behind if either fails.
 	Unpack func(backup *backups.Reader, prepare func(*state.Store, archive.Header) error) (archive.Header, error)
 
-	// Progress is called with the number of change files that are done, and their share of all.
+	// Progress is called with the number of change files applied, and the fraction of the Raft entries that they cover.
 	Progress func(done int, share float64)
 }
 
@@ -71,8 +71,8 @@ func (r *Restore) plan(ctx context.Context) (backups.Plan, error) {
 	return plan, nil
 }
 
-// rankStaleBackups reads the Raft index of each recent stale backup, which its name lacks. Such a backup is either far behind,
-// or the last survivor's, and then it has more than all other files.
+// rankStaleBackups reads the Raft index of each recent stale backup, because its name lacks the index. Such a backup is
+// either far behind, or comes from the last surviving node and has more entries than any other file.
 func (r *Restore) rankStaleBackups(ctx context.Context, plan *backups.Plan) error {
 	best := plan.Backups[0]
 	for i, b := range plan.Backups {
@@ -80,7 +80,7 @@ func (r *Restore) rankStaleBackups(ctx context.Context, plan *backups.Plan) erro
 			continue
 		}
 
-		// If its node made change files later, they show how far that node has come.
+		// Later change files from the same node show its progress, so this backup is then not essential.
 		wentOn := slices.ContainsFunc(plan.Changes, func(f backups.ChangeFile) bool { return f.Series == b.Series && f.Time.After(b.Time) })
 		if wentOn {
 			b.File = b.WithSubstitutes([]backups.File{best.File})
@@ -104,7 +104,7 @@ func (r *Restore) rankStaleBackups(ctx context.Context, plan *backups.Plan) erro
 	return nil
 }
 
-// PrintPlan prints what Run would restore. It fails if the names of the files show that Run would.
+// PrintPlan prints what Run would restore. It returns an error if the file names show that Run would fail.
 func (r *Restore) PrintPlan(ctx context.Context) error {
 	plan, err := r.plan(ctx)
 	if err != nil {
@@ -147,7 +147,7 @@ func (r *Restore) PrintPlan(ctx context.Context) error {
 	return nil
 }
 
-// restoreChosen restores the best backup that works. It takes other files in place of a failed one only if that loses nothing.
+// restoreChosen restores the best usable backup. It replaces a failed file with others only if no data is lost.
 func (r *Restore) restoreChosen(ctx context.Context) (Result, error) {
 	plan, err := r.plan(ctx)
 	if err != nil {
@@ -179,7 +179,7 @@ func (r *Restore) restoreChosen(ctx context.Context) (Result, error) {
 	}
 }
 
-// isFaultOfBackup tells a file that is unusable from a data directory that is.
+// isFaultOfBackup reports whether err was caused by the backup file rather than by the data directory.
 func isFaultOfBackup(err error) bool {
 	_, badArchive := errors.AsType[*archive.DamagedError](err)
 	return badArchive || errors.Is(err, backups.ErrDamaged) || backups.IsUnreadable(err)

@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// This file finds a way through the change files of all nodes, and another one when a file fails.
+// This file finds a route through the change files of all nodes, and reroutes when a file fails.
 
 // applyAll applies the files up to the first gap, or up to Restore.Until.
 func (r *replayer) applyAll(ctx context.Context, files []backups.ChangeFile) error {
@@ -36,7 +36,7 @@ func (r *replayer) applyAll(ctx context.Context, files []backups.ChangeFile) err
 		case backups.IsPostponed(err):
 			r.postponed[f.Path()] = true
 		case errors.Is(err, registry.Unavailable) && len(r.substitutes(failed)) > 0:
-			return nil // no substitute was readable either, for as long as the restore waits
+			return nil // no substitute was readable during the retry period either
 		default:
 			files = slices.DeleteFunc(files, func(other backups.ChangeFile) bool {
 				return other.Name == f.Name && other.Path() == f.Path()
@@ -45,7 +45,8 @@ func (r *replayer) applyAll(ctx context.Context, files []backups.ChangeFile) err
 	}
 }
 
-// cost prefers a file that has not failed, then an encrypted one, and then that of a node whose files have not failed.
+// cost ranks files. In order of importance, it prefers a file that was not postponed, an encrypted file, and a file
+// from a node with no failed files.
 func (r *replayer) cost(f backups.ChangeFile) (cost int) {
 	if len(r.postponed) > 0 && r.postponed[f.Path()] {
 		cost += 4
@@ -59,7 +60,8 @@ func (r *replayer) cost(f backups.ChangeFile) (cost int) {
 	return cost
 }
 
-// substitutes returns the files for which the first of a step may be given up. A file is given up only once.
+// substitutes returns the files that can replace the first file of a step. It returns nil if that file was
+// already postponed.
 func (r *replayer) substitutes(step []backups.ChangeFile) []backups.File {
 	if r.postponed[step[0].Path()] {
 		return nil
@@ -81,7 +83,7 @@ func (r *replayer) applySteps(ctx context.Context, first uint64, steps [][]backu
 		step := steps[i]
 		f := step[0]
 
-		// An entry cannot be taken back, so the whole file is checked first.
+		// An applied entry cannot be undone, so verify the whole file first.
 		err := r.restore.Read(ctx, fetched.WithSubstitutes(r.substitutes(step)), func(in io.Reader) error { return r.verify(in, f) })
 		if err != nil {
 			return step, err

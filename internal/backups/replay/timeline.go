@@ -11,11 +11,11 @@ import (
 	"github.com/dcann/dcann/registry/state"
 )
 
-// This file relates the timelines of files to a state, whose incarnations are its own timeline and the ancestors of that.
+// This file relates the timelines in file names to a state's incarnations, which are its own timeline and its ancestors.
 
-// TimelineOf returns the ID under which the files of an incarnation are named. See archive.ChangesHeader.Incarnation.
+// TimelineOf returns the timeline ID in the names of an incarnation's files. See archive.ChangesHeader.Incarnation.
 func TimelineOf(incarnation string) string {
-	name, _ := hex.DecodeString(incarnation) // other text gives an ID that no registry has
+	name, _ := hex.DecodeString(incarnation) // invalid hex gives an ID that matches no registry
 	return lastbackup.NewTimeline(string(name), time.Time{}).ID
 }
 
@@ -33,8 +33,8 @@ func Lineage(incarnations state.Incarnations) (ids []string) {
 	return ids
 }
 
-// Doubt says why one of these timelines, and not the state's, may be production's. It returns "" if the state has succeeded
-// them all.
+// Doubt explains why one of the given timelines, rather than the state's own, may be the production timeline. It returns ""
+// if the state's timeline is a successor of them all.
 func Doubt(incarnations state.Incarnations, timelines []backups.Timeline) string {
 	if len(incarnations) == 0 { // cluster version 1
 		return ""
