@@ -9,17 +9,17 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// Assertion is how a company or a holder proves to a gate who it is (RFC 7523). Its signature may still be
-// wrong: see Verify.
+// Assertion is a JWT with which a company or a holder authenticates to a gate (RFC 7523). Parsing does not
+// check its signature: see Verify.
 type Assertion struct {
 	Client registry.ID
-	Jti    string    // a gate accepts it once for each client
-	Issued time.Time // the earliest time at which it can have been made, by the client's clock
-	Until  time.Time // from then on ParseAssertion refuses it
+	Jti    string    // a gate accepts each jti only once per client
+	Issued time.Time // the earliest possible signing time, by the client's clock
+	Until  time.Time // ParseAssertion rejects the assertion from this time on
 	jwt    jwt
 }
 
-// Assert returns an assertion for the gate with this issuer URL. It is good for one minute.
+// Assert returns an assertion for the gate with this issuer URL. It is valid for one minute.
 func Assert(by Signer, issuer string, now time.Time) (string, error) {
 	m, err := by.sign("JWT", struct {
 		Iss registry.ID `json:"iss"`
@@ -32,8 +32,8 @@ func Assert(by Signer, issuer string, now time.Time) (string, error) {
 	return m.Compact(), err
 }
 
-// ParseAssertion checks the size, form, audience and time of an assertion. The error's kind is TooLarge or
-// Invalid. An error about the time says what now is.
+// ParseAssertion checks the size, format, audience and validity period of an assertion. The error's kind
+// is TooLarge or Invalid. An error about the validity period includes the current time.
 func ParseAssertion(text, issuer string, now time.Time) (*Assertion, error) {
 	var claims struct {
 		Sub registry.ID `json:"sub"`
@@ -68,9 +68,9 @@ func ParseAssertion(text, issuer string, now time.Time) (*Assertion, error) {
 	return a, nil
 }
 
-// Verify checks the signature with a key that the client's proved record lists for this use and has not
-// retired. It returns that key. An assertion without a kid may be signed by any such key. The error is KeyGone, or
-// of kind BadSignature.
+// Verify checks the signature, and returns the signing key. The client's verified record must list that key for
+// this use, and the key must not be retired. If the assertion has no kid, Verify tries every such key. The error
+// is KeyGone, or of kind BadSignature.
 func (a *Assertion) Verify(client *registry.Record, use registry.Use) (jws.Multikey, error) {
 	if a.jwt.keyID != "" {
 		return a.jwt.verify(client, use)

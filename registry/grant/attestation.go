@@ -14,11 +14,11 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// The reasons why an attestation does not count, beside KeyGone and NotYours. No gate gives them.
+// The reasons why an attestation is rejected, in addition to KeyGone and NotYours. Gates never return them.
 const (
 	AttestorInactive Reason = "attestor-inactive"
-	FalseLink        Reason = "false-link"   // the attestor has not signed it
-	LinkExpired      Reason = "link-expired" // or not valid yet
+	FalseLink        Reason = "false-link"   // the attestor did not sign it
+	LinkExpired      Reason = "link-expired" // expired, or not yet valid
 )
 
 // The type and the limits of an attestation.
@@ -30,7 +30,7 @@ const (
 	maxDigests = 16
 )
 
-// Attested is what an attestor says of a passport. Times are seconds since 1970.
+// Attested holds an attestor's statement about a passport. Times are seconds since 1970.
 type Attested struct {
 	Iss       registry.ID    `json:"attestor"`
 	Sub       registry.ID    `json:"passport"`
@@ -38,14 +38,13 @@ type Attested struct {
 	Assurance Assurance      `json:"assurance"`
 	Iat       int64          `json:"iat"`
 	Exp       int64          `json:"exp"`
-	Claims    map[string]any `json:"claims"` // those that are disclosed; LinkKind.CheckClaim names their types
+	Claims    map[string]any `json:"claims"` // the disclosed claims; see LinkKind.CheckClaim for their types
 }
 
-// Attestation is an attestation of the right form (DESIGN 16.1). It may still be forged: see Verify. Do not
-// modify it.
+// Attestation is a well-formed attestation (DESIGN 16.1). It may still be forged: see Verify. Do not modify it.
 type Attestation struct {
 	Attested
-	KeyID       string // of the attestor's key that is said to have signed
+	KeyID       string // the attestor's signing key, according to the header
 	message     jws.Message
 	disclosures map[string]string // by claim
 }
@@ -65,8 +64,8 @@ func digestOf(disclosure string) registry.Digest {
 	return registry.DigestOf(sha256.Sum256([]byte(disclosure)))
 }
 
-// Sign returns the attestation, with a disclosure for each claim. It sets Iss. by is a sign key of the attestor.
-// The errors are those of ParseAttestation.
+// Sign returns the attestation, with a disclosure for each claim. It sets Iss. by must be one of the attestor's
+// signing keys. It returns the same errors as ParseAttestation.
 func (a Attested) Sign(by Signer) (*Attestation, error) {
 	if len(a.Claims) == 0 {
 		return nil, invalid("the attestation has no claims: expected at least one of %s", strings.Join(a.Kind.Claims(), ", "))
@@ -94,7 +93,7 @@ func (a Attested) Sign(by Signer) (*Attestation, error) {
 	return ParseAttestation(m.Compact() + tail)
 }
 
-// ParseAttestation checks the size and form of an attestation, and that each disclosure is one of its own. The
+// ParseAttestation checks the size and format of an attestation, and that each disclosure belongs to it. The
 // error's kind is TooLarge or Invalid.
 func ParseAttestation(text string) (*Attestation, error) {
 	if len(text) > MaxAttestation {
@@ -191,7 +190,7 @@ func (a *Attestation) Text() string { return a.Show(a.claimNames()...) }
 
 func (a *Attestation) claimNames() []string { return slices.Sorted(maps.Keys(a.Claims)) }
 
-// Show returns the attestation with the disclosures of these claims alone. It passes over claims that it lacks.
+// Show returns the attestation with only the given claims disclosed. It ignores claims that the attestation lacks.
 func (a *Attestation) Show(claims ...string) string {
 	text := a.message.Compact() + "~"
 	for _, claim := range linkKinds[a.Kind].claims {
@@ -202,8 +201,8 @@ func (a *Attestation) Show(claims ...string) string {
 	return text
 }
 
-// Verify checks that the attestation counts now, for this passport. attestor is the proved record of a.Iss. The
-// error is attestor.Unproved, NotYours, AttestorInactive, KeyGone, FalseLink or LinkExpired.
+// Verify checks that the attestation is currently valid for this passport. attestor is the verified record of
+// a.Iss. The error is attestor.Unproved, NotYours, AttestorInactive, KeyGone, FalseLink or LinkExpired.
 func (a *Attestation) Verify(attestor Party, passport registry.ID, now time.Time) error {
 	switch {
 	case a.Sub != passport:
@@ -226,7 +225,7 @@ func (a *Attestation) Verify(attestor Party, passport registry.ID, now time.Time
 	return nil
 }
 
-// verifyKey takes no stolen key, because its thief can choose iat.
+// verifyKey checks the signature with the keys in use at iat. It rejects stolen keys, because a thief can backdate iat.
 func (a *Attestation) verifyKey(ring registry.Keyring) error {
 	refusal := Errorf(KeyGone, "the attestation is dated %s, but the attestor %s either had no key %s in use at that time, "+
 		"or has declared that key stolen",

@@ -8,22 +8,22 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// AccessLength is how long one access to a strand lasts. All reads in that time share one receipt.
+// AccessLength is how long one access to a strand lasts. All reads during an access share one receipt.
 const AccessLength = time.Hour
 
-// Party is what was proved of a passport or an organisation.
+// Party holds the verified registry data of a passport or an organisation.
 type Party struct {
-	Unproved *Error           // there is no usable proof: CountryUnreachable, CountrySuspended or Unverifiable
-	Moving   bool             // the passport is between two countries
+	Unproved *Error           // set if there is no usable proof: CountryUnreachable, CountrySuspended or Unverifiable
+	Moving   bool             // the passport is moving between two countries
 	Record   *registry.Record // nil unless the record is active
 
-	// Only for organisations.
+	// The remaining fields apply only to organisations.
 	Standing registry.OrgStatus
 	Epoch    uint64
-	Uses     []registry.Purpose // the accredited ones
+	Uses     []registry.Purpose // the accredited uses
 	Keyring  registry.Keyring   // for Receipt.VerifyAt and Attestation.Verify
 
-	// LastEndpoints are those that a deactivated organisation had in its last record.
+	// LastEndpoints are the endpoints in a deactivated organisation's last record.
 	LastEndpoints []registry.Endpoint
 }
 
@@ -51,7 +51,7 @@ func (p *Party) Lists(key jws.Multikey, use registry.Use) bool {
 	return ok && k.Retired == nil
 }
 
-// key finds a key by its value. An id proves nothing: a thief can list another key under it.
+// key finds a key by its value. Matching by ID would be unsafe, because a thief can list another key under the same ID.
 func (p *Party) key(key jws.Multikey, use registry.Use) (registry.Key, bool) {
 	if p.Record != nil {
 		for _, k := range p.Record.Keys {
@@ -63,7 +63,7 @@ func (p *Party) key(key jws.Multikey, use registry.Use) (registry.Key, bool) {
 	return registry.Key{}, false
 }
 
-// Strand is what Check needs of a disclosure that the holder has shown to the gate.
+// Strand holds the fields that Check needs from a disclosure that the holder has shown to the gate.
 type Strand struct {
 	Digest registry.Digest
 	Public bool
@@ -78,26 +78,26 @@ func (s Strand) In(record *registry.Record) bool {
 // Deposit is what a gate has stored about a grant. Times are seconds since 1970.
 type Deposit struct {
 	Time int64
-	Key  jws.Multikey // that signed the grant
+	Key  jws.Multikey // the key that signed the grant
 
 	Stopped   Reason      // Revoked, Replaced, Expired or Paused; empty for a live grant
-	Provider  registry.ID // Replaced
-	Successor Name        // Replaced
+	Provider  registry.ID // if Replaced: the successor's provider
+	Successor Name        // if Replaced: the successor's ID
 }
 
-// Accesses are the accesses under one grant to one strand. Times are seconds since 1970.
+// Accesses records the accesses to one strand under one grant. Times are seconds since 1970.
 type Accesses struct {
-	Read   int64   // when the last access for reading began
-	Recent []int64 // when the last accesses of both kinds began, oldest first; as many as the frequency counts
+	Read   int64   // the start of the last read access
+	Recent []int64 // the starts of the last reads and appends, oldest first; at most the frequency limit's N
 }
 
-// Reading reports whether a read now belongs to an access that has begun.
+// Reading reports whether a read at this time is part of an access that has already started.
 func (a Accesses) Reading(now time.Time) bool {
 	since := now.Unix() - a.Read
 	return since >= -skew && since < int64(AccessLength/time.Second)
 }
 
-// Add returns the accesses after one more has begun.
+// Add returns a copy of a that includes a new access starting at now.
 func (a Accesses) Add(action Action, limit registry.Frequency, now time.Time) Accesses {
 	if action == Read {
 		a.Read = now.Unix()
@@ -107,23 +107,23 @@ func (a Accesses) Add(action Action, limit registry.Frequency, now time.Time) Ac
 	return a
 }
 
-// Facts are all that Check needs beside the grant.
+// Facts holds every input of Check except the grant itself.
 type Facts struct {
 	Now     time.Time
 	Deposit Deposit
 
-	// For links alone, Path is empty, and Strands are those of all her places.
-	Path     string       // of the strand
-	Action   Action       // empty for a deposit or a token, which are no accesses
-	TokenKey jws.Multikey // the grantee's key that got the token; empty for a deposit and for an open grant
+	// For a links-only grant, Path is empty, and Strands covers all of the holder's places at the vault.
+	Path     string       // the strand's path
+	Action   Action       // empty for a deposit or a token request, which do not count as accesses
+	TokenKey jws.Multikey // the company's key that obtained the token; empty for a deposit and for an open grant
 	Strands  []Strand     // all disclosures of the place at Path; none if the place is gone
 	Accesses Accesses
 
 	Provider, Grantee, Holder Party // an open grant needs no Grantee
 }
 
-// Check decides whether a grant allows something with one of its strands (DESIGN 7). The error is an *Error
-// with the first Reason that applies.
+// Check decides whether a grant allows an operation on one of its strands (DESIGN 7). The error is an
+// *Error with the first Reason that applies.
 func Check(g *Content, f *Facts) error {
 	if err := CheckScope(g, f); err != nil {
 		return err
@@ -140,8 +140,8 @@ func Check(g *Content, f *Facts) error {
 	return checkFrequency(g, f)
 }
 
-// CheckScope is the beginning of Check. It needs only Now, Deposit, Path and Action, so a gate can refuse an
-// ended grant without asking any registry.
+// CheckScope runs the first checks of Check. It needs only Now, Deposit, Path and Action, so a gate can
+// reject an ended grant without querying a registry.
 func CheckScope(g *Content, f *Facts) error {
 	linksOnly := f.Path == "" && f.Action == "" && g.LinksAlone()
 	switch d := f.Deposit; {

@@ -34,7 +34,7 @@ var linkKinds = map[LinkKind]struct {
 	LinkBank:      {"bank account", []string{"name", "iban"}},
 }
 
-// ParseLinkKind reads a kind, or its vct. The error's kind is Invalid.
+// ParseLinkKind parses a kind, given by name or by its vct. The error's kind is Invalid.
 func ParseLinkKind(s string) (LinkKind, error) {
 	k := LinkKind(strings.TrimPrefix(s, vctPrefix))
 	if _, ok := linkKinds[k]; !ok {
@@ -43,7 +43,7 @@ func ParseLinkKind(s string) (LinkKind, error) {
 	return k, nil
 }
 
-// kindOf reads the vct of a signed text.
+// kindOf parses the vct of a JWT. Unlike ParseLinkKind, it requires the prefix.
 func kindOf(vct string) (LinkKind, error) {
 	k, err := ParseLinkKind(vct)
 	if err != nil || k.VCT() != vct {
@@ -54,7 +54,7 @@ func kindOf(vct string) (LinkKind, error) {
 	return k, nil
 }
 
-// VCT returns the kind's name in signed texts.
+// VCT returns the kind's name as it appears in JWTs.
 func (k LinkKind) VCT() string { return vctPrefix + string(k) }
 
 // Claims returns the names of the claims that the kind may have.
@@ -67,8 +67,9 @@ func (k LinkKind) checkName(claim string) error {
 	return nil
 }
 
-// CheckClaim checks that the kind has the claim, and that the value is of its form: a string, a bool, or for an
-// address a map[string]any of strings. The error's kind is Invalid. It does not repeat the value.
+// CheckClaim checks that the kind has the claim, and that the value has the claim's format. A value is a
+// string, a bool, or for an address a map[string]any of strings. The error's kind is Invalid, and its message
+// never includes the value.
 func (k LinkKind) CheckClaim(claim string, value any) error {
 	if err := k.checkName(claim); err != nil {
 		return err
@@ -79,17 +80,17 @@ func (k LinkKind) CheckClaim(claim string, value any) error {
 	return nil
 }
 
-// Assurance says how well an attestor has checked a person.
+// Assurance says how thoroughly an attestor has verified a person's identity.
 type Assurance string
 
-// The levels of eIDAS, the lowest first.
+// The eIDAS assurance levels, lowest first.
 const (
 	AssuranceLow         Assurance = "low"
 	AssuranceSubstantial Assurance = "substantial"
 	AssuranceHigh        Assurance = "high"
 )
 
-// ParseAssurance reads a level. The error's kind is Invalid.
+// ParseAssurance parses an assurance level. The error's kind is Invalid.
 func ParseAssurance(s string) (Assurance, error) {
 	if Assurance(s).rank() < 0 {
 		return "", invalid("assurance %.20q: expected low, substantial or high", s)
@@ -118,7 +119,7 @@ var linkClaims = map[string]struct {
 		"some of street_address, postal_code, locality, region, country and formatted, each " + textForm, isAddress},
 }
 
-// withClasses returns the permission as the company's accredited use must cover it: with the classes of these claims.
+// withClasses returns p with the data classes of these claims added. The company's accredited use must cover them too.
 func (p Permission) withClasses(claims []string) Permission {
 	for _, claim := range claims {
 		if class := dpv.PersonalDataPrefix + linkClaims[claim].class; !slices.Contains(p.Class, class) {
@@ -156,7 +157,7 @@ func isPhoneNumber(v any) bool {
 	return phonePattern.MatchString(s)
 }
 
-// isIBAN checks the digits by ISO 7064, mod 97-10.
+// isIBAN checks the format, and the check digits by ISO 7064, mod 97-10.
 func isIBAN(v any) bool {
 	s, _ := v.(string)
 	if !ibanPattern.MatchString(s) {

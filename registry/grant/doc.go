@@ -1,14 +1,15 @@
-// Package grant has the permissions that a person gives (DESIGN 7). It does no I/O and reads no clock, so a
-// wallet, a gate and a company judge a permission by the same code. internal/apps/FORMAT.md specifies every signed text.
+// Package grant defines the permissions that a holder gives to companies (DESIGN 7). It does no I/O and
+// reads no clock, so wallets, gates and companies all validate a permission with the same code.
+// internal/apps/FORMAT.md specifies every signed format.
 //
-//	Request      a company asks, in a link
-//	Grant        the holder says yes, and deposits that at the gate of her vault
-//	Assertion    a company or a holder proves to a gate who it is
-//	Check        the gate decides, for each deposit, token and request
-//	Receipt      the gate says what happened; the receipts of a grant are a chain
-//	Attestation  an attestor confirms an identity of the holder; a LinkAsk asks for it, and a grant shows it
-//	Words        a request or a grant as a person reads it
+//	Request      a company's request for a permission, sent in a link
+//	Grant        the holder's approval, deposited at the gate of the holder's vault
+//	Assertion    authenticates a company or a holder to a gate
+//	Check        the gate's decision on each deposit, token and request
+//	Receipt      the gate's signed record of an event; a grant's receipts form a chain
+//	Attestation  an attestor's confirmation of the holder's identity; a LinkAsk requests it, and a grant carries it
+//	Words        a request or a grant in sentences for the holder
 //
-// A text of the wrong form gets a *registry.Error or a *jws.Error. A refusal by the rules is an *Error, and
-// errors.Is finds its Reason. Start reading at check.go.
+// Malformed input causes a *registry.Error or a *jws.Error. A rejection by the rules is an *Error, and
+// errors.Is matches its Reason. Start reading at check.go.
 package grant

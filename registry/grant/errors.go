@@ -9,18 +9,18 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Reason says why a grant does not allow something. It is an error itself, for errors.Is(err, grant.Revoked).
-// It is also the member "reason" of a gate's refusal.
+// Reason says why a grant does not allow something. It implements error, for errors.Is(err, grant.Revoked).
+// It is also the "reason" field of a gate's error response.
 type Reason string
 
-// The reasons, in the order in which Check looks for them. Only the first three are final.
+// The reasons, in the order in which Check tests them. Only the first three are permanent.
 const (
 	Revoked  Reason = "revoked"
 	Replaced Reason = "replaced" // by Error.Successor at Error.Provider
 	Expired  Reason = "expired"
 	Paused   Reason = "paused" // the gate was restored from a backup, and the holder has not confirmed the grant
 
-	OutsideGrant Reason = "outside-grant" // path or action
+	OutsideGrant Reason = "outside-grant" // the grant does not cover the path or the action
 
 	CountryUnreachable Reason = "country-unreachable"
 	CountrySuspended   Reason = "country-suspended"
@@ -37,19 +37,19 @@ const (
 	ClassChanged     Reason = "class-changed"
 	TooFrequent      Reason = "frequency" // see Error.RetryAfter
 
-	NotYours Reason = "not-yours" // the grant or the place is another passport's, or another provider's
+	NotYours Reason = "not-yours" // the grant or the place belongs to another passport or provider
 )
 
 func (r Reason) Error() string { return string(r) }
 
-// Error is a refusal with its reason. Detail says what was wrong and what to do.
+// Error is a rejection with its reason. Detail says what was wrong and what to do.
 type Error struct {
 	Reason     Reason
 	Detail     string
 	RetryAfter time.Duration // when to try again; 0 if unknown
-	Provider   registry.ID   // Replaced: where the successor is
-	Successor  Name          // Replaced
-	Ended      bool          // of a revocation or a replacement: the gate has ended the grant, and only the receipt is missing
+	Provider   registry.ID   // if Replaced: the successor's provider
+	Successor  Name          // if Replaced: the successor's ID
+	Ended      bool          // for a revocation or a replacement: the gate has ended the grant, and only the receipt is missing
 
 	// Cause is for this module's own health reports. It is never sent, and errors.Is ignores it.
 	Cause error
@@ -63,7 +63,7 @@ func (e *Error) Error() string { return e.Detail }
 // Unwrap returns the reason, for errors.Is.
 func (e *Error) Unwrap() error { return e.Reason }
 
-// As lets errors.As find the constant in Cause. It finds nothing else.
+// As lets errors.As find the constant in Cause. It does not match anything else.
 func (e *Error) As(target any) bool { return cause.As(e.Cause, target) }
 
 // Errorf returns an *Error with this reason.
@@ -81,5 +81,5 @@ func invalid(format string, args ...any) error {
 	return registry.Errorf(registry.Invalid, format, args...)
 }
 
-// date is a time in messages.
+// date formats a time for messages.
 func date(unix int64) string { return time.Unix(unix, 0).UTC().Format(time.RFC3339) }

@@ -12,7 +12,8 @@ import (
 // Anyone is the grantee of an open grant.
 const Anyone registry.ID = "anyone"
 
-// Grantee is the company that gets a grant. A sale raises its epoch, so no permission passes to the buyer.
+// Grantee is the company that receives a grant. Selling the company raises its epoch, so the buyer
+// inherits no permissions.
 type Grantee struct {
 	ID    registry.ID `json:"id"`
 	Epoch uint64      `json:"epoch,omitzero"` // 0 for Anyone
@@ -24,29 +25,29 @@ type Content struct {
 	Iss      registry.ID `json:"iss"` // the passport
 	Aud      registry.ID `json:"aud"` // the provider
 	Grantee  Grantee     `json:"grantee"`
-	Nonce    string      `json:"nonce,omitzero"` // of the request; an open grant has none
-	Jti      string      `json:"jti"`            // 128 random bits, so that nobody can guess the grant's name
+	Nonce    string      `json:"nonce,omitzero"` // the request's nonce; an open grant has none
+	Jti      string      `json:"jti"`            // 128 random bits, so that nobody can guess the grant's ID
 	Iat      int64       `json:"iat"`
 	Exp      int64       `json:"exp"`
 	Replaces Name        `json:"replaces,omitzero"`
-	Paths    []string    `json:"paths,omitempty"` // of strands at the provider; none for links alone
-	Links    []string    `json:"links,omitempty"` // attestations, with the claims that she shows: see Shown
+	Paths    []string    `json:"paths,omitempty"` // strand paths at the provider; none for a links-only grant
+	Links    []string    `json:"links,omitempty"` // attestations, with the claims that the holder discloses: see Shown
 	Permission
 }
 
-// Grant is a grant of the right form. Its signature may still be wrong: see Verify. Do not modify it.
+// Grant is a well-formed grant. Its signature may still be invalid: see Verify. Do not modify it.
 type Grant struct {
 	Content
 	Name    Name
-	KeyID   string // of the passport's key that is said to have signed
+	KeyID   string // the passport's signing key, according to the header
 	message jws.Message
 }
 
 // Open reports whether anyone may read under the grant.
 func (c *Content) Open() bool { return c.Grantee.ID == Anyone }
 
-// Sign returns the grant. It sets V and Iss, and Jti if that is empty. by is a grant key of the passport. The
-// errors are those of Parse.
+// Sign returns the grant. It sets V and Iss, and Jti if that is empty. by must be one of the passport's grant
+// keys. It returns the same errors as Parse.
 func (c Content) Sign(by Signer) (*Grant, error) {
 	c.V = 1
 	c.Iss = by.ID
@@ -62,7 +63,7 @@ func (c Content) Sign(by Signer) (*Grant, error) {
 	return Parse(m.Compact())
 }
 
-// Parse checks the size and form of a grant. The error's kind is TooLarge or Invalid.
+// Parse checks the size and format of a grant. The error's kind is TooLarge or Invalid.
 func Parse(text string) (*Grant, error) {
 	g := new(Grant)
 	var err error
@@ -79,12 +80,12 @@ func Parse(text string) (*Grant, error) {
 	return g, nil
 }
 
-// Text returns the grant as it was signed. An ES256 signature is in its low form: see jws.Normalize.
+// Text returns the grant as a compact JWS. An ES256 signature is in low-S form: see jws.Normalize.
 func (g *Grant) Text() string { return g.message.Compact() }
 
-// Verify checks the signature with the grant key that the passport's proved record lists under KeyID, and
-// returns that key. The key may be retired: whether the grant was deposited in time is for Check. The error
-// is KeyGone, or of kind BadSignature.
+// Verify checks the signature with the grant key listed under KeyID in the passport's verified record, and
+// returns that key. It accepts a retired key, because Check decides whether the grant was deposited before
+// the key was retired. The error is KeyGone, or of kind BadSignature.
 func (g *Grant) Verify(passport *registry.Record) (registry.Key, error) {
 	key, public, err := listed(g.Iss, passport, g.KeyID, registry.UseGrant)
 	if err == nil {
@@ -93,8 +94,8 @@ func (g *Grant) Verify(passport *registry.Record) (registry.Key, error) {
 	return key, err
 }
 
-// Successor returns the content of a grant that replaces g from now on, with the same life. For a change of
-// vault, set Aud and Paths in it.
+// Successor returns the content of a grant that replaces g, starting at now, with the same lifetime. To
+// move to another vault, set Aud and Paths in the result.
 func (g *Grant) Successor(now time.Time) Content {
 	c := g.Content
 	c.Replaces = g.Name
@@ -105,7 +106,7 @@ func (g *Grant) Successor(now time.Time) Content {
 	return c
 }
 
-// Succeeds checks that c is a successor of the grant with this name and content. The error's kind is Invalid.
+// Succeeds checks that c is a successor of the grant with this ID and content. The error's kind is Invalid.
 func (c *Content) Succeeds(name Name, old *Content) error {
 	moreShapes := old.Shapes != nil && (len(c.Shapes) == 0 || !subset(c.Shapes, old.Shapes))
 	switch {

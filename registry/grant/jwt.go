@@ -10,8 +10,8 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// jwt is a request or an assertion. Other people's libraries make these, so they are read more leniently than
-// DESIGN 4 demands. That is safe because neither is stored or known by its name.
+// jwt is a request or an assertion. Third-party libraries produce these, so they are parsed more leniently
+// than DESIGN 4 requires. That is safe because neither is stored or identified by its hash.
 type jwt struct {
 	header struct {
 		Alg  string         `json:"alg"`
@@ -34,7 +34,8 @@ type registered struct {
 	Exp float64     `json:"exp"`
 }
 
-// audience is a text, alone or in an array of one. A text for several audiences could be replayed by each.
+// audience is a string, or an array of one string. Several audiences are rejected, because each could
+// replay the JWT to the others.
 type audience string
 
 func (a *audience) UnmarshalJSON(data []byte) error {
@@ -46,9 +47,9 @@ func (a *audience) UnmarshalJSON(data []byte) error {
 	return nil
 }
 
-const lastTime = 1 << 36 // seconds; a larger time is in milliseconds by mistake
+const lastTime = 1 << 36 // seconds; a larger value was given in milliseconds by mistake
 
-// parseJWT decodes a text. It decodes the payload into claims, too. Unknown members are ignored.
+// parseJWT decodes a JWT, and also decodes its payload into claims. It ignores unknown fields.
 func parseJWT(text string, claims any) (t jwt, _ error) {
 	if len(text) > MaxText {
 		return t, registry.Errorf(registry.TooLarge, "the JWT has %d bytes: expected at most %d", len(text), MaxText)
@@ -112,7 +113,7 @@ func (t *jwt) check() (err error) {
 	return err
 }
 
-// checkTime checks that the text is valid now, and lives at most so many seconds.
+// checkTime checks that the JWT is valid now, and that its lifetime is at most life seconds.
 func (t *jwt) checkTime(now, life int64) error {
 	iat := int64(t.Iat)
 	nbf := int64(t.Nbf)
@@ -129,7 +130,7 @@ func (t *jwt) checkTime(now, life int64) error {
 	return nil
 }
 
-// verify checks the signature with a key of the record that is listed for a use and is not retired.
+// verify checks the signature. The record must list the signing key for this use, and the key must not be retired.
 func (t *jwt) verify(record *registry.Record, use registry.Use) (jws.Multikey, error) {
 	key, public, err := listed(t.Iss, record, t.keyID, use)
 	switch {

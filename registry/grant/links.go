@@ -12,16 +12,16 @@ import (
 // The types of the authorization details that ask for links.
 const (
 	LinkDetailType    = "urn:dcann:link"
-	purposeDetailType = "urn:dcann:purpose" // in place of DetailType, in a request for links alone
+	purposeDetailType = "urn:dcann:purpose" // replaces DetailType in a links-only request
 )
 
-// LinkAsk asks for one identity link (DESIGN 16.1). Without claims, the company learns only that an attestor knows
-// the holder. The company's accredited use must have the class of each claim.
+// LinkAsk requests one identity link (DESIGN 16.1). Without claims, the company learns only that an attestor knows
+// the holder. The company's accredited use must include the data class of each claim.
 type LinkAsk struct {
 	Kind      LinkKind  `json:"kind"`
-	Claims    []string  `json:"claims,omitempty"`   // that she must show
-	Optional  []string  `json:"optional,omitempty"` // that she may withhold
-	Assurance Assurance `json:"assurance,omitzero"` // the lowest that is taken; empty for any
+	Claims    []string  `json:"claims,omitempty"`   // claims that the holder must disclose
+	Optional  []string  `json:"optional,omitempty"` // claims that the holder may withhold
+	Assurance Assurance `json:"assurance,omitzero"` // the minimum level; empty accepts any
 }
 
 type linkDetail struct {
@@ -50,7 +50,7 @@ func readLinkDetail(text jsontext.Value) (LinkAsk, error) {
 	return LinkAsk{kind, d.Claims, d.Optional, d.Assurance}, err
 }
 
-// empty reports whether a member is there, with an array of nothing.
+// empty reports whether a JSON field is present but holds an empty array.
 func empty[T any](s []T) bool { return s != nil && len(s) == 0 }
 
 func checkLinkAsks(links []LinkAsk) error {
@@ -77,8 +77,8 @@ func checkLinkAsks(links []LinkAsk) error {
 
 func (l LinkAsk) all() []string { return slices.Concat(l.Claims, l.Optional) }
 
-// Fits checks that an attestation has the kind, the level and the claims that are demanded. It does not verify it.
-// The error's kind is Invalid.
+// Fits checks that an attestation has the required kind, assurance level and claims. It does not verify the
+// attestation. The error's kind is Invalid.
 func (l LinkAsk) Fits(a *Attestation) error {
 	switch {
 	case a.Kind != l.Kind:
@@ -95,13 +95,14 @@ func (l LinkAsk) Fits(a *Attestation) error {
 	return nil
 }
 
-// LinksAlone reports whether the company asks for links, and for no strand.
+// LinksAlone reports whether the company requests only identity links, and no access to strands.
 func (a Ask) LinksAlone() bool { return len(a.Links) > 0 && len(a.Actions) == 0 }
 
-// LinksAlone reports whether the grant shows links, and gives no strand.
+// LinksAlone reports whether the grant carries only identity links, and gives no access to strands.
 func (c *Content) LinksAlone() bool { return len(c.Links) > 0 && len(c.Paths) == 0 }
 
-// Classes returns the classes that an accredited use must have: those of the permission, and of the links' claims.
+// Classes returns the data classes that an accredited use must include: the permission's, plus those of the
+// requested claims.
 func (a Ask) Classes() []string { return slices.Clone(a.needs().Class) }
 
 // needs returns the permission that an accredited use must cover.
@@ -121,8 +122,8 @@ func (c *Content) needs() Permission {
 	return p
 }
 
-// Shown returns the attestations in Links. They may still be forged: see Attestation.Verify. In content that Parse
-// has not checked, those of a wrong form are left out.
+// Shown returns the attestations in Links. They may still be forged: see Attestation.Verify. It skips malformed
+// ones, which occur only in content that Parse has not checked.
 func (c *Content) Shown() (all []*Attestation) {
 	for _, text := range c.Links {
 		if a, err := ParseAttestation(text); err == nil {
@@ -156,8 +157,8 @@ func (c *Content) checkLinks() error {
 	return nil
 }
 
-// Answers checks that the grant shows exactly the links that were asked for, and no claim beyond them. It does not
-// verify them. The error's kind is Invalid.
+// Answers checks that the grant carries exactly the requested links, and discloses no other claims. It does not
+// verify the links. The error's kind is Invalid.
 func (c *Content) Answers(asked []LinkAsk) error {
 	shown, err := Ask{Links: asked}.LinksIn(c)
 	if err != nil {
@@ -174,7 +175,7 @@ func (c *Content) Answers(asked []LinkAsk) error {
 	return nil
 }
 
-// sentence says what the company sees of a link.
+// sentence tells the holder what the company will see of a link.
 func (l LinkAsk) sentence() string {
 	labels := func(claims []string) string {
 		var all []string

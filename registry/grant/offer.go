@@ -27,15 +27,15 @@ const (
 	MaxOfferFile = 256 << 10 // bytes at PathOffers
 )
 
-// Listing is what a company offers to anybody. State and Nonce of its Ask are empty.
+// Listing is a company's public offer, before it is signed. State and Nonce in its Ask must be empty.
 type Listing struct {
 	Ask
 	ID    string   // a label, such as "city-bike". A renewed offer keeps it
 	Title string   // the company's own text: never show it as markup, or as the company's name
-	Tags  []string // 1 to registry.MaxTags, of the form that those of a strand have
+	Tags  []string // 1 to registry.MaxTags tags, in the same format as a strand's
 }
 
-// Offer is an offer of the right form. It may still be forged: see Check. Do not modify it.
+// Offer is a well-formed offer. It may still be forged: see Check. Do not modify it.
 type Offer struct {
 	Listing
 	Company         registry.ID
@@ -56,8 +56,8 @@ type offerClaims struct {
 	Details     []jsontext.Value `json:"authorization_details"`
 }
 
-// Sign returns the offer, good from now for the time valid. by is a sign key of the company. The errors are those
-// of ParseOffer.
+// Sign returns the offer, valid from now for the given duration. by must be one of the company's signing keys. It
+// returns the same errors as ParseOffer.
 func (l Listing) Sign(by Signer, now time.Time, valid time.Duration) (*Offer, error) {
 	if l.State != "" || l.Nonce != "" {
 		return nil, invalid("an offer is for anybody, so it must not have the field 'state' or 'nonce', " +
@@ -76,7 +76,7 @@ func (l Listing) Sign(by Signer, now time.Time, valid time.Duration) (*Offer, er
 	return ParseOffer(m.Compact())
 }
 
-// ParseOffer checks the size and form of an offer. The error's kind is TooLarge or Invalid.
+// ParseOffer checks the size and format of an offer. The error's kind is TooLarge or Invalid.
 func ParseOffer(text string) (*Offer, error) {
 	var c offerClaims
 	m, err := parseStrict(text, TypOffer, &c)
@@ -103,7 +103,7 @@ func ParseOffer(text string) (*Offer, error) {
 	}
 
 	asked := o.Ask
-	// All else has the form that it has in a request.
+	// The other fields follow the rules for a request, so check them with a placeholder state and nonce.
 	asked.State = "-"
 	asked.Nonce = "-"
 	if err := asked.check(); err != nil {
@@ -143,8 +143,9 @@ func (c *offerClaims) check() error {
 // Text returns the offer as it was signed.
 func (o *Offer) Text() string { return o.jwt.text }
 
-// Check is what a host does before it passes an offer on, and a wallet before it lets a person accept one. company is
-// the proved record of o.Company. The errors are those of Request.Check, and Expired.
+// Check validates an offer. A wallet host calls it before forwarding the offer, and a wallet before letting the
+// holder accept it. company is the verified record of o.Company. It returns Expired, or the same errors as
+// Request.Check.
 func (o *Offer) Check(company Party, now time.Time) error {
 	switch {
 	case !now.Before(o.Expires):
@@ -156,8 +157,9 @@ func (o *Offer) Check(company Party, now time.Time) error {
 	return o.Request().Check(company, now)
 }
 
-// VerifyAt checks only that the company has signed the offer, with a key that it had at that time. ring is that of its
-// proved history. A company does this before it relies on its own file. The error's kind is BadSignature.
+// VerifyAt checks only that the company signed the offer with a key that it had at the signing time. ring is the
+// keyring from the company's verified history. A company calls it before trusting its own offers file. The error's
+// kind is BadSignature.
 func (o *Offer) VerifyAt(ring registry.Keyring) error {
 	for _, k := range ring.At(o.Issued) {
 		if public, err := jws.ParseMultikey(string(k.Key)); err == nil && k.ID == o.jwt.keyID && o.message.Verify(public) == nil {
@@ -168,8 +170,8 @@ func (o *Offer) VerifyAt(ring registry.Keyring) error {
 		o.ID, o.Company)
 }
 
-// Request returns the question that the offer puts to one person. It has a new random nonce, which names the offer,
-// and no state. Its Text is that of the offer.
+// Request turns the offer into a request to one holder. The request has no state, and a new random nonce that
+// includes the offer's ID. Its Text is the offer's.
 func (o *Offer) Request() *Request {
 	r := &Request{Ask: o.Ask, Company: o.Company, Expires: o.Expires, jwt: o.jwt}
 	r.Nonce = "offer:" + o.ID + ":" + rand.Text()
@@ -194,7 +196,7 @@ func (o *Offer) AcceptedBy(g *Content) error {
 	return asked.AnsweredBy(g, o.Company)
 }
 
-// OffersURL returns where a company with this accredited domain serves its offers.
+// OffersURL returns the URL at which a company with this accredited domain serves its offers.
 func OffersURL(domain string) string {
 	if strings.HasPrefix(domain, "localhost:") {
 		return "http://" + domain + PathOffers
@@ -204,14 +206,16 @@ func OffersURL(domain string) string {
 
 // OfferLine is a line of the file at PathOffers.
 type OfferLine struct {
-	Number int    // from 1
-	Offer  *Offer // nil if the line has the wrong form
-	Err    error  // why a wallet leaves the line out
+	Number int    // starts at 1
+	Offer  *Offer // nil if the line is malformed
+	Err    error  // why a wallet ignores the line
 }
 
-// CheckOffers judges each line of a company's file of offers. It skips a byte order mark, empty lines and those that
-// begin with #. Only the first MaxOffers other lines count, good or bad, so a file costs a bounded number of
-// signatures: one more entry stands for all the rest. Of offers with one id, the first counts.
+// CheckOffers validates each line of a company's offers file. It skips a byte order mark, empty lines and lines that
+// start with #. If several valid offers have the same ID, the first wins.
+//
+// To bound the number of signature checks, it reads only the first MaxOffers remaining lines, valid or not. One
+// extra entry reports that the file has more.
 func CheckOffers(file []byte, id registry.ID, company Party, now time.Time) []OfferLine {
 	var all []OfferLine
 	number := 0

@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/registry/dpv"
 )
 
-// Action is what a grantee may do with a strand.
+// Action is what a company may do with a strand.
 type Action string
 
 // The actions.
@@ -19,7 +19,7 @@ const (
 	Read   Action = "read"   // GET and HEAD
 	Append Action = "append" // POST of a new file, whose name the gate chooses
 
-	// Subscribe goes with Read. The gate tells the grantee that what the grant shows has changed.
+	// Subscribe requires Read. The gate notifies the company when the granted data changes.
 	Subscribe Action = "subscribe"
 )
 
@@ -30,7 +30,8 @@ const (
 )
 
 // Permission is what a request asks for and a grant gives. The gate enforces Actions, Class, Shapes, Since and
-// Frequency. The rest is the company's signed promise. For links alone, those five are empty.
+// Frequency, which are all empty in a links-only permission. The other fields are the company's signed
+// promises.
 type Permission struct {
 	Actions       []Action           `json:"actions,omitempty"`
 	Class         []string           `json:"class,omitempty"`  // DPV personal data
@@ -41,8 +42,8 @@ type Permission struct {
 	Terms         *Terms             `json:"terms,omitzero"`
 	Consideration *Consideration     `json:"consideration,omitzero"`
 
-	// Shapes limits the permission to the files with records of these shapes: see Shows. Since is then the first
-	// month, such as "2026-01", or empty for all months.
+	// Shapes limits the permission to files with records of these shapes: see Shows. Since is then the first
+	// month covered, such as "2026-01", or empty for all months.
 	Shapes []string `json:"shapes,omitempty"`
 	Since  string   `json:"since,omitzero"`
 }
@@ -53,7 +54,7 @@ type Terms struct {
 	S256 registry.Digest `json:"s256,omitzero"` // SHA-256 of the document; a licence needs none
 }
 
-// Consideration is what the holder gets: money or a discount. Numbers are decimal texts.
+// Consideration is what the holder gets in return: money or a discount. Amounts are decimal strings.
 type Consideration struct {
 	Kind     string `json:"kind"`              // "money" or "discount"
 	Amount   string `json:"amount,omitzero"`   // money: "2.50"
@@ -70,7 +71,7 @@ var (
 // Allows reports whether the permission has the action.
 func (p Permission) Allows(a Action) bool { return slices.Contains(p.Actions, a) }
 
-// Equal reports whether two permissions say the same. The order of actions, classes and shapes does not count.
+// Equal reports whether two permissions are equivalent. It ignores the order of actions, classes and shapes.
 func (p Permission) Equal(o Permission) bool {
 	for _, x := range []*Permission{&p, &o} {
 		x.Actions = slices.Sorted(slices.Values(x.Actions))
@@ -80,11 +81,11 @@ func (p Permission) Equal(o Permission) bool {
 	return reflect.DeepEqual(p, o)
 }
 
-// Covers reports whether a strand with these classes may be granted: it has at least one, and the permission
-// has all of them.
+// Covers reports whether a strand with these classes may be granted. The strand must have at least one
+// class, and the permission must include all of them.
 func (p Permission) Covers(class []string) bool { return len(class) > 0 && subset(class, p.Class) }
 
-// within reports whether one of the uses allows the permission for so many seconds.
+// within reports whether one of the uses allows the permission for life seconds.
 func (p Permission) within(uses []registry.Purpose, life int64) bool {
 	return slices.ContainsFunc(uses, func(u registry.Purpose) bool {
 		return slices.Contains(u.Purpose, p.Purpose) && subset(p.Class, u.Class) && p.beyond(u.Max, life) == ""
@@ -100,15 +101,15 @@ func (p Permission) beyond(b *registry.Bounds, life int64) string {
 		return "a life of at most " + b.Life.String()
 	case b.Retention != 0 && (p.Retention == 0 || p.Retention > b.Retention):
 		return "a retention of at most " + b.Retention.String()
-	case len(p.Actions) == 0: // links alone have no accesses
+	case len(p.Actions) == 0: // a links-only permission has no accesses to limit
 	case !b.Frequency.IsZero() && (p.Frequency.IsZero() || mostIn(p.Frequency, b.Frequency.Per) > b.Frequency.N):
 		return "a frequency of at most " + b.Frequency.String()
 	}
 	return ""
 }
 
-// mostIn returns how many accesses a frequency allows in a window. An average would not do: 48/P360D allows
-// 48 accesses on one day, and 4/P30D does not.
+// mostIn returns the most accesses that a frequency allows within a window. Comparing average rates would
+// be wrong: 48/P360D allows 48 accesses on one day, and 4/P30D does not.
 func mostIn(f registry.Frequency, window registry.Days) int { return f.N * int((window+f.Per-1)/f.Per) }
 
 // notAccredited explains why within is false.
@@ -133,7 +134,7 @@ func subset(some, all []string) bool {
 	return !slices.ContainsFunc(some, func(s string) bool { return !slices.Contains(all, s) })
 }
 
-// check makes the checks of form.
+// check validates the permission's format. open is true for an open grant.
 func (p Permission) check(open bool) error {
 	if len(p.Actions) == 0 {
 		return invalid("the permission's field 'actions' is empty: expected read, append or both")
@@ -165,7 +166,7 @@ func (p Permission) check(open bool) error {
 	return p.checkPromises(open)
 }
 
-// checkAlone is check for links alone.
+// checkAlone validates the format of a links-only permission.
 func (p Permission) checkAlone() error {
 	hasAccess := p.Actions != nil || p.Class != nil || !p.Frequency.IsZero()
 	if hasAccess || p.Shapes != nil || p.Since != "" {
@@ -238,8 +239,8 @@ func (c *Consideration) check() error {
 	return nil
 }
 
-// webURL parses an address that a person may be sent to. It refuses what browsers and Go read differently,
-// and what would end a link in a header or a page.
+// webURL parses a URL that a holder may be sent to. It rejects URLs that browsers and Go parse
+// differently, and characters that would terminate a link in a header or a page.
 func webURL(s string) (*url.URL, error) {
 	u, err := url.Parse(s)
 	switch {

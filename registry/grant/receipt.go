@@ -7,7 +7,7 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// Event is what a receipt says has happened.
+// Event is the kind of event that a receipt records.
 type Event string
 
 // The events. A chain begins with EventGranted, and ends with EventRevoked or EventReplaced.
@@ -19,7 +19,7 @@ const (
 	EventReplaced Event = "replaced"
 
 	// EventRestored says that the gate was restored from a backup, and may have lost receipts after Prev. Its Seq
-	// lies beyond theirs.
+	// is higher than that of any lost receipt.
 	EventRestored Event = "restored"
 )
 
@@ -31,8 +31,8 @@ type ReceiptContent struct {
 	V     int         `json:"v"`
 	Iss   registry.ID `json:"iss"` // the provider
 	Grant Name        `json:"grant"`
-	Seq   uint64      `json:"seq"`           // from 0, for each grant
-	Prev  Name        `json:"prev,omitzero"` // the receipt before
+	Seq   uint64      `json:"seq"`           // starts at 0 for each grant
+	Prev  Name        `json:"prev,omitzero"` // the previous receipt's ID
 	Event Event       `json:"event"`
 
 	Path      string          `json:"path,omitzero"`      // read, appended: the strand
@@ -44,15 +44,16 @@ type ReceiptContent struct {
 	Iat int64 `json:"iat"`
 }
 
-// Receipt is a receipt of the right form. Its signature may still be wrong: see Verify. Do not modify it.
+// Receipt is a well-formed receipt. Its signature may still be invalid: see Verify. Do not modify it.
 type Receipt struct {
 	ReceiptContent
 	Name    Name
-	KeyID   string // of the provider's key that is said to have signed
+	KeyID   string // the provider's signing key, according to the header
 	message jws.Message
 }
 
-// Sign returns the receipt. It sets V and Iss. by is a sign key of the provider. The error's kind is Invalid.
+// Sign returns the receipt. It sets V and Iss. by must be one of the provider's signing keys. The error's
+// kind is Invalid.
 func (c ReceiptContent) Sign(by Signer) (*Receipt, error) {
 	c.V = 1
 	c.Iss = by.ID
@@ -66,7 +67,7 @@ func (c ReceiptContent) Sign(by Signer) (*Receipt, error) {
 	return &Receipt{c, Name(m.Name()), by.KeyID, m}, nil
 }
 
-// ParseReceipt checks the size and form of a receipt. The error's kind is TooLarge or Invalid.
+// ParseReceipt checks the size and format of a receipt. The error's kind is TooLarge or Invalid.
 func ParseReceipt(text string) (*Receipt, error) {
 	r := new(Receipt)
 	var err error
@@ -86,9 +87,10 @@ func ParseReceipt(text string) (*Receipt, error) {
 // Text returns the receipt as it was signed.
 func (r *Receipt) Text() string { return r.message.Compact() }
 
-// Verify checks the signature with a sign key of the provider's proved record. A retired key counts for the
-// time until it was retired. The error is KeyGone, or of kind BadSignature. A record lacks the keys that
-// were dropped: use VerifyAt for a receipt that may be older than a rotation.
+// Verify checks the signature with a signing key in the provider's verified record. A retired key is valid
+// for receipts dated up to its retirement. The error is KeyGone, or of kind BadSignature.
+//
+// A record does not list removed keys, so use VerifyAt for a receipt that may predate a key rotation.
 func (r *Receipt) Verify(provider *registry.Record) error {
 	key, public, err := listed(r.Iss, provider, r.KeyID, registry.UseSign)
 	if err != nil {
@@ -100,8 +102,8 @@ func (r *Receipt) Verify(provider *registry.Record) error {
 	return r.message.Verify(public)
 }
 
-// VerifyAt checks the signature with the keys that the provider had at the receipt's time. ring is that of its
-// proved history. The error is KeyGone, or of kind BadSignature.
+// VerifyAt checks the signature with the keys that the provider had at the receipt's time. ring is the keyring
+// from the provider's verified history. The error is KeyGone, or of kind BadSignature.
 func (r *Receipt) VerifyAt(ring registry.Keyring) error {
 	var err error = Errorf(KeyGone, "the receipt is dated %s, but the provider %s was not using the key %s at that time, "+
 		"or has since declared the key stolen",
@@ -171,18 +173,18 @@ func (c *ReceiptContent) check() error {
 	return nil
 }
 
-// Chains has the last receipt of each grant, to check that receipts follow each other.
+// Chains holds the last receipt of each grant, in order to check that receipts form a chain.
 type Chains map[Name]*Receipt
 
-// Add checks that r is the next receipt of its grant. Verify it first. The chain goes on from r even after an
-// error, so each fault is reported once. The error's kind is Unverifiable.
+// Add checks that r is the next receipt of its grant. The caller must verify r first. After a gap or a fork,
+// the chain continues from r, so each fault is reported once. The error's kind is Unverifiable.
 func (c Chains) Add(r *Receipt) error {
 	last := c[r.Grant]
 	if last != nil && last.Name == r.Name {
 		return nil
 	}
 	if last != nil && last.Event.Ends() {
-		if r.Seq > last.Seq && (r.Event == EventRestored || r.Event.Ends()) { // a restored gate says it again
+		if r.Seq > last.Seq && (r.Event == EventRestored || r.Event.Ends()) { // a restored gate repeats the ending
 			return nil
 		}
 		return registry.Errorf(registry.Unverifiable,

@@ -18,25 +18,24 @@ const (
 	DetailType     = "urn:dcann:strand" // the type of an authorization detail (RFC 9396)
 )
 
-// Ask is what a company asks for, and where it wants the answer.
+// Ask describes what a company requests, and where it wants the response.
 type Ask struct {
 	Permission
-	Life        registry.Days // of the grant; the holder may shorten it
+	Life        registry.Days // the grant's lifetime; the holder may shorten it
 	RedirectURI string        // on the company's accredited domain
-	State       string        // comes back in the answer; ties it to the browser's session
-	Nonce       string        // comes back in the grant; ties it to this request
+	State       string        // returned in the response; binds it to the browser's session
+	Nonce       string        // returned in the grant; binds it to this request
 
-	// Links are identities that she must show, at most one of each kind. For links alone, leave Actions, Class and
-	// Frequency empty.
+	// Links are the identity links that the holder must disclose, at most one of each kind. For a links-only
+	// request, leave Actions, Class and Frequency empty.
 	Links []LinkAsk
 
-	// SignIn asks her to prove that she holds her passport. Her wallet then answers with an earlier grant if one covers
-	// the rest: see CoveredBy. For a sign-in alone, leave Permission, Life and Links empty.
+	// SignIn asks the holder to prove control of the passport. The wallet then reuses an earlier grant if one covers
+	// the rest of the request: see CoveredBy. To request only a sign-in, leave Permission, Life and Links empty.
 	SignIn bool
 }
 
-// Request is a request object (RFC 9101) of the right form. It may still be forged: see Check. Do not modify
-// it.
+// Request is a well-formed request object (RFC 9101). It may still be forged: see Check. Do not modify it.
 type Request struct {
 	Ask
 	Company registry.ID
@@ -59,8 +58,8 @@ type requestClaims struct {
 	Details      []jsontext.Value `json:"authorization_details"`
 }
 
-// Sign returns the request, good from now for the time valid. by is a sign key of the company. The errors are
-// those of ParseRequest.
+// Sign returns the request, valid from now for the given duration. by must be one of the company's signing
+// keys. It returns the same errors as ParseRequest.
 func (a Ask) Sign(by Signer, now time.Time, valid time.Duration) (*Request, error) {
 	details, err := a.details()
 	if err != nil {
@@ -81,8 +80,9 @@ func (a Ask) Sign(by Signer, now time.Time, valid time.Duration) (*Request, erro
 	return ParseRequest(m.Compact())
 }
 
-// ParseLink returns the request in a link, or in a text that is only the request. It ignores the quotes,
-// brackets and line breaks that mail and terminals add. The errors are those of ParseRequest.
+// ParseLink parses a link that contains a request, or a bare request JWT. It ignores the quotes,
+// brackets and line breaks that mail clients and terminals add. It returns the same errors as
+// ParseRequest.
 func ParseLink(link string) (*Request, error) {
 	if len(link) > 2*MaxText {
 		return nil, registry.Errorf(registry.TooLarge, "the link has %d bytes: expected at most %d", len(link), 2*MaxText)
@@ -103,7 +103,7 @@ func ParseLink(link string) (*Request, error) {
 	return ParseRequest(text)
 }
 
-// ParseRequest checks the size and form of a request. The error's kind is TooLarge or Invalid.
+// ParseRequest checks the size and format of a request. The error's kind is TooLarge or Invalid.
 func ParseRequest(text string) (*Request, error) {
 	var c requestClaims
 	t, err := parseJWT(text, &c)
@@ -168,7 +168,7 @@ func (a *Ask) readDetails(details []jsontext.Value) error {
 		return err
 	}
 
-	var d detail // read strictly: a misspelt member must not drop a promise (RFC 9396, section 5)
+	var d detail // parsed strictly, so that a misspelt field cannot silently drop a promise (RFC 9396, section 5)
 	if err := jws.DecodeJSON(details[0], &d); err != nil {
 		return invalid("authorization_details[0]: %v", err)
 	}
@@ -192,7 +192,7 @@ func (a *Ask) readDetails(details []jsontext.Value) error {
 	return nil
 }
 
-// check makes the checks of form that follow readDetails.
+// check runs the format checks that readDetails does not.
 func (a Ask) check() error {
 	if _, err := webURL(a.RedirectURI); err != nil {
 		return invalid("redirect_uri %.80q: %v", a.RedirectURI, err)
@@ -223,15 +223,16 @@ func (a Ask) check() error {
 // Text returns the request as it was signed.
 func (r *Request) Text() string { return r.jwt.text }
 
-// Link returns the link that takes the request to the wallet at this URL. Its fragment reaches no server.
+// Link returns a link that opens the request in the wallet at this URL. The request is in the fragment,
+// so no server sees it.
 func (r *Request) Link(wallet string) string {
 	wallet, _, _ = strings.Cut(wallet, "#")
 	return wallet + "#request=" + r.Text()
 }
 
-// Check is what a wallet does before it shows a request. company is the proved record of r.Company. Unless
-// Check returns nil, the wallet must not send the person to RedirectURI. The error is an *Error, or of kind
-// Invalid (time), BadSignature or Forbidden (redirect_uri).
+// Check validates a request before a wallet shows it. company is the verified record of r.Company. If Check
+// fails, the wallet must not redirect to RedirectURI. The error is an *Error, or of kind Invalid (validity
+// period), BadSignature or Forbidden (redirect_uri).
 func (r *Request) Check(company Party, now time.Time) error {
 	if company.Unproved != nil {
 		return company.Unproved
@@ -272,9 +273,11 @@ func onDomain(address, domain string) bool {
 	return u.Scheme == "https" && strings.HasSuffix("."+strings.ToLower(u.Hostname()), "."+domain)
 }
 
-// Approve returns the content of the grant that says yes, for strands at one provider. epoch is the
-// company's. A life of 0, or one above what was asked, means what was asked. If links were asked for, set Links in
-// the result: see Attestation.Show. If shapes were asked for, she may set a later Since in it.
+// Approve returns the content of a grant that approves the request, for strands at one provider. epoch is the
+// company's epoch. If life is 0 or exceeds the requested lifetime, the requested lifetime is used.
+//
+// If the request has links, set Links in the result: see Attestation.Show. If it has shapes, the holder may choose
+// a later Since.
 func (r *Request) Approve(provider registry.ID, paths []string, epoch uint64, life registry.Days, now time.Time) Content {
 	if life <= 0 || life > r.Life {
 		life = r.Life
@@ -288,7 +291,7 @@ func (r *Request) Approved(g *Grant) string {
 	return r.back("&provider=" + url.QueryEscape(string(g.Aud)) + "&grant=" + string(g.Name))
 }
 
-// Denied returns the URL that tells the company that the answer is no.
+// Denied returns the URL that tells the company that the holder declined.
 func (r *Request) Denied() string { return r.back("&error=access_denied") }
 
 func (r *Request) back(answer string) string {
@@ -302,10 +305,10 @@ func (r *Request) back(answer string) string {
 	return r.RedirectURI + separator + "state=" + url.QueryEscape(r.State) + answer
 }
 
-// AnsweredBy checks that a grant is the answer to what this company asked. It does not verify the grant's links. The
-// error's kind is Invalid.
+// AnsweredBy checks that a grant matches this company's request. It does not verify the grant's links. The error's
+// kind is Invalid.
 func (a Ask) AnsweredBy(g *Content, company registry.ID) error {
-	a.Since = max(a.Since, g.Since) // she may choose a later month
+	a.Since = max(a.Since, g.Since) // the holder may choose a later month
 	switch {
 	case g.Grantee.ID != company:
 		return invalid("the grant is for %s, but the request came from another company, %s", g.Grantee.ID, company)

@@ -7,7 +7,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// MaxShapes is the most shapes that a permission names.
+// MaxShapes is the maximum number of shapes in a permission.
 const MaxShapes = 16
 
 const monthForm = `[0-9]{4}-(?:0[1-9]|1[0-2])`
@@ -20,8 +20,8 @@ var (
 // ValidMonth reports whether s is a month such as "2026-03". Months compare as strings.
 func ValidMonth(s string) bool { return monthPattern.MatchString(s) }
 
-// SplitFileName returns the parts of a name of the form SHAPE/MONTH.SOURCE.ndjson, or SHAPE/current.ndjson, which has
-// no month and no source. It knows no shape: any label can name one.
+// SplitFileName splits a name of the form SHAPE/MONTH.SOURCE.ndjson or SHAPE/current.ndjson. The second form has no
+// month or source. SHAPE can be any valid label, and need not be a known shape.
 func SplitFileName(name string) (shape, month, source string, ok bool) {
 	m := filePattern.FindStringSubmatch(name)
 	if m == nil || !registry.ValidLabel(m[1]) {
@@ -30,8 +30,9 @@ func SplitFileName(name string) (shape, month, source string, ok bool) {
 	return m[1], m[2], m[3], true
 }
 
-// Shows reports whether the permission shows the file with this name in a strand. Without Shapes it shows all files.
-// With Shapes it shows their current files and their files from the month Since on, spelt exactly so.
+// Shows reports whether the permission covers the named file in a strand. Without Shapes, it covers all files. With
+// Shapes, it covers their current files, and their monthly files from Since onwards. The name must match a form of
+// SplitFileName exactly.
 func (p Permission) Shows(name string) bool {
 	if len(p.Shapes) == 0 {
 		return true

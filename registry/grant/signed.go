@@ -10,20 +10,20 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// The types in the headers of signed texts.
+// The values of the typ header in signed objects.
 const (
 	TypGrant   = "dcann-grant+jwt"
 	TypReceipt = "dcann-receipt+jwt"
 	TypRequest = "oauth-authz-req+jwt" // RFC 9101
 )
 
-// The limits of signed texts.
+// The limits for signed objects.
 const (
 	MaxText  = 8 << 10 // bytes of a request, a grant, an assertion or a receipt
 	MaxURL   = 512     // bytes of terms.uri and redirect_uri
 	MaxNonce = 256     // bytes of nonce, state and jti
 
-	MaxLife          = registry.Days(397) // of a grant
+	MaxLife          = registry.Days(397) // a grant's lifetime
 	MaxRequestLife   = 30 * 24 * time.Hour
 	MaxAssertionLife = 5 * time.Minute
 	ClockSkew        = time.Minute // how far the clock of a signer may be off
@@ -31,10 +31,10 @@ const (
 
 const skew = int64(ClockSkew / time.Second)
 
-// Name is the name of a grant or a receipt: that of any signed object (DESIGN 4).
+// Name is the ID of a grant or a receipt. As for any signed object, it is the hash of the signing input (DESIGN 4).
 type Name string
 
-// ParseName checks the form of a name. The error's kind is Invalid.
+// ParseName checks the format of a grant or receipt ID. The error's kind is Invalid.
 func ParseName(s string) (Name, error) {
 	if _, err := jws.ParseName(s); err != nil {
 		return "", err
@@ -42,7 +42,7 @@ func ParseName(s string) (Name, error) {
 	return Name(s), nil
 }
 
-// Signer is a private key, with the record that lists it and its id there.
+// Signer is a private key, with the ID of the record that lists it and the key's ID in that record.
 type Signer struct {
 	ID    registry.ID
 	KeyID string
@@ -57,8 +57,8 @@ func (s Signer) sign(typ string, content any) (jws.Message, error) {
 	return jws.Sign(s.Key, string(s.ID)+"#"+s.KeyID, typ, payload)
 }
 
-// parseStrict reads a text of type typ by the rules of DESIGN 4, and decodes its payload into content. No log commits
-// to these texts, so an ES256 signature may have either form. The message has the low one.
+// parseStrict parses a JWS of type typ by the rules of DESIGN 4, and decodes its payload into content. No log commits
+// to these objects, so it accepts both forms of an ES256 signature. The returned message has the low-S form.
 func parseStrict(text, typ string, content any) (jws.Message, error) {
 	m, err := jws.Parse(jws.Normalize([]byte(text)), MaxText)
 	if err != nil {
@@ -98,7 +98,7 @@ func listed(iss registry.ID, record *registry.Record, id string, use registry.Us
 	return key, public, err
 }
 
-// checkNonce checks a text that only its maker gives a meaning.
+// checkNonce checks the length and characters of an opaque value such as a nonce or a state.
 func checkNonce(member, s string) error {
 	if s == "" || len(s) > MaxNonce || !printable(s) {
 		return invalid("%s: expected 1 to %d printable ASCII characters", member, MaxNonce)

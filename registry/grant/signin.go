@@ -25,20 +25,20 @@ type SignInContent struct {
 	V     int         `json:"v"`
 	Iss   registry.ID `json:"iss"`   // the passport
 	Aud   registry.ID `json:"aud"`   // the company
-	Nonce string      `json:"nonce"` // of the request
+	Nonce string      `json:"nonce"` // the request's nonce
 	Iat   int64       `json:"iat"`
 	Exp   int64       `json:"exp"`
 
-	// Provider and Grant name the grant that covers the request. Both are empty for a sign-in alone.
+	// Provider and Grant identify the grant that covers the request. Both are empty if only a sign-in was requested.
 	Provider registry.ID `json:"provider,omitzero"`
 	Grant    Name        `json:"grant,omitzero"`
 }
 
-// SignIn is a holder's statement that she is answering a company's request now. It has the right form, and may still
-// be forged: see Verify. Do not modify it.
+// SignIn is a holder's signed statement that the holder is responding to a company's request now. It is well-formed,
+// but may still be forged: see Verify. Do not modify it.
 type SignIn struct {
 	SignInContent
-	KeyID   string // of the passport's key that is said to have signed
+	KeyID   string // the passport's signing key, according to the header
 	message jws.Message
 }
 
@@ -63,13 +63,14 @@ func (a *Ask) takeSignIn(details []jsontext.Value) (others []jsontext.Value, _ e
 	return others, nil
 }
 
-// SignInAlone reports whether the company asks for a sign-in, and for no permission and no link.
+// SignInAlone reports whether the company requests only a sign-in, with no permission and no link.
 func (a Ask) SignInAlone() bool {
 	return a.SignIn && a.Life == 0 && len(a.Links) == 0 && a.Permission.Equal(Permission{})
 }
 
-// SignedIn returns the URL that signs her in at the company. by is a grant key of her passport. g covers the request,
-// and is nil for a sign-in alone. The errors are those of ParseSignIn.
+// SignedIn returns the URL that signs the holder in at the company. by must be one of the passport's grant keys. g is
+// the grant that covers the request, or nil if only a sign-in was requested. It returns the same errors as
+// ParseSignIn.
 func (r *Request) SignedIn(by Signer, g *Grant, now time.Time) (string, error) {
 	c := SignInContent{Aud: r.Company, Nonce: r.Nonce, Iat: now.Unix(), Exp: now.Add(MaxSignInLife).Unix()}
 	answer := ""
@@ -85,7 +86,7 @@ func (r *Request) SignedIn(by Signer, g *Grant, now time.Time) (string, error) {
 	return r.back(answer + "&signin=" + s.Text()), nil
 }
 
-// Sign returns the sign-in. It sets V and Iss. The errors are those of ParseSignIn.
+// Sign returns the sign-in. It sets V and Iss. It returns the same errors as ParseSignIn.
 func (c SignInContent) Sign(by Signer) (*SignIn, error) {
 	c.V = 1
 	c.Iss = by.ID
@@ -96,7 +97,7 @@ func (c SignInContent) Sign(by Signer) (*SignIn, error) {
 	return ParseSignIn(m.Compact())
 }
 
-// ParseSignIn checks the size and form of a sign-in. The error's kind is TooLarge or Invalid.
+// ParseSignIn checks the size and format of a sign-in. The error's kind is TooLarge or Invalid.
 func ParseSignIn(text string) (*SignIn, error) {
 	s := new(SignIn)
 	var err error
@@ -137,7 +138,7 @@ func (c *SignInContent) check() error {
 // Text returns the sign-in as it was signed.
 func (s *SignIn) Text() string { return s.message.Compact() }
 
-// Until returns the time from which Answers refuses the sign-in.
+// Until returns the time from which Answers rejects the sign-in as expired.
 func (c *SignInContent) Until() time.Time { return time.Unix(c.Exp+skew, 0) }
 
 // Answers checks that the sign-in is for this request, and valid now. It does not check the signature or the grant. The
@@ -160,8 +161,8 @@ func (c *SignInContent) Answers(r *Request, now time.Time) error {
 	return nil
 }
 
-// Verify checks the signature with a grant key that the passport's proved record lists and has not retired, and
-// returns that key. The error is KeyGone, or of kind BadSignature.
+// Verify checks the signature, and returns the signing key. The passport's verified record must list it as a
+// grant key that is not retired. The error is KeyGone, or of kind BadSignature.
 func (s *SignIn) Verify(passport *registry.Record) (jws.Multikey, error) {
 	key, public, err := listed(s.Iss, passport, s.KeyID, registry.UseGrant)
 	switch {
@@ -173,9 +174,9 @@ func (s *SignIn) Verify(passport *registry.Record) (jws.Multikey, error) {
 	return key.Key, s.message.Verify(public)
 }
 
-// CoveredBy checks that a grant gives what is asked, under the same promises (internal/apps/FORMAT.md, "Sign-in"). The grant may
-// give more. Its first month, its life and its optional claims do not count, because they are the holder's choice. CoveredBy does
-// not check the grantee or the grant's status, and does not verify links. The error's kind is Invalid.
+// CoveredBy checks that a grant gives at least what is requested, with the same promises (internal/apps/FORMAT.md, "Sign-in"). It
+// ignores the grant's first month, lifetime and optional claims, because the holder chooses those. It does not check
+// the company or the grant's status, and does not verify links. The error's kind is Invalid.
 func (a Ask) CoveredBy(g *Content) error {
 	promised := a.Permission
 	promised.Actions = g.Actions
@@ -198,7 +199,8 @@ func (a Ask) CoveredBy(g *Content) error {
 	return err
 }
 
-// LinksIn returns the grant's link for each one that is asked. It does not verify them. The error's kind is Invalid.
+// LinksIn returns the grant's attestation for each requested link. It does not verify them. The error's kind is
+// Invalid.
 func (a Ask) LinksIn(g *Content) (links []*Attestation, _ error) {
 	shown := g.Shown()
 	for _, l := range a.Links {
@@ -214,8 +216,8 @@ func (a Ask) LinksIn(g *Content) (links []*Attestation, _ error) {
 	return links, nil
 }
 
-// NearItsEnd reports whether the grant is in the last tenth of its life, or in its last hour. A wallet then asks for a
-// new grant at a sign-in.
+// NearItsEnd reports whether the grant is in the last tenth of its lifetime, or in its last hour. A wallet then asks
+// for a new grant at the next sign-in.
 func (c *Content) NearItsEnd(now time.Time) bool {
 	return c.Exp-now.Unix() <= max((c.Exp-c.Iat)/10, 3600)
 }

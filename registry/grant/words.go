@@ -10,14 +10,14 @@ import (
 	"github.com/dcann/dcann/registry/dpv"
 )
 
-// Words is a request or a grant in English sentences for its holder. The company's name is not in them: show
-// the one that the registry has. Of the company's own text they have only the address of its terms and the names of shapes.
+// Words describes a request or a grant to its holder in English sentences. They omit the company's name, so show the name
+// from the registry. The only company-supplied text in them is the URL of the terms and the names of shapes.
 type Words struct {
 	Enforced []string `json:"enforced"`           // by the vault
 	Promised []string `json:"promised,omitempty"` // by the company; no vault can enforce it
 }
 
-// Words returns what the company asks for.
+// Words describes what the company requests.
 func (a Ask) Words() Words {
 	if a.SignInAlone() {
 		return Words{Enforced: []string{"They learn which passport is yours, and read none of your files."}}
@@ -25,7 +25,7 @@ func (a Ask) Words() Words {
 	return a.words("They", "for "+days(a.Life)).with(a.Links)
 }
 
-// Words returns what the grant gives.
+// Words describes what the grant gives.
 func (c *Content) Words() Words {
 	until := "until " + time.Unix(c.Exp, 0).UTC().Format("2 January 2006")
 	if !c.Open() {
@@ -102,7 +102,7 @@ func (p Permission) shapesInWords() string {
 	return "That covers only your " + shapes + " records" + months + ", and none of your other files."
 }
 
-// MonthInWords returns a month such as "2026-01" as "January 2026". Any other text stays as it is.
+// MonthInWords formats a month such as "2026-01" as "January 2026". It returns any other string unchanged.
 func MonthInWords(month string) string {
 	t, err := time.Parse("2006-01", month)
 	if err != nil {
