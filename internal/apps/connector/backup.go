@@ -14,7 +14,8 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
-// A backup is the line backupMagic, and then frames. Its first row is keyFormat, and the others follow in their order.
+// A backup consists of the line backupMagic, followed by frames. The first row is keyFormat, and the rest follow in
+// key order.
 const (
 	backupMagic = "dcann-connector-backup\n"
 	frameHeader = 'H' // value: Backup in JSON
@@ -23,8 +24,8 @@ const (
 
 const (
 	keyFormat    = "connector" // package customers opens only an empty store, or one with this row
-	keyRestoring = "restoring" // stands in its place while a restore is unfinished
-	leases       = "lease/"    // of running connectors, so they are not copied
+	keyRestoring = "restoring" // replaces keyFormat while a restore is unfinished
+	leases       = "lease/"    // they belong to running connectors, so they are not backed up
 	customerRows = "customer/" // one for each customer of each application
 
 	batch = 5000 // rows in one transaction of a restore
@@ -34,13 +35,13 @@ const (
 type Backup struct {
 	Company registry.ID `json:"company"`
 	Time    time.Time   `json:"time"`
-	Rows    int         `json:"rows,omitzero"` // known once it was read
+	Rows    int         `json:"rows,omitzero"` // set once the backup has been read
 
 	// Customers is known once the backup was read. A customer counts once for each application.
 	Customers int `json:"-"`
 }
 
-// WriteBackup writes the rows as of one moment. Connectors may use them meanwhile.
+// WriteBackup writes a consistent snapshot of the rows. Connectors can keep using them meanwhile.
 func WriteBackup(ctx context.Context, w io.Writer, rows storage.Rows, company registry.ID) error {
 	header, err := json.Marshal(Backup{Company: company, Time: time.Now().UTC().Truncate(time.Second)})
 	if err != nil {
@@ -101,7 +102,8 @@ func readBackup(backup io.Reader, row func(key string, value []byte) error) (b B
 	}
 }
 
-// Restore fills an empty store from a backup. After a failure no connector opens the store, and Restore can be repeated.
+// Restore fills an empty store from a backup. If it fails, connectors refuse to open the store, and Restore can be run
+// again.
 func Restore(ctx context.Context, backup io.Reader, to storage.Rows) (Backup, error) {
 	var format []byte
 	waiting := map[string][]byte{}
@@ -139,7 +141,8 @@ func Restore(ctx context.Context, backup io.Reader, to storage.Rows) (Backup, er
 	})
 }
 
-// empty marks a store as being restored, and removes what a failed restore has left. It refuses any other rows.
+// empty marks a store as being restored, and removes the rows left by a failed restore. It fails if the store
+// has any other rows.
 func empty(ctx context.Context, rows storage.Rows) error {
 	for found := batch; found == batch; {
 		err := rows.Update(ctx, func(t storage.Tx) error {
@@ -178,7 +181,7 @@ func empty(ctx context.Context, rows storage.Rows) error {
 	return nil
 }
 
-// inspectStore reports whether no connector has used a store. It refuses the store of a restore that has not ended.
+// inspectStore reports whether a store is still unused. It returns an error if a restore into the store is unfinished.
 func inspectStore(ctx context.Context, rows storage.Rows) (unused bool, _ error) {
 	err := rows.View(ctx, func(r storage.Reader) error {
 		_, err := r.Get(keyRestoring)

@@ -1,8 +1,8 @@
-// Package connector joins the parts of a company's connector (docs/apps/connector.md). To the company's applications it is an
-// OpenID Connect provider (package login), a REST API (api) and a sender of webhooks (webhooks). Package news keeps
-// it up to date, and package customers has its rows.
+// Package connector assembles a company's connector (docs/apps/connector.md). For the company's applications, the connector
+// is an OpenID Connect provider (package login), a REST API (api) and a webhook sender (webhooks). Package news keeps it up
+// to date, and package customers stores its data.
 //
-// Start reading at package customers. backup.go copies the rows.
+// Start reading at package customers. Backup and restore are in backup.go.
 package connector
 
 import (
@@ -39,7 +39,8 @@ type Settings struct {
 	Poll         time.Duration // default: news.DefaultPoll
 }
 
-// Outage is how old a proof may be for reads while its registry is unreachable. A gate has the same default.
+// Outage is the maximum age of a proof that reads accept while its registry is unreachable. A gate has the
+// same default.
 const Outage = time.Hour
 
 // Config is what a Connector needs. The caller closes Rows and the resolvers.
@@ -50,8 +51,8 @@ type Config struct {
 	Resolver *resolver.Resolver
 	Trust    resolver.Trust // the resolver's
 
-	// ReadResolver is for the calls to vaults under stored grants, and has Outage as its MaxStale. Sign-ins, offers,
-	// appends and identity links need a proof from Resolver. Default: Resolver.
+	// ReadResolver is used for calls to vaults under stored grants, and has Outage as its MaxStale. Sign-ins,
+	// offers, appends and identity links always use Resolver. Default: Resolver.
 	ReadResolver *resolver.Resolver
 
 	Vaults http.RoundTripper // see company.Options.Transport
@@ -65,19 +66,19 @@ type Config struct {
 // Connector is safe for concurrent use.
 type Connector struct {
 	Public *http.ServeMux // for browsers, vaults and OpenID Connect clients
-	API    http.Handler   // for the applications alone
+	API    http.Handler   // only for the company's applications
 
 	Store    *customers.Store
 	Login    *login.Provider
 	News     *news.News
 	Webhooks *webhooks.Sender
 
-	company *company.Company // has Config.ReadResolver
-	strict  *company.Company // has Config.Resolver
+	company *company.Company // uses Config.ReadResolver
+	strict  *company.Company // uses Config.Resolver
 	health  *health
 }
 
-// Open checks the settings and the rows. It asks no registry and no vault. Call Close at the end.
+// Open checks the settings and the rows. It does not contact any registry or vault. The caller must call Close.
 func Open(ctx context.Context, config Config) (*Connector, error) {
 	unused, err := inspectStore(ctx, config.Rows)
 	if err != nil {
@@ -95,7 +96,7 @@ func Open(ctx context.Context, config Config) (*Connector, error) {
 		}
 	}
 
-	c.Login.Mount(c.Public) // not in Check, since its library logs each route
+	c.Login.Mount(c.Public) // not in assemble, because the library would log each route during Check
 	return c, nil
 }
 
@@ -159,7 +160,7 @@ func (c *Connector) Run(ctx context.Context) {
 	all.Wait()
 }
 
-// Ready returns why the connector can do nothing, or only a part of its work. It does not block.
+// Ready returns warnings if the connector is degraded, and an error if it cannot work at all. It does not block.
 func (c *Connector) Ready() (warnings []string, notReady error) {
 	warnings, notReady = c.health.last()
 	if n := c.News.Stats().VaultsFailing; n > 0 {
@@ -180,7 +181,7 @@ func (c *Connector) Close() {
 	c.strict.Close()
 }
 
-// Check returns what Open would say of these settings. It does no I/O.
+// Check validates the settings as Open would. It does no I/O.
 func (s Settings) Check(id registry.ID) error {
 	key, err := jws.GenerateKey(jws.Ed25519)
 	if err != nil {

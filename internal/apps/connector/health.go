@@ -16,8 +16,8 @@ import (
 
 const healthEvery = 5 * time.Second
 
-// health looks at the store and at the company's record. Only the store makes a connector not ready: a company that
-// signs nobody in must still hear of revocations.
+// health checks the store and the company's record. Only a store failure makes the connector not ready, because a
+// company that cannot sign anyone in must still receive revocations.
 type health struct {
 	config Config
 
@@ -58,7 +58,7 @@ func (h *health) store(ctx context.Context) (warnings []string, _ error) {
 	return nil, err
 }
 
-// record returns why the company may not ask anybody, or "".
+// record returns the reason why the company cannot request sign-ins, or "".
 func (h *health) record(ctx context.Context) string {
 	ctx, cancel := context.WithTimeout(ctx, 2*healthEvery)
 	defer cancel()

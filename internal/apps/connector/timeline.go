@@ -12,16 +12,17 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
-// keyTimeline has a timelineRow. Backups leave it out, and a restore writes a new one.
+// keyTimeline is the key of the timelineRow. Backups omit it, and a restore writes a new one.
 const keyTimeline = "history"
 
-// timelineRow tells a store from the company's other stores, so that its backups do not displace theirs.
+// timelineRow distinguishes a store from the company's other stores, so that its backups do not expire theirs.
 type timelineRow struct {
 	ID    string    `json:"id"`             // random
 	Began time.Time `json:"began,omitzero"` // zero in a store that an earlier release has created
 }
 
-// Timeline returns the timeline of an open connector's store. A store of an earlier release gets one at the first call.
+// Timeline returns the timeline of an open connector's store. For a store from an earlier release, the first call
+// creates it.
 func Timeline(ctx context.Context, rows storage.Rows) (lastbackup.Timeline, error) {
 	return ensureTimeline(ctx, rows, time.Time{})
 }
@@ -38,7 +39,7 @@ func ensureTimeline(ctx context.Context, rows storage.Rows, began time.Time) (la
 			if _, err := t.Get(keyFormat); err != nil { // a store that has lost its data must stay empty for the restore
 				return err
 			}
-			if err := row.read(t); !errors.Is(err, storage.ErrNotFound) { // another connector came first
+			if err := row.read(t); !errors.Is(err, storage.ErrNotFound) { // another connector created it first
 				return err
 			}
 			return row.begin(t, began)

@@ -15,42 +15,43 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// The refusals of one kind that are logged: so many a second, and at once.
+// The rate limit for logging rejected calls of one kind: lines per second, and burst size.
 const (
 	refusalRate  = 1
 	refusalBurst = 60
 )
 
-// interrupted is the logged reason of an answer that has broken off without a refusal, as when the application has gone.
+// interrupted is the logged reason for a response that was cut off without a known cause, for example by a disconnect.
 const interrupted grant.Reason = "interrupted"
 
-// logID returns the hash that stands for a customer in the log, which outlives a forgotten customer.
+// logID returns the hash that identifies a customer in the log. It is a hash because log lines
+// remain after a customer is forgotten.
 func logID(passport registry.ID) string {
 	sum := sha256.Sum256([]byte("customer " + passport))
 	return hex.EncodeToString(sum[:16])
 }
 
-// refusalKind groups refusals for the rate limit, so that a flood of one kind hides no other.
+// refusalKind groups rejected calls for rate limiting, so that a flood of one kind does not suppress the others.
 type refusalKind struct {
 	application string // empty without a valid secret
 	status      int
 }
 
-// accessLog writes one line for each call (docs/apps/connector.md, "The access log"). Paths, queries, headers and the texts of
-// errors can hold secrets and the names of files, so a line has none of them.
+// accessLog writes one line for each call (docs/apps/connector.md, "The access log"). It never logs paths, queries, headers
+// or error messages, because they can contain secrets and file names.
 type accessLog struct {
 	log      *slog.Logger
 	refusals *limit.Buckets[refusalKind]
 
 	mu      sync.Mutex
-	skipped map[refusalKind]int // since the last line of that kind
+	skipped map[refusalKind]int // lines dropped since the last logged line of that kind
 }
 
 func newAccessLog(log *slog.Logger) *accessLog {
 	return &accessLog{log: log, refusals: limit.NewBuckets[refusalKind](refusalRate, refusalBurst), skipped: map[refusalKind]int{}}
 }
 
-// record logs a call that has ended. reason is empty if it has succeeded.
+// record logs a finished call. reason is empty if the call succeeded.
 func (l *accessLog) record(c *call, reason grant.Reason) {
 	status := cmp.Or(c.status, http.StatusOK)
 	line := append(c.logged(), "status", status)
@@ -85,7 +86,7 @@ func (l *accessLog) write(c *call, level slog.Level, line []any) {
 	l.log.Log(c.ctx(), level, "API call", line...)
 }
 
-// admit reports whether a refusal gets a line, and how many before it got none.
+// admit reports whether a rejected call may be logged, and how many were dropped since the last logged one.
 func (l *accessLog) admit(kind refusalKind) (skipped int, admitted bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -100,7 +101,7 @@ func (l *accessLog) admit(kind refusalKind) (skipped int, admitted bool) {
 	return skipped, true
 }
 
-// logged returns the keys and values that say who has asked for what.
+// logged returns the log attributes that identify the caller and the request.
 func (c *call) logged() []any {
 	line := []any{"from", c.r.RemoteAddr}
 	if c.application.ID != "" {

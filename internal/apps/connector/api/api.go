@@ -1,5 +1,5 @@
-// Package api is the REST API of a connector, which openapi.yaml describes. An application sees its own customers, and
-// of their data what its scopes name.
+// Package api is the connector's REST API, described in openapi.yaml. An application sees only its own customers, and
+// only the data that its scopes cover.
 //
 // Start reading at the routes in api.go. reach.go decides what an application may do.
 package api
@@ -29,16 +29,17 @@ const DefaultStall = time.Minute
 // Config is what the API needs.
 type Config struct {
 	Store *customers.Store
-	Rows  storage.Rows // of the Store, for idempotency keys
+	Rows  storage.Rows // the same rows as Store's; used for idempotency keys
 
-	// These two verify identity links, and the provider before an append. Unlike the Store's company, they take no stale proof.
+	// Company verifies identity links, and Resolver verifies the provider before an append. Unlike the Store's company, they
+	// never accept a stale proof.
 	Company  *company.Company
 	Resolver *resolver.Resolver
 
-	// Ask returns what the named scopes ask for in a login at that time.
+	// Ask returns the permission that the named scopes would request in a login at that time.
 	Ask func(scopes []string, at time.Time) (grant.Ask, error)
 
-	Stall time.Duration // how long a request may make no progress. Default: DefaultStall
+	Stall time.Duration // the timeout for a request that makes no progress. Default: DefaultStall
 	Log   *slog.Logger  // default: none
 }
 
@@ -47,11 +48,11 @@ var openAPI []byte
 
 type api struct {
 	Config
-	applications map[[sha256.Size]byte]customers.Application // by the digest of the secret, so timing tells nothing of that
+	applications map[[sha256.Size]byte]customers.Application // keyed by the secret's digest, so timing does not leak the secret
 	accessLog    *accessLog
 }
 
-// routes are all that need a secret.
+// routes lists the routes that require an application's secret.
 var routes = map[string]func(*call) error{
 	"GET /v1/customers":                           listCustomers,
 	"GET /v1/customers/{did}":                     getCustomer,
@@ -97,7 +98,7 @@ func (a *api) handler(handle func(*call) error) http.HandlerFunc {
 		h.Set("Cache-Control", "no-store")
 		h.Set("X-Content-Type-Options", "nosniff")
 		h.Set("Content-Security-Policy", "sandbox; default-src 'none'")
-		if r.Method == http.MethodPost { // each uploads to a vault
+		if r.Method == http.MethodPost { // every POST uploads to a vault
 			requestlog.ExpectSlow(w)
 		}
 
@@ -130,7 +131,7 @@ func (c *call) authenticate() error {
 	return nil
 }
 
-// noRoute tells a wrong method from a wrong path.
+// noRoute returns the error for an unmatched request: wrong method if the path exists, and not found otherwise.
 func noRoute(c *call, mux *http.ServeMux) error {
 	var allowed []string
 	for _, method := range []string{http.MethodGet, http.MethodPost, http.MethodDelete} {

@@ -30,15 +30,15 @@ type call struct {
 	query       url.Values
 	application customers.Application
 
-	stalled *time.Timer // ends the context of r
-	renewed time.Time   // when progress last moved the deadlines
-	begun   bool        // the status is sent
+	stalled *time.Timer // cancels r's context
+	renewed time.Time   // when progress last extended the deadlines
+	begun   bool        // the response has started
 	status  int         // 0 unless writeHeader was called
 }
 
 func (c *call) ctx() context.Context { return c.r.Context() }
 
-// progress moves the deadlines, so that a transfer of any length ends only if it stalls.
+// progress extends the deadlines, so that a transfer of any length times out only if it stalls.
 func (c *call) progress() {
 	now := time.Now()
 	if now.Sub(c.renewed) < c.Stall/50 {
@@ -47,7 +47,7 @@ func (c *call) progress() {
 	c.renewed = now
 	c.stalled.Reset(c.Stall)
 	connection := http.NewResponseController(c.w)
-	_ = connection.SetReadDeadline(now.Add(2 * c.Stall)) // later than the timer, so that a refusal can still be sent
+	_ = connection.SetReadDeadline(now.Add(2 * c.Stall)) // later than the timer, so that an error can still be sent
 	_ = connection.SetWriteDeadline(now.Add(2 * c.Stall))
 }
 
@@ -56,7 +56,7 @@ func (c *call) writeHeader(status int) {
 	c.w.WriteHeader(status)
 }
 
-// Write sends a part of the answer's body.
+// Write writes part of the response body.
 func (c *call) Write(p []byte) (int, error) {
 	c.progress()
 	c.begun = true
@@ -80,7 +80,8 @@ func (c *call) json(status int, v any) error {
 	return err
 }
 
-// takes refuses other parameters than these, since a mistyped filter would silently give too much.
+// takes rejects unknown or repeated query parameters, because a mistyped filter would otherwise
+// silently return too much.
 func (c *call) takes(names ...string) error {
 	if _, err := url.ParseQuery(c.r.URL.RawQuery); err != nil {
 		return grant.Errorf(vault.Invalid, "the query cannot be read: %v", err)
@@ -94,7 +95,7 @@ func (c *call) takes(names ...string) error {
 	return nil
 }
 
-// customer returns the customer in the path. It refuses any query parameter that is not listed.
+// customer returns the customer named in the path. It rejects any query parameter that is not listed.
 func (c *call) customer(parameters ...string) (*customers.Customer, error) {
 	if err := c.takes(parameters...); err != nil {
 		return nil, err
@@ -107,7 +108,7 @@ func (c *call) customer(parameters ...string) (*customers.Customer, error) {
 	return c.Store.Customer(c.ctx(), c.application.ID, passport)
 }
 
-// MaxPage is the most customers or events in one answer.
+// MaxPage is the maximum number of customers or events in one response.
 const MaxPage = 1000
 
 func (c *call) page() (after string, limit int, _ error) {
@@ -118,7 +119,8 @@ func (c *call) page() (after string, limit int, _ error) {
 	return c.query.Get("after"), limit, c.takes("after", "limit")
 }
 
-// maxBody is the size in bytes of the largest append. It is held in memory, since her data must not reach the disk.
+// maxBody is the size limit of an append, in bytes. The body is held in memory, because customer data must not
+// reach the disk.
 const maxBody = 16 << 20
 
 func (c *call) body() ([]byte, error) {
@@ -135,10 +137,11 @@ func (c *call) body() ([]byte, error) {
 	return body, nil
 }
 
-// patience is how long one step of a request waits in all, if a gate asks it to.
+// patience is the total time that one step of a request may spend waiting when a gate asks it to retry.
 const patience = 10 * time.Second
 
-// patiently calls do again after each refusal that names a short wait, unless the answer has begun.
+// patiently retries do after a rate limit, or a temporary error with a short Retry-After. It stops
+// once the response has started.
 func (c *call) patiently(ctx context.Context, do func() error) error {
 	for left := patience; ; {
 		err := do()

@@ -15,10 +15,10 @@ import (
 // Customers is a page of the list of customers.
 type Customers struct {
 	Customers []Customer  `json:"customers"`
-	Next      registry.ID `json:"next,omitzero"` // the value of after; empty on the last page
+	Next      registry.ID `json:"next,omitzero"` // the "after" parameter for the next page; empty on the last page
 }
 
-// Customer is a customer as the API shows her.
+// Customer is the API's representation of a customer.
 type Customer struct {
 	ID          registry.ID  `json:"id"`
 	LogID       string       `json:"logId"`
@@ -27,7 +27,7 @@ type Customer struct {
 	Permissions []Permission `json:"permissions"` // oldest first
 }
 
-// Permission is as much of a permission as the application's scopes name.
+// Permission is the part of a permission that the application's scopes cover.
 type Permission struct {
 	ID       string           `json:"id"`
 	State    customers.State  `json:"state"`

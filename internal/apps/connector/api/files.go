@@ -21,17 +21,18 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// all is no limit for call.access.
+// all tells call.access to return every usable permission.
 const all = -1
 
-// strand is one strand under one permission, with the scopes that have it.
+// strand is one strand under one permission, with the scopes that cover it.
 type strand struct {
 	accessed
 	location string
-	id       string // for the application, which has no use for the vault's address
+	id       string // shown to the application instead of the vault's address
 }
 
-// strands returns the strands in which a need is met, or the one that the request names. There is at least one.
+// strands returns the strands that satisfy met, or only the one named in the query. It returns an error if
+// there is none.
 func (c *call) strands(customer *customers.Customer, what string, met need) (found []strand, _ error) {
 	usable, err := c.access(customer, all, what, met)
 	if err != nil {
@@ -40,7 +41,7 @@ func (c *call) strands(customer *customers.Customer, what string, met need) (fou
 
 	only := c.query.Get("strand")
 	for _, a := range usable {
-		var whole grant.Permission // a strand may have the classes of several scopes without shapes
+		var whole grant.Permission // the scopes without shapes may cover a strand's classes jointly
 		for _, scope := range a.scopes {
 			if len(scope.Shapes) == 0 {
 				whole.Class = union(whole.Class, scope.Class...)
@@ -103,7 +104,7 @@ func listFiles(c *call) error {
 	}
 
 	var files []file
-	seen := map[[2]string]bool{} // two permissions may have one strand
+	seen := map[[2]string]bool{} // two permissions may cover the same strand
 	for _, s := range strands {
 		items, err := s.list(c.ctx(), c)
 		if err != nil {
@@ -238,13 +239,13 @@ func appendFile(c *call) error {
 		}
 		err = c.patiently(ctx, try)
 		if errors.Is(err, grant.Replaced) || errors.Is(err, vault.Unauthorised) {
-			err = c.patiently(ctx, try) // once more, since the access has got a new token
+			err = c.patiently(ctx, try) // retry once, because the access now has a new token
 		}
 		return answer, err
 	})
 }
 
-// appendOnce appends the attempt's body, unless an earlier try has stored it and lost the answer.
+// appendOnce appends the attempt's body, unless an earlier attempt already stored it and its response was lost.
 func (s strand) appendOnce(ctx context.Context, c *call, t *attempt, u vault.Upload) (name string, _ error) {
 	if t.Sent {
 		unknown := grant.Errorf(OutcomeUnknown, "an earlier attempt may have stored the file, "+

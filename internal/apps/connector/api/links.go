@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// link is an identity link. It has claims only if it counts now.
+// link is an identity link. It has claims only if it is currently valid.
 type link struct {
 	Permission string          `json:"permission"`
 	Kind       grant.LinkKind  `json:"kind"`
@@ -42,7 +42,7 @@ func listLinks(c *call) error {
 				continue
 			}
 
-			alone := &grant.Grant{Content: g.Content} // so that one link's fault does not void another
+			alone := &grant.Grant{Content: g.Content} // verify each link separately, so that a bad one does not invalidate the others
 			alone.Links = g.Links[i : i+1]
 			ask := grant.LinkAsk{Kind: shown.Kind, Optional: slices.Collect(maps.Keys(shown.Claims))}
 			l := link{Permission: a.ID, Kind: shown.Kind}
@@ -60,7 +60,7 @@ func listLinks(c *call) error {
 	return c.json(http.StatusOK, map[string]any{"links": links})
 }
 
-// claimsOf returns the claims of a link that the scopes name, and whether any scope names its kind.
+// claimsOf returns the link's claims that the scopes request, and whether any scope requests this kind of link.
 func (r reach) claimsOf(shown *grant.Attestation) (claims map[string]any, asked bool) {
 	claims = map[string]any{}
 	for _, s := range r.scopes {

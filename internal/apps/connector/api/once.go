@@ -20,30 +20,30 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
-// The keys of the rows. An id is the SHA-256 of application, passport and idempotency key, so no row names her.
+// The row keys. An id is the SHA-256 of the application, passport and idempotency key, so no row reveals the customer.
 const (
 	rowKeys = "api/key/" // id: keyRow in JSON
-	rowAges = "api/age/" // the time of Began/id: nothing
+	rowAges = "api/age/" // Began/id: an empty value, used for expiry
 )
 
 const (
 	keyLife    = 24 * time.Hour
-	appendTime = time.Minute                 // for all files of an append
-	leaseTime  = appendTime + 30*time.Second // how long the key of a connector that has died stays in progress
+	appendTime = time.Minute                 // the timeout for all files of an append
+	leaseTime  = appendTime + 30*time.Second // how long a key stays in progress after its connector has died
 )
 
-// appended is the answer to an append.
+// appended is the response to an append.
 type appended struct {
 	Permission string   `json:"permission"`
 	Strand     string   `json:"strand,omitzero"`
 	Files      []string `json:"files"` // the names that the gate chose
 }
 
-// keyRow is what is known of an idempotency key.
+// keyRow is the stored state of an idempotency key.
 type keyRow struct {
-	Request []byte    `json:"request"` // an HMAC under the key, which is not stored: the row confirms no guess of the body
+	Request []byte    `json:"request"` // an HMAC with the idempotency key, which is not stored, so the row cannot confirm a guessed body
 	Began   time.Time `json:"began"`
-	Until   time.Time `json:"until,omitzero"` // a connector works on it
+	Until   time.Time `json:"until,omitzero"` // the end of the lease, while a connector is working on the request
 	Sent    bool      `json:"sent,omitzero"`  // a vault may have stored something
 	Answer  *appended `json:"answer,omitzero"`
 }
@@ -55,14 +55,15 @@ type attempt struct {
 	body []byte
 }
 
-// refusals are the reasons after which a gate has stored nothing.
+// refusals are the reasons that guarantee that the gate stored nothing.
 var refusals = []grant.Reason{vault.Invalid, vault.Unauthorised, vault.TooLarge, vault.RateLimited, vault.Quota, vault.Full,
 	vault.Moving, grant.Revoked, grant.Replaced, grant.Expired, grant.Paused, grant.OutsideGrant, grant.StrandGone, grant.TooFrequent}
 
-// sent notes how a request to the gate has ended.
+// sent records that the gate may have stored data, unless err rules that out.
 func (t *attempt) sent(err error) { t.Sent = t.Sent || !slices.Contains(refusals, grant.ReasonOf(err)) }
 
-// once answers an append. It calls do unless the request's key has an answer. do goes on if the application hangs up.
+// once runs an append at most once per idempotency key, and writes the response. It replays the stored response if
+// there is one, and calls do otherwise. do continues even if the application disconnects.
 func (c *call) once(do func(context.Context, *attempt) (appended, error)) error {
 	key := strings.Trim(c.r.Header.Get("Idempotency-Key"), `"`)
 	if key == "" || len(key) > 255 {
@@ -106,7 +107,7 @@ func (c *call) once(do func(context.Context, *attempt) (appended, error)) error 
 	return c.json(http.StatusCreated, answer)
 }
 
-// claim reads the key's row into t. Unless that has an answer, it leases the key.
+// claim reads the key's row into t. If the row has no stored response, it takes a lease on the key.
 func (t *attempt) claim(tx storage.Tx, request []byte, now time.Time) error {
 	if err := tx.Lock(rowKeys); err != nil {
 		return err
@@ -131,7 +132,7 @@ func (t *attempt) claim(tx storage.Tx, request []byte, now time.Time) error {
 	case now.Before(t.Until):
 		return &grant.Error{Reason: InProgress, RetryAfter: time.Second,
 			Detail: "a request with this Idempotency-Key is under way: try again"}
-	case !t.Until.IsZero(): // its connector has died
+	case !t.Until.IsZero(): // the connector that held the lease has died
 		t.Sent = true
 	}
 
@@ -139,7 +140,7 @@ func (t *attempt) claim(tx storage.Tx, request []byte, now time.Time) error {
 	return writeKey(tx, t.id, t.keyRow)
 }
 
-// settle ends the lease. A key under which nothing was stored is free again.
+// settle ends the lease. If nothing was stored, it deletes the key so that it can be reused.
 func (t *attempt) settle(tx storage.Tx) error {
 	if err := tx.Lock(rowKeys); err != nil {
 		return err
@@ -177,7 +178,7 @@ func writeKey(tx storage.Tx, id string, row keyRow) error {
 	return tx.Put(rowKeys+id, value)
 }
 
-// expire deletes up to 32 keys that began before a time.
+// expire deletes up to 32 keys that were first used before the given time.
 func expire(tx storage.Tx, before time.Time) error {
 	old, err := customers.DeleteBefore(tx, rowAges, strings.TrimPrefix(ageKey(before), rowAges))
 	for _, key := range old {

@@ -18,7 +18,7 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
-// The reasons that the API has beside those of gates.
+// The API's own error reasons, in addition to those of gates.
 const (
 	WrongSecret    grant.Reason = "wrong-secret"
 	NoCustomer     grant.Reason = "no-customer"
@@ -36,10 +36,10 @@ var statuses = map[grant.Reason]int{
 	KeyReused:          http.StatusUnprocessableEntity,
 	InProgress:         http.StatusConflict,
 	OutcomeUnknown:     http.StatusConflict,
-	vault.Unauthorised: http.StatusForbidden, // the gate refuses the company's key; 401 would blame the application's secret
+	vault.Unauthorised: http.StatusForbidden, // the gate rejects the company's key; 401 would blame the application's secret
 }
 
-// Problem is a refusal (RFC 9457).
+// Problem is an error response (RFC 9457).
 type Problem struct {
 	Title      string       `json:"title"`
 	Status     int          `json:"status"`
@@ -49,7 +49,8 @@ type Problem struct {
 	RetryAfter int64        `json:"retryAfter,omitzero"` // seconds
 }
 
-// ErrorLine begins the last line of a stream of records that has failed. A Problem and "}" follow. No record begins so.
+// ErrorLine starts the last line of a record stream that has failed. It is followed by a Problem and "}". No record
+// starts this way.
 const ErrorLine = `{"error":`
 
 func (c *call) problem(err error) Problem {
@@ -94,8 +95,8 @@ func (p Problem) text() []byte {
 	return text
 }
 
-// refuse answers with an error, and logs the call. If the answer has begun, it breaks the connection, so that no client takes
-// a part for the whole.
+// refuse sends an error response, and logs the call. If the response has already started, it aborts the connection, so that
+// the client cannot mistake a partial response for a complete one.
 func (c *call) refuse(err error) {
 	if c.begun {
 		c.accessLog.record(c, cmp.Or(grant.ReasonOf(err), interrupted))

@@ -13,11 +13,11 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
-// reach is what an application may do under one permission. The grant may allow more, since a wallet answers a login
-// with an earlier grant that covers it, and that may have been for another application.
+// reach is what an application may do under one permission. The grant may allow more, because a wallet reuses any
+// earlier grant that covers a login, even one given for another application.
 type reach struct {
 	*customers.Permission
-	scopes []grant.Ask // each cut to the grant. They stay apart: one scope's action does not go with another's shape
+	scopes []grant.Ask // each narrowed to the grant; not merged, so one scope's action never applies to another's shape
 }
 
 func (c *call) reachOf(p *customers.Permission) reach {
@@ -33,7 +33,7 @@ func (c *call) reachOf(p *customers.Permission) reach {
 
 	for _, name := range common(p.Scopes, c.application.Scopes) {
 		s, err := c.Ask([]string{name}, p.Granted)
-		if err != nil { // the settings no longer have it
+		if err != nil { // the scope was removed from the settings
 			continue
 		}
 
@@ -46,7 +46,7 @@ func (c *call) reachOf(p *customers.Permission) reach {
 			s.Shapes = g.Shapes
 		default:
 			s.Shapes = common(s.Shapes, g.Shapes)
-			if len(s.Shapes) == 0 { // no shapes would mean all files
+			if len(s.Shapes) == 0 { // an empty list of shapes would mean all files
 				s.Actions = nil
 				s.Class = nil
 			}
@@ -62,12 +62,12 @@ func common[T comparable](a, b []T) []T {
 	return slices.DeleteFunc(slices.Clone(a), func(v T) bool { return !slices.Contains(b, v) })
 }
 
-// since returns the first month that any of the scopes has, or "" for all months.
+// since returns the earliest month that any scope covers, or "" for all months.
 func (r reach) since() string {
 	return slices.MinFunc(r.scopes, func(a, b grant.Ask) int { return cmp.Compare(a.Since, b.Since) }).Since
 }
 
-// need tells whether a scope allows what a request wants.
+// need reports whether a scope allows what a request needs.
 type need func(grant.Ask) bool
 
 func toRecords(action grant.Action, sh shape.Shape) need {
@@ -77,8 +77,9 @@ func toRecords(action grant.Action, sh shape.Shape) need {
 	}
 }
 
-// reaches returns her permissions that meet a need, each with those scopes alone. There is at least one. The active come
-// first, then those with more months, then the newer. Ended ones are left out unless all have ended.
+// reaches returns the customer's permissions that satisfy met, each reduced to its matching scopes. It returns an error
+// if there is none. They are sorted active first, then by most months, then newest first. Ended permissions are omitted,
+// but if all have ended, the newest is returned.
 func (c *call) reaches(customer *customers.Customer, what string, met need) (found []reach, _ error) {
 	only := c.query.Get("permission")
 	for i, p := range slices.Backward(customer.Permissions) {
@@ -111,8 +112,9 @@ type accessed struct {
 	access *company.Access
 }
 
-// access returns between one and most usable reaches. It skips a reach that its vault refuses for good.
-// It fails on an outage, since the answer would silently lack something.
+// access returns at least one usable reach, and no more than most. It skips a reach that the vault
+// rejects permanently. It fails on an outage, because the response would otherwise be silently
+// incomplete.
 func (c *call) access(customer *customers.Customer, most int, what string, met need) (usable []accessed, _ error) {
 	found, err := c.reaches(customer, what, met)
 	if err != nil {
@@ -145,7 +147,8 @@ func (c *call) access(customer *customers.Customer, most int, what string, met n
 	return usable, nil
 }
 
-// checkProvider refuses to send new data to a provider that is not proved to be active now. An access may rest on an older proof.
+// checkProvider requires a fresh proof that the provider is active before new data is sent to it. The access itself may rely
+// on an older proof.
 func (c *call) checkProvider(ctx context.Context, a accessed) error {
 	provider := a.access.Grant().Aud
 	p := resolver.Party(c.Resolver.Find(ctx, string(provider), resolver.Query{RecordOnly: true}))

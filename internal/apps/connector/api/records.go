@@ -19,7 +19,8 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
-// TrailerBadLines follows a stream of records. It counts the lines that were skipped, since they do not have the shape.
+// TrailerBadLines is the HTTP trailer of a record stream. It counts the lines that were skipped because they do not
+// match the shape.
 const TrailerBadLines = "Dcann-Bad-Lines"
 
 func (c *call) shape() (shape.Shape, error) {
@@ -34,7 +35,7 @@ func (c *call) shape() (shape.Shape, error) {
 	return sh, nil
 }
 
-// hasMonths reports whether a scope's Since means anything.
+// hasMonths reports whether a scope can cover dated records, so that its Since applies.
 func hasMonths(s grant.Ask) bool {
 	return len(s.Class) > 0 && len(s.Shapes) == 0 || slices.ContainsFunc(s.Shapes, func(name string) bool {
 		sh, _ := shape.Find(name)
@@ -95,7 +96,7 @@ func getRecords(c *call) error {
 			c.progress()
 			bad += f.Bad
 			if write(f) != nil {
-				return context.Canceled // the application has gone
+				return context.Canceled // the application has disconnected
 			}
 		}
 		return nil
@@ -103,8 +104,8 @@ func getRecords(c *call) error {
 
 	switch {
 	case err == nil:
-		err = write(&company.RecordFile{}) // a table without rows has its header
-		_, _ = c.Write(nil)                // ends the header, so that the count is a trailer
+		err = write(&company.RecordFile{}) // write the CSV header even if there are no rows
+		_, _ = c.Write(nil)                // send the HTTP header, so that the count becomes a trailer
 		c.w.Header().Set(TrailerBadLines, strconv.Itoa(bad))
 	case c.begun:
 		fmt.Fprintf(c, "%s%s}\n", ErrorLine, c.problem(err).text())
@@ -146,7 +147,7 @@ func appendRecords(c *call) error {
 			return answer, err
 		}
 
-		for _, month := range records { // a repetition is safe, since readers take a signed line once
+		for _, month := range records { // a retry is safe, because readers deduplicate signed lines
 			err := c.patiently(ctx, func() error {
 				stored, err := a.access.AppendRecords(ctx, sh.Name, month...)
 				t.sent(err)
@@ -163,8 +164,8 @@ func appendRecords(c *call) error {
 	})
 }
 
-// parseRecords takes JSON objects, one after another or in one array. It returns them by month, oldest first, and the
-// first month. It fails unless all have the shape.
+// parseRecords parses a sequence or an array of JSON objects. It returns them grouped by month, oldest first, and the
+// first month. It fails unless every object matches the shape.
 func parseRecords(sh shape.Shape, body []byte) (months [][][]byte, first string, _ error) {
 	body = bytes.TrimSpace(bytes.TrimPrefix(body, []byte("\ufeff")))
 	var values []jsontext.Value

@@ -13,10 +13,11 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
-// Access returns the access under a permission, with a token that is good for a while. It follows and stores successors,
-// and notes an ending or a suspension that it meets.
+// Access returns the vault access for a permission, with a token that is not about to expire. It follows and stores
+// successor grants, and records any revocation, expiry or suspension that it finds.
 //
-// The error is ErrNotFound, or has a reason of company.Resume. An ended permission costs no request.
+// The error is ErrNotFound, or has one of the reasons of company.Resume. For an ended permission,
+// Access sends no request.
 func (s *Store) Access(ctx context.Context, application string, passport registry.ID, permission string) (*company.Access, error) {
 	c, err := s.Customer(ctx, application, passport)
 	if err != nil {
@@ -38,7 +39,7 @@ func (s *Store) Access(ctx context.Context, application string, passport registr
 	}
 }
 
-// connect renews the access a, or makes one if that is nil. It stores what the vault's answer says of the permission.
+// connect renews the access a, or creates one if a is nil. It updates the permission from the vault's response.
 func (s *Store) connect(ctx context.Context, p *Permission, a *company.Access) (*company.Access, error) {
 	var refusal error
 	if a == nil {
@@ -56,8 +57,9 @@ func (s *Store) connect(ctx context.Context, p *Permission, a *company.Access) (
 	return a, nil
 }
 
-// recheck is connect for a pass over all customers. It leaves the cache to the customers that are being read. It also
-// looks up no holder of an active permission, since her registry's events tell of her changes.
+// recheck is like connect, but for a scan of all customers. It adds no cache entries, so a scan does not evict
+// customers in use. For an active permission it also skips the lookup of the holder, because registry events report
+// the holder's changes.
 func (s *Store) recheck(ctx context.Context, p *Permission) error {
 	g := p.stub()
 	cached := s.accesses.get(p.Grant)
@@ -71,7 +73,8 @@ func (s *Store) recheck(ctx context.Context, p *Permission) error {
 	}
 	a, refusal := resume(ctx, g)
 
-	// The vault may allow less than before. An outage says nothing about that, and her next read needs the entry then.
+	// Drop the cached access, because the vault may allow less than before. Keep it during an outage, when the next
+	// read needs it.
 	if !Passing(refusal) {
 		s.accesses.put(p.Grant, nil)
 	}
@@ -81,7 +84,8 @@ func (s *Store) recheck(ctx context.Context, p *Permission) error {
 	return s.noteAnswer(ctx, p, a, refusal)
 }
 
-// noteAnswer stores what an access or a refusal says of a permission. It returns the refusal, or a failure of the store.
+// noteAnswer updates a permission from the vault's response. It returns refusal, or the store's error if the update
+// fails.
 func (s *Store) noteAnswer(ctx context.Context, p *Permission, a *company.Access, refusal error) error {
 	var note func(*account, *Permission)
 	switch why := grant.ReasonOf(refusal); {
@@ -107,8 +111,8 @@ func (s *Store) noteAnswer(ctx context.Context, p *Permission, a *company.Access
 	return refusal
 }
 
-// Passing reports whether an error is an outage, which says nothing about a permission. Only a proxy finds the request
-// for a token too large.
+// Passing reports whether an error is a transient outage, which says nothing about a permission. TooLarge counts as an
+// outage, because only a proxy would reject a token request as too large.
 func Passing(err error) bool {
 	why := grant.ReasonOf(err)
 	if err == nil || why == grant.Paused {
@@ -117,8 +121,8 @@ func Passing(err error) bool {
 	return why == "" || why == vault.TooLarge || vault.Temporary(err)
 }
 
-// GiveUp ends a permission for an application, and its grant at the vault unless another application has that too. If
-// the vault does not answer, a job goes on asking it. GiveUp can be repeated. The error may be ErrNotFound.
+// GiveUp ends a permission for an application. It also ends the grant at the vault, unless another application uses
+// it. If the vault does not respond, a job retries. GiveUp is idempotent. The error may be ErrNotFound.
 func (s *Store) GiveUp(ctx context.Context, application string, passport registry.ID, permission string) error {
 	return s.release(ctx, application, passport, func(_ *person, c *account) {
 		switch p := c.Permission(permission); {
@@ -130,8 +134,9 @@ func (s *Store) GiveUp(ctx context.Context, application string, passport registr
 	})
 }
 
-// Forget removes a customer from an application. All events about her go too, delivered or not. It
-// gives her permissions up as GiveUp does, and raises no event. The error may be ErrNotFound.
+// Forget removes a customer from an application, with all events about that customer, delivered or
+// not. It gives up the customer's permissions as GiveUp does, but raises no event. The error may be
+// ErrNotFound.
 func (s *Store) Forget(ctx context.Context, application string, passport registry.ID) error {
 	return s.release(ctx, application, passport, func(p *person, c *account) {
 		for _, r := range scan[bool](p.t, aboutKey(application, passport), "", all) {
@@ -176,10 +181,10 @@ func (s *Store) release(ctx context.Context, application string, passport regist
 
 	ctx, cancel := context.WithTimeout(ctx, giveUpTime)
 	defer cancel()
-	for ref, g := range released { // unlike the job, this knows the passport, and so can follow a successor
+	for ref, g := range released { // unlike the job, this call knows the passport, so it can follow a successor
 		s.accesses.put(g.Name, nil)
 		if _, err := s.company.GiveUp(ctx, g); err == nil || errors.Is(err, grant.Expired) {
-			_ = s.Jobs().Done(ctx, grantJob(GiveUpGrant, ref, now.Add(2*giveUpTime))) // or it ends the grant once more
+			_ = s.Jobs().Done(ctx, grantJob(GiveUpGrant, ref, now.Add(2*giveUpTime))) // on failure, the job just ends the grant again
 		}
 	}
 	return nil
@@ -200,7 +205,7 @@ func (c *accesses) get(name grant.Name) *company.Access {
 	return c.byName[name]
 }
 
-// put removes the entry if a is nil. A full cache drops one at random.
+// put caches a, or removes the entry if a is nil. A full cache evicts a random entry.
 func (c *accesses) put(name grant.Name, a *company.Access) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -15,26 +15,27 @@ import (
 type Application struct {
 	ID           string // a label: see registry.ValidLabel
 	Secret       string // for the token endpoint and the API
-	SecondSecret string // counts too, while the secret is changed; may be empty
+	SecondSecret string // also accepted, during a rotation; may be empty
 	RedirectURIs []string
-	Scopes       []string // that it may ask for
-	Require      Binding  // the least that its logins must send
+	Scopes       []string // the scopes that it may request
+	Require      Binding  // the weakest binding that its logins may use
 
 	WebhookURL    string // empty for none
-	WebhookSecret string // "whsec_" and base64; two, with white space between, while it is changed
+	WebhookSecret string // "whsec_" and base64; during a rotation, two secrets separated by white space
 }
 
-// Binding is what ties a code to the login that it was issued for (RFC 9700, 2.1.1).
+// Binding is the mechanism that ties an authorization code to its login (RFC 9700, 2.1.1).
 type Binding string
 
-// The bindings, strongest first. An application that requires one also takes the stronger ones. The zero value is BindPKCE.
+// The bindings, strongest first. An application that requires one also accepts the stronger ones. The zero value means
+// BindPKCE.
 const (
 	BindPKCE  Binding = "pkce"
 	BindNonce Binding = "nonce"
-	BindState Binding = "state" // stops a forged return, and not a stolen code
+	BindState Binding = "state" // protects against a forged redirect, but not against a stolen code
 )
 
-// HasSecret reports whether text is a secret of the application. Its time tells nothing about the secrets.
+// HasSecret reports whether text is one of the application's secrets. It compares in constant time.
 func (a Application) HasSecret(text string) bool {
 	first := sha256.Sum256([]byte(a.Secret))
 	second := sha256.Sum256([]byte(a.SecondSecret))
@@ -46,7 +47,7 @@ func (a Application) HasSecret(text string) bool {
 type Customer struct {
 	Passport    registry.ID  `json:"passport"`
 	Created     time.Time    `json:"created"`
-	SignIns     []SignIn     `json:"signIns,omitempty"`     // the latest with each key that her record still lists
+	SignIns     []SignIn     `json:"signIns,omitempty"`     // the latest sign-in for each key that the passport still lists
 	Permissions []Permission `json:"permissions,omitempty"` // oldest first
 }
 
@@ -56,7 +57,7 @@ type SignIn struct {
 	Time time.Time    `json:"time"`
 }
 
-// SignedIn reports whether she has signed in with this key, and was not signed out since.
+// SignedIn reports whether the customer has signed in with this key, and has not been signed out since.
 func (c *Customer) SignedIn(key jws.Multikey) bool {
 	return slices.ContainsFunc(c.SignIns, func(s SignIn) bool { return s.Key == key })
 }
@@ -93,34 +94,34 @@ func (s State) Ended() bool { return s == Revoked || s == Expired }
 // GivenUp is the Reason of a permission that its application has ended.
 const GivenUp grant.Reason = "given-up"
 
-// Permission is a grant, and then each of its successors.
+// Permission tracks a grant across its successors.
 type Permission struct {
 	ID     string       `json:"id"` // stays the same across successors
 	State  State        `json:"state"`
 	Reason grant.Reason `json:"reason,omitzero"` // why it is suspended, or GivenUp
 
-	Scopes []string `json:"scopes,omitempty"` // of the logins that have named it
+	Scopes []string `json:"scopes,omitempty"` // the scopes of the logins that used it
 	Offer  string   `json:"offer,omitzero"`   // the id of the offer that it accepts
 
-	Subscribed bool `json:"subscribed,omitzero"` // the application has asked to be told of changes
+	Subscribed bool `json:"subscribed,omitzero"` // the application has subscribed to changes
 
 	Grant   grant.Name       `json:"grant"`
-	Content grant.Content    `json:"content"`         // of the grant, without Links
-	Links   []grant.LinkKind `json:"links,omitempty"` // that the grant shows. Access.Grant has their claims
+	Content grant.Content    `json:"content"`         // the grant's content, without Links
+	Links   []grant.LinkKind `json:"links,omitempty"` // the kinds of link in the grant; Access.Grant has their claims
 
 	Granted time.Time `json:"granted"`
 	Ended   time.Time `json:"ended,omitzero"`
-	Closed  time.Time `json:"closed,omitzero"` // when her registry proved that her passport has ended. She may undo that
+	Closed  time.Time `json:"closed,omitzero"` // when the registry proved that the passport had ended; the holder may undo that
 
 	Warned  bool      `json:"warned,omitzero"`  // the event "expiring" was raised for this grant
-	Recheck time.Time `json:"recheck,omitzero"` // when a job asks again whether it is still suspended
+	Recheck time.Time `json:"recheck,omitzero"` // when a job next checks whether it is still suspended
 }
 
-// Expires returns the end of the present grant's life.
+// Expires returns the expiry time of the current grant.
 func (p *Permission) Expires() time.Time { return time.Unix(p.Content.Exp, 0).UTC() }
 
-// DeleteBy returns when the last of what was read under a permission must be deleted: its end, or the earlier end of
-// her passport, plus the promised retention. It is zero while neither has ended.
+// DeleteBy returns the deadline for deleting the data read under a permission. The promised retention period starts
+// when the permission or the passport ends, whichever is first. DeleteBy is zero while neither has ended.
 func (p *Permission) DeleteBy() time.Time {
 	end := p.Closed
 	if p.State.Ended() && (end.IsZero() || p.Ended.Before(end)) {
@@ -132,7 +133,7 @@ func (p *Permission) DeleteBy() time.Time {
 	return end.AddDate(0, 0, int(p.Content.Retention))
 }
 
-// hold makes g the present grant.
+// hold makes g the permission's current grant.
 func (p *Permission) hold(g *grant.Grant) {
 	p.Grant = g.Name
 	p.Content = g.Content
@@ -149,7 +150,7 @@ func (p *Permission) hold(g *grant.Grant) {
 	p.Closed = time.Time{}
 }
 
-// stub returns as much of the grant as package company needs. It fetches the signed text from the vault.
+// stub returns a partial grant that is sufficient for package company, which fetches the signed grant from the vault.
 func (p *Permission) stub() *grant.Grant { return &grant.Grant{Name: p.Grant, Content: p.Content} }
 
 func (p *Permission) ref() Ref { return Ref{p.Content.Aud, p.Grant} }
@@ -160,22 +161,24 @@ type Ref struct {
 	Grant    grant.Name
 }
 
-// precedes reports whether the verified grant g is a later successor of the present one. Grants in between may be
-// unknown, and after a move from a dead vault g may replace an earlier one. The nonce ties them all together.
+// precedes reports whether the verified grant g is a direct or indirect successor of the current grant. The
+// grants in between may be unknown. After a move from a dead vault, g may even replace a grant older than the
+// current one. All grants in a succession share one nonce.
 func (p *Permission) precedes(g *grant.Grant) bool {
 	later := g.Replaces == p.Grant || g.Replaces != "" && g.Iat >= p.Content.Iat && g.Name != p.Content.Replaces
 	return later && g.Name != p.Grant && g.Succeeds(g.Replaces, &p.Content) == nil && p.resembles(g)
 }
 
-// resembles reports whether g gives the same as the present grant, apart from the first month: a successor may have a
-// later one.
+// resembles reports whether g gives the same permission as the current grant. It ignores the first month, which may
+// be later in a successor.
 func (p *Permission) resembles(g *grant.Grant) bool {
 	present := p.Content.Permission
 	present.Since = g.Since
 	return g.Permission.Equal(present)
 }
 
-// permissionOf returns the permission that has g, or had it, or that g succeeds. It is nil if there is none.
+// permissionOf returns the permission for which g is the current grant, an earlier grant or a successor. It
+// returns nil if there is none.
 func (c *Customer) permissionOf(g *grant.Grant) *Permission {
 	for _, match := range []func(*Permission) bool{
 		func(p *Permission) bool { return p.Grant == g.Name },

@@ -32,7 +32,7 @@ const (
 
 // Event is the body of a webhook, and an entry of the API's list.
 type Event struct {
-	ID        string    `json:"id"` // ids rise in byte order, and serve as cursors
+	ID        string    `json:"id"` // IDs increase in byte order, and serve as cursors
 	Type      EventType `json:"type"`
 	Timestamp time.Time `json:"timestamp"`
 	Data      EventData `json:"data"`
@@ -44,9 +44,9 @@ type EventData struct {
 	Permission string       `json:"permission,omitzero"`
 	Scopes     []string     `json:"scopes,omitempty"`
 	Offer      string       `json:"offer,omitzero"`
-	Expires    time.Time    `json:"expires,omitzero"`  // unless it has ended
-	Reason     grant.Reason `json:"reason,omitzero"`   // if it is suspended, or was given up
-	DeleteBy   time.Time    `json:"deleteBy,omitzero"` // if it has ended, or her passport has
+	Expires    time.Time    `json:"expires,omitzero"`  // set unless the permission has ended
+	Reason     grant.Reason `json:"reason,omitzero"`   // set if the permission is suspended, or was given up
+	DeleteBy   time.Time    `json:"deleteBy,omitzero"` // set if the permission or the passport has ended
 }
 
 // The errors of Store.Events.
@@ -64,7 +64,7 @@ func (c *account) raise(kind EventType, p *Permission) {
 	t := c.t
 	var last int64
 	t.get(keyLastID, &last)
-	last = max(last+1, t.options.Now().UnixMicro()) // a time, so that no id is used again after a restore
+	last = max(last+1, t.options.Now().UnixMicro()) // time-based, so that no ID is reused after a restore
 	t.put(keyLastID, last)
 
 	e := Event{idPrefix + timeKey(time.UnixMicro(last)), kind, t.now, EventData{Customer: c.Passport}}
@@ -93,8 +93,8 @@ func (t *tx) dropEvent(application string, passport registry.ID, id string) {
 	t.delete(aboutKey(application, passport) + id)
 }
 
-// Events returns at most limit events of an application, oldest first. after is the id of an event, or "" for all that
-// are kept.
+// Events returns at most limit events of an application, oldest first. after is an event ID, or "" to start at the
+// oldest stored event.
 func (s *Store) Events(ctx context.Context, application, after string, limit int) (some []Event, _ error) {
 	if after != "" && !idPattern.MatchString(after) {
 		return nil, ErrBadCursor
@@ -115,13 +115,13 @@ func (s *Store) Events(ctx context.Context, application, after string, limit int
 	return some, nil
 }
 
-// Outbox has the events of one application whose webhooks it has not taken yet.
+// Outbox holds the events that have not yet been delivered to one application's webhook.
 type Outbox struct {
 	db          *db
 	application string
 }
 
-// Outbox returns that of an application.
+// Outbox returns an application's outbox.
 func (s *Store) Outbox(application string) Outbox { return Outbox{s.db, application} }
 
 // Pending is an event in an Outbox.
@@ -137,7 +137,7 @@ func (p Pending) Time() time.Time {
 	return time.UnixMicro(micros)
 }
 
-// After returns a page of the pending events after an id, oldest first. An empty page is the end.
+// After returns a page of the pending events after id, oldest first. An empty page marks the end.
 func (o Outbox) After(ctx context.Context, id string) (some []Pending, _ error) {
 	err := o.db.view(ctx, func(t *tx) {
 		pending := scan[registry.ID](t, outbox+o.application+"/", id, page)
@@ -145,7 +145,7 @@ func (o Outbox) After(ctx context.Context, id string) (some []Pending, _ error) 
 			return
 		}
 
-		// Pending events mostly follow one another, so one scan saves a read for each.
+		// Pending events are mostly consecutive, so one scan is cheaper than a read for each.
 		prefix := events + o.application + "/"
 		types := map[string]EventType{}
 		t.fail(t.r.Scan(prefix, prefix+id, func(key string, value []byte) bool {
@@ -156,7 +156,7 @@ func (o Outbox) After(ctx context.Context, id string) (some []Pending, _ error) 
 		for _, r := range pending {
 			kind, scanned := types[prefix+r.key]
 			if !scanned {
-				value, _ := t.r.Get(prefix + r.key) // the delivery reports a failure
+				value, _ := t.r.Get(prefix + r.key) // ignore the error: the delivery reports it
 				kind = typeOf(value)
 			}
 			some = append(some, Pending{r.key, r.value, kind})
@@ -165,14 +165,14 @@ func (o Outbox) After(ctx context.Context, id string) (some []Pending, _ error) 
 	return some, err
 }
 
-// typeOf returns the type of a stored event. It is empty for a damaged one, which must not hold up the others.
+// typeOf returns the type of a stored event. It returns "" for a damaged event, which must not block the others.
 func typeOf(value []byte) EventType {
 	var e Event
 	_ = json.Unmarshal(value, &e)
 	return e.Type
 }
 
-// Event returns a pending event. The error is ErrNotFound if it was taken, or its customer forgotten.
+// Event returns a pending event. The error is ErrNotFound if the event was delivered, or its customer was forgotten.
 func (o Outbox) Event(ctx context.Context, id string) (e Event, _ error) {
 	err := o.db.view(ctx, func(t *tx) {
 		if key := o.application + "/" + id; !t.has(outbox+key) || !t.get(events+key, &e) {
@@ -182,7 +182,7 @@ func (o Outbox) Event(ctx context.Context, id string) (e Event, _ error) {
 	return e, err
 }
 
-// Taken notes that the application has taken an event.
+// Taken marks an event as delivered.
 func (o Outbox) Taken(ctx context.Context, id string) error {
 	return o.db.update(ctx, func(t *tx) { t.delete(outbox + o.application + "/" + id) })
 }

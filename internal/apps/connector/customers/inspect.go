@@ -10,11 +10,11 @@ import (
 
 // This file reads a restored store, on which no connector runs. It writes nothing.
 
-// Contacts says whom a connector calls once it starts on a store.
+// Contacts lists the servers that a connector will call once it starts on a store.
 type Contacts struct {
-	Webhooks map[string]int // for each application that had one, how many events wait
-	Vaults   []registry.ID  // the providers whose news it reads
-	GiveUps  int            // how many grants it ends there, because applications have given them up
+	Webhooks map[string]int // the number of pending events, for each application that had a webhook
+	Vaults   []registry.ID  // the providers whose change feeds it reads
+	GiveUps  int            // how many grants it will end at those vaults, because applications gave them up
 }
 
 // ReadContacts returns the contacts of a store.
@@ -46,7 +46,7 @@ type Counts struct {
 	Events      int
 }
 
-// Verify checks that this release can read each row of this package, and counts them.
+// Verify checks that this release can decode this package's rows, and counts them.
 func Verify(ctx context.Context, rows storage.Rows) (c Counts, _ error) {
 	err := inspect(ctx, rows, func(t *tx) {
 		c.Customers = walk(ctx, t, customers, func(r row[Customer]) { c.Permissions += len(r.value.Permissions) })

@@ -17,52 +17,53 @@ import (
 // JobKind says what a job does.
 type JobKind string
 
-// The kinds of jobs. Each can be repeated.
+// The kinds of jobs. All are safe to repeat.
 const (
-	Timer         JobKind = "timer"          // applies what the clock has changed for a customer
-	CheckPassport JobKind = "check-passport" // compares the keys of her sign-ins with her record
+	Timer         JobKind = "timer"          // applies a customer's expiry warnings, expiries and retention
+	CheckPassport JobKind = "check-passport" // compares a customer's sign-in keys with the passport's record
 	CheckCountry  JobKind = "check-country"  // schedules CheckPassport for all customers, after a registry's restore
-	CheckGrant    JobKind = "check-grant"    // asks the vault about a grant that a permission has
+	CheckGrant    JobKind = "check-grant"    // queries the vault about a permission's grant
 	CheckVault    JobKind = "check-vault"    // schedules CheckGrant for all grants at a vault
-	ResetVault    JobKind = "reset-vault"    // does that after a restore, which may have changed her files too
+	ResetVault    JobKind = "reset-vault"    // like CheckVault, after a vault's restore, which may also have changed files
 	InspectGrant  JobKind = "inspect-grant"  // fetches an unknown grant, which may be a successor or accept an offer
-	GiveUpGrant   JobKind = "give-up-grant"  // ends a grant that no permission has any more
-	EndGrant      JobKind = "end-grant"      // revokes a permission whose successor was revoked, unless its own vault honours it
+	GiveUpGrant   JobKind = "give-up-grant"  // ends a grant that no permission uses any more
+	EndGrant      JobKind = "end-grant"      // revokes a permission whose successor was revoked, unless its own vault still accepts it
 )
 
-// Job is stored work. It names a passport only by its hash, since it may outlast Forget until it is due.
+// Job is a stored unit of work. It identifies a passport only by its hash, because a pending job can outlive Forget.
 type Job struct {
 	Kind     JobKind     `json:"kind"`
-	Lane     string      `json:"lane"`              // the provider or the country that it waits for; see also Routine
+	Lane     string      `json:"lane"`              // the provider or country that the job queries; see also Routine
 	Due      time.Time   `json:"due"`               // in whole seconds
-	FirstDue time.Time   `json:"firstDue,omitzero"` // Due of the first try, once that has failed
-	Subject  string      `json:"subject,omitzero"`  // a grant's name, a passport's subject, or where a scan goes on
-	Provider registry.ID `json:"provider,omitzero"` // of the grant
-	Tries    int         `json:"tries,omitzero"`    // that have failed
-	Scanned  int         `json:"scanned,omitzero"`  // rows that a scan has passed
-	Size     uint64      `json:"size,omitzero"`     // that the log in the lane's country has with the event that led to the job
+	FirstDue time.Time   `json:"firstDue,omitzero"` // the original Due, set after the first failure
+	Subject  string      `json:"subject,omitzero"`  // a grant ID, a passport's subject, or a scan's position
+	Provider registry.ID `json:"provider,omitzero"` // the grant's provider
+	Tries    int         `json:"tries,omitzero"`    // failed attempts so far
+	Scanned  int         `json:"scanned,omitzero"`  // rows scanned so far
+	Size     uint64      `json:"size,omitzero"`     // the size at which the log of the lane's country includes the triggering event
 
-	// Version tells a job from an equal one that was scheduled while it ran, and that must run too.
+	// Version increases when an identical job is scheduled. If that happens while the job runs, the job runs again.
 	Version int64 `json:"version"`
 }
 
-// localLane is the lane of the jobs that ask no server.
+// localLane is the lane for jobs that contact no server.
 const localLane = "local"
 
-// Work on all customers has lanes of its own, so that news never wait behind it. Their names have one of these prefixes
-// before the provider or the country. The two are apart, or each page of a scan would wait for all overdue rechecks.
+// Work on all customers runs in separate lanes, so that it never delays incoming changes. Such a lane's name is one of
+// these prefixes followed by the provider or country. Scans and rechecks are separate too, or each page of a scan would
+// wait for all overdue rechecks.
 const (
 	scanLanes    = "scan:"    // a scan, and the checks that it has scheduled
 	recheckLanes = "recheck:" // the repeated checks of suspended permissions
 )
 
-// in returns the job in one of the lanes for routine work.
+// in returns a copy of the job in the routine lane with this prefix.
 func (j Job) in(lanes string) Job {
 	j.Lane = lanes + j.Lane
 	return j
 }
 
-// Routine reports whether the job is part of a pass over all customers. The caller paces such jobs.
+// Routine reports whether the job is part of a scan or a periodic recheck. The caller rate-limits such jobs.
 func (j Job) Routine() bool {
 	return strings.HasPrefix(j.Lane, scanLanes) || strings.HasPrefix(j.Lane, recheckLanes)
 }
@@ -83,7 +84,7 @@ func passportJob(kind JobKind, passport registry.ID, due time.Time) Job {
 	return j
 }
 
-// Ref returns the grant of a job that has one.
+// Ref returns the job's grant, for the kinds that have one.
 func (j Job) Ref() Ref { return Ref{j.Provider, grant.Name(j.Subject)} }
 
 // firstDue returns when the job was due before any retry. For EndGrant, that is the time of the revocation.
@@ -105,7 +106,7 @@ func (t *tx) schedule(j Job) {
 	t.woke = true
 }
 
-// finish removes a job, unless it was scheduled again. It reports whether it did.
+// finish removes a job, unless it was rescheduled meanwhile. It reports whether the job was removed.
 func (t *tx) finish(j Job) bool {
 	var stored Job
 	if !t.get(j.Key(), &stored) || stored.Version != j.Version {
@@ -115,7 +116,7 @@ func (t *tx) finish(j Job) bool {
 	return true
 }
 
-// Jobs is the queue of jobs, and the steps of them that need the rows.
+// Jobs is the job queue. It also implements the job steps that need the store.
 type Jobs struct{ store *Store }
 
 // Jobs returns the queue.
@@ -155,7 +156,7 @@ func (q Jobs) Done(ctx context.Context, j Job) error {
 	return q.store.db.update(ctx, func(t *tx) { t.finish(j) })
 }
 
-// Retry counts a failure of a job, and makes it due again after a while.
+// Retry counts a failed attempt, and reschedules the job after the given delay.
 func (q Jobs) Retry(ctx context.Context, j Job, after time.Duration) error {
 	return q.store.db.update(ctx, func(t *tx) {
 		if t.finish(j) {
@@ -167,7 +168,7 @@ func (q Jobs) Retry(ctx context.Context, j Job, after time.Duration) error {
 	})
 }
 
-// Do does a job of any kind but CheckPassport and InspectGrant. After an error, the job should be tried again.
+// Do runs a job of any kind except CheckPassport and InspectGrant. After an error, the caller should retry the job.
 func (q Jobs) Do(ctx context.Context, j Job) error {
 	switch j.Kind {
 	case CheckGrant:
@@ -202,7 +203,7 @@ func (q Jobs) editSubject(ctx context.Context, j Job, fn func(*account)) error {
 	})
 }
 
-// holding returns a permission that has this grant and has not ended, or nil. A suspended one comes first.
+// holding returns a live permission that uses this grant, or nil. It prefers a suspended one.
 func (q Jobs) holding(ctx context.Context, ref Ref) (held *Permission, _ error) {
 	err := q.store.db.view(ctx, func(t *tx) {
 		var passport registry.ID
@@ -236,16 +237,18 @@ func (q Jobs) checkGrant(ctx context.Context, j Job) error {
 }
 
 const (
-	// endGrantTimeout limits one try. It is longer than the limit for a direct dial, so a dead host fails within it.
-	// It is shorter than the limit for a request, so a slow gate does not.
+	// endGrantTimeout limits one attempt. It is longer than the timeout of a direct dial, so a dead host fails with
+	// a dial error first. It is shorter than the request timeout, so a slow gate hits this timeout instead and does
+	// not look dead.
 	endGrantTimeout = 20 * time.Second
 
-	// endGrantRetries take about a day. Without a limit, a vault that only sends errors would hide a revocation.
+	// endGrantRetries is about a day of retries. Without a limit, a vault that only returns errors could hide a revocation.
 	endGrantRetries = 36
 )
 
-// endGrant takes another vault's word that she has revoked the successor. That vault cannot end what still works, so
-// endGrant asks the grant's own vault first. If an outage hides whether that one is gone, it returns the error for a retry.
+// endGrant handles another vault's report that the holder revoked the grant's successor. That vault must not be able to end
+// a working grant, so endGrant first queries the grant's own vault. If an outage leaves it unclear whether that vault is
+// gone, endGrant returns the error, so that the job is retried.
 func (q Jobs) endGrant(ctx context.Context, j Job) error {
 	held, err := q.holding(ctx, j.Ref())
 	if err != nil || held == nil {
@@ -275,20 +278,20 @@ func (q Jobs) endGrant(ctx context.Context, j Job) error {
 }
 
 func (q Jobs) giveUp(ctx context.Context, ref Ref) error {
-	if held, err := q.Holds(ctx, ref); held || err != nil { // she has said yes again
+	if held, err := q.Holds(ctx, ref); held || err != nil { // the holder has approved it again
 		return err
 	}
 	_, err := q.store.company.GiveUp(ctx, &grant.Grant{Name: ref.Grant, Content: grant.Content{Aud: ref.Provider}})
 	switch grant.ReasonOf(err) {
 	case grant.Revoked, grant.Expired, vault.NotFound:
 		return nil
-	case company.FalseSuccessor: // she has replaced it meanwhile, and without her passport no successor can be verified
+	case company.FalseSuccessor: // the holder replaced it meanwhile; a successor cannot be verified without the passport
 		return nil
 	}
 	return err
 }
 
-// Holds reports whether a permission that has not ended has this grant.
+// Holds reports whether a permission that has not ended uses this grant.
 func (q Jobs) Holds(ctx context.Context, ref Ref) (held bool, _ error) {
 	err := q.store.db.view(ctx, func(t *tx) { held = t.has(ref.key()) })
 	return held, err
@@ -296,9 +299,9 @@ func (q Jobs) Holds(ctx context.Context, ref Ref) (held bool, _ error) {
 
 const fanOutPage = 100
 
-// scanPage does one step of a check of all customers or grants. It schedules one page of checks, and then itself for the next
-// page. That waits behind the checks in their lane, so the queue stays short. It logs the first step, the last, and one in a
-// hundred.
+// scanPage runs one step of a scan of all customers or grants. It schedules the checks for one page, and then reschedules
+// itself for the next page. The next step queues behind those checks, so the queue stays short. It logs the first step, the
+// last step and every hundredth.
 func (q Jobs) scanPage(ctx context.Context, j Job) error {
 	prefix := subjects
 	if j.Kind != CheckCountry {
@@ -353,7 +356,7 @@ func (t *tx) fanOut(j Job, some []row[registry.ID]) {
 	}
 }
 
-// Passport returns the passport of a CheckPassport job, or ErrNotFound if she is no customer any more.
+// Passport returns the passport of a CheckPassport job, or ErrNotFound if its holder is no longer a customer.
 func (q Jobs) Passport(ctx context.Context, j Job) (passport registry.ID, _ error) {
 	err := q.store.db.view(ctx, func(t *tx) {
 		if !t.get(subjects+j.Subject, &passport) {
@@ -363,9 +366,9 @@ func (q Jobs) Passport(ctx context.Context, j Job) (passport registry.ID, _ erro
 	return passport, err
 }
 
-// SignOut ends the sign-ins whose keys her record does not have in use. holder was proved after the time asked. A later
-// sign-in may have a key that is newer than that proof, and has a job of its own. SignOut also notes whether her passport
-// has ended.
+// SignOut ends the sign-ins whose keys are retired or missing in the holder's record, and records whether the passport
+// has ended. holder must come from a proof fetched after the time asked. A later sign-in may use a key that is newer than
+// that proof, so it is kept and checked by another job.
 func (q Jobs) SignOut(ctx context.Context, j Job, holder grant.Party, asked time.Time) error {
 	gone := func(s SignIn) bool { return !holder.Lists(s.Key, registry.UseGrant) }
 	return q.editSubject(ctx, j, func(c *account) {
@@ -381,7 +384,7 @@ func (q Jobs) SignOut(ctx context.Context, j Job, holder grant.Party, asked time
 	})
 }
 
-// Succeed stores a verified grant in each permission that it succeeds, unless that was revoked. It reports whether the
+// Succeed stores a verified successor grant in each matching permission that was not revoked. It reports whether the
 // grant belongs to any permission.
 func (q Jobs) Succeed(ctx context.Context, g *grant.Grant) (known bool, _ error) {
 	err := q.editSubject(ctx, Job{Subject: subjectOf(g.Iss)}, func(c *account) { known = c.succeed(g) || known })

@@ -10,11 +10,11 @@ import (
 )
 
 const (
-	leaseTime = 15 * time.Second       // how long the work of a dead connector waits for another
-	glance    = 250 * time.Millisecond // how often shared rows are read for what other connectors have written
+	leaseTime = 15 * time.Second       // how long until another connector takes over from a dead one
+	glance    = 250 * time.Millisecond // how often shared rows are polled for other connectors' writes
 )
 
-// signal wakes all who wait for it.
+// signal wakes all of its waiters.
 type signal struct {
 	mu   sync.Mutex
 	next chan struct{}
@@ -38,7 +38,8 @@ func (s *signal) raise() {
 	}
 }
 
-// Watch calls fn at once, whenever an event, a job or a source may have been added, and at least each second, until ctx ends.
+// Watch calls fn immediately, then whenever an event, job or source may have been added, and at least once a second, until
+// ctx ends.
 func (s *Store) Watch(ctx context.Context, fn func()) {
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
@@ -62,8 +63,9 @@ type lease struct {
 	Until  time.Time `json:"until"`
 }
 
-// Lead runs work in one of the connectors that share the rows, until ctx ends. work must return once its context has
-// ended, and is called again when this connector leads again. The connectors' clocks must agree within a few seconds.
+// Lead runs work in only one of the connectors that share the rows, until ctx ends. work must return once its context
+// is done. It is called again if this connector regains the lease. The connectors' clocks must agree within a few
+// seconds.
 func (s *Store) Lead(ctx context.Context, name string, work func(context.Context)) {
 	if !s.db.shared {
 		work(ctx)
@@ -79,13 +81,13 @@ func (s *Store) Lead(ctx context.Context, name string, work func(context.Context
 	}
 }
 
-// hold runs work until a renewal of the lease fails, which is at least a third of leaseTime before the lease ends.
+// hold runs work until a lease renewal fails. It cancels work at least a third of leaseTime before the lease expires.
 func (d *db) hold(ctx context.Context, name, self string, work func(context.Context)) {
 	ctx, cancel := context.WithCancel(ctx)
 	var worker sync.WaitGroup
 	worker.Go(func() { work(ctx) })
 	for sleep.For(ctx, leaseTime/5) {
-		late := time.AfterFunc(leaseTime/5, cancel) // a commit does not end with its context
+		late := time.AfterFunc(leaseTime/5, cancel) // a commit ignores its context, so it needs a separate timeout
 		if !d.claim(ctx, name, self, leaseTime) {
 			cancel()
 		}
@@ -95,7 +97,7 @@ func (d *db) hold(ctx context.Context, name, self string, work func(context.Cont
 	worker.Wait()
 }
 
-// claim takes or renews a lease for so long, and reports whether it did.
+// claim acquires or renews a lease for the given lifetime, and reports whether it succeeded.
 func (d *db) claim(ctx context.Context, name, self string, life time.Duration) (held bool) {
 	ctx, cancel := context.WithTimeout(ctx, leaseTime/5)
 	defer cancel()

@@ -13,21 +13,21 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
-// warning is how long before its end a grant is said to be expiring, or half of its life if that is less.
+// warning is how long before a grant's expiry EventExpiring is raised. It is capped at half of the grant's lifetime.
 const warning = 7 * 24 * time.Hour
 
-// maxPermissions bounds the row of a customer, who can give new grants without end.
+// maxPermissions bounds the size of a customer's row, because a holder can issue any number of grants.
 const maxPermissions = 50
 
-// person is one passport with her rows in all applications, during a transaction. Applications can share a grant,
-// because a wallet deposits no second one for the same permission.
+// person holds one passport's rows in all applications during a transaction. Applications can share a grant,
+// because a wallet reuses an existing grant for the same permission.
 type person struct {
 	t        *tx
 	passport registry.ID
 	accounts []*account
 }
 
-// account is a Customer with her application.
+// account is a Customer in one application.
 type account struct {
 	Customer
 	t           *tx
@@ -44,7 +44,8 @@ func (t *tx) load(passport registry.ID) *person {
 	return p
 }
 
-// edit is the only writer of customers. It lets fn change a person, and then keeps the indexes and her timer true.
+// edit is the only function that writes customer rows. It lets fn change a person, and then updates the indexes
+// and the customer's timer.
 func (t *tx) edit(passport registry.ID, fn func(*person)) {
 	p := t.load(passport)
 	held := p.held()
@@ -66,7 +67,7 @@ func (t *tx) edit(passport registry.ID, fn func(*person)) {
 		if !slices.Contains(held, ref) {
 			t.put(ref.key(), passport)
 			t.addVault(ref.Provider)
-			// Its ending may have been read, and ignored, since the caller verified it.
+			// The grant may have ended since the caller verified it. That receipt would have been ignored, so check again.
 			t.schedule(grantJob(CheckGrant, ref, t.now))
 		}
 	}
@@ -89,7 +90,7 @@ func (t *tx) edit(passport registry.ID, fn func(*person)) {
 	}
 }
 
-// editGrant calls fn for each permission that has this grant and has not ended.
+// editGrant calls fn for each live permission that uses this grant.
 func (t *tx) editGrant(ref Ref, fn func(*account, *Permission)) {
 	var passport registry.ID
 	if !t.get(ref.key(), &passport) {
@@ -125,7 +126,7 @@ func (p *person) held() (refs []Ref) {
 	return refs
 }
 
-// in returns her account in an application, or nil.
+// in returns the person's account in an application, or nil.
 func (p *person) in(application string) *account {
 	for _, c := range p.accounts {
 		if c.application == application {
@@ -142,7 +143,7 @@ func (p *person) join(application string) *account {
 	return p.in(application)
 }
 
-// timer returns when account.age next has something to do, or zero.
+// timer returns the next time at which account.age has work to do, or zero.
 func (p *person) timer() (next time.Time) {
 	for _, c := range p.accounts {
 		for i := range c.Permissions {
@@ -164,7 +165,8 @@ func (c *account) due(p *Permission) time.Time {
 	return p.Expires().Add(-min(warning, time.Duration(p.Content.Exp-p.Content.Iat)/2*time.Second))
 }
 
-// age applies the clock to her permissions. It warns of a near expiry, ends expired ones, and drops long-ended ones.
+// age applies time-based changes to the customer's permissions. It warns about upcoming expiries, ends expired
+// permissions, and drops those that ended long ago.
 func (c *account) age() {
 	for i := range c.Permissions {
 		switch p := &c.Permissions[i]; {
@@ -181,7 +183,8 @@ func (c *account) age() {
 }
 
 func (c *account) signIn(key jws.Multikey) {
-	// The event that removes the key may have passed already. Proofs show a change only once it is sealed.
+	// Check a new key again shortly. The event that removes it may already have been processed, because
+	// proofs show a change only once it is sealed.
 	if !c.SignedIn(key) {
 		c.t.schedule(passportJob(CheckPassport, c.Passport, c.t.now.Add(10*time.Second)))
 	}
@@ -191,19 +194,19 @@ func (c *account) signIn(key jws.Multikey) {
 func (c *account) admit(a Admission) (id string) {
 	p := c.permissionOf(a.Grant)
 	switch {
-	case p == nil, p.State == Revoked && p.Grant != a.Grant.Name && a.Key != "": // at a login she consents anew
+	case p == nil, p.State == Revoked && p.Grant != a.Grant.Name && a.Key != "": // a login counts as new consent
 		c.makeRoom()
 		sum := sha256.Sum256([]byte(a.Grant.Name))
 		id = "prm_" + hex.EncodeToString(sum[:12])
 		c.Permissions = append(c.Permissions, Permission{ID: id, Granted: c.t.now})
 		p = &c.Permissions[len(c.Permissions)-1]
 		fallthrough
-	case p.Reason == GivenUp && a.Key != "": // the grant has lived on for another application, and she says yes again
+	case p.Reason == GivenUp && a.Key != "": // the grant stayed alive for another application, and the holder consents again
 		p.hold(a.Grant)
 		p.Scopes = nil
 		p.Offer = a.Offer
 		p.Subscribed = false
-		defer c.raise(EventGranted, p) // with the scopes
+		defer c.raise(EventGranted, p) // deferred, so that the event includes the scopes
 	case p.State == Revoked:
 		c.t.fail(grant.Errorf(grant.Revoked, "the grant was revoked; ask the holder for a new one"))
 	default:
@@ -238,13 +241,13 @@ func (c *account) succeed(g *grant.Grant) bool {
 	return p != nil
 }
 
-// saw notes that a vault has given a token for the verified grant g.
+// saw records that a vault has issued a token for the verified grant g.
 func (c *account) saw(p *Permission, g *grant.Grant) {
 	switch {
 	case p.State != Revoked && p.precedes(g):
 		p.hold(g)
 		c.raise(EventReplaced, p)
-	case !p.Closed.IsZero(): // a gate may lag behind her registry, which decides
+	case !p.Closed.IsZero(): // the gate may lag behind the registry, which is authoritative
 		c.t.schedule(passportJob(CheckPassport, c.Passport, c.t.now))
 	case p.State == Suspended && p.Grant == g.Name:
 		p.State = Active
@@ -259,9 +262,10 @@ func (c *account) changed(p *Permission) {
 	}
 }
 
-// suspend notes a refusal that may pass. It is checked again after an hour, and each day while the reason stays.
+// suspend records a rejection that may be temporary. The grant is checked again after an hour, and then daily
+// while the reason stays the same.
 func (c *account) suspend(p *Permission, why grant.Reason) {
-	if closed := !p.Closed.IsZero(); closed != (why == grant.PassportInactive) { // her registry decides
+	if closed := !p.Closed.IsZero(); closed != (why == grant.PassportInactive) { // the gate disagrees with the stored state, so ask the registry
 		c.t.schedule(passportJob(CheckPassport, c.Passport, c.t.now))
 	}
 
@@ -272,7 +276,7 @@ func (c *account) suspend(p *Permission, why grant.Reason) {
 		wait = time.Hour
 		c.raise(EventSuspended, p)
 	}
-	if why == grant.Paused { // she confirms at her vault, which sends no notice of that
+	if why == grant.Paused { // the vault sends no notice when the holder confirms, so check hourly
 		wait = time.Hour
 	}
 
@@ -282,8 +286,9 @@ func (c *account) suspend(p *Permission, why grant.Reason) {
 	}
 }
 
-// passportEnded applies what her registry has proved after the time asked. The end of her passport suspends each live
-// permission with a date to delete. If she undoes it, the date is withdrawn, and her vault is asked again.
+// passportEnded applies the passport's status from a proof fetched after the time asked. If the passport has ended,
+// each live permission is suspended and gets a deletion deadline. If the holder undoes that, the deadline is
+// withdrawn and the grant is checked at the vault again.
 func (c *account) passportEnded(ended bool, asked time.Time) {
 	for i := range c.Permissions {
 		switch p := &c.Permissions[i]; {
@@ -303,7 +308,7 @@ func (c *account) passportEnded(ended bool, asked time.Time) {
 	}
 }
 
-// end ends a permission as of a time that a vault may have named.
+// end ends a permission as of the given time. The time may come from a vault, so it is clamped between Granted and now.
 func (c *account) end(p *Permission, state State, why grant.Reason, at time.Time) {
 	if at.After(c.t.now) {
 		at = c.t.now

@@ -8,15 +8,15 @@ import (
 )
 
 const (
-	// maxSkipped is how many old, undelivered events of an application one call of Prune looks at. An application that has
-	// been down for months can have millions.
+	// maxSkipped limits how many old, undelivered events one call of Prune examines per application. An application that
+	// has been down for months can have millions.
 	maxSkipped = 10 * page
 
-	prunePause = 5 * time.Millisecond // between batches, in which logins and webhooks get the writers' lock
+	prunePause = 5 * time.Millisecond // between batches, so that logins and webhooks can get the write lock
 )
 
-// Prune removes the events that are older than Options.Keep, unless they wait for a webhook that is still configured. If very
-// many wait, it stops early. The next call goes on there, also after a restart.
+// Prune removes the events older than Options.Keep, except undelivered ones whose webhook is still configured. It stops
+// early after maxSkipped undelivered events. The next call resumes there, even after a restart.
 func (s *Store) Prune(ctx context.Context) error {
 	var applications []string
 	err := s.db.view(ctx, func(t *tx) { applications = t.folders(events) })
@@ -52,7 +52,8 @@ func (s *Store) pruneApplication(ctx context.Context, application string) error 
 	return nil
 }
 
-// pruneBatch handles one batch from the stored position on. It stores and returns the next position, which is empty at the end.
+// pruneBatch prunes one batch, starting at the stored position. It stores and returns the next position, which is empty at
+// the end.
 func (t *tx) pruneBatch(application string) (next string, skipped int) {
 	a, _ := t.application(application)
 	var after, removed string

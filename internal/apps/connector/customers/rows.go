@@ -20,18 +20,19 @@ import (
 // format is the version of the rows (docs/reference/formats.md).
 const format = 1
 
-// The keys. Values are JSON. A subject is the SHA-256 of a passport, and a time is in microseconds; both are hexadecimal.
+// The row keys, each with the rest of its key and its value. Values are JSON. A subject is the SHA-256 of a passport, and
+// a time is in microseconds; both are hexadecimal.
 const (
 	keyFormat   = "connector"  // formatRow
 	keyLastID   = "last-event" // the time in the newest event's id
 	customers   = "customer/"  // application/passport: Customer
-	subjects    = "subject/"   // subject: the passport, while any application has her
-	grants      = "grant/"     // provider/name: the passport, while any permission with this grant has not ended
+	subjects    = "subject/"   // subject: the passport, while it is a customer of any application
+	grants      = "grant/"     // provider/grant ID: the passport, while a live permission uses this grant
 	events      = "event/"     // application/id: Event
 	eventsAbout = "about/"     // application/passport/id: true
-	outbox      = "outbox/"    // application/id: the passport, until the application has taken the webhook
-	pruned      = "pruned/"    // application: the id of its newest event that was removed for its age
-	pruning     = "pruning/"   // application: the id of the event after which an unfinished Prune goes on
+	outbox      = "outbox/"    // application/id: the passport, until the webhook is delivered
+	pruned      = "pruned/"    // application: the ID of the newest event that Prune has removed
+	pruning     = "pruning/"   // application: the ID of the event after which an unfinished Prune resumes
 	vaults      = "vault/"     // provider: Vault
 	feeds       = "feed/"      // country: the cursor in its registry's events
 	jobs        = "job/"       // lane/time/kind/subject: Job
@@ -42,8 +43,9 @@ type formatRow struct {
 	Format  int         `json:"format"`
 	Company registry.ID `json:"company"`
 
-	// Webhooks has every application that a connector was ever started with, and says whether it has a webhook. So a
-	// connector with other settings, as during a rolling restart, keeps the customers of all of them up to date.
+	// Webhooks lists every application that a connector was ever started with, and whether it has a webhook. This
+	// lets a connector with different settings, as in a rolling restart, keep all applications' customers up to
+	// date.
 	Webhooks map[string]bool `json:"webhooks"`
 }
 
@@ -69,7 +71,7 @@ func subjectOf(passport registry.ID) string { return wire.Subject(passport.Subje
 
 func timeKey(t time.Time) string { return fmt.Sprintf("%014x", t.UnixMicro()) }
 
-// db is what the types of this package share.
+// db is the state shared by this package's types.
 type db struct {
 	rows    storage.Rows
 	options Options
@@ -85,8 +87,8 @@ type tx struct {
 	now time.Time  // in whole seconds
 	err error
 
-	own  formatRow // once it was needed
-	woke bool      // it has written what Watch waits for
+	own  formatRow // loaded on first use
+	woke bool      // the transaction wrote something that Watch waits for
 }
 
 func (d *db) begin(r storage.Reader, w storage.Tx) *tx {
@@ -101,8 +103,8 @@ func (d *db) view(ctx context.Context, fn func(*tx)) error {
 	})
 }
 
-// update runs fn under the one lock of all writers. So the ids of events rise in the order of their commits, and a
-// reader with a cursor skips none.
+// update runs fn under a lock that all writers share. Event IDs therefore increase in commit order, and a reader
+// with a cursor never misses an event.
 func (d *db) update(ctx context.Context, fn func(*tx)) error {
 	var t *tx
 	err := d.rows.Update(ctx, func(w storage.Tx) error {
@@ -113,7 +115,7 @@ func (d *db) update(ctx context.Context, fn func(*tx)) error {
 		fn(t)
 		return t.err
 	})
-	if t != nil && t.woke { // also after an error, which may hide a commit
+	if t != nil && t.woke { // even after an error, because the commit may have succeeded
 		d.commits.raise()
 	}
 	return err
@@ -143,7 +145,7 @@ func (t *tx) get(key string, v any) bool {
 func (t *tx) has(key string) bool { return t.get(key, new(any)) }
 
 func (t *tx) decode(key string, value []byte, v any) bool {
-	if json.Unmarshal(value, v) != nil { // neither the key nor the decoder's message: both may name a passport
+	if json.Unmarshal(value, v) != nil { // omit the key and the decoder's message, because both may contain a passport
 		kind, _, _ := strings.Cut(key, "/")
 		damaged := fmt.Errorf("a row of the kind %q is damaged: restore the connector's store from a backup", kind)
 		t.fail(cause.FileDamaged.Mark(damaged))
@@ -159,7 +161,7 @@ func (t *tx) put(key string, v any) {
 	}
 }
 
-// putChanged is put, unless the row has this value. Most checks of a customer change nothing.
+// putChanged is like put, but skips the write if the value is unchanged. Most checks of a customer change nothing.
 func (t *tx) putChanged(key string, v any) {
 	var stored jsontext.Value
 	if value, err := json.Marshal(v); err != nil || !t.get(key, &stored) || !bytes.Equal(stored, value) {
@@ -173,7 +175,7 @@ func (t *tx) delete(key string) {
 	}
 }
 
-// row is a row whose key is given without the prefix of the scan.
+// row is a scan result. Its key omits the scan's prefix.
 type row[T any] struct {
 	key   string
 	value T
@@ -209,15 +211,15 @@ func (t *tx) folders(prefix string) (names []string) {
 	}
 }
 
-// page is how many rows one view of background work reads, and all stands for no limit.
+// page is how many rows background work reads in one transaction. all means no limit.
 const page, all = 500, 1 << 30
 
-// batch is how many customers or events one update of background work changes. Each costs about ten round trips to
-// PostgreSQL, during which logins, webhooks and the renewal of leases wait for the writers' lock.
+// batch is how many customers or events background work changes in one transaction. Each takes about ten round
+// trips to PostgreSQL, during which logins, webhooks and lease renewals wait for the write lock.
 const batch = 25
 
-// DeleteBefore deletes up to 32 rows whose keys come before prefix+first, and returns their keys. The login and the API
-// expire their own rows with it.
+// DeleteBefore deletes up to 32 rows with the prefix whose keys sort before prefix+first, and returns their keys.
+// Packages login and api use it to expire their own rows.
 func DeleteBefore(tx storage.Tx, prefix, first string) (old []string, _ error) {
 	err := tx.Scan(prefix, "", func(key string, _ []byte) bool {
 		if key >= prefix+first {

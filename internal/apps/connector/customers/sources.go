@@ -13,21 +13,21 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// settle is how long a gate may still act on a record as it was before a change.
+// settle is how long a gate may keep using a cached record after the record has changed.
 const settle = resolver.DefaultRefresh + 30*time.Second
 
-// Sources are the vaults and registries whose news the connector reads, each with its cursor.
+// Sources are the vaults and registries whose change feeds the connector reads, each with its cursor.
 type Sources struct{ db *db }
 
-// Sources returns them.
+// Sources returns the store's sources.
 func (s *Store) Sources() Sources { return Sources{s.db} }
 
 // Vault is what is stored about a provider.
 type Vault struct {
-	Cursor   string `json:"cursor,omitzero"`   // in the gate's news
+	Cursor   string `json:"cursor,omitzero"`   // the position in the gate's change feed
 	Standing string `json:"standing,omitzero"` // see Sources.Stand
 
-	// While the page after Cursor is stored in part: what identifies it, and how many of its steps are done.
+	// While the page after Cursor is partly applied, Applying identifies the page and Applied counts its finished steps.
 	Applying string `json:"applying,omitzero"`
 	Applied  int    `json:"applied,omitzero"`
 }
@@ -39,7 +39,7 @@ func (t *tx) addVault(provider registry.ID) {
 	}
 }
 
-// AddVault notes an accredited provider, whose news are read from now on.
+// AddVault stores an accredited provider, so that the connector starts reading its change feed.
 func (s Sources) AddVault(ctx context.Context, provider registry.ID) error {
 	return s.db.update(ctx, func(t *tx) { t.addVault(provider) })
 }
@@ -54,7 +54,7 @@ func (s Sources) Vaults(ctx context.Context) (providers []registry.ID, _ error) 
 	return providers, err
 }
 
-// Vault returns a provider's row, or ErrNotFound. used says whether a permission that has not ended is there.
+// Vault returns a provider's row, or ErrNotFound. used reports whether any live permission is at that provider.
 func (s Sources) Vault(ctx context.Context, provider registry.ID) (v Vault, used bool, _ error) {
 	err := s.db.view(ctx, func(t *tx) {
 		if !t.get(vaults+string(provider), &v) {
@@ -65,8 +65,8 @@ func (s Sources) Vault(ctx context.Context, provider registry.ID) (v Vault, used
 	return v, used, err
 }
 
-// Stand stores a digest of what the registry says of a provider and of the company, as far as grants depend on it. If
-// that has changed, all grants at the vault are checked.
+// Stand stores a digest of the provider's and the company's accreditation, as far as grants depend on it. If the
+// digest has changed, it schedules a check of all grants at the vault.
 func (s Sources) Stand(ctx context.Context, provider registry.ID, standing string) error {
 	if v, _, err := s.Vault(ctx, provider); err != nil || v.Standing == standing {
 		return err
@@ -82,26 +82,27 @@ func (s Sources) Stand(ctx context.Context, provider registry.ID, standing strin
 	})
 }
 
-// News is one page from a gate.
+// News is one page of a gate's change feed.
 type News struct {
 	After, Next string           // the cursors before and after the page
 	Receipts    []*grant.Receipt // verified
-	Doubted     []grant.Name     // the grants of receipts that prove nothing, as after the theft of a key
-	Changed     []grant.Name     // the grants that show something else than before
-	Origins     []vault.Origin   // the gate's word on revoked successors
-	Reset       bool             // the gate has lost news that were read
+	Doubted     []grant.Name     // grants with void receipts, for example after a key was stolen
+	Changed     []grant.Name     // grants whose data has changed
+	Origins     []vault.Origin   // the gate's unverified statements about revoked successors
+	Reset       bool             // the gate has lost entries that the connector had already read
 }
 
 // ErrOvertaken says that another connector has stored the page.
 var ErrOvertaken = errors.New("another connector instance has already stored this page of changes")
 
-// Apply stores a page of a vault's news. What needs a request becomes a job.
+// Apply stores a page of a vault's change feed. Any work that needs a network request becomes a job.
 //
-// It takes one transaction for each batch of steps, and moves the cursor in the last. After a crash, or at another
-// connector, the same page goes on where it was left. A page that has grown meanwhile may raise EventChanged again.
+// It uses one transaction per batch of steps, and advances the cursor in the last one. After a crash, this or
+// another connector resumes the same page where it stopped. A page that has grown meanwhile may raise EventChanged
+// again.
 func (s Sources) Apply(ctx context.Context, provider registry.ID, n News) error {
 	steps := n.steps(provider)
-	// The counts tell two readings of one page apart, if a receipt has become void between them.
+	// The counts give the page a new ID if a receipt has become void since it was last read.
 	id := fmt.Sprintf("%s %d %d", n.Next, len(n.Receipts), len(steps))
 
 	for done := 0; ; {
@@ -134,7 +135,7 @@ func (s Sources) Apply(ctx context.Context, provider registry.ID, n News) error 
 	}
 }
 
-// steps returns the writes that a page asks for. Those of receipts come first, since they may be revocations.
+// steps returns the writes that a page requires. Receipts come first, because they may be revocations.
 func (n News) steps(provider registry.ID) (steps []func(*tx)) {
 	origins := map[grant.Name]vault.Origin{}
 	for _, o := range n.Origins {
@@ -183,21 +184,21 @@ func (t *tx) receipt(ref Ref, r *grant.Receipt) {
 	}
 }
 
-// successorRevoked schedules the end of each permission whose successor was revoked before the connector fetched it. After a
-// move from a dead vault, the successor may replace the grant before the present one.
+// successorRevoked schedules EndGrant for each permission whose successor was revoked before the connector fetched it. After
+// a move from a dead vault, the successor may replace the current grant's predecessor.
 func (t *tx) successorRevoked(o vault.Origin, at time.Time) {
 	if _, err := registry.ParseID(string(o.Holder)); err != nil || o.Replaces == "" {
 		return
 	}
 	for _, p := range t.load(o.Holder).live {
 		succeeds := p.Grant == o.Replaces || p.Content.Replaces == o.Replaces && o.Iat >= p.Content.Iat
-		if succeeds && at.After(p.Granted.Add(-grant.ClockSkew)) { // news may be read again after a later login
+		if succeeds && at.After(p.Granted.Add(-grant.ClockSkew)) { // an old entry may be read again after a later login
 			t.schedule(grantJob(EndGrant, p.ref(), at))
 		}
 	}
 }
 
-// Feeds returns the cursor in the events of each country that a customer has lived in.
+// Feeds returns the event cursor for each country that has hosted a customer's passport.
 func (s Sources) Feeds(ctx context.Context) (map[registry.Country]wire.Cursor, error) {
 	cursors := map[registry.Country]wire.Cursor{}
 	err := s.db.view(ctx, func(t *tx) {
@@ -218,8 +219,9 @@ func (s Sources) AddFeed(ctx context.Context, country registry.Country, after wi
 	})
 }
 
-// DropFeed forgets a cursor that a restored registry refuses. It checks all customers, which adds the feed again.
-// That scan waits in the country's own lane, so it schedules checks no faster than the registry answers them.
+// DropFeed deletes a cursor that a restored registry rejects. It schedules a scan of all customers, which adds
+// the feed again. The scan runs in that country's scan lane, so it schedules checks no faster than the registry
+// can serve them.
 func (s Sources) DropFeed(ctx context.Context, country registry.Country) error {
 	return s.db.update(ctx, func(t *tx) {
 		t.delete(feeds + string(country))
@@ -233,8 +235,8 @@ func (s Sources) Concerns(ctx context.Context, e wire.Event) (known bool, _ erro
 	return known, err
 }
 
-// Advance stores the cursor of a registry's event. If that is about a customer, her sign-ins are checked now, and her
-// grants once their gates have seen the change.
+// Advance stores the cursor of a registry's event. If the event is about a customer, it schedules a check of the
+// sign-ins immediately, and of the grants once the gates have seen the change.
 func (s Sources) Advance(ctx context.Context, country registry.Country, e wire.Event) error {
 	return s.db.update(ctx, func(t *tx) {
 		t.put(feeds+string(country), e.Cursor)

@@ -20,7 +20,7 @@ import (
 // DefaultKeep is the default of Options.Keep.
 const DefaultKeep = 30 * 24 * time.Hour
 
-// ErrNotFound says that the application has no such customer, or that she has no such permission.
+// ErrNotFound means that the application has no such customer, or that the customer has no such permission.
 var ErrNotFound = errors.New("the application has no such customer or permission")
 
 // Options are the settings of a Store.
@@ -28,8 +28,8 @@ type Options struct {
 	Company      registry.ID // a store belongs to one company
 	Applications []Application
 
-	// Keep is how long an event stays, and an ended permission after its DeleteBy. An event whose webhook was not taken
-	// stays longer. Default: DefaultKeep.
+	// Keep is how long events are retained, and how long an ended permission is retained after its DeleteBy. An event
+	// with an undelivered webhook is retained longer. Default: DefaultKeep.
 	Keep time.Duration
 
 	Now func() time.Time // default: time.Now
@@ -43,7 +43,8 @@ type Store struct {
 	accesses accesses
 }
 
-// Open checks that the rows are this company's, or marks empty ones as that. The caller closes rows.
+// Open checks that the rows belong to this company. It initializes an empty store for the company.
+// The caller closes rows.
 func Open(ctx context.Context, rows storage.Rows, c *company.Company, o Options) (*Store, error) {
 	for i, a := range o.Applications {
 		if !registry.ValidLabel(a.ID) || slices.ContainsFunc(o.Applications[:i], func(b Application) bool { return a.ID == b.ID }) {
@@ -80,7 +81,7 @@ func Open(ctx context.Context, rows storage.Rows, c *company.Company, o Options)
 		for _, a := range o.Applications {
 			own.Webhooks[a.ID] = a.WebhookURL != ""
 		}
-		if before == nil || !maps.Equal(before, own.Webhooks) { // so that a connector starts on a full disk
+		if before == nil || !maps.Equal(before, own.Webhooks) { // write only on a change, so that a connector can start on a full disk
 			t.put(keyFormat, own)
 		}
 	})
@@ -96,25 +97,26 @@ func (t *tx) empty() bool {
 	return empty
 }
 
-// Applications returns those of the options. Do not modify them.
+// Applications returns the configured applications. Do not modify them.
 func (s *Store) Applications() []Application { return s.db.options.Applications }
 
-// Now returns the time by the clock of the options.
+// Now returns the current time from Options.Now.
 func (s *Store) Now() time.Time { return s.db.options.Now() }
 
 // Admission is a login, or an accepted offer. The caller has verified it.
 type Admission struct {
 	Application string
 	Passport    registry.ID
-	Key         jws.Multikey // of her sign-in; empty for an offer
-	Grant       *grant.Grant // nil for a sign-in alone
+	Key         jws.Multikey // the sign-in key; empty for an offer
+	Grant       *grant.Grant // nil if only a sign-in was requested
 	Scopes      []string
 	Offer       string
-	Subscribe   bool // the scopes or the offer have this action. The grant may have it for another application
+	Subscribe   bool // the scopes or the offer include subscribe; the grant may include it only for another application
 }
 
-// Admit makes her a customer of the application, and returns the id of the grant's permission, if there is a grant. A
-// grant that the application has already raises no event. The reason is grant.Revoked if the grant is known as revoked.
+// Admit makes the holder a customer of the application. If there is a grant, it returns the ID of that grant's
+// permission. A grant that the application already has raises no event. The error's reason is grant.Revoked if the
+// grant is known to be revoked.
 func (s *Store) Admit(ctx context.Context, a Admission) (permission string, _ error) {
 	if a.Grant != nil && a.Grant.Iss != a.Passport {
 		return "", grant.Errorf(company.WrongAnswer, "the grant belongs to another passport")
@@ -131,7 +133,7 @@ func (s *Store) Admit(ctx context.Context, a Admission) (permission string, _ er
 			}
 			if a.Grant != nil {
 				permission = c.admit(a)
-				for _, other := range p.accounts { // no job inspects a grant that one application has
+				for _, other := range p.accounts { // update the other applications here, because jobs skip a grant that one already has
 					other.succeed(a.Grant)
 				}
 			}
@@ -166,7 +168,8 @@ func (s *Store) Customer(ctx context.Context, application string, passport regis
 	return c, nil
 }
 
-// List returns at most limit customers whose passports come after the given one in byte order. A shorter list is the last.
+// List returns at most limit customers whose passport IDs sort after the given one in byte order. A shorter page is the
+// last.
 func (s *Store) List(ctx context.Context, application string, after registry.ID, limit int) (some []*Customer, _ error) {
 	err := s.db.view(ctx, func(t *tx) {
 		for _, r := range scan[*Customer](t, customerKey(application, ""), string(after), limit) {

@@ -22,11 +22,11 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
-// silence is how long the connector may send nothing. It gives up on a vault sooner.
+// silence is the timeout for a stalled connector. It is longer than the connector's own timeout for a vault.
 const silence = 3 * api.DefaultStall
 
-// get calls take with an answer whose status is 200, or returns the API's refusal. An error ends the whole run. An answer
-// of another media type is a proxy's.
+// get sends a request, and calls take if the status is 200. Otherwise it returns the API's Problem. A non-nil error ends
+// the whole run. A response with an unexpected media type is assumed to come from a proxy.
 func (r *run) get(ctx context.Context, path, mediaType string, query url.Values,
 	take func(*http.Response) error) (*api.Problem, error) {
 	ctx, cancel := context.WithCancel(ctx)
@@ -78,7 +78,7 @@ func (w watched) Read(p []byte) (int, error) {
 	return w.ReadCloser.Read(p)
 }
 
-// list returns all customers by the provider of their vaults.
+// list returns all customers, grouped by vault provider.
 func (r *run) list(ctx context.Context) (map[registry.ID][]registry.ID, error) {
 	byVault := map[registry.ID][]registry.ID{}
 	for after := registry.ID(""); ; {
@@ -111,13 +111,13 @@ func (r *run) list(ctx context.Context) (map[registry.ID][]registry.ID, error) {
 	}
 }
 
-// reading is what came for one customer.
+// reading is the result of reading one customer's records.
 type reading struct {
 	records, bad int
 	refusal      *api.Problem
 }
 
-// read writes a customer's records to w, each with her id before it.
+// read writes a customer's records to w, each prefixed with the customer's ID.
 func (r *run) read(ctx context.Context, id registry.ID, w io.Writer) (got reading, _ error) {
 	query := url.Values{"from": {r.Months.From}, "to": {r.Months.To}}
 	before := `{"customer":"` + string(id) + `",`

@@ -1,8 +1,8 @@
-// Package export writes the records of one shape, of all customers of an application, to one file. It is a client of the
-// connector's API.
+// Package export writes all records of one shape, for every customer of an application, to one file. It is a client of
+// the connector's API.
 //
-// Each vault has its own workers, so a dead or slow one delays no other. A customer's records reach the file together or
-// not at all. output.go says how a later run goes on.
+// Each vault has its own workers, so a dead or slow vault does not delay the others. A customer's records are written
+// completely or not at all. See output.go for how a later run resumes.
 package export
 
 import (
@@ -37,7 +37,7 @@ type Config struct {
 	CSV    bool
 	File   string
 
-	Progress func(done, all int) // may be nil; one call at a time
+	Progress func(done, all int) // may be nil; never called concurrently
 }
 
 // Unread is a customer whose records are not in the file.
@@ -45,16 +45,16 @@ type Unread struct {
 	Customer registry.ID  `json:"customer"`
 	Reason   grant.Reason `json:"reason"`
 	Detail   string       `json:"detail"`
-	Again    bool         `json:"again"` // she has not refused, so the export stays unfinished
+	Again    bool         `json:"again"` // the failure is not a final denial, so the export stays unfinished
 }
 
 // Result is what a run has done.
 type Result struct {
-	Customers int      `json:"customers"` // in the file, also from earlier runs
-	Records   int      `json:"records"`   // of this run
-	BadLines  int      `json:"badLines"`  // that this run has skipped
-	Unread    []Unread `json:"unread"`    // in the order of their ids
-	Finished  bool     `json:"finished"`  // otherwise the next run goes on
+	Customers int      `json:"customers"` // in the file, including those from earlier runs
+	Records   int      `json:"records"`   // written by this run
+	BadLines  int      `json:"badLines"`  // skipped by this run
+	Unread    []Unread `json:"unread"`    // sorted by customer ID
+	Finished  bool     `json:"finished"`  // if false, the next run resumes the export
 }
 
 type run struct {
@@ -67,7 +67,7 @@ type run struct {
 	done, all int
 }
 
-// Run exports, or goes on with an unfinished export. A customer who cannot be read is no error: see Result.
+// Run starts an export, or resumes an unfinished one. An unreadable customer is not an error: see Result.Unread.
 func Run(ctx context.Context, config Config) (Result, error) {
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
@@ -87,7 +87,7 @@ func Run(ctx context.Context, config Config) (Result, error) {
 
 	var workers sync.WaitGroup
 	for _, ids := range byVault {
-		rand.Shuffle(len(ids), func(i, j int) { ids[i], ids[j] = ids[j], ids[i] }) // or the same few could end each run's lane
+		rand.Shuffle(len(ids), func(i, j int) { ids[i], ids[j] = ids[j], ids[i] }) // so that a few failing customers cannot stop every run
 		l := &lane{ids: ids}
 		for range min(Workers, len(ids)) {
 			workers.Go(func() { r.work(ctx, l) })
@@ -102,7 +102,7 @@ func Run(ctx context.Context, config Config) (Result, error) {
 	return r.result, cmp.Or(context.Cause(ctx), err)
 }
 
-// vaultOf returns the provider that will be asked for her records, or "" if she has no such permission.
+// vaultOf returns the provider that serves the customer's records, or "" if no permission covers them.
 func (r *run) vaultOf(c api.Customer) (provider registry.ID) {
 	for _, p := range c.Permissions {
 		usable := !p.State.Ended() && slices.Contains(p.Classes, r.Shape.Class)
@@ -117,7 +117,7 @@ func (r *run) vaultOf(c api.Customer) (provider registry.ID) {
 type lane struct {
 	ids     []registry.ID
 	next    atomic.Int64
-	outages atomic.Int64 // in a row. At Workers, the vault counts as down for this run
+	outages atomic.Int64 // consecutive outages; at Workers, the vault counts as down for this run
 }
 
 var outages = []grant.Reason{vault.Unreachable, vault.Unavailable, vault.UpstreamFailed, vault.WrongGate}

@@ -25,14 +25,14 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
-// ProgressSuffix makes the name of the file that stands beside an unfinished export.
+// ProgressSuffix is appended to an unfinished export's file name to name its progress file.
 //
-// Its first line says what is exported. Each further line is "SIZE CRC CUSTOMER": the first SIZE bytes of the export end
-// with her records, and have this CRC-32. A line is written after those bytes are on the disk. A later run cuts the export
-// at the last whole line, so it has no doubles and no gaps.
+// The first line describes the export. Each further line is "SIZE CRC CUSTOMER": the first SIZE bytes of the export end
+// with that customer's records, and have this CRC-32. A line is written only after those bytes are synced. A later run
+// truncates the export to the size in the last complete line, so there are no duplicates or gaps.
 const ProgressSuffix = ".progress"
 
-// output is the export and its progress. It is safe for concurrent use.
+// output is the export file and its progress file. It is safe for concurrent use.
 type output struct {
 	lock    *flock.Flock
 	earlier map[registry.ID]bool // the customers of earlier runs
@@ -43,9 +43,9 @@ type output struct {
 	sum            hash.Hash32
 	size           int64
 	customers      int
-	pending        []byte // lines of the progress
+	pending        []byte // progress lines not yet written
 	saved          time.Time
-	err            error // after a failed write nothing more is noted as done
+	err            error // after a failed write, no more progress is recorded
 }
 
 func open(c Config) (*output, error) {
@@ -72,7 +72,7 @@ func open(c Config) (*output, error) {
 	return o, nil
 }
 
-// resume opens both files, and cuts them to what is noted as done.
+// resume opens both files, and truncates them to the last recorded progress.
 func (o *output) resume(c Config, path string) (err error) {
 	what := fmt.Sprintf("export 1: secret=%.4x shape=%s from=%s to=%s csv=%t\n",
 		sha256.Sum256([]byte(c.Secret)), c.Shape.Name, c.Months.From, c.Months.To, c.CSV)
@@ -106,7 +106,7 @@ func (o *output) resume(c Config, path string) (err error) {
 		var size int64
 		var crc uint32
 		if _, err := fmt.Sscanf(line, "%d %x %s\n", &size, &crc, &id); err != nil || !strings.HasSuffix(line, "\n") {
-			break // a crash has cut it
+			break // a crash truncated the line
 		}
 		o.size = size
 		sum = crc
@@ -175,7 +175,7 @@ func (o *output) save() {
 	o.saved = time.Now()
 }
 
-// close saves what is done. It removes the progress of a finished export.
+// close saves the progress. It removes the progress file if the export is finished.
 func (o *output) close(finished bool) error {
 	defer o.release()
 	o.save()
@@ -193,10 +193,11 @@ func (o *output) release() {
 	_ = o.lock.Unlock()
 }
 
-// spoolMemory is how many bytes of one customer's records wait in memory.
+// spoolMemory is how many bytes of one customer's records are buffered in memory.
 const spoolMemory = 512 << 10
 
-// spool holds one customer's records until all have come. What is beyond spoolMemory goes to a file beside the export.
+// spool buffers one customer's records until all have arrived. Data beyond spoolMemory spills to a file beside the
+// export.
 type spool struct {
 	beside string
 	memory bytes.Buffer
@@ -209,7 +210,7 @@ func (s *spool) Write(p []byte) (n int, err error) {
 			if s.file, err = os.CreateTemp(filepath.Dir(s.beside), filepath.Base(s.beside)+".spool*"); err != nil {
 				return 0, err
 			}
-			os.Remove(s.file.Name()) // where the system allows it, so that a crash leaves none of her data here
+			os.Remove(s.file.Name()) // unlink early where the OS allows it, so that a crash leaves no customer data
 		}
 		if _, err := s.memory.WriteTo(s.file); err != nil {
 			return 0, err

@@ -17,10 +17,10 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
-// Anybody can begin a login and burn it, which writes a row. These rates, a second and at once, bound the rows that no
-// passport has signed for to about 16,000 for each connector.
+// Anyone can start a login and burn it, which writes a row. These rate limits (per second, and burst size) cap the
+// rows without a passport's signature at about 16,000 per connector.
 const (
-	burnRate, burnBurst       = 1.0 / 60, 10 // from one address
+	burnRate, burnBurst       = 1.0 / 60, 10 // per client address
 	allBurnRate, allBurnBurst = 2, 400
 )
 
@@ -30,16 +30,16 @@ var (
 	errUsed      = oidc.ErrAccessDenied().WithDescription("the answer was used before, or has reached another browser: sign in again")
 )
 
-// code is what an authorization code has inside.
+// code is the sealed content of an authorization code.
 type code struct {
 	Login      login        `json:"l"` // without State
 	Time       int64        `json:"t"`
 	Passport   registry.ID  `json:"p"`
-	Key        jws.Multikey `json:"k"`          // of her sign-in
-	Permission string       `json:"g,omitzero"` // its id
+	Key        jws.Multikey `json:"k"`          // the sign-in key
+	Permission string       `json:"g,omitzero"` // the permission's ID
 }
 
-// answer ends a login with what her wallet says.
+// answer completes a login with the wallet's response.
 func (p *Provider) answer(w http.ResponseWriter, r *http.Request, keys *keySet) error {
 	answer := r.URL.Query()
 	var id string
@@ -69,17 +69,18 @@ func (p *Provider) answer(w http.ResponseWriter, r *http.Request, keys *keySet) 
 	return p.back(w, l, url.Values{"code": {sealed}})
 }
 
-// burn ends a login whose answer has reached a browser without its cookie. Somebody may have begun the login, and sent
-// her the link to the wallet. If he got hold of her answer, his browser would otherwise be signed in as her.
+// burn invalidates a login whose response arrived in a browser without the login's cookie. An attacker may have
+// started the login and sent the wallet link to the holder. Without this, an attacker who obtained the holder's
+// response could sign in as the holder.
 func (p *Provider) burn(r *http.Request, id string) error {
 	now := p.now()
 	if id < idPrefix(now.Add(-loginLife)) {
 		return nil // it has expired
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), time.Minute) // she may close the page
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), time.Minute) // the holder may close the page
 	defer cancel()
 	limited := p.burns.Take(p.config.Clients.Source(r), 1, now) > 0 || p.allBurns.Take(struct{}{}, 1, now) > 0
-	if limited && !p.signedByAPassport(ctx, r.URL.Query().Get("signin"), id) { // a flood must not keep a real answer alive
+	if limited && !p.signedByAPassport(ctx, r.URL.Query().Get("signin"), id) { // a flood must not keep a real response valid
 		return nil
 	}
 	_, err := p.rows.end(ctx, id, burnt)
@@ -99,7 +100,7 @@ func (p *Provider) signedByAPassport(ctx context.Context, text, id string) bool 
 	return err == nil
 }
 
-// admit verifies the answer, takes it once, and makes her a customer.
+// admit verifies the wallet's response, rejects replays, and makes the holder a customer.
 func (p *Provider) admit(ctx context.Context, l *login, answer url.Values) (*code, error) {
 	request, err := p.request(ctx, l, answer.Get("state"))
 	if err != nil {

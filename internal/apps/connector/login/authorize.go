@@ -20,9 +20,9 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// login is an application's checked request.
+// login is an application's validated authorization request.
 type login struct {
-	ID          string   `json:"i"` // also the nonce of the request to her wallet
+	ID          string   `json:"i"` // also the nonce of the request to the wallet
 	Began       int64    `json:"t"`
 	Application string   `json:"a"`
 	RedirectURI string   `json:"r"`
@@ -31,7 +31,7 @@ type login struct {
 	State       string   `json:"s,omitzero"` // the application's
 	Nonce       string   `json:"n,omitzero"` // the application's
 	Language    string   `json:"l,omitzero"`
-	FormPost    bool     `json:"f,omitzero"` // the application takes its answer as a form
+	FormPost    bool     `json:"f,omitzero"` // the application wants response_mode=form_post
 }
 
 func (l *login) expires() time.Time { return time.Unix(l.Began, 0).Add(loginLife) }
@@ -65,7 +65,7 @@ func (p *Provider) authorize(w http.ResponseWriter, r *http.Request, keys *keySe
 		FormPost: asked.ResponseMode == oidc.ResponseModeFormPost,
 		Scopes:   slices.DeleteFunc(union(asked.Scopes, nil), func(s string) bool { return s == "" || s == oidc.ScopeOfflineAccess })}
 	returning := p.jar.get(r, cookieWorked) != ""
-	if returning && !slices.Contains(asked.Prompt, oidc.PromptNone) { // before the login's cookie takes the header's room
+	if returning && !slices.Contains(asked.Prompt, oidc.PromptNone) { // delete it now, before the login's cookie uses up the header space
 		p.jar.set(w, cookieWorked, "", -time.Second)
 	}
 
@@ -105,7 +105,7 @@ func (p *Provider) begin(w http.ResponseWriter, r *http.Request, keys *keySet, l
 		return oidc.ErrInvalidRequest().WithDescription("state and nonce are too long: keep them within 1,500 characters together")
 	}
 
-	if _, err := p.request(r.Context(), l, l.ID); err != nil { // so that she chooses no wallet in vain
+	if _, err := p.request(r.Context(), l, l.ID); err != nil { // fail early, before the holder chooses a wallet
 		return err
 	}
 	p.jar.addLogin(w, r, l.ID, sealed)
@@ -129,7 +129,8 @@ func (p *Provider) dropUnknownScopes(l *login, app customers.Application) {
 	}
 }
 
-// checkBinding refuses a login that sends less than its application requires. PKCE that is begun must be whole.
+// checkBinding rejects a login whose binding is weaker than its application requires. It always rejects
+// incomplete PKCE parameters.
 func checkBinding(app customers.Application, asked *oidc.AuthRequest) error {
 	const pkce = "send a code_challenge with code_challenge_method=S256"
 	switch {
@@ -153,7 +154,7 @@ func checkBinding(app customers.Application, asked *oidc.AuthRequest) error {
 		"in the connector's settings", pkce, sent, app.ID)
 }
 
-// checkRequest allows the code flow alone.
+// checkRequest accepts only the authorization code flow.
 func checkRequest(form url.Values, asked *oidc.AuthRequest) error {
 	for name, values := range form {
 		if len(values) > 1 {
@@ -178,8 +179,8 @@ func checkRequest(form url.Values, asked *oidc.AuthRequest) error {
 	return nil
 }
 
-// request signs the request to her wallet. It is too large for a cookie, so the answer is checked against one that is
-// signed again.
+// request signs the request to the wallet. The request is too large for a cookie, so it is signed again later to
+// check the wallet's response.
 func (p *Provider) request(ctx context.Context, l *login, state string) (*grant.Request, error) {
 	ask, err := p.config.Scopes.Ask(l.Scopes, time.Unix(l.Began, 0))
 	if err != nil {
@@ -205,7 +206,7 @@ func (p *Provider) request(ctx context.Context, l *login, state string) (*grant.
 	return request, err
 }
 
-// checkEpoch refuses a company that was sold. A sign-in names no epoch, so it would not show that by itself.
+// checkEpoch returns an error if the company was sold. A sign-in has no epoch, so verifying it would not detect a sale.
 func (p *Provider) checkEpoch(ctx context.Context, fresh bool) error {
 	self := resolver.Party(p.config.Resolver.Find(ctx, string(p.config.ID), resolver.Query{RecordOnly: true, Fresh: fresh}))
 	switch {
@@ -219,7 +220,8 @@ func (p *Provider) checkEpoch(ctx context.Context, fresh bool) error {
 	return nil
 }
 
-// loginOf returns the login with this id, if it has begun in the browser of r, has not expired, and is still allowed.
+// loginOf returns the login with this ID. The login must have started in the same browser, must not have expired, and
+// its redirect URI must still be configured.
 func (p *Provider) loginOf(r *http.Request, keys *keySet, id string) (*login, bool) {
 	l := new(login)
 	if !keys.open(asCookie, p.jar.get(r, cookieLogin+id), l) || l.ID != id || !p.now().Before(l.expires()) {
@@ -249,7 +251,7 @@ func (p *Provider) choose(w http.ResponseWriter, r *http.Request, keys *keySet) 
 	return p.toWallet(w, r, keys, l, wallet, "")
 }
 
-// toWallet redirects to the request's link, with hint at its end.
+// toWallet redirects the browser to the wallet with the signed request, and appends hint to the link.
 func (p *Provider) toWallet(w http.ResponseWriter, r *http.Request, keys *keySet, l *login, wallet, hint string) error {
 	state, err := keys.seal(asState, l.ID)
 	if err != nil {

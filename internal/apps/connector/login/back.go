@@ -28,13 +28,14 @@ func (p *Provider) turnBack(w http.ResponseWriter, r *http.Request, l *login, er
 		refusal = &oidc.Error{ErrorType: "temporarily_unavailable", Description: outage(err)}
 	default:
 		p.refused.Add(1)
-		p.config.Log.Info("a login was refused", "application", l.Application, "reason", reason) // the message may name her
+		p.config.Log.Info("a login was refused", "application", l.Application, "reason", reason) // the message may identify the holder
 		refusal = oidc.ErrAccessDenied().WithDescription("%s: %v", reason, err)
 	}
 	return p.back(w, l, url.Values{"error": {string(refusal.ErrorType)}, "error_description": {describe(refusal.Description)}})
 }
 
-// failure counts and logs an outage. Of an error with a reason it logs only that, since the message may name her.
+// failure counts and logs an outage. If the error has a reason, it logs only the reason, because the message may
+// identify the holder.
 func (p *Provider) failure(ctx context.Context, err error) {
 	p.failed.Add(1)
 	if reason := grant.ReasonOf(err); reason != "" {
@@ -54,7 +55,8 @@ func outage(err error) string {
 	return "the connector has failed: see its log"
 }
 
-// describe keeps to the characters that RFC 6749 allows in error_description, and leaves out those of markup.
+// describe sanitizes text for error_description. It keeps only the characters that RFC 6749 allows, without
+// angle brackets, and at most 400 bytes.
 func describe(text string) string {
 	return strings.Map(func(r rune) rune {
 		if r < ' ' || r > '~' || strings.ContainsRune(`"\<>`, r) {
@@ -79,7 +81,8 @@ func (p *Provider) back(w http.ResponseWriter, l *login, answer url.Values) erro
 	return p.redirect(w, l, l.RedirectURI+"?"+answer.Encode())
 }
 
-// redirect answers with a page that leads on, if a proxy would refuse so long a header.
+// redirect sends a 303 redirect. If the URL would make the header too long for a proxy, it sends a
+// page that forwards the browser instead.
 func (p *Provider) redirect(w http.ResponseWriter, l *login, to string) error {
 	if len(to) > headerRoom(w) {
 		return p.show(w, http.StatusOK, view{Language: l.Language, Next: to})

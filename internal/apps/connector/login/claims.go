@@ -16,14 +16,15 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
-// claimPermission is the id of the login's permission in the API.
+// claimPermission is the claim that holds the API's ID for the login's permission.
 const claimPermission = "dcann_permission"
 
-// vaultTime is how long a vault may take for all claims.
+// vaultTime is the timeout for reading all claims from the vault.
 const vaultTime = 20 * time.Second
 
-// claims returns what the ID token and userinfo say of her. A claim is left out if she has no such record, or if the
-// permission does not allow reading it now. The error is customers.ErrNotFound if she is signed out, or an outage.
+// claims returns the customer's claims for the ID token and userinfo. It omits a claim if the vault has no such
+// record, or the permission does not currently allow reading it. The error is customers.ErrNotFound if the customer
+// is signed out, and an outage otherwise.
 func (p *Provider) claims(ctx context.Context, a *accessClaims) (map[string]any, error) {
 	customer, err := p.config.Store.Customer(ctx, a.Application, a.Passport)
 	switch {
@@ -39,7 +40,7 @@ func (p *Provider) claims(ctx context.Context, a *accessClaims) (map[string]any,
 	}
 	claims[claimPermission] = a.Permission
 
-	ask, _ := p.config.Scopes.Ask(strings.Fields(a.Scope), p.now()) // her grant may cover more than the login asked for
+	ask, _ := p.config.Scopes.Ask(strings.Fields(a.Scope), p.now()) // the grant may cover more than the login requested
 	ctx, cancel := context.WithTimeout(ctx, vaultTime)
 	defer cancel()
 	for _, name := range StandardShapes {
@@ -55,7 +56,7 @@ func (p *Provider) claims(ctx context.Context, a *accessClaims) (map[string]any,
 	return claims, nil
 }
 
-// currentRecord returns her record of a small shape, or nil.
+// currentRecord returns the customer's record of a single-record shape such as name, or nil.
 func (p *Provider) currentRecord(ctx context.Context, a *accessClaims, shape string) ([]byte, error) {
 	access, err := p.config.Store.Access(ctx, a.Application, a.Passport, a.Permission)
 	if err != nil {
@@ -72,8 +73,8 @@ func (p *Provider) currentRecord(ctx context.Context, a *accessClaims, shape str
 	return nil, nil
 }
 
-// addClaims copies only the members of the record's shape. She writes the record, and could put "sub" or
-// "email_verified" into it.
+// addClaims copies only the fields that belong to the record's shape. The holder writes the record, and
+// could add "sub" or "email_verified" to it.
 func addClaims(claims map[string]any, shape string, record []byte) {
 	var name struct {
 		Name   string `json:"name"`

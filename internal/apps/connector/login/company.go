@@ -26,8 +26,8 @@ func (i identity) URL() string {
 	return "https://" + i.Domain + "/"
 }
 
-// refreshIdentity updates p.identity from the company's record, which is usually cached. During an outage the last identity
-// stays. A company that is not accredited has none, since nobody has checked its name and domain.
+// refreshIdentity updates p.identity from the company's record, which is usually cached. It keeps the last identity during
+// an outage. It clears the identity if the company is not accredited, because nobody has then verified the name and domain.
 func (p *Provider) refreshIdentity(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, identityTimeout)
 	defer cancel()

@@ -26,15 +26,15 @@ type Config struct {
 	Issuer  string      // on the company's accredited domain. It may have a path
 	ID      registry.ID // the company's
 	Company *company.Company
-	Store   *customers.Store // also gives the applications and the clock
-	Rows    storage.Rows     // those of Store
+	Store   *customers.Store // also provides the applications and the clock
+	Rows    storage.Rows     // the same rows as Store's
 	Scopes  Scopes
-	Wallets []Wallet // that the page suggests
+	Wallets []Wallet // the wallets that the page suggests
 
-	// Epoch is the company's epoch under the owner who runs this connector. A sale raises it in the registry, and then the
-	// connector signs nobody in. Default: 1.
+	// Epoch is the company's ownership epoch under the owner who runs this connector. A sale raises the epoch in the
+	// registry, after which the connector rejects all sign-ins. Default: 1.
 	Epoch    uint64
-	Resolver *resolver.Resolver // that of Company
+	Resolver *resolver.Resolver // the same resolver as Company's
 
 	Clients *limit.Clients // default: no proxy is trusted
 	Log     *slog.Logger   // default: none. zitadel/oidc writes to slog's default logger: see LimitLog
@@ -48,7 +48,7 @@ var (
 	issuerForm = regexp.MustCompile(`^(https://[a-z0-9.-]+|http://localhost)(:[0-9]+)?(/[A-Za-z0-9_~-][A-Za-z0-9._~-]*)*$`)
 )
 
-// validate does no I/O, so it does not know what the company is accredited for.
+// validate checks the configuration. It does no I/O, so it cannot check the company's accreditation.
 func (c *Config) validate() error {
 	hasStorage := c.Store != nil && c.Rows != nil
 	if c.Company == nil || c.Resolver == nil || !hasStorage {
@@ -101,7 +101,7 @@ func validRedirectURI(address string) bool {
 	return u.Scheme == "https" || u.Scheme == "http" && local
 }
 
-// validateScopes signs a request for each scope with a key that it discards, since signing checks the form.
+// validateScopes checks each scope's format by signing a request for it with a throwaway key.
 func (c *Config) validateScopes() error {
 	key, err := jws.GenerateKey(jws.Ed25519)
 	if err != nil {
@@ -128,8 +128,8 @@ func (c *Config) validateScopes() error {
 	return nil
 }
 
-// walletURL returns the address of a wallet that a browser may be sent to. A person may leave "https://" out. Nothing
-// fetches the address.
+// walletURL normalizes a wallet's address, and reports whether a browser may be redirected to it. The "https://"
+// prefix is optional. The connector never fetches the address.
 func (c *Config) walletURL(typed string) (string, bool) {
 	typed, _, _ = strings.Cut(strings.TrimSpace(typed), "#")
 	if !strings.Contains(typed, "://") {

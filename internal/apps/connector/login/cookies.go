@@ -9,26 +9,26 @@ import (
 )
 
 const (
-	cookieLogin  = "dcann-login-" // and its id: a sealed login
-	cookieWallet = "dcann-wallet" // the address that she chose last
+	cookieLogin  = "dcann-login-" // followed by the login's ID; holds the sealed login
+	cookieWallet = "dcann-wallet" // the last chosen wallet's address
 
-	// cookieWorked says that her last login has succeeded. Each login deletes it as it begins. So she can choose again after
-	// a no, and if her wallet is gone.
+	// cookieWorked marks that the last login succeeded. Each login deletes it when it starts, so the holder can choose a
+	// wallet again after declining, or if the wallet is gone.
 	cookieWorked = "dcann-worked"
 
 	walletMemory = 365 * 24 * time.Hour
 
-	// maxCookies bounds the bytes of a browser's logins. Browsers drop a cookie above 4 KiB, and proxies refuse a header
-	// above 8 KiB, in which the application's cookies must fit too.
+	// maxCookies limits the total bytes of a browser's login cookies. Browsers drop a cookie above 4 KiB. Proxies reject
+	// a header above 8 KiB, which must also hold the application's cookies.
 	maxCookies = 3500
-	maxLogin   = 3200 // bytes of one sealed login, which must fit into an answer's header
+	maxLogin   = 3200 // bytes of one sealed login, which must fit in a response header
 
-	// maxHeader is what nginx takes of an answer's header by default, less the lines that are added last.
+	// maxHeader is nginx's default limit for response headers, minus room for the lines that are added last.
 	maxHeader   = 4096 - 160
-	cookieExtra = 130 // bytes of a Set-Cookie line beside its value
+	cookieExtra = 130 // bytes of a Set-Cookie line, excluding its value
 )
 
-// headerRoom returns how many more bytes the answer's header may get.
+// headerRoom returns how many more bytes fit in the response header.
 func headerRoom(w http.ResponseWriter) int {
 	room := maxHeader
 	for name, values := range w.Header() {
@@ -39,10 +39,11 @@ func headerRoom(w http.ResponseWriter) int {
 	return room
 }
 
-// cookies reads and writes the provider's cookies. Each login has its own, so that logins in two tabs both end.
+// cookies reads and writes the login cookies. Each login has its own cookie, so that logins in two tabs can
+// both finish.
 type cookies struct{ secure bool }
 
-// name has the prefix that keeps other hosts of the domain from setting the cookie.
+// name adds the __Host- prefix on https, which stops other hosts in the domain from setting the cookie.
 func (c cookies) name(name string) string {
 	if c.secure {
 		return "__Host-" + name
@@ -50,7 +51,8 @@ func (c cookies) name(name string) string {
 	return name
 }
 
-// set deletes the cookie if life is negative. Lax lets the cookie come with the wallet's answer, and with no other site's form.
+// set sets a cookie, or deletes it if life is negative. With SameSite=Lax, the browser sends the cookie on the redirect from
+// the wallet, but not with another site's form post.
 func (c cookies) set(w http.ResponseWriter, name, value string, life time.Duration) {
 	http.SetCookie(w, &http.Cookie{Name: c.name(name), Value: url.QueryEscape(value), Path: "/", MaxAge: int(life / time.Second),
 		Secure: c.secure, HttpOnly: true, SameSite: http.SameSiteLaxMode})
@@ -65,8 +67,8 @@ func (c cookies) get(r *http.Request, name string) string {
 	return value
 }
 
-// addLogin sets a login's cookie. It deletes the oldest login cookies if there is no room for all, as many as the
-// header has room for, and the largest of them first.
+// addLogin sets a login's cookie. If the login cookies then exceed maxCookies, it deletes the oldest ones. The
+// response header may not have room for every deletion, so the largest of those cookies go first.
 func (c cookies) addLogin(w http.ResponseWriter, r *http.Request, id, sealed string) {
 	all := r.Cookies()
 	slices.SortFunc(all, func(a, b *http.Cookie) int { return strings.Compare(b.Name, a.Name) })

@@ -24,11 +24,12 @@ import (
 )
 
 const (
-	// keyPeriod is how long one key signs. It is published a period before, so that an application's cache has it in
-	// time, and a period after. Periods count from 1970, so connectors agree on the key without a leader.
+	// keyPeriod is how long one key is used for signing. A key is published one period early, so that applications
+	// cache it in time, and stays published for one period afterwards. Periods count from 1970, so connectors agree
+	// on the key without a leader.
 	keyPeriod = 30 * 24 * time.Hour
 
-	rereadKeys = time.Second // another connector may have replaced them
+	rereadKeys = time.Second // the cache's lifetime; another connector may have replaced the keys
 )
 
 type storedKey struct {
@@ -42,7 +43,7 @@ type key struct {
 	seal []byte
 }
 
-// keySet has the keys of the present period, of the next, and of the last if there was one, in this order.
+// keySet holds the keys of the current, next and previous period, in that order. The previous key may be absent.
 type keySet struct {
 	keys []key
 	read time.Time
@@ -107,7 +108,7 @@ func (k *keyring) read(ctx context.Context, period int64) (found key, _ error) {
 	return found, err
 }
 
-// VerifyKeys checks that all stored keys of ID tokens can be used.
+// VerifyKeys checks that all stored token-signing keys are usable.
 func VerifyKeys(ctx context.Context, rows storage.Rows) error {
 	return rows.View(ctx, func(r storage.Reader) error {
 		var invalid error
@@ -136,7 +137,8 @@ func parseKey(row string, value []byte) (key, error) {
 	return key{jwk, stored.Seal}, err
 }
 
-// create stores a key for a period, unless another connector is quicker. It deletes those before the period oldest.
+// create stores a key for a period, unless another connector has already done so. It deletes the keys of periods
+// before oldest.
 func (k *keyring) create(ctx context.Context, period, oldest int64) (key, error) {
 	private, err := rsa.GenerateKey(rand.Reader, 2048)
 	if err != nil {
@@ -166,8 +168,8 @@ func (k *keyring) create(ctx context.Context, period, oldest int64) (key, error)
 	return k.read(ctx, period)
 }
 
-// RotateKeys replaces all keys, including those of the last and the next period. When it returns, no connector on the store
-// publishes or accepts an earlier key, so earlier logins, codes and access tokens have ended.
+// RotateKeys replaces all keys, including those of the previous and the next period. When it returns, no connector on the
+// store publishes or accepts an old key, so all earlier logins, codes and access tokens are invalid.
 func (p *Provider) RotateKeys(ctx context.Context) error { return p.keys.rotate(ctx) }
 
 func (k *keyring) rotate(ctx context.Context) error {
@@ -214,7 +216,7 @@ func (s *keySet) sign(typ jose.ContentType, claims any) (string, error) {
 	return oidccrypto.Sign(claims, signer)
 }
 
-// verify returns the payload of a JWT that sign has made with this type, or nil.
+// verify returns the payload of a JWT of this type that was created by sign, or nil.
 func (s *keySet) verify(typ, token string) []byte {
 	signed, err := jose.ParseSignedCompact(token, []jose.SignatureAlgorithm{jose.RS256})
 	if err != nil || signed.Signatures[0].Protected.ExtraHeaders[jose.HeaderType] != typ {
@@ -224,12 +226,12 @@ func (s *keySet) verify(typ, token string) []byte {
 	return payload
 }
 
-// use keeps a sealed text from being taken for another kind.
+// use is the purpose of a sealed value. It prevents a value from being accepted for another purpose.
 type use string
 
 const asCookie, asState, asCode use = "cookie", "state", "code"
 
-// seal encrypts and authenticates a value, which must be one that JSON can encode.
+// seal encodes v as JSON, and encrypts and authenticates it.
 func (s *keySet) seal(as use, v any) (string, error) {
 	plain, err := json.Marshal(v)
 	if err != nil {
@@ -243,7 +245,7 @@ func (s *keySet) seal(as use, v any) (string, error) {
 	return base64.RawURLEncoding.EncodeToString(aead.Seal(nonce, nonce, plain, []byte(as))), nil
 }
 
-// open reports whether seal has made the text for this use, and decodes it into v.
+// open decrypts text into v. It returns false unless seal created the text for this use.
 func (s *keySet) open(as use, text string, v any) bool {
 	const n = chacha20poly1305.NonceSizeX
 	sealed, err := base64.RawURLEncoding.DecodeString(text)

@@ -8,11 +8,11 @@ import (
 	"github.com/dcann/dcann/internal/plumbing/limit"
 )
 
-// Each message is logged so often a second, and at once.
+// The rate limit for each log message: lines per second, and burst size.
 const lineRate, lineBurst = 1.0 / 60, 10
 
-// LimitLog returns a logger that drops a message which comes too often. Anybody can make a login or a token request fail,
-// and each failure logs a line.
+// LimitLog returns a logger that rate-limits each message. Anyone can make a login or a token request fail, and each
+// failure logs a line.
 func LimitLog(log *slog.Logger) *slog.Logger {
 	return slog.New(limitedLog{log.Handler(), limit.NewBuckets[string](lineRate, lineBurst)})
 }

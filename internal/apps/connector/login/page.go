@@ -25,16 +25,17 @@ var (
 	pageTemplate = template.Must(template.New("").Parse(pageHTML))
 )
 
-// submit is the only script. Without scripts, she presses the form's button.
+// submit is the page's only script. If scripts are disabled, the holder presses the form's button instead.
 const submit = "document.forms[0].submit()"
 
-// hashSource allows one inline text in a Content-Security-Policy.
+// hashSource returns the Content-Security-Policy source that allows one inline script or style.
 func hashSource(text string) string {
 	digest := sha256.Sum256([]byte(text))
 	return "'sha256-" + base64.StdEncoding.EncodeToString(digest[:]) + "'"
 }
 
-// languageOf goes by the application's ui_locales, and then by the browser.
+// languageOf chooses the page's language from the application's ui_locales, and then from the
+// browser's Accept-Language.
 func languageOf(r *http.Request) string {
 	accepted, _, _ := language.ParseAcceptLanguage(r.Header.Get("Accept-Language"))
 	wanted := strings.Fields(r.Form.Get("ui_locales"))
@@ -49,7 +50,7 @@ func languageOf(r *http.Request) string {
 	return "en"
 }
 
-// stop is a refusal that cannot go back to an application, so the page shows it.
+// stop is an error that cannot be returned to an application, so the page shows it.
 type stop struct {
 	status int
 	text   string // a key of texts
@@ -77,7 +78,7 @@ type view struct {
 
 	Action, Login string
 	Wallets       []choice
-	Typed         *string // an address that was refused
+	Typed         *string // a wallet address that was rejected
 }
 
 type choice struct {
@@ -85,18 +86,19 @@ type choice struct {
 	Last bool
 }
 
-// inBackground reports whether a browser loads this as a part of a page, or ahead of time. A script outside a browser sends
-// no destination. A frame may ask with prompt=none, which is always refused and begins nothing.
+// inBackground reports whether a browser is loading the URL as a subresource or a prefetch. Clients other than browsers
+// send no Sec-Fetch-Dest, and are allowed. An iframe is allowed only with prompt=none, which always fails without starting
+// a login.
 func inBackground(r *http.Request) bool {
 	mode := r.Header.Get("Sec-Fetch-Mode")
 	switch dest := r.Header.Get("Sec-Fetch-Dest"); {
 	case strings.Contains(r.Header.Get("Sec-Purpose"), "prefetch"):
 		return true
-	case dest == "empty": // as which a service worker passes a navigation on
+	case dest == "empty": // a service worker forwards navigations with this destination
 		return mode != "navigate" && mode != "same-origin"
 	case dest == "iframe":
 		return !strings.HasSuffix(r.URL.Path, pathAuthorize) || r.URL.Query().Get("prompt") != "none"
-	case dest == "": // an older browser still tells a picture or a style sheet by the type that it asks for first
+	case dest == "": // in older browsers, the first type in Accept reveals an image or a style sheet
 		accept := r.Header.Get("Accept")
 		return strings.HasPrefix(accept, "image/") || strings.HasPrefix(accept, "text/css")
 	default:
@@ -144,14 +146,14 @@ func (p *Provider) page(handle func(http.ResponseWriter, *http.Request, *keySet)
 			s = &stop{http.StatusServiceUnavailable, "notNow", ""}
 		}
 
-		if s.status == http.StatusBadRequest { // the other errors must cause no lookup: they are for floods and outages
+		if s.status == http.StatusBadRequest { // other statuses mean a flood or an outage, and must not cause a lookup
 			p.refreshIdentity(r.Context())
 		}
 		_ = p.show(w, s.status, view{Language: languageOf(r), Stop: s.text, Detail: s.detail}) // tests show that it renders
 	}), maxForm)
 }
 
-// showWallets shows the choice, with the wallet of her last login first. refused may be nil.
+// showWallets shows the wallet chooser, with the last used wallet first. refused is a rejected address, or nil.
 func (p *Provider) showWallets(w http.ResponseWriter, r *http.Request, l *login, refused *string) error {
 	p.refreshIdentity(r.Context())
 	v := view{Language: l.Language, Action: p.issuer.Path + pathWallet, Login: l.ID, Typed: refused}

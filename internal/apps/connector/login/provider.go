@@ -26,13 +26,13 @@ const (
 )
 
 const (
-	loginLife = time.Hour // a first login includes making a passport
+	loginLife = time.Hour // a first login includes creating a passport
 	codeLife  = time.Minute
 	tokenLife = time.Hour
 
 	maxForm = 16 << 10 // bytes
 
-	// One address may ask for so many pages a second, and at once. Each can cost a look-up in the registry.
+	// The rate limit for pages per client address: per second, and burst size. Each page can cost a registry lookup.
 	pageRate, pageBurst = 5, 100
 )
 
@@ -57,8 +57,8 @@ type Stats struct {
 	Begun    uint64 // the page was shown
 	SignedIn uint64
 	Denied   uint64 // the customer declined or cancelled
-	Refused  uint64 // the request or the answer was wrong, or the company may not ask
-	Failed   uint64 // a registry, a vault or the store did not answer
+	Refused  uint64 // the request or the wallet's response was invalid, or the company may not make the request
+	Failed   uint64 // a registry, a vault or the store did not respond
 }
 
 // New checks the configuration. It does no I/O: keys are made when they are first needed.
@@ -86,7 +86,7 @@ func (p *Provider) Mount(mux *http.ServeMux) {
 	base := p.issuer.Path
 	library := http.StripPrefix(base, op.RegisterServer(server{p: p}, op.Endpoints{
 		Token: op.NewEndpoint(pathToken), Userinfo: op.NewEndpoint(pathUserinfo), JwksURI: op.NewEndpoint(pathKeys),
-	}, op.WithServerCORSOptions(nil))) // applications have a secret, so they are no pages
+	}, op.WithServerCORSOptions(nil))) // no CORS: applications are confidential clients, not web pages
 
 	mux.Handle("GET "+base+pathDiscovery, library)
 	mux.Handle("GET "+base+pathKeys, library)
@@ -106,7 +106,7 @@ func (p *Provider) Stats() Stats {
 
 func (p *Provider) now() time.Time { return p.config.Store.Now() }
 
-// challenging adds what the library leaves out: a limit on the body, a ban on caching, and the challenge of a 401.
+// challenging adds what the library omits: a body size limit, Cache-Control: no-store, and WWW-Authenticate on a 401.
 func challenging(challenge string, next http.Handler) http.Handler {
 	return http.MaxBytesHandler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Cache-Control", "no-store")

@@ -17,14 +17,14 @@ const (
 	rowOutcomes = "login/outcome/" // a login's id: outcome
 )
 
-// outcome says how far an answered login has come.
+// outcome is the state of a login after the wallet has responded.
 type outcome string
 
 const (
 	open     outcome = ""         // there is no row
 	answered outcome = "answered" // its code can be redeemed
-	redeemed outcome = "redeemed" // its access token is good
-	burnt    outcome = "burnt"    // nothing more comes of it
+	redeemed outcome = "redeemed" // its access token is valid
+	burnt    outcome = "burnt"    // its code and its access token are invalid
 )
 
 // newID returns the id of a login. Ids sort by time, so that old rows come first.
@@ -32,7 +32,7 @@ func newID(began time.Time) string { return idPrefix(began) + rand.Text() }
 
 func idPrefix(t time.Time) string { return fmt.Sprintf("%09x", t.Unix()) }
 
-// outcomeLife is how long after its beginning a login's row is needed, with room for the clocks of other connectors.
+// outcomeLife is how long a login's row is needed after the login starts, with a margin for other connectors' clocks.
 const outcomeLife = loginLife + codeLife + tokenLife + 10*time.Minute
 
 // outcomes are the rows of logins.
@@ -57,7 +57,8 @@ func outcomeIn(r storage.Reader, id string) (outcome, error) {
 	return outcome(value), err
 }
 
-// change stores next(present outcome), and returns the outcome before. A new row removes a few that have expired.
+// change replaces a login's outcome with next(outcome), and returns the previous one. When it adds a row, it also
+// removes a few expired ones.
 func (o outcomes) change(ctx context.Context, id string, next func(outcome) outcome) (was outcome, _ error) {
 	err := o.rows.Update(ctx, func(tx storage.Tx) (err error) {
 		if err := tx.Lock(rowOutcomes); err != nil {

@@ -13,26 +13,27 @@ import (
 	"github.com/dcann/dcann/registry/shape"
 )
 
-// Scope is what one name in an application's "scope" asks for.
+// Scope defines the permission that one OAuth scope name requests.
 type Scope struct {
-	// Actions default to read, unless the scope has links alone. The classes of Shapes are added to Class. Since is
+	// Actions defaults to read, unless the scope has only links. The classes of Shapes are added to Class. Since is
 	// ignored: see Months.
 	grant.Permission
 
-	Months int // of records, before the present month; 0 for all
+	Months int // how many months of records before the current month; 0 for all
 	Life   registry.Days
 	Links  []grant.LinkAsk
 }
 
-// Scopes are a connector's scopes by name. "openid" is not among them. "profile", "email" and "address" have their shape
-// without naming it.
+// Scopes holds a connector's scopes by name, without "openid". The scopes "profile", "email" and "address" implicitly
+// include their shape from StandardShapes.
 type Scopes map[string]Scope
 
-// StandardShapes are the shapes of OpenID Connect's scopes.
+// StandardShapes maps the standard OpenID Connect scopes to shapes.
 var StandardShapes = map[string]string{"profile": "name", "email": "email", "address": "address"}
 
-// Ask returns the one permission that the named scopes ask for together: all their actions, classes, shapes and links,
-// the most months and the shortest life. It fails if they differ in purpose or terms. It is empty for "openid" alone.
+// Ask merges the named scopes into one permission. It has all their actions, classes, shapes and links, the most
+// months and the shortest lifetime. Ask fails if the scopes conflict, for example in purpose or terms. The result is
+// empty for "openid" alone.
 func (s Scopes) Ask(names []string, now time.Time) (ask grant.Ask, _ error) {
 	var first, firstWithData string
 	var months []int
@@ -90,7 +91,7 @@ func (s Scopes) Ask(names []string, now time.Time) (ask grant.Ask, _ error) {
 	return ask, nil
 }
 
-// complete returns a scope with its defaults.
+// complete returns the named scope with its defaults filled in.
 func (s Scopes) complete(name string) (Scope, error) {
 	scope, ok := s[name]
 	if !ok {
@@ -135,7 +136,7 @@ func dated(name string) bool {
 	return sh.Dated
 }
 
-// union is sorted, and nil if it is empty.
+// union returns the sorted union of a and b, or nil if it is empty.
 func union[T cmp.Ordered](a, b []T) []T {
 	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(a, b))))
 }

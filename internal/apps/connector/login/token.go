@@ -20,7 +20,8 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// server answers the requests of applications, which the library parses. All that it does not implement is refused.
+// server handles the applications' requests, which the library parses. Methods that it does not implement return an
+// error.
 type server struct {
 	op.UnimplementedServer
 	p *Provider
@@ -35,10 +36,10 @@ type client struct {
 func (c client) GetID() string              { return c.id }
 func (client) GrantTypes() []oidc.GrantType { return []oidc.GrantType{oidc.GrantTypeCode} }
 
-// typAccess tells an access token from an ID token (RFC 9068).
+// typAccess distinguishes an access token from an ID token (RFC 9068).
 const typAccess = "at+jwt"
 
-// accessClaims are those of an access token, which is good for the userinfo endpoint alone.
+// accessClaims are the claims of an access token, which is valid only at the userinfo endpoint.
 type accessClaims struct {
 	Issuer      string       `json:"iss"`
 	Audience    string       `json:"aud"`
@@ -91,8 +92,8 @@ func (s server) VerifyClient(_ context.Context, r *op.Request[op.ClientCredentia
 	return client{id: app.ID}, nil
 }
 
-// takeSecret prepares a token request for the library, which form-decodes a secret in Basic as RFC 6749 demands. Many
-// clients do not encode it.
+// takeSecret URL-encodes the secret in a token request's Basic credentials if the client has not. The library decodes
+// the secret, as RFC 6749 requires, but many clients do not encode it.
 func (p *Provider) takeSecret(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Query().Has("client_secret") {
@@ -144,7 +145,7 @@ func (s server) exchange(ctx context.Context, application string, asked *oidc.Ac
 		return nil, err
 	}
 	var claims map[string]any
-	if is == answered { // before the code is spent, so that the application can try again after an outage
+	if is == answered { // read the claims before spending the code, so that the application can retry after an outage
 		claims, err = s.p.claims(ctx, &access)
 		switch {
 		case errors.Is(err, customers.ErrNotFound):
@@ -163,7 +164,7 @@ func (s server) exchange(ctx context.Context, application string, asked *oidc.Ac
 	return issue(keys, &c, &access, claims)
 }
 
-// fault says why the code cannot be redeemed with this request, or is empty.
+// fault returns the reason why this request cannot redeem the code, or "".
 func (c *code) fault(asked *oidc.AccessTokenRequest, now time.Time) string {
 	challenge := &oidc.CodeChallenge{Challenge: c.Login.Challenge, Method: oidc.CodeChallengeMethodS256}
 	switch {
@@ -203,7 +204,7 @@ func (s server) UserInfo(ctx context.Context, r *op.Request[oidc.UserInfoRequest
 	return op.NewResponse(claims), s.refusal(ctx, err)
 }
 
-// userinfo returns customers.ErrNotFound for a token that is not good.
+// userinfo returns the claims for an access token, or customers.ErrNotFound if the token is invalid.
 func (s server) userinfo(ctx context.Context, token string) (map[string]any, error) {
 	keys, err := s.p.keys.current(ctx)
 	if err != nil {
@@ -224,7 +225,7 @@ func (s server) userinfo(ctx context.Context, token string) (map[string]any, err
 	return s.p.claims(ctx, &access)
 }
 
-// refusal hides the message of an outage, which the library would send and log.
+// refusal replaces an outage error with a generic one, because the library would send and log the original message.
 func (s server) refusal(ctx context.Context, err error) error {
 	if _, ok := errors.AsType[*oidc.Error](err); ok || err == nil {
 		return err

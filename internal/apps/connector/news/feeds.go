@@ -18,8 +18,8 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// feeds follows the events of each country in which a customer lives: one stream for all of them. An event proves
-// nothing. It makes the connector fetch the proof of her record.
+// feeds follows the registry events of each country that hosts a customer's passport, with one stream per
+// country. Events are not trusted: an event only makes the connector fetch a proof of the customer's record.
 type feeds struct {
 	config  Config
 	failing failures
@@ -36,7 +36,7 @@ func (f *feeds) run(ctx context.Context) {
 
 	followed := map[registry.Country]bool{}
 	f.config.Store.Watch(ctx, func() {
-		cursors, _ := f.config.Store.Sources().Feeds(ctx) // the runner of jobs logs a store that fails
+		cursors, _ := f.config.Store.Sources().Feeds(ctx) // the job runner logs store errors
 		for country := range cursors {
 			if !followed[country] {
 				followed[country] = true
@@ -48,7 +48,7 @@ func (f *feeds) run(ctx context.Context) {
 
 func (f *feeds) follow(ctx context.Context, country registry.Country) {
 	for pause := time.Duration(0); sleep.For(ctx, pause); {
-		hour, cancel := context.WithTimeout(ctx, time.Hour) // the root zone may name other nodes by then
+		hour, cancel := context.WithTimeout(ctx, time.Hour) // reconnect hourly, because the root zone may list other nodes
 		err := f.stream(hour, country)
 		if errors.Is(err, registry.Conflict) { // the registry was restored, and has other events at these positions
 			err = f.config.Store.Sources().DropFeed(ctx, country)
@@ -102,7 +102,8 @@ func (f *feeds) stream(ctx context.Context, country registry.Country) error {
 	})
 }
 
-// checkPassport ends the sign-ins whose keys have left a customer's record, and makes sure that her country is followed.
+// checkPassport ends the sign-ins whose keys are no longer in a customer's record, and ensures that the passport's
+// country is followed.
 func checkPassport(ctx context.Context, c Config, j customers.Job) error {
 	passport, err := c.Store.Jobs().Passport(ctx, j)
 	if errors.Is(err, customers.ErrNotFound) {
@@ -140,12 +141,12 @@ func checkPassport(ctx context.Context, c Config, j customers.Job) error {
 		if _, ok := followed[home]; ok {
 			return nil
 		}
-		// Another job may add the feed first, at a later position than this proof. So her record is fetched again.
+		// Another job may add the feed first, at a position later than this proof, so loop and fetch the record again.
 		if err := c.Store.Sources().AddFeed(ctx, home, wire.Cursor{Next: size}); err != nil {
 			return err
 		}
 	}
 }
 
-// errUnsealed says that a registry has told an event that its proofs do not have yet.
+// errUnsealed means that a registry has reported an event that its proofs do not include yet.
 var errUnsealed = grant.Errorf("unsealed", "the proof is older than the event")

@@ -15,29 +15,30 @@ import (
 )
 
 const (
-	laneWidth = 8 // jobs that wait for one vault or registry at a time
+	laneWidth = 8 // concurrent jobs per vault or registry
 	jobTime   = time.Minute
 
-	// routinePerSecond is the pace of all passes over the customers together, however many vaults there are. It is a tenth
-	// of the requests that a registry or a gate allows one address by default.
+	// routinePerSecond is the combined rate limit of all routine jobs, regardless of the number of vaults. It is a tenth
+	// of the default per-address limit of a registry or a gate.
 	routinePerSecond = 100
 
-	// busyPause is how long the passes leave a hardware module to sign-ins and reads, once it has refused a job.
+	// busyPause is how long routine jobs pause after a busy hardware security module has rejected a job. The
+	// pause leaves the module free for sign-ins and reads.
 	busyPause = 10 * time.Second
 
-	// A failed job waits for 1, 2, 4… seconds, and at most an hour. So it is dropped after about a month of outage, or
-	// after a day of refusals.
+	// A failed job backs off for 1, 2, 4… seconds, up to an hour. These limits therefore drop it after about a month
+	// of outages, or a day of rejections.
 	maxOutages, maxRefusals = 750, 36
 )
 
-// runner runs the jobs that are due, while this connector leads.
+// runner runs the due jobs while this connector is the leader.
 type runner struct {
 	config Config
 	offers *offers
 	counts *counts
 	all    sync.WaitGroup
-	turns  <-chan time.Time // each routine job takes one
-	busyAt atomic.Int64     // when the module last refused a job, in Unix milliseconds
+	turns  <-chan time.Time // each routine job consumes one tick
+	busyAt atomic.Int64     // when the hardware security module last rejected a job, in Unix milliseconds
 
 	mu      sync.Mutex
 	running map[string]map[string]bool // by lane and key
@@ -62,7 +63,7 @@ func (r *runner) run(ctx context.Context) {
 
 // fill starts as many due jobs as the lane has room for.
 func (r *runner) fill(ctx context.Context, lane string) {
-	due, _ := r.config.Store.Jobs().Due(ctx, lane, 2*laneWidth) // run reports a store that fails
+	due, _ := r.config.Store.Jobs().Due(ctx, lane, 2*laneWidth) // run logs store errors
 
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -77,7 +78,7 @@ func (r *runner) fill(ctx context.Context, lane string) {
 		r.running[lane][j.Key()] = true
 		r.all.Go(func() {
 			if r.attempt(ctx, j) != nil {
-				sleep.For(ctx, time.Second) // the store fails, so the job is still due
+				sleep.For(ctx, time.Second) // the store is failing, so the job is still due
 			}
 
 			r.mu.Lock()
@@ -91,10 +92,10 @@ func (r *runner) fill(ctx context.Context, lane string) {
 	}
 }
 
-// attempt does a job, and stores the outcome. The error is that of the store.
+// attempt runs a job, and stores the outcome. It returns only store and context errors, not the job's own.
 func (r *runner) attempt(ctx context.Context, j customers.Job) error {
 	queue := r.config.Store.Jobs()
-	if waits, err := queue.Waits(ctx, j); !waits { // it has ended since fill read it
+	if waits, err := queue.Waits(ctx, j); !waits { // the job has finished since fill read it
 		return err
 	}
 
@@ -161,8 +162,8 @@ func (r *runner) do(ctx context.Context, j customers.Job) error {
 	return r.config.Store.Jobs().Do(ctx, j)
 }
 
-// inspect takes a grant that succeeds a known one, or accepts an offer. It ignores any other: one that answers a request
-// counts only with its login.
+// inspect fetches a grant, and stores it if it succeeds a known grant or accepts an offer. It ignores other grants,
+// because a grant for a login's request is only admitted by that login.
 func (r *runner) inspect(ctx context.Context, ref customers.Ref) error {
 	queue := r.config.Store.Jobs()
 	if held, err := queue.Holds(ctx, ref); held || err != nil {

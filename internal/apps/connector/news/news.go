@@ -1,9 +1,9 @@
-// Package news keeps a connector's customers up to date. It reads each vault's receipts and changes when a notice comes
-// and at a slow interval (vaults.go), follows the registries for the customers' keys (feeds.go), and runs the stored
-// jobs that these leave (jobs.go). It also publishes the company's offers (offers.go).
+// Package news keeps a connector's customers up to date. It reads each vault's change feed on every notice and at a
+// slow polling interval (vaults.go). It follows the registries for changes to customers' keys (feeds.go). It runs the
+// stored jobs that both create (jobs.go), and publishes the company's offers (offers.go).
 //
-// Each vault and each country is read by its own goroutines, so none waits for another. Every connector answers
-// notices. Of several on one store, only the leader polls, follows and runs jobs.
+// Each vault and each country has its own goroutines, so none blocks another. Every connector handles notices.
+// If several connectors share a store, only the leader polls, follows registries and runs jobs.
 package news
 
 import (
@@ -38,16 +38,17 @@ type Config struct {
 	ID       registry.ID // the company's
 	Resolver *resolver.Resolver
 
-	// Admissions verifies the grants that accept offers, and must take no stale proof. Default: Company.
+	// Admissions verifies the grants that accept offers, and must not accept stale proofs. Default: Company.
 	Admissions *company.Company
 
-	// Trust is the resolver's. It names the nodes whose events are followed. If it is nil, none are.
+	// Trust is the resolver's trust configuration, which lists the nodes whose events are followed. If
+	// it is nil, no registry is followed.
 	Trust resolver.Trust
 	// Transport reaches those nodes, like resolver.Options.Transport. It may be nil.
 	Transport http.RoundTripper
 
 	Poll    time.Duration  // how often each vault is read without a notice; default DefaultPoll
-	Clients *limit.Clients // tells who has sent a notice; default: no proxy is trusted
+	Clients *limit.Clients // identifies the sender of a notice; default: no proxy is trusted
 
 	Offers []Offer
 	URL    string // the connector's public address; needed for offers
@@ -55,7 +56,7 @@ type Config struct {
 	Log *slog.Logger // default: none
 }
 
-// News is the connector's background work, and the handlers that start it early.
+// News is the connector's background work, with the HTTP handlers that trigger it.
 type News struct {
 	config  Config
 	vaults  *vaults
@@ -84,7 +85,7 @@ func New(c Config) (*News, error) {
 	return n, nil
 }
 
-// Mount adds the public routes: that of notices, and those of offers if there are any.
+// Mount adds the public routes for notices, and for offers if there are any.
 func (n *News) Mount(mux *http.ServeMux) {
 	mux.Handle("POST "+vault.PathNotices, n.notices)
 	n.offers.mount(mux)
@@ -115,15 +116,15 @@ func (n *News) prune(ctx context.Context) {
 
 // Stats are numbers for metrics. The counters run from the start of the process.
 type Stats struct {
-	Notices, NoticesRefused uint64 // all that came, and those of them that must be sent again
-	Fetches, FetchFailures  uint64 // pages of news
+	Notices, NoticesRefused uint64 // notices received, and how many of them were rejected for a retry
+	Fetches, FetchFailures  uint64 // pages of change feeds
 	JobFailures             uint64
 
 	VaultsFailing int // vaults with permissions whose last fetch has failed
 	FeedsFailing  int // registries whose events cannot be followed now
 }
 
-// Stats returns the present numbers.
+// Stats returns the current values.
 func (n *News) Stats() Stats {
 	c := &n.counts
 	return Stats{c.notices.Load(), c.noticesRefused.Load(), c.fetches.Load(), c.fetchFailures.Load(), c.jobFailures.Load(),
@@ -142,7 +143,8 @@ func (n *News) VaultCauses() string {
 	return strings.Join(slices.Compact(causes), "; ")
 }
 
-// why is an error for the log. Of a refusal it has only the reason, because the text may name a passport or a file.
+// why returns a log attribute for an error. If the error has a reason, it includes only the reason, because the
+// message may name a passport or a file.
 func why(err error) slog.Attr {
 	if reason := grant.ReasonOf(err); reason != "" {
 		return slog.String("reason", string(reason))
@@ -150,10 +152,10 @@ func why(err error) slog.Attr {
 	return slog.Any("error", err)
 }
 
-// failures has the last error of each server that fails now.
+// failures holds the last error of each server that is currently failing.
 type failures struct{ names sync.Map }
 
-// set records a server's result, and reports whether it has begun or ceased to fail.
+// set records a server's result, and reports whether the server has started or stopped failing.
 func (f *failures) set(name string, err error) bool {
 	if err != nil {
 		_, was := f.names.Swap(name, err)

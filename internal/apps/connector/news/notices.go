@@ -16,14 +16,15 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// notices is the handler of notices. A notice proves nothing, and names no address: it only makes the connector read the news of a
-// provider that its registry proves to be accredited.
+// notices handles notices from vaults. A notice is not trusted, and contains no address. It only makes the connector read
+// the change feed of a provider whose accreditation the registry proves.
 type notices struct {
 	config Config
 	vaults *vaults
 	counts *counts
 
-	// A notice of an unknown provider costs a request to a registry. One sender cannot use up the total.
+	// A notice about an unknown provider costs a registry lookup, so these are rate-limited. The limit
+	// per sender keeps one sender from using up the total.
 	bySender *limit.Rates
 	total    *limit.Buckets[struct{}]
 }
@@ -48,7 +49,7 @@ func (n *notices) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	w.WriteHeader(status)
 }
 
-// take returns the status of the answer to a notice, and when to send it again if that is needed.
+// take handles a notice. It returns the HTTP status, and a retry delay if the notice must be sent again.
 func (n *notices) take(r *http.Request, provider registry.ID) (status int, wait time.Duration) {
 	n.counts.notices.Add(1)
 	if n.vaults.wake(provider) {
@@ -74,7 +75,7 @@ func (n *notices) take(r *http.Request, provider registry.ID) (status int, wait 
 	return status, wait
 }
 
-// meet stores a provider if it is accredited, which starts the reading of its news. It ignores a stranger.
+// meet stores a provider if it is accredited, which starts a reader for its change feed. It ignores other providers.
 func (n *notices) meet(ctx context.Context, provider registry.ID) error {
 	p := resolver.Party(n.config.Resolver.Find(ctx, string(provider), resolver.Query{RecordOnly: true}))
 	switch {

@@ -15,14 +15,14 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
-// Offer is an offer that the connector publishes. Whoever accepts it becomes a customer of the application. Her browser
-// ends at the RedirectURI, which is told nothing about her.
+// Offer is an offer that the connector publishes. A holder who accepts it becomes a customer of the application. The
+// browser is then sent to RedirectURI, without any information about the holder.
 type Offer struct {
 	grant.Listing
 	Application string
 }
 
-// pathAccepted is the redirect URI of an offer, below the connector's address. The offer's id follows.
+// pathAccepted is the path of an offer's redirect URI, relative to the connector's address. The offer's ID is appended.
 const pathAccepted = "/accepted/"
 
 type offers struct {
@@ -30,7 +30,7 @@ type offers struct {
 	notices   *notices
 	byID      map[string]Offer
 	published *company.Offers
-	path      string // of the connector's address
+	path      string // the path of the connector's address
 }
 
 func newOffers(c Config, n *notices) (*offers, error) {
@@ -70,8 +70,8 @@ func (o *offers) mount(mux *http.ServeMux) {
 	}
 }
 
-// returned takes her browser's return as a notice, since not every gate sends one. Anybody can send such a link to
-// another person, so nothing of it goes on to the application.
+// returned treats the browser's return from the wallet as a notice, because not every gate sends one. Anyone can
+// send such a link to another person, so none of its parameters are forwarded to the application.
 func (o *offers) returned(w http.ResponseWriter, r *http.Request) {
 	offer, ok := o.byID[r.PathValue("id")]
 	if !ok {
@@ -88,7 +88,7 @@ func (o *offers) returned(w http.ResponseWriter, r *http.Request) {
 	http.Redirect(w, r, offer.RedirectURI, http.StatusSeeOther)
 }
 
-// accept admits the holder of a grant, if that accepts one of the offers.
+// accept admits the grant's holder if the grant accepts one of the offers.
 func (o *offers) accept(ctx context.Context, g *grant.Grant) error {
 	offer, ok := o.byID[g.OfferID()]
 	if !ok {

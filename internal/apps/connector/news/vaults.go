@@ -18,7 +18,7 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// retries is how often a failed fetch is repeated, after 1, 2, 4… seconds, before it is left to polling.
+// retries is how often a failed fetch is retried, after 1, 2, 4… seconds, before it is left to polling.
 const retries = 5
 
 // vaults has one reader for each stored provider.
@@ -26,8 +26,8 @@ type vaults struct {
 	config  Config
 	sources customers.Sources
 	counts  *counts
-	readers sync.Map                    // by provider: a channel that holds a value while a fetch is wanted
-	empty   *limit.Buckets[registry.ID] // fetches that bring nothing, so that false notices cannot flood a vault
+	readers sync.Map                    // by provider: a channel that signals a pending fetch
+	empty   *limit.Buckets[registry.ID] // rate-limits empty fetches, so that forged notices cannot flood a vault
 	failing failures
 }
 
@@ -52,7 +52,7 @@ func (v *vaults) run(ctx context.Context) {
 	defer all.Wait()
 	defer v.readers.Clear()
 	v.config.Store.Watch(ctx, func() {
-		providers, _ := v.sources.Vaults(ctx) // the runner of jobs logs a store that fails
+		providers, _ := v.sources.Vaults(ctx) // the job runner logs store errors
 		for _, provider := range providers {
 			if _, ok := v.readers.Load(provider); !ok {
 				wanted := make(chan struct{}, 1)
@@ -63,7 +63,8 @@ func (v *vaults) run(ctx context.Context) {
 	})
 }
 
-// poll catches lost notices, and changes of the providers' and the company's accreditation.
+// poll periodically fetches all change feeds, in case a notice was lost. It also detects changes in
+// the accreditation of the providers and the company.
 func (v *vaults) poll(ctx context.Context) {
 	for sleep.For(ctx, v.config.Poll) {
 		providers, _ := v.sources.Vaults(ctx)
@@ -76,7 +77,7 @@ func (v *vaults) poll(ctx context.Context) {
 	}
 }
 
-// stand stores what the registries say of a provider and of the company. A failure is left to the next poll.
+// stand stores a digest of the provider's and the company's accreditation. After a failure, the next poll tries again.
 func (v *vaults) stand(ctx context.Context, provider registry.ID) {
 	vault := resolver.Party(v.config.Resolver.Find(ctx, string(provider), resolver.Query{RecordOnly: true}))
 	own := resolver.Party(v.config.Resolver.Find(ctx, string(v.config.ID), resolver.Query{RecordOnly: true}))
@@ -86,7 +87,7 @@ func (v *vaults) stand(ctx context.Context, provider registry.ID) {
 	}
 }
 
-// read fetches a provider's news at once, and then whenever that is wanted.
+// read fetches a provider's change feed immediately, and then on each signal from wanted.
 func (v *vaults) read(ctx context.Context, provider registry.ID, wanted <-chan struct{}) {
 	for failed := 0; ctx.Err() == nil; {
 		if wait := v.empty.Take(provider, 1, time.Now()); wait > 0 {
@@ -97,7 +98,7 @@ func (v *vaults) read(ctx context.Context, provider registry.ID, wanted <-chan s
 		var retry <-chan time.Time
 		switch more, err := v.fetch(ctx, provider); {
 		case err == nil && more:
-			sleep.For(ctx, 10*time.Millisecond) // a gate with endless news must leave the store to others
+			sleep.For(ctx, 10*time.Millisecond) // so that an endless feed cannot monopolize the store
 			continue
 		case err == nil:
 			failed = 0

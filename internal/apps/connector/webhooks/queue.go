@@ -11,46 +11,46 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// First attempts and retries have their own workers, so failing customers take no turn from the others.
+// First attempts and retries have separate workers, so that failing customers do not delay the others.
 const (
 	workers    = 32 // for first attempts, and as many for retries
-	minRetries = 4  // at a time. Each retry that succeeds doubles that number, and each that fails halves it
+	minRetries = 4  // the minimum concurrency of retries; each successful retry doubles the concurrency, and each failure halves it
 
-	maxWait    = 5 * time.Minute        // between the retries of one event, which begin a second apart
-	retryPause = 250 * time.Millisecond // of a worker after a failed retry, so an application that is down is not flooded
-	minOutage  = time.Minute            // of nothing but failures
+	maxWait    = 5 * time.Minute        // the maximum backoff between an event's retries, which starts at one second
+	retryPause = 250 * time.Millisecond // a worker's pause after a failed retry, so that an application that is down is not flooded
+	minOutage  = time.Minute            // how long all attempts must fail to count as an outage
 )
 
-// queue orders the pending events of one application. A customer's line is in one place at a time: with a worker, in one
-// of the lists, or behind its timer.
+// queue orders the pending events of one application. A customer's line is always in exactly one state: held by a
+// worker, in a ready list, or waiting for its retry timer.
 type queue struct {
 	deliver func(ctx context.Context, id string) (taken bool, wait time.Duration)
 
 	mu           sync.Mutex
 	lines        map[registry.ID]*line
 	first, retry ready
-	down         time.Time // of the first failure since the last success; zero if there is none
+	down         time.Time // the time of the first failure since the last success, or zero
 }
 
 // line is the pending events of one customer.
 type line struct {
 	customer   registry.ID
 	ids        []string
-	revocation string    // the id of the last revocation among them, if any
-	failures   int       // of the first
-	failed     time.Time // the first of those
+	revocation string    // the ID of the last revocation in ids, if any
+	failures   int       // failed attempts for the first event
+	failed     time.Time // the time of the first of those attempts
 	timer      *time.Timer
-	deferred   bool          // Retry-After has set the timer
+	deferred   bool          // the timer was set by Retry-After
 	place      *list.Element // in one of the lists, or nil
 }
 
 // urgent reports whether a revocation waits in the line.
 func (l *line) urgent() bool { return l.ids[0] <= l.revocation }
 
-// ready has the lines that wait for a worker. Urgent lines go first, and each list is first in, first out.
+// ready holds the lines that are waiting for a worker. Urgent lines go first, and each list is first in, first out.
 type ready struct {
 	urgent, others list.List
-	busy, width    int // how many workers have a line of this list, and how many may
+	busy, width    int // the current and the maximum number of workers for these lines
 	changed        *sync.Cond
 }
 
@@ -106,15 +106,15 @@ func (q *queue) add(events []customers.Pending) {
 	}
 }
 
-// wake ends the wait of a line that is behind its timer, unless the application has asked for that wait.
+// wake cancels a line's backoff, unless the application requested the wait with Retry-After.
 func (q *queue) wake(l *line) {
 	if l.timer != nil && !l.deferred && l.timer.Stop() {
 		q.retry.push(l)
 	}
 }
 
-// noteOutcome wakes all lines at the first success after an outage. A shorter run of failures does not count, or lines that
-// keep failing would lose their backoff to each success of another.
+// noteOutcome wakes all lines at the first success after an outage. It ignores failures shorter than minOutage, or any
+// success would cancel the backoff of the lines that keep failing.
 func (q *queue) noteOutcome(taken bool) {
 	if q.down.IsZero() {
 		q.down = time.Now()
@@ -230,7 +230,7 @@ func (q *queue) settle(l *line, taken bool, wait time.Duration) {
 	}
 }
 
-// backlog returns how many events wait, the oldest of them, and whether one keeps failing.
+// backlog returns the number of pending events, the oldest one, and whether any has been failing for failingAfter.
 func (q *queue) backlog() (n int, oldest customers.Pending, failing bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()

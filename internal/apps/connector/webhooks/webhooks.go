@@ -1,7 +1,7 @@
-// Package webhooks posts a connector's events to its applications, signed by Standard Webhooks.
+// Package webhooks posts a connector's events to its applications, signed as specified by Standard Webhooks.
 //
-// An event stays in the store's outbox until the application has answered with a 2xx status. So after a crash it may come
-// twice, under one id. One customer's events go in order, each after the one before was taken; see queue.go.
+// An event stays in the store's outbox until the application responds with a 2xx status, so after a crash it may be
+// delivered twice with the same ID. Each customer's events are delivered in order, one at a time: see queue.go.
 package webhooks
 
 import (
@@ -34,7 +34,7 @@ const (
 	timeout       = 15 * time.Second // for one delivery
 	secretPrefix  = "whsec_"
 	maxRetryAfter = time.Hour
-	failingAfter  = 5 * time.Minute // of an event's failed attempts: see Stats.Failing
+	failingAfter  = 5 * time.Minute // how long an event must keep failing to set Stats.Failing
 	minSecret     = 24              // bytes, as the specification says
 )
 
@@ -62,7 +62,7 @@ type endpoint struct {
 	log              *slog.Logger
 	lastError        atomic.Value // a string
 
-	queue             atomic.Pointer[queue] // nil unless this connector leads
+	queue             atomic.Pointer[queue] // nil unless this connector is the leader
 	delivered, failed atomic.Uint64
 	warned            atomic.Int64 // when a failure was last logged, in seconds since 1970
 }
@@ -106,7 +106,7 @@ func New(store *customers.Store, c Config) (*Sender, error) {
 	return s, nil
 }
 
-// signersOf returns a signer for each secret, and reports whether there is one and all are good.
+// signersOf returns a signer for each secret. ok is false if there is no secret, or any is invalid.
 func signersOf(secrets string) (signers []*standardwebhooks.Webhook, ok bool) {
 	for secret := range strings.FieldsSeq(secrets) {
 		key, err := base64.StdEncoding.DecodeString(strings.TrimPrefix(secret, secretPrefix))
@@ -122,7 +122,7 @@ func signersOf(secrets string) (signers []*standardwebhooks.Webhook, ok bool) {
 	return signers, signers != nil
 }
 
-// Run delivers until ctx ends. Of several connectors on one store, one delivers at a time.
+// Run delivers events until ctx ends. If several connectors share a store, only one delivers at a time.
 func (s *Sender) Run(ctx context.Context) {
 	defer s.client.CloseIdleConnections()
 	s.store.Lead(ctx, "webhooks", func(ctx context.Context) {
@@ -149,7 +149,7 @@ func (e *endpoint) run(ctx context.Context, store *customers.Store) {
 	store.Watch(ctx, func() {
 		for {
 			some, err := e.outbox.After(ctx, after)
-			if err != nil || len(some) == 0 { // package news logs a store that fails
+			if err != nil || len(some) == 0 { // package news logs store errors
 				return
 			}
 			q.add(some)
@@ -158,10 +158,11 @@ func (e *endpoint) run(ctx context.Context, store *customers.Store) {
 	})
 }
 
-// deliver reports whether the event is done with, and otherwise how long the application asks to wait.
+// deliver posts one event, and reports whether it is finished. If not, wait is the delay that the
+// application requested.
 func (e *endpoint) deliver(ctx context.Context, id string) (done bool, wait time.Duration) {
 	event, err := e.outbox.Event(ctx, id)
-	if errors.Is(err, customers.ErrNotFound) { // she was forgotten
+	if errors.Is(err, customers.ErrNotFound) { // the customer was forgotten
 		return true, 0
 	}
 	if err == nil {
@@ -191,7 +192,7 @@ func (e *endpoint) post(ctx context.Context, event customers.Event) (wait time.D
 		return 0, err
 	}
 
-	now := time.Now() // of this attempt: receivers refuse an old one
+	now := time.Now() // each attempt needs a new timestamp, because receivers reject old ones
 	signatures := make([]string, len(e.signers))
 	for i, signer := range e.signers {
 		if signatures[i], err = signer.Sign(event.ID, now, body); err != nil {
@@ -210,10 +211,10 @@ func (e *endpoint) post(ctx context.Context, event customers.Event) (wait time.D
 
 	answer, err := e.client.Do(r)
 	if err != nil {
-		return 0, cmp.Or(errors.Unwrap(err), err) // without the URL, which may have a secret
+		return 0, cmp.Or(errors.Unwrap(err), err) // strip the URL, which may contain a secret
 	}
 	defer answer.Body.Close()
-	_, _ = io.CopyN(io.Discard, answer.Body, 4096) // so that the connection is used again
+	_, _ = io.CopyN(io.Discard, answer.Body, 4096) // drain the body, so that the connection can be reused
 	if answer.StatusCode/100 != 2 {
 		return min(vault.RetryAfter(answer.Header), maxRetryAfter),
 			fmt.Errorf("the application answered with status %d: expected 2xx", answer.StatusCode)
@@ -225,11 +226,11 @@ func (e *endpoint) post(ctx context.Context, event customers.Event) (wait time.D
 type Stats struct {
 	Delivered, Failed uint64 // attempts
 
-	// The events that wait, and the age of the oldest. Both are 0 at a connector that does not lead.
+	// The number of pending events, and the age of the oldest. Both are 0 unless this connector is the leader.
 	Pending int
 	Oldest  time.Duration
 
-	Failing bool   // the first failed attempt at an event that still waits was at least five minutes ago
+	Failing bool   // a pending event has been failing for at least five minutes
 	Cause   string // with Failing: the error of the last failed attempt
 }
 
