@@ -14,19 +14,19 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// format is the version of the file. It has the version in metaBucket, and in linksBucket a Link as JSON under the
-// SHA-256 of each account's sub.
+// format is the file's format version, which is stored in metaBucket. linksBucket maps the SHA-256 of each
+// account's sub to a Link in JSON.
 const format = 1
 
 var metaBucket, linksBucket, formatKey = []byte("meta"), []byte("links"), []byte("format")
 
-// Link says which passport has an account.
+// Link records which passport an account is linked to.
 type Link struct {
 	Passport registry.ID `json:"passport"`
 	Until    int64       `json:"until"` // when its last attestation expires, in seconds since 1970
 }
 
-// Accounts keeps the one live passport of each account. It is safe for concurrent use.
+// Accounts stores the one passport that each account is currently linked to. It is safe for concurrent use.
 type Accounts struct{ db *bolt.DB }
 
 // OpenAccounts opens or creates the file.
@@ -51,7 +51,7 @@ func OpenAccounts(path string) (*Accounts, error) {
 		return meta.Put(formatKey, []byte(strconv.Itoa(format)))
 	})
 	if err != nil {
-		_ = db.Close() // the first error says more
+		_ = db.Close() // the first error is more useful
 		return nil, err
 	}
 	return &Accounts{db}, nil
@@ -65,7 +65,8 @@ func keyOf(account string) []byte {
 	return sum[:]
 }
 
-// link stores want, durably. If a passport other than want's and gone has the account now, it returns that link instead.
+// link durably links the account to want. If the account has an unexpired link to another passport, link changes nothing
+// and returns that link. A link to the passport gone is overwritten regardless.
 func (a *Accounts) link(account string, want Link, gone registry.ID, now time.Time) (other Link, err error) {
 	err = a.db.Update(func(tx *bolt.Tx) error {
 		links := tx.Bucket(linksBucket)
@@ -93,8 +94,8 @@ func (a *Accounts) link(account string, want Link, gone registry.ID, now time.Ti
 	return other, err
 }
 
-// Release frees an account, which is named by its sub at the provider, or all accounts of a passport. It returns the
-// links that there were.
+// Release unlinks one account, given by its sub at the identity provider, or all accounts of a passport. It returns
+// the removed links.
 func (a *Accounts) Release(accountOrPassport string) ([]Link, error) {
 	key := keyOf(accountOrPassport)
 	return a.remove(func(k []byte, l Link) bool { return slices.Equal(k, key) || string(l.Passport) == accountOrPassport })
@@ -105,7 +106,7 @@ func (a *Accounts) sweep(now time.Time) error {
 	return err
 }
 
-// remove deletes the links that match. It searches without the lock that logins wait for.
+// remove deletes the matching links. It searches in a read-only transaction, so that the search does not block logins.
 func (a *Accounts) remove(match func(key []byte, l Link) bool) (removed []Link, err error) {
 	var keys [][]byte
 	matches := func(key, text []byte) (l Link, ok bool) {

@@ -1,10 +1,10 @@
-// Package attestor is the server of an attestor (DESIGN 16.1). It sends a person to the OpenID Connect login that the
-// attestor has, and gives her passport an attestation of the claims that come back.
+// Package attestor is an attestor's server (DESIGN 16.1). It sends a holder to the attestor's existing OpenID Connect
+// login, and issues an attestation of the returned claims for the holder's passport.
 //
 //	wallet ─authorize─▶ attestor ─▶ login ─callback─▶ attestor ─code─▶ wallet ─token─▶ attestation
 //
-// A login under way is a sealed cookie, and a code is in memory. Only which account has which passport is stored, and
-// no claim. Start reading at login.go.
+// A login in progress is kept in a sealed cookie, and an authorization code in memory. The attestor stores only which
+// account is linked to which passport, and no claims. Start reading at login.go.
 package attestor
 
 import (
@@ -32,33 +32,33 @@ import (
 
 // Config has the settings of an attestor. All but Wallets are required.
 type Config struct {
-	Signer    grant.Signer // a sign key in its record
+	Signer    grant.Signer // a signing key from the attestor's record
 	Kinds     []grant.LinkKind
 	Assurance grant.Assurance
-	Life      registry.Days // of an attestation
-	Wallets   []string      // the URLs to which it redirects, beside those on loopback
+	Life      registry.Days // an attestation's lifetime
+	Wallets   []string      // the allowed redirect URLs, in addition to loopback
 	Provider  Provider
 	Accounts  *Accounts
 
 	Resolver *resolver.Resolver
 	Log      *slog.Logger
 	Now      func() time.Time
-	OnLogin  func(result string) // "attested", or why not
+	OnLogin  func(result string) // called with "attested", or with the reason for a failure
 }
 
-// Attestor is an http.Handler for the paths of package attest. It answers once Refresh has succeeded.
+// Attestor is an http.Handler for the paths in package attest. It responds with status 503 until Refresh has succeeded.
 type Attestor struct {
 	Config
 	mux     *http.ServeMux
 	cookies cipher.AEAD
 	codes   codes
-	noInfo  sync.Once // logs that userinfo refuses
+	noInfo  sync.Once // warns only once that the userinfo endpoint rejects requests
 	state   atomic.Pointer[state]
 }
 
-// state is what Refresh has found. It is immutable.
+// state is the result of the last Refresh. It is immutable.
 type state struct {
-	origin   string // of the accredited domain
+	origin   string // the origin of the accredited domain
 	login    *login
 	notReady error
 }
@@ -98,7 +98,7 @@ func (a *Attestor) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		h.Set("Access-Control-Expose-Headers", "Date")
 	}
 
-	if r.URL.Path == pathKeys && a.Provider.Key != nil { // also before it is ready: the operator registers this key first
+	if r.URL.Path == pathKeys && a.Provider.Key != nil { // served even when not ready, because the operator must register this key first
 		reply(w, http.StatusOK, map[string]any{"keys": []any{a.Provider.publicKey()}})
 		return
 	}
@@ -111,10 +111,10 @@ func (a *Attestor) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	a.mux.ServeHTTP(w, r)
 }
 
-// NotReady returns why the last Refresh has failed, or nil.
+// NotReady returns the error of the last Refresh, or nil.
 func (a *Attestor) NotReady() error { return a.state.Load().notReady }
 
-// Refresh proves the attestor's own record, and reads the metadata of its provider if that is not known yet.
+// Refresh verifies the attestor's own record, and fetches the identity provider's metadata if it is not yet known.
 func (a *Attestor) Refresh(ctx context.Context) {
 	next := *a.state.Load()
 	switch self := a.party(ctx, a.Signer.ID); {
@@ -135,7 +135,7 @@ func (a *Attestor) Refresh(ctx context.Context) {
 	a.state.Store(&next)
 }
 
-// Run refreshes the attestor, and forgets codes and accounts whose time is over, until ctx is done.
+// Run periodically calls Refresh and deletes expired codes and account links, until ctx is done.
 func (a *Attestor) Run(ctx context.Context) {
 	for swept := (time.Time{}); ; {
 		a.Refresh(ctx)
@@ -157,7 +157,7 @@ func (a *Attestor) Run(ctx context.Context) {
 	}
 }
 
-// party returns a record that is not from the cache, unless its country cannot be reached.
+// party resolves a record, bypassing the cache unless the record's country is unreachable.
 func (a *Attestor) party(ctx context.Context, id registry.ID) grant.Party {
 	return resolver.Party(a.Resolver.Find(ctx, string(id), resolver.Query{RecordOnly: true, Fresh: true}))
 }
@@ -181,7 +181,7 @@ func reply(w http.ResponseWriter, status int, v any) {
 	_ = json.MarshalWrite(w, v) // an error means that the client has gone
 }
 
-// refusal is an error of RFC 6749. Its text goes to the person.
+// refusal is an OAuth error (RFC 6749). Its text is shown to the holder.
 type refusal struct {
 	code, text string
 	reason     grant.Reason

@@ -13,13 +13,14 @@ import (
 	"golang.org/x/oauth2"
 )
 
-// refusedStatus matches the error of go-oidc for an answer that refuses the access token. That error has no type.
+// refusedStatus matches go-oidc's error for a rejected access token. That error has no type of its own.
 var refusedStatus = regexp.MustCompile(`^40[013]\b`)
 
 var errUserInfoRefused = errors.New("the userinfo endpoint refuses the access token")
 
-// addUserInfo adds the claims that many providers keep out of the ID token. AD FS and Entra ID can refuse their own access
-// token there: the error is then errUserInfoRefused. An outage is another error, since it would give her half a link.
+// addUserInfo adds the claims that many identity providers omit from the ID token. AD FS and Entra ID can reject their own
+// access token at the userinfo endpoint; the error is then errUserInfoRefused. An outage returns a different error,
+// because ignoring it would give the holder an incomplete link.
 func (l *login) addUserInfo(ctx context.Context, token *oauth2.Token, account string, claims map[string]any) error {
 	if l.oidc.UserInfoEndpoint() == "" {
 		return nil
@@ -48,7 +49,7 @@ func (l *login) addUserInfo(ctx context.Context, token *oauth2.Token, account st
 	return nil
 }
 
-// unverify removes the flags that call a claim of the provider verified, under its name and under ours.
+// unverify removes the flags that mark a claim as verified, under both the identity provider's name for it and ours.
 func (l *login) unverify(claims map[string]any, their string) {
 	for flag, value := range claims {
 		name, ok := strings.CutSuffix(flag, "_verified")
@@ -59,15 +60,16 @@ func (l *login) unverify(claims map[string]any, their string) {
 	}
 }
 
-// Some providers send flags as strings.
+// Some identity providers send flags as strings.
 func isTrue(flag any) bool  { return flag == true || flag == "true" }
 func isFalse(flag any) bool { return flag == false || flag == "false" }
 
 // hasFlag reports whether OpenID Connect defines NAME_verified for a claim.
 func hasFlag(name string) bool { return name == "phone_number" || name == "email" }
 
-// renamed returns the claims under our names, without those that the provider calls unverified. With RequireVerified, it also
-// leaves out a number or an e-mail address that the provider does not call verified, and returns their names as unflagged.
+// renamed returns the claims under our names, omitting those that the identity provider marks as unverified. With
+// RequireVerified, it also omits a phone number or e-mail address that is not marked as verified, and lists those claims in
+// unflagged.
 func (l *login) renamed(theirs map[string]any) (ours map[string]any, unflagged []string) {
 	ours = maps.Clone(theirs)
 	for name, their := range l.Names {
@@ -78,7 +80,7 @@ func (l *login) renamed(theirs map[string]any) (ours map[string]any, unflagged [
 		their := cmp.Or(l.Names[name], name)
 		flag := theirs[their+"_verified"]
 		otherFlag := theirs[name+"_verified"]
-		if theirs[name] != nil { // the flag under our name is about the provider's claim of that name
+		if theirs[name] != nil { // the flag under our name refers to the identity provider's own claim of that name
 			otherFlag = nil
 		}
 

@@ -22,7 +22,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// pathKeys has the public key with which the attestor authenticates at its provider.
+// pathKeys serves the public key with which the attestor authenticates to its identity provider.
 const pathKeys = attest.PathIssuer + "jwks"
 
 // publicKey returns the JWK of Key. Without KeyID, its kid is its thumbprint (RFC 7638).
@@ -35,7 +35,8 @@ func (p Provider) publicKey() jose.JSONWebKey {
 	return key
 }
 
-// algorithm returns the algorithm of Key. An RSA key takes PS256, as FAPI demands, if the provider lists that.
+// algorithm returns the signature algorithm for Key. An RSA key uses PS256, as FAPI requires, if the identity
+// provider supports it.
 func (l *login) algorithm() jose.SignatureAlgorithm {
 	switch l.Key.(type) {
 	case *ecdsa.PrivateKey:
@@ -57,10 +58,10 @@ func (l *login) assertion(now time.Time) (url.Values, error) {
 
 	audience := l.oidc.Endpoint().TokenURL
 	if l.offers.PushURL != "" {
-		audience = l.Issuer // such a provider must accept its issuer (RFC 9126, section 2), and with FAPI 2.0 accepts nothing else
+		audience = l.Issuer // with pushed requests, the issuer must be accepted (RFC 9126, section 2); FAPI 2.0 accepts nothing else
 	}
 	payload, _ := json.Marshal(map[string]any{"iss": l.ClientID, "sub": l.ClientID, "aud": audience, "jti": rand.Text(),
-		"iat": now.Unix(), "exp": now.Add(2 * time.Minute).Unix()}) // texts and numbers only
+		"iat": now.Unix(), "exp": now.Add(2 * time.Minute).Unix()}) // only strings and numbers, so it cannot fail
 
 	signer, err := jose.NewSigner(jose.SigningKey{Algorithm: l.algorithm(), Key: l.Key},
 		new(jose.SignerOptions).WithHeader("kid", l.publicKey().KeyID))
@@ -75,14 +76,14 @@ func (l *login) assertion(now time.Time) (url.Values, error) {
 	return url.Values{"client_assertion_type": {vault.AssertionType}, "client_assertion": {text}}, err
 }
 
-// pushed is the answer to a pushed authorization request.
+// pushed is the response to a pushed authorization request.
 type pushed struct {
 	URI         string `json:"request_uri"`
 	Error       string `json:"error"`
 	Description string `json:"error_description"`
 }
 
-// push sends the parameters of a login to the provider (RFC 9126), and returns the request_uri that stands for them.
+// push sends a login's parameters to the identity provider (RFC 9126), and returns the request_uri that refers to them.
 func (l *login) push(ctx context.Context, form url.Values, now time.Time) (string, error) {
 	assertion, err := l.assertion(now)
 	if err != nil {
@@ -93,7 +94,7 @@ func (l *login) push(ctx context.Context, form url.Values, now time.Time) (strin
 	}
 
 	answer, err := l.post(ctx, form, l.secret() != "")
-	if err == nil && answer.Error == "invalid_client" && l.secret() != "" { // no metadata says which way this client is registered
+	if err == nil && answer.Error == "invalid_client" && l.secret() != "" { // no metadata says whether to use Basic or the form
 		form.Set("client_secret", l.secret())
 		answer, err = l.post(ctx, form, false)
 	}

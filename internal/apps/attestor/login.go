@@ -24,8 +24,9 @@ const (
 	cookieName = "dcann-attestor-login"
 )
 
-// pending is a login under way. It is sealed in a cookie, so strangers cannot fill the server with logins, and the
-// provider's answer counts only in the browser that has begun.
+// pending is a login in progress. It is sealed in a cookie, so anonymous requests cannot fill the server's memory.
+// The cookie also ensures that the identity provider's response is valid only in the browser that started the
+// login.
 type pending struct {
 	// From the wallet.
 	Passport                   registry.ID
@@ -33,12 +34,12 @@ type pending struct {
 	Redirect, State, Challenge string
 	Fragment                   bool
 
-	// For the provider.
+	// For the identity provider.
 	OwnState, Nonce, Verifier string
 	Until                     int64
 }
 
-// authorize checks a wallet's request, and sends the browser to the provider.
+// authorize checks a wallet's request, and redirects the browser to the identity provider.
 func (a *Attestor) authorize(w http.ResponseWriter, r *http.Request) {
 	q := r.URL.Query()
 	p := pending{Redirect: q.Get("redirect_uri"), State: q.Get("state"), Challenge: q.Get("code_challenge"),
@@ -71,12 +72,12 @@ func (a *Attestor) authorize(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 
-	plain, _ := json.Marshal(p) // all its texts are ASCII
+	plain, _ := json.Marshal(p) // all its strings are ASCII, so it cannot fail
 	a.setCookie(w, jws.EncodeBase64(a.cookies.Seal(nil, nil, plain, nil)), int(loginLife/time.Second))
 	http.Redirect(w, r, address, http.StatusSeeOther)
 }
 
-// complete checks the parameters whose faults the wallet is told, and sets the passport and the kind.
+// complete checks the parameters whose errors can be reported to the wallet, and sets the passport and the kind.
 func (a *Attestor) complete(p *pending, q url.Values) *refusal {
 	passport, badID := registry.ParseID(q.Get("client_id"))
 	kind := slices.IndexFunc(a.Kinds, func(k grant.LinkKind) bool { return k.VCT() == q.Get("scope") })
@@ -118,7 +119,7 @@ func (a *Attestor) setCookie(w http.ResponseWriter, value string, seconds int) {
 
 func (a *Attestor) secure() bool { return strings.HasPrefix(a.state.Load().origin, "https:") }
 
-// cookieName has the prefix that keeps other hosts of the domain from setting the cookie.
+// cookieName adds the __Host- prefix on https, which stops other hosts in the domain from setting the cookie.
 func (a *Attestor) cookieName() string {
 	if a.secure() {
 		return "__Host-" + cookieName
@@ -126,7 +127,8 @@ func (a *Attestor) cookieName() string {
 	return cookieName
 }
 
-// pendingOf returns the login that this browser has begun, if the provider's answer is to that one.
+// pendingOf returns this browser's pending login, if it has not expired and its state matches the
+// identity provider's response.
 func (a *Attestor) pendingOf(r *http.Request) (p pending, ok bool) {
 	cookie, err := r.Cookie(a.cookieName())
 	if err != nil {
@@ -138,7 +140,7 @@ func (a *Attestor) pendingOf(r *http.Request) (p pending, ok bool) {
 	return p, ok
 }
 
-// callback takes the provider's answer, and sends the browser back to the wallet with a code.
+// callback handles the identity provider's response, and redirects the browser to the wallet with a code.
 func (a *Attestor) callback(w http.ResponseWriter, r *http.Request) {
 	p, ok := a.pendingOf(r)
 	if !ok {
@@ -164,7 +166,7 @@ func (a *Attestor) callback(w http.ResponseWriter, r *http.Request) {
 	a.back(w, r, p, code, no)
 }
 
-// refusalFor returns what the person is told of a failed login. It logs what only the operator can mend.
+// refusalFor returns the error to show the holder for a failed login. It logs errors that only the operator can fix.
 func (a *Attestor) refusalFor(err error) *refusal {
 	if no, hers := errors.AsType[*refusal](err); hers {
 		return no
@@ -178,7 +180,7 @@ func (a *Attestor) refusalFor(err error) *refusal {
 	return refuse("server_error", "the attestor could not verify your login: try again, or tell its staff")
 }
 
-// claimsOf returns what a link of this kind says of a person.
+// claimsOf returns the person's claims for a link of this kind.
 func (a *Attestor) claimsOf(her *person, kind grant.LinkKind) (map[string]any, *refusal) {
 	claims, wrong := attest.Claims(kind, her.claims, a.Now())
 	if wrong != nil {
@@ -205,7 +207,7 @@ func (a *Attestor) claimsOf(her *person, kind grant.LinkKind) (map[string]any, *
 	return nil, refuse("invalid_scope", "your account has nothing to confirm for a link of the kind %s", kind)
 }
 
-// back sends the browser to the wallet, with a code or a refusal.
+// back redirects the browser to the wallet, with a code or an error.
 func (a *Attestor) back(w http.ResponseWriter, r *http.Request, p pending, code string, no *refusal) {
 	answer := url.Values{"state": {p.State}, "iss": {a.state.Load().origin + attest.PathIssuer}}
 	if no != nil {

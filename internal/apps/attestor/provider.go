@@ -18,22 +18,22 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// Provider is the OpenID Connect provider at which the attestor's customers log in.
+// Provider is the OpenID Connect identity provider at which the attestor's customers log in.
 type Provider struct {
 	Issuer, ClientID, Secret string
-	Client                   *http.Client // with a time-out
+	Client                   *http.Client // must have a timeout
 
-	CurrentSecret func() string // replaces Secret if that can change; may be nil
+	CurrentSecret func() string // overrides Secret, for a secret that can change; may be nil
 
 	Key   crypto.Signer // for private_key_jwt, in place of Secret: RSA, P-256 or Ed25519
 	KeyID string        // its kid, if that is not its thumbprint
-	Push  bool          // push authorization requests, also if the provider does not demand that of all clients
+	Push  bool          // push authorization requests even if the identity provider does not require it
 
-	RequireVerified bool // a number or an e-mail address counts only with NAME_verified: true
+	RequireVerified bool // accept a phone number or e-mail address only with NAME_verified: true
 
-	Scopes []string          // in place of the standard scopes of the kind
-	Levels []string          // values of acr, one of which a login must have; none for any
-	Names  map[string]string // by our name of a claim, the provider's, where that differs
+	Scopes []string          // overrides the standard scopes of the link's kind
+	Levels []string          // the accepted acr values; empty accepts any
+	Names  map[string]string // maps our claim names to the identity provider's, where they differ
 }
 
 func (p Provider) secret() string {
@@ -96,8 +96,8 @@ func (l *login) config(origin string, kind grant.LinkKind) *oauth2.Config {
 		RedirectURL: origin + attest.PathCallback, Scopes: append([]string{oidc.ScopeOpenID}, scopes...)}
 }
 
-// address returns where the browser logs in. The person must do that anew: otherwise any program on her machine could
-// have her session attest another passport, unseen.
+// address returns the identity provider's login URL. It forces a fresh login. Otherwise any program on the holder's
+// machine could silently use an existing session to get another passport attested.
 func (l *login) address(ctx context.Context, origin string, p pending, now time.Time) (string, error) {
 	options := []oauth2.AuthCodeOption{oidc.Nonce(p.Nonce), oauth2.S256ChallengeOption(p.Verifier),
 		oauth2.SetAuthURLParam("prompt", "login"), oauth2.SetAuthURLParam("max_age", "0")}
@@ -120,7 +120,7 @@ func (l *login) address(ctx context.Context, origin string, p pending, now time.
 	return page + separator + url.Values{"client_id": {l.ClientID}, "request_uri": {uri}}.Encode(), err
 }
 
-// person is who has logged in.
+// person is the user who has logged in.
 type person struct {
 	account string
 	claims  map[string]any // under our names
@@ -129,7 +129,7 @@ type person struct {
 	noInfo    error    // why the claims are only those of the ID token, or nil
 }
 
-// finish verifies the provider's answer. The error is a *refusal if its cause is the person's business.
+// finish verifies the identity provider's response. The error is a *refusal if the holder caused it and should see it.
 func (l *login) finish(ctx context.Context, origin string, p pending, answer url.Values, now func() time.Time) (*person, error) {
 	switch {
 	case answer.Has("iss") && answer.Get("iss") != l.Issuer:
@@ -191,10 +191,11 @@ var errNoAuthTime = errors.New("the ID token has no auth_time claim (in seconds)
 	"so the attestor cannot confirm that the login is fresh: configure the login provider to add that claim for this client, " +
 	"or use a provider that honours max_age")
 
-// clockSkew is how far the provider's clock may be behind.
+// clockSkew is how far the identity provider's clock may be behind.
 const clockSkew = time.Minute
 
-// checkAuthTime checks that she has logged in anew. A browser can take prompt and max_age out of the address.
+// checkAuthTime checks that the login is fresh. Requesting that is not enough, because a browser can remove
+// prompt and max_age from the URL.
 func checkAuthTime(claims map[string]any, begun time.Time) error {
 	seconds, ok := claims["auth_time"].(float64)
 	switch {

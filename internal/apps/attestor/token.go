@@ -23,10 +23,10 @@ import (
 
 const (
 	codeLife = 5 * time.Minute
-	maxCodes = 20_000 // of logins that wait for their wallet, each of another account
+	maxCodes = 20_000 // unredeemed codes; each account has at most one
 )
 
-// issued is a finished login that waits for its wallet.
+// issued is a finished login whose code the wallet has not yet redeemed.
 type issued struct {
 	pending
 	account string
@@ -35,15 +35,16 @@ type issued struct {
 	taken   bool // a call is redeeming it
 }
 
-// codes has what counts once. A restart forgets it all, and so ends every login under way.
+// codes holds the single-use values: authorization codes and used assertions. They are only in
+// memory, so a restart ends every login in progress.
 type codes struct {
 	mu         sync.Mutex
 	byCode     map[string]issued
 	byAccount  map[string]string
-	assertions map[string]time.Time // that were used, with their ends
+	assertions map[string]time.Time // used assertions, with their expiry times
 }
 
-// add returns a new code. It ends the account's earlier one, so one customer cannot fill the table.
+// add returns a new code. It invalidates the account's previous code, so one customer cannot fill the table.
 func (c *codes) add(i issued) (string, *refusal) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -64,7 +65,7 @@ func (c *codes) add(i issued) (string, *refusal) {
 	return code, nil
 }
 
-// take gives a code to one call at a time. That call must settle it.
+// take reserves a code for one caller at a time. The caller must then call settle.
 func (c *codes) take(code string, now time.Time) (issued, bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -77,7 +78,8 @@ func (c *codes) take(code string, now time.Time) (issued, bool) {
 	return i, true
 }
 
-// settle ends a code that was taken. If err is the attestor's own trouble, the wallet may try the code again.
+// settle deletes a reserved code. If err is a server-side failure, it releases the code instead, so that the
+// wallet can retry.
 func (c *codes) settle(code string, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -92,7 +94,7 @@ func (c *codes) settle(code string, err error) {
 	delete(c.byCode, code)
 }
 
-// use reports whether a verified assertion is new. It is called only after take has succeeded.
+// use records a verified assertion, and reports whether this is its first use. Call it only after take has succeeded.
 func (c *codes) use(a *grant.Assertion) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -110,7 +112,7 @@ func (c *codes) sweep(now time.Time) {
 	maps.DeleteFunc(c.assertions, func(_ string, until time.Time) bool { return now.After(until) })
 }
 
-// token gives the attestation for a code.
+// token exchanges a code for an attestation.
 func (a *Attestor) token(w http.ResponseWriter, r *http.Request) {
 	r.Body = http.MaxBytesReader(w, r.Body, 2*grant.MaxText)
 	attestation, err := a.redeem(r)
@@ -130,7 +132,7 @@ func (a *Attestor) token(w http.ResponseWriter, r *http.Request) {
 	switch no.code {
 	case "invalid_client":
 		status = http.StatusUnauthorized
-		w.Header().Set("WWW-Authenticate", `Bearer realm="dcann"`) // RFC 9110 wants one with each 401
+		w.Header().Set("WWW-Authenticate", `Bearer realm="dcann"`) // RFC 9110 requires this header on a 401
 	case unavailable:
 		status = http.StatusServiceUnavailable
 	}
@@ -184,7 +186,7 @@ func (a *Attestor) redeem(r *http.Request) (_ *grant.Attestation, err error) {
 	return attestation, a.link(r.Context(), login.account, Link{login.Passport, exp})
 }
 
-// authenticate checks that the caller has an auth key of the passport for which the login was begun.
+// authenticate checks that the caller has an auth key of the passport that started the login.
 func (a *Attestor) authenticate(ctx context.Context, form url.Values, passport registry.ID) error {
 	assertion, err := grant.ParseAssertion(form.Get("client_assertion"), a.state.Load().origin+attest.PathIssuer, a.Now())
 	switch {
@@ -209,7 +211,8 @@ func (a *Attestor) authenticate(ctx context.Context, form url.Values, passport r
 	return nil
 }
 
-// link gives the account to a passport, unless another has it that is in use, or that a recover can bring back.
+// link links the account to a passport. It fails if the account is linked to another passport that is still
+// active, or whose deactivation can still be undone.
 func (a *Attestor) link(ctx context.Context, account string, want Link) error {
 	other, err := a.Accounts.link(account, want, "", a.Now())
 	if err != nil || other.Passport == "" {
