@@ -1,8 +1,9 @@
-// Package coalition is the server of a comparison with peers (DESIGN 16.3). It serves an offer and its questions, learns
-// who has accepted, reads their answers through the gates once a period, and publishes the counts with noise.
+// Package coalition is the server for a peer comparison (DESIGN 16.3). It serves an offer and its questions, and tracks
+// who has accepted. Once per period, it reads the members' answers through their gates, and publishes the counts with
+// added noise.
 //
-// It stores the names of grants and the newest table. Answers, passports and exact counts are in memory during a
-// count, and nowhere else. Start reading at publish.go.
+// It stores grant IDs and the newest table. Answers, passports and exact counts exist only in memory during
+// a count. Start reading at publish.go.
 package coalition
 
 import (
@@ -25,21 +26,22 @@ import (
 // Config has the settings of a Coalition. All are required.
 type Config struct {
 	Signer    grant.Signer
-	Company   *company.Company // with that signer
+	Company   *company.Company // must use Signer
 	Resolver  *resolver.Resolver
 	Rows      storage.Rows
-	Marker    string // path of the file that says which periods are published; it is never restored from a backup
+	Marker    string // the path of the file that records the published periods; it is never restored from a backup
 	Questions *compare.Questions
 
-	// Listing is the offer. Its id, title, actions, terms and redirect URI are set here.
+	// Listing is the offer. The coalition overwrites its ID, title, actions, terms and redirect URI.
 	Listing grant.Listing
 
-	// Providers lists the providers whose gates may have members. With an error come those that could be listed.
+	// Providers lists the providers whose gates may have members. On error, it also returns the providers that
+	// it could list.
 	Providers func(context.Context) ([]registry.ID, error)
 
-	Poll       time.Duration // how often gates are asked for their receipts
-	Wait       time.Duration // how long unread answers hold up a table, from the first attempt
-	MaxMembers int           // at one gate
+	Poll       time.Duration // how often the gates are polled for receipts
+	Wait       time.Duration // how long unreadable answers can delay a table, from the first attempt
+	MaxMembers int           // per gate
 	Log        *slog.Logger
 	Now        func() time.Time
 }
@@ -48,16 +50,16 @@ type Config struct {
 type Coalition struct {
 	Config
 	store     store
-	founded   time.Time // when the store was made
+	founded   time.Time // when the store was created
 	questions []byte
 	offer     atomic.Pointer[offer]   // nil until the coalition's record has been proved
-	table     atomic.Pointer[release] // the newest that is on disk, or nil
+	table     atomic.Pointer[release] // the newest stored table, or nil
 	marker    atomic.Pointer[marker]
 
-	work     chan struct{} // holds a value during a poll or a count, and so guards the next three
+	work     chan struct{} // a lock held during a poll or a count; it guards the next three fields
 	trying   string        // the period that Step last tried to publish
-	tryingAt time.Time     // since when
-	unread   []reading     // some that the last count could not read
+	tryingAt time.Time     // when Step first tried that period
+	unread   []reading     // a sample of the members that the last count could not read
 
 	mu     sync.Mutex
 	status Status
@@ -68,26 +70,26 @@ type offer struct {
 	*company.Offers
 }
 
-// Status is for the operator alone: its numbers have no noise.
+// Status is only for the operator, because its numbers are exact.
 type Status struct {
 	Benchmark string               `json:"benchmark"`
 	Problem   string               `json:"problem,omitzero"` // why the coalition cannot work
-	Failure   string               `json:"failure,omitzero"` // of the last poll or count
-	Gates     map[registry.ID]Gate `json:"gates"`            // that have members or are away
-	Polled    time.Time            `json:"polled,omitzero"`  // when Gates were last asked
+	Failure   string               `json:"failure,omitzero"` // the error of the last poll or count
+	Gates     map[registry.ID]Gate `json:"gates"`            // the gates that have members or are unreachable
+	Polled    time.Time            `json:"polled,omitzero"`  // when the gates were last polled
 	Published string               `json:"published,omitzero"`
 	Next      string               `json:"next"`
 	Due       time.Time            `json:"due"`
-	Count     *Count               `json:"count,omitzero"` // the last one since the start
+	Count     *Count               `json:"count,omitzero"` // the last count since the process started
 }
 
-// Gate is what is known of one provider's gate.
+// Gate is the status of one provider's gate.
 type Gate struct {
 	Members int    `json:"members"`          // grants that are not known to have ended
-	Problem string `json:"problem,omitzero"` // of the last poll
+	Problem string `json:"problem,omitzero"` // the error of the last poll
 }
 
-// New opens the coalition's store. It asks nobody.
+// New opens the coalition's store. It does not contact any registry or gate.
 func New(ctx context.Context, config Config) (*Coalition, error) {
 	c := &Coalition{Config: config, store: store{config.Rows}, work: make(chan struct{}, 1)}
 	var err error
@@ -116,7 +118,7 @@ func New(ctx context.Context, config Config) (*Coalition, error) {
 	return c, c.load(ctx)
 }
 
-// CheckOffer checks the form of Config.Listing, which needs neither the coalition's key nor its record.
+// CheckOffer checks the format of Config.Listing. It needs neither the coalition's key nor its record.
 func CheckOffer(l grant.Listing, q *compare.Questions) error {
 	key, err := jws.GenerateKey(jws.Ed25519)
 	if err == nil {
@@ -136,8 +138,8 @@ func complete(l grant.Listing, q *compare.Questions, domain string) grant.Listin
 	return l
 }
 
-// prepare checks that the coalition's proved record allows its offer, and signs that. Without this check, a suspended
-// coalition would find all its grants refused, and spend a period on an empty table.
+// prepare checks that the coalition's verified record allows its offer, and signs the offer. Without this check, the
+// gates would reject all grants of a suspended coalition, and it would waste a period on an empty table.
 func (c *Coalition) prepare(ctx context.Context) (err error) {
 	defer func() {
 		c.note(func(s *Status) { s.Problem = textOf(err) })
@@ -179,7 +181,8 @@ func (c *Coalition) Status() Status {
 	return s
 }
 
-// note changes the status. A map or a Count in it is replaced, and never modified.
+// note updates the status. change must replace a map or a Count rather than modify it, because
+// copies of the status share them.
 func (c *Coalition) note(change func(*Status)) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

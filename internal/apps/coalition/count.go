@@ -21,7 +21,7 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
-// Outcome is what became of one grant in a count.
+// Outcome is the result for one grant in a count.
 type Outcome string
 
 // The outcomes.
@@ -29,29 +29,29 @@ const (
 	Counted    Outcome = "counted"
 	Doubled    Outcome = "doubled"     // a newer grant of the same passport is counted
 	BadAnswer  Outcome = "bad-answer"  // missing, malformed or out of range
-	WrongTerms Outcome = "wrong-terms" // it does not accept the present offer, or lacks the link
-	Refused    Outcome = "refused"     // by the gate, also as paused, or because a key or a link no longer counts
+	WrongTerms Outcome = "wrong-terms" // the grant does not accept the current offer, or lacks the identity link
+	Refused    Outcome = "refused"     // rejected by the gate (including paused), or a key or link is no longer valid
 	Ended      Outcome = "ended"       // revoked, expired, or replaced by a grant that has its own outcome
-	Unread     Outcome = "unread"      // a gate or a country is away, or the gate is crowded
+	Unread     Outcome = "unread"      // a gate or a country is unreachable, or the gate has too many members
 )
 
 // Outcomes lists them all.
 var Outcomes = []Outcome{Counted, Doubled, BadAnswer, WrongTerms, Refused, Ended, Unread}
 
 const (
-	readsAtOnce   = 16 // at one gate
+	readsAtOnce   = 16 // per gate
 	readTakes     = 30 * time.Second
 	maxSuccessors = 8
-	maxStrands    = 4 // of a grant, in which an answer is looked for
+	maxStrands    = 4 // how many of a grant's strands are searched for an answer
 
-	// A gate has gateTakes, and memberTakes for each member. So one that hangs cannot hold up a count for long.
+	// The timeout for a gate is gateTakes plus memberTakes per member, so a hung gate cannot delay a count for long.
 	gateTakes   = time.Minute
 	memberTakes = 100 * time.Millisecond
 )
 
 // reading is the result of reading one member.
 type reading struct {
-	from, at member // at is from, or its last successor
+	from, at member // from is the stored member; at is the same, or its last successor
 	outcome  Outcome
 	passport registry.ID
 	iat      int64
@@ -92,7 +92,7 @@ func (c *Coalition) readGate(ctx context.Context, provider registry.ID) (all []r
 	err := scan(ctx, c.store, member{provider: provider}.key(), func(name string, learned int64) {
 		m := member{provider, grant.Name(name)}
 		r := reading{from: m, at: m}
-		if c.Now().Unix()-learned > int64(grant.MaxLife+2)*86400 { // its gate may be gone, and never say so
+		if c.Now().Unix()-learned > int64(grant.MaxLife+2)*86400 { // expired, even if its gate is gone and never says so
 			r.outcome = Ended
 		}
 		all = append(all, r)
@@ -100,7 +100,7 @@ func (c *Coalition) readGate(ctx context.Context, provider registry.ID) (all []r
 
 	ctx, cancel := context.WithTimeout(ctx, gateTakes+time.Duration(len(all))*memberTakes)
 	defer cancel()
-	// A gate that has answered for some members may only have been busy for the others.
+	// Retry while each round makes progress, because the gate may only have been busy.
 	for left := len(all); ; {
 		unread := c.readRest(ctx, all)
 		if unread == 0 || unread == left || !sleep.For(ctx, time.Second) {
@@ -110,7 +110,7 @@ func (c *Coalition) readGate(ctx context.Context, provider registry.ID) (all []r
 	}
 }
 
-// readRest reads the members that have no outcome or are unread, and returns how many are unread then.
+// readRest reads the members that have no outcome or are Unread. It returns how many are still Unread.
 func (c *Coalition) readRest(ctx context.Context, all []reading) (unread int) {
 	var work errgroup.Group
 	work.SetLimit(readsAtOnce)
@@ -132,7 +132,7 @@ func (c *Coalition) readRest(ctx context.Context, all []reading) (unread int) {
 	return unread
 }
 
-// read follows a grant to its last successor, and reads the answer. Each successor is verified as a new member's grant is.
+// read follows a grant to its last successor, and reads the answer. Each successor is verified like a new member's grant.
 func (c *Coalition) read(ctx context.Context, r *reading) Outcome {
 	ctx, cancel := context.WithTimeout(ctx, readTakes)
 	defer cancel()
@@ -194,7 +194,8 @@ func (c *Coalition) readAnswer(ctx context.Context, r *reading) error {
 	return errBadAnswer
 }
 
-// fetch returns at most one byte more than an answer may have.
+// fetch downloads an answer file. It reads at most one byte beyond the size limit, so that the
+// parser detects an oversized file.
 func fetch(ctx context.Context, client *http.Client, address string) (text []byte, _ error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, address, nil)
 	if err != nil {
@@ -215,8 +216,8 @@ func fetch(ctx context.Context, client *http.Client, address string) (text []byt
 	return text, err
 }
 
-// tidy removes the members that have ended or have wrong terms. It puts in the place of a replaced one its successor, once
-// that was read and has found room.
+// tidy removes the members whose grants have ended or have the wrong terms. It swaps a replaced grant for its successor,
+// once the successor has been read and its gate has room.
 func (c *Coalition) tidy(ctx context.Context, all []reading) error {
 	moved := func(r reading) bool { return r.at != r.from && (r.outcome == Counted || r.outcome == BadAnswer) }
 	added := map[registry.ID][]change{}
@@ -227,7 +228,7 @@ func (c *Coalition) tidy(ctx context.Context, all []reading) error {
 			added[r.at.provider] = append(added[r.at.provider], change{member: r.at, live: true, swap: r.at.provider == r.from.provider})
 		}
 	}
-	if err := c.applyAll(ctx, added); err != nil { // first, so that a crash loses nobody
+	if err := c.applyAll(ctx, added); err != nil { // add first, so that a crash loses no member
 		return err
 	}
 
@@ -255,7 +256,7 @@ func (c *Coalition) applyAll(ctx context.Context, all map[registry.ID][]change) 
 	return nil
 }
 
-// tally puts each passport into one cell at most: that of its newest grant with a good answer.
+// tally counts each passport in at most one cell, using its newest grant with a valid answer.
 func (c *Coalition) tally(all []reading, revoked map[member]bool) (cells []int64, outcomes map[Outcome]int) {
 	slices.SortFunc(all, func(a, b reading) int {
 		return cmp.Or(cmp.Compare(a.passport, b.passport), cmp.Compare(b.iat, a.iat), cmp.Compare(a.at.grant, b.at.grant))

@@ -19,7 +19,7 @@ const (
 	joinsAtOnce = 32
 )
 
-// Handler returns the public routes. Everybody gets the same files, and none has a parameter.
+// Handler returns the public routes. The files that it serves take no parameters, and are the same for every client.
 func (c *Coalition) Handler() http.Handler {
 	mux := http.NewServeMux()
 	joins := semaphore.NewWeighted(joinsAtOnce)
@@ -70,7 +70,8 @@ func (c *Coalition) Handler() http.Handler {
 	})
 }
 
-// join takes the grant that a browser names. So a member counts also if no registry lists her vault to the coalition.
+// join adds the grant that a returning browser names. This way a member is counted even if no registry lists the
+// member's vault to the coalition.
 func (c *Coalition) join(r *http.Request) error {
 	ctx, cancel := context.WithTimeout(r.Context(), readTakes)
 	defer cancel()

@@ -13,16 +13,16 @@ import (
 	"github.com/dcann/dcann/registry/durable"
 )
 
-// marker says which periods may have a table. It is a file beside the store, and no part of a backup, so it still knows
-// when the store has gone back in time. No table is served before the marker covers it.
+// marker records which periods may already have a published table. It is a separate file that is not backed up, so it
+// survives a rollback of the store. No table is served until the marker covers its period.
 type marker struct {
 	V      int       `json:"v"`
-	Since  time.Time `json:"since"`           // when the file was made: of tables before that, it knows nothing
-	Period string    `json:"period,omitzero"` // the last one that was published
-	End    time.Time `json:"end,omitzero"`    // of that period
+	Since  time.Time `json:"since"`           // when the file was created; earlier tables are unknown
+	Period string    `json:"period,omitzero"` // the last published period
+	End    time.Time `json:"end,omitzero"`    // the end of that period
 }
 
-// openMarker reads the file, or makes it.
+// openMarker reads the marker file, or creates it.
 func openMarker(path string, now time.Time) (*marker, error) {
 	m := &marker{V: format, Since: now}
 	text, err := os.ReadFile(path)
@@ -50,7 +50,7 @@ func (m *marker) write(path string) error {
 	return durable.Replace(path, text, 0o600)
 }
 
-// serve makes a stored table public, once the marker covers it.
+// serve records a stored table's period in the marker, and then makes the table public.
 func (c *Coalition) serve(r *release) error {
 	if m := *c.marker.Load(); r.End.After(m.End) {
 		m.Period = r.Period

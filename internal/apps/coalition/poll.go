@@ -16,21 +16,21 @@ import (
 
 const (
 	gatesAtOnce   = 8
-	receiptsBatch = 2000            // in one commit
-	pollTakes     = 2 * time.Minute // at most, for one gate; the next poll goes on there
+	receiptsBatch = 2000            // receipts per commit
+	pollTakes     = 2 * time.Minute // the time limit per gate; the next poll resumes where this one stopped
 	batchTakes    = 20 * time.Second
 )
 
-// news are the result of a poll.
+// news is the result of a poll.
 type news struct {
 	revoked  map[member]bool
-	away     int           // gates whose receipts could not be read to the end: also one without members may have got some
-	unlisted error         // why providers may be missing
-	crowded  []registry.ID // gates at which a grant has found no room
+	away     int           // gates whose receipts were not fully read; even one without members may have new ones
+	unlisted error         // the error from listing the providers, if the list is incomplete
+	crowded  []registry.ID // gates at which a grant was dropped because of MaxMembers
 }
 
-// poll reads the new receipts of all gates, and so learns who has joined, left, renewed or moved, whether or not a
-// browser has come back to say so.
+// poll reads the new receipts from all gates. It learns who has joined, left, renewed or moved, even if the
+// holder's browser never returned to the coalition.
 func (c *Coalition) poll(ctx context.Context) (news, error) {
 	n := news{revoked: map[member]bool{}}
 	rows, err := c.store.gates(ctx)
@@ -99,7 +99,7 @@ func (c *Coalition) poll(ctx context.Context) (news, error) {
 	return n, nil
 }
 
-// PollNow asks the gates who has joined and left, so that Status is up to date. It publishes nothing.
+// PollNow polls the gates for members who have joined or left, to bring Status up to date. It publishes nothing.
 func (c *Coalition) PollNow(ctx context.Context) error {
 	return c.alone(ctx, func() error {
 		err := c.prepare(ctx)
@@ -135,7 +135,7 @@ func (c *Coalition) pollGate(ctx context.Context, provider registry.ID, cursor s
 	return revoked, context.DeadlineExceeded
 }
 
-// pollDropped reads the receipts of a gate again from the first grant that found no room, if there is room now.
+// pollDropped rereads a gate's receipts from the first dropped grant, if the gate now has room for more members.
 func (c *Coalition) pollDropped(ctx context.Context, provider registry.ID) error {
 	cursor, err := c.store.rewind(ctx, provider, c.MaxMembers)
 	if err != nil {
@@ -154,8 +154,8 @@ type batch struct {
 	lines   int
 }
 
-// readReceipts returns what it has read, also with an error. A replaced grant stays a member until a count has followed
-// it to its successor, which may be at a gate that no list names.
+// readReceipts reads one batch of receipts. On error, it also returns what it has read. A replaced grant remains a
+// member until a count follows it to its successor, because the successor may be at an unlisted gate.
 func (c *Coalition) readReceipts(ctx context.Context, provider registry.ID, after string) (b batch, _ error) {
 	ctx, cancel := context.WithTimeout(ctx, batchTakes)
 	defer cancel()

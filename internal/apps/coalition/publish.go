@@ -16,7 +16,7 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
-// recountAfter is the pause after a count that was not published. Each count is an access that members see.
+// recountAfter is the delay after a count that was not published. Members see each count as an access to their data.
 const recountAfter = time.Hour
 
 // Count is the result of reading all members once.
@@ -52,9 +52,11 @@ func (c *Coalition) Run(ctx context.Context) {
 	}
 }
 
-// Step polls the gates once, and publishes a period that has ended. While answers cannot be read, that waits for up to
-// Config.Wait. Then the table is published without them, and no earlier answer stands in: its grant may be revoked.
-// A period that began before the marker was made may have a table already, and is left to Publish.
+// Step polls the gates once, and publishes the table of a period that has ended. If some answers cannot be read,
+// publishing is delayed for up to Config.Wait. The table is then published without them. Earlier answers are not
+// reused, because their grants may have been revoked.
+//
+// A period that began before the marker was created may already have a table, so only Publish can publish it.
 func (c *Coalition) Step(ctx context.Context) error {
 	return c.alone(ctx, func() (err error) {
 		if err := c.prepare(ctx); err != nil {
@@ -87,7 +89,7 @@ func (c *Coalition) Step(ctx context.Context) error {
 				"the data directory was created after the period began, "+
 				"so an earlier installation may have published the table already. If none did, run dcann coalition publish",
 				period.Name)
-		case last != nil && last.Period == period.Name && len(n.crowded) > 0: // that count has made all the room that it can
+		case last != nil && last.Period == period.Name && len(n.crowded) > 0: // the last count has already freed all the room that it could
 			return noRoom(period)
 		case last != nil && last.Period == period.Name && now.Sub(last.Ended) < recountAfter:
 			return fmt.Errorf("the comparison table for %s is delayed: the last count of the members did not produce it, "+
@@ -99,9 +101,9 @@ func (c *Coalition) Step(ctx context.Context) error {
 	})
 }
 
-// Publish publishes the next table now, also before its period has ended. Unless partial is set, it publishes nothing
-// while answers cannot be read or a gate is crowded, and the error's kind is Unavailable. It is Conflict if the present
-// period has its table.
+// Publish publishes the next table now, even if its period has not ended. Unless partial is set, it fails with kind
+// Unavailable while answers cannot be read or a gate has too many members. It fails with kind Conflict if the current
+// period already has a table.
 func (c *Coalition) Publish(ctx context.Context, partial bool) (count *Count, _ error) {
 	err := c.alone(ctx, func() error {
 		prepareErr := c.prepare(ctx)
@@ -127,8 +129,9 @@ func (c *Coalition) Publish(ctx context.Context, partial bool) (count *Count, _ 
 	return count, err
 }
 
-// next returns the period to publish next. It begins after the last published one, whatever the clock says and also if
-// periods have another length now. Of several that have ended, it is the last: the answers are those of today.
+// next returns the period to publish next. That period always starts after the last published one, even if the clock
+// is wrong or the length of periods has changed. If several periods have ended, next returns the latest, because only
+// current answers can be read.
 func (c *Coalition) next() compare.Period {
 	q := c.Questions
 	p := q.PeriodAt(c.founded)
@@ -144,7 +147,7 @@ func (c *Coalition) next() compare.Period {
 	return p
 }
 
-// whole returns why a table would lack members now, or nil.
+// whole returns an error if a table published now would be missing members.
 func whole(period compare.Period, n news, unread int) error {
 	var why string
 	switch {
@@ -160,22 +163,24 @@ func whole(period compare.Period, n news, unread int) error {
 	return registry.Errorf(registry.Unavailable, "the comparison table of %s is not published yet: %s", period.Name, why)
 }
 
-// lacking says whose answers a table may lack.
+// lacking says which answers a table may omit.
 type lacking struct {
-	away    bool // those that cannot be read now
-	crowded bool // all at a gate that has more grants than MaxMembers
+	away    bool // answers that cannot be read now
+	crowded bool // all answers at a gate that has more grants than MaxMembers
 }
 
-// noRoom says why a crowded gate holds up a table. Each member there keeps another out, so her answer would change two
-// counts, and the noise covers one (DESIGN 16.3).
+// noRoom returns the error for a table that is delayed by a gate with too many members. At such a gate, each member
+// displaces another. One member's answer could then change two counts, but the noise hides a change in only one
+// (DESIGN 16.3).
 func noRoom(period compare.Period) error {
 	return registry.Errorf(registry.Unavailable, "the comparison table for %s is not published yet, "+
 		"because a vault has too many members: raise --max-members, or leave that vault out with dcann coalition publish --partial",
 		period.Name)
 }
 
-// publish counts, draws the noise, and stores the table. n is from the poll just before. Members see each count, so none
-// begins that is known to fail. With a crowded gate it does begin, since it forgets ended grants and so makes room.
+// publish counts the answers, adds noise, and stores the table. n is the result of the preceding poll. Members see every
+// count as an access, so publish does not start one that is known to fail. The exception is a gate with too many
+// members, because counting removes ended grants and so frees room.
 func (c *Coalition) publish(ctx context.Context, period compare.Period, n news, may lacking) (*Count, error) {
 	if !may.away {
 		if err := whole(period, n, 0); err != nil {
@@ -202,7 +207,7 @@ func (c *Coalition) publish(ctx context.Context, period compare.Period, n news, 
 	}
 
 	crowded := n.crowded
-	n, err = c.poll(ctx) // whoever has revoked during the count is left out
+	n, err = c.poll(ctx) // poll again, to exclude members who revoked during the count
 	if err := cmp.Or(err, ctx.Err()); err != nil {
 		return nil, err
 	}
@@ -246,11 +251,11 @@ func (c *Coalition) publish(ctx context.Context, period compare.Period, n news, 
 
 	count.Published = true
 	c.unread = nil
-	c.Log.Info("published", "period", period.Name) // logs travel, so they get no exact numbers
+	c.Log.Info("published", "period", period.Name) // no exact numbers, because logs are shipped elsewhere
 	return count, nil
 }
 
-// load reads the newest table from the store. After a failed commit, only the store knows whether there is one.
+// load reads the newest table from the store. A commit that returned an error may still have stored one.
 func (c *Coalition) load(ctx context.Context) error {
 	return c.Rows.View(ctx, func(rows storage.Reader) error {
 		var r release

@@ -20,7 +20,7 @@ const (
 	keyHead      = "coalition" // head
 	keyNewest    = "newest"    // release
 	prefixGate   = "gate/"     // + provider: gateRow
-	prefixMember = "member/"   // + provider/grant: when it was learned, in seconds since 1970
+	prefixMember = "member/"   // + provider/grant: when it was first seen, in seconds since 1970
 
 	format = 1
 )
@@ -40,12 +40,12 @@ type release struct {
 }
 
 type gateRow struct {
-	Cursor  string  `json:"cursor"` // of the last receipt that was read
+	Cursor  string  `json:"cursor"` // the position of the last receipt read
 	Members int     `json:"members"`
-	Dropped *string `json:"dropped,omitzero"` // the cursor before the first grant that found no room
+	Dropped *string `json:"dropped,omitzero"` // the cursor before the first grant that was dropped for lack of room
 }
 
-// member is a grant to the coalition. Nothing of it is verified until it is read.
+// member is a grant to the coalition. It is not verified until a count reads it.
 type member struct {
 	provider registry.ID
 	grant    grant.Name
@@ -53,17 +53,17 @@ type member struct {
 
 func (m member) key() string { return prefixMember + string(m.provider) + "/" + string(m.grant) }
 
-// change says that a grant has begun or ended.
+// change adds or removes a member.
 type change struct {
 	member
 	live  bool
-	after string // if a receipt says so: the cursor before that
-	swap  bool   // it takes the room of a member at the same gate, which is removed next
+	after string // if the change comes from a receipt: the cursor before that receipt
+	swap  bool   // it replaces a member at the same gate, which is removed next, so it may exceed the limit
 }
 
 type store struct{ rows storage.Rows }
 
-// get leaves v as it is if there is no such row.
+// get decodes a row into v. It leaves v unchanged if the row does not exist.
 func get(r storage.Reader, key string, v any) (found bool, err error) {
 	text, err := r.Get(key)
 	if errors.Is(err, storage.ErrNotFound) {
@@ -83,7 +83,7 @@ func put(t storage.Tx, key string, v any) error {
 	return t.Put(key, text)
 }
 
-// open checks the format and the owner of the store, or makes it. It returns when the store was made.
+// open checks the store's format and owner, or initializes a new store. It returns the store's creation time.
 func (s store) open(ctx context.Context, id registry.ID, now time.Time) (time.Time, error) {
 	h := head{format, id, now}
 	found := false
@@ -106,8 +106,8 @@ func (s store) open(ctx context.Context, id registry.ID, now time.Time) (time.Ti
 	return h.Founded, err
 }
 
-// release stores a table, unless one is stored for a time after start. This commit is the only way by which noise leaves
-// memory, and nothing is served before it. So no crash leads to two tables of one period.
+// release stores a table, unless the stored table's period ends after start. Noisy counts leave memory only through this
+// commit, and are not served before it. A crash therefore cannot produce two tables for one period.
 func (s store) release(ctx context.Context, start time.Time, r release) error {
 	return s.rows.Update(ctx, func(t storage.Tx) error {
 		var last release
@@ -141,8 +141,8 @@ func scan[T any](ctx context.Context, s store, prefix string, each func(key stri
 	})
 }
 
-// rewind puts a gate's cursor back to the first grant that found no room, and returns it. It returns nil if there is no
-// such grant, or still no room.
+// rewind moves a gate's cursor back to the first dropped grant, and returns that cursor. It returns nil if no grant was
+// dropped, or the gate is still full.
 func (s store) rewind(ctx context.Context, provider registry.ID, most int) (*string, error) {
 	var row gateRow
 	read := func(r storage.Reader) error {
@@ -154,7 +154,7 @@ func (s store) rewind(ctx context.Context, provider registry.ID, most int) (*str
 	}
 	cursor := *row.Dropped
 	return &cursor, s.rows.Update(ctx, func(t storage.Tx) error {
-		if err := read(t); err != nil { // somebody may have joined
+		if err := read(t); err != nil { // read again, because a member may have joined
 			return err
 		}
 		return put(t, prefixGate+string(provider), gateRow{Cursor: cursor, Members: row.Members})
@@ -167,11 +167,11 @@ func (s store) has(ctx context.Context, m member) (found bool, _ error) {
 	return found, err
 }
 
-// errCrowded says that a gate has more members than are taken.
+// errCrowded means that a gate has more grants than MaxMembers.
 var errCrowded = errors.New("the vault has more members than --max-members allows")
 
-// apply makes changes to the members of one gate, and moves its cursor unless that is empty. A gate with most members
-// gets no more: the other changes are made, and the error is errCrowded.
+// apply applies changes to one gate's members, and stores cursor unless it is empty. most is the limit on members.
+// Additions beyond it are dropped, the other changes are still applied, and the error is errCrowded.
 func (s store) apply(ctx context.Context, provider registry.ID, changes []change, cursor string, most int, now time.Time) error {
 	var crowded error
 	err := s.rows.Update(ctx, func(t storage.Tx) error {
