@@ -13,7 +13,8 @@ import (
 	"github.com/dcann/dcann/registry/dpv"
 )
 
-// What the page asks its host for, beside files and proved records. These paths belong to the page, and change with it.
+// The paths that the page requests from its host, apart from files and verified records. They are private to the page,
+// and change with it.
 const (
 	pathFacts      = "/wallet.json"
 	pathProviders  = "/providers.json"
@@ -29,7 +30,8 @@ type term struct {
 	Special bool     `json:"special,omitzero"`
 }
 
-// addTables adds the words of the recovery sheet and the vocabulary, so that page and command line have the same.
+// addTables adds the recovery sheet's word list and the vocabulary, so that the page uses the same data as the
+// command line.
 func addTables(texts map[string][]byte) error {
 	byIRI := func(terms []dpv.Term) map[string]term {
 		all := map[string]term{}
@@ -53,10 +55,10 @@ type country struct {
 	Registries []string         `json:"registries"`
 }
 
-// facts answers with the countries, and with the time, by which the page notices a wrong clock.
+// facts serves the list of countries, and the current time, which lets the page detect a wrong clock.
 func (h *Host) facts(w http.ResponseWriter, r *http.Request) error {
 	all := h.resolver.Countries(r.Context())
-	h.attestors.prefetch(all) // each visit begins here, so a slow scan gets a head start on the screen that lists attestors
+	h.attestors.prefetch(all) // every visit starts here, so a slow scan gets a head start before attestors are shown
 
 	var countries []country
 	for _, c := range all {
@@ -69,8 +71,8 @@ func (h *Host) facts(w http.ResponseWriter, r *http.Request) error {
 	return writeJSON(w, map[string]any{"time": time.Now().UnixMilli(), "countries": countries})
 }
 
-// keyring answers with all keys that an organisation has and had. The page checks receipts with them. For a closed
-// provider it adds where its gate was.
+// keyring serves all current and past keys of an organisation, which the page uses to verify receipts. For a
+// deactivated provider, it adds the last endpoints.
 func (h *Host) keyring(w http.ResponseWriter, r *http.Request) error {
 	id, err := registry.ParseID(strings.TrimPrefix(r.URL.Path, pathKeyrings))
 	if err != nil {

@@ -26,22 +26,23 @@ import (
 //go:embed page
 var page embed.FS
 
-// Modules and styles lie below pathRelease, in a directory whose name is a digest of them all. They have the paths of the
-// repository there, because the page imports the client by its relative path.
+// Modules and styles are served below pathRelease, in a directory named after a digest of all of them. Inside it they
+// keep their repository paths, because the page imports the client by a relative path.
 const (
 	pathRelease = "/files/"
 	dirPage     = "/internal/apps/webwallet/page/"
 	dirClient   = "/registry/client/js/"
 )
 
-// pathPage has the manifest and the icons. A home screen keeps their addresses.
+// pathPage is the directory of the manifest and the icons. It has no digest, because a home screen stores their URLs.
 const pathPage = "/page/"
 
-// reloader answers for each module of 0.8.0 and earlier, whose paths had no digest. A tab of such a release then
-// reloads, and runs no module of this one.
+// reloader is served in place of every module of 0.8.0 and earlier, whose paths had no digest. An open tab of
+// such a release then reloads instead of running modules from this release.
 var reloader = newFile("", mediaTypes[".js"], []byte("location.reload()\nawait new Promise(() => {})\n"))
 
-// mediaTypes has the sorts of files that are served. The system's own table differs between machines.
+// mediaTypes lists the file types that are served. The system's own table is not used, because it
+// differs between machines.
 var mediaTypes = map[string]string{
 	".html": "text/html; charset=utf-8", ".css": "text/css; charset=utf-8", ".js": "text/javascript; charset=utf-8",
 	".json": "application/json", ".webmanifest": "application/manifest+json", ".svg": "image/svg+xml", ".png": "image/png",
@@ -57,7 +58,7 @@ type File struct {
 	text, packed []byte
 }
 
-// Files returns all files, by path.
+// Files returns all files, sorted by path.
 func Files() ([]*File, error) {
 	texts := map[string][]byte{}
 	err := errors.Join(readAll(texts, page, strings.TrimSuffix(dirPage, "page/")), readAll(texts, js.Modules, dirClient), addTables(texts))
@@ -87,7 +88,7 @@ func Files() ([]*File, error) {
 
 func isCode(name string) bool { return path.Ext(name) == ".js" || path.Ext(name) == ".css" }
 
-// releaseDir returns the directory of the modules and styles, without a last slash.
+// releaseDir returns the directory of the modules and styles, without a trailing slash.
 func releaseDir(texts map[string][]byte) string {
 	sum := sha256.New()
 	for _, name := range slices.Sorted(maps.Keys(texts)) {
@@ -104,7 +105,7 @@ func newFile(name, mediaType string, text []byte) *File {
 		text: text, packed: pack(text)}
 }
 
-// readAll adds the files that browsers need to texts, with prefix before their names.
+// readAll adds the files that browsers need to texts, and prepends prefix to their names.
 func readAll(texts map[string][]byte, from fs.FS, prefix string) error {
 	return fs.WalkDir(from, ".", func(name string, entry fs.DirEntry, err error) error {
 		switch {
@@ -122,7 +123,7 @@ func readAll(texts map[string][]byte, from fs.FS, prefix string) error {
 // staticImport matches a declaration that imports a module or exports from one. It does not match import().
 var staticImport = regexp.MustCompile(`(?m)^(?:import|export)\s(?:[\w\s{},*$]*\sfrom\s)?\s*['"]([./][^'"]+)['"]`)
 
-// staticImports returns some modules and all that they need before they run.
+// staticImports returns the entry modules and their transitive static imports.
 func staticImports(texts map[string][]byte, entries ...string) []string {
 	all := slices.Clone(entries)
 	for i := 0; i < len(all); i++ {
@@ -139,8 +140,9 @@ func staticImports(texts map[string][]byte, entries ...string) []string {
 	return all
 }
 
-// index names the modules of the first screen in the page. Otherwise a browser needs one round trip for each level of
-// imports. Only the page sees whether it was opened for a request, so the modules for that wait in a template.
+// index adds preload links for the first screen's modules to the page. Without them, a browser needs one round trip
+// per level of imports. The links for the request screen go in a template, because only the page can see whether it
+// was opened for a request.
 func index(html []byte, texts map[string][]byte, release string) []byte {
 	links := func(modules []string) (all string) {
 		for _, name := range modules {
@@ -163,8 +165,9 @@ func pack(text []byte) []byte {
 	return out.Bytes()
 }
 
-// fileAt returns nil if the host has no file at a path, as for the modules of another release.
-// Programs, which send no Sec-Fetch-Site, still get the client at its path without a digest.
+// fileAt returns the requested file, or nil if there is none, as for the modules of another
+// release. Programs other than browsers send no Sec-Fetch-Site, and can still fetch the client at
+// its path without a digest.
 func (h *Host) fileAt(r *http.Request) *File {
 	name := r.URL.Path
 	inTab := r.Header.Get("Sec-Fetch-Site") != ""

@@ -1,6 +1,6 @@
-// Package webwallet is the host of the wallet in a browser (docs/apps/wallet.md). It serves the files of page/ and of the
-// JavaScript client, and the answers of a verifying resolver. It holds no key and no account: the page talks to
-// registries and gates itself. Start reading at host.go.
+// Package webwallet hosts the browser wallet (docs/apps/wallet.md). It serves the files in page/, the JavaScript client,
+// and the responses of a verifying resolver. It holds no keys or accounts: the page talks to registries and gates
+// directly. Start reading at host.go.
 package webwallet
 
 import (
@@ -19,11 +19,11 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// LocalName is the wallet's name on its holder's own machine. Passkeys belong to a name, whatever the port. So under
-// plain localhost, every page of that machine could ask for hers.
+// LocalName is the wallet's host name on the holder's own machine. Passkeys are bound to a host name regardless of
+// the port, so under plain localhost any page on that machine could request the holder's passkeys.
 const LocalName = "dcann-wallet.localhost"
 
-// Host answers the requests of browsers. It is safe for concurrent use.
+// Host serves the wallet to browsers. It is safe for concurrent use.
 type Host struct {
 	// SuggestedVault is the provider that the page suggests to new holders, while it is accredited. Set it before serving.
 	SuggestedVault registry.ID
@@ -37,8 +37,8 @@ type Host struct {
 	offers    atomic.Pointer[File] // the list at offers.Path
 }
 
-// New adds the wallet's routes to a resolver, which must not serve yet. name is the host name in the wallet's URL, in
-// lower case.
+// New adds the wallet's routes to a resolver, which must not be serving yet. name is the host name in the wallet's
+// URL, in lower case.
 func New(name string, resolver *resolving.Server) (*Host, error) {
 	files, err := Files()
 	if err != nil {
@@ -73,19 +73,20 @@ func New(name string, resolver *resolving.Server) (*Host, error) {
 	return h, nil
 }
 
-// KeepProvidersFresh scans each country for its vault providers at once, and then hourly, until ctx ends. Without it, the first
-// visitor starts the scan, and is offered no vault of a large country.
+// KeepProvidersFresh scans each country for vault providers immediately, and then hourly, until ctx ends. Without it, the
+// first visitor triggers the scan, and sees no vaults from a large country because that scan is slow.
 func (h *Host) KeepProvidersFresh(ctx context.Context) {
 	h.providers.keepFresh(ctx, h.resolver.Countries)
 }
 
-// Close ends the work that requests have left in the background. Call it before closing the resolver.
+// Close stops the background scans. Call it before closing the resolver.
 func (h *Host) Close() {
 	h.providers.close()
 	h.attestors.close()
 }
 
-// ServeHTTP passes on only what the page and monitors need. A script in any other page of this origin could use her keys.
+// ServeHTTP forwards to the resolver only the requests that the page and monitoring need. It serves no other pages,
+// because a script in any page of this origin could use the holder's keys.
 func (h *Host) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	anyTest, onlyTest := h.testCountries(r.Context())
 	w = safeWriter{w, anyTest}
@@ -93,7 +94,7 @@ func (h *Host) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	name, port := splitHost(r.Host)
 	localAlias := name == "localhost" && h.name == LocalName && onlyTest
 	switch path := r.URL.Path; {
-	case path == wire.PathLive || path == wire.PathReady || path == wire.PathMetrics: // monitors ask by address
+	case path == wire.PathLive || path == wire.PathReady || path == wire.PathMetrics: // monitoring connects by IP address
 	case name != h.name && !localAlias:
 		http.Error(w, fmt.Sprintf("This wallet answers only under the name %s, because passkeys belong to one name.\n"+
 			"Open %s%s instead.", h.name, h.name, port), http.StatusMisdirectedRequest)
@@ -101,7 +102,7 @@ func (h *Host) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case h.fileAt(r) == nil && !pageCalls(path):
 		http.Error(w, "There is no such page. The wallet is at /.", http.StatusNotFound)
 		return
-	case name == LocalName: // or the resolver would take the browser for a proxy, and warn
+	case name == LocalName: // otherwise the resolver would mistake the browser for a proxy, and warn
 		r = r.WithContext(r.Context())
 		r.Host = "localhost" + port
 	}
@@ -125,20 +126,21 @@ func splitHost(host string) (name, port string) {
 	return strings.ToLower(host), ""
 }
 
-// testCountries reports whether there is a test country, and whether there is no other.
+// testCountries reports whether some countries are test countries, and whether all of them are.
 func (h *Host) testCountries(ctx context.Context) (some, only bool) {
 	all := h.resolver.Countries(ctx)
 	some = slices.ContainsFunc(all, func(c resolving.Country) bool { return c.Code.UserAssigned() })
 	return some, some && !slices.ContainsFunc(all, func(c resolving.Country) bool { return !c.Code.UserAssigned() })
 }
 
-// policy lets the page run only the host's files. It ends with the sources that the page may connect to: any provider
-// can run a gate at any address.
+// policy is the Content-Security-Policy, which lets the page run only the host's files. Its final connect-src allows
+// any https host, because a provider can run a gate at any address.
 const policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' blob: data:; manifest-src 'self'; " +
 	"object-src 'none'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; " +
 	"require-trusted-types-for 'script'; trusted-types 'none'; connect-src 'self' https:"
 
-// safeWriter sets the safety headers last, because the resolver begins an error's answer with no headers.
+// safeWriter sets the security headers just before they are sent, because the resolver clears all headers
+// for an error response.
 type safeWriter struct {
 	http.ResponseWriter
 	testCountries bool
@@ -148,12 +150,12 @@ func (w safeWriter) Unwrap() http.ResponseWriter { return w.ResponseWriter }
 
 func (w safeWriter) WriteHeader(status int) {
 	h := w.Header()
-	if w.testCountries { // their registries and gates need no certificate
+	if w.testCountries { // registries and gates in test countries may use plain HTTP
 		h.Set("Content-Security-Policy", policy+" http:")
 	} else {
 		h.Set("Content-Security-Policy", policy)
 	}
-	h.Set("Cross-Origin-Opener-Policy", "same-origin") // the company's page keeps no handle on the wallet's window
+	h.Set("Cross-Origin-Opener-Policy", "same-origin") // so that the company's page keeps no handle on the wallet's window
 	h.Set("Cross-Origin-Resource-Policy", "same-origin")
 	h.Set("Referrer-Policy", "no-referrer")
 	h.Set("Strict-Transport-Security", "max-age=31536000") // browsers heed it only over HTTPS

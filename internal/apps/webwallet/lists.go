@@ -15,29 +15,29 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// To list its vaults, a registry must examine all its organisations, which can take minutes. So browsers share one scan for each
-// country, the scan outlives their requests, and they get the previous list meanwhile.
+// To list its vaults, a registry must examine all its organisations, which can take minutes. Browsers therefore share one
+// scan per country. The scan outlives their requests, and they get the previous list meanwhile.
 const (
-	listKept     = 5 * time.Second  // at least, however many browsers ask
-	keptPerScan  = 10               // a complete list is kept for this many times the duration of its scan
+	listKept     = 5 * time.Second  // the minimum cache time, however many browsers ask
+	keptPerScan  = 10               // a complete list is cached for this multiple of its scan's duration
 	listWait     = 4 * time.Second  // how long browsers wait for a scan, counted from the first one that asks
 	scanTimeout  = 10 * time.Minute // enough for millions of organisations at a node's default rate limit
 	listOutdated = 2 * time.Hour    // an older list is not shown
 
-	// Without visitors, a list is scanned again after idleKept, well before it is outdated. A scan that has failed and found
-	// nothing, as when the registry is down, is repeated after idleRetry, and then with pauses that double up to idleKept.
+	// Without visitors, a list is rescanned after idleKept, well before it is outdated. A scan that fails and finds nothing,
+	// as when the registry is down, is retried after idleRetry. The backoff then doubles up to idleKept.
 	idleKept  = time.Hour
 	idleRetry = time.Minute
 
-	gapsTimeout = 30 * time.Second // for proving the entries that a failed scan has missed
+	gapsTimeout = 30 * time.Second // for verifying the entries that a failed scan missed
 	gapsAtOnce  = 8
 )
 
-// providerLists has the providers, or the attestors, of each country. It is safe for concurrent use.
+// providerLists caches the list of vault providers, or of attestors, for each country. It is safe for concurrent use.
 type providerLists struct {
-	// list returns a country's list. With an error, it may return a part.
+	// list returns a country's list. On error, it may also return a partial list.
 	list func(context.Context, resolving.Country) ([]provider, error)
-	// prove returns the present entry of one organisation, if it is proved to belong on the list.
+	// prove returns an organisation's current entry, if its verified record qualifies it for the list.
 	prove func(context.Context, resolving.Country, registry.ID) (provider, bool)
 	scans sync.WaitGroup
 
@@ -46,16 +46,16 @@ type providerLists struct {
 	countries map[registry.Country]countryList
 }
 
-// countryList is what is known of one country. Its slices are never modified.
+// countryList is the cached state for one country. Its slices are never modified.
 type countryList struct {
-	last     scanResult // of the latest scan that has ended
-	complete []provider // of the latest scan that has succeeded
+	last     scanResult // the result of the last finished scan
+	complete []provider // the list from the last successful scan
 	running  *scan      // nil if there is none
 }
 
 type scan struct {
 	began  time.Time
-	asked  time.Time // when the first browser wanted its result; zero until then. providerLists.mu guards it
+	asked  time.Time // when the first browser requested its result, or zero; guarded by providerLists.mu
 	cancel context.CancelFunc
 	done   chan struct{}
 }
@@ -65,14 +65,14 @@ type scanResult struct {
 	ok        bool
 	began     time.Time
 	took      time.Duration
-	asked     bool // a browser has wanted it while its scan ran
+	asked     bool // a browser requested the list during the scan
 
 	failingSince time.Time // when the first of the consecutive failed scans began; zero if ok
 }
 
-// due reports whether a browser's request starts the next scan.
+// due reports whether a browser's request should start a new scan.
 func (r scanResult) due() bool {
-	if !r.asked && (!r.ok || r.took < listWait) { // a scan in advance must not cost a visitor a better list
+	if !r.asked && (!r.ok || r.took < listWait) { // a failed or fast prefetch must not keep a visitor from getting a fresh list
 		return true
 	}
 
@@ -83,7 +83,7 @@ func (r scanResult) due() bool {
 	return elapsed.Since(r.began) >= max(kept, listKept)
 }
 
-// dueWhileIdle reports whether it is time for the next scan, although no browser asks for the list.
+// dueWhileIdle reports whether a new scan is due even though no browser is requesting the list.
 func (r scanResult) dueWhileIdle() bool {
 	kept := idleKept
 	if !r.ok && len(r.providers) == 0 {
@@ -95,10 +95,10 @@ func (r scanResult) dueWhileIdle() bool {
 
 func (r scanResult) outdated() bool { return elapsed.Since(r.began) > listOutdated }
 
-// of returns the list of a country within listWait, and whether that list is complete.
+// of returns a country's list, and whether it is complete. It waits at most listWait.
 func (p *providerLists) of(c resolving.Country) (_ []provider, complete bool) {
 	l, asked := p.ask(c)
-	worthWaiting := l.last.took < listWait || l.last.outdated() // a slow country would only hold up the others
+	worthWaiting := l.last.took < listWait || l.last.outdated() // waiting for a slow country would only delay the others
 	if l.running != nil && worthWaiting {
 		select {
 		case <-l.running.done:
@@ -115,7 +115,8 @@ func (p *providerLists) of(c resolving.Country) (_ []provider, complete bool) {
 	return last.providers, last.ok
 }
 
-// ask starts a scan for a browser if one is due. If a scan is running, it also returns when the first browser asked for that.
+// ask starts a scan for a browser's request if one is due. If a scan is running, it also returns when a browser first
+// requested its result.
 func (p *providerLists) ask(c resolving.Country) (_ countryList, asked time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -133,7 +134,7 @@ func (p *providerLists) ask(c resolving.Country) (_ countryList, asked time.Time
 	return l, l.running.asked
 }
 
-// prefetch starts the scans that are due without a browser's request. It does not wait for them.
+// prefetch starts the scans that are due while idle. It does not wait for them.
 func (p *providerLists) prefetch(countries []resolving.Country) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -187,8 +188,8 @@ func (p *providerLists) startLocked(c resolving.Country) {
 	p.countries[c.Code] = l
 }
 
-// fillGaps adds the known entries that a failed scan has not found. It proves each again, because the scan may have left one out
-// for its suspension.
+// fillGaps adds the previously known entries that a failed scan did not find. It verifies each again, because the scan may
+// have omitted an organisation that is now suspended.
 func (p *providerLists) fillGaps(ctx context.Context, c resolving.Country, found, known []provider) []provider {
 	ctx, cancel := context.WithTimeout(ctx, gapsTimeout)
 	defer cancel()

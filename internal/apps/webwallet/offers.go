@@ -16,18 +16,18 @@ import (
 )
 
 // CollectOffers keeps the list at offers.Path up to date, until ctx is done. Without it, the list is empty. guarded
-// reaches the domains of companies: see package fetch. Call it once.
+// is the transport for companies' domains: see package fetch. Call it once.
 func (h *Host) CollectOffers(ctx context.Context, guarded http.RoundTripper, refresh time.Duration, log *slog.Logger) {
 	source := companies{h, guarded, fetch.WithLocalhost(guarded)}
 	offers.NewCollector(source, refresh, h.resolver.Metrics(), log).Run(ctx, h.publishOffers)
 }
 
 func (h *Host) publishOffers(list offers.List) {
-	text, _ := json.Marshal(list) // all of it was read from JSON
+	text, _ := json.Marshal(list) // cannot fail: the list was decoded from JSON
 	h.offers.Store(newFile(offers.Path, mediaTypes[".json"], text))
 }
 
-// listOffers gives every visitor the same answer. It refuses a query, so that no client comes to send one.
+// listOffers serves the same list to every visitor. It rejects a query string, so that no client starts sending one.
 func (h *Host) listOffers(w http.ResponseWriter, r *http.Request) error {
 	if r.URL.RawQuery != "" {
 		return registry.Errorf(registry.Invalid, "%s accepts no query: fetch the whole list, and filter it yourself", offers.Path)
@@ -36,11 +36,11 @@ func (h *Host) listOffers(w http.ResponseWriter, r *http.Request) error {
 	return nil
 }
 
-// patientWriter gives a reader new time for each part of an answer. A long list takes minutes on a slow line.
+// patientWriter extends the write deadline on each write. A long list takes minutes on a slow link.
 type patientWriter struct{ http.ResponseWriter }
 
 func (w patientWriter) Write(p []byte) (int, error) {
-	_ = http.NewResponseController(w.ResponseWriter).SetWriteDeadline(time.Now().Add(wire.WriteTimeout)) // a recorder has none
+	_ = http.NewResponseController(w.ResponseWriter).SetWriteDeadline(time.Now().Add(wire.WriteTimeout)) // a test recorder supports no deadlines
 	return w.ResponseWriter.Write(p)
 }
 
@@ -70,8 +70,8 @@ func (c companies) Prove(ctx context.Context, id registry.ID) (*resolver.Result,
 	return c.host.resolver.Prove(ctx, id)
 }
 
-// Transport reaches localhost only if all countries are test countries. Otherwise a company of one could make a public
-// host call the ports of its own machine.
+// Transport allows localhost only if all countries are test countries. Otherwise a company in a test country could
+// make a public host connect to ports on its own machine.
 func (c companies) Transport(ctx context.Context) http.RoundTripper {
 	if _, only := c.host.testCountries(ctx); only {
 		return c.local

@@ -22,10 +22,10 @@ type provider struct {
 	Domain   string           `json:"domain,omitzero"`
 	Endpoint string           `json:"endpoint,omitzero"`
 
-	Suggested bool `json:"suggested,omitzero"` // by the host's settings
+	Suggested bool `json:"suggested,omitzero"` // set by Host.SuggestedVault
 }
 
-// providerOf returns what the page needs of a proved record.
+// providerOf returns the fields of a verified record that the page needs.
 func providerOf(c resolving.Country, r *resolver.Result) provider {
 	record := r.Content()
 	entry := provider{ID: r.ID, Name: record.Name, Country: c.Code, Domain: record.Domain}
@@ -72,7 +72,8 @@ func (h *Host) listAttestors(w http.ResponseWriter, r *http.Request) error {
 	return h.listAll(w, r, "attestors", &h.attestors, "")
 }
 
-// listAll answers with the lists of all countries under member, and names the countries whose list is not whole.
+// listAll serves the lists of all countries in the JSON field named member, and names the countries whose lists
+// are incomplete.
 func (h *Host) listAll(w http.ResponseWriter, r *http.Request, member string, from *providerLists, suggested registry.ID) error {
 	countries := h.resolver.Countries(r.Context())
 	lists := make([][]provider, len(countries))
